@@ -137,6 +137,7 @@ struct journal_row {
     uint64_t term;
     int64_t wall_ms;
     uint32_t severity; /* 0 error, 1 warning, 2 info */
+    uint32_t format;   /* from this row on, versions that do not know this format must not start */
     const char *event;
     const char *object;
     const char *text;

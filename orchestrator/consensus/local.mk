@@ -55,7 +55,7 @@ test_engine_cluster_LDADD = $(CONSENSUS_LIBS) $(CHECK_LIBS)
 test_store_SOURCES = tests/unit/test_store.c tests/unit/store_fixture.h \
 	tests/tools/engine_disk_faults.c tests/tools/engine_disk_faults.h
 test_store_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(SQLITE_CFLAGS)
-test_store_LDADD = libconsensus.a libraft.a libbase.a $(SQLITE_LIBS) $(XXHASH_LIBS) -ldl $(CHECK_LIBS)
+test_store_LDADD = libconsensus.a libraft.a libcore.a libbase.a $(SQLITE_LIBS) $(XXHASH_LIBS) -ldl $(CHECK_LIBS)
 test_store_damage_SOURCES = tests/unit/test_store_damage.c tests/unit/store_fixture.h \
 	tests/tools/engine_disk_faults.c tests/tools/engine_disk_faults.h
 test_store_damage_CPPFLAGS = $(test_store_CPPFLAGS)

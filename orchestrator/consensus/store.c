@@ -29,6 +29,7 @@ enum statement {
     STATEMENT_SNAPSHOT,
     STATEMENT_COMPACT,
     STATEMENT_META,
+    STATEMENT_FORMAT,
     STATEMENT_SETTLE,
     STATEMENT_JOURNAL,
     STATEMENT_TRIM,
@@ -49,6 +50,7 @@ static const char *const statement_sql[STATEMENT_COUNT] = {
                            "VALUES (1, ?1, ?2, ?3, ?4)",
     [STATEMENT_COMPACT] = "DELETE FROM log WHERE idx <= ?1",
     [STATEMENT_META] = "UPDATE meta SET value = ?2 WHERE name = ?1",
+    [STATEMENT_FORMAT] = "UPDATE meta SET value = ?1 WHERE name = 'format' AND value < ?1",
     [STATEMENT_SETTLE] = "UPDATE meta SET value = value + 1 WHERE name = 'settled'",
     [STATEMENT_JOURNAL] = "INSERT OR IGNORE INTO journal "
                           "(idx, line, term, wall_ms, severity, event, object, text) "
@@ -159,6 +161,9 @@ static int write_rows(struct store *store, const struct store_write *write, int6
     int rc = SQLITE_OK;
     for (size_t i = 0; rc == SQLITE_OK && i < write->row_count; i++)
         rc = write_row(store, &write->rows[i], count);
+    uint32_t format = write->row_count == 0 ? 0 : write->rows[write->row_count - 1].format;
+    if (rc == SQLITE_OK && format > STORE_FORMAT_FIRST)
+        rc = run_with(store, STATEMENT_FORMAT, format < STORE_FORMAT ? format : STORE_FORMAT);
     if (rc == SQLITE_OK && *count > STORE_JOURNAL_MAX) {
         rc = run_with(store, STATEMENT_TRIM, (uint64_t)(*count - STORE_JOURNAL_MAX));
         *count = STORE_JOURNAL_MAX;

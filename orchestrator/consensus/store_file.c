@@ -275,7 +275,7 @@ static int fill_new(sqlite3 *db, uint32_t controller, bool joins, const char *pa
                 "INSERT INTO meta VALUES ('format', %d), ('controller', %llu), ('term', 0), "
                 "('voted_for', 0), ('settled', 0), ('joins', %d), ('incarnation', " DRAW
                 "); COMMIT",
-                STORE_FORMAT, (unsigned long long)controller, joins ? 1 : 0);
+                STORE_FORMAT_FIRST, (unsigned long long)controller, joins ? 1 : 0);
     if (err == 0)
         err = execute(db, meta, "create", path, e);
     return err;

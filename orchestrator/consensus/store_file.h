@@ -9,7 +9,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { STORE_FORMAT = 1 };
+/* Files are created with format 1, and get a later one when the cluster adopts later decision rules
+ * (journal_row.format). A version without these rules then refuses the file before it votes. */
+enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT = 2 };
 
 /* What to do about damage; ends every message that names some. */
 #define STORE_DAMAGE_ADVICE                                                                       \

@@ -1,4 +1,6 @@
 /* The store on real files: what is written is found again, a failed round leaves nothing behind. */
+#include "orchestrator/consensus/store_file.h"
+#include "orchestrator/core/core.h"
 #include "tests/unit/store_fixture.h"
 
 #include <errno.h>
@@ -146,11 +148,36 @@ START_TEST(begins_anew_after_a_creation_that_did_not_end)
 }
 END_TEST
 
+static int64_t format_after(uint32_t format)
+{
+    const struct journal_row row = {
+        .index = 1, .format = format, .event = "", .object = "", .text = ""};
+    struct store *store = open_in(dir);
+    sqlite3 *db;
+    int64_t stored = 0;
+    ck_assert_int_eq(write_it(store, &(struct store_write){.rows = &row, .row_count = 1}), 0);
+    store_close(store);
+    ck_assert_int_eq(store_file_read(file_in(dir, "log.db"), &db, &e), 0);
+    store_file_number(db, "SELECT value FROM meta WHERE name = 'format'", &stored, "", &e);
+    sqlite3_close(db);
+    return stored;
+}
+
+START_TEST(the_format_rises_with_the_decision_rules)
+{
+    ck_assert_int_eq(format_after(1), 1); /* the first release can still be installed */
+    ck_assert_int_eq(format_after(2), 2);
+    ck_assert_int_eq(format_after(1), 2); /* entries are applied again after a restart */
+    ck_assert_msg(1 + core_rules_max - core_rules_first == STORE_FORMAT,
+                  "new rules need a new format");
+}
+END_TEST
+
 START_TEST(refuses_a_newer_format)
 {
     fill_and_close();
-    change_file("UPDATE meta SET value = 2 WHERE name = 'format'; DROP TABLE journal");
-    expect_refusal(dir, ERR_UNSUPPORTED, "format 2, written by a newer version", "/log.db");
+    change_file("UPDATE meta SET value = 99 WHERE name = 'format'; DROP TABLE journal");
+    expect_refusal(dir, ERR_UNSUPPORTED, "format 99, written by a newer version", "/log.db");
 }
 END_TEST
 
@@ -222,9 +249,9 @@ static void on_row(void *data, const struct journal_row *row)
 START_TEST(keeps_the_journal)
 {
     char text[1024] = "";
-    struct journal_row rows[3] = {{3, 0, 1, 99, 2, "a", "web", "one"},
-                                  {3, 1, 1, 99, 2, "b", "web", "two"},
-                                  {4, 0, 1, 99, 2, "c", "web", "three"}};
+    struct journal_row rows[3] = {{3, 0, 1, 99, 2, 0, "a", "web", "one"},
+                                  {3, 1, 1, 99, 2, 0, "b", "web", "two"},
+                                  {4, 0, 1, 99, 2, 0, "c", "web", "three"}};
     struct store *store = open_in(dir);
     ck_assert_int_eq(write_it(store, &(struct store_write){.rows = rows, .row_count = 3}), 0);
     rows[0].text = "another text for the same place";
@@ -345,6 +372,7 @@ static Suite *store_suite(void)
     tcase_add_test(tc, keeps_a_snapshot_and_compacts);
     tcase_add_test(tc, installs_a_snapshot_in_place_of_the_log);
     tcase_add_test(tc, begins_anew_after_a_creation_that_did_not_end);
+    tcase_add_test(tc, the_format_rises_with_the_decision_rules);
     tcase_add_test(tc, refuses_a_newer_format);
     tcase_add_test(tc, refuses_the_directory_of_another_controller);
     tcase_add_test(tc, is_locked_for_life);
