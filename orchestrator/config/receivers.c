@@ -197,6 +197,7 @@ static Ephor__Receiver *build_receiver(struct conf *conf, const struct conf_valu
     receiver->severity = conf_setting_choice(&scope, "severity") == 1 ? EPHOR__STATE__STATE_CRITICAL
                                                                       : EPHOR__STATE__STATE_WARNING;
     receiver->ignores_worse = conf_setting_choice(&scope, "acknowledged") == 1;
+    receiver->moves = conf_setting_bool(&scope, "moves");
     receiver->after_ms = conf_setting_u32(&scope, "after");
     receiver->group_wait_ms = conf_setting_u32(&scope, "group_wait");
     receiver->repeat_ms =

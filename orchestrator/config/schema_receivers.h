@@ -37,6 +37,9 @@
     CHOICE("receivers.*.acknowledged", "critical|none", .fallback = "\"critical\"",
            .help = "Notifications about acknowledged problems. \"critical\": only if the problem "
                    "becomes critical after the acknowledgement. \"none\": never."),
+    BOOL("receivers.*.moves", .fallback = "false",
+         .help = "If true, the receiver is also notified when a service has moved to another "
+                 "node."),
     DURATION("receivers.*.repeat", 0, 7 * DAY,
              .help = "Interval of reminders while a problem lasts. 0s: none. The default is 4h, "
                      "but 1m for an Alertmanager, because it forgets alerts that are not "

@@ -8,11 +8,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+enum { MOVED_MAX = 256 };
+
 struct journal_line {
     enum severity severity;
     enum event event;
     char object[ID_SIZE];
     char text[LINE_SIZE];
+};
+
+struct moved {        /* a service has ended a move on another node */
+    int32_t from, to; /* members */
+    enum rule cause;
 };
 
 struct effects {
@@ -22,9 +29,11 @@ struct effects {
     /* Checks whose verdict changed, or about which somebody began or ceased to doubt it. */
     uint32_t touched[EFFECTS_MAX];
     uint32_t touched_count;
-    bool touched_all;   /* more than fit: any may have been */
-    bool board_changed; /* who looks at what may be otherwise now */
-    bool has_reply;     /* to the request in this fact */
+    struct moved moved[MOVED_MAX];
+    uint32_t moved_count; /* further ones are left out */
+    bool touched_all;     /* more than fit: any may have been */
+    bool board_changed;   /* who looks at what may be otherwise now */
+    bool has_reply;       /* to the request in this fact */
     bool is_accepted;
     char reply[LINE_SIZE];
 };

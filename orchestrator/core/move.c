@@ -72,6 +72,10 @@ static void forget_better(struct core *core, struct service *s)
 static void end_move(struct core *core, int32_t service, struct effects *effects)
 {
     struct service *s = core_service(core, service);
+    if (effects != NULL && s->from != NONE && s->from != s->active && !s->is_observed &&
+        effects->moved_count < MOVED_MAX)
+        effects->moved[effects->moved_count++] =
+            (struct moved){s->from, s->active, (enum rule)s->cause};
     s->placing_ms = 0;
     forget_better(core, s);
     phase_set(core, s, PHASE_STEADY, NEVER_MS);

@@ -337,23 +337,30 @@ void attention_report(struct attention *attention, const Ephor__Told *m, int64_t
     receiver->trouble[0] = receiver->sender[0] = '\0';
     for (size_t i = 0; i < m->n_items; i++)
         note(receiver, m->items[i]);
+    if (m->moves_index != 0) {
+        receiver->moves_index = m->moves_index;
+        journal_add(effects, SEVERITY_INFO, EVENT_NOTICE, receiver->name, "was notified of moves");
+    }
     if (!m->reminder)
         journal_told(m, effects);
 }
 
-static bool has_receiver(const Ephor__Policy *policy, const char *name)
+static const Ephor__Receiver *find_receiver(const Ephor__Policy *policy, const char *name)
 {
     for (size_t i = 0; i < policy->n_receivers; i++)
         if (strcmp(policy->receivers[i]->name, name) == 0)
-            return true;
-    return false;
+            return policy->receivers[i];
+    return NULL;
 }
 
 void attention_adopt(struct attention *attention, const Ephor__Policy *policy)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < attention->receiver_count; i++) {
-        if (has_receiver(policy, attention->receivers[i].name))
+        const Ephor__Receiver *receiver = find_receiver(policy, attention->receivers[i].name);
+        if (receiver != NULL && !receiver->moves)
+            attention->receivers[i].moves_index = 0;
+        if (receiver != NULL)
             attention->receivers[kept++] = attention->receivers[i];
         else
             free(attention->receivers[i].problems);

@@ -41,6 +41,7 @@ struct notified_receiver {
     char name[NAME_SIZE];
     uint64_t number; /* of its last message */
     int64_t last_wall_ms;
+    uint64_t moves_index;              /* it was notified of moves up to this entry; 0: of none */
     char trouble[TEXT_SIZE];           /* why it cannot be told now; "": it can */
     char sender[NAME_SIZE];            /* the controller whose message is on its way; "": none */
     struct notified_problem *problems; /* by object */

@@ -83,6 +83,7 @@ static bool add_receivers(const struct attention *attention, Ephor__Snapshot *sn
         to->name = borrow(from->name);
         to->number = from->number;
         to->last_wall_ms = from->last_wall_ms;
+        to->moves_index = from->moves_index;
         to->trouble = borrow(from->trouble);
         to->sender = borrow(from->sender);
         if (!add_problems(from, to))
@@ -143,6 +144,7 @@ static bool read_receiver(const Ephor__ToldReceiver *from, struct notified_recei
 {
     to->number = from->number;
     to->last_wall_ms = from->last_wall_ms;
+    to->moves_index = from->moves_index;
     if (from->n_problems > TOLD_MAX || from->name[0] == '\0' ||
         !text_copy(to->name, sizeof(to->name), from->name) ||
         !text_copy(to->trouble, sizeof(to->trouble), from->trouble) ||

@@ -187,6 +187,7 @@ static void take_receiver(struct policy_settings *s, const Ephor__Receiver *rece
     add_duration(s, "after", receiver->after_ms);
     add_duration(s, "group_wait", receiver->group_wait_ms);
     add_text(s, "acknowledged", receiver->ignores_worse ? "none" : "critical");
+    add_bool(s, "moves", receiver->moves);
     add_duration(s, "repeat", receiver->repeat_ms);
     add_hours(s, receiver->hours, receiver->n_hours);
     add_select(s, receiver);

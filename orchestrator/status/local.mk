@@ -17,6 +17,8 @@ libstatus_a_SOURCES = \
 	orchestrator/status/context.c orchestrator/status/context.h \
 	orchestrator/status/view/counts.c orchestrator/status/view/counts.h \
 	orchestrator/status/view/feed.c orchestrator/status/view/feed.h \
+	orchestrator/status/view/moves.c orchestrator/status/view/moves.h \
+	orchestrator/status/notify/notify_moves.c orchestrator/status/notify/notify_moves.h \
 	orchestrator/status/api/form.c orchestrator/status/api/form.h \
 	orchestrator/status/api/get_api.c \
 	orchestrator/status/api/get_badge.c \

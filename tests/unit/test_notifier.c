@@ -596,6 +596,7 @@ START_TEST(who_was_removed_is_not_cut_off)
     other.id = 2;
     members.members = list;
     members.n_members = 1;
+    members.next_id = 3;
     state.members = &members;
     state.term = 1;
     state.storage_ok = state.calm = true;

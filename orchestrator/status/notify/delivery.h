@@ -16,6 +16,7 @@ enum notice_kind {
     NOTICE_RECOVERY, /* all of it is over */
     NOTICE_CUT_OFF,  /* this controller has no quorum: the only one that may come from a minority */
     NOTICE_TEST,     /* an operator tries whether it arrives */
+    NOTICE_MOVE,     /* services have moved to other nodes */
     NOTICE_KINDS
 };
 

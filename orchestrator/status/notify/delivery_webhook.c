@@ -180,10 +180,16 @@ void delivery_webhook(struct parcel *parcel)
 
 #define ALERT_KEPT_MS (INT64_C(24) * 3600 * 1000)
 #define ALERT_KEPT_MIN_MS (INT64_C(15) * 60 * 1000)
-#define TEST_KEPT_MS (INT64_C(5) * 60 * 1000)
+#define EVENT_KEPT_MS (INT64_C(5) * 60 * 1000)
 #define CLOCKS_DIFFER_MS (INT64_C(10) * 60 * 1000)
 
 enum { RENEWALS = 4, MESSAGES_MAX = TOLD_MAX / NOTICE_ITEMS_MAX + 1 };
+
+/* Not a problem, so no message ends it. */
+static bool is_event(enum notice_kind kind)
+{
+    return kind == NOTICE_TEST || kind == NOTICE_MOVE;
+}
 
 /* An alert ends by itself unless it is renewed, also if the message of its end is lost. All of them
  * have to fit in between, a message in each group_wait. */
@@ -191,8 +197,8 @@ static int64_t alert_kept_ms(const Ephor__Receiver *receiver, enum notice_kind k
 {
     int64_t kept_ms =
         RENEWALS * (int64_t)receiver->repeat_ms + MESSAGES_MAX * (int64_t)receiver->group_wait_ms;
-    if (kind == NOTICE_TEST)
-        return TEST_KEPT_MS;
+    if (is_event(kind))
+        return EVENT_KEPT_MS;
     if (receiver->repeat_ms == 0 || kind == NOTICE_CUT_OFF) /* nobody renews it */
         return ALERT_KEPT_MS;
     return kept_ms < ALERT_KEPT_MIN_MS ? ALERT_KEPT_MIN_MS : kept_ms;
@@ -221,7 +227,10 @@ static void write_alert(struct jsonw *w, const struct notice *notice,
     notice_place(item, service, node);
     jsonw_object(w, NULL);
     jsonw_object(w, "labels");
-    jsonw_text(w, "alertname", notice->kind == NOTICE_TEST ? "EphorTest" : "EphorProblem");
+    jsonw_text(w, "alertname",
+               notice->kind == NOTICE_TEST   ? "EphorTest"
+               : notice->kind == NOTICE_MOVE ? "EphorMove"
+                                             : "EphorProblem");
     jsonw_text(w, "severity", severity);
     jsonw_text(w, "cluster", notice->cluster);
     jsonw_text(w, "object", item->object);
@@ -258,8 +267,8 @@ static void write_alerts(const struct notice *notice, const Ephor__Receiver *rec
     jsonw_array(&w, NULL);
     for (uint32_t i = 0; i < notice->item_count + is_alone; i++) {
         const struct notice_item *item = is_alone ? &alone : &notice->items[i];
-        bool is_over = notice->kind == NOTICE_RECOVERY ||
-                       (item->state == STATE_OK && notice->kind != NOTICE_TEST);
+        bool is_over =
+            notice->kind == NOTICE_RECOVERY || (item->state == STATE_OK && !is_event(notice->kind));
         bool is_critical = item->state == STATE_CRITICAL;
         write_alert(&w, notice, item, "critical", !is_over && is_critical ? kept_ms : 0);
         write_alert(&w, notice, item, "warning", !is_over && !is_critical ? kept_ms : 0);

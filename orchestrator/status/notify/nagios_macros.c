@@ -106,9 +106,9 @@ MACRO(TIME) { ADD_TIME(out, a, "%H:%M:%S"); }
 MACRO(NOTIFICATIONTYPE)
 {
     enum notice_kind kind = a->notice->kind;
-    buf_text(out, kind == NOTICE_RECOVERY ? "RECOVERY"
-                  : kind == NOTICE_TEST   ? "CUSTOM"
-                                          : "PROBLEM");
+    buf_text(out, kind == NOTICE_RECOVERY                      ? "RECOVERY"
+                  : kind == NOTICE_TEST || kind == NOTICE_MOVE ? "CUSTOM"
+                                                               : "PROBLEM");
 }
 
 MACRO(SERVICEDURATION)

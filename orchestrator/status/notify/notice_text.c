@@ -10,10 +10,11 @@ enum { SUMMARY_SIZE = 512, TITLE_TEXT_SIZE = 80 };
 
 static const struct notice_item nothing;
 
-static const char *const kind_names[NOTICE_KINDS + 1] = {"problem", "reminder", "recovery",
-                                                         "cut_off", "test",     NULL};
-static const char *const condition_names[] = {"problem", "reminder", "recovery", "cut_off", "test",
-                                              "ok",      "warning",  "critical", "unknown", NULL};
+static const char *const kind_names[NOTICE_KINDS + 1] = {
+    "problem", "reminder", "recovery", "cut_off", "test", "move", NULL};
+static const char *const condition_names[] = {"problem",  "reminder", "recovery", "cut_off",
+                                              "test",     "move",     "ok",       "warning",
+                                              "critical", "unknown",  NULL};
 
 const char *notice_kind_name(enum notice_kind kind)
 {
@@ -128,6 +129,8 @@ static void summarize(const struct notice *notice, size_t text_max, char text[SU
         text_format(text, SUMMARY_SIZE, "all problems are solved");
     else if (notice->kind == NOTICE_RECOVERY)
         text_format(text, SUMMARY_SIZE, "%s: is ok again%s", object, more);
+    else if (notice->kind == NOTICE_MOVE)
+        text_format(text, SUMMARY_SIZE, "%s %s%s", object, what, more);
     else
         text_format(text, SUMMARY_SIZE, "%s: %s%s", object, what, more);
     one_line(text);
@@ -140,6 +143,8 @@ void notice_title(const struct notice *notice, char title[TITLE_SIZE])
     text_copy(state, sizeof(state), state_name(state_of(notice, NULL)));
     if (notice->kind == NOTICE_TEST || notice->kind == NOTICE_CUT_OFF)
         text_copy(state, sizeof(state), notice->kind == NOTICE_TEST ? "test" : "cut off");
+    if (notice->kind == NOTICE_MOVE)
+        text_copy(state, sizeof(state), "moved");
     loud(state);
     summarize(notice, TITLE_TEXT_SIZE, summary);
     text_format(title, TITLE_SIZE, "[%s%s] %s (%s)",
@@ -177,7 +182,9 @@ static void write_details(const struct notice *notice, struct buf *out)
     if (notice->item_count > 0)
         buf_text(out, "\n");
     for (uint32_t i = 0; i < notice->item_count; i++)
-        add_item(out, notice, &notice->items[i], notice->items[i > 0 ? i - 1 : 0].advice);
+        add_item(out, notice, &notice->items[i],
+                 notice->kind == NOTICE_MOVE && i == 0 ? ""
+                                                       : notice->items[i > 0 ? i - 1 : 0].advice);
     if (notice->item_total > notice->item_count && notice->item_count > 0)
         buf_format(out, "... and %u more\n", notice->item_total - notice->item_count);
     buf_format(out, "\nCluster %s, sent by controller %s\n", notice->cluster, notice->controller);

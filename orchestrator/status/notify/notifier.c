@@ -5,6 +5,7 @@
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/status/notify/notice_text.h"
 #include "orchestrator/status/notify/notifier_parts.h"
+#include "orchestrator/status/notify/notify_moves.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -277,6 +278,18 @@ static struct notice *copy_notice(const struct notice *notice)
     return copy;
 }
 
+/* told is taken; NULL: out of memory. */
+static void announce(struct notifier *n, struct courier *courier, Ephor__Told *told,
+                     const struct notice *notice)
+{
+    courier->told = told;
+    courier->notice = copy_notice(notice);
+    if (courier->told == NULL || courier->notice == NULL)
+        let_go(courier);
+    else
+        notifier_announce(n, courier);
+}
+
 static void send_due(struct notifier *n, struct courier *courier, const Ephor__Receiver *receiver,
                      const struct view *view, const struct notify_problems *problems,
                      const struct notify_due *due)
@@ -290,12 +303,28 @@ static void send_due(struct notifier *n, struct courier *courier, const Ephor__R
     notice_link(&notice);
     sign(&notice, hash_of(n, receiver->name, due->incident),
          hash_of(n, receiver->name, due->number));
-    courier->told = make_told(receiver->name, due, problems);
-    courier->notice = copy_notice(&notice);
-    if (courier->told == NULL || courier->notice == NULL)
-        let_go(courier);
-    else
-        notifier_announce(n, courier);
+    announce(n, courier, make_told(receiver->name, due, problems), &notice);
+}
+
+/* Returns when to ask again. */
+static int64_t send_moves(struct notifier *n, struct courier *courier,
+                          const Ephor__Receiver *receiver, const struct view *view, uint64_t number)
+{
+    struct notice notice = new_notice(n, NOTICE_MOVE);
+    Ephor__Told told = EPHOR__TOLD__INIT;
+    int64_t next_ms;
+    told.moves_index = notify_moves_next(view, receiver, notify_local_time(view->now_wall_ms),
+                                         &notice, n->items, &next_ms);
+    if (told.moves_index == 0)
+        return next_ms;
+    told.receiver = courier->receiver;
+    told.number = number;
+    told.reminder = true; /* earlier versions then write no empty list to the journal */
+    text_copy(notice.past.node, sizeof(notice.past.node), n->items[0].node);
+    notice_link(&notice);
+    sign(&notice, hash_of(n, receiver->name, number), hash_of(n, receiver->name, number));
+    announce(n, courier, message_copy(&told), &notice);
+    return INT64_MAX;
 }
 
 /* The log has it, or does not answer. */
@@ -354,10 +383,12 @@ static void look_at(struct notifier *n, struct view *view, const struct notify_p
             continue;
         if (notify_next(receiver,
                         attention_receiver(&n->feed->machine.attention, courier->receiver),
-                        problems->list, problems->count, now, &due))
+                        problems->list, problems->count, now, &due)) {
             send_due(n, courier, receiver, view, problems, &due);
-        else
-            wait_until(n, due.next_wall_ms);
+            continue;
+        }
+        wait_until(n, due.next_wall_ms);
+        wait_until(n, send_moves(n, courier, receiver, view, due.number));
     }
     free(items);
 }

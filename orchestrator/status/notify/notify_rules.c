@@ -28,6 +28,15 @@ bool notify_is_open(const Ephor__Receiver *receiver, struct notify_time now)
     return opening(receiver, now) <= now.wall_ms;
 }
 
+int64_t notify_allowed_ms(const Ephor__Receiver *receiver, const struct notified_receiver *record,
+                          struct notify_time now)
+{
+    int64_t free_ms =
+        record == NULL ? 0 : past(record->last_wall_ms, now.wall_ms) + receiver->group_wait_ms;
+    int64_t open_ms = opening(receiver, now);
+    return free_ms > open_ms ? free_ms : open_ms;
+}
+
 /* ---------------------------------------------------------------- one problem */
 
 static bool is_among(const uint32_t *numbers, size_t count, int32_t number)
@@ -46,7 +55,7 @@ static bool is_among(const uint32_t *numbers, size_t count, int32_t number)
 }
 
 /* Rule 8. What is about no service and no node is for everybody. */
-static bool is_selected(const Ephor__Receiver *r, const struct notify_problem *problem)
+bool notify_is_selected(const Ephor__Receiver *r, const struct notify_problem *problem)
 {
     return r->n_select == 0 || (problem->service == NONE && problem->node == NONE) ||
            is_among(r->services, r->n_services, problem->service) ||
@@ -97,7 +106,7 @@ static enum news judge(const Ephor__Receiver *receiver, const struct notified_pr
         return told == NULL ? NEWS_NONE : NEWS_OVER;
     }
     if (is_quiet(receiver, problem) || knows_cause(receiver, problem) || is_unasked(problem) ||
-        !is_bad_enough(receiver, problem->state) || !is_selected(receiver, problem))
+        !is_bad_enough(receiver, problem->state) || !notify_is_selected(receiver, problem))
         return NEWS_NONE;
     if (told == NULL) {
         *due_ms = past(problem->since_wall_ms, now_ms) + receiver->after_ms;
@@ -305,11 +314,9 @@ bool notify_next(const Ephor__Receiver *receiver, const struct notified_receiver
     bool is_due_now = find_news(&look) || find_ends(&look) || find_reminder(&look);
     if (!is_due_now)
         return false;
-    int64_t free_ms =
-        record == NULL ? 0 : past(record->last_wall_ms, now.wall_ms) + receiver->group_wait_ms;
-    int64_t open_ms = opening(receiver, now);
-    if (free_ms > now.wall_ms || open_ms > now.wall_ms) { /* rules 3 and 7 */
-        due->next_wall_ms = free_ms > open_ms ? free_ms : open_ms;
+    int64_t allowed_ms = notify_allowed_ms(receiver, record, now);
+    if (allowed_ms > now.wall_ms) {
+        due->next_wall_ms = allowed_ms;
         return false;
     }
     qsort_r(due->items, due->count, sizeof(due->items[0]), by_state, (void *)(uintptr_t)problems);
@@ -326,7 +333,7 @@ static const char *why_not(const Ephor__Receiver *receiver, const struct notify_
 {
     static const char *const quiet[] = {"", "it is acknowledged", "it is in downtime",
                                         "it is in maintenance"};
-    if (!is_selected(receiver, problem))
+    if (!notify_is_selected(receiver, problem))
         return "it receives notifications about other objects";
     if (!is_bad_enough(receiver, problem->state))
         return "it receives critical problems only";

@@ -58,6 +58,13 @@ bool notify_next(const Ephor__Receiver *receiver, const struct notified_receiver
                  const struct notify_problem *problems, uint32_t count, struct notify_time now,
                  struct notify_due *due);
 
+/* Rules 3 and 7: the earliest time for its next message. */
+int64_t notify_allowed_ms(const Ephor__Receiver *receiver, const struct notified_receiver *record,
+                          struct notify_time now);
+
+/* Rule 8, as far as `select` goes. */
+bool notify_is_selected(const Ephor__Receiver *receiver, const struct notify_problem *problem);
+
 /* Do its hours allow a message now? */
 bool notify_is_open(const Ephor__Receiver *receiver, struct notify_time now);
 

@@ -26,6 +26,7 @@ void feed_close(struct feed *feed)
         ephor__feed_state__free_unpacked(feed->state, NULL);
     machine_close(&feed->machine);
     counts_close(&feed->counts);
+    moves_close(&feed->moves);
     feed_lose_channels(feed);
     observed_close(feed->results);
     archive_free(feed->archive);
@@ -131,6 +132,7 @@ static void take_fact(struct feed *feed, const Ephor__FeedFact *m, struct shared
     archive_take_fact(feed->archive, core, feed->effects, is_new ? wall_ms : 0, now_wall_ms());
     if (adopted)
         counts_adopt(&feed->counts, core);
+    moves_note(&feed->moves, core, feed->effects, m->index, wall_ms);
     if (fact != NULL) {
         counts_fact(&feed->counts, fact, core, is_new);
         ephor__fact__free_unpacked(fact, NULL);

@@ -7,6 +7,7 @@
 #include "orchestrator/machine/machine.h"
 #include "orchestrator/status/view/counts.h"
 #include "orchestrator/status/view/lines.h"
+#include "orchestrator/status/view/moves.h"
 #include "orchestrator/status/view/observed.h"
 
 enum {
@@ -57,6 +58,7 @@ struct feed {
     struct effects *effects;
     struct lines *lines;
     struct counts counts;
+    struct moves moves;
     bool is_linked;              /* to the quorum process */
     bool is_fed;                 /* its snapshot came */
     char trouble[ERR_TEXT_SIZE]; /* why the feed cannot be followed; "" if it can */
