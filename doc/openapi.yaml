@@ -498,6 +498,7 @@ components:
         state: {$ref: '#/components/schemas/State'}
         transport: {enum: [ssh, local, none]}
         reachable: {type: [boolean, 'null']}
+        logins: {type: array, description: 'SSH logins of the controllers that have tried', items: {type: object, required: [controller, error], properties: {controller: {type: string}, error: {type: [string, 'null']}}}}
         channel: {type: string}
         rtt_us: {type: integer}
         fence: {type: string}

@@ -4,6 +4,7 @@ libsupervisor_a_SOURCES = \
 	orchestrator/supervisor/children.c \
 	orchestrator/supervisor/secrets.c orchestrator/supervisor/secrets.h \
 	orchestrator/supervisor/secrets_http.c \
+	orchestrator/supervisor/key_watch.c \
 	orchestrator/supervisor/listeners.c \
 	orchestrator/supervisor/offer.c \
 	orchestrator/supervisor/programs.c \

@@ -89,6 +89,7 @@ static void on_retry(void *data)
                                 .key_size = identity->key_size,
                                 .known_hosts = (const char *)identity->known_hosts,
                                 .known_hosts_size = identity->known_hosts_size,
+                                .host_key = node->host_key,
                                 .timeout_ms = node->connect_timeout_ms};
     node->phase = NODE_CONNECTING;
     node->ssh = ssh_connect(node->actor->loop, &params, &ops, node);
@@ -112,7 +113,20 @@ static void free_node(struct actor_node *node)
     timer_free(node->retry);
     timer_free(node->beat);
     free(node->held);
+    free(node->host_key);
     free(node);
+}
+
+/* An open session stays; a node that is waiting tries the new key at once. */
+static void adopt_host_key(struct actor_node *node, const char *key)
+{
+    if (strcmp(node->host_key == NULL ? "" : node->host_key, key) == 0)
+        return;
+    free(node->host_key);
+    node->host_key = strdup(key);
+    PRE(node->host_key != NULL);
+    if (node->phase == NODE_WAITING)
+        timer_start(node->retry, 0, 0);
 }
 
 static void add_node(struct actor *actor, const Ephor__Node *policy, uint32_t number)
@@ -135,6 +149,7 @@ static void add_node(struct actor *actor, const Ephor__Node *policy, uint32_t nu
     node->retry = timer_new(actor->loop, on_retry, node);
     node->beat = timer_new(actor->loop, on_beat, node);
     PRE(node->retry != NULL && node->beat != NULL);
+    adopt_host_key(node, policy->host_key);
     timer_start(node->retry, 0, 0);
 }
 
@@ -161,6 +176,7 @@ void nodes_adopt(struct actor *actor, const Ephor__Policy *policy)
             node->is_listed = true;
             node->number = (uint32_t)i;
             node->connect_timeout_ms = policy->nodes[i]->connect_timeout_ms;
+            adopt_host_key(node, policy->nodes[i]->host_key);
             node->told = REACH_UNTOLD; /* the new policy's state is told anew */
             if (node->phase >= NODE_WARM)
                 node_report_up(node);

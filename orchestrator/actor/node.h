@@ -45,6 +45,7 @@ struct actor_node {
     char name[NAME_SIZE];
     uint32_t number; /* in the policy */
     char address[256], user[64];
+    char *host_key; /* of the policy; NULL: none */
     uint16_t port;
     bool is_local;
     int64_t connect_timeout_ms;

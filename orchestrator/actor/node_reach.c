@@ -48,8 +48,9 @@ void node_send_status(struct actor_node *node)
     link_send(node->actor->status, &m, -1);
 }
 
-/* Say it once; the leader says it again when the words change (but not several times a second), or
- * when the node was booted: what ran there does so no more. */
+/* Report it once, and again when the node was booted: what ran there does so no more. The leader
+ * also reports a changed reason, other controllers only that of a refused login; but not several
+ * times a second. */
 void node_report_reach(struct actor_node *node, bool reachable, const char *text)
 {
     int told = reachable ? REACH_TOLD_UP : REACH_TOLD_DOWN;
@@ -57,8 +58,8 @@ void node_report_reach(struct actor_node *node, bool reachable, const char *text
     char words[TEXT_SIZE];
     text_copy_words(words, sizeof(words), text);
     if ((int)node->told == told && strcmp(node->told_boot, node->boot) == 0 &&
-        (!node->actor->is_leading || strcmp(node->reported_text, words) == 0 ||
-         now_ms - node->down_since_ms < TELL_AGAIN_MS)) {
+        ((!node->actor->is_leading && node->refusal[0] == '\0') ||
+         strcmp(node->reported_text, words) == 0 || now_ms - node->down_since_ms < TELL_AGAIN_MS)) {
         node_send_status(node);
         return;
     }

@@ -98,6 +98,7 @@ static Ephor__Node *build_node(struct build *build, const struct conf_value *fro
     node->alias = borrow(conf_setting_text(&scope, "alias"));
     if (node->transport != EPHOR__TRANSPORT__SSH)
         return node;
+    node->host_key = borrow(conf_setting_text(&scope, "host_key"));
     node->user = borrow(conf_setting_text(&ssh, "user"));
     node->port = conf_setting_u32(&ssh, "port");
     node->connect_timeout_ms = conf_setting_u32(&ssh, "connect_timeout");

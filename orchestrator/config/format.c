@@ -217,6 +217,17 @@ static const char *selector_flaw(const char *text)
            "!container\", or \"*\"";
 }
 
+/* As in a .pub file; a comment may follow. */
+static const char *host_key_flaw(const char *text)
+{
+    const char *key = text + strcspn(text, " ");
+    if (text[0] == '\0' || ((text_starts_with(text, "ssh-") || text_starts_with(text, "ecdsa-")) &&
+                            text_starts_with(key + strspn(key, " "), "AAAA")))
+        return NULL;
+    return "is not a host key such as \"ssh-ed25519 AAAA...\", without a host name or fingerprint; "
+           "'ephorctl node add' fetches it";
+}
+
 const char *conf_format_flaw(enum conf_type type, const char *text)
 {
     uint32_t from, to;
@@ -226,6 +237,8 @@ const char *conf_format_flaw(enum conf_type type, const char *text)
         return selector_flaw(text);
     if (type == CONF_TYPE_LABEL && !conf_label_is_value(text))
         return "is not the value of a label: at most 63 letters, digits and any of -_.:/@+";
+    if (type == CONF_TYPE_HOST_KEY)
+        return host_key_flaw(text);
     if (type == CONF_TYPE_ADDRESS)
         return address_flaw(text);
     if (type == CONF_TYPE_USER)

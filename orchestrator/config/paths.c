@@ -94,8 +94,10 @@ static const char *hosts_flaw(const char *path, char text[256])
     int known = stat(path, &status);
     if (known == 0 ? S_ISREG(status.st_mode) : errno == EACCES)
         return NULL;
-    text_format(text, 256, "%s; make it with: ssh-keyscan NODE >> FILE, and compare the keys",
-                known == 0 ? "is not a file" : strerror(errno));
+    text_format(
+        text, 256,
+        "%s; run 'ephorctl node add NODE', or: ssh-keyscan NODE >> FILE, and compare the keys",
+        known == 0 ? "is not a file" : strerror(errno));
     return text;
 }
 
@@ -132,9 +134,11 @@ static void check_keys(struct conf_issues *issues, struct conf_doc *doc)
             continue;
         if (has_key || !is_key_seen)
             check_path(issues, &scope, node, "key", key_flaw);
+        is_key_seen = is_key_seen || !has_key;
+        if (conf_value_child(node, "host_key") != NULL)
+            continue;
         if (has_hosts || !are_hosts_seen)
             check_path(issues, &scope, node, "known_hosts", hosts_flaw);
-        is_key_seen = is_key_seen || !has_key;
         are_hosts_seen = are_hosts_seen || !has_hosts;
     }
 }

@@ -31,6 +31,7 @@ enum {
     LABELS_MAX = 32,
     SELECTORS_MAX = 100,
     DISKS_MAX = 32,
+    HOST_KEY_MAX = 4000, /* RSA with 16,384 bits has 2,800 */
     PROCESS_MAX = 15
 };
 
@@ -210,6 +211,9 @@ const struct conf_row conf_rows[] = {
            .help = "auto: nft, if installed on the node, blocks each address when its lease "
                    "expires, to the millisecond. none: nft is not used."),
     GROUP("nodes.*.ssh", .like = "ssh", .help = "Settings of ssh that differ for this node."),
+    TEXT("nodes.*.host_key", HOST_KEY, HOST_KEY_MAX, .fallback = "\"\"",
+         .help = "SSH host key of the node, which all controllers accept in addition to "
+                 "ssh.known_hosts. ephorctl node add writes it."),
     ARRAY("nodes.*.checks", NAME, ENTRIES_MAX, .fallback = "[]",
           .help = "Checks of the node, with scope node."),
     ARRAY("nodes.*.parents", NAME, PARENTS_MAX, .fallback = "[]",

@@ -205,11 +205,7 @@ static enum diagnosis_kind kind_of_ssh(const struct core *core, int32_t node,
 {
     uint32_t down = g->ssh_down & ~cut_off_seats(core);
     *seat = survey_only(down);
-    if (down == 0 || !survey_has_member(core, node))
-        return DIAGNOSIS_NONE;
-    if (g->ssh_up != 0 && *seat == 0)
-        return DIAGNOSIS_NETWORK;
-    return g->ssh_up != 0 ? DIAGNOSIS_PATH : DIAGNOSIS_WRONG;
+    return down == 0 || !survey_has_member(core, node) ? DIAGNOSIS_NONE : DIAGNOSIS_SSH;
 }
 
 void core_diagnose_node(const struct core *core, int32_t i, struct diagnosis *diagnosis)
@@ -218,6 +214,8 @@ void core_diagnose_node(const struct core *core, int32_t i, struct diagnosis *di
     struct ground g = ground_of(core, i);
     struct concern concern = {.check = NONE, .node = i, .cause = CAUSE_SILENT};
     *diagnosis = (struct diagnosis){.kind = kind_of_ground(core, i, &g, &concern.seat)};
+    if (diagnosis->kind == DIAGNOSIS_NONE && node->state == STATE_UNKNOWN) /* checks over SSH */
+        diagnosis->kind = kind_of_ssh(core, i, &g, &concern.seat);
     if (diagnosis->kind == DIAGNOSIS_NONE && node->state != STATE_OK &&
         tally_worst(core, node->checks) != NONE) {
         core_diagnose_check(core, tally_worst(core, node->checks), diagnosis);
@@ -228,11 +226,7 @@ void core_diagnose_node(const struct core *core, int32_t i, struct diagnosis *di
     if (diagnosis->kind == DIAGNOSIS_NONE)
         return;
     write_ground(core, &g, diagnosis->evidence);
-    if (diagnosis->kind == DIAGNOSIS_WRONG)
-        text_format(diagnosis->next, DIAGNOSIS_SIZE, "check sshd on %s and the SSH key: %s",
-                    node->name, node->reach_text);
-    else
-        diagnose_write_next(core, diagnosis->kind, &concern, diagnosis->next);
+    diagnose_write_next(core, diagnosis->kind, &concern, diagnosis->next);
 }
 
 /* ---------------------------------------------------------------- a check */

@@ -26,7 +26,7 @@
  *   lost from all                                                           as for its checks
  *   all lost from one controller                                            path from one
  * controller all lost from several, or some of its checks lost from everywhere       node's network
- *   else that of its worst check; then: its checks answer, but no SSH       service wrong
+ *   else that of its worst check; then: its checks answer, but no SSH       no SSH
  * a member
  *   its node is dead, or a parent failed                                    that
  *   else that of its worst check

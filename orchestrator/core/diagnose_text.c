@@ -220,6 +220,12 @@ void diagnose_write_next(const struct core *core, enum diagnosis_kind kind,
         diagnose_add(next, "%s is healthy: on %s, try 'ip route get %s' and 'mtr %s'", where, who,
                      address, address);
         break;
+    case DIAGNOSIS_SSH:
+        diagnose_add(next,
+                     "on %s, run 'ephorctl node add %s': it verifies the host key, tests the login "
+                     "and names what is missing",
+                     concern->seat == 0 ? "one of these controllers" : who, where);
+        break;
     case DIAGNOSIS_CUT_OFF:
         diagnose_add(next,
                      "on %s, check 'ip -s link', 'systemctl status ephor' and 'ephorctl status'; "

@@ -111,6 +111,7 @@ static void take_node(struct policy_settings *s, const struct policy_objects *ob
                                                           : "none");
     add_text(s, "guard", node->unguarded ? "none" : "auto");
     if (has_ssh) {
+        add_text(s, "host_key", node->host_key);
         add_text(s, "ssh.user", node->user);
         add_number(s, "ssh.port", node->port);
         add_duration(s, "ssh.connect_timeout", node->connect_timeout_ms);

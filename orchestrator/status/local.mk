@@ -18,6 +18,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/view/counts.c orchestrator/status/view/counts.h \
 	orchestrator/status/view/feed.c orchestrator/status/view/feed.h \
 	orchestrator/status/view/moves.c orchestrator/status/view/moves.h \
+	orchestrator/status/view/ssh_errors.c orchestrator/status/view/ssh_errors.h \
 	orchestrator/status/notify/notify_moves.c orchestrator/status/notify/notify_moves.h \
 	orchestrator/status/api/form.c orchestrator/status/api/form.h \
 	orchestrator/status/api/get_api.c \

@@ -473,11 +473,10 @@ void children_setup(struct supervisor *s)
         send_setup(&s->children[i]);
 }
 
-void children_certify(struct supervisor *s)
+void children_setup_role(struct supervisor *s, Ephor__Role role)
 {
     for (uint32_t i = 0; i < s->child_count; i++)
-        if (s->children[i].role == EPHOR__ROLE__QUORUM ||
-            s->children[i].role == EPHOR__ROLE__STATUS)
+        if (s->children[i].role == role)
             send_setup(&s->children[i]);
 }
 

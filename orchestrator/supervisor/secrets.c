@@ -58,7 +58,8 @@ static Ephor__SshIdentity *read_identity(const struct conf_ssh *from)
     PRE(id != NULL);
     ephor__ssh_identity__init(id);
     id->key.data = secrets_read_file(from->key_path, &id->key.len);
-    id->known_hosts.data = secrets_read_file(from->known_hosts_path, &id->known_hosts.len);
+    if (access(from->known_hosts_path, F_OK) == 0) /* not needed if all nodes have a host_key */
+        id->known_hosts.data = secrets_read_file(from->known_hosts_path, &id->known_hosts.len);
     return id;
 }
 

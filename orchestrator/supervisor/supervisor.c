@@ -178,7 +178,8 @@ static void reload_cluster(struct supervisor *s)
 static void reload_certificates(struct supervisor *s)
 {
     reload_cluster(s);
-    children_certify(s);
+    children_setup_role(s, EPHOR__ROLE__QUORUM);
+    children_setup_role(s, EPHOR__ROLE__STATUS);
 }
 
 /* The file cannot be used; certificates may be new all the same. */
@@ -211,6 +212,7 @@ static void adopt_file(struct supervisor *s, struct conf *fresh, const Ephor__Po
     s->is_reload_open = true;
     note_reload(s, true, "read; waiting for its adoption");
     reload_cluster(s);
+    s->key_stamp = key_watch_stamp(conf_local(fresh));
     children_setup(s);
     offer_send(s, s->conf, true, apply);
 }
@@ -343,6 +345,7 @@ static void on_watch(void *data)
     if (!s->is_stopping) {
         children_watch(s);
         offer_compare(s);
+        key_watch_compare(s);
     }
     memory_tidy(&s->memory);
 }
@@ -487,6 +490,7 @@ static void run_loop(struct supervisor *s)
     timer_start(s->watch, WATCH_MS, WATCH_MS);
     if (s->notify.watchdog_ms > 0)
         timer_start(watchdog, 0, s->notify.watchdog_ms);
+    s->key_stamp = key_watch_stamp(conf_local(s->conf));
     children_init(s);
     children_start(s);
     loop_run(s->loop);

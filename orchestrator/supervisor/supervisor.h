@@ -86,6 +86,7 @@ struct supervisor {
     int64_t last_reload_wall_ms;
     char file_trouble[ERR_TEXT_SIZE]; /* why the file on disk cannot be used now; "": it can */
     int64_t compare_ms;               /* when it is read next */
+    uint64_t key_stamp;               /* of the SSH files that the actor has */
     int status;
     struct memory memory;
 };
@@ -109,8 +110,8 @@ void supervisor_on_change(struct supervisor *supervisor);
 void children_init(struct supervisor *supervisor);
 void children_start(struct supervisor *supervisor);
 bool children_need_root(const struct supervisor *supervisor, const struct conf *fresh);
-void children_setup(struct supervisor *supervisor);   /* after a reload: Setup anew */
-void children_certify(struct supervisor *supervisor); /* only the certificates */
+void children_setup(struct supervisor *supervisor); /* after a reload: Setup anew */
+void children_setup_role(struct supervisor *supervisor, Ephor__Role role);
 void children_reap(struct supervisor *supervisor);
 void children_watch(struct supervisor *supervisor); /* end those that hang */
 void children_stop(struct supervisor *supervisor);
@@ -119,6 +120,10 @@ bool children_are_gone(const struct supervisor *supervisor);
 void children_close(struct supervisor *supervisor);
 void children_report(struct supervisor *supervisor, Ephor__Role role, const Ephor__Message *m,
                      int fd); /* -1: none */
+
+/* key_watch.c */
+uint64_t key_watch_stamp(const struct conf_local *local); /* changes with any of the SSH files */
+void key_watch_compare(struct supervisor *supervisor);
 
 /* programs.c */
 int programs_open(struct supervisor *supervisor, struct errbuf *e);

@@ -25,6 +25,7 @@ static void ssh_destroy(struct ssh *ssh)
     explicit_bzero(ssh->key, ssh->key_size);
     free(ssh->key);
     free(ssh->known_hosts);
+    free(ssh->shown_key);
     known_hosts_free(ssh->known_keys);
     buf_close(&ssh->memory.hello);
     free(ssh);
@@ -98,6 +99,7 @@ static void handshake(struct ssh *ssh)
     ssh->takes_short_commands = server != NULL && strstr(server, "dropbear") != NULL;
     buf_close(&ssh->memory.hello);
     ssh->memory.hello.size_max = 0;
+    ssh->shown_key = ssh_hosts_describe(ssh->session, ssh->known_keys);
     if (ssh_hosts_check(ssh->session, ssh->known_keys, &e) != ERR_OK) {
         fail(ssh, ERR_DENIED, e.text);
         return;
@@ -116,8 +118,8 @@ static void authenticate(struct ssh *ssh)
         if (ssh_key_check(ssh->key, &e) != ERR_OK)
             err_wrap(&e, "user %s cannot log in", ssh->user);
         else
-            err_set(&e, ERR_DENIED,
-                    "user %s cannot log in: %s (is the key in its authorized_keys?)", ssh->user,
+            err_set(&e, ERR_DENIED, /* the advice first: what is too long is cut at the end */
+                    "user %s cannot log in (is the key in its authorized_keys?): %s", ssh->user,
                     ssh_last_error(ssh));
         fail(ssh, ERR_DENIED, e.text);
         return;
@@ -259,14 +261,17 @@ struct ssh *ssh_connect(struct loop *loop, const struct ssh_params *params,
     text_copy(ssh->host, sizeof(ssh->host), params->host);
     text_copy(ssh->user, sizeof(ssh->user), params->user);
     ssh->key = calloc(1, params->key_size + 1);
-    ssh->known_hosts = calloc(1, params->known_hosts_size + 1);
+    const char *host_key = params->host_key == NULL ? "" : params->host_key;
+    size_t line_size = sizeof("\n* ") + strlen(host_key); /* one more line, for any host */
+    ssh->known_hosts = calloc(1, params->known_hosts_size + line_size);
     ssh->deadline = timer_new(loop, on_deadline, ssh);
     ssh->kick = timer_new(loop, pump, ssh);
     PRE(ssh->key != NULL && ssh->known_hosts != NULL && ssh->deadline != NULL && ssh->kick != NULL);
     memcpy(ssh->key, params->key, params->key_size);
     ssh->key_size = params->key_size;
     memcpy(ssh->known_hosts, params->known_hosts, params->known_hosts_size);
-    ssh->known_hosts_size = params->known_hosts_size;
+    text_format(ssh->known_hosts + params->known_hosts_size, line_size, "\n* %s", host_key);
+    ssh->known_hosts_size = params->known_hosts_size + line_size - 1;
     timer_start(ssh->deadline, params->timeout_ms, 0);
     ssh->search =
         address_search_start(loop, ssh->host, ssh->port, ADDRESS_FOR_TCP, on_address, ssh);
@@ -282,6 +287,11 @@ bool ssh_takes_short_commands(const struct ssh *ssh)
 void ssh_set_short_commands(struct ssh *ssh)
 {
     ssh->takes_short_commands = true;
+}
+
+const struct ssh_host_key *ssh_host_key(const struct ssh *ssh)
+{
+    return ssh->shown_key;
 }
 
 bool ssh_is_ready(const struct ssh *ssh)

@@ -28,7 +28,8 @@ struct ssh_params {   /* borrowed during ssh_connect */
     size_t key_size;
     const char *known_hosts; /* content of a known_hosts file */
     size_t known_hosts_size;
-    int64_t timeout_ms; /* until on_ready */
+    const char *host_key; /* "TYPE BASE64", accepted in addition; NULL or "": none */
+    int64_t timeout_ms;   /* until on_ready */
 };
 
 struct ssh_ops {
@@ -42,6 +43,15 @@ struct ssh_ops {
 struct ssh *ssh_connect(struct loop *loop, const struct ssh_params *params,
                         const struct ssh_ops *ops, void *data);
 bool ssh_is_ready(const struct ssh *ssh);
+
+/* The host key that the server has shown; NULL: none so far. Borrowed until ssh_free. */
+struct ssh_host_key {
+    char fingerprint[64]; /* "SHA256:..." */
+    bool is_accepted;
+    bool has_changed; /* another key of its type is known for this host */
+    char text[];      /* "TYPE BASE64" */
+};
+const struct ssh_host_key *ssh_host_key(const struct ssh *ssh);
 
 /* Does the node take commands of a few hundred bytes only? So it is with Dropbear, and with login
  * shells that read longer ones in their own way, as was found out on this session. */

@@ -4,9 +4,10 @@
 #include "orchestrator/base/text.h"
 
 #include <openssl/evp.h>
+#include <stdlib.h>
 #include <string.h>
 
-enum { METHODS_SIZE = 512, FINGERPRINT_SIZE = 64 };
+enum { METHODS_SIZE = 512, FINGERPRINT_SIZE = 64, KEY_SIZE_MAX = 2900 };
 
 static const struct kind {
     const char *name, *type, *methods;
@@ -83,6 +84,28 @@ static const char *kind_of(const char *key, size_t size)
     return NULL;
 }
 
+struct ssh_host_key *ssh_hosts_describe(LIBSSH2_SESSION *session, const struct known_key *keys)
+{
+    size_t size = 0;
+    int type;
+    const char *key = libssh2_session_hostkey(session, &size, &type);
+    if (key == NULL || size > KEY_SIZE_MAX || kind_of(key, size) == NULL)
+        return NULL;
+    size_t type_size = (unsigned char)key[3];
+    struct ssh_host_key *shown = calloc(1, sizeof(*shown) + type_size + size / 3 * 4 + 6);
+    if (shown == NULL)
+        return NULL;
+    enum known_verdict verdict = known_hosts_check(keys, key, size);
+    shown->is_accepted = verdict == KNOWN_KEY;
+    shown->has_changed = verdict == KNOWN_CHANGED;
+    fingerprint(key, size, shown->fingerprint);
+    memcpy(shown->text, key + 4, type_size);
+    shown->text[type_size] = ' ';
+    EVP_EncodeBlock((unsigned char *)shown->text + type_size + 1, (const unsigned char *)key,
+                    (int)size);
+    return shown;
+}
+
 /* Fingerprint and advice have to fit where the state keeps why a node is unreachable. */
 int ssh_hosts_check(LIBSSH2_SESSION *session, const struct known_key *keys, struct errbuf *e)
 {
@@ -102,8 +125,7 @@ int ssh_hosts_check(LIBSSH2_SESSION *session, const struct known_key *keys, stru
                        print);
     case KNOWN_CHANGED:
         return err_set(e, ERR_DENIED,
-                       "host key changed to %s %s; verify it, then correct known_hosts", kind,
-                       print);
+                       "host key changed to %s %s; verify it: ephorctl node add NODE", kind, print);
     case KNOWN_AUTHORITY:
         return err_set(e, ERR_DENIED,
                        "@cert-authority is not supported: add the host key %s %s to known_hosts",
@@ -112,6 +134,6 @@ int ssh_hosts_check(LIBSSH2_SESSION *session, const struct known_key *keys, stru
     case KNOWN_NOT:
         break;
     }
-    return err_set(e, ERR_DENIED, "not in known_hosts: %s %s; verify it, then add it (ssh-keyscan)",
+    return err_set(e, ERR_DENIED, "not in known_hosts: %s %s; verify it: ephorctl node add NODE",
                    kind, print);
 }

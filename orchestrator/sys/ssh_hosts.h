@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/err.h"
 #include "orchestrator/sys/known_hosts.h"
+#include "orchestrator/sys/ssh.h"
 
 #include <libssh2.h>
 
@@ -12,5 +13,8 @@ void ssh_hosts_prefer(LIBSSH2_SESSION *session, const struct known_key *keys);
 
 /* After it: ERR_OK, or ERR_DENIED with what is wrong and what to do. */
 int ssh_hosts_check(LIBSSH2_SESSION *session, const struct known_key *keys, struct errbuf *e);
+
+/* Likewise after it: the server's key, on the heap. NULL: there is none, or no memory. */
+struct ssh_host_key *ssh_hosts_describe(LIBSSH2_SESSION *session, const struct known_key *keys);
 
 #endif

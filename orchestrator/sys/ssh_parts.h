@@ -50,6 +50,7 @@ struct ssh {
     char *known_hosts;
     size_t known_hosts_size;
     struct known_key *known_keys; /* of this host */
+    struct ssh_host_key *shown_key;
     enum ssh_phase phase;
     int fd;
     struct watch *watch;

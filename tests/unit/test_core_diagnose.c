@@ -242,11 +242,12 @@ START_TEST(only_ssh_is_missing)
 {
     for (uint32_t seat = 1; seat <= SEATS; seat++)
         bench_reach_from(&b, seat, "n1", false);
-    ASSERT_NODE(0, WRONG, "no SSH");
-    ck_assert_ptr_nonnull(strstr(d.next, "sshd on n1"));
+    ASSERT_NODE(0, SSH, "no SSH");
+    ck_assert_ptr_nonnull(strstr(d.next, "node add n1"));
     bench_reach_from(&b, 1, "n1", true);
     bench_reach_from(&b, 2, "n1", true);
-    ASSERT_NODE(0, PATH, "SSH works from c1 and c2");
+    ASSERT_NODE(0, SSH, "SSH works from c1 and c2"); /* its checks from c3 get answers */
+    ck_assert_ptr_nonnull(strstr(d.next, "on c3"));
     core_member(b.core, 0)->node = core_member(b.core, 4)->node = 1;
     stale_link(b.core);
     ASSERT_NODE(0, NONE, ""); /* a switch: nobody works on it */

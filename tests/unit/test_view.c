@@ -230,7 +230,8 @@ START_TEST(the_status_has_exactly_these_keys)
         {"nodes",
          "name address state transport reachable channel rtt_us fence fence_text fenceable "
          "maintenance maintenance_author "
-         "maintenance_reason maintenance_until frozen diagnosis acknowledged downtime attention "
+         "maintenance_reason maintenance_until frozen logins diagnosis acknowledged downtime "
+         "attention "
          "parents "
          "holding"},
         {"checks", "id name scope state observed output reason perfdata duration_ms attempt runs "

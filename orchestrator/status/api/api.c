@@ -297,7 +297,8 @@ static void write_node(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_text(w, "maintenance_reason", node->maintenance_reason);
     write_end(w, "maintenance_until", view, node->maintenance_until_ms);
     jsonw_text(w, "frozen", node->frozen);
-    core_diagnose_node(view->core, i, &diagnosis);
+    api_write_logins(w, view, i);
+    view_diagnose_node(view, i, &diagnosis);
     write_diagnosis(w, &diagnosis);
     attention_write(w, view, node->name);
     jsonw_array(w, "parents");

@@ -41,6 +41,9 @@ bool api_journal(const struct view *view, uint32_t count, const char *object, st
  * their timelines. False: there is none, and nothing was written. */
 bool api_incidents(const struct view *view, uint64_t number, struct buf *out);
 
+/* "logins" of a node: those of the controllers that have tried. */
+void api_write_logins(struct jsonw *w, const struct view *view, int32_t node);
+
 /* A moment by the wall clock; null where there is none. */
 void api_write_time(struct jsonw *w, const char *key, int64_t wall_ms);
 

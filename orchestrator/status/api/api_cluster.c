@@ -153,6 +153,21 @@ static void write_log(struct jsonw *w, const Ephor__FeedState *state)
     jsonw_object_end(w);
 }
 
+void api_write_logins(struct jsonw *w, const struct view *view, int32_t node)
+{
+    jsonw_array(w, "logins");
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const char *error = view_ssh_error(view, node, seat);
+        if (error == NULL && core_node(view->core, node)->reach_by[seat - 1] != REACH_UP)
+            continue;
+        jsonw_object(w, NULL);
+        jsonw_text(w, "controller", view->core->controllers[seat - 1].name);
+        jsonw_text(w, "error", error);
+        jsonw_object_end(w);
+    }
+    jsonw_array_end(w);
+}
+
 void api_cluster(const struct view *view, struct buf *out)
 {
     const struct feed *feed = view->feed;

@@ -290,7 +290,7 @@ static void node_facts(struct page *p, int32_t i)
     page_fact_end(p);
     graph_uptimes(p, ARCHIVE_NODE, i);
     page_facts_end(p);
-    core_diagnose_node(p->view->core, i, &diagnosis);
+    view_diagnose_node(p->view, i, &diagnosis);
     say_next(p, &diagnosis);
 }
 

@@ -27,6 +27,7 @@ void feed_close(struct feed *feed)
     machine_close(&feed->machine);
     counts_close(&feed->counts);
     moves_close(&feed->moves);
+    ssh_errors_close(&feed->ssh_errors);
     feed_lose_channels(feed);
     observed_close(feed->results);
     archive_free(feed->archive);
@@ -133,6 +134,8 @@ static void take_fact(struct feed *feed, const Ephor__FeedFact *m, struct shared
     if (adopted)
         counts_adopt(&feed->counts, core);
     moves_note(&feed->moves, core, feed->effects, m->index, wall_ms);
+    if (fact != NULL && fact->body_case == EPHOR__FACT__BODY_REACH)
+        ssh_errors_note(&feed->ssh_errors, fact->reach);
     if (fact != NULL) {
         counts_fact(&feed->counts, fact, core, is_new);
         ephor__fact__free_unpacked(fact, NULL);

@@ -9,6 +9,7 @@
 #include "orchestrator/status/view/lines.h"
 #include "orchestrator/status/view/moves.h"
 #include "orchestrator/status/view/observed.h"
+#include "orchestrator/status/view/ssh_errors.h"
 
 enum {
     PROCESSES_MAX = 16,
@@ -59,6 +60,7 @@ struct feed {
     struct lines *lines;
     struct counts counts;
     struct moves moves;
+    struct ssh_errors ssh_errors;
     bool is_linked;              /* to the quorum process */
     bool is_fed;                 /* its snapshot came */
     char trouble[ERR_TEXT_SIZE]; /* why the feed cannot be followed; "" if it can */

@@ -335,11 +335,14 @@ static void find_node_problems(struct view *view)
         char text[LINE_SIZE];
         if (node->state != STATE_OK && is_only_counted(view, (enum state)node->state))
             continue;
-        core_diagnose_node(view->core, i, &d);
+        view_diagnose_node(view, i, &d);
         if (node->state != STATE_OK)
             *note_checks(view, add_problem(view, (enum state)node->state, node->name, "%s",
                                            view_node_text(view->core, i, text))) = d;
-        if (node->reach == REACH_DOWN && survey_has_member(view->core, i))
+        if (d.kind == DIAGNOSIS_SSH)
+            *add_problem(view, STATE_WARNING, node->name, "unreachable over SSH %s", d.evidence) =
+                d;
+        else if (node->reach == REACH_DOWN && survey_has_member(view->core, i))
             *add_problem(view, STATE_WARNING, node->name, "unreachable over SSH: %s",
                          node->reach_text) = d;
         else if (node->state == STATE_OK && d.kind != DIAGNOSIS_NONE)

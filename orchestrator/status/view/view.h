@@ -64,6 +64,15 @@ uint32_t view_vip_holders(const struct view *view, const struct vip *vip, char t
 /* What the core says of a controller; of this one also what only it knows: its disk. */
 void view_diagnose_controller(const struct view *view, uint32_t seat, struct diagnosis *diagnosis);
 
+/* What the core says of a node, with the reasons for which logins fail. */
+void view_diagnose_node(const struct view *view, int32_t node, struct diagnosis *diagnosis);
+
+/* Why a controller cannot log in to a node; NULL: it can, or has not tried. */
+const char *view_ssh_error(const struct view *view, int32_t node, uint32_t seat);
+
+/* "from c2 and c3: REASON; from c1: REASON", for all controllers that cannot. */
+const char *view_ssh_errors(const struct view *view, int32_t node, char text[DIAGNOSIS_SIZE]);
+
 /* Does another machine than its holder answer for the address, or have it? */
 void view_diagnose_vip(const struct view *view, int32_t vip, struct diagnosis *diagnosis);
 

@@ -1,5 +1,7 @@
 /* What is wrong with a thing: what the core says, and what only this controller knows. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/controllers.h"
+#include "orchestrator/core/diagnose_text.h"
 #include "orchestrator/status/view/view.h"
 #include "orchestrator/sys/pki.h"
 
@@ -64,6 +66,46 @@ void view_diagnose_controller(const struct view *view, uint32_t seat, struct dia
         diagnose_link(view, name, diagnosis);
     if (is_own && !feed->is_storage_ok)
         *diagnosis = view_diagnose_disk(view);
+}
+
+const char *view_ssh_error(const struct view *view, int32_t i, uint32_t seat)
+{
+    const struct node *node = core_node(view->core, i);
+    if (node->reach_by[seat - 1] != REACH_DOWN || !survey_counts(view->core, seat))
+        return NULL;
+    const char *text = ssh_errors_find(&view->feed->ssh_errors, node->name, seat);
+    if (text != NULL)
+        return text;
+    return seat == view->core->leader ? node->reach_text
+                                      : "'ephorctl nodes' there shows the reason";
+}
+
+const char *view_ssh_errors(const struct view *view, int32_t node, char text[DIAGNOSIS_SIZE])
+{
+    uint32_t written = 0;
+    text[0] = '\0';
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const char *error = view_ssh_error(view, node, seat);
+        uint32_t alike = 0;
+        if (error == NULL || (written & SEAT_BIT(seat)) != 0)
+            continue;
+        for (uint32_t other = seat; other <= CONTROLLERS_MAX; other++) {
+            const char *its = view_ssh_error(view, node, other);
+            alike |= its != NULL && strcmp(its, error) == 0 ? SEAT_BIT(other) : 0;
+        }
+        diagnose_add(text, "%sfrom ", written == 0 ? "" : "; ");
+        diagnose_add_seats(view->core, alike, text);
+        diagnose_add(text, ": %s", error);
+        written |= alike;
+    }
+    return text;
+}
+
+void view_diagnose_node(const struct view *view, int32_t node, struct diagnosis *diagnosis)
+{
+    core_diagnose_node(view->core, node, diagnosis);
+    if (diagnosis->kind == DIAGNOSIS_SSH)
+        view_ssh_errors(view, node, diagnosis->evidence);
 }
 
 static bool holds(const struct view *view, int32_t node, const char *address)
