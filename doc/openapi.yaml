@@ -549,7 +549,7 @@ components:
           type: object
           required: [name, leader, term, leading, rules, policy_index, policy_digest, paused, pauses, calm, storage_ok, at]
           properties: {name: {type: [string, 'null']}, leader: {type: [string, 'null']}, term: {type: integer}, leading: {type: boolean}, quorum: {type: [object, 'null'], required: [voters, reached, needed, leaderless_since], properties: {voters: {type: integer}, reached: {type: integer, description: 'Including this controller'}, needed: {type: integer}, leaderless_since: {$ref: '#/components/schemas/Moment'}}, description: 'null: the voters are not known'}, paused: {type: [object, 'null']}, pauses: {type: array, items: {type: object, required: [object, author, reason, since, until]}, description: Pauses of single objects}, at: {$ref: '#/components/schemas/Moment'}}
-        controllers: {type: array, items: {type: object, required: [name, seat, there, looks, sees, trouble, frozen, file_differs, rules, diagnosis]}}
+        controllers: {type: array, items: {type: object, required: [name, seat, there, looks, sees, trouble, frozen, file_differs, rules, version, diagnosis]}}
         state: {$ref: '#/components/schemas/State'}
         headline: {type: string}
         summary: {type: object, required: [services, nodes, problems, causes], properties: {services: {type: object, description: Number in each state}, nodes: {type: object}, problems: {type: integer, description: 'Total number; the list has at most 200'}, causes: {type: array, items: {type: object, required: [cause, help, services, examples]}, description: 'Services that are not ok, grouped by the cause that their checks report'}}}

@@ -23,7 +23,9 @@ int ask_cluster_remove(const struct ctl *ctl)
                ctl->operands[1]);
     if (!ask_yes(ctl, "Remove it?"))
         return CTL_FAILED;
-    return post(ctl, "/api/v1/cluster/remove", ctl->operands[1]);
+    struct ctl patient = *ctl;
+    patient.patience_ms = ELECTION_MS; /* it may have been the leader, stopped a moment ago */
+    return post(&patient, "/api/v1/cluster/remove", ctl->operands[1]);
 }
 
 int ask_cluster_promote(const struct ctl *ctl)

@@ -1,11 +1,13 @@
 /* Calls of the API, and their errors in words and exit statuses. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/ctl.h"
+#include "orchestrator/sys/now.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum {
     CALL_MS = 15000, /* the daemon gives up after 10 s and says so */
@@ -88,7 +90,13 @@ static int call(const struct ctl *ctl, const char *path, const char *body, json_
     struct errbuf e = {.text = ""};
     json_error_t error;
     *json = NULL;
-    int err = api_call_server(&ctl->server, path, body, CALL_MS, &answer, &e);
+    int64_t until_ms = now_mono_ms() + ctl->patience_ms;
+    int err;
+    while ((err = api_call_server(&ctl->server, path, body, CALL_MS, &answer, &e)) == ERR_OK &&
+           answer.status == 503 && now_mono_ms() < until_ms) {
+        api_answer_close(&answer);
+        usleep(POLL_MS * 1000);
+    }
     if (err != ERR_OK) {
         out_error("%s", e.text);
         return ctl_exit_of(err);

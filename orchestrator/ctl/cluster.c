@@ -12,9 +12,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define ADD_SYNOPSIS                                                    \
-    "add NAME ADDRESS [--learner|--witness] [--out FILE] [--dir DIR]\n" \
-    "  ephorctl cluster add NAME --observer [--out FILE] [--dir DIR]"
+#define ADD_SYNOPSIS                                                                      \
+    "add NAME ADDRESS [--learner|--witness] [--out FILE] [--ca-key FILE|-] [--dir DIR]\n" \
+    "  ephorctl cluster add NAME --observer [--out FILE] [--ca-key FILE|-] [--dir DIR]"
 
 const char *cluster_dir(const struct ctl *ctl)
 {
@@ -213,6 +213,22 @@ static bool take_address(const struct ctl *ctl, char address[CLUSTER_ADDRESS_SIZ
     return address[0] != '\0';
 }
 
+static bool issue(const struct ctl *ctl, struct pki_pair *pair)
+{
+    struct errbuf e = {.text = ""};
+    char *key = ctl->ca_key == NULL ? NULL : ctl_read_file(ctl->ca_key, &e);
+    *pair = (struct pki_pair){0};
+    int err = ctl->ca_key != NULL && key == NULL
+                  ? ERR_IO
+                  : cluster_files_issue(cluster_dir(ctl), key, ctl->operands[1], pair, &e);
+    pki_text_free(key);
+    if (err == ERR_NOT_FOUND && ctl->ca_key == NULL)
+        report_no_ca_key(&e);
+    else if (err != ERR_OK)
+        fail(&e);
+    return err == ERR_OK;
+}
+
 static int cluster_add(const struct ctl *ctl)
 {
     struct errbuf e = {.text = ""};
@@ -233,9 +249,7 @@ static int cluster_add(const struct ctl *ctl)
     }
     int code = CTL_FAILED;
     int fd = open_out(ctl);
-    if (cluster_files_issue(cluster_dir(ctl), ctl->operands[1], &pair, &e) != ERR_OK)
-        fail(&e);
-    else if (fd >= 0)
+    if (issue(ctl, &pair) && fd >= 0)
         code = ask_to_add(ctl, &own, &pair, address, fd);
     if (code != CTL_OK && fd >= 0 && ctl->out != NULL)
         unlink(ctl->out);

@@ -43,6 +43,19 @@ char *ctl_read_file(const char *path, struct errbuf *e)
     return NULL;
 }
 
+void report_no_ca_key(const struct errbuf *e)
+{
+    out_error("%s", e->text);
+    fputs(
+        "Name a copy with --ca-key FILE, or send it: ssh THERE cat /etc/ephor/cluster/ca.key | "
+        "ephorctl ... --ca-key -\n"
+        "If the key is lost, create a new CA while the cluster works, and repeat this command:\n"
+        "  here:                     ephorctl cluster renew --new-ca\n"
+        "  on each other controller: ephorctl cluster trust FILE   (a copy of this one's ca.crt)\n"
+        "  on all of them:           systemctl reload ephor\n",
+        stderr);
+}
+
 /* ---------------------------------------------------------------- renew */
 
 static int make_ca(const struct ctl *ctl)
@@ -96,9 +109,7 @@ int cluster_renew(const struct ctl *ctl)
     int err = cluster_files_renew(cluster_dir(ctl), &how, &info, &e);
     pki_text_free(key);
     if (err == ERR_NOT_FOUND && ctl->ca_key == NULL)
-        out_error("%s; name a copy of it with --ca-key FILE, or send it: ssh THERE cat "
-                  "/etc/ephor/cluster/ca.key | ephorctl cluster renew --ca-key -",
-                  e.text);
+        report_no_ca_key(&e);
     else if (err != ERR_OK)
         fail(&e);
     else

@@ -22,6 +22,8 @@ struct wishes { /* of simulate; NULL = not given */
 };
 
 enum { SERVER_SIZE = 512, SECRET_SIZE = 1024 };
+enum { POLL_MS = 100 };      /* between two questions to a daemon that is not ready */
+enum { ELECTION_MS = 8000 }; /* until there is a leader again, also with timing "wan" */
 
 enum ctl_exit { CTL_OK, CTL_FAILED, CTL_USAGE, CTL_NO_LEADER, CTL_REFUSED };
 /* Up to FORMAT_WIDE for people. */
@@ -34,6 +36,7 @@ struct ctl {
     const char *url, *token_file;                  /* of it; NULL = not given */
     char address[SERVER_SIZE], token[SECRET_SIZE]; /* what the server may refer to */
     bool allows_http;
+    int64_t patience_ms; /* a call is repeated for so long while there is no leader */
     enum output_format format;
     bool is_json; /* it is FORMAT_JSON */
     bool has_colour, wants_help, wants_version;
@@ -246,6 +249,7 @@ const char *ctl_state_dir(const struct ctl *ctl); /* of the daemon, with its log
 
 /* A file, or "-" for the standard input, as text on the heap (pki_text_free); NULL: see e. */
 char *ctl_read_file(const char *path, struct errbuf *e);
+void report_no_ca_key(const struct errbuf *e); /* with the solutions */
 int show_cluster(const struct ctl *ctl);
 
 /* A part of what show_cluster prints; nothing if there are none. */

@@ -67,6 +67,7 @@ static const struct column member_columns[] = {
     {"LINK", "", cell_link, 0},
     {"LOG", "", cell_log, 0},
     {"CERTIFICATE", "", cell_certificate, 0},
+    {"VERSION", "version", cell_text, 0},
     {0},
 };
 
@@ -136,7 +137,11 @@ static void print_cluster(const struct ctl *ctl, const json_t *cluster)
     putchar('\n');
     print_members(ctl, cluster);
     putchar('\n');
-    print_tolerance(cluster);
+    if (json_flag(cluster, "removed"))
+        puts("This controller was removed from the cluster: run 'systemctl disable --now ephor' "
+             "here.");
+    else
+        print_tolerance(cluster);
     print_observers(ctl, cluster);
 }
 

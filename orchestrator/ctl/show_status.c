@@ -89,7 +89,33 @@ static void print_controllers(const json_t *status)
     else if (count > 0)
         printf("  controllers %zu/%zu", there, count);
     printf("  policy %.8s", json_text(cluster, "policy_digest"));
-    printf(stray[0] != '\0' ? ", the file of %s differs\n" : " in sync\n", stray);
+    printf(stray[0] != '\0' ? ", the file of %s differs" : " in sync", stray);
+}
+
+/* Each controller's version while they differ, as during an upgrade. */
+static void print_versions(const json_t *controllers)
+{
+    const char *common = "";
+    const json_t *controller;
+    bool differ = false;
+    size_t i;
+    json_array_foreach(controllers, i, controller)
+    {
+        const char *version = json_text(controller, "version");
+        differ |= version[0] != '\0' && common[0] != '\0' && strcmp(version, common) != 0;
+        common = version[0] != '\0' ? version : common;
+    }
+    if (!differ) {
+        fputs(common[0] != '\0' ? "  version " : "", stdout);
+        out_text(common);
+    }
+    for (i = 0; differ && i < json_array_size(controllers); i++) {
+        controller = json_array_get(controllers, i);
+        printf("%s%s ", i == 0 ? "\nversions differ: " : ", ", json_text(controller, "name"));
+        out_text(json_text(controller, "version")[0] != '\0' ? json_text(controller, "version")
+                                                             : "unknown");
+    }
+    putchar('\n');
 }
 
 void print_status_head(const struct ctl *ctl, const json_t *status)
@@ -107,6 +133,7 @@ void print_status_head(const struct ctl *ctl, const json_t *status)
     out_state(ctl, json_text(status, "state"));
     printf("  %s\n", json_text(status, "headline"));
     print_controllers(status);
+    print_versions(json_object_get(status, "controllers"));
     print_pauses(cluster);
     print_lateness(status);
     putchar('\n');

@@ -30,6 +30,15 @@ static void reply(struct quorum *q, uint32_t to, uint64_t sequence, bool ok, con
     cluster_reply(q, to, &answer);
 }
 
+static void reply_no_leader(struct quorum *q, uint32_t to, uint64_t sequence)
+{
+    Ephor__ClusterReply answer = EPHOR__CLUSTER_REPLY__INIT;
+    answer.sequence = sequence;
+    answer.no_leader = true;
+    answer.text = (char *)(uintptr_t)"no leader can be reached; try again in a moment";
+    cluster_reply(q, to, &answer);
+}
+
 /* ---------------------------------------------------------------- changes */
 
 struct change { /* proposed and not yet decided; one at a time */
@@ -81,12 +90,21 @@ static void free_waiting(struct waiting_change *waiting)
     free(waiting);
 }
 
+/* Such a leader steps down when its removal is committed, which cancels all its proposals. */
+static bool has_removed_itself(const struct quorum *q)
+{
+    return roster_find(engine_members(q->engine), q->controller) == NULL && q->removal_index > 0 &&
+           engine_commit_index(q->engine) >= q->removal_index;
+}
+
 static void on_changed(void *data, int err, uint64_t index)
 {
     struct change *change = data;
     struct quorum *q = change->quorum;
     (void)index;
     q->change_is_pending = false;
+    if (err == ERR_CANCELED && has_removed_itself(q))
+        err = ERR_OK;
     if (err == ERR_OK)
         log_info("cluster", "%s", change->text);
     if (change->is_asked)
@@ -421,7 +439,7 @@ void cluster_on_request(struct quorum *q, uint32_t from, const Ephor__ClusterReq
         talk.body_case = EPHOR__TALK__BODY_REQUEST;
         talk.request = (Ephor__ClusterRequest *)(uintptr_t)r;
         if (from != 0 || q->leader == 0 || cluster_talk(q, q->leader, &talk) != ERR_OK)
-            reply(q, from, r->sequence, false, "no leader can be reached; try again in a moment");
+            reply_no_leader(q, from, r->sequence);
     }
 }
 

@@ -38,8 +38,10 @@ static Ephor__FeedPeer *feed_peer(const struct quorum *q, const Ephor__ClusterMe
     to->connected = q->mesh != NULL && mesh_is_connected(q->mesh, member->id, &text);
     to->text = strdup(text);
     to->answered_ms = -1;
-    if (q->mesh != NULL)
+    if (q->mesh != NULL) {
         to->certificate = feed_certificate(mesh_certificate(q->mesh, member->id));
+        to->version = (char *)(uintptr_t)mesh_version(q->mesh, member->id);
+    }
     if (!engine_peer(q->engine, member->id, &peer))
         return to;
     to->match_index = peer.match_index;

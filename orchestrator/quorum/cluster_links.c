@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { UNHEARD_MAX_MS = 1000 };
+enum { UNHEARD_MAX_MS = 1000, UNLINK_MS = 1000 };
 
 static void on_talk(struct quorum *q, uint32_t from, const uint8_t *bytes, size_t size)
 {
@@ -148,20 +148,38 @@ void cluster_reload(struct quorum *q, const Ephor__Setup *setup)
         mesh_use(q->mesh, q->certificate.identity);
 }
 
+static void link_members(struct quorum *q, const Ephor__Membership *members)
+{
+    bool is_hint = members->n_members == 0;
+    q->linked_count = members->n_members;
+    q->unlink_ms = 0;
+    mesh_set_members(q->mesh, is_hint ? q->contacts : members, is_hint);
+}
+
 void cluster_watch(struct quorum *q)
 {
+    if (q->unlink_ms != 0 && now_mono_ms() >= q->unlink_ms)
+        link_members(q, engine_members(q->engine));
     if (q->mesh != NULL && certificate_watch(&q->certificate, now_mono_ms(), now_wall_ms() / 1000))
         mesh_use(q->mesh, q->certificate.identity);
 }
 
 void cluster_on_members(struct quorum *q, const Ephor__Membership *members)
 {
-    bool is_hint = members->n_members == 0;
     uint32_t seat = cluster_seat_of(q, q->controller);
     q->seat = seat == 0 || seat > CONTROLLERS_MAX ? 1 : seat;
     if (q->mesh == NULL)
         return;
     if (members->cluster != 0)
         mesh_set_cluster(q->mesh, members->cluster);
-    mesh_set_members(q->mesh, is_hint ? q->contacts : members, is_hint);
+    /* A removal applies as soon as it is appended. Its links are needed a moment longer: a leader
+     * has to commit its own removal and transfer leadership, and the operator awaits the reply. */
+    if (members->n_members > 0 && members->n_members < q->linked_count) {
+        struct engine_status status;
+        engine_status(q->engine, &status);
+        q->removal_index = status.last_index;
+        q->unlink_ms = now_mono_ms() + UNLINK_MS;
+    } else {
+        link_members(q, members);
+    }
 }

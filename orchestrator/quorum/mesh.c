@@ -199,6 +199,12 @@ const struct mesh_certificate *mesh_certificate(const struct mesh *mesh, uint32_
     return peer == NULL || peer->shown.expires_wall_s == 0 ? NULL : &peer->shown;
 }
 
+const char *mesh_version(const struct mesh *mesh, uint32_t id)
+{
+    const struct mesh_peer *peer = mesh_find(mesh, id);
+    return peer == NULL ? "" : peer->version;
+}
+
 struct tls_server_counts mesh_counts(const struct mesh *mesh)
 {
     struct tls_server_counts none = {0};

@@ -86,6 +86,9 @@ struct mesh_certificate {
 };
 const struct mesh_certificate *mesh_certificate(const struct mesh *mesh, uint32_t id);
 
+/* The version of a member's program when it connected last; "": it has not. Borrowed likewise. */
+const char *mesh_version(const struct mesh *mesh, uint32_t id);
+
 struct tls_server_counts mesh_counts(const struct mesh *mesh);
 
 #endif

@@ -127,14 +127,17 @@ static const char *judge(struct inbound *in, const Ephor__Hello *hello)
 }
 
 /* It is let in. Of an observer only the newest link is of use. */
-static void let_in(struct inbound *in, uint32_t id, uint64_t run)
+static void let_in(struct inbound *in, const Ephor__Hello *hello)
 {
+    uint32_t id = hello->id;
     timer_stop(in->deadline);
     if (in->channel != MESH_WATCH) {
+        struct mesh_peer *peer = mesh_find(in->mesh, id);
         in->from = id;
-        in->run = run;
+        in->run = hello->run;
         drop_other_runs(in);
-        mesh_note_certificate(mesh_find(in->mesh, id), tls_link_peer(in->link));
+        mesh_note_certificate(peer, tls_link_peer(in->link));
+        text_sanitize(peer->version, sizeof(peer->version), hello->version, strlen(hello->version));
         return;
     }
     mesh_drop_observer(in->mesh, id);
@@ -150,7 +153,7 @@ static void on_hello(struct inbound *in, const uint8_t *bytes, size_t size)
     const char *refusal = hello == NULL ? "its first message is invalid" : judge(in, hello);
     welcome(in, refusal);
     if (refusal == NULL)
-        let_in(in, hello->id, hello->run);
+        let_in(in, hello);
     if (hello != NULL)
         ephor__hello__free_unpacked(hello, NULL);
     if (refusal != NULL)

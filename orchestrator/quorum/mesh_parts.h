@@ -37,6 +37,7 @@ struct mesh_peer { /* another member */
     uint16_t port;
     struct outbound *out[MESH_CHANNELS]; /* NULL: not opened from here */
     struct mesh_certificate shown;
+    char version[32]; /* from its last hello */
 };
 
 struct inbound {

@@ -88,6 +88,9 @@ struct quorum {
     struct mesh *mesh; /* NULL: this controller is in no cluster */
     struct certificate certificate;
     Ephor__Membership *contacts; /* whom to reach before the log tells */
+    size_t linked_count;         /* of the members that the mesh has */
+    uint64_t removal_index;      /* the entry of the last removal is not behind this one */
+    int64_t unlink_ms;           /* when it loses one that was removed; 0: there is none */
     uint64_t cluster;
     char address[128];
     bool change_is_pending;                 /* of the members or the observers */

@@ -413,12 +413,13 @@ int cluster_open_ca(const char *dir, const char *ca_key_pem, struct pki_pair *ca
     return err;
 }
 
-int cluster_files_issue(const char *dir, const char *name, struct pki_pair *pair, struct errbuf *e)
+int cluster_files_issue(const char *dir, const char *ca_key_pem, const char *name,
+                        struct pki_pair *pair, struct errbuf *e)
 {
     struct pki_request request = {.name = name};
     struct pki_pair ca;
     *pair = (struct pki_pair){0};
-    int err = cluster_open_ca(dir, NULL, &ca, e);
+    int err = cluster_open_ca(dir, ca_key_pem, &ca, e);
     if (err != ERR_OK)
         return err;
     err = pki_issue(&ca, &request, pair, e);

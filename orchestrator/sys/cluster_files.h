@@ -52,8 +52,10 @@ bool cluster_number(uint64_t *number, const char *text);
  * the key of its CA, which is never written over. */
 int cluster_files_found(const char *dir, const char *name, const char *address, struct errbuf *e);
 
-/* A certificate for another controller, signed with the directory's ca.key. */
-int cluster_files_issue(const char *dir, const char *name, struct pki_pair *pair, struct errbuf *e);
+/* A certificate for another controller, signed with this key or, if NULL, the directory's ca.key.
+ * ERR_NOT_FOUND: there is no key of a CA here. */
+int cluster_files_issue(const char *dir, const char *ca_key_pem, const char *name,
+                        struct pki_pair *pair, struct errbuf *e);
 
 struct cluster_renewal {
     const char *ca_key_pem; /* NULL: the directory's ca.key */

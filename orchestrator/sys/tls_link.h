@@ -16,6 +16,10 @@
 
 enum { TLS_NAME_SIZE = 64, TLS_ALPN_SIZE = 32, TLS_ADDRESS_SIZE = 64 };
 
+/* The reason with which a link closes if the peer rejects this controller's key. */
+#define TLS_NOT_A_MEMBER \
+    "the peer does not know this controller's key: it is not in the peer's member list"
+
 struct tls_link;
 
 struct tls_peer {

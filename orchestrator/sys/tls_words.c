@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/cert.h"
+#include "orchestrator/sys/tls_link.h"
 
 #include <openssl/ssl.h>
 
@@ -44,7 +45,7 @@ const char *tls_words_alert(int alert)
 {
     switch (alert) {
     case SSL_AD_CERTIFICATE_REVOKED:
-        return "the peer does not know this controller's key: it is not in the peer's member list";
+        return TLS_NOT_A_MEMBER;
     case SSL_AD_HANDSHAKE_FAILURE:
         return "the peer expected another key than this controller's";
     case SSL_AD_CERTIFICATE_EXPIRED:

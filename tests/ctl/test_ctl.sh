@@ -252,7 +252,7 @@ run 0 'contains the keys of a new cluster' cluster init c1 192.0.2.1 --dir "$dir
 run 0 'The certificate of c1 was renewed' cluster renew --dir "$dir" --days 3
 run 0 'in 1825 days' cluster renew --dir "$dir"
 mv "$dir/ca.key" "$work/ca.key"
-run 1 'name a copy of it with --ca-key FILE' cluster renew --dir "$dir"
+run 1 'Name a copy with --ca-key FILE' cluster renew --dir "$dir"
 run 0 'for the same key' cluster renew --dir "$dir" --ca-key "$work/ca.key"
 run 1 'is empty' cluster renew --dir "$dir" --ca-key - # its input is empty here
 run 1 'No such file' cluster renew --dir "$dir" --ca-key "$work/none"

@@ -64,7 +64,7 @@ static char *bundle_for(const char *name, const char *address)
     struct pki_pair pair;
     struct pki_info info;
     ck_assert_int_eq(cluster_files_read(first, &own, &e), ERR_OK);
-    ck_assert_int_eq(cluster_files_issue(first, name, &pair, &e), ERR_OK);
+    ck_assert_int_eq(cluster_files_issue(first, NULL, name, &pair, &e), ERR_OK);
     ck_assert_int_eq(pki_read(pair.cert_pem, &info, &e), ERR_OK);
     files.cluster = own.cluster;
     files.self.id = 2;
@@ -131,7 +131,7 @@ START_TEST(a_bundle_makes_another_controller)
     cluster_files_close(&files);
     ck_assert_int_eq(cluster_bundle_unpack(second, text, &e), ERR_EXISTS);
     struct pki_pair pair;
-    ck_assert_int_eq(cluster_files_issue(second, "c3", &pair, &e), ERR_NOT_FOUND);
+    ck_assert_int_eq(cluster_files_issue(second, NULL, "c3", &pair, &e), ERR_NOT_FOUND);
     ck_assert_ptr_nonnull(strstr(e.text, "the key of the cluster"));
     pki_text_free(text);
 }
@@ -389,7 +389,7 @@ START_TEST(renewal_mends_a_certificate_that_is_of_no_use)
     ck_assert_ptr_null(files.key_pem);
     renew(second, first);
     ck_assert(is_usable(second, first));
-    ck_assert_int_eq(cluster_files_issue(first, "c9", &other, &e), ERR_OK);
+    ck_assert_int_eq(cluster_files_issue(first, NULL, "c9", &other, &e), ERR_OK);
     put(second, "controller.crt", other.cert_pem);
     ck_assert_int_eq(cluster_files_read(second, &files, &e), ERR_INVALID);
     ck_assert_ptr_nonnull(strstr(e.text, "another key and is issued to 'c9'"));

@@ -140,6 +140,7 @@ static void write_controllers(struct jsonw *w, const struct view *view)
         jsonw_text(w, "frozen", c->frozen);
         jsonw_bool(w, "file_differs", core_file_differs(view->core, seat));
         jsonw_int(w, "rules", c->rules);
+        jsonw_text(w, "version", view_version(view->feed, c->name));
         view_diagnose_controller(view, seat, &diagnosis);
         write_diagnosis(w, &diagnosis);
         jsonw_object_end(w);

@@ -87,8 +87,10 @@ static void write_members(struct jsonw *w, const Ephor__Membership *members,
         jsonw_bool(w, "leads", state != NULL && state->leader == m->id);
         jsonw_bool(w, "is_this", view != NULL && m->id == view->feed->controller);
         write_hex(w, "fingerprint", &m->fingerprint);
-        if (view != NULL)
+        if (view != NULL) {
+            jsonw_text(w, "version", view_version(view->feed, m->name));
             write_certificate(w, view_certificate(view->feed, m->id), view->now_wall_ms);
+        }
         if (peer != NULL)
             write_peer(w, state, peer);
         jsonw_object_end(w);

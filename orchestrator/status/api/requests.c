@@ -264,7 +264,7 @@ void requests_cluster_replied(struct requests *q, const Ephor__ClusterReply *m)
         enum handler handler = w->handler;
         struct buf body;
         if (!m->ok) {
-            fail(q, w, 409, "refused", m->text);
+            fail(q, w, m->no_leader ? 503 : 409, m->no_leader ? "not_leading" : "refused", m->text);
             return;
         }
         end_waiting(q, w);

@@ -476,16 +476,6 @@ static bool leads(struct notifier *n, int64_t now_ms)
     return led_ms >= GATHER_MS || (led_ms >= SETTLE_MS && core_is_gathered(core, NULL, NULL));
 }
 
-/* It is no controller of this cluster any more, and is missed by nobody. */
-static bool is_removed(const struct feed *feed)
-{
-    const Ephor__Membership *members = feed->state->members;
-    for (size_t i = 0; members != NULL && i < members->n_members; i++)
-        if (members->members[i]->id == feed->controller)
-            return false;
-    return members != NULL && members->n_members > 0;
-}
-
 static void watch_quorum(struct notifier *n, int64_t now_ms)
 {
     bool has_leader = n->feed->is_leading || n->feed->state->leader != 0;
@@ -493,7 +483,7 @@ static void watch_quorum(struct notifier *n, int64_t now_ms)
         n->cut_off_since_ms = has_leader ? 0 : now_ms;
     if (has_leader)
         report_cut_off(n, true);
-    else if (now_ms - n->cut_off_since_ms >= CUT_OFF_MS && !is_removed(n->feed))
+    else if (now_ms - n->cut_off_since_ms >= CUT_OFF_MS && !quorum_loss_is_removed(n->feed))
         report_cut_off(n, false);
 }
 

@@ -124,6 +124,9 @@ static void controller_row(struct page *p, const struct seen *c)
     page_cell(p);
     put_certificate(p, c);
     page_cell_end(p);
+    page_cell(p);
+    put_text(p, view_version(p->view->feed, c->name));
+    page_cell_end(p);
     page_row_end(p);
 }
 
@@ -249,13 +252,10 @@ void piece_processes(struct page *p)
 
 bool page_cluster(struct page *p, const char *name)
 {
-    static const struct column columns[] = {{"controller", "Controller"},
-                                            {"role", "Role"},
-                                            {"state", "State"},
-                                            {"trouble", "Trouble"},
-                                            {"link", "Link"},
-                                            {"certificate", "Certificate"},
-                                            {NULL, NULL}};
+    static const struct column columns[] = {
+        {"controller", "Controller"}, {"role", "Role"}, {"state", "State"},
+        {"trouble", "Trouble"},       {"link", "Link"}, {"certificate", "Certificate"},
+        {"version", "Version"},       {NULL, NULL}};
     const Ephor__FeedState *state = p->view->feed->is_linked ? p->view->feed->state : NULL;
     struct observer_links counts = observer_links_counted(p->view->feed);
     char text[LINE_SIZE];

@@ -5,6 +5,7 @@
 #include "orchestrator/core/vips.h"
 #include "orchestrator/status/view/view.h"
 #include "orchestrator/sys/now.h"
+#include "orchestrator/sys/tls_link.h"
 
 #include <string.h>
 #include <time.h>
@@ -34,6 +35,28 @@ static bool votes(const Ephor__ClusterMember *member)
     return member->kind != EPHOR__MEMBER_KIND__LEARNER;
 }
 
+/* Only a leader gets the entry that removes it. Any other controller notices that most of the
+ * voters that it knows reject its key. */
+bool quorum_loss_is_removed(const struct feed *feed)
+{
+    const Ephor__FeedState *state = feed->is_linked ? feed->state : NULL;
+    uint32_t others = 0, rejecting = 0;
+    bool is_member = false;
+    if (state == NULL || state->members == NULL || state->looks != NULL || feed_is_fresh(feed))
+        return false;
+    for (size_t i = 0; i < state->members->n_members; i++) {
+        const Ephor__ClusterMember *member = state->members->members[i];
+        const Ephor__FeedPeer *peer = quorum_loss_peer(state, member->id);
+        is_member |= member->id == feed->controller;
+        if (peer == NULL || !votes(member))
+            continue;
+        others++;
+        rejecting += !peer->connected && strcmp(peer->text, TLS_NOT_A_MEMBER) == 0;
+    }
+    /* Ids rise, so one that is joining has an id that its log has not reached. */
+    return (!is_member && feed->controller < state->members->next_id) || 2 * rejecting > others;
+}
+
 void quorum_loss_read(const struct feed *feed, struct quorum_loss *loss)
 {
     const Ephor__FeedState *state = feed->is_linked ? feed->state : NULL;
@@ -46,7 +69,8 @@ void quorum_loss_read(const struct feed *feed, struct quorum_loss *loss)
             votes(state->members->members[i]) && is_reached(feed, state->members->members[i]);
     }
     loss->needed = loss->voters / 2 + 1;
-    if (!feed->is_fed || feed->leaderless_ms == 0 || state->looks != NULL)
+    if (!feed->is_fed || feed->leaderless_ms == 0 || state->looks != NULL ||
+        quorum_loss_is_removed(feed))
         return;
     loss->for_ms = now_mono_ms() - feed->leaderless_ms;
     loss->is_lost = loss->for_ms >= ELECTION_MS;

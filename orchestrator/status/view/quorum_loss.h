@@ -13,6 +13,9 @@ struct quorum_loss {
     uint32_t voters, reached, needed; /* controllers that vote; reached: with this one */
 };
 
+/* Does the cluster continue without this controller? Then no quorum is lost. */
+bool quorum_loss_is_removed(const struct feed *feed);
+
 void quorum_loss_read(const struct feed *feed, struct quorum_loss *loss);
 
 /* Are too few controllers reached to elect a leader? */

@@ -131,6 +131,12 @@ bool view_is_observer(const struct feed *feed);
 /* May this controller take requests of people now? Writes why not. */
 bool view_is_ready(const struct feed *feed, char text[ERR_TEXT_SIZE]);
 
+/* The version of a controller's program, as this one knows it; "": not known. */
+const char *view_version(const struct feed *feed, const char *controller);
+
+/* What to do about a controller whose file differs from the active policy. */
+const char *view_file_text(const struct feed *feed, uint32_t seat, char text[LINE_SIZE]);
+
 /* The certificate of a controller, as this one knows it; NULL: not known. */
 const Ephor__Certificate *view_certificate(const struct feed *feed, uint32_t id);
 

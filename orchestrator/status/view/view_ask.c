@@ -1,6 +1,7 @@
 /* Questions about the moment that a view shows. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/verdict.h"
+#include "orchestrator/machine/policy_message.h"
 #include "orchestrator/status/view/view.h"
 
 #include <string.h>
@@ -171,6 +172,10 @@ bool view_is_ready(const struct feed *feed, char text[ERR_TEXT_SIZE])
     else if (view_is_observer(feed))
         text_copy(text, ERR_TEXT_SIZE,
                   "this is an observer, which only runs checks: ask a controller");
+    else if (quorum_loss_is_removed(feed))
+        text_copy(text, ERR_TEXT_SIZE,
+                  "this controller was removed from the cluster: run 'systemctl disable --now "
+                  "ephor' here");
     else if (!feed->is_fed)
         text_copy(text, ERR_TEXT_SIZE, "the state is being read");
     else if (feed->trouble[0] != '\0')
@@ -180,6 +185,38 @@ bool view_is_ready(const struct feed *feed, char text[ERR_TEXT_SIZE])
     else if (!feed_is_fresh(feed)) /* the state may still name who led when it was heard last */
         text_copy(text, ERR_TEXT_SIZE, "there is no leader at the moment");
     return text[0] == '\0';
+}
+
+const char *view_version(const struct feed *feed, const char *controller)
+{
+    const Ephor__Membership *members = feed->state == NULL ? NULL : feed->state->members;
+    if (strcmp(controller, feed->controller_name) == 0)
+        return EPHOR_VERSION;
+    for (size_t i = 0; members != NULL && i < members->n_members; i++) {
+        const Ephor__FeedPeer *peer = quorum_loss_peer(feed->state, members->members[i]->id);
+        if (peer != NULL && strcmp(members->members[i]->name, controller) == 0)
+            return peer->version;
+    }
+    return "";
+}
+
+const char *view_file_text(const struct feed *feed, uint32_t seat, char text[LINE_SIZE])
+{
+    const struct history *history = &feed->machine.history;
+    uint64_t file = feed->machine.core->controllers[seat - 1].file;
+    for (uint32_t i = 0; i + 1 < history->count; i++) {
+        const struct past_policy *active = &history->policies[history->count - 1];
+        if (policy_digest_number(history->policies[i].digest) != file)
+            continue;
+        text_format_words(text, LINE_SIZE,
+                          "its file is outdated: update it to policy %llu (by %s); 'ephorctl "
+                          "config show' prints that policy",
+                          (unsigned long long)active->index, active->author);
+        return text;
+    }
+    text_copy(text, LINE_SIZE,
+              "its file differs from the active policy: run 'ephorctl config diff' there");
+    return text;
 }
 
 const Ephor__Certificate *view_certificate(const struct feed *feed, uint32_t id)
