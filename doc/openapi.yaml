@@ -579,8 +579,8 @@ components:
     Cluster:
       type: object
       required: [controller, id, role, leader, leading, log, members, observers]
-      properties: {controller: {type: string}, id: {type: integer}, leader: {type: [string, 'null']}, leading: {type: boolean}, log: {type: object, required: [term, commit_index, applied_index]}, members: {type: array}, observers: {type: array}}
+      properties: {controller: {type: string}, id: {type: integer}, leader: {type: [string, 'null']}, leading: {type: boolean}, removed: {type: boolean, description: 'The cluster continues without this controller'}, file_is_outdated: {type: boolean}, log: {type: object, required: [term, commit_index, applied_index]}, members: {type: array}, observers: {type: array}}
     Config:
       type: object
-      required: [controller, path, file_differs, number, digest, history]
+      required: [controller, path, file_differs, file_is_outdated, number, digest, history]
       properties: {number: {type: integer}, digest: {type: string}, history: {type: array, items: {type: object, required: [number, at, author, changes, digest, in_force, kept]}}}

@@ -189,6 +189,23 @@ int diff_config(const struct ctl *ctl)
 
 /* ---------------------------------------------------------------- apply */
 
+static bool is_outdated(const struct sides *sides)
+{
+    return json_find(json_object_get(sides->config, "history"), "digest", sides->file_digest) !=
+           NULL;
+}
+
+static void remind_of_files(const struct ctl *ctl, const char *path)
+{
+    struct errbuf e;
+    json_t *cluster = ctl_ask(ctl, "/api/v1/cluster", ELECTION_MS, &e);
+    if (json_array_size(json_object_get(cluster, "members")) > 1)
+        printf(
+            "Copy the change in %s to the other controllers, which use the new policy already.\n",
+            path);
+    json_decref(cluster);
+}
+
 /* Without a difference it is applied all the same: ephord reads its local settings anew. */
 static int apply(const struct ctl *ctl, const struct sides *sides)
 {
@@ -200,12 +217,16 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
         out_error("%s", refusal);
         return CTL_REFUSED;
     }
+    if (differs && !ctl->is_json && is_outdated(sides))
+        puts("THIS FILE IS OUTDATED: it contains an earlier policy, so this undoes later changes.");
     if (differs && !ask_yes(ctl, "Apply it on all controllers?"))
         return CTL_FAILED;
     json_t *answer;
     int code = ctl_send(ctl, "/api/v1/config/apply", make_body(sides), &answer);
     if (code == CTL_OK)
         report_in_force(ctl, answer);
+    if (code == CTL_OK && differs && !ctl->is_json)
+        remind_of_files(ctl, sides->path);
     json_decref(answer);
     return code;
 }

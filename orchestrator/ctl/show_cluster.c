@@ -131,9 +131,12 @@ static void print_cluster(const struct ctl *ctl, const json_t *cluster)
         out_text(problem);
         putchar('\n');
     }
-    if (json_flag(cluster, "file_differs"))
-        puts("Its configuration file differs from the active policy; 'ephorctl config apply' "
-             "proposes it.");
+    if (json_flag(cluster, "file_is_outdated"))
+        puts("Its configuration file is outdated: update it; 'ephorctl config show' prints the "
+             "active policy.");
+    else if (json_flag(cluster, "file_differs"))
+        puts("Its configuration file differs from the active policy; 'ephorctl config diff' shows "
+             "the differences.");
     putchar('\n');
     print_members(ctl, cluster);
     putchar('\n');

@@ -356,6 +356,7 @@ void peers_send_state(struct quorum *q)
     feed.storage_text = q->storage_text;
     feed.calm = q->clock_health.is_responsive;
     feed.calm_text = q->clock_health.text;
+    feed.file_is_outdated = history_replaced(&q->machine.history, q->file_digest) != NULL;
     feed.file_differs = q->machine.core != NULL && q->file_digest[0] != '\0' &&
                         strcmp(q->file_digest, q->machine.policy_digest) != 0;
     if (q->engine != NULL)

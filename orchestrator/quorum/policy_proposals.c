@@ -166,10 +166,11 @@ static bool is_of_old(const struct quorum *q, const Ephor__PolicyOffer *offer, c
     const struct past_policy *past = history_replaced(&q->machine.history, offer->digest);
     if (past == NULL || offer->sequence != 0)
         return false;
-    text_format(text, LINE_SIZE,
-                "the file contains policy %llu, which was replaced: 'ephorctl config apply' here "
-                "or 'ephorctl config rollback %llu' activates it again",
-                (unsigned long long)past->index, (unsigned long long)past->index);
+    text_format(
+        text, LINE_SIZE,
+        "the file contains policy %llu, which was replaced: update the file ('ephorctl config "
+        "show' prints the active policy), or return to it with 'ephorctl config rollback %llu'",
+        (unsigned long long)past->index, (unsigned long long)past->index);
     return true;
 }
 
@@ -195,7 +196,7 @@ static bool settle(struct quorum *q, Ephor__PolicyOffer *offer)
         reply(q, false, 0, !is_asked, text);
     } else if (is_only_a_start(q, offer)) {
         log_warning("config", "this controller's file differs from the active policy, which the "
-                              "cluster keeps; 'ephorctl config apply' proposes the file");
+                              "cluster keeps; 'ephorctl config diff' shows the differences");
         reply(q, false, 0, true, "the policy of the cluster stays active; this file differs");
     } else if (q->is_leading || (is_asked && q->leader != 0)) {
         /* Nobody would ask again for the first one, if the leader's disk fails now. */

@@ -349,9 +349,7 @@ START_TEST(test_a_file_of_old_changes_nothing_by_a_reload)
     hang_up(2);
     commit();
     hang_up(1);
-    check_refused("the file contains policy 1, which was replaced: 'ephorctl config apply' here or "
-                  "'ephorctl config rollback 1'",
-                  2);
+    check_refused("the file contains policy 1, which was replaced: update the file", 2);
     is_alone = true;
     start_with(1); /* nor by a start, which ends well all the same */
     ck_assert_ptr_null(proposed);

@@ -186,6 +186,8 @@ void api_cluster(const struct view *view, struct buf *out)
         if (state->fresh_ms >= 0)
             jsonw_int(&w, "confirmed_ms_ago", state->fresh_ms);
         jsonw_bool(&w, "file_differs", state->file_differs);
+        jsonw_bool(&w, "file_is_outdated", state->file_is_outdated);
+        jsonw_bool(&w, "removed", quorum_loss_is_removed(feed));
         write_log(&w, state);
         jsonw_object(&w, "refused_links");
         for (size_t i = 0; i < state->n_refused; i++)

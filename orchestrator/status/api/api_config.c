@@ -27,6 +27,7 @@ void api_config(const struct view *view, struct buf *out)
     jsonw_text(&w, "controller", feed->controller_name);
     jsonw_text(&w, "path", feed->config_path);
     jsonw_bool(&w, "file_differs", feed->state != NULL && feed->state->file_differs);
+    jsonw_bool(&w, "file_is_outdated", feed->state != NULL && feed->state->file_is_outdated);
     if (machine->core == NULL)
         jsonw_null(&w, "number");
     else

@@ -70,8 +70,7 @@ static void put_trouble(struct page *p, const struct seen *c)
     put(p, " %s", trouble);
     if (core_file_differs(p->view->core, c->seat)) {
         put(p, " ");
-        put_chip(p, "busy", "its file differs",
-                 "'ephorctl config diff' there shows the differences");
+        put_chip(p, "busy", "its file differs", view_file_text(p->view->feed, c->seat, trouble));
     }
 }
 

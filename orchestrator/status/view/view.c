@@ -146,9 +146,8 @@ static void find_controller_problems(struct view *view)
         else if (d.kind != DIAGNOSIS_NONE)
             *add_problem(view, STATE_WARNING, c->name, "%s", diagnosis_help(d.kind)) = d;
         if (core_file_differs(view->core, seat))
-            add_problem(
-                view, STATE_WARNING, c->name,
-                "its file differs from the active policy: run 'ephorctl config diff' there");
+            add_problem(view, STATE_WARNING, c->name, "%s",
+                        view_file_text(view->feed, seat, trouble));
     }
 }
 
