@@ -12,6 +12,14 @@ static int64_t number_of(const json_t *policy)
     return json_integer_value(json_object_get(policy, "number"));
 }
 
+bool read_policy_number(const char *text, int64_t *number)
+{
+    if (text_parse_int(text, 1, INT64_MAX, number))
+        return true;
+    out_error("'%s' is not the number of a policy; see 'ephorctl config history'", text);
+    return false;
+}
+
 Ephor__Policy *fetch_policy(const struct ctl *ctl, int64_t number, char digest[DIGEST_SIZE],
                             int *code)
 {
@@ -96,9 +104,7 @@ static int64_t choose(const struct ctl *ctl, const json_t *config)
     const json_t *history = json_object_get(config, "history");
     int64_t number = 0;
     if (ctl->operand_count > 1) {
-        if (!text_parse_int(ctl->operands[1], 1, INT64_MAX, &number))
-            out_error("'%s' is not the number of a policy; see 'ephorctl config history'",
-                      ctl->operands[1]);
+        read_policy_number(ctl->operands[1], &number);
         return number;
     }
     if (json_array_size(history) > 1)
@@ -162,6 +168,7 @@ static const struct config_verb {
     int (*run)(const struct ctl *ctl);
 } verbs[] = {
     {"check", "check [FILE]", 1, false, false, check_config},
+    {"show", "show [NUMBER] [--consistent]", 1, false, true, show_config},
     {"diff", "diff [FILE] [--consistent]", 1, false, true, diff_config},
     {"apply", "apply [--yes]", 0, true, false, apply_config},
     {"history", "history [--consistent]", 0, false, true, show_config_history},

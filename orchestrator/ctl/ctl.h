@@ -219,6 +219,7 @@ int import_nagios(const struct ctl *ctl);
 
 /* ---- the verbs of "config"; operands[0] is the verb */
 int check_config(const struct ctl *ctl);
+int show_config(const struct ctl *ctl);
 int diff_config(const struct ctl *ctl);
 int apply_config(const struct ctl *ctl);
 int show_config_history(const struct ctl *ctl);
@@ -234,6 +235,9 @@ void report_config(const struct ctl *ctl, const char *path, const struct conf *c
 /* Print (or with to add) every change from old to fresh; their number, or -1: out of memory. */
 int64_t report_changes(const struct ctl *ctl, const Ephor__Policy *old, const Ephor__Policy *fresh,
                        json_t *to);
+
+/* False: it was said that it is none. */
+bool read_policy_number(const char *text, int64_t *number);
 
 /* Number 0: the policy in force. The caller frees it; its digest is written. NULL: it is said why
  * not, and code is the exit status. */

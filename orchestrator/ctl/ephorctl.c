@@ -99,7 +99,7 @@ static const struct subcommand subcommands[] = {
     {"passive", "passive NODE CHECK ok|warning|critical|unknown [TEXT]",
      "report the result of a passive check, such as a backup", 3, 4, 0, ask_passive},
     {"config", "config VERB [ARGUMENT]...",
-     "manage the configuration: check, diff, apply, history, rollback, gate", 1, 3,
+     "manage the configuration: check, show, diff, apply, history, rollback, gate", 1, 3,
      HAS(YES) | HAS(CONSISTENT) | HAS(PROGRAM) | HAS(OUTPUT), run_config},
     {"cluster", "cluster VERB [ARGUMENT]...",
      "manage the controllers: status, init, add, join, promote, remove, transfer, renew,\n"

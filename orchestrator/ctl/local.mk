@@ -38,6 +38,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/config.c \
 	orchestrator/ctl/config_diff.c \
 	orchestrator/ctl/config_gate.c \
+	orchestrator/ctl/config_show.c \
 	orchestrator/ctl/ctl.h \
 	orchestrator/ctl/drill.c \
 	orchestrator/ctl/drill.h \
@@ -51,6 +52,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/log_file.c orchestrator/ctl/log_file.h \
 	orchestrator/ctl/options.c orchestrator/ctl/options.h \
 	orchestrator/ctl/output.c \
+	orchestrator/ctl/policy_text.c orchestrator/ctl/policy_text.h \
 	orchestrator/ctl/prometheus_sd.c \
 	orchestrator/ctl/replay.c \
 	orchestrator/ctl/report.c \
