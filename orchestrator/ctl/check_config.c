@@ -65,7 +65,7 @@ static void check_receivers(const struct conf *conf, struct conf_report *report)
 
 int check_config(const struct ctl *ctl)
 {
-    const char *path = ctl->operand_count > 1 ? ctl->operands[1] : EPHOR_SYSCONFDIR "/ephor.conf";
+    const char *path = ctl->operand_count > 1 ? ctl->operands[1] : CONFIG_PATH;
     struct conf_report report;
     struct conf *conf = NULL;
     conf_report_init(&report);

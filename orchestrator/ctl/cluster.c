@@ -2,6 +2,8 @@
  * the others ask it. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/complete.h"
+#include "orchestrator/ctl/setup/bundle_files.h"
+#include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/ctl/table.h"
 #include "orchestrator/sys/cluster_files.h"
 
@@ -36,9 +38,11 @@ static int cluster_init(const struct ctl *ctl)
     if (cluster_files_found(dir, ctl->operands[1], ctl->operands[2], &e) != ERR_OK)
         return fail(&e);
     printf("%s contains the keys of a new cluster, whose first controller is %s.\nKeep ca.key "
-           "secret: it can create controllers.\n\nNext: restart ephord here; it keeps its state. "
-           "Then, for each other controller:\n  ephorctl cluster add NAME ADDRESS >NAME.bundle\n",
+           "secret, and keep a copy: it can create controllers.\n",
            dir, ctl->operands[1]);
+    if (!ctl->is_quiet)
+        puts("\nNext: restart ephord here; it keeps its state. Then, for each other controller:\n  "
+             "ephorctl cluster add NAME ADDRESS >NAME.bundle");
     return CTL_OK;
 }
 
@@ -74,19 +78,25 @@ static int cluster_join(const struct ctl *ctl)
 {
     struct errbuf e = {.text = ""};
     const char *dir = cluster_dir(ctl);
+    char config[PATH_MAX];
     if (has_log(ctl))
         return CTL_REFUSED;
     char *text = ctl_read_file(ctl->operands[1], &e);
     if (text == NULL)
         return fail(&e);
     int err = cluster_bundle_unpack(dir, text, &e);
+    bool is_complete =
+        err == ERR_OK &&
+        bundle_files_unpack(text, ctl->config != NULL ? ctl->config
+                                                      : system_sibling(config, dir, "ephor.conf"));
     pki_text_free(text);
     if (err != ERR_OK) {
         err_wrap(&e, "%s", ctl->operands[1]);
         return fail(&e);
     }
-    report_joined(dir);
-    return CTL_OK;
+    if (is_complete && !ctl->is_quiet)
+        report_joined(dir);
+    return is_complete ? CTL_OK : CTL_FAILED;
 }
 
 /* ---------------------------------------------------------------- add */
@@ -167,8 +177,14 @@ static int make_bundle(const struct ctl *ctl, const struct cluster_files *own,
         out_error("the answer of ephord does not contain the id of %s", ctl->operands[1]);
         return CTL_FAILED;
     }
-    int code = write_bundle(ctl, fd, text);
+    struct buf bundle;
+    buf_init(&bundle, 2 * PKI_PEM_MAX);
+    buf_text(&bundle, text);
     pki_text_free(text);
+    if (!files.is_observer && !files.is_witness) /* these never log in to nodes */
+        bundle_files_pack(ctl, &bundle);
+    int code = bundle.failed ? CTL_FAILED : write_bundle(ctl, fd, buf_string(&bundle));
+    system_close_text(&bundle);
     return code;
 }
 
@@ -189,8 +205,8 @@ static int ask_to_add(const struct ctl *ctl, const struct cluster_files *own,
     int code = ctl_send(ctl, "/api/v1/cluster/add", body, &answer);
     if (code == CTL_OK)
         code = make_bundle(ctl, own, pair, &info, answer, fd);
-    if (code == CTL_OK && ctl->out != NULL)
-        printf("%s; its bundle is %s. Copy it there, and run: ephorctl cluster join %s\n",
+    if (code == CTL_OK && ctl->out != NULL && !ctl->is_quiet)
+        printf("%s; its bundle is %s. Copy it there, and run: ephorctl setup %s\n",
                json_text(answer, "message"), ctl->out, ctl->out);
     json_decref(answer);
     return code;

@@ -21,6 +21,20 @@ struct wishes { /* of simulate; NULL = not given */
     bool restart_helps;
 };
 
+enum { TEXTS_MAX = 16 };
+struct texts { /* of an option that can be repeated */
+    const char *items[TEXTS_MAX];
+    int count;
+};
+
+struct setup_options { /* NULL = not given */
+    const char *service, *vip, *interface, *check, *restart;
+    struct texts nodes, controllers;
+};
+
+#define CONFIG_PATH EPHOR_SYSCONFDIR "/ephor.conf"
+#define SOCKET_PATH EPHOR_RUNDIR "/ctl.sock"
+
 enum { SERVER_SIZE = 512, SECRET_SIZE = 1024 };
 enum { POLL_MS = 100 };      /* between two questions to a daemon that is not ready */
 enum { ELECTION_MS = 8000 }; /* until there is a leader again, also with timing "wan" */
@@ -59,6 +73,10 @@ struct ctl {
     int64_t days;                      /* 0 = as many as usual */
     bool wants_new_ca, drops_old;
     struct wishes wishes;
+    struct setup_options setup;
+    struct texts fingerprints; /* of host keys that the operator has verified */
+    bool is_dry_run;
+    bool is_quiet;      /* it is a step of another command, which prints the next steps */
     const char *period; /* NULL = not given */
     bool wants_html;
     const char *at;                   /* NULL = now */
@@ -108,6 +126,10 @@ const char *ctl_encode(char *dst, size_t dst_size, const char *value);
 /* ---- server.c: what --server and its like ask for, or the environment, unless there is --socket.
  * False: it was said what is wrong. */
 bool use_server(struct ctl *ctl, bool has_socket);
+
+/* For commands that change files of this machine and print for people. False: it was said that
+ * --server or --json do not fit. */
+bool is_for_this_machine(const struct ctl *ctl);
 
 /* ---- lines.c: the past */
 
@@ -214,6 +236,8 @@ int run_config(const struct ctl *ctl);
 int show_version(const struct ctl *ctl);
 int run_cluster(const struct ctl *ctl);
 int run_check(const struct ctl *ctl);
+int run_setup(const struct ctl *ctl);
+int run_node(const struct ctl *ctl);
 int run_token(const struct ctl *ctl);
 int import_nagios(const struct ctl *ctl);
 

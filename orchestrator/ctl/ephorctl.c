@@ -98,6 +98,18 @@ static const struct subcommand subcommands[] = {
      HAS(DEBUG) | HAS(CONFIG), run_check},
     {"passive", "passive NODE CHECK ok|warning|critical|unknown [TEXT]",
      "report the result of a passive check, such as a backup", 3, 4, 0, ask_passive},
+    {"setup",
+     "setup [--service NAME] [--node NAME=ADDRESS]... [--vip ADDRESS] [--interface NAME]\n"
+     "        [--check PATH|PORT|URL] [--restart COMMAND] [--controller NAME=ADDRESS]...\n"
+     "        [--fingerprint SHA256]... [--config FILE] [--dry-run] [--yes] | FILE",
+     "set up this controller and a first service; or join a cluster with the bundle FILE", 0, 1,
+     HAS(SERVICE) | HAS(NODE) | HAS(VIP) | HAS(INTERFACE) | HAS(CHECK) | HAS(RESTART) |
+         HAS(CONTROLLER) | HAS(FINGERPRINT) | HAS(CONFIG) | HAS(STATE_DIR) | HAS(DRY_RUN) |
+         HAS(YES),
+     run_setup},
+    {"node", "node add NODE [ADDRESS] [--fingerprint SHA256] [--config FILE] [--dry-run] [--yes]",
+     "add a node or confirm its new host key, for all controllers, and test the login", 2, 3,
+     HAS(FINGERPRINT) | HAS(CONFIG) | HAS(DRY_RUN) | HAS(YES), run_node},
     {"config", "config VERB [ARGUMENT]...",
      "manage the configuration: check, show, diff, apply, history, rollback, gate", 1, 3,
      HAS(YES) | HAS(CONSISTENT) | HAS(PROGRAM) | HAS(OUTPUT), run_config},
@@ -132,6 +144,7 @@ static void print_help(void)
 {
     puts("Usage: ephorctl [OPTION]... COMMAND [ARGUMENT]...\n"
          "Controls ephord, by default the one on this machine.\n\n"
+         "To begin: ephorctl setup\n\n"
          "When there is a problem:\n"
          "  ephorctl status                     what is wrong\n"
          "  ephorctl why OBJECT                 why, what to do first, who was notified\n"
@@ -262,11 +275,11 @@ static int run(struct ctl *ctl, int argc, char **argv, uint64_t given)
 int main(int argc, char **argv)
 {
     const char *no_colour = getenv("NO_COLOR"), *path = getenv("EPHOR_SOCKET");
-    struct ctl ctl = {
-        .server.address = path != NULL && path[0] != '\0' ? path : EPHOR_RUNDIR "/ctl.sock",
-        .count = JOURNAL_LINES,
-        .kind = "voter",
-        .has_colour = isatty(STDOUT_FILENO) && (no_colour == NULL || no_colour[0] == '\0')};
+    struct ctl ctl = {.server.address = path != NULL && path[0] != '\0' ? path : SOCKET_PATH,
+                      .count = JOURNAL_LINES,
+                      .kind = "voter",
+                      .has_colour =
+                          isatty(STDOUT_FILENO) && (no_colour == NULL || no_colour[0] == '\0')};
     uint64_t given = 0;
     signal(SIGPIPE, SIG_IGN);
     setlocale(LC_CTYPE, ""); /* widths of characters */

@@ -59,6 +59,14 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/show_availability.c \
 	orchestrator/ctl/screen.c orchestrator/ctl/screen.h \
 	orchestrator/ctl/server.c \
+	orchestrator/ctl/setup/bundle_files.c orchestrator/ctl/setup/bundle_files.h \
+	orchestrator/ctl/setup/login.c orchestrator/ctl/setup/login.h \
+	orchestrator/ctl/setup/node_add.c \
+	orchestrator/ctl/setup/node_edit.c orchestrator/ctl/setup/node_edit.h \
+	orchestrator/ctl/setup/plan.c orchestrator/ctl/setup/plan.h orchestrator/ctl/setup/plan_text.c \
+	orchestrator/ctl/setup/setup.c \
+	orchestrator/ctl/setup/start.c orchestrator/ctl/setup/start.h \
+	orchestrator/ctl/setup/system.c orchestrator/ctl/setup/system.h \
 	orchestrator/ctl/show_attention.c \
 	orchestrator/ctl/show_cluster.c \
 	orchestrator/ctl/show_history.c \

@@ -14,6 +14,7 @@ enum option_type {
     TYPE_FLAG,
     TYPE_CLEAR,
     TYPE_TEXT,
+    TYPE_TEXTS,
     TYPE_NUMBER,
     TYPE_REPEAT,
     TYPE_SPAN,
@@ -75,6 +76,16 @@ static bool read_format(struct ctl *ctl, const char *text)
     return false;
 }
 
+static bool add_text(struct texts *texts, const char *option, const char *text)
+{
+    if (texts->count == TEXTS_MAX) {
+        out_error("--%s can be given %d times at most", option, TEXTS_MAX);
+        return false;
+    }
+    texts->items[texts->count++] = text;
+    return true;
+}
+
 static bool set_option(struct ctl *ctl, const struct option_row *row, const char *argument)
 {
     void *field = (char *)ctl + row->offset;
@@ -89,6 +100,8 @@ static bool set_option(struct ctl *ctl, const struct option_row *row, const char
     case TYPE_TEXT:
         *(const char **)field = argument;
         return true;
+    case TYPE_TEXTS:
+        return add_text(field, row->name, argument);
     case TYPE_FORMAT:
         return read_format(ctl, argument);
     case TYPE_SPAN:

@@ -5,9 +5,9 @@
 
 #include "orchestrator/ctl/ctl.h"
 
-/* FLAG sets a bool, CLEAR unsets one; TEXT takes any; NUMBER one from 1 to `max`; REPEAT likewise,
- * and 2 if it is not said; SPAN a time such as "2h", or "forever"; IS sets a text to the option's
- * name; FORMAT takes the name of an output format. */
+/* FLAG sets a bool, CLEAR unsets one; TEXT takes any, TEXTS several; NUMBER one from 1 to `max`;
+ * REPEAT likewise, and 2 if it is not said; SPAN a time such as "2h", or "forever"; IS sets a text
+ * to the option's name; FORMAT takes the name of an output format. */
 #define OPTION_LIST(X)                                             \
     X(JSON, "json", 0, FLAG, is_json, 0)                           \
     X(OUTPUT, "output", 'o', FORMAT, format, 0)                    \
@@ -60,6 +60,15 @@
     X(STAY, "stay", 0, FLAG, stays, 0)                             \
     X(INTERNALS, "internals", 0, FLAG, wants_internals, 0)         \
     X(DEBUG, "debug", 0, FLAG, wants_debug, 0)                     \
+    X(SERVICE, "service", 0, TEXT, setup.service, 0)               \
+    X(NODE, "node", 0, TEXTS, setup.nodes, 0)                      \
+    X(VIP, "vip", 0, TEXT, setup.vip, 0)                           \
+    X(INTERFACE, "interface", 0, TEXT, setup.interface, 0)         \
+    X(CHECK, "check", 0, TEXT, setup.check, 0)                     \
+    X(RESTART, "restart", 0, TEXT, setup.restart, 0)               \
+    X(CONTROLLER, "controller", 0, TEXTS, setup.controllers, 0)    \
+    X(FINGERPRINT, "fingerprint", 0, TEXTS, fingerprints, 0)       \
+    X(DRY_RUN, "dry-run", 0, FLAG, is_dry_run, 0)                  \
     X(HELP, "help", 'h', FLAG, wants_help, 0)                      \
     X(VERSION, "version", 'V', FLAG, wants_version, 0)
 

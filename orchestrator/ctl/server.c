@@ -98,3 +98,12 @@ bool use_server(struct ctl *ctl, bool has_socket)
     ctl->server.address = ctl->address;
     return true;
 }
+
+bool is_for_this_machine(const struct ctl *ctl)
+{
+    if (api_is_remote(ctl->server.address))
+        out_error("this command changes files of a controller: run it there, without --server");
+    else if (ctl->is_json)
+        out_error("this command has no JSON output; its exit status shows whether it succeeded");
+    return !api_is_remote(ctl->server.address) && !ctl->is_json;
+}

@@ -29,7 +29,8 @@ int privileges_find_user(const char *user, uid_t *uid, gid_t *gid, struct errbuf
     const struct passwd *entry = getpwnam(user);
     if (entry == NULL)
         return err_set(e, ERR_NOT_FOUND,
-                       "there is no user '%s'; create it with 'useradd --system %s' or set "
+                       "there is no user '%s'; 'systemd-sysusers' creates Ephor's own; otherwise "
+                       "run 'useradd --system %s' or set "
                        "local.user",
                        user, user);
     *uid = entry->pw_uid;

@@ -28,6 +28,7 @@ import diagnosis  # noqa: E402,F401
 import endings  # noqa: E402,F401
 import errands  # noqa: E402,F401
 import failover  # noqa: E402,F401
+import first_steps  # noqa: E402,F401
 import gate  # noqa: E402,F401
 import holder  # noqa: E402,F401
 import isolation  # noqa: E402,F401
@@ -42,6 +43,7 @@ import partitions  # noqa: E402,F401
 import passive  # noqa: E402,F401
 import policy  # noqa: E402,F401
 import quorum  # noqa: E402,F401
+import recipes  # noqa: E402,F401
 import recovery  # noqa: E402,F401
 import replay  # noqa: E402,F401
 import routed  # noqa: E402,F401

@@ -127,7 +127,7 @@ START_TEST(keys_must_be_there_and_private)
     ck_assert_uint_eq(conf_local(t.conf)->ssh_count, 1);
     snprintf(t.path, sizeof(t.path), "%s/hosts", t.directory);
     ck_assert_int_eq(unlink(t.path), 0);
-    must_say("t.conf", "/hosts: No such file or directory; make it with: ssh-keyscan");
+    must_say("t.conf", "/hosts: No such file or directory; run 'ephorctl node add NODE'");
 }
 END_TEST
 

@@ -1,0 +1,237 @@
+#include "orchestrator/ctl/setup/login.h"
+
+#include "orchestrator/base/contract.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/config/format.h"
+#include "orchestrator/ctl/setup/system.h"
+#include "orchestrator/sys/ssh.h"
+#include "orchestrator/sys/ssh_key.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { LOGIN_MS = 10000 };
+
+bool login_parse(struct login *login, const char *name, const char *address)
+{
+    const char *flaw = conf_format_flaw(CONF_TYPE_NAME, name);
+    if (flaw != NULL) {
+        out_error("'%s' %s", name, flaw);
+        return false;
+    }
+    text_copy(login->node, sizeof(login->node), name);
+    login->port = 0;
+    if (conf_format_is_ip(address) ||
+        !text_split_port(address, login->host, sizeof(login->host), &login->port))
+        text_copy(login->host, sizeof(login->host), address);
+    flaw = conf_format_flaw(CONF_TYPE_HOST, login->host);
+    if (flaw != NULL)
+        out_error("'%s' %s", address, flaw);
+    return flaw == NULL;
+}
+
+/* ---------------------------------------------------------------- one attempt */
+
+struct attempt {
+    struct loop *loop;
+    struct login *login;
+    struct ssh *ssh;
+    int err;
+    char text[ERR_TEXT_SIZE];
+};
+
+static void on_output(void *data, bool is_error, const char *bytes, size_t size)
+{
+    struct login *login = ((struct attempt *)data)->login;
+    size_t used = strlen(login->output);
+    if (!is_error)
+        text_sanitize(login->output + used, sizeof(login->output) - used, bytes, size);
+}
+
+static void on_end(void *data, int status, const char *text)
+{
+    (void)status;
+    (void)text;
+    loop_stop(((struct attempt *)data)->loop);
+}
+
+static void on_ready(void *data)
+{
+    static const struct ssh_channel_ops ops = {on_output, on_end};
+    struct attempt *attempt = data;
+    const char *command = attempt->login->command;
+    attempt->err = ERR_OK;
+    if (command == NULL || ssh_exec(attempt->ssh, command, &ops, attempt) == NULL)
+        loop_stop(attempt->loop);
+}
+
+static void on_close(void *data, int err, const char *text)
+{
+    struct attempt *attempt = data;
+    attempt->err = err;
+    text_sanitize(attempt->text, sizeof(attempt->text), text, strlen(text));
+    loop_stop(attempt->loop);
+}
+
+static void on_deadline(void *data)
+{
+    on_close(data, ERR_TIMEOUT, "the login works, but a command does not end");
+}
+
+static void try_login(struct attempt *attempt, const struct buf *key, const struct buf *known_hosts)
+{
+    static const struct ssh_ops ops = {on_ready, on_close};
+    const struct login *login = attempt->login;
+    const struct ssh_params params = {.host = login->host,
+                                      .port = login->port,
+                                      .user = login->user,
+                                      .key = buf_string(key),
+                                      .key_size = key->size,
+                                      .known_hosts = buf_string(known_hosts),
+                                      .known_hosts_size = known_hosts->size,
+                                      .host_key = login->host_key,
+                                      .timeout_ms = LOGIN_MS};
+    struct timer *deadline = timer_new(attempt->loop, on_deadline, attempt);
+    ssh_free(attempt->ssh);
+    attempt->ssh = ssh_connect(attempt->loop, &params, &ops, attempt);
+    PRE(deadline != NULL && attempt->ssh != NULL);
+    timer_start(deadline, 2 * LOGIN_MS, 0);
+    loop_run(attempt->loop);
+    timer_free(deadline);
+}
+
+/* ---------------------------------------------------------------- the operator */
+
+static bool is_listed(const struct texts *fingerprints, const char *fingerprint)
+{
+    for (int i = 0; i < fingerprints->count; i++)
+        if (strcmp(fingerprints->items[i], fingerprint) == 0)
+            return true;
+    return false;
+}
+
+static bool confirm_key(const struct ctl *ctl, const struct login *login,
+                        const struct ssh_host_key *key)
+{
+    printf("%s (%s) has the host key %.*s %s\n", login->node, login->host,
+           (int)strcspn(key->text, " "), key->text, key->fingerprint);
+    if (is_listed(&ctl->fingerprints, key->fingerprint))
+        return true;
+    if (ctl->fingerprints.count > 0) {
+        out_error("%s: this host key is not among those given with --fingerprint", login->node);
+        return false;
+    }
+    if (key->has_changed)
+        puts("THIS IS NOT THE KEY THAT IT HAD. Either it was reinstalled, or another machine "
+             "answers.");
+    if (ctl->is_dry_run || (ctl->says_yes && !key->has_changed))
+        return true;
+    puts("To verify it, run on its console: cat /etc/ssh/ssh_host_*.pub | ssh-keygen -lf -");
+    struct ctl asking = *ctl;
+    asking.says_yes = false;
+    if (has_terminal())
+        return ask_yes(&asking, "Is this its key?");
+    out_error("confirm it with --fingerprint %s%s", key->fingerprint,
+              key->has_changed ? "" : ", or accept it unverified with --yes");
+    return false;
+}
+
+/* With the operator's own key or a password, and only to the host key that was confirmed. */
+static bool copy_key(const struct login *login, const char *public_path)
+{
+    char path[] = "/tmp/ephor-known-hosts-XXXXXX", option[64], port[8], target[400];
+    int fd = mkstemp(path);
+    if (fd < 0)
+        return false;
+    dprintf(fd, "* %s\n", login->host_key);
+    close(fd);
+    text_format(option, sizeof(option), "UserKnownHostsFile=%s", path);
+    text_format(port, sizeof(port), "%u", login->port);
+    text_format(target, sizeof(target), "%s@%s", login->user, login->host);
+    const char *argv[] = {"ssh-copy-id", "-f", "-i",   public_path, "-p",
+                          port,          "-o", option, "-o",        "StrictHostKeyChecking=yes",
+                          target,        NULL};
+    bool is_copied = system_run(argv, SYSTEM_QUIET) == 0;
+    unlink(path);
+    return is_copied;
+}
+
+/* True: the key was installed on the node. */
+static bool offer_key(const struct ctl *ctl, const struct login *login, const struct buf *key)
+{
+    char public_path[PATH_MAX], port[16] = "";
+    struct buf line;
+    text_format(public_path, sizeof(public_path), "%s.pub", login->key_path);
+    bool can_copy = access(public_path, R_OK) == 0;
+    if (can_copy && has_terminal() && !ctl->says_yes && !ctl->is_dry_run &&
+        ask_yes(ctl, "Install Ephor's key there now, with your own login (ssh-copy-id)?") &&
+        copy_key(login, public_path))
+        return true;
+    if (login->port != 22)
+        text_format(port, sizeof(port), " -p %u", login->port);
+    if (can_copy)
+        printf("To allow the login: ssh-copy-id -f -i %s%s %s@%s\n", public_path, port, login->user,
+               login->host);
+    buf_init(&line, LOGIN_HOST_KEY_SIZE);
+    if (ssh_key_public(buf_string(key), &line) == ERR_OK)
+        printf("%s this line to ~%s/.ssh/authorized_keys on %s:\n  %s ephor\n",
+               can_copy ? "Or add" : "Add", login->user, login->node, buf_string(&line));
+    buf_close(&line);
+    return false;
+}
+
+static bool is_login_refused(const struct attempt *attempt)
+{
+    const struct ssh_host_key *key = ssh_host_key(attempt->ssh);
+    return attempt->err == ERR_DENIED && key != NULL && key->is_accepted;
+}
+
+static bool verify(const struct ctl *ctl, struct attempt *attempt, const struct buf *key,
+                   const struct buf *known_hosts)
+{
+    struct login *login = attempt->login;
+    try_login(attempt, key, known_hosts);
+    const struct ssh_host_key *shown = ssh_host_key(attempt->ssh);
+    if (shown != NULL && !shown->is_accepted && !confirm_key(ctl, login, shown))
+        return false;
+    if (shown != NULL)
+        text_copy(login->host_key, sizeof(login->host_key), shown->text);
+    if (shown != NULL && ctl->is_dry_run && key->size == 0)
+        return true; /* the key would be created */
+    if (shown != NULL && !shown->is_accepted)
+        try_login(attempt, key, known_hosts);
+    while (attempt->err != ERR_OK) {
+        fflush(stdout);
+        out_error("%s: %s", login->node, attempt->text);
+        if (!is_login_refused(attempt) || !offer_key(ctl, login, key))
+            return ctl->is_dry_run && is_login_refused(attempt);
+        try_login(attempt, key, known_hosts);
+    }
+    printf("%s: the login as %s works\n", login->node, login->user);
+    return true;
+}
+
+bool login_verify(const struct ctl *ctl, struct login *login)
+{
+    struct attempt attempt = {.loop = loop_new(), .login = login};
+    struct buf key, known_hosts;
+    struct errbuf e;
+    PRE(attempt.loop != NULL);
+    system_read_text(login->known_hosts_path, &known_hosts, &e); /* it need not exist */
+    int err = system_read_text(login->key_path, &key, &e);
+    bool is_verified = false;
+    if (err == ERR_OK || (err == ERR_NOT_FOUND && ctl->is_dry_run))
+        is_verified = verify(ctl, &attempt, &key, &known_hosts);
+    else
+        out_error("%s%s", e.text,
+                  err == ERR_NOT_FOUND ? "; copy it from another controller, or create one with "
+                                         "'ssh-keygen -t ed25519 -N \"\" -f FILE'"
+                                       : "");
+    ssh_free(attempt.ssh);
+    loop_free(attempt.loop);
+    system_close_text(&key);
+    system_close_text(&known_hosts);
+    return is_verified;
+}

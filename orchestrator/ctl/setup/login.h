@@ -1,0 +1,30 @@
+/* The first login to a node, made with the same code as that of ephord: the operator confirms the
+ * host key, and learns what is missing if the login fails. */
+#ifndef CTL_SETUP_LOGIN_H
+#define CTL_SETUP_LOGIN_H
+
+#include "orchestrator/ctl/ctl.h"
+
+#include <limits.h>
+
+enum { LOGIN_HOST_KEY_SIZE = 4096, LOGIN_OUTPUT_SIZE = 512 };
+
+struct login {
+    char node[NAME_SIZE];
+    char host[256];
+    uint16_t port; /* 0: not given */
+    const char *user, *key_path, *known_hosts_path;
+    char host_key[LOGIN_HOST_KEY_SIZE]; /* that of the configuration, then the confirmed one */
+    const char *command;                /* to run there; NULL: none */
+    char output[LOGIN_OUTPUT_SIZE];     /* of the command */
+};
+
+/* Fill in node, host and port from a name and "HOST", "HOST:PORT" or "[V6]:PORT". False: the error
+ * was printed. */
+bool login_parse(struct login *login, const char *name, const char *address);
+
+/* False: the reason was printed. With --dry-run nothing is asked, and only the host key is needed.
+ */
+bool login_verify(const struct ctl *ctl, struct login *login);
+
+#endif

@@ -1,0 +1,262 @@
+#include "orchestrator/ctl/setup/plan.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/config/format.h"
+#include "orchestrator/sys/cluster_files.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Takes an answer or the value of an option. False: the error was printed. */
+typedef bool answer_fn(struct plan *plan, const char *text);
+
+/* ---------------------------------------------------------------- answers */
+
+static bool keep(char to[ANSWER_SIZE], enum conf_type type, const char *text)
+{
+    const char *flaw = conf_format_flaw(type, text);
+    if (flaw == NULL && !text_copy(to, ANSWER_SIZE, text))
+        flaw = "is too long";
+    if (flaw != NULL)
+        out_error("'%s' %s", text, flaw);
+    return flaw == NULL;
+}
+
+/* "web1=192.0.2.11" or "web1 192.0.2.11": returns the address; NULL: the error was printed. */
+static const char *split(const char *text, char name[ANSWER_SIZE])
+{
+    size_t size = strcspn(text, "= ");
+    const char *address = text + size + strspn(text + size, "= ");
+    text_format(name, ANSWER_SIZE, "%.*s", (int)size, text);
+    if (address[0] != '\0')
+        return address;
+    out_error("'%s' is not NAME=ADDRESS, such as web1=192.0.2.11", text);
+    return NULL;
+}
+
+static bool set_service(struct plan *plan, const char *text)
+{
+    return keep(plan->service, CONF_TYPE_NAME, text);
+}
+
+static bool add_node(struct plan *plan, const char *text)
+{
+    char name[ANSWER_SIZE];
+    const char *address = split(text, name);
+    struct login *node = &plan->nodes[plan->node_count];
+    if (address == NULL || !login_parse(node, name, address))
+        return false;
+    node->port = node->port == 0 ? 22 : node->port;
+    for (const struct login *other = plan->nodes; other < node; other++) {
+        if (strcmp(other->node, name) == 0 ||
+            (strcmp(other->host, node->host) == 0 && other->port == node->port)) {
+            out_error("'%s' has the same name or address as the node %s", text, other->node);
+            return false;
+        }
+    }
+    plan->node_count++;
+    return true;
+}
+
+static bool set_vip(struct plan *plan, const char *text)
+{
+    char address[ADDRESS_SIZE];
+    if (strcmp(text, "none") == 0)
+        return true;
+    if (!keep(plan->vip, CONF_TYPE_ADDRESS, text) || !conf_format_address(text, address))
+        return false;
+    for (int i = 0; i < plan->node_count; i++) {
+        if (strcmp(plan->nodes[i].host, address) == 0) {
+            out_error("%s is the address of %s; the virtual one has to be unused", text,
+                      plan->nodes[i].node);
+            plan->vip[0] = '\0';
+            return false;
+        }
+    }
+    return text_copy(plan->vip, sizeof(plan->vip), address);
+}
+
+static bool set_check(struct plan *plan, const char *text)
+{
+    int64_t port;
+    if (text_parse_int(text, 1, 65535, &port))
+        return text_format(plan->check, sizeof(plan->check), "%d", (int)port);
+    if (text[0] == '/' && text_format(plan->check, sizeof(plan->check), "http://$ADDRESS$%s", text))
+        return true;
+    /* With a fixed host all nodes would get the same result. */
+    if (text_starts_with(text, "http") && strstr(text, "://$ADDRESS$") != NULL)
+        return keep(plan->check, CONF_TYPE_TEXT, text);
+    out_error("'%s' is not a path such as /healthz, a TCP port, or a URL such as "
+              "'https://$ADDRESS$:8443/' (in single quotes for the shell)",
+              text);
+    return false;
+}
+
+static bool set_restart(struct plan *plan, const char *text)
+{
+    return keep(plan->restart, CONF_TYPE_TEXT, strcmp(text, "none") == 0 ? "" : text);
+}
+
+static bool add_controller(struct plan *plan, const char *text)
+{
+    char name[ANSWER_SIZE], address[CLUSTER_ADDRESS_SIZE];
+    const char *given = split(text, name);
+    if (plan->controller_count == PLAN_CONTROLLERS_MAX) {
+        out_error("a cluster has at most %d controllers", PLAN_CONTROLLERS_MAX);
+        return false;
+    }
+    struct plan_controller *controller = &plan->controllers[plan->controller_count];
+    if (given == NULL || !keep(controller->name, CONF_TYPE_NAME, name))
+        return false;
+    if (!cluster_address(address, given)) {
+        out_error("'%s' is not HOST or HOST:PORT", given);
+        return false;
+    }
+    for (const struct plan_controller *other = plan->controllers; other < controller; other++) {
+        if (strcmp(other->name, name) == 0 || strcmp(other->address, address) == 0) {
+            out_error("'%s' has the same name or address as the controller %s", text, other->name);
+            return false;
+        }
+    }
+    text_copy(controller->address, sizeof(controller->address), address);
+    plan->controller_count++;
+    return true;
+}
+
+/* ---------------------------------------------------------------- questions */
+
+enum asked { ASKED_TAKEN, ASKED_EMPTY, ASKED_ENDED };
+
+/* Until the answer is good. usual: what an empty answer means; NULL: nothing. */
+static enum asked ask(struct plan *plan, const char *question, const char *usual, answer_fn *take)
+{
+    char line[ANSWER_SIZE];
+    for (;;) {
+        printf(usual == NULL ? "%s:%s " : "%s [%s]: ", question, usual == NULL ? "" : usual);
+        fflush(stdout);
+        if (fgets(line, sizeof(line), stdin) == NULL) {
+            putchar('\n');
+            return ASKED_ENDED;
+        }
+        size_t size = strlen(line);
+        while (size > 0 && strchr(" \t\r\n", line[size - 1]) != NULL)
+            line[--size] = '\0';
+        if (size == 0 && usual == NULL)
+            return ASKED_EMPTY;
+        if (take(plan, size == 0 ? usual : line + strspn(line, " \t")))
+            return ASKED_TAKEN;
+    }
+}
+
+static bool read_one(struct plan *plan, const char *option, const char *question, const char *usual,
+                     answer_fn *take)
+{
+    if (option != NULL || question == NULL)
+        return take(plan, option != NULL ? option : usual);
+    return ask(plan, question, usual, take) == ASKED_TAKEN;
+}
+
+static bool read_options(struct plan *plan, const struct texts *options, answer_fn *take)
+{
+    for (int i = 0; i < options->count; i++)
+        if (!take(plan, options->items[i]))
+            return false;
+    return true;
+}
+
+static bool ask_nodes(struct plan *plan)
+{
+    enum asked asked = ASKED_TAKEN;
+    puts("The machines that run it, as NAME=ADDRESS, the preferred one first. An empty line ends "
+         "the list.");
+    while (asked != ASKED_ENDED && plan->node_count < TEXTS_MAX &&
+           (asked == ASKED_TAKEN || plan->node_count == 0))
+        asked = ask(plan, "  Node", NULL, add_node);
+    return asked != ASKED_ENDED;
+}
+
+bool plan_read_service(const struct ctl *ctl, struct plan *plan)
+{
+    const struct setup_options *given = &ctl->setup;
+    bool asks = given->nodes.count == 0;
+    char restart[ANSWER_SIZE];
+    if (asks && !has_terminal()) {
+        out_error("there is no terminal to ask on; describe the service with options, for "
+                  "example:\n  ephorctl setup --node web1=192.0.2.11 --node web2=192.0.2.12 --vip "
+                  "192.0.2.100 --restart 'systemctl restart nginx'");
+        return false;
+    }
+    if (!read_one(plan, given->service, asks ? "Name of the service" : NULL, "web", set_service) ||
+        !(asks ? ask_nodes(plan) : read_options(plan, &given->nodes, add_node)))
+        return false;
+    text_format(restart, sizeof(restart), "systemctl restart %s",
+                strcmp(plan->service, "web") == 0 ? "nginx" : plan->service);
+    return read_one(plan, given->vip,
+                    asks ? "Unused address for its clients, which moves between the nodes" : NULL,
+                    "none", set_vip) &&
+           read_one(plan, given->check, asks ? "Check: an HTTP path, or a TCP port" : NULL, "/",
+                    set_check) &&
+           read_one(plan, given->restart, asks ? "Command that restarts it, or none" : NULL,
+                    asks ? restart : "none", set_restart) &&
+           (given->interface == NULL ||
+            keep(plan->interface, CONF_TYPE_INTERFACE, given->interface));
+}
+
+bool plan_read_controllers(const struct ctl *ctl, bool may_ask, struct plan *plan)
+{
+    enum asked asked = may_ask && ctl->setup.controllers.count == 0 ? ASKED_TAKEN : ASKED_EMPTY;
+    if (!read_options(plan, &ctl->setup.controllers, add_controller))
+        return false;
+    if (asked == ASKED_TAKEN)
+        puts("With three controllers one may fail. Enter them as NAME=ADDRESS, this machine "
+             "first,\nor an empty line to run alone; you can add them later.");
+    while (asked == ASKED_TAKEN)
+        asked = ask(plan, "  Controller", NULL, add_controller);
+    if (plan->controller_count == 2)
+        puts("Note: two controllers both have to run. Add a third one, so that one may fail.");
+    return asked != ASKED_ENDED;
+}
+
+/* ---------------------------------------------------------------- the interface */
+
+const char *plan_interface_command(const struct plan *plan, char command[ANSWER_SIZE])
+{
+    text_format(command, ANSWER_SIZE, "ip -o route get %s", plan->vip);
+    return plan->vip[0] == '\0' ? NULL : command;
+}
+
+bool plan_find_interface(struct plan *plan)
+{
+    bool is_given = plan->interface[0] != '\0';
+    for (int i = 0; i < plan->node_count && plan->vip[0] != '\0'; i++) {
+        const struct login *node = &plan->nodes[i];
+        const char *device = strstr(node->output, " dev ");
+        char name[ANSWER_SIZE];
+        if (text_starts_with(node->output, "local ")) {
+            out_error("%s already has the address %s: remove it there, or from the program that "
+                      "manages it (see from-keepalived.md in the documentation)",
+                      node->node, plan->vip);
+            return false;
+        }
+        if (is_given || node->output[0] == '\0')
+            continue;
+        text_format(name, sizeof(name), "%.*s",
+                    device == NULL ? 0 : (int)strcspn(device + 5, " \n"),
+                    device == NULL ? "" : device + 5);
+        if (strstr(node->output, " via ") != NULL || name[0] == '\0' ||
+            conf_format_flaw(CONF_TYPE_INTERFACE, name) != NULL) {
+            out_error(
+                "%s is not in a network of %s; correct it, or name the interface with --interface",
+                plan->vip, node->node);
+            return false;
+        }
+        if (plan->interface[0] != '\0' && strcmp(plan->interface, name) != 0) {
+            out_error("the interface is %s on %s, but %s on another node; it needs the same name "
+                      "on all ('ip link set ... name')",
+                      name, node->node, plan->interface);
+            return false;
+        }
+        text_copy(plan->interface, sizeof(plan->interface), name);
+    }
+    return true;
+}

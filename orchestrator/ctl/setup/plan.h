@@ -1,0 +1,35 @@
+/* What ephorctl setup is to guard: from its options or from questions, and as a configuration. */
+#ifndef CTL_SETUP_PLAN_H
+#define CTL_SETUP_PLAN_H
+
+#include "orchestrator/ctl/setup/login.h"
+
+enum { ANSWER_SIZE = 1024, PLAN_CONTROLLERS_MAX = 9 };
+
+struct plan {
+    char service[ANSWER_SIZE];
+    struct login nodes[TEXTS_MAX]; /* the preferred one first */
+    int node_count;
+    char vip[ANSWER_SIZE];       /* "": none */
+    char interface[ANSWER_SIZE]; /* "": the nodes are asked */
+    char check[ANSWER_SIZE];     /* a URL with $ADDRESS$, or a port */
+    char restart[ANSWER_SIZE];   /* "": it is only moved */
+    struct plan_controller {
+        char name[ANSWER_SIZE], address[ANSWER_SIZE];
+    } controllers[PLAN_CONTROLLERS_MAX]; /* this one first; none: it runs alone */
+    int controller_count;
+};
+
+/* False: the error was printed. Without a terminal, or with --node, nothing is asked. */
+bool plan_read_service(const struct ctl *ctl, struct plan *plan);
+bool plan_read_controllers(const struct ctl *ctl, bool may_ask, struct plan *plan);
+
+/* From what the nodes printed for plan_interface_command. False: the error was printed. */
+const char *plan_interface_command(const struct plan *plan, char command[ANSWER_SIZE]);
+bool plan_find_interface(struct plan *plan);
+
+/* The text of ephor.conf; its head alone is enough for an observer. */
+void plan_write_head(const struct ctl *ctl, const char *name, struct buf *out);
+void plan_write(const struct ctl *ctl, const struct plan *plan, struct buf *out);
+
+#endif

@@ -1,0 +1,120 @@
+/* The configuration that ephorctl setup writes. It is the same on all controllers. */
+#include "orchestrator/ctl/setup/plan.h"
+
+#include "orchestrator/ctl/setup/node_edit.h"
+
+#include <string.h>
+
+enum { PRIORITY_FIRST = 100, PRIORITY_STEP = 5 };
+
+static void put_string(struct buf *out, const char *text, size_t size)
+{
+    buf_text(out, "\"");
+    for (size_t i = 0; i < size; i++)
+        buf_format(out, strchr("\"\\", text[i]) != NULL ? "\\%c" : "%c", text[i]);
+    buf_text(out, "\"");
+}
+
+static void put_setting(struct buf *out, const char *name, const char *text)
+{
+    buf_format(out, " %s = ", name);
+    put_string(out, text, strlen(text));
+    buf_text(out, ";");
+}
+
+/* Commands run without a shell, unless they need one. */
+static void put_command(struct buf *out, const char *command)
+{
+    if (strpbrk(command, "\"'\\|&;<>()$`*?[~#") != NULL || command[strcspn(command, "= ")] == '=') {
+        buf_text(out, "[ \"sh\", \"-c\", ");
+        put_string(out, command, strlen(command));
+    } else {
+        for (const char *before = "[ "; *(command += strspn(command, " \t")) != '\0';
+             before = ", ") {
+            buf_text(out, before);
+            put_string(out, command, strcspn(command, " \t"));
+            command += strcspn(command, " \t");
+        }
+    }
+    buf_text(out, " ]");
+}
+
+/* For a file in another place than the usual one. */
+static void put_paths(const struct ctl *ctl, struct buf *out)
+{
+    bool is_elsewhere = ctl->config != NULL && strcmp(ctl->config, CONFIG_PATH) != 0;
+    bool has_socket = strcmp(ctl->server.address, SOCKET_PATH) != 0;
+    if (is_elsewhere)
+        buf_text(out, "ssh : { key = \"ssh_key\"; known_hosts = \"known_hosts\"; };\n");
+    if (!is_elsewhere && !has_socket && ctl->state_dir == NULL)
+        return;
+    buf_text(out, "local : {");
+    if (is_elsewhere)
+        put_setting(out, "cluster_dir", "cluster");
+    if (ctl->state_dir != NULL)
+        put_setting(out, "state_dir", ctl->state_dir);
+    if (has_socket)
+        put_setting(out, "socket", ctl->server.address);
+    buf_text(out, " };\n");
+}
+
+static void put_service(const struct plan *plan, struct buf *out)
+{
+    buf_format(out,
+               "\n# The member with the highest priority is preferred.%s\nservices : {\n  %s : {\n "
+               "   members = (",
+               plan->restart[0] != '\0' ? " One that fails is restarted; if that\n# does not help, "
+                                          "the service moves to the next one."
+                                        : "",
+               plan->service);
+    for (int i = 0; i < plan->node_count; i++)
+        buf_format(out, "%s { node = \"%s\"; priority = %d; }", i == 0 ? "" : ",\n               ",
+                   plan->nodes[i].node, PRIORITY_FIRST - PRIORITY_STEP * i);
+    buf_format(out, " );\n    checks = [ \"%s\" ];\n", plan->check[0] == 'h' ? "http" : "tcp");
+    if (plan->vip[0] != '\0')
+        buf_format(out, "    vips = [ \"%s\" ];\n", plan->service);
+    if (plan->restart[strspn(plan->restart, " \t")] != '\0') {
+        buf_text(out, "    restart = ");
+        put_command(out, plan->restart);
+        buf_text(out, ";\n");
+    }
+    buf_text(out, "  };\n};\n");
+}
+
+void plan_write_head(const struct ctl *ctl, const char *name, struct buf *out)
+{
+    buf_format(out,
+               "# Written by ephorctl setup. Edit it as you like, then run: ephorctl config apply\n"
+               "# All settings: man ephor.conf\nname = \"%s\";\n",
+               name);
+    put_paths(ctl, out);
+}
+
+void plan_write(const struct ctl *ctl, const struct plan *plan, struct buf *out)
+{
+    plan_write_head(ctl, plan->service, out);
+    buf_text(
+        out,
+        "\n# Reached over SSH as root. Add one with: ephorctl node add NAME ADDRESS\nnodes : {\n");
+    for (int i = 0; i < plan->node_count; i++)
+        node_edit_write(out, &plan->nodes[i], 22, "\n");
+    buf_text(
+        out,
+        "};\n\n# Runs against each member; $ADDRESS$ is the address of its node.\nchecks : {\n");
+    if (plan->check[0] == 'h') {
+        buf_text(out, "  http : { type = \"http\";");
+        put_setting(out, "url", plan->check);
+    } else {
+        buf_format(out, "  tcp : { type = \"tcp\"; port = %s;", plan->check);
+    }
+    buf_text(out, " interval = \"1s\"; timeout = \"2s\"; };\n};\n");
+    if (plan->vip[0] != '\0')
+        buf_format(out,
+                   "\n# The address for clients, on one node at a time. The node drops it a second "
+                   "after Ephor\n"
+                   "# stops or loses its quorum; with lease = \"keep\" it stays, but fails over "
+                   "only with fencing.\n"
+                   "vips : {\n  %s : { address = \"%s\"; interface = \"%s\"; };\n};\n",
+                   plan->service, plan->vip, plan->interface);
+    put_service(plan, out);
+}

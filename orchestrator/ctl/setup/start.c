@@ -1,0 +1,166 @@
+#include "orchestrator/ctl/setup/start.h"
+
+#include "orchestrator/ctl/setup/system.h"
+#include "orchestrator/machine/policy_message.h"
+#include "orchestrator/sys/now.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { ASK_MS = 2000, START_MS = 30000, BY_HAND_MS = 600000, TRIED_CHECKS_MAX = 20 };
+
+typedef bool condition_fn(const json_t *answer);
+
+static bool holds(const struct ctl *ctl, const char *path, condition_fn *condition)
+{
+    struct errbuf e;
+    json_t *answer = ctl_ask(ctl, path, ASK_MS, &e);
+    bool is_so = answer != NULL && (condition == NULL || condition(answer));
+    json_decref(answer);
+    return is_so;
+}
+
+static bool await(const struct ctl *ctl, const char *path, condition_fn *condition, int64_t wait_ms)
+{
+    int64_t until_ms = now_mono_ms() + wait_ms;
+    fflush(stdout);
+    while (!holds(ctl, path, condition)) {
+        if (now_mono_ms() >= until_ms)
+            return false;
+        usleep(POLL_MS * 1000);
+    }
+    return true;
+}
+
+/* A wrong check would make Ephor restart a healthy service on every node. */
+static bool try_checks(const struct ctl *ctl, const Ephor__Policy *policy)
+{
+    int tried = 0, passed = 0;
+    for (size_t i = 0; i < policy->n_checks && tried < TRIED_CHECKS_MAX; i++) {
+        const Ephor__Check *check = policy->checks[i];
+        if (!check->failover || check->scope != EPHOR__SCOPE__MEMBER ||
+            policy_is_remote_check(check))
+            continue;
+        /* In a process of its own, because a check gives up the privileges of root. */
+        const char *argv[] = {"/proc/self/exe", "check",     "run", check->id,
+                              "--config",       ctl->config, NULL};
+        int state = system_run(argv, SYSTEM_QUIET);
+        bool works = state == EPHOR__STATE__STATE_OK || state == EPHOR__STATE__STATE_WARNING;
+        printf("check %s: %s\n", check->id, works ? "ok" : "FAILS");
+        if (!works && tried == passed) /* the details of the first one */
+            system_run(argv, SYSTEM_LOUD);
+        tried++;
+        passed += works;
+    }
+    if (tried > 0 && passed == 0)
+        out_error("the service works on no node, so ephord was not started: start the service or "
+                  "correct the check in %s, and repeat this command",
+                  ctl->config);
+    return tried == 0 || passed > 0;
+}
+
+/* sd_booted(3); the unit reads the usual file only. */
+static bool has_unit(const struct ctl *ctl)
+{
+    return access("/run/systemd/system", F_OK) == 0 && strcmp(ctl->config, CONFIG_PATH) == 0;
+}
+
+static int start_unit(void)
+{
+    const char *enable[] = {"systemctl", "enable", "--quiet", "ephor", NULL};
+    const char *restart[] = {"systemctl", "restart", "ephor", NULL};
+    puts("Starting ephord: systemctl enable --now ephor");
+    if (system_run(enable, SYSTEM_LOUD) == 0 && system_run(restart, SYSTEM_LOUD) == 0)
+        return CTL_OK;
+    out_error("ephord did not start; 'journalctl -u ephor' shows why");
+    return CTL_FAILED;
+}
+
+static int start_by_hand(const struct ctl *ctl, bool is_running)
+{
+    printf("%s ephord yourself, because systemd does not manage it here:\n  ephord --config %s\n",
+           is_running ? "Restart" : "Start", ctl->config);
+    if (has_terminal() && !is_running) {
+        puts("Waiting for it (Ctrl-C to stop) ...");
+        if (await(ctl, "/api/v1/cluster", NULL, BY_HAND_MS))
+            return CTL_OK;
+    }
+    puts("Then repeat this command to finish.");
+    return CTL_NO_LEADER;
+}
+
+static bool has_leader(const json_t *cluster)
+{
+    return json_text(cluster, "leader")[0] != '\0';
+}
+
+int start_daemon(const struct ctl *ctl, const struct conf *conf, bool is_new, bool needs_restart)
+{
+    bool is_running = holds(ctl, "/api/v1/cluster", NULL);
+    int code = CTL_OK;
+    if (is_new && !is_running && !try_checks(ctl, conf_policy(conf)))
+        return CTL_FAILED;
+    if (!is_running || needs_restart)
+        code = has_unit(ctl) ? start_unit() : start_by_hand(ctl, is_running);
+    if (code != CTL_OK || await(ctl, "/api/v1/cluster", has_leader, START_MS))
+        return code;
+    out_error("ephord does not answer or finds no leader; see 'ephorctl cluster status' and "
+              "'journalctl -u ephor'. Controllers connect to each other on TCP port 7473");
+    return CTL_NO_LEADER;
+}
+
+/* NULL: it is an observer. */
+static const json_t *find_self(const json_t *cluster)
+{
+    return json_find(json_object_get(cluster, "members"), "name", json_text(cluster, "controller"));
+}
+
+static bool is_witness(const json_t *cluster)
+{
+    return strcmp(json_text(find_self(cluster), "kind"), "witness") == 0;
+}
+
+static bool has_its_vote(const json_t *cluster)
+{
+    const json_t *self = find_self(cluster);
+    return self == NULL || strcmp(json_text(self, "kind"), json_text(self, "wanted")) == 0;
+}
+
+static bool is_all_ok(const json_t *status)
+{
+    return strcmp(json_text(status, "state"), "ok") == 0;
+}
+
+static bool is_serving(const json_t *status)
+{
+    const json_t *service, *vip;
+    size_t i, k;
+    json_array_foreach(json_object_get(status, "services"), i, service)
+    {
+        json_array_foreach(json_object_get(service, "vips"), k, vip)
+        {
+            if (strcmp(json_text(vip, "phase"), "held") != 0)
+                return false;
+        }
+    }
+    return is_all_ok(status) || strcmp(json_text(status, "state"), "warning") == 0;
+}
+
+int start_await_services(const struct ctl *ctl)
+{
+    static const char status[] = "/api/v1/status?rows=20";
+    bool has_vote = await(ctl, "/api/v1/cluster", has_its_vote, START_MS);
+    if (holds(ctl, "/api/v1/cluster", is_witness)) /* it knows no services */
+        return show_cluster(ctl);
+    bool is_up = await(ctl, status, is_serving, START_MS);
+    if (is_up) /* warnings of the first seconds */
+        await(ctl, status, is_all_ok, ASK_MS);
+    putchar('\n');
+    int code = show_status(ctl);
+    if (!has_vote)
+        out_error("this controller has no vote yet; see 'ephorctl cluster status'");
+    else if (!is_up)
+        out_error("ephord runs, but not all services are up");
+    return has_vote && is_up ? code : CTL_FAILED;
+}
