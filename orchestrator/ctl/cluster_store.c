@@ -9,6 +9,7 @@
 #include <pwd.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static int fail(const struct errbuf *e)
@@ -114,6 +115,8 @@ int cluster_restore(const struct ctl *ctl)
 {
     struct errbuf e = {.text = ""};
     const char *dir = ctl_state_dir(ctl);
+    if (access(ctl->operands[1], R_OK) == 0)
+        mkdir(dir, 0750); /* ephord has never run on a new machine; errors are reported below */
     if (store_restore(dir, ctl->operands[1], &e) != ERR_OK)
         return fail(&e);
     printf("%s is in place in %s. A single controller can be started now.\nOther controllers of "
@@ -141,8 +144,9 @@ int cluster_recover(const struct ctl *ctl)
     text_format(author, sizeof(author), "%s via ephorctl", user == NULL ? "?" : user->pw_name);
     if (store_recover(ctl_state_dir(ctl), author, now_wall_ms(), &before, &e) != ERR_OK)
         return fail(&e);
-    puts("Done. Start ephord and add the other controllers again. Observers are\nrejected, too: "
-         "remove them and add them again.");
+    puts("Done. Start ephord. It is a new cluster now, so hand each node over to it:\n'ephorctl "
+         "status' names the command. Then add the other controllers again.\nObservers are "
+         "rejected, too: remove them and add them again.");
     if (before != NULL)
         ephor__membership__free_unpacked(before, NULL);
     return CTL_OK;

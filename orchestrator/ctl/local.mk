@@ -102,6 +102,15 @@ test_drill_SOURCES = tests/unit/test_drill.c tests/unit/checks_fixture.h orchest
 test_drill_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS) $(JANSSON_CFLAGS)
 test_drill_LDADD = $(CHECKS_TEST_LIBS)
 
+check_PROGRAMS += test_config_texts
+TESTS += test_config_texts
+test_config_texts_SOURCES = tests/unit/test_config_texts.c orchestrator/ctl/policy_text.c \
+	orchestrator/ctl/setup/node_edit.c
+test_config_texts_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS) $(JANSSON_CFLAGS) \
+	-DTEST_SAMPLES='"$(abs_top_srcdir)/etc/samples"'
+test_config_texts_LDADD = $(CONF_LIBS) $(XXHASH_LIBS) $(CHECK_LIBS)
+
+EXTRA_DIST += tests/lab/first_steps.py tests/lab/recipes.py
 EXTRA_DIST += tests/ctl/nagios_site.cfg tests/ctl/replay.conf tests/ctl/replay.db
 CTL_TESTS = \
 	tests/ctl/test_api.py \

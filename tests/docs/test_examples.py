@@ -29,7 +29,8 @@ STUBS = {
     "VIP": ("vips", 'address = "198.51.100.{}"; interface = "eth0";'),
 }
 # They would change this machine, never end, or have a word to be replaced.
-NOT_RUN = re.compile(r"ephorctl (cluster (init|join|add|renew|trust)|top|import|replay --config FILE)")
+NOT_RUN = re.compile(r"ephorctl (cluster (init|join|add|renew|trust|backup|restore|recover)|setup|node add|top|import|"
+                     r"replay --config FILE)")
 
 
 @dataclasses.dataclass
@@ -107,6 +108,8 @@ def whole(text: str, folder: str) -> str:
 
 def check_configuration(example: Example, folder: str) -> str:
     """What is wrong with it; "": nothing."""
+    if 'scope = "node"' in example.text and "failover = false" not in example.text:
+        return "a check of the node would move its services: add failover = false"
     text = whole(example.text, folder)
     if "ssh" not in outer_names(text):
         text += f'\nssh : {{ key = "{folder}/key"; known_hosts = "{folder}/known_hosts"; }};'

@@ -1,0 +1,148 @@
+/* Configurations that ephorctl writes: a policy as text, and a node added to a user's file. */
+#include "orchestrator/base/text.h"
+#include "orchestrator/config/config.h"
+#include "orchestrator/ctl/policy_text.h"
+#include "orchestrator/ctl/setup/node_edit.h"
+#include "orchestrator/machine/policy_message.h"
+
+#include <check.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+static struct conf *load_file(const char *path)
+{
+    struct conf_report report;
+    struct conf *conf = NULL;
+    conf_report_init(&report);
+    conf_load_flags(path, CONF_ELSEWHERE, &conf, &report);
+    ck_assert_msg(conf != NULL, "%.1500s", buf_string(&report.errors));
+    conf_report_close(&report);
+    return conf;
+}
+
+static struct conf *load_text(const char *text)
+{
+    char path[32];
+    int fd = memfd_create("conf", MFD_CLOEXEC);
+    ck_assert_int_eq(write(fd, text, strlen(text)), (ssize_t)strlen(text));
+    text_format(path, sizeof(path), "/proc/self/fd/%d", fd);
+    struct conf *conf = load_file(path);
+    close(fd);
+    return conf;
+}
+
+/* conf is taken. The text has to load in any case. */
+static void assert_shown(struct conf *conf, bool is_exact, const char *part)
+{
+    char digest[DIGEST_SIZE];
+    struct buf text;
+    buf_init(&text, POLICY_TEXT_MAX);
+    policy_text_write(conf_policy(conf), &text);
+    policy_digest(conf_packed(conf), digest);
+    if (is_exact)
+        conf_free(load_text(buf_string(&text)));
+    ck_assert_msg(strstr(buf_string(&text), part) != NULL, "no %s in %.1500s", part,
+                  buf_string(&text));
+    ck_assert(policy_text_is_exact(&text, digest) == is_exact);
+    buf_close(&text);
+    conf_free(conf);
+}
+
+START_TEST(samples_are_safe_and_shown_as_the_same_policy)
+{
+    static const char *const samples[] = {
+        TEST_SAMPLES "/ephor.conf", TEST_SAMPLES "/three-controllers.conf",
+        TEST_SAMPLES "/fifty-nodes.conf", TEST_SAMPLES "/reference.conf"};
+    struct conf *conf = load_file(samples[_i]);
+    const Ephor__Policy *policy = conf_policy(conf);
+    for (size_t i = 0; i < policy->n_checks; i++) /* a full disk is no reason to move a service */
+        ck_assert_msg(policy->checks[i]->scope != EPHOR__SCOPE__NODE ||
+                          !policy->checks[i]->failover,
+                      "%s can cause a failover", policy->checks[i]->id);
+    assert_shown(conf, true, "$ADDRESS$");
+}
+END_TEST
+
+#define TWO_NODES                                                                           \
+    "name = \"t\"; nodes : { a : { address = \"10.0.0.1\"; labels : { port = \"1\"; }; }; " \
+    "b : { address = \"fd00::1\"; labels : { port = \"2\"; }; }; };"                        \
+    "services : { s : { members = ({ node = \"a\"; }, { node = \"b\"; }); checks = [\"c\"]; }; };"
+
+START_TEST(macros_are_recognised)
+{
+    assert_shown(
+        load_text(TWO_NODES
+                  "checks : { c : { type = \"http\"; url = \"http://$ADDRESS$/10.0.0.10\"; headers "
+                  "= [\"X: \\\"$$\", \"Y: z\"]; }; };"),
+        true, "url = \"http://$ADDRESS$/10.0.0.10\"");
+    assert_shown(load_text(TWO_NODES "checks : { c : { command = [\"/x\", \"$NODE$\"]; }; };"),
+                 true, "\"$NODE$\"");
+}
+END_TEST
+
+START_TEST(what_depends_on_labels_is_not_exact)
+{
+    assert_shown(
+        load_text(TWO_NODES "checks : { c : { command = [\"/x\", \"$LABEL:port$\"]; }; };"), false,
+        "# as for s/a/c");
+}
+END_TEST
+
+#define KEY "host_key = \"ssh-ed25519 AAAAnew\";"
+#define ENTRY(nl) "  b : { address = \"h\";" nl "        " KEY " };" nl
+
+static const struct {
+    const char *before, *after;
+} edits[] = {
+    {"nodes : {\n  a : { address = \"x\"; }; # }\n  };\n",
+     "nodes : {\n  a : { address = \"x\"; }; # }\n" ENTRY("\n") "  };\n"},
+    {"nodes={a={address=\"b\"}}", "nodes={a={address=\"b\"}\n" ENTRY("\n") "}"},
+    {"\xef\xbb\xbfnodes : {\r\n};\r\n", "\xef\xbb\xbfnodes : {\r\n" ENTRY("\r\n") "};\r\n"},
+    {"templates : { nodes : { b : { }; }; }; # nodes : {",
+     "templates : { nodes : { b : { }; }; }; # nodes : {\nnodes : {\n" ENTRY("\n") "};\n"},
+    {"nodes : { b : { address = \"h\"; }; };", "nodes : { b : { " KEY " address = \"h\"; }; };"},
+    {"nodes : { b : { address = \"h\"; host_key = \"ssh-rsa \"\n \"AAAAold\"; }; };",
+     "nodes : { b : { address = \"h\"; " KEY " }; };"},
+    {"nodes : { b : { address = \"h\"; host_key = \"\" } }",
+     "nodes : { b : { address = \"h\"; host_key = \"ssh-ed25519 AAAAnew\" } }"},
+};
+
+START_TEST(a_node_is_edited_in_place)
+{
+    static const struct login node = {
+        .node = "b", .host = "h", .port = 22, .host_key = "ssh-ed25519 AAAAnew"};
+    struct buf text, out;
+    buf_init(&text, 1000);
+    buf_init(&out, 1000);
+    buf_text(&text, edits[_i].before);
+    ck_assert(node_edit(&text, &node, 22, &out));
+    ck_assert_str_eq(buf_string(&out), edits[_i].after);
+    buf_text(&out, "\nname = \"t\";");
+    struct conf *conf = load_text(buf_string(&out));
+    const Ephor__Policy *policy = conf_policy(conf);
+    ck_assert_str_eq(policy->nodes[policy->n_nodes - 1]->host_key, node.host_key);
+    conf_free(conf);
+    buf_append(&text, "\0x", 2); /* as in UTF-16 */
+    ck_assert(!node_edit(&text, &node, 22, &out));
+    buf_close(&text);
+    buf_close(&out);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("config_texts");
+    TCase *tc = tcase_create("all");
+    tcase_add_loop_test(tc, samples_are_safe_and_shown_as_the_same_policy, 0, 4);
+    tcase_add_test(tc, macros_are_recognised);
+    tcase_add_test(tc, what_depends_on_labels_is_not_exact);
+    tcase_add_loop_test(tc, a_node_is_edited_in_place, 0, (int)(sizeof(edits) / sizeof(edits[0])));
+    suite_add_tcase(suite, tc);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
