@@ -10,20 +10,14 @@
  * does it. */
 static const struct ephor_kind *find_client(struct check_run *run, const char *type)
 {
-    static const struct {
-        const char *type, *package, *headers;
-    } clients[] = {
-        {"mysql", "libmariadb3", "libmariadb-dev"},
-        {"postgres", "libpq5", "libpq-dev"},
-    };
     struct errbuf e = {.text = "no directory of modules"};
-    size_t i = strcmp(type, clients[0].type) == 0 ? 0 : 1;
     const struct ephor_kind *kind =
         run->context->kinds == NULL ? NULL : kinds_load(run->context->kinds, type, &e);
     if (kind == NULL)
         check_set_result(run, EPHOR__STATE__STATE_UNKNOWN, "unsupported",
-                         "to log in, install %s, and an ephor that was built with %s: %s",
-                         clients[i].package, clients[i].headers, e.text);
+                         "to log in, install the package ephor-database-checks (or build Ephor "
+                         "with %s): %s",
+                         strcmp(type, "mysql") == 0 ? "libmariadb-dev" : "libpq-dev", e.text);
     return kind;
 }
 

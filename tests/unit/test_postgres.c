@@ -430,7 +430,8 @@ START_TEST(without_the_library)
     kinds_free(t.observe.context.kinds);
     t.observe.context.kinds = kinds_new(t.folder);
     QUESTION(&q, "postgres", free_port(), "user=ephor");
-    ASSERT_OBSERVED(observe(&t.observe, &q.check), UNKNOWN, "unsupported", "install libpq5");
+    ASSERT_OBSERVED(observe(&t.observe, &q.check), UNKNOWN, "unsupported",
+                    "install the package ephor-database-checks");
 }
 END_TEST
 
