@@ -1,17 +1,24 @@
-# Manual pages and decisions.
+# Manual pages and documents.
 man_MANS += doc/ephord.8 doc/ephorctl.8 doc/ephor-gate.8 doc/ephor.conf.5 doc/ephor-plugins.7
-EXTRA_DIST += $(man_MANS) \
-	doc/from-keepalived.md \
-	doc/from-nagios.md \
-	doc/from-pacemaker.md \
-	doc/grafana.md \
-	doc/measurements.md \
-	doc/metrics.md \
-	doc/notifications.md \
-	doc/status-page.md \
-	doc/tested-versions.md \
-	doc/decisions/consensus.md doc/decisions/failover.md doc/decisions/leases.md \
-	doc/decisions/processes.md doc/decisions/state.md doc/decisions/status.md
+EXTRA_DIST += $(man_MANS) $(srcdir)/doc/*.md $(srcdir)/doc/decisions/*.md
+
+# All documents go into one folder. References to files of the source become those to the installed files.
+DOCUMENTS = README.md NEWS.md SECURITY.md ARCHITECTURE.md CONTRIBUTING.md doc/*.md doc/decisions/*.md
+INSTALLED_REFERENCES = sed -E -e 's,\]\((doc/|\.\./)([A-Za-z/-]+\.(md|yaml)),](\2,g' \
+	-e 's,(man |`)doc/(ephor[a-z.-]*\.[578]),\1\2,g' \
+	-e 's,(^|[^/a-z])doc/([a-z/-]+\.(md|yaml)),\1$(docdir)/\2,g' \
+	-e 's,(\.\./)?etc/samples/,$(samplesdir)/,g'
+install-data-hook:
+	$(MKDIR_P) '$(DESTDIR)$(docdir)/decisions'
+	for file in $$(cd '$(srcdir)' && echo $(DOCUMENTS)); do \
+	  $(INSTALL_DATA) '$(srcdir)'/"$$file" '$(DESTDIR)$(docdir)'/"$${file#doc/}" && \
+	  $(INSTALLED_REFERENCES) -i '$(DESTDIR)$(docdir)'/"$${file#doc/}" || exit; \
+	done
+	for page in $(man_MANS); do \
+	  $(INSTALLED_REFERENCES) -i '$(DESTDIR)$(mandir)'/"man$${page##*.}/$${page#doc/}" || exit; \
+	done
+uninstall-hook:
+	for file in $$(cd '$(srcdir)' && echo $(DOCUMENTS)); do rm -f '$(DESTDIR)$(docdir)'/"$${file#doc/}"; done
 
 # All examples of README.md and this folder, tried.
 TESTS += tests/docs/test_examples.py

@@ -20,6 +20,9 @@ etc/systemd/ephor.conf: $(top_srcdir)/etc/systemd/ephor.sysusers.in
 EPHOR_SUBSTITUTE = sed -e 's|[@]sbindir[@]|$(sbindir)|g' -e 's|[@]sysconfdir[@]|$(sysconfdir)|g' \
 	-e 's|[@]localstatedir[@]|$(localstatedir)|g' -e 's|[@]datadir[@]|$(datadir)|g'
 
+install-exec-hook:
+	$(MKDIR_P) '$(DESTDIR)$(sysconfdir)/ephor'
+
 # Told where an address is; the manual says how, ephor.conf(5).
 providersdir = $(prefix)/lib/ephor/providers
 dist_providers_SCRIPTS = etc/providers/route
