@@ -54,4 +54,5 @@ include orchestrator/ctl/local.mk
 include orchestrator/local.mk
 include etc/local.mk
 include doc/local.mk
+include packaging/local.mk
 include tests/local.mk

@@ -1,10 +1,10 @@
 /* ephord: main. It is the supervisor, which starts a program for each of the other processes. */
-#include "config.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/build_id.h"
 #include "orchestrator/supervisor/secrets.h"
 #include "orchestrator/supervisor/supervisor.h"
 #include "orchestrator/sys/memory.h"
+#include "orchestrator/version.h"
 
 #include <getopt.h>
 #include <stdio.h>
@@ -23,7 +23,7 @@ static const char usage_text[] =
     "      --dump-config    print the effective configuration with origins, and exit\n"
     "      --print-schema   print every setting with its type and default, and exit\n"
     "  -h, --help           print this help and exit\n"
-    "  -V, --version        print the version and exit\n"
+    "  -V, --version        print the version and the commit, and exit\n"
     "\n"
     "SIGHUP reloads the configuration, SIGTERM stops ephord cleanly.\n"
     "Exit status: 0 success, 64 usage, 66 no such file, 75 already running,\n"
@@ -69,7 +69,7 @@ static int parse_arguments(int argc, char **argv, struct arguments *a)
             fputs(usage_text, stdout);
             return 0;
         case 'V':
-            puts("ephord (ephor) " PACKAGE_VERSION "\nLicence: Apache-2.0");
+            puts("ephord (ephor) " EPHOR_VERSION_TEXT "\nLicence: Apache-2.0");
             return 0;
         default:
             fputs("Try 'ephord --help'.\n", stderr);

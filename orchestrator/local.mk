@@ -38,8 +38,17 @@ BUILT_SOURCES += orchestrator/build_id.h
 CLEANFILES += orchestrator/build_id.h
 orchestrator/build_id.h: FORCE
 	@$(MKDIR_P) orchestrator; new=$@.$$$$; id=$$(cd $(srcdir) && find orchestrator checks actions -name '*.[ch]' -o -name '*.proto' -o -name '*.sh' \
-	  | grep -v build_id | LC_ALL=C sort | xargs cat | sha256sum | cut -c 1-16); \
+	  | grep -vE '^orchestrator/(build_id|version)[.]h' | LC_ALL=C sort | xargs cat | sha256sum | cut -c 1-16); \
 	  echo "#define BUILD_ID \"$$id\"" >$$new; \
+	  if cmp -s $$new $@; then rm $$new; else mv $$new $@; fi
+
+# For --version: EPHOR_VERSION_TEXT is "1.2.3 (commit 0123456789ab)".
+BUILT_SOURCES += orchestrator/version.h
+CLEANFILES += orchestrator/version.h
+orchestrator/version.h: FORCE
+	@$(MKDIR_P) orchestrator; new=$@.$$$$; commit=$$($(srcdir)/packaging/commit.sh id) || exit; \
+	  { echo "#define EPHOR_COMMIT \"$$commit\""; \
+	    echo "#define EPHOR_VERSION_TEXT \"$(PACKAGE_VERSION) (commit $$commit)\""; } >$$new; \
 	  if cmp -s $$new $@; then rm $$new; else mv $$new $@; fi
 .PHONY: FORCE
 FORCE:

@@ -1,0 +1,15 @@
+# The release archive, and what makes packages of it.
+EXTRA_DIST += .gitattributes packaging/commit packaging/commit.sh packaging/ephor.spec \
+	debian/changelog debian/clean debian/control debian/copyright debian/rules debian/source/format \
+	debian/ephor.dirs debian/ephor.install debian/ephor.postinst debian/ephor.postrm debian/ephor.prerm \
+	debian/ephor-database-checks.install debian/ephor-dev.install
+
+# The same bytes from the same commit, whoever makes the archive, where and when.
+REPRODUCIBLE_TAR = tar --format=ustar --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX,a-s \
+	--mtime=@$${SOURCE_DATE_EPOCH:-$$($(srcdir)/packaging/commit.sh time)}
+dist-hook:
+	rm -f '$(distdir)/packaging/commit'
+	$(srcdir)/packaging/commit.sh stamp >'$(distdir)/packaging/commit'
+
+TESTS += tests/packages/test_version.sh
+dist_check_SCRIPTS += tests/packages/test_version.sh
