@@ -82,7 +82,14 @@ check-virtual recheck-virtual:
 check-platforms:
 	$(srcdir)/tests/platforms/platforms.sh --minutes $${MINUTES:-60} $(builddir)/platforms $(PLATFORMS)
 EXTRA_DIST += tests/platforms/cross.sh tests/platforms/platforms.sh tests/platforms/systemd_guest.service \
-	tests/platforms/systemd_guest.sh
+	tests/platforms/systemd_guest.sh tests/platforms/guest_expect.sh tests/platforms/roots.sh
+
+# The archive and the packages, built and used on fresh installations of Debian; needs root and debootstrap.
+# Only some: PARTS="amd64 install", RELEASES="trixie".
+.PHONY: check-packages
+check-packages:
+	$(srcdir)/tests/packages/run.sh $(builddir) $(PARTS)
+EXTRA_DIST += tests/packages/guest.sh tests/packages/installed.sh tests/packages/run.sh tests/packages/scenarios.py
 
 # The checks against real servers of several Debian releases, which are installed in world/ at the first run;
 # needs root, debootstrap and 15 minutes. Only some: WORLD="postgres redis", RELEASES="trixie". RELEASES=here are

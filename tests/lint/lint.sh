@@ -187,7 +187,7 @@ fi
 if command -v shellcheck >/dev/null; then
     tell_all < <(shellcheck -S warning -f gcc quickstart autogen.sh .ci/run etc/lab/*.sh \
         etc/lab/nginx-ctl etc/lab/node-init etc/ephorctl.bash checks/plugins/*.sh tests/lint/*.sh tests/platforms/*.sh \
-        2>&1)
+        tests/packages/*.sh tests/needs.sh packaging/*.sh debian/ephor.{postinst,postrm,prerm} 2>&1)
     tell_all < <(shellcheck -s sh -S warning -f gcc actions/scripts/*.sh etc/providers/* \
         tests/fuzz/*.sh 2>&1)
 fi

@@ -15,40 +15,12 @@ here=$(cd "$(dirname "$0")" && pwd)
 top=$(cd "$here/../.." && pwd)
 readonly here top EXIT_SKIP=77 ALL='clang arm64 armhf i386 systemd debian13 debian12'
 minutes=60
+# shellcheck source=tests/platforms/roots.sh
+. "$here/roots.sh"
 
 die() {
     printf 'platforms: %s\n' "$*" >&2
     exit 1
-}
-
-# What git knows and what is new; nothing that was built.
-copy_checkout() { # DIR
-    mkdir -p "$1"
-    git -C "$top" ls-files -z --cached --others --exclude-standard --deduplicate |
-        (cd "$top" && tar -c --null --files-from=- --ignore-failed-read) | tar -x -C "$1"
-}
-
-# COMMAND as root in the installation DIR, with processes and mounts of its own. It shares the
-# network of this machine, from which it installs packages. A chroot would not do: the lab's nodes
-# enter each other's mounts.
-run_in() { # DIR COMMAND...
-    # shellcheck disable=SC2016 # the inner shell expands it
-    unshare --mount --pid --ipc --uts --fork --kill-child --propagation private bash -euc '
-        cd "$1"
-        shift
-        mount --bind . .
-        cd "$PWD" # into what was mounted
-        mount -t proc proc proc
-        mount --rbind /sys sys
-        mount --rbind /dev dev
-        mount -t tmpfs tmpfs dev/shm
-        mount -t tmpfs -o mode=755 tmpfs run
-        mkdir -p old
-        pivot_root . old
-        umount -l /old
-        cd /ephor
-        exec env -i HOME=/root LANG=C.UTF-8 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@"
-        ' run_in "$@"
 }
 
 test_debian() { # SUITE DIR
@@ -64,11 +36,11 @@ test_debian() { # SUITE DIR
 
 # Its commands to install Ephor, for somebody who is root and says yes.
 install_commands() {
-    sed -n '/^## Use it/,/systemd-sysusers/s/^    \(sudo \)\?//p' "$top/README.md"
+    sed -n '/^### Without the packages/,/systemd-sysusers/s/^    \(sudo \)\?//p' "$top/README.md"
 }
 
 test_systemd() { # DIR
-    local disk=$1.disk program
+    local program
     for program in debootstrap mke2fs qemu-system-x86_64; do
         if [ "$(id -u)" != 0 ] || ! command -v "$program" >/dev/null; then
             echo "needs root, debootstrap, mke2fs and qemu-system-x86_64"
@@ -83,18 +55,7 @@ iputils-arping,openssh-server,openssh-client,nginx-light,monitoring-plugins-basi
     install_commands >"$1/install.sh"
     run_in "$1" bash -ex /install.sh
     rm -r "$1/ephor"
-    install -m 755 "$here/systemd_guest.sh" "$1/"
-    install -m 644 "$here/systemd_guest.service" "$1/etc/systemd/system/"
-    ln -s ../systemd_guest.service "$1/etc/systemd/system/multi-user.target.wants/"
-    ln -s /dev/null "$1/etc/systemd/system/serial-getty@ttyS0.service" # it would take the console
-    mke2fs -q -t ext4 -d "$1" "$disk" 4G
-    # Without any network; /dev/kvm is used where it is.
-    qemu-system-x86_64 -accel kvm -accel tcg -smp 2 -m 1024 -nic none -nodefaults -display none -serial stdio \
-        -no-reboot -kernel "$1"/boot/vmlinuz-* -initrd "$1"/boot/initrd.img-* \
-        -append 'root=/dev/vda rw console=ttyS0 quiet systemd.show_status=0' \
-        -drive "file=$disk,if=virtio,format=raw,cache=unsafe" | tee "$1/console"
-    rm "$disk"
-    grep -q '^[0-9]* passed, 0 failed' "$1/console"
+    boot "$1" "$here/systemd_guest.sh"
 }
 
 test_clang() { # DIR

@@ -2,34 +2,8 @@
 # In the virtual machine of platforms.sh: Ephor as a service of systemd guards nginx on this machine.
 # Prints a line for each thing that was tried, and at the end how many were right.
 set -uo pipefail
-passed=0 failed=0
-cd /
-
-expect() { # WHAT COMMAND...
-    local what=$1 output
-    shift
-    if output=$("$@" 2>&1); then
-        passed=$((passed + 1))
-        echo "ok: $what"
-    else
-        failed=$((failed + 1))
-        printf 'FAILED: %s\n%s\n' "$what" "$output"
-    fi
-}
-
-until_true() { # COMMAND...: an emulated machine is slow
-    local deadline=$((SECONDS + 120))
-    until "$@"; do
-        [ $SECONDS -lt $deadline ] || return 1
-        sleep 0.5
-    done
-}
-
-finish() {
-    [ $failed = 0 ] || journalctl --unit ephor --no-pager --output cat | tail -n 80
-    echo "$passed passed, $failed failed"
-    exit $((failed > 0))
-}
+# shellcheck source=tests/platforms/guest_expect.sh
+. /guest_expect.sh
 
 set_up() {
     mkdir -p /etc/ephor /root/.ssh
@@ -54,32 +28,17 @@ CONF
     ip link add dummy0 type dummy && ip link set dummy0 up
 }
 
-has_address() { ip -brief address show dev dummy0 | grep -qF 192.0.2.100; }
-is_ok() { ephorctl status >/run/status 2>&1 && has_address; }
-main_pid() { systemctl show --value --property MainPID ephor; }
 child() { pgrep --parent "$(main_pid)" "$1" | head -n 1; }
 has_restarted() { # CHILD PID
     local now
     now=$(child "$1")
     [ -n "$now" ] && [ "$now" != "$2" ]
 }
-users() { ps --ppid "$(main_pid)" -o user:20=,comm= | sort; }
-
-has_own_users() {
-    users
-    [ "$(users | awk '{ print $1 }' | sort -u | wc -l)" -ge 4 ] && ! users | grep -q '^root '
-}
 
 sends_watchdog() {
     local first
     first=$(systemctl show --value --property WatchdogTimestampMonotonic ephor)
     until_true eval '[ "$(systemctl show --value --property WatchdogTimestampMonotonic ephor)" != '"$first"' ]'
-}
-
-# One of its processes was refused something that it needs: a system call, a right, a file.
-was_refused() {
-    journalctl --unit ephor --output cat | grep -iE 'not permitted|permission denied|read-only file' ||
-        dmesg | grep -E 'type=1326|segfault'
 }
 
 expect "set-up" set_up
