@@ -663,7 +663,7 @@ def test_a_new_grant_that_fails_leaves_no_older_one(shell):
         p.holds(2)
         claim("10.9.0.100" not in addresses(), addresses())
     finally:
-        run_there("umount $(readlink -f /usr/sbin/nft)")
+        run_there("umount --lazy $(readlink -f /usr/sbin/nft)")
     p.close()
 
 
@@ -1064,8 +1064,7 @@ def main(tests):
         print("SKIPPED: needs root and network namespaces")
         return needs.EXIT_SKIP
     subprocess.run(["ip", "netns", "del", NS + "x"], check=True)
-    made = not os.path.isdir(STATE)
-    os.makedirs(STATE, exist_ok=True)
+    os.makedirs(STATE, exist_ok=True)  # it stays: tests that run beside this one mount over it, too
     shells = [["/bin/sh"]]
     if needs.have("busybox"):
         shells.append(["busybox", "sh"])
@@ -1086,8 +1085,6 @@ def main(tests):
                 holder.kill()
                 holder.wait()
                 subprocess.run(["ip", "netns", "del", NS], check=False)
-    if made:
-        os.rmdir(STATE)
     print(f"{passed} passed, {failed} failed")
     return needs.status(failed > 0)
 
