@@ -1,7 +1,7 @@
 /* ephorctl: main, and the table of subcommands with the options that each takes. */
-#include "config.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/complete.h"
+#include "orchestrator/version.h"
 
 #include <locale.h>
 #include <signal.h>
@@ -136,7 +136,7 @@ static const struct subcommand subcommands[] = {
 int show_version(const struct ctl *ctl)
 {
     (void)ctl;
-    puts("ephorctl (ephor) " PACKAGE_VERSION "\nLicence: Apache-2.0");
+    puts("ephorctl (ephor) " EPHOR_VERSION_TEXT "\nLicence: Apache-2.0");
     return CTL_OK;
 }
 
