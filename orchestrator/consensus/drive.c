@@ -19,7 +19,7 @@ enum { BATCH_MAX = 4096 /* proposals in one step */ };
 
 /* ---------------------------------------------------------------- membership */
 
-bool drive_is_alone(const struct engine *engine)
+bool drive_is_alone(const struct raft_engine *engine)
 {
     const Ephor__Membership *m = engine->roster.now;
     bool has_vote = false;
@@ -33,7 +33,7 @@ bool drive_is_alone(const struct engine *engine)
     return has_vote;
 }
 
-bool drive_is_witness(const struct engine *engine)
+bool drive_is_witness(const struct raft_engine *engine)
 {
     const Ephor__ClusterMember *self = roster_find(engine->roster.now, engine->controller);
     return self != NULL && self->wanted == EPHOR__MEMBER_KIND__WITNESS; /* from its first day on */
@@ -47,7 +47,7 @@ static Ephor__Membership *unpack_membership(const struct log_entry *entry)
 }
 
 /* The core's newest membership came with an entry, with a snapshot, or came back. */
-static void follow_membership(struct engine *engine)
+static void follow_membership(struct raft_engine *engine)
 {
     const struct raft_update *u = engine->update;
     uint64_t index = raft_membership_index(engine->raft);
@@ -73,7 +73,7 @@ static void follow_membership(struct engine *engine)
 
 /* ---------------------------------------------------------------- the draft */
 
-static void keep_truncation(struct engine *engine, uint64_t from)
+static void keep_truncation(struct raft_engine *engine, uint64_t from)
 {
     struct draft *draft = &engine->draft;
     log_cache_truncate(&engine->cache, from);
@@ -83,7 +83,7 @@ static void keep_truncation(struct engine *engine, uint64_t from)
         draft->append_first = 0;
 }
 
-static void keep_install(struct engine *engine, const struct raft_update *u)
+static void keep_install(struct raft_engine *engine, const struct raft_update *u)
 {
     struct draft *draft = &engine->draft;
     struct kept_snapshot *snapshot =
@@ -108,7 +108,7 @@ static void keep_install(struct engine *engine, const struct raft_update *u)
     draft->compact_to = snapshot->index;
 }
 
-static struct log_entry *entry_of(struct engine *engine, const struct raft_event *event,
+static struct log_entry *entry_of(struct raft_engine *engine, const struct raft_event *event,
                                   struct proposal **proposal, uint64_t index)
 {
     const struct raft_update *u = engine->update;
@@ -129,7 +129,7 @@ static struct log_entry *entry_of(struct engine *engine, const struct raft_event
     return log_entry_new(RAFT_ENTRY_NOOP, raft_term(engine->raft), NULL, 0);
 }
 
-static void keep_entries(struct engine *engine, const struct raft_event *event)
+static void keep_entries(struct raft_engine *engine, const struct raft_event *event)
 {
     const struct raft_update *u = engine->update;
     struct proposal *proposal = engine->waiting.head;
@@ -144,7 +144,7 @@ static void keep_entries(struct engine *engine, const struct raft_event *event)
         engine->draft.append_first = u->append_first;
 }
 
-static void keep_chunk(struct engine *engine, const struct raft_event *event)
+static void keep_chunk(struct raft_engine *engine, const struct raft_event *event)
 {
     const struct raft_mail *mail = (const struct raft_mail *)event->message;
     if (mail->message.offset == 0)
@@ -153,7 +153,7 @@ static void keep_chunk(struct engine *engine, const struct raft_event *event)
     PRE(err == ERR_OK && engine->incoming.size == mail->message.offset + mail->message.size);
 }
 
-static void keep(struct engine *engine, const struct raft_event *event)
+static void keep(struct raft_engine *engine, const struct raft_event *event)
 {
     const struct raft_update *u = engine->update;
     struct draft *draft = &engine->draft;
@@ -181,7 +181,7 @@ static void keep(struct engine *engine, const struct raft_event *event)
 
 /* ---------------------------------------------------------------- messages */
 
-static const struct kept_snapshot *kept_at(const struct engine *engine, uint64_t index)
+static const struct kept_snapshot *kept_at(const struct raft_engine *engine, uint64_t index)
 {
     const struct kept_snapshot *s = engine->kept;
     while (s != NULL && s->index != index)
@@ -189,7 +189,7 @@ static const struct kept_snapshot *kept_at(const struct engine *engine, uint64_t
     return s;
 }
 
-static Ephor__LogEntry *pack_entries(const struct engine *engine, const struct raft_message *m)
+static Ephor__LogEntry *pack_entries(const struct raft_engine *engine, const struct raft_message *m)
 {
     Ephor__LogEntry *entries = calloc(m->count, sizeof(entries[0]));
     for (uint32_t i = 0; entries != NULL && i < m->count; i++) {
@@ -204,7 +204,7 @@ static Ephor__LogEntry *pack_entries(const struct engine *engine, const struct r
     return entries;
 }
 
-static int pack(struct engine *engine, const struct raft_message *m)
+static int pack(struct raft_engine *engine, const struct raft_message *m)
 {
     struct raft_cargo cargo = {0};
     struct stored_snapshot stored = {0};
@@ -232,7 +232,7 @@ static int pack(struct engine *engine, const struct raft_message *m)
     return err;
 }
 
-static void hold(struct engine *engine, const struct raft_message *m)
+static void hold(struct raft_engine *engine, const struct raft_message *m)
 {
     struct held_message *held = malloc(sizeof(*held) + engine->packed.size);
     if (held == NULL)
@@ -243,13 +243,13 @@ static void hold(struct engine *engine, const struct raft_message *m)
     engine->held_end = &held->next;
 }
 
-static void send_to(struct engine *engine, uint32_t to, const void *bytes, size_t size)
+static void send_to(struct raft_engine *engine, uint32_t to, const void *bytes, size_t size)
 {
     if (engine->callbacks->on_send != NULL && !engine->is_closing)
         engine->callbacks->on_send(engine->data, to, bytes, size);
 }
 
-static void post(struct engine *engine, const struct raft_message *m)
+static void post(struct raft_engine *engine, const struct raft_message *m)
 {
     if (pack(engine, m) != ERR_OK)
         return;
@@ -259,7 +259,7 @@ static void post(struct engine *engine, const struct raft_message *m)
         send_to(engine, m->to, engine->packed.data, engine->packed.size);
 }
 
-static void release_held(struct engine *engine, uint64_t durable)
+static void release_held(struct raft_engine *engine, uint64_t durable)
 {
     struct held_message **at = &engine->held;
     while (*at != NULL) {
@@ -275,7 +275,7 @@ static void release_held(struct engine *engine, uint64_t durable)
     engine->held_end = at;
 }
 
-static void drop_held(struct engine *engine)
+static void drop_held(struct raft_engine *engine)
 {
     while (engine->held != NULL) {
         struct held_message *held = engine->held;
@@ -287,7 +287,7 @@ static void drop_held(struct engine *engine)
 
 /* ---------------------------------------------------------------- steps */
 
-void drive_arm(struct engine *engine)
+void drive_arm(struct raft_engine *engine)
 {
     int64_t deadline_ms = engine->has_failed ? RAFT_NEVER_MS : raft_deadline(engine->raft);
     if (deadline_ms == RAFT_NEVER_MS || engine->is_closing) {
@@ -298,7 +298,7 @@ void drive_arm(struct engine *engine)
     timer_start(engine->tick, left_ms > 0 ? left_ms : 0, 0);
 }
 
-enum raft_result drive_step(struct engine *engine, struct raft_event *event)
+enum raft_result drive_step(struct raft_engine *engine, struct raft_event *event)
 {
     struct raft_update *u = engine->update;
     event->now_ms = now_mono_ms();
@@ -318,13 +318,13 @@ enum raft_result drive_step(struct engine *engine, struct raft_event *event)
 
 /* ---------------------------------------------------------------- proposals */
 
-static void move_inflight(struct engine *engine, uint32_t count)
+static void move_inflight(struct raft_engine *engine, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
         proposal_push(&engine->inflight, proposal_pop(&engine->waiting));
 }
 
-static void refuse_first(struct engine *engine, int err)
+static void refuse_first(struct raft_engine *engine, int err)
 {
     struct proposal *proposal = proposal_pop(&engine->waiting);
     proposal->err = err;
@@ -352,7 +352,7 @@ static int err_of(enum raft_result result)
     NEVER("no such result");
 }
 
-static bool propose_change(struct engine *engine)
+static bool propose_change(struct raft_engine *engine)
 {
     struct raft_membership membership;
     struct log_entry *entry = engine->waiting.head->entry;
@@ -371,7 +371,7 @@ static bool propose_change(struct engine *engine)
     return true;
 }
 
-static bool propose_data(struct engine *engine)
+static bool propose_data(struct raft_engine *engine)
 {
     uint32_t sizes[BATCH_MAX];
     uint32_t count = 0;
@@ -385,7 +385,7 @@ static bool propose_data(struct engine *engine)
     return true;
 }
 
-void drive_propose(struct engine *engine)
+void drive_propose(struct raft_engine *engine)
 {
     bool goes_on = engine->is_leading;
     while (goes_on && engine->waiting.head != NULL)
@@ -397,7 +397,7 @@ void drive_propose(struct engine *engine)
 
 /* What is to be appended is not in the file yet, and so not damaged there any more. Nothing else is
  * written anew with it: others count on the entries behind. */
-static void fill_mended(struct engine *engine)
+static void fill_mended(struct raft_engine *engine)
 {
     const struct draft *draft = &engine->draft;
     struct log_entry *entry = draft->mend == 0 ? NULL : log_cache_at(&engine->cache, draft->mend);
@@ -405,7 +405,7 @@ static void fill_mended(struct engine *engine)
         round_mend_entry(engine->round, draft->mend, entry);
 }
 
-static void fill_draft(struct engine *engine, struct store_write *w)
+static void fill_draft(struct raft_engine *engine, struct store_write *w)
 {
     struct draft *draft = &engine->draft;
     bool is_whole = true;
@@ -431,7 +431,7 @@ static void fill_draft(struct engine *engine, struct store_write *w)
                             .append_first = is_whole ? 0 : index};
 }
 
-static void fill_snapshot(struct engine *engine)
+static void fill_snapshot(struct raft_engine *engine)
 {
     struct kept_snapshot *kept = engine->draft.install;
     struct kept_snapshot *own = engine->snapshots.waiting;
@@ -460,7 +460,7 @@ static void fill_snapshot(struct engine *engine)
         round_add_snapshot(engine->round, kept);
 }
 
-bool drive_fill_round(struct engine *engine)
+bool drive_fill_round(struct raft_engine *engine)
 {
     if (engine->draft.write == 0 && engine->draft.install == NULL &&
         engine->draft.compact_to == 0 && engine->draft.append_first == 0 &&
@@ -473,7 +473,7 @@ bool drive_fill_round(struct engine *engine)
     return true;
 }
 
-static bool is_wanted(const struct engine *engine, const struct kept_snapshot *snapshot)
+static bool is_wanted(const struct raft_engine *engine, const struct kept_snapshot *snapshot)
 {
     if (snapshot->index == raft_snapshot(engine->raft)->index)
         return true;
@@ -486,7 +486,7 @@ static bool is_wanted(const struct engine *engine, const struct kept_snapshot *s
     return false;
 }
 
-static void prune_kept(struct engine *engine)
+static void prune_kept(struct raft_engine *engine)
 {
     struct kept_snapshot **at = &engine->kept;
     while (*at != NULL) {
@@ -501,7 +501,7 @@ static void prune_kept(struct engine *engine)
 }
 
 /* A snapshot is in the file: it can be sent, and entries behind it dropped. */
-static void keep_snapshot(struct engine *engine, struct kept_snapshot *snapshot)
+static void keep_snapshot(struct raft_engine *engine, struct kept_snapshot *snapshot)
 {
     struct raft_event event = {.type = RAFT_SNAPSHOT_TAKEN,
                                .taken = {.index = snapshot->index, .size = snapshot->size}};
@@ -527,7 +527,7 @@ static void keep_snapshot(struct engine *engine, struct kept_snapshot *snapshot)
     prune_kept(engine);
 }
 
-bool drive_repair(struct engine *engine, uint64_t index)
+bool drive_repair(struct raft_engine *engine, uint64_t index)
 {
     struct draft *draft = &engine->draft;
     if (index == 0) {
@@ -547,7 +547,7 @@ bool drive_repair(struct engine *engine, uint64_t index)
     return log_cache_at(&engine->cache, index) != NULL;
 }
 
-void drive_persisted(struct engine *engine)
+void drive_persisted(struct raft_engine *engine)
 {
     const struct store_state *state = store_state(engine->store);
     struct kept_snapshot *snapshot = round_take_snapshot(engine->round);
@@ -563,7 +563,7 @@ void drive_persisted(struct engine *engine)
         keep_snapshot(engine, snapshot);
 }
 
-void drive_storage_failed(struct engine *engine)
+void drive_storage_failed(struct raft_engine *engine)
 {
     struct raft_event event = {.type = RAFT_STORAGE_FAILED};
     struct kept_snapshot *snapshot = round_take_snapshot(engine->round);
@@ -577,7 +577,7 @@ void drive_storage_failed(struct engine *engine)
     snapshot_plan_fail(&engine->snapshots, snapshot, engine->applied);
 }
 
-void drive_close(struct engine *engine)
+void drive_close(struct raft_engine *engine)
 {
     drop_held(engine);
     free(engine->draft.install);

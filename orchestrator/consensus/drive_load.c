@@ -21,7 +21,7 @@ enum {
 };
 
 struct loading {
-    struct engine *engine;
+    struct raft_engine *engine;
     struct raft_membership membership;
     int err;
 };
@@ -29,7 +29,7 @@ struct loading {
 static void on_stored_entry(void *data, const struct store_entry *stored)
 {
     struct loading *loading = data;
-    struct engine *engine = loading->engine;
+    struct raft_engine *engine = loading->engine;
     struct errbuf e;
     struct raft_entry entry = {.term = stored->term,
                                .size = (uint32_t)stored->size,
@@ -53,7 +53,7 @@ static void on_stored_entry(void *data, const struct store_entry *stored)
 }
 
 /* Before any configuration entry: a founder is alone, whoever joins knows of nobody. */
-Ephor__Membership *drive_first_membership(const struct engine *engine)
+Ephor__Membership *drive_first_membership(const struct raft_engine *engine)
 {
     Ephor__Membership m = EPHOR__MEMBERSHIP__INIT;
     Ephor__ClusterMember self = EPHOR__CLUSTER_MEMBER__INIT;
@@ -69,7 +69,7 @@ Ephor__Membership *drive_first_membership(const struct engine *engine)
     return roster_copy(&m);
 }
 
-static int load_snapshot(struct engine *engine, struct raft_snapshot *meta, struct errbuf *e)
+static int load_snapshot(struct raft_engine *engine, struct raft_snapshot *meta, struct errbuf *e)
 {
     struct store_snapshot stored;
     struct stored_snapshot opened = {0};
@@ -116,7 +116,7 @@ static int load_snapshot(struct engine *engine, struct raft_snapshot *meta, stru
 }
 
 /* What is damaged and what others have, too, is done without until they give it back. */
-int drive_open(struct engine *engine, const struct engine_params *params, struct errbuf *e)
+int drive_open(struct raft_engine *engine, const struct engine_params *params, struct errbuf *e)
 {
     struct errbuf said, why;
     int err = store_open(params->state_dir, params->controller, params->joins, &engine->store, e);
@@ -130,7 +130,7 @@ int drive_open(struct engine *engine, const struct engine_params *params, struct
     return store_open(params->state_dir, params->controller, params->joins, &engine->store, e);
 }
 
-int drive_load(struct engine *engine, struct errbuf *e)
+int drive_load(struct raft_engine *engine, struct errbuf *e)
 {
     const struct store_state *state = store_state(engine->store);
     struct loading loading = {.engine = engine};

@@ -1,5 +1,5 @@
-/* The engine's insides, shared by engine.c (the interface, what is told to its user) and drive.c
- * (the consensus core, its storage and its messages). */
+/* The Raft engine's insides, shared by raft_engine.c (the interface) and drive.c (the consensus
+ * core, its storage and its messages). */
 #ifndef CONSENSUS_ENGINE_STATE_H
 #define CONSENSUS_ENGINE_STATE_H
 
@@ -37,7 +37,7 @@ struct held_message { /* until what it promises is durable */
     unsigned char bytes[];
 };
 
-struct engine {
+struct raft_engine {
     struct loop *loop;
     const struct engine_callbacks *callbacks;
     void *data;
@@ -99,58 +99,71 @@ struct raft_params drive_params(const struct engine_params *params,
                                 const struct store_state *state);
 
 /* Read what the storage holds and start the core with it; blocking. */
-int drive_open(struct engine *engine, const struct engine_params *params, struct errbuf *e);
-int drive_load(struct engine *engine, struct errbuf *e);
+int drive_open(struct raft_engine *engine, const struct engine_params *params, struct errbuf *e);
+int drive_load(struct raft_engine *engine, struct errbuf *e);
 
 /* The members before any configuration entry; heap. NULL: out of memory. */
-Ephor__Membership *drive_first_membership(const struct engine *engine);
+Ephor__Membership *drive_first_membership(const struct raft_engine *engine);
 
 /* One event through the core: cache, draft and messages follow. */
-enum raft_result drive_step(struct engine *engine, struct raft_event *event);
+enum raft_result drive_step(struct raft_engine *engine, struct raft_event *event);
 
 /* Propose what waits, as far as the core takes it. */
-void drive_propose(struct engine *engine);
+void drive_propose(struct raft_engine *engine);
 
 /* Fill the round from the draft, rows and snapshots; false: there is nothing to write. */
-bool drive_fill_round(struct engine *engine);
+bool drive_fill_round(struct raft_engine *engine);
 
 /* What is damaged in the file (an entry, or 0: the snapshot) is still in memory: it is written anew
  * with the next round. False: it is not in memory, and not needed any more. */
-bool drive_repair(struct engine *engine, uint64_t index);
+bool drive_repair(struct raft_engine *engine, uint64_t index);
 
 /* The round has ended well: tell the core, and send what waited for it. */
-void drive_persisted(struct engine *engine);
+void drive_persisted(struct raft_engine *engine);
 
 /* The round has ended badly: the core is deaf from now on, and what was not durable is gone. */
-void drive_storage_failed(struct engine *engine);
+void drive_storage_failed(struct raft_engine *engine);
 
 /* Is this controller the only one with a vote? */
-bool drive_is_alone(const struct engine *engine);
-bool drive_is_witness(const struct engine *engine);
+bool drive_is_alone(const struct raft_engine *engine);
+bool drive_is_witness(const struct raft_engine *engine);
 
 /* Do the others who answer this leader have a majority without it? */
-bool drive_others_are_quorum(const struct engine *engine);
+bool drive_others_are_quorum(const struct raft_engine *engine);
 
-void drive_arm(struct engine *engine);
-void drive_close(struct engine *engine);
+void drive_arm(struct raft_engine *engine);
+void drive_close(struct raft_engine *engine);
+
+/* raft_query.c: the questions of engine_ops.h. */
+
+int64_t raft_engine_fresh_since(const void *self);
+bool raft_engine_wants_snapshot(const void *self);
+uint64_t raft_engine_commit_index(const void *self);
+uint64_t raft_engine_incarnation(const void *self);
+const Ephor__Membership *raft_engine_members(const void *self);
+void raft_engine_status(const void *self, struct engine_status *status);
+uint32_t raft_engine_leader(const void *self);
+bool raft_engine_peer(const void *self, uint32_t id, struct engine_peer *peer);
+int raft_engine_journal_read(void *self, uint32_t count, engine_journal_cb *cb, void *data);
 
 /* tell.c: what the user is told. Each calls back. */
 
-void report_answers(struct engine *engine, struct proposal_queue *queue); /* which is empty then */
-void report_storage(struct engine *engine, int err, const char *text);
-void report_leadership(struct engine *engine, bool is_leader, uint64_t term);
-void report_members(struct engine *engine);
+void report_answers(struct raft_engine *engine,
+                    struct proposal_queue *queue); /* which is empty then */
+void report_storage(struct raft_engine *engine, int err, const char *text);
+void report_leadership(struct raft_engine *engine, bool is_leader, uint64_t term);
+void report_members(struct raft_engine *engine);
 
 /* In the log of this process: a member lost entries without knowing. Calls nobody back. */
-void journal_reverted(const struct engine *engine, const struct raft_update *update);
+void journal_reverted(const struct raft_engine *engine, const struct raft_update *update);
 
 /* That what was proposed failed with that error, or that nobody knows (ERR_CANCELED). */
-void report_given_up(struct engine *engine, int err);
+void report_given_up(struct raft_engine *engine, int err);
 
 /* Begun or ended to lead, if so. */
-void report_if_leading(struct engine *engine);
+void report_if_leading(struct raft_engine *engine);
 
 /* What is committed and durable. False: there is more, for another turn of the loop. */
-bool report_entries(struct engine *engine);
+bool report_entries(struct raft_engine *engine);
 
 #endif

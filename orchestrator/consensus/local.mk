@@ -1,14 +1,15 @@
 # Floor 3: the agreed log, behind engine.h.
 noinst_LIBRARIES += libconsensus.a
 libconsensus_a_SOURCES = \
-	orchestrator/consensus/engine.h \
+	orchestrator/consensus/backend.h \
+	orchestrator/consensus/engine.c orchestrator/consensus/engine.h orchestrator/consensus/engine_ops.h \
 	orchestrator/consensus/journal_tail.c orchestrator/consensus/journal_tail.h \
 	orchestrator/consensus/pending.c orchestrator/consensus/pending.h \
 	orchestrator/consensus/round.c orchestrator/consensus/round.h \
 	orchestrator/consensus/snapshot_plan.c orchestrator/consensus/snapshot_plan.h \
-	orchestrator/consensus/engine.c orchestrator/consensus/engine_state.h \
+	orchestrator/consensus/raft_engine.c orchestrator/consensus/engine_state.h \
 	orchestrator/consensus/drive.c orchestrator/consensus/drive_load.c \
-	orchestrator/consensus/engine_query.c \
+	orchestrator/consensus/raft_query.c \
 	orchestrator/consensus/log_cache.c orchestrator/consensus/log_cache.h \
 	orchestrator/consensus/reads.c orchestrator/consensus/reads.h \
 	orchestrator/consensus/roster.c orchestrator/consensus/roster.h \

@@ -35,7 +35,7 @@ struct read {
 };
 
 struct reads {
-    struct engine *engine;
+    struct raft_engine *engine;
     struct timer *timer;
     int64_t due_ms; /* of the timer; 0: it rests */
     int64_t max_ms;
@@ -46,18 +46,18 @@ struct reads {
 
 /* ---------------------------------------------------------------- what becomes of one */
 
-static bool leads(const struct engine *engine, uint64_t term)
+static bool leads(const struct raft_engine *engine, uint64_t term)
 {
     return raft_role(engine->raft) == RAFT_LEADER && raft_term(engine->raft) == term;
 }
 
-static void note_index(const struct engine *engine, struct read *read)
+static void note_index(const struct raft_engine *engine, struct read *read)
 {
     if (read->index == 0 && raft_is_working(engine->raft))
         read->index = raft_commit(engine->raft);
 }
 
-static void confirm(const struct engine *engine, struct read *read, int64_t now_ms)
+static void confirm(const struct raft_engine *engine, struct read *read, int64_t now_ms)
 {
     if (read->is_confirmed)
         return;
@@ -70,13 +70,13 @@ static void confirm(const struct engine *engine, struct read *read, int64_t now_
         read->index != 0 && raft_fresh_since(engine->raft, now_ms) > read->began_ms;
 }
 
-static int storage_err(const struct engine *engine)
+static int storage_err(const struct raft_engine *engine)
 {
     return engine->storage_err != ERR_OK ? engine->storage_err : ERR_IO;
 }
 
 /* Is it over? Then err is how it ended. */
-static bool is_over(const struct engine *engine, struct read *read, int64_t now_ms)
+static bool is_over(const struct raft_engine *engine, struct read *read, int64_t now_ms)
 {
     if (read->err == ERR_OK && engine->is_closing)
         read->err = ERR_CANCELED;
@@ -144,7 +144,7 @@ static void arm(struct reads *reads)
         wake(reads, now_ms, due_of(reads, read, now_ms));
 }
 
-static void call_back(struct engine *engine, struct read *over)
+static void call_back(struct raft_engine *engine, struct read *over)
 {
     while (over != NULL) {
         struct read *read = over;
@@ -156,7 +156,7 @@ static void call_back(struct engine *engine, struct read *over)
     }
 }
 
-void reads_look(struct engine *engine)
+void reads_look(struct raft_engine *engine)
 {
     struct reads *reads = engine->reads;
     if (reads->head == NULL)
@@ -191,7 +191,7 @@ static void on_timer(void *data)
 
 /* ---------------------------------------------------------------- beginning */
 
-static struct read *begin(struct engine *engine, engine_read_cb *cb, void *data)
+static struct read *begin(struct raft_engine *engine, engine_read_cb *cb, void *data)
 {
     struct reads *reads = engine->reads;
     struct read *read = calloc(1, sizeof(*read));
@@ -208,16 +208,18 @@ static struct read *begin(struct engine *engine, engine_read_cb *cb, void *data)
     return read;
 }
 
-void engine_read(struct engine *engine, engine_read_cb *cb, void *data)
+void raft_engine_read(void *self, engine_read_cb *cb, void *data)
 {
+    struct raft_engine *engine = self;
     struct read *read = begin(engine, cb, data);
     read->term = raft_term(engine->raft);
     note_index(engine, read);
     wake(engine->reads, read->began_ms, due_of(engine->reads, read, read->began_ms));
 }
 
-void engine_read_at(struct engine *engine, uint64_t index, engine_read_cb *cb, void *data)
+void raft_engine_read_at(void *self, uint64_t index, engine_read_cb *cb, void *data)
 {
+    struct raft_engine *engine = self;
     struct read *read = begin(engine, cb, data);
     read->index = index;
     read->is_confirmed = true;
@@ -226,7 +228,7 @@ void engine_read_at(struct engine *engine, uint64_t index, engine_read_cb *cb, v
 
 /* ---------------------------------------------------------------- open and close */
 
-struct reads *reads_new(struct engine *engine, int64_t max_ms)
+struct reads *reads_new(struct raft_engine *engine, int64_t max_ms)
 {
     struct reads *reads = calloc(1, sizeof(*reads));
     if (reads == NULL)
@@ -240,7 +242,7 @@ struct reads *reads_new(struct engine *engine, int64_t max_ms)
     return reads;
 }
 
-void reads_close(struct engine *engine)
+void reads_close(struct raft_engine *engine)
 {
     while (engine->reads->head != NULL)
         reads_look(engine);

@@ -7,7 +7,7 @@
 
 enum { APPLY_MAX = 512 }; /* entries handed on before the loop gets its turn */
 
-static void answer(struct engine *engine, struct proposal *proposal)
+static void answer(struct raft_engine *engine, struct proposal *proposal)
 {
     engine->is_calling_back = true;
     proposal->cb(proposal->data, proposal->err, proposal->err == 0 ? proposal->index : 0);
@@ -15,13 +15,13 @@ static void answer(struct engine *engine, struct proposal *proposal)
     proposal_free(proposal);
 }
 
-void report_answers(struct engine *engine, struct proposal_queue *queue)
+void report_answers(struct raft_engine *engine, struct proposal_queue *queue)
 {
     for (struct proposal *p = proposal_pop(queue); p != NULL; p = proposal_pop(queue))
         answer(engine, p);
 }
 
-void report_storage(struct engine *engine, int err, const char *text)
+void report_storage(struct raft_engine *engine, int err, const char *text)
 {
     engine->storage_err = err;
     engine->is_calling_back = true;
@@ -29,7 +29,7 @@ void report_storage(struct engine *engine, int err, const char *text)
     engine->is_calling_back = false;
 }
 
-void report_leadership(struct engine *engine, bool is_leader, uint64_t term)
+void report_leadership(struct raft_engine *engine, bool is_leader, uint64_t term)
 {
     engine->is_leading = is_leader;
     engine->has_led |= is_leader;
@@ -39,7 +39,7 @@ void report_leadership(struct engine *engine, bool is_leader, uint64_t term)
     engine->is_calling_back = false;
 }
 
-void report_members(struct engine *engine)
+void report_members(struct raft_engine *engine)
 {
     engine->members_changed = false;
     if (engine->callbacks->on_members == NULL)
@@ -49,7 +49,7 @@ void report_members(struct engine *engine)
     engine->is_calling_back = false;
 }
 
-void journal_reverted(const struct engine *engine, const struct raft_update *u)
+void journal_reverted(const struct raft_engine *engine, const struct raft_update *u)
 {
     const Ephor__ClusterMember *member = roster_find(engine->roster.now, u->reverted);
     log_warning("storage",
@@ -61,7 +61,7 @@ void journal_reverted(const struct engine *engine, const struct raft_update *u)
 }
 
 /* What was proposed and is in the log may still be committed by others; alone, it is not. */
-void report_given_up(struct engine *engine, int err)
+void report_given_up(struct raft_engine *engine, int err)
 {
     struct proposal_queue queue = {0};
     proposal_set_err(&engine->inflight, err);
@@ -71,7 +71,7 @@ void report_given_up(struct engine *engine, int err)
     report_answers(engine, &queue);
 }
 
-void report_if_leading(struct engine *engine)
+void report_if_leading(struct raft_engine *engine)
 {
     uint64_t term = raft_term(engine->raft);
     bool leads = !engine->has_failed && raft_is_working(engine->raft) &&
@@ -87,7 +87,7 @@ void report_if_leading(struct engine *engine)
 /* ---- the log */
 
 /* False: it is not in the file yet. */
-static bool hand_on_snapshot(struct engine *engine)
+static bool hand_on_snapshot(struct raft_engine *engine)
 {
     const struct kept_snapshot *kept = engine->kept;
     struct stored_snapshot stored;
@@ -112,7 +112,7 @@ static bool hand_on_snapshot(struct engine *engine)
     return true;
 }
 
-static void answer_applied(struct engine *engine)
+static void answer_applied(struct raft_engine *engine)
 {
     while (engine->inflight.head != NULL && engine->inflight.head->index <= engine->applied) {
         struct proposal *proposal = proposal_pop(&engine->inflight);
@@ -122,7 +122,7 @@ static void answer_applied(struct engine *engine)
 }
 
 /* A witness stores and applies nothing. */
-static void hand_on_entry(struct engine *engine)
+static void hand_on_entry(struct raft_engine *engine)
 {
     uint64_t index = engine->applied + 1;
     struct log_entry *entry = log_entry_hold(log_cache_at(&engine->cache, index));
@@ -138,7 +138,7 @@ static void hand_on_entry(struct engine *engine)
     log_entry_drop(entry);
 }
 
-bool report_entries(struct engine *engine)
+bool report_entries(struct raft_engine *engine)
 {
     bool is_all = true;
     for (int n = 0; engine->applied < engine->apply_to; n++) {

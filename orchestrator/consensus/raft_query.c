@@ -6,8 +6,9 @@
 
 /* Alone also while the storage fails: nobody else can lead a quorum of one, and leases that were
  * granted must not end because of this machine's disk. */
-int64_t engine_fresh_since(const struct engine *engine)
+int64_t raft_engine_fresh_since(const void *self)
 {
+    const struct raft_engine *engine = self;
     if (engine->is_closing || !engine->has_led)
         return 0;
     if (drive_is_alone(engine))
@@ -17,7 +18,7 @@ int64_t engine_fresh_since(const struct engine *engine)
     return since_ms > 0 ? since_ms : 0;
 }
 
-bool drive_others_are_quorum(const struct engine *engine)
+bool drive_others_are_quorum(const struct raft_engine *engine)
 {
     const Ephor__Membership *m = engine->roster.now;
     int64_t since_ms = now_mono_ms() - engine->raft_params.election_ms;
@@ -29,33 +30,38 @@ bool drive_others_are_quorum(const struct engine *engine)
     return 2 * count > roster_voters(m);
 }
 
-bool engine_wants_snapshot(const struct engine *engine)
+bool raft_engine_wants_snapshot(const void *self)
 {
+    const struct raft_engine *engine = self;
     /* Whoever has not been told its members yet could not keep them in it. */
     return !engine->has_failed && engine->applied_roster.now->n_members > 0 &&
            snapshot_plan_wants(&engine->snapshots, engine->applied, engine->cache.size_bytes);
 }
 
-uint64_t engine_commit_index(const struct engine *engine)
+uint64_t raft_engine_commit_index(const void *self)
 {
+    const struct raft_engine *engine = self;
     uint64_t commit = raft_commit(engine->raft);
     return commit > engine->applied ? commit : engine->applied;
 }
 
-uint64_t engine_incarnation(const struct engine *engine)
+uint64_t raft_engine_incarnation(const void *self)
 {
+    const struct raft_engine *engine = self;
     return store_state(engine->store)->incarnation;
 }
 
-const Ephor__Membership *engine_members(const struct engine *engine)
+const Ephor__Membership *raft_engine_members(const void *self)
 {
+    const struct raft_engine *engine = self;
     return engine->roster.now;
 }
 
-void engine_status(const struct engine *engine, struct engine_status *status)
+void raft_engine_status(const void *self, struct engine_status *status)
 {
+    const struct raft_engine *engine = self;
     *status = (struct engine_status){.term = raft_term(engine->raft),
-                                     .commit_index = engine_commit_index(engine),
+                                     .commit_index = raft_engine_commit_index(engine),
                                      .applied_index = engine->applied,
                                      .first_index = raft_first_index(engine->raft),
                                      .last_index = raft_last_index(engine->raft),
@@ -66,13 +72,15 @@ void engine_status(const struct engine *engine, struct engine_status *status)
                                      .lost_index = raft_lost_index(engine->raft)};
 }
 
-uint32_t engine_leader(const struct engine *engine)
+uint32_t raft_engine_leader(const void *self)
 {
+    const struct raft_engine *engine = self;
     return raft_leader(engine->raft);
 }
 
-bool engine_peer(const struct engine *engine, uint32_t id, struct engine_peer *peer)
+bool raft_engine_peer(const void *self, uint32_t id, struct engine_peer *peer)
 {
+    const struct raft_engine *engine = self;
     struct raft_peer known;
     if (!raft_peer(engine->raft, id, &known))
         return false;
@@ -82,8 +90,9 @@ bool engine_peer(const struct engine *engine, uint32_t id, struct engine_peer *p
     return true;
 }
 
-int engine_journal_read(struct engine *engine, uint32_t count, engine_journal_cb *cb, void *data)
+int raft_engine_journal_read(void *self, uint32_t count, engine_journal_cb *cb, void *data)
 {
+    struct raft_engine *engine = self;
     struct errbuf e = {""};
     struct journal_tail *tail = journal_tail_new(count);
     if (tail == NULL)

@@ -1,0 +1,33 @@
+/* What an implementation of engine.h provides: the same functions, on its own state. */
+#ifndef CONSENSUS_ENGINE_OPS_H
+#define CONSENSUS_ENGINE_OPS_H
+
+#include "orchestrator/consensus/engine.h"
+
+struct engine_ops {
+    int (*open)(struct loop *loop, const struct engine_params *params, void **self,
+                struct errbuf *e);
+    void (*close)(void *self);
+    void (*propose)(void *self, const void *bytes, size_t size, engine_propose_cb *cb, void *data);
+    void (*read)(void *self, engine_read_cb *cb, void *data);
+    void (*read_at)(void *self, uint64_t index, engine_read_cb *cb, void *data);
+    int64_t (*fresh_since)(const void *self);
+    bool (*wants_snapshot)(const void *self);
+    void (*snapshot)(void *self, uint64_t index, const void *bytes, size_t size);
+    uint64_t (*commit_index)(const void *self);
+    void (*receive)(void *self, uint32_t from, const void *bytes, size_t size);
+    void (*connected)(void *self, uint32_t id);
+    void (*change)(void *self, const Ephor__Membership *members, engine_propose_cb *cb, void *data);
+    int (*transfer)(void *self, uint32_t to);
+    uint64_t (*incarnation)(const void *self);
+    const Ephor__Membership *(*members)(const void *self);
+    void (*status)(const void *self, struct engine_status *status);
+    uint32_t (*leader)(const void *self);
+    bool (*peer)(const void *self, uint32_t id, struct engine_peer *peer);
+    void (*journal)(void *self, const struct journal_row *row);
+    int (*journal_read)(void *self, uint32_t count, engine_journal_cb *cb, void *data);
+};
+
+extern const struct engine_ops raft_engine_ops;
+
+#endif
