@@ -67,6 +67,9 @@ struct backend_answer {
     int err;
     const char *text; /* with an error: where, and the engine's own words; operators read it */
 
+    bool wants_trim; /* BACKEND_APPEND: room gets short; a snapshot is written soon, and trimmed to
+                      */
+
     /* BACKEND_READ only */
     const struct backend_record *records; /* in ascending order */
     size_t count;
@@ -122,5 +125,9 @@ struct backend_ops {
     /* End the hold, so that another controller need not wait for it to expire. */
     void (*release)(void *backend);
 };
+
+/* Each external engine has a quorum program of its own, which defines this: so no other one loads
+ * its client library. NULL: this program has none. */
+const struct backend_ops *backend_linked(void);
 
 #endif

@@ -2,7 +2,6 @@
  * failed and works again. Blocking; everything was verified when the store was opened. */
 #include "orchestrator/consensus/engine_state.h"
 
-#include "orchestrator/base/log.h"
 #include "orchestrator/proto/raft_message.h"
 #include "orchestrator/sys/now.h"
 
@@ -52,21 +51,9 @@ static void on_stored_entry(void *data, const struct store_entry *stored)
                      ephor__membership__unpack(NULL, copy->size, copy->bytes));
 }
 
-/* Before any configuration entry: a founder is alone, whoever joins knows of nobody. */
 Ephor__Membership *drive_first_membership(const struct raft_engine *engine)
 {
-    Ephor__Membership m = EPHOR__MEMBERSHIP__INIT;
-    Ephor__ClusterMember self = EPHOR__CLUSTER_MEMBER__INIT;
-    Ephor__ClusterMember *members[1] = {&self};
-    self.id = engine->controller;
-    self.kind = self.wanted = EPHOR__MEMBER_KIND__VOTER;
-    self.name = (char *)(uintptr_t)engine->name;
-    m.next_id = engine->controller + 1;
-    if (!store_state(engine->store)->joins) {
-        m.n_members = 1;
-        m.members = members;
-    }
-    return roster_copy(&m);
+    return roster_first(engine->controller, engine->name, store_state(engine->store)->joins);
 }
 
 static int load_snapshot(struct raft_engine *engine, struct raft_snapshot *meta, struct errbuf *e)
@@ -113,21 +100,6 @@ static int load_snapshot(struct raft_engine *engine, struct raft_snapshot *meta,
     roster_close(&engine->roster);
     roster_init(&engine->roster, meta->membership_index, m);
     return ERR_OK;
-}
-
-/* What is damaged and what others have, too, is done without until they give it back. */
-int drive_open(struct raft_engine *engine, const struct engine_params *params, struct errbuf *e)
-{
-    struct errbuf said, why;
-    int err = store_open(params->state_dir, params->controller, params->joins, &engine->store, e);
-    if (err != ERR_CORRUPT)
-        return err;
-    if (store_repair(params->state_dir, params->controller, &said, &why) != ERR_OK) {
-        log_warning("storage", "it cannot be repaired from the other controllers: %s", why.text);
-        return err;
-    }
-    log_warning("storage", "%s; check the disk", said.text);
-    return store_open(params->state_dir, params->controller, params->joins, &engine->store, e);
 }
 
 int drive_load(struct raft_engine *engine, struct errbuf *e)

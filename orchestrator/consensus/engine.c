@@ -1,21 +1,36 @@
 /* The engine interface: chooses an implementation and passes every call on to it. */
 #include "orchestrator/consensus/engine_ops.h"
 
+#include "orchestrator/consensus/backend.h"
+
 #include <stdlib.h>
+#include <string.h>
 
 struct engine {
     const struct engine_ops *ops;
     void *self;
 };
 
+__attribute__((weak)) const struct backend_ops *backend_linked(void)
+{
+    return NULL;
+}
+
 int engine_open(struct loop *loop, const struct engine_params *params, struct engine **result,
                 struct errbuf *e)
 {
+    struct engine_params chosen = *params;
+    if (chosen.setup != NULL && chosen.backend == NULL)
+        chosen.backend = backend_linked();
+    if (chosen.setup != NULL &&
+        (chosen.backend == NULL || strcmp(chosen.backend->name, chosen.setup->name) != 0))
+        return err_set(e, ERR_UNSUPPORTED, "this program was built without the engine \"%s\"",
+                       chosen.setup->name);
     struct engine *engine = malloc(sizeof(*engine));
     if (engine == NULL)
         return err_set(e, ERR_NOMEM, "open %s: out of memory", params->state_dir);
-    engine->ops = &raft_engine_ops;
-    int err = engine->ops->open(loop, params, &engine->self, e);
+    engine->ops = chosen.setup == NULL ? &raft_engine_ops : &external_engine_ops;
+    int err = engine->ops->open(loop, &chosen, &engine->self, e);
     if (err == ERR_OK)
         *result = engine;
     else
@@ -29,6 +44,12 @@ void engine_close(struct engine *engine)
         return;
     engine->ops->close(engine->self);
     free(engine);
+}
+
+void engine_reload(struct engine *engine, const Ephor__EngineSetup *setup)
+{
+    if (setup != NULL && engine->ops->reload != NULL)
+        engine->ops->reload(engine->self, setup);
 }
 
 void engine_propose(struct engine *engine, const void *bytes, size_t size, engine_propose_cb *cb,

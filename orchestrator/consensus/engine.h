@@ -20,13 +20,16 @@
 
 enum { ENGINE_ENTRY_MAX = 64 << 20 };
 
+struct backend_ops;
 struct engine;
 
 struct engine_callbacks {
     void (*on_snapshot)(void *data, uint64_t index, uint64_t term, const void *bytes, size_t size);
     void (*on_entry)(void *data, uint64_t index, uint64_t term, const void *bytes, size_t size);
     void (*on_leadership)(void *data, bool is_leader, uint64_t term);
-    /* Storage works again (0) or not (negative error); while it does not, nothing is committed. */
+    /* Storage works again (0) or not (negative error); while it does not, nothing is committed.
+     * With an external engine that is the engine, not the local disk: ERR_UNREACHABLE, ERR_DENIED,
+     * ERR_NO_SPACE, or ERR_INVALID if it does not hold this cluster's log. */
     void (*on_storage)(void *data, int err, const char *text);
     /* The members of the cluster are these now; at the start, too. NULL: nobody is interested. */
     void (*on_members)(void *data, const Ephor__Membership *members);
@@ -45,6 +48,8 @@ struct engine_params {
     uint32_t heartbeat_ms; /* 0 = a sixth of that */
     uint32_t scrub_ms;     /* between two parts of the file that are read again; 0 = 10 s */
     uint32_t read_max_ms;  /* for a read to be confirmed and applied; 0 = 5 s */
+    const Ephor__EngineSetup *setup;   /* of an external engine (copied); NULL: our own Raft */
+    const struct backend_ops *backend; /* that it names; NULL: backend_linked() */
     const struct engine_callbacks *callbacks; /* borrowed for life */
     void *data;
 };
@@ -52,13 +57,16 @@ struct engine_params {
 /* Open the storage (blocking, at start only), recover, and become ready to call back. The texts in
  * `e` are for people: which file, what is wrong, what to do. Errors: ERR_AGAIN the directory is
  * locked by another process; ERR_CORRUPT; ERR_NO_SPACE; ERR_DENIED; ERR_IO; ERR_NOT_FOUND no such
- * directory; ERR_INVALID another controller's; ERR_UNSUPPORTED a newer format. */
+ * directory; ERR_INVALID another controller's or engine's; ERR_UNSUPPORTED a newer format. */
 int engine_open(struct loop *loop, const struct engine_params *params, struct engine **engine,
                 struct errbuf *e);
 
 /* Close: what is queued is written, so that on_entry and proposals' callbacks may run inside;
  * proposals that did not make it get ERR_CANCELED. Not from inside a callback. NULL is fine. */
 void engine_close(struct engine *engine);
+
+/* The credentials for an external engine may be new. NULL is fine. */
+void engine_reload(struct engine *engine, const Ephor__EngineSetup *setup);
 
 /* Propose an entry (copied). cb runs exactly once: err 0 and the index at which it is committed and
  * has been handed to on_entry, or an error: nothing was appended (ERR_AGAIN, ERR_LIMIT,
@@ -85,7 +93,8 @@ int64_t engine_fresh_since(const struct engine *engine);
 /* Has the log grown enough since the last snapshot that one should be given? */
 bool engine_wants_snapshot(const struct engine *engine);
 
-/* Keep this snapshot (copied) of the state after entry `index` and drop entries well behind it. */
+/* Keep this snapshot (copied) of the state after entry `index` and drop entries well behind it. One
+ * that was not wanted may be ignored. */
 void engine_snapshot(struct engine *engine, uint64_t index, const void *bytes, size_t size);
 
 uint64_t engine_commit_index(const struct engine *engine);
@@ -98,7 +107,8 @@ void engine_connected(struct engine *engine, uint32_t id);
 
 /* Propose other members (copied), as engine_propose does; by one server at a time. ERR_INVALID: it
  * is not such a change; ERR_AGAIN: not leading, or another change is under way; ERR_STALE: the
- * log of the one that is to get a vote is too far behind. */
+ * log of the one that is to get a vote is too far behind; ERR_UNSUPPORTED: an external engine
+ * has no witnesses. */
 void engine_change(struct engine *engine, const Ephor__Membership *members, engine_propose_cb *cb,
                    void *data);
 
@@ -112,10 +122,11 @@ const Ephor__Membership *engine_members(const struct engine *engine); /* borrowe
 
 struct engine_status {
     uint64_t term, commit_index, applied_index, first_index, last_index, snapshot_index;
-    uint32_t leader;     /* 0: unknown */
-    const char *role;    /* "leader", "follower", ... */
-    bool is_working;     /* leads, and its own term has committed */
-    uint64_t lost_index; /* the last entry before damage, while it is not all back; 0: none */
+    uint32_t leader;      /* 0: unknown */
+    const char *role;     /* "leader", "follower", ... */
+    bool is_working;      /* leads, and its own term has committed */
+    uint64_t lost_index;  /* the last entry before damage, while it is not all back; 0: none */
+    const char *external; /* the name of the engine; NULL: our own Raft */
 };
 void engine_status(const struct engine *engine, struct engine_status *status);
 

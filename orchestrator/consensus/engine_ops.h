@@ -8,6 +8,7 @@ struct engine_ops {
     int (*open)(struct loop *loop, const struct engine_params *params, void **self,
                 struct errbuf *e);
     void (*close)(void *self);
+    void (*reload)(void *self, const Ephor__EngineSetup *setup); /* NULL: there is nothing to do */
     void (*propose)(void *self, const void *bytes, size_t size, engine_propose_cb *cb, void *data);
     void (*read)(void *self, engine_read_cb *cb, void *data);
     void (*read_at)(void *self, uint64_t index, engine_read_cb *cb, void *data);
@@ -28,6 +29,6 @@ struct engine_ops {
     int (*journal_read)(void *self, uint32_t count, engine_journal_cb *cb, void *data);
 };
 
-extern const struct engine_ops raft_engine_ops;
+extern const struct engine_ops raft_engine_ops, external_engine_ops;
 
 #endif

@@ -99,7 +99,6 @@ struct raft_params drive_params(const struct engine_params *params,
                                 const struct store_state *state);
 
 /* Read what the storage holds and start the core with it; blocking. */
-int drive_open(struct raft_engine *engine, const struct engine_params *params, struct errbuf *e);
 int drive_load(struct raft_engine *engine, struct errbuf *e);
 
 /* The members before any configuration entry; heap. NULL: out of memory. */

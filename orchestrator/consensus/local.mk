@@ -1,7 +1,14 @@
 # Floor 3: the agreed log, behind engine.h.
 noinst_LIBRARIES += libconsensus.a
 libconsensus_a_SOURCES = \
+	orchestrator/consensus/agreed_log.c orchestrator/consensus/agreed_log.h \
 	orchestrator/consensus/backend.h \
+	orchestrator/consensus/engine_setup.c orchestrator/consensus/engine_setup.h \
+	orchestrator/consensus/external.c orchestrator/consensus/external_state.h \
+	orchestrator/consensus/external_beats.c orchestrator/consensus/external_drive.c \
+	orchestrator/consensus/external_tell.c \
+	orchestrator/consensus/local_copy.c orchestrator/consensus/local_copy.h \
+	orchestrator/consensus/records.c orchestrator/consensus/records.h \
 	orchestrator/consensus/engine.c orchestrator/consensus/engine.h orchestrator/consensus/engine_ops.h \
 	orchestrator/consensus/journal_tail.c orchestrator/consensus/journal_tail.h \
 	orchestrator/consensus/pending.c orchestrator/consensus/pending.h \
@@ -74,3 +81,16 @@ test_engine_LDADD = $(CONSENSUS_LIBS) -ldl $(CHECK_LIBS)
 check_PROGRAMS += engine_measure
 engine_measure_SOURCES = tests/tools/engine_measure.c
 engine_measure_LDADD = $(CONSENSUS_LIBS)
+
+# One suite for all engines. Those with real servers take minutes: make check-engines.
+ENGINE_CONTRACT = tests/unit/engine_contract.c tests/unit/engine_contract.h \
+	tests/unit/engine_world.c tests/unit/engine_world.h
+CONTRACT_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS) $(XXHASH_CFLAGS)
+check_PROGRAMS += test_contract_raft test_contract_memory
+TESTS += test_contract_raft test_contract_memory
+test_contract_raft_SOURCES = tests/unit/test_contract_raft.c $(ENGINE_CONTRACT)
+test_contract_raft_CPPFLAGS = $(CONTRACT_CPPFLAGS)
+test_contract_raft_LDADD = $(CONSENSUS_LIBS) $(CHECK_LIBS)
+test_contract_memory_SOURCES = tests/unit/test_contract_memory.c $(ENGINE_CONTRACT)
+test_contract_memory_CPPFLAGS = $(CONTRACT_CPPFLAGS)
+test_contract_memory_LDADD = $(CONSENSUS_LIBS) $(CHECK_LIBS)

@@ -10,6 +10,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/consensus/engine_setup.h"
 #include "orchestrator/consensus/engine_state.h"
 #include "orchestrator/proto/raft_message.h"
 #include "orchestrator/sys/now.h"
@@ -332,7 +333,7 @@ static int raft_engine_open(struct loop *loop, const struct engine_params *param
     engine->held_end = &engine->held;
     buf_init(&engine->packed, 2 * (size_t)ENGINE_ENTRY_MAX);
     buf_init(&engine->incoming, 2 * (size_t)ENGINE_ENTRY_MAX);
-    int err = drive_open(engine, params, e);
+    int err = engine_open_store(params, "raft", &engine->store, e);
     if (err == 0)
         err = prepare(engine, params, e);
     if (err != 0) {

@@ -18,6 +18,22 @@ Ephor__Membership *roster_copy(const Ephor__Membership *m)
     return copy;
 }
 
+Ephor__Membership *roster_first(uint32_t controller, const char *name, bool joins)
+{
+    Ephor__Membership m = EPHOR__MEMBERSHIP__INIT;
+    Ephor__ClusterMember self = EPHOR__CLUSTER_MEMBER__INIT;
+    Ephor__ClusterMember *members[1] = {&self};
+    self.id = controller;
+    self.kind = self.wanted = EPHOR__MEMBER_KIND__VOTER;
+    self.name = (char *)(uintptr_t)(name == NULL ? "" : name);
+    m.next_id = controller + 1;
+    if (!joins) {
+        m.n_members = 1;
+        m.members = members;
+    }
+    return roster_copy(&m);
+}
+
 const Ephor__ClusterMember *roster_find(const Ephor__Membership *m, uint32_t id)
 {
     for (size_t i = 0; m != NULL && i < m->n_members; i++) {

@@ -5,6 +5,7 @@
 
 #include "orchestrator/proto/ephor.pb-c.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -16,6 +17,9 @@ struct roster {
 
 /* A deep copy, to be freed with ephor__membership__free_unpacked. NULL: out of memory. */
 Ephor__Membership *roster_copy(const Ephor__Membership *m);
+
+/* Before any configuration entry: a founder is alone, whoever joins knows of nobody. Likewise. */
+Ephor__Membership *roster_first(uint32_t controller, const char *name, bool joins);
 
 const Ephor__ClusterMember *roster_find(const Ephor__Membership *m, uint32_t id);
 const Ephor__ClusterMember *roster_find_name(const Ephor__Membership *m, const char *name);

@@ -246,6 +246,20 @@ static int write_hard_state(struct store *store, struct store_state *state)
     return rc;
 }
 
+static int write_engine(struct store *store, const struct store_write *write,
+                        struct store_state *next)
+{
+    char *sql = sqlite3_mprintf("REPLACE INTO meta VALUES ('engine', %Q), ('log', %lld)",
+                                write->engine, (long long)write->log);
+    int rc = sql == NULL ? SQLITE_NOMEM : sqlite3_exec(store->db, sql, NULL, NULL, NULL);
+    sqlite3_free(sql);
+    if (rc == SQLITE_OK && strcmp(write->engine, "raft") != 0)
+        rc = run_with(store, STATEMENT_FORMAT, STORE_FORMAT_EXTERNAL);
+    text_copy(next->engine, sizeof(next->engine), write->engine);
+    next->log = write->log;
+    return rc;
+}
+
 /* What damage took is back, or replaced by what was agreed since. */
 static bool has_all_back(const struct store_state *state)
 {
@@ -269,6 +283,8 @@ static int write_all(struct store *store, const struct store_write *write, struc
         next->lost_index = next->lost_term = 0;
     if (rc == SQLITE_OK && (write->term != 0 || write->voters != 0 || is_back))
         rc = write_hard_state(store, next);
+    if (rc == SQLITE_OK && write->engine != NULL)
+        rc = write_engine(store, write, next);
     if (rc == SQLITE_OK && write->probes)
         rc = run(store, STATEMENT_SETTLE);
     PRE(next->last_term <= next->term);

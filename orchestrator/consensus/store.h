@@ -57,6 +57,8 @@ struct store_state {
     uint32_t voters;      /* of the newest membership in the log; 0 = not known */
     bool joins;           /* created to join a cluster, not to found one */
     uint64_t incarnation; /* drawn when it was created; not 0 */
+    char engine[16];      /* "raft", or the external engine of whose log this is a copy */
+    uint64_t log;         /* the id of that log; 0 with Raft */
 };
 
 /* One round, carried out in the order of the members; zeroed members do nothing. To install a
@@ -70,7 +72,9 @@ struct store_write {
     uint64_t compact_to; /* drop the entries up to this index, which a snapshot must cover */
     uint64_t term;       /* with voted_for: the hard state; 0 = keep */
     uint32_t voted_for;
-    uint32_t voters;                /* 0 = keep */
+    uint32_t voters;    /* 0 = keep */
+    const char *engine; /* with `log`; NULL = keep */
+    uint64_t log;
     bool probes;                    /* something is written in any case: does the disk take it? */
     const struct journal_row *rows; /* borrowed */
     size_t row_count;

@@ -10,8 +10,10 @@
 #include <stdint.h>
 
 /* Files are created with format 1, and get a later one when the cluster adopts later decision rules
- * (journal_row.format). A version without these rules then refuses the file before it votes. */
-enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT = 2 };
+ * (journal_row.format). A version without these rules then refuses the file before it votes.
+ * A copy of an external engine's log has format 2 at least, so that no earlier version runs Raft on
+ * it. */
+enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT_EXTERNAL = 2, STORE_FORMAT = 2 };
 
 /* What to do about damage; ends every message that names some. */
 #define STORE_DAMAGE_ADVICE                                                                       \

@@ -351,6 +351,7 @@ static int write_alone(struct store *store, const Ephor__Membership *before, uin
                                 .entry_count = 1,
                                 .term = entry.term,
                                 .voters = 1,
+                                .engine = state->log == 0 ? NULL : "raft",
                                 .rows = &row,
                                 .row_count = 1};
     return store_write(store, &write, &is_unknown, e);

@@ -28,7 +28,8 @@ int store_restore(const char *dir, const char *path, struct errbuf *e);
 
 /* Make this controller the only member, by an entry at the end of its log, in a term far above any
  * that the lost ones can have reached, as a cluster with a new number. What its log holds becomes
- * agreed. *before: the members until then, to be freed by the caller. */
+ * agreed; a copy of an external engine's log becomes a log of Raft. *before: the members until
+ * then, to be freed by the caller. */
 int store_recover(const char *dir, const char *author, int64_t wall_ms, Ephor__Membership **before,
                   struct errbuf *e);
 

@@ -8,6 +8,7 @@
  * store_tools.c. */
 #include "orchestrator/consensus/store_verify.h"
 
+#include "orchestrator/base/text.h"
 #include "orchestrator/consensus/store_file.h"
 
 #include <xxhash.h>
@@ -183,6 +184,26 @@ int store_verify_the_snapshot(sqlite3 *db, const char *path, struct store_state 
     return err;
 }
 
+/* Files of format 1 need not name it. */
+static int read_engine(sqlite3 *db, const char *path, struct store_state *state, struct errbuf *e)
+{
+    sqlite3_stmt *row = NULL;
+    int rc = sqlite3_prepare_v2(db,
+                                "SELECT (SELECT value FROM meta WHERE name = 'engine'), "
+                                "(SELECT value FROM meta WHERE name = 'log')",
+                                -1, &row, NULL);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_step(row);
+    int err = rc == SQLITE_ROW ? ERR_OK : store_file_error(db, rc, "read", path, e);
+    if (err == ERR_OK) {
+        const char *engine = (const char *)sqlite3_column_text(row, 0);
+        text_copy(state->engine, sizeof(state->engine), engine == NULL ? "raft" : engine);
+        state->log = (uint64_t)sqlite3_column_int64(row, 1);
+    }
+    sqlite3_finalize(row);
+    return err;
+}
+
 int store_verify_the_hard_state(sqlite3 *db, const char *path, struct store_state *state,
                                 struct errbuf *e)
 {
@@ -218,7 +239,7 @@ int store_verify_the_hard_state(sqlite3 *db, const char *path, struct store_stat
         return err_set(e, ERR_CORRUPT,
                        "the hard state in %s is damaged (wrong checksum): " STORE_DAMAGE_ADVICE,
                        path);
-    return ERR_OK;
+    return read_engine(db, path, state, e);
 }
 
 int store_verify_all(sqlite3 *db, const char *path, struct store_state *state, struct errbuf *e)

@@ -1,0 +1,25 @@
+/* What the configuration says of the engine, and the storage that goes with it. */
+#ifndef CONSENSUS_ENGINE_SETUP_H
+#define CONSENSUS_ENGINE_SETUP_H
+
+#include "orchestrator/consensus/backend.h"
+#include "orchestrator/consensus/store.h"
+
+/* Heap; NULL: out of memory. */
+Ephor__EngineSetup *engine_setup_copy(const Ephor__EngineSetup *setup);
+
+/* A copy of `old` with the credentials of `fresh`; all else needs a restart. */
+Ephor__EngineSetup *engine_setup_renew(const Ephor__EngineSetup *old,
+                                       const Ephor__EngineSetup *fresh);
+
+void engine_setup_free(Ephor__EngineSetup *setup); /* wipes the secrets; NULL is fine */
+
+/* The settings point into the setup. */
+void engine_setup_read(const Ephor__EngineSetup *setup, struct backend_settings *settings);
+
+/* store_open for this engine ("raft", "etcd", ...). Damage that others can make up for is dropped.
+ * ERR_INVALID: the storage holds the log of another engine. */
+int engine_open_store(const struct engine_params *params, const char *engine, struct store **store,
+                      struct errbuf *e);
+
+#endif

@@ -1,0 +1,542 @@
+#include "tests/unit/engine_world.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/consensus/store_tools.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static struct controller *const first = &world.controllers[1];
+
+static struct answer read_at_leader(struct controller *c)
+{
+    struct answer answer = {.is_there = false};
+    engine_read(c->engine, world_on_answer, &answer);
+    AWAIT(answer.is_there);
+    return answer;
+}
+
+static void restart_all(uint32_t count)
+{
+    for (uint32_t id = 1; id <= count; id++)
+        world_stop(id);
+    for (uint32_t id = 1; id <= count; id++)
+        world_start(id);
+}
+
+static void move_state_away(const struct controller *c)
+{
+    char away[160];
+    text_format(away, sizeof(away), "%s.away", c->dir);
+    ck_assert_int_eq(rename(c->dir, away), 0);
+}
+
+/* ---------------------------------------------------------------- the contract */
+
+START_TEST(entries_come_in_the_order_of_their_proposals)
+{
+    enum { COUNT = 2000 };
+    static struct answer answers[COUNT];
+    struct controller *c = world_start(1);
+    world_await_leader();
+    for (size_t i = 0; i < COUNT; i++)
+        world_propose(c, i % 300, &answers[i]);
+    AWAIT(answers[COUNT - 1].is_there);
+    for (size_t i = 0; i < COUNT; i++) {
+        ck_assert(answers[i].is_there && answers[i].err == ERR_OK);
+        ck_assert(i == 0 || answers[i].index == answers[i - 1].index + 1);
+    }
+    ck_assert_uint_eq(c->entries, COUNT);
+    ck_assert_uint_eq(engine_commit_index(c->engine), answers[COUNT - 1].index);
+}
+END_TEST
+
+START_TEST(every_run_gets_every_entry_once)
+{
+    first->state_size = 0;
+    world_start(1);
+    world_commit(5, 10);
+    uint64_t hash = first->hash, incarnation = engine_incarnation(first->engine);
+    restart_all(1);
+    world_await_leader();
+    ck_assert_uint_eq(first->entries, 5);
+    ck_assert_uint_eq(first->hash, hash);
+    ck_assert_uint_eq(engine_incarnation(first->engine), incarnation);
+}
+END_TEST
+
+START_TEST(a_restart_begins_with_the_snapshot)
+{
+    world_start(1);
+    world_commit(3 * WORLD_TRAILING + 3, 10);
+    uint64_t hash = first->hash;
+    ck_assert_uint_ge(first->snapshots_taken, 2);
+    restart_all(1);
+    world_await_leader();
+    ck_assert_uint_ge(first->snapshots_restored, 1);
+    ck_assert_uint_eq(first->hash, hash);
+}
+END_TEST
+
+START_TEST(large_entries_and_snapshots_reach_all)
+{
+    for (uint32_t id = 1; id <= WORLD_SIZE; id++)
+        world.controllers[id].state_size = 1700 << 10;
+    world.election_ms = 2000;
+    world_grow(2);
+    world_commit(1, 1700 << 10);
+    AWAIT(world_agrees());
+    while (first->snapshots_taken == 0)
+        world_commit(1, 10);
+    world_commit(2 * WORLD_TRAILING, 10);
+    if (world.kind->count_records != NULL)
+        AWAIT(world.kind->count_records() <
+              2 * WORLD_TRAILING + 8 + (1700 << 10) / world.kind->backend->record_max);
+    struct controller *late = world_start(3);
+    ck_assert_int_eq(world_change(3, 2), ERR_OK);
+    AWAIT(world_agrees());
+    ck_assert(late->snapshots_restored == 1 || world.kind->count_records == NULL);
+}
+END_TEST
+
+START_TEST(an_entry_may_be_too_large)
+{
+    struct answer answer = {.is_there = false};
+    char *bytes = calloc(1, ENGINE_ENTRY_MAX + 1);
+    world_start(1);
+    engine_propose(world_await_leader()->engine, bytes, ENGINE_ENTRY_MAX + 1, world_on_answer,
+                   &answer);
+    free(bytes);
+    AWAIT(answer.is_there);
+    ck_assert_int_eq(answer.err, ERR_LIMIT);
+}
+END_TEST
+
+START_TEST(only_the_leader_proposes_reads_and_is_fresh)
+{
+    struct answer answer;
+    struct engine_status status;
+    struct engine_peer peer;
+    world_grow(3);
+    struct controller *leader = world_leader(), *follower = world_other(leader);
+    world_propose(follower, 1, &answer);
+    AWAIT(answer.is_there);
+    ck_assert_int_eq(answer.err, ERR_AGAIN);
+    ck_assert_int_eq(read_at_leader(follower).err, ERR_AGAIN);
+    ck_assert_int_eq(engine_transfer(follower->engine, 0), ERR_AGAIN);
+    ck_assert_int_eq(engine_fresh_since(follower->engine), 0);
+    ck_assert(!engine_peer(follower->engine, leader->id, &peer));
+    ck_assert_uint_eq(follower->members, 3);
+    engine_status(follower->engine, &status);
+    ck_assert_str_eq(status.role, "follower");
+    ck_assert(!status.is_working && status.term == leader->term);
+
+    int64_t now_ms = now_mono_ms();
+    AWAIT(engine_fresh_since(world_await_leader()->engine) > now_ms);
+    leader = world_leader();
+    AWAIT(engine_peer(leader->engine, world_other(leader)->id, &peer) &&
+          peer.answered_ms > now_ms && peer.match_index >= leader->index);
+}
+END_TEST
+
+START_TEST(a_read_sees_all_that_anybody_has_seen)
+{
+    world.election_ms = 2000;
+    world_grow(3);
+    struct controller *leader = world_leader(), *follower = world_other(leader);
+    for (int i = 0; i < 10; i++) {
+        struct answer written, at = {.is_there = false};
+        uint64_t entries = follower->entries;
+        world_propose(leader, 1, &written);
+        AWAIT(follower->entries > entries);
+        struct answer read = read_at_leader(leader);
+        ck_assert_int_eq(read.err, ERR_OK);
+        ck_assert(read.index >= follower->index && leader->index >= follower->index);
+        engine_read_at(follower->engine, read.index + 1, world_on_answer, &at);
+        world_commit(1, 1);
+        AWAIT(at.is_there);
+        ck_assert(at.err == ERR_OK && follower->index > read.index);
+    }
+}
+END_TEST
+
+START_TEST(reads_are_limited_in_number_and_time)
+{
+    static struct answer answers[257];
+    world_start(1);
+    world_await_leader();
+    for (size_t i = 0; i < 257; i++)
+        engine_read_at(first->engine, 1000, world_on_answer, &answers[i]);
+    AWAIT(answers[255].is_there && answers[256].is_there);
+    ck_assert_int_eq(answers[0].err, ERR_TIMEOUT);
+    ck_assert_int_eq(answers[256].err, ERR_LIMIT);
+}
+END_TEST
+
+START_TEST(closing_answers_all_that_wait)
+{
+    struct answer proposed, read = {.is_there = false};
+    world_start(1);
+    world_propose(world_await_leader(), 1, &proposed);
+    engine_read_at(first->engine, 1000, world_on_answer, &read);
+    world_stop(1);
+    ck_assert(proposed.is_there && (proposed.err == ERR_OK || proposed.err == ERR_CANCELED));
+    ck_assert(read.is_there && read.err == ERR_CANCELED);
+    world_start(1);
+    world_await_leader();
+    ck_assert(proposed.err != ERR_OK || first->entries == 1);
+}
+END_TEST
+
+static void on_row(void *data, const struct journal_row *row)
+{
+    char *texts = data;
+    text_format(texts + strlen(texts), 8, "%s", row->text);
+}
+
+START_TEST(the_journal_is_kept_and_has_each_row_once)
+{
+    static const char *const texts[] = {"a", "b", "c"};
+    char found[64] = "";
+    for (int run = 0; run < 2; run++) {
+        world_start(1);
+        world_commit(1, 1);
+        for (uint32_t line = 0; line < 3; line++)
+            engine_journal(first->engine,
+                           &(struct journal_row){2, line, 1, 1, 2, "e", "o", texts[line]});
+        ck_assert_int_eq(engine_journal_read(first->engine, 2, on_row, found), ERR_OK);
+        world_stop(1);
+    }
+    ck_assert_int_eq(engine_journal_read(world_start(1)->engine, 9, on_row, found), ERR_OK);
+    ck_assert_str_eq(found, "bcbcabc");
+}
+END_TEST
+
+START_TEST(leadership_goes_to_the_one_that_is_named)
+{
+    world.election_ms = 2000;
+    world_grow(3);
+    for (uint32_t to = 3; to >= 1; to--) {
+        struct controller *leader = world_leader();
+        ck_assert_int_eq(engine_transfer(leader->engine, 7), ERR_NOT_FOUND);
+        AWAIT(engine_transfer(leader->engine, to) == ERR_OK);
+        AWAIT(!leader->is_leading);
+        ck_assert_uint_eq(world_await_leader()->id, to);
+        world_commit(1, 1);
+        AWAIT(world_agrees());
+    }
+}
+END_TEST
+
+START_TEST(a_learner_does_not_lead_and_a_removed_leader_stops)
+{
+    world_grow(3);
+    ck_assert_int_eq(world_change(3, 0), ERR_INVALID);
+    AWAIT(world.controllers[3].is_leading ||
+          (engine_transfer(world_await_leader()->engine, 3), false));
+    ck_assert_int_eq(world_change(2, 2), ERR_OK);
+    AWAIT(!world.controllers[3].is_leading);
+    ck_assert_uint_ne(world_await_leader()->id, 3);
+    ck_assert_int_eq(world_change(3, 2), ERR_OK);
+    AWAIT(world_agrees());
+    ck_assert_int_eq(engine_transfer(world_leader()->engine, 3), ERR_NOT_FOUND);
+}
+END_TEST
+
+START_TEST(a_directory_is_used_by_one_at_a_time)
+{
+    struct errbuf e;
+    world_start(1);
+    text_copy(world.controllers[2].dir, sizeof(first->dir), first->dir);
+    ck_assert_int_eq(world_try_start(2, &e), ERR_AGAIN);
+}
+END_TEST
+
+/* ---------------------------------------------------------------- faults */
+
+/* With an external engine, a leader that only hears nothing keeps the lock alive until it gives up.
+ */
+START_TEST(a_leader_that_is_cut_off_is_replaced)
+{
+    struct answer lost, read = {.is_there = false};
+    world_grow(3);
+    struct controller *old = world_leader();
+    old->cut = (enum cut)_i;
+    int64_t cut_ms = now_mono_ms();
+    world_propose(old, 1, &lost);
+    engine_read(old->engine, world_on_answer, &read);
+    AWAIT(!old->is_leading && lost.is_there && read.is_there);
+    ck_assert(lost.err == ERR_CANCELED || lost.err == ERR_AGAIN || old->cut == CUT_OUT);
+    ck_assert_int_ne(read.err, ERR_OK);
+    ck_assert_int_le(engine_fresh_since(old->engine), cut_ms);
+    world_commit(3, 1);
+    old->cut = CUT_NONE;
+    AWAIT(world_agrees());
+}
+END_TEST
+
+START_TEST(a_follower_that_was_cut_off_catches_up)
+{
+    world_grow(3);
+    struct controller *behind = world_other(world_leader());
+    behind->cut = CUT_BOTH;
+    world_commit(4 * WORLD_TRAILING, 10);
+    behind->cut = CUT_NONE;
+    AWAIT(world_agrees());
+    ck_assert_uint_ge(behind->snapshots_restored, 1);
+    restart_all(3);
+    world_commit(1, 1);
+    AWAIT(world_agrees());
+}
+END_TEST
+
+/* Random cuts, restarts and ends of the hold, under load. */
+START_TEST(nothing_acknowledged_is_lost_in_a_storm)
+{
+    enum { COUNT = 600 };
+    static struct answer answers[COUNT];
+    unsigned seed = (unsigned)_i;
+    world_grow(3);
+    for (size_t i = 0; i < COUNT; i++) {
+        struct controller *c = &world.controllers[1 + rand_r(&seed) % 3];
+        int what = rand_r(&seed) % 100;
+        if (what < 4) {
+            c->cut = (enum cut)what;
+        } else if (what < 20) {
+            c->cut = CUT_NONE;
+        } else if (what == 20) {
+            world_stop(c->id);
+            world_start(c->id);
+        } else if (what == 21 && world.kind->end_hold != NULL) {
+            world.kind->end_hold();
+        }
+        for (uint32_t id = 1; id <= WORLD_SIZE; id++) /* also one that is cut off */
+            if (world.controllers[id].is_leading && (!c->is_leading || id == c->id))
+                c = &world.controllers[id];
+        world_propose(c, what > 97 ? 200 << 10 : 10, &answers[i]);
+        world_turn(INT64_MAX, "");
+    }
+    for (uint32_t id = 1; id <= WORLD_SIZE; id++)
+        world.controllers[id].cut = CUT_NONE;
+    for (size_t i = 0; i < COUNT; i++)
+        AWAIT(answers[i].is_there);
+    world_commit(1, 1);
+    AWAIT(world_agrees());
+    uint64_t acknowledged = 0, unknown = 0;
+    for (size_t i = 0; i < COUNT; i++) {
+        ck_assert(answers[i].err != ERR_OK || world_has(&answers[i]));
+        acknowledged += answers[i].err == ERR_OK;
+        unknown += answers[i].err == ERR_CANCELED;
+    }
+    ck_assert_uint_gt(acknowledged, 0);
+    ck_assert_uint_ge(first->entries, acknowledged + 2);
+    ck_assert_uint_le(first->entries, acknowledged + unknown + 4); /* the two above may repeat */
+}
+END_TEST
+
+/* ---------------------------------------------------------------- external engines */
+
+START_TEST(one_survivor_is_enough)
+{
+    world_grow(3);
+    struct controller *leader = world_leader(), *survivor = world_other(leader);
+    for (uint32_t id = 1; id <= WORLD_SIZE; id++)
+        world.controllers[id].cut = id == survivor->id ? CUT_NONE : CUT_BOTH;
+    world_commit(2, 1);
+    ck_assert(survivor->is_leading);
+    ck_assert_int_eq(read_at_leader(survivor).err, ERR_OK);
+}
+END_TEST
+
+START_TEST(an_entry_whose_answer_was_lost_is_written_once)
+{
+    struct answer answer;
+    world_grow(2);
+    struct controller *leader = world_leader(), *follower = world_other(leader);
+    uint64_t entries = leader->entries;
+    leader->cut = CUT_IN;
+    world_propose(leader, 1, &answer);
+    AWAIT(follower->entries > entries);
+    leader->cut = CUT_NONE;
+    struct answer read = read_at_leader(leader);
+    ck_assert(read.err != ERR_OK || leader->entries > entries);
+    AWAIT(answer.is_there && world_agrees());
+    ck_assert(answer.err == ERR_OK || !leader->is_leading || leader->term > 1);
+    world_commit(1, 1);
+    ck_assert_uint_eq(world_leader()->entries, entries + 2);
+}
+END_TEST
+
+/* The old leader has heard nothing when the next one begins. The fixture sees to its freshness. */
+START_TEST(a_hold_that_ends_early_fences_its_leader)
+{
+    struct answer late;
+    world_grow(2);
+    struct controller *old = world_leader();
+    old->cut = CUT_BOTH;
+    if (_i == 1)
+        world_propose(old, 1, &late);
+    world.kind->end_hold();
+    world_await_leader();
+    uint64_t entries = world_leader()->entries;
+    old->cut = CUT_NONE;
+    AWAIT(!old->is_leading && world_agrees());
+    ck_assert(_i == 0 || (late.is_there && late.err == ERR_CANCELED));
+    ck_assert_uint_eq(old->entries, entries);
+}
+END_TEST
+
+START_TEST(an_unreachable_engine_is_told_and_survived)
+{
+    world_grow(2);
+    uint64_t hash = first->hash;
+    struct controller *second = &world.controllers[2];
+    world.kind->set_down(true);
+    int64_t down_ms = now_mono_ms();
+    AWAIT(first->storage_err == ERR_UNREACHABLE && second->storage_err == ERR_UNREACHABLE);
+    ck_assert_ptr_nonnull(strstr(first->storage_text, world.kind->backend->name));
+    ck_assert_int_le(engine_fresh_since(first->engine), down_ms);
+    AWAIT(!first->is_leading && engine_leader(second->engine) == 0);
+    restart_all(2);
+    AWAIT(first->storage_err == ERR_UNREACHABLE);
+    ck_assert(first->hash == hash && first->members == 2); /* from the local copy */
+    world.kind->set_down(false);
+    world_commit(1, 1);
+    AWAIT(world_agrees() && first->storage_err == ERR_OK && second->storage_err == ERR_OK);
+}
+END_TEST
+
+START_TEST(a_leader_stays_fresh_while_the_engine_is_full)
+{
+    struct answer answer;
+    world_start(1);
+    world_commit(1, 1);
+    world.kind->set_full(true);
+    world_propose(first, 1, &answer);
+    AWAIT(first->storage_err == ERR_NO_SPACE);
+    int64_t until_ms = now_mono_ms() + world.kind->session_ms;
+    AWAIT(engine_fresh_since(first->engine) > until_ms);
+    ck_assert(!answer.is_there);
+    world.kind->set_full(false);
+    AWAIT(answer.is_there && first->storage_err == ERR_OK);
+    ck_assert_int_eq(answer.err, ERR_OK);
+}
+END_TEST
+
+START_TEST(an_engine_that_lost_the_log_is_refused)
+{
+    struct errbuf e;
+    Ephor__Membership *before;
+    world_start(1);
+    world_commit(3, 1);
+    world.kind->lose_data();
+    AWAIT(first->storage_err == ERR_INVALID && !first->is_leading);
+    restart_all(1);
+    AWAIT(first->storage_err == ERR_INVALID);
+    ck_assert_ptr_nonnull(strstr(first->storage_text, "ephorctl cluster recover"));
+    ck_assert(!first->is_leading && first->entries == 3);
+
+    world_stop(1);
+    ck_assert_int_eq(store_recover(first->dir, "test", 1, &before, &e), ERR_OK);
+    world.setup.name = (char *)(uintptr_t)"";
+    world_start(1);
+    world_commit(1, 1);
+    ck_assert_uint_eq(first->entries, 4);
+}
+END_TEST
+
+START_TEST(the_log_of_another_cluster_is_left_alone)
+{
+    world_start(1);
+    world_commit(1, 1);
+    world_stop(1);
+    move_state_away(first);
+    world_start(1);
+    struct controller *joiner = world_start(2);
+    AWAIT(first->storage_err == ERR_INVALID);
+    ck_assert_ptr_nonnull(strstr(first->storage_text, "another cluster"));
+    ck_assert(!first->is_leading && first->entries == 0 && joiner->entries == 0);
+}
+END_TEST
+
+START_TEST(a_log_is_not_opened_with_another_engine)
+{
+    struct errbuf e;
+    char *names[] = {world.setup.name, (char *)(uintptr_t)""};
+    world.setup.name = names[_i];
+    world_start(1);
+    world_commit(2, 1);
+    world_stop(1);
+    world.setup.name = names[1 - _i];
+    ck_assert_int_eq(world_try_start(1, &e), ERR_INVALID);
+    ck_assert_ptr_nonnull(strstr(e.text, "quorum.engine"));
+    world.setup.name = names[_i];
+    world_start(1);
+    world_await_leader();
+    ck_assert_uint_eq(first->entries, 2);
+}
+END_TEST
+
+static void add_external(TCase *tc, const struct engine_kind *kind)
+{
+    tcase_add_test(tc, one_survivor_is_enough);
+    tcase_add_test(tc, an_entry_whose_answer_was_lost_is_written_once);
+    tcase_add_test(tc, the_log_of_another_cluster_is_left_alone);
+    tcase_add_loop_test(tc, a_log_is_not_opened_with_another_engine, 0, 2);
+    if (kind->end_hold != NULL)
+        tcase_add_loop_test(tc, a_hold_that_ends_early_fences_its_leader, 0, 2);
+    if (kind->set_down != NULL)
+        tcase_add_test(tc, an_unreachable_engine_is_told_and_survived);
+    if (kind->set_full != NULL)
+        tcase_add_test(tc, a_leader_stays_fresh_while_the_engine_is_full);
+    if (kind->lose_data != NULL)
+        tcase_add_test(tc, an_engine_that_lost_the_log_is_refused);
+}
+
+static TCase *add_case(Suite *suite, const char *name)
+{
+    TCase *tc = tcase_create(name);
+    tcase_add_checked_fixture(tc, world_set_up, world_tear_down);
+    tcase_set_timeout(tc, 3 * WORLD_DEADLINE_MS / 1000.0);
+    suite_add_tcase(suite, tc);
+    return tc;
+}
+
+/* CK_RUN_CASE chooses one of the cases; STORMS=n runs more of these. */
+int engine_contract_run(const struct engine_kind *kind)
+{
+    Suite *suite = suite_create(kind->name);
+    int64_t storms = 1;
+    world.kind = kind;
+    if (getenv("STORMS") != NULL)
+        text_parse_int(getenv("STORMS"), 1, 100000, &storms);
+    TCase *tc = add_case(suite, "contract");
+    tcase_add_test(tc, entries_come_in_the_order_of_their_proposals);
+    tcase_add_test(tc, every_run_gets_every_entry_once);
+    tcase_add_test(tc, a_restart_begins_with_the_snapshot);
+    tcase_add_test(tc, large_entries_and_snapshots_reach_all);
+    tcase_add_test(tc, an_entry_may_be_too_large);
+    tcase_add_test(tc, only_the_leader_proposes_reads_and_is_fresh);
+    tcase_add_test(tc, a_read_sees_all_that_anybody_has_seen);
+    tcase_add_test(tc, reads_are_limited_in_number_and_time);
+    tcase_add_test(tc, closing_answers_all_that_wait);
+    tcase_add_test(tc, the_journal_is_kept_and_has_each_row_once);
+    tcase_add_test(tc, leadership_goes_to_the_one_that_is_named);
+    tcase_add_test(tc, a_learner_does_not_lead_and_a_removed_leader_stops);
+    tcase_add_test(tc, a_directory_is_used_by_one_at_a_time);
+    tc = add_case(suite, "faults");
+    tcase_add_loop_test(tc, a_leader_that_is_cut_off_is_replaced, CUT_OUT, CUT_BOTH + 1);
+    tcase_add_test(tc, a_follower_that_was_cut_off_catches_up);
+    if (kind->backend != NULL)
+        add_external(tc, kind);
+    tcase_add_loop_test(add_case(suite, "storms"), nothing_acknowledged_is_lost_in_a_storm, 0,
+                        (int)storms);
+    if (kind->add_tests != NULL)
+        kind->add_tests(add_case(suite, "own"));
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed;
+}

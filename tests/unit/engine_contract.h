@@ -1,0 +1,37 @@
+/* One suite for the contract of engine.h, and one of faults, for any engine. A test program says
+ * which engine with a struct engine_kind and calls engine_contract_run.
+ *
+ * All the time, in every test: all controllers hand on the same entries in the same order, each
+ * once a run; a term has one leader; and no leader is fresh since a moment at which a later one
+ * already led. */
+#ifndef TESTS_ENGINE_CONTRACT_H
+#define TESTS_ENGINE_CONTRACT_H
+
+#include "orchestrator/consensus/backend.h"
+#include "orchestrator/consensus/engine.h"
+
+#include <check.h>
+
+struct engine_kind {
+    const char *name;
+    const struct backend_ops *backend; /* NULL: Raft, and nothing below is needed */
+    uint32_t session_ms;
+
+    /* At the start of each test: endpoints and prefix of an empty log. `dir` is the test's own. */
+    void (*prepare)(Ephor__EngineSetup *setup, const char *dir);
+    void (*clean_up)(void); /* at its end; may be NULL */
+
+    /* What can happen to the engine; a test is left out if its function is NULL. */
+    void (*end_hold)(void);         /* at once and without notice, as an operator can */
+    void (*set_down)(bool is_down); /* all servers are killed, or started again */
+    void (*set_full)(bool is_full);
+    void (*lose_data)(void);
+    uint64_t (*count_records)(void);
+
+    void (*add_tests)(TCase *tc); /* of this engine alone; may be NULL */
+};
+
+/* The number of tests that failed. */
+int engine_contract_run(const struct engine_kind *kind);
+
+#endif
