@@ -144,6 +144,7 @@ int cluster_listen(struct quorum *q, int fd, struct errbuf *e)
 
 void cluster_reload(struct quorum *q, const Ephor__Setup *setup)
 {
+    engine_reload(q->engine, setup->engine);
     if (q->mesh != NULL && certificate_take(&q->certificate, setup))
         mesh_use(q->mesh, q->certificate.identity);
 }
