@@ -75,6 +75,8 @@ struct external {
     struct external_request requests[BACKEND_REQUESTS];
     struct external_trouble troubles[TROUBLES];
     int told_err;
+    int64_t told_ms;
+    uint64_t told_hash; /* of the text */
 
     /* leading */
     enum external_stage stage;

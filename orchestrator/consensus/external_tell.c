@@ -7,9 +7,12 @@
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
+#include <string.h>
+#include <xxhash.h>
 
 enum {
-    APPLY_MAX = 512,  /* entries handed on before the loop gets its turn */
+    APPLY_MAX = 512, /* entries handed on before the loop gets its turn */
+    TROUBLE_AGAIN_MS = 10000,
     TROUBLE_MS = 1000 /* shorter failures, such as that of one endpoint, are not told */
 };
 
@@ -30,9 +33,14 @@ static void tell_trouble(struct external *x)
             worst = trouble;
     }
     int err = worst == NULL ? ERR_OK : worst->err;
-    if (err == x->told_err || (err == ERR_OK && is_failing))
+    /* Other words for the same error are told, too, but they may differ at every try. */
+    bool is_reworded = worst != NULL && now_mono_ms() - x->told_ms >= TROUBLE_AGAIN_MS &&
+                       XXH3_64bits(worst->text, strlen(worst->text)) != x->told_hash;
+    if ((err == x->told_err && !is_reworded) || (err == ERR_OK && is_failing))
         return;
     x->told_err = err;
+    x->told_ms = now_mono_ms();
+    x->told_hash = worst == NULL ? 0 : XXH3_64bits(worst->text, strlen(worst->text));
     x->params.callbacks->on_storage(x->params.data, err,
                                     worst == NULL ? "the engine works again" : worst->text);
 }

@@ -84,7 +84,7 @@ engine_measure_LDADD = $(CONSENSUS_LIBS)
 
 # One suite for all engines. Those with real servers take minutes: make check-engines.
 ENGINE_CONTRACT = tests/unit/engine_contract.c tests/unit/engine_contract.h \
-	tests/unit/engine_world.c tests/unit/engine_world.h
+	tests/unit/engine_world.c tests/unit/engine_world.h tests/bench/engine_bench.c tests/bench/engine_bench.h
 CONTRACT_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS) $(XXHASH_CFLAGS)
 check_PROGRAMS += test_contract_raft test_contract_memory
 TESTS += test_contract_raft test_contract_memory
@@ -94,3 +94,38 @@ test_contract_raft_LDADD = $(CONSENSUS_LIBS) $(CHECK_LIBS)
 test_contract_memory_SOURCES = tests/unit/test_contract_memory.c $(ENGINE_CONTRACT)
 test_contract_memory_CPPFLAGS = $(CONTRACT_CPPFLAGS)
 test_contract_memory_LDADD = $(CONSENSUS_LIBS) $(CHECK_LIBS)
+
+# Each external engine has a quorum program of its own, so that only its users load its libraries.
+noinst_LIBRARIES += libetcd.a
+libetcd_a_SOURCES = \
+	orchestrator/consensus/etcd.c orchestrator/consensus/etcd.h \
+	orchestrator/consensus/etcd_client.c orchestrator/consensus/etcd_client.h \
+	orchestrator/consensus/etcd_reply.c orchestrator/consensus/etcd_reply.h
+libetcd_a_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS)
+ETCD_LIBS = $(CURL_LIBS) $(JANSSON_LIBS) $(SSL_LIBS)
+pkglibexec_PROGRAMS += ephor-quorum-etcd
+ephor_quorum_etcd_SOURCES = orchestrator/ephor_quorum.c orchestrator/ephor_quorum_etcd.c
+ephor_quorum_etcd_LDADD = libetcd.a $(ephor_quorum_LDADD) $(ETCD_LIBS)
+
+check_PROGRAMS += test_etcd_reply
+TESTS += test_etcd_reply
+test_etcd_reply_SOURCES = tests/unit/test_etcd_reply.c
+test_etcd_reply_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(JANSSON_CFLAGS)
+test_etcd_reply_LDADD = libetcd.a libsys.a libbase.a $(JANSSON_LIBS) $(SSL_LIBS) $(CHECK_LIBS)
+
+EXTRA_PROGRAMS += test_contract_etcd
+test_contract_etcd_SOURCES = tests/unit/test_contract_etcd.c tests/unit/engine_server.c \
+	tests/unit/engine_server.h tests/unit/needs.h $(ENGINE_CONTRACT)
+test_contract_etcd_CPPFLAGS = $(CONTRACT_CPPFLAGS) $(JANSSON_CFLAGS)
+test_contract_etcd_LDADD = libetcd.a $(CONSENSUS_LIBS) $(ETCD_LIBS) $(CHECK_LIBS)
+ENGINE_TESTS = test_contract_etcd
+
+EXTRA_DIST += tests/lab/engines.py
+CLEANFILES += $(ENGINE_TESTS)
+.PHONY: check-engines bench-engines
+check-engines: all $(ENGINE_TESTS)
+	for test in $(ENGINE_TESTS); do ./$$test || exit 1; done
+	python3 $(srcdir)/tests/lab/engines.py --build $(builddir) --keep $(builddir)/lab-failures
+
+bench-engines: test_contract_raft $(ENGINE_TESTS)
+	@for test in test_contract_raft $(ENGINE_TESTS); do ENGINE_BENCH=1 ./$$test 2>/dev/null || exit 1; done

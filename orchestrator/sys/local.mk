@@ -2,6 +2,7 @@
 noinst_LIBRARIES += libsys.a
 libsys_a_SOURCES = \
 	orchestrator/sys/api_client.c orchestrator/sys/api_client.h \
+	orchestrator/sys/base64.c orchestrator/sys/base64.h \
 	orchestrator/sys/callers.c orchestrator/sys/callers.h \
 	orchestrator/sys/cert.c orchestrator/sys/cert.h \
 	orchestrator/sys/cluster_files.c orchestrator/sys/cluster_files.h \

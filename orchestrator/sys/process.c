@@ -135,6 +135,8 @@ static void hide_secrets(const Ephor__Setup *setup)
     for (size_t i = 0; i < setup->n_pushes; i++)
         mask_add(setup->pushes[i]->secret, strlen(setup->pushes[i]->secret));
     mask_add(setup->passive_secret, strlen(setup->passive_secret));
+    if (setup->engine != NULL)
+        mask_add(setup->engine->password, strlen(setup->engine->password));
     if (setup->heartbeat_url[0] != '\0')
         mask_add_url(setup->heartbeat_url);
 }

@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/store_tools.h"
+#include "tests/bench/engine_bench.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -504,11 +505,9 @@ static TCase *add_case(Suite *suite, const char *name)
 }
 
 /* CK_RUN_CASE chooses one of the cases; STORMS=n runs more of these. */
-int engine_contract_run(const struct engine_kind *kind)
+static void add_cases(Suite *suite, const struct engine_kind *kind)
 {
-    Suite *suite = suite_create(kind->name);
     int64_t storms = 1;
-    world.kind = kind;
     if (getenv("STORMS") != NULL)
         text_parse_int(getenv("STORMS"), 1, 100000, &storms);
     TCase *tc = add_case(suite, "contract");
@@ -534,8 +533,18 @@ int engine_contract_run(const struct engine_kind *kind)
                         (int)storms);
     if (kind->add_tests != NULL)
         kind->add_tests(add_case(suite, "own"));
+}
+
+int engine_contract_run(const struct engine_kind *kind)
+{
+    Suite *suite = suite_create(kind->name);
+    world.kind = kind;
+    if (world_is_measured())
+        engine_bench_add(add_case(suite, "bench"));
+    else
+        add_cases(suite, kind);
     SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
+    srunner_run_all(runner, world_is_measured() ? CK_SILENT : CK_ENV);
     int failed = srunner_ntests_failed(runner);
     srunner_free(runner);
     return failed;

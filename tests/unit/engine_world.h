@@ -48,6 +48,9 @@ struct world {
 
 extern struct world world;
 
+/* By ENGINE_BENCH: then servers and controllers have their default settings. */
+bool world_is_measured(void);
+
 void world_set_up(void);
 void world_tear_down(void);
 

@@ -46,6 +46,12 @@ uint64_t engine_commit_index(const struct engine *engine)
     return 1;
 }
 
+void engine_status(const struct engine *engine, struct engine_status *status)
+{
+    (void)engine;
+    *status = (struct engine_status){.external = NULL};
+}
+
 bool engine_peer(const struct engine *engine, uint32_t id, struct engine_peer *peer)
 {
     (void)engine;

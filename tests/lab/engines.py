@@ -1,0 +1,304 @@
+#!/usr/bin/env python3
+"""The faults of controllers, networks and engines, for every engine: each scenario exists as NAME_with_ENGINE.
+
+Takes the options of run.py; "make check-engines" runs all. The servers of an engine run in the client's network,
+which all controllers reach. In each scenario the address is watched and must never be on two nodes.
+"""
+import base64
+import glob
+import itertools
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+from collections.abc import Callable
+from typing import Any
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import run  # noqa: E402
+from lab import Lab, Skipped, claim, need, stays, wait_for  # noqa: E402
+from leading import everything_of, send  # noqa: E402
+from many_eyes import cut_off, join  # noqa: E402
+from scenario import HASTY, SCENARIOS, scenario  # noqa: E402
+
+SERVER = "10.77.0.50"
+NAME = 'name = "lab";'
+
+
+class Engine:
+    """Raft, and what others do unless they say otherwise."""
+    name = "raft"
+    controllers = 3
+    lease_s = 5
+    settings = ""
+
+    def __init__(self, lab: Lab) -> None:
+        self.lab = lab
+        self.process: subprocess.Popen[bytes] | None = None
+
+    def command(self) -> list[str]:
+        return []
+
+    def start(self) -> None:
+        if self.command():
+            with open(self.lab.path("engine.log"), "ab") as log:
+                self.process = subprocess.Popen(["ip", "netns", "exec", self.lab.ns("cli"), *self.command()],
+                                                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def kill(self) -> None:
+        if self.process is not None:
+            self.process.kill()
+            self.process.wait()
+
+    def configure(self) -> None:
+        self.lab.edit_all((NAME, f'{NAME} quorum : {{ engine = "{self.name}"; {self.settings} }};'))
+
+    def end_hold(self) -> None:
+        """End the leader's hold on the lock at once, without its knowledge."""
+        raise NotImplementedError
+
+
+class Etcd(Engine):
+    name = "etcd"
+    controllers = 2
+    settings = f'endpoints = [ "http://{SERVER}:2381", "http://{SERVER}:2379" ];'  # nothing listens on the first
+
+    def command(self) -> list[str]:
+        need("etcd")
+        url = f"http://{SERVER}:2379"
+        return ["etcd", "--data-dir", self.lab.path("engine"), "--listen-client-urls", url,
+                "--advertise-client-urls", url, "--quota-backend-bytes", str(4 << 20)]
+
+    def ask(self, path: str, **body: Any) -> Any:
+        with open(self.lab.path("question"), "w", encoding="ascii") as f:
+            json.dump(body, f)
+        return json.loads(self.lab.lab("in", "cli", "curl", "-sS", "--noproxy", "*", "-d", f"@{f.name}",
+                                       f"http://{SERVER}:2379/v3/{path}"))
+
+    def end_hold(self) -> None:
+        lock = self.ask("kv/range", key=base64.b64encode(b"/ephor/log/lock").decode())["kvs"][0]
+        self.ask("lease/revoke", ID=lock["lease"])
+
+
+ENGINES: list[type[Engine]] = [Engine, Etcd]
+EXTERNAL = ENGINES[1:]
+Body = Callable[[Any, Any, Any], None]
+SCENARIOS.clear()
+
+
+def with_each(engines: list[type[Engine]], controllers: int = 0, begins_with_raft: bool = False) -> Callable[[Body], Body]:
+    """The body gets the lab, its cluster with the service steady on n1, and the engine."""
+    def add(body: Body) -> Body:
+        for kind in engines:
+            def function(lab: Any, kind: type[Engine] = kind) -> None:
+                engine = kind(lab)
+                engine.start()
+                if not begins_with_raft:
+                    engine.configure()
+                lab.cluster.form()
+                lab.cluster.service_is("n1")
+                body(lab, lab.cluster, engine)
+            function.__name__ = f"{body.__name__}_with_{kind.name}"
+            lease = ('interface = "eth0";', f'interface = "eth0"; lease = "{kind.lease_s}s";')
+            scenario(settings=HASTY, controllers=controllers or kind.controllers, settle=False, patient=False,
+                     edits=[lease])(function)
+        return body
+    return add
+
+
+def another_leads(cluster: Any, old: Any) -> Any:
+    return wait_for("another controller leads",
+                    lambda: next((c for c in cluster.running() if c is not old and c.leads()), None), 30)
+
+
+def never_left(lab: Any) -> None:
+    changes, _ = lab.watched()
+    since_first = itertools.dropwhile(lambda change: not change.get("holds"), changes)
+    claim([(change["node"], change["holds"]) for change in since_first] == [("n1", True)],
+          f"the address left n1: {changes}")
+
+
+def fails_over(lab: Any, cluster: Any) -> None:
+    lab.lab("break-service", 1)
+    cluster.service_is("n2")
+    lab.client_reaches("n2")
+
+
+def trouble_of(controller: Any) -> str:
+    return " ".join(p["text"] for p in controller.json("status").get("problems", []) if p["object"] == "engine")
+
+
+@with_each(ENGINES)
+def a_killed_leader_costs_no_address(lab: Any, cluster: Any, engine: Engine) -> None:
+    for _ in range(2):
+        leader = cluster.leader()
+        leader.kill()
+        another_leads(cluster, leader)
+        leader.start()
+        cluster.agree()
+    claim(cluster.leader().cluster()["log"]["engine"] == engine.name, "the status names another engine")
+    stays("the address is on n1", lambda: lab.has_address(1), engine.lease_s)
+    never_left(lab)
+
+
+@with_each(ENGINES)
+def a_paused_leader_gives_nothing_back(lab: Any, cluster: Any, engine: Engine) -> None:
+    """It wakes after 1, 2 and 5 leases and finds the address moved."""
+    for leases, old, new in ((1, 1, 2), (2, 2, 1), (5, 1, 2)):
+        leader = cluster.leader()
+        pids = everything_of(leader)
+        send(signal.SIGSTOP, pids)
+        process, leader.process = leader.process, None  # not to be asked
+        lab.lab("break-service", old)
+        stays("it is paused", lambda: True, leases * engine.lease_s)
+        cluster.service_is(f"n{new}")
+        send(signal.SIGCONT, pids)
+        leader.process = process
+        stays("the old node stays without", lambda n=old: not lab.has_address(n), 2)
+        lab.mend(old)
+        cluster.agree()
+        wait_for("all is well", lambda: cluster.leader().ctl("status", "--exit-code", check=False).returncode == 0, 60)
+
+
+@with_each(ENGINES)
+def a_leader_that_is_cut_off_is_replaced(lab: Any, cluster: Any, engine: Engine) -> None:
+    for cut, heal in ((("drop", "in"), "undrop"), (("drop", "out"), "undrop"), (("cut",), "heal")):
+        leader = cluster.leader()
+        lab.lab(cut[0], leader.name, *cut[1:])
+        another_leads(cluster, leader)
+        wait_for("the old one knows", lambda c=leader: not c.leads())
+        lab.lab(heal, leader.name)
+        wait_for("they are linked", lambda: all(m.get("connected", True) for c in cluster.all
+                                                for m in c.cluster()["members"]), 40)
+        cluster.agree()
+    never_left(lab)
+
+
+@with_each(ENGINES)
+def everything_starts_again(lab: Any, cluster: Any, engine: Engine) -> None:
+    fails_over(lab, cluster)
+    journal = [line["text"] for line in cluster.leader().journal()]
+    engine.kill()
+    cluster.close(cleanly=False)
+    wait_for("the lease has ended", lambda: not lab.has_address(2))
+    for controller in cluster.all:
+        controller.start()
+    engine.start()
+    cluster.leader(60)
+    wait_for("the address is back on n2", lambda: lab.has_address(2), 30)
+    for controller in cluster.all:
+        wait_for(f"{controller.name} has the journal",
+                 lambda c=controller: c.log_index() > 0 and set(journal) <= {line["text"] for line in c.journal()})
+
+
+@with_each(ENGINES)
+def steps_of_the_wall_clock_change_nothing(lab: Any, cluster: Any, engine: Engine) -> None:
+    libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+    if not libraries:
+        raise Skipped("libfaketime is missing: apt-get install libfaketime")
+    step = lab.path("step")
+    with open(step, "w", encoding="ascii") as f:
+        f.write("+0")
+    controller = cluster.follower()
+    controller.stop()
+    controller.start(LD_PRELOAD=libraries[0], FAKETIME_TIMESTAMP_FILE=step, FAKETIME_CACHE_DURATION="1",
+                     FAKETIME_DONT_FAKE_MONOTONIC="1", FAKETIME_DISABLE_SHM="1",
+                     ASAN_OPTIONS=lab.env["ASAN_OPTIONS"] + ":verify_asan_link_order=0")
+    wait_for("it leads", lambda: controller.leads() or
+             cluster.leader().ctl("cluster", "transfer", controller.name, check=False) is None, 30, 0.5)
+    for offset in ("+2d", "+0"):
+        with open(step + ".new", "w", encoding="ascii") as f:
+            f.write(offset)
+        os.rename(f.name, step)
+        before = controller.json("status")["cluster"]["at"]
+        wait_for("its clock has stepped", lambda t=before: controller.json("status")["cluster"]["at"][:10] != t[:10])
+        stays("the address is on n1", lambda: lab.has_address(1), engine.lease_s)
+    never_left(lab)
+
+
+@with_each(EXTERNAL, controllers=3)
+def one_survivor_moves_a_service(lab: Any, cluster: Any, engine: Engine) -> None:
+    survivor = cluster.follower()
+    for controller in cluster.all:
+        if controller is not survivor:
+            controller.kill()
+    wait_for("it leads", survivor.leads, 30)
+    fails_over(lab, cluster)
+    claim("one voter that reaches it is enough; 1 of 3" in survivor.ctl("cluster", "status").stdout, "wrong status")
+    survivor.ctl("cluster", "remove", next(c.name for c in cluster.all if c is not survivor), "--yes")
+    refused = survivor.ctl("cluster", "add", "w", "10.77.0.5", "--witness", "--dir", lab.path("cluster"), "--out",
+                           lab.path("w.bundle"), check=False)
+    claim("a witness has no use" in refused.stdout + refused.stderr, f"a witness: {refused}")
+
+
+@with_each(EXTERNAL)
+def a_hold_that_ends_early_is_waited_out(lab: Any, cluster: Any, engine: Engine) -> None:
+    """Only the old leader reaches n1, and it hears nothing of its end: its last lease must run out first."""
+    old, new = cluster.leader(), cluster.follower()
+    lab.lab("on", 1, "ip", "route", "add", "blackhole", f"10.77.0.{new.name[1:]}")
+    cut_off(lab, old.name, SERVER, f"10.77.0.{new.name[1:]}", "10.77.0.12")
+    engine.end_hold()
+    wait_for("the other one leads", new.leads)
+    claim(lab.has_address(1), "the lease on n1 ended too soon to show anything")
+    wait_for("it gives the address to n2", lambda: lab.has_address(2), 40)
+    claim(lab.watched()[1]["moves"] == 1, "it moved more than once")
+    join(lab, old.name)
+
+
+@with_each(EXTERNAL)
+def an_unreachable_engine_is_named_and_leases_end(lab: Any, cluster: Any, engine: Engine) -> None:
+    engine.kill()
+    for controller in cluster.all:
+        wait_for("it says why", lambda c=controller: f"engine {engine.name} is unreachable: " in trouble_of(c))
+        claim(SERVER in trouble_of(controller), f"no server is named: {trouble_of(controller)}")
+        claim("is unreachable" in controller.ctl("cluster", "status").stdout, "cluster status does not say it")
+    refused = cluster["c1"].ctl("failover", "web", "--yes", check=False)
+    claim(refused.returncode != 0, "a move was accepted")
+    wait_for("the lease has ended", lambda: not lab.has_address(1))
+    claim("controllers, but" not in cluster["c1"].ctl("status", check=False).stdout, "controllers are blamed")
+    engine.start()
+    cluster.leader(60)
+    wait_for("the address is back", lambda: lab.has_address(1) and not any(map(trouble_of, cluster.all)), 30)
+
+
+@with_each([Etcd])
+def a_full_quota_costs_no_address(lab: Any, cluster: Any, engine: Any) -> None:
+    junk = {"key": "anVuaw==", "value": "A" * 400000}
+    wait_for("etcd is full", lambda: "space exceeded" in engine.ask("kv/put", **junk).get("message", ""), 60)
+    leader = cluster.leader()
+    with subprocess.Popen(leader.command("pause", "--yes"), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
+        wait_for("it says why", lambda: "database space exceeded" in trouble_of(leader))
+        stays("the address is on n1", lambda: lab.has_address(1), 2 * engine.lease_s)
+        revision = engine.ask("kv/deleterange", key=junk["key"])["header"]["revision"]
+        engine.ask("kv/compaction", revision=revision, physical=True)
+        engine.ask("maintenance/defragment")
+        for alarm in engine.ask("maintenance/alarm", action="GET")["alarms"]:
+            engine.ask("maintenance/alarm", action="DEACTIVATE", **alarm)
+        wait_for("it works again", lambda: not trouble_of(leader))
+    never_left(lab)
+
+
+@with_each(EXTERNAL)
+def a_lost_engine_is_left_by_recover(lab: Any, cluster: Any, engine: Engine) -> None:
+    fails_over(lab, cluster)
+    engine.kill()
+    shutil.rmtree(lab.path("engine"))
+    engine.start()
+    wait_for("it says what to do", lambda: "ephorctl cluster recover" in trouble_of(cluster["c1"]), 60)
+    cluster.close(cleanly=True)
+    lab.edit((f'engine = "{engine.name}";', 'engine = "raft";'))
+    cluster["c1"].start()
+    cluster["c1"].in_log(f'it belongs to the engine "{engine.name}", but quorum.engine is "raft"')
+    cluster["c1"].kill()
+    wait_for("it is recovered", lambda: cluster.offline("cluster", "recover", "--yes", "--state-dir",
+                                                        lab.path("state"), check=False).returncode == 0)
+    cluster["c1"].start()
+    wait_for("it knows where the service is", lambda: cluster["c1"].json("status").get("services", [{}])[:1] and
+             cluster["c1"].leads() and cluster["c1"].json("status")["services"][0]["active"] == "n2")
+
+
+if __name__ == "__main__":
+    run.__file__ = __file__  # which it starts again for each scenario
+    sys.exit(run.main())

@@ -1,0 +1,57 @@
+#include "tests/unit/engine_server.h"
+
+#include <check.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* Below the ports that the kernel gives to clients, which could take it before the server does. */
+uint16_t server_free_port(void)
+{
+    static unsigned tried;
+    for (;;) {
+        uint16_t port = (uint16_t)(20000 + ((unsigned)getpid() * 16 + tried++) % 10000);
+        struct sockaddr_in address = {
+            .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+        int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        bool is_free = bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0;
+        close(fd);
+        if (is_free)
+            return port;
+        ck_assert_uint_lt(tried, 10000);
+    }
+}
+
+pid_t server_start(const char *log, const char *const argv[])
+{
+    pid_t pid = fork();
+    ck_assert_int_ge(pid, 0);
+    if (pid > 0)
+        return pid;
+    int fd = open(log, O_WRONLY | O_CREAT | O_APPEND, 0600);
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    dup2(fd, STDOUT_FILENO);
+    dup2(fd, STDERR_FILENO);
+    close_range(STDERR_FILENO + 1, ~0U, 0);
+    execvp(argv[0], (char *const *)(uintptr_t)argv);
+    _exit(127);
+}
+
+void server_kill(pid_t *pid)
+{
+    if (*pid == 0)
+        return;
+    kill(*pid, SIGKILL);
+    waitpid(*pid, NULL, 0);
+    *pid = 0;
+}
+
+bool server_run(const char *log, const char *const argv[])
+{
+    int status = 1;
+    waitpid(server_start(log, argv), &status, 0);
+    return status == 0;
+}
