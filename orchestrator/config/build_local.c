@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/format.h"
+#include "orchestrator/config/quorum_engine.h"
 #include "orchestrator/config/rules.h"
 
 #include <string.h>
@@ -233,5 +234,6 @@ void conf_build_local(struct conf_issues *issues, struct conf *conf)
     build_notify(conf);
     build_ssh(conf);
     build_name(conf);
+    conf_build_engine(issues, &conf->doc, &local->engine);
     conf_timing(&conf->doc, &local->election_ms, &local->heartbeat_ms);
 }

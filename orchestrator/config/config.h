@@ -45,6 +45,20 @@ struct conf_history { /* of the status process */
     int64_t size_max; /* bytes */
 };
 
+enum { CONF_ENDPOINTS_MAX = 9, CONF_ENDPOINT_SIZE = 256, CONF_ENGINE_PATH_SIZE = 256 };
+
+struct conf_engine {   /* an external one */
+    struct {           /* a change needs a restart */
+        char name[16]; /* "" = Raft */
+        char endpoints[CONF_ENDPOINTS_MAX][CONF_ENDPOINT_SIZE];
+        char prefix[128];
+        uint32_t endpoint_count, session_ms;
+    } place;
+    char user[128]; /* "" = none; likewise the paths */
+    char secret_path[CONF_ENGINE_PATH_SIZE], tls_ca_path[CONF_ENGINE_PATH_SIZE];
+    char tls_cert_path[CONF_ENGINE_PATH_SIZE], tls_key_path[CONF_ENGINE_PATH_SIZE];
+};
+
 enum { CONF_ROLES = 6, CONF_USER_SIZE = 64 }; /* by Ephor__Role */
 
 struct conf_local {
@@ -53,6 +67,7 @@ struct conf_local {
     char modules_dir[256];    /* shared objects with kinds of checks */
     char controller_name[48]; /* when it is alone */
     uint32_t election_ms, heartbeat_ms;
+    struct conf_engine engine;
     char ctl_socket[108];                   /* path of the local API socket */
     char users[CONF_ROLES][CONF_USER_SIZE]; /* name or number; used when started as root */
     bool has_user[CONF_ROLES];              /* of its own, in the configuration */

@@ -222,6 +222,11 @@ void conf_rules_files(struct conf_issues *issues, struct conf_doc *doc)
     check_provider(issues, doc, conf_value_child(defaults, "vip"));
     CONF_EACH_GROUP(vip, vips)
     check_provider(issues, doc, vip);
+    const struct conf_value *quorum = conf_doc_map(doc, "quorum");
+    check_secret(issues, doc, quorum, "secret_file");
+    check_cert(issues, doc, quorum, "tls_ca");
+    check_cert(issues, doc, quorum, "tls_cert");
+    check_secret(issues, doc, quorum, "tls_key");
     const struct conf_value *http = conf_doc_map(doc, "http");
     warn_missing(issues, doc, http, "tls_cert");
     warn_missing(issues, doc, http, "tls_key");

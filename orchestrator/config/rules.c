@@ -8,6 +8,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/format.h"
+#include "orchestrator/config/quorum_engine.h"
 
 #include <string.h>
 
@@ -23,7 +24,7 @@ struct rules {
     const struct conf_value **vip_owner;                 /* services */
     bool has_acting;                                     /* a service in mode act */
     uint64_t instances;
-    uint32_t election_ms, heartbeat_ms;
+    uint32_t election_ms, heartbeat_ms, engine_ms;
 };
 
 static uint32_t count_of(const struct conf_value *map)
@@ -143,14 +144,25 @@ static void check_timing(struct rules *rules)
 }
 
 /* The next leader must have taken over before the leases that the last one gave run out: a fifth of
- * one may be over, an election takes up to twice its timeout, and then comes the first line. */
+ * one may be over, an election takes up to twice its timeout, and then comes the first line. An
+ * external engine has to give up the last leader before. */
 static void check_lease(struct rules *rules, struct conf_value *at, int64_t lease_ms)
 {
     int64_t needed_ms = 3 * (int64_t)rules->election_ms + 2 * (int64_t)rules->heartbeat_ms;
     char needed[32], lease[32];
+    needed_ms += rules->engine_ms + rules->engine_ms / 4;
     if (lease_ms >= needed_ms)
         return;
     needed_ms = (needed_ms + 99) / 100 * 100;
+    if (rules->engine_ms > 0) {
+        conf_issue(rules->issues, at, NULL,
+                   "a lease of %s expires before another controller can become the leader "
+                   "(quorum.engine needs up to %u ms to give up the last one): set a lease of at "
+                   "least %s, here or in defaults.vip",
+                   text_from_duration(lease, sizeof(lease), lease_ms), rules->engine_ms,
+                   text_from_duration(needed, sizeof(needed), needed_ms));
+        return;
+    }
     conf_issue(
         rules->issues, at, NULL,
         "a lease of %s expires before another controller can become the leader (quorum: election "
@@ -539,6 +551,8 @@ void conf_rules(struct conf_issues *issues, struct conf_doc *doc, unsigned flags
     rules.vip_owner = conf_arena_take(arena, (count_of(rules.vips) + 1) * sizeof(*rules.vip_owner));
     const struct conf_value **seen = conf_arena_take(arena, (nodes + 1) * sizeof(*seen));
     check_timing(&rules);
+    conf_rules_engine(issues, doc);
+    rules.engine_ms = conf_engine_delay_ms(doc);
     check_listen(&rules);
     check_pushes(&rules);
     check_access(&rules);

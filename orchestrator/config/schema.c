@@ -132,8 +132,8 @@ const struct conf_row conf_rows[] = {
          .help = "Directory of shared objects that add types of checks; see ephor-plugins(7)."),
 
     GROUP("quorum",
-          .help = "Timing of elections between controllers. The members of the cluster are not "
-                  "in this file; see ephorctl cluster."),
+          .help = "How controllers agree on a leader and a log. The members of the cluster are "
+                  "not in this file; see ephorctl cluster."),
     CHOICE("quorum.timing", "lan|wan", .fallback = "\"lan\"",
            .help = "Profile for the next two settings. lan: election 300ms, heartbeat 50ms; wan: "
                    "2500ms and 400ms."),
@@ -142,6 +142,26 @@ const struct conf_row conf_rows[] = {
                      "period without a heartbeat. The default depends on quorum.timing."),
     DURATION("quorum.heartbeat", 5 * MS, 20 * SECOND,
              .help = "Interval of the leader's heartbeats, at most a third of quorum.election."),
+    CHOICE("quorum.engine", "raft|etcd", .fallback = "\"raft\"",
+           .help = "Who keeps the log and chooses the leader: the controllers themselves, or an "
+                   "external engine, which the following settings describe."),
+    ARRAY("quorum.endpoints", TEXT, CONF_ENDPOINTS_MAX,
+          .help = "Servers of the engine. etcd: URLs, http or https."),
+    TEXT("quorum.prefix", TEXT, 127, .flags = CONF_NO_EMPTY,
+         .help = "Path below which the engine keeps the keys of this cluster; /ephor if not set."),
+    DURATION("quorum.session", SECOND, MINUTE,
+             .help = "Time after which the engine gives up a silent leader, in whole seconds. The "
+                     "default is 2s with etcd."),
+    TEXT("quorum.user", TEXT, 127, .flags = CONF_NO_EMPTY, .help = "User at the engine."),
+    TEXT("quorum.secret_file", PATH, 255, .flags = CONF_NO_EMPTY,
+         .help = "File whose first line is the password of that user, mode 0600."),
+    TEXT("quorum.tls_ca", PATH, 255, .flags = CONF_NO_EMPTY,
+         .help = "File of trusted CA certificates, which must be readable by the quorum process. "
+                 "The default is those of the system."),
+    TEXT("quorum.tls_cert", PATH, 255, .flags = CONF_NO_EMPTY,
+         .help = "File of the client certificate for the engine."),
+    TEXT("quorum.tls_key", PATH, 255, .flags = CONF_NO_EMPTY,
+         .help = "File of its key, mode 0600."),
 
 #include "orchestrator/config/schema_views.h"
 

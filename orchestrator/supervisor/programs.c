@@ -20,9 +20,8 @@ static const Ephor__Role roles[] = {EPHOR__ROLE__CHECKER, EPHOR__ROLE__QUORUM, E
 enum { ROLES = sizeof(roles) / sizeof(roles[0]) };
 
 /* Beside this program, as in a folder where it was built; else where they are installed. */
-static int open_program(Ephor__Role role, char path[PROGRAM_PATH_SIZE])
+static int open_program(const char *name, char path[PROGRAM_PATH_SIZE])
 {
-    const char *name = process_role_name(role);
     ssize_t size = readlink("/proc/self/exe", path, PROGRAM_PATH_SIZE - 1);
     path[size < 0 ? 0 : size] = '\0';
     char *slash = strrchr(path, '/');
@@ -35,14 +34,20 @@ static int open_program(Ephor__Role role, char path[PROGRAM_PATH_SIZE])
 
 int programs_open(struct supervisor *s, struct errbuf *e)
 {
-    char path[PROGRAM_PATH_SIZE];
+    const char *engine = conf_local(s->conf)->engine.place.name;
+    char path[PROGRAM_PATH_SIZE], name[64];
     for (size_t i = 0; i < ROLES; i++) {
-        int fd = open_program(roles[i], path);
+        /* Only that of an external engine has its client library. */
+        bool has_engine = roles[i] == EPHOR__ROLE__QUORUM && engine[0] != '\0';
+        text_format(name, sizeof(name), "%s%s%s", process_role_name(roles[i]),
+                    has_engine ? "-" : "", has_engine ? engine : "");
+        int fd = open_program(name, path);
         /* not where the child gets its control link */
         s->programs[roles[i]] = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, PROGRAM_CONTROL_FD + 1);
         if (fd < 0)
-            return err_set(e, ERR_NOT_FOUND, "%s: %s; install all programs of the package", path,
-                           strerror(errno));
+            return err_set(e, ERR_NOT_FOUND, "%s: %s; %s", path, strerror(errno),
+                           has_engine ? "quorum.engine needs this program: install it"
+                                      : "install all programs of the package");
         close(fd);
     }
     return ERR_OK;

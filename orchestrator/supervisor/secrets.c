@@ -273,6 +273,54 @@ static void free_pushes(Ephor__Setup *setup)
     free(setup->pushes);
 }
 
+/* All of a file as text on the heap; "" if there is none. */
+static char *read_text(const char *path)
+{
+    size_t size;
+    char *text = path[0] == '\0' ? NULL : (char *)secrets_read_file(path, &size);
+    if (text == NULL)
+        text = calloc(1, 1);
+    PRE(text != NULL);
+    return text;
+}
+
+static void free_text(char *text)
+{
+    explicit_bzero(text, strlen(text));
+    free(text);
+}
+
+static void add_engine(const struct conf_engine *from, Ephor__Setup *setup)
+{
+    Ephor__EngineSetup *to = malloc(sizeof(*to));
+    char **endpoints = calloc(CONF_ENDPOINTS_MAX, sizeof(endpoints[0]));
+    PRE(to != NULL && endpoints != NULL);
+    ephor__engine_setup__init(to);
+    to->name = borrow(from->place.name);
+    to->endpoints = endpoints;
+    for (uint32_t i = 0; i < from->place.endpoint_count; i++)
+        endpoints[to->n_endpoints++] = borrow(from->place.endpoints[i]);
+    to->prefix = borrow(from->place.prefix);
+    to->session_ms = from->place.session_ms;
+    to->user = borrow(from->user);
+    to->password = from->secret_path[0] == '\0' ? read_text("") : read_line(from->secret_path);
+    to->tls_ca = borrow(from->tls_ca_path);
+    to->tls_cert = read_text(from->tls_cert_path);
+    to->tls_key = read_text(from->tls_key_path);
+    setup->engine = to;
+}
+
+static void free_engine(Ephor__EngineSetup *engine)
+{
+    if (engine == NULL)
+        return;
+    free_text(engine->password);
+    free_text(engine->tls_cert);
+    free_text(engine->tls_key);
+    free(engine->endpoints);
+    free(engine);
+}
+
 static void add_access(const struct conf *conf, bool serves, Ephor__Setup *setup)
 {
     const struct conf_local *local = conf_local(conf);
@@ -289,6 +337,8 @@ void secrets_read(const struct conf *conf, const struct secrets_past *past, Epho
         add_pushes(conf, setup);
     if (role == EPHOR__ROLE__STATUS || role == EPHOR__ROLE__QUORUM)
         add_access(conf, role == EPHOR__ROLE__STATUS, setup);
+    if (role == EPHOR__ROLE__QUORUM && conf_local(conf)->engine.place.name[0] != '\0')
+        add_engine(&conf_local(conf)->engine, setup);
     if (role == EPHOR__ROLE__ACTOR)
         add_identities(conf_local(conf), setup);
 }
@@ -296,6 +346,7 @@ void secrets_read(const struct conf *conf, const struct secrets_past *past, Epho
 void secrets_free(Ephor__Setup *setup)
 {
     free_pushes(setup);
+    free_engine(setup->engine);
     free_identities(setup);
     for (size_t i = 0; i < setup->n_secrets; i++) {
         secrets_wipe(&setup->secrets[i]->bytes);

@@ -104,7 +104,8 @@ static const char *needs_restart(const struct supervisor *s, const struct conf *
         return "local.cluster_dir";
     if (strcmp(old->controller_name, fresh->controller_name) != 0)
         return "local.controller_name";
-    if (old->election_ms != fresh->election_ms || old->heartbeat_ms != fresh->heartbeat_ms)
+    if (old->election_ms != fresh->election_ms || old->heartbeat_ms != fresh->heartbeat_ms ||
+        memcmp(&old->engine.place, &fresh->engine.place, sizeof(old->engine.place)) != 0)
         return "quorum";
     return NULL;
 }

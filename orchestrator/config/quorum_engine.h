@@ -1,0 +1,17 @@
+/* The settings of `quorum` that choose an engine and say how to reach it. */
+#ifndef CONFIG_QUORUM_ENGINE_H
+#define CONFIG_QUORUM_ENGINE_H
+
+#include "orchestrator/config/config.h"
+#include "orchestrator/config/doc.h"
+
+void conf_rules_engine(struct conf_issues *issues, struct conf_doc *doc);
+
+/* How long the engine may need to give up a leader that has failed; 0 with Raft. */
+uint32_t conf_engine_delay_ms(const struct conf_doc *doc);
+
+/* There must be no errors before. */
+void conf_build_engine(struct conf_issues *issues, struct conf_doc *doc,
+                       struct conf_engine *engine);
+
+#endif
