@@ -270,6 +270,13 @@ static uint32_t free_seat(const Ephor__Membership *m)
     return 0;
 }
 
+static bool has_external_engine(const struct quorum *q)
+{
+    struct engine_status status;
+    engine_status(q->engine, &status);
+    return status.external != NULL;
+}
+
 static const char *judge_add(const struct quorum *q, const Ephor__Membership *now,
                              const Ephor__ClusterRequest *r)
 {
@@ -286,6 +293,8 @@ static const char *judge_add(const struct quorum *q, const Ephor__Membership *no
         return "the fingerprint of its key is missing";
     if (r->wanted < EPHOR__MEMBER_KIND__VOTER || r->wanted > EPHOR__MEMBER_KIND__WITNESS)
         return "a member is a voter, a learner or a witness";
+    if (r->wanted == EPHOR__MEMBER_KIND__WITNESS && has_external_engine(q))
+        return "a witness has no use with an external engine: one controller is enough to go on";
     for (size_t i = 0; i < now->n_members; i++) {
         if (strcmp(now->members[i]->address, r->address) == 0)
             return "another controller has that address";
@@ -340,7 +349,7 @@ static bool leaves_a_quorum(const struct quorum *q, const Ephor__Membership *m)
             member->id == q->controller || (engine_peer(q->engine, member->id, &peer) &&
                                             now_mono_ms() - peer.answered_ms < 2 * q->fresh_ms);
     }
-    return voters > 0 && reached > voters / 2;
+    return voters > 0 && reached > (has_external_engine(q) ? 0 : voters / 2);
 }
 
 static const char *prepare_remove(struct quorum *q, const Ephor__ClusterRequest *r,
