@@ -142,6 +142,7 @@ static const char *leader_name(const Ephor__FeedState *state)
 static void write_log(struct jsonw *w, const Ephor__FeedState *state)
 {
     jsonw_object(w, "log");
+    jsonw_text(w, "engine", state->engine[0] != '\0' ? state->engine : "raft");
     jsonw_int(w, "term", (int64_t)state->term);
     jsonw_int(w, "first_index", (int64_t)state->first_index);
     jsonw_int(w, "last_index", (int64_t)state->last_index);

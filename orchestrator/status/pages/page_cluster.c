@@ -26,7 +26,7 @@ static void cluster_facts(struct page *p, const Ephor__FeedState *state)
         page_fact(p, "applied", "Log, applied up to");
         put_number(p, (int64_t)state->applied_index);
         page_fact_end(p);
-        page_fact(p, "storage", "Its disk");
+        page_fact(p, "storage", state->engine[0] != '\0' ? state->engine : "Its disk");
         if (state->storage_ok)
             put(p, "writes succeed");
         else

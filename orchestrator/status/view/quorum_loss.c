@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/lease_times.h"
 #include "orchestrator/core/vips.h"
+#include "orchestrator/status/view/engine_trouble.h"
 #include "orchestrator/status/view/view.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/tls_link.h"
@@ -68,7 +69,7 @@ void quorum_loss_read(const struct feed *feed, struct quorum_loss *loss)
         loss->reached +=
             votes(state->members->members[i]) && is_reached(feed, state->members->members[i]);
     }
-    loss->needed = loss->voters / 2 + 1;
+    loss->needed = engine_of(feed) != NULL ? 1 : loss->voters / 2 + 1;
     if (!feed->is_fed || feed->leaderless_ms == 0 || state->looks != NULL ||
         quorum_loss_is_removed(feed))
         return;
@@ -121,7 +122,7 @@ void quorum_loss_diagnose(const struct feed *feed, const struct quorum_loss *los
     time_t begin = (time_t)((now_wall_ms() - loss->for_ms) / 1000);
     struct tm tm = {.tm_wday = 0};
     *diagnosis = (struct diagnosis){.kind = loss->is_lost ? DIAGNOSIS_QUORUM : DIAGNOSIS_NONE};
-    if (!loss->is_lost)
+    if (!loss->is_lost || engine_diagnose(feed, diagnosis))
         return;
     localtime_r(&begin, &tm);
     strftime(since, sizeof(since), "%A %H:%M", &tm);

@@ -1,5 +1,6 @@
 /* Collecting the view: indexes, problems in plain words, the state of everything. */
 #include "orchestrator/status/view/view.h"
+#include "orchestrator/status/view/engine_trouble.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/fit.h"
@@ -91,8 +92,8 @@ static void find_own_problems(struct view *view)
         add_problem(view, view->core == NULL ? STATE_UNKNOWN : STATE_CRITICAL, "ephor", "%s%s", why,
                     view->core == NULL ? "" : "; the data shown is outdated");
     if (!feed->is_storage_ok)
-        *add_problem(view, STATE_CRITICAL, "storage", "%s; Ephor makes no decisions",
-                     feed->storage_text) = view_diagnose_disk(view);
+        *add_problem(view, STATE_CRITICAL, engine_of(feed) != NULL ? "engine" : "storage",
+                     "%s; Ephor makes no decisions", feed->storage_text) = view_diagnose_disk(view);
     find_certificate_problem(view);
     if (!feed->is_responsive)
         add_problem(view, STATE_WARNING, "ephor", "only observes for a while: %s", feed->calm_text);

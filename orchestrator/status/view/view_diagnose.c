@@ -2,6 +2,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/controllers.h"
 #include "orchestrator/core/diagnose_text.h"
+#include "orchestrator/status/view/engine_trouble.h"
 #include "orchestrator/status/view/view.h"
 #include "orchestrator/sys/pki.h"
 
@@ -10,6 +11,8 @@
 struct diagnosis view_diagnose_disk(const struct view *view)
 {
     struct diagnosis d = {.kind = DIAGNOSIS_ILL};
+    if (engine_diagnose(view->feed, &d))
+        return d;
     text_format_words(d.evidence, sizeof(d.evidence), "disk: %s", view->feed->storage_text);
     text_format_words(d.next, sizeof(d.next), "on %s, check 'df' and 'dmesg'",
                       view->feed->controller_name);
