@@ -85,6 +85,13 @@ static void print_members(const struct ctl *ctl, const json_t *cluster)
     table_print(table);
 }
 
+/* "": Raft, which is all that earlier versions have. */
+static const char *external_engine(const json_t *cluster)
+{
+    const char *engine = json_text(json_object_get(cluster, "log"), "engine");
+    return strcmp(engine, "raft") == 0 ? "" : engine;
+}
+
 /* How many voters may fail before the rest can agree on nothing. */
 static void print_tolerance(const json_t *cluster)
 {
@@ -96,6 +103,12 @@ static void print_tolerance(const json_t *cluster)
             continue;
         voters++;
         reached += json_flag(member, "is_this") || json_flag(member, "connected");
+    }
+    if (external_engine(cluster)[0] != '\0') {
+        printf("The log is in %s: one voter that reaches it is enough; %zu of %zu reached from "
+               "here.\n",
+               external_engine(cluster), reached, voters);
+        return;
     }
     size_t needed = voters / 2 + 1;
     printf("%zu voter%s, %zu needed, %zu reached from here: ", voters, voters == 1 ? "" : "s",
@@ -117,7 +130,7 @@ static void print_cluster(const struct ctl *ctl, const json_t *cluster)
            json_text(cluster, "controller"), json_text(cluster, "role"),
            json_number(log, "applied_index"), json_number(log, "last_index"));
     if (!json_flag(log, "storage_ok")) {
-        fputs("Its disk has a problem: ", stdout);
+        fputs(external_engine(cluster)[0] != '\0' ? "Its " : "Its disk has a problem: ", stdout);
         out_text(json_text(log, "storage_text"));
         putchar('\n');
     }
