@@ -4,6 +4,8 @@
 FUZZ_TARGETS = \
 	fuzz_archive \
 	fuzz_conf \
+	fuzz_etcd \
+	fuzz_records \
 	fuzz_remote_check \
 	fuzz_hold \
 	fuzz_kinds \
@@ -124,6 +126,16 @@ fuzz_store_SOURCES = tests/fuzz/fuzz_store.c $(FUZZ_MAIN)
 fuzz_store_CPPFLAGS = $(FUZZ_CPPFLAGS) $(SQLITE_CFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/store"'
 fuzz_store_LDFLAGS = $(FUZZ_LINK)
 fuzz_store_LDADD = libconsensus.a libbase.a $(SQLITE_LIBS) $(XXHASH_LIBS)
+
+fuzz_etcd_SOURCES = tests/fuzz/fuzz_etcd.c $(FUZZ_MAIN)
+fuzz_etcd_CPPFLAGS = $(FUZZ_CPPFLAGS) $(JANSSON_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/etcd"'
+fuzz_etcd_LDFLAGS = $(FUZZ_LINK)
+fuzz_etcd_LDADD = libetcd.a libsys.a libbase.a $(JANSSON_LIBS) $(SSL_LIBS) $(XXHASH_LIBS)
+
+fuzz_records_SOURCES = tests/fuzz/fuzz_records.c $(FUZZ_MAIN)
+fuzz_records_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/records"'
+fuzz_records_LDFLAGS = $(FUZZ_LINK)
+fuzz_records_LDADD = $(CONSENSUS_LIBS)
 
 fuzz_tls_SOURCES = tests/fuzz/fuzz_tls.c $(FUZZ_MAIN)
 fuzz_tls_CPPFLAGS = $(FUZZ_CPPFLAGS) $(SSL_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/tls"'
