@@ -44,6 +44,10 @@ PKG_CHECK_MODULES([MARIADB], [libmariadb >= 3.3], [have_mariadb=yes],
 AM_CONDITIONAL([HAVE_PQ], [test "$have_pq" = yes])
 AM_CONDITIONAL([HAVE_MARIADB], [test "$have_mariadb" = yes])
 
+dnl For ephor-quorum-zookeeper alone. The library has no pkg-config file.
+AC_CHECK_LIB([zookeeper_mt], [zookeeper_init2], [have_zookeeper=yes], [have_zookeeper=no])
+AM_CONDITIONAL([HAVE_ZOOKEEPER], [test "$have_zookeeper" = yes])
+
 dnl Warnings, probed one by one so that another compiler still builds. Constants are enums here, also those that
 dnl are multiplied by fractions.
 EPHOR_CFLAGS=
