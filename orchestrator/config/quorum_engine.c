@@ -35,12 +35,26 @@ static void check_etcd_endpoint(struct conf_issues *issues, const struct conf_sc
         conf_issue(issues, url, NULL, "would not use the certificates of quorum; write https://");
 }
 
+static void check_zookeeper_endpoint(struct conf_issues *issues, const struct conf_scope *quorum,
+                                     struct conf_value *endpoint)
+{
+    char host[CONF_ENDPOINT_SIZE], quote[CONF_QUOTE_SIZE];
+    uint16_t port;
+    (void)quorum;
+    if (strpbrk(endpoint->text, "/, ") != NULL ||
+        !text_split_port(endpoint->text, host, sizeof(host), &port))
+        conf_issue(issues, endpoint, NULL, "'%s' is not one host:port, such as \"zk1:2181\"",
+                   conf_text_quote(endpoint->text, quote));
+}
+
 static const struct engine_rules *rules_of(const struct conf_scope *quorum)
 {
     static const struct engine_rules engines[] = {
         {"raft", "", "", 0, 0, NULL},
         {"etcd", "endpoints prefix session user secret_file tls_ca tls_cert tls_key",
          "https://etcd1.example.org:2379", 2000, 500, check_etcd_endpoint},
+        {"zookeeper", "endpoints prefix session user secret_file", "zk1.example.org:2181", 4000, 0,
+         check_zookeeper_endpoint},
     };
     const struct conf_value *name = own(quorum, "engine");
     for (size_t i = 0; i < sizeof(engines) / sizeof(engines[0]); i++)

@@ -120,6 +120,23 @@ test_contract_etcd_CPPFLAGS = $(CONTRACT_CPPFLAGS) $(JANSSON_CFLAGS)
 test_contract_etcd_LDADD = libetcd.a $(CONSENSUS_LIBS) $(ETCD_LIBS) $(CHECK_LIBS)
 ENGINE_TESTS = test_contract_etcd
 
+ZOOKEEPER_FILES = \
+	orchestrator/consensus/zookeeper.c orchestrator/consensus/zookeeper.h \
+	orchestrator/consensus/zookeeper_job.c orchestrator/consensus/zookeeper_job.h \
+	orchestrator/consensus/zookeeper_session.c orchestrator/consensus/zookeeper_session.h
+if HAVE_ZOOKEEPER
+pkglibexec_PROGRAMS += ephor-quorum-zookeeper
+ENGINE_TESTS += test_contract_zookeeper
+endif
+ephor_quorum_zookeeper_SOURCES = orchestrator/ephor_quorum.c orchestrator/ephor_quorum_zookeeper.c \
+	$(ZOOKEEPER_FILES)
+ephor_quorum_zookeeper_LDADD = $(ephor_quorum_LDADD) -lzookeeper_mt
+EXTRA_PROGRAMS += test_contract_zookeeper
+test_contract_zookeeper_SOURCES = tests/unit/test_contract_zookeeper.c tests/unit/engine_server.c \
+	$(ZOOKEEPER_FILES) $(ENGINE_CONTRACT)
+test_contract_zookeeper_CPPFLAGS = $(CONTRACT_CPPFLAGS)
+test_contract_zookeeper_LDADD = $(CONSENSUS_LIBS) -lzookeeper_mt $(CHECK_LIBS)
+
 EXTRA_DIST += tests/lab/engines.py
 CLEANFILES += $(ENGINE_TESTS)
 .PHONY: check-engines bench-engines

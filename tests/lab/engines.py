@@ -82,7 +82,26 @@ class Etcd(Engine):
         self.ask("lease/revoke", ID=lock["lease"])
 
 
-ENGINES: list[type[Engine]] = [Engine, Etcd]
+class ZooKeeper(Engine):
+    name = "zookeeper"
+    controllers = 2
+    lease_s = 7
+    settings = f'endpoints = [ "{SERVER}:2182", "{SERVER}:2181" ];'  # nothing listens on the first
+    jar = "/usr/share/java/zookeeper.jar"
+    java = ["java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-XX:TieredStopAtLevel=1", "-cp", jar]
+
+    def command(self) -> list[str]:
+        if not os.path.exists(self.jar) or not os.path.exists(os.path.join(self.lab.build, "ephor-quorum-zookeeper")):
+            raise Skipped("apt-get install zookeeper libzookeeper-mt-dev, and configure again")
+        return [*self.java, "-Dzookeeper.admin.enableServer=false", "-Dzookeeper.preAllocSize=1024",
+                "org.apache.zookeeper.server.ZooKeeperServerMain", "2181", self.lab.path("engine"), "2000"]
+
+    def end_hold(self) -> None:
+        self.lab.lab("in", "cli", *self.java, "org.apache.zookeeper.ZooKeeperMain", "-server", f"{SERVER}:2181",
+                     "delete", "/ephor/lock")
+
+
+ENGINES: list[type[Engine]] = [Engine, Etcd, ZooKeeper]
 EXTERNAL = ENGINES[1:]
 Body = Callable[[Any, Any, Any], None]
 SCENARIOS.clear()
