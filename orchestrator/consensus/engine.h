@@ -54,7 +54,8 @@ struct engine_params {
     void *data;
 };
 
-/* Open the storage (blocking, at start only), recover, and become ready to call back. The texts in
+/* Open the storage (blocking, at start only), recover, and become ready to call back. A log of Raft
+ * stays one, also with `setup`, until engine_switch. The texts in
  * `e` are for people: which file, what is wrong, what to do. Errors: ERR_AGAIN the directory is
  * locked by another process; ERR_CORRUPT; ERR_NO_SPACE; ERR_DENIED; ERR_IO; ERR_NOT_FOUND no such
  * directory; ERR_INVALID another controller's or engine's; ERR_UNSUPPORTED a newer format. */
@@ -116,17 +117,26 @@ void engine_change(struct engine *engine, const Ephor__Membership *members, engi
  * not leading, or it is being handed over already; ERR_NOT_FOUND: nobody to hand over to. */
 int engine_transfer(struct engine *engine, uint32_t to);
 
+/* Switch the whole cluster from Raft to the external engine of `setup`, or back to "raft". All
+ * members must run and be ready for it. Entries go on without a gap or a repetition, under a new
+ * leader. ERR_AGAIN: not leading, or a switch is under way; otherwise cb runs exactly once, with a
+ * text for people. */
+typedef void engine_switch_cb(void *data, int err, const char *text);
+int engine_switch(struct engine *engine, const char *name, engine_switch_cb *cb, void *data);
+
 /* A number of this storage, drawn when it was created: another disk has another one. */
 uint64_t engine_incarnation(const struct engine *engine);
 const Ephor__Membership *engine_members(const struct engine *engine); /* borrowed */
 
 struct engine_status {
     uint64_t term, commit_index, applied_index, first_index, last_index, snapshot_index;
-    uint32_t leader;      /* 0: unknown */
-    const char *role;     /* "leader", "follower", ... */
-    bool is_working;      /* leads, and its own term has committed */
-    uint64_t lost_index;  /* the last entry before damage, while it is not all back; 0: none */
-    const char *external; /* the name of the engine; NULL: our own Raft */
+    uint32_t leader;       /* 0: unknown */
+    const char *role;      /* "leader", "follower", ... */
+    bool is_working;       /* leads, and its own term has committed */
+    uint64_t lost_index;   /* the last entry before damage, while it is not all back; 0: none */
+    const char *external;  /* the name of the engine; NULL: our own Raft */
+    uint64_t external_log; /* the id of its log */
+    const char *unused;    /* the engine of `setup` while the cluster runs Raft; else NULL */
 };
 void engine_status(const struct engine *engine, struct engine_status *status);
 

@@ -4,6 +4,9 @@
 
 #include "orchestrator/consensus/engine.h"
 
+/* Of a message between external engines. It begins with a zero, which none of Raft does. */
+enum { ENGINE_BEAT_SIZE = 18 };
+
 struct engine_ops {
     int (*open)(struct loop *loop, const struct engine_params *params, void **self,
                 struct errbuf *e);

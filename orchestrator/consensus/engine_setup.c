@@ -1,9 +1,11 @@
 #include "orchestrator/consensus/engine_setup.h"
 
 #include "orchestrator/base/log.h"
+#include "orchestrator/base/text.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 Ephor__EngineSetup *engine_setup_copy(const Ephor__EngineSetup *setup)
 {
@@ -80,11 +82,42 @@ int engine_open_store(const struct engine_params *params, const char *engine, st
     bool is_unused = state->last_index == 0 && state->lost_index == 0 && state->log == 0;
     if (is_unused || strcmp(state->engine, engine) == 0)
         return ERR_OK;
-    err = err_set(e, ERR_INVALID,
+    err = err_set(e, strcmp(state->engine, "raft") == 0 ? ERR_EXISTS : ERR_INVALID,
                   "it belongs to the engine \"%s\", but quorum.engine is \"%s\"; nothing was "
-                  "changed: set quorum.engine = \"%s\" again",
+                  "changed: set quorum.engine = \"%s\" again, and see 'ephorctl cluster engine'",
                   state->engine, engine, state->engine);
     store_close(*store);
     *store = NULL;
+    return err;
+}
+
+uint64_t engine_log_id(uint64_t cluster, uint64_t index, uint64_t term, const char *prefix)
+{
+    char text[256];
+    text_format(text, sizeof(text), "%llx %llx %llx %s", (unsigned long long)cluster,
+                (unsigned long long)index, (unsigned long long)term, prefix);
+    return XXH3_64bits(text, strlen(text)) >> 1 | 1;
+}
+
+int engine_switch_store(const struct engine_params *params, const char *engine, uint64_t log,
+                        uint64_t index, uint64_t term, struct errbuf *e)
+{
+    struct store_entry noop = {.index = index, .term = term, .kind = STORE_KIND_NOOP};
+    struct store_write write = {.truncate_from = term != 0 ? index : index + 1,
+                                .entries = &noop,
+                                .entry_count = term != 0,
+                                .engine = engine,
+                                .log = log};
+    struct store *store;
+    bool is_unknown;
+    int err = store_open(params->state_dir, params->controller, params->joins, &store, e);
+    if (err != ERR_OK)
+        return err;
+    if (store_state(store)->last_index < index)
+        err = err_set(e, ERR_IO, "log.db in %s lacks entry %llu", params->state_dir,
+                      (unsigned long long)index);
+    else
+        err = store_write(store, &write, &is_unknown, e);
+    store_close(store);
     return err;
 }

@@ -14,11 +14,15 @@
 #include <string.h>
 
 enum { TRAILING = 1024, ELECTION_MS = 300, READ_MAX_MS = 5000, READS_MAX = 256 };
+enum { SWITCHING_MS = 10000 }; /* at its start, others may still run the engine before it */
 
 /* ---------------------------------------------------------------- open and close */
 
+typedef int item_fn(struct external *x, const struct item *item, struct errbuf *e);
+
 struct loading {
     struct external *external;
+    item_fn *take;
     int err;
     struct errbuf *e;
 };
@@ -29,13 +33,14 @@ static void on_stored_entry(void *data, const struct store_entry *entry)
     struct item item = {(enum item_kind)entry->kind, entry->index, entry->term, entry->bytes,
                         entry->size};
     if (loading->err == ERR_OK)
-        loading->err = agreed_log_load(&loading->external->log, &item, loading->e);
+        loading->err = loading->take(loading->external, &item, loading->e);
 }
 
-static int load(struct external *x, struct store *store, struct errbuf *e)
+/* The snapshot and the entries behind it. */
+static int read_store(struct external *x, struct store *store, item_fn *take, struct errbuf *e)
 {
     const struct store_state *state = store_state(store);
-    struct loading loading = {.external = x, .e = e};
+    struct loading loading = {.external = x, .take = take, .e = e};
     struct store_snapshot snapshot;
     int err = store_snapshot_read(store, &snapshot, e);
     if (err != ERR_OK)
@@ -43,12 +48,36 @@ static int load(struct external *x, struct store *store, struct errbuf *e)
     struct item item = {ITEM_SNAPSHOT, snapshot.index, snapshot.term, snapshot.bytes,
                         snapshot.size};
     if (snapshot.index > 0)
-        err = agreed_log_load(&x->log, &item, e);
+        err = take(x, &item, e);
     free((void *)(uintptr_t)snapshot.bytes);
     if (err == ERR_OK)
         err = store_read(store, state->snapshot_index + 1,
                          state->last_index - state->snapshot_index, on_stored_entry, &loading, e);
     return err != ERR_OK ? err : loading.err;
+}
+
+static int load_item(struct external *x, const struct item *item, struct errbuf *e)
+{
+    return agreed_log_load(&x->log, item, e);
+}
+
+static int import_item(struct external *x, const struct item *item, struct errbuf *e)
+{
+    item_append(&x->import, item);
+    return x->import.failed ? err_set(e, ERR_LIMIT, "the log is too large for %s", x->ops->name)
+                            : ERR_OK;
+}
+
+/* Only a copy that ends at the switch may fill an empty backend: for any other, it has lost data.
+ */
+static int load(struct external *x, struct store *store, struct errbuf *e)
+{
+    const struct agreed_log *log = &x->log;
+    int err = read_store(x, store, load_item, e);
+    if (err == ERR_OK && log->records.log == engine_log_id(log->members->cluster, log->last_index,
+                                                           log->last_term, x->settings.prefix))
+        err = read_store(x, store, import_item, e);
+    return err;
 }
 
 /* A founder names the log after its storage: so it never takes that of another cluster for its own.
@@ -60,7 +89,7 @@ static int open_copy(struct external *x, const struct engine_params *params, str
     if (err != ERR_OK)
         return err;
     const struct store_state *state = store_state(store);
-    uint64_t log = state->last_index > 0 ? state->log : state->joins ? 0 : state->incarnation;
+    uint64_t log = state->log != 0 ? state->log : state->joins ? 0 : state->incarnation;
     x->incarnation = state->incarnation;
     x->term = state->term;
     agreed_log_init(&x->log, log, roster_first(params->controller, params->name, state->joins));
@@ -87,6 +116,7 @@ static void free_external(struct external *x)
     free(x->ready_snapshot);
     buf_close(&x->message);
     buf_close(&x->record);
+    buf_close(&x->import);
     engine_setup_free(x->setup);
     free(x);
 }
@@ -134,6 +164,8 @@ static int external_open(struct loop *loop, const struct engine_params *params, 
     log_cache_init(&x->ready, 1);
     buf_init(&x->message, MESSAGE_SIZE_MAX);
     buf_init(&x->record, x->ops->record_max);
+    buf_init(&x->import, MESSAGE_SIZE_MAX - ITEM_HEADER_SIZE);
+    x->quiet_until_ms = now_mono_ms() + SWITCHING_MS;
     int err = start(x, params, e);
     if (err != ERR_OK) {
         free_external(x);
@@ -378,7 +410,8 @@ static void external_status(const void *self, struct engine_status *status)
                                      .leader = external_leader(x),
                                      .role = role,
                                      .is_working = leads(x),
-                                     .external = x->ops->name};
+                                     .external = x->ops->name,
+                                     .external_log = x->log.records.log};
 }
 
 static void external_connected(void *self, uint32_t id)

@@ -9,7 +9,7 @@
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/sys/now.h"
 
-enum { AT_KIND = 1, AT_LOG = 2, AT_NUMBER = 10, BEAT_SIZE = 18, NONSENSE_AGAIN_MS = 60000 };
+enum { AT_KIND = 1, AT_LOG = 2, AT_NUMBER = 10, NONSENSE_AGAIN_MS = 60000 };
 
 enum beat_kind {
     BEAT_LEADING = 1,  /* number: of the next record */
@@ -19,7 +19,7 @@ enum beat_kind {
 
 static void send_beat(struct external *x, uint32_t to, enum beat_kind kind, uint64_t number)
 {
-    uint8_t bytes[BEAT_SIZE] = {[AT_KIND] = (uint8_t)kind};
+    uint8_t bytes[ENGINE_BEAT_SIZE] = {[AT_KIND] = (uint8_t)kind};
     records_put_number(bytes + AT_LOG, x->log.records.log, 8);
     records_put_number(bytes + AT_NUMBER, number, 8);
     if (x->params.callbacks->on_send != NULL)
@@ -74,9 +74,9 @@ static void on_answer(struct external *x, uint32_t from, uint64_t index)
 
 static void report_nonsense(struct external *x, uint32_t from, const char *what)
 {
-    if (x->nonsense_ms != 0 && now_mono_ms() - x->nonsense_ms < NONSENSE_AGAIN_MS)
+    if (now_mono_ms() < x->quiet_until_ms)
         return;
-    x->nonsense_ms = now_mono_ms();
+    x->quiet_until_ms = now_mono_ms() + NONSENSE_AGAIN_MS;
     log_warning("peer", "controller %u uses another %s; all need the same settings in 'quorum'",
                 from, what);
 }
@@ -88,7 +88,7 @@ void external_receive(void *self, uint32_t from, const void *message, size_t siz
     const uint8_t *bytes = message;
     if (x->is_closing)
         return;
-    if (size != BEAT_SIZE || bytes[0] != 0 || bytes[AT_KIND] < BEAT_LEADING ||
+    if (size != ENGINE_BEAT_SIZE || bytes[0] != 0 || bytes[AT_KIND] < BEAT_LEADING ||
         bytes[AT_KIND] > BEAT_ANSWER) {
         report_nonsense(x, from, "engine");
         return;

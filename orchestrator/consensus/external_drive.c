@@ -237,12 +237,20 @@ void external_step_down(struct external *x)
 
 /* ---------------------------------------------------------------- answers */
 
+static void drop_import(struct external *x)
+{
+    buf_close(&x->import);
+    buf_init(&x->import, 0);
+}
+
 static void open_term(struct external *x)
 {
     x->stage = EXTERNAL_WRITING;
     x->term = (x->log.last_term > x->term ? x->log.last_term : x->term) + 1;
     x->message_index = x->log.last_index + 1;
     memset(x->peers, 0, sizeof(x->peers));
+    if (x->import.size > 0)
+        buf_append(&x->message, x->import.data, x->import.size);
     add_item(x, ITEM_NOOP, x->message_index, NULL, 0);
 }
 
@@ -257,9 +265,11 @@ static void on_read(struct external *x, const struct backend_answer *answer, boo
     }
     for (size_t i = 0; i < answer->count && err == ERR_OK; i++)
         err = agreed_log_take(&x->log, &answer->records[i], &e);
+    if (x->log.read_index > 0)
+        drop_import(x);
     if (err == ERR_OK && answer->has_more)
         return;
-    if (err == ERR_OK)
+    if (err == ERR_OK && (x->import.size == 0 || answer->last + 1 != x->log.records.next))
         err = agreed_log_check_end(&x->log, answer->last, &e);
     if (err == ERR_OK && x->log.last_index == 0 && x->log.records.log != x->incarnation)
         err = err_set(&e, ERR_STALE, "it does not have the log of the other controllers");
@@ -305,6 +315,7 @@ static void on_appended(struct external *x)
         return;
     if (x->message.data[0] == ITEM_SNAPSHOT) /* followers get time for the entries before it */
         x->requests[BACKEND_TRIM].next_ms = now_mono_ms() + x->settings.session_ms;
+    drop_import(x);
     proposal_move(&x->committed, &x->writing);
     drop_message(x);
     external_send_beats(x);

@@ -88,6 +88,7 @@ struct external {
     uint64_t confirmed_serial;
     uint32_t transfer_to;
     struct buf message, record;
+    struct buf import; /* the log up to a switch, for as long as the backend lacks it */
     size_t message_offset, record_end; /* of the record that is being written */
     uint64_t message_index;            /* of its last entry */
     Ephor__Membership *proposed_members;
@@ -101,8 +102,9 @@ struct external {
 
     /* beats */
     struct external_peer peers[RAFT_MEMBERS_MAX];
-    int64_t beat_sent_ms, beat_heard_ms, nonsense_ms;
-    bool is_read_wanted; /* a beat has told of news */
+    int64_t beat_sent_ms, beat_heard_ms;
+    int64_t quiet_until_ms; /* of controllers with other settings */
+    bool is_read_wanted;    /* a beat has told of news */
 };
 
 /* external_drive.c; only the first two call back. */

@@ -3,6 +3,9 @@ noinst_LIBRARIES += libconsensus.a
 libconsensus_a_SOURCES = \
 	orchestrator/consensus/agreed_log.c orchestrator/consensus/agreed_log.h \
 	orchestrator/consensus/backend.h \
+	orchestrator/consensus/engine_parts.h orchestrator/consensus/engine_poll.c \
+	orchestrator/consensus/engine_probe.c orchestrator/consensus/engine_probe.h \
+	orchestrator/consensus/engine_switch.c \
 	orchestrator/consensus/engine_setup.c orchestrator/consensus/engine_setup.h \
 	orchestrator/consensus/external.c orchestrator/consensus/external_state.h \
 	orchestrator/consensus/external_beats.c orchestrator/consensus/external_drive.c \

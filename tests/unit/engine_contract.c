@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 static struct controller *const first = &world.controllers[1];
 
@@ -388,6 +389,44 @@ START_TEST(a_hold_that_ends_early_fences_its_leader)
 }
 END_TEST
 
+START_TEST(a_late_confirmation_counts_from_when_it_was_asked_for)
+{
+    struct answer read = {.is_there = false};
+    world_grow(2);
+    struct controller *old = world_leader();
+    old->delays_confirmation = true;
+    AWAIT(old->has_delayed);
+    world.kind->end_hold();
+    AWAIT(world.term > old->term || !old->is_leading);
+    AWAIT(now_mono_ms() > world.led_ms);
+    engine_read(old->engine, world_on_answer, &read);
+    old->delays_confirmation = false;
+    AWAIT(read.is_there && !old->has_delayed);
+    ck_assert_int_eq(read.err, ERR_AGAIN);
+}
+END_TEST
+
+START_TEST(an_old_backup_catches_up_from_the_engine)
+{
+    char backup[160];
+    struct errbuf e;
+    text_format(backup, sizeof(backup), "%s/backup", world.dir);
+    world_start(1);
+    world_commit(1, 1);
+    restart_all(1);
+    ck_assert_int_eq(store_backup(first->dir, backup, &e), ERR_OK);
+    world_commit(2 * WORLD_TRAILING, 1);
+    uint64_t entries = first->entries;
+    world_stop(1);
+    move_state_away(first);
+    mkdir(first->dir, 0700);
+    ck_assert_int_eq(store_restore(first->dir, backup, &e), ERR_OK);
+    world_start(1);
+    world_commit(1, 1);
+    ck_assert_uint_eq(first->entries, entries + 1);
+}
+END_TEST
+
 START_TEST(an_unreachable_engine_is_told_and_survived)
 {
     world_grow(2);
@@ -440,7 +479,9 @@ START_TEST(an_engine_that_lost_the_log_is_refused)
 
     world_stop(1);
     ck_assert_int_eq(store_recover(first->dir, "test", 1, &before, &e), ERR_OK);
-    world.setup.name = (char *)(uintptr_t)"";
+    if (before != NULL)
+        ephor__membership__free_unpacked(before, NULL);
+    first->lacks_setup = true;
     world_start(1);
     world_commit(1, 1);
     ck_assert_uint_eq(first->entries, 4);
@@ -461,32 +502,203 @@ START_TEST(the_log_of_another_cluster_is_left_alone)
 }
 END_TEST
 
-START_TEST(a_log_is_not_opened_with_another_engine)
+START_TEST(a_copy_of_its_log_is_not_opened_with_raft)
 {
     struct errbuf e;
-    char *names[] = {world.setup.name, (char *)(uintptr_t)""};
-    world.setup.name = names[_i];
     world_start(1);
     world_commit(2, 1);
     world_stop(1);
-    world.setup.name = names[1 - _i];
+    first->lacks_setup = true;
     ck_assert_int_eq(world_try_start(1, &e), ERR_INVALID);
     ck_assert_ptr_nonnull(strstr(e.text, "quorum.engine"));
-    world.setup.name = names[_i];
+    first->lacks_setup = false;
     world_start(1);
     world_await_leader();
     ck_assert_uint_eq(first->entries, 2);
 }
 END_TEST
 
+/* ---------------------------------------------------------------- switching */
+
+static bool is_external(uint32_t id)
+{
+    struct engine_status status;
+    engine_status(world.controllers[id].engine, &status);
+    return status.external != NULL;
+}
+
+static struct {
+    bool is_there;
+    int err;
+    char text[ERR_TEXT_SIZE];
+} outcome;
+
+static void on_switched(void *data, int err, const char *text)
+{
+    (void)data;
+    ck_assert(!outcome.is_there);
+    outcome.is_there = true;
+    outcome.err = err;
+    text_copy(outcome.text, sizeof(outcome.text), text);
+}
+
+static struct controller *begin_switch(const char *name)
+{
+    outcome.is_there = false;
+    AWAIT(world_agrees());
+    struct controller *leader = world_leader();
+    ck_assert_int_eq(engine_switch(leader->engine, name, on_switched, NULL), ERR_OK);
+    return leader;
+}
+
+static void expect_refusal(const char *name, const char *words)
+{
+    uint64_t term = world_await_leader()->term;
+    begin_switch(name);
+    AWAIT(outcome.is_there);
+    ck_assert_msg(outcome.err != ERR_OK && strstr(outcome.text, words) != NULL, "%s", outcome.text);
+    world_commit(1, 1);
+    ck_assert_uint_eq(world_leader()->term, term);
+}
+
+/* A cluster that runs Raft, and whose files name the engine. */
+static void grow_with_raft(uint32_t count, uint32_t entries)
+{
+    world.election_ms = 500;
+    for (uint32_t id = 1; id <= count; id++)
+        world.controllers[id].lacks_setup = true;
+    world_grow(count);
+    world_commit(entries, 10);
+    AWAIT(world_agrees());
+    for (uint32_t id = 1; id <= count; id++)
+        world.controllers[id].lacks_setup = false;
+    restart_all(count);
+    world_commit(1, 1);
+    AWAIT(world_agrees());
+}
+
+/* Proposals come all the time, to whoever leads or has just led. */
+static void switch_under_load(const char *name, uint32_t count)
+{
+    enum { COUNT = 20000 };
+    static struct answer answers[2][COUNT];
+    struct answer *mine = answers[strcmp(name, "raft") == 0];
+    struct controller *c = begin_switch(name);
+    uint64_t entries = c->entries, acknowledged = 0, unknown = 0;
+    size_t proposed = 0;
+    for (; !outcome.is_there && proposed < COUNT; world_turn(INT64_MAX, "")) {
+        c = world_leader() != NULL ? world_leader() : c;
+        world_propose(c, 1, &mine[proposed++]);
+    }
+    ck_assert_msg(outcome.is_there && outcome.err == ERR_OK, "%s", outcome.text);
+    for (size_t i = 0; i < proposed; i++) {
+        AWAIT(mine[i].is_there);
+        ck_assert(mine[i].err != ERR_OK || world_has(&mine[i]));
+        acknowledged += mine[i].err == ERR_OK;
+        unknown += mine[i].err == ERR_CANCELED;
+    }
+    world_commit(1, 1);
+    AWAIT(world_agrees());
+    ck_assert_uint_ge(first->entries, entries + acknowledged + 1);
+    ck_assert_uint_le(first->entries, entries + acknowledged + unknown + 1);
+    for (uint32_t id = 1; id <= count; id++)
+        ck_assert(is_external(id) == (strcmp(name, "raft") != 0));
+}
+
+/* Alone and without a snapshot; three with one. */
+START_TEST(a_cluster_switches_and_switches_back)
+{
+    uint32_t count = _i == 0 ? 1 : 3;
+    struct engine_status status;
+    first->state_size = _i == 0 ? 0 : 300 << 10;
+    grow_with_raft(count, 2 * WORLD_TRAILING);
+    engine_status(first->engine, &status);
+    ck_assert(status.external == NULL && strcmp(status.unused, world.setup.name) == 0);
+    switch_under_load(world.setup.name, count);
+    restart_all(count);
+    world_commit(1, 1);
+    expect_refusal(world.setup.name, "already runs on");
+    switch_under_load("raft", count);
+    expect_refusal(world.setup.name, "already holds a log");
+    for (uint32_t id = 1; id <= count; id++)
+        world.controllers[id].lacks_setup = true;
+    restart_all(count);
+    world_commit(1, 1);
+    AWAIT(world_agrees());
+}
+END_TEST
+
+START_TEST(a_switch_needs_every_controller)
+{
+    grow_with_raft(3, 1);
+    expect_refusal("other", "quorum.engine is not \"other\"");
+    struct controller *c = world_other(world_leader());
+    world_stop(c->id);
+    expect_refusal(world.setup.name, "does not answer");
+    c->lacks_setup = true;
+    world_start(c->id);
+    expect_refusal(world.setup.name, "restart them");
+    ck_assert(!is_external(1));
+}
+END_TEST
+
+/* Each would find its place empty, and lead. */
+START_TEST(a_switch_needs_the_same_place_for_all)
+{
+    grow_with_raft(3, 1);
+    uint32_t id = world_other(world_leader())->id;
+    world_stop(id);
+    world.setup.prefix = (char *)(uintptr_t)"/elsewhere";
+    world_start(id);
+    expect_refusal(world.setup.name, "does not see the leader's lock");
+}
+END_TEST
+
+/* Cut off or stopped as the leader freezes: a follower, or the leader itself with its seal sent. */
+START_TEST(whoever_misses_a_switch_follows_later)
+{
+    bool is_leader = (_i & 1) != 0, is_back = (_i & 2) != 0;
+    grow_with_raft(3, WORLD_TRAILING + 1);
+    if (is_back)
+        switch_under_load(world.setup.name, 3);
+    struct controller *leader = begin_switch(is_back ? "raft" : world.setup.name);
+    struct controller *away = is_leader ? leader : world_other(leader);
+    leader->cuts_at_end = away;
+    leader->cut_at_end = is_leader ? CUT_IN : CUT_BOTH;
+    AWAIT(away->cut != CUT_NONE);
+    for (uint32_t id = 1; id <= 3; id++)
+        AWAIT(id == away->id || is_external(id) != is_back);
+    world_commit(3, 1);
+    ck_assert(is_external(away->id) == is_back);
+    if (!is_leader) {
+        world_stop(away->id);
+        world_start(away->id);
+    }
+    away->cut = CUT_NONE;
+    AWAIT(world_agrees() && is_external(away->id) != is_back && outcome.is_there);
+}
+END_TEST
+
+static void add_switching(TCase *tc, const struct engine_kind *kind)
+{
+    tcase_add_loop_test(tc, a_cluster_switches_and_switches_back, 0, 2);
+    tcase_add_test(tc, a_switch_needs_every_controller);
+    tcase_add_loop_test(tc, whoever_misses_a_switch_follows_later, 0, 4);
+    if (kind->has_prefixes)
+        tcase_add_test(tc, a_switch_needs_the_same_place_for_all);
+}
+
 static void add_external(TCase *tc, const struct engine_kind *kind)
 {
     tcase_add_test(tc, one_survivor_is_enough);
     tcase_add_test(tc, an_entry_whose_answer_was_lost_is_written_once);
     tcase_add_test(tc, the_log_of_another_cluster_is_left_alone);
-    tcase_add_loop_test(tc, a_log_is_not_opened_with_another_engine, 0, 2);
-    if (kind->end_hold != NULL)
+    tcase_add_test(tc, a_copy_of_its_log_is_not_opened_with_raft);
+    tcase_add_test(tc, an_old_backup_catches_up_from_the_engine);
+    if (kind->end_hold != NULL) {
         tcase_add_loop_test(tc, a_hold_that_ends_early_fences_its_leader, 0, 2);
+        tcase_add_test(tc, a_late_confirmation_counts_from_when_it_was_asked_for);
+    }
     if (kind->set_down != NULL)
         tcase_add_test(tc, an_unreachable_engine_is_told_and_survived);
     if (kind->set_full != NULL)
@@ -527,8 +739,10 @@ static void add_cases(Suite *suite, const struct engine_kind *kind)
     tc = add_case(suite, "faults");
     tcase_add_loop_test(tc, a_leader_that_is_cut_off_is_replaced, CUT_OUT, CUT_BOTH + 1);
     tcase_add_test(tc, a_follower_that_was_cut_off_catches_up);
-    if (kind->backend != NULL)
+    if (kind->backend != NULL) {
         add_external(tc, kind);
+        add_switching(add_case(suite, "switching"), kind);
+    }
     tcase_add_loop_test(add_case(suite, "storms"), nothing_acknowledged_is_lost_in_a_storm, 0,
                         (int)storms);
     if (kind->add_tests != NULL)

@@ -29,6 +29,7 @@ struct engine_kind {
     uint64_t (*count_records)(void);
 
     void (*add_tests)(TCase *tc); /* of this engine alone; may be NULL */
+    bool has_prefixes;            /* another prefix is another, empty place */
 };
 
 /* The number of tests that failed. */

@@ -26,6 +26,18 @@ static const struct answer *authors[ENTRIES_MAX];
 static uint64_t proposals, newest; /* index */
 static bool is_inside;             /* a call of the interface */
 
+/* Rule 6 of the lease protocol. */
+static void check_freshness(void)
+{
+    for (uint32_t id = 1; id <= WORLD_SIZE; id++) {
+        const struct controller *c = &world.controllers[id];
+        int64_t since_ms = c->engine == NULL ? 0 : engine_fresh_since(c->engine);
+        if (since_ms > now_mono_ms() || (c->term < world.term && since_ms > world.led_ms))
+            ck_abort_msg("controller %u is fresh in term %llu, after term %llu began", id,
+                         (unsigned long long)c->term, (unsigned long long)world.term);
+    }
+}
+
 /* ---------------------------------------------------------------- between controllers */
 
 static void on_send(void *data, uint32_t to, const void *bytes, size_t size)
@@ -78,6 +90,15 @@ static void on_lost(void *data)
 {
     static const struct backend_answer answer = {.err = ERR_TIMEOUT, .text = "the wire is cut"};
     struct gate *gate = data;
+    struct controller *c = &world.controllers[gate->params.controller];
+    if (c->has_delayed && c->delays_confirmation) {
+        timer_start(gate->timer, 1, 0);
+    } else if (c->has_delayed) {
+        c->has_delayed = false;
+        gate->params.on_answer(gate->params.data, BACKEND_CONFIRM,
+                               &(struct backend_answer){.err = 0});
+        check_freshness();
+    }
     for (int request = 0; request < BACKEND_REQUESTS; request++) {
         if (!gate->is_lost[request])
             continue;
@@ -90,10 +111,15 @@ static void on_gate_answer(void *data, enum backend_request request,
                            const struct backend_answer *answer)
 {
     struct gate *gate = data;
-    if ((world.controllers[gate->params.controller].cut & CUT_IN) != 0)
+    struct controller *c = &world.controllers[gate->params.controller];
+    if ((c->cut & CUT_IN) != 0) {
         lose(gate, request);
-    else
+    } else if (c->delays_confirmation && request == BACKEND_CONFIRM && answer->err == ERR_OK) {
+        c->has_delayed = true;
+        timer_start(gate->timer, 1, 0);
+    } else {
         gate->params.on_answer(gate->params.data, request, answer);
+    }
 }
 
 static bool passes(struct gate *gate, enum backend_request request)
@@ -243,23 +269,14 @@ static void on_entry(void *data, uint64_t index, uint64_t term, const void *byte
         take_snapshot(c);
 }
 
-/* Rule 6 of the lease protocol. */
-static void check_freshness(void)
-{
-    for (uint32_t id = 1; id <= WORLD_SIZE; id++) {
-        const struct controller *c = &world.controllers[id];
-        int64_t since_ms = c->engine == NULL ? 0 : engine_fresh_since(c->engine);
-        if (since_ms > now_mono_ms() || (c->term < world.term && since_ms > world.led_ms))
-            ck_abort_msg("controller %u is fresh in term %llu, after term %llu began", id,
-                         (unsigned long long)c->term, (unsigned long long)world.term);
-    }
-}
-
 static void on_leadership(void *data, bool is_leader, uint64_t term)
 {
     struct controller *c = data;
     ck_assert(!is_inside && is_leader != c->is_leading);
     c->is_leading = is_leader;
+    if (!is_leader && c->cuts_at_end != NULL)
+        c->cuts_at_end->cut = c->cut_at_end;
+    c->cuts_at_end = NULL;
     if (!is_leader)
         return;
     ck_assert_msg(term > world.term, "term %llu has a second leader", (unsigned long long)term);
@@ -289,18 +306,19 @@ int world_try_start(uint32_t id, struct errbuf *e)
     static const struct engine_callbacks callbacks = {on_snapshot, on_entry,   on_leadership,
                                                       on_storage,  on_members, on_send};
     struct controller *c = &world.controllers[id];
-    struct engine_params params = {.state_dir = c->dir,
-                                   .controller = id,
-                                   .name = "c",
-                                   .joins = c->joins,
-                                   .trailing = WORLD_TRAILING,
-                                   .election_ms = world.election_ms,
-                                   .heartbeat_ms = world_is_measured() ? 0 : ELECTION_MS / 6,
-                                   .read_max_ms = WORLD_READ_MS,
-                                   .setup = world.setup.name[0] == '\0' ? NULL : &world.setup,
-                                   .backend = &gate_ops,
-                                   .callbacks = &callbacks,
-                                   .data = c};
+    struct engine_params params = {
+        .state_dir = c->dir,
+        .controller = id,
+        .name = "c",
+        .joins = c->joins,
+        .trailing = WORLD_TRAILING,
+        .election_ms = world.election_ms,
+        .heartbeat_ms = world_is_measured() ? 0 : ELECTION_MS / 6,
+        .read_max_ms = WORLD_READ_MS,
+        .setup = world.kind->backend == NULL || c->lacks_setup ? NULL : &world.setup,
+        .backend = &gate_ops,
+        .callbacks = &callbacks,
+        .data = c};
     c->index = c->entries = c->hash = c->snapshots_restored = c->members = 0;
     c->storage_err = 0;
     mkdir(c->dir, 0700);

@@ -16,8 +16,12 @@ struct controller {
     struct engine *engine; /* NULL: stopped */
     char dir[128];
     bool joins;
-    bool is_astray; /* its log is not compared with the others' */
+    bool is_astray;   /* its log is not compared with the others' */
+    bool lacks_setup; /* its file says Raft */
     enum cut cut;
+    bool delays_confirmation, has_delayed; /* a successful one, for as long as the first is set */
+    struct controller *cuts_at_end;        /* at the moment at which this one stops leading */
+    enum cut cut_at_end;
     bool is_leading;
     uint64_t term;
     uint64_t index, entries, hash; /* of what was handed on */

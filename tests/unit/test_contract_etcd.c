@@ -368,9 +368,9 @@ static void add_tests(TCase *tc)
 
 int main(void)
 {
-    static const struct engine_kind kind = {"etcd",    &etcd_backend, 1000,     prepare,
-                                            clean_up,  end_hold,      set_down, set_full,
-                                            lose_data, count_records, add_tests};
+    static const struct engine_kind kind = {"etcd",    &etcd_backend, 1000,      prepare,
+                                            clean_up,  end_hold,      set_down,  set_full,
+                                            lose_data, count_records, add_tests, true};
     if (!(need_program("etcd", "etcd-server") & need_program("openssl", "openssl")))
         return needs_status(0);
     return needs_status(engine_contract_run(&kind));

@@ -274,6 +274,6 @@ int main(void)
         memory_acquire, memory_confirm, memory_append, memory_trim,  memory_release};
     static const struct engine_kind kind = {"memory",  &backend,      SESSION_MS, prepare,
                                             clean_up,  end_hold,      set_down,   set_full,
-                                            lose_data, count_records, add_tests};
+                                            lose_data, count_records, add_tests,  false};
     return engine_contract_run(&kind) != 0;
 }

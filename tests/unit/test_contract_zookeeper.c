@@ -251,7 +251,8 @@ int main(void)
                                             .set_down = set_down,
                                             .lose_data = lose_data,
                                             .count_records = count_records,
-                                            .add_tests = add_tests};
+                                            .add_tests = add_tests,
+                                            .has_prefixes = true};
     if (!(need_program("java", "zookeeper") & need_file(JAR, "zookeeper")))
         return needs_status(0);
     return needs_status(engine_contract_run(&kind));

@@ -52,6 +52,12 @@ void engine_status(const struct engine *engine, struct engine_status *status)
     *status = (struct engine_status){.external = NULL};
 }
 
+int engine_switch(struct engine *engine, const char *name, engine_switch_cb *cb, void *data)
+{
+    (void)engine, (void)name, (void)cb, (void)data;
+    return ERR_AGAIN;
+}
+
 bool engine_peer(const struct engine *engine, uint32_t id, struct engine_peer *peer)
 {
     (void)engine;

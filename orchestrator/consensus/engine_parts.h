@@ -1,0 +1,103 @@
+/* What stands between engine.h and its implementation, which a switch replaces:
+ *   engine.c          passes calls on
+ *   engine_switch.c   passes callbacks on; seals the log, and opens it with the next engine
+ *   engine_poll.c     before that, asks all controllers whether they are ready */
+#ifndef CONSENSUS_ENGINE_PARTS_H
+#define CONSENSUS_ENGINE_PARTS_H
+
+#include "orchestrator/consensus/engine_ops.h"
+#include "orchestrator/consensus/engine_probe.h"
+#include "orchestrator/consensus/pending.h"
+
+enum { ENGINE_NAME_SIZE = 16 };
+
+enum switch_stage {
+    SWITCH_NONE,
+    SWITCH_POLLING,
+    SWITCH_FROZEN,   /* this leader has proposed the seal */
+    SWITCH_SEALED,   /* nothing more of this engine counts */
+    SWITCH_RESUMING, /* the next engine runs; whoever asked waits for its leader */
+};
+
+/* Where the log goes on, and from where. */
+struct switch_point {
+    char engine[ENGINE_NAME_SIZE];
+    uint64_t log;
+    uint64_t index; /* the last entry that is kept */
+    uint64_t term;  /* of that entry, if it is the seal; else 0 */
+};
+
+struct engine_poll {
+    uint64_t number;
+    struct engine_probe *probe;
+    int64_t asked_ms;                 /* when the leader asked this follower last */
+    uint32_t ready[RAFT_MEMBERS_MAX]; /* ids */
+    uint32_t ready_count;
+    uint32_t objector; /* 0: none */
+    bool is_refused;
+    struct errbuf objection;
+};
+
+struct engine {
+    const struct engine_ops *ops;
+    void *self;
+
+    struct loop *loop;
+    struct engine_params params; /* of the user; its texts and `setup` are the copies below */
+    char *state_dir, *name;
+    Ephor__EngineSetup *setup;
+    struct backend_settings settings;
+    struct timer *timer;
+    struct proposal_queue refused;
+    bool is_closing;
+
+    bool is_leading, is_told_leading; /* by the implementation; as the user knows it */
+    uint64_t term;
+    uint64_t handed_index; /* the next engine begins before it again */
+    int storage_err;
+
+    enum switch_stage stage;
+    struct switch_point next;
+    int64_t deadline_ms; /* of the stage */
+    struct engine_poll poll;
+    engine_switch_cb *cb;
+    void *cb_data;
+    int64_t asked_which_ms;
+};
+
+static inline bool engine_is_frozen(const struct engine *engine)
+{
+    return engine->stage == SWITCH_FROZEN || engine->stage == SWITCH_SEALED;
+}
+
+/* engine_switch.c */
+
+int switch_open(struct engine *engine, struct errbuf *e); /* the engine that log.db belongs to */
+void switch_close(struct engine *engine);
+void switch_refuse(struct engine *engine, engine_propose_cb *cb, void *data); /* ERR_AGAIN, soon */
+void switch_receive(struct engine *engine, uint32_t from, const void *bytes, size_t size);
+
+/* engine_poll.c */
+
+enum switch_message { /* behind a zero; those of external_beats.c have lower numbers */
+                      SWITCH_ASK = 128, /* number of the poll; the engine */
+                      SWITCH_ANSWER,    /* number of the poll, 0 or the error; why */
+                      SWITCH_WHICH,     /* to a controller whose messages are not those of Raft */
+                      SWITCH_NOTICE,    /* the log, the last entry that was handed on; the engine */
+};
+
+struct switch_mail {
+    enum switch_message kind;
+    uint64_t first, second;
+    char text[256];
+};
+
+bool switch_mail_open(struct switch_mail *mail, const void *bytes, size_t size);
+void switch_mail_send(struct engine *engine, uint32_t to, const struct switch_mail *mail);
+
+void poll_begin(struct engine *engine);
+int poll_look(struct engine *engine, struct errbuf *e); /* ERR_AGAIN: not all are ready yet */
+void poll_receive(struct engine *engine, uint32_t from, const struct switch_mail *mail);
+void poll_end(struct engine *engine);
+
+#endif
