@@ -5,6 +5,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/core/limits.h"
+#include "orchestrator/quorum/engine_request.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/raft/raft.h"
 #include "orchestrator/sys/now.h"
@@ -435,7 +436,9 @@ void cluster_on_request(struct quorum *q, uint32_t from, const Ephor__ClusterReq
     if (q->is_leading && r->verb == EPHOR__CLUSTER_VERB__CLUSTER_TRANSFER) {
         transfer(q, from, r);
     } else if (q->is_leading && !q->change_is_pending) {
-        if (registry_work_is_for(q, r))
+        if (r->verb == EPHOR__CLUSTER_VERB__CLUSTER_ENGINE)
+            engine_request_start(q, from, r, cluster_go_on);
+        else if (registry_work_is_for(q, r))
             registry_work_start(q, from, r, cluster_go_on);
         else
             change_members(q, from, r);
