@@ -308,6 +308,10 @@ paths:
     post:
       <<: *of_a_controller
       summary: Give a learner a vote
+  /api/v1/cluster/engine:
+    post:
+      <<: *of_a_controller
+      summary: Switch the cluster to the engine of that name
   /api/v1/cluster/transfer:
     post:
       tags: [admin]

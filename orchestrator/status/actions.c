@@ -100,7 +100,8 @@ static int take_fields(const json_t *json, const struct field *fields, struct er
 static bool is_of_cluster(enum handler handler)
 {
     return handler == HANDLER_CLUSTER_ADD || handler == HANDLER_CLUSTER_REMOVE ||
-           handler == HANDLER_CLUSTER_PROMOTE || handler == HANDLER_CLUSTER_TRANSFER;
+           handler == HANDLER_CLUSTER_PROMOTE || handler == HANDLER_CLUSTER_TRANSFER ||
+           handler == HANDLER_CLUSTER_ENGINE;
 }
 
 static bool is_of_policy(enum handler handler)
@@ -228,6 +229,8 @@ static Ephor__ClusterVerb cluster_verb_of(enum handler handler)
 {
     if (handler == HANDLER_CLUSTER_ADD)
         return EPHOR__CLUSTER_VERB__CLUSTER_ADD;
+    if (handler == HANDLER_CLUSTER_ENGINE)
+        return EPHOR__CLUSTER_VERB__CLUSTER_ENGINE;
     if (handler == HANDLER_CLUSTER_REMOVE)
         return EPHOR__CLUSTER_VERB__CLUSTER_REMOVE;
     return handler == HANDLER_CLUSTER_PROMOTE ? EPHOR__CLUSTER_VERB__CLUSTER_PROMOTE

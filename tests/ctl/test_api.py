@@ -437,7 +437,8 @@ POSTS = {
     "maintenance": {"node": "n2", "on": False}, "acknowledge": {"object": "web"}, "notify/test": {"receiver": "none"},
     "downtime": {"object": "n2", "for_ms": 60000}, "passive": "n1\thttp\t0\tfine\n", "config/apply": {"digest": "x", "replaces": "x"},
     "config/rollback": {"replaces": "x"}, "cluster/add": {"name": "c9", "fingerprint": "00", "address": "127.0.0.1:1"},
-    "cluster/remove": {"name": "c9"}, "cluster/promote": {"name": "c9"}, "cluster/transfer": {"name": "c9"}}
+    "cluster/remove": {"name": "c9"}, "cluster/promote": {"name": "c9"}, "cluster/transfer": {"name": "c9"},
+    "cluster/engine": {"name": "etcd"}}
 
 
 def changes_are_answered_as_documented(daemon):

@@ -62,6 +62,7 @@
     X(CLUSTER_ADD, "cluster_add", "/api/v1/cluster/add", POST, post_action)             \
     X(CLUSTER_REMOVE, "cluster_remove", "/api/v1/cluster/remove", POST, post_action)    \
     X(CLUSTER_PROMOTE, "cluster_promote", "/api/v1/cluster/promote", POST, post_action) \
+    X(CLUSTER_ENGINE, "cluster_engine", "/api/v1/cluster/engine", POST, post_action)    \
     X(CLUSTER_TRANSFER, "cluster_transfer", "/api/v1/cluster/transfer", POST, post_action)
 
 enum handler {

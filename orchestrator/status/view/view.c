@@ -94,6 +94,11 @@ static void find_own_problems(struct view *view)
     if (!feed->is_storage_ok)
         *add_problem(view, STATE_CRITICAL, engine_of(feed) != NULL ? "engine" : "storage",
                      "%s; Ephor makes no decisions", feed->storage_text) = view_diagnose_disk(view);
+    if (feed->state != NULL && feed->state->unused_engine[0] != '\0')
+        add_problem(view, STATE_WARNING, "engine",
+                    "the cluster runs Raft, but this controller's file names another engine: run "
+                    "'ephorctl cluster engine %s', or set quorum.engine = \"raft\"",
+                    feed->state->unused_engine);
     find_certificate_problem(view);
     if (!feed->is_responsive)
         add_problem(view, STATE_WARNING, "ephor", "only observes for a while: %s", feed->calm_text);
