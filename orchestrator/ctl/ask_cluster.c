@@ -33,6 +33,17 @@ int ask_cluster_promote(const struct ctl *ctl)
     return post(ctl, "/api/v1/cluster/promote", ctl->operands[1]);
 }
 
+int ask_cluster_engine(const struct ctl *ctl)
+{
+    if (!ctl->is_json)
+        printf("If all controllers are ready for it, the log moves to %s and a new leader is "
+               "chosen.\nAddresses stay where they are.\n",
+               ctl->operands[1]);
+    if (!ask_yes(ctl, "Switch?"))
+        return CTL_FAILED;
+    return post(ctl, "/api/v1/cluster/engine", ctl->operands[1]);
+}
+
 int ask_cluster_transfer(const struct ctl *ctl)
 {
     return post(ctl, "/api/v1/cluster/transfer", ctl->operand_count > 1 ? ctl->operands[1] : NULL);

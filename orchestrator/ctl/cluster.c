@@ -288,6 +288,7 @@ static const struct verb {
     {"promote", "promote NAME", 1, 1, ask_cluster_promote},
     {"remove", "remove NAME [--yes]", 1, 1, ask_cluster_remove},
     {"transfer", "transfer [NAME]", 0, 1, ask_cluster_transfer},
+    {"engine", "engine NAME [--yes]", 1, 1, ask_cluster_engine},
     {"renew", "renew [--ca-key FILE|-] [--days N] [--new-ca] [--dir DIR]", 0, 0, cluster_renew},
     {"trust", "trust FILE|- | --drop-old [--yes] [--dir DIR]", 0, 1, cluster_trust},
     {"log", "log [-n ENTRIES] [--state-dir DIR]", 0, 0, show_cluster_log},

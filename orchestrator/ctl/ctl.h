@@ -284,6 +284,7 @@ int show_cluster(const struct ctl *ctl);
 void print_observers(const struct ctl *ctl, const json_t *cluster);
 int ask_cluster_remove(const struct ctl *ctl);
 int ask_cluster_promote(const struct ctl *ctl);
+int ask_cluster_engine(const struct ctl *ctl);
 int ask_cluster_transfer(const struct ctl *ctl);
 int show_cluster_log(const struct ctl *ctl);
 int cluster_renew(const struct ctl *ctl);

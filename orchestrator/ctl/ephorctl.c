@@ -115,7 +115,7 @@ static const struct subcommand subcommands[] = {
      HAS(YES) | HAS(CONSISTENT) | HAS(PROGRAM) | HAS(OUTPUT), run_config},
     {"cluster", "cluster VERB [ARGUMENT]...",
      "manage the controllers: status, init, add, join, promote, remove, transfer, renew,\n"
-     "          trust, log, backup, restore, recover",
+     "          trust, engine, log, backup, restore, recover",
      1, 3,
      HAS(YES) | HAS(REASON) | HAS(LINES) | HAS(DIR) | HAS(STATE_DIR) | HAS(OUT) | HAS(LEARNER) |
          HAS(WITNESS) | HAS(OBSERVER) | HAS(CA_KEY) | HAS(DAYS) | HAS(NEW_CA) | HAS(DROP_OLD) |
