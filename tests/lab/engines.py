@@ -318,6 +318,38 @@ def a_lost_engine_is_left_by_recover(lab: Any, cluster: Any, engine: Engine) -> 
              cluster["c1"].leads() and cluster["c1"].json("status")["services"][0]["active"] == "n2")
 
 
+@with_each(EXTERNAL, controllers=3, begins_with_raft=True)
+def a_switch_there_and_back_costs_no_address(lab: Any, cluster: Any, engine: Engine) -> None:
+    def runs(name: str) -> None:
+        wait_for(f"all run {name}", lambda: all(c.cluster().get("log", {}).get("engine") == name for c in cluster.all))
+        stays("the address is on n1", lambda: lab.has_address(1), engine.lease_s)
+
+    def refusal() -> str:
+        done = cluster.follower().ctl("cluster", "engine", engine.name, "--yes", check=False)
+        claim(done.returncode != 0, "it was accepted")
+        return str(done.stdout + done.stderr)
+
+    claim(f'its quorum.engine is not "{engine.name}"' in refusal(), "the files are not blamed")
+    engine.configure()
+    for controller in cluster.all:
+        controller.stop()
+        controller.start()
+        wait_for("it warns", lambda c=controller: f"ephorctl cluster engine {engine.name}" in trouble_of(c))
+        wait_for("it is back", lambda c=controller: c.leads() or cluster.is_voter(c.name))
+    engine.kill()
+    claim("nothing was changed" in refusal(), "an engine that is down is not blamed")
+    engine.start()
+    wait_for("it is switched", lambda: f"runs on {engine.name} now" in
+             cluster.follower().ctl("cluster", "engine", engine.name, "--yes", check=False).stdout, 60)
+    runs(engine.name)
+    claim(not any(map(trouble_of, cluster.all)), "a warning is left")
+    cluster.leader().ctl("cluster", "engine", "raft", "--yes")
+    engine.kill()
+    runs("raft")
+    never_left(lab)
+    fails_over(lab, cluster)
+
+
 if __name__ == "__main__":
     run.__file__ = __file__  # which it starts again for each scenario
     sys.exit(run.main())
