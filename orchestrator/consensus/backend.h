@@ -70,6 +70,10 @@ struct backend_answer {
     bool wants_trim; /* BACKEND_APPEND: room gets short; a snapshot is written soon, and trimmed to
                       */
 
+    /* BACKEND_CONFIRM: other controllers that reach the engine, if it can tell */
+    const uint32_t *alive;
+    size_t alive_count;
+
     /* BACKEND_READ only */
     const struct backend_record *records; /* in ascending order */
     size_t count;

@@ -292,9 +292,9 @@ static int external_transfer(void *self, uint32_t to)
             (best == NULL || peer->known.match_index > best->known.match_index))
             best = peer;
     }
-    if (best == NULL)
+    if (best == NULL && (to != 0 || x->standby == 0))
         return ERR_NOT_FOUND;
-    x->transfer_to = best->id;
+    x->transfer_to = best != NULL ? best->id : x->standby;
     turn_end_start(x->turn);
     return ERR_OK;
 }

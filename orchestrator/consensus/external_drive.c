@@ -323,6 +323,16 @@ static void on_appended(struct external *x)
         external_step_down(x);
 }
 
+static uint32_t find_standby(const struct external *x, const struct backend_answer *answer)
+{
+    for (size_t i = 0; i < answer->alive_count; i++) {
+        const Ephor__ClusterMember *member = roster_find(x->log.members, answer->alive[i]);
+        if (member != NULL && member->kind == EPHOR__MEMBER_KIND__VOTER)
+            return member->id;
+    }
+    return 0;
+}
+
 static void on_success(struct external *x, enum backend_request request,
                        const struct backend_answer *answer, bool is_current)
 {
@@ -336,6 +346,7 @@ static void on_success(struct external *x, enum backend_request request,
     } else if (request == BACKEND_CONFIRM && is_current) {
         note_confirmed(x, request);
         x->confirmed_serial = x->requests[request].serial;
+        x->standby = find_standby(x, answer);
         x->troubles[TROUBLE_READING].err = ERR_OK;
     } else if (request == BACKEND_APPEND && is_current) {
         x->is_filling = answer->wants_trim;

@@ -87,6 +87,7 @@ struct external {
     int64_t confirmed_ms; /* C of the lease protocol */
     uint64_t confirmed_serial;
     uint32_t transfer_to;
+    uint32_t standby; /* a voter that reaches the engine, though perhaps not this leader */
     struct buf message, record;
     struct buf import; /* the log up to a switch, for as long as the backend lacks it */
     size_t message_offset, record_end; /* of the record that is being written */

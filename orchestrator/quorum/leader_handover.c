@@ -10,6 +10,7 @@ enum {
     HAND_OVER_AGAIN_MS = 30000,
     LEADS_UNHEARD_MAX = 4, /* one is on its way; more and the actor stands still */
     ACTOR_AGAIN_MS = 5000,
+    CUT_OFF_AGAIN_MS = 5000,
 };
 
 static uint32_t id_of_seat(const struct quorum *q, uint32_t seat)
@@ -35,11 +36,44 @@ static uint32_t find_responsive_leader(const struct quorum *q)
     return 0;
 }
 
+/* Shared disks keep confirming a leader that has lost the network. It hears no other voter, and
+ * has lost its canaries or all nodes. */
+static bool is_cut_off(const struct quorum *q)
+{
+    const struct core *core = q->machine.core;
+    uint32_t reached = 0, lost = 0;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct controller_state *c = &core->controllers[seat - 1];
+        if (seat != q->seat && c->is_member && c->votes && c->presence != PRESENCE_ABSENT)
+            return false;
+    }
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        reached += core_node(core, i)->reach_by[q->seat - 1] == REACH_UP;
+        lost += core_node(core, i)->reach_by[q->seat - 1] == REACH_DOWN;
+    }
+    return core->controllers[q->seat - 1].is_blind || (reached == 0 && lost > 0);
+}
+
+static void hand_over_if_cut_off(struct quorum *q, int64_t now_ms)
+{
+    struct leader_handover *h = &q->handover;
+    struct engine_status status;
+    engine_status(q->engine, &status);
+    if (status.external == NULL ||
+        (h->cut_off_ms != 0 && now_ms - h->cut_off_ms < CUT_OFF_AGAIN_MS) || !is_cut_off(q) ||
+        engine_transfer(q->engine, 0) != ERR_OK)
+        return;
+    h->cut_off_ms = now_ms;
+    log_warning("leader", "this controller has lost the network: another one becomes the leader");
+}
+
 void leader_handover_check(struct quorum *q)
 {
     struct leader_handover *h = &q->handover;
     int64_t now_ms = now_mono_ms();
     bool can_compare = q->is_leading && q->machine.core != NULL;
+    if (can_compare)
+        hand_over_if_cut_off(q, now_ms);
     uint32_t responsive_seat = can_compare ? find_responsive_leader(q) : 0;
     uint32_t seat = responsive_seat != 0 || !can_compare ? responsive_seat
                                                          : core_better_leader(q->machine.core);
