@@ -292,9 +292,10 @@ static int external_transfer(void *self, uint32_t to)
             (best == NULL || peer->known.match_index > best->known.match_index))
             best = peer;
     }
-    if (best == NULL && (to != 0 || x->standby == 0))
+    if (best == NULL && (to != 0 || roster_voters(x->log.members) < 2))
         return ERR_NOT_FOUND;
-    x->transfer_to = best != NULL ? best->id : x->standby;
+    /* A voter may reach the engine without reaching this leader. */
+    x->transfer_to = best != NULL ? best->id : x->standby != 0 ? x->standby : HEIR_ANYBODY;
     turn_end_start(x->turn);
     return ERR_OK;
 }

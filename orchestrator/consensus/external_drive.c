@@ -78,7 +78,7 @@ void external_on_item(void *data, const struct item *item)
 {
     struct external *x = data;
     if (item->kind == ITEM_HANDOVER) {
-        x->heir = (uint32_t)item->index;
+        x->heir = item->index == HEIR_ANYBODY && x->transfer_to == 0 ? 0 : (uint32_t)item->index;
         x->heir_until_ms = now_mono_ms() + HEIR_ELECTIONS * (int64_t)x->params.election_ms;
         return;
     }

@@ -26,6 +26,9 @@ enum item_kind { /* 1 to 3 are those of enum raft_entry_kind */
                  ITEM_HANDOVER = 17, /* index: the controller that is to lead next */
 };
 
+/* In a handover: any controller but the leader, which goes on only if none takes the lock. */
+#define HEIR_ANYBODY UINT32_MAX
+
 struct item {
     enum item_kind kind;
     uint64_t index, term;

@@ -267,6 +267,16 @@ def a_hold_that_ends_early_is_waited_out(lab: Any, cluster: Any, engine: Engine)
 
 
 @with_each(EXTERNAL)
+def a_leader_that_reaches_only_the_engine_gives_way(lab: Any, cluster: Any, engine: Engine) -> None:
+    old, new = cluster.leader(), cluster.follower()
+    cut_off(lab, old.name, f"10.77.0.{new.name[1:]}", "10.77.0.11", "10.77.0.12")
+    wait_for("the other one leads", new.leads, 30)
+    wait_for("the address is on n1", lambda: lab.has_address(1) and cluster.held_by() == "n1")
+    stays("it stays so", lambda: lab.has_address(1) and new.leads(), engine.lease_s)
+    join(lab, old.name)
+
+
+@with_each(EXTERNAL)
 def an_unreachable_engine_is_named_and_leases_end(lab: Any, cluster: Any, engine: Engine) -> None:
     engine.kill()
     for controller in cluster.all:

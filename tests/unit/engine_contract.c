@@ -351,6 +351,24 @@ START_TEST(one_survivor_is_enough)
 }
 END_TEST
 
+START_TEST(a_leader_that_hears_nobody_lets_anybody_go_first)
+{
+    struct engine_peer peer;
+    world.election_ms = 1000;
+    world_grow(2);
+    struct controller *old = world_leader(), *other = world_other(old);
+    other->is_unlinked = true;
+    if (_i == 1)
+        world_stop(other->id);
+    AWAIT(engine_peer(old->engine, other->id, &peer) &&
+          now_mono_ms() - peer.answered_ms > 2 * world.election_ms);
+    ck_assert_int_eq(engine_transfer(old->engine, other->id), ERR_NOT_FOUND);
+    ck_assert_int_eq(engine_transfer(old->engine, 0), ERR_OK);
+    AWAIT(!old->is_leading);
+    ck_assert_ptr_eq(world_await_leader(), _i == 0 ? other : old);
+}
+END_TEST
+
 START_TEST(an_entry_whose_answer_was_lost_is_written_once)
 {
     struct answer answer;
@@ -691,6 +709,7 @@ static void add_switching(TCase *tc, const struct engine_kind *kind)
 static void add_external(TCase *tc, const struct engine_kind *kind)
 {
     tcase_add_test(tc, one_survivor_is_enough);
+    tcase_add_loop_test(tc, a_leader_that_hears_nobody_lets_anybody_go_first, 0, 2);
     tcase_add_test(tc, an_entry_whose_answer_was_lost_is_written_once);
     tcase_add_test(tc, the_log_of_another_cluster_is_left_alone);
     tcase_add_test(tc, a_copy_of_its_log_is_not_opened_with_raft);

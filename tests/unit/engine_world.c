@@ -62,7 +62,8 @@ static void on_post(void *data)
     while (letter != NULL) {
         struct letter *next = letter->next;
         struct controller *to = &world.controllers[letter->to];
-        if (to->engine != NULL && (to->cut & CUT_IN) == 0)
+        if (to->engine != NULL && (to->cut & CUT_IN) == 0 && !to->is_unlinked &&
+            !world.controllers[letter->from].is_unlinked)
             engine_receive(to->engine, letter->from, letter->bytes, letter->size);
         free(letter);
         letter = next;

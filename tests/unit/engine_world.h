@@ -19,6 +19,7 @@ struct controller {
     bool is_astray;   /* its log is not compared with the others' */
     bool lacks_setup; /* its file says Raft */
     enum cut cut;
+    bool is_unlinked;                      /* from the other controllers only */
     bool delays_confirmation, has_delayed; /* a successful one, for as long as the first is set */
     struct controller *cuts_at_end;        /* at the moment at which this one stops leading */
     enum cut cut_at_end;

@@ -18,6 +18,7 @@ static Ephor__Membership members = EPHOR__MEMBERSHIP__INIT;
 static int64_t now_ms, answered_ms;
 static uint32_t given_up; /* seat; 0: nobody */
 static uint32_t transfers, transferred_to;
+static const char *external; /* engine */
 
 /* ---------------------------------------------------------------- what is played */
 
@@ -38,6 +39,12 @@ bool engine_peer(const struct engine *engine, uint32_t id, struct engine_peer *p
     ck_assert_uint_eq(id, OTHER);
     *peer = (struct engine_peer){.answered_ms = answered_ms};
     return true;
+}
+
+void engine_status(const struct engine *engine, struct engine_status *status)
+{
+    (void)engine;
+    *status = (struct engine_status){.external = external};
 }
 
 int engine_transfer(struct engine *engine, uint32_t to)
@@ -186,6 +193,24 @@ START_TEST(a_leader_that_lags_hands_over_to_no_witness)
 }
 END_TEST
 
+/* Raft sees to that by itself. */
+START_TEST(a_leader_that_reaches_only_its_engine_hands_over)
+{
+    core.controllers[0].is_blind = true;
+    core.controllers[OTHER - 1].presence = PRESENCE_ABSENT;
+    leader_handover_check(&q);
+    ck_assert_uint_eq(transfers, 0);
+    external = "etcd";
+    core.controllers[0].is_blind = false; /* the one survivor */
+    leader_handover_check(&q);
+    ck_assert_uint_eq(transfers, 0);
+    core.controllers[0].is_blind = true;
+    leader_handover_check(&q);
+    leader_handover_check(&q);
+    ck_assert(transfers == 1 && transferred_to == 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("presence");
@@ -201,6 +226,7 @@ int main(void)
     tcase_add_test(tcase, when_all_lag_nobody_hands_over);
     tcase_add_test(tcase, a_leader_that_lags_again_and_again_stays_for_a_while);
     tcase_add_test(tcase, a_leader_that_lags_hands_over_to_no_witness);
+    tcase_add_test(tcase, a_leader_that_reaches_only_its_engine_hands_over);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

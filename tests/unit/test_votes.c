@@ -1,6 +1,7 @@
 /* Who gets a vote: a member whose log has caught up, and which can follow the rules. The log, the
  * clock and what the others answered are played. */
 #include "orchestrator/quorum/cluster.h"
+#include "orchestrator/quorum/engine_request.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
 
@@ -52,10 +53,11 @@ void engine_status(const struct engine *engine, struct engine_status *status)
     *status = (struct engine_status){.external = NULL};
 }
 
-int engine_switch(struct engine *engine, const char *name, engine_switch_cb *cb, void *data)
+void engine_request_start(struct quorum *quorum, uint32_t from,
+                          const Ephor__ClusterRequest *request, void (*done)(struct quorum *quorum))
 {
-    (void)engine, (void)name, (void)cb, (void)data;
-    return ERR_AGAIN;
+    (void)quorum, (void)from, (void)request, (void)done;
+    ck_abort_msg("nobody asks for another engine");
 }
 
 bool engine_peer(const struct engine *engine, uint32_t id, struct engine_peer *peer)
