@@ -1,6 +1,5 @@
 /* Collecting the view: indexes, problems in plain words, the state of everything. */
 #include "orchestrator/status/view/view.h"
-#include "orchestrator/status/view/engine_trouble.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/fit.h"
@@ -91,14 +90,9 @@ static void find_own_problems(struct view *view)
     else if (!view_is_ready(feed, why) && !view_is_observer(feed))
         add_problem(view, view->core == NULL ? STATE_UNKNOWN : STATE_CRITICAL, "ephor", "%s%s", why,
                     view->core == NULL ? "" : "; the data shown is outdated");
-    if (!feed->is_storage_ok)
-        *add_problem(view, STATE_CRITICAL, engine_of(feed) != NULL ? "engine" : "storage",
-                     "%s; Ephor makes no decisions", feed->storage_text) = view_diagnose_disk(view);
-    if (feed->state != NULL && feed->state->unused_engine[0] != '\0')
-        add_problem(view, STATE_WARNING, "engine",
-                    "the cluster runs Raft, but this controller's file names another engine: run "
-                    "'ephorctl cluster engine %s', or set quorum.engine = \"raft\"",
-                    feed->state->unused_engine);
+    struct problem storage = view_storage_problem(view);
+    if (storage.state != STATE_OK)
+        *add_problem(view, storage.state, storage.object, "%s", storage.text) = storage.diagnosis;
     find_certificate_problem(view);
     if (!feed->is_responsive)
         add_problem(view, STATE_WARNING, "ephor", "only observes for a while: %s", feed->calm_text);

@@ -53,6 +53,7 @@ int64_t view_wall_ms(const struct view *view, int64_t at_ms);
 
 /* Of this controller. */
 struct diagnosis view_diagnose_disk(const struct view *view);
+struct problem view_storage_problem(const struct view *view); /* of disk or engine; may be OK */
 
 /* Does it end soon, or has it ended? Links that break after that do not come back. */
 bool view_diagnose_certificate(const struct view *view, const Ephor__ClusterMember *member,

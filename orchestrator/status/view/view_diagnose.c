@@ -19,6 +19,27 @@ struct diagnosis view_diagnose_disk(const struct view *view)
     return d;
 }
 
+struct problem view_storage_problem(const struct view *view)
+{
+    const struct feed *feed = view->feed;
+    struct problem problem = {.state = STATE_OK, .object = "engine"};
+    if (!feed->is_storage_ok) {
+        problem.state = STATE_CRITICAL;
+        problem.diagnosis = view_diagnose_disk(view);
+        if (engine_of(feed) == NULL)
+            text_copy(problem.object, sizeof(problem.object), "storage");
+        text_format_words(problem.text, sizeof(problem.text), "%s; Ephor makes no decisions",
+                          feed->storage_text);
+    } else if (feed->state != NULL && feed->state->unused_engine[0] != '\0') {
+        problem.state = STATE_WARNING;
+        text_format(problem.text, sizeof(problem.text),
+                    "the cluster runs Raft, but this controller's file names another engine: run "
+                    "'ephorctl cluster engine %s', or set quorum.engine = \"raft\"",
+                    feed->state->unused_engine);
+    }
+    return problem;
+}
+
 bool view_diagnose_certificate(const struct view *view, const Ephor__ClusterMember *member,
                                struct diagnosis *diagnosis)
 {
