@@ -143,8 +143,9 @@ test_contract_zookeeper_LDADD = $(CONSENSUS_LIBS) -lzookeeper_mt $(CHECK_LIBS)
 EXTRA_DIST += tests/lab/engines.py
 CLEANFILES += $(ENGINE_TESTS)
 .PHONY: check-engines bench-engines
-check-engines: all $(ENGINE_TESTS)
-	for test in $(ENGINE_TESTS); do ./$$test || exit 1; done
+check-engines: all test_contract_raft test_contract_memory $(ENGINE_TESTS)
+	for test in test_contract_raft test_contract_memory $(ENGINE_TESTS); do \
+	  CK_EXCLUDE_TAGS=none ./$$test || exit 1; done
 	python3 $(srcdir)/tests/lab/engines.py --build $(builddir) --keep $(builddir)/lab-failures
 
 bench-engines: test_contract_raft $(ENGINE_TESTS)

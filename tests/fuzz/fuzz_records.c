@@ -1,9 +1,12 @@
 /* Any bytes as the records of an external engine: each a byte that says how to take it, a byte for
- * its size, and its content. Most get a correct header, so that they reach what is behind it. */
-#include "orchestrator/consensus/agreed_log.h"
+ * its size, and its content. Most get a correct header, so that they reach what is behind it. Each
+ * is also taken as a message of another controller. */
+#include "orchestrator/consensus/engine_parts.h"
+#include "orchestrator/consensus/external_state.h"
 #include "orchestrator/consensus/roster.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -41,6 +44,17 @@ static void take(struct agreed_log *log, uint8_t how, const struct buf *message)
     buf_close(&record);
 }
 
+/* By a leader, which keeps what its followers answer. */
+static void receive(const struct agreed_log *log, uint32_t from, const uint8_t *bytes, size_t size)
+{
+    static struct external leader = {.stage = EXTERNAL_WRITING, .quiet_until_ms = INT64_MAX};
+    struct switch_mail mail;
+    leader.log = *log;
+    external_receive(&leader, from, bytes, size);
+    if (switch_mail_open(&mail, bytes, size) && strlen(mail.text) >= sizeof(mail.text))
+        abort();
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct agreed_log log;
@@ -52,6 +66,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         buf_init(&message, 256);
         buf_append(&message, data + at + 2, data[at + 1]);
         take(&log, data[at], &message);
+        receive(&log, data[at], data + at + 2, data[at + 1]);
         buf_close(&message);
     }
     if (log.last_index != index_before || log.members == NULL)

@@ -107,7 +107,8 @@ Body = Callable[[Any, Any, Any], None]
 SCENARIOS.clear()
 
 
-def with_each(engines: list[type[Engine]], controllers: int = 0, begins_with_raft: bool = False) -> Callable[[Body], Body]:
+def with_each(engines: list[type[Engine]], controllers: int = 0,
+              begins_with_raft: bool = False) -> Callable[[Body], Body]:
     """The body gets the lab, its cluster with the service steady on n1, and the engine."""
     def add(body: Body) -> Body:
         for kind in engines:

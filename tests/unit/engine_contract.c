@@ -701,7 +701,7 @@ static void add_switching(TCase *tc, const struct engine_kind *kind)
 {
     tcase_add_loop_test(tc, a_cluster_switches_and_switches_back, 0, 2);
     tcase_add_test(tc, a_switch_needs_every_controller);
-    tcase_add_loop_test(tc, whoever_misses_a_switch_follows_later, 0, 4);
+    tcase_add_loop_test(tc, whoever_misses_a_switch_follows_later, 0, 3);
     if (kind->has_prefixes)
         tcase_add_test(tc, a_switch_needs_the_same_place_for_all);
 }
@@ -710,14 +710,9 @@ static void add_external(TCase *tc, const struct engine_kind *kind)
 {
     tcase_add_test(tc, one_survivor_is_enough);
     tcase_add_loop_test(tc, a_leader_that_hears_nobody_lets_anybody_go_first, 0, 2);
-    tcase_add_test(tc, an_entry_whose_answer_was_lost_is_written_once);
     tcase_add_test(tc, the_log_of_another_cluster_is_left_alone);
     tcase_add_test(tc, a_copy_of_its_log_is_not_opened_with_raft);
     tcase_add_test(tc, an_old_backup_catches_up_from_the_engine);
-    if (kind->end_hold != NULL) {
-        tcase_add_loop_test(tc, a_hold_that_ends_early_fences_its_leader, 0, 2);
-        tcase_add_test(tc, a_late_confirmation_counts_from_when_it_was_asked_for);
-    }
     if (kind->set_down != NULL)
         tcase_add_test(tc, an_unreachable_engine_is_told_and_survived);
     if (kind->set_full != NULL)
@@ -726,11 +721,24 @@ static void add_external(TCase *tc, const struct engine_kind *kind)
         tcase_add_test(tc, an_engine_that_lost_the_log_is_refused);
 }
 
+/* Few and short enough for make check. */
+static void add_safety(TCase *tc, const struct engine_kind *kind)
+{
+    tcase_add_test(tc, an_entry_whose_answer_was_lost_is_written_once);
+    tcase_add_loop_test(tc, whoever_misses_a_switch_follows_later, 3, 4);
+    if (kind->end_hold == NULL)
+        return;
+    tcase_add_loop_test(tc, a_hold_that_ends_early_fences_its_leader, 0, 2);
+    tcase_add_test(tc, a_late_confirmation_counts_from_when_it_was_asked_for);
+}
+
 static TCase *add_case(Suite *suite, const char *name)
 {
     TCase *tc = tcase_create(name);
     tcase_add_checked_fixture(tc, world_set_up, world_tear_down);
     tcase_set_timeout(tc, 3 * WORLD_DEADLINE_MS / 1000.0);
+    if (strcmp(name, "faults") == 0 || strcmp(name, "switching") == 0)
+        tcase_set_tags(tc, "long");
     suite_add_tcase(suite, tc);
     return tc;
 }
@@ -760,6 +768,7 @@ static void add_cases(Suite *suite, const struct engine_kind *kind)
     tcase_add_test(tc, a_follower_that_was_cut_off_catches_up);
     if (kind->backend != NULL) {
         add_external(tc, kind);
+        add_safety(add_case(suite, "safety"), kind);
         add_switching(add_case(suite, "switching"), kind);
     }
     tcase_add_loop_test(add_case(suite, "storms"), nothing_acknowledged_is_lost_in_a_storm, 0,

@@ -194,8 +194,7 @@ static uint64_t count_records(void)
 
 static void await_trouble(int err, const char *words)
 {
-    AWAIT(first->storage_err == err);
-    ck_assert_msg(strstr(first->storage_text, words) != NULL, "%s", first->storage_text);
+    AWAIT(first->storage_err == err && strstr(first->storage_text, words) != NULL);
 }
 
 static void add_user(const char *name, const char *prefix, const char *end)
@@ -233,10 +232,9 @@ START_TEST(a_login_is_needed_and_can_be_mended_by_a_reload)
     world_start(1);
     await_trouble(ERR_DENIED, "set quorum.user");
     log_in_as("ephor", "wrong");
-    await_trouble(ERR_DENIED, "");
-    AWAIT(strstr(first->storage_text, "authentication failed") != NULL);
+    await_trouble(ERR_DENIED, "authentication failed");
     log_in_as("other", "right");
-    AWAIT(strstr(first->storage_text, "permission denied") != NULL);
+    await_trouble(ERR_DENIED, "permission denied");
     log_in_as("ephor", "right");
     world_commit(1, 1);
     AWAIT(first->storage_err == ERR_OK);

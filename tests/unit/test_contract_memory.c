@@ -275,5 +275,6 @@ int main(void)
     static const struct engine_kind kind = {"memory",  &backend,      SESSION_MS, prepare,
                                             clean_up,  end_hold,      set_down,   set_full,
                                             lose_data, count_records, add_tests,  false};
+    setenv("CK_EXCLUDE_TAGS", "long", 0); /* make check-engines runs these, too */
     return engine_contract_run(&kind) != 0;
 }

@@ -231,6 +231,13 @@ START_TEST(more_records_than_a_transaction_takes_are_trimmed)
 }
 END_TEST
 
+/* The library loses a few blocks for each transaction that a connection takes with it. */
+const char *__lsan_default_suppressions(void);
+const char *__lsan_default_suppressions(void)
+{
+    return "leak:zoo_amulti";
+}
+
 static void add_tests(TCase *tc)
 {
     tcase_add_test(tc, the_nodes_of_a_user_are_closed_to_others);
