@@ -371,17 +371,20 @@ END_TEST
 
 START_TEST(an_entry_whose_answer_was_lost_is_written_once)
 {
-    struct answer answer;
+    struct answer answer, read = {.is_there = false};
     world_grow(2);
     struct controller *leader = world_leader(), *follower = world_other(leader);
     uint64_t entries = leader->entries;
-    leader->cut = CUT_IN;
+    leader->cut = CUT_APPENDED;
     world_propose(leader, 1, &answer);
     AWAIT(follower->entries > entries);
+    engine_read(leader->engine, world_on_answer, &read);
+    int64_t read_ms = now_mono_ms();
+    AWAIT(engine_fresh_since(leader->engine) > read_ms || !leader->is_leading);
+    /* The follower has seen the entry, so the read must, too. */
+    ck_assert(!read.is_there || read.err != ERR_OK || leader->entries > entries);
     leader->cut = CUT_NONE;
-    struct answer read = read_at_leader(leader);
-    ck_assert(read.err != ERR_OK || leader->entries > entries);
-    AWAIT(answer.is_there && world_agrees());
+    AWAIT(answer.is_there && read.is_there && world_agrees());
     ck_assert(answer.err == ERR_OK || !leader->is_leading || leader->term > 1);
     world_commit(1, 1);
     ck_assert_uint_eq(world_leader()->entries, entries + 2);
@@ -682,7 +685,7 @@ START_TEST(whoever_misses_a_switch_follows_later)
     struct controller *leader = begin_switch(is_back ? "raft" : world.setup.name);
     struct controller *away = is_leader ? leader : world_other(leader);
     leader->cuts_at_end = away;
-    leader->cut_at_end = is_leader ? CUT_IN : CUT_BOTH;
+    leader->cut_at_end = !is_leader ? CUT_BOTH : is_back ? CUT_APPENDED : CUT_IN;
     AWAIT(away->cut != CUT_NONE);
     for (uint32_t id = 1; id <= 3; id++)
         AWAIT(id == away->id || is_external(id) != is_back);

@@ -113,7 +113,7 @@ static void on_gate_answer(void *data, enum backend_request request,
 {
     struct gate *gate = data;
     struct controller *c = &world.controllers[gate->params.controller];
-    if ((c->cut & CUT_IN) != 0) {
+    if ((c->cut & CUT_IN) != 0 || (c->cut == CUT_APPENDED && request == BACKEND_APPEND)) {
         lose(gate, request);
     } else if (c->delays_confirmation && request == BACKEND_CONFIRM && answer->err == ERR_OK) {
         c->has_delayed = true;

@@ -9,7 +9,13 @@
 enum { WORLD_SIZE = 3, WORLD_TRAILING = 16, WORLD_READ_MS = 1500, WORLD_DEADLINE_MS = 60000 };
 
 /* Between a controller and all else: the other controllers and the engine. */
-enum cut { CUT_NONE = 0, CUT_OUT = 1, CUT_IN = 2, CUT_BOTH = 3 };
+enum cut {
+    CUT_NONE = 0,
+    CUT_OUT = 1,
+    CUT_IN = 2,
+    CUT_BOTH = 3,
+    CUT_APPENDED = 4 /* these answers only */
+};
 
 struct controller {
     uint32_t id;
