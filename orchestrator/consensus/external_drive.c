@@ -121,6 +121,11 @@ static bool may_lead(const struct external *x)
             x->log.members->n_members == 1);
 }
 
+static bool yields(const struct external *x)
+{
+    return x->heir != 0 && x->heir != x->params.controller && now_mono_ms() < x->heir_until_ms;
+}
+
 /* ---------------------------------------------------------------- messages */
 
 static void drop_message(struct external *x)
@@ -281,7 +286,9 @@ static void on_read(struct external *x, const struct backend_answer *answer, boo
     x->troubles[TROUBLE_READING].err = ERR_OK;
     if (!is_current)
         return;
-    if (x->stage == EXTERNAL_CATCHING_UP && may_lead(x))
+    if (x->stage == EXTERNAL_CATCHING_UP && yields(x)) /* it saw the lock free before it read why */
+        external_step_down(x);
+    else if (x->stage == EXTERNAL_CATCHING_UP && may_lead(x))
         open_term(x);
     if (x->stage != EXTERNAL_FOLLOWING)
         return;
@@ -429,12 +436,10 @@ static bool wants_read(const struct external *x)
 
 static bool wants_lock(const struct external *x)
 {
-    bool yields =
-        x->heir != 0 && x->heir != x->params.controller && now_mono_ms() < x->heir_until_ms;
     for (int request = BACKEND_ACQUIRE; request < BACKEND_REQUESTS; request++)
         if (x->requests[request].is_pending)
             return false;
-    return x->may_acquire && may_lead(x) && !yields && is_due(x, BACKEND_ACQUIRE);
+    return x->may_acquire && may_lead(x) && !yields(x) && is_due(x, BACKEND_ACQUIRE);
 }
 
 static void follow(struct external *x)
