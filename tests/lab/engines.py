@@ -310,6 +310,39 @@ def a_full_quota_costs_no_address(lab: Any, cluster: Any, engine: Any) -> None:
     never_left(lab)
 
 
+@with_each([Etcd])
+def certificates_and_a_password_come_from_files(lab: Any, cluster: Any, engine: Any) -> None:
+    def write_secret(password: str) -> None:
+        with open(os.open(secret, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w", encoding="ascii") as f:
+            f.write(password + "\n")
+
+    cert, key, secret, url = lab.path("cert.pem"), lab.path("key.pem"), lab.path("secret"), f"https://{SERVER}:2379"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-subj", "/O=lab", "-addext", f"subjectAltName=IP:{SERVER}", "-keyout", key, "-out", cert],
+                   check=True, capture_output=True)
+    engine.ask("auth/user/add", name="root", password="Right-1234")
+    engine.ask("auth/role/add", name="root")
+    engine.ask("auth/user/grant", user="root", role="root")
+    engine.ask("auth/enable")
+    wait_for("it asks for a user", lambda: "set quorum.user" in trouble_of(cluster["c1"]))
+    cluster.close(cleanly=True)
+    engine.kill()
+    command = [word.replace("http://", "https://") for word in engine.command()]
+    engine.command = lambda: [*command, "--client-cert-auth", "--trusted-ca-file", cert, "--cert-file", cert,
+                              "--key-file", key]
+    engine.start()
+    write_secret("Wrong-1234")
+    lab.edit_all((engine.settings, f'endpoints = [ "{url}" ]; tls_ca = "{cert}"; tls_cert = "{cert}"; '
+                  f'tls_key = "{key}"; user = "root"; secret_file = "{secret}";'))
+    controller = cluster["c1"]
+    controller.start()
+    wait_for("the password is refused", lambda: "authentication failed" in trouble_of(controller), 60)
+    write_secret("Right-1234")
+    controller.process.send_signal(signal.SIGHUP)
+    wait_for("the reload mends it", lambda: controller.leads() and lab.has_address(1), 30)
+    claim("-1234" not in controller.log(), "a password is in the log")
+
+
 @with_each(EXTERNAL)
 def a_lost_engine_is_left_by_recover(lab: Any, cluster: Any, engine: Engine) -> None:
     fails_over(lab, cluster)
