@@ -167,11 +167,23 @@ START_TEST(the_nodes_of_a_user_are_closed_to_others)
 }
 END_TEST
 
+/* Until then, the failure of another one would leave no majority. */
+static void await_server(uint32_t i)
+{
+    zookeeper_session_drop(admin);
+    admin = NULL;
+    admin_settings.endpoints[0] = servers[i].endpoint;
+    admin_settings.endpoint_count = 1;
+    handle();
+}
+
 START_TEST(any_one_server_may_hang_or_die)
 {
     start_ensemble(3);
     world_grow(2);
     for (uint32_t i = 0; i < 3; i++) {
+        for (uint32_t other = 0; other < 3; other++)
+            await_server(other);
         kill(servers[i].pid, _i == 0 ? SIGSTOP : SIGKILL);
         world_commit(3, 1);
         AWAIT(world_agrees());
