@@ -205,8 +205,10 @@ START_TEST(the_journal_is_kept_and_has_each_row_once)
         world_start(1);
         world_commit(1, 1);
         for (uint32_t line = 0; line < 3; line++)
-            engine_journal(first->engine,
-                           &(struct journal_row){2, line, 1, 1, 2, "e", "o", texts[line]});
+            engine_journal(
+                first->engine,
+                &(struct journal_row){
+                    .index = 2, .line = line, .event = "e", .object = "o", .text = texts[line]});
         ck_assert_int_eq(engine_journal_read(first->engine, 2, on_row, found), ERR_OK);
         world_stop(1);
     }
