@@ -1,0 +1,30 @@
+/* The copies of the core that local.mk makes have all mistakes, each behind a switch. */
+#ifndef TESTS_PAXOS_PLANTED_H
+#define TESTS_PAXOS_PLANTED_H
+
+enum mistake {
+    NO_MISTAKE,
+    IGNORES_HIGHER_BALLOT,
+    MINORITY_COMMITS,
+    MINORITY_PROMISES,
+    ADOPTS_OLDER_IMAGE,
+    ADOPTS_PART,
+    CAMPAIGNS_BLIND,
+    LONGEST_IMAGE_WINS,
+    BALLOT_CHOOSES_COPY,
+    ONE_COPY_COUNTS,
+    OVERWRITES_AREA,
+    REUSES_AREA_EARLY,
+    PUBLISHES_EARLY,
+    RETRIES_IN_OTHER_COPY,
+    TRUSTS_STALE_READ,
+    TRUSTS_FIRST_READ,
+    IGNORES_ROLLBACK,
+    CONFIRMS_ON_ARRIVAL,
+    NEVER_SCRUBS,
+    TRUSTS_DEAD_LEADER,
+};
+
+extern enum mistake planted;
+
+#endif
