@@ -70,6 +70,8 @@ struct backend_answer {
     bool wants_trim; /* BACKEND_APPEND: room gets short; a snapshot is written soon, and trimmed to
                       */
 
+    const char *warning; /* it works, but one more failure would stop it; NULL or "": none */
+
     /* BACKEND_CONFIRM: other controllers that reach the engine, if it can tell */
     const uint32_t *alive;
     size_t alive_count;

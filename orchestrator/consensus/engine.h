@@ -136,6 +136,7 @@ struct engine_status {
     uint64_t lost_index;   /* the last entry before damage, while it is not all back; 0: none */
     const char *external;  /* the name of the engine; NULL: our own Raft */
     uint64_t external_log; /* the id of its log */
+    const char *warning;   /* of an external engine that still works; NULL or "": none */
     const char *unused;    /* the engine of `setup` while the cluster runs Raft; else NULL */
 };
 void engine_status(const struct engine *engine, struct engine_status *status);

@@ -412,6 +412,7 @@ static void external_status(const void *self, struct engine_status *status)
                                      .role = role,
                                      .is_working = leads(x),
                                      .external = x->ops->name,
+                                     .warning = x->warning,
                                      .external_log = x->log.records.log};
 }
 

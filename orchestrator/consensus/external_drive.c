@@ -391,6 +391,7 @@ void external_on_answer(void *data, enum backend_request request,
     struct external *x = data;
     bool is_current = x->requests[request].hold == x->hold;
     x->requests[request].is_pending = false;
+    text_copy(x->warning, sizeof(x->warning), answer->warning != NULL ? answer->warning : "");
     if (answer->err == ERR_OK)
         on_success(x, request, answer, is_current);
     else

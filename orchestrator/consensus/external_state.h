@@ -75,6 +75,7 @@ struct external {
     struct external_request requests[BACKEND_REQUESTS];
     struct external_trouble troubles[TROUBLES];
     int told_err;
+    char warning[ERR_TEXT_SIZE]; /* of the newest answer */
     int64_t told_ms;
     uint64_t told_hash; /* of the text */
 

@@ -89,6 +89,8 @@ void cluster_feed(const struct quorum *q, Ephor__FeedState *feed)
     feed->lost_index = status.lost_index;
     if (status.external != NULL)
         feed->engine = (char *)(uintptr_t)status.external;
+    if (status.warning != NULL)
+        feed->engine_warning = (char *)(uintptr_t)status.warning;
     if (status.unused != NULL)
         feed->unused_engine = (char *)(uintptr_t)status.unused;
     feed->members = (Ephor__Membership *)(uintptr_t)members;

@@ -30,6 +30,9 @@ struct problem view_storage_problem(const struct view *view)
             text_copy(problem.object, sizeof(problem.object), "storage");
         text_format_words(problem.text, sizeof(problem.text), "%s; Ephor makes no decisions",
                           feed->storage_text);
+    } else if (feed->state != NULL && feed->state->engine_warning[0] != '\0') {
+        problem.state = STATE_WARNING;
+        text_copy_words(problem.text, sizeof(problem.text), feed->state->engine_warning);
     } else if (feed->state != NULL && feed->state->unused_engine[0] != '\0') {
         problem.state = STATE_WARNING;
         text_format(problem.text, sizeof(problem.text),
