@@ -444,6 +444,8 @@ START_TEST(an_old_backup_catches_up_from_the_engine)
     move_state_away(first);
     mkdir(first->dir, 0700);
     ck_assert_int_eq(store_restore(first->dir, backup, &e), ERR_OK);
+    if (world.after_restore != NULL)
+        world.after_restore(1);
     world_start(1);
     world_commit(1, 1);
     ck_assert_uint_eq(first->entries, entries + 1);

@@ -49,6 +49,7 @@ struct answer {
 struct world {
     const struct engine_kind *kind;
     Ephor__EngineSetup setup;
+    void (*after_restore)(uint32_t id); /* what an operator then has to do; `prepare` may set it */
     struct loop *loop;
     char dir[64];
     struct controller controllers[WORLD_SIZE + 1]; /* by id */
