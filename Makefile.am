@@ -38,6 +38,7 @@ man_MANS =
 include orchestrator/base/local.mk
 include orchestrator/core/local.mk
 include orchestrator/raft/local.mk
+include orchestrator/paxos/local.mk
 include orchestrator/proto/local.mk
 include orchestrator/machine/local.mk
 include orchestrator/sys/local.mk
@@ -52,7 +53,9 @@ include orchestrator/actor/local.mk
 include orchestrator/status/local.mk
 include orchestrator/ctl/local.mk
 include orchestrator/local.mk
+include orchestrator/consensus/disk.mk
 include etc/local.mk
 include doc/local.mk
 include packaging/local.mk
 include tests/local.mk
+include tests/paxos/local.mk

@@ -235,6 +235,8 @@ int ask_notify(const struct ctl *ctl);
 int run_config(const struct ctl *ctl);
 int show_version(const struct ctl *ctl);
 int run_cluster(const struct ctl *ctl);
+int run_disk(const struct ctl *ctl);
+const char *disk_verb_at(size_t i);
 int run_check(const struct ctl *ctl);
 int run_setup(const struct ctl *ctl);
 int run_node(const struct ctl *ctl);

@@ -121,6 +121,8 @@ static const struct subcommand subcommands[] = {
          HAS(WITNESS) | HAS(OBSERVER) | HAS(CA_KEY) | HAS(DAYS) | HAS(NEW_CA) | HAS(DROP_OLD) |
          HAS(CONSISTENT) | HAS(OUTPUT) | HAS(WATCH),
      run_cluster},
+    {"disk", "disk VERB [ARGUMENT]...", "manage shared quorum disks: format, show, free, replace",
+     1, 5, HAS(YES), run_disk},
     {"token", "token new NAME [--role read|operate|admin] [--days N] [--out FILE]",
      "create a token for a program that uses the API over the network", 2, 2,
      HAS(ROLE) | HAS(DAYS) | HAS(OUT), run_token},
@@ -186,6 +188,7 @@ const char *verb_at(const char *subcommand, size_t i)
 {
     return strcmp(subcommand, "config") == 0    ? config_verb_at(i)
            : strcmp(subcommand, "cluster") == 0 ? cluster_verb_at(i)
+           : strcmp(subcommand, "disk") == 0    ? disk_verb_at(i)
                                                 : NULL;
 }
 
