@@ -47,6 +47,18 @@ static void check_zookeeper_endpoint(struct conf_issues *issues, const struct co
                    conf_text_quote(endpoint->text, quote));
 }
 
+static void check_disk(struct conf_issues *issues, const struct conf_scope *quorum,
+                       struct conf_value *path)
+{
+    struct conf_value *disks = own(quorum, "endpoints");
+    char quote[CONF_QUOTE_SIZE];
+    if (path->text[0] != '/')
+        conf_issue(issues, path, NULL, "'%s' is not an absolute path",
+                   conf_text_quote(path->text, quote));
+    else if (disks->count != 1 && disks->count != 3 && !disks->is_bad)
+        conf_issue(issues, disks, NULL, "names %u disks; a quorum has one or three", disks->count);
+}
+
 static const struct engine_rules *rules_of(const struct conf_scope *quorum)
 {
     static const struct engine_rules engines[] = {
@@ -55,6 +67,7 @@ static const struct engine_rules *rules_of(const struct conf_scope *quorum)
          "https://etcd1.example.org:2379", 2000, 500, check_etcd_endpoint},
         {"zookeeper", "endpoints prefix session user secret_file", "zk1.example.org:2181", 4000, 0,
          check_zookeeper_endpoint},
+        {"disk", "endpoints session", "/dev/disk/by-id/wwn-0x6001405a", 1000, 300, check_disk},
     };
     const struct conf_value *name = own(quorum, "engine");
     for (size_t i = 0; i < sizeof(engines) / sizeof(engines[0]); i++)

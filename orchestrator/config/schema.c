@@ -142,16 +142,17 @@ const struct conf_row conf_rows[] = {
                      "period without a heartbeat. The default depends on quorum.timing."),
     DURATION("quorum.heartbeat", 5 * MS, 20 * SECOND,
              .help = "Interval of the leader's heartbeats, at most a third of quorum.election."),
-    CHOICE("quorum.engine", "raft|etcd|zookeeper", .fallback = "\"raft\"",
+    CHOICE("quorum.engine", "raft|etcd|zookeeper|disk", .fallback = "\"raft\"",
            .help = "Who keeps the log and chooses the leader: the controllers themselves, or an "
                    "external engine, which the following settings describe."),
     ARRAY("quorum.endpoints", TEXT, CONF_ENDPOINTS_MAX,
-          .help = "Servers of the engine. etcd: URLs, http or https. zookeeper: host:port."),
+          .help = "Servers of the engine. etcd: URLs, http or https. zookeeper: host:port. "
+                  "disk: one or three paths."),
     TEXT("quorum.prefix", TEXT, 127, .flags = CONF_NO_EMPTY,
          .help = "Path below which the engine keeps the keys of this cluster; /ephor if not set."),
     DURATION("quorum.session", SECOND, MINUTE,
              .help = "Time after which the engine gives up a silent leader, in whole seconds. The "
-                     "default is 2s with etcd, 4s with zookeeper."),
+                     "default is 2s with etcd, 4s with zookeeper, 1s with disk."),
     TEXT("quorum.user", TEXT, 127, .flags = CONF_NO_EMPTY, .help = "User at the engine."),
     TEXT("quorum.secret_file", PATH, 255, .flags = CONF_NO_EMPTY,
          .help = "File whose first line is the password of that user, mode 0600."),
