@@ -24,7 +24,7 @@ layering() { # DIR
         function process_of(path) { split(path, folder, "/"); return folder[2] }
         function floor_of(path) {
             if (path ~ "^orchestrator/base/") return 0
-            if (path ~ "^orchestrator/(core|raft)/") return 1
+            if (path ~ "^orchestrator/(core|raft|paxos)/") return 1
             if (path ~ "^orchestrator/(proto|machine|sys)/") return 2
             if (path ~ "^(checks|actions|orchestrator/consensus|orchestrator/config)/") return 3
             if (path ~ "^orchestrator/(supervisor|checker|quorum|actor|status)/") return 4
@@ -162,6 +162,7 @@ done
 tell_all < <(own_rules "$src")
 tell_all < <(purity "$build"/orchestrator/core/*.o)
 tell_all < <(purity "$build"/orchestrator/raft/*.o)
+tell_all < <(purity "$build"/orchestrator/paxos/*.o)
 for folder in actor base core machine proto quorum; do
     mapfile -t objects < <(find "$build/orchestrator/$folder" -name '*.o' ! -name 'libexplorer*' ! -name '*planted*' ! -name 'test_*' ! -name 'libwhole*')
     tell_all < <(cycles "${objects[@]}")
