@@ -22,15 +22,16 @@ import needs  # noqa: E402
 
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 USAGE = 2
-SETTINGS = {"name", "nodes", "checks", "vips", "services", "receivers", "notify", "templates", "fences", "http"}
+SETTINGS = {"name", "nodes", "checks", "vips", "services", "receivers", "notify", "templates", "fences", "http",
+            "quorum", "defaults"}
 STUBS = {
     "node": ("nodes", 'address = "192.0.2.{}";'),
     "check": ("checks", 'type = "tcp"; port = 80; # {}'),
     "VIP": ("vips", 'address = "198.51.100.{}"; interface = "eth0";'),
 }
 # They would change this machine, never end, or have a word to be replaced.
-NOT_RUN = re.compile(r"ephorctl (cluster (init|join|add|renew|trust|backup|restore|recover)|setup|node add|top|import|"
-                     r"replay --config FILE)")
+NOT_RUN = re.compile(r"ephorctl (cluster (init|join|add|renew|trust|backup|restore|recover)|disk|setup|node add|top|"
+                     r"import|replay --config FILE)")
 
 
 @dataclasses.dataclass
