@@ -45,7 +45,8 @@ AM_CONDITIONAL([HAVE_PQ], [test "$have_pq" = yes])
 AM_CONDITIONAL([HAVE_MARIADB], [test "$have_mariadb" = yes])
 
 dnl For ephor-quorum-zookeeper alone. The library has no pkg-config file.
-AC_CHECK_LIB([zookeeper_mt], [zookeeper_init2], [have_zookeeper=yes], [have_zookeeper=no])
+AC_CHECK_LIB([zookeeper_mt], [zookeeper_init2], [have_zookeeper=yes],
+  [have_zookeeper="no; install libzookeeper-mt-dev"])
 AM_CONDITIONAL([HAVE_ZOOKEEPER], [test "$have_zookeeper" = yes])
 
 dnl Warnings, probed one by one so that another compiler still builds. Constants are enums here, also those that
@@ -102,3 +103,4 @@ AC_CONFIG_FILES([Makefile])
 AC_OUTPUT
 AC_MSG_NOTICE([checks that log in to PostgreSQL: $have_pq])
 AC_MSG_NOTICE([checks that log in to MySQL and MariaDB: $have_mariadb])
+AC_MSG_NOTICE([ZooKeeper as the quorum: $have_zookeeper])
