@@ -156,10 +156,12 @@ static void setup_process(struct process *process, const Ephor__Setup *setup)
     if (process->ops->on_start(process->data, process, setup, &e) != ERR_OK) {
         log_error("start", "%s", e.text);
         process->status = 1;
-        loop_stop(process->loop);
+        process->is_started = false;
+        stop_process(process);
     }
 }
 
+/* A process whose start has failed still reads the messages that came with the setup. */
 static void on_control_message(void *data, const Ephor__Message *m, int fd)
 {
     struct process *process = data;
@@ -167,9 +169,9 @@ static void on_control_message(void *data, const Ephor__Message *m, int fd)
         setup_process(process, m->setup);
     else if (m->body_case == EPHOR__MESSAGE__BODY_STOP)
         stop_process(process);
-    else if (m->body_case == EPHOR__MESSAGE__BODY_PEER_LINK && fd >= 0)
+    else if (process->is_started && m->body_case == EPHOR__MESSAGE__BODY_PEER_LINK && fd >= 0)
         process->ops->on_peer(process->data, m->peer_link->role, m->peer_link->instance, fd);
-    else if (process->ops->on_message != NULL)
+    else if (process->is_started && process->ops->on_message != NULL)
         process->ops->on_message(process->data, m, fd);
     else if (fd >= 0)
         close(fd);

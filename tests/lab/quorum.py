@@ -547,6 +547,18 @@ def a_full_disk_makes_a_controller_step_aside(lab):
         subprocess.run(["umount", state], check=True)
 
 
+@scenario(seconds=5)
+def a_log_of_a_newer_version_is_refused_without_a_crash(lab):
+    lab.stop()
+    with sqlite3.connect(lab.path("state/log.db")) as log:
+        log.execute("UPDATE meta SET value = 99 WHERE name = 'format'")
+    log.close()
+    lab.start()
+    wait_for("four attempts", lambda: lab.log().count("starting it again") >= 4, 20)
+    lab.in_log("has format 99, written by a newer version")
+    claim("ended by signal" not in lab.log(), lab.log())
+
+
 @scenario(controllers=3, seconds=30)
 def damage_is_repaired_from_the_others(lab):
     """Rows of a follower's log are not what was written. It starts, says so, does not lead, and
