@@ -18,6 +18,7 @@ from typing import Any
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import run  # noqa: E402
+from bad_input import fill  # noqa: E402
 from lab import Lab, Skipped, claim, need, stays, wait_for  # noqa: E402
 from leading import everything_of, send  # noqa: E402
 from many_eyes import cut_off, join  # noqa: E402
@@ -99,6 +100,15 @@ class ZooKeeper(Engine):
     def end_hold(self) -> None:
         self.lab.lab("in", "cli", *self.java, "org.apache.zookeeper.ZooKeeperMain", "-server", f"{SERVER}:2181",
                      "delete", "/ephor/lock")
+
+
+class SmallZooKeeper(ZooKeeper):
+    """With a disk of its own, which a scenario can fill."""
+
+    def __init__(self, lab: Lab) -> None:
+        super().__init__(lab)
+        os.mkdir(lab.path("engine"))
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "tmpfs", lab.path("engine")], check=True)
 
 
 ENGINES: list[type[Engine]] = [Engine, Etcd, ZooKeeper]
@@ -291,6 +301,21 @@ def an_unreachable_engine_is_named_and_leases_end(lab: Any, cluster: Any, engine
     engine.start()
     cluster.leader(60)
     wait_for("the address is back", lambda: lab.has_address(1) and not any(map(trouble_of, cluster.all)), 30)
+
+
+@with_each([SmallZooKeeper])
+def a_full_disk_of_the_server_is_survived(lab: Any, cluster: Any, engine: Engine) -> None:
+    try:
+        fill(lab.path("engine", "filler"))
+        wait_for("it says why", lambda: all("is unreachable" in trouble_of(c) for c in cluster.all), 60)
+        wait_for("the lease has ended", lambda: not lab.has_address(1), 30)
+        os.unlink(lab.path("engine", "filler"))
+        engine.kill()  # ZooKeeper stops serving for good when it cannot write
+        engine.start()
+        wait_for("the address is back", lambda: lab.has_address(1) and not any(map(trouble_of, cluster.all)), 60)
+        fails_over(lab, cluster)
+    finally:
+        subprocess.run(["umount", "--lazy", lab.path("engine")], check=True)
 
 
 @with_each([Etcd])
