@@ -103,8 +103,10 @@ static void on_proposed(struct actor *actor, const Ephor__Proposed *proposed)
 static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
 {
     struct actor *actor = data;
-    if (fd >= 0 && m->body_case != EPHOR__MESSAGE__BODY_ADOPTED)
-        close(fd); /* nobody sends one with these */
+    if (fd >= 0 && (actor->is_stopping || m->body_case != EPHOR__MESSAGE__BODY_ADOPTED))
+        close(fd);
+    if (actor->is_stopping) /* it must not lead again, or take orders */
+        return;
     if (m->body_case == EPHOR__MESSAGE__BODY_LEAD) {
         Ephor__LeadHeard heard = EPHOR__LEAD_HEARD__INIT;
         Ephor__Message answer = EPHOR__MESSAGE__INIT;
@@ -309,6 +311,7 @@ static void on_stopped(void *data)
 static void on_stop(void *data)
 {
     struct actor *actor = data;
+    actor->is_stopping = true;
     actor->is_leading = false; /* no line is sent any more; addresses end by themselves */
     pending_orders_close(actor);
     remote_checks_close(actor);

@@ -54,6 +54,7 @@ struct actor {
     char name[NAME_SIZE];
     int64_t session; /* the number of the lease channel opened last */
     bool is_leading;
+    bool is_stopping;
     uint64_t cluster; /* nodes obey only one; 0: not known yet */
     uint64_t term;
     uint64_t orders_term; /* whose orders these are */
