@@ -177,6 +177,7 @@ def a_killed_leader_costs_no_address(lab: Any, cluster: Any, engine: Engine) -> 
 def a_paused_leader_gives_nothing_back(lab: Any, cluster: Any, engine: Engine) -> None:
     """It wakes after 1, 2 and 5 leases and finds the address moved."""
     for leases, old, new in ((1, 1, 2), (2, 2, 1), (5, 1, 2)):
+        wait_for("all is well", lambda: cluster.leader().ctl("status", "--exit-code", check=False).returncode == 0, 60)
         leader = cluster.leader()
         pids = everything_of(leader)
         send(signal.SIGSTOP, pids)
@@ -189,7 +190,6 @@ def a_paused_leader_gives_nothing_back(lab: Any, cluster: Any, engine: Engine) -
         stays("the old node stays without", lambda n=old: not lab.has_address(n), 2)
         lab.mend(old)
         cluster.agree()
-        wait_for("all is well", lambda: cluster.leader().ctl("status", "--exit-code", check=False).returncode == 0, 60)
 
 
 @with_each(ENGINES)
@@ -228,6 +228,8 @@ def steps_of_the_wall_clock_change_nothing(lab: Any, cluster: Any, engine: Engin
     libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
     if not libraries:
         raise Skipped("libfaketime is missing: apt-get install libfaketime")
+    # libfaketime names a semaphore after its pid, which other labs have, too.
+    subprocess.run(["mount", "-t", "tmpfs", "shm", "/dev/shm"], check=True)
     step = lab.path("step")
     with open(step, "w", encoding="ascii") as f:
         f.write("+0")
