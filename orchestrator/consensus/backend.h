@@ -111,8 +111,8 @@ struct backend_ops {
      * that of an earlier answer unless the engine has lost data. */
     void (*read)(void *backend, uint64_t from);
 
-    /* Take the lock if nobody's hold is alive, or if the hold is this backend's own.
-     * ERR_AGAIN: somebody else has it or was faster. */
+    /* Take the lock if no hold is alive, or if the hold is this backend's own.
+     * ERR_AGAIN: another controller has it or was faster. */
     void (*acquire)(void *backend);
 
     /* Prove that the hold lasts (CONFIRMED), and keep it alive. A hold that is not confirmed for

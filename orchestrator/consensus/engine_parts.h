@@ -16,7 +16,7 @@ enum switch_stage {
     SWITCH_POLLING,
     SWITCH_FROZEN,   /* this leader has proposed the seal */
     SWITCH_SEALED,   /* nothing more of this engine counts */
-    SWITCH_RESUMING, /* the next engine runs; whoever asked waits for its leader */
+    SWITCH_RESUMING, /* the next engine runs; the request waits for its leader */
 };
 
 /* Where the log goes on, and from where. */

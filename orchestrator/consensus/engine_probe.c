@@ -36,8 +36,8 @@ static void on_answer(void *data, enum backend_request request, const struct bac
     probe->is_asking = false;
     probe->next = answer->err == ERR_OK && request != BACKEND_READ ? BACKEND_CONFIRM : BACKEND_READ;
     if (answer->err == ERR_AGAIN)
-        probe->err =
-            err_set(&probe->text, ERR_AGAIN, "somebody else has the lock in %s", probe->ops->name);
+        probe->err = err_set(&probe->text, ERR_AGAIN, "another controller has the lock in %s",
+                             probe->ops->name);
     else if (answer->err != ERR_OK)
         probe->err = err_set(&probe->text, is_final ? answer->err : ERR_AGAIN, "%s: %s",
                              probe->ops->name, answer->text);

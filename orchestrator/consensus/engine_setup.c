@@ -71,7 +71,7 @@ static int open_or_repair(const struct engine_params *params, struct store **sto
     return store_open(params->state_dir, params->controller, params->joins, store, e);
 }
 
-/* With another engine this controller would begin a second history beside that of its cluster. */
+/* With another engine this controller would begin a second history, apart from its cluster's. */
 int engine_open_store(const struct engine_params *params, const char *engine, struct store **store,
                       struct errbuf *e)
 {

@@ -337,7 +337,7 @@ int engine_switch(struct engine *engine, const char *name, engine_switch_cb *cb,
 
 /* ---------------------------------------------------------------- controllers that missed it */
 
-/* Whoever leaves Raft answers it no more, so a controller that was away never learns there that
+/* Controllers that left Raft do not answer it, so one that was away never learns there that
  * the seal is committed. It keeps what it knows to be agreed and reads the rest from the engine.
  * One that has yet to switch back to Raft has handed on less than this one has. */
 static void on_notice(struct engine *engine, const struct switch_mail *mail)

@@ -31,7 +31,7 @@ bool etcd_client_is_busy(const struct etcd_client *client, int slot);
 /* As if a call had failed. */
 void etcd_client_refuse(struct etcd_client *client, int slot, int err, etcd_reply_cb *cb);
 
-/* Drop all calls and make this one, blocking; nobody hears how it ends. Only free may follow. */
+/* Drop all calls and make this one, blocking; its result is dropped. Only free may follow. */
 void etcd_client_call_last(struct etcd_client *client, const struct etcd_call *call);
 
 #endif

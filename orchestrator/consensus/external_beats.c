@@ -81,7 +81,7 @@ static void report_nonsense(struct external *x, uint32_t from, const char *what)
                 from, what);
 }
 
-/* Whoever joins learns here which log is its cluster's: the engine may hold any. */
+/* A joining controller learns here which log is its cluster's: the engine may hold any. */
 void external_receive(void *self, uint32_t from, const void *message, size_t size)
 {
     struct external *x = self;

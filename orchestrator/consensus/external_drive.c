@@ -5,7 +5,7 @@
  *
  * A term is one above the last in the log, and is used only once its first entry is there: so terms
  * grow, and no two leaders share one. A leader is fresh since it *sent* the newest request that
- * proved its hold. Whoever leads later acquired the lock after that moment (CONFIRMED), and waits
+ * proved its hold. A later leader acquired the lock after that moment (CONFIRMED), and waits
  * out this leader's leases from then on; how early the engine ended the hold does not matter. */
 #include "orchestrator/consensus/external_state.h"
 
@@ -27,7 +27,7 @@ enum {
 };
 
 struct packing {
-    struct external *external; /* NULL: nobody waits for it any more */
+    struct external *external; /* NULL: the caller is gone */
     void *bytes;
     size_t size;
 };

@@ -1,7 +1,7 @@
 /* The engine on top of a backend (backend.h); its files share this state:
  *   external.c         the interface, open and close
  *   external_drive.c   requests to the backend: following, leading, writing
- *   external_tell.c    what the user is told
+ *   external_tell.c    callbacks to the user
  *   external_beats.c   messages between the controllers, which only save time */
 #ifndef CONSENSUS_EXTERNAL_STATE_H
 #define CONSENSUS_EXTERNAL_STATE_H

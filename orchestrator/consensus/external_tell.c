@@ -1,4 +1,4 @@
-/* What the user of an external engine is told. All of it on the loop, and never from inside a call
+/* Callbacks to the user of an external engine. All of it on the loop, and never from inside a call
  * of the interface. */
 #include "orchestrator/consensus/external_state.h"
 
@@ -81,7 +81,7 @@ static void answer(struct proposal *proposal)
     proposal_free(proposal);
 }
 
-/* Whoever is refused and asks again at once is answered in a later turn. */
+/* A caller that is refused and retries at once is answered in a later turn. */
 static void answer_proposals(struct external *x)
 {
     struct proposal_queue refused = {0};
@@ -139,7 +139,7 @@ bool external_tell(struct external *x)
 {
     const struct engine_callbacks *callbacks = x->params.callbacks;
     x->is_calling_back = true;
-    if (x->is_leading) /* an end is told before anything else */
+    if (x->is_leading) /* an end is reported before anything else */
         tell_leadership(x);
     if (!x->is_closing)
         tell_trouble(x);

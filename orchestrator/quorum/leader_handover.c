@@ -36,7 +36,7 @@ static uint32_t find_responsive_leader(const struct quorum *q)
     return 0;
 }
 
-/* Shared disks keep confirming a leader that has lost the network. It hears no other voter, and
+/* Shared disks keep confirming a leader that has lost the network. It reaches no other voter, and
  * has lost its canaries or all nodes. */
 static bool is_cut_off(const struct quorum *q)
 {

@@ -25,7 +25,7 @@ struct client {
 
 struct request {
     struct request *next;
-    struct client *client; /* NULL: nobody waits for it any more */
+    struct client *client; /* NULL: the caller is gone */
     struct timer *timer;
     enum backend_request kind;
     uint64_t hold, number;
