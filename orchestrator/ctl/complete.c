@@ -200,15 +200,13 @@ static const char *const global_synopsis =
 
 static void suggest_options(const struct line *line)
 {
-    uint64_t takes = FOR_ALL | (line->subcommand == NULL ? 0 : line->subcommand->takes);
     bool has_verb = line->subcommand != NULL && line->synopsis != line->subcommand->synopsis;
-    for (int i = 0; i < OPTION_COUNT; i++) {
-        uint64_t option = 1ULL << i;
+    for (enum option_id id = 0; id < OPTION_COUNT; id++) {
         char name[WORD_SIZE];
-        text_format(name, sizeof(name), "--%s", options_first(option));
-        bool is_general = (option & FOR_ALL) != 0;
-        if ((takes & option) != 0 &&
-            (is_general || !has_verb || strstr(line->synopsis, name) != NULL))
+        text_format(name, sizeof(name), "--%s", options_name(id));
+        bool is_taken = line->subcommand != NULL && line->subcommand->takes[id];
+        if (options_is_general(id) ||
+            (is_taken && (!has_verb || strstr(line->synopsis, name) != NULL)))
             suggest(line, name, "");
     }
 }
@@ -320,14 +318,14 @@ static void suggest_next(struct line *line, int operand_count, char **operands)
 
 static int complete_line(struct line *line, int count, char **words)
 {
-    uint64_t given = 0;
+    bool given[OPTION_COUNT] = {false};
     bool is_split =
         count > 1 && (strcmp(words[count - 1], "=") == 0 || strcmp(words[count - 2], "=") == 0);
     if (freopen("/dev/null", "w", stderr) == NULL || !take_words(line, count, words))
         return CTL_FAILED;
     take_typed(line, is_split);
-    if (!options_read(line->ctl, line->count, line->words, &given) ||
-        !use_server(line->ctl, (given & HAS(SOCKET)) != 0))
+    if (!options_read(line->ctl, line->count, line->words, given) ||
+        !use_server(line->ctl, given[OPTION_SOCKET]))
         return CTL_FAILED;
     suggest_next(line, line->count - optind, line->words + optind);
     return CTL_OK;

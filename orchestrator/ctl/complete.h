@@ -12,7 +12,7 @@ int complete(struct ctl *ctl, int count, char **words);
 struct subcommand {
     const char *name, *synopsis, *help;
     int operands_min, operands_max;
-    uint64_t takes; /* beside those for all */
+    const bool *takes; /* by enum option_id, in addition to the general options */
     int (*run)(const struct ctl *ctl);
 };
 

@@ -13,13 +13,13 @@
 enum { JOURNAL_LINES = 30, SERVICES_MAX = 64, OPERANDS_MAX = 1000, PICTURE_SIZE = 1 << 16 };
 
 /* What everything takes that lists one kind of thing. */
-#define LISTS (HAS(OUTPUT) | HAS(WATCH) | HAS(CONSISTENT) | HAS(STATES) | HAS(PROBLEMS))
+#define LISTS TAKES(HAS(OUTPUT), HAS(WATCH), HAS(CONSISTENT), HAS(STATES), HAS(PROBLEMS))
 
 static const struct subcommand subcommands[] = {
     {"status", "status [--watch[=SECONDS]] [--exit-code] [--consistent] | [--internals]",
      "show problems and an overview; or the resources that ephord uses", 0, 0,
-     HAS(WATCH) | HAS(EXIT_CODE) | HAS(CONSISTENT) | HAS(INTERNALS) | HAS(OUTPUT), show_status},
-    {"top", "top", "the same, live and with the newest events; ? lists the keys", 0, 0, 0,
+     TAKES(HAS(WATCH), HAS(EXIT_CODE), HAS(CONSISTENT), HAS(INTERNALS), HAS(OUTPUT)), show_status},
+    {"top", "top", "the same, live and with the newest events; ? lists the keys", 0, 0, TAKES_NONE,
      show_top},
     {"services", "services [SERVICE]... [--state STATES] [--problems]",
      "list services, worst first; with a name, show all details", 0, OPERANDS_MAX, LISTS,
@@ -33,106 +33,106 @@ static const struct subcommand subcommands[] = {
      LISTS, show_checks},
     {"why", "why SERVICE|NODE|VIP|CHECK|CONTROLLER [--at TIME] [--consistent]",
      "explain the state of an object, now or at an earlier time, and name the next step", 1, 1,
-     HAS(CONSISTENT) | HAS(AT) | HAS(STATE_DIR) | HAS(WATCH), show_why},
+     TAKES(HAS(CONSISTENT), HAS(AT), HAS(STATE_DIR), HAS(WATCH)), show_why},
     {"journal", "journal [-f] [-n LINES] [--object OBJECT] [--consistent]",
      "show past events; with -f also new ones", 0, 0,
-     HAS(FOLLOW) | HAS(LINES) | HAS(OBJECT) | HAS(CONSISTENT) | HAS(OUTPUT), show_journal},
+     TAKES(HAS(FOLLOW), HAS(LINES), HAS(OBJECT), HAS(CONSISTENT), HAS(OUTPUT)), show_journal},
     {"events", "events [-f] [-n LINES] [--object OBJECT] [--consistent]", "the same as journal", 0,
-     0, HAS(FOLLOW) | HAS(LINES) | HAS(OBJECT) | HAS(CONSISTENT) | HAS(OUTPUT), show_journal},
+     0, TAKES(HAS(FOLLOW), HAS(LINES), HAS(OBJECT), HAS(CONSISTENT), HAS(OUTPUT)), show_journal},
     {"history", "history [OBJECT] [--since TIME] [-n LINES]",
      "show past states of an object and the actions taken", 0, 1,
-     HAS(SINCE) | HAS(LINES) | HAS(WATCH), show_history},
+     TAKES(HAS(SINCE), HAS(LINES), HAS(WATCH)), show_history},
     {"availability", "availability [SERVICE] [--period 30d|2026-11] [--html | -o csv]",
      "show the uptime of services in a period", 0, 1,
-     HAS(PERIOD) | HAS(HTML) | HAS(OUTPUT) | HAS(WATCH), show_availability},
+     TAKES(HAS(PERIOD), HAS(HTML), HAS(OUTPUT), HAS(WATCH)), show_availability},
     {"simulate",
      "simulate [--fail SERVICE[@NODE]] [--down NODE] [--stuck NODE] [--drain NODE]\n"
      "           [--failover SERVICE[@NODE]] [--restart-helps]",
      "show what Ephor would do in these cases; separate several with commas", 0, 0,
-     HAS(FAIL) | HAS(DOWN) | HAS(STUCK) | HAS(DRAIN) | HAS(FAILOVER) | HAS(RESTARTS) |
-         HAS(CONSISTENT),
+     TAKES(HAS(FAIL), HAS(DOWN), HAS(STUCK), HAS(DRAIN), HAS(FAILOVER), HAS(RESTARTS),
+           HAS(CONSISTENT)),
      simulate},
     {"replay", "replay [--config FILE] [--log FILE] [--since TIME] [SERVICE]...",
      "show what another configuration would have done with the events in the log", 0, SERVICES_MAX,
-     HAS(CONFIG) | HAS(LOG) | HAS(SINCE) | HAS(STATE_DIR), replay_log},
+     TAKES(HAS(CONFIG), HAS(LOG), HAS(SINCE), HAS(STATE_DIR)), replay_log},
     {"report", "report [NUMBER]",
      "list the incidents in the journal, or write the timeline of one in Markdown", 0, 1,
-     HAS(CONSISTENT) | HAS(WATCH), report},
+     TAKES(HAS(CONSISTENT), HAS(WATCH)), report},
     {"switchover", "switchover SERVICE [--to NODE] [--yes] [--reason TEXT]",
      "move a service to another node and wait for the result", 1, 1,
-     HAS(TO) | HAS(YES) | HAS(REASON), ask_switchover},
+     TAKES(HAS(TO), HAS(YES), HAS(REASON)), ask_switchover},
     {"failover", "failover SERVICE [--to NODE] [--wait] [--yes] [--reason TEXT]",
-     "the same without waiting for the result", 1, 1, HAS(TO) | HAS(WAIT) | HAS(YES) | HAS(REASON),
-     ask_failover},
+     "the same without waiting for the result", 1, 1,
+     TAKES(HAS(TO), HAS(WAIT), HAS(YES), HAS(REASON)), ask_failover},
     {"failback", "failback SERVICE [--yes] [--reason TEXT]",
-     "move a service back to its best fit member", 1, 1, HAS(YES) | HAS(REASON), ask_failback},
+     "move a service back to its best fit member", 1, 1, TAKES(HAS(YES), HAS(REASON)),
+     ask_failback},
     {"drain", "drain NODE [--for TIME] [--yes] [--reason TEXT]",
      "start maintenance of a node and wait until no service is active on it", 1, 1,
-     HAS(FOR) | HAS(YES) | HAS(REASON), ask_drain},
+     TAKES(HAS(FOR), HAS(YES), HAS(REASON)), ask_drain},
     {"drill",
      "drill SERVICE [--to NODE] [--probe HOST:PORT|URL|none] [--stay] [--yes]\n"
      "        [--reason TEXT]",
      "move a service to another node and back, and measure the interruption for clients", 1, 1,
-     HAS(TO) | HAS(PROBE) | HAS(STAY) | HAS(YES) | HAS(REASON), ask_drill},
+     TAKES(HAS(TO), HAS(PROBE), HAS(STAY), HAS(YES), HAS(REASON)), ask_drill},
     {"pause", "pause [OBJECT] [--for TIME] [--yes] [--reason TEXT]",
      "stop automatic actions, in general or for one object (for 1h; --for forever)", 0, 1,
-     HAS(YES) | HAS(REASON) | HAS(FOR), ask_pause},
+     TAKES(HAS(YES), HAS(REASON), HAS(FOR)), ask_pause},
     {"resume", "resume [OBJECT] [--yes] [--reason TEXT]", "resume automatic actions", 0, 1,
-     HAS(YES) | HAS(REASON), ask_resume},
+     TAKES(HAS(YES), HAS(REASON)), ask_resume},
     {"maintenance", "maintenance NODE [--off] [--for TIME] [--yes] [--reason TEXT]",
      "move all services away from a node (for 4h by default), or end that", 1, 1,
-     HAS(REASON) | HAS(OFF) | HAS(FOR) | HAS(YES), ask_maintenance},
+     TAKES(HAS(REASON), HAS(OFF), HAS(FOR), HAS(YES)), ask_maintenance},
     {"ack", "ack OBJECT [--for TIME] [--reason TEXT] | --off",
      "acknowledge a problem: no further notifications until it is solved", 1, 1,
-     HAS(REASON) | HAS(OFF) | HAS(FOR), ask_ack},
+     TAKES(HAS(REASON), HAS(OFF), HAS(FOR)), ask_ack},
     {"downtime", "downtime OBJECT [--at TIME] --for TIME [--reason TEXT] | --off",
      "suppress notifications for an object, now or in a planned period", 1, 1,
-     HAS(REASON) | HAS(OFF) | HAS(FOR) | HAS(AT), ask_downtime},
-    {"notify", "notify test RECEIVER", "send a test notification to a receiver", 2, 2, 0,
+     TAKES(HAS(REASON), HAS(OFF), HAS(FOR), HAS(AT)), ask_downtime},
+    {"notify", "notify test RECEIVER", "send a test notification to a receiver", 2, 2, TAKES_NONE,
      ask_notify},
     {"fence", "fence NODE [--done] [--yes] [--reason TEXT]",
      "switch a node off by its fence devices, or confirm that it is off", 1, 1,
-     HAS(DONE) | HAS(YES) | HAS(REASON), ask_fence},
+     TAKES(HAS(DONE), HAS(YES), HAS(REASON)), ask_fence},
     {"check", "check run CHECK [NODE] [--debug] [--config FILE]",
      "run a check once on this machine; --debug shows the network traffic", 2, 3,
-     HAS(DEBUG) | HAS(CONFIG), run_check},
+     TAKES(HAS(DEBUG), HAS(CONFIG)), run_check},
     {"passive", "passive NODE CHECK ok|warning|critical|unknown [TEXT]",
-     "report the result of a passive check, such as a backup", 3, 4, 0, ask_passive},
+     "report the result of a passive check, such as a backup", 3, 4, TAKES_NONE, ask_passive},
     {"setup",
      "setup [--service NAME] [--node NAME=ADDRESS]... [--vip ADDRESS] [--interface NAME]\n"
      "        [--check PATH|PORT|URL] [--restart COMMAND] [--controller NAME=ADDRESS]...\n"
      "        [--fingerprint SHA256]... [--config FILE] [--dry-run] [--yes] | FILE",
      "set up this controller and a first service; or join a cluster with the bundle FILE", 0, 1,
-     HAS(SERVICE) | HAS(NODE) | HAS(VIP) | HAS(INTERFACE) | HAS(CHECK) | HAS(RESTART) |
-         HAS(CONTROLLER) | HAS(FINGERPRINT) | HAS(CONFIG) | HAS(STATE_DIR) | HAS(DRY_RUN) |
-         HAS(YES),
+     TAKES(HAS(SERVICE), HAS(NODE), HAS(VIP), HAS(INTERFACE), HAS(CHECK), HAS(RESTART),
+           HAS(CONTROLLER), HAS(FINGERPRINT), HAS(CONFIG), HAS(STATE_DIR), HAS(DRY_RUN), HAS(YES)),
      run_setup},
     {"node", "node add NODE [ADDRESS] [--fingerprint SHA256] [--config FILE] [--dry-run] [--yes]",
      "add a node or confirm its new host key, for all controllers, and test the login", 2, 3,
-     HAS(FINGERPRINT) | HAS(CONFIG) | HAS(DRY_RUN) | HAS(YES), run_node},
+     TAKES(HAS(FINGERPRINT), HAS(CONFIG), HAS(DRY_RUN), HAS(YES)), run_node},
     {"config", "config VERB [ARGUMENT]...",
      "manage the configuration: check, show, diff, apply, history, rollback, gate", 1, 3,
-     HAS(YES) | HAS(CONSISTENT) | HAS(PROGRAM) | HAS(OUTPUT), run_config},
+     TAKES(HAS(YES), HAS(CONSISTENT), HAS(PROGRAM), HAS(OUTPUT)), run_config},
     {"cluster", "cluster VERB [ARGUMENT]...",
      "manage the controllers: status, init, add, join, promote, remove, transfer, renew,\n"
      "          trust, engine, log, backup, restore, recover",
      1, 3,
-     HAS(YES) | HAS(REASON) | HAS(LINES) | HAS(DIR) | HAS(STATE_DIR) | HAS(OUT) | HAS(LEARNER) |
-         HAS(WITNESS) | HAS(OBSERVER) | HAS(CA_KEY) | HAS(DAYS) | HAS(NEW_CA) | HAS(DROP_OLD) |
-         HAS(CONSISTENT) | HAS(OUTPUT) | HAS(WATCH),
+     TAKES(HAS(YES), HAS(REASON), HAS(LINES), HAS(DIR), HAS(STATE_DIR), HAS(OUT), HAS(LEARNER),
+           HAS(WITNESS), HAS(OBSERVER), HAS(CA_KEY), HAS(DAYS), HAS(NEW_CA), HAS(DROP_OLD),
+           HAS(CONSISTENT), HAS(OUTPUT), HAS(WATCH)),
      run_cluster},
     {"disk", "disk VERB [ARGUMENT]...", "manage shared quorum disks: format, show, free, replace",
-     1, 5, HAS(YES), run_disk},
+     1, 5, TAKES(HAS(YES)), run_disk},
     {"token", "token new NAME [--role read|operate|admin] [--days N] [--out FILE]",
      "create a token for a program that uses the API over the network", 2, 2,
-     HAS(ROLE) | HAS(DAYS) | HAS(OUT), run_token},
+     TAKES(HAS(ROLE), HAS(DAYS), HAS(OUT)), run_token},
     {"import", "import nagios FILE|DIR... [--out FILE]",
-     "convert a Nagios configuration and report what was left out", 2, OPERANDS_MAX, HAS(OUT),
-     import_nagios},
+     "convert a Nagios configuration and report what was left out", 2, OPERANDS_MAX,
+     TAKES(HAS(OUT)), import_nagios},
     {"prometheus-sd", "prometheus-sd [PORT] [--out FILE]",
      "list targets for Prometheus: the controllers, or the members of services on a port", 0, 1,
-     HAS(OUT) | HAS(CONSISTENT), prometheus_sd},
-    {"version", "version", "print the version", 0, 0, 0, show_version},
+     TAKES(HAS(OUT), HAS(CONSISTENT)), prometheus_sd},
+    {"version", "version", "print the version", 0, 0, TAKES_NONE, show_version},
 };
 
 int show_version(const struct ctl *ctl)
@@ -244,21 +244,23 @@ static int run_and_watch(const struct ctl *ctl, const struct subcommand *subcomm
 
 /* Does each option given belong to it? */
 static bool takes_options(const struct subcommand *subcommand, const struct ctl *ctl,
-                          uint64_t given)
+                          const bool given[OPTION_COUNT])
 {
     char what[64];
     bool has_rows = ctl->format == FORMAT_CSV || ctl->format == FORMAT_TSV;
-    uint64_t stray = given & ~(subcommand->takes | FOR_ALL | (has_rows ? 0 : HAS(OUTPUT)));
-    if (stray == 0)
-        return true;
-    text_format(what, sizeof(what), "option '--%s' is not for ", options_first(stray));
-    if (stray == HAS(OUTPUT))
-        text_copy(what, sizeof(what), "it has no table: use -o json for ");
-    usage_error(what, subcommand->name);
-    return false;
+    for (enum option_id id = 0; id < OPTION_COUNT; id++) {
+        if (!given[id] || subcommand->takes[id] || options_is_general(id) ||
+            (id == OPTION_OUTPUT && !has_rows))
+            continue;
+        text_format(what, sizeof(what), "option '--%s' is not for ", options_name(id));
+        usage_error(id == OPTION_OUTPUT ? "it has no table: use -o json for " : what,
+                    subcommand->name);
+        return false;
+    }
+    return true;
 }
 
-static int run(struct ctl *ctl, int argc, char **argv, uint64_t given)
+static int run(struct ctl *ctl, int argc, char **argv, const bool given[OPTION_COUNT])
 {
     if (argc == 0)
         return usage_error("a command is missing; 'ephorctl status' shows problems", "");
@@ -283,20 +285,20 @@ int main(int argc, char **argv)
                       .kind = "voter",
                       .has_colour =
                           isatty(STDOUT_FILENO) && (no_colour == NULL || no_colour[0] == '\0')};
-    uint64_t given = 0;
+    bool given[OPTION_COUNT] = {false};
     signal(SIGPIPE, SIG_IGN);
     setlocale(LC_CTYPE, ""); /* widths of characters */
     if (argc > 1 && strcmp(argv[1], "complete") == 0) {
         int used = argc > 2 && strcmp(argv[2], "--") == 0 ? 3 : 2;
         return complete(&ctl, argc - used, argv + used);
     }
-    if (!options_read(&ctl, argc, argv, &given)) {
+    if (!options_read(&ctl, argc, argv, given)) {
         fputs("Try 'ephorctl --help'.\n", stderr);
         return CTL_USAGE;
     }
     if (ctl.wants_help || ctl.wants_version)
         return ctl.wants_help ? help(optind < argc ? argv[optind] : NULL) : show_version(&ctl);
-    if (!use_server(&ctl, (given & HAS(SOCKET)) != 0))
+    if (!use_server(&ctl, given[OPTION_SOCKET]))
         return CTL_USAGE;
     return run(&ctl, argc - optind, argv + optind, given);
 }

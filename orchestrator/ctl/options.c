@@ -124,9 +124,8 @@ static int find_row(int value)
     return i;
 }
 
-bool options_read(struct ctl *ctl, int argc, char **argv, uint64_t *given)
+bool options_read(struct ctl *ctl, int argc, char **argv, bool given[OPTION_COUNT])
 {
-    _Static_assert((int)OPTION_COUNT <= 64, "a set has a bit for each");
     struct option options[OPTION_COUNT + 1] = {{.name = NULL}};
     char letters[LETTERS_MAX] = "";
     size_t used = 0;
@@ -142,7 +141,7 @@ bool options_read(struct ctl *ctl, int argc, char **argv, uint64_t *given)
         int i = value == '?' ? -1 : find_row(value);
         if (i < 0 || !set_option(ctl, &rows[i], optarg))
             return false;
-        *given |= 1ULL << i;
+        given[i] = true;
     }
     if (ctl->is_json)
         ctl->format = FORMAT_JSON;
@@ -161,7 +160,13 @@ bool options_need_argument(const char *word)
     return false;
 }
 
-const char *options_first(uint64_t set)
+const char *options_name(enum option_id id)
 {
-    return rows[__builtin_ctzll(set)].name;
+    return rows[id].name;
+}
+
+bool options_is_general(enum option_id id)
+{
+    return TAKES(HAS(JSON), HAS(SOCKET), HAS(SERVER), HAS(TOKEN_FILE), HAS(CA), HAS(INSECURE_HTTP),
+                 HAS(NO_COLOR), HAS(HELP), HAS(VERSION))[id];
 }

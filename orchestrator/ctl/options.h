@@ -81,20 +81,21 @@ enum option_id {
 
 #define OUTPUT_FORMATS "table, wide, csv, tsv, json"
 
-/* A set of options. */
-#define HAS(id) (1ULL << OPTION_##id)
-#define FOR_ALL                                                                               \
-    (HAS(JSON) | HAS(SOCKET) | HAS(SERVER) | HAS(TOKEN_FILE) | HAS(CA) | HAS(INSECURE_HTTP) | \
-     HAS(NO_COLOR) | HAS(HELP) | HAS(VERSION))
+/* A set of options: TAKES(HAS(YES), HAS(REASON)). */
+#define HAS(id) [OPTION_##id] = true
+#define TAKES(...) ((const bool[OPTION_COUNT]){__VA_ARGS__})
+#define TAKES_NONE TAKES(false)
 
 /* Take all options out of argv, wherever they stand; what is left begins at optind. Adds those
- * given to *given. False: it was said what is wrong. */
-bool options_read(struct ctl *ctl, int argc, char **argv, uint64_t *given);
+ * given to `given`. False: it was said what is wrong. */
+bool options_read(struct ctl *ctl, int argc, char **argv, bool given[OPTION_COUNT]);
 
 /* Is this an option, "--to" or "-n", whose argument is the next word? */
 bool options_need_argument(const char *word);
 
-/* The name of the first option of a set that is not empty. */
-const char *options_first(uint64_t set);
+const char *options_name(enum option_id id);
+
+/* Does every command accept it? */
+bool options_is_general(enum option_id id);
 
 #endif
