@@ -10,6 +10,7 @@ libbase_a_SOURCES = \
 	orchestrator/base/log.c orchestrator/base/log.h \
 	orchestrator/base/mask.c orchestrator/base/mask.h \
 	orchestrator/base/ocf.c orchestrator/base/ocf.h \
+	orchestrator/base/selector.c orchestrator/base/selector.h \
 	orchestrator/base/snappy.c orchestrator/base/snappy.h \
 	orchestrator/base/name.c orchestrator/base/name.h \
 	orchestrator/base/pages.c orchestrator/base/pages.h \

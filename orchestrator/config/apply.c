@@ -4,8 +4,8 @@
  * written them all by hand. */
 #include "orchestrator/config/template.h"
 
+#include "orchestrator/config/labels.h"
 #include "orchestrator/config/rules.h"
-#include "orchestrator/config/selector.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 
 #include <string.h>
@@ -54,12 +54,12 @@ static struct targets find_targets(const struct conf_doc *doc, const char *map, 
 }
 
 /* The next target from *at on that the selector finds, NULL: none; moves *at behind it. */
-static struct conf_value *next_match(const struct targets *targets,
-                                     const struct conf_selector *selector, uint32_t *at)
+static struct conf_value *next_match(const struct targets *targets, const struct selector *selector,
+                                     uint32_t *at)
 {
     while (*at < targets->count) {
         uint32_t i = (*at)++;
-        if (conf_selector_matches(selector, targets->labels[i]))
+        if (conf_labels_match(selector, targets->labels[i]))
             return targets->objects[i];
     }
     return NULL;
@@ -138,10 +138,10 @@ static void apply_check(struct apply *apply, const struct conf_value *check)
     const struct conf_value *selectors = array_of(check, "apply");
     CONF_EACH_TEXT(text, selectors)
     {
-        struct conf_selector selector;
+        struct selector selector;
         struct conf_value *object;
         uint32_t at = 0, found = 0;
-        if (scope < 0 || !conf_selector_read(text->text, &selector))
+        if (scope < 0 || !selector_read(text->text, &selector))
             continue;
         for (; !text->is_bad && (object = next_match(targets, &selector, &at)) != NULL; found++)
             add_check(apply, check, text, object);
@@ -156,10 +156,10 @@ static void add_members(struct apply *apply, struct conf_value *list, struct con
                         struct conf_value *text)
 {
     struct arena *arena = apply->doc->arena;
-    struct conf_selector selector;
+    struct selector selector;
     struct conf_value *node;
     uint32_t at = 0, found = 0;
-    if (!conf_selector_read(text->text, &selector))
+    if (!selector_read(text->text, &selector))
         return;
     for (; (node = next_match(&apply->nodes, &selector, &at)) != NULL; found++) {
         if (apply->member_of[node->order] == list)

@@ -1,5 +1,6 @@
 /* The settings of this controller that are not part of the policy. */
 #include "orchestrator/config/build.h"
+#include "orchestrator/config/labels.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/format.h"
@@ -234,6 +235,7 @@ void conf_build_local(struct conf_issues *issues, struct conf *conf)
     build_notify(conf);
     build_ssh(conf);
     build_name(conf);
+    local->labels = conf_labels_text(&conf->doc);
     conf_build_engine(issues, &conf->doc, &local->engine);
     conf_timing(&conf->doc, &local->election_ms, &local->heartbeat_ms);
 }

@@ -111,6 +111,7 @@ void conf_settle(struct conf *conf)
     PRE(conf->settled != NULL);
     conf->local.ssh = copy_ssh(&arena, &conf->local);
     conf->local.check_secrets = copy_secrets(&arena, &conf->local);
+    conf->local.labels = conf_arena_text(&arena, conf->local.labels);
     arena_close(&conf->arena);
     conf->arena = arena;
     conf->doc = (struct conf_doc){.arena = &conf->arena};

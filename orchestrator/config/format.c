@@ -4,7 +4,7 @@
 
 #include "checks/range.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/config/selector.h"
+#include "orchestrator/config/labels.h"
 #include "orchestrator/machine/hours.h"
 
 #include <arpa/inet.h>
@@ -210,8 +210,8 @@ static const char *observers_flaw(const char *text)
 
 static const char *selector_flaw(const char *text)
 {
-    struct conf_selector selector;
-    if (conf_selector_read(text, &selector))
+    struct selector selector;
+    if (selector_read(text, &selector))
         return NULL;
     return "is not a selector: up to 8 labels separated by blanks, such as \"os=linux "
            "!container\", or \"*\"";
@@ -235,7 +235,7 @@ const char *conf_format_flaw(enum conf_type type, const char *text)
     Ephor__Hours hours;
     if (type == CONF_TYPE_SELECTOR)
         return selector_flaw(text);
-    if (type == CONF_TYPE_LABEL && !conf_label_is_value(text))
+    if (type == CONF_TYPE_LABEL && !selector_is_value(text))
         return "is not the value of a label: at most 63 letters, digits and any of -_.:/@+";
     if (type == CONF_TYPE_HOST_KEY)
         return host_key_flaw(text);

@@ -30,7 +30,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/schema.c orchestrator/config/schema.h \
 	orchestrator/config/schema_receivers.h \
 	orchestrator/config/schema_checks.h orchestrator/config/schema_views.h \
-	orchestrator/config/selector.c orchestrator/config/selector.h \
+	orchestrator/config/labels.c orchestrator/config/labels.h \
 	orchestrator/config/template.c orchestrator/config/template.h \
 	orchestrator/config/token.c orchestrator/config/token.h \
 	orchestrator/config/users.c \

@@ -2,8 +2,8 @@
  * the policy. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/build.h"
+#include "orchestrator/config/labels.h"
 #include "orchestrator/config/rules.h"
-#include "orchestrator/config/selector.h"
 #include "orchestrator/machine/attention.h"
 
 #include <string.h>
@@ -91,12 +91,12 @@ static void check_selector(struct conf_issues *issues, const struct conf_doc *do
                            const struct conf_value *text)
 {
     static const char *const maps[] = {"services", "nodes"};
-    struct conf_selector selector;
-    if (text->is_bad || !conf_selector_read(text->text, &selector))
+    struct selector selector;
+    if (text->is_bad || !selector_read(text->text, &selector))
         return;
     for (size_t i = 0; i < 2; i++)
         CONF_EACH_GROUP(object, conf_doc_map(doc, maps[i]))
-    if (conf_selector_matches(&selector, conf_value_child(object, "labels")))
+    if (conf_labels_match(&selector, conf_value_child(object, "labels")))
         return;
     conf_warn(issues, text, "'%s' matches no service and no node", text->text);
 }
@@ -156,9 +156,9 @@ static uint32_t *find_objects(struct conf *conf, const Ephor__Receiver *receiver
     {
         bool is_found = false;
         for (size_t i = 0; i < receiver->n_select && !is_found; i++) {
-            struct conf_selector selector;
-            is_found = conf_selector_read(receiver->select[i], &selector) &&
-                       conf_selector_matches(&selector, conf_value_child(object, "labels"));
+            struct selector selector;
+            is_found = selector_read(receiver->select[i], &selector) &&
+                       conf_labels_match(&selector, conf_value_child(object, "labels"));
         }
         if (is_found)
             numbers[(*count)++] = object->order;

@@ -17,6 +17,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/context.c orchestrator/status/context.h \
 	orchestrator/status/view/counts.c orchestrator/status/view/counts.h \
 	orchestrator/status/view/feed.c orchestrator/status/view/feed.h \
+	orchestrator/status/view/labels.c orchestrator/status/view/labels.h \
 	orchestrator/status/view/moves.c orchestrator/status/view/moves.h \
 	orchestrator/status/view/ssh_errors.c orchestrator/status/view/ssh_errors.h \
 	orchestrator/status/notify/notify_moves.c orchestrator/status/notify/notify_moves.h \

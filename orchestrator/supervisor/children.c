@@ -175,8 +175,10 @@ static void send_setup(struct child *child)
     secrets_read(s->conf, &s->past, child->role, &setup);
     setup.modules_dir = (char *)(uintptr_t)local->modules_dir;
     setup.page_url = (char *)(uintptr_t)local->page_url;
-    if (child->role == EPHOR__ROLE__STATUS)
+    if (child->role == EPHOR__ROLE__STATUS) {
         setup.heartbeat_url = (char *)(uintptr_t)local->heartbeat_url;
+        setup.labels = (char *)(uintptr_t)local->labels;
+    }
     setup.heartbeat_interval_ms = local->heartbeat_interval_ms;
     setup.heartbeat_by_leader = local->heartbeat_by_leader;
     char *canaries[CONF_CANARIES_MAX];

@@ -27,6 +27,7 @@ void feed_close(struct feed *feed)
     machine_close(&feed->machine);
     counts_close(&feed->counts);
     moves_close(&feed->moves);
+    labels_close(&feed->labels);
     ssh_errors_close(&feed->ssh_errors);
     feed_lose_channels(feed);
     observed_close(feed->results);

@@ -6,6 +6,7 @@
 
 #include "orchestrator/machine/machine.h"
 #include "orchestrator/status/view/counts.h"
+#include "orchestrator/status/view/labels.h"
 #include "orchestrator/status/view/lines.h"
 #include "orchestrator/status/view/moves.h"
 #include "orchestrator/status/view/observed.h"
@@ -61,6 +62,7 @@ struct feed {
     struct counts counts;
     struct moves moves;
     struct ssh_errors ssh_errors;
+    struct label_index labels;
     bool is_linked;              /* to the quorum process */
     bool is_fed;                 /* its snapshot came */
     char trouble[ERR_TEXT_SIZE]; /* why the feed cannot be followed; "" if it can */
