@@ -10,7 +10,7 @@ void labels_close(struct label_index *labels)
 {
     free(labels->text);
     free(labels->lines);
-    *labels = (struct labels){.text = NULL};
+    *labels = (struct label_index){.text = NULL};
 }
 
 /* A line is "nodes.n1", a NUL, and its labels. */
