@@ -56,6 +56,7 @@ include orchestrator/local.mk
 include orchestrator/consensus/disk.mk
 include etc/local.mk
 include doc/local.mk
+include po/local.mk
 include packaging/local.mk
 include tests/local.mk
 include tests/paxos/local.mk

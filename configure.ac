@@ -18,6 +18,8 @@ PKG_PROG_PKG_CONFIG
 AC_CHECK_PROG([PROTOC_C], [protoc-c], [protoc-c])
 AS_IF([test -z "$PROTOC_C"],
   [AC_MSG_ERROR([protoc-c not found; install protobuf-c-compiler])])
+AC_CHECK_PROG([MSGFMT], [msgfmt], [msgfmt])
+AS_IF([test -z "$MSGFMT"], [AC_MSG_ERROR([msgfmt not found; install gettext])])
 
 dnl The kept libraries, each with the Debian package that brings it.
 m4_define([EPHOR_NEED], [PKG_CHECK_MODULES([$1], [$2], [],

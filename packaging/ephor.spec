@@ -10,6 +10,7 @@ License:        Apache-2.0
 Source0:        %{name}-%{version}.tar.xz
 
 BuildRequires:  gcc
+BuildRequires:  gettext
 BuildRequires:  make
 BuildRequires:  protobuf-c-compiler
 BuildRequires:  pkgconfig(check) >= 0.15

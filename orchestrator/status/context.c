@@ -2,6 +2,7 @@
 #include "orchestrator/status/context.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/pages/page_request.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>
@@ -15,6 +16,8 @@ struct page_assets context_assets(const struct context *c)
 
 void context_send(struct context *c, uint32_t status, const char *type)
 {
+    if (locale_is_active())
+        http_add_header(c->request, "Vary", "Accept, Accept-Language, Cookie");
     reply_send(&c->routes->counts, c->handler, c->request, status, type, false, &c->body);
 }
 
@@ -31,8 +34,14 @@ void context_problem(struct context *c, uint32_t status, const char *code, const
         return;
     }
     struct page_assets assets = context_assets(c);
-    page_error(&c->view, &assets, status, message, &c->body);
+    struct page_request page;
+    struct locale_scope scope;
+    page_request_read(&page, c->request, "/");
+    page.format = PAGE_HTML;
+    locale_begin(&scope, &page.locale);
+    page_error(&c->view, &page, &assets, status, message, &c->body);
     context_send(c, status, TYPE_HTML);
+    locale_end(&scope);
 }
 
 void context_not_found(struct context *c, const char *message)

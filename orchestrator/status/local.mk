@@ -33,6 +33,8 @@ libstatus_a_SOURCES = \
 	orchestrator/status/view/internals.c orchestrator/status/view/internals.h \
 	orchestrator/status/notify/mail_domain.c orchestrator/status/notify/mail_domain.h \
 	orchestrator/status/view/lines.c orchestrator/status/view/lines.h \
+	orchestrator/status/view/locale.c orchestrator/status/view/locale.h \
+	orchestrator/status/view/zone.c orchestrator/status/view/zone.h \
 	orchestrator/status/api/long_poll.c orchestrator/status/api/long_poll.h \
 	orchestrator/status/view/archived_lines.c orchestrator/status/view/archived_lines.h \
 	orchestrator/status/view/observed.c orchestrator/status/view/observed.h \
@@ -105,6 +107,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/pages/page_config.c \
 	orchestrator/status/pages/page_events.c \
 	orchestrator/status/pages/page_graph.c orchestrator/status/pages/page_graph.h \
+	orchestrator/status/pages/page_links.c \
 	orchestrator/status/pages/page_list.c orchestrator/status/pages/page_list.h \
 	orchestrator/status/pages/page_overview.c \
 	orchestrator/status/pages/page_reports.c \
@@ -118,7 +121,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/pages/page_writer.c orchestrator/status/pages/page_writer.h \
 	orchestrator/status/pages/pages.h
 nodist_libstatus_a_SOURCES = orchestrator/status/assets.h orchestrator/status/openapi.h \
-	orchestrator/status/templates.h
+	orchestrator/status/catalogues.h orchestrator/status/templates.h
 libstatus_a_CPPFLAGS = $(AM_CPPFLAGS) -DEPHOR_VERSION='"$(PACKAGE_VERSION)"'
 libstatus_a_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(JANSSON_CFLAGS) $(XXHASH_CFLAGS) \
 	$(SQLITE_CFLAGS)
@@ -183,6 +186,12 @@ TESTS += test_passive_lines
 test_passive_lines_SOURCES = tests/unit/test_passive_lines.c
 test_passive_lines_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
 test_passive_lines_LDADD = libstatus.a libproto.a libbase.a $(JANSSON_LIBS) $(PROTOBUF_C_LIBS) $(CHECK_LIBS)
+
+check_PROGRAMS += test_locale
+TESTS += test_locale
+test_locale_SOURCES = tests/unit/test_locale.c
+test_locale_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
+test_locale_LDADD = libstatus.a libbase.a $(CHECK_LIBS)
 
 check_PROGRAMS += test_http_server
 TESTS += test_http_server

@@ -43,6 +43,11 @@ const char *http_header(const struct http_request *r, const char *name)
     return MHD_lookup_connection_value(r->mhd, MHD_HEADER_KIND, name);
 }
 
+const char *http_cookie(const struct http_request *r, const char *name)
+{
+    return MHD_lookup_connection_value(r->mhd, MHD_COOKIE_KIND, name);
+}
+
 const char *http_body(const struct http_request *r, size_t *size)
 {
     *size = r->body.size;

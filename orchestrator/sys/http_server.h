@@ -64,6 +64,7 @@ const char *http_path(const struct http_request *request); /* decoded, without t
 /* NULL: none; "": the key stands there without a value. */
 const char *http_query(const struct http_request *request, const char *key);
 const char *http_header(const struct http_request *request, const char *name); /* NULL: none */
+const char *http_cookie(const struct http_request *request, const char *name); /* likewise */
 const char *http_body(const struct http_request *request, size_t *size);
 
 /* A field of a form that was posted as browsers do; "" if it is not there. False: it does not fit.

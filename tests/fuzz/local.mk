@@ -9,6 +9,7 @@ FUZZ_TARGETS = \
 	fuzz_remote_check \
 	fuzz_hold \
 	fuzz_kinds \
+	fuzz_locale \
 	fuzz_nagios \
 	fuzz_neighbour \
 	fuzz_notice \
@@ -84,6 +85,11 @@ fuzz_nagios_SOURCES = tests/fuzz/fuzz_nagios.c $(IMPORT_NAGIOS) $(FUZZ_MAIN)
 fuzz_nagios_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/nagios"'
 fuzz_nagios_LDFLAGS = $(FUZZ_LINK)
 fuzz_nagios_LDADD = $(CONF_LIBS)
+
+fuzz_locale_SOURCES = tests/fuzz/fuzz_locale.c $(FUZZ_MAIN)
+fuzz_locale_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/locale"'
+fuzz_locale_LDFLAGS = $(FUZZ_LINK)
+fuzz_locale_LDADD = libstatus.a libbase.a
 
 fuzz_neighbour_SOURCES = tests/fuzz/fuzz_neighbour.c $(FUZZ_MAIN)
 fuzz_neighbour_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/neighbour"'

@@ -124,7 +124,7 @@ static void check_pages(const struct play *play)
     ck_assert(!write_page(&view, "/services/none", PAGE_HTML, &out) || view.core == NULL);
     buf_close(&out);
     buf_init(&out, PAGE_SIZE_MAX);
-    page_error(&view, &assets, 404, "<nothing>", &out);
+    page_error(&view, &(struct page_request){.path = "/"}, &assets, 404, "<nothing>", &out);
     check_markup(out.data);
     ck_assert_ptr_null(strstr(out.data, "<nothing>"));
     buf_close(&out);

@@ -1,8 +1,9 @@
 /* Fields of forms, by name: text stays text; `for` is a duration ("2h"), `from` a date with a time
- * in UTC, as browsers write it; `on` is 0 or 1. What is empty was not said. */
+ * as browsers write it, in the zone `tz` or in UTC; `on` is 0 or 1. What is empty was not said. */
 #include "orchestrator/status/api/form.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/view/locale.h"
 
 #include <string.h>
 
@@ -39,6 +40,19 @@ static json_t *read_flag(const char *text)
     return strcmp(text, "0") == 0 || strcmp(text, "1") == 0 ? json_boolean(text[0] == '1') : NULL;
 }
 
+/* Converts what was read as UTC. */
+static bool apply_zone(const struct http_request *request, json_t *json, struct errbuf *e)
+{
+    char zone[ZONE_NAME_SIZE], from[VALUE_SIZE];
+    int64_t wall_ms;
+    if (!http_form(request, "from", from, sizeof(from)) || from[0] == '\0')
+        return true;
+    if (http_form(request, "tz", zone, sizeof(zone)) && locale_parse_time(zone, from, &wall_ms))
+        return json_integer_set(json_object_get(json, "from_ms"), wall_ms) == 0;
+    err_set(e, ERR_INVALID, "'tz' has to be a time zone such as Europe/Berlin");
+    return false;
+}
+
 json_t *form_read(const struct http_request *request, enum handler *handler, struct errbuf *e)
 {
     static const struct {
@@ -69,5 +83,8 @@ json_t *form_read(const struct http_request *request, enum handler *handler, str
             return NULL;
         }
     }
-    return json;
+    if (apply_zone(request, json, e))
+        return json;
+    json_decref(json);
+    return NULL;
 }

@@ -5,6 +5,7 @@
 #include "orchestrator/status/actions.h"
 #include "orchestrator/status/api/api.h"
 #include "orchestrator/status/context.h"
+#include "orchestrator/status/pages/page_request.h"
 #include "orchestrator/status/passive/passive.h"
 #include "orchestrator/sys/now.h"
 
@@ -125,11 +126,8 @@ static bool tells_problems(enum handler handler)
     return handler == HANDLER_STATUS || !is_tagged(handler);
 }
 
-/* refusal: why it must not be answered; NULL: it may. */
-static void answer_get(struct context *c, const char *refusal)
+static void answer_from_view(struct context *c, const char *refusal)
 {
-    if (refusal == NULL && c->older == NULL && answer_as_before(c))
-        return;
     uint32_t problems_max = refusal != NULL || tells_problems(c->handler) ? PROBLEMS_MAX : 0;
     if (view_init_large(&c->view, c->routes->feed, now_wall_ms(), problems_max) != ERR_OK) {
         context_error(c, 503, "out_of_memory", "out of memory");
@@ -141,11 +139,27 @@ static void answer_get(struct context *c, const char *refusal)
     if (refusal != NULL)
         context_problem(c, 503, "not_confirmed", refusal);
     else if (c->handler == HANDLER_OTHER)
-        context_not_found(c, "there is nothing at this path");
+        context_not_found(c, N_("there is nothing at this path"));
     else
         table[c->handler].answer(c);
     buf_close(&c->body);
     view_close(&c->view);
+}
+
+/* refusal: why it must not be answered; NULL: it may. */
+static void answer_get(struct context *c, const char *refusal)
+{
+    struct locale locale;
+    struct locale_scope scope;
+    if (refusal == NULL && c->older == NULL && answer_as_before(c))
+        return;
+    bool is_localized = c->handler != HANDLER_OTHER && table[c->handler].way == WAY_PAGE &&
+                        page_request_locale(c->request, &locale);
+    if (is_localized)
+        locale_begin(&scope, &locale);
+    answer_from_view(c, refusal);
+    if (is_localized)
+        locale_end(&scope);
 }
 
 void routes_answer_confirmed(void *data, struct http_request *request, const char *refusal)

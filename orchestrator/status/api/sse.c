@@ -259,24 +259,35 @@ static void report_page(struct sse *sse, struct client *first, const struct view
     buf_close(&page);
 }
 
-/* Tell for a while. False: some are left. */
-static bool report_some(struct sse *sse, int64_t end_ms)
+/* To the clients that share the locale of this one, and with it the texts of a view. */
+static void report_locale(struct sse *sse, struct client *first, int64_t end_ms)
 {
+    struct locale_scope scope;
     struct view view;
-    if (sse->clients == NULL || view_init(&view, sse->feed, now_wall_ms()) != ERR_OK)
-        return true;
+    locale_begin(&scope, &first->page.locale);
+    bool has_view = view_init(&view, sse->feed, now_wall_ms()) == ERR_OK;
     view.is_patch = true;
-    struct client *c = sse->clients;
-    for (; c != NULL && now_mono_ms() < end_ms; c = c->next) {
-        if (c->is_told)
+    for (struct client *c = first; c != NULL && (c == first || now_mono_ms() < end_ms);
+         c = c->next) {
+        if (c->is_told || memcmp(&c->page.locale, &first->page.locale, sizeof(struct locale)) != 0)
             continue;
-        if (c->has_page)
+        if (c->has_page && has_view)
             report_page(sse, c, &view);
-        else if (http_stream_lag(c->request) <= LAG_MAX)
+        else if (!c->has_page && http_stream_lag(c->request) <= LAG_MAX)
             send_lines(sse, c);
         c->is_told = true;
     }
     view_close(&view);
+    locale_end(&scope);
+}
+
+/* Tell for a while. False: some are left. */
+static bool report_some(struct sse *sse, int64_t end_ms)
+{
+    struct client *c = sse->clients;
+    for (; c != NULL && (c->is_told || now_mono_ms() < end_ms); c = c->next)
+        if (!c->is_told)
+            report_locale(sse, c, end_ms);
     return c == NULL;
 }
 

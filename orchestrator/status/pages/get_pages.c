@@ -30,7 +30,7 @@ void get_page(struct context *c)
     else if (c->view.older == NULL && page_asks_older(&c->view, &page, &ask))
         archived_lines_fetch(c, &ask);
     else if (!page_write(&c->view, &page, &assets, NULL, &c->body))
-        context_not_found(c, "there is no object of that name");
+        context_not_found(c, N_("there is no object of that name"));
     else
         context_send(c, 200, types[page.format]);
 }

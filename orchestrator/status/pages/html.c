@@ -93,24 +93,15 @@ void html_path(struct buf *out, const char *name)
 
 void html_time(struct buf *out, const struct view *view, int64_t wall_ms)
 {
-    char iso[40], age[32];
+    char iso[40], age[32], date[LOCALE_TIME_SIZE];
     if (wall_ms <= 0) {
-        buf_text(out, "never");
+        html_text(out, _("never"));
         return;
     }
     view_iso_time(wall_ms, iso);
-    html_format(out, "<time datetime=\"%s\" title=\"%s\">%s</time>", iso, iso,
-                view->is_patch ? "now"
-                               : text_from_age(age, sizeof(age), view->now_wall_ms - wall_ms));
-}
-
-void html_until(struct buf *out, const struct view *view, int64_t until_ms)
-{
-    char iso[40], text[32];
-    if (until_ms <= 0 || view_iso_time(view_wall_ms(view, until_ms), iso)[0] == '\0')
-        return;
-    text_format(text, sizeof(text), "%.10s %.8s UTC", iso, iso + 11);
-    html_format(out, ", until <time datetime=\"%s\">%s</time>", iso, text);
+    html_format(
+        out, "<time datetime=\"%s\" title=\"%s\">%s</time>", iso, locale_date(date, wall_ms),
+        view->is_patch ? "now" : text_from_age(age, sizeof(age), view->now_wall_ms - wall_ms));
 }
 
 const char *html_state_shape(enum state state)
@@ -122,5 +113,5 @@ const char *html_state_shape(enum state state)
 void html_state(struct buf *out, enum state state)
 {
     html_format(out, "<span class=\"state %s\"><i aria-hidden=\"true\">%s</i> %s</span>",
-                state_name(state), html_state_shape(state), state_name(state));
+                state_name(state), html_state_shape(state), _(state_name(state)));
 }

@@ -56,8 +56,7 @@ bool page_take_ending(char *path, enum page_format *format)
 
 int64_t page_until(const struct page_request *request)
 {
-    int64_t until_ms = INT64_MAX;
-    return text_parse_wall(request->until, &until_ms) ? until_ms : INT64_MAX;
+    return request->until[0] == '\0' ? INT64_MAX : request->until_ms;
 }
 
 bool page_asks_older(const struct view *view, const struct page_request *request,
@@ -92,18 +91,20 @@ static void write_title(const struct page *p, const char *title)
                 title[0] != '\0' ? " - " : "");
 }
 
-static void write_navigation(const struct page *p, const struct entry *open)
+static void write_navigation(struct page *p, const struct entry *open)
 {
-    buf_text(p->out, "<nav aria-label=\"Pages\">");
+    html_format(p->out, "<nav aria-label=\"%s\">", _("Pages"));
     for (const struct entry *e = entries; e < entries + ENTRIES; e++) {
         if (e->title == NULL)
             continue;
         bool is_within = open != NULL && open != e && e->path[1] != '\0' &&
                          text_starts_with(open->path, e->path);
-        html_format(p->out, "<a href=\"%s\"", e->path);
+        html_format(p->out, "<a href=\"%s", e->path);
+        page_keep_choices(p, false);
+        buf_text(p->out, "\"");
         if (e == open || is_within)
             html_format(p->out, " aria-current=\"%s\"", e == open ? "page" : "true");
-        html_format(p->out, ">%s</a>", e->title);
+        html_format(p->out, ">%s</a>", _(e->title));
     }
     buf_text(p->out, "</nav>\n");
 }
@@ -112,7 +113,9 @@ static void write_head(struct page *p, const struct page_assets *assets, const s
                        const char *title)
 {
     const struct page_request *r = p->request;
-    buf_text(p->out, "<!doctype html>\n<html lang=\"en\"");
+    html_format(p->out, "<!doctype html>\n<html lang=\"%s\"", language_tag(r->locale.language));
+    if (!r->has_zone && open != NULL) /* the script may choose another */
+        html_format(p->out, " data-zone=\"%s\"", r->locale.zone);
     if (r->theme[0] != '\0')
         html_format(p->out, " data-theme=\"%s\"", r->theme);
     buf_text(p->out, "><head><meta charset=\"utf-8\"><meta name=\"viewport\" "
@@ -130,8 +133,11 @@ static void write_head(struct page *p, const struct page_assets *assets, const s
     html_format(p->out, "<body class=\"%s%s\" data-version=\"%s\"%s>\n",
                 r->is_compact ? "compact " : "", r->is_wall ? "wall" : "", EPHOR_VERSION,
                 p->view->older != NULL ? " data-still" : ""); /* nothing new belongs to it */
-    buf_text(p->out, "<a class=\"skip\" href=\"#main\">Skip to content</a>\n<header><a "
-                     "class=\"brand\" href=\"/\">");
+    html_format(p->out,
+                "<a class=\"skip\" href=\"#main\">%s</a>\n<header><a class=\"brand\" href=\"/",
+                _("Skip to content"));
+    page_keep_choices(p, false);
+    buf_text(p->out, "\">");
     write_logo(p->out);
     html_format(p->out, "Ephor</a> <span class=\"cluster\">%s</span>\n",
                 p->view->core == NULL ? "" : p->view->core->name);
@@ -163,19 +169,32 @@ static void write_keys(struct buf *out)
 
 static void write_foot(struct page *p)
 {
-    char iso[40];
-    html_format(p->out,
-                "</main>\n<footer><p>Ephor %s on %s, made at <time datetime=\"%s\">%s</time>.</p>"
-                "<p>This page as ",
-                EPHOR_VERSION, p->view->feed->controller_name,
-                view_iso_time(p->view->now_wall_ms, iso), iso);
+    const char *zone = p->request->locale.zone;
+    buf_text(p->out, "</main>\n<footer><p>");
+    put(p, "Ephor %s on %s, made at ", EPHOR_VERSION, p->view->feed->controller_name);
+    put_date(p, p->view->now_wall_ms);
+    put_text(p, ". ");
+    if (zone[0] != '\0' && !locale_is_zone_known())
+        put(p, "The time zone '%s' is unknown on this controller; times are in UTC.", zone);
+    else
+        put(p, "Time zone: %s.", page_zone(p));
+    buf_text(p->out, "</p><p>");
+    put(p, "This page as ");
     put_turn(p, "format", "json", "JSON");
     buf_text(p->out, ", ");
     put_turn(p, "format", "txt", "text");
     buf_text(p->out, ", ");
     put_turn(p, "format", "csv", "CSV");
-    buf_text(p->out, ". <a href=\"/api/v1/status\">API</a> <a href=\"/metrics\">Metrics</a></p>"
-                     "</footer>\n");
+    html_format(p->out, ". <a href=\"/api/v1/status\">API</a> <a href=\"/metrics\">%s</a>",
+                _("Metrics"));
+    for (enum language i = 0; i < LANGUAGE_COUNT; i++) {
+        if (i == p->request->locale.language)
+            continue;
+        html_format(p->out, " <span lang=\"%s\">", language_tag(i));
+        put_turn(p, "lang", language_tag(i), language_name(i));
+        buf_text(p->out, "</span>");
+    }
+    buf_text(p->out, "</p></footer>\n");
     write_keys(p->out);
     buf_text(p->out, "</body></html>\n");
 }
@@ -222,7 +241,7 @@ bool page_write(const struct view *view, const struct page_request *request,
         write_head(&p, assets, entry,
                    entry->title == NULL     ? name
                    : entry->path[1] == '\0' ? ""
-                                            : entry->title);
+                                            : _(entry->title));
     else if (request->format == PAGE_JSON)
         write_json_head(&p);
     bool is_found = write_content(&p, entry, name);
@@ -238,17 +257,17 @@ bool page_write(const struct view *view, const struct page_request *request,
     return is_found;
 }
 
-void page_error(const struct view *view, const struct page_assets *assets, uint32_t status,
-                const char *message, struct buf *out)
+void page_error(const struct view *view, const struct page_request *request,
+                const struct page_assets *assets, uint32_t status, const char *message,
+                struct buf *out)
 {
-    static const struct page_request request = {.path = "/"};
     struct page p;
-    page_open(&p, view, &request, NULL, out);
-    write_head(&p, assets, NULL, message);
-    html_format(out,
-                "<section class=\"banner unknown\"><h1>%u</h1><p>%s</p><p><a href=\"/\">To "
-                "the overview</a></p></section>\n",
-                status, message);
+    page_open(&p, view, request, NULL, out);
+    write_head(&p, assets, NULL, _(message));
+    html_format(out, "<section class=\"banner unknown\"><h1>%u</h1><p>%s</p><p>", status,
+                _(message));
+    put_link(&p, "/", "", _("To the overview"));
+    buf_text(out, "</p></section>\n");
     write_foot(&p);
     page_close(&p);
 }

@@ -6,6 +6,7 @@
 #define STATUS_PAGE_H
 
 #include "orchestrator/base/buf.h"
+#include "orchestrator/status/view/locale.h"
 #include "orchestrator/status/view/view.h"
 
 enum {
@@ -29,6 +30,9 @@ struct page_request {
     char theme[8];  /* dark, light; "": as the reader's system has it */
     uint32_t from;  /* rows that are left out */
     char until[24]; /* a moment: only lines before it; "": up to now */
+    int64_t until_ms;
+    struct locale locale;
+    bool has_language, has_zone; /* the address names them, so links keep them */
     bool is_compact;
     bool is_wall; /* for a screen that nobody sits at */
 };
@@ -49,7 +53,7 @@ struct parts {
 };
 
 /* Write a page; false: there is nothing at this address, and nothing was written. parts may be
- * NULL; they are those of HTML. */
+ * NULL; they are those of HTML. The caller selects the locale before it builds the view. */
 bool page_write(const struct view *view, const struct page_request *request,
                 const struct page_assets *assets, struct parts *parts, struct buf *out);
 
@@ -62,8 +66,9 @@ bool page_asks_older(const struct view *view, const struct page_request *request
 int64_t page_until(const struct page_request *request);
 
 /* A page that says why there is none. */
-void page_error(const struct view *view, const struct page_assets *assets, uint32_t status,
-                const char *message, struct buf *out);
+void page_error(const struct view *view, const struct page_request *request,
+                const struct page_assets *assets, uint32_t status, const char *message,
+                struct buf *out);
 
 /* Cut the ending that names a format off a path: ".json", ".csv", ".txt". False: it has none. */
 bool page_take_ending(char *path, enum page_format *format);

@@ -7,6 +7,14 @@
   const keep = (key, value) => { try { localStorage.setItem(key, value); } catch { /* not allowed */ } };
   if (!root.dataset.theme && recall("theme")) root.dataset.theme = recall("theme");
 
+  /* The server writes all times, so it has to know the browser's zone. */
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone || "UTC", cookie = "ephor_tz=" + zone;
+  const hasCookie = () => document.cookie.split("; ").includes(cookie);
+  if ("zone" in root.dataset && (root.dataset.zone || "UTC") !== zone && !hasCookie()) {
+    document.cookie = cookie + "; path=/; max-age=31536000; samesite=lax";
+    if (hasCookie()) location.reload();
+  }
+
   const by = (id) => document.getElementById(id);
   const waiting = new Map();
   let source = null, paused = false, last = Date.now(), opened = 0;

@@ -84,6 +84,7 @@ static void begin_form(struct page *p, const char *what, const char *object, con
     put_hidden(p, "object", object);
     buf_text(p->out, "<input type=\"hidden\" name=\"back\" value=\"/silence/");
     html_path(p->out, back);
+    page_keep_choices(p, false);
     buf_text(p->out, "\">\n");
 }
 
@@ -123,8 +124,10 @@ static void form_downtime(struct page *p, const char *name)
     buf_text(p->out, "<h2>Plan a downtime</h2><p>You work on it: no notifications during that "
                      "time. Automatic actions continue.</p>\n");
     put_comment(p);
-    buf_text(p->out, "<label>From, in UTC; empty: now <input type=\"datetime-local\" "
-                     "name=\"from\"></label>\n");
+    buf_text(p->out, "<label>");
+    put(p, "From, in %s; empty: now", page_zone(p));
+    buf_text(p->out, " <input type=\"datetime-local\" name=\"from\"></label>\n");
+    page_form_choices(p, true);
     put_choice(p, "For", choices);
     buf_text(p->out, "<button>Plan</button></form>\n");
 }

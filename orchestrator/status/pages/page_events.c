@@ -101,16 +101,17 @@ bool events_ask_older(const struct page_request *request, struct archive_ask *as
 void put_beginning(struct page *p)
 {
     const struct older *older = p->view->older;
-    char iso[40];
     if (older == NULL)
         return;
     if (older->trouble != NULL)
         put(p, "Older events are unknown: %s.", older->trouble);
     else if (older->is_cut)
         put(p, "Searching for more takes too long: narrow the selection.");
-    else if (older->begins_ms > 0)
-        put(p, "The journal of this controller begins at %s.",
-            view_iso_time(older->begins_ms, iso));
+    else if (older->begins_ms > 0) {
+        put(p, "The journal of this controller begins at ");
+        put_date(p, older->begins_ms);
+        put_text(p, ".");
+    }
 }
 
 static uint32_t event_rows(struct page *p)

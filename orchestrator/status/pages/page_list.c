@@ -238,12 +238,14 @@ void list_form(struct page *p, const char *path, const char *field)
     if (!is_past && !is_config)
         form_choice(p, "sort", "Order", orders, p->request->sort);
     if (is_past) {
-        char until[17]; /* as the field wants it: to the minute */
-        text_copy(until, sizeof(until), p->request->until);
-        html_format(p->out,
-                    "<label>Before (UTC) <input type=\"datetime-local\" name=\"until\" "
-                    "value=\"%s\"></label> ",
+        char until[LOCALE_TIME_SIZE] = ""; /* as the field wants it: to the minute */
+        if (p->request->until[0] != '\0')
+            locale_format(until, "%Y-%m-%dT%H:%M", p->request->until_ms);
+        buf_text(p->out, "<label>");
+        put(p, "Before (%s)", page_zone(p));
+        html_format(p->out, " <input type=\"datetime-local\" name=\"until\" value=\"%s\"></label> ",
                     until);
     }
+    page_form_choices(p, is_past);
     buf_text(p->out, "<button>Show</button></form>\n");
 }

@@ -122,13 +122,12 @@ static void report_line(struct page *p, const struct incident *incident, const s
 
 static void report_facts(struct page *p, const struct incident *incident)
 {
-    char iso[40];
     page_facts(p, "incident");
     page_fact(p, "service", "Service");
     put_service(p, incident->service);
     page_fact_end(p);
     page_fact(p, "began", "Began");
-    put_text(p, view_iso_time(incident->seen_wall_ms, iso));
+    put_date(p, incident->seen_wall_ms);
     page_fact_end(p);
     page_fact(p, "cause", "Observations");
     put_text(p, incident->cause);

@@ -2,6 +2,7 @@
 #include "orchestrator/status/pages/page_request.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/accept.h"
 
 #include <string.h>
 
@@ -35,11 +36,39 @@ static bool read_format(const char *text, enum page_format *format)
     return false;
 }
 
+static void read_language(struct page_request *page, const struct http_request *request)
+{
+    double best = 0;
+    for (enum language i = 0; i < LANGUAGE_COUNT && !page->has_language; i++) {
+        double quality = accept_language(http_header(request, "Accept-Language"), language_tag(i));
+        page->has_language = strcmp(query(request, "lang"), language_tag(i)) == 0;
+        if (page->has_language || quality > best)
+            page->locale.language = i;
+        best = quality > best ? quality : best;
+    }
+}
+
+static void read_zone(struct page_request *page, const struct http_request *request)
+{
+    const char *cookie = http_cookie(request, "ephor_tz");
+    page->has_zone = query(request, "tz")[0] != '\0';
+    text_copy(page->locale.zone, sizeof(page->locale.zone),
+              page->has_zone || cookie == NULL ? query(request, "tz") : cookie);
+}
+
+bool page_request_locale(const struct http_request *request, struct locale *locale)
+{
+    struct page_request page;
+    page_request_read(&page, request, http_path(request));
+    *locale = page.locale;
+    return page.format == PAGE_HTML || page.format == PAGE_TEXT;
+}
+
 bool page_request_read(struct page_request *page, const struct http_request *request,
                        const char *path)
 {
     const char *format = query(request, "format"), *theme = query(request, "theme");
-    int64_t from = 0, until_ms;
+    int64_t from = 0;
     memset(page, 0, sizeof(*page));
     text_copy(page->path, sizeof(page->path), path);
     text_copy(page->state, sizeof(page->state), query(request, "state"));
@@ -48,7 +77,10 @@ bool page_request_read(struct page_request *page, const struct http_request *req
     text_copy(page->sort, sizeof(page->sort), query(request, "sort"));
     if (strcmp(theme, "dark") == 0 || strcmp(theme, "light") == 0)
         text_copy(page->theme, sizeof(page->theme), theme);
-    if (text_parse_wall(query(request, "until"), &until_ms))
+    read_language(page, request);
+    read_zone(page, request);
+    /* Not by the cookie: an address means the same moment for each reader. */
+    if (locale_parse_time(query(request, "tz"), query(request, "until"), &page->until_ms))
         text_copy(page->until, sizeof(page->until), query(request, "until"));
     if (text_parse_int(query(request, "from"), 0, INT32_MAX, &from))
         page->from = (uint32_t)from;

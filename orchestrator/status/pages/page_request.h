@@ -10,4 +10,8 @@
 bool page_request_read(struct page_request *page, const struct http_request *request,
                        const char *path);
 
+/* Only the language and the time zone: by ?lang= and ?tz=, else by Accept-Language and the cookie
+ * that the script sets. False: the format is JSON or CSV, which have neither. */
+bool page_request_locale(const struct http_request *request, struct locale *locale);
+
 #endif

@@ -60,7 +60,7 @@ void page_part_end(struct page *p)
 void page_section(struct page *p, const char *id, const char *title)
 {
     if (p->request->format == PAGE_TEXT && title != NULL && title[0] != '\0')
-        buf_format(p->out, "\n%s\n", title);
+        buf_format(p->out, "\n%s\n", _(title));
     if (!page_is_html(p))
         return;
     page_part(p, id);
@@ -72,7 +72,7 @@ void page_section(struct page *p, const char *id, const char *title)
     else {
         int order = p->has_heading ? 2 : 1;
         html_format(p->out, " aria-labelledby=\"%s-title\"><h%d id=\"%s-title\">%s</h%d>\n", id,
-                    order, id, title, order);
+                    order, id, _(title), order);
         p->has_heading = true;
     }
 }
@@ -93,7 +93,8 @@ void page_title(struct page *p, enum state state, const char *name)
         html_state(p->out, state);
         buf_text(p->out, "</h1>\n");
     } else if (p->request->format == PAGE_TEXT) {
-        buf_format(p->out, "\n%s %s is %s\n", html_state_shape(state), name, state_name(state));
+        buf_format(p->out, _("\n%s %s is %s\n"), html_state_shape(state), name,
+                   _(state_name(state)));
     } else if (p->request->format == PAGE_JSON) {
         jsonw_text(&p->json, "name", name);
         jsonw_text(&p->json, "is", state_name(state));
@@ -115,15 +116,20 @@ static uint32_t count_columns(const struct column *columns)
     return count;
 }
 
+static const char *column_title(const struct column *column)
+{
+    return column->title == column->key ? column->title : _(column->title);
+}
+
 static void table_head(struct page *p, const char *caption)
 {
     html_format(p->out,
                 "<table role=\"table\"><caption>%s</caption><thead role=\"rowgroup\">"
                 "<tr role=\"row\">",
-                caption);
+                _(caption));
     for (const struct column *c = p->columns; c->key != NULL; c++)
         html_format(p->out, "<th role=\"columnheader\" scope=\"col\" class=\"c-%s\">%s</th>",
-                    c->key, c->title);
+                    c->key, column_title(c));
     buf_text(p->out, "</tr></thead><tbody role=\"rowgroup\">\n");
 }
 
@@ -132,7 +138,7 @@ static void begin_columns(struct page *p)
 {
     for (const struct column *c = p->columns; c->key != NULL && !is_csv_over(p); c++) {
         if (p->request->format == PAGE_TEXT)
-            buf_append(&p->cells, c->title, strlen(c->title) + 1);
+            buf_append(&p->cells, column_title(c), strlen(column_title(c)) + 1);
         else
             buf_format(p->out, "%s%s", c->key, c[1].key == NULL ? "\r\n" : ",");
     }
@@ -202,7 +208,7 @@ void page_cell(struct page *p)
         html_format(p->out, "<th role=\"rowheader\" scope=\"row\" class=\"c-%s\">", column->key);
     else
         html_format(p->out, "<td role=\"cell\" class=\"c-%s\" data-label=\"%s\">", column->key,
-                    column->title);
+                    column_title(column));
 }
 
 /* Quoted, and so that a spreadsheet takes nothing for a formula. */
@@ -273,6 +279,7 @@ void page_fact(struct page *p, const char *key, const char *title)
     buf_clear(&p->cell);
     p->is_number = p->is_settled = false;
     p->key = key;
+    title = _(title);
     if (page_is_html(p))
         html_format(p->out, "<div class=\"f-%s\"><dt>%s</dt><dd>", key, title);
     else if (p->request->format == PAGE_TEXT)
@@ -342,7 +349,7 @@ __attribute__((format(printf, 2, 0))) static void put_list(struct page *p, const
                                                            va_list ap)
 {
     char text[WORDS_MAX];
-    vsnprintf(text, sizeof(text), fmt, ap);
+    vsnprintf(text, sizeof(text), _(fmt), ap);
     put_text(p, text);
 }
 
@@ -377,7 +384,7 @@ void put_state(struct page *p, enum state state)
     if (page_is_html(p))
         html_state(p->out, state);
     else if (p->request->format == PAGE_TEXT)
-        put(p, "%s %s", html_state_shape(state), state_name(state));
+        put(p, "%s %s", html_state_shape(state), _(state_name(state)));
     else
         put_text(p, state_name(state));
     p->is_settled = !page_is_html(p) && p->request->format != PAGE_TEXT;
@@ -392,17 +399,29 @@ void put_time(struct page *p, int64_t wall_ms)
         put_text(p, wall_ms > 0 ? view_iso_time(wall_ms, text) : "");
     else
         put_text(p, wall_ms <= 0
-                        ? "never"
+                        ? _("never")
                         : text_from_age(text, sizeof(text), p->view->now_wall_ms - wall_ms));
+}
+
+void put_date(struct page *p, int64_t wall_ms)
+{
+    char iso[40], text[LOCALE_TIME_SIZE];
+    if (view_iso_time(wall_ms, iso)[0] == '\0')
+        return;
+    if (page_is_html(p))
+        html_format(p->out, "<time datetime=\"%s\">%s</time>", iso, locale_date(text, wall_ms));
+    else
+        put_text(p, p->request->format == PAGE_TEXT && p->request->locale.zone[0] != '\0'
+                        ? locale_date(text, wall_ms)
+                        : iso);
 }
 
 void put_until(struct page *p, int64_t until_ms)
 {
-    char iso[40];
-    if (page_is_html(p))
-        html_until(p->out, p->view, until_ms);
-    else if (until_ms > 0)
-        put(p, ", until %s", view_iso_time(view_wall_ms(p->view, until_ms), iso));
+    if (until_ms <= 0)
+        return;
+    put(p, ", until ");
+    put_date(p, view_wall_ms(p->view, until_ms));
 }
 
 static void put_element(struct page *p, const char *begin, const char *text, const char *end)
@@ -431,58 +450,6 @@ void put_chip(struct page *p, const char *tone, const char *text, const char *he
     if (page_is_html(p) && help[0] != '\0')
         html_format(p->out, " title=\"%s\"", help);
     put_element(p, ">", text, "</span>");
-}
-
-/* The slashes of a check's identity stay. */
-static void write_path(struct buf *out, const char *name)
-{
-    char part[ID_SIZE];
-    for (size_t size; *name != '\0'; name += size) {
-        size = strcspn(name, "/");
-        text_format(part, sizeof(part), "%.*s", (int)size, name);
-        html_path(out, part);
-        if (name[size] == '/') {
-            buf_text(out, "/");
-            size++;
-        }
-    }
-}
-
-void put_link(struct page *p, const char *folder, const char *name, const char *text)
-{
-    if (page_is_html(p)) {
-        html_format(p->out, "<a href=\"%s", folder);
-        write_path(p->out, name);
-    }
-    put_element(p, "\">", text, "</a>");
-}
-
-static void add_query(struct page *p, const char *key, const char *value, const char *turned)
-{
-    if (value[0] == '\0' || strcmp(key, turned) == 0)
-        return;
-    html_format(p->out, "%s=", key);
-    html_path(p->out, value);
-    buf_text(p->out, "&amp;");
-}
-
-void put_turn(struct page *p, const char *key, const char *value, const char *text)
-{
-    const struct page_request *r = p->request;
-    if (!page_is_html(p))
-        return;
-    buf_text(p->out, "<a href=\"");
-    write_path(p->out, r->path);
-    buf_text(p->out, "?");
-    add_query(p, "state", r->state, key);
-    add_query(p, "service", r->service, key);
-    add_query(p, "node", r->node, key);
-    add_query(p, "sort", r->sort, key);
-    add_query(p, "until", r->until, key);
-    add_query(p, "theme", r->theme, key);
-    add_query(p, "compact", r->is_compact ? "1" : "", key);
-    add_query(p, "view", r->is_wall ? "wall" : "", key);
-    html_format(p->out, "%s=%s\">%s</a>", key, value, text);
 }
 
 void put_service(struct page *p, int32_t service)
@@ -534,7 +501,7 @@ void put_object(struct page *p, const char *name)
 void put_diagnosis(struct page *p, const struct diagnosis *diagnosis)
 {
     if (diagnosis->kind != DIAGNOSIS_NONE)
-        put_chip(p, "bad", diagnosis_name(diagnosis->kind), diagnosis_help(diagnosis->kind));
+        put_chip(p, "bad", _(diagnosis_name(diagnosis->kind)), _(diagnosis_help(diagnosis->kind)));
 }
 
 void put_diagnosed(struct page *p, const struct diagnosis *diagnosis, const char *text)

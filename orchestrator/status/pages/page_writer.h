@@ -2,7 +2,11 @@
  * CSV (of which the first table is all there is).
  *
  * A section has an id and lives: so do rows. Within a cell, a fact or a paragraph stand words:
- * put_*. */
+ * put_*.
+ *
+ * Translation (base/translate.h): the titles of sections, tables, columns and facts, the text of
+ * put_turn and the formats of put and put_dim are translated here; mark those in arrays, and the
+ * second one of "a ? b : c", with N_(). All other texts are written as given: pass _("text"). */
 #ifndef STATUS_PAGE_WRITER_H
 #define STATUS_PAGE_WRITER_H
 
@@ -12,7 +16,7 @@
 
 struct column {
     const char *key;   /* in JSON and CSV; NULL ends the list */
-    const char *title; /* for people */
+    const char *title; /* for people; the same pointer as key: a name, which is not translated */
 };
 
 struct page {
@@ -81,6 +85,7 @@ void put(struct page *p, const char *fmt, ...) __attribute__((format(printf, 2, 
 void put_number(struct page *p, int64_t number);
 void put_state(struct page *p, enum state state);
 void put_time(struct page *p, int64_t wall_ms); /* how long ago */
+void put_date(struct page *p, int64_t wall_ms); /* in the reader's zone; ISO 8601 for programs */
 void put_until(struct page *p, int64_t until_ms);
 void put_strong(struct page *p, const char *text);
 void put_dim(struct page *p, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -89,6 +94,12 @@ void put_code(struct page *p, const char *text);
 /* A word with a tone: "good", "busy", "bad", "calm"; help is shown when it is pointed at. */
 void put_chip(struct page *p, const char *tone, const char *text, const char *help);
 void put_link(struct page *p, const char *folder, const char *name, const char *text);
+
+/* For an address or a GET form that the caller writes itself: ?lang=, ?tz= and ?theme= as the
+ * reader chose them. A form in which times are typed always names its zone. */
+void page_keep_choices(struct page *p, bool has_query);
+void page_form_choices(struct page *p, bool has_times);
+const char *page_zone(const struct page *p); /* "Europe/Berlin", "UTC" */
 
 /* The same page, but for one thing that its address says. */
 void put_turn(struct page *p, const char *key, const char *value, const char *text);

@@ -1,0 +1,114 @@
+/* Links and forms, which pass on the language, time zone and theme that the address names. */
+#include "orchestrator/base/text.h"
+#include "orchestrator/status/pages/page_writer.h"
+
+#include <string.h>
+
+enum { CHOICES = 3 };
+
+struct parameter {
+    const char *key, *value; /* "": it is omitted */
+};
+
+static void list_choices(const struct page_request *r, struct parameter choices[CHOICES])
+{
+    choices[0] = (struct parameter){"theme", r->theme};
+    choices[1] =
+        (struct parameter){"lang", r->has_language ? language_tag(r->locale.language) : ""};
+    choices[2] = (struct parameter){"tz", r->has_zone ? r->locale.zone : ""};
+}
+
+/* The slashes of a check's identity stay. */
+static void write_path(struct buf *out, const char *name)
+{
+    char part[ID_SIZE];
+    for (size_t size; *name != '\0'; name += size) {
+        size = strcspn(name, "/");
+        text_format(part, sizeof(part), "%.*s", (int)size, name);
+        html_path(out, part);
+        if (name[size] == '/') {
+            buf_text(out, "/");
+            size++;
+        }
+    }
+}
+
+void page_keep_choices(struct page *p, bool has_query)
+{
+    struct parameter choices[CHOICES];
+    list_choices(p->request, choices);
+    for (const struct parameter *c = choices; c < choices + CHOICES; c++) {
+        if (c->value[0] == '\0')
+            continue;
+        html_format(p->out, "%s%s=", has_query ? "&" : "?", c->key);
+        html_path(p->out, c->value);
+        has_query = true;
+    }
+}
+
+const char *page_zone(const struct page *p)
+{
+    const char *zone = p->request->locale.zone;
+    return zone[0] != '\0' && locale_is_zone_known() ? zone : "UTC";
+}
+
+void page_form_choices(struct page *p, bool has_times)
+{
+    struct parameter choices[CHOICES];
+    list_choices(p->request, choices);
+    if (has_times)
+        choices[2].value = locale_is_zone_known() ? p->request->locale.zone : "";
+    for (const struct parameter *c = choices; c < choices + CHOICES; c++)
+        if (c->value[0] != '\0')
+            html_format(p->out, "<input type=\"hidden\" name=\"%s\" value=\"%s\">", c->key,
+                        c->value);
+}
+
+void put_link(struct page *p, const char *folder, const char *name, const char *text)
+{
+    if (page_is_html(p)) {
+        html_format(p->out, "<a href=\"%s", folder);
+        write_path(p->out, name);
+        page_keep_choices(p, strchr(folder, '?') != NULL);
+        buf_text(p->out, "\">");
+    }
+    put_text(p, text);
+    if (page_is_html(p))
+        buf_text(p->out, "</a>");
+}
+
+static void add_query(struct page *p, const struct parameter *list, size_t count,
+                      const char *turned)
+{
+    for (const struct parameter *q = list; q < list + count; q++) {
+        if (q->value[0] == '\0' || strcmp(q->key, turned) == 0)
+            continue;
+        html_format(p->out, "%s=", q->key);
+        html_path(p->out, q->value);
+        buf_text(p->out, "&amp;");
+    }
+}
+
+void put_turn(struct page *p, const char *key, const char *value, const char *text)
+{
+    const struct page_request *r = p->request;
+    struct parameter choices[CHOICES];
+    const struct parameter filters[] = {
+        {"state", r->state},
+        {"service", r->service},
+        {"node", r->node},
+        {"sort", r->sort},
+        {"until", r->until},
+        {"compact", r->is_compact ? "1" : ""},
+        {"view", r->is_wall ? "wall" : ""},
+    };
+    if (!page_is_html(p))
+        return;
+    list_choices(r, choices);
+    buf_text(p->out, "<a href=\"");
+    write_path(p->out, r->path);
+    buf_text(p->out, "?");
+    add_query(p, filters, sizeof(filters) / sizeof(filters[0]), key);
+    add_query(p, choices, CHOICES, key);
+    html_format(p->out, "%s=%s\">%s</a>", key, value, _(text));
+}

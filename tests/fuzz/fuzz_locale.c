@@ -1,0 +1,27 @@
+/* Any bytes as the file of a time zone, as the header Accept-Language, and as a typed time. */
+#include "orchestrator/status/accept.h"
+#include "orchestrator/status/view/locale.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static struct zone zone;
+    char *text = strndup((const char *)data, size);
+    int64_t wall_ms;
+    if (text == NULL)
+        return 0;
+    bool is_zone = zone_parse(&zone, data, size);
+    for (int64_t s = 0; s < INT64_C(3000000000); s += 310000000) {
+        int64_t shift_s = zone_to_wall(&zone, s) - s;
+        if (llabs(shift_s) > 1100 * 3600 || (!is_zone && shift_s != 0))
+            abort();
+    }
+    accept_language(text, "de");
+    locale_parse_time("Europe/Berlin", text, &wall_ms);
+    free(text);
+    return 0;
+}
