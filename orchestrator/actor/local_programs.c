@@ -191,12 +191,13 @@ static void on_hook_done(void *data, const struct exec_result *result)
                 is_exit && result->code == 0 ? "" : text);
 }
 
-/* EPHOR_SERVICE, EPHOR_FROM ("": nowhere), EPHOR_TO, EPHOR_CAUSE (the rule's name). */
+/* EPHOR_SERVICE, EPHOR_FROM ("": nowhere), EPHOR_TO, EPHOR_CAUSE (the rule's name), EPHOR_EPOCH. */
 static void start_hook(struct program *program)
 {
     const Ephor__Order *order = program->pending->order;
-    char variables[4][NAME_SIZE + 16];
-    const char *const env[] = {variables[0], variables[1], variables[2], variables[3], NULL};
+    char variables[5][NAME_SIZE + 16];
+    const char *const env[] = {variables[0], variables[1], variables[2],
+                               variables[3], variables[4], NULL};
     const char **argv =
         calloc(order->n_argv + 1, sizeof(*argv)); /* with an end, as exec wants it */
     struct errbuf e = {.text = ""};
@@ -207,6 +208,8 @@ static void start_hook(struct program *program)
     text_format(variables[1], sizeof(variables[1]), "EPHOR_FROM=%s", order->from);
     text_format(variables[2], sizeof(variables[2]), "EPHOR_TO=%s", order->node);
     text_format(variables[3], sizeof(variables[3]), "EPHOR_CAUSE=%s", order->cause);
+    text_format(variables[4], sizeof(variables[4]), "EPHOR_EPOCH=%llu",
+                (unsigned long long)pending_epoch(program->pending));
     struct exec_params params = {.argv = argv,
                                  .env = env,
                                  .timeout_ms = order->timeout_ms,

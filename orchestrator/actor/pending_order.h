@@ -68,4 +68,8 @@ bool pending_is_for_node(const struct pending_order *pending, const struct actor
 /* Was it reported last that its node does not do it? */
 bool pending_was_denied(const struct pending_order *pending);
 
+/* EPHOR_EPOCH of a program for this order: the leader's term, then the order's place in the log in
+ * twelve digits. The term comes first because a restored log repeats places, but never terms. */
+uint64_t pending_epoch(const struct pending_order *pending);
+
 #endif

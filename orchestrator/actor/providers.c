@@ -10,7 +10,7 @@
  *
  * Programs are begun by a fresh leader only, one at a time for each address; one that is not
  * pending any more is ended before the next begins. What an earlier leader asked for may still come
- * late, to a cloud that is slow: `status` finds that. */
+ * late, to a cloud that is slow: EPHOR_EPOCH lets it refuse that, and `status` finds it. */
 #include "orchestrator/actor/providers.h"
 
 #include "orchestrator/actor/actor.h"
@@ -161,6 +161,9 @@ static void fill_variables(struct variables *v, const struct pending_order *pend
 {
     const struct actor_node *node = actor_find_node(pending->actor, pending->node);
     const struct provider *p = pending->provider;
+    char epoch[24];
+    text_format(epoch, sizeof(epoch), "%llu", (unsigned long long)pending_epoch(pending));
+    add_variable(v, "EPOCH=", epoch);
     add_variable(v, "VIP=", address);
     add_variable(v, "VIP_NAME=", pending->vip);
     add_variable(v, "INTERFACE=", pending->address + strlen(address) + 1);

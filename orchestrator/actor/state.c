@@ -73,3 +73,8 @@ bool pending_was_denied(const struct pending_order *pending)
     return pending->is_reported && (pending->told == EPHOR__RESULT__RESULT_REFUSED ||
                                     pending->told == EPHOR__RESULT__RESULT_DECLINED);
 }
+
+uint64_t pending_epoch(const struct pending_order *pending)
+{
+    return pending->actor->term * UINT64_C(1000000000000) + pending->id;
+}

@@ -5,6 +5,7 @@ router over SSH is a scenario of the lab."""
 import os
 import subprocess
 import sys
+import tempfile
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
@@ -33,8 +34,8 @@ class Route:
         self.vip = vip
         self.params = {f"EPHOR_PARAM_{name}": value for name, value in params.items()}
 
-    def ask(self, verb, node, status=0):
-        env = {"PATH": os.environ["PATH"], "LC_ALL": "C", "EPHOR_VIP": self.vip,
+    def ask(self, verb, node, status=0, epoch=""):
+        env = {"PATH": os.environ["PATH"], "LC_ALL": "C", "EPHOR_VIP": self.vip, "EPHOR_EPOCH": str(epoch),
                "EPHOR_NODE": node, "EPHOR_NODE_ADDRESS": NODES.get(node, node), **self.params}
         done = subprocess.run(["ip", "netns", "exec", NS, *self.shell,
                                os.path.join(TOP, "etc", "providers", "route"), verb],
@@ -63,6 +64,25 @@ def test_the_newest_place_counts(shell):
     route.ask("release", "n-2")
     route.ask("release", "n-2")
     route.leads("")
+
+
+def test_an_older_epoch_is_refused(shell):
+    with tempfile.TemporaryDirectory() as folder:
+        route = Route(shell, epoch_dir=f"{folder}/epochs")
+        route.ask("acquire", "n1", epoch=1000000000900)
+        route.ask("acquire", "n-2", epoch=2000000000007)
+        route.ask("acquire", "n-2", epoch=2000000000007)
+        said = route.ask("acquire", "n1", 1, epoch=1000000000900)
+        claim("1000000000900 is older than 2000000000007" in said, said)
+        route.ask("release", "n-2", 1, epoch=2000000000006)
+        route.leads("via 10.9.1.2 ")
+        Route(shell, "192.0.2.8", epoch_dir=f"{folder}/epochs").ask("acquire", "n1", epoch=5)
+        said = Route(shell, epoch_dir=f"{folder}/epochs", via_n1="10.8.0.1").ask("acquire", "n1", 1, epoch=3 * 10 ** 12)
+        claim("unreachable" in said or "invalid gateway" in said, said)
+        route = Route(shell, epoch_dir=f"{folder}/epochs/192.0.2.8/no-folder")
+        route.ask("acquire", "n1", epoch=1)  # a router that cannot store it still gets the route
+        route.leads("via 10.9.1.1 ")
+        claim("epoch_dir" in Route(shell, epoch_dir="/a b").ask("acquire", "n1", 1, epoch=1), "blanks")
 
 
 def test_other_families(shell):

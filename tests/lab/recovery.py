@@ -384,7 +384,7 @@ def a_hook_may_refuse_a_move_and_another_hears_of_it(lab):
     os.makedirs(out)
     os.chmod(out, 0o777)
     for name, text in (("may-move", f"test -e {out}/yes || {{ echo not now >&2; exit 1; }}"),
-                       ("moved", f'echo "$EPHOR_SERVICE $EPHOR_FROM $EPHOR_TO $EPHOR_CAUSE" >{out}/said')):
+                       ("moved", f'echo "$EPHOR_SERVICE $EPHOR_FROM $EPHOR_TO $EPHOR_CAUSE $EPHOR_EPOCH" >{out}/said')):
         with open(lab.path(name), "w", encoding="utf-8") as f:
             f.write(f"#!/bin/sh\n{text}\n")
         os.chmod(lab.path(name), 0o755)
@@ -396,7 +396,9 @@ def a_hook_may_refuse_a_move_and_another_hears_of_it(lab):
     node = lab.active()
     wait_for("the other hook ran", lambda: os.path.exists(f"{out}/said"), 10)
     with open(f"{out}/said", encoding="utf-8") as f:
-        claim(f.read().split() == ["web", node, "place"], "what the hook was told")
+        *words, epoch = f.read().split()
+    claim(words == ["web", node, "place"], "what the hook was told")
+    claim(int(epoch) > 10 ** 12, f"the epoch {epoch} has no term")
 
 
 @scenario(settings='flaps_max = 2; flaps_window = "1m"; restart_budget = 8;' + HASTY, seconds=30)

@@ -84,6 +84,7 @@ def router_leads_the_client_to_the_holder(lab):
     outage = lab.outage()
     claim(outage < 8, f"the client was without the page for {outage} s")
 
+    claim(os.path.exists(f"/run/ephor-route/{VIP}"), "the router has not stored the epoch")
     ip(lab, "sw", "route", "del", VIP)
     lab.in_log(f"web: the provider does not report {VIP}@eth0 on n2: acquiring it again", 40)
     wait_for("the router leads to n2 again", lambda: leads_to(2))

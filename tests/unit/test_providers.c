@@ -197,7 +197,8 @@ START_TEST(it_gets_what_it_needs_and_nothing_else)
     provider_report(&pending, EPHOR__RESULT__RESULT_DONE);
     must_tell(EPHOR__RESULT__RESULT_DONE, "");
     ck_assert_str_eq(content("secret"), "s3cret\n");
-    ck_assert_str_eq(content("env"), "EPHOR_INTERFACE=eth0\n"
+    ck_assert_str_eq(content("env"), "EPHOR_EPOCH=7000000000040\n"
+                                     "EPHOR_INTERFACE=eth0\n"
                                      "EPHOR_NODE=n1\n"
                                      "EPHOR_NODE_ADDRESS=10.1.1.1\n"
                                      "EPHOR_PARAM_empty=\n"
