@@ -6,29 +6,13 @@
 
 enum {
     STEPS_MAX = 1000,
-    REACH_LOST_MS = 500,
-    SILENT_MS = 1000, /* checks of a silent node: their timeout */
     HORIZON_MS = 15 * 60 * 1000,
 };
 
 static void silence(struct simulation *p, int32_t node)
 {
-    struct core *core = p->core;
-    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
-        if (core_node(core, node)->reach_by[seat - 1] == REACH_UP)
-            simulation_take(p,
-                            (struct fact){.kind = FACT_REACH,
-                                          .at_ms = p->start_ms + REACH_LOST_MS,
-                                          .reach = {seat, core_node(core, node)->name, false,
-                                                    GUARD_UNTOLD, "it no longer answers", "", 0}});
-    for (int32_t i = 0; i < core_check_count(core); i++) {
-        const struct check *check = core_check(core, i);
-        bool is_its =
-            (check->scope == SCOPE_NODE && check->target == node) ||
-            (check->scope == SCOPE_MEMBER && core_member(core, check->target)->node == node);
-        if (is_its)
-            simulation_report(p, i, STATE_CRITICAL, CAUSE_SILENT, p->start_ms + SILENT_MS);
-    }
+    simulation_lose_node(p, node, p->start_ms + SIMULATED_REACH_LOST_MS);
+    simulation_silence_node(p, node, p->start_ms + SIMULATED_SILENT_MS);
 }
 
 static void ask(struct simulation *p, enum verb verb, int32_t service, int32_t node)

@@ -21,6 +21,10 @@ libcore_a_SOURCES = \
 	orchestrator/core/effects.h \
 	orchestrator/core/explain.c \
 	orchestrator/core/fact.h \
+	orchestrator/core/failure_blame.c orchestrator/core/failure_blame.h \
+	orchestrator/core/failure_outcome.c orchestrator/core/failure_outcome.h \
+	orchestrator/core/failure_text.c \
+	orchestrator/core/failure_world.c orchestrator/core/failure_world.h \
 	orchestrator/core/fence.c orchestrator/core/fence.h \
 	orchestrator/core/fit.c orchestrator/core/fit.h \
 	orchestrator/core/forecast.c orchestrator/core/forecast.h \

@@ -1,5 +1,7 @@
 #include "orchestrator/core/simulation.h"
 
+#include "orchestrator/core/dependencies.h"
+
 enum {
     ANSWER_MS = 20,    /* of a lease shell */
     COMMAND_MS = 1000, /* start, stop, restart; nobody knows how long they need */
@@ -16,7 +18,7 @@ void simulation_take(struct simulation *p, struct fact fact)
     if (fact.at_ms < core->at_ms)
         fact.at_ms = core->at_ms;
     core_step(core, &fact, p->effects);
-    for (uint32_t i = 0; i < p->effects->count; i++)
+    for (uint32_t i = 0; i < p->effects->count && p->on_line != NULL; i++)
         p->on_line(p->data, core->at_ms - p->start_ms, &p->effects->lines[i]);
 }
 
@@ -46,17 +48,40 @@ void simulation_report(struct simulation *p, int32_t check, enum state state, en
                                          .census = {core->policy_index, &census, 1}});
 }
 
+static void report_list(struct simulation *p, int32_t first, enum state state, enum cause cause,
+                        int64_t at_ms)
+{
+    for (int32_t i = first; i != NONE; i = core_check(p->core, i)->next)
+        simulation_report(p, i, state, cause, at_ms);
+}
+
 void simulation_report_member(struct simulation *p, int32_t service, int32_t node, enum state state,
                               int64_t at_ms)
 {
-    struct core *core = p->core;
-    for (int32_t i = 0; i < core_check_count(core); i++) {
-        const struct check *check = core_check(core, i);
-        const struct member *m =
-            check->scope == SCOPE_MEMBER ? core_member(core, check->target) : NULL;
-        if (m != NULL && m->service == service && m->node == node)
-            simulation_report(p, i, state, state == STATE_OK ? CAUSE_NONE : CAUSE_WRONG, at_ms);
-    }
+    int32_t member = dependency_member_on(p->core, service, node);
+    if (member != NONE)
+        report_list(p, core_member(p->core, member)->checks, state,
+                    state == STATE_OK ? CAUSE_NONE : CAUSE_WRONG, at_ms);
+}
+
+void simulation_lose_node(struct simulation *p, int32_t node, int64_t at_ms)
+{
+    const struct node *n = core_node(p->core, node);
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
+        if (n->reach_by[seat - 1] == REACH_UP)
+            simulation_take(p, (struct fact){.kind = FACT_REACH,
+                                             .at_ms = at_ms,
+                                             .reach = {seat, n->name, false, GUARD_UNTOLD,
+                                                       "it no longer answers", "", 0}});
+}
+
+void simulation_silence_node(struct simulation *p, int32_t node, int64_t at_ms)
+{
+    const struct core *core = p->core;
+    report_list(p, core_node(core, node)->checks, STATE_CRITICAL, CAUSE_SILENT, at_ms);
+    for (int32_t i = core_node(core, node)->members; i != NONE;
+         i = core_member(core, i)->next_on_node)
+        report_list(p, core_member(core, i)->checks, STATE_CRITICAL, CAUSE_SILENT, at_ms);
 }
 
 /* Whoever asks who answers for this VIP sees it where it is now. */
@@ -146,10 +171,14 @@ void simulation_order(void *data, const struct order *order)
 {
     struct simulation *p = data;
     bool is_held = order->kind == ORDER_HOLD && !order->acquire;
+    /* It cannot end, and many of its kind would leave no room for the fence that they wait for. */
+    bool is_stuck = order->kind == ORDER_RELEASE && order->is_strict && is_silent(p, order->node);
+    if (is_held || is_stuck)
+        return;
     struct simulated_order *simulated_order = find_order(p, order);
     bool is_back = simulated_order != NULL && simulated_order->phase == PLAYED_UNREACHABLE &&
                    !is_silent(p, order->node);
-    if (is_held || (simulated_order != NULL && !is_back))
+    if (simulated_order != NULL && !is_back)
         return;
     if (simulated_order == NULL)
         simulated_order = find_room(p);
@@ -182,6 +211,8 @@ static const char *text_of(enum order_result result)
 static void end_order(struct simulation *p, struct simulated_order *o)
 {
     enum order_result result = result_of(p, o);
+    if (result == RESULT_DONE && p->result_of != NULL)
+        result = p->result_of(p->data, o);
     const char *node = core_node(p->core, o->node)->name;
     const char *object = o->vip != NONE       ? core_vip(p->core, o->vip)->name
                          : o->service != NONE ? service_name(core_service(p->core, o->service))
@@ -229,6 +260,8 @@ void simulation_next(struct simulation *p)
         return;
     }
     next->phase = PLAYED_OVER;
+    if (is_silent(p, next->node))
+        return;
     if (p->forecast->restart_helps || !is_assumed(p, FORECAST_FAIL, next->service, next->node))
         simulation_report_member(p, next->service, next->node, STATE_OK, next->due_ms);
 }

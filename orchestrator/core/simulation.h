@@ -8,6 +8,11 @@
 
 enum { PLAY_ORDERS_MAX = 64 }; /* on their way at once; more wait until there is room */
 
+enum { /* after a node has failed */
+       SIMULATED_REACH_LOST_MS = 500,
+       SIMULATED_SILENT_MS = 1000, /* the timeout of its checks */
+};
+
 enum simulated_phase {
     PLAYED_ORDERED,
     PLAYED_STARTED,     /* its checks do not know yet */
@@ -23,11 +28,15 @@ struct simulated_order { /* an order */
     int64_t due_ms; /* of what comes next */
 };
 
+/* How an order ends that could be carried out. */
+typedef enum order_result simulation_result_fn(void *data, const struct simulated_order *order);
+
 struct simulation {
     struct core *core;
     const struct forecast *forecast; /* what is assumed */
     struct effects *effects;         /* scratch: of the last fact */
-    forecast_line_fn *on_line;
+    forecast_line_fn *on_line;       /* may be NULL */
+    simulation_result_fn *result_of; /* NULL: it succeeds */
     void *data;
     int64_t start_ms;
     struct simulated_order orders[PLAY_ORDERS_MAX];
@@ -44,6 +53,11 @@ void simulation_report(struct simulation *simulation, int32_t check, enum state 
 /* The same of all checks of a member. */
 void simulation_report_member(struct simulation *simulation, int32_t service, int32_t node,
                               enum state state, int64_t at_ms);
+
+/* No controller reaches the node over SSH any more; its checks and those of its members time out.
+ */
+void simulation_lose_node(struct simulation *simulation, int32_t node, int64_t at_ms);
+void simulation_silence_node(struct simulation *simulation, int32_t node, int64_t at_ms);
 
 /* An order that is owed; again and again is fine. Its data is a struct play. */
 core_order_fn simulation_order;

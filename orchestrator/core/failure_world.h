@@ -1,0 +1,38 @@
+/* The simulated cluster of a failure scenario: what has really failed, as opposed to what the core
+ * knows, and the facts that follow from it. */
+#ifndef CORE_FAILURE_WORLD_H
+#define CORE_FAILURE_WORLD_H
+
+#include "orchestrator/core/failure_outcome.h"
+#include "orchestrator/core/simulation.h"
+
+struct failure_world {
+    struct simulation simulation;
+    struct forecast forecast;
+    const struct failure_scenario *scenario;
+    struct failure_outcome *outcomes;
+    uint32_t happened; /* failures of the scenario so far */
+    bool is_cured[FAILURES_MAX];
+    uint32_t failed_seats;
+    uint32_t quorum_lost_by; /* how many failures that took; 0: there is a quorum */
+    int32_t fenced;          /* a node whose checks have not noticed yet; NONE */
+    uint32_t commands;       /* as in struct failure_summary */
+};
+
+void failure_world_open(struct failure_world *world, struct core *core,
+                        const struct failure_scenario *scenario, struct effects *scratch,
+                        struct failure_outcome *outcomes);
+
+/* The next failure of the scenario happens. */
+void failure_world_fail(struct failure_world *world, int64_t at_ms);
+
+/* End all orders that are due by then, and let the time pass. */
+void failure_world_advance(struct failure_world *world, int64_t at_ms);
+
+/* Did the scenario make this member unusable? */
+bool failure_world_is_hit(const struct failure_world *world, int32_t member);
+
+/* Can clients use the service? */
+bool failure_world_is_up(const struct failure_world *world, int32_t service);
+
+#endif

@@ -1,0 +1,223 @@
+/* What one scenario does to each service, and what is blamed. */
+#include "tests/unit/core_fixture.h"
+
+#include "orchestrator/core/failure_outcome.h"
+
+static struct bench b;
+static struct draft draft;
+static struct failure_outcome outcomes[2];
+static const struct failure_outcome *const web = &outcomes[0];
+
+static const struct failure n1 = {FAILURE_NODE, 0}, n2 = {FAILURE_NODE, 1};
+static const struct failure web_on_n1 = {FAILURE_MEMBER, 0}, web_on_n2 = {FAILURE_MEMBER, 1};
+static const struct failure c1 = {FAILURE_CONTROLLER, 1}, c2 = {FAILURE_CONTROLLER, 2};
+
+static void play_scenario(struct failure_scenario scenario)
+{
+    static struct effects effects;
+    struct core *copy = malloc(core_size(&b.core->shape));
+    memcpy(copy, b.core, core_size(&b.core->shape));
+    ck_assert(failure_play(copy, &scenario, &effects, outcomes).is_complete);
+    free(copy);
+}
+
+static void play(struct failure failure, enum failure_commands commands)
+{
+    play_scenario((struct failure_scenario){{failure}, 1, commands, false});
+}
+
+static void play_pair(struct failure first, struct failure second)
+{
+    play_scenario((struct failure_scenario){{first, second}, 2, COMMANDS_SUCCEED, false});
+}
+
+#define assert_down(blamed_rule, blamed_setting)                        \
+    do {                                                                \
+        ck_assert_str_eq(failure_result_name(web->result), "down");     \
+        ck_assert_str_eq(failure_setting_name(web->setting),            \
+                         failure_setting_name(blamed_setting));         \
+        ck_assert_str_eq(rule_name(web->rule), rule_name(blamed_rule)); \
+    } while (0)
+
+static void open_bench(void)
+{
+    bench_open(&b, &draft);
+    bench_settle(&b);
+}
+
+static void seat_controllers(const char *board)
+{
+    bench_board(&b, board);
+    for (uint32_t seat = 1; seat <= strlen(board); seat++) {
+        bench_presence(&b, seat, true, seat);
+        for (int32_t i = 0; i < core_check_count(b.core); i++)
+            bench_say(&b, seat, (uint32_t)i, STATE_OK);
+        for (int32_t i = 0; i < core_node_count(b.core); i++)
+            bench_reach_from(&b, seat, core_node(b.core, i)->name, true);
+    }
+}
+
+static void setup(void)
+{
+    draft = draft_pair();
+}
+
+static void teardown(void)
+{
+    bench_close(&b);
+}
+
+START_TEST(test_a_failed_node_moves_its_service_after_the_lease)
+{
+    open_bench();
+    play(n1, COMMANDS_SUCCEED);
+    ck_assert_int_eq(web->result, OUTCOME_MOVED);
+    ck_assert_int_eq(web->node, 1);
+    ck_assert_int_eq(web->after_ms, 4925);
+    play(n2, COMMANDS_SUCCEED);
+    ck_assert_int_eq(web->result, OUTCOME_UNAFFECTED);
+}
+END_TEST
+
+START_TEST(test_a_restart_helps_or_the_service_moves)
+{
+    draft.can_restart = true;
+    open_bench();
+    play(web_on_n1, COMMANDS_RESTART_HELPS);
+    ck_assert_int_eq(web->result, OUTCOME_RESTARTED);
+    ck_assert_int_eq(web->rule, RULE_RESTART_FIRST);
+    play(web_on_n1, COMMANDS_SUCCEED);
+    ck_assert_int_eq(web->result, OUTCOME_MOVED);
+    ck_assert_int_eq(web->rule, RULE_MOVE);
+}
+END_TEST
+
+START_TEST(test_both_members_of_a_pair_are_unavoidable)
+{
+    open_bench();
+    play_pair(n1, web_on_n2);
+    assert_down(RULE_NO_CANDIDATE, BLAME_MEMBERS);
+    ck_assert(web->is_unavoidable);
+}
+END_TEST
+
+START_TEST(test_the_state_of_the_standby_is_blamed)
+{
+    open_bench();
+    bench_ready(&b, "web", "n2", "there is no interface eth0");
+    play(n1, COMMANDS_SUCCEED);
+    assert_down(RULE_NO_CANDIDATE, BLAME_READINESS);
+    ck_assert_str_eq(web->reason, "n2 cannot take over: there is no interface eth0");
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n2");
+    play(n1, COMMANDS_SUCCEED);
+    assert_down(RULE_NO_CANDIDATE, BLAME_MAINTENANCE);
+    ck_assert(!web->is_unavoidable);
+    bench_freeze(&b, 1, "audit");
+    play(n1, COMMANDS_SUCCEED);
+    assert_down(RULE_FROZEN, BLAME_FREEZE);
+}
+END_TEST
+
+static void add_fence_devices(struct core *core)
+{
+    core->fences_max = 1;
+    core->fences_window_ms = 3600000;
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        core_node(core, i)->fence_timeout_ms = 5000;
+}
+
+START_TEST(test_a_service_that_may_still_run_needs_a_fence_device)
+{
+    draft.run = RUN_ACTIVE;
+    open_bench();
+    play(n1, COMMANDS_SUCCEED);
+    assert_down(RULE_STOP_FAILED, BLAME_FENCE);
+    play(web_on_n1, COMMANDS_STOP_FAILS);
+    assert_down(RULE_STOP_FAILED, BLAME_FENCE);
+}
+END_TEST
+
+START_TEST(test_fencing_works_within_its_budget)
+{
+    draft.run = RUN_ACTIVE;
+    draft.nodes = 3;
+    draft.members[0][2] = 3;
+    draft.adjust = add_fence_devices;
+    open_bench();
+    play(web_on_n1, COMMANDS_STOP_FAILS);
+    ck_assert_int_eq(web->result, OUTCOME_MOVED);
+    play(n1, COMMANDS_START_FAILS);
+    ck_assert_int_eq(web->node, 2);
+    play_pair(n1, n2);
+    assert_down(RULE_FENCE, BLAME_FENCES_MAX);
+    play(n1, COMMANDS_FENCE_FAILS);
+    assert_down(RULE_FENCE, BLAME_FENCE);
+    ck_assert(web->is_unavoidable);
+}
+END_TEST
+
+static void put_both_behind_n3(struct core *core)
+{
+    core_node(core, 0)->parents[0] = core_node(core, 1)->parents[0] = 2;
+}
+
+START_TEST(test_a_parent_takes_the_nodes_behind_it)
+{
+    draft.nodes = 3;
+    draft.adjust = put_both_behind_n3;
+    open_bench();
+    play((struct failure){FAILURE_NODE, 2}, COMMANDS_SUCCEED);
+    assert_down(RULE_NO_CANDIDATE, BLAME_MEMBERS);
+}
+END_TEST
+
+START_TEST(test_a_new_leader_acts_and_leases_need_a_quorum)
+{
+    open_bench();
+    seat_controllers("VVV");
+    play(c1, COMMANDS_SUCCEED);
+    ck_assert_int_eq(web->result, OUTCOME_UNAFFECTED);
+    play_pair(c1, n1);
+    ck_assert_int_eq(web->result, OUTCOME_MOVED);
+    play_pair(c1, c2);
+    assert_down(RULE_NONE, BLAME_CONTROLLERS);
+    play_scenario((struct failure_scenario){{c1, c2}, 2, COMMANDS_SUCCEED, true});
+    ck_assert_int_eq(web->result, OUTCOME_UNAFFECTED);
+}
+END_TEST
+
+START_TEST(test_failback_to_a_member_that_cannot_start_repeats)
+{
+    draft.run = RUN_ACTIVE;
+    draft.nodes = 3;
+    draft.members[0][2] = 3;
+    draft.failback_auto = true;
+    draft.adjust = add_fence_devices;
+    open_bench();
+    play(n1, COMMANDS_START_FAILS);
+    ck_assert_int_eq(web->result, OUTCOME_REPEATED);
+    ck_assert_int_eq(web->setting, BLAME_FAILBACK);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("failure_outcome");
+    TCase *t = tcase_create("failure_outcome");
+    tcase_add_checked_fixture(t, setup, teardown);
+    tcase_add_test(t, test_a_failed_node_moves_its_service_after_the_lease);
+    tcase_add_test(t, test_a_restart_helps_or_the_service_moves);
+    tcase_add_test(t, test_both_members_of_a_pair_are_unavoidable);
+    tcase_add_test(t, test_the_state_of_the_standby_is_blamed);
+    tcase_add_test(t, test_a_service_that_may_still_run_needs_a_fence_device);
+    tcase_add_test(t, test_fencing_works_within_its_budget);
+    tcase_add_test(t, test_a_parent_takes_the_nodes_behind_it);
+    tcase_add_test(t, test_a_new_leader_acts_and_leases_need_a_quorum);
+    tcase_add_test(t, test_failback_to_a_member_that_cannot_start_repeats);
+    suite_add_tcase(suite, t);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? 0 : 1;
+}
