@@ -13,14 +13,7 @@ skip() {
 for tool in node npm chromium; do
     command -v $tool >/dev/null || skip "there is no $tool (apt-get install nodejs npm chromium)"
 done
-if ! cmp -s "$here/package-lock.json" "$modules/package-lock.json"; then
-    mkdir -p "$modules" && cp "$here/package.json" "$modules" || exit 99
-    cp "$here/package-lock.json" "$modules" || exit 99
-    if ! (cd "$modules" && timeout 120 npm ci --ignore-scripts --no-audit --no-fund >npm.out 2>&1); then
-        rm -f "$modules/package-lock.json"
-        skip "npm could not bring what it needs, see $modules/npm.out"
-    fi
-fi
+"$here/modules.sh" || skip "npm could not bring what it needs, see $modules/npm.out"
 export NODE_PATH="$modules/node_modules"
 if [ "${1:-}" = pictures ]; then
     shift

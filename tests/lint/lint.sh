@@ -187,7 +187,7 @@ if command -v clang-tidy-19 >/dev/null; then
 fi
 if command -v shellcheck >/dev/null; then
     tell_all < <(shellcheck -S warning -f gcc quickstart autogen.sh .ci/run etc/lab/*.sh \
-        etc/lab/nginx-ctl etc/lab/node-init etc/ephorctl.bash checks/plugins/*.sh po/*.sh tests/lint/*.sh tests/platforms/*.sh \
+        etc/lab/nginx-ctl etc/lab/node-init etc/ephorctl.bash checks/plugins/*.sh po/*.sh tests/browser/*.sh tests/lint/*.sh tests/platforms/*.sh \
         tests/packages/*.sh tests/needs.sh packaging/*.sh debian/ephor.{postinst,postrm,prerm} 2>&1)
     tell_all < <(shellcheck -s sh -S warning -f gcc actions/scripts/*.sh etc/providers/* \
         tests/fuzz/*.sh 2>&1)
@@ -200,6 +200,7 @@ fi
 if command -v flake8 >/dev/null; then
     tell_all < <(flake8 --max-line-length 120 "${annotated[@]}")
 fi
+tell_all < <("$here/javascript.sh" "$src" "$build" 2>&1)
 tell_all < <(po/catalogue.sh check 2>&1)
 if command -v mandoc >/dev/null; then
     tell_all < <(mandoc -Tlint -W warning doc/*.[578] 2>&1)
