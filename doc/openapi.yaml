@@ -135,6 +135,39 @@ paths:
       responses:
         '200': {description: Changes and lines, content: {application/json: {schema: {type: object, required: [from, to, watched_ms, changes, lines], properties: {changes: {type: array, items: {type: object, required: [at, kind, object, state, planned, holder]}}, lines: {type: array, items: {$ref: '#/components/schemas/Line'}}}}}}}
         default: *error
+  /api/v1/series:
+    get:
+      tags: [state]
+      summary: Response times and performance data that this controller has recorded
+      description: Exactly one of check, service and node is required. A response has at most 100 checks and 64 graphs.
+      parameters:
+        - {name: check, in: query, schema: {type: string}, description: 'A check such as web/n1/http'}
+        - {name: service, in: query, schema: {type: string}, example: web, description: The checks of its members and addresses}
+        - {name: node, in: query, schema: {type: string}, description: Its checks and those of its members}
+        - {name: range, in: query, schema: {type: string, enum: [1h, 6h, 24h, 7d, 30d, 1y], default: 6h}}
+        - {name: until, in: query, schema: {type: string}, description: 'The end of the range, such as 2026-11-23T10:00:00Z; by default now'}
+        - {name: graph, in: query, schema: {type: string}, description: Only the series with this value of "graph"}
+        - {name: format, in: query, schema: {type: string, enum: [json, csv], default: json}, description: 'csv has the columns at, check, label, unit, min, avg and max'}
+      responses:
+        '200':
+          description: A point covers step_ms from its time on; steps without values are omitted. A threshold's null is infinity.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [from, to, step_ms, complete, series, failovers]
+                properties:
+                  series:
+                    type: array
+                    items:
+                      type: object
+                      required: [check, label, unit, graph, warning, critical, points]
+                      properties:
+                        warning: &threshold {type: [object, 'null'], required: [start, end, inside]}
+                        critical: *threshold
+                        points: {type: array, items: {type: object, required: [at, min, avg, max]}}
+                  failovers: {type: array, items: {type: object, required: [at, service, from, to]}}
+        default: *error
   /api/v1/availability:
     get:
       tags: [state]

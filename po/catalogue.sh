@@ -26,7 +26,7 @@ extract() {
         { cat "$work/warnings" >&2; exit 1; }
     sed -i 's/charset=CHARSET/charset=UTF-8/' "$work/all.pot"
     # Formats without a word, such as "%s: %s", are the same in each language.
-    msggrep --no-wrap --msgid -E -e '(^|[^%A-Za-z0-9.*])[A-Za-z]{2}|%[YmdH]-?%|%[Ydm][-.]%' "$work/all.pot" >"$work/texts.pot"
+    msggrep --no-wrap --msgid -E -e '(^|[^%A-Za-z0-9.*])[A-Za-z]{2}|%[YmdH]-?%|%[Ydm][-.]%|%b %' "$work/all.pot" >"$work/texts.pot"
 }
 
 merge() { # CATALOGUE

@@ -36,6 +36,12 @@ endif
 EXTRA_DIST += tests/browser/browser.js tests/browser/package.json tests/browser/package-lock.json \
 	tests/browser/pages.js tests/browser/pages.sh tests/browser/pictures.js tests/browser/stage.js
 
+EXTRA_DIST += tests/browser/graphs.js
+check_PROGRAMS += made_up_series
+made_up_series_SOURCES = tests/browser/made_up_series.c
+made_up_series_CPPFLAGS = $(AM_CPPFLAGS) $(SQLITE_CFLAGS)
+made_up_series_LDADD = $(STATUS_LIBS) -lm
+
 clean-local:
 	rm -rf npm-modules screenshots
 
@@ -46,7 +52,7 @@ CLEANFILES += stage_pictures
 stage_pictures_SOURCES = $(stage_SOURCES) tests/browser/made_up_past.c
 stage_pictures_LDFLAGS = -Wl,--wrap=archive_results -Wl,--wrap=archive_spans -Wl,--wrap=archive_uptime
 stage_pictures_LDADD = $(stage_LDADD)
-pictures: stage_pictures
+pictures: stage_pictures made_up_series
 	$(srcdir)/tests/browser/pages.sh pictures
 
 EXTRA_DIST += tests/needs.py tests/needs.sh \
@@ -72,7 +78,7 @@ lint: all
 .PHONY: check-shipped recheck-shipped check-virtual recheck-virtual
 check-shipped recheck-shipped:
 	$(MAKE) $(AM_MAKEFLAGS) `echo $@ | sed 's/-shipped//'` TESTS="$(SHIPPED_TESTS)" \
-	  check_PROGRAMS="perfitems resident_c stage" check_LIBRARIES=
+	  check_PROGRAMS="made_up_series perfitems resident_c stage" check_LIBRARIES=
 check-virtual recheck-virtual:
 	$(MAKE) $(AM_MAKEFLAGS) `echo $@ | sed 's/-virtual//'` TESTS="$(VIRTUAL_TESTS)" \
 	  check_PROGRAMS="explorer raft_explorer sim whole $(PLANTED)"

@@ -140,6 +140,8 @@ static void build_history(struct conf *conf)
         (struct conf_history){.keep_ms = conf_setting_number(&scope, "keep"),
                               .keep_results_ms = conf_setting_number(&scope, "keep_results"),
                               .size_max = conf_setting_number(&scope, "max_mib") << 20};
+    conf->local.history.series_max = conf_setting_u32(&scope, "max_series");
+    conf->local.history.series_size_max = conf_setting_number(&scope, "max_series_mib") << 20;
     text_format(conf->local.history.dir, sizeof(conf->local.history.dir), "%s/history",
                 conf->local.state_dir);
 }

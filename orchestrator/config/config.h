@@ -43,6 +43,8 @@ struct conf_history { /* of the status process */
     char dir[272];    /* in state_dir */
     int64_t keep_ms, keep_results_ms;
     int64_t size_max; /* bytes */
+    uint32_t series_max;
+    int64_t series_size_max; /* bytes */
 };
 
 enum { CONF_ENDPOINTS_MAX = 9, CONF_ENDPOINT_SIZE = 256, CONF_ENGINE_PATH_SIZE = 256 };

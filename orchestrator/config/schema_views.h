@@ -70,12 +70,18 @@
 
     GROUP("history", .help = "History that this controller keeps in local.state_dir."),
     DURATION("history.keep", DAY, 3660LL * DAY, .fallback = "\"400d\"",
-             .help = "How long to keep states, holders of addresses, the journal, and hourly "
-                     "check results."),
+             .help = "How long to keep states, holders of addresses, the journal, hourly "
+                     "check results, and daily values of graphs."),
     DURATION("history.keep_results", HOUR, 366LL * DAY, .fallback = "\"8d\"",
              .help = "How long to keep check results in steps of five minutes."),
     INT("history.max_mib", 16, 1 << 20, .fallback = "1024",
         .help = "Maximum size of the history file in MiB. The oldest data is deleted first."),
+    INT("history.max_series", 0, 1000000, .fallback = "20000",
+        .help = "Maximum number of values that are recorded for graphs: the response time and "
+                "each item of performance data of each check. 0: no graphs."),
+    INT("history.max_series_mib", 16, 1 << 20, .fallback = "1024",
+        .help = "Maximum size of the file of these values in MiB. Values for which it has no "
+                "room are not recorded."),
 
     GROUP("notify",
           .help = "Requests by which another monitoring system detects that Ephor has failed."),

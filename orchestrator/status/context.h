@@ -14,10 +14,11 @@ struct context {
     struct routes *routes;
     struct http_request *request;
     enum handler handler;
-    const char *rest;          /* of the path behind a prefix */
-    struct view view;          /* not for POST; of QUICK only feed, core and time */
-    const struct older *older; /* lines that the view is to have; NULL: the newest */
-    struct buf body;           /* likewise; to be filled and sent */
+    const char *rest;                   /* of the path behind a prefix */
+    struct view view;                   /* not for POST; of QUICK only feed, core and time */
+    const struct older *older;          /* lines that the view is to have; NULL: the newest */
+    const struct series_answer *graphs; /* likewise; NULL: none */
+    struct buf body;                    /* likewise; to be filled and sent */
 };
 
 /* Send c->body. */

@@ -68,6 +68,13 @@ libstatus_a_SOURCES = \
 	orchestrator/status/archive/archive_write.c \
 	orchestrator/status/archive/get_history.c \
 	orchestrator/status/archive/past.c orchestrator/status/archive/past.h \
+	orchestrator/status/series/collector.c orchestrator/status/series/collector.h \
+	orchestrator/status/series/get_series.c orchestrator/status/series/get_series.h \
+	orchestrator/status/series/series.c orchestrator/status/series/series.h \
+	orchestrator/status/series/series_file.c orchestrator/status/series/series_file.h \
+	orchestrator/status/series/series_read.c \
+	orchestrator/status/series/series_store.c orchestrator/status/series/series_store.h \
+	orchestrator/status/series/series_write.c \
 	orchestrator/status/metrics/get_discovery.c \
 	orchestrator/status/metrics/get_metrics.c \
 	orchestrator/status/metrics/metrics.c orchestrator/status/metrics/metrics.h \
@@ -98,10 +105,13 @@ libstatus_a_SOURCES = \
 	orchestrator/status/notify/notify_problems.c orchestrator/status/notify/notify_problems.h \
 	orchestrator/status/notify/notify_rules.c orchestrator/status/notify/notify_rules.h \
 	orchestrator/status/notify/receiver_secret.c orchestrator/status/notify/receiver_secret.h \
+	orchestrator/status/pages/chart_scale.c orchestrator/status/pages/chart_scale.h \
+	orchestrator/status/pages/chart_svg.c orchestrator/status/pages/chart_svg.h \
 	orchestrator/status/pages/get_pages.c \
 	orchestrator/status/pages/html.c orchestrator/status/pages/html.h \
 	orchestrator/status/pages/page.c orchestrator/status/pages/page.h \
 	orchestrator/status/pages/page_attention.c orchestrator/status/pages/page_banner.c \
+	orchestrator/status/pages/page_charts.c orchestrator/status/pages/page_charts.h \
 	orchestrator/status/pages/page_checks.c \
 	orchestrator/status/pages/page_cluster.c \
 	orchestrator/status/pages/page_config.c \
@@ -128,6 +138,7 @@ libstatus_a_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(JANSSON_CFLAGS) $(XXHAS
 
 # Style and script, as strings in the program.
 STATUS_ASSETS = orchestrator/status/pages/page.css orchestrator/status/pages/page.js
+STATUS_ASSETS += orchestrator/status/pages/charts.css orchestrator/status/pages/charts.js
 BUILT_SOURCES += orchestrator/status/assets.h
 CLEANFILES += orchestrator/status/assets.h
 EXTRA_DIST += $(STATUS_ASSETS)
@@ -137,7 +148,8 @@ orchestrator/status/assets.h: $(STATUS_ASSETS)
 	  for kind in css js; do \
 	    echo "static const char asset_$$kind[] ="; \
 	    sed 's/\\/\\\\/g; s/"/\\"/g; s/.*/    "&\\n"/' \
-	      $(top_srcdir)/orchestrator/status/pages/page.$$kind; \
+	      $(top_srcdir)/orchestrator/status/pages/page.$$kind \
+	      $(top_srcdir)/orchestrator/status/pages/charts.$$kind; \
 	    echo '    ;'; \
 	  done; } > $@.tmp && mv $@.tmp $@
 
@@ -232,6 +244,15 @@ test_archive_file_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 test_archive_SOURCES = tests/unit/test_archive.c $(STATUS_FIXTURES)
 test_archive_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 test_archive_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
+check_PROGRAMS += test_series test_series_store
+TESTS += test_series test_series_store
+test_series_SOURCES = tests/unit/test_series.c tests/unit/series_fixture.h
+test_series_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(SQLITE_CFLAGS)
+test_series_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
+test_series_store_SOURCES = tests/unit/test_series_store.c tests/unit/series_fixture.h $(STATUS_FIXTURES)
+test_series_store_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(SQLITE_CFLAGS)
+test_series_store_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_work -Wl,--wrap=now_mono_ms -Wl,--wrap=now_wall_ms
+test_series_store_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 check_PROGRAMS += test_attention test_notify_rules test_notifier
 TESTS += test_attention test_notify_rules test_notifier
 test_attention_SOURCES = tests/unit/test_attention.c $(STATUS_FIXTURES)

@@ -12,6 +12,8 @@
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/notify/heartbeat.h"
 #include "orchestrator/status/notify/notifier.h"
+#include "orchestrator/status/series/series_file.h"
+#include "orchestrator/status/series/series_store.h"
 #include "orchestrator/status/view/feed.h"
 #include "orchestrator/sys/http_certificate.h"
 #include "orchestrator/sys/link.h"
@@ -246,6 +248,10 @@ static void on_setup(void *data, const Ephor__Setup *setup)
         archive_keep(s->feed.archive, s->loop, s->feed.lines, setup->history_dir, &limits) !=
             ERR_OK)
         log_error("archive", "out of memory: no history is stored");
+    struct series_limits series = {setup->series_max, setup->series_size_max,
+                                   (int32_t)(setup->history_keep_ms / 1000 / SERIES_DAY_S)};
+    if (setup->history_dir[0] != '\0' && !setup->observes)
+        series_store_configure(s->feed.series, setup->history_dir, &series);
 }
 
 static void on_look(void *data)
@@ -253,6 +259,7 @@ static void on_look(void *data)
     struct status *s = data;
     archive_look(s->feed.archive, feed_is_fresh(&s->feed) ? s->feed.machine.core : NULL,
                  s->feed.results, now_wall_ms());
+    series_store_tick(s->feed.series, &s->feed, now_wall_ms());
 }
 
 static int on_start(void *data, struct process *process, const Ephor__Setup *setup,
@@ -273,13 +280,14 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
     s->routes.loop = s->loop;
     s->routes.push = push_new(s->loop, routes_write_metrics, &s->routes);
     s->feed.archive = archive_new();
+    s->feed.series = series_store_new(s->loop);
     s->look = timer_new(s->loop, on_look, s);
     s->routes.notifier = notifier_new(s->loop, &s->feed, s->routes.requests, &s->routes.counts);
     s->heartbeat = heartbeat_new(s->loop, &s->feed);
     if (s->routes.requests == NULL || s->routes.consistent == NULL || s->routes.long_poll == NULL ||
         s->routes.sse == NULL || s->routes.push == NULL || s->feed.archive == NULL ||
         s->look == NULL || s->routes.notifier == NULL || s->heartbeat == NULL ||
-        s->certificate == NULL)
+        s->certificate == NULL || s->feed.series == NULL)
         return err_set(e, ERR_NOMEM, "out of memory");
     timer_start(s->look, LOOK_MS / 10, LOOK_MS);
     on_setup(s, setup);
@@ -308,6 +316,7 @@ static void on_stop(void *data)
     long_poll_free(s->routes.long_poll); /* may hand on to what follows */
     consistent_free(s->routes.consistent);
     archive_end(s->feed.archive);
+    series_store_stop(s->feed.series);
     for (uint32_t i = 0; i < s->routes.server_count; i++)
         http_server_free(s->routes.servers[i]);
     for (uint32_t i = 0; i < s->agent_count; i++)
@@ -326,8 +335,10 @@ int status_main(uint32_t instance, int control_fd)
     int status = 71;
     if (s != NULL && feed_init(&s->feed) == ERR_OK)
         status = process_run(EPHOR__ROLE__STATUS, instance, control_fd, &ops, s);
-    if (s != NULL)
+    if (s != NULL) {
+        series_store_free(s->feed.series);
         feed_close(&s->feed);
+    }
     free(s);
     return status;
 }

@@ -172,6 +172,8 @@ static void send_setup(struct child *child)
     setup.history_keep_ms = local->history.keep_ms;
     setup.history_results_ms = local->history.keep_results_ms;
     setup.history_size_max = local->history.size_max;
+    setup.series_max = local->history.series_max;
+    setup.series_size_max = local->history.series_size_max;
     secrets_read(s->conf, &s->past, child->role, &setup);
     setup.modules_dir = (char *)(uintptr_t)local->modules_dir;
     setup.page_url = (char *)(uintptr_t)local->page_url;

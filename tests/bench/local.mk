@@ -47,6 +47,16 @@ tests_bench_schedule_bench_LDADD = libchecker.a libbase.a
 bench-schedule: tests/bench/schedule_bench
 	tests/bench/schedule_bench $${BENCH_BRIEF:+1000}
 
+# What graphs cost with 10,000 series; a minute, and 400 MB in the build directory meanwhile.
+EXTRA_PROGRAMS += tests/bench/series_bench
+CLEANFILES += tests/bench/series_bench
+tests_bench_series_bench_SOURCES = tests/bench/series_bench.c
+tests_bench_series_bench_CPPFLAGS = $(AM_CPPFLAGS) $(SQLITE_CFLAGS)
+tests_bench_series_bench_LDADD = $(STATUS_LIBS) -lm
+.PHONY: bench-series
+bench-series: tests/bench/series_bench
+	dir=`mktemp -d series.XXXXXX` && trap 'rm -rf "$$dir"' EXIT && tests/bench/series_bench "$$dir" 10000
+
 # What a fact costs the state machine, when nothing is new and when everything fails; half a minute.
 tests_bench_facts_bench_SOURCES = tests/bench/facts_bench.c tests/unit/big_policy.h
 tests_bench_facts_bench_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS)

@@ -19,4 +19,5 @@ if [ "${1:-}" = pictures ]; then
     shift
     exec node "$here/pictures.js" "$@"
 fi
+timeout 90 node "$here/graphs.js" || exit
 exec timeout 170 node "$here/pages.js"

@@ -9,7 +9,7 @@ const PAGES = ["/", "/services", "/services/database", "/nodes/web2", "/checks/w
 
 (async () => {
   const wanted = process.argv.length > 2 ? process.argv.slice(2) : PAGES;
-  const stage = await Stage.open("./stage_pictures");
+  const stage = await Stage.open("./stage_pictures", 0, true);
   const browser = await launch();
   await stage.fill();
   await stage.trouble();

@@ -1,19 +1,22 @@
 // A status process on the stage (tests/ctl/stage.h), and a browser that looks at it.
 "use strict";
-const { spawn } = require("child_process");
+const { execFileSync, spawn } = require("child_process");
 const fs = require("fs");
 const http = require("http");
 const os = require("os");
 const path = require("path");
 
 class Stage {
-  // more: services beside those of the shop
-  static async open(program = "./stage", more = 0) {
+  url = "";
+
+  // more: services beside those of the shop; hasGraphs: with an invented year of values
+  static async open(program = "./stage", more = 0, hasGraphs = false) {
     const stage = new Stage();
     stage.folder = fs.mkdtempSync(path.join(os.tmpdir(), "ephor-browser-"));
     stage.socket = path.join(stage.folder, "ctl.sock");
+    if (hasGraphs) execFileSync("./made_up_series", [stage.folder]);
     stage.process = spawn(program, [stage.socket, String(more)],
-      { stdio: ["pipe", "pipe", "inherit"] });
+      { stdio: ["pipe", "pipe", "inherit"], env: { ...process.env, ...(hasGraphs && { EPHOR_STAGE_HISTORY: stage.folder }) } });
     stage.lines = [];
     stage.readers = [];
     let rest = "";

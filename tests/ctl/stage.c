@@ -380,6 +380,8 @@ void stage_give_setup(struct stage *s)
         setup.history_dir = (char *)(uintptr_t)history;
     setup.history_keep_ms = setup.history_results_ms = INT64_C(30) * 24 * 3600 * 1000;
     setup.history_size_max = 64 << 20;
+    setup.series_max = 1000;
+    setup.series_size_max = 64 << 20;
     m.body_case = EPHOR__MESSAGE__BODY_SETUP;
     m.setup = &setup;
     link_send(s->control, &m, -1);

@@ -18,6 +18,7 @@ FUZZ_TARGETS = \
 	fuzz_plugin \
 	fuzz_replay \
 	fuzz_resident \
+	fuzz_series \
 	fuzz_store \
 	fuzz_tls \
 	fuzz_token \
@@ -42,6 +43,11 @@ fuzz_archive_CPPFLAGS = $(AM_CPPFLAGS) -DFUZZ_RUNS=150 $(SQLITE_CFLAGS) $(PROTOB
 	-DFUZZ_SEEDS='"$(FUZZ_SEEDS)/archive"'
 fuzz_archive_LDFLAGS = $(FUZZ_LINK)
 fuzz_archive_LDADD = $(STATUS_LIBS) -lm
+
+fuzz_series_SOURCES = tests/fuzz/fuzz_series.c $(FUZZ_MAIN)
+fuzz_series_CPPFLAGS = $(AM_CPPFLAGS) -DFUZZ_RUNS=100 $(SQLITE_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/series"'
+fuzz_series_LDFLAGS = $(FUZZ_LINK)
+fuzz_series_LDADD = $(STATUS_LIBS) -lm
 
 fuzz_conf_SOURCES = tests/fuzz/fuzz_conf.c $(FUZZ_MAIN)
 fuzz_conf_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(abs_top_srcdir)/tests/conf"'

@@ -33,6 +33,7 @@
     X(SIMULATE, "simulate", "/api/v1/simulate", SHOW, get_simulate)                     \
     X(JOURNAL, "journal", "/api/v1/journal", SHOW, get_journal)                         \
     X(HISTORY, "history", "/api/v1/history", GET, get_history)                          \
+    X(SERIES, "series", "/api/v1/series", GET, get_series)                              \
     X(AVAILABILITY, "availability", "/api/v1/availability", GET, get_availability)      \
     X(INCIDENTS, "incidents", "/api/v1/incidents", SHOW, get_incidents)                 \
     X(CLUSTER, "cluster", "/api/v1/cluster", SHOW, get_cluster)                         \

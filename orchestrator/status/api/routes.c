@@ -7,6 +7,7 @@
 #include "orchestrator/status/context.h"
 #include "orchestrator/status/pages/page_request.h"
 #include "orchestrator/status/passive/passive.h"
+#include "orchestrator/status/series/get_series.h"
 #include "orchestrator/sys/now.h"
 
 #include <inttypes.h>
@@ -134,6 +135,7 @@ static void answer_from_view(struct context *c, const char *refusal)
         return;
     }
     c->view.older = c->older;
+    c->view.graphs = c->graphs;
     c->view.lines = c->older == NULL ? c->view.lines : c->older->lines;
     buf_init(&c->body, limit_of(c->handler));
     if (refusal != NULL)
@@ -152,6 +154,8 @@ static void answer_get(struct context *c, const char *refusal)
     struct locale locale;
     struct locale_scope scope;
     if (refusal == NULL && c->older == NULL && answer_as_before(c))
+        return;
+    if (refusal == NULL && c->graphs == NULL && series_delay_page(c))
         return;
     bool is_localized = c->handler != HANDLER_OTHER && table[c->handler].way == WAY_PAGE &&
                         page_request_locale(c->request, &locale);
@@ -173,6 +177,14 @@ void routes_answer_older(struct routes *routes, struct http_request *request,
                          const struct older *older)
 {
     struct context c = {.routes = routes, .request = request, .older = older};
+    c.handler = find_route(http_path(request), &c.rest);
+    answer_get(&c, NULL);
+}
+
+void routes_answer_graphs(struct routes *routes, struct http_request *request,
+                          const struct series_answer *graphs)
+{
+    struct context c = {.routes = routes, .request = request, .graphs = graphs};
     c.handler = find_route(http_path(request), &c.rest);
     answer_get(&c, NULL);
 }

@@ -52,6 +52,10 @@ void routes_answer_confirmed(void *data, struct http_request *request, const cha
 void routes_answer_older(struct routes *routes, struct http_request *request,
                          const struct older *older);
 
+/* The answer of a page that waited for its graphs. */
+void routes_answer_graphs(struct routes *routes, struct http_request *request,
+                          const struct series_answer *graphs);
+
 /* The page of metrics, for push.h. */
 void routes_write_metrics(void *data, struct buf *out);
 

@@ -31,6 +31,7 @@ struct page_request {
     uint32_t from;  /* rows that are left out */
     char until[24]; /* a moment: only lines before it; "": up to now */
     int64_t until_ms;
+    char range[8], graph[12]; /* of graphs: "24h", and the key of the only one; "": the default */
     struct locale locale;
     bool has_language, has_zone; /* the address names them, so links keep them */
     bool is_compact;

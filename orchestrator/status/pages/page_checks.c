@@ -1,6 +1,7 @@
 /* Checks: as rows, who sees what of them, and one of them in full. */
 #include "checks/perfdata.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/pages/page_charts.h"
 #include "orchestrator/status/pages/page_graph.h"
 #include "orchestrator/status/pages/pages.h"
 
@@ -334,6 +335,7 @@ bool page_check(struct page *p, const char *id)
     graph_durations(p, i);
     page_section_end(p);
     check_answer(p, i, has_result ? &result : NULL);
+    piece_charts(p);
     page_section(p, "sights", "Results by controller");
     table_sights(p, &i, 1);
     page_section_end(p);

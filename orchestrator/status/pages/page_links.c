@@ -99,6 +99,8 @@ void put_turn(struct page *p, const char *key, const char *value, const char *te
         {"node", r->node},
         {"sort", r->sort},
         {"until", r->until},
+        {"range", r->range},
+        {"graph", r->graph},
         {"compact", r->is_compact ? "1" : ""},
         {"view", r->is_wall ? "wall" : ""},
     };

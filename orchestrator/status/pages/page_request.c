@@ -74,6 +74,8 @@ bool page_request_read(struct page_request *page, const struct http_request *req
     text_copy(page->state, sizeof(page->state), query(request, "state"));
     text_copy(page->service, sizeof(page->service), query(request, "service"));
     text_copy(page->node, sizeof(page->node), query(request, "node"));
+    text_copy(page->range, sizeof(page->range), query(request, "range"));
+    text_copy(page->graph, sizeof(page->graph), query(request, "graph"));
     text_copy(page->sort, sizeof(page->sort), query(request, "sort"));
     if (strcmp(theme, "dark") == 0 || strcmp(theme, "light") == 0)
         text_copy(page->theme, sizeof(page->theme), theme);

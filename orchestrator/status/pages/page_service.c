@@ -1,5 +1,6 @@
 /* One service: where it is, why, who could take over, what its checks see. One node likewise. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/pages/page_charts.h"
 #include "orchestrator/status/pages/page_graph.h"
 #include "orchestrator/status/pages/pages.h"
 
@@ -253,6 +254,7 @@ bool page_service(struct page *p, const char *name)
     piece_attention(p, name);
     service_members(p, service);
     service_why(p, service);
+    piece_charts(p);
     service_checks(p, service);
     graph_history(p, ARCHIVE_SERVICE, service);
     piece_incidents(p, service);
@@ -324,6 +326,7 @@ bool page_node(struct page *p, const char *name)
     page_section_end(p);
     piece_attention(p, name);
     node_members(p, node);
+    piece_charts(p);
     checks_add_list(&checks, core, core_node(core, node)->checks);
     for (int32_t i = core_node(core, node)->members; i != NONE;
          i = core_member(core, i)->next_on_node)

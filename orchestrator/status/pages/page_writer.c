@@ -211,8 +211,7 @@ void page_cell(struct page *p)
                     column_title(column));
 }
 
-/* Quoted, and so that a spreadsheet takes nothing for a formula. */
-static void write_csv(struct buf *out, const char *text, bool is_number)
+void page_write_csv(struct buf *out, const char *text, bool is_number)
 {
     bool is_formula = !is_number && text[0] != '\0' && strchr("=+-@\t", text[0]) != NULL;
     buf_text(out, is_formula ? "\"'" : "\"");
@@ -258,7 +257,7 @@ void page_cell_end(struct page *p)
     else if (p->request->format == PAGE_TEXT)
         buf_append(&p->cells, text, strlen(text) + 1);
     else if (!is_csv_over(p)) {
-        write_csv(p->out, text, p->is_number);
+        page_write_csv(p->out, text, p->is_number);
         buf_text(p->out, column[1].key == NULL ? "\r\n" : ",");
     }
 }

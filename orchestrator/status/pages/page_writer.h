@@ -68,6 +68,9 @@ void page_row_end(struct page *p);
 void page_cell(struct page *p);
 void page_cell_end(struct page *p);
 
+/* A field of CSV: quoted, and so that a spreadsheet takes nothing for a formula. */
+void page_write_csv(struct buf *out, const char *text, bool is_number);
+
 /* Some facts, each with a title. */
 void page_facts(struct page *p, const char *key);
 void page_fact(struct page *p, const char *key, const char *title);

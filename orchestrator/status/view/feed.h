@@ -21,6 +21,7 @@ enum {
 };
 
 struct archive;
+struct series_store;
 
 struct process_view {
     Ephor__Role role;
@@ -90,10 +91,11 @@ struct feed {
     uint32_t controller;
     char controller_name[NAME_SIZE];
     char config_path[256];
-    char page_url[256];      /* where people reach the status page; "" if that is not said */
-    struct results *results; /* NULL until the table came */
-    struct archive *archive; /* of what was; NULL: none is kept */
-    bool has_tokens;         /* somebody may act over the network */
+    char page_url[256];          /* where people reach the status page; "" if that is not said */
+    struct results *results;     /* NULL until the table came */
+    struct archive *archive;     /* of what was; NULL: none is kept */
+    bool has_tokens;             /* somebody may act over the network */
+    struct series_store *series; /* values for graphs; NULL: none are kept */
     int64_t started_wall_ms;
     struct notice_count notices[NOTICE_COUNTS_MAX]; /* those without a receiver are free */
 

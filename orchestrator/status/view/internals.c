@@ -6,6 +6,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/snapshot.h"
 #include "orchestrator/status/archive/archive.h"
+#include "orchestrator/status/series/series_store.h"
 #include "orchestrator/sys/process.h"
 
 #include <fcntl.h>
@@ -122,6 +123,18 @@ static void write_archive(struct jsonw *w, const struct feed *feed)
     jsonw_object_end(w);
 }
 
+static void write_series(struct jsonw *w, const struct feed *feed)
+{
+    struct series_health health;
+    series_store_health(feed->series, &health);
+    jsonw_object(w, "series");
+    jsonw_int(w, "count", health.count);
+    jsonw_int(w, "max", health.count_max);
+    jsonw_bool(w, "full", health.is_full);
+    jsonw_text(w, "trouble", health.trouble);
+    jsonw_object_end(w);
+}
+
 void internals_write(const struct feed *feed, struct buf *out)
 {
     struct jsonw w;
@@ -132,6 +145,7 @@ void internals_write(const struct feed *feed, struct buf *out)
     write_checkers(&w, feed->results);
     write_log(&w, feed);
     write_archive(&w, feed);
+    write_series(&w, feed);
     jsonw_object_end(&w);
     buf_text(out, "\n");
 }

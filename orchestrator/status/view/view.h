@@ -20,9 +20,10 @@ struct problem {
 
 struct view {
     const struct feed *feed;
-    const struct core *core;   /* NULL until a policy was adopted */
-    const struct lines *lines; /* of the journal: the newest, or older ones */
-    const struct older *older; /* where those come from; NULL: they are the newest */
+    const struct core *core;            /* NULL until a policy was adopted */
+    const struct lines *lines;          /* of the journal: the newest, or older ones */
+    const struct older *older;          /* where those come from; NULL: they are the newest */
+    const struct series_answer *graphs; /* of the requested page; NULL: it shows none */
     int64_t now_wall_ms;
     struct quorum_loss loss;  /* what the state says is old while there is no leader */
     bool is_patch;            /* ages are left to the page's script, so that nothing else changes */

@@ -1,0 +1,42 @@
+/* Records the results of checks, and answers queries. A worker does all I/O, one job at a time, so
+ * that a slow disk never blocks the loop. */
+#ifndef STATUS_SERIES_SERIES_STORE_H
+#define STATUS_SERIES_SERIES_STORE_H
+
+#include "orchestrator/status/series/series.h"
+
+struct feed;
+struct loop;
+struct series_limits;
+struct series_store;
+
+struct series_store *series_store_new(struct loop *loop); /* NULL: out of memory */
+
+/* Answers all queries and writes the current minute. Free it only after the loop has ended. */
+void series_store_stop(struct series_store *store);
+void series_store_free(struct series_store *store);
+
+/* Starts to record in dir/series.db; later calls change the limits. */
+void series_store_configure(struct series_store *store, const char *dir,
+                            const struct series_limits *limits);
+
+/* To be called every second. */
+void series_store_tick(struct series_store *store, const struct feed *feed, int64_t wall_ms);
+
+struct series_health {
+    bool is_enabled;
+    bool is_full; /* values were refused within the last hour */
+    uint32_t count, count_max;
+    const char *limit; /* the setting that determines count_max */
+    char trouble[512]; /* why values are not recorded; "": they are */
+};
+void series_store_health(const struct series_store *store, /* may be NULL */
+                         struct series_health *health);
+
+/* Takes the query (NULL: out of memory). cb runs once within a few seconds, possibly from inside
+ * this call, and borrows the answer. */
+typedef void series_cb(void *data, const struct series_answer *answer);
+void series_store_fetch(struct series_store *store, struct series_query *query, series_cb *cb,
+                        void *data);
+
+#endif

@@ -1,0 +1,106 @@
+// Graphs in a browser, with an invented past: pointer, keyboard, table, reloading, phones and axe.
+"use strict";
+const assert = require("node:assert/strict");
+const fs = require("node:fs");
+const { launch } = require("./browser.js");
+const { Stage } = require("./stage.js");
+
+/** @typedef {import("playwright-core").Page} Page */
+
+const axe = fs.readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
+
+/**
+ * The page's policy forbids inline scripts; the debugger may run one.
+ * @param {Page} page
+ * @returns {Promise<void>}
+ */
+async function audit(page) {
+  const session = await page.context().newCDPSession(page);
+  const { result } = await session.send("Runtime.evaluate", { awaitPromise: true, returnByValue: true,
+    expression: `${axe};axe.run("#graphs", { preload: false, resultTypes: ["violations"] })
+      .then((r) => r.violations.map((v) => [v.id, v.nodes[0].html]))` });
+  assert.deepEqual(result.value, []);
+}
+
+/** @param {Page} page @param {string} url @returns {Promise<void>} */
+async function showsValues(page, url) {
+  await page.goto(`${url}/services/web`);
+  const chart = page.locator(".chart", { hasText: "http: Response time" }), readout = chart.locator(".readout");
+  const runs = await chart.locator(".mean").evaluateAll((lines) =>
+    lines.map((line) => line.getAttribute("d")?.match(/M/g)?.length));
+  assert.deepEqual(runs, [1, 1, 2], "three members, of which the last has a gap");
+  assert.equal(await chart.locator(".band").count(), 2);
+  assert.match(await chart.locator(".thresholds").innerText(), /warning above 150 ms\s*critical above 250 ms/);
+  await chart.getByRole("slider").hover({ position: { x: 20, y: 50 } });
+  assert.match(await readout.innerText(), /web3\s+[\d.]+ ms/);
+  await page.mouse.move(0, 0);
+  assert(await readout.isHidden());
+
+  await chart.getByRole("slider").focus();
+  await page.keyboard.press("Home");
+  await page.keyboard.press("PageUp");
+  const { series } = await (await page.request.get(`${url}/api/v1/series?check=web/web1/http`)).json();
+  const start = Number(await page.locator(".charts").getAttribute("data-from")) + 12 * 60;
+  const point = series[0].points.find((/** @type {{at: string}} */ p) => Date.parse(p.at) === start * 1000);
+  const spoken = await chart.getByRole("slider").getAttribute("aria-valuetext") ?? "";
+  assert(Math.abs(Number(spoken.match(/web1 ([\d.]+) ms/)?.[1]) - point.avg * 1000) < 0.06, spoken);
+  await audit(page);
+}
+
+/** @param {Page} page @param {string} url @returns {Promise<void>} */
+async function reloadsUnlessPaused(page, url) {
+  await page.emulateMedia({ colorScheme: "dark" });
+  await page.clock.install();
+  await page.goto(`${url}/services/database?range=1h`);
+  assert.match(await page.locator("#graphs .moves").innerText(), /database moved from db1 to db2/);
+  assert.equal(await page.locator(".chart", { hasText: "queries <all>" }).locator(".move").count(), 1);
+  await audit(page);
+  let reloads = 0;
+  page.on("request", (request) => { if (request.resourceType() === "fetch") reloads++; });
+  await page.locator("#graphs").evaluate((section) => section.classList.add("old"));
+  await page.locator("#hold").click();
+  await page.clock.runFor(62000);
+  assert.equal(reloads, 0);
+  await page.locator("#hold").click();
+  for (const end = Date.now() + 20000; await page.locator("#graphs.old").count() > 0;) {
+    assert(Date.now() < end, "the graphs are not reloaded");
+    await page.clock.runFor(1000);
+  }
+  assert.equal(await page.getByRole("slider").count(), 3);
+}
+
+/** @param {Page} page @param {string} url @returns {Promise<void>} */
+async function worksOnAPhoneWithoutScript(page, url) {
+  await page.goto(`${url}/nodes/web2?lang=de`);
+  await page.getByRole("link", { name: "1 Jahr" }).click();
+  await page.locator(".chart", { hasText: "Antwortzeit" }).getByRole("link", { name: "Tabelle" }).click();
+  assert.equal(await page.locator(".chart").count(), 1);
+  assert.equal(await page.locator("#graphs tbody tr").count(), 301);
+  assert(await page.evaluate(() => document.documentElement.scrollWidth) <= 320);
+  const csv = await page.request.get(url + await page.locator("#graphs").getByText("CSV").getAttribute("href"));
+  assert.match(await csv.text(), /^at,check,label,unit,min,avg,max\r\n([^,]+,"web\/web2\/http","time","s"(,[\d.]+){3}\r\n){301}$/);
+}
+
+(async () => {
+  const stage = await Stage.open("./stage", 0, true);
+  const browser = await launch();
+  try {
+    await stage.fill();
+    /** @type {string[]} */
+    const complaints = [];
+    for (const test of [showsValues, reloadsUnlessPaused, worksOnAPhoneWithoutScript]) {
+      const isPhone = test === worksOnAPhoneWithoutScript;
+      const page = await browser.newPage({ timezoneId: "UTC", javaScriptEnabled: !isPhone,
+        viewport: { width: isPhone ? 320 : 1440, height: 900 } });
+      page.on("console", (m) => { if (m.type() === "error") complaints.push(m.text()); });
+      page.on("pageerror", (e) => complaints.push(String(e)));
+      await test(page, stage.url);
+      await page.close();
+    }
+    assert.deepEqual(complaints, []);
+    console.log("the graphs work");
+  } finally {
+    await browser.close();
+    await stage.close();
+  }
+})().catch((e) => { console.error(e); process.exit(1); });

@@ -1,0 +1,266 @@
+/* The store of time series with a simulated clock and a worker that runs on request: slow and full
+ * disks, damage, limits, and the end. */
+#include "orchestrator/status/series/series_store.h"
+#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/results.h"
+#include "tests/unit/feed_fixture.h"
+#include "tests/unit/series_fixture.h"
+
+#include <stdio.h>
+
+static struct recording r;
+static struct play play;
+static struct series_store *store;
+static struct series_health health;
+static int64_t clock_ms;
+static uint64_t runs;
+static work_fn *work, *done;
+static void *work_data;
+static struct reception {
+    int answers;
+    uint32_t points, moves;
+    char trouble[256];
+} got;
+
+int64_t __wrap_now_mono_ms(void);
+int64_t __wrap_now_wall_ms(void);
+int __wrap_loop_work(struct loop *loop, work_fn *work_, work_fn *done_, void *data);
+
+int64_t __wrap_now_mono_ms(void)
+{
+    return clock_ms;
+}
+
+int64_t __wrap_now_wall_ms(void)
+{
+    return clock_ms;
+}
+
+int __wrap_loop_work(struct loop *loop, work_fn *work_, work_fn *done_, void *data)
+{
+    (void)loop;
+    ck_assert_ptr_null(work); /* one at a time */
+    work = work_;
+    done = done_;
+    work_data = data;
+    return ERR_OK;
+}
+
+static void run_worker(void)
+{
+    while (work != NULL) {
+        work(work_data);
+        work = NULL;
+        done(work_data);
+    }
+    series_store_health(store, &health);
+}
+
+static void tick(int64_t ms)
+{
+    series_store_tick(store, &play.feed, clock_ms += ms);
+}
+
+static void put_result(const char *perfdata)
+{
+    struct result result = {.policy_index = play.feed.machine.policy_index,
+                            .started_wall_ms = clock_ms,
+                            .runs = ++runs};
+    text_copy(result.perfdata, sizeof(result.perfdata), perfdata);
+    results_write(play.feed.results, 0, &result);
+}
+
+static void record_minute(const char *perfdata)
+{
+    put_result(perfdata);
+    tick(60000);
+    run_worker();
+}
+
+static void on_answer(void *data, const struct series_answer *answer)
+{
+    (void)data;
+    got = (struct reception){.answers = got.answers + 1, .moves = answer->move_count};
+    text_copy(got.trouble, sizeof(got.trouble), answer->trouble == NULL ? "" : answer->trouble);
+    for (uint32_t c = 0; c < answer->chart_count; c++)
+        for (uint32_t i = 0; i < answer->query->grid.count; i++)
+            got.points += answer->charts[c].lines[0].points[i].minutes;
+}
+
+static void fetch(void)
+{
+    struct series_query *query = series_query_check(play.feed.machine.core, 0);
+    query->grid = series_choose_grid(6 * 3600, INT64_MAX, clock_ms);
+    series_store_fetch(store, query, on_answer, NULL);
+}
+
+static uint32_t count_points(void)
+{
+    fetch();
+    run_worker();
+    ck_assert_str_eq(got.trouble, "");
+    return got.points;
+}
+
+static void start(void)
+{
+    store = series_store_new(NULL);
+    series_store_configure(store, r.dir, &r.limits);
+    run_worker();
+}
+
+static void stop(void)
+{
+    series_store_stop(store);
+    run_worker();
+    series_store_free(store);
+}
+
+static void set_up(void)
+{
+    int fd = results_create();
+    clock_ms = INT64_C(1800000000000);
+    got = (struct reception){.answers = 0};
+    recording_open(&r);
+    play_open_well(&play);
+    play.feed.results = results_open(fd, true);
+    close(fd);
+    start();
+}
+
+static void tear_down(void)
+{
+    stop();
+    feed_close(&play.feed);
+    recording_close(&r);
+}
+
+START_TEST(each_result_counts_once_and_the_last_minute_is_saved)
+{
+    record_minute("x=1");
+    tick(60000);
+    run_worker();
+    put_result("x=2");
+    tick(1000);
+    stop();
+    clock_ms += 600000;
+    start();
+    tick(60000);
+    run_worker();
+    ck_assert_uint_eq(count_points(), 2);
+}
+END_TEST
+
+START_TEST(a_hanging_disk_delays_a_page_only_briefly)
+{
+    put_result("x=1");
+    tick(60000); /* the worker does not return */
+    fetch();
+    tick(1000);
+    ck_assert_int_eq(got.answers, 0);
+    tick(2000);
+    ck_assert_int_eq(got.answers, 1);
+    fetch();
+    ck_assert_int_eq(got.answers, 2);
+    ck_assert_ptr_nonnull(strstr(got.trouble, "too slow"));
+    for (int i = 0; i < 20; i++) {
+        put_result("x=1");
+        tick(60000);
+    }
+    series_store_health(store, &health);
+    ck_assert_ptr_nonnull(strstr(health.trouble, "too slow"));
+    run_worker();
+    ck_assert_uint_eq(count_points(), 6);
+    ck_assert_str_eq(health.trouble, "");
+}
+END_TEST
+
+START_TEST(a_full_file_stays_readable_and_recovers)
+{
+    struct series_limits full = {100, 0, 400};
+    sqlite3 *db;
+    char path[128];
+    record_minute("x=1");
+    /* Another connection fills the file up to its limit. */
+    full.size_max = 8 << 20;
+    series_store_configure(store, r.dir, &full);
+    text_format(path, sizeof(path), "%s/series.db", r.dir);
+    sqlite3_open(path, &db);
+    sqlite3_exec(db, "CREATE TABLE ballast AS SELECT zeroblob(9 << 20)", NULL, NULL, NULL);
+    sqlite3_close(db);
+    for (int i = 0; i < 20 && health.trouble[0] == '\0'; i++)
+        record_minute("x=1");
+    ck_assert_ptr_nonnull(strstr(health.trouble, "no space left"));
+    record_minute("y=1");
+    uint32_t before = count_points();
+    ck_assert_uint_gt(before, 0);
+    series_store_configure(store, r.dir, &r.limits);
+    record_minute("y=1");
+    ck_assert_str_eq(health.trouble, "");
+    ck_assert_uint_eq(count_points(), before + 1);
+}
+END_TEST
+
+START_TEST(a_file_that_is_no_database_is_replaced)
+{
+    char path[128];
+    stop();
+    text_format(path, sizeof(path), "%s/series.db", r.dir);
+    FILE *f = fopen(path, "w");
+    fprintf(f, "%5000s", "not a database");
+    fclose(f);
+    start();
+    record_minute("x=1");
+    ck_assert_uint_eq(count_points(), 1);
+    text_format(path, sizeof(path), "%s/series.db.damaged", r.dir);
+    ck_assert_int_eq(access(path, R_OK), 0);
+}
+END_TEST
+
+START_TEST(a_reached_limit_is_reported_until_it_is_raised)
+{
+    series_store_configure(store, r.dir, &(struct series_limits){2, 64 << 20, 400});
+    record_minute("a=1 b=1 c=1");
+    ck_assert(health.is_full);
+    ck_assert_str_eq(health.limit, "history.max_series");
+    ck_assert_uint_eq(count_points(), 2);
+    series_store_configure(store, r.dir, &r.limits);
+    record_minute("a=1 b=1 c=1");
+    ck_assert(!health.is_full);
+    ck_assert_uint_eq(count_points(), 5);
+}
+END_TEST
+
+START_TEST(a_move_is_stored_once)
+{
+    play.feed.moves = (struct moves){malloc(sizeof(struct move)), 1};
+    play.feed.moves.list[0] =
+        (struct move){.index = 9, .wall_ms = clock_ms, .service = "web", .from = "n1", .to = "n2"};
+    record_minute("x=1");
+    stop();
+    start();
+    record_minute("x=1");
+    count_points();
+    ck_assert_uint_eq(got.moves, 1);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("series_store");
+    TCase *tc = tcase_create("series_store");
+    tcase_set_timeout(tc, 60);
+    tcase_add_checked_fixture(tc, set_up, tear_down);
+    tcase_add_test(tc, each_result_counts_once_and_the_last_minute_is_saved);
+    tcase_add_test(tc, a_hanging_disk_delays_a_page_only_briefly);
+    tcase_add_test(tc, a_full_file_stays_readable_and_recovers);
+    tcase_add_test(tc, a_file_that_is_no_database_is_replaced);
+    tcase_add_test(tc, a_reached_limit_is_reported_until_it_is_raised);
+    tcase_add_test(tc, a_move_is_stored_once);
+    suite_add_tcase(suite, tc);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? 0 : 1;
+}
