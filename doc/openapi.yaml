@@ -573,6 +573,8 @@ components:
         acknowledged: {type: boolean, description: No notifications until the problem is over}
         downtime: {type: boolean}
         attention: {type: string, description: 'Author, end and reason of the acknowledgement or downtime'}
+        result_from: {type: string, description: 'The controller or observer that relayed the latest result; missing if it ran here'}
+        placement: {type: object, required: [mode, runs_on, reason], description: 'Where the check runs; missing if there is only one machine', properties: {mode: {enum: [once, several, escalated, all, fixed]}, runs_on: {type: array, items: {type: string}}, reason: {type: string}}}
         opinions: {type: array, items: {type: object, required: [controller, state, cause, counts]}}
     Problem:
       type: object

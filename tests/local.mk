@@ -61,7 +61,7 @@ EXTRA_DIST += tests/needs.py tests/needs.sh \
 	tests/lab/gate.py tests/lab/holder.py tests/lab/isolation.py tests/lab/http_poll.py tests/lab/lab.py \
 	tests/lab/lossy_ping.sh tests/lab/own_hosts.sh tests/lab/receivers.py tests/lab/recovery.py \
 	tests/lab/leading.py tests/lab/migration.py \
-	tests/lab/first_release.sh tests/lab/listener.py tests/lab/lsan.supp tests/lab/many_eyes.py tests/lab/measure.py tests/lab/passive.py tests/lab/upgrade.py tests/lab/nodes.py \
+	tests/lab/first_release.sh tests/lab/listener.py tests/lab/lsan.supp tests/lab/distribution.py tests/lab/many_eyes.py tests/lab/measure.py tests/lab/passive.py tests/lab/upgrade.py tests/lab/nodes.py \
 	tests/lab/observers.py \
 	tests/lab/operate.py tests/lab/outages.py tests/lab/partitions.py tests/lab/policy.py tests/lab/quorum.py tests/lab/replay.py tests/lab/run.py \
 	tests/lab/routed.py tests/lab/scenario.py tests/lab/told.py \

@@ -4,6 +4,7 @@
 #define CHECKER_JOB_H
 
 #include "orchestrator/checker/jobs.h"
+#include "orchestrator/core/distribution.h"
 #include "orchestrator/core/opinion.h"
 
 struct job {
@@ -14,6 +15,7 @@ struct job {
     uint32_t entry;              /* in the results table, with all that is counted; 0: none yet */
     uint32_t target;             /* of the check */
     uint16_t attempt, criticals; /* these and the opinion: struct damping */
+    uint16_t silent_beats;       /* while it is dormant: since the last relayed result */
     uint8_t cause;               /* of the last observation; the report has the one told */
     uint8_t opinion : 2;
     uint8_t state : 2;   /* of the last observation */
@@ -21,7 +23,10 @@ struct job {
     bool is_known : 1;   /* the opinion */
     bool has_verdict : 1;
     bool is_staying : 1, is_untold : 1; /* while a policy is taken up: jobs_adopt.c */
-    char id[];                          /* of the check */
+    uint8_t duty : 3;                   /* enum duty */
+    bool is_dormant : 1;                /* it stands by, and receives results */
+    bool is_presumed_ok : 1; /* it was OK when it was taken over, and has not run since */
+    char id[];               /* of the check */
 };
 
 struct job_more { /* what most jobs need only while they run */
@@ -41,6 +46,9 @@ struct job_more *job_change_more(struct jobs *jobs, struct job *job);
 
 /* jobs.c: it does not run. What is in the results table stays. */
 void job_free(struct job *job);
+
+/* jobs.c: the result of its run, if there is one, is not wanted. */
+void job_cancel_run(struct job *job);
 
 /* jobs.c: it is not asked any more. */
 void job_remove(struct jobs *jobs, struct job *job);
@@ -80,9 +88,33 @@ void job_recall_text(struct jobs *jobs, struct job *job);
  * changed. */
 bool job_agrees(struct job *job);
 
-/* job_results.c: an observation into the table; or, without a new one, from when on it is asked. */
+/* job_verdicts.c: by the number of its check. NULL: it does not run here. */
+struct job *jobs_find(const struct jobs *jobs, uint32_t number);
+
+/* job_duty.c: what a run of it takes. */
+enum schedule_takes job_takes(const struct job *job);
+
+/* job_duty.c: of a job in the schedule: start or stop running it, as the duty requires. */
+void job_set_duty(struct jobs *jobs, struct job *job, enum duty duty);
+
+/* job_duty.c: the same for all jobs, as an outlook lists them. */
+void jobs_take_duties(struct jobs *jobs, const ProtobufCBinaryData *duties);
+
+/* job_duty.c: make it dormant, without an opinion. */
+void job_suspend(struct jobs *jobs, struct job *job);
+
+/* job_duty.c: the beat of a dormant job. */
+void job_wait_for_result(struct jobs *jobs, struct job *job);
+
+/* job_relay.c: 0 or ERR_NOMEM; start once a job is the primary; send its result soon. */
+int jobs_init_relay(struct jobs *jobs);
+void jobs_start_relay(struct jobs *jobs);
+void job_relay_result(struct jobs *jobs, const struct job *job, struct result *result);
+
+/* job_results.c: an observation into the table (origin: see struct result); or, without a new one,
+ * from when on it is asked. */
 void job_write_observation(struct jobs *jobs, struct job *job, const struct observation *o,
-                           int64_t started_wall_ms);
+                           int64_t started_wall_ms, uint32_t origin);
 void job_write_hours(struct jobs *jobs, struct job *job);
 
 /* job_results.c: the statistics of this checker. */

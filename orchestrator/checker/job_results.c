@@ -15,12 +15,13 @@ static void write_result(struct jobs *jobs, struct job *job, struct result *resu
 }
 
 void job_write_observation(struct jobs *jobs, struct job *job, const struct observation *o,
-                           int64_t started_wall_ms)
+                           int64_t started_wall_ms, uint32_t origin)
 {
     struct result result;
-    if (jobs->results == NULL)
+    if (jobs->results == NULL && job->duty != DUTY_PRIMARY)
         return;
     results_look(jobs->results, job->entry, &result);
+    result.origin = origin;
     result.state = job->state;
     result.runs++;
     result.runs_by_state[job->state]++;
@@ -32,7 +33,10 @@ void job_write_observation(struct jobs *jobs, struct job *job, const struct obse
     text_copy(result.reason, sizeof(result.reason), o->reason);
     text_copy(result.output, sizeof(result.output), o->output);
     text_copy(result.perfdata, sizeof(result.perfdata), o->perfdata);
-    write_result(jobs, job, &result);
+    if (jobs->results != NULL)
+        write_result(jobs, job, &result);
+    if (job->duty == DUTY_PRIMARY && strcmp(o->reason, "canceled") != 0)
+        job_relay_result(jobs, job, &result);
 }
 
 void job_write_hours(struct jobs *jobs, struct job *job)

@@ -5,8 +5,8 @@
 #include "orchestrator/checker/job.h"
 #include "orchestrator/sys/now.h"
 
-/* Jobs are listed by number. NULL: it does not run here. */
-static struct job *find(const struct jobs *jobs, uint32_t number)
+/* Jobs are listed by number. */
+struct job *jobs_find(const struct jobs *jobs, uint32_t number)
 {
     size_t from = 0, to = jobs->count;
     while (from < to) {
@@ -31,15 +31,27 @@ bool job_agrees(struct job *job)
     return true;
 }
 
-static void apply_verdict(struct jobs *jobs, struct job *job, const Ephor__CheckVerdict *verdict)
+/* A distributed check may have been taken over so recently that it has not run here yet. */
+static bool is_unsuspecting(const struct job *job)
+{
+    if (!job->is_known)
+        return job->duty != DUTY_NONE && !job->is_dormant && job->attempt == 0;
+    return job->attempt == 0 && job->opinion == job->verdict;
+}
+
+static void apply_verdict(struct jobs *jobs, struct job *job, const Ephor__Verdicts *verdicts,
+                          const Ephor__CheckVerdict *verdict)
 {
     job->has_verdict = true;
     job->verdict = verdict->state & 3U;
+    if (verdicts->has_duties)
+        job_set_duty(jobs, job, (enum duty)(verdict->duty % DUTY_COUNT));
+    job->is_presumed_ok = job->duty != DUTY_NONE && !job->is_dormant && !job->is_known &&
+                          job->attempt == 0 && job->verdict == STATE_OK;
     if (job_agrees(job)) {
         job_recall_text(jobs, job);
         job_report_opinion(jobs, job);
-    } else if (verdict->doubted && job->is_known && job->attempt == 0 &&
-               job->opinion == job->verdict) {
+    } else if (verdict->doubted && is_unsuspecting(job)) {
         schedule_hasten(&jobs->schedule, &job->item, now_mono_ms());
     }
 }
@@ -51,9 +63,9 @@ void jobs_take_verdicts(struct jobs *jobs, const Ephor__Verdicts *verdicts)
     for (size_t i = 0; verdicts->forget && i < jobs->count; i++)
         jobs->list[i]->has_verdict = false;
     for (size_t i = 0; i < verdicts->n_verdicts; i++) {
-        struct job *job = find(jobs, verdicts->verdicts[i]->check);
+        struct job *job = jobs_find(jobs, verdicts->verdicts[i]->check);
         if (job != NULL)
-            apply_verdict(jobs, job, verdicts->verdicts[i]);
+            apply_verdict(jobs, job, verdicts, verdicts->verdicts[i]);
     }
     jobs_start_due(jobs);
 }

@@ -133,7 +133,7 @@ void job_report_opinion(struct jobs *jobs, struct job *job)
  * then. */
 static void report_doubt(struct jobs *jobs, struct job *job, const struct observation *o)
 {
-    bool is_shared = job->check->confirm && job->item.count >= 2;
+    bool is_shared = job->check->confirm && (job->item.count >= 2 || job->duty != DUTY_NONE);
     uint16_t attempts = job->state == STATE_CRITICAL ? job->criticals : job->attempt;
     if (!job->is_known)
         return;
@@ -202,6 +202,12 @@ void job_judge(struct jobs *jobs, struct job *job, const struct observation *o)
     uint8_t cause_before = job->cause;
     job->cause = (uint8_t)cause_of(o);
     job->state = o->state & 3U;
+    if (job->is_presumed_ok && job->state != STATE_OK) { /* a doubt, which is reported at once */
+        job->is_known = true;
+        job->opinion = STATE_OK;
+        job->report.attempts = 0;
+    }
+    job->is_presumed_ok = false;
     if (observe(job) || job_agrees(job)) {
         keep_text(jobs, job, o);
         job_report_opinion(jobs, job);
@@ -216,7 +222,7 @@ void job_learn(struct jobs *jobs, struct job *job, const struct observation *o,
                int64_t started_wall_ms)
 {
     job_judge(jobs, job, o);
-    job_write_observation(jobs, job, o, started_wall_ms);
+    job_write_observation(jobs, job, o, started_wall_ms, 0);
     job_count_duration(jobs, job, o->duration_us);
 }
 
@@ -246,17 +252,22 @@ static void on_observation(void *data, const struct observation *o)
         jobs->on_drained(jobs->on_drained_data);
 }
 
-void job_remove(struct jobs *jobs, struct job *job)
+void job_cancel_run(struct job *job)
 {
     struct job_more *more = job->more;
+    if (more == NULL || more->run == NULL)
+        return;
+    job->more = NULL;
+    more->job = NULL;
+    check_cancel(more->run);
+}
+
+void job_remove(struct jobs *jobs, struct job *job)
+{
     schedule_remove(&jobs->schedule, &job->item);
     if (jobs->results != NULL)
         results_drop(jobs->results, job->entry);
-    if (more != NULL && more->run != NULL) {
-        job->more = NULL;
-        more->job = NULL;
-        check_cancel(more->run);
-    }
+    job_cancel_run(job);
     job_free(job);
 }
 
@@ -279,6 +290,10 @@ static void start_job(struct jobs *jobs, struct job *job)
 {
     if (job_rests(jobs, job)) {
         schedule_skip(&jobs->schedule, &job->item, now_mono_ms());
+        return;
+    }
+    if (job->is_dormant) {
+        job_wait_for_result(jobs, job);
         return;
     }
     if (job->check->kind == EPHOR__CHECK_KIND__PASSIVE) {
@@ -304,8 +319,10 @@ void jobs_start_due(struct jobs *jobs)
         item = schedule_take(&jobs->schedule, now_ms, &late_ms);
         if (item == NULL)
             break;
-        jobs_count_start(jobs, late_ms);
-        start_job(jobs, (struct job *)((char *)item - offsetof(struct job, item)));
+        struct job *job = (struct job *)((char *)item - offsetof(struct job, item));
+        if (!job->is_dormant)
+            jobs_count_start(jobs, late_ms);
+        start_job(jobs, job);
     }
     jobs_count_running(jobs);
     int64_t wait_ms = item != NULL ? 0 : schedule_wait_ms(&jobs->schedule, now_ms);
@@ -330,7 +347,7 @@ int jobs_init(struct jobs *jobs, struct loop *loop, struct http_client *http,
     schedule_init(&jobs->schedule, 1, process_raise_files(FILES_MAX) / 2);
     jobs->schedule.ahead_ms = now_wall_ms() - now_mono_ms();
     jobs->timer = timer_new(loop, on_timer, jobs);
-    return jobs->timer == NULL ? ERR_NOMEM : ERR_OK;
+    return jobs->timer == NULL ? ERR_NOMEM : jobs_init_relay(jobs);
 }
 
 void jobs_close(struct jobs *jobs)
@@ -340,6 +357,8 @@ void jobs_close(struct jobs *jobs)
         job_free(jobs->list[i]);
     free(jobs->list);
     timer_free(jobs->timer);
+    timer_free(jobs->relay.timer);
+    buf_close(&jobs->relay.batch);
     shared_bytes_drop(jobs->policy);
     if (jobs->compared != NULL)
         ephor__policy__free_unpacked(jobs->compared, NULL);

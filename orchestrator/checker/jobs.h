@@ -7,6 +7,7 @@
 #define CHECKER_JOBS_H
 
 #include "checks/check_ops.h"
+#include "orchestrator/base/buf.h"
 #include "orchestrator/checker/reporter.h"
 #include "orchestrator/checker/schedule.h"
 #include "orchestrator/checker/shared_checks.h"
@@ -20,6 +21,14 @@
 
 struct job;
 
+struct relay { /* of results to other controllers: job_relay.c */
+    struct timer *timer;
+    bool is_started;
+    struct buf batch;
+    size_t next;      /* the job whose result is repeated next */
+    int64_t round_ms; /* when that began with the first job */
+};
+
 struct jobs {
     struct check_context context;
     struct reporter *reporter; /* borrowed */
@@ -27,6 +36,7 @@ struct jobs {
     uint32_t checker_index, checker_count;
     struct schedule schedule;
     struct timer *timer;
+    struct relay relay;
     struct shared_bytes *policy; /* packed */
     struct questions *questions; /* of its checks; NULL before the first one */
     Ephor__Policy *compared;     /* the policy unpacked, if a check here compares; else NULL */
@@ -64,6 +74,9 @@ void jobs_take_verdicts(struct jobs *jobs, const Ephor__Verdicts *verdicts);
 
 /* Somebody ran checks for us. Those that are not here are passed over. */
 void jobs_take_passive(struct jobs *jobs, const Ephor__PassiveResults *results);
+
+/* Results of checks for which this controller stands by. Others are ignored. */
+void jobs_take_relayed(struct jobs *jobs, const Ephor__RelayedResults *results);
 
 /* A new table: write into it from now on (borrowed), what is known at once. */
 void jobs_set_results(struct jobs *jobs, struct results *results);

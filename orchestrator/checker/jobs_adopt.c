@@ -46,7 +46,9 @@ static bool is_same_question(const Ephor__Check *a, const Ephor__Check *b)
     like.vantage_count = a->vantage_count;
     like.vantage_names = a->vantage_names;
     like.n_vantage_names = a->n_vantage_names;
+    like.placement = a->placement;
     like.observers = a->observers;
+    like.auto_observers = a->auto_observers;
     like.compare_first = a->compare_first;
     return policy_is_same_check(a, &like); /* if in doubt, an opinion is learned anew: safe */
 }
@@ -244,16 +246,6 @@ static void remove_old(struct jobs *jobs)
     free(jobs->list);
 }
 
-static enum schedule_takes takes_of(const Ephor__Check *check)
-{
-    bool is_elsewhere =
-        policy_is_remote_check(check) || check->kind == EPHOR__CHECK_KIND__PASSIVE ||
-        check->kind == EPHOR__CHECK_KIND__COMPARE || check->kind == EPHOR__CHECK_KIND__HOLDER;
-    if (is_elsewhere)
-        return TAKES_NOTHING;
-    return check->kind == EPHOR__CHECK_KIND__PLUGIN ? TAKES_PROGRAM : TAKES_CONNECTION;
-}
-
 /* Put a job to work as the policy says, which may be the first one of this process. */
 static void settle(struct jobs *jobs, const struct assignment *to, const struct lanes *lanes,
                    bool is_first, int64_t now_ms)
@@ -272,7 +264,7 @@ static void settle(struct jobs *jobs, const struct assignment *to, const struct 
     schedule_set_lane(&jobs->schedule, &job->item, urgency_find(lanes, check, job->target));
     if (is_new(job)) {
         job->state = STATE_UNKNOWN;
-        job->item.takes = (uint8_t)takes_of(check);
+        job->item.takes = (uint8_t)job_takes(job);
         schedule_add(&jobs->schedule, &job->item, job->item.hash, check->interval_ms, retry_ms,
                      now_ms);
         if (is_first)
@@ -307,13 +299,16 @@ static void report_untold(struct jobs *jobs)
     }
 }
 
+/* Without the duties, which the jobs keep. */
 static Ephor__Outlook *copy_outlook(const Ephor__Outlook *outlook)
 {
-    size_t size = ephor__outlook__get_packed_size(outlook);
+    Ephor__Outlook places = *outlook;
+    places.duties.len = 0;
+    size_t size = ephor__outlook__get_packed_size(&places);
     uint8_t *bytes = malloc(size + 1);
     if (bytes == NULL)
         return NULL;
-    ephor__outlook__pack(outlook, bytes);
+    ephor__outlook__pack(&places, bytes);
     Ephor__Outlook *copy = ephor__outlook__unpack(NULL, size, bytes);
     free(bytes);
     return copy;
@@ -390,7 +385,6 @@ static int adopt(struct jobs *jobs, struct shared_bytes *policy, uint64_t policy
         ephor__outlook__free_unpacked(jobs->outlook, NULL);
     jobs->outlook = own;
     report_untold(jobs);
-    jobs_start_due(jobs);
     return ERR_OK;
 }
 
@@ -428,10 +422,15 @@ static void report_again(struct jobs *jobs)
 int jobs_adopt(struct jobs *jobs, struct shared_bytes *policy, uint64_t policy_index,
                const Ephor__Outlook *outlook)
 {
-    if (!is_in_force(jobs, policy, policy_index, outlook))
-        return adopt(jobs, policy, policy_index, outlook);
-    report_again(jobs);
-    return ERR_OK;
+    int err = ERR_OK;
+    if (is_in_force(jobs, policy, policy_index, outlook))
+        report_again(jobs);
+    else
+        err = adopt(jobs, policy, policy_index, outlook);
+    if (err == ERR_OK && outlook != NULL)
+        jobs_take_duties(jobs, &outlook->duties);
+    jobs_start_due(jobs);
+    return err;
 }
 
 int jobs_set_share(struct jobs *jobs, uint32_t checker_index, uint32_t checker_count,
@@ -457,8 +456,12 @@ int jobs_set_share(struct jobs *jobs, uint32_t checker_index, uint32_t checker_c
 
 int jobs_set_outlook(struct jobs *jobs, const Ephor__Outlook *outlook)
 {
-    if (jobs->questions == NULL || outlook->policy_index != jobs->policy_index ||
-        (jobs->outlook != NULL && is_same_outlook(jobs->outlook, outlook)))
+    int err = ERR_OK;
+    if (jobs->questions == NULL || outlook->policy_index != jobs->policy_index)
         return ERR_OK;
-    return adopt(jobs, jobs->policy, jobs->policy_index, outlook);
+    if (jobs->outlook == NULL || !is_same_outlook(jobs->outlook, outlook))
+        err = adopt(jobs, jobs->policy, jobs->policy_index, outlook);
+    jobs_take_duties(jobs, &outlook->duties);
+    jobs_start_due(jobs);
+    return err;
 }

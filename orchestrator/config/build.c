@@ -7,6 +7,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/check_models.h"
 #include "orchestrator/config/format.h"
+#include "orchestrator/config/placement.h"
 #include "orchestrator/config/rules.h"
 #include "orchestrator/core/limits.h"
 #include "orchestrator/machine/hours.h"
@@ -481,6 +482,7 @@ void conf_build_policy(struct conf_issues *issues, struct conf *conf)
     add_service(&build, service);
     CONF_EACH_GROUP(node, build.nodes)
     add_node_checks(&build, node);
+    conf_build_placement(policy);
     conf_build_recovery(conf, policy);
     conf_build_receivers(conf, policy);
     conf->policy = policy;

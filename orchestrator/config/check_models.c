@@ -94,6 +94,8 @@ static void fill_vantage(struct conf_models *models, Ephor__Check *check,
         check->vantage = EPHOR__VANTAGE__VANTAGE_NUMBER;
     } else {
         check->vantage_count = 0;
+        if (strcmp(value->text, "auto") == 0) /* placement.c decides for each target */
+            check->placement = EPHOR__PLACEMENT__PLACEMENT_ONCE;
     }
 }
 
@@ -133,8 +135,10 @@ static void fill_check(struct conf_models *models, Ephor__Check *check,
     check->stagger = conf_setting_bool(&scope, "stagger");
     fill_agree(check, conf_setting_text(&scope, "agree"));
     fill_vantage(models, check, conf_setting(&scope, "vantage"));
-    if (!policy_is_remote_check(check)) /* observers have no way to nodes */
-        conf_format_observers(conf_setting_text(&scope, "observers"), &check->observers);
+    if (policy_is_remote_check(check)) /* observers have no way to nodes */
+        return;
+    conf_format_observers(conf_setting_text(&scope, "observers"), &check->observers);
+    check->auto_observers = strcmp(conf_setting_text(&scope, "observers"), "auto") == 0;
 }
 
 static void fill_plugin(struct conf_models *models, Ephor__Check *check,

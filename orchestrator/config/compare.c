@@ -34,7 +34,8 @@ static void check_of(struct conf_issues *issues, struct conf_doc *doc, struct co
         conf_issue(issues, of, NULL,
                    "check '%s' does not have scope = \"member\"; there is nothing to compare",
                    other->name);
-    else if (vantage != NULL && vantage->kind == CONF_STRING && strcmp(vantage->text, "all") != 0)
+    else if (vantage != NULL && vantage->kind == CONF_STRING && strcmp(vantage->text, "all") != 0 &&
+             strcmp(vantage->text, "auto") != 0)
         conf_issue(issues, of, NULL,
                    "check '%s' has vantage = %s, so no controller has the results of all members; "
                    "set vantage = \"all\" or an array of names there",
@@ -89,6 +90,7 @@ static void fill(Ephor__Check *check, const Ephor__Check *of, uint32_t first, ui
     check->confirm = false;
     check->observers = 0;
     check->vantage = of->vantage;
+    check->placement = of->placement;
     check->vantage_count = of->vantage_count;
     check->vantage_names = of->vantage_names;
     check->n_vantage_names = of->n_vantage_names;

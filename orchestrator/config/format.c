@@ -168,7 +168,8 @@ static bool is_count(const char *text, uint32_t max, uint32_t *count)
 bool conf_format_observers(const char *text, uint32_t *count)
 {
     *count = strcmp(text, "all") == 0 ? OBSERVERS_MAX : 0;
-    return *count > 0 || strcmp(text, "none") == 0 || is_count(text, OBSERVERS_MAX, count);
+    return *count > 0 || strcmp(text, "none") == 0 || strcmp(text, "auto") == 0 ||
+           is_count(text, OBSERVERS_MAX, count);
 }
 
 bool conf_format_lookers(const char *text, uint32_t *count)
@@ -195,9 +196,10 @@ static const char *agree_flaw(const char *text)
 static const char *vantage_flaw(const char *text)
 {
     uint32_t count;
-    if (strcmp(text, "all") == 0 || conf_format_controllers(text, &count))
+    if (strcmp(text, "auto") == 0 || strcmp(text, "all") == 0 ||
+        conf_format_controllers(text, &count))
         return NULL;
-    return "is neither \"all\" nor a number from 1 to 9; put names of controllers in [ ]";
+    return "is none of \"auto\", \"all\" and the numbers 1 to 9; put names of controllers in [ ]";
 }
 
 static const char *observers_flaw(const char *text)
@@ -205,7 +207,7 @@ static const char *observers_flaw(const char *text)
     uint32_t count;
     if (conf_format_observers(text, &count))
         return NULL;
-    return "is none of \"none\", \"all\" and the numbers 1 to 512";
+    return "is none of \"none\", \"auto\", \"all\" and the numbers 1 to 512";
 }
 
 static const char *selector_flaw(const char *text)

@@ -12,6 +12,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/validate.c orchestrator/config/validate.h \
 	orchestrator/config/capacity.c \
 	orchestrator/config/compare.c \
+	orchestrator/config/placement.c orchestrator/config/placement.h \
 	orchestrator/config/doc.c orchestrator/config/doc.h \
 	orchestrator/config/dump.c \
 	orchestrator/config/format.c orchestrator/config/format.h \
@@ -53,6 +54,11 @@ TESTS += test_conf test_conf_files test_conf_corpus test_conf_schema test_conf_t
 test_conf_SOURCES = tests/unit/test_conf.c tests/unit/conf_fixture.h
 test_conf_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
 test_conf_LDADD = $(CONF_LIBS) $(CHECK_LIBS)
+check_PROGRAMS += test_conf_placement
+TESTS += test_conf_placement
+test_conf_placement_SOURCES = tests/unit/test_conf_placement.c tests/unit/conf_fixture.h
+test_conf_placement_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
+test_conf_placement_LDADD = $(CONF_LIBS) $(CHECK_LIBS)
 test_conf_files_SOURCES = tests/unit/test_conf_files.c tests/unit/conf_fixture.h
 test_conf_files_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
 test_conf_files_LDADD = $(CONF_LIBS) $(CHECK_LIBS)

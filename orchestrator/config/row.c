@@ -131,7 +131,7 @@ const char *conf_type_text(enum conf_type type)
         [CONF_TYPE_HOURS] = "a time of the week such as \"mon-fri 08:00-18:00\"",
         [CONF_TYPE_CANARY] = "\"gateway\", an IP address or a \"host:port\"",
         [CONF_TYPE_AGREE] = "\"majority\", \"all\", \"any\" or a number",
-        [CONF_TYPE_VANTAGE] = "\"all\", a number or an array [ ] of names",
+        [CONF_TYPE_VANTAGE] = "\"auto\", \"all\", a number or an array [ ] of names",
         [CONF_TYPE_OBSERVERS] = "\"none\", \"all\" or a number",
         [CONF_TYPE_LEASE] = "\"keep\" or a duration such as \"10s\"",
         [CONF_TYPE_STATUS] = "a status or range such as \"200-399\"",

@@ -37,11 +37,12 @@
      .min = 1,
      .max = VANTAGE_NAMES_MAX,
      .flags = CONF_IN_DEFAULTS,
-     .fallback = "\"all\"",
-     .help = "Controllers that run the check: \"all\", a number of them, or an array of their "
-             "names."},
+     .fallback = "\"auto\"",
+     .help = "Controllers that run the check: \"auto\", \"all\", a number of them, or an array of "
+             "their names."},
     TEXT("checks.*.observers", OBSERVERS, 8, .flags = CONF_IN_DEFAULTS, .fallback = "\"none\"",
-         .help = "Observers that run the check as well: \"none\", \"all\" or a number of them."),
+         .help = "Observers that run the check as well: \"none\", \"all\" or a number of them. "
+                 "\"auto\": they share the work of the controllers."),
     BOOL("checks.*.confirm", .flags = CONF_IN_DEFAULTS, .fallback = "true",
          .help = "If true, a result that contradicts the agreed state makes all controllers run "
                  "the check immediately, and their results are added up for fall and rise."),

@@ -150,7 +150,8 @@ static void carry_checks(struct core *fresh, const struct core *old)
         if (from->has_more) {
             struct check_more *more = core_change_check(fresh, to);
             *more = *core_check_more(old, from);
-            if (to->observers == 0)
+            if (to->auto_observers != from->auto_observers ||
+                (to->observers == 0 && !to->auto_observers))
                 more->census = (struct census){0};
         }
         to->state = from->state;

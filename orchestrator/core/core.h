@@ -14,6 +14,7 @@
 #include "orchestrator/core/effects.h"
 #include "orchestrator/core/fact.h"
 #include "orchestrator/core/limits.h"
+#include "orchestrator/core/vantage.h"
 #include "orchestrator/core/words.h"
 
 #include <stdbool.h>
@@ -61,6 +62,7 @@ struct check {
     bool asks_holder;               /* who answers for a VIP, not what */
     uint8_t agree;                  /* enum agree */
     uint8_t vantage, vantage_count; /* enum vantage; of VANTAGE_NUMBER */
+    uint8_t placement;              /* enum placement */
     uint16_t agree_count;           /* of AGREE_NUMBER */
     uint16_t observers;             /* how many of them look, too; 0: none */
     uint32_t vantage_names;         /* of VANTAGE_NAMES: bits of core.vantage_names */
@@ -75,6 +77,8 @@ struct check {
     bool has_more;    /* scratch: see core_check_more */
     uint16_t said;    /* seats that have an opinion, as bits: see core_opinion */
     struct answers answers;
+    bool is_quiet;       /* scratch of survey.c: distribution_is_quiet, when it counted `answers` */
+    bool auto_observers; /* policy: observers get a share of it, without a vote */
 };
 
 struct check_more {       /* state of those that are not simply well */
@@ -481,18 +485,6 @@ int64_t core_next_deadline(const struct core *core);
 int64_t core_next_look(const struct core *core);
 
 /* ---- who looks from where */
-
-/* Does the controller in this seat (1 to CONTROLLERS_MAX) run this check? rank of count: its place
- * among those who do, for staggering; both are 0 if it does not. */
-struct outlook {
-    uint32_t rank, count;
-};
-bool core_runs_check(const struct core *core, int32_t check, uint32_t seat,
-                     struct outlook *outlook);
-
-/* Where only some look, those of the highest weight do: of a check's identity and who it is. When
- * one goes, only its own checks go to others. */
-uint64_t core_weight(uint64_t hash, uint32_t who);
 
 /* Does somebody's newest answer contradict the verdict, or was its target moved or started just
  * now, so that all should look at once? */

@@ -18,6 +18,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/diagnose.c orchestrator/core/diagnose.h \
 	orchestrator/core/diagnose_text.c orchestrator/core/diagnose_text.h \
 	orchestrator/core/isolation.c orchestrator/core/isolation.h \
+	orchestrator/core/distribution.c orchestrator/core/distribution.h \
 	orchestrator/core/effects.h \
 	orchestrator/core/explain.c \
 	orchestrator/core/fact.h \
@@ -56,7 +57,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/pause.c orchestrator/core/pause.h \
 	orchestrator/core/tally.c orchestrator/core/tally.h \
 	orchestrator/core/dependencies.c orchestrator/core/dependencies.h \
-	orchestrator/core/vantage.c \
+	orchestrator/core/vantage.c orchestrator/core/vantage.h \
 	orchestrator/core/verdict.c orchestrator/core/verdict.h \
 	orchestrator/core/vips.c orchestrator/core/vips.h \
 	orchestrator/core/words.c orchestrator/core/words.h

@@ -1,6 +1,7 @@
 #include "orchestrator/core/observer_census.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/distribution.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/verdict.h"
 
@@ -31,7 +32,7 @@ static struct census census_of(const struct census_change *change)
 static bool is_change_whole(const struct core *core, const struct census_change *change)
 {
     return change->check < core->shape.checks &&
-           core_check(core, (int32_t)change->check)->observers > 0;
+           distribution_has_observers(core, core_check(core, (int32_t)change->check));
 }
 
 static void apply_change(struct core *core, const struct census_change *change,
@@ -40,11 +41,17 @@ static void apply_change(struct core *core, const struct census_change *change,
     struct check *check = core_check(core, (int32_t)change->check);
     struct census census = census_of(change);
     enum state before = (enum state)check->state;
+    struct distribution was = {.seats = 0}, is = {.seats = 0};
+    distribution_find(core, check, &was);
     if (core_check_more(core, check)->census.doubters > 0 || census.doubters > 0)
         verdict_touch(effects, change->check);
     core_change_check(core, check)->census = census;
     verdict_on_opinion(core, (int32_t)change->check, effects);
-    if (check->state != before && census.seers > 0) { /* no controller's text is the evidence */
+    distribution_find(core, check, &is);
+    if (is.observers != was.observers) /* a controller gets a place, or loses one */
+        verdict_touch(effects, change->check);
+    /* No controller's text is the evidence. */
+    if (check->state != before && census.seers > 0 && !check->auto_observers) {
         char text[LINE_SIZE];
         core_census_text(&census, text);
         text_format(core_change_check(core, check)->text, TEXT_SIZE, "observers: %s", text);

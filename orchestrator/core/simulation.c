@@ -1,6 +1,7 @@
 #include "orchestrator/core/simulation.h"
 
 #include "orchestrator/core/dependencies.h"
+#include "orchestrator/core/distribution.h"
 
 enum {
     ANSWER_MS = 20,    /* of a lease shell */
@@ -32,8 +33,11 @@ void simulation_report(struct simulation *p, int32_t check, enum state state, en
                                     .state = state,
                                     .text = state == STATE_OK ? "it works" : "it fails",
                                     .cause = cause};
+    /* Controllers that stand by are asked as soon as another one reports a failure. */
+    bool is_quiet = distribution_is_quiet(core, core_check(core, check));
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
-        if (core_opinion(core, core_check(core, check), seat)->is_known)
+        if (core_opinion(core, core_check(core, check), seat)->is_known ||
+            (is_quiet && core_sees(core, seat)))
             simulation_take(p, (struct fact){.kind = FACT_OPINIONS,
                                              .at_ms = at_ms,
                                              .opinions = {seat, core->policy_index, &change, 1}});

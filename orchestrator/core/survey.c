@@ -1,5 +1,7 @@
 #include "orchestrator/core/survey.h"
 
+#include "orchestrator/core/distribution.h"
+
 #include <string.h>
 
 uint32_t survey_count(uint32_t seats)
@@ -140,9 +142,10 @@ static bool is_rare(uint32_t seats, uint32_t seat, uint32_t known)
            ((seats & SEAT_BIT(seat)) != 0 && 2 * survey_count(seats) < survey_count(known));
 }
 
-static void count_answers(struct core *core, const struct answers *answers, int32_t by)
+static void count_answers(struct core *core, const struct check *check, int32_t by)
 {
-    if (survey_count(answers->known) < 2)
+    const struct answers *answers = &check->answers;
+    if (survey_count(answers->known) < 2 && !check->is_quiet)
         return;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         struct dissent *dissent = &core->controllers[seat - 1].dissent;
@@ -155,13 +158,17 @@ static void count_answers(struct core *core, const struct answers *answers, int3
     }
 }
 
-/* Who cannot ask, or does not find the name, says nothing about the node. */
+/* Who cannot ask, or does not find the name, says nothing about the node. Controllers that stand by
+ * for a check that is OK are presumed to agree: else one filtered port would look like a dead node.
+ */
 static void count_hearings(struct core *core, const struct check *check, int32_t by)
 {
     const struct answers *answers = &check->answers;
     uint32_t asked = answers->known & ~(uint32_t)(answers->name | answers->local);
     if (check->scope == SCOPE_VIP)
         return;
+    if (check->is_quiet)
+        asked = SEAT_BIT(CONTROLLERS_MAX + 1) - 1;
     struct node *node = core_node(core, survey_node(core, check));
     for (uint32_t seat = 1; asked >> (seat - 1) != 0; seat++) {
         node->hearings[seat - 1].asked += (asked & SEAT_BIT(seat)) != 0 ? by : 0;
@@ -172,7 +179,7 @@ static void count_hearings(struct core *core, const struct check *check, int32_t
 
 static void count(struct core *core, const struct check *check, int32_t by)
 {
-    count_answers(core, &check->answers, by);
+    count_answers(core, check, by);
     count_hearings(core, check, by);
 }
 
@@ -181,6 +188,7 @@ void survey_check(struct core *core, int32_t i)
     struct check *check = core_check(core, i);
     count(core, check, -1);
     check->answers = answers_to(core, check, counting_seats(core));
+    check->is_quiet = distribution_is_quiet(core, check);
     count(core, check, 1);
 }
 
@@ -195,6 +203,7 @@ void survey_refresh(struct core *core)
     }
     for (int32_t i = 0; i < core_check_count(core); i++) {
         core_check(core, i)->answers = answers_to(core, core_check(core, i), counting);
+        core_check(core, i)->is_quiet = distribution_is_quiet(core, core_check(core, i));
         count(core, core_check(core, i), 1);
     }
 }

@@ -2,6 +2,8 @@
  * board and the same identity give the same answer everywhere. */
 #include "orchestrator/core/core.h"
 
+#include "orchestrator/core/distribution.h"
+
 #include <string.h>
 
 /* The finalizer of MurmurHash3: every bit of the input changes half of those of the output. */
@@ -50,7 +52,8 @@ static bool is_seer(const struct core *core, const struct check *check, uint32_t
 static bool is_fit_to_look(const struct core *core, uint32_t seat)
 {
     const struct controller_state *c = &core->controllers[seat - 1];
-    return c->presence != PRESENCE_ABSENT && !c->is_blind;
+    bool is_given_up = core->rules >= RULES_SAFE ? c->is_missed : c->presence == PRESENCE_ABSENT;
+    return !is_given_up && !c->is_blind;
 }
 
 /* Is it among the vantage_count of highest weight that are fit? */
@@ -73,7 +76,8 @@ static bool looks(const struct core *core, const struct check *check, uint32_t s
     return is_seer(core, check, seat);
 }
 
-bool core_runs_check(const struct core *core, int32_t check, uint32_t seat, struct outlook *outlook)
+bool core_may_run_check(const struct core *core, int32_t check, uint32_t seat,
+                        struct outlook *outlook)
 {
     const struct check *c = core_check(core, check);
     *outlook = (struct outlook){0, 0};
@@ -90,4 +94,13 @@ bool core_runs_check(const struct core *core, int32_t check, uint32_t seat, stru
         outlook->count++;
     }
     return true;
+}
+
+bool core_runs_check(const struct core *core, int32_t check, uint32_t seat, struct outlook *outlook)
+{
+    if (core_may_run_check(core, check, seat, outlook) &&
+        distribution_duty(core, core_check(core, check), seat) != DUTY_STANDBY)
+        return true;
+    *outlook = (struct outlook){0, 0};
+    return false;
 }

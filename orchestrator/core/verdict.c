@@ -10,6 +10,7 @@
 #include "orchestrator/core/budget.h"
 #include "orchestrator/core/common_cause.h"
 #include "orchestrator/core/diagnose.h"
+#include "orchestrator/core/distribution.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/survey.h"
@@ -62,16 +63,21 @@ static void add_census(const struct census *census, bool with_doubt, struct coun
 }
 
 /* with_doubt: what the newest answers say; else the opinions, which hold until `fall` or `rise`
- * answers have contradicted them. UNKNOWN is an abstention. */
-static struct count count_opinions(const struct core *core, int32_t i, bool with_doubt)
+ * answers have contradicted them. UNKNOWN is an abstention. presumes_ok: controllers that stood by
+ * count as OK until they answer, as they would if they had run the check all the time. */
+static struct count count_opinions(const struct core *core, int32_t i, bool with_doubt,
+                                   bool presumes_ok)
 {
+    static const struct opinion presumed = {.is_known = true, .state = STATE_OK};
     const struct check *check = core_check(core, i);
     struct count count = {.seers = 0};
     struct outlook outlook;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(core, check, seat);
-        if ((!core->is_board_known && !o->is_known) || !core_runs_check(core, i, seat, &outlook))
+        if ((!core->is_board_known && !o->is_known) || !core_may_run_check(core, i, seat, &outlook))
             continue;
+        if (!o->is_known && presumes_ok)
+            o = &presumed;
         count.seers += core->controllers[seat - 1].presence != PRESENCE_ABSENT;
         if (!core_sees(core, seat))
             continue;
@@ -88,7 +94,8 @@ static struct count count_opinions(const struct core *core, int32_t i, bool with
         count.votes[state]++;
         count.answers[state] += with_doubt && doubts ? o->attempts : SETTLED;
     }
-    add_census(&core_check_more(core, check)->census, with_doubt, &count);
+    if (!check->auto_observers)
+        add_census(&core_check_more(core, check)->census, with_doubt, &count);
     return count;
 }
 
@@ -145,11 +152,18 @@ static enum state wait_for_silent(const struct check *check, const struct count 
 static enum state verdict_of_check(const struct core *core, int32_t i, bool *is_known)
 {
     const struct check *check = core_check(core, i);
-    struct count count = count_opinions(core, i, true);
+    struct distribution distribution;
+    bool is_distributed = distribution_find(core, check, &distribution);
+    if (is_distributed && !distribution.is_escalated) { /* OK lasts through a handover */
+        *is_known = check->is_known || distribution_is_ok(core, check, &distribution);
+        return *is_known ? STATE_OK : STATE_UNKNOWN;
+    }
+    bool presumes_ok = is_distributed && check->is_known && check->state == STATE_OK;
+    struct count count = count_opinions(core, i, true, presumes_ok);
     *is_known = count.is_known;
     enum state state = agreed(check, &count);
     if (count.has_doubt && !is_confirmed(check, state, &count)) {
-        count = count_opinions(core, i, false);
+        count = count_opinions(core, i, false, presumes_ok);
         state = agreed(check, &count);
     }
     return wait_for_silent(check, &count, state, is_known);
@@ -204,6 +218,8 @@ static void refresh_check(struct core *core, int32_t i, struct effects *effects)
         forget_replaced(core, i);
     for (int round = 0; work_out(core, i) && round < 2; round++)
         continue;
+    if (distribution_is_quiet(core, check))
+        forget_replaced(core, i);
     if (check->state != before) {
         verdict_touch(effects, (uint32_t)i);
         check->since_ms = core->at_ms;
@@ -323,9 +339,12 @@ static void refresh_target(struct core *core, const struct check *check, struct 
 
 void verdict_on_opinion(struct core *core, int32_t check, struct effects *effects)
 {
+    bool was_quiet = core_check(core, check)->is_quiet;
     if (core_is_gathered(core, NULL, NULL))
         refresh_check(core, check, effects);
     survey_check(core, check);
+    if (core_check(core, check)->is_quiet != was_quiet) /* checkers start or stop running it */
+        verdict_touch(effects, (uint32_t)check);
 }
 
 void verdict_report(struct core *core, int32_t check, const char *answer, struct effects *effects)
@@ -344,6 +363,7 @@ void verdict_refresh(struct core *core, struct effects *effects)
         refresh_check(core, i, effects);
     if (core->is_stale)
         survey_refresh(core);
+    effects->board_changed |= core->is_stale && core->rules >= RULES_SAFE;
     if (core->is_stale && is_gathered) {
         for (int32_t i = 0; i < core_check_count(core); i++)
             report_check(core, i, NULL, effects);

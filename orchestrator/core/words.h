@@ -52,6 +52,22 @@ enum agree { AGREE_MAJORITY, AGREE_ALL, AGREE_ANY, AGREE_NUMBER };
 /* Which controllers run a check. */
 enum vantage { VANTAGE_ALL, VANTAGE_NUMBER, VANTAGE_NAMES };
 
+/* What vantage = "auto" means for a check: distribution.h. */
+enum placement {
+    PLACEMENT_FIXED,   /* it has another vantage */
+    PLACEMENT_ONCE,    /* it cannot trigger a failover */
+    PLACEMENT_SEVERAL, /* it can */
+    /* On every controller, because of: */
+    PLACEMENT_TYPE,        /* its type */
+    PLACEMENT_LOCAL,       /* a node that is the controller itself */
+    PLACEMENT_AGREE,       /* an `agree` that a minority satisfies */
+    PLACEMENT_UNCONFIRMED, /* confirm = false */
+    PLACEMENT_OBSERVERS,   /* observers that vote */
+    PLACEMENT_COMPARED,    /* a check that compares its results */
+    PLACEMENT_UNADDRESSED, /* a plugin that is not given its target, such as check_load */
+    PLACEMENT_COUNT
+};
+
 /* Whether a member of the board is there. */
 enum presence { PRESENCE_UNCONFIRMED, PRESENCE_THERE, PRESENCE_ABSENT };
 

@@ -160,6 +160,23 @@ static int why_service(const struct ctl *ctl, const json_t *status, const char *
 
 /* ---------------------------------------------------------------- a check, a controller */
 
+static void print_placement(const json_t *placement)
+{
+    size_t i;
+    const json_t *name;
+    if (placement == NULL)
+        return;
+    printf("\nRuns on");
+    json_array_foreach(json_object_get(placement, "runs_on"), i, name)
+    {
+        printf(i == 0 ? " " : ", ");
+        out_text(json_is_string(name) ? json_string_value(name) : "");
+    }
+    printf(": ");
+    out_text(json_text(placement, "reason"));
+    puts(".");
+}
+
 static void why_check(const struct ctl *ctl, const json_t *check)
 {
     size_t i;
@@ -170,6 +187,7 @@ static void why_check(const struct ctl *ctl, const json_t *check)
     printf(": ");
     print_text(json_text(check, "output"));
     print_diagnosis(check, "");
+    print_placement(json_object_get(check, "placement"));
     puts("\nWhat each controller sees:");
     json_array_foreach(json_object_get(check, "opinions"), i, opinion)
     {

@@ -2,6 +2,7 @@
 #include "orchestrator/machine/policy_message.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/distribution.h"
 
 #include <string.h>
 
@@ -125,6 +126,11 @@ static void fill_rules(const Ephor__Check *from, struct check *to)
     for (size_t i = 0; i < from->n_vantage_names; i++)
         to->vantage_names |= UINT32_C(1) << from->vantage_names[i];
     to->observers = (uint16_t)from->observers;
+    /* Earlier versions ignore a placement, so a policy cannot be refused because of it. */
+    if (to->vantage == VANTAGE_ALL && (unsigned)from->placement < PLACEMENT_COUNT)
+        to->placement = (uint8_t)from->placement;
+    to->auto_observers = from->auto_observers && from->observers == 0 &&
+                         distribution_places((enum placement)to->placement, 1) > 0;
     to->fall = from->fall < UINT16_MAX ? (uint16_t)from->fall : UINT16_MAX;
     to->rise = from->rise < UINT16_MAX ? (uint16_t)from->rise : UINT16_MAX;
     to->hash = policy_check_hash(from);

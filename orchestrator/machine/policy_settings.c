@@ -404,7 +404,8 @@ static void add_vantage(struct policy_settings *s, const Ephor__Policy *p,
             put_element(out, at, p->vantage_names[check->vantage_names[i]]);
         end_list(out, at);
     } else {
-        add_text(s, "vantage", "all");
+        add_text(s, "vantage",
+                 check->placement == EPHOR__PLACEMENT__PLACEMENT_FIXED ? "all" : "auto");
     }
 }
 
@@ -412,6 +413,8 @@ static void add_observers(struct policy_settings *s, const Ephor__Check *check)
 {
     if (check->observers > 0 && check->observers < OBSERVERS_MAX)
         add_number(s, "observers", check->observers);
+    else if (check->auto_observers)
+        add_text(s, "observers", "auto");
     else
         add_text(s, "observers", check->observers == 0 ? "none" : "all");
 }

@@ -91,6 +91,7 @@ enum replay_record replay_record_of(const Ephor__Check *check, const Ephor__Poli
     like.agree = check->agree;
     like.agree_count = check->agree_count;
     like.stagger = check->stagger;
+    like.placement = check->placement;
     like.compare_first = check->compare_first;
     return policy_is_same_check(&asked, &like) ? RECORD_WHOLE : RECORD_OTHERWISE;
 }

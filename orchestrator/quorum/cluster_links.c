@@ -9,6 +9,7 @@
 #include "orchestrator/core/limits.h"
 #include "orchestrator/quorum/leader_change.h"
 #include "orchestrator/quorum/quorum.h"
+#include "orchestrator/quorum/relay.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -37,6 +38,8 @@ static void on_talk(struct quorum *q, uint32_t from, const uint8_t *bytes, size_
         linearizable_reads_on_answer(q, from, talk->read_answer);
     else if (talk->body_case == EPHOR__TALK__BODY_PASSIVE_RESULTS)
         passive_give(q, talk->passive_results);
+    else if (talk->body_case == EPHOR__TALK__BODY_RELAYED_RESULTS)
+        relay_receive(q, cluster_seat_of(q, from), talk->relayed_results);
     ephor__talk__free_unpacked(talk, NULL);
 }
 

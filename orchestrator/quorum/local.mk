@@ -47,6 +47,7 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/observers.c \
 	orchestrator/quorum/observers.h \
 	orchestrator/quorum/passive.c \
+	orchestrator/quorum/relay.c orchestrator/quorum/relay.h \
 	orchestrator/quorum/passive.h \
 	orchestrator/quorum/peers.c \
 	orchestrator/quorum/peers.h \

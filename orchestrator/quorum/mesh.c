@@ -176,6 +176,13 @@ int mesh_send(struct mesh *mesh, uint32_t id, enum mesh_channel channel, const v
     return out->is_welcomed ? tls_link_send(out->link, bytes, size) : ERR_AGAIN;
 }
 
+size_t mesh_backlog(const struct mesh *mesh, uint32_t id, enum mesh_channel channel)
+{
+    const struct mesh_peer *peer = mesh == NULL ? NULL : mesh_find(mesh, id);
+    const struct outbound *out = peer == NULL ? NULL : peer->out[channel];
+    return out != NULL && out->is_welcomed ? tls_link_queued(out->link) : 0;
+}
+
 size_t mesh_queued(const struct mesh *mesh)
 {
     size_t queued = 0;

@@ -71,6 +71,9 @@ void mesh_set_members(struct mesh *mesh, const Ephor__Membership *members, bool 
 int mesh_send(struct mesh *mesh, uint32_t id, enum mesh_channel channel, const void *bytes,
               size_t size);
 
+/* Bytes that wait for the link to a member. mesh may be NULL. */
+size_t mesh_backlog(const struct mesh *mesh, uint32_t id, enum mesh_channel channel);
+
 /* Bytes that wait for the links to all observers; and the end of one of these links. */
 size_t mesh_queued(const struct mesh *mesh);
 void mesh_drop_observer(struct mesh *mesh, uint32_t id);

@@ -134,9 +134,11 @@ static void choose(struct observer_process *o)
 
 static void take_present(struct observer_process *o, const Ephor__Guide *guide)
 {
+    bool has_same_seats = !observer_checks_set_seats(&o->looks, guide->seats, guide->n_seats);
     size_t count = guide->n_present < OBSERVERS_MAX ? guide->n_present : OBSERVERS_MAX;
     size_t size = count * sizeof(o->present[0]);
-    if (count == o->present_count && (count == 0 || memcmp(o->present, guide->present, size) == 0))
+    if (has_same_seats && count == o->present_count &&
+        (count == 0 || memcmp(o->present, guide->present, size) == 0))
         return;
     if (count > 0)
         memcpy(o->present, guide->present, size);

@@ -24,7 +24,7 @@ static size_t count_of(const struct observer_checks *looks)
 static void forget(struct observer_check *look)
 {
     free(look->text);
-    *look = (struct observer_check){.outlook = look->outlook};
+    *look = (struct observer_check){.outlook = look->outlook, .duty = look->duty};
 }
 
 /* ---------------------------------------------------------------- the policy */
@@ -80,7 +80,8 @@ int observer_checks_adopt(struct observer_checks *looks, uint64_t index, const u
     Ephor__Policy *policy = policy_unpack(&packed, NULL);
     if (policy == NULL)
         return err_set(e, ERR_NOMEM, "out of memory");
-    struct observer_checks fresh = {.policy_index = index, .policy = policy, .size = size};
+    struct observer_checks fresh = {
+        .policy_index = index, .policy = policy, .size = size, .seats = looks->seats};
     fresh.list = allocate(policy->n_checks, sizeof(fresh.list[0]));
     fresh.bytes = allocate(size, 1);
     memcpy(fresh.bytes, bytes, size);
@@ -96,11 +97,11 @@ int observer_checks_adopt(struct observer_checks *looks, uint64_t index, const u
 static struct outlook choose(const Ephor__Check *check, uint32_t self, const uint32_t *present,
                              size_t count)
 {
-    uint64_t hash = policy_check_hash(check);
-    uint64_t own = core_weight(hash, self);
     uint32_t others = 0, before = 0, above = 0;
     if (check->observers == 0)
         return (struct outlook){0, 0};
+    uint64_t hash = policy_check_hash(check);
+    uint64_t own = core_weight(hash, self);
     for (size_t i = 0; i < count; i++) {
         uint64_t weight = core_weight(hash, present[i]);
         if (present[i] == self)
@@ -116,19 +117,49 @@ static struct outlook choose(const Ephor__Check *check, uint32_t self, const uin
     return (struct outlook){0, 0};
 }
 
+/* Of a distributed check: is this observer among the first of all machines? The first observer
+ * among them is the primary. */
+static enum duty choose_share(const Ephor__Check *check, const struct observer_seats *seats,
+                              uint32_t self, const uint32_t *present, size_t count)
+{
+    uint32_t places = distribution_places((enum placement)check->placement, seats->count);
+    if (!check->auto_observers || check->observers > 0 || seats->count == 0 || places == 0)
+        return DUTY_NONE;
+    uint64_t hash = policy_check_hash(check);
+    uint32_t rank = distribution_rank(hash, self, present, count);
+    if (rank + distribution_rank(hash, self, seats->list, seats->count) >= places)
+        return DUTY_NONE;
+    return rank == 0 ? DUTY_PRIMARY : DUTY_ASSIGNED;
+}
+
+bool observer_checks_set_seats(struct observer_checks *looks, const uint32_t *seats, size_t count)
+{
+    struct observer_seats fresh = {.count = 0};
+    for (; fresh.count < count && fresh.count < CONTROLLERS_MAX; fresh.count++)
+        fresh.list[fresh.count] = seats[fresh.count];
+    bool is_changed = memcmp(&fresh, &looks->seats, sizeof(fresh)) != 0;
+    looks->seats = fresh;
+    return is_changed;
+}
+
 bool observer_checks_choose(struct observer_checks *looks, uint32_t self, const uint32_t *present,
                             size_t count)
 {
     bool is_changed = false;
     for (size_t i = 0; i < count_of(looks); i++) {
         struct observer_check *look = &looks->list[i];
-        struct outlook outlook = choose(looks->policy->checks[i], self, present, count);
-        if (outlook.rank == look->outlook.rank && outlook.count == look->outlook.count)
+        const Ephor__Check *check = looks->policy->checks[i];
+        enum duty duty = choose_share(check, &looks->seats, self, present, count);
+        struct outlook outlook =
+            duty == DUTY_NONE ? choose(check, self, present, count) : (struct outlook){0, 1};
+        if (outlook.rank == look->outlook.rank && outlook.count == look->outlook.count &&
+            duty == look->duty)
             continue;
         is_changed = true;
         if (outlook.count == 0)
             forget(look);
         look->outlook = outlook;
+        look->duty = (uint8_t)duty;
     }
     return is_changed;
 }
@@ -168,10 +199,12 @@ void observer_checks_outlook(const struct observer_checks *looks, Ephor__Outlook
     ephor__outlook__init(outlook);
     outlook->policy_index = looks->policy_index;
     outlook->others = allocate(count, sizeof(outlook->others[0]));
+    outlook->duties = (ProtobufCBinaryData){.data = allocate(count, 1), .len = count};
     for (size_t i = 0; i < count; i++) {
         Ephor__CheckOutlook *to = &list[outlook->n_others];
         if (looks->list[i].outlook.count == 0)
             continue;
+        outlook->duties.data[i] = looks->list[i].duty;
         ephor__check_outlook__init(to);
         to->check = (uint32_t)i;
         to->rank = looks->list[i].outlook.rank;
@@ -187,6 +220,7 @@ void observer_checks_free_outlook(Ephor__Outlook *outlook)
     if (outlook->n_others > 0)
         free(outlook->others[0]);
     free(outlook->others);
+    free(outlook->duties.data);
 }
 
 void observer_checks_report(const struct observer_checks *looks, Ephor__Report *report)

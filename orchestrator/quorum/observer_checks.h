@@ -4,7 +4,7 @@
 #define QUORUM_OBSERVER_CHECKS_H
 
 #include "orchestrator/base/err.h"
-#include "orchestrator/core/core.h"
+#include "orchestrator/core/distribution.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 
 #include <stdbool.h>
@@ -12,6 +12,7 @@
 
 struct observer_check {     /* at one check */
     struct outlook outlook; /* count 0: not from here */
+    uint8_t duty;           /* enum duty */
     bool is_known;          /* there is an opinion */
     uint8_t state, suspect, attempts, cause;
     char *text; /* of what is not OK; NULL: none */
@@ -23,6 +24,10 @@ struct observer_checks {
     uint8_t *bytes;
     size_t size;
     struct observer_check *list;
+    struct observer_seats { /* the controllers with which it shares distributed checks */
+        uint32_t list[CONTROLLERS_MAX];
+        uint32_t count;
+    } seats;
 };
 
 /* Follow this policy (copied): what is known goes over by the checks' identities, and so does what
@@ -30,6 +35,9 @@ struct observer_checks {
 int observer_checks_adopt(struct observer_checks *looks, uint64_t index, const uint8_t *bytes,
                           size_t size, struct errbuf *e);
 void observer_checks_close(struct observer_checks *looks);
+
+/* Takes effect with the next observer_checks_choose. True if they are other seats than before. */
+bool observer_checks_set_seats(struct observer_checks *looks, const uint32_t *seats, size_t count);
 
 /* Who is there besides this one, by id and in any order: find out which checks are this one's, and
  * its place in the turns. True if anything is otherwise now. */

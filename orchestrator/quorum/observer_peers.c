@@ -2,7 +2,9 @@
 #include "orchestrator/quorum/observer_parts.h"
 
 #include "orchestrator/base/log.h"
+#include "orchestrator/quorum/relay.h"
 
+#include <stdlib.h>
 #include <unistd.h>
 
 static const char is_observer_only[] =
@@ -20,8 +22,25 @@ static void answer_proposal(struct link *link, uint64_t sequence, int err, const
     link_send(link, &m, -1);
 }
 
+static void relay_results(struct observer_process *o, Ephor__RelayedResults *results)
+{
+    Ephor__Watch watch = EPHOR__WATCH__INIT;
+    watch.body_case = EPHOR__WATCH__BODY_RELAYED_RESULTS;
+    watch.relayed_results = results;
+    uint8_t *bytes = malloc(ephor__watch__get_packed_size(&watch));
+    if (bytes == NULL)
+        return;
+    size_t size = ephor__watch__pack(&watch, bytes);
+    for (const struct told *told = o->told; told < o->told + RAFT_MEMBERS_MAX; told++)
+        if (told->id != 0 && mesh_backlog(o->mesh, told->id, MESH_WATCH) < RELAY_BACKLOG_MAX)
+            mesh_send(o->mesh, told->id, MESH_WATCH, bytes, size);
+    free(bytes);
+}
+
 static void on_checker_message(struct observer_peer *peer, const Ephor__Message *m)
 {
+    if (m->body_case == EPHOR__MESSAGE__BODY_RELAYED_RESULTS)
+        relay_results(peer->observer, m->relayed_results);
     if (m->body_case == EPHOR__MESSAGE__BODY_CHECKER_STATE)
         observer_on_checker(peer->observer, m->checker_state);
     if (m->body_case != EPHOR__MESSAGE__BODY_PROPOSE || m->propose->fact == NULL ||

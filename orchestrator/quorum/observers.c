@@ -3,10 +3,12 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/distribution.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/policy_pack.h"
 #include "orchestrator/quorum/observer_census.h"
 #include "orchestrator/quorum/quorum.h"
+#include "orchestrator/quorum/relay.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -99,6 +101,10 @@ static void send_guide(struct observers *o, struct watcher *w, bool with_policy)
     const struct quorum *q = o->quorum;
     Ephor__Guide guide = EPHOR__GUIDE__INIT;
     Ephor__Watch watch = EPHOR__WATCH__INIT;
+    uint32_t seats[CONTROLLERS_MAX];
+    guide.seats = seats;
+    if (q->is_leading && q->machine.core != NULL && q->machine.core->rules >= RULES_SAFE)
+        guide.n_seats = distribution_seats(q->machine.core, seats);
     guide.term = q->leader_term;
     guide.leading = q->is_leading;
     guide.policy_index = q->machine.policy_index;
@@ -137,7 +143,8 @@ static bool asks_observers(const struct core *core, const Ephor__Verdicts *verdi
 {
     for (size_t i = 0; i < verdicts->n_verdicts; i++)
         if (verdicts->verdicts[i]->check < core->shape.checks &&
-            core_check(core, (int32_t)verdicts->verdicts[i]->check)->observers > 0)
+            distribution_has_observers(core,
+                                       core_check(core, (int32_t)verdicts->verdicts[i]->check)))
             return true;
     return verdicts->forget;
 }
@@ -303,13 +310,21 @@ static bool take_report(struct observers *o, struct watcher *w, const Ephor__Rep
     return makes_sense;
 }
 
+/* False: it makes no sense. */
+static bool take_watch(struct observers *o, struct watcher *w, const Ephor__Watch *watch)
+{
+    if (watch->body_case != EPHOR__WATCH__BODY_RELAYED_RESULTS)
+        return watch->body_case == EPHOR__WATCH__BODY_REPORT && take_report(o, w, watch->report);
+    if (!w->voice.is_mute)
+        relay_receive(o->quorum, w->id, watch->relayed_results);
+    return true;
+}
+
 void observers_on_frame(struct observers *o, uint32_t id, const uint8_t *bytes, size_t size)
 {
     struct watcher *w = find(o, id);
     Ephor__Watch *watch = ephor__watch__unpack(NULL, size, bytes);
-    bool makes_sense = w != NULL && watch != NULL &&
-                       watch->body_case == EPHOR__WATCH__BODY_REPORT &&
-                       take_report(o, w, watch->report);
+    bool makes_sense = w != NULL && watch != NULL && take_watch(o, w, watch);
     if (watch != NULL)
         ephor__watch__free_unpacked(watch, NULL);
     if (w == NULL)
@@ -393,7 +408,7 @@ static void drop_silent(struct observers *o)
 static uint32_t checks_to_count(const struct core *core)
 {
     for (int32_t i = 0; i < core_check_count(core); i++)
-        if (core_check(core, i)->observers > 0)
+        if (core_check(core, i)->observers > 0 || core_check(core, i)->auto_observers)
             return core->shape.checks;
     return 0;
 }

@@ -10,6 +10,7 @@
 #include "orchestrator/quorum/connectivity_report.h"
 #include "orchestrator/quorum/message_permissions.h"
 #include "orchestrator/quorum/peers.h"
+#include "orchestrator/quorum/relay.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -106,6 +107,8 @@ static void on_message(void *data, const Ephor__Message *m, int fd)
         linearizable_reads_add(peer->quorum, peer, m->read->sequence);
     if (m->body_case == EPHOR__MESSAGE__BODY_PASSIVE_RESULTS)
         passive_spread(peer->quorum, m->passive_results);
+    if (m->body_case == EPHOR__MESSAGE__BODY_RELAYED_RESULTS)
+        relay_send(peer->quorum, m->relayed_results);
     if (m->body_case == EPHOR__MESSAGE__BODY_CHECKER_STATE)
         take_checker_state(peer->quorum, m->checker_state);
     if (m->body_case == EPHOR__MESSAGE__BODY_LEAD_HEARD)

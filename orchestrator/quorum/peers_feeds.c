@@ -3,6 +3,7 @@
 #include "orchestrator/quorum/peers.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/core/distribution.h"
 #include "orchestrator/machine/core_pages.h"
 #include "orchestrator/quorum/cluster.h"
 #include "orchestrator/quorum/quorum.h"
@@ -86,6 +87,20 @@ static void outlooks_free(struct outlooks *outlooks)
 {
     free(outlooks->list);
     free(outlooks->message.others);
+    free(outlooks->message.duties.data);
+}
+
+/* Left out if no check is distributed. */
+static void list_duties(const struct quorum *q, ProtobufCBinaryData *duties)
+{
+    const struct core *core = q->machine.core;
+    for (int32_t i = 0; i < core_check_count(core); i++) {
+        enum duty duty = distribution_duty(core, core_check(core, i), q->seat);
+        if (duty == DUTY_NONE)
+            continue;
+        duties->data[i] = (uint8_t)duty;
+        duties->len = (size_t)i + 1;
+    }
 }
 
 /* The outlook of most checks is that of the first one on which all look; the others are listed. */
@@ -97,17 +112,19 @@ static bool outlooks_make(const struct quorum *q, struct outlooks *outlooks)
     ephor__outlook__init(m);
     outlooks->list = calloc((size_t)core->shape.checks + 1, sizeof(outlooks->list[0]));
     m->others = calloc((size_t)core->shape.checks + 1, sizeof(m->others[0]));
-    if (outlooks->list == NULL || m->others == NULL) {
+    m->duties.data = calloc((size_t)core->shape.checks + 1, 1);
+    if (outlooks->list == NULL || m->others == NULL || m->duties.data == NULL) {
         outlooks_free(outlooks);
         return false;
     }
     m->policy_index = q->machine.policy_index;
+    list_duties(q, &m->duties);
     for (int32_t i = 0; i < core_check_count(core); i++) {
         bool is_common = core_check(core, i)->vantage == VANTAGE_ALL;
         struct outlook outlook;
         if (is_common && has_common)
             continue;
-        core_runs_check(core, i, q->seat, &outlook);
+        core_may_run_check(core, i, q->seat, &outlook);
         if (is_common) {
             m->rank = outlook.rank;
             m->count = outlook.count;
@@ -150,7 +167,8 @@ void peers_send_outlook(struct quorum *q)
 {
     struct outlooks outlooks;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
-    if (q->machine.core == NULL || !q->effects->board_changed || !outlooks_make(q, &outlooks))
+    bool is_changed = q->effects->board_changed || q->effects->touched_all;
+    if (q->machine.core == NULL || !is_changed || !outlooks_make(q, &outlooks))
         return;
     m.body_case = EPHOR__MESSAGE__BODY_OUTLOOK;
     m.outlook = &outlooks.message;
@@ -179,6 +197,7 @@ void peers_send_verdicts(struct quorum *q)
         v->check = check;
         v->state = (Ephor__State)core_check(core, (int32_t)check)->state;
         v->doubted = core_is_doubted(core, (int32_t)check);
+        v->duty = distribution_duty(core, core_check(core, (int32_t)check), q->seat);
         pointers[verdicts.n_verdicts++] = v;
     }
     verdicts.forget = q->effects->touched_all;
@@ -186,8 +205,10 @@ void peers_send_verdicts(struct quorum *q)
     verdicts.verdicts = pointers;
     m.body_case = EPHOR__MESSAGE__BODY_VERDICTS;
     m.verdicts = &verdicts;
+    verdicts.has_duties = true;
     for (uint32_t i = 0; i < QUORUM_CHECKERS_MAX; i++)
         link_send(q->checkers[i].link, &m, -1);
+    verdicts.has_duties = false;
     observers_send_verdicts(q->observers, &verdicts);
 }
 

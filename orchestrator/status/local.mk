@@ -11,6 +11,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/api/api_config.c \
 	orchestrator/status/api/api_incidents.c \
 	orchestrator/status/api/api_journal.c \
+	orchestrator/status/api/api_vantage.c \
 	orchestrator/status/api/api_summary.c \
 	orchestrator/status/api/api_was.c \
 	orchestrator/status/view/consistent.c orchestrator/status/view/consistent.h \
@@ -37,6 +38,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/view/zone.c orchestrator/status/view/zone.h \
 	orchestrator/status/api/long_poll.c orchestrator/status/api/long_poll.h \
 	orchestrator/status/view/archived_lines.c orchestrator/status/view/archived_lines.h \
+	orchestrator/status/view/placement.c orchestrator/status/view/placement.h \
 	orchestrator/status/view/observed.c orchestrator/status/view/observed.h \
 	orchestrator/status/observer_links.c orchestrator/status/observer_links.h \
 	orchestrator/status/passive/passive.c orchestrator/status/passive/passive.h \

@@ -31,7 +31,7 @@ const int64_t results_duration_ms[RESULTS_DURATION_BUCKETS] = {1,    5,    25,  
 /* What check_http or check_ping say fits into the first two, which are mapped. The rest, nine
  * tenths of the file, is read and written by system calls: address spaces of 32 bits have no room
  * for it. */
-enum { BODY_SIZE = 42, MORE_SIZE = 96, REST_SIZE = 1472 };
+enum { BODY_SIZE = 40, MORE_SIZE = 96, REST_SIZE = 1472 };
 
 enum { BLOCK_ENTRIES = 1024, BLOCKS = RESULTS_SLOTS_MAX / BLOCK_ENTRIES * 2 + 16 };
 enum { ENTRIES = BLOCKS * BLOCK_ENTRIES, PAGE = 4096 };
@@ -42,7 +42,7 @@ struct entry {
     uint64_t policy_index;
     int64_t started_wall_ms;
     uint32_t duration_us, runs;
-    uint16_t attempt;
+    uint16_t attempt, origin;
     _Atomic uint16_t size; /* of the body */
     uint8_t state;
     bool is_truncated : 1, has_trouble : 1;
@@ -320,6 +320,7 @@ uint32_t results_put(struct results *results, uint32_t entry, uint32_t check,
     e->duration_us = result->duration_us < 0 ? 0 : cut((uint64_t)result->duration_us);
     e->runs = cut(result->runs);
     e->attempt = result->attempt > UINT16_MAX ? UINT16_MAX : (uint16_t)result->attempt;
+    e->origin = result->origin > UINT16_MAX ? UINT16_MAX : (uint16_t)result->origin;
     e->state = result->state;
     e->is_truncated = result->is_truncated;
     e->has_trouble = has_trouble;
@@ -406,6 +407,7 @@ static void copy_entry(const struct results *results, uint32_t entry, struct res
         to->runs_by_state[i] = runs_by_state[i];
     to->timeouts = trouble.timeouts;
     to->attempt = e->attempt;
+    to->origin = e->origin;
     from = read_text(from, end, to->reason, sizeof(to->reason));
     from = read_text(from, end, to->output, sizeof(to->output));
     read_text(from, end, to->perfdata, sizeof(to->perfdata));

@@ -37,7 +37,8 @@ struct result {
     uint64_t runs;         /* these are kept up to UINT32_MAX */
     uint64_t runs_by_state[4]; /* OK: all others */
     uint64_t timeouts;
-    uint32_t attempt;                     /* contradicting observations in a row */
+    uint32_t origin;  /* 0: it ran here; else the seat of a controller or the id of an observer */
+    uint32_t attempt; /* contradicting observations in a row */
     char output[RESULTS_OUTPUT_SIZE];     /* text, UTF-8 */
     char perfdata[RESULTS_PERFDATA_SIZE]; /* as the plugin wrote it */
 };

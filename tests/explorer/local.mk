@@ -30,7 +30,7 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/command_limit.c orchestrator/core/move_limits.c \
 	orchestrator/core/spread.c orchestrator/core/stale.c orchestrator/core/step.c \
 	orchestrator/core/survey.c orchestrator/core/pause.c orchestrator/core/dependencies.c \
-	orchestrator/core/vantage.c orchestrator/core/verdict.c \
+	orchestrator/core/distribution.c orchestrator/core/vantage.c orchestrator/core/verdict.c \
 	orchestrator/core/words.c
 
 check_PROGRAMS += explorer

@@ -6,6 +6,7 @@
 
 #include "orchestrator/base/log.h"
 #include "orchestrator/quorum/quorum.h"
+#include "orchestrator/quorum/relay.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -63,6 +64,11 @@ const Ephor__Membership *engine_members(const struct engine *engine)
     static const Ephor__Membership none = EPHOR__MEMBERSHIP__INIT;
     (void)engine;
     return &none;
+}
+
+void relay_receive(struct quorum *q, uint32_t origin, const Ephor__RelayedResults *results)
+{
+    (void)q, (void)origin, (void)results;
 }
 
 int mesh_send(struct mesh *mesh, uint32_t id, enum mesh_channel channel, const void *bytes,

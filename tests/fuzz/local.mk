@@ -16,6 +16,7 @@ FUZZ_TARGETS = \
 	fuzz_passive \
 	fuzz_peer \
 	fuzz_plugin \
+	fuzz_relay \
 	fuzz_replay \
 	fuzz_resident \
 	fuzz_series \
@@ -112,6 +113,11 @@ fuzz_passive_SOURCES = tests/fuzz/fuzz_passive.c $(FUZZ_MAIN)
 fuzz_passive_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/passive"'
 fuzz_passive_LDFLAGS = $(FUZZ_LINK)
 fuzz_passive_LDADD = libstatus.a libbase.a
+
+fuzz_relay_SOURCES = tests/fuzz/fuzz_relay.c $(FUZZ_MAIN)
+fuzz_relay_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/relay"'
+fuzz_relay_LDFLAGS = $(FUZZ_LINK)
+fuzz_relay_LDADD = libchecker.a $(CHECKS_TEST_LIBS)
 
 fuzz_token_SOURCES = tests/fuzz/fuzz_token.c $(FUZZ_MAIN)
 fuzz_token_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/token"'

@@ -27,6 +27,7 @@ WHOLE_PRODUCT = \
 	orchestrator/quorum/passive.c orchestrator/quorum/quorum.c orchestrator/quorum/linearizable_reads.c orchestrator/quorum/retired.c \
 	orchestrator/quorum/connectivity.c \
 	orchestrator/checker/job_hours.c orchestrator/checker/job_results.c \
+	orchestrator/checker/job_duty.c orchestrator/checker/job_relay.c orchestrator/quorum/relay.c \
 	orchestrator/checker/job_verdicts.c \
 	orchestrator/checker/jobs.c orchestrator/checker/jobs_adopt.c orchestrator/checker/jobs_passive.c \
 	orchestrator/checker/urgency.c orchestrator/checker/shared_checks.c orchestrator/checker/reporter.c orchestrator/checker/schedule.c checks/cause.c checks/plugin_output.c \
@@ -60,5 +61,16 @@ check-whole: whole
 	  took=$$(($$(date +%s) - began + 1)); \
 	  echo "$$n controllers: $$(($${SEEDS:-20000} * 60 / took)) seeds a minute"; \
 	done
+
+# Checks on 20 machines: 50,000 of them in `make check`, CHECKS=n (1,000,000) here, which needs 1.2 GB.
+check_PROGRAMS += distribution_sim
+VIRTUAL_TESTS += distribution_sim
+distribution_sim_SOURCES = tests/sim/distribution.c orchestrator/quorum/observer_census.c \
+	orchestrator/quorum/observer_checks.c
+distribution_sim_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS)
+distribution_sim_LDADD = libmachine.a libproto.a libcore.a libbase.a $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
+.PHONY: check-distribution
+check-distribution: distribution_sim
+	./distribution_sim $${CHECKS:-1000000}
 
 include tests/sim/plants.mk

@@ -88,11 +88,15 @@ struct whole_board { /* of one moment of the log */
     uint8_t answer[WHOLE_CONTROLLERS + 1][WHOLE_CHECKS];
     uint32_t criticals[WHOLE_CONTROLLERS + 1][WHOLE_CHECKS];
     int64_t critical_us[WHOLE_CONTROLLERS + 1][WHOLE_CHECKS]; /* when the last one came; 0: never */
+    int64_t answer_us[WHOLE_CONTROLLERS + 1][WHOLE_CHECKS];   /* likewise, of any state */
 };
 
 void whole_board_apply(struct whole *whole, struct whole_board *board, const Ephor__Fact *fact);
 bool whole_board_agrees(const struct whole *whole, const struct whole_board *board, uint32_t check,
                         char *why, size_t size);
+/* Does each check run on as many controllers as its placement and its verdict require? */
+bool whole_board_is_distributed(const struct whole *whole, const struct whole_board *board,
+                                const struct core *core, char *trouble, size_t size);
 void whole_board_tell(const struct whole *whole, const struct whole_board *board,
                       const struct core *core);
 

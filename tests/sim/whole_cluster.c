@@ -3,6 +3,7 @@
  * it is made anew, both ends know. */
 #include "orchestrator/quorum/cluster.h"
 
+#include "orchestrator/quorum/relay.h"
 #include "tests/sim/whole.h"
 
 #include <string.h>
@@ -103,6 +104,8 @@ static void on_talk(struct whole_call *call)
         proposals_on_forward(call->process->data, head.from, talk->forward);
     else if (talk->body_case == EPHOR__TALK__BODY_FORWARD_REFUSED)
         policy_proposals_on_refused(call->process->data, head.from, talk->forward_refused);
+    else if (talk->body_case == EPHOR__TALK__BODY_RELAYED_RESULTS)
+        relay_receive(call->process->data, head.from, talk->relayed_results);
     ephor__talk__free_unpacked(talk, NULL);
 }
 
@@ -239,6 +242,12 @@ int mesh_send(struct mesh *mesh, uint32_t id, enum mesh_channel channel, const v
     (void)bytes;
     (void)size;
     return ERR_AGAIN;
+}
+
+size_t mesh_backlog(const struct mesh *mesh, uint32_t id, enum mesh_channel channel)
+{
+    (void)mesh, (void)id, (void)channel;
+    return 0;
 }
 
 /* ---- observers: none here */

@@ -157,6 +157,28 @@ bool whole_board_agrees(const struct whole *whole, const struct whole_board *boa
            agrees(whole, board, check, false, why, size);
 }
 
+/* ---- who runs them */
+
+bool whole_board_is_distributed(const struct whole *whole, const struct whole_board *board,
+                                const struct core *core, char *trouble, size_t size)
+{
+    enum { LATELY_US = 2000000 }; /* two intervals */
+    int32_t all = whole->controllers_count;
+    int32_t places = whole->profile.placement == PLACEMENT_ONCE ? 1 : all < 3 ? all : 3;
+    for (int32_t i = 0; i < core_check_count(core); i++) {
+        const struct check *check = core_check(core, i);
+        int32_t running = 0, wanted = check->state == STATE_OK ? places : all;
+        for (int32_t seat = 1; seat <= all; seat++)
+            running += whole->world->now_us - board->answer_us[seat][i] < LATELY_US;
+        if (running == wanted && check->is_known)
+            continue;
+        snprintf(trouble, size, "%.20s is %s and runs on %d controllers, not on %d",
+                 core_check_id(core, check), state_name((enum state)check->state), running, wanted);
+        return false;
+    }
+    return true;
+}
+
 /* ---- for people */
 
 void whole_board_tell(const struct whole *whole, const struct whole_board *board,

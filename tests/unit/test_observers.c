@@ -5,6 +5,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/quorum/quorum.h"
+#include "orchestrator/quorum/relay.h"
 #include "orchestrator/sys/now.h"
 #include "tests/unit/big_policy.h"
 
@@ -65,6 +66,14 @@ const Ephor__Membership *engine_members(const struct engine *engine)
 {
     (void)engine;
     return &members;
+}
+
+static uint32_t relayed_by;
+
+void relay_receive(struct quorum *quorum, uint32_t origin, const Ephor__RelayedResults *results)
+{
+    (void)quorum, (void)results;
+    relayed_by = origin;
 }
 
 int mesh_send(struct mesh *mesh, uint32_t id, enum mesh_channel channel, const void *bytes,
@@ -561,6 +570,20 @@ START_TEST(nonsense_ends_the_link_and_counts_nowhere)
 }
 END_TEST
 
+START_TEST(results_are_relayed_under_the_id_of_the_link)
+{
+    Ephor__RelayedResults results = EPHOR__RELAYED_RESULTS__INIT;
+    Ephor__Watch watch = EPHOR__WATCH__INIT;
+    uint8_t bytes[16];
+    results.origin = 1; /* a controller */
+    watch.body_case = EPHOR__WATCH__BODY_RELAYED_RESULTS;
+    watch.relayed_results = &results;
+    observers_on_linked(q.observers, TWO);
+    observers_on_frame(q.observers, TWO, bytes, ephor__watch__pack(&watch, bytes));
+    ck_assert_uint_eq(relayed_by, TWO);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("observers");
@@ -579,6 +602,7 @@ int main(void)
     tcase_add_test(tcase, who_cannot_see_abstains);
     tcase_add_test(tcase, verdicts_go_to_those_who_look);
     tcase_add_test(tcase, nonsense_ends_the_link_and_counts_nowhere);
+    tcase_add_test(tcase, results_are_relayed_under_the_id_of_the_link);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

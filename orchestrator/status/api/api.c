@@ -5,6 +5,7 @@
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/vips.h"
 #include "orchestrator/status/notify/attention_note.h"
+#include "orchestrator/status/view/placement.h"
 #include "orchestrator/sys/process.h"
 
 #include <string.h>
@@ -146,47 +147,6 @@ static void write_controllers(struct jsonw *w, const struct view *view)
         jsonw_object_end(w);
     }
     jsonw_array_end(w);
-}
-
-/* What each controller thinks of a check. */
-static void write_opinions(struct jsonw *w, const struct view *view, int32_t check)
-{
-    jsonw_array(w, "opinions");
-    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
-        const struct opinion *o = core_opinion(view->core, core_check(view->core, check), seat);
-        struct outlook outlook;
-        if (!core_runs_check(view->core, check, seat, &outlook) ||
-            (!view->core->is_board_known && !o->is_known))
-            continue;
-        jsonw_object(w, NULL);
-        jsonw_text(w, "controller", view->core->controllers[seat - 1].name);
-        jsonw_text(w, "state", o->is_known ? state_name((enum state)o->state) : NULL);
-        if (o->is_known && o->attempts > 0) {
-            jsonw_text(w, "suspect", state_name((enum state)o->suspect));
-            jsonw_int(w, "attempts", o->attempts);
-        }
-        jsonw_text(w, "cause", cause_name((enum cause)o->cause));
-        jsonw_bool(w, "counts", o->is_known && core_sees(view->core, seat));
-        jsonw_object_end(w);
-    }
-    jsonw_array_end(w);
-}
-
-/* What the observers say of it, by their newest answers; nothing if none look. */
-static void write_census(struct jsonw *w, const struct census *census)
-{
-    char text[LINE_SIZE];
-    if (census->seers == 0)
-        return;
-    core_census_text(census, text);
-    jsonw_object(w, "census");
-    jsonw_int(w, "seers", census->seers);
-    for (enum state s = STATE_OK; s <= STATE_CRITICAL; s++)
-        jsonw_int(w, state_name(s), census->newest[s]);
-    jsonw_int(w, "silent", census->silent);
-    jsonw_int(w, "doubters", census->doubters);
-    jsonw_text(w, "text", text);
-    jsonw_object_end(w);
 }
 
 /* ---------------------------------------------------------------- services */
@@ -338,8 +298,9 @@ static void write_check(struct jsonw *w, const struct view *view, int32_t i)
     core_diagnose_check(view->core, i, &diagnosis);
     write_diagnosis(w, &diagnosis);
     attention_write(w, view, core_check_id(view->core, check));
-    write_opinions(w, view, i);
-    write_census(w, &core_check_more(view->core, check)->census);
+    if (has_result && r.origin != 0)
+        jsonw_text(w, "result_from", view_result_origin(view, &r));
+    api_write_vantage(w, view, i);
     jsonw_object_end(w);
 }
 

@@ -44,6 +44,9 @@ bool api_incidents(const struct view *view, uint64_t number, struct buf *out);
 /* "logins" of a node: those of the controllers that have tried. */
 void api_write_logins(struct jsonw *w, const struct view *view, int32_t node);
 
+/* "placement", "opinions" and "census" of a check. */
+void api_write_vantage(struct jsonw *w, const struct view *view, int32_t check);
+
 /* A moment by the wall clock; null where there is none. */
 void api_write_time(struct jsonw *w, const char *key, int64_t wall_ms);
 

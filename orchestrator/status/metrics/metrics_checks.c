@@ -2,6 +2,7 @@
 #include "orchestrator/status/metrics/metrics_samples.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/distribution.h"
 #include "orchestrator/machine/policy_parts.h"
 
 #include <stdlib.h>
@@ -202,7 +203,7 @@ void metric_ephor_check_stale(struct page *page)
     for (int32_t i = 0; i < core_check_count(core) && part_next(&walk, &check); i++) {
         const struct figures *result = &page->figures[i];
         struct outlook outlook;
-        if (!core_runs_check(core, i, seat, &outlook))
+        if (!core_may_run_check(core, i, seat, &outlook))
             continue;
         int64_t received_ms =
             result->started_wall_ms > begin_ms ? result->started_wall_ms : begin_ms;
@@ -235,6 +236,21 @@ void metric_ephor_scheduler_lag_seconds(struct page *page)
     struct lag lag;
     observed_lag(page->view->feed->results, &lag);
     metrics_histogram(page, NULL, lag.bounds_ms, lag.counts, LAG_BUCKETS, lag.sum_us);
+}
+
+void metric_ephor_checks_assigned(struct page *page)
+{
+    const struct core *core = page->view->core;
+    uint32_t seat = own_seat(page->view->feed);
+    uint64_t counts[DUTY_COUNT] = {0};
+    struct outlook outlook;
+    for (int32_t i = 0; i < core_check_count(core); i++)
+        if (core_may_run_check(core, i, seat, &outlook))
+            counts[distribution_duty(core, core_check(core, i), seat)]++;
+    metrics_sample(page, &(struct labels){{"duty"}, {"run"}},
+                   counts[DUTY_NONE] + counts[DUTY_ASSIGNED] + counts[DUTY_PRIMARY]);
+    metrics_sample(page, &(struct labels){{"duty"}, {"confirm"}}, counts[DUTY_CONFIRMING]);
+    metrics_sample(page, &(struct labels){{"duty"}, {"standby"}}, counts[DUTY_STANDBY]);
 }
 
 void metric_ephor_checks_running(struct page *page)

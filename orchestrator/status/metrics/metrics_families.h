@@ -136,7 +136,7 @@ X(ephor_check_state, GAUGE, "check state", CORE, \
 X(ephor_check_state_code, GAUGE, "check", CORE, \
   "State of the check: 0 ok, 1 warning, 2 critical, 3 unknown.") \
 X(ephor_check_stale, GAUGE, "check", CORE, \
-  "1 if this controller runs the check but has had no result for three intervals.") \
+  "1 if this controller has had no result, own or relayed, for three intervals.") \
 X(ephor_check_not_asked_until_timestamp_seconds, GAUGE, "check", CORE, \
   "Next start of the hours of the check; only outside these hours.") \
 X(ephor_check_observers, GAUGE, "check state", CORE, \
@@ -148,11 +148,13 @@ X(ephor_check_duration_seconds, GAUGE, "check", CORE, \
 X(ephor_check_run_duration_seconds, HISTOGRAM, "name", NOTHING, \
   "Duration of runs on this controller, by name of the check, for all its targets.") \
 X(ephor_check_runs_total, COUNTER, "check result", CORE, \
-  "Runs of the check on this controller, by result.") \
+  "Results of the check on this controller, own or relayed, by state.") \
 X(ephor_check_timeouts_total, COUNTER, "check", CORE, \
   "Runs that exceeded their timeout.") \
 X(ephor_scheduler_lag_seconds, HISTOGRAM, "", NOTHING, \
   "Delay between the scheduled and the actual start of checks.") \
+X(ephor_checks_assigned, GAUGE, "duty", CORE, \
+  "Checks that this controller runs, runs to confirm a failure, or stands by for.") \
 X(ephor_checks_running, GAUGE, "", NOTHING, \
   "Checks that are running.") \
 X(ephor_checks_queued, GAUGE, "", NOTHING, \

@@ -4,6 +4,7 @@
 #include "orchestrator/status/pages/page_charts.h"
 #include "orchestrator/status/pages/page_graph.h"
 #include "orchestrator/status/pages/pages.h"
+#include "orchestrator/status/view/placement.h"
 
 #include <string.h>
 
@@ -129,7 +130,8 @@ static void sight_cell(struct page *p, int32_t i, uint32_t seat)
     struct outlook outlook;
     page_cell(p);
     if (!core_runs_check(core, i, seat, &outlook)) {
-        put_dim(p, "does not run it");
+        bool stands_by = core_may_run_check(core, i, seat, &outlook);
+        put_dim(p, "%s", stands_by ? _("stands by") : _("does not run it"));
     } else if (!o->is_known) {
         put_dim(p, "%s", core_sees(core, seat) ? "not yet" : "cannot see");
     } else {
@@ -235,6 +237,23 @@ static void fact_cause(struct page *p, int32_t i)
     }
 }
 
+static void fact_placement(struct page *p, int32_t i, const struct observed *result)
+{
+    struct check_placement placement;
+    if (!view_placement(p->view, i, &placement))
+        return;
+    page_fact(p, "runs_on", "Runs on");
+    for (uint32_t n = 0; n < placement.count; n++)
+        put(p, "%s%s", n == 0 ? "" : ", ", placement.names[n]);
+    put_dim(p, " (%s)", _(placement.reason));
+    page_fact_end(p);
+    if (result == NULL || result->origin == 0)
+        return;
+    page_fact(p, "result_from", "Result from");
+    put_text(p, view_result_origin(p->view, result));
+    page_fact_end(p);
+}
+
 static void check_facts(struct page *p, int32_t i, const struct observed *result)
 {
     const struct check *check = core_check(p->view->core, i);
@@ -243,6 +262,7 @@ static void check_facts(struct page *p, int32_t i, const struct observed *result
     put_time(p, view_wall_ms(p->view, check->since_ms));
     page_fact_end(p);
     fact_cause(p, i);
+    fact_placement(p, i, result);
     if (result != NULL) {
         page_fact(p, "looked", "Looked");
         put_time(p, result->started_wall_ms);
@@ -250,7 +270,7 @@ static void check_facts(struct page *p, int32_t i, const struct observed *result
         page_fact(p, "took", "It took");
         put_took(p, result);
         page_fact_end(p);
-        page_fact(p, "runs", "Runs by this controller");
+        page_fact(p, "runs", result->origin == 0 ? N_("Runs by this controller") : N_("Results"));
         put_number(p, (int64_t)result->runs);
         page_fact_end(p);
     }

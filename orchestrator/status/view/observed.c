@@ -41,6 +41,7 @@ bool observed_read(const struct results *results, uint32_t check, struct observe
                             .duration_us = from.duration_us,
                             .runs = from.runs,
                             .timeouts = from.timeouts,
+                            .origin = from.origin,
                             .attempt = from.attempt};
     memcpy(to->runs_by_state, from.runs_by_state, sizeof(to->runs_by_state));
     text_sanitize(to->reason, sizeof(to->reason), from.reason, sizeof(from.reason));

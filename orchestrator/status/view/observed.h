@@ -28,6 +28,7 @@ struct observed { /* the latest observation of a check */
     uint64_t runs_by_state[4];
     uint64_t timeouts;
     uint32_t attempt;
+    uint32_t origin; /* see struct result */
     char output[OBSERVED_OUTPUT_SIZE];
     char perfdata[OBSERVED_PERFDATA_SIZE];
 };
