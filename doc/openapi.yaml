@@ -277,16 +277,17 @@ paths:
   /api/v1/acknowledge:
     post:
       tags: [act]
-      summary: Acknowledge a problem, which stops its notifications until it is over
+      summary: Acknowledge problems and their consequences, which stops their notifications until they are over
+      description: Needs one of object, objects, or a filter (all, state, service, node, label), which chooses among the new problems.
       security: *needed
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [object], properties: {object: {type: string, description: 'A service, node, VIP, check, controller, or SERVICE/NODE'}, 'on': {type: boolean, default: true}, for_ms: {$ref: '#/components/schemas/Span'}, reason: {type: string}}, additionalProperties: false}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {object: {type: string, description: 'A service, node, VIP, check, controller, or SERVICE/NODE'}, objects: {type: array, items: {type: string}, minItems: 1, maxItems: 1024}, all: {type: boolean}, state: {type: string, description: 'Such as warning,unknown'}, service: {type: string, description: 'Names, separated by commas; * matches any characters'}, node: {type: string, description: Likewise}, label: {type: string, description: 'A selector for the labels of the service or the node'}, before_ms: {type: integer, description: 'Omit problems that began after this time, in milliseconds since 1970'}, 'on': {type: boolean, default: true}, for_ms: {$ref: '#/components/schemas/Span'}, reason: {type: string}}, additionalProperties: false}}}}
       responses: *done
   /api/v1/downtime:
     post:
       tags: [act]
       summary: Schedule a downtime, during which problems of the object cause no notifications
       security: *needed
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [object], properties: {object: {type: string}, 'on': {type: boolean, default: true}, from_ms: {type: integer, description: 'Milliseconds since 1970; by default now'}, for_ms: {$ref: '#/components/schemas/Span'}, reason: {type: string}}, additionalProperties: false}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {object: {type: string}, objects: {type: array, items: {type: string}, minItems: 1, maxItems: 1024, description: Instead of object}, 'on': {type: boolean, default: true}, from_ms: {type: integer, description: 'Milliseconds since 1970; by default now'}, for_ms: {$ref: '#/components/schemas/Span'}, reason: {type: string}}, additionalProperties: false}}}}
       responses: *done
   /api/v1/notify/test:
     post:
@@ -579,7 +580,7 @@ components:
     Problem:
       type: object
       required: [state, object, text, diagnosis]
-      properties: {state: {$ref: '#/components/schemas/State'}, object: {type: string}, text: {type: string}, diagnosis: {$ref: '#/components/schemas/Diagnosis'}, acknowledged: {type: boolean}, downtime: {type: boolean}, attention: {type: string}, told: {type: array, items: {type: string}, description: 'For each receiver, whether it was notified, or why not'}}
+      properties: {state: {$ref: '#/components/schemas/State'}, object: {type: string}, text: {type: string}, since: {$ref: '#/components/schemas/Moment'}, check: {type: [string, 'null'], description: The failing check that the text names}, failed_action: {type: [string, 'null']}, cause: {type: [string, 'null'], description: 'The object of the problem from which this one results; null: it is a cause itself'}, consequences: {type: integer}, group_state: {$ref: '#/components/schemas/State'}, group_handled: {type: boolean, description: Its cause and all consequences are handled}, diagnosis: {$ref: '#/components/schemas/Diagnosis'}, handled: {type: boolean, description: 'Acknowledged, in downtime or in maintenance'}, acknowledged: {type: boolean}, downtime: {type: boolean}, attention: {type: string}, told: {type: array, items: {type: string}, description: 'For each receiver, whether it was notified, or why not'}}
     Status:
       type: object
       required: [cluster, controllers, state, headline, services, nodes, checks, processes, schedule, problems, config]
@@ -591,13 +592,13 @@ components:
         controllers: {type: array, items: {type: object, required: [name, seat, there, looks, sees, trouble, frozen, file_differs, rules, version, diagnosis]}}
         state: {$ref: '#/components/schemas/State'}
         headline: {type: string}
-        summary: {type: object, required: [services, nodes, problems, causes], properties: {services: {type: object, description: Number in each state}, nodes: {type: object}, problems: {type: integer, description: 'Total number; the list has at most 200'}, causes: {type: array, items: {type: object, required: [cause, help, services, examples]}, description: 'Services that are not ok, grouped by the cause that their checks report'}}}
+        summary: {type: object, required: [services, nodes, problems, causes], properties: {services: {type: object, description: Number in each state}, nodes: {type: object}, problems: {type: integer, description: 'Total number; the list has at most 200'}, new: {type: integer, description: Causes that are not handled}, acknowledged: {type: integer}, planned: {type: integer, description: Causes in downtime or maintenance}, causes: {type: array, items: {type: object, required: [cause, help, services, examples]}, description: 'Services that are not ok, grouped by the cause that their checks report'}}}
         services: {type: array, items: {$ref: '#/components/schemas/Service'}}
         nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}
         checks: {type: array, items: {$ref: '#/components/schemas/Check'}}
         processes: {type: array, items: {type: object, required: [role, instance, pid, up, restarts, reason]}}
         schedule: {type: object, required: [running, waiting, late_failover_ms, late_other_ms, lack]}
-        problems: {type: array, items: {$ref: '#/components/schemas/Problem'}, description: The worst first}
+        problems: {type: array, items: {$ref: '#/components/schemas/Problem'}, description: 'Each cause is followed by its consequences; new ones first, and of these the worst'}
         silences: {type: array, items: {type: object, required: [kind, object, author, reason, since, from, until]}, description: 'Acknowledgements and downtimes, including scheduled ones'}
         config: {type: object, required: [path, last_reload_ok, last_reload_text]}
     Why:

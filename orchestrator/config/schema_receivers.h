@@ -36,7 +36,7 @@
                      "combined into one."),
     CHOICE("receivers.*.acknowledged", "critical|none", .fallback = "\"critical\"",
            .help = "Notifications about acknowledged problems. \"critical\": only if the problem "
-                   "becomes critical after the acknowledgement. \"none\": never."),
+                   "becomes critical, or another check fails, after the acknowledgement. \"none\": never."),
     BOOL("receivers.*.moves", .fallback = "false",
          .help = "If true, the receiver is also notified when a service has moved to another "
                  "node."),

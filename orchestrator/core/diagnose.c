@@ -208,25 +208,28 @@ static enum diagnosis_kind kind_of_ssh(const struct core *core, int32_t node,
     return down == 0 || !survey_has_member(core, node) ? DIAGNOSIS_NONE : DIAGNOSIS_SSH;
 }
 
-void core_diagnose_node(const struct core *core, int32_t i, struct diagnosis *diagnosis)
+void core_diagnose_reach(const struct core *core, int32_t i, struct diagnosis *diagnosis)
 {
-    const struct node *node = core_node(core, i);
     struct ground g = ground_of(core, i);
     struct concern concern = {.check = NONE, .node = i, .cause = CAUSE_SILENT};
     *diagnosis = (struct diagnosis){.kind = kind_of_ground(core, i, &g, &concern.seat)};
-    if (diagnosis->kind == DIAGNOSIS_NONE && node->state == STATE_UNKNOWN) /* checks over SSH */
-        diagnosis->kind = kind_of_ssh(core, i, &g, &concern.seat);
-    if (diagnosis->kind == DIAGNOSIS_NONE && node->state != STATE_OK &&
-        tally_worst(core, node->checks) != NONE) {
-        core_diagnose_check(core, tally_worst(core, node->checks), diagnosis);
-        return;
-    }
     if (diagnosis->kind == DIAGNOSIS_NONE)
         diagnosis->kind = kind_of_ssh(core, i, &g, &concern.seat);
     if (diagnosis->kind == DIAGNOSIS_NONE)
         return;
     write_ground(core, &g, diagnosis->evidence);
     diagnose_write_next(core, diagnosis->kind, &concern, diagnosis->next);
+}
+
+void core_diagnose_node(const struct core *core, int32_t i, struct diagnosis *diagnosis)
+{
+    const struct node *node = core_node(core, i);
+    core_diagnose_reach(core, i, diagnosis);
+    bool is_explained = diagnosis->kind == DIAGNOSIS_SSH
+                            ? node->state == STATE_UNKNOWN /* its checks run over SSH */
+                            : diagnosis->kind != DIAGNOSIS_NONE;
+    if (!is_explained && node->state != STATE_OK && tally_worst(core, node->checks) != NONE)
+        core_diagnose_check(core, tally_worst(core, node->checks), diagnosis);
 }
 
 /* ---------------------------------------------------------------- a check */
@@ -363,6 +366,9 @@ void core_diagnose_check(const struct core *core, int32_t i, struct diagnosis *d
         diagnosis->kind = kind_of_bad(core, concern.node, &sight, concern.cause);
         if (check->asks_holder && diagnosis->kind == DIAGNOSIS_WRONG)
             diagnosis->kind = DIAGNOSIS_TAKEN;
+        if (diagnosis->kind == DIAGNOSIS_WRONG && concern.cause == CAUSE_WRONG &&
+            diagnose_is_measured(core_check_more(core, check)->text))
+            diagnosis->kind = DIAGNOSIS_LIMIT;
     }
     if (check->scope == SCOPE_VIP && concern.node == NONE && diagnosis->kind == DIAGNOSIS_UNKNOWN)
         diagnose_add(diagnosis->evidence, "; no node holds the address");

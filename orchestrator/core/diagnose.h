@@ -21,7 +21,8 @@
  *                   otherwise                                               node's network
  *   else what most of the bad answers were like: partial loss (node's network), name (name
  *   resolution), certificate, hung, slow, local (controller ill), wrong, refused or broken (service
- *   wrong; of a check that asks who holds a VIP: address taken); nothing of it known: unknown
+ *   wrong; of a check that asks who holds a VIP: address taken; if the output is about disk,
+ *   memory, load, processes or a file: over limit); nothing of it known: unknown
  * a node
  *   lost from all                                                           as for its checks
  *   all lost from one controller                                            path from one
@@ -49,6 +50,8 @@ struct diagnosis {
 void core_diagnose_check(const struct core *core, int32_t check, struct diagnosis *diagnosis);
 void core_diagnose_member(const struct core *core, int32_t member, struct diagnosis *diagnosis);
 void core_diagnose_node(const struct core *core, int32_t node, struct diagnosis *diagnosis);
+/* Of a node, without what its checks find once they get an answer. */
+void core_diagnose_reach(const struct core *core, int32_t node, struct diagnosis *diagnosis);
 void core_diagnose_controller(const struct core *core, uint32_t seat, struct diagnosis *diagnosis);
 void core_diagnose_all(const struct core *core, struct diagnosis *diagnosis);
 

@@ -93,9 +93,33 @@ void diagnose_add_census(const struct census *census, char line[DIAGNOSIS_SIZE])
 
 /* ---------------------------------------------------------------- the next step */
 
-static void next_for_wrong(const struct concern *concern, const char *where,
+/* By the outputs of the built-in checks, and of the Monitoring Plugins, which begin with a word. */
+static const char *next_for_output(const char *output)
+{
+    static const struct {
+        const char *built_in, *plugin, *next;
+    } kinds[] = {
+        {"% full", "DISK ", "free some space: 'df -h', 'df -i' and 'du -xh / | sort -h' show what uses it"},
+        {"% of memory in use", "SWAP ", "find what uses the memory: 'ps -eo rss,args --sort=-rss | head'"},
+        {" processors (", "LOAD ", "find what causes the load: 'top', 'vmstat 1'"},
+        {"es are called ", "PROCS ", "check why the process is missing or runs too often: 'ps -ef', 'systemctl --failed'"},
+        {" was changed ", "FILE_AGE ", "check the job that writes this file"},
+    };
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+        if (strstr(output, kinds[i].built_in) != NULL || text_starts_with(output, kinds[i].plugin))
+            return kinds[i].next;
+    return NULL;
+}
+
+bool diagnose_is_measured(const char *output)
+{
+    return next_for_output(output) != NULL;
+}
+
+static void next_for_wrong(const struct core *core, const struct concern *concern, const char *where,
                            char next[DIAGNOSIS_SIZE])
 {
+    const struct check *check = concern->check == NONE ? NULL : core_check(core, concern->check);
     if (concern->cause == CAUSE_REFUSED)
         diagnose_add(next,
                      "nothing listens on the port: on %s, check whether the service runs ('ss "
@@ -104,6 +128,9 @@ static void next_for_wrong(const struct concern *concern, const char *where,
     else if (concern->cause == CAUSE_BROKEN)
         diagnose_add(next, "connections are interrupted: on %s, read the log of the service",
                      where);
+    else if (check != NULL && (check->scope == SCOPE_NODE || !check->failover))
+        diagnose_add(next, "on %s, fix what the check reports; 'ephorctl why %s' shows its whole output",
+                     where, core_check_id(core, check));
     else
         diagnose_add(next, "it answers, so the network works: on %s, read the log of the service",
                      where);
@@ -214,7 +241,11 @@ void diagnose_write_next(const struct core *core, enum diagnosis_kind kind,
             "check again in a moment; 'ephorctl cluster status' shows which controllers can check");
         break;
     case DIAGNOSIS_WRONG:
-        next_for_wrong(concern, where, next);
+        next_for_wrong(core, concern, where, next);
+        break;
+    case DIAGNOSIS_LIMIT:
+        diagnose_add(next, "on %s, %s", where,
+                     next_for_output(core_check_more(core, core_check(core, concern->check))->text));
         break;
     case DIAGNOSIS_PATH:
         diagnose_add(next, "%s is healthy: on %s, try 'ip route get %s' and 'mtr %s'", where, who,

@@ -19,6 +19,9 @@ void diagnose_write_views(const struct core *core, const struct check_views *sig
 /* "; observers: 3 of 200 say critical, 197 ok" */
 void diagnose_add_census(const struct census *census, char line[DIAGNOSIS_SIZE]);
 
+/* Is this the output of a check of disk space, memory, load, processes or the age of a file? */
+bool diagnose_is_measured(const char *output);
+
 /* What to do about it. check, node: NONE; seat: 0 where it concerns none. */
 struct concern {
     int32_t check, node;

@@ -49,15 +49,42 @@ static bool read_begin(const char *text, int64_t *wall_ms)
 
 static json_t *make_body(const struct ctl *ctl)
 {
-    json_t *body = json_pack("{s:s,s:b}", "object", ctl->operands[0], "on", !ctl->is_off);
+    json_t *body = json_pack("{s:b}", "on", !ctl->is_off), *objects = json_array();
+    for (int i = 0; i < ctl->operand_count; i++)
+        json_array_append_new(objects, json_string(ctl->operands[i]));
+    if (ctl->operand_count == 1) /* as controllers of the first release expect it */
+        json_object_set(body, "object", json_array_get(objects, 0));
+    else if (ctl->operand_count > 1)
+        json_object_set(body, "objects", objects);
+    json_decref(objects);
     if (ctl->reason != NULL)
         json_object_set_new(body, "reason", json_string(ctl->reason));
     return body;
 }
 
+static json_t *make_filter(const struct ctl *ctl)
+{
+    char nodes[TEXTS_MAX * 64] = "";
+    for (int i = 0; i < ctl->setup.nodes.count; i++)
+        text_format(nodes + strlen(nodes), sizeof(nodes) - strlen(nodes), "%s%s", i > 0 ? "," : "",
+                    ctl->setup.nodes.items[i]);
+    return json_pack("{s:o*,s:s*,s:s*,s:s*,s:s*}", "all", ctl->wants_all ? json_true() : NULL,
+                     "state", ctl->states, "service", ctl->setup.service, "node",
+                     ctl->setup.nodes.count > 0 ? nodes : NULL, "label", ctl->label);
+}
+
 int ask_ack(const struct ctl *ctl)
 {
+    json_t *filter = make_filter(ctl);
+    if ((json_object_size(filter) > 0) == (ctl->operand_count > 0)) {
+        json_decref(filter);
+        out_error("usage: ephorctl ack OBJECT..., or choose problems with --all, --state, "
+                  "--service, --node or --label");
+        return CTL_USAGE;
+    }
     json_t *body = make_body(ctl);
+    json_object_update(body, filter);
+    json_decref(filter);
     ctl_add_span(ctl, body, SPAN_FOREVER); /* until it is ok */
     return ctl_post(ctl, "/api/v1/acknowledge", body, NULL);
 }

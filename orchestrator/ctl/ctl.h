@@ -57,7 +57,8 @@ struct ctl {
     /* options of subcommands */
     int64_t watch_s;    /* 0 = once */
     const char *states; /* wanted ones; NULL = all */
-    bool wants_problems;
+    bool wants_problems, wants_all;
+    const char *label; /* a selector; NULL = not given */
     bool wants_internals;
     bool wants_exit_code, follows, waits, says_yes, is_off, is_done;
     bool is_consistent; /* what is read may not be old */
@@ -183,7 +184,10 @@ void print_status_head(const struct ctl *ctl, const json_t *status);
 void print_rules(const json_t *rules);
 
 /* Acknowledgements and downtimes; who is told of an object's problem, if it has one. */
-void print_silences(const json_t *status);
+void print_silences(const json_t *status, size_t max);
+
+/* The problems of a status, by cause, and the next step. is_brief: in at most 16 lines. */
+void print_problems(const struct ctl *ctl, const json_t *status, bool is_brief);
 void print_recipients(const json_t *status, const char *name);
 
 /* Print what would happen if: the query of /api/v1/simulate. CTL_REFUSED: an operator would be

@@ -74,6 +74,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/show_observers.c \
 	orchestrator/ctl/show_internals.c \
 	orchestrator/ctl/show_list.c \
+	orchestrator/ctl/show_problems.c \
 	orchestrator/ctl/show_status.c \
 	orchestrator/ctl/show_why.c \
 	orchestrator/ctl/show_why_at.c \
@@ -117,6 +118,7 @@ CTL_TESTS = \
 	tests/ctl/test_compare.sh \
 	tests/ctl/test_history.sh \
 	tests/ctl/test_import.sh \
+	tests/ctl/test_problems.py \
 	tests/ctl/test_walk.py
 EXTRA_DIST += $(CTL_TESTS)
 TESTS += $(CTL_TESTS)

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-void print_silences(const json_t *status)
+void print_silences(const json_t *status, size_t max)
 {
     size_t i;
     const json_t *silence;
@@ -13,6 +13,11 @@ void print_silences(const json_t *status)
     {
         const json_t *until = json_object_get(silence, "until");
         char from[32], to[32];
+        if (i == max) {
+            printf("and %zu more; 'ephorctl status -o wide' lists all\n",
+                   json_array_size(json_object_get(status, "silences")) - max);
+            return;
+        }
         printf("%s of ", json_text(silence, "kind"));
         out_text(json_text(silence, "object"));
         printf(" by ");

@@ -8,8 +8,7 @@
 
 enum {
     LATE_MS = 1000,
-    SHORT_MAX = 20, /* lines of a kind */
-    CROWD_MAX = 10  /* with more problems than that: everything fits on a screen or two */
+    SHORT_MAX = 20 /* lines of a kind; with more problems, only a summary that fits on a screen */
 };
 
 /* ---------------------------------------------------------------- the head */
@@ -139,108 +138,6 @@ void print_status_head(const struct ctl *ctl, const json_t *status)
     putchar('\n');
 }
 
-/* Of a problem that 'why' cannot be asked about. */
-static bool print_remedy(const json_t *problem)
-{
-    const json_t *diagnosis = json_object_get(problem, "diagnosis");
-    if (json_text(diagnosis, "next")[0] == '\0')
-        return false;
-    out_text(json_text(diagnosis, "evidence"));
-    fputs("\nWhat to do: ", stdout);
-    out_text(json_text(diagnosis, "next"));
-    putchar('\n');
-    return true;
-}
-
-/* The next command: that about the worst problem that nobody cares for yet. */
-static void print_way_on(const json_t *status)
-{
-    static const char *const kinds[][2] = {
-        {"services", "name"}, {"nodes", "name"}, {"checks", "id"}};
-    const json_t *problem;
-    char name[256];
-    size_t i;
-    json_array_foreach(json_object_get(status, "problems"), i, problem)
-    {
-        if (json_flag(problem, "acknowledged") || json_flag(problem, "downtime"))
-            continue;
-        text_copy(name, sizeof(name), json_text(problem, "object"));
-        char *on = strstr(name, " on "); /* a member is told of with its service */
-        if (on != NULL)
-            *on = '\0';
-        for (size_t k = 0; k < sizeof(kinds) / sizeof(kinds[0]); k++) {
-            if (json_find(json_object_get(status, kinds[k][0]), kinds[k][1], name) == NULL &&
-                strchr(name, '/') == NULL) /* checks may not be there */
-                continue;
-            fputs("Why, and what to do: ephorctl why ", stdout);
-            out_text(name);
-            putchar('\n');
-            return;
-        }
-        if (print_remedy(problem))
-            return;
-    }
-}
-
-static bool is_crowded(const struct ctl *ctl, const json_t *status)
-{
-    return ctl->format != FORMAT_WIDE &&
-           json_number(json_object_get(status, "summary"), "problems") > SHORT_MAX;
-}
-
-/* Where there are more than fit on a screen: what most of them have in common. */
-static void print_causes(const json_t *summary)
-{
-    size_t i, k;
-    const json_t *cause, *example;
-    puts("Services that are not ok, by cause:");
-    json_array_foreach(json_object_get(summary, "causes"), i, cause)
-    {
-        long long services = json_number(cause, "services");
-        printf("%7lld  %s (%s): ", services, json_text(cause, "cause"), json_text(cause, "help"));
-        json_array_foreach(json_object_get(cause, "examples"), k, example)
-        {
-            fputs(k > 0 ? ", " : "", stdout);
-            out_text(json_string_value(example));
-        }
-        puts(services > (long long)k ? ", ..." : "");
-    }
-    putchar('\n');
-}
-
-static void print_problems(const struct ctl *ctl, const json_t *status)
-{
-    const json_t *problems = json_object_get(status, "problems"), *problem;
-    const json_t *summary = json_object_get(status, "summary");
-    size_t i, count = json_array_size(problems);
-    size_t total = summary == NULL ? count : (size_t)json_number(summary, "problems");
-    size_t shown = is_crowded(ctl, status) && count > CROWD_MAX ? CROWD_MAX : count;
-    if (is_crowded(ctl, status) && json_array_size(json_object_get(summary, "causes")) > 0)
-        print_causes(summary);
-    json_array_foreach(problems, i, problem)
-    {
-        if (i == shown)
-            break;
-        out_state(ctl, json_text(problem, "state"));
-        printf("  ");
-        out_text(json_text(problem, "object"));
-        printf(": ");
-        out_text(json_text(problem, "text"));
-        if (json_is_object(json_object_get(problem, "diagnosis")))
-            printf(" [%s]", json_text(json_object_get(problem, "diagnosis"), "kind"));
-        if (json_flag(problem, "acknowledged") || json_flag(problem, "downtime"))
-            fputs(json_flag(problem, "downtime") ? " (in downtime)" : " (acknowledged)", stdout);
-        putchar('\n');
-    }
-    if (shown < total)
-        printf(
-            "and %zu more problems; all services that have one: 'ephorctl services --problems'\n",
-            total - shown);
-    print_way_on(status);
-    if (count > 0)
-        putchar('\n');
-}
-
 /* ---------------------------------------------------------------- services and nodes */
 
 /* How many of them there are; the array may have only some. */
@@ -254,33 +151,62 @@ static size_t count_rows(const json_t *status, const char *key)
     return counts == NULL ? json_array_size(json_object_get(status, key)) : (size_t)total;
 }
 
-/* The worst first; only as many as fit on a screen, unless all are wanted. */
+/* The worst first; only some, unless all are wanted. */
 static void print_rows(const struct ctl *ctl, const json_t *status, const char *key,
                        const struct column *columns)
 {
     const json_t *array = json_object_get(status, key), *member;
     const json_t **rows = worst_first(array);
     struct table *table = table_new(ctl, columns);
-    bool is_crowd = is_crowded(ctl, status), is_wide = ctl->format == FORMAT_WIDE;
     size_t m, well = 0, bad = 0, shown = 0, total = count_rows(status, key);
     for (size_t i = 0; rows != NULL && i < json_array_size(array); i++) {
         bool is_quiet = row_is_well(rows[i]) && !json_flag(rows[i], "maintenance");
         size_t *kind = is_quiet ? &well : &bad;
-        size_t limit = !is_crowd ? SHORT_MAX : is_quiet ? 0 : CROWD_MAX;
-        if (++*kind > limit && !is_wide)
+        if (++*kind > SHORT_MAX && ctl->format != FORMAT_WIDE)
             continue;
         shown++;
         struct libscols_line *line = table_add(table, NULL, rows[i]);
         json_array_foreach(json_object_get(rows[i], "members"), m, member)
-        {
-            if (!is_crowd)
-                table_add(table, line, member);
-        }
+            table_add(table, line, member);
     }
     table_print(table);
     free(rows);
     if (shown < total)
         printf("and %zu more %s; 'ephorctl %s' lists all\n", total - shown, key, key);
+}
+
+/* "services: 200 critical, 9800 ok; 'ephorctl services --problems' lists them" */
+static void print_counts(const json_t *status, const char *key)
+{
+    static const char *const states[] = {"critical", "unknown", "warning", "ok"};
+    const json_t *counts = json_object_get(json_object_get(status, "summary"), key);
+    const char *separator = "";
+    printf("%s: ", key);
+    for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); i++) {
+        if (json_number(counts, states[i]) == 0)
+            continue;
+        printf("%s%lld %s", separator, json_number(counts, states[i]), states[i]);
+        separator = ", ";
+    }
+    printf("%s (ephorctl %s --problems)\n", separator[0] == '\0' ? "none" : "", key);
+}
+
+static void print_all(const struct ctl *ctl, const json_t *status)
+{
+    bool is_brief = ctl->format != FORMAT_WIDE &&
+                    json_number(json_object_get(status, "summary"), "problems") > SHORT_MAX;
+    print_status_head(ctl, status);
+    print_problems(ctl, status, is_brief);
+    if (is_brief) {
+        print_counts(status, "services");
+        print_counts(status, "nodes");
+        return;
+    }
+    print_rows(ctl, status, "services", service_columns);
+    putchar('\n');
+    print_rows(ctl, status, "nodes", node_columns);
+    print_silences(status, ctl->format == FORMAT_WIDE ? SIZE_MAX : SHORT_MAX);
+    puts("\nWhat happened before: ephorctl report");
 }
 
 /* ---------------------------------------------------------------- the subcommand */
@@ -310,17 +236,10 @@ int show_status(const struct ctl *ctl)
     int code = ctl_get(ctl, path, &status);
     if (code != CTL_OK)
         return ctl->wants_exit_code ? 3 : code;
-    if (ctl->is_json) {
+    if (ctl->is_json)
         out_json(status);
-    } else {
-        print_status_head(ctl, status);
-        print_problems(ctl, status);
-        print_rows(ctl, status, "services", service_columns);
-        putchar('\n');
-        print_rows(ctl, status, "nodes", node_columns);
-        print_silences(status);
-        puts("\nWhat happened before: ephorctl report");
-    }
+    else
+        print_all(ctl, status);
     if (ctl->wants_exit_code)
         code = nagios_code(json_text(status, "state"));
     json_decref(status);

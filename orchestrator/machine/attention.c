@@ -2,7 +2,6 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/verdict.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -53,17 +52,17 @@ static const char *why_not(const struct attention *attention, const struct core 
         return "a downtime needs an end: specify its length";
     if (asked->from_wall_ms > wall_ms + SWITCH_MAX_MS)
         return "a downtime begins within a year";
-    if (asked->kind == EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT &&
-        object_state(core, &object) == STATE_OK) {
+    if (asked->kind == EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT && !object_has_problem(core, &object)) {
         text_format(text, LINE_SIZE,
                     "%.100s is ok, there is nothing to acknowledge; use 'ephorctl downtime' for "
                     "planned work",
                     asked->object);
         return text;
     }
-    return attention->silence_count == SILENCES_MAX
-               ? "there are already 256 acknowledgements and downtimes; end some with --off"
-               : NULL;
+    uint32_t max = core->rules >= RULES_BULK_SILENCES ? SILENCES_MAX : SILENCES_FIRST_MAX;
+    text_format(text, LINE_SIZE,
+                "there are already %u acknowledgements and downtimes; end some with --off", max);
+    return attention->silence_count >= max ? text : NULL;
 }
 
 /* How many there were. */
@@ -109,12 +108,13 @@ static void report_begin(const struct silence *silence, int64_t wall_ms, struct 
                   silence->kind == SILENCE_DOWNTIME ? "meanwhile" : "unless it gets worse");
 }
 
-static void begin(struct attention *attention, const Ephor__Attention *asked, int64_t wall_ms,
-                  struct effects *effects)
+static void begin(struct attention *attention, const struct core *core,
+                  const Ephor__Attention *asked, int64_t wall_ms, struct effects *effects)
 {
     int64_t for_ms = asked->for_ms > SWITCH_MAX_MS ? SWITCH_MAX_MS : asked->for_ms;
     struct silence silence = {.kind = (enum silence_kind)asked->kind, .since_wall_ms = wall_ms};
     text_copy(silence.object, sizeof(silence.object), asked->object);
+    object_find(core, silence.object, &silence.about);
     text_copy(silence.author, sizeof(silence.author), asked->author);
     text_copy(silence.reason, sizeof(silence.reason), asked->reason);
     bool is_planned = silence.kind == SILENCE_DOWNTIME && asked->from_wall_ms > wall_ms;
@@ -133,8 +133,8 @@ static void begin(struct attention *attention, const Ephor__Attention *asked, in
     report_begin(&silence, wall_ms, effects);
 }
 
-void attention_apply(struct attention *attention, const struct core *core,
-                     const Ephor__Attention *asked, int64_t wall_ms, struct effects *effects)
+static void apply_one(struct attention *attention, const struct core *core,
+                      const Ephor__Attention *asked, int64_t wall_ms, struct effects *effects)
 {
     char text[LINE_SIZE];
     if (asked->off && (unsigned)asked->kind <= EPHOR__SILENCE_KIND__DOWNTIME) {
@@ -143,29 +143,52 @@ void attention_apply(struct attention *attention, const struct core *core,
     }
     const char *refusal = why_not(attention, core, asked, wall_ms, text);
     if (refusal == NULL)
-        begin(attention, asked, wall_ms, effects);
+        begin(attention, core, asked, wall_ms, effects);
     else
         journal_reply(effects, false, "%s", refusal);
+}
+
+/* Each object by itself: one that has recovered in the meantime does not stop the others. */
+void attention_apply(struct attention *attention, const struct core *core,
+                     const Ephor__Attention *asked, int64_t wall_ms, struct effects *effects)
+{
+    size_t count = 1 + (core->rules >= RULES_BULK_SILENCES ? asked->n_more_objects : 0), done = 0;
+    Ephor__Attention one = *asked;
+    char refusal[LINE_SIZE] = "";
+    for (size_t i = 0; i < count; i++) {
+        one.object = i == 0 ? asked->object : asked->more_objects[i - 1];
+        apply_one(attention, core, &one, wall_ms, effects);
+        done += effects != NULL && effects->is_accepted;
+        if (effects != NULL && !effects->is_accepted)
+            text_copy(refusal, sizeof(refusal), effects->reply);
+    }
+    if (count == 1 || done == 0)
+        return;
+    const char *what = asked->off                                     ? "ended"
+                       : asked->kind == EPHOR__SILENCE_KIND__DOWNTIME ? "planned"
+                                                                      : "acknowledged";
+    if (done == count)
+        journal_reply(effects, true, "%zu %s", count, what);
+    else
+        journal_reply(effects, true, "%zu of %zu %s; %s", done, count, what, refusal);
 }
 
 /* What flaps is well again and again, and still the same problem. */
 static bool is_well(const struct core *core, const struct object *object)
 {
-    bool flaps = object->service != NONE &&
-                 verdict_flaps(core, core_service(core, object->service), core->at_ms) > 0;
-    return !flaps && object_state(core, object) == STATE_OK;
+    return !object_flaps(core, object) && !object_has_problem(core, object);
 }
 
 /* Why it ends by itself; NULL: it does not yet. */
-static const char *why_over(const struct silence *silence, const struct core *core, int64_t wall_ms)
+static const char *why_over(struct silence *silence, const struct core *core, int64_t wall_ms)
 {
-    struct object object;
     if (silence->until_wall_ms > 0 && wall_ms >= silence->until_wall_ms)
         return "its time has ended";
-    if (!object_find(core, silence->object, &object))
+    if (!object_find(core, silence->object, &silence->about))
         return "it is no longer in the policy";
-    return silence->kind == SILENCE_ACKNOWLEDGEMENT && is_well(core, &object) ? "it is ok again"
-                                                                              : NULL;
+    return silence->kind == SILENCE_ACKNOWLEDGEMENT && is_well(core, &silence->about)
+               ? "it is ok again"
+               : NULL;
 }
 
 void attention_settle(struct attention *attention, const struct core *core, int64_t wall_ms,
@@ -173,7 +196,7 @@ void attention_settle(struct attention *attention, const struct core *core, int6
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < attention->silence_count; i++) {
-        const struct silence *silence = &attention->silences[i];
+        struct silence *silence = &attention->silences[i];
         const char *why = why_over(silence, core, wall_ms);
         if (why == NULL)
             attention->silences[kept++] = *silence;

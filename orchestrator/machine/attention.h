@@ -11,17 +11,31 @@
 #include <stdint.h>
 
 enum {
-    SILENCES_MAX = 256,
-    RECEIVERS_MAX = 32,      /* of a policy */
-    TOLD_RECEIVERS_MAX = 64, /* likewise, with those that are on their way out */
-    TOLD_MAX = 4096,         /* problems that one receiver knows of */
+    SILENCES_MAX = 1024,
+    SILENCES_FIRST_MAX = 256, /* until all controllers support RULES_BULK_SILENCES */
+    RULES_BULK_SILENCES = 15, /* also of problems that only some controllers see */
+    RECEIVERS_MAX = 32,       /* of a policy */
+    TOLD_RECEIVERS_MAX = 64,  /* likewise, with those that are on their way out */
+    TOLD_MAX = 4096,          /* problems that one receiver knows of */
 };
+
+/* Something that problems and silences are about. */
+struct object {
+    int32_t service, node; /* to which it belongs, itself included; NONE */
+    int32_t member, check; /* NONE: it is none */
+    int32_t vip;
+    uint32_t seat; /* of a controller; 0 */
+};
+
+#define OBJECT_NONE \
+    ((struct object){.service = NONE, .node = NONE, .member = NONE, .check = NONE, .vip = NONE})
 
 enum silence_kind { SILENCE_ACKNOWLEDGEMENT, SILENCE_DOWNTIME };
 
 struct silence { /* no messages about an object; nothing is moved by it */
     enum silence_kind kind;
     char object[ID_SIZE]; /* as object_find takes it */
+    struct object about;  /* found again after each entry; not in snapshots */
     char author[NAME_SIZE];
     char reason[TEXT_SIZE];
     int64_t since_wall_ms; /* when it was asked for */
@@ -84,20 +98,24 @@ const struct notified_receiver *attention_receiver(const struct attention *atten
 const struct notified_problem *attention_notified(const struct notified_receiver *receiver,
                                                   const char *object);
 
-/* Something that problems and silences are about. */
-struct object {
-    int32_t service, node; /* to which it belongs, itself included; NONE */
-    int32_t member, check; /* NONE: it is none */
-    int32_t vip;
-    uint32_t seat; /* of a controller; 0 */
-};
-
 /* By the name of a service, node, VIP or controller, by the identity of a check, or "web/n1" (also
  * "web on n1") for a member. False: there is none. */
 bool object_find(const struct core *core, const char *name, struct object *object);
 
+/* Fill in to what a check, VIP or member belongs. */
+void object_complete(const struct core *core, struct object *object);
+bool object_exists(const struct object *object);
+
+/* Since when it is in its state, in core time; 0: the state does not date it. */
+int64_t object_since_ms(const struct core *core, const struct object *object);
+
 /* As the list of problems judges it. */
 enum state object_state(const struct core *core, const struct object *object);
+
+bool object_flaps(const struct core *core, const struct object *object);
+
+/* Can it be acknowledged? Also while it flaps, or only some controllers have trouble with it. */
+bool object_has_problem(const struct core *core, const struct object *object);
 
 /* Why nobody is told of a problem now. */
 enum quiet { QUIET_NOT, QUIET_ACKNOWLEDGED, QUIET_DOWNTIME, QUIET_MAINTENANCE };
@@ -108,6 +126,13 @@ enum quiet { QUIET_NOT, QUIET_ACKNOWLEDGED, QUIET_DOWNTIME, QUIET_MAINTENANCE };
 enum quiet attention_quiet(const struct attention *attention, const struct core *core,
                            const char *name, int64_t wall_ms, const struct silence **silence);
 
+/* The two parts of that: downtime or maintenance; the newest acknowledgement, or NULL. */
+enum quiet attention_planned(const struct attention *attention, const struct core *core,
+                             const struct object *object, int64_t wall_ms,
+                             const struct silence **silence);
+const struct silence *attention_acknowledged(const struct attention *attention,
+                                             const struct object *object, int64_t wall_ms);
+
 /* ---- snapshots */
 
 /* Messages that borrow everything but themselves; false: out of memory. */
@@ -115,6 +140,7 @@ bool attention_to_snapshot(const struct attention *attention, Ephor__Snapshot *s
 void attention_free_snapshot(Ephor__Snapshot *snapshot);
 
 /* False: what the snapshot says of it makes no sense, or out of memory; attention is empty then. */
-bool attention_restore(struct attention *attention, const Ephor__Snapshot *snapshot);
+bool attention_restore(struct attention *attention, const struct core *core,
+                       const Ephor__Snapshot *snapshot);
 
 #endif

@@ -2,8 +2,10 @@
 #include "orchestrator/machine/attention.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/diagnose.h"
 #include "orchestrator/core/fit.h"
 #include "orchestrator/core/survey.h"
+#include "orchestrator/core/verdict.h"
 
 #include <string.h>
 
@@ -33,8 +35,7 @@ static bool find_parts(const struct core *core, const char *name, struct object 
     return object->member != NONE;
 }
 
-/* To what it belongs. */
-static void complete(const struct core *core, struct object *object)
+void object_complete(const struct core *core, struct object *object)
 {
     if (object->check != NONE) {
         const struct check *check = core_check(core, object->check);
@@ -65,8 +66,7 @@ static uint32_t find_seat(const struct core *core, const char *name)
 
 bool object_find(const struct core *core, const char *name, struct object *object)
 {
-    *object =
-        (struct object){.service = NONE, .node = NONE, .member = NONE, .check = NONE, .vip = NONE};
+    *object = OBJECT_NONE;
     if (name[0] == '\0')
         return false;
     if ((object->service = core_find_service(core, name)) != NONE ||
@@ -76,11 +76,37 @@ bool object_find(const struct core *core, const char *name, struct object *objec
         (object->vip = core_find_vip(core, name)) == NONE && !find_parts(core, name, object) &&
         (object->seat = find_seat(core, name)) == 0)
         return false;
-    complete(core, object);
+    object_complete(core, object);
     return true;
 }
 
+bool object_exists(const struct object *object)
+{
+    return object->service != NONE || object->node != NONE || object->vip != NONE ||
+           object->seat != 0;
+}
+
 /* ---------------------------------------------------------------- states */
+
+int64_t object_since_ms(const struct core *core, const struct object *o)
+{
+    if (o->check != NONE)
+        return core_check(core, o->check)->since_ms;
+    if (o->vip != NONE)
+        return core_vip(core, o->vip)->since_ms;
+    if (o->member != NONE)
+        return core_member(core, o->member)->since_ms;
+    if (o->service != NONE)
+        return core_service(core, o->service)->state == STATE_OK
+                   ? 0
+                   : core_service(core, o->service)->state_since_ms;
+    if (o->node == NONE)
+        return 0;
+    const struct node *node = core_node(core, o->node);
+    return node->state != STATE_OK     ? node->since_ms
+           : node->reach == REACH_DOWN ? node->reach_since_ms
+                                       : 0;
+}
 
 static enum state state_of_service(const struct core *core, int32_t i)
 {
@@ -118,6 +144,31 @@ enum state object_state(const struct core *core, const struct object *object)
                                    : state_of_node(core, object->node);
 }
 
+static bool is_disputed(const struct core *core, const struct object *object)
+{
+    struct diagnosis d = {.kind = DIAGNOSIS_NONE};
+    if (object->seat > 0)
+        core_diagnose_controller(core, object->seat, &d);
+    else if (object->check != NONE)
+        core_diagnose_check(core, object->check, &d);
+    else if (object->service == NONE && object->vip == NONE)
+        core_diagnose_reach(core, object->node, &d);
+    return d.kind != DIAGNOSIS_NONE;
+}
+
+bool object_flaps(const struct core *core, const struct object *object)
+{
+    return object->service != NONE &&
+           verdict_flaps(core, core_service(core, object->service), core->at_ms) > 0;
+}
+
+bool object_has_problem(const struct core *core, const struct object *object)
+{
+    return object_state(core, object) != STATE_OK ||
+           (core->rules >= RULES_BULK_SILENCES &&
+            (object_flaps(core, object) || is_disputed(core, object)));
+}
+
 /* ---------------------------------------------------------------- silence */
 
 static bool is_current(const struct silence *silence, int64_t wall_ms)
@@ -137,23 +188,17 @@ static bool covers(const struct object *about, const struct object *object)
     if (about->service != NONE)
         return about->service == object->service;
     /* Who knows of a node's trouble does not know that an address is not held there. */
-    return about->node == object->node && object->vip == NONE;
+    return about->node != NONE && about->node == object->node && object->vip == NONE;
 }
 
-/* By name, or by what it belongs to. */
-static const struct silence *find_silence(const struct attention *attention,
-                                          const struct core *core, enum silence_kind kind,
-                                          const char *name, const struct object *object,
-                                          int64_t wall_ms)
+/* The newest one of it, or of what it belongs to. */
+static const struct silence *find_silence(const struct attention *attention, enum silence_kind kind,
+                                          const struct object *object, int64_t wall_ms)
 {
-    for (uint32_t i = 0; i < attention->silence_count; i++) {
+    for (uint32_t i = attention->silence_count; object_exists(object) && i-- > 0;) {
         const struct silence *silence = &attention->silences[i];
-        struct object about;
-        if (silence->kind != kind || !is_current(silence, wall_ms))
-            continue;
-        if (strcmp(silence->object, name) == 0)
-            return silence;
-        if (object != NULL && object_find(core, silence->object, &about) && covers(&about, object))
+        if (silence->kind == kind && covers(&silence->about, object) &&
+            is_current(silence, wall_ms))
             return silence;
     }
     return NULL;
@@ -164,17 +209,13 @@ static const struct silence *find_silence(const struct attention *attention,
 static enum quiet quiet_node(const struct attention *attention, const struct core *core, int32_t i,
                              int64_t wall_ms, const struct silence **silence)
 {
-    const struct node *node = core_node(core, i);
-    if (node->in_maintenance)
-        return QUIET_MAINTENANCE;
-    for (uint32_t s = 0; s < attention->silence_count; s++) {
-        *silence = &attention->silences[s];
-        if ((*silence)->kind == SILENCE_DOWNTIME && is_current(*silence, wall_ms) &&
-            strcmp((*silence)->object, node->name) == 0)
-            return QUIET_DOWNTIME;
-    }
+    struct object node = OBJECT_NONE;
+    node.node = i;
     *silence = NULL;
-    return QUIET_NOT;
+    if (core_node(core, i)->in_maintenance)
+        return QUIET_MAINTENANCE;
+    *silence = find_silence(attention, SILENCE_DOWNTIME, &node, wall_ms);
+    return *silence == NULL ? QUIET_NOT : QUIET_DOWNTIME;
 }
 
 /* Is all of its trouble on nodes of which nothing is to be heard? Maintenance alone, where the
@@ -196,6 +237,26 @@ static enum quiet quiet_service(const struct attention *attention, const struct 
     return quiet;
 }
 
+enum quiet attention_planned(const struct attention *attention, const struct core *core,
+                             const struct object *object, int64_t wall_ms,
+                             const struct silence **silence)
+{
+    *silence = find_silence(attention, SILENCE_DOWNTIME, object, wall_ms);
+    if (*silence != NULL)
+        return QUIET_DOWNTIME;
+    if (object->node != NONE)
+        return quiet_node(attention, core, object->node, wall_ms, silence);
+    return object->service == NONE
+               ? QUIET_NOT
+               : quiet_service(attention, core, object->service, wall_ms, silence);
+}
+
+const struct silence *attention_acknowledged(const struct attention *attention,
+                                             const struct object *object, int64_t wall_ms)
+{
+    return find_silence(attention, SILENCE_ACKNOWLEDGEMENT, object, wall_ms);
+}
+
 enum quiet attention_quiet(const struct attention *attention, const struct core *core,
                            const char *name, int64_t wall_ms, const struct silence **silence)
 {
@@ -203,18 +264,10 @@ enum quiet attention_quiet(const struct attention *attention, const struct core 
     struct object object;
     if (silence == NULL)
         silence = &unused;
-    bool is_known = object_find(core, name, &object);
-    const struct object *found = is_known ? &object : NULL;
-    *silence = find_silence(attention, core, SILENCE_DOWNTIME, name, found, wall_ms);
-    if (*silence != NULL)
-        return QUIET_DOWNTIME;
-    enum quiet quiet = QUIET_NOT;
-    if (is_known && object.node != NONE)
-        quiet = quiet_node(attention, core, object.node, wall_ms, silence);
-    else if (is_known && object.service != NONE)
-        quiet = quiet_service(attention, core, object.service, wall_ms, silence);
+    object_find(core, name, &object);
+    enum quiet quiet = attention_planned(attention, core, &object, wall_ms, silence);
     if (quiet != QUIET_NOT)
         return quiet;
-    *silence = find_silence(attention, core, SILENCE_ACKNOWLEDGEMENT, name, found, wall_ms);
+    *silence = attention_acknowledged(attention, &object, wall_ms);
     return *silence == NULL ? QUIET_NOT : QUIET_ACKNOWLEDGED;
 }

@@ -177,13 +177,16 @@ static bool restore(struct attention *attention, const Ephor__Snapshot *snapshot
     return true;
 }
 
-bool attention_restore(struct attention *attention, const Ephor__Snapshot *snapshot)
+bool attention_restore(struct attention *attention, const struct core *core, const Ephor__Snapshot *snapshot)
 {
     *attention = (struct attention){.silences = NULL};
     if (snapshot->n_silences == 0 && snapshot->n_told == 0)
         return true;
-    if (restore(attention, snapshot))
-        return true;
-    attention_close(attention);
-    return false;
+    if (!restore(attention, snapshot)) {
+        attention_close(attention);
+        return false;
+    }
+    for (uint32_t i = 0; i < attention->silence_count; i++)
+        object_find(core, attention->silences[i].object, &attention->silences[i].about);
+    return true;
 }

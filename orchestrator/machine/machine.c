@@ -471,7 +471,7 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
         err_set(e, ERR_CORRUPT, "the snapshot's observers make no sense");
         goto fail;
     }
-    if (!attention_restore(&attention, snapshot)) {
+    if (!attention_restore(&attention, core, snapshot)) {
         err_set(e, ERR_CORRUPT, "the snapshot contains an invalid record of receivers");
         goto fail;
     }

@@ -4,6 +4,7 @@
 #include "orchestrator/status/actions.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/api/acknowledge.h"
 #include "orchestrator/status/api/form.h"
 #include "orchestrator/status/context.h"
 #include "orchestrator/status/notify/notifier.h"
@@ -294,7 +295,7 @@ static const char *clean_reason(const struct body *body, char reason[TEXT_SIZE])
 }
 
 static void start_attention(struct routes *routes, struct http_request *request,
-                            enum handler handler, const struct body *body, char *author)
+                            enum handler handler, const struct body *body, const json_t *objects, char *author)
 {
     enum { LATE_MS = 600000 }; /* it may have been asked for as "now", by another clock */
     Ephor__Attention m = EPHOR__ATTENTION__INIT;
@@ -309,6 +310,10 @@ static void start_attention(struct routes *routes, struct http_request *request,
     m.kind = handler == HANDLER_DOWNTIME ? EPHOR__SILENCE_KIND__DOWNTIME
                                          : EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT;
     m.object = (char *)(uintptr_t)body->object;
+    char *more[SILENCES_MAX];
+    for (size_t i = 1; i < json_array_size(objects); i++)
+        more[m.n_more_objects++] = (char *)(uintptr_t)json_string_value(json_array_get(objects, i));
+    m.more_objects = more;
     m.off = !body->on;
     m.author = author;
     m.reason = (char *)(uintptr_t)clean_reason(body, reason);
@@ -365,18 +370,28 @@ static void start(struct routes *routes, struct http_request *request, enum hand
                   json_t *json, struct errbuf *e, char author[NAME_SIZE])
 {
     struct body body = {.json = NULL};
-    if (json == NULL || read_body(json, handler, &body, e) != ERR_OK)
+    json_t *objects = NULL;
+    int err = json == NULL ? ERR_INVALID : ERR_OK;
+    if (is_of_attention(handler) && json_is_object(json)) {
+        err = acknowledge_expand(routes->feed, json, handler == HANDLER_ACKNOWLEDGE, e);
+        objects = json_incref(json_object_get(json, "objects"));
+        json_object_del(json, "objects");
+    }
+    if (err == ERR_NOT_FOUND)
+        context_refuse(routes, request, handler, 409, "refused", e->text);
+    else if (err != ERR_OK || read_body(json, handler, &body, e) != ERR_OK)
         context_refuse(routes, request, handler, 400, "bad_request", e->text);
     else if (is_of_cluster(handler))
         start_cluster(routes, request, handler, &body, author);
     else if (is_of_policy(handler))
         start_policy(routes, request, handler, &body, author);
     else if (is_of_attention(handler))
-        start_attention(routes, request, handler, &body, author);
+        start_attention(routes, request, handler, &body, objects, author);
     else if (handler == HANDLER_NOTIFY_TEST)
         notifier_try(routes->notifier, request, handler, body.receiver, author);
     else
         start_request(routes, request, handler, &body, author);
+    json_decref(objects);
     json_decref(json);
 }
 

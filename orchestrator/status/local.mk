@@ -18,6 +18,16 @@ libstatus_a_SOURCES = \
 	orchestrator/status/context.c orchestrator/status/context.h \
 	orchestrator/status/view/counts.c orchestrator/status/view/counts.h \
 	orchestrator/status/view/feed.c orchestrator/status/view/feed.h \
+	orchestrator/status/view/failed_actions.c orchestrator/status/view/failed_actions.h \
+	orchestrator/status/view/findings.c orchestrator/status/view/findings.h \
+	orchestrator/status/view/headline.c \
+	orchestrator/status/view/own_problems.c \
+	orchestrator/status/view/problem_attention.c \
+	orchestrator/status/view/problem_causes.c \
+	orchestrator/status/pages/problem_filter.c orchestrator/status/pages/problem_filter.h \
+	orchestrator/status/view/problem_text.c \
+	orchestrator/status/pages/page_problems.c \
+	orchestrator/status/api/acknowledge.c orchestrator/status/api/acknowledge.h \
 	orchestrator/status/view/labels.c orchestrator/status/view/labels.h \
 	orchestrator/status/view/moves.c orchestrator/status/view/moves.h \
 	orchestrator/status/view/ssh_errors.c orchestrator/status/view/ssh_errors.h \

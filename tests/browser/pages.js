@@ -6,8 +6,8 @@ const { launch, takePictures } = require("./browser.js");
 const { Stage } = require("./stage.js");
 
 const PAGES = ["/", "/services", "/services/web", "/nodes", "/nodes/web2", "/vips", "/vips/web-ip1", "/checks", "/checks/web/web2/http",
-  "/silence/web%20on%20web2", "/events?service=web", "/cluster", "/config", "/services/none"];
-const AUDITED = ["/", "/services/web", "/silence/web%20on%20web2", "/checks/web/web2/http", "/events?service=web", "/config"]; // they have all there is
+  "/silence/web%20on%20web2", "/acknowledge", "/events?service=web", "/cluster", "/config", "/services/none"];
+const AUDITED = ["/", "/acknowledge", "/services/web", "/silence/web%20on%20web2", "/checks/web/web2/http", "/events?service=web", "/config"]; // they have all there is
 const PICTURED = AUDITED.slice(0, 2); // for whoever changed something: screenshots/; of others one size
 const TOKEN = process.env.EPHOR_STAGE_TOKEN = "a token of the one on call";
 const axe = fs.readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");

@@ -149,6 +149,24 @@ START_TEST(the_newest_answer_counts)
 }
 END_TEST
 
+START_TEST(over_limit)
+{
+    static const char *const cases[][2] = {
+        {"/var is 99% full, 12 MiB free", "df -h"},
+        {"DISK CRITICAL - free space: /var 12MiB (1% inode=80%);", "df -h"},
+        {"97% of memory in use, 80 MiB available", "rss"},
+        {"LOAD CRITICAL - total load average: 31.20, 20.02, 9.00", "vmstat"},
+        {"0 processes are called cron", "ps -ef"},
+    };
+    all_see(0, STATE_CRITICAL, CAUSE_WRONG);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        text_copy(core_change_check(b.core, core_check(b.core, 0))->text, TEXT_SIZE, cases[i][0]);
+        ASSERT_CHECK(0, LIMIT, "");
+        ck_assert_ptr_nonnull(strstr(d.next, cases[i][1]));
+    }
+}
+END_TEST
+
 START_TEST(service_slow)
 {
     all_see(0, STATE_WARNING, CAUSE_SLOW);
@@ -635,6 +653,7 @@ int main(void)
     tcase_add_test(tcase, service_wrong);
     tcase_add_test(tcase, service_hung);
     tcase_add_test(tcase, the_newest_answer_counts);
+    tcase_add_test(tcase, over_limit);
     tcase_add_test(tcase, service_slow);
     tcase_add_test(tcase, losing_the_only_node_is_no_being_cut_off);
     tcase_add_test(tcase, certificate);

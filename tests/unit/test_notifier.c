@@ -136,7 +136,7 @@ bool delivery_start(struct delivery *delivery, const Ephor__Receiver *receiver,
     text_copy(s->incident, sizeof(s->incident), notice->incident);
     text_copy(s->url, sizeof(s->url), notice->url);
     text_copy(s->object, sizeof(s->object), notice->items[0].object);
-    text_copy(s->text, sizeof(s->text), notice->items[notice->item_count - 1].text);
+    text_copy(s->text, sizeof(s->text), notice->items[0].text);
     return true;
 }
 
@@ -736,11 +736,17 @@ END_TEST
 
 START_TEST(a_service_on_all_members_names_the_failing_check)
 {
-    char text[2 * LINE_SIZE];
+    struct view view;
     core_check(play.feed.machine.core, WEB_ON_N2)->failover = false;
     play_opinion(&play, WEB_ON_N2, STATE_CRITICAL, "/ is full");
-    view_spread_text(play.feed.machine.core, 0, "enough", text);
-    ck_assert_str_eq(text, "2 of 2 members work: enough; n2: http: / is full");
+    core_service(play.feed.machine.core, 0)->is_spread = true;
+    core_service(play.feed.machine.core, 0)->state = STATE_WARNING;
+    ck_assert_int_eq(view_init(&view, &play.feed, now_wall_ms()), ERR_OK);
+    const struct problem *web = &view.problems[strcmp(view.problems[0].object, "web") != 0];
+    ck_assert_int_eq(web->state, STATE_CRITICAL);
+    ck_assert(text_starts_with(web->text, "2 of 2 members work"));
+    ck_assert_ptr_nonnull(strstr(web->text, "; n2: http: / is full"));
+    view_close(&view);
 }
 END_TEST
 

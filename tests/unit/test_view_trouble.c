@@ -218,6 +218,48 @@ START_TEST(a_quorum_that_certificates_end_is_brought_back_by_renewing)
 }
 END_TEST
 
+START_TEST(a_failed_restart_is_named_until_one_works)
+{
+    struct play play;
+    play_open_well(&play);
+    play_opinion(&play, 0, STATE_CRITICAL, "HTTP 502");
+    play_opinion(&play, 1, STATE_CRITICAL, "HTTP 502"); /* so that it cannot move */
+    ck_assert(play_outcome(&play, RESULT_FAILED));
+    lines_clear(play.feed.lines); /* as if thousands of lines had followed */
+    json_t *json = status_of(&play);
+    ck_assert_str_eq(text_at(json, "problems", 0, "text"),
+                     "critical on n1: http: HTTP 502; restart failed: said <b>so</b>");
+    ck_assert(text_starts_with(kind_at(json, "problems", 0, "next"), "fix what the failed command"));
+    json_decref(json);
+    while (play_outcome(&play, RESULT_DONE))
+        continue;
+    play_opinion(&play, 0, STATE_OK, "fine");
+    play.at_ms += 60000;
+    play_opinion(&play, 0, STATE_WARNING, "slow");
+    ck_assert(page_says(&play, "/", "http: slow"));
+    ck_assert(!page_says(&play, "/", "http: slow; restart failed"));
+    feed_close(&play.feed);
+}
+END_TEST
+
+START_TEST(a_node_without_ssh_is_a_warning_in_all_tables)
+{
+    struct play play;
+    play_open_well(&play);
+    play_reach(&play, "n3", false, "connection refused");
+    json_t *json = status_of(&play);
+    const json_t *counts = json_object_get(json_object_get(json, "summary"), "nodes");
+    ck_assert_str_eq(text_at(json, "problems", 0, "object"), "n3");
+    ck_assert_str_eq(text_at(json, "problems", 0, "state"), "warning");
+    ck_assert_str_eq(text_at(json, "nodes", 2, "state"), "warning");
+    ck_assert_int_eq(json_integer_value(json_object_get(counts, "warning")), 1);
+    json_decref(json);
+    ck_assert(page_says(&play, "/nodes", "state warning"));
+    ck_assert(page_says(&play, "/nodes/n3", "n3 <span class=\"state warning"));
+    feed_close(&play.feed);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("view trouble");
@@ -225,6 +267,8 @@ int main(void)
     tcase_add_test(tcase, without_a_quorum_services_are_not_up);
     tcase_add_test(tcase, without_a_quorum_a_kept_address_may_be_up);
     tcase_add_test(tcase, an_address_on_two_nodes_is_told_of_its_service);
+    tcase_add_test(tcase, a_failed_restart_is_named_until_one_works);
+    tcase_add_test(tcase, a_node_without_ssh_is_a_warning_in_all_tables);
     tcase_add_test(tcase, a_certificate_is_named_by_all_controllers);
     tcase_add_test(tcase, the_end_of_a_certificate_is_a_problem);
     tcase_add_test(tcase, a_quorum_that_certificates_end_is_brought_back_by_renewing);

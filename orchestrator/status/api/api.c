@@ -31,7 +31,7 @@ static void write_end(struct jsonw *w, const char *key, const struct view *view,
 }
 
 /* null: nothing is wrong */
-static void write_diagnosis(struct jsonw *w, const struct diagnosis *diagnosis)
+void api_write_diagnosis(struct jsonw *w, const struct diagnosis *diagnosis)
 {
     if (diagnosis->kind == DIAGNOSIS_NONE) {
         jsonw_null(w, "diagnosis");
@@ -143,7 +143,7 @@ static void write_controllers(struct jsonw *w, const struct view *view)
         jsonw_int(w, "rules", c->rules);
         jsonw_text(w, "version", view_version(view->feed, c->name));
         view_diagnose_controller(view, seat, &diagnosis);
-        write_diagnosis(w, &diagnosis);
+        api_write_diagnosis(w, &diagnosis);
         jsonw_object_end(w);
     }
     jsonw_array_end(w);
@@ -192,7 +192,7 @@ static void write_member(struct jsonw *w, const struct view *view, int32_t i)
     core_is_ready(view->core, i, reason);
     jsonw_text(w, "unready_reason", reason);
     core_diagnose_member(view->core, i, &diagnosis);
-    write_diagnosis(w, &diagnosis);
+    api_write_diagnosis(w, &diagnosis);
     write_at(w, "since", view, m->since_ms);
     jsonw_array(w, "checks");
     for (int32_t c = view->member_check[i]; c != NONE; c = view->next_check[c])
@@ -218,7 +218,7 @@ static void write_service(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_text(w, "rule_name", rule_name(rule));
     jsonw_text(w, "reason", why);
     view_diagnose_service(view, i, &diagnosis);
-    write_diagnosis(w, &diagnosis);
+    api_write_diagnosis(w, &diagnosis);
     attention_write(w, view, service_name(s));
     write_vips(w, view, i);
     jsonw_array(w, "members");
@@ -238,7 +238,7 @@ static void write_node(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_object(w, NULL);
     jsonw_text(w, "name", node->name);
     jsonw_text(w, "address", node->address);
-    jsonw_text(w, "state", state_name((enum state)node->state));
+    jsonw_text(w, "state", state_name(view_node_state(view, i)));
     jsonw_text(w, "transport", node->is_local ? "local" : node->is_seen_only ? "none" : "ssh");
     if (node->reach == REACH_UNKNOWN)
         jsonw_null(w, "reachable");
@@ -260,7 +260,7 @@ static void write_node(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_text(w, "frozen", node->frozen);
     api_write_logins(w, view, i);
     view_diagnose_node(view, i, &diagnosis);
-    write_diagnosis(w, &diagnosis);
+    api_write_diagnosis(w, &diagnosis);
     attention_write(w, view, node->name);
     jsonw_array(w, "parents");
     for (int p = 0; p < PARENTS_MAX && node->parents[p] != NONE; p++)
@@ -296,7 +296,7 @@ static void write_check(struct jsonw *w, const struct view *view, int32_t i)
                    has_result && view_rests(view, &r) ? r.asked_from_wall_ms : 0);
     write_at(w, "since", view, check->since_ms);
     core_diagnose_check(view->core, i, &diagnosis);
-    write_diagnosis(w, &diagnosis);
+    api_write_diagnosis(w, &diagnosis);
     attention_write(w, view, core_check_id(view->core, check));
     if (has_result && r.origin != 0)
         jsonw_text(w, "result_from", view_result_origin(view, &r));
@@ -386,20 +386,7 @@ static void write_rest(struct jsonw *w, const struct view *view, const struct ab
     const struct feed *feed = view->feed;
     write_processes(w, feed);
     write_schedule(w, feed);
-    jsonw_array(w, "problems");
-    for (uint32_t i = 0; i < view->problem_count; i++) {
-        if (about->name != NULL && !text_has_word(view->problems[i].object, about->name))
-            continue;
-        jsonw_object(w, NULL);
-        jsonw_text(w, "state", state_name(view->problems[i].state));
-        jsonw_text(w, "object", view->problems[i].object);
-        jsonw_text(w, "text", view->problems[i].text);
-        write_diagnosis(w, &view->problems[i].diagnosis);
-        attention_write(w, view, view->problems[i].object);
-        attention_write_recipients(w, view, i);
-        jsonw_object_end(w);
-    }
-    jsonw_array_end(w);
+    api_write_problems(w, view, about->name);
     attention_write_silences(w, view);
     jsonw_object(w, "config");
     jsonw_text(w, "path", feed->config_path);
@@ -444,12 +431,11 @@ static void write_head(struct jsonw *w, const struct view *view)
     api_write_summary(w, view);
 }
 
-/* One that is out of reach or in maintenance is not to be missed. */
+/* One that is in maintenance is not to be missed. */
 static enum state urgency_of_node(const struct view *view, int32_t i)
 {
-    const struct node *node = core_node(view->core, i);
-    bool is_odd = node->reach == REACH_DOWN || node->fence != FENCE_IDLE || node->in_maintenance;
-    return node->state == STATE_OK && is_odd ? STATE_WARNING : (enum state)node->state;
+    enum state state = view_node_state(view, i);
+    return state == STATE_OK && core_node(view->core, i)->in_maintenance ? STATE_WARNING : state;
 }
 
 static void write_worst(struct jsonw *w, const char *key, const struct view *view, uint32_t count,

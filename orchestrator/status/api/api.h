@@ -15,6 +15,11 @@ void api_status(const struct view *view, const char *about, struct buf *out);
 void api_status_brief(const struct view *view, uint32_t rows, struct buf *out);
 
 /* How many are in which state, and services that are not ok by cause. */
+void api_write_diagnosis(struct jsonw *w, const struct diagnosis *diagnosis);
+
+/* "problems": those about this name; NULL: all. */
+void api_write_problems(struct jsonw *w, const struct view *view, const char *name);
+
 void api_write_summary(struct jsonw *w, const struct view *view);
 typedef enum state api_state_fn(const struct view *view, int32_t i);
 

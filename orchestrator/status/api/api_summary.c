@@ -1,7 +1,9 @@
-/* How much is wrong, and why, in a few lines however many services there are. */
+/* The problems; and how much is wrong, and why, in a few lines however many services there are. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/tally.h"
 #include "orchestrator/status/api/api.h"
+#include "orchestrator/status/notify/attention_note.h"
+#include "orchestrator/status/view/findings.h"
 
 #include <stdlib.h>
 
@@ -66,11 +68,6 @@ static void write_causes(struct jsonw *w, const struct view *view)
     jsonw_array_end(w);
 }
 
-static enum state node_state(const struct view *view, int32_t i)
-{
-    return (enum state)core_node(view->core, i)->state;
-}
-
 static void write_counts(struct jsonw *w, const char *key, const struct view *view, uint32_t count,
                          api_state_fn *state_of)
 {
@@ -89,8 +86,43 @@ void api_write_summary(struct jsonw *w, const struct view *view)
     const struct core_shape *shape = view->core == NULL ? &nothing : &view->core->shape;
     jsonw_object(w, "summary");
     write_counts(w, "services", view, shape->services, view_service_state);
-    write_counts(w, "nodes", view, shape->nodes, node_state);
+    write_counts(w, "nodes", view, shape->nodes, view_node_state);
     jsonw_int(w, "problems", view->problem_total);
+    jsonw_int(w, "new", view->new_count);
+    jsonw_int(w, "acknowledged", view->acknowledged_count);
+    jsonw_int(w, "planned", view->planned_count);
     write_causes(w, view);
     jsonw_object_end(w);
+}
+
+static void write_problem(struct jsonw *w, const struct view *view, uint32_t i)
+{
+    const struct problem *problem = &view->problems[i];
+    const struct finding *f = problem->finding, *root = &view->findings[f->root];
+    char name[ID_SIZE];
+    jsonw_object(w, NULL);
+    jsonw_text(w, "state", state_name(problem->state));
+    jsonw_text(w, "object", problem->object);
+    jsonw_text(w, "text", problem->text);
+    api_write_time(w, "since", problem->since_wall_ms);
+    jsonw_text(w, "check",
+               f->check == NONE ? NULL : core_check_id(view->core, core_check(view->core, f->check)));
+    jsonw_text(w, "failed_action", problem->failed_action[0] == '\0' ? NULL : problem->failed_action);
+    jsonw_text(w, "cause", f == root ? NULL : finding_name(view, root, name));
+    jsonw_int(w, "consequences", f->consequences);
+    jsonw_text(w, "group_state", state_name(root->group_state));
+    jsonw_bool(w, "group_handled", root->is_group_handled);
+    api_write_diagnosis(w, &problem->diagnosis);
+    attention_write_problem(w, view, problem);
+    attention_write_recipients(w, view, i);
+    jsonw_object_end(w);
+}
+
+void api_write_problems(struct jsonw *w, const struct view *view, const char *name)
+{
+    jsonw_array(w, "problems");
+    for (uint32_t i = 0; i < view->problem_count; i++)
+        if (name == NULL || text_has_word(view->problems[i].object, name))
+            write_problem(w, view, i);
+    jsonw_array_end(w);
 }

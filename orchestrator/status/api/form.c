@@ -3,6 +3,7 @@
 #include "orchestrator/status/api/form.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/pages/page.h"
 #include "orchestrator/status/view/locale.h"
 
 #include <string.h>
@@ -53,6 +54,39 @@ static bool apply_zone(const struct http_request *request, json_t *json, struct 
     return false;
 }
 
+static void copy_field(const struct http_request *request, const char *name, json_t *json)
+{
+    char value[VALUE_SIZE];
+    json_t *text = http_form(request, name, value, sizeof(value)) ? json_string(value) : NULL;
+    json_object_set_new(json, name, text != NULL ? text : json_null()); /* null is rejected */
+}
+
+/* Of the page /acknowledge: the ticked rows, or its filter. */
+static void read_bulk(const struct http_request *request, json_t *json)
+{
+    static const char *const filters[] = {"state", "service", "node", "label"};
+    char value[VALUE_SIZE], name[24];
+    int64_t before_ms;
+    if (!http_form(request, "bulk", value, sizeof(value)) || value[0] == '\0')
+        return;
+    if (strcmp(value, "all") == 0) {
+        json_object_set_new(json, "all", json_true());
+        for (size_t i = 0; i < sizeof(filters) / sizeof(filters[0]); i++)
+            copy_field(request, filters[i], json);
+        if (http_form(request, "before", value, sizeof(value)) &&
+            text_parse_int(value, 1, INT64_MAX, &before_ms))
+            json_object_set_new(json, "before_ms", json_integer(before_ms));
+        return;
+    }
+    json_t *objects = json_array();
+    for (int row = 0; row < PAGE_ROWS_MAX; row++) {
+        text_format(name, sizeof(name), "chosen%d", row);
+        if (http_form(request, name, value, sizeof(value)) && value[0] != '\0')
+            json_array_append_new(objects, json_string(value));
+    }
+    json_object_set_new(json, "objects", objects);
+}
+
 json_t *form_read(const struct http_request *request, enum handler *handler, struct errbuf *e)
 {
     static const struct {
@@ -83,6 +117,7 @@ json_t *form_read(const struct http_request *request, enum handler *handler, str
             return NULL;
         }
     }
+    read_bulk(request, json);
     if (apply_zone(request, json, e))
         return json;
     json_decref(json);

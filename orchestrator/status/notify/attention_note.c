@@ -3,20 +3,31 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/api/api.h"
 #include "orchestrator/status/notify/notify_problems.h"
+#include "orchestrator/status/view/findings.h"
+
+#include <string.h>
 
 static const struct attention *attention_of(const struct view *view)
 {
     return &view->feed->machine.attention;
 }
 
-static enum quiet quiet_of(const struct view *view, const char *object,
-                           const struct silence **silence)
+enum quiet attention_quiet_of(const struct view *view, const char *object,
+                              const struct silence **silence)
 {
     *silence = NULL;
-    return view->core == NULL || attention_of(view)->silence_count == 0
-               ? QUIET_NOT
-               : attention_quiet(attention_of(view), view->core, object, view->now_wall_ms,
-                                 silence);
+    if (view->core == NULL || attention_of(view)->silence_count == 0)
+        return QUIET_NOT;
+    enum quiet quiet =
+        attention_quiet(attention_of(view), view->core, object, view->now_wall_ms, silence);
+    for (uint32_t i = 0; quiet == QUIET_NOT && i < view->problem_count; i++) {
+        const struct finding *f = view->problems[i].finding;
+        if (f->cause != NONE && finding_is_handled(f) && strcmp(view->problems[i].object, object) == 0) {
+            quiet = f->quiet;
+            *silence = f->silence;
+        }
+    }
+    return quiet;
 }
 
 const char *attention_describe(const struct view *view, const struct silence *silence,
@@ -39,7 +50,7 @@ const char *attention_note(const struct view *view, const char *object, char tex
 {
     const struct silence *silence;
     text[0] = '\0';
-    quiet_of(view, object, &silence);
+    attention_quiet_of(view, object, &silence);
     if (silence != NULL)
         attention_describe(view, silence, text);
     return text;
@@ -49,12 +60,31 @@ void attention_write(struct jsonw *w, const struct view *view, const char *objec
 {
     const struct silence *silence;
     char text[LINE_SIZE] = "";
-    enum quiet quiet = quiet_of(view, object, &silence);
+    enum quiet quiet = attention_quiet_of(view, object, &silence);
     if (silence != NULL)
         attention_describe(view, silence, text);
     jsonw_bool(w, "acknowledged", quiet == QUIET_ACKNOWLEDGED);
     jsonw_bool(w, "downtime", quiet == QUIET_DOWNTIME);
     jsonw_text(w, "attention", text);
+}
+
+const char *attention_note_problem(const struct view *view, const struct problem *problem,
+                                   char text[LINE_SIZE])
+{
+    text[0] = '\0';
+    if (finding_is_handled(problem->finding) && problem->finding->silence != NULL)
+        attention_describe(view, problem->finding->silence, text);
+    return text;
+}
+
+void attention_write_problem(struct jsonw *w, const struct view *view, const struct problem *problem)
+{
+    const struct finding *f = problem->finding;
+    char text[LINE_SIZE];
+    jsonw_bool(w, "handled", finding_is_handled(f));
+    jsonw_bool(w, "acknowledged", finding_is_handled(f) && f->quiet == QUIET_ACKNOWLEDGED);
+    jsonw_bool(w, "downtime", f->quiet == QUIET_DOWNTIME);
+    jsonw_text(w, "attention", attention_note_problem(view, problem, text));
 }
 
 void attention_each_recipient(const struct view *view, uint32_t i, attention_recipient_cb *cb,

@@ -1,6 +1,7 @@
 #include "orchestrator/status/notify/notify_problems.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/view/findings.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki.h"
 
@@ -14,31 +15,10 @@ struct notify_time notify_local_time(int64_t wall_ms)
 
 /* ---------------------------------------------------------------- one */
 
-/* The moment from which on the state has it so, in core time; 0: it does not tell. */
-static int64_t since_of(const struct core *core, const struct object *o)
-{
-    if (o->check != NONE)
-        return core_check(core, o->check)->since_ms;
-    if (o->vip != NONE)
-        return core_vip(core, o->vip)->since_ms;
-    if (o->member != NONE)
-        return core_member(core, o->member)->since_ms;
-    if (o->service != NONE)
-        return core_service(core, o->service)->state == STATE_OK
-                   ? 0
-                   : core_service(core, o->service)->state_since_ms;
-    if (o->node == NONE)
-        return 0;
-    const struct node *node = core_node(core, o->node);
-    return node->state != STATE_OK     ? node->since_ms
-           : node->reach == REACH_DOWN ? node->reach_since_ms
-                                       : 0;
-}
-
-/* The worst that is not well, else the first; NONE. */
+/* The one that a problem names, else the first; NONE. */
 static int32_t worst_check(const struct core *core, int32_t first)
 {
-    int32_t worst = view_worst_check(core, first);
+    int32_t worst = view_main_check(core, first);
     return worst == NONE ? first : worst;
 }
 
@@ -86,76 +66,54 @@ static void find_reasons(const struct view *view, const struct object *o,
     struct observed newest;
     int32_t check = check_of(view->core, o);
     bool is_seen = check != NONE && view_result(view, check, &newest);
-    problem->since_wall_ms = view_wall_ms(view, since_of(view->core, o));
+    problem->since_wall_ms = view_wall_ms(view, object_since_ms(view->core, o));
     problem->rests = is_seen && view_rests(view, &newest);
     if (o->service != NONE)
         problem->inhibited_by =
             cause_of(view, o->service, problem->since_wall_ms, is_seen ? &newest : NULL);
 }
 
-/* Did whoever acknowledged it know it as less than critical? The times at which receivers were
- * notified are in the log; core time stands still without a leader, so that moments appear later.
- */
-static bool is_worse_than_known(const struct view *view, const char *object,
-                                const struct silence *silence, int64_t worse_wall_ms, bool flaps)
+static bool is_notified(const struct view *view, const char *object)
 {
     const struct attention *attention = &view->feed->machine.attention;
-    bool was_known = false;
-    for (uint32_t i = 0; i < attention->receiver_count; i++) {
-        const struct notified_problem *told = attention_notified(&attention->receivers[i], object);
-        if (told == NULL || told->first_wall_ms > silence->since_wall_ms)
-            continue;
-        if (told->state == STATE_CRITICAL && told->last_wall_ms <= silence->since_wall_ms)
-            return false;
-        was_known = true;
-    }
-    return flaps ? was_known : worse_wall_ms > silence->since_wall_ms;
+    for (uint32_t i = 0; i < attention->receiver_count; i++)
+        if (attention_notified(&attention->receivers[i], object) != NULL)
+            return true;
+    return false;
 }
 
-static void find_quiet(const struct view *view, int64_t worse_wall_ms, bool flaps,
-                       struct notify_problem *problem)
+/* A second failing check is a problem under its own name. It keeps that name when the first one
+ * recovers and the view begins to list it under that of its target. */
+static const char *name_of(const struct view *view, const struct problem *problem)
 {
-    const struct silence *silence = NULL;
-    problem->quiet = attention_quiet(&view->feed->machine.attention, view->core, problem->object,
-                                     view->now_wall_ms, &silence);
-    problem->is_worse_than_known =
-        problem->quiet == QUIET_ACKNOWLEDGED && silence != NULL &&
-        problem->state == STATE_CRITICAL &&
-        is_worse_than_known(view, problem->object, silence, worse_wall_ms, flaps);
-}
-
-static bool flaps(const struct view *view, const struct object *object, const char *name)
-{
-    char text[TEXT_SIZE];
-    return object->service != NONE &&
-           strcmp(service_name(core_service(view->core, object->service)), name) == 0 &&
-           view_flaps(view, object->service, text);
+    int32_t i = problem->finding->check;
+    const struct check *check = i == NONE ? NULL : core_check(view->core, i);
+    return check != NULL && !check->failover && problem->finding->cause == NONE &&
+                   is_notified(view, core_check_id(view->core, check))
+               ? core_check_id(view->core, check)
+               : problem->object;
 }
 
 void notify_problem_of(const struct view *view, uint32_t i, struct notify_problem *problem)
 {
     const struct problem *from = &view->problems[i];
-    struct object object = {.service = NONE, .node = NONE};
-    *problem = (struct notify_problem){.state = from->state, .source = i, .inhibited_by = NONE};
-    text_copy(problem->object, sizeof(problem->object), from->object);
-    problem->inhibited_by_parent = from->diagnosis.kind == DIAGNOSIS_PARENT;
-    struct check_severity severity = {.state = STATE_OK};
-    if (view->core != NULL && object_find(view->core, from->object, &object)) {
-        find_reasons(view, &object, problem);
-        severity = view_severity(view->core, &object);
-    }
-    problem->service = object.service;
-    problem->node = object.node;
-    bool is_flapping = view->core != NULL && flaps(view, &object, from->object);
-    if (is_flapping)
+    const struct finding *f = from->finding;
+    char text[TEXT_SIZE];
+    *problem = (struct notify_problem){.state = from->state, .source = i, .inhibited_by = NONE,
+                                       .service = NONE, .node = NONE};
+    text_copy(problem->object, sizeof(problem->object), f == NULL ? from->object : name_of(view, from));
+    if (f == NULL)
+        return;
+    problem->service = f->about.service;
+    problem->node = f->about.node;
+    problem->quiet = f->quiet;
+    problem->is_worse_than_known = f->is_new_since_ack;
+    problem->is_consequence = f->cause != NONE;
+    problem->inhibited_by_parent = from->diagnosis.kind == DIAGNOSIS_PARENT || f->is_implied;
+    if (object_exists(&f->about))
+        find_reasons(view, &f->about, problem);
+    if (f->kind == FINDING_SERVICE && view_flaps(view, f->about.service, text))
         problem->state = STATE_CRITICAL; /* at each moment: else it would get worse each time */
-    int64_t worse_wall_ms = problem->since_wall_ms;
-    if (!is_flapping && from->is_of_checks && view_is_worse(severity.state, problem->state)) {
-        problem->state = severity.state;
-        worse_wall_ms = view_wall_ms(view, severity.since_ms);
-    }
-    if (view->core != NULL)
-        find_quiet(view, worse_wall_ms, is_flapping, problem);
 }
 
 /* ---------------------------------------------------------------- what is said of it */
@@ -227,7 +185,7 @@ static struct problem *new_problem(struct view *view, enum state state)
     if (view->problem_count == view->problems_max)
         return NULL;
     struct problem *problem = &view->problems[view->problem_count++];
-    *problem = (struct problem){.number = view->problem_total, .state = state};
+    *problem = (struct problem){.state = state};
     return problem;
 }
 
@@ -306,8 +264,8 @@ static void merge(struct notify_problems *problems)
     problems->count = kept;
 }
 
-/* A member that becomes the active one is a part of its service's problem from then on, and not
- * well: that it is over would be wrong. */
+/* What is no problem of its own any more may still not be well: a member that became the active
+ * one, a check that its target's problem names, a target whose check has a problem of its own. */
 static void judge_ended(const struct view *view, struct notify_problem *ended)
 {
     struct object about = {.service = NONE, .node = NONE};
@@ -315,7 +273,9 @@ static void judge_ended(const struct view *view, struct notify_problem *ended)
         return;
     ended->service = about.service;
     ended->node = about.node;
-    ended->state = about.member != NONE ? object_state(view->core, &about) : STATE_OK;
+    ended->state = about.seat == 0 && (about.vip == NONE || about.check != NONE) ? object_state(view->core, &about) : STATE_OK;
+    if (about.check != NONE && about.member != NONE && core_is_idle(view->core, about.member))
+        ended->state = STATE_OK; /* the service has moved, and is stopped there */
     ended->inhibited_by_parent = ended->state != STATE_OK; /* no word of it alone */
 }
 
@@ -365,7 +325,7 @@ static bool is_private(const struct view *view, const struct problem *problem)
 {
     const Ephor__FeedState *state = view->feed->state;
     bool is_alone = state == NULL || state->members == NULL || state->members->n_members < 2;
-    return problem->number <= view->own_total &&
+    return problem->finding != NULL && problem->finding < view->findings + view->own_total &&
            (!is_alone || strcmp(problem->object, "certificate") == 0);
 }
 

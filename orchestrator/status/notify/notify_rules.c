@@ -266,6 +266,8 @@ static int by_state(const void *a, const void *b, void *data)
     uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
     if (problems[x].state != problems[y].state)
         return view_is_worse(problems[x].state, problems[y].state) ? -1 : 1;
+    if (problems[x].is_consequence != problems[y].is_consequence)
+        return problems[x].is_consequence ? 1 : -1;
     return (x > y) - (x < y);
 }
 

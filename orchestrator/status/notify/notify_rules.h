@@ -12,8 +12,8 @@
  *      it does, outside of the hours of its check; nor is anybody told then of what is not known
  *   6  not while it is acknowledged, in downtime or in maintenance, or hangs on a parent that is
  *      down, or on a service that is and of which this receiver hears; if it still lasts when that
- *      ends, then. An acknowledgement does not cover that it becomes critical later, unless the
- *      receiver ignores that
+ *      ends, then. An acknowledgement covers consequences, but not that it becomes critical or that
+ *      another check fails later, unless the receiver ignores that
  *   7  not outside of `hours`; if it still lasts when they begin, then
  *   8  only if it is as bad as `severity`, and about what is selected
  *   9  when it is over: whoever was told of it hears that, whatever was asked for since; at once
@@ -32,9 +32,10 @@ struct notify_problem { /* one object that is not well; all that it suffers from
     int64_t worse_wall_ms;    /* when it was last seen to get worse; 0: it was not */
     int32_t service, node;    /* what it is about; NONE */
     enum quiet quiet;         /* why nobody is told */
-    bool is_worse_than_known; /* QUIET_ACKNOWLEDGED: it has become critical since */
+    bool is_worse_than_known; /* QUIET_ACKNOWLEDGED: it began or became critical since */
     bool inhibited_by_parent; /* likewise */
     int32_t inhibited_by;     /* service that is down, or NONE */
+    bool is_consequence;      /* of another problem, which a message names first */
     bool rests;               /* nobody asks now whether it lasts */
     uint32_t source;          /* the caller's */
 };

@@ -19,6 +19,7 @@ static const struct entry {
     {"/events", "Events", page_events}, {"/reports", NULL, page_reports},
     {"/reports/", NULL, page_report},   {"/cluster", "Controllers", page_cluster},
     {"/config", "Policy", page_config},
+    {"/acknowledge", NULL, page_acknowledge},
 };
 
 enum { ENTRIES = sizeof(entries) / sizeof(entries[0]) };
@@ -85,8 +86,8 @@ static void write_title(const struct page *p, const char *title)
     const struct view *view = p->view;
     const char *cluster = view->core == NULL ? "" : view->core->name;
     html_format(p->out, "<title>");
-    if (view->problem_total > 0)
-        html_format(p->out, "(%u!) ", view->problem_total);
+    if (view->new_count > 0)
+        html_format(p->out, "(%u!) ", view->new_count);
     html_format(p->out, "%s%s%s%sEphor</title>\n", cluster, cluster[0] != '\0' ? " - " : "", title,
                 title[0] != '\0' ? " - " : "");
 }

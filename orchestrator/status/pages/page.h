@@ -26,6 +26,7 @@ struct page_request {
     char state[48];   /* "critical,warning", "!ok"; "": any */
     char service[64]; /* with '*'; likewise */
     char node[64];
+    char label[128]; /* a selector; only on /acknowledge */
     char sort[16];  /* name, state or since; with '-' the other way round */
     char theme[8];  /* dark, light; "": as the reader's system has it */
     uint32_t from;  /* rows that are left out */

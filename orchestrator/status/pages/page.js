@@ -45,6 +45,8 @@
     const fresh = template.content.querySelector("#" + CSS.escape(id));
     if (!fresh) return;
     tellAges(fresh);
+    old.querySelectorAll("details[open][data-name]").forEach((d) =>
+      fresh.querySelector('details[data-name="' + CSS.escape(d.dataset.name) + '"]')?.setAttribute("open", ""));
     old.classList.remove("fresh");
     if (fresh.isEqualNode(old)) return;
     if (isBusy(old)) { waiting.set(id, html); return; }

@@ -102,16 +102,35 @@ static void put_comment(struct page *p)
                 TEXT_SIZE - 1);
 }
 
-static void form_acknowledge(struct page *p, const char *name)
+bool page_has_forms(struct page *p, const char *command)
+{
+    if (p->view->feed->has_tokens)
+        return true;
+    page_paragraph(p, "answer");
+    put(p,
+        "This page can change nothing until a token exists: see TOKENS AND TLS in ephor.conf(5). "
+        "On a controller, run:");
+    put_text(p, " ");
+    put_code(p, command);
+    page_paragraph_end(p);
+    return false;
+}
+
+void put_acknowledge_fields(struct page *p)
 {
     static const char *const choices[][2] = {{"", "it is ok"},     {"1h", "in 1 hour"},
                                              {"4h", "in 4 hours"}, {"1d", "in 1 day"},
                                              {"7d", "in 7 days"},  {NULL, NULL}};
-    begin_form(p, "acknowledge", name, name);
-    buf_text(p->out,
-             "<h2>Acknowledge</h2><p>You handle the problem: no further notifications.</p>\n");
     put_comment(p);
     put_choice(p, "Until", choices);
+}
+
+static void form_acknowledge(struct page *p, const char *name)
+{
+    begin_form(p, "acknowledge", name, name);
+    buf_text(p->out, "<h2>Acknowledge</h2><p>You handle the problem and its consequences: no "
+                     "further notifications.</p>\n");
+    put_acknowledge_fields(p);
     buf_text(p->out, "<button>Acknowledge</button></form>\n");
 }
 
@@ -144,7 +163,7 @@ static void say_silence(struct page *p, const struct silence *silence, const cha
     page_paragraph(p, "answer");
     put(p, "%s: %s", silence->object, attention_describe(p->view, silence, text));
     page_paragraph_end(p);
-    if (!page_is_html(p))
+    if (!page_is_html(p) || !p->view->feed->has_tokens)
         return;
     begin_form(p, silence->kind == SILENCE_DOWNTIME ? "downtime" : "acknowledge", silence->object,
                name);
@@ -156,14 +175,21 @@ static void say_silence(struct page *p, const struct silence *silence, const cha
 static void say_silences(struct page *p, const char *name, const struct object *object)
 {
     const struct silence *now;
-    struct object other;
-    attention_quiet(attention_of(p), p->view->core, name, p->view->now_wall_ms, &now);
+    attention_quiet_of(p->view, name, &now);
     for (uint32_t i = 0; i < attention_of(p)->silence_count; i++) {
         const struct silence *silence = &attention_of(p)->silences[i];
-        if (silence == now ||
-            (object_find(p->view->core, silence->object, &other) && is_same(&other, object)))
+        if (silence == now || is_same(&silence->about, object))
             say_silence(p, silence, name);
     }
+}
+
+/* As the list of problems has it. */
+static enum state state_of(const struct page *p, const char *name, const struct object *object)
+{
+    for (uint32_t i = 0; i < p->view->problem_count; i++)
+        if (strcmp(p->view->problems[i].object, name) == 0)
+            return p->view->problems[i].state;
+    return object_state(p->view->core, object);
 }
 
 bool page_silence(struct page *p, const char *name)
@@ -171,8 +197,10 @@ bool page_silence(struct page *p, const char *name)
     struct object object;
     if (!object_find(p->view->core, name, &object))
         return false;
+    bool has_problem = object_has_problem(p->view->core, &object);
+    char command[2 * ID_SIZE];
     page_section(p, "silences", "");
-    page_title(p, object_state(p->view->core, &object), name);
+    page_title(p, state_of(p, name, &object), name);
     page_paragraph(p, "lead");
     if (!write_recipients(p, name))
         put(p, "It has no problem that requires a notification. ");
@@ -183,21 +211,14 @@ bool page_silence(struct page *p, const char *name)
     page_section_end(p);
     if (!page_is_html(p))
         return true;
+    text_format(command, sizeof(command),
+                has_problem ? "ephorctl ack '%s'" : "ephorctl downtime '%s' --for 2h", name);
+    if (!page_has_forms(p, command))
+        return true;
     buf_text(p->out, "<div class=\"two\">\n");
-    if (object_state(p->view->core, &object) != STATE_OK)
+    if (has_problem)
         form_acknowledge(p, name);
     form_downtime(p, name);
     buf_text(p->out, "</div>\n");
-    if (!p->view->feed->has_tokens) {
-        page_paragraph(p, "rest");
-        put(p,
-            "This needs a token, and there is none on this controller yet: see TOKENS AND TLS in "
-            "ephor.conf(5). There, ");
-        put_code(p, "ephorctl ack");
-        put(p, " and ");
-        put_code(p, "ephorctl downtime");
-        put(p, " do the same.");
-        page_paragraph_end(p);
-    }
     return true;
 }

@@ -1,9 +1,13 @@
-/* The state of everything, and what is wrong. */
+/* The state of everything. */
 #include "orchestrator/base/text.h"
-#include "orchestrator/status/notify/attention_note.h"
 #include "orchestrator/status/pages/page_pieces.h"
 
 #include <string.h>
+
+enum state page_tone(const struct view *view)
+{
+    return view->problem_total > 0 && view->new_count == 0 ? STATE_UNKNOWN : view->new_state;
+}
 
 void page_icon(const struct view *view, struct buf *out)
 {
@@ -16,7 +20,7 @@ void page_icon(const struct view *view, struct buf *out)
     html_format(out,
                 "data:image/svg+xml,%%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'"
                 "%%3E%s%%3C/svg%%3E",
-                shapes[view->state & 3]);
+                shapes[page_tone(view) & 3]);
 }
 
 /* Of the controllers that vote, so many are there. */
@@ -87,14 +91,14 @@ static void banner_begin(struct page *p, bool is_full)
     page_part(p, "banner");
     html_format(p->out,
                 "<section id=\"banner\" class=\"banner%s %s\" aria-label=\"State\" data-title=\"",
-                is_full ? "" : " small", state_name(view->state));
-    if (view->problem_total > 0)
-        html_format(p->out, "(%u!) ", view->problem_total);
+                is_full ? "" : " small", state_name(page_tone(view)));
+    if (view->new_count > 0)
+        html_format(p->out, "(%u!) ", view->new_count);
     html_format(p->out, "%s\" data-icon=\"", name);
     page_icon(view, p->out);
     buf_text(p->out,
              is_full ? "\"><h1 aria-live=\"polite\">" : "\"><a href=\"/\" aria-live=\"polite\">");
-    html_format(p->out, "<i aria-hidden=\"true\">%s</i> %s", html_state_shape(view->state),
+    html_format(p->out, "<i aria-hidden=\"true\">%s</i> %s", html_state_shape(page_tone(view)),
                 view->headline);
     buf_text(p->out, is_full ? "</h1>\n" : "</a>\n");
     p->has_heading = is_full;
@@ -102,10 +106,13 @@ static void banner_begin(struct page *p, bool is_full)
 
 void piece_banner(struct page *p, bool is_full)
 {
-    if (page_is_html(p))
+    if (page_is_html(p)) {
         banner_begin(p, is_full);
-    else if (p->request->format == PAGE_TEXT)
-        buf_format(p->out, "%s %s\n", html_state_shape(p->view->state), p->view->headline);
+    } else if (p->request->format == PAGE_TEXT) {
+        page_paragraph(p, "");
+        put(p, "%s %s", html_state_shape(page_tone(p->view)), p->view->headline);
+        page_paragraph_end(p);
+    }
     if (is_full && view_is_observer(p->view->feed)) {
         page_paragraph(p, "");
         put(p, "An observer decides nothing; the pages of the controllers show the state of the "
@@ -119,60 +126,4 @@ void piece_banner(struct page *p, bool is_full)
         buf_text(p->out, "</section>\n");
         page_part_end(p);
     }
-}
-
-/* ---------------------------------------------------------------- problems */
-
-static void problem_row(struct page *p, const struct problem *problem)
-{
-    const struct diagnosis *diagnosis = &problem->diagnosis;
-    char note[LINE_SIZE];
-    page_row(p, "", 0, state_name(problem->state));
-    page_cell(p);
-    put_object(p, problem->object);
-    page_cell_end(p);
-    page_cell(p);
-    put_state(p, problem->state);
-    page_cell_end(p);
-    page_cell(p);
-    put_diagnosed(p, diagnosis, problem->text);
-    if (diagnosis->evidence[0] != '\0') {
-        put(p, ". ");
-        put_dim(p, "%s", diagnosis->evidence);
-    }
-    bool is_quiet = attention_note(p->view, problem->object, note)[0] != '\0';
-    if (is_quiet) {
-        put(p, ". ");
-        put_dim(p, "%s", note);
-    }
-    page_cell_end(p);
-    page_cell(p);
-    put_text(p, diagnosis->next);
-    put_text(p, diagnosis->next[0] == '\0' ? "" : " ");
-    put_silence(p, problem->object, is_quiet ? "Change" : "Acknowledge");
-    page_cell_end(p);
-    page_row_end(p);
-}
-
-void piece_problems(struct page *p)
-{
-    static const struct column columns[] = {{"object", "What"},
-                                            {"state", "State"},
-                                            {"problem", "Problem"},
-                                            {"next", "What to do"},
-                                            {NULL, NULL}};
-    const struct view *view = p->view;
-    page_section(p, "problems", view->problem_total == 0 ? NULL : "Problems");
-    if (view->problem_total > 0 || p->request->format == PAGE_JSON) {
-        page_table(p, "problems", "Problems, worst first", columns);
-        for (uint32_t i = 0; i < view->problem_count; i++)
-            problem_row(p, &view->problems[i]);
-        page_table_end(p);
-    }
-    if (view->problem_total > view->problem_count) {
-        page_paragraph(p, "rest");
-        put(p, "And %u more.", view->problem_total - view->problem_count);
-        page_paragraph_end(p);
-    }
-    page_section_end(p);
 }

@@ -97,6 +97,7 @@ void put_turn(struct page *p, const char *key, const char *value, const char *te
         {"state", r->state},
         {"service", r->service},
         {"node", r->node},
+        {"label", r->label},
         {"sort", r->sort},
         {"until", r->until},
         {"range", r->range},

@@ -77,10 +77,7 @@ static bool take_service(const struct page *p, int32_t i, struct listed *item)
 static bool take_node(const struct page *p, int32_t i, struct listed *item)
 {
     const struct node *node = core_node(p->view->core, i);
-    bool is_odd = node->reach == REACH_DOWN || node->fence != FENCE_IDLE;
-    *item = (struct listed){i, node->state, node->since_ms, node->name};
-    if (node->state == STATE_OK && is_odd)
-        item->state = STATE_WARNING;
+    *item = (struct listed){i, view_node_state(p->view, i), node->since_ms, node->name};
     return list_fits(p->request->node, node->name) && has_service(p->view, i, p->request->service);
 }
 

@@ -9,6 +9,9 @@
 /* The state of everything in plain words: of the overview in full, of other pages in a line. */
 void piece_banner(struct page *p, bool is_full);
 
+/* The state that colours the page: of the problems that are not handled; grey if all are. */
+enum state page_tone(const struct view *view);
+
 /* The sign in the browser's tab, as an address: a shape and a colour for the state. */
 void page_icon(const struct view *view, struct buf *out);
 
@@ -17,6 +20,12 @@ void piece_problems(struct page *p);
 
 /* Who is told of a service's or node's problem, and the way to end or begin that. */
 void piece_attention(struct page *p, const char *name);
+
+/* In HTML: the fields for the comment and the end of an acknowledgement. */
+void put_acknowledge_fields(struct page *p);
+
+/* Without a token no form can work: says so, and names the command instead. */
+bool page_has_forms(struct page *p, const char *command);
 
 /* In HTML: a link to where an object is acknowledged; nothing for what cannot be. */
 void put_silence(struct page *p, const char *name, const char *text);

@@ -320,7 +320,7 @@ bool page_node(struct page *p, const char *name)
     if (node == NONE)
         return false;
     page_section(p, "head", "");
-    page_title(p, (enum state)core_node(core, node)->state, name);
+    page_title(p, view_node_state(p->view, node), name);
     node_facts(p, node);
     piece_day(p, ARCHIVE_NODE, node);
     page_section_end(p);

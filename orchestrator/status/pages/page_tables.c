@@ -200,13 +200,13 @@ void put_maintenance(struct page *p, int32_t i)
 static void node_row(struct page *p, int32_t i)
 {
     const struct node *node = core_node(p->view->core, i);
-    bool is_odd = node->state == STATE_OK && node->reach == REACH_DOWN;
-    page_row(p, "node", i, is_odd ? "warning" : state_name((enum state)node->state));
+    enum state state = view_node_state(p->view, i);
+    page_row(p, "node", i, state_name(state));
     page_cell(p);
     put_node(p, i);
     page_cell_end(p);
     page_cell(p);
-    put_state(p, (enum state)node->state);
+    put_state(p, state);
     page_cell_end(p);
     page_cell(p);
     put_text(p, node->is_local ? "this machine" : node->address);

@@ -28,6 +28,7 @@ void feed_close(struct feed *feed)
     counts_close(&feed->counts);
     moves_close(&feed->moves);
     labels_close(&feed->labels);
+    failed_actions_close(&feed->failed_actions);
     ssh_errors_close(&feed->ssh_errors);
     feed_lose_channels(feed);
     observed_close(feed->results);
@@ -113,6 +114,12 @@ static bool is_news(const struct feed *feed, uint64_t index, int64_t wall_ms)
     return index > feed->seen_index && (feed->has_caught_up || wall_ms >= feed->started_wall_ms);
 }
 
+static void note_lines(struct feed *feed, uint32_t first)
+{
+    for (uint32_t i = first; i < lines_count(feed->lines); i++)
+        failed_actions_note(&feed->failed_actions, lines_at(feed->lines, i));
+}
+
 static void take_fact(struct feed *feed, const Ephor__FeedFact *m, struct shared_bytes *policy)
 {
     bool adopted = false;
@@ -129,6 +136,7 @@ static void take_fact(struct feed *feed, const Ephor__FeedFact *m, struct shared
     if (m->index > feed->seen_index)
         feed->seen_index = m->index;
     lines_add_effects(feed->lines, m->index, m->term, wall_ms, feed->effects);
+    note_lines(feed, lines_after(feed->lines, m->index - 1, UINT32_MAX));
     if (feed->effects->has_reply)
         keep_reply(feed, m->index);
     archive_take_fact(feed->archive, core, feed->effects, is_new ? wall_ms : 0, now_wall_ms());
@@ -194,6 +202,7 @@ static void take_journal(struct feed *feed, const Ephor__FeedJournal *m)
 {
     for (size_t i = 0; i < m->n_lines; i++)
         lines_add_message(feed->lines, m->lines[i]);
+    note_lines(feed, 0);
 }
 
 /* ---------------------------------------------------------------- from the others */

@@ -6,6 +6,7 @@
 
 #include "orchestrator/machine/machine.h"
 #include "orchestrator/status/view/counts.h"
+#include "orchestrator/status/view/failed_actions.h"
 #include "orchestrator/status/view/labels.h"
 #include "orchestrator/status/view/lines.h"
 #include "orchestrator/status/view/moves.h"
@@ -63,6 +64,7 @@ struct feed {
     struct counts counts;
     struct moves moves;
     struct ssh_errors ssh_errors;
+    struct failed_actions failed_actions;
     struct label_index labels;
     bool is_linked;              /* to the quorum process */
     bool is_fed;                 /* its snapshot came */

@@ -10,11 +10,12 @@
 enum { PROBLEMS_MAX = 200 };
 
 struct problem {
-    uint32_t number; /* in the order found */
+    const struct finding *finding; /* its cause, and whether it is handled: findings.h */
     enum state state;
-    bool is_of_checks; /* text says what the worst check found */
+    int64_t since_wall_ms; /* 0: not known */
     char object[ID_SIZE];
     char text[2 * LINE_SIZE];
+    char failed_action[LINE_SIZE]; /* also part of the text; "" */
     struct diagnosis diagnosis;
 };
 
@@ -29,12 +30,20 @@ struct view {
     bool is_patch;            /* ages are left to the page's script, so that nothing else changes */
     enum state state;         /* of everything */
     char headline[LINE_SIZE]; /* in plain words */
-    struct problem *problems; /* worst first */
+    /* In groups of a cause and its consequences: new ones first, and of these the worst. */
+    struct problem *problems;
     uint32_t problem_count;   /* of those kept */
     uint32_t problem_total;
     uint32_t problems_max;   /* of those kept */
-    uint32_t own_total;      /* problems with numbers up to this one are of this controller alone */
-    struct diagnosis unkept; /* of problems that are too many */
+    uint32_t new_count, acknowledged_count, planned_count; /* of groups */
+    enum state new_state; /* the worst of what is not handled */
+    struct finding *findings; /* problem_total of them, as found */
+    int32_t *order; /* of the findings, as that of the problems */
+    uint32_t own_total;      /* the first findings are of this controller alone */
+    struct problem *notes; /* the texts of FINDING_NOTE */
+    uint32_t note_count;
+    bool has_failed; /* out of memory while it was made */
+    struct diagnosis unkept; /* of a note that could not be kept */
     int32_t *member_check;   /* the first check of each member, NONE */
     int32_t *next_check;     /* of the same member */
 };
@@ -68,6 +77,9 @@ void view_diagnose_controller(const struct view *view, uint32_t seat, struct dia
 
 /* What the core says of a node, with the reasons for which logins fail. */
 void view_diagnose_node(const struct view *view, int32_t node, struct diagnosis *diagnosis);
+
+/* The same without what its checks find. */
+void view_diagnose_reach(const struct view *view, int32_t node, struct diagnosis *diagnosis);
 
 /* Why a controller cannot log in to a node; NULL: it can, or has not tried. */
 const char *view_ssh_error(const struct view *view, int32_t node, uint32_t seat);
@@ -104,28 +116,20 @@ bool view_flaps(const struct view *view, int32_t service, char text[TEXT_SIZE]);
 
 const char *view_node_name(const struct view *view, int32_t node); /* NULL for NONE */
 
-/* The worst of the checks without failover of a member, a node or a service's active members, and
- * since when, in core time. OK: they are well. */
-struct check_severity {
-    enum state state;
-    int64_t since_ms;
-};
-struct check_severity view_severity(const struct core *core, const struct object *object);
+/* Of a list of checks, the failing one that the problem of their target names; NONE. */
+int32_t view_main_check(const struct core *core, int32_t first);
 
-/* The worst of a list of checks that is not well; NONE. */
-int32_t view_worst_check(const struct core *core, int32_t first);
+/* The member whose failure the problem of a service names; NONE. */
+int32_t view_failing_member(const struct core *core, int32_t service);
 
-/* What is wrong by the worst check: "disk: / is 99 % full (and 2 more)". */
-const char *view_node_text(const struct core *core, int32_t node, char text[LINE_SIZE]);
-const char *view_member_state(const struct core *core, int32_t member); /* as its checks say */
-const char *view_member_text(const struct core *core, int32_t member, char text[LINE_SIZE]);
+/* Does a controller fail to log in to a node, or to reach one whose checks are ok? */
+bool view_is_hard_to_reach(const struct core *core, int32_t node);
 
-/* "; n1: disk: / is 99 % full" of the worst member that is not well; "": all are. */
-const char *view_worst_text(const struct core *core, int32_t service, char text[LINE_SIZE]);
+/* The verdict of its checks, or a warning if it has another problem. */
+enum state view_node_state(const struct view *view, int32_t node);
 
-/* Active/active: how many of its members work, why (see view_service_rule), and what is wrong. */
-void view_spread_text(const struct core *core, int32_t service, const char *why,
-                      char text[2 * LINE_SIZE]);
+/* With how many controllers an observer is connected. */
+uint32_t view_count_linked(const Ephor__FeedState *state);
 
 /* Is this an observer, which has looks (FeedLooks) and no state? */
 bool view_is_observer(const struct feed *feed);

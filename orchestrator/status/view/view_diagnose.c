@@ -135,6 +135,13 @@ void view_diagnose_node(const struct view *view, int32_t node, struct diagnosis 
         view_ssh_errors(view, node, diagnosis->evidence);
 }
 
+void view_diagnose_reach(const struct view *view, int32_t node, struct diagnosis *diagnosis)
+{
+    core_diagnose_reach(view->core, node, diagnosis);
+    if (diagnosis->kind == DIAGNOSIS_SSH)
+        view_ssh_errors(view, node, diagnosis->evidence);
+}
+
 static bool holds(const struct view *view, int32_t node, const char *address)
 {
     const struct channel *channel = feed_channel(view->feed, node);

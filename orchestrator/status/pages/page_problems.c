@@ -1,0 +1,255 @@
+/* The list of problems, a row for each cause; and the page that acknowledges several at once. */
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/status/notify/attention_note.h"
+#include "orchestrator/status/pages/pages.h"
+#include "orchestrator/status/pages/problem_filter.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { NAMES_MAX = 5 }; /* of consequences, where they cannot be folded */
+
+/* ---------------------------------------------------------------- one problem */
+
+static void put_problem(struct page *p, const struct problem *problem)
+{
+    const struct diagnosis *diagnosis = &problem->diagnosis;
+    char note[LINE_SIZE];
+    bool is_plain = diagnosis->kind == DIAGNOSIS_LIMIT; /* the output says it all */
+    if (is_plain)
+        put_text(p, problem->text);
+    else
+        put_diagnosed(p, diagnosis, problem->text);
+    if (!is_plain && strstr(problem->text, diagnosis->evidence) == NULL) {
+        put_text(p, ". ");
+        put_dim(p, "%s", diagnosis->evidence);
+    }
+    if (attention_note_problem(p->view, problem, note)[0] != '\0') {
+        put_text(p, ". ");
+        put_dim(p, "%s", note);
+    }
+}
+
+/* They follow their cause in the view's problems, as far as those have room. */
+static void put_consequences(struct page *p, const struct problem *cause, uint32_t kept)
+{
+    uint32_t total = cause->finding->consequences;
+    if (total == 0)
+        return;
+    if (!page_is_html(p)) {
+        put_text(p, ". ");
+        put(p, P_("%u consequence", "%u consequences", total), total);
+        for (uint32_t i = 1; i <= kept && i <= NAMES_MAX; i++)
+            put(p, "%s%s", i == 1 ? ": " : ", ", cause[i].object);
+        put_text(p, kept > 0 && total > NAMES_MAX ? ", ..." : "");
+        return;
+    }
+    html_format(p->out, "<details class=\"consequences\" data-name=\"%s\"><summary>",
+                cause->object);
+    put(p, P_("%u consequence", "%u consequences", total), total);
+    buf_text(p->out, "</summary><ul>");
+    for (uint32_t i = 1; i <= kept; i++) {
+        buf_text(p->out, "<li>");
+        put_state(p, cause[i].state);
+        put_text(p, " ");
+        put_object(p, cause[i].object);
+        put(p, ": %s", cause[i].text);
+        buf_text(p->out, "</li>");
+    }
+    if (kept < total) {
+        buf_text(p->out, "<li>");
+        put(p, "And %u more.", total - kept);
+        buf_text(p->out, "</li>");
+    }
+    buf_text(p->out, "</ul></details>");
+}
+
+static void cell_state(struct page *p, enum state state)
+{
+    page_cell(p);
+    put_state(p, state);
+    page_cell_end(p);
+}
+
+static void cell_since(struct page *p, const struct problem *problem)
+{
+    page_cell(p);
+    if (problem->since_wall_ms > 0)
+        put_time(p, problem->since_wall_ms);
+    page_cell_end(p);
+}
+
+/* ---------------------------------------------------------------- on the overview */
+
+static void write_group(struct page *p, const struct problem *cause, uint32_t kept)
+{
+    const struct finding *f = cause->finding;
+    page_row(p, "", 0, f->is_group_handled ? "handled" : state_name(f->group_state));
+    page_cell(p);
+    put_object(p, cause->object);
+    page_cell_end(p);
+    cell_state(p, f->group_state);
+    page_cell(p);
+    put_problem(p, cause);
+    put_consequences(p, cause, kept);
+    page_cell_end(p);
+    cell_since(p, cause);
+    page_cell(p);
+    put_text(p, cause->diagnosis.next);
+    if (page_is_html(p) && (f->silence != NULL || finding_can_be_acknowledged(p->view, f))) {
+        put_text(p, " ");
+        put_silence(p, cause->object, f->is_group_handled ? _("Change") : _("Acknowledge"));
+    }
+    page_cell_end(p);
+    page_row_end(p);
+}
+
+void piece_problems(struct page *p)
+{
+    static const struct column columns[] = {{"object", N_("What")},     {"state", N_("State")},
+                                            {"problem", N_("Problem")}, {"since", N_("Since")},
+                                            {"next", N_("What to do")}, {NULL, NULL}};
+    const struct view *view = p->view;
+    uint32_t groups = view->new_count + view->acknowledged_count + view->planned_count, rows = 0;
+    page_section(p, "problems", groups == 0 ? NULL : N_("Problems"));
+    if (groups > 0 || p->request->format == PAGE_JSON) {
+        page_table(p, "problems", "Problems, worst first", columns);
+        for (uint32_t i = 0, kept; i < view->problem_count; i += kept + 1, rows++) {
+            for (kept = 0; i + kept + 1 < view->problem_count &&
+                           view->problems[i + kept + 1].finding->cause != NONE;)
+                kept++;
+            write_group(p, &view->problems[i], kept);
+        }
+        page_table_end(p);
+    }
+    bool offers_bulk = page_is_html(p) && view->new_count > 1 && view->feed->has_tokens;
+    if (groups > rows || offers_bulk) {
+        page_paragraph(p, "rest");
+        if (groups > rows)
+            put(p, "And %u more.", groups - rows);
+        put_text(p, groups > rows && offers_bulk ? " " : "");
+        if (offers_bulk)
+            put_link(p, "/acknowledge", "", _("Acknowledge several problems"));
+        page_paragraph_end(p);
+    }
+    page_section_end(p);
+}
+
+/* ---------------------------------------------------------------- several at once */
+
+static void write_filter(struct page *p)
+{
+    const struct page_request *r = p->request;
+    const char *const fields[][4] = {{"service", _("Service"), r->service, "web*"},
+                                     {"node", _("Node"), r->node, "db1,db2"},
+                                     {"label", _("Label"), r->label, "os=linux"},
+                                     {"state", _("State"), r->state, "warning"}};
+    buf_text(p->out, "<form class=\"filter\" action=\"/acknowledge\">");
+    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+        html_format(
+            p->out,
+            "<label>%s <input name=\"%s\" value=\"%s\" placeholder=\"%s\" size=\"12\"></label> ",
+            fields[i][1], fields[i][0], fields[i][2], fields[i][3]);
+    page_form_choices(p, false);
+    html_format(p->out, "<button>%s</button></form>\n", _("Show"));
+}
+
+static void write_choice(struct page *p, const struct finding *f, uint32_t row, bool has_form)
+{
+    struct problem problem;
+    enum state state = f->cause == NONE ? f->group_state : f->state;
+    finding_describe(p->view, f, &problem);
+    page_row(p, "", 0, state_name(state));
+    page_cell(p);
+    if (has_form)
+        html_format(
+            p->out,
+            "<label class=\"choice\"><input type=\"checkbox\" form=\"bulk\" name=\"chosen%u\" "
+            "value=\"%s\"> %s</label>",
+            row, problem.object, problem.object);
+    else
+        put_object(p, problem.object);
+    page_cell_end(p);
+    cell_state(p, state);
+    page_cell(p);
+    put_problem(p, &problem);
+    if (f->consequences > 0) {
+        put_text(p, ". ");
+        put_dim(p, P_("%u consequence", "%u consequences", f->consequences), f->consequences);
+    }
+    page_cell_end(p);
+    cell_since(p, &problem);
+    page_row_end(p);
+}
+
+/* "All" repeats the filter, for what had begun when the reader saw the list. */
+static void write_bulk_form(struct page *p, uint32_t count)
+{
+    const struct page_request *r = p->request;
+    char now[24];
+    text_format(now, sizeof(now), "%lld", (long long)p->view->now_wall_ms);
+    const char *const fields[][2] = {{"what", "acknowledge"}, {"service", r->service},
+                                     {"node", r->node},       {"label", r->label},
+                                     {"state", r->state},     {"before", now}};
+    buf_text(p->out, "<form class=\"ask\" id=\"bulk\" method=\"post\" action=\"/act\">");
+    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+        html_format(p->out, "<input type=\"hidden\" name=\"%s\" value=\"%s\">", fields[i][0],
+                    fields[i][1]);
+    buf_text(p->out, "<input type=\"hidden\" name=\"back\" value=\"/");
+    page_keep_choices(p, false);
+    buf_text(p->out, "\">\n");
+    put_acknowledge_fields(p);
+    html_format(
+        p->out,
+        "<button name=\"bulk\" value=\"chosen\">%s</button> <button name=\"bulk\" value=\"all\">",
+        _("Acknowledge selected"));
+    put(p, "Acknowledge all %u", count);
+    buf_text(p->out, "</button></form>\n");
+}
+
+static void write_choices(struct page *p, const struct problem_choice *choice)
+{
+    static const struct column columns[] = {{"object", N_("What")},
+                                            {"state", N_("State")},
+                                            {"problem", N_("Problem")},
+                                            {"since", N_("Since")},
+                                            {NULL, NULL}};
+    bool has_form = page_is_html(p) && p->view->feed->has_tokens;
+    page_table(p, "problems", "Problems, worst first", columns);
+    for (uint32_t i = 0; i < choice->count && i < PAGE_ROWS_MAX; i++)
+        write_choice(p, &p->view->findings[choice->findings[i]], i, has_form);
+    page_table_end(p);
+    if (choice->count > PAGE_ROWS_MAX) {
+        page_paragraph(p, "rest");
+        put(p, "And %u more.", choice->count - PAGE_ROWS_MAX);
+        page_paragraph_end(p);
+    }
+    if (page_is_html(p) && page_has_forms(p, "ephorctl ack --all"))
+        write_bulk_form(p, choice->count);
+}
+
+/* Not in a section: a live update would clear the selection. */
+bool page_acknowledge(struct page *p, const char *name)
+{
+    const struct page_request *r = p->request;
+    const struct problem_filter filter = {
+        .state = r->state, .service = r->service, .node = r->node, .label = r->label};
+    struct problem_choice choice;
+    struct errbuf e = {.text = ""};
+    (void)name;
+    int err = problem_filter_choose(p->view, &filter, &choice, &e);
+    page_section(p, "acknowledge", "Acknowledge several problems");
+    if (page_is_html(p))
+        write_filter(p);
+    page_section_end(p);
+    if (choice.count > 0 || r->format == PAGE_JSON || r->format == PAGE_CSV) {
+        write_choices(p, &choice);
+    } else {
+        page_paragraph(p, "answer");
+        put_text(p, err != ERR_OK ? e.text : _("No new problem matches."));
+        page_paragraph_end(p);
+    }
+    free(choice.findings);
+    return true;
+}

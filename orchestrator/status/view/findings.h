@@ -1,0 +1,74 @@
+/* Everything that is wrong, in a few bytes each, so that thousands of problems can be grouped,
+ * counted and sorted; only those that are shown get a text (problem_text.c).
+ *
+ *   own_problems.c, findings.c → problem_causes.c → problem_attention.c → view.c sorts them */
+#ifndef STATUS_VIEW_FINDINGS_H
+#define STATUS_VIEW_FINDINGS_H
+
+#include "orchestrator/status/view/view.h"
+
+enum finding_kind {
+    FINDING_NOTE,    /* rare, and described at once: view_add_note */
+    FINDING_SERVICE, /* it is not ok, or it flaps */
+    FINDING_VIP,     /* it is not held */
+    FINDING_NODE,    /* one of its checks fails */
+    FINDING_REACH,   /* a controller cannot log in to a node, or does not reach it */
+    FINDING_UNREADY, /* no standby of a service is ready */
+    FINDING_MEMBER,  /* a standby is not ok */
+    FINDING_CHECK,   /* it fails, and no other finding names it */
+    FINDING_DISSENT, /* a check is ok, but not from all controllers */
+};
+
+struct finding {
+    enum finding_kind kind;
+    enum state state;
+    struct object about;
+    int32_t check; /* the failing check that it names; NONE */
+    int32_t note;  /* in view.notes; NONE */
+    /* problem_causes.c */
+    int32_t cause;         /* the finding that it directly results from; NONE */
+    int32_t root;          /* the end of that chain; itself if it has no cause */
+    uint32_t consequences; /* of a root */
+    bool is_implied;       /* a check that cannot answer because its node does not */
+    /* problem_attention.c */
+    enum quiet quiet;
+    const struct silence *silence; /* NULL: none, or maintenance */
+    bool is_new_since_ack;         /* it began or became critical after the acknowledgement */
+    enum state group_state;        /* of a root: the worst of its group */
+    bool is_group_handled;
+};
+
+/* Returns where the caller may put a diagnosis. */
+struct diagnosis *view_add_note(struct view *view, enum state state, const char *object,
+                                const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+
+void findings_add_own(struct view *view);         /* of this controller alone */
+void findings_add_of_observer(struct view *view); /* its links and its results */
+void findings_add_of_cluster(struct view *view);  /* controllers, receivers, pauses */
+void findings_add_of_objects(struct view *view);  /* services, addresses, nodes, checks */
+
+void findings_link_causes(struct view *view);
+void findings_judge_attention(struct view *view);
+
+static inline bool finding_is_handled(const struct finding *finding)
+{
+    return finding->quiet != QUIET_NOT && !finding->is_new_since_ack;
+}
+
+/* Does the log accept an acknowledgement of it? Not of what only one controller knows. */
+bool finding_can_be_acknowledged(const struct view *view, const struct finding *finding);
+
+/* "web", "web on n1", "node/n1/disk". */
+const char *finding_name(const struct view *view, const struct finding *finding,
+                         char name[ID_SIZE]);
+
+/* In core time; 0: the state does not date it. */
+int64_t finding_since_ms(const struct view *view, const struct finding *finding);
+
+void finding_describe(const struct view *view, const struct finding *finding,
+                      struct problem *problem);
+
+/* Needs the sorted problems. */
+void view_write_headline(struct view *view);
+
+#endif

@@ -1,0 +1,194 @@
+/* Finding the problems of Ephor itself: this controller, the others, receivers, pauses. */
+#include "orchestrator/base/text.h"
+#include "orchestrator/status/view/findings.h"
+#include "orchestrator/sys/pki.h"
+#include "orchestrator/sys/process.h"
+
+/* Of this controller; each reports its own. */
+static void find_certificate_problem(struct view *view)
+{
+    const Ephor__Certificate *own = view_certificate(view->feed, view->feed->controller);
+    if (own == NULL)
+        return;
+    int64_t days = view_days_left(own, view->now_wall_ms);
+    if (own->trouble[0] != '\0' && own->ca.len == 0)
+        view_add_note(view, STATE_CRITICAL, "certificate", "no links to other controllers: %s",
+                    own->trouble);
+    else if (own->trouble[0] != '\0')
+        view_add_note(view, STATE_WARNING, "certificate", "the previous one stays in use: %s",
+                    own->trouble);
+    if (own->ca.len > 0 && days < 0)
+        view_add_note(view, STATE_CRITICAL, "certificate",
+                    "it has expired: run 'ephorctl cluster renew'");
+    else if (own->ca.len > 0 && days < PKI_WARN_DAYS)
+        view_add_note(view, days < PKI_ALARM_DAYS ? STATE_CRITICAL : STATE_WARNING, "certificate",
+                    "it expires in %lld days: run 'ephorctl cluster renew'", (long long)days);
+}
+
+void findings_add_own(struct view *view)
+{
+    const struct feed *feed = view->feed;
+    char why[ERR_TEXT_SIZE];
+    struct diagnosis d;
+    quorum_loss_diagnose(feed, &view->loss, &d);
+    if (d.kind != DIAGNOSIS_NONE && view->core != NULL)
+        *view_add_note(
+            view, STATE_CRITICAL, "ephor",
+            "there is no leader: leases are not renewed, and no service is restarted or moved") = d;
+    else if (!view_is_ready(feed, why) && !view_is_observer(feed))
+        view_add_note(view, view->core == NULL ? STATE_UNKNOWN : STATE_CRITICAL, "ephor", "%s%s", why,
+                    view->core == NULL ? "" : "; the data shown is outdated");
+    struct problem storage = view_storage_problem(view);
+    if (storage.state != STATE_OK)
+        *view_add_note(view, storage.state, storage.object, "%s", storage.text) = storage.diagnosis;
+    find_certificate_problem(view);
+    if (!feed->is_responsive)
+        view_add_note(view, STATE_WARNING, "ephor", "only observes for a while: %s", feed->calm_text);
+    if (feed->has_reloaded && !feed->is_reload_ok)
+        view_add_note(view, STATE_WARNING, "configuration",
+                    "the last reload failed, the previous configuration stays active: %s",
+                    feed->reload_text);
+    else if (feed->file_trouble[0] != '\0')
+        view_add_note(view, STATE_WARNING, "configuration",
+                    "ephord would not start with the present file: %s", feed->file_trouble);
+    for (uint32_t i = 0; i < feed->process_count; i++) {
+        const struct process_view *p = &feed->processes[i];
+        if (!p->is_up)
+            view_add_note(view, STATE_WARNING, process_role_name(p->role),
+                        "process is not running%s%s", p->reason[0] != '\0' ? ": " : "", p->reason);
+    }
+}
+
+/* Of the others; its own one is reported above. */
+static void find_certificate_problems(struct view *view)
+{
+    const Ephor__FeedState *state = view->feed->state;
+    struct diagnosis d;
+    for (size_t i = 0; state != NULL && state->members != NULL && i < state->members->n_members;
+         i++) {
+        const Ephor__ClusterMember *member = state->members->members[i];
+        char object[ID_SIZE];
+        if (member->id == view->feed->controller || !view_diagnose_certificate(view, member, &d))
+            continue;
+        int64_t days = view_days_left(view_certificate(view->feed, member->id), view->now_wall_ms);
+        text_format(object, sizeof(object), "certificate of %s", member->name);
+        *view_add_note(view, days < PKI_ALARM_DAYS ? STATE_CRITICAL : STATE_WARNING, object,
+                     days < 0 ? "it has expired" : "it expires in %lld days", (long long)days) = d;
+    }
+}
+
+static void find_controller_problems(struct view *view)
+{
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct controller_state *c = &view->core->controllers[seat - 1];
+        char trouble[LINE_SIZE];
+        if (!c->is_member)
+            continue;
+        struct diagnosis d;
+        view_diagnose_controller(view, seat, &d);
+        if (d.kind == DIAGNOSIS_CERTIFICATE)
+            *view_add_note(view, STATE_WARNING, c->name,
+                         "the other controllers reject it: its certificate has expired") = d;
+        else if (!core_controller_is_well(view->core, seat, trouble))
+            *view_add_note(view, STATE_WARNING, c->name, "%s", trouble) = d;
+        else if (d.kind != DIAGNOSIS_NONE)
+            *view_add_note(view, STATE_WARNING, c->name, "%s", diagnosis_help(d.kind)) = d;
+        if (core_file_differs(view->core, seat))
+            view_add_note(view, STATE_WARNING, c->name, "%s",
+                        view_file_text(view->feed, seat, trouble));
+    }
+}
+
+/* The receivers that work are notified of those that do not. */
+static void find_receiver_problems(struct view *view)
+{
+    const struct attention *attention = &view->feed->machine.attention;
+    for (uint32_t i = 0; i < attention->receiver_count; i++) {
+        const struct notified_receiver *receiver = &attention->receivers[i];
+        char object[ID_SIZE];
+        text_format(object, sizeof(object), "receiver %s", receiver->name);
+        if (receiver->trouble[0] != '\0')
+            view_add_note(view, STATE_WARNING, object, "cannot be notified of problems: %s",
+                        receiver->trouble);
+    }
+    for (uint32_t i = 0; i < NOTICE_COUNTS_MAX; i++) {
+        const struct notice_count *count = &view->feed->notices[i];
+        char object[ID_SIZE];
+        text_format(object, sizeof(object), "receiver %s", count->receiver);
+        if (count->refusal[0] != '\0')
+            view_add_note(view, STATE_WARNING, object, "some recipients get no notifications: %s",
+                        count->refusal);
+    }
+}
+
+/* So that they are not forgotten. */
+static void find_freezes(struct view *view)
+{
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct controller_state *c = &view->core->controllers[seat - 1];
+        if (c->frozen[0] != '\0' && (c->is_member || !view->core->is_board_known))
+            view_add_note(view, STATE_WARNING, c->name, "frozen by a file 'freeze': %s", c->frozen);
+    }
+    for (int32_t i = 0; i < core_node_count(view->core); i++) {
+        const struct node *node = core_node(view->core, i);
+        if (node->frozen[0] != '\0')
+            view_add_note(view, STATE_WARNING, node->name, "frozen by a file 'freeze': %s",
+                        node->frozen);
+    }
+    for (uint32_t i = 0; i < view->core->pause_count; i++) {
+        const struct pause *pause = &view->core->pauses[i];
+        char name[ID_SIZE];
+        view_add_note(view, STATE_WARNING, core_pause_object(view->core, pause, name),
+                    "paused by %s%s%s", pause->author, pause->reason[0] ? ": " : "", pause->reason);
+    }
+}
+
+void findings_add_of_cluster(struct view *view)
+{
+    if (view->core->is_paused)
+        view_add_note(view, STATE_WARNING, "ephor", "paused by %s%s%s: no automatic actions",
+                    view->core->paused_author, view->core->paused_reason[0] ? ", " : "",
+                    view->core->paused_reason);
+    find_freezes(view);
+    find_certificate_problems(view);
+    find_controller_problems(view);
+    find_receiver_problems(view);
+}
+
+/* ---------------------------------------------------------------- of an observer */
+
+uint32_t view_count_linked(const Ephor__FeedState *state)
+{
+    uint32_t linked = 0;
+    for (size_t i = 0; i < state->n_peers; i++)
+        linked += state->peers[i]->connected ? 1 : 0;
+    return linked;
+}
+
+static const char *name_of_member(const Ephor__FeedState *state, uint32_t id)
+{
+    for (size_t i = 0; state->members != NULL && i < state->members->n_members; i++)
+        if (state->members->members[i]->id == id)
+            return state->members->members[i]->name;
+    return "a controller";
+}
+
+void findings_add_of_observer(struct view *view)
+{
+    const Ephor__FeedState *state = view->feed->state;
+    const Ephor__FeedLooks *looks = state->looks;
+    bool is_alone = view_count_linked(state) == 0;
+    for (size_t i = 0; i < state->n_peers; i++)
+        if (!state->peers[i]->connected)
+            view_add_note(view, is_alone ? STATE_CRITICAL : STATE_WARNING,
+                        name_of_member(state, state->peers[i]->id), "is not connected: %s",
+                        state->peers[i]->text);
+    if (looks->policy_index == 0)
+        view_add_note(view, STATE_UNKNOWN, "observer",
+                    "it has not received the policy from a leader yet");
+    if (!looks->sees)
+        view_add_note(view, STATE_WARNING, "observer", "its results do not count: %s", looks->reason);
+    for (size_t i = 0; i < looks->n_wrong; i++)
+        view_add_note(view, (enum state)looks->wrong[i]->state, looks->wrong[i]->check, "%s: %s",
+                    state_name((enum state)looks->wrong[i]->state), looks->wrong[i]->text);
+}

@@ -1,0 +1,288 @@
+#!/usr/bin/env python3
+"""Problems name their cause, are grouped by it, and are acknowledged together: a real ephord with 50
+nodes behind two switches, an SMTP server, the page and ephorctl. Run from the build directory."""
+import base64
+import email
+import email.policy
+import html
+import json
+import os
+import re
+import socket
+import socketserver
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import urllib.error
+import urllib.parse
+import urllib.request
+
+NODES, SERVICES, WAIT_S = 50, 200, 30
+FULL = "/ is 99% full, 212 MiB free"
+SILENT = "PING CRITICAL - Packet loss = 100%"
+CONFIG = """name = "shop";
+local : { state_dir = "%(dir)s/state"; socket = "%(dir)s/sock"; user = ""; operator_group = ""; checkers = 1;
+          canaries = [ ]; };
+http : { listen = [ "127.0.0.1:%(port)d" ]; %(tokens)s };
+checks : {
+  ping : { type = "passive"; scope = "node"; fresh = "1h"; };
+  disk : { type = "passive"; scope = "node"; fresh = "1h"; failover = false; };
+  memory : { type = "passive"; scope = "node"; fresh = "1h"; failover = false; };
+  %(checks)s
+};
+nodes : {
+  %(nodes)s
+};
+services : {
+  %(services)s
+};
+receivers : { ops : { type = "email"; server = "smtp://127.0.0.1:%(smtp)d"; to = [ "ops@example.org" ];
+                      after = "0s"; group_wait = "100ms"; }; };
+"""
+
+
+def claim(is_true, text):
+    if not is_true:
+        raise AssertionError(text)
+
+
+def wait_for(what, condition):
+    deadline = time.monotonic() + WAIT_S
+    while not (found := condition()):
+        claim(time.monotonic() < deadline, f"waited in vain for: {what}")
+        time.sleep(0.02)
+    return found
+
+
+class Smtp(socketserver.StreamRequestHandler):
+    def handle(self):
+        self.wfile.write(b"220 here\r\n")
+        for line in self.rfile:
+            if line.upper().startswith(b"DATA"):
+                self.wfile.write(b"354 go on\r\n")
+                text = b"".join(iter(self.rfile.readline, b".\r\n"))
+                self.server.mails.append(email.message_from_bytes(text, policy=email.policy.default))
+            self.wfile.write(b"221 bye\r\n" if line.upper().startswith(b"QUIT") else b"250 ok\r\n")
+
+
+def node_of(service):
+    return f"n{service % NODES + 1}"
+
+
+class Shop:
+    """Odd nodes are behind sw1, even ones behind sw2. Service s0 is the database that s1 needs."""
+
+    def __init__(self, folder):
+        self.dir = folder
+        self.smtp = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Smtp)
+        self.smtp.daemon_threads = True
+        self.smtp.mails = []
+        threading.Thread(target=self.smtp.serve_forever, daemon=True).start()
+        with socket.create_server(("127.0.0.1", 0)) as probe:
+            self.port = probe.getsockname()[1]
+        self.configure("")
+        self.token = ""
+        with open(f"{folder}/log", "w", encoding="utf-8") as log:
+            self.daemon = subprocess.Popen(["./ephord", "-c", f"{folder}/ephor.conf"], stdout=log, stderr=log)
+
+    def write(self, name, text):
+        with open(f"{self.dir}/{name}", "w", encoding="utf-8") as file:
+            file.write(text)
+
+    def configure(self, tokens):
+        nodes = [f'sw{i} : {{ address = "127.0.2.{i}"; transport = "none"; checks = [ "ping" ]; }};' for i in (1, 2)]
+        nodes += [f'n{i} : {{ address = "127.0.1.{i}"; transport = "none"; parents = [ "sw{2 - i % 2}" ]; '
+                  f'checks = [ "ping", "disk", "memory" ]; labels : {{ rack = "r{i // 10}"; }}; }};'
+                  for i in range(1, NODES + 1)]
+        services = [f's{i} : {{ mode = "observe"; members = ( {{ node = "{node_of(i)}"; }} ); checks = [ "c{i}" ]; '
+                    + ('inhibited_by = [ "s0" ]; ' if i == 1 else "") + "};" for i in range(SERVICES)]
+        checks = [f'c{i} : {{ type = "passive"; fresh = "1h"; }};' for i in range(SERVICES)]
+        self.write("ephor.conf", CONFIG % {
+            "dir": self.dir, "port": self.port, "smtp": self.smtp.server_address[1], "tokens": tokens,
+            "nodes": "\n".join(nodes), "services": "\n".join(services), "checks": "\n".join(checks)})
+
+    def ctl(self, *words, code=0):
+        done = subprocess.run(["./ephorctl", "-s", f"{self.dir}/sock", *words], capture_output=True, text=True,
+                              check=False, env={**os.environ, "LC_ALL": "C.UTF-8"})
+        claim(code is None or done.returncode == code, f"{words}: {done.returncode}: {done.stdout}{done.stderr}")
+        return done.stdout + done.stderr
+
+    def report(self, results):
+        body = "".join("\t".join(map(str, result)) + "\n" for result in results).encode()
+        with socket.socket(socket.AF_UNIX) as link:
+            link.connect(f"{self.dir}/sock")
+            link.sendall(b"POST /api/v1/passive HTTP/1.0\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s"
+                         % (len(body), body))
+            answer = link.makefile("rb").read()
+        claim(b" 20" in answer.split(b"\r\n")[0], answer)
+
+    def page(self, path, form=None):
+        request = urllib.request.Request(f"http://127.0.0.1:{self.port}{path}", headers={"Accept": "text/html"})
+        if form is not None:
+            request.data = urllib.parse.urlencode(form).encode()
+            request.add_header("Origin", f"http://127.0.0.1:{self.port}")
+            request.add_header("Authorization", "Basic " + base64.b64encode(b"x:" + self.token.encode()).decode())
+        try:
+            with urllib.request.urlopen(request, timeout=WAIT_S) as answer:
+                return answer.read().decode()
+        except urllib.error.HTTPError as error:
+            return f"{error.code} {error.read().decode()}"
+
+    def status(self):
+        return json.loads(self.page("/api/v1/status?rows=1"))
+
+    def headline(self, pattern):
+        try:
+            return wait_for(pattern, lambda: re.match(pattern, (s := self.status())["headline"]) and s)
+        except AssertionError as error:
+            raise AssertionError(f"{error}\n{self.ctl('status')}") from None
+
+    def mail(self, text):
+        """The first one that contains this text; it and all earlier ones count as read."""
+        mails = self.smtp.mails
+        found = wait_for(f"a mail with '{text}'", lambda: next(
+            (i + 1 for i, mail in enumerate(mails) if text in mail.get_content()), None))
+        mail = mails[found - 1]
+        del mails[:found]
+        return mail
+
+    def repair(self):
+        self.report([(f"sw{i}", "ping", 0, "ok") for i in (1, 2)] +
+                    [(f"n{i}", c, 0, "ok") for i in range(1, NODES + 1) for c in ("ping", "disk", "memory")] +
+                    [(node_of(i), f"c{i}", 0, "ok") for i in range(SERVICES)])
+        self.headline("All services are up")
+
+
+def a_full_disk_is_named_in_the_first_line(shop):
+    shop.report([("n37", "disk", 2, FULL)])
+    status = shop.headline("1 new problem")
+    mail = shop.mail(FULL)
+    banner = html.unescape(re.search(r"<h1.*?</h1>", shop.page("/"), re.S).group())
+    screen = shop.ctl("status")
+    for line in (mail["Subject"], mail.get_content().splitlines()[0], banner, screen.splitlines()[0]):
+        claim(f"n37: disk: {FULL}" in line, line)
+    claim(mail["Subject"].startswith("[CRITICAL]") and status["state"] == "critical", mail["Subject"])
+    for text in (mail.get_content(), screen, shop.page("/")):
+        claim("on n37, free some space" in text and "log of the service" not in text, text)
+    claim(re.search(r"212 MiB free, since [-\d :]+", screen), screen)
+
+
+def a_second_check_is_reported_even_after_an_acknowledgement(shop):
+    shop.report([("n5", "disk", 1, "/ is 85% full")])
+    shop.mail("n5: disk: / is 85% full")
+    shop.ctl("ack", "n5")
+    shop.headline("Nothing new; 1 acknowledged$")
+    shop.report([("n5", "memory", 1, "91% of memory in use")])
+    shop.headline("1 new problem, 1 acknowledged. node/n5/memory: warning: 91% of memory")
+    claim("find what uses the memory" in shop.mail("91% of memory").get_content(), "no next step")
+    shop.report([("n5", "disk", 0, "fine")])
+    wait_for("only the memory", lambda: len(shop.status()["problems"]) == 1)
+    shop.report([("n6", "disk", 2, FULL)])  # mails arrive in order
+    wait_for("the next mail", lambda: any(FULL in mail.get_content() for mail in shop.smtp.mails))
+    claim(not any("n5" in mail.get_content() for mail in shop.smtp.mails), "n5 is not ok, and nothing is new")
+    shop.repair()
+    shop.mail("node/n5/memory: is ok again")
+
+
+def a_switch_is_one_row_and_is_acknowledged_once(shop):
+    shop.report([("sw1", "ping", 2, SILENT)] + [(f"n{i}", "ping", 2, SILENT) for i in range(1, NODES + 1, 2)])
+    wait_for("25 nodes and 100 services", lambda: shop.status()["problems"][:1] and
+             shop.status()["problems"][0]["consequences"] >= 125)
+    status = shop.headline("1 new problem. sw1: ping")
+    claim(all(p["cause"] == "sw1" for p in status["problems"][1:]), status["problems"])
+    section = re.search(r'<section id="problems".*?</section>', shop.page("/"), re.S).group()
+    claim(section.count('scope="row"') == 1 and "<details" in section and ">n49<" in section, section)
+    shop.ctl("ack", "sw1")
+    shop.headline("Nothing new; 1 acknowledged$")
+    shop.report([("n2", "ping", 2, SILENT)])  # behind the other switch
+    shop.headline("1 new problem, 1 acknowledged. n2: ping")
+
+
+def a_database_and_a_certificate_are_one_row_each(shop):
+    ends = "but the certificate expires in 5 days, on 2031-01-0%dT10:00:00Z"
+    shop.report([(node_of(i), f"c{i}", 2, "refused") for i in (0, 1)] +
+                [(node_of(i), f"c{i}", 1, f"HTTP 200 in {i} ms, " + ends % (1 if i < 13 else 2)) for i in range(10, 14)])
+    wait_for("six problems", lambda: shop.status()["summary"]["problems"] == 6)
+    causes = {p["object"]: p["cause"] for p in shop.status()["problems"]}
+    claim(causes == {"s0": None, "s1": "s0", "s10": None, "s11": "s10", "s12": "s10", "s13": None}, causes)
+
+
+def two_hundred_problems_fit_on_a_screen(shop):
+    shop.report([(node_of(i), f"c{i}", 2, ("refused", "timed out", "HTTP/1.1 503", "unknown host")[i % 4] + " x" * 50)
+                 for i in range(SERVICES)])
+    wait_for("200 problems", lambda: shop.status()["summary"]["problems"] >= SERVICES)
+    for _ in ("new", "acknowledged"):
+        screen = shop.ctl("status")
+        claim(sum(max(1, -(-len(line) // 80)) for line in screen.splitlines()) < 24, screen)
+        claim("services: 200 critical" in screen, screen)
+        shop.ctl("ack", "--all", code=None)
+    shop.headline("Nothing new")
+
+
+def problems_are_acknowledged_by_name_filter_and_label(shop):
+    shop.report([(f"n{i}", "disk", 1 if i < 40 else 2, "/ is 90% full") for i in range(10, 42)])
+    shop.headline("32 new problems")
+    for words, left in ((["n10", "n11"], 30), (["--label", "rack=r2"], 20), (["--node", "n3*", "--node", "n12"], 9),
+                        (["--state", "critical"], 7)):
+        shop.ctl("ack", *words)
+        shop.headline(f"{left} new problems, {32 - left} acknowledged")
+    claim("no new problem matches" in shop.ctl("ack", "--label", "rack=r9", code=4), "an unknown label")
+    claim("is not a selector" in shop.ctl("ack", "--label", "a=", code=None), "a broken selector")
+    claim("filter is empty" in shop.ctl("ack", "--label", "", code=None), "an empty variable")
+    claim("1 of 2 acknowledged; n1 is ok" in shop.ctl("ack", "n1", "n13"), "one that is ok")
+    shop.ctl("ack", "--label", "rack=r2", "--off")
+    shop.headline("16 new problems")
+
+
+def forms_are_offered_only_with_tokens(shop):
+    shop.report([(f"n{i}", "disk", 1, "/ is 90% full") for i in range(8, 13)])
+    shop.headline("5 new problems")
+    for path in ("/silence/n8", "/acknowledge"):
+        claim('method="post"' not in shop.page(path) and "ephorctl ack" in shop.page(path), shop.page(path))
+    made = shop.ctl("token", "new", "me", "--role", "operate", "--out", f"{shop.dir}/tokens")
+    shop.token = max(made.split(), key=lambda word: len(word) * ("/" not in word))
+    shop.configure(f'tokens_file = "{shop.dir}/tokens";')
+    shop.daemon.send_signal(1)
+    page = wait_for("a form", lambda: 'method="post"' in (p := shop.page("/acknowledge?label=rack%3Dr1")) and p)
+    form = dict(re.findall(r'type="hidden" name="(\w+)" value="([^"]*)"', page))
+    boxes = re.findall(r'type="checkbox" form="bulk" name="(\w+)" value="([^"]*)"', page)
+    claim([name for _, name in boxes] == ["n10", "n11", "n12"], page)
+    claim("no problem is selected" in shop.page("/act", {**form, "bulk": "chosen"}), "nothing is ticked")
+    shop.page("/act", {**form, "bulk": "chosen", boxes[1][0]: boxes[1][1]})
+    shop.headline("4 new problems, 1 acknowledged")
+    shop.report([("n13", "disk", 1, "/ is 90% full")])  # the reader has not seen this one
+    shop.headline("5 new problems")
+    shop.page("/act", {**form, "bulk": "all"})
+    claim({s["object"] for s in shop.status()["silences"]} == {"n10", "n11", "n12"}, shop.status()["silences"])
+
+
+TESTS = [a_full_disk_is_named_in_the_first_line, a_second_check_is_reported_even_after_an_acknowledgement,
+         a_switch_is_one_row_and_is_acknowledged_once,
+         a_database_and_a_certificate_are_one_row_each, two_hundred_problems_fit_on_a_screen,
+         problems_are_acknowledged_by_name_filter_and_label, forms_are_offered_only_with_tokens]
+
+
+def main():
+    failed = 0
+    with tempfile.TemporaryDirectory() as folder:
+        shop = Shop(folder)
+        try:
+            wait_for("the daemon", lambda: "s0" in shop.ctl("services", code=None) or shop.daemon.poll())
+            claim(shop.daemon.poll() is None, subprocess.getoutput(f"cat {folder}/log"))
+            for test in TESTS:
+                shop.repair()
+                try:
+                    test(shop)
+                    print(f"ok: {test.__name__}")
+                except AssertionError as error:
+                    failed += 1
+                    print(f"FAILED: {test.__name__}: {str(error)[:3000]}")
+        finally:
+            shop.daemon.terminate()
+            shop.daemon.wait()
+    return failed
+
+
+sys.exit(1 if main() else 0)
