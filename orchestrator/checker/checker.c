@@ -108,6 +108,8 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         jobs_take_passive(&checker->jobs, m->passive_results);
     else if (m->body_case == EPHOR__MESSAGE__BODY_RELAYED_RESULTS)
         jobs_take_relayed(&checker->jobs, m->relayed_results);
+    else if (m->body_case == EPHOR__MESSAGE__BODY_FORECASTS)
+        jobs_take_trends(&checker->jobs, m->forecasts);
     else if (m->body_case == EPHOR__MESSAGE__BODY_PROPOSED)
         reporter_on_proposed(&checker->reporter, m->proposed->sequence, m->proposed->err);
 }

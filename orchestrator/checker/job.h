@@ -56,6 +56,15 @@ void job_remove(struct jobs *jobs, struct job *job);
 /* jobs.c: start what is due, sleep until the next. */
 void jobs_start_due(struct jobs *jobs);
 
+/* job_trends.c: is it too early to report this first OK? A trend warning must not recover only
+ * because the checker was restarted. */
+bool job_awaits_trend(const struct jobs *jobs, const struct job *job, const struct observation *o);
+
+/* job_trends.c: the trend warning for this observation, and in `warned` the observation with it.
+ * NULL: there is none. */
+const char *job_add_trend(const struct jobs *jobs, const struct job *job,
+                          const struct observation *o, struct observation *warned);
+
 /* job_hours.c: is it outside of its hours? What is known of it stays as it is, but for that. */
 bool job_rests(struct jobs *jobs, struct job *job);
 

@@ -175,6 +175,17 @@ static void report_holder(struct jobs *jobs, struct job *job, const struct obser
         reporter_add(jobs->reporter, &job->report);
 }
 
+/* "Full in 9 days" must not stay in the problem's text for 9 days. */
+static void report_trend(struct jobs *jobs, struct job *job, const struct observation *o,
+                         const char *forecast)
+{
+    if (forecast == NULL || job->attempt > 0 || !job->is_known ||
+        text_starts_with(text_of(job), forecast))
+        return;
+    if (keep_text(jobs, job, o))
+        job_report_opinion(jobs, job);
+}
+
 /* ---------------------------------------------------------------- runs */
 
 static uint16_t cut(uint32_t number)
@@ -221,7 +232,14 @@ void job_judge(struct jobs *jobs, struct job *job, const struct observation *o)
 void job_learn(struct jobs *jobs, struct job *job, const struct observation *o,
                int64_t started_wall_ms)
 {
-    job_judge(jobs, job, o);
+    struct observation warned;
+    const char *forecast = job_add_trend(jobs, job, o, &warned);
+    o = forecast == NULL ? o : &warned;
+    if (job_awaits_trend(jobs, job, o))
+        job->state = STATE_OK;
+    else
+        job_judge(jobs, job, o);
+    report_trend(jobs, job, o, forecast);
     job_write_observation(jobs, job, o, started_wall_ms, 0);
     job_count_duration(jobs, job, o->duration_us);
 }
@@ -233,7 +251,8 @@ static void end_run(struct jobs *jobs, struct job *job, const struct observation
      * and what it does is little. */
     if (job->item.takes == TAKES_PROGRAM && (o->work_us > 0 || job->check->resident))
         schedule_set_work(&jobs->schedule, &job->item, o->work_us);
-    schedule_finish(&jobs->schedule, &job->item, now_mono_ms(), job->attempt > 0);
+    schedule_finish(&jobs->schedule, &job->item, now_mono_ms(),
+                    job->attempt > 0 || job_awaits_trend(jobs, job, o));
     timer_start(jobs->timer, 0, 0); /* once for all that end in this turn of the loop */
     tidy(job);
 }
@@ -343,6 +362,7 @@ int jobs_init(struct jobs *jobs, struct loop *loop, struct http_client *http,
     static const struct report_ops report_ops = {add_text, on_taken};
     *jobs = (struct jobs){
         .context = {.loop = loop, .http = http}, .reporter = reporter, .checker_count = 1};
+    jobs->started_ms = now_mono_ms();
     reporter->ops = &report_ops;
     schedule_init(&jobs->schedule, 1, process_raise_files(FILES_MAX) / 2);
     jobs->schedule.ahead_ms = now_wall_ms() - now_mono_ms();
@@ -362,6 +382,7 @@ void jobs_close(struct jobs *jobs)
     shared_bytes_drop(jobs->policy);
     if (jobs->compared != NULL)
         ephor__policy__free_unpacked(jobs->compared, NULL);
+    buf_close(&jobs->trends);
     shared_checks_free(jobs->questions);
     if (jobs->outlook != NULL)
         ephor__outlook__free_unpacked(jobs->outlook, NULL);

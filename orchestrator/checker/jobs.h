@@ -48,6 +48,9 @@ struct jobs {
     size_t running;                 /* runs whose callback is still to come, gone jobs included */
     void (*on_drained)(void *data); /* set by jobs_stop */
     void *on_drained_data;
+    struct buf trends; /* of each warning the check and the text, each with a NUL */
+    bool has_trends;   /* a list has arrived */
+    int64_t started_ms;
 };
 
 /* 0 or ERR_NOMEM. loop, http and reporter are borrowed. */
@@ -77,6 +80,9 @@ void jobs_take_passive(struct jobs *jobs, const Ephor__PassiveResults *results);
 
 /* Results of checks for which this controller stands by. Others are ignored. */
 void jobs_take_relayed(struct jobs *jobs, const Ephor__RelayedResults *results);
+
+/* The trend warnings that apply from now on. */
+void jobs_take_trends(struct jobs *jobs, const Ephor__Forecasts *trends);
 
 /* A new table: write into it from now on (borrowed), what is known at once. */
 void jobs_set_results(struct jobs *jobs, struct results *results);

@@ -35,6 +35,7 @@ static bool is_same_question(const Ephor__Check *a, const Ephor__Check *b)
     like.retry_ms = a->retry_ms;
     like.fall = a->fall;
     like.rise = a->rise;
+    like.trend_s = a->trend_s;
     like.failover = a->failover;
     like.hours = a->hours;
     like.n_hours = a->n_hours;

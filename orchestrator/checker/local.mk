@@ -4,6 +4,7 @@ libchecker_a_SOURCES = \
 	orchestrator/checker/canaries.c orchestrator/checker/canaries.h \
 	orchestrator/checker/checker.c orchestrator/checker/checker.h \
 	orchestrator/checker/job.h \
+	orchestrator/checker/job_trends.c \
 	orchestrator/checker/job_hours.c orchestrator/checker/job_results.c \
 	orchestrator/checker/job_duty.c orchestrator/checker/job_relay.c \
 	orchestrator/checker/job_verdicts.c \

@@ -124,6 +124,7 @@ static void fill_check(struct conf_models *models, Ephor__Check *check,
     check->interval_ms = conf_setting_u32(&scope, "interval");
     check->timeout_ms = check_timeout(&scope);
     check->slow_ms = conf_setting_u32(&scope, "slow");
+    check->trend_s = (uint32_t)(conf_setting_number(&scope, "trend") / 1000);
     check->retry_ms = conf_setting_u32(&scope, "retry");
     if (check->retry_ms > check->interval_ms)
         check->retry_ms = check->interval_ms;

@@ -20,6 +20,10 @@
                      "default is 10s."),
     DURATION("checks.*.slow", 0, HOUR, .flags = CONF_IN_DEFAULTS, .fallback = "\"0s\"",
              .help = "A successful run that takes longer than this is WARNING. 0s: never."),
+    DURATION("checks.*.trend", 0, 365LL * DAY, .only = "plugin|passive|disk|memory|prometheus",
+             .fallback = "\"0s\"",
+             .help = "The check is WARNING if a value of its performance data is forecast to reach "
+                     "its limit within this time. 0s: never."),
     DURATION("checks.*.retry", 50 * MS, DAY, .flags = CONF_IN_DEFAULTS, .fallback = "\"500ms\"",
              .help = "Interval while the results contradict the current state; never longer than "
                      "interval."),

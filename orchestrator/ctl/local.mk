@@ -116,6 +116,7 @@ EXTRA_DIST += tests/ctl/nagios_site.cfg tests/ctl/replay.conf tests/ctl/replay.d
 CTL_TESTS = \
 	tests/ctl/test_api.py \
 	tests/ctl/test_compare.sh \
+	tests/ctl/test_graphs.py \
 	tests/ctl/test_history.sh \
 	tests/ctl/test_import.sh \
 	tests/ctl/test_problems.py \

@@ -59,7 +59,7 @@ static void add_text(struct policy_settings *s, const char *name, const char *te
     put_quoted(begin_row(s, name), text);
 }
 
-static void add_duration(struct policy_settings *s, const char *name, uint32_t ms)
+static void add_duration(struct policy_settings *s, const char *name, int64_t ms)
 {
     char text[32];
     add_text(s, name, text_from_duration(text, sizeof(text), ms));
@@ -479,6 +479,8 @@ static void take_check(struct policy_settings *s, const Ephor__Policy *p, const 
     add_duration(s, "interval", check->interval_ms);
     add_duration(s, "timeout", check->timeout_ms);
     add_duration(s, "slow", check->slow_ms);
+    if (check->trend_s > 0)
+        add_duration(s, "trend", check->trend_s * INT64_C(1000));
     add_duration(s, "retry", check->retry_ms);
     add_number(s, "fall", check->fall);
     add_number(s, "rise", check->rise);

@@ -27,6 +27,7 @@ static int role_for(const Ephor__Message *m)
     case EPHOR__MESSAGE__BODY_PASSIVE_RESULTS:
         return TOKEN_OPERATE;
     case EPHOR__MESSAGE__BODY_READ:
+    case EPHOR__MESSAGE__BODY_FORECASTS: /* at most a WARNING of checks with `trend` */
         return NO_PROOF;
     default:
         return FORBIDDEN;

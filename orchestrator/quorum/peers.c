@@ -88,6 +88,17 @@ static void refuse(const struct peer *peer, const Ephor__Message *from, char *te
     link_send(peer->link, &m, -1);
 }
 
+/* Only to this controller's checkers: each has its own history. */
+static void forward_trends(struct quorum *q, Ephor__Forecasts *trends)
+{
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    m.body_case = EPHOR__MESSAGE__BODY_FORECASTS;
+    m.forecasts = trends;
+    for (uint32_t i = 0; i < QUORUM_CHECKERS_MAX; i++)
+        if (q->checkers[i].link != NULL)
+            link_send(q->checkers[i].link, &m, -1);
+}
+
 static void on_message(void *data, const Ephor__Message *m, int fd)
 {
     struct peer *peer = data;
@@ -109,6 +120,8 @@ static void on_message(void *data, const Ephor__Message *m, int fd)
         passive_spread(peer->quorum, m->passive_results);
     if (m->body_case == EPHOR__MESSAGE__BODY_RELAYED_RESULTS)
         relay_send(peer->quorum, m->relayed_results);
+    if (m->body_case == EPHOR__MESSAGE__BODY_FORECASTS)
+        forward_trends(peer->quorum, m->forecasts);
     if (m->body_case == EPHOR__MESSAGE__BODY_CHECKER_STATE)
         take_checker_state(peer->quorum, m->checker_state);
     if (m->body_case == EPHOR__MESSAGE__BODY_LEAD_HEARD)

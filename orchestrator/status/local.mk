@@ -81,6 +81,8 @@ libstatus_a_SOURCES = \
 	orchestrator/status/archive/get_history.c \
 	orchestrator/status/archive/past.c orchestrator/status/archive/past.h \
 	orchestrator/status/series/collector.c orchestrator/status/series/collector.h \
+	orchestrator/status/series/trend.c orchestrator/status/series/trend.h \
+	orchestrator/status/series/trend_alerts.c orchestrator/status/series/trend_alerts.h \
 	orchestrator/status/series/get_series.c orchestrator/status/series/get_series.h \
 	orchestrator/status/series/series.c orchestrator/status/series/series.h \
 	orchestrator/status/series/series_file.c orchestrator/status/series/series_file.h \
@@ -256,6 +258,11 @@ test_archive_file_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 test_archive_SOURCES = tests/unit/test_archive.c $(STATUS_FIXTURES)
 test_archive_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 test_archive_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
+check_PROGRAMS += test_trend
+TESTS += test_trend
+test_trend_SOURCES = tests/unit/test_trend.c
+test_trend_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
+test_trend_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 check_PROGRAMS += test_series test_series_store
 TESTS += test_series test_series_store
 test_series_SOURCES = tests/unit/test_series.c tests/unit/series_fixture.h

@@ -14,6 +14,7 @@
 #include "orchestrator/status/notify/notifier.h"
 #include "orchestrator/status/series/series_file.h"
 #include "orchestrator/status/series/series_store.h"
+#include "orchestrator/status/series/trend_alerts.h"
 #include "orchestrator/status/view/feed.h"
 #include "orchestrator/sys/http_certificate.h"
 #include "orchestrator/sys/link.h"
@@ -40,6 +41,7 @@ struct status {
     struct http_certificate *certificate;
     bool is_secure; /* HTTPS on the network */
     struct heartbeat *heartbeat;
+    struct trend_alerts *trend_alerts;
     bool is_stopping;
 };
 
@@ -260,6 +262,7 @@ static void on_look(void *data)
     archive_look(s->feed.archive, feed_is_fresh(&s->feed) ? s->feed.machine.core : NULL,
                  s->feed.results, now_wall_ms());
     series_store_tick(s->feed.series, &s->feed, now_wall_ms());
+    trend_alerts_tick(s->trend_alerts, s->quorum);
 }
 
 static int on_start(void *data, struct process *process, const Ephor__Setup *setup,
@@ -281,13 +284,14 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
     s->routes.push = push_new(s->loop, routes_write_metrics, &s->routes);
     s->feed.archive = archive_new();
     s->feed.series = series_store_new(s->loop);
+    s->trend_alerts = trend_alerts_new(&s->feed);
     s->look = timer_new(s->loop, on_look, s);
     s->routes.notifier = notifier_new(s->loop, &s->feed, s->routes.requests, &s->routes.counts);
     s->heartbeat = heartbeat_new(s->loop, &s->feed);
     if (s->routes.requests == NULL || s->routes.consistent == NULL || s->routes.long_poll == NULL ||
         s->routes.sse == NULL || s->routes.push == NULL || s->feed.archive == NULL ||
         s->look == NULL || s->routes.notifier == NULL || s->heartbeat == NULL ||
-        s->certificate == NULL || s->feed.series == NULL)
+        s->certificate == NULL || s->feed.series == NULL || s->trend_alerts == NULL)
         return err_set(e, ERR_NOMEM, "out of memory");
     timer_start(s->look, LOOK_MS / 10, LOOK_MS);
     on_setup(s, setup);
@@ -317,6 +321,7 @@ static void on_stop(void *data)
     consistent_free(s->routes.consistent);
     archive_end(s->feed.archive);
     series_store_stop(s->feed.series);
+    trend_alerts_free(s->trend_alerts);
     for (uint32_t i = 0; i < s->routes.server_count; i++)
         http_server_free(s->routes.servers[i]);
     for (uint32_t i = 0; i < s->agent_count; i++)

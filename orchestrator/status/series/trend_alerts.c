@@ -1,0 +1,224 @@
+#include "orchestrator/status/series/trend_alerts.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/machine/policy_walk.h"
+#include "orchestrator/status/series/series_store.h"
+#include "orchestrator/status/series/trend.h"
+#include "orchestrator/sys/link.h"
+#include "orchestrator/sys/now.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+enum {
+    WARNINGS_MAX = 1000,
+    PASS_MS = 300000,    /* between two passes over all checks, */
+    PER_CHECK_MS = 200,  /* or this for each of very many */
+    RETRY_MS = 10000,    /* after the file could not be read */
+    STALE_MS = 21600000, /* without a pass: warnings end */
+    REPEAT_MS = 5000,    /* of the list, for checkers that were restarted */
+    SHORT_LABEL_SIZE = 48,
+};
+
+static const double HYSTERESIS = 1.25; /* of the period, for a check that is not OK */
+
+struct target {
+    int32_t check;
+    uint32_t trend_s;
+};
+
+struct warning {
+    char check[ID_SIZE], text[2 * SHORT_LABEL_SIZE];
+};
+
+struct trend_alerts {
+    const struct feed *feed;
+    uint64_t policy_index; /* of the targets */
+    struct buf targets;
+    size_t next;              /* target of the current pass */
+    bool is_fetching;         /* a pass is under way */
+    bool has_list;            /* one has ended */
+    struct buf found, list;   /* warnings of the current pass, and of the last complete one */
+    int64_t pass_ms, send_ms; /* when they are due */
+    int64_t stale_ms;
+};
+
+static const struct target *target_at(const struct trend_alerts *f, size_t i)
+{
+    return (const struct target *)(const void *)f->targets.data + i;
+}
+
+static size_t count_targets(const struct trend_alerts *f)
+{
+    return f->targets.size / sizeof(struct target);
+}
+
+static bool find_targets(struct trend_alerts *f)
+{
+    ProtobufCBinaryData bytes = machine_policy_bytes(&f->feed->machine);
+    struct packed_policy policy;
+    struct errbuf e;
+    buf_clear(&f->targets);
+    if (packed_policy_open(&policy, &bytes, &e) != ERR_OK)
+        return false;
+    struct policy_walk walk = policy_walk(&policy);
+    int32_t number = 0;
+    for (const Ephor__Check *check; (check = policy_next_check(&walk)) != NULL; number++)
+        if (check->trend_s > 0)
+            buf_append(&f->targets, &(struct target){number, check->trend_s},
+                       sizeof(struct target));
+    bool is_complete = policy_walk_close(&walk);
+    packed_policy_close(&policy);
+    return is_complete;
+}
+
+static void end_pass(struct trend_alerts *f)
+{
+    struct buf old = f->list;
+    int64_t now_ms = now_mono_ms(), wait_ms = (int64_t)count_targets(f) * PER_CHECK_MS;
+    f->list = f->found;
+    f->found = old;
+    f->has_list = true;
+    f->send_ms = now_ms;
+    f->pass_ms = now_ms + (wait_ms > PASS_MS ? wait_ms : PASS_MS);
+    f->stale_ms = f->pass_ms + STALE_MS;
+}
+
+static void describe(struct warning *warning, const char *label, struct trend forecast)
+{
+    char name[SHORT_LABEL_SIZE];
+    const char *what = forecast.is_full ? "full" : "critical";
+    long days = lround(forecast.days);
+    text_copy_words(name, sizeof(name), label);
+    if (days <= 1)
+        text_format(warning->text, sizeof(warning->text), "%s %s in about a day or less", name,
+                    what);
+    else
+        text_format(warning->text, sizeof(warning->text), "%s %s in %ld days", name, what, days);
+}
+
+/* The value that reaches its limit first speaks for the check. */
+static void judge(struct trend_alerts *f, const struct target *target,
+                  const struct series_answer *answer)
+{
+    const struct check *check = core_check(f->feed->machine.core, target->check);
+    double days = (double)target->trend_s / SERIES_DAY_S;
+    struct warning warning = {.text = ""};
+    if (check->is_known && check->state != STATE_OK)
+        days *= HYSTERESIS;
+    for (const struct series_chart *chart = answer->charts;
+         chart != NULL && chart < answer->charts + answer->chart_count; chart++) {
+        struct trend forecast = trend_extrapolate(chart, &chart->lines[0], &answer->query->grid);
+        if (forecast.days > days)
+            continue;
+        days = forecast.days;
+        describe(&warning, chart->label, forecast);
+    }
+    text_copy(warning.check, sizeof(warning.check), answer->query->sources[0].check);
+    if (warning.text[0] != '\0')
+        buf_append(&f->found, &warning, sizeof(warning));
+}
+
+static void fetch_next(struct trend_alerts *f);
+
+static void on_answer(void *data, const struct series_answer *answer)
+{
+    struct trend_alerts *f = data;
+    const struct core *core = f->feed->machine.core;
+    f->is_fetching = false;
+    if (answer->trouble != NULL || core == NULL || core->policy_index != f->policy_index) {
+        f->pass_ms = now_mono_ms() + (answer->trouble != NULL ? RETRY_MS : 0);
+        f->has_list |= answer->trouble != NULL; /* checkers need not wait any longer */
+        return;
+    }
+    judge(f, target_at(f, f->next++), answer);
+    fetch_next(f);
+}
+
+static void fetch_next(struct trend_alerts *f)
+{
+    if (f->next == count_targets(f)) {
+        end_pass(f);
+        return;
+    }
+    struct series_query *query =
+        series_query_check(f->feed->machine.core, target_at(f, f->next)->check);
+    if (query != NULL) {
+        query->grid = series_choose_grid(TREND_DAYS * SERIES_DAY_S, INT64_MAX, now_wall_ms());
+        query->service[0] = query->node[0] = '\0'; /* no moves */
+    }
+    f->is_fetching = true;
+    series_store_fetch(f->feed->series, query, on_answer, f);
+}
+
+static void send_list(const struct trend_alerts *f, struct link *quorum)
+{
+    struct warning *list = (void *)f->list.data;
+    Ephor__Forecasts all = EPHOR__FORECASTS__INIT;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    size_t count = f->list.size / sizeof(*list);
+    Ephor__Forecast *items = calloc(count + 1, sizeof(*items));
+    all.forecasts = calloc(count + 1, sizeof(Ephor__Forecast *));
+    if (items != NULL && all.forecasts != NULL) {
+        for (size_t i = 0; i < count; i++) {
+            ephor__forecast__init(&items[i]);
+            items[i].check = list[i].check;
+            items[i].text = list[i].text;
+            all.forecasts[all.n_forecasts++] = &items[i];
+        }
+        m.body_case = EPHOR__MESSAGE__BODY_FORECASTS;
+        m.forecasts = &all;
+        link_send(quorum, &m, -1);
+    }
+    free(items);
+    free(all.forecasts);
+}
+
+void trend_alerts_tick(struct trend_alerts *f, struct link *quorum)
+{
+    const struct core *core = f->feed->machine.core;
+    int64_t now_ms = now_mono_ms();
+    if (core == NULL)
+        return;
+    if (!f->is_fetching && core->policy_index != f->policy_index) {
+        if (!find_targets(f))
+            return;
+        f->policy_index = core->policy_index;
+        f->pass_ms = now_ms;
+    }
+    if (count_targets(f) == 0)
+        return;
+    if (!f->is_fetching && now_ms >= f->pass_ms) {
+        buf_clear(&f->found);
+        f->next = 0;
+        fetch_next(f);
+    }
+    if (now_ms >= f->stale_ms)
+        buf_clear(&f->list);
+    if (f->has_list && quorum != NULL && now_ms >= f->send_ms) {
+        send_list(f, quorum);
+        f->send_ms = now_ms + REPEAT_MS;
+    }
+}
+
+struct trend_alerts *trend_alerts_new(const struct feed *feed)
+{
+    struct trend_alerts *f = calloc(1, sizeof(*f));
+    if (f == NULL)
+        return NULL;
+    f->feed = feed;
+    buf_init(&f->targets, 16 << 20);
+    buf_init(&f->found, WARNINGS_MAX * sizeof(struct warning));
+    buf_init(&f->list, WARNINGS_MAX * sizeof(struct warning));
+    return f;
+}
+
+void trend_alerts_free(struct trend_alerts *f)
+{
+    if (f == NULL)
+        return;
+    buf_close(&f->targets);
+    buf_close(&f->found);
+    buf_close(&f->list);
+    free(f);
+}
