@@ -253,7 +253,9 @@ test_archive_keeper_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(SQLITE_CFLAGS)
 test_archive_keeper_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_work -Wl,--wrap=now_mono_ms
 test_archive_keeper_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 test_archive_file_SOURCES = tests/unit/test_archive_file.c $(STATUS_FIXTURES)
-test_archive_file_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(JANSSON_CFLAGS) $(SQLITE_CFLAGS)
+test_archive_file_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(JANSSON_CFLAGS) $(SQLITE_CFLAGS) \
+	-DTEST_SRCDIR='"$(abs_top_srcdir)"'
+EXTRA_DIST += tests/unit/stored/archive.db
 test_archive_file_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 test_archive_SOURCES = tests/unit/test_archive.c $(STATUS_FIXTURES)
 test_archive_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
@@ -270,7 +272,8 @@ test_series_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(SQLITE_CFLAGS)
 test_series_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 test_series_store_SOURCES = tests/unit/test_series_store.c tests/unit/series_fixture.h $(STATUS_FIXTURES)
 test_series_store_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(SQLITE_CFLAGS)
-test_series_store_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_work -Wl,--wrap=now_mono_ms -Wl,--wrap=now_wall_ms
+test_series_store_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_work -Wl,--wrap=now_mono_ms -Wl,--wrap=now_wall_ms \
+	-Wl,--wrap=statvfs -Wl,--wrap=statvfs64
 test_series_store_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 check_PROGRAMS += test_attention test_notify_rules test_notifier
 TESTS += test_attention test_notify_rules test_notifier

@@ -172,6 +172,29 @@ START_TEST(shares_of_a_day)
 }
 END_TEST
 
+/* The file is what write_a_day made with the code of release 0.1.0. */
+START_TEST(the_file_of_the_first_release_opens)
+{
+    sqlite3 *old;
+    char *sql = sqlite3_mprintf("VACUUM INTO %Q", file.path);
+    archive_file_close(&file);
+    unlink(file.path);
+    sqlite3_open_v2("file:" TEST_SRCDIR "/tests/unit/stored/archive.db?immutable=1", &old,
+                    SQLITE_OPEN_READWRITE | SQLITE_OPEN_URI, NULL);
+    ck_assert_int_eq(sqlite3_exec(old, sql, NULL, NULL, NULL), SQLITE_OK);
+    sqlite3_close(old);
+    sqlite3_free(sql);
+    open_file(&usual);
+    ck_assert_str_eq(told, "");
+    json_t *json = ask(true, "", START, START + 24 * HOUR, 9);
+    assert_number(element(json, "objects", 0), "critical_ms", 31 * MINUTE);
+    json_decref(json);
+    json = ask(false, "", START, START + 24 * HOUR, 9);
+    ck_assert_uint_eq(json_array_size(json_object_get(json, "lines")), 3);
+    json_decref(json);
+}
+END_TEST
+
 START_TEST(history_of_one_object)
 {
     write_a_day();
@@ -568,6 +591,7 @@ int main(void)
     tcase_add_test(tcase, shares_of_a_day);
     tcase_add_test(tcase, shares_of_a_restless_month);
     tcase_add_test(tcase, shares_come_in_slices);
+    tcase_add_test(tcase, the_file_of_the_first_release_opens);
     tcase_add_test(tcase, history_of_one_object);
     tcase_add_test(tcase, lines_that_are_asked_for);
     tcase_add_test(tcase, a_file_of_before_gets_what_is_new);

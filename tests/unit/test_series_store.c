@@ -7,6 +7,7 @@
 #include "tests/unit/series_fixture.h"
 
 #include <stdio.h>
+#include <sys/statvfs.h>
 
 static struct recording r;
 static struct play play;
@@ -14,6 +15,7 @@ static struct series_store *store;
 static struct series_health health;
 static int64_t clock_ms;
 static uint64_t runs;
+static uint32_t free_mib = 1000;
 static work_fn *work, *done;
 static void *work_data;
 static struct reception {
@@ -25,6 +27,16 @@ static struct reception {
 int64_t __wrap_now_mono_ms(void);
 int64_t __wrap_now_wall_ms(void);
 int __wrap_loop_work(struct loop *loop, work_fn *work_, work_fn *done_, void *data);
+
+int __wrap_statvfs(const char *path, struct statvfs *fs);
+int __wrap_statvfs64(const char *path, struct statvfs *fs) __attribute__((alias("__wrap_statvfs")));
+
+int __wrap_statvfs(const char *path, struct statvfs *fs)
+{
+    (void)path;
+    *fs = (struct statvfs){.f_frsize = 1 << 20, .f_blocks = 10000, .f_bavail = free_mib};
+    return 0;
+}
 
 int64_t __wrap_now_mono_ms(void)
 {
@@ -201,6 +213,17 @@ START_TEST(a_full_file_stays_readable_and_recovers)
 }
 END_TEST
 
+START_TEST(the_last_space_is_left_for_the_log)
+{
+    free_mib = 63;
+    record_minute("x=1");
+    ck_assert_ptr_nonnull(strstr(health.trouble, "almost full"));
+    free_mib = 65;
+    record_minute("x=1");
+    ck_assert_uint_eq(count_points(), 1);
+}
+END_TEST
+
 START_TEST(a_file_that_is_no_database_is_replaced)
 {
     char path[128];
@@ -254,6 +277,7 @@ int main(void)
     tcase_add_test(tc, each_result_counts_once_and_the_last_minute_is_saved);
     tcase_add_test(tc, a_hanging_disk_delays_a_page_only_briefly);
     tcase_add_test(tc, a_full_file_stays_readable_and_recovers);
+    tcase_add_test(tc, the_last_space_is_left_for_the_log);
     tcase_add_test(tc, a_file_that_is_no_database_is_replaced);
     tcase_add_test(tc, a_reached_limit_is_reported_until_it_is_raised);
     tcase_add_test(tc, a_move_is_stored_once);

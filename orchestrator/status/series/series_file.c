@@ -8,6 +8,8 @@
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 enum {
@@ -16,6 +18,7 @@ enum {
     PAGE_SIZE = 4096,
     BYTES_PER_BUCKET = 18,  /* of one series, with keys and unused parts of pages */
     RESERVE_SIZE = 4 << 20, /* for moves and the list of buckets */
+    FREE_MIN = 64 << 20,    /* bytes of the file system, but at most a tenth of it */
 };
 
 /* Times are seconds since the epoch. A series with id NULL is a free slot, whose points before
@@ -57,6 +60,15 @@ int series_file_error(const struct series_file *file, int rc, struct errbuf *e)
     if (rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB || rc == SQLITE_ERROR)
         return err_set(e, ERR_CORRUPT, "%s is damaged", file->path);
     return err_set(e, ERR_IO, "%s: %s", file->path, sqlite3_errstr(rc));
+}
+
+bool series_file_has_room(const struct series_file *file, int64_t bytes)
+{
+    struct statvfs fs;
+    if (statvfs(file->path, &fs) != 0)
+        return true; /* writing will tell */
+    double reserve = fmin(FREE_MIN, (double)fs.f_blocks * (double)fs.f_frsize / 10);
+    return (double)fs.f_bavail * (double)fs.f_frsize - (double)bytes >= reserve;
 }
 
 static int read_format(sqlite3 *db, int *format)
@@ -172,7 +184,8 @@ int series_file_replace(struct series_file *file, struct errbuf *e)
     text_format(from, sizeof(from), "%s-shm", file->path);
     unlink(from);
     int err = open_path(file, e);
-    if (err == ERR_OK)
+    struct stat st;
+    if (err == ERR_OK && stat(damaged, &st) == 0 && series_file_has_room(file, st.st_size))
         salvage(file->db, damaged);
     return err;
 }

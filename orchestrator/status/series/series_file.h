@@ -53,6 +53,10 @@ int series_file_read(struct series_file *file, const struct series_query *query,
 
 /* ---- for series_write.c and series_read.c */
 
+/* Would the file system keep its reserve after so many more bytes? The replicated log is on it,
+ * too, and failovers depend on that. */
+bool series_file_has_room(const struct series_file *file, int64_t bytes);
+
 /* ERR_OK if rc is no error. */
 int series_file_error(const struct series_file *file, int rc, struct errbuf *e);
 

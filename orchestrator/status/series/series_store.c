@@ -166,6 +166,8 @@ static void on_done(void *data)
                     "%s was damaged: its readable values were copied to a new file, and "
                     "%s.damaged can be deleted",
                     job->file.path, job->file.path);
+    }
+    if (job->err == ERR_CORRUPT) { /* the new file may lack series */
         s->is_loaded = false;
         drop_batches(s);
     }

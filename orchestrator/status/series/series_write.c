@@ -167,6 +167,9 @@ static void write_tier(struct writer *w, uint32_t tier, const struct series_batc
 int series_file_write(struct series_file *file, const struct series_batch *batch, struct errbuf *e)
 {
     struct writer w = {.file = file};
+    if (!series_file_has_room(file, 0))
+        return err_set(e, ERR_NO_SPACE, "%s: its file system is almost full; free some space",
+                       file->path);
     w.rc = sqlite3_exec(file->db, "BEGIN IMMEDIATE", NULL, NULL, NULL);
     for (size_t i = 0; i < STATEMENTS && w.rc == SQLITE_OK; i++)
         w.rc = sqlite3_prepare_v2(file->db, sql[i], -1, &w.statements[i], NULL);
