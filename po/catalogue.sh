@@ -10,7 +10,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 # Functions that translate an argument themselves, and its position.
-formats=(put:2 put_dim:2)
+formats=(put:2 put_dim:2 rule_pass:3 rule_decide:4 refuse:2)
 titles=(page_section:3 page_table:3 page_fact:3 put_turn:4)
 
 extract() {
@@ -20,7 +20,9 @@ extract() {
     local name
     for name in "${formats[@]}"; do options+=("--keyword=$name" "--flag=$name:c-format"); done
     for name in "${titles[@]}"; do options+=("--keyword=$name"); done
-    find orchestrator/core orchestrator/machine orchestrator/status -name '*.[ch]' | sort |
+    # The vocabulary of the core, without the names of rules, which the manual refers to.
+    sed -E 's/X\([0-9]+, [A-Z_]+, "[^"]*"/X(/; s/"[^"]+"/N_(&)/g; /^#include/d' orchestrator/core/words.h >"$work/words.h"
+    find "$work/words.h" orchestrator/core orchestrator/machine orchestrator/status -name '*.[ch]' | sort |
         xgettext --language=C --from-code=UTF-8 --no-location --sort-output \
             "${options[@]}" --files-from=- --output="$work/all.pot" 2>"$work/warnings" ||
         { cat "$work/warnings" >&2; exit 1; }

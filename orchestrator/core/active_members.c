@@ -1,6 +1,8 @@
 /* Where a service is active, and what is going on with it, in a word. */
 #include "orchestrator/core/dependencies.h"
 
+#include "orchestrator/base/translate.h"
+
 #include <stdio.h>
 
 bool core_is_idle(const struct core *core, int32_t member)
@@ -41,11 +43,11 @@ const char *core_service_phase(const struct core *core, int32_t service)
     if (s->phase != PHASE_STEADY)
         return phase_name(s->phase);
     if (s->is_spread)
-        return "steady";
+        return N_("steady");
     if (core_service(core, dependency_head(core, service))->phase != PHASE_STEADY)
-        return "following";
+        return N_("following");
     if (s->active == NONE)
-        return "placing";
+        return N_("placing");
     const struct member *m = core_member(core, s->active);
-    return m->step == STEP_IDLE ? "steady" : step_name(m->step);
+    return m->step == STEP_IDLE ? N_("steady") : step_name(m->step);
 }

@@ -1,6 +1,7 @@
 #include "orchestrator/core/controllers.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/journal.h"
 
 #include <string.h>
@@ -56,13 +57,13 @@ bool core_controller_is_well(const struct core *core, uint32_t seat, char troubl
     const struct controller_state *c = &core->controllers[seat - 1];
     trouble[0] = '\0';
     if (c->presence == PRESENCE_ABSENT)
-        text_copy(trouble, LINE_SIZE, "absent: the leader receives nothing from it");
+        text_copy(trouble, LINE_SIZE, _("absent: the leader receives nothing from it"));
     else if (c->presence == PRESENCE_UNCONFIRMED)
-        text_copy(trouble, LINE_SIZE, "has not reported since the leader changed");
+        text_copy(trouble, LINE_SIZE, _("has not reported since the leader changed"));
     else if (c->is_blind)
-        text_format(trouble, LINE_SIZE, "cannot see: %s", c->blind_reason);
+        text_format(trouble, LINE_SIZE, _("cannot see: %s"), c->blind_reason);
     else if (c->is_lagging)
-        text_format(trouble, LINE_SIZE, "only watches: %s", c->reason);
+        text_format(trouble, LINE_SIZE, _("only watches: %s"), c->reason);
     return trouble[0] == '\0';
 }
 

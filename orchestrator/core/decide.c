@@ -2,6 +2,7 @@
 #include "orchestrator/core/decide.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/budget.h"
 #include "orchestrator/core/command_limit.h"
 #include "orchestrator/core/common_cause.h"
@@ -59,7 +60,9 @@ static const char *what_goes_on(const struct core *core, int32_t service)
     bool may_run = service_has_stop(s) && s->fencing != FENCING_NONE;
     if (core_node(core, core_member(core, s->active)->node)->reach != REACH_DOWN)
         return NULL;
-    return may_run ? "run" : vip_any_is_strict(core, service) ? "answer" : NULL;
+    return may_run                            ? C_("it may still", "run")
+           : vip_any_is_strict(core, service) ? C_("it may still", "answer")
+                                              : NULL;
 }
 
 /* Rules 16 and 31 before anything is begun. */
@@ -108,7 +111,7 @@ static bool decide_order(const struct core *core, int32_t service, struct rule_t
         bool is_moved = other->phase == PHASE_CLEARING && pause_of(core, service) == NULL;
         if (s->active == NONE && !dependency_is_up(core, i)) {
             rule_decide(d, trace, RULE_ORDERED, "it requires %s, which %s", service_name(other),
-                        other->active == NONE ? "has no active member" : "does not work yet");
+                        other->active == NONE ? _("has no active member") : _("does not work yet"));
             return true;
         }
         if (s->active == NONE || !is_going(other))
@@ -116,7 +119,7 @@ static bool decide_order(const struct core *core, int32_t service, struct rule_t
         if (!is_moved && !decide_is_automatic(core, service, trace, d))
             return true;
         rule_decide(d, trace, RULE_ORDERED, "stopped: it requires %s, which %s",
-                    service_name(other), is_moved ? "is moved" : "has no active member");
+                    service_name(other), is_moved ? _("is moved") : _("has no active member"));
         d->acts = true;
         return true;
     }
@@ -143,7 +146,7 @@ static bool decide_follow(const struct core *core, int32_t service, struct rule_
         return false;
     if (h->phase != PHASE_STEADY || h->active == NONE) {
         rule_decide(d, trace, RULE_TOGETHER, "it follows %s, which %s", service_name(h),
-                    h->phase == PHASE_STEADY ? "has no active member" : "is being moved");
+                    h->phase == PHASE_STEADY ? _("has no active member") : _("is being moved"));
         return true;
     }
     int32_t there = dependency_member_on(core, service, core_member(core, h->active)->node);
@@ -153,13 +156,13 @@ static bool decide_follow(const struct core *core, int32_t service, struct rule_
     }
     if (h->cause != RULE_OPERATOR && !decide_is_automatic(core, service, trace, d))
         return true;
-    text_copy(reason, sizeof(reason), "it has no member there");
+    text_copy(reason, sizeof(reason), _("it has no member there"));
     if (there == NONE || !core_is_fit(core, there, reason)) {
         rule_decide(d, trace, RULE_NO_CANDIDATE, "%s is on %s, where this service is not fit: %s",
                     service_name(h), member_node(core, h->active), reason);
         return true;
     }
-    text_format(text, sizeof(text), "%s is there", service_name(h));
+    text_format(text, sizeof(text), _("%s is there"), service_name(h));
     if (s->active == NONE || can_leave(core, service, trace, d))
         settle_move(core, trace, d, RULE_TOGETHER, there, text);
     return true;
@@ -184,7 +187,7 @@ static bool decide_part(const struct core *core, int32_t service, struct rule_tr
     char text[LINE_SIZE];
     if (best == NONE)
         return false;
-    text_format(text, sizeof(text), "%s is active on this node, and both must be apart",
+    text_format(text, sizeof(text), _("%s is active on this node, and both must be apart"),
                 service_name(core_service(core, other)));
     if (can_leave(core, service, trace, d) && decide_is_automatic(core, service, trace, d))
         settle_move(core, trace, d, RULE_TOGETHER, best, text);
@@ -236,7 +239,7 @@ static void decide_place(const struct core *core, int32_t service, struct rule_t
     }
     rule_pass(trace, RULE_WAITING, "all members have been checked");
     if (may_replace(core, service, trace, d) && has_turn(core, s, best, trace, d))
-        settle_move(core, trace, d, RULE_PLACE, best, "the best fit member");
+        settle_move(core, trace, d, RULE_PLACE, best, _("the best fit member"));
 }
 
 bool decide_is_stuck(const struct core *core, int32_t service)
@@ -299,7 +302,7 @@ static void decide_failback(const struct core *core, int32_t service, struct rul
     char wait[32];
     if (more->better == NONE) {
         rule_decide(d, trace, RULE_HEALTHY, "%s is %s", member_node(core, s->active),
-                    state_name(core_member(core, s->active)->state));
+                    _(state_name(core_member(core, s->active)->state)));
         return;
     }
     if (!s->failback_auto) {
@@ -323,7 +326,7 @@ static void decide_failback(const struct core *core, int32_t service, struct rul
     if (move_limits_has_none_left(core, s, trace, d))
         return;
     if (can_leave(core, service, trace, d) && decide_is_automatic(core, service, trace, d))
-        settle_move(core, trace, d, RULE_FAILBACK, more->better, "it was fit for long enough");
+        settle_move(core, trace, d, RULE_FAILBACK, more->better, _("it was fit for long enough"));
 }
 
 /* Rule 6: the active member's node is in maintenance. */
@@ -335,7 +338,7 @@ static void decide_drain(const struct core *core, int32_t service, struct rule_t
     if (best == NONE)
         settle_no_candidate(core, service, s->active, trace, d);
     else if (can_leave(core, service, trace, d) && decide_is_automatic(core, service, trace, d))
-        settle_move(core, trace, d, RULE_DRAIN, best, "its node is in maintenance");
+        settle_move(core, trace, d, RULE_DRAIN, best, _("its node is in maintenance"));
 }
 
 /* Rule 19: is the active node out of reach, and any lease there over? */
@@ -436,7 +439,7 @@ static bool decide_denied(const struct core *core, int32_t service, int32_t head
     char why[LINE_SIZE];
     if (i == NONE)
         return false;
-    text_format(why, sizeof(why), "%s cannot have %s", member_node(core, s->active),
+    text_format(why, sizeof(why), _("%s cannot have %s"), member_node(core, s->active),
                 core_vip(core, i)->address);
     if (best == NONE || !fit_is_ready(core, best)) {
         rule_pass(trace, RULE_DENIED, "%s, and no other member is ready", why);
@@ -472,7 +475,7 @@ static bool decide_for_followers(const struct core *core, int32_t head, struct r
             continue;
         if (is_out && !may_replace(core, head, trace, d))
             return true;
-        text_format(why, sizeof(why), "%s, which belongs with it, is down: %s", service_name(s),
+        text_format(why, sizeof(why), _("%s, which belongs with it, is down: %s"), service_name(s),
                     core_member_text(core, s->active, text));
         decide_failover(core, head, is_out ? RULE_OUT_OF_REACH : RULE_MOVE, why, trace, d);
         return true;
@@ -499,7 +502,7 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
     if (is_out_of_reach(core, service, trace, d)) {
         if (may_replace(core, service, trace, d))
             decide_failover(core, service, RULE_OUT_OF_REACH,
-                            "its addresses expired with their leases", trace, d);
+                            _("its addresses expired with their leases"), trace, d);
         return;
     }
     if (active->state == STATE_UNKNOWN) {
@@ -558,7 +561,7 @@ void decide_service(const struct core *core, int32_t service, struct rule_trace 
     }
     if (s->active != NONE && core_member(core, s->active)->step != STEP_IDLE) {
         rule_decide(d, trace, RULE_RECOVERY_OPEN, "%s: %s", member_node(core, s->active),
-                    step_name(core_member(core, s->active)->step));
+                    _(step_name(core_member(core, s->active)->step)));
         return;
     }
     if (decide_order(core, service, trace, d) || decide_follow(core, service, trace, d))

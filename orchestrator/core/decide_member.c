@@ -3,6 +3,7 @@
 #include "orchestrator/core/decide.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/budget.h"
 #include "orchestrator/core/common_cause.h"
 #include "orchestrator/core/dependencies.h"
@@ -78,31 +79,31 @@ static const char *restart_obstacle(const struct core *core, int32_t member, str
     struct decision held;
     char wait[32];
     if (!s->can_restart)
-        return "no restart command is configured";
+        return _("no restart command is configured");
     if (s->phase != PHASE_STEADY)
-        return "the service is being moved";
+        return _("the service is being moved");
     if (s->run == RUN_ACTIVE && s->active != member)
-        return "it runs on the active member only";
+        return _("it runs on the active member only");
     if (decide_is_held(core, m->node, m->service, NULL, &held)) {
         text_copy(text, LINE_SIZE, held.text);
         return text;
     }
     if (node->in_maintenance)
-        return "its node is in maintenance";
+        return _("its node is in maintenance");
     if (node->state == STATE_CRITICAL)
-        return "its node is down";
+        return _("its node is down");
     if (node->reach != REACH_UP) {
-        text_format(text, LINE_SIZE, "%s is unreachable over SSH: %s", node->name,
-                    node->reach == REACH_DOWN ? node->reach_text : "not reached yet");
+        text_format(text, LINE_SIZE, _("%s is unreachable over SSH: %s"), node->name,
+                    node->reach == REACH_DOWN ? node->reach_text : _("not reached yet"));
         return text;
     }
     if (s->active != member && core->at_ms < node->reach_since_ms + RETURN_MS) {
         rule_wake(d, node->reach_since_ms + RETURN_MS);
-        return "its node returned a moment ago; waiting for new results of its checks";
+        return _("its node returned a moment ago; waiting for new results of its checks");
     }
     uint32_t tries = core_member_more(core, m)->tries;
     if (tries >= service_settings(s)->restart_tries && has_elsewhere(core, member)) {
-        text_format(text, LINE_SIZE, "restarted %u of %u times in this incident", tries,
+        text_format(text, LINE_SIZE, _("restarted %u of %u times in this incident"), tries,
                     service_settings(s)->restart_tries);
         return text;
     }
@@ -111,10 +112,10 @@ static const char *restart_obstacle(const struct core *core, int32_t member, str
         rule_wake(d, fit_again_ms(core, dependency_head(core, m->service)));
     if (next_ms > core->at_ms) {
         if (next_ms == NEVER_MS)
-            return "the policy allows no restarts";
+            return _("the policy allows no restarts");
         rule_wake(d, next_ms);
         text_format(text, LINE_SIZE,
-                    "all %u restarts of the period are used; the next one is possible in %s",
+                    _("all %u restarts of the period are used; the next one is possible in %s"),
                     service_settings(s)->restart_budget, rule_time_left(core, next_ms, wait));
         return text;
     }
@@ -142,7 +143,7 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
     *d = (struct decision){.target = NONE, .wake_ms = NEVER_MS};
     if (m->step != STEP_IDLE) {
         rule_decide(d, trace, RULE_RECOVERY_OPEN, "%s: %s", member_node(core, member),
-                    step_name(m->step));
+                    _(step_name(m->step)));
         return;
     }
     if (m->state != STATE_CRITICAL) {
@@ -151,7 +152,7 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
         if (trace !=
             NULL) /* else nobody reads it, and it is so for nearly all at nearly any time */
             rule_decide(d, trace, d->rule, "%s is %s%s%s", member_node(core, member),
-                        state_name(m->state), is_unknown ? ": " : "",
+                        _(state_name(m->state)), is_unknown ? ": " : "",
                         is_unknown ? core_member_text(core, member, evidence) : "");
         return;
     }

@@ -2,6 +2,7 @@
 #include "orchestrator/core/diagnose.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/controllers.h"
 #include "orchestrator/core/diagnose_text.h"
 #include "orchestrator/core/journal.h"
@@ -340,7 +341,7 @@ static void diagnose_without_bad(const struct core *core, int32_t number,
     diagnose_write_views(core, sight, diagnosis->evidence);
     diagnose_add_census(&core_check_more(core, check)->census, diagnosis->evidence);
     if (diagnosis->evidence[0] == '\0')
-        text_copy(diagnosis->evidence, DIAGNOSIS_SIZE, "there is no result yet");
+        text_copy(diagnosis->evidence, DIAGNOSIS_SIZE, _("there is no result yet"));
     diagnose_write_next(core, diagnosis->kind, &concern, diagnosis->next);
 }
 
@@ -477,9 +478,9 @@ void core_diagnose_all(const struct core *core, struct diagnosis *diagnosis)
         return;
     diagnosis->kind = DIAGNOSIS_MANY;
     text_format(diagnosis->evidence, DIAGNOSIS_SIZE,
-                "%u of %d %s became critical within %d s, as seen by all controllers",
+                _("%u of %d %s became critical within %d s, as seen by all controllers"),
                 are_nodes ? fallen_nodes : fallen_services, are_nodes ? nodes : services,
-                are_nodes ? "nodes" : "services", MANY_MS / 1000);
+                are_nodes ? _("nodes") : _("services"), MANY_MS / 1000);
     diagnose_write_next(core, DIAGNOSIS_MANY, &concern, diagnosis->next);
 }
 

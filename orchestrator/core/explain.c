@@ -2,6 +2,7 @@
 #include "orchestrator/core/core.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/decide.h"
 
 static void add_regrant(const struct core *core, int32_t vip, struct rule_trace *trace)
@@ -12,7 +13,7 @@ static void add_regrant(const struct core *core, int32_t vip, struct rule_trace 
     char help[LINE_SIZE];
     e->rule = RULE_REGRANT;
     e->decides = false;
-    text_format(e->text, sizeof(e->text), "%s should be on %s but is not: %s",
+    text_format(e->text, sizeof(e->text), _("%s should be on %s but is not: %s"),
                 core_vip(core, vip)->address, core_node(core, core_vip(core, vip)->holder)->name,
                 core_vip_help(core, vip, help));
 }

@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/budget.h"
 #include "orchestrator/core/common_cause.h"
 #include "orchestrator/core/decide.h"
@@ -46,7 +47,7 @@ bool fence_frees(const struct core *core, int32_t i, const struct service *s, co
     const char *name = core_node(core, i)->name;
     char why[LINE_SIZE];
     if (is_spared(core, i, s)) {
-        text_format(why, sizeof(why), "it may still %s on %s", what, name);
+        text_format(why, sizeof(why), _("it may still %s on %s"), what, name);
         settle_hidden(core, i, why, trace, d);
         return false;
     }
@@ -83,7 +84,7 @@ static bool is_withheld(const struct core *core, int32_t node, const struct vip 
         core_node(core, node)->reach == REACH_UP)
         return false;
     wish->since_ms = vip->since_ms;
-    text_format(wish->why, LINE_SIZE, "it may still answer for %s", vip->address);
+    text_format(wish->why, LINE_SIZE, _("it may still answer for %s"), vip->address);
     return true;
 }
 
@@ -106,7 +107,7 @@ static bool waits_for_service(const struct core *core, int32_t node, int32_t mem
     if (s->phase != PHASE_FENCING || s->from != member)
         return waits_for_vip(core, node, s, wish);
     wish->since_ms = s->since_ms;
-    text_format(wish->why, LINE_SIZE, "%s may still run there", service_name(s));
+    text_format(wish->why, LINE_SIZE, _("%s may still run there"), service_name(s));
     return true;
 }
 
@@ -171,11 +172,11 @@ const char *core_vip_help(const struct core *core, int32_t i, char text[LINE_SIZ
         return text;
     }
     if (vip->is_foreign)
-        return "Ephor did not add it there: remove it there";
+        return _("Ephor did not add it there: remove it there");
     if (vip->denied_ms > 0)
-        return "this node cannot acquire it: see the journal for the reason";
+        return _("this node cannot acquire it: see the journal for the reason");
     if (vip->phase == VIP_RELEASING && vip_is_strict(core, vip))
-        return "its holder has to release it and confirm that";
+        return _("its holder has to release it and confirm that");
     return vip_phase_help((enum vip_phase)vip->phase);
 }
 
@@ -259,7 +260,7 @@ static bool is_too_soon(const struct core *core, int32_t i, const struct fence_w
     rule_wake(d, budget_ms);
     rule_decide(d, trace, RULE_FENCE, "%u nodes were already switched off%s%s",
                 budget_used(&core->fences, core->at_ms, core->fences_window_ms),
-                budget_ms == NEVER_MS ? "" : "; no other one for ",
+                budget_ms == NEVER_MS ? "" : _("; no other one for "),
                 budget_ms == NEVER_MS ? "" : rule_time_left(core, budget_ms, wait));
     return true;
 }

@@ -3,6 +3,7 @@
 #include "orchestrator/core/fit.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/budget.h"
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/journal.h"
@@ -28,7 +29,7 @@ static bool refuse(char *reason, const char *fmt, ...)
     if (reason == NULL)
         return false;
     va_start(ap, fmt);
-    text_vformat_words(reason, TEXT_SIZE, fmt, ap);
+    text_vformat_words(reason, TEXT_SIZE, _(fmt), ap);
     va_end(ap);
     return false;
 }
@@ -78,13 +79,15 @@ static bool can_begin(const struct core *core, int32_t member, char *reason)
     if (node->in_maintenance)
         return refuse(reason, "%s is in maintenance", node->name);
     if (node->fence == FENCE_DONE || node->fence == FENCE_RUNNING)
-        return refuse(reason, "%s %s switched off", node->name,
-                      node->fence == FENCE_DONE ? "was" : "is being");
+        return refuse(reason,
+                      node->fence == FENCE_DONE ? "%s was switched off"
+                                                : N_("%s is being switched off"),
+                      node->name);
     if (node->state == STATE_CRITICAL)
         return refuse(reason, "%s is down", node->name);
     if (verdict_needs_reach(core_service(core, m->service)) && node->reach != REACH_UP)
         return refuse(reason, "%s is unreachable over SSH: %s", node->name,
-                      node->reach == REACH_DOWN ? node->reach_text : "not reached yet");
+                      node->reach == REACH_DOWN ? node->reach_text : _("not reached yet"));
     if (avoided_ms > 0)
         return refuse(reason, "it could not take over; Ephor tries again in %s%s%s",
                       rule_time_left(core, avoided_ms, wait), unready[0] == '\0' ? "" : ": ",
@@ -103,7 +106,7 @@ static bool stands_alone(const struct core *core, int32_t member, char *reason)
         return true;
     return reason != NULL &&
            refuse(reason, "%s: %s",
-                  m->state == STATE_CRITICAL ? "it is critical" : "its state is unknown",
+                  m->state == STATE_CRITICAL ? _("it is critical") : _("its state is unknown"),
                   core_member_text(core, member, text));
 }
 
@@ -145,7 +148,7 @@ static bool can_come_along(const struct core *core, int32_t head_member, char *r
     for (int32_t i = NONE; (i = dependency_next_follower(core, m->service, i)) != NONE;) {
         int32_t own = dependency_member_on(core, i, m->node);
         char why[TEXT_SIZE];
-        text_copy(why, sizeof(why), "it has no member there");
+        text_copy(why, sizeof(why), _("it has no member there"));
         if (own != NONE && stands_alone(core, own, why) && has_room(core, own, why))
             continue;
         return refuse(reason, "%s could not move with it: %s", name_of(core, i), why);
@@ -183,7 +186,7 @@ bool core_is_ready(const struct core *core, int32_t member, char reason[TEXT_SIZ
     char wait[32];
     text_copy(reason, TEXT_SIZE, core_member_more(core, m)->unready);
     if (reason[0] == '\0' && flaps_until_ms(core, member) > 0)
-        text_format(reason, TEXT_SIZE, "it flaps: down %u times; excluded for another %s",
+        text_format(reason, TEXT_SIZE, _("it flaps: down %u times; excluded for another %s"),
                     budget_used(&core_member_more(core, m)->falls, core->at_ms,
                                 service_settings(core_service(core, m->service))->flaps_window_ms),
                     rule_time_left(core, flaps_until_ms(core, member), wait));

@@ -1,6 +1,7 @@
 #include "orchestrator/core/pause.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/stale.h"
@@ -66,7 +67,7 @@ const char *core_pause_object(const struct core *core, const struct pause *pause
 const char *pause_text(const struct core *core, const struct pause *pause, char text[TEXT_SIZE])
 {
     char name[ID_SIZE];
-    text_format_words(text, TEXT_SIZE, "%s is paused by %s%s%s",
+    text_format_words(text, TEXT_SIZE, _("%s is paused by %s%s%s"),
                       core_pause_object(core, pause, name), pause->author,
                       pause->reason[0] ? ": " : "", pause->reason);
     return text;

@@ -1,6 +1,7 @@
 #include "orchestrator/core/rule_trace.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 
 #include <stdarg.h>
 
@@ -21,7 +22,7 @@ void rule_pass(struct rule_trace *trace, enum rule rule, const char *fmt, ...)
     char text[LINE_SIZE];
     va_list ap;
     va_start(ap, fmt);
-    text_vformat_words(text, sizeof(text), fmt, ap);
+    text_vformat_words(text, sizeof(text), _(fmt), ap);
     va_end(ap);
     rule_add(trace, rule, false, text);
 }
@@ -32,7 +33,7 @@ void rule_decide(struct decision *d, struct rule_trace *trace, enum rule rule, c
     if (trace != NULL || (rule != RULE_HEALTHY && rule != RULE_WAITING)) {
         va_list ap;
         va_start(ap, fmt);
-        text_vformat_words(d->text, sizeof(d->text), fmt, ap);
+        text_vformat_words(d->text, sizeof(d->text), _(fmt), ap);
         va_end(ap);
     }
     d->rule = rule;

@@ -2,6 +2,7 @@
 #include "orchestrator/core/target_node.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/budget.h"
 #include "orchestrator/core/decide.h"
 #include "orchestrator/core/dependencies.h"
@@ -91,7 +92,7 @@ static enum rule reason_to_leave(const struct core *core, const struct vip *vip,
                                  struct decision *d, char why[LINE_SIZE])
 {
     const struct node *node = core_node(core, vip->holder);
-    text_format(why, LINE_SIZE, "%s is no longer a member", node->name);
+    text_format(why, LINE_SIZE, _("%s is no longer a member"), node->name);
     if (member == NONE)
         return RULE_SPREAD;
     const struct member *m = core_member(core, member);
@@ -99,11 +100,12 @@ static enum rule reason_to_leave(const struct core *core, const struct vip *vip,
     struct decision held;
     if (decide_is_held(core, vip->holder, vip->service, NULL, &held))
         return RULE_NONE;
-    text_format(why, LINE_SIZE, "%s is in maintenance", node->name);
+    text_format(why, LINE_SIZE, _("%s is in maintenance"), node->name);
     if (node->in_maintenance)
         return RULE_DRAIN;
     text_format(why, LINE_SIZE, "%s %s", node->name,
-                node->fence == FENCE_DONE ? "is off" : "is unreachable, and its lease has expired");
+                node->fence == FENCE_DONE ? _("is off")
+                                          : _("is unreachable, and its lease has expired"));
     if (node->fence == FENCE_DONE)
         return RULE_OUT_OF_REACH;
     if (node->reach == REACH_DOWN && patience_ms != NEVER_MS) {
@@ -163,7 +165,7 @@ static bool may_leave(const struct core *core, int32_t service, int32_t i, enum 
         return false;
     }
     if (vip_is_strict(core, vip) && node->reach == REACH_DOWN &&
-        !fence_frees(core, vip->holder, s, "answer", trace, d))
+        !fence_frees(core, vip->holder, s, C_("it may still", "answer"), trace, d))
         return false;
     if (!target_node_has_answered(core, best, vip->holder, trace, d))
         return false;

@@ -7,6 +7,7 @@
 #include "orchestrator/core/verdict.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/budget.h"
 #include "orchestrator/core/common_cause.h"
 #include "orchestrator/core/diagnose.h"
@@ -285,11 +286,11 @@ const char *core_member_text(const struct core *core, int32_t i, char text[TEXT_
     struct tally tally = tally_checks(core, member->checks);
     text[0] = '\0';
     if (node->state == STATE_CRITICAL && tally.state != STATE_CRITICAL) {
-        text_format(text, TEXT_SIZE, "node %s is down", node->name);
+        text_format(text, TEXT_SIZE, _("node %s is down"), node->name);
     } else if (tally.worst != NONE) {
         const struct check *worst = core_check(core, tally.worst);
         text_format(text, TEXT_SIZE, "%s: %s", core_check_name(core, worst),
-                    worst->is_known ? core_check_more(core, worst)->text : "not checked yet");
+                    worst->is_known ? core_check_more(core, worst)->text : _("not checked yet"));
     }
     return text;
 }

@@ -1,5 +1,8 @@
-/* Names and help of the vocabulary. */
+/* Names and help of the vocabulary. A help is in the language of the page that is being rendered;
+ * a name never is. */
 #include "orchestrator/core/words.h"
+
+#include "orchestrator/base/translate.h"
 
 #include <stddef.h>
 
@@ -29,7 +32,7 @@ const char *phase_name(enum phase phase)
 const char *phase_help(enum phase phase)
 {
     static const char *const helps[] = {PHASE_LIST(WORD_HELP)};
-    return LOOK_UP(helps, phase);
+    return _(LOOK_UP(helps, phase));
 }
 
 const char *step_name(enum step step)
@@ -47,7 +50,7 @@ const char *fence_name(enum fence fence)
 const char *fence_help(enum fence fence)
 {
     static const char *const helps[] = {FENCE_LIST(WORD_HELP)};
-    return LOOK_UP(helps, fence);
+    return _(LOOK_UP(helps, fence));
 }
 
 const char *vip_phase_name(enum vip_phase phase)
@@ -59,7 +62,7 @@ const char *vip_phase_name(enum vip_phase phase)
 const char *vip_phase_help(enum vip_phase phase)
 {
     static const char *const helps[] = {VIP_PHASE_LIST(WORD_HELP)};
-    return LOOK_UP(helps, phase);
+    return _(LOOK_UP(helps, phase));
 }
 
 const char *order_kind_name(enum order_kind kind)
@@ -86,7 +89,7 @@ const char *rule_name(enum rule rule)
 const char *rule_help(enum rule rule)
 {
     static const char *const helps[] = {RULE_LIST(RULE_HELP)};
-    return LOOK_UP(helps, rule);
+    return _(LOOK_UP(helps, rule));
 }
 
 const char *event_name(enum event event)
@@ -104,7 +107,7 @@ const char *cause_name(enum cause cause)
 const char *cause_help(enum cause cause)
 {
     static const char *const helps[] = {CAUSE_LIST(WORD_HELP)};
-    return LOOK_UP(helps, cause);
+    return _(LOOK_UP(helps, cause));
 }
 
 const char *diagnosis_name(enum diagnosis_kind kind)
@@ -116,7 +119,7 @@ const char *diagnosis_name(enum diagnosis_kind kind)
 const char *diagnosis_help(enum diagnosis_kind kind)
 {
     static const char *const helps[] = {DIAGNOSIS_LIST(WORD_HELP)};
-    return LOOK_UP(helps, kind);
+    return _(LOOK_UP(helps, kind));
 }
 
 const char *severity_name(enum severity severity)

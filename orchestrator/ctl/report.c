@@ -116,16 +116,23 @@ static void print_markdown(const json_t *incident)
     putchar('\n');
 }
 
-/* All that have the number, and what is still wrong. */
+/* All that have the number. The present problems belong only to one that has not ended. */
 static int print_number(const struct ctl *ctl, const json_t *incidents)
 {
     json_t *status;
     size_t i;
     const json_t *incident;
+    bool is_open = false;
+    json_array_foreach(incidents, i, incident)
+    {
+        print_markdown(incident);
+        is_open = is_open || moment_of(incident, "over") == 0;
+    }
+    if (!is_open)
+        return CTL_OK;
     int code = ctl_get(ctl, "/api/v1/status", &status);
     if (code != CTL_OK)
         return code;
-    json_array_foreach(incidents, i, incident) print_markdown(incident);
     print_rest(status);
     json_decref(status);
     return CTL_OK;

@@ -45,6 +45,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/notify/mail_domain.c orchestrator/status/notify/mail_domain.h \
 	orchestrator/status/view/lines.c orchestrator/status/view/lines.h \
 	orchestrator/status/view/locale.c orchestrator/status/view/locale.h \
+	orchestrator/status/view/search.c orchestrator/status/view/search.h \
 	orchestrator/status/view/zone.c orchestrator/status/view/zone.h \
 	orchestrator/status/api/long_poll.c orchestrator/status/api/long_poll.h \
 	orchestrator/status/view/archived_lines.c orchestrator/status/view/archived_lines.h \
@@ -137,6 +138,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/pages/page_reports.c \
 	orchestrator/status/pages/page_pieces.h \
 	orchestrator/status/pages/page_request.c orchestrator/status/pages/page_request.h \
+	orchestrator/status/pages/page_search.c \
 	orchestrator/status/pages/page_service.c \
 	orchestrator/status/pages/page_tables.c \
 	orchestrator/status/pages/page_settings.c \
@@ -214,7 +216,8 @@ test_passive_lines_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS
 test_passive_lines_LDADD = libstatus.a libproto.a libbase.a $(JANSSON_LIBS) $(PROTOBUF_C_LIBS) $(CHECK_LIBS)
 
 check_PROGRAMS += test_locale
-TESTS += test_locale
+TESTS += test_locale tests/ctl/test_reader.py
+dist_check_SCRIPTS += tests/ctl/test_reader.py
 test_locale_SOURCES = tests/unit/test_locale.c
 test_locale_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 test_locale_LDADD = libstatus.a libbase.a $(CHECK_LIBS)

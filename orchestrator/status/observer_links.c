@@ -1,6 +1,7 @@
 #include "orchestrator/status/observer_links.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 
 const Ephor__FeedObserver *observer_links_find(const struct feed *feed, uint32_t id)
 {
@@ -28,10 +29,13 @@ const char *observer_links_in_words(const struct observer_links *counts, char te
 {
     char blind[64] = "", strayed[64] = "";
     if (counts->blind > 0)
-        text_format(blind, sizeof(blind), ", %u of them cannot see", counts->blind);
+        text_format(blind, sizeof(blind), _(", %u of them cannot see"), counts->blind);
     if (counts->strayed > 0)
-        text_format(strayed, sizeof(strayed), ", %u not with the active policy", counts->strayed);
-    text_format(text, LINE_SIZE, "%u observer%s, %u linked to this controller%s%s", counts->added,
-                counts->added == 1 ? "" : "s", counts->linked, blind, strayed);
+        text_format(strayed, sizeof(strayed), _(", %u not with the active policy"),
+                    counts->strayed);
+    text_format(text, LINE_SIZE,
+                P_("%u observer, %u linked to this controller%s%s",
+                   "%u observers, %u linked to this controller%s%s", counts->added),
+                counts->added, counts->linked, blind, strayed);
     return text;
 }

@@ -1,16 +1,14 @@
 // The status page in a browser: nothing is complained of, what changes arrives, it can be read without
 // a script, on a small screen and by those who do not see it.
 "use strict";
-const fs = require("fs");
-const { launch, takePictures } = require("./browser.js");
+const { audit, launch, takePictures } = require("./browser.js");
 const { Stage } = require("./stage.js");
 
 const PAGES = ["/", "/services", "/services/web", "/nodes", "/nodes/web2", "/vips", "/vips/web-ip1", "/checks", "/checks/web/web2/http",
-  "/silence/web%20on%20web2", "/acknowledge", "/events?service=web", "/cluster", "/config", "/services/none"];
+  "/silence/web%20on%20web2", "/acknowledge", "/events?service=web", "/search?q=web", "/cluster", "/config", "/services/none"];
 const AUDITED = ["/", "/acknowledge", "/services/web", "/silence/web%20on%20web2", "/checks/web/web2/http", "/events?service=web", "/config"]; // they have all there is
 const PICTURED = AUDITED.slice(0, 2); // for whoever changed something: screenshots/; of others one size
 const TOKEN = process.env.EPHOR_STAGE_TOKEN = "a token of the one on call";
-const axe = fs.readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
 let failed = 0;
 
 const claim = (is, text) => {
@@ -34,19 +32,14 @@ const is404 = (text) => /status of 404/.test(text);
 // audited: the pages at which axe looks, by these rules; none: by all.
 async function opensWell(browser, stage, colorScheme, pages, audited, rules) {
   const page = await open(browser, { colorScheme, viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" });
-  const options = JSON.stringify({ preload: false, resultTypes: ["violations"], ...(rules && { runOnly: rules }) });
-  const session = await page.context().newCDPSession(page);
   for (const where of pages) {
     await page.goto(stage.url + where);
     if (where !== "/services/none") await page.waitForSelector("#live.on");
     const complaints = page.complaints.splice(0).filter((text) => !is404(text));
     claim(complaints.length === 0, `${where}: ${complaints.join("; ")}`);
     if (!audited.includes(where)) continue;
-    // The page's policy forbids scripts in it; the debugger may run one.
-    const { result } = await session.send("Runtime.evaluate", { expression: `${axe};axe.run(${options}).then((r) =>
-      JSON.stringify(r.violations.map((v) => [v.id, v.nodes[0].html, v.nodes[0].failureSummary])))`,
-      awaitPromise: true, returnByValue: true });
-    claim(result.value === "[]", `${where}, ${colorScheme}: axe finds ${result.value}`);
+    const found = await audit(page, rules);
+    claim(found === "[]", `${where}, ${colorScheme}: axe finds ${found}`);
     await takePictures(page, where, colorScheme, PICTURED.includes(where) ? "" : "1440-light");
   }
   await page.context().close();
@@ -69,12 +62,16 @@ async function changesArrive(browser, stage) {
   const page = await open(browser, {});
   await page.goto(stage.url + "/services/web");
   await page.waitForSelector("#live.on");
-  await page.evaluate(() => { window.isSame = true; });
+  await page.evaluate(() => { window.isSame = true; window.region = document.getElementById("announce"); });
   await stage.do("opinion web/web2/http 2 no backend");
   const row = page.locator("#checks tr", { hasText: "web/web2/http" });
   await row.locator(".state.critical").waitFor({ timeout: 10000 });
   claim(await page.evaluate(() => window.isSame), "the page was loaded anew for a change");
   claim(/^\(\d+!\) /.test(await page.title()), "the title does not tell of the problem");
+  await page.locator("#announce", { hasText: /\w/ }).waitFor({ state: "attached" });
+  claim(await page.evaluate(() => window.region.isConnected && window.region.getAttribute("aria-live") === "polite" &&
+    document.getElementById("banner").textContent.includes(window.region.textContent)),
+  "screen readers do not get the new headline in a region that stays");
   await page.keyboard.press("?");
   claim(await page.locator("#keys").isVisible(), "? does not show the keys");
   await page.keyboard.press("Escape");
@@ -92,10 +89,10 @@ async function changesArrive(browser, stage) {
   await page.waitForURL("**/nodes/web1");
   await page.goto(stage.url + "/services");
   await page.keyboard.press("/");
-  await page.keyboard.type("web*");
+  await page.keyboard.type("ATAB");
   await page.keyboard.press("Enter");
-  await page.waitForURL("**/services?service=web*");
-  claim(await page.locator("#services tbody tr").count() === 1, "the filter is not followed");
+  await page.waitForURL("**/search?q=ATAB");
+  claim(await page.locator("#services tbody tr").count() === 1, "the search does not find the database");
   claim(page.complaints.length === 0, page.complaints.join("; "));
   await page.context().close();
 }
@@ -138,6 +135,42 @@ async function newestStays(browser, stage) {
   await page.clock.runFor(1000);
   await page.waitForFunction(() => !document.querySelector("#checks").isBefore);
   claim(/newer$/.test(await cell.innerText()), "an older row is put over a newer one");
+  await page.context().close();
+}
+
+// What the reader has opened, ticked and focused, when its part is replaced.
+async function choicesStay(browser, stage) {
+  const page = await open(browser, {});
+  await page.addInitScript(() => {
+    window.EventSource = class extends EventTarget {
+      constructor() { super(); window.events = this; }
+      close() {}
+    };
+  });
+  await page.goto(stage.url + "/services/web");
+  const kept = await page.evaluate(() => {
+    const send = (text) => window.events.dispatchEvent(new MessageEvent("patch", { data: JSON.stringify({ id: "why",
+      html: `<section id="why">${text}<details><summary>more</summary></details><input type="checkbox" name="o" value="a">
+        <input type="checkbox" name="o" value="b"><button>go</button></section>` }) }));
+    const part = (selector) => document.querySelector("#why " + selector);
+    send("first");
+    part("details").open = part("[value=b]").checked = true;
+    part("button").focus();
+    send("second");
+    return [part("").firstChild.data, part("details").open, part(":checked")?.value, document.activeElement.tagName].join();
+  });
+  claim(kept === "second,true,b,BUTTON", "an update undoes what the reader did: " + kept);
+  await page.context().close();
+}
+
+// The server learns the zone from the script, which has its texts from the server.
+async function followsTheBrowser(browser, stage) {
+  const page = await open(browser, { locale: "de-DE", timezoneId: "Asia/Tokyo" });
+  await page.goto(stage.url + "/nodes");
+  await page.locator("footer time", { hasText: /\d\.\d{4} [\d:]+ JST/ }).waitFor();
+  await page.waitForSelector("#live.on");
+  await page.locator("#hold").click();
+  claim(await page.locator("#hold").innerText() === "Fortsetzen", "the script writes English");
   await page.context().close();
 }
 
@@ -189,6 +222,8 @@ async function isWholeWithoutScript(browser, stage) {
   tell("the stage is there");
   await changesArrive(browser, stage);
   await newestStays(browser, stage);
+  await choicesStay(browser, stage);
+  await followsTheBrowser(browser, stage);
   await connectsAgain(browser, stage);
   tell("changes arrived");
   await stage.trouble();

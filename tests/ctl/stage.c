@@ -367,6 +367,7 @@ void stage_give_setup(struct stage *s)
     setup.controller = 1;
     setup.controller_name = (char *)(uintptr_t)"ctl1";
     setup.config_path = (char *)(uintptr_t)"/etc/ephor/stage.conf";
+    setup.labels = (char *)(uintptr_t)"nodes.db1 site=Berlin os=linux\nservices.mail team=office\n";
     setup.operator_uids = operators;
     setup.n_operator_uids = 1;
     setup.operator_gid = 65532;

@@ -17,6 +17,7 @@
     X(VIP, "vip", "/vips/", PAGE, get_page)                                             \
     X(CHECKS, "checks", "/checks", PAGE, get_page)                                      \
     X(CHECK, "check", "/checks/", PAGE, get_page)                                       \
+    X(SEARCH, "search", "/search", PAGE, get_page)                                      \
     X(EVENTS, "events", "/events", PAGE, get_events)                                    \
     X(REPORTS, "reports", "/reports", PAGE, get_page)                                   \
     X(REPORT, "report", "/reports/", PAGE, get_page)                                    \

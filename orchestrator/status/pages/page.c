@@ -11,15 +11,25 @@ static const struct entry {
     const char *title; /* in the navigation; NULL: it is not there */
     page_fn *write;
 } entries[] = {
-    {"/", "Overview", page_overview},   {"/services", "Services", page_services},
-    {"/services/", NULL, page_service}, {"/nodes", "Nodes", page_nodes},
-    {"/nodes/", NULL, page_node},       {"/vips", "Addresses", page_vips},
-    {"/vips/", NULL, page_vip},         {"/checks", "Checks", page_checks},
-    {"/checks/", NULL, page_check},     {"/silence/", NULL, page_silence},
-    {"/events", "Events", page_events}, {"/reports", NULL, page_reports},
-    {"/reports/", NULL, page_report},   {"/cluster", "Controllers", page_cluster},
-    {"/config", "Policy", page_config},
+    /* clang-format off */
+    {"/", N_("Overview"), page_overview},
+    {"/services", N_("Services"), page_services},
+    {"/services/", NULL, page_service},
+    {"/nodes", N_("Nodes"), page_nodes},
+    {"/nodes/", NULL, page_node},
+    {"/vips", N_("Addresses"), page_vips},
+    {"/vips/", NULL, page_vip},
+    {"/checks", N_("Checks"), page_checks},
+    {"/checks/", NULL, page_check},
+    {"/silence/", NULL, page_silence},
+    {"/events", N_("Events"), page_events},
+    {"/reports", NULL, page_reports},
+    {"/reports/", NULL, page_report},
+    {"/cluster", N_("Controllers"), page_cluster},
+    {"/config", N_("Policy"), page_config},
     {"/acknowledge", NULL, page_acknowledge},
+    {"/search", NULL, page_search},
+    /* clang-format on */
 };
 
 enum { ENTRIES = sizeof(entries) / sizeof(entries[0]) };
@@ -110,6 +120,45 @@ static void write_navigation(struct page *p, const struct entry *open)
     buf_text(p->out, "</nav>\n");
 }
 
+static void write_search(struct page *p, const struct entry *open)
+{
+    html_format(p->out,
+                "<form class=\"search\" role=\"search\" action=\"/search\"><input id=\"q\" "
+                "type=\"search\" name=\"q\" value=\"%s\" aria-label=\"%s\" placeholder=\"%s\" "
+                "autocomplete=\"off\" autocapitalize=\"none\" spellcheck=\"false\">",
+                open != NULL && open->write == page_search ? p->request->search : "", _("Search"),
+                _("Search names, addresses, labels"));
+    page_form_choices(p, false);
+    buf_text(p->out, "</form>\n");
+}
+
+/* The script has no texts of its own: it reads them from the attributes. The region for screen
+ * readers is outside all parts, because they miss a change that replaces the region itself. */
+static void write_tools(struct page *p)
+{
+    static const char *const states[][2] = {
+        {"live", N_("live")},
+        {"connecting", N_("connecting")},
+        {"paused", N_("updates are paused")},
+        {"old", N_("data is %s s old")},
+        {"still", N_("earlier lines, not live")},
+        {"none", N_("not live")},
+    };
+    buf_text(p->out, "<div class=\"tools\"><span id=\"live\"");
+    for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); i++)
+        html_format(p->out, " data-%s=\"%s\"", states[i][0], _(states[i][1]));
+    html_format(p->out,
+                ">%s</span> <span id=\"announce\" class=\"unseen\" role=\"status\" "
+                "aria-live=\"polite\"></span>"
+                "<button id=\"hold\" type=\"button\" data-pause=\"%s\" data-resume=\"%s\" "
+                "hidden>%s</button> "
+                "<button id=\"theme\" type=\"button\" hidden>%s</button> "
+                "<button id=\"help\" type=\"button\" hidden>%s</button></div>\n",
+                p->view->feed->is_linked ? _("as of page load")
+                                         : _("as of the time of the last contact"),
+                _("Pause"), _("Resume"), _("Pause"), _("Light or dark"), _("Keys"));
+}
+
 static void write_head(struct page *p, const struct page_assets *assets, const struct entry *open,
                        const char *title)
 {
@@ -142,30 +191,27 @@ static void write_head(struct page *p, const struct page_assets *assets, const s
     write_logo(p->out);
     html_format(p->out, "Ephor</a> <span class=\"cluster\">%s</span>\n",
                 p->view->core == NULL ? "" : p->view->core->name);
+    write_search(p, open);
+    write_tools(p);
     write_navigation(p, open);
-    html_format(p->out,
-                "<div class=\"tools\"><span id=\"live\">as of %s</span> "
-                "<button id=\"hold\" type=\"button\" hidden>Pause</button> "
-                "<button id=\"theme\" type=\"button\" hidden>Light or dark</button> "
-                "<button id=\"help\" type=\"button\" hidden>Keys</button></div></header>\n"
-                "<main id=\"main\" tabindex=\"-1\">\n",
-                p->view->feed->is_linked ? "page load" : "the time of the last contact");
+    buf_text(p->out, "</header>\n<main id=\"main\" tabindex=\"-1\">\n");
 }
 
 static void write_keys(struct buf *out)
 {
     static const char *const keys[][2] = {
-        {"/", "go to the filter"}, {"j, k", "next or previous row"},
-        {"Enter", "open it"},      {"p", "problems only, or everything"},
-        {"t", "light or dark"},    {"o, s, n, e", "overview, services, nodes, events"},
-        {"?", "this list"},
+        {"/", N_("search")},        {"j, k", N_("next or previous row")},
+        {"Enter", N_("open it")},   {"p", N_("problems only, or everything")},
+        {"t", N_("light or dark")}, {"o, s, n, e", N_("overview, services, nodes, events")},
+        {"?", N_("this list")},
     };
-    buf_text(out, "<dialog id=\"keys\" aria-label=\"Keys\"><h2>Keys</h2><dl>");
+    html_format(out, "<dialog id=\"keys\" aria-label=\"%s\"><h2>%s</h2><dl>", _("Keys"), _("Keys"));
     for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
-        html_format(out, "<div><dt><kbd>%s</kbd></dt><dd>%s</dd></div>", keys[i][0], keys[i][1]);
-    buf_text(out,
-             "</dl><form method=\"dialog\"><button>Close</button> "
-             "<button id=\"keys-off\" type=\"button\">Turn keys off</button></form></dialog>\n");
+        html_format(out, "<div><dt><kbd>%s</kbd></dt><dd>%s</dd></div>", keys[i][0], _(keys[i][1]));
+    html_format(out,
+                "</dl><form method=\"dialog\"><button>%s</button> <button id=\"keys-off\" "
+                "type=\"button\" data-on=\"%s\" data-off=\"%s\"></button></form></dialog>\n",
+                _("Close"), _("Turn keys on"), _("Turn keys off"));
 }
 
 static void write_foot(struct page *p)

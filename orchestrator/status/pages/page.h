@@ -23,14 +23,15 @@ enum page_format { PAGE_HTML, PAGE_TEXT, PAGE_JSON, PAGE_CSV };
 struct page_request {
     char path[ID_SIZE + 16]; /* without the ending of a format */
     enum page_format format;
-    char state[48];   /* "critical,warning", "!ok"; "": any */
-    char service[64]; /* with '*'; likewise */
-    char node[64];
+    char state[48];        /* "critical,warning", "!ok"; "": any */
+    char service[ID_SIZE]; /* with '*'; likewise */
+    char node[ID_SIZE];
     char label[128]; /* a selector; only on /acknowledge */
-    char sort[16];  /* name, state or since; with '-' the other way round */
-    char theme[8];  /* dark, light; "": as the reader's system has it */
-    uint32_t from;  /* rows that are left out */
-    char until[24]; /* a moment: only lines before it; "": up to now */
+    char search[ID_SIZE]; /* words that all occur in a name, address or label */
+    char sort[16];        /* name, state or since; with '-' the other way round */
+    char theme[8];        /* dark, light; "": as the reader's system has it */
+    uint32_t from;        /* rows that are left out */
+    char until[24];       /* a moment: only lines before it; "": up to now */
     int64_t until_ms;
     char range[8], graph[12]; /* of graphs: "24h", and the key of the only one; "": the default */
     struct locale locale;

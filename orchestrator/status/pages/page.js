@@ -28,13 +28,46 @@
     const text = age(Date.now() - Date.parse(t.dateTime));
     if (t.textContent !== text) t.textContent = text;
   });
-  const say = (text, on) => {
-    const live = by("live");
+  const announce = (text) => { by("announce").textContent = text; };
+  /* The texts are attributes of #live. Screen readers hear when the data gets old, and fresh again. */
+  let wasOld = false;
+  const say = (state, seconds) => {
+    const live = by("live"), text = live.dataset[state].replace("%s", seconds);
     if (live.textContent !== text) live.textContent = text;
-    live.className = on ? "on" : "off";
+    live.className = state === "live" ? "on" : state === "still" ? "" : "off";
+    if (state === (wasOld ? "live" : "old")) { wasOld = !wasOld; announce(text); }
+  };
+  const headline = (banner) => {
+    const copy = (banner.querySelector("h1, a") ?? banner).cloneNode(true);
+    copy.querySelectorAll("[aria-hidden], time").forEach((e) => e.remove());
+    return copy.textContent.trim();
   };
 
-  const isBusy = (old) => paused || old.querySelector("input:focus, select:focus") ||
+  /* What the reader has opened, ticked, typed or focused survives the replacement of its part. */
+  const CONTROLS = "a[href], button, summary, input, select, textarea, [tabindex]";
+  const controls = (part) => {
+    const seen = new Map();
+    return new Map([...part.querySelectorAll(CONTROLS)].map((e) => {
+      const own = e.id || e.getAttribute("href") || (e.name && e.name + (e.matches("[type=checkbox], [type=radio]") ? e.value : ""));
+      const key = [e.tagName, own || e.parentNode.id, e.closest("tr")?.cells[0].querySelector("a")?.pathname].join(" ");
+      seen.set(key, (seen.get(key) ?? 0) + 1);
+      return [key + seen.get(key), e];
+    }));
+  };
+  const replace = (old, fresh) => {
+    const focused = document.activeElement, twins = controls(fresh), before = controls(old);
+    old.replaceWith(fresh);
+    before.forEach((was, key) => {
+      const is = twins.get(key);
+      if (!is) return;
+      if (was.tagName === "SUMMARY") is.parentNode.open = was.parentNode.open;
+      else if (was.matches("[type=checkbox], [type=radio]")) is.checked = was.checked;
+      else if (was.matches("input:not([type=hidden]), select, textarea")) is.value = was.value;
+      if (was === focused) is.focus({ preventScroll: true });
+    });
+  };
+
+  const isBusy = (old) => paused || old.querySelector("input:not([type=checkbox]):focus, select:focus, textarea:focus") ||
     (old.tagName !== "TR" && old.matches(":hover") && old.querySelector("tr")) ||
     (!getSelection().isCollapsed && getSelection().containsNode(old, true));
   const patch = (id, html) => {
@@ -50,11 +83,10 @@
     old.classList.remove("fresh");
     if (fresh.isEqualNode(old)) return;
     if (isBusy(old)) { waiting.set(id, html); return; }
-    const href = old.contains(document.activeElement) && document.activeElement.getAttribute("href");
     if (fresh.tagName === "TR" && fresh.className !== old.className) fresh.classList.add("fresh");
-    old.replaceWith(fresh);
-    if (href) fresh.querySelector('a[href="' + CSS.escape(href) + '"]')?.focus({ preventScroll: true });
+    replace(old, fresh);
     if (id === "banner") {
+      if (headline(fresh) !== headline(old)) announce(headline(fresh));
       document.title = document.title.replace(/^(\(\d+!\) )?/, fresh.dataset.title.match(/^(\(\d+!\) )?/)[0]);
       by("icon").href = fresh.dataset.icon;
     }
@@ -91,10 +123,10 @@
     /* a browser gives up for good after any answer but 200, such as a proxy's while ephord starts */
     if (source && (source.readyState === 2 || silent > 40) && Date.now() - opened > 10000) open();
     if (!paused) flush();
-    if (paused) say("updates are paused", false);
-    else if (silent > 20) say("data is " + silent + " s old", false);
-    else if (source && source.readyState === 1) say("live", true);
-    else say("connecting", false);
+    if (paused) say("paused");
+    else if (silent > 20) say("old", silent);
+    else if (source && source.readyState === 1) say("live");
+    else say("connecting");
     tellAges(by("main"));
   };
 
@@ -114,11 +146,11 @@
     const at = links.findIndex((a) => a.closest("tr") === row);
     links[Math.min(links.length - 1, Math.max(0, at + by))]?.focus();
   };
+  const go = (path) => { location = path + document.querySelector(".brand").search; }; /* with language and zone */
   const keys = {
     j: () => step(1), k: () => step(-1), t: turnTheme, p: turnProblems, "?": () => by("keys").showModal(),
-    "/": () => { const filter = by("filter"); if (filter) filter.focus(); else location = "/services"; },
-    o: () => { location = "/"; }, s: () => { location = "/services"; },
-    n: () => { location = "/nodes"; }, e: () => { location = "/events"; },
+    "/": () => { by("q").focus(); by("q").select(); },
+    o: () => go("/"), s: () => go("/services"), n: () => go("/nodes"), e: () => go("/events"),
   };
   const onKey = (e) => {
     if (e.ctrlKey || e.altKey || e.metaKey || !keys[e.key] || recall("keys") === "off" ||
@@ -132,17 +164,19 @@
     ["hold", "theme", "help"].forEach((id) => { by(id).hidden = false; });
     hold.onclick = () => {
       paused = !paused;
-      hold.textContent = paused ? "Resume" : "Pause";
+      hold.textContent = paused ? hold.dataset.resume : hold.dataset.pause;
       tick();
     };
     by("theme").onclick = turnTheme;
     by("help").onclick = keys["?"];
-    const tellKeys = () => { off.textContent = recall("keys") === "off" ? "Turn keys on" : "Turn keys off"; };
+    const tellKeys = () => { off.textContent = recall("keys") === "off" ? off.dataset.on : off.dataset.off; };
     off.onclick = () => { keep("keys", recall("keys") === "off" ? "on" : "off"); tellKeys(); };
     tellKeys();
     document.addEventListener("keydown", onKey);
-    if ("still" in document.body.dataset) { say("earlier lines, not live", false); by("live").className = ""; return; }
-    if (!by("banner")) { say("not live", false); return; }
+    const tab = document.querySelector("header nav [aria-current]");
+    if (tab) tab.parentNode.scrollLeft = tab.offsetLeft - (tab.parentNode.clientWidth - tab.clientWidth) / 2;
+    if ("still" in document.body.dataset) { say("still"); setInterval(() => tellAges(by("main")), 1000); return; }
+    if (!by("banner")) { say("none"); return; }
     document.addEventListener("visibilitychange", () => { if (document.hidden) close(); else open(); });
     addEventListener("pagehide", close); /* a browser has six connections to us */
     addEventListener("pageshow", (e) => { if (e.persisted) open(); });

@@ -37,12 +37,12 @@ static void put_answer(struct page *p, int32_t i)
     char text[LINE_SIZE];
     struct observed result;
     if (!view_result(p->view, i, &result)) {
-        put_text(p, !check->is_known ? "there is no result yet" : is_theirs ? "" : more->text);
+        put_text(p, !check->is_known ? _("there is no result yet") : is_theirs ? "" : more->text);
     } else {
         if (result.state != check->state && result.state <= STATE_UNKNOWN) {
-            put_chip(p, "busy", state_name((enum state)result.state),
-                     "the newest result, not confirmed yet");
-            put(p, result.attempt > 1 ? " %u times in a row: " : " once: ", result.attempt);
+            put_chip(p, "busy", _(state_name((enum state)result.state)),
+                     _("the newest result, not confirmed yet"));
+            put(p, result.attempt > 1 ? " %u times in a row: " : N_(" once: "), result.attempt);
         }
         if (result.reason[0] != '\0') {
             put_chip(p, core_is_elsewhere(p->view->core, i) ? "calm" : "bad", result.reason, "");
@@ -86,12 +86,12 @@ static void check_row(struct page *p, int32_t i)
     page_row_end(p);
 }
 
-static const struct column check_columns[] = {{"check", "Check"},
-                                              {"state", "State"},
-                                              {"results", "Newest results"},
-                                              {"answer", "Last answer"},
-                                              {"took", "Took"},
-                                              {"since", "Since"},
+static const struct column check_columns[] = {{"check", N_("Check")},
+                                              {"state", N_("State")},
+                                              {"results", N_("Newest results")},
+                                              {"answer", N_("Last answer")},
+                                              {"took", N_("Duration")},
+                                              {"since", N_("Since")},
                                               {NULL, NULL}};
 
 void table_checks(struct page *p, const int32_t *checks, uint32_t count)
@@ -106,7 +106,7 @@ void table_checks(struct page *p, const int32_t *checks, uint32_t count)
         check_row(p, list.items[i].index);
     page_table_end(p);
     if (checks == NULL)
-        list_report_rest(p, &list, "checks");
+        list_report_rest(p, &list, N_("checks"));
     list_close(&list);
 }
 
@@ -133,11 +133,11 @@ static void sight_cell(struct page *p, int32_t i, uint32_t seat)
         bool stands_by = core_may_run_check(core, i, seat, &outlook);
         put_dim(p, "%s", stands_by ? _("stands by") : _("does not run it"));
     } else if (!o->is_known) {
-        put_dim(p, "%s", core_sees(core, seat) ? "not yet" : "cannot see");
+        put_dim(p, "%s", core_sees(core, seat) ? _("not yet") : _("cannot see"));
     } else {
         put_state(p, state);
         if (state != STATE_OK)
-            put(p, " %s", cause_name((enum cause)o->cause));
+            put(p, " %s", _(cause_name((enum cause)o->cause)));
         if (!core_sees(core, seat))
             put_dim(p, " (does not count)");
     }
@@ -177,7 +177,7 @@ static void sights_row(struct page *p, int32_t i, bool is_observed)
 void table_sights(struct page *p, const int32_t *checks, uint32_t count)
 {
     const struct core *core = p->view->core;
-    struct column columns[CONTROLLERS_MAX + 4] = {{"check", "Check"}};
+    struct column columns[CONTROLLERS_MAX + 4] = {{"check", N_("Check")}};
     uint32_t used = 1;
     bool is_observed = false;
     for (uint32_t i = 0; i < count; i++)
@@ -188,8 +188,8 @@ void table_sights(struct page *p, const int32_t *checks, uint32_t count)
             columns[used++] =
                 (struct column){core->controllers[seat - 1].name, core->controllers[seat - 1].name};
     if (is_observed)
-        columns[used++] = (struct column){"observers", "Observers"};
-    columns[used] = (struct column){"diagnosis", "Diagnosis"};
+        columns[used++] = (struct column){"observers", N_("Observers")};
+    columns[used] = (struct column){"diagnosis", N_("Diagnosis")};
     page_table(p, "sights", "The results of each controller", columns);
     for (uint32_t i = 0; i < count; i++)
         sights_row(p, checks[i], is_observed);
@@ -217,7 +217,7 @@ static void check_head(struct page *p, int32_t i)
         put_code(p, core_vip(core, check->target)->address);
     }
     put(p, check->failover ? ", and its result can move services."
-                           : ", for information only: it does not move services.");
+                           : N_(", for information only: it does not move services."));
     page_paragraph_end(p);
 }
 
@@ -231,7 +231,7 @@ static void fact_cause(struct page *p, int32_t i)
             (o->state == STATE_OK && (o->attempts == 0 || o->suspect == STATE_OK)))
             continue;
         page_fact(p, "cause", "Result");
-        put(p, "%s: %s", cause_name((enum cause)o->cause), cause_help((enum cause)o->cause));
+        put(p, "%s: %s", _(cause_name((enum cause)o->cause)), cause_help((enum cause)o->cause));
         page_fact_end(p);
         return;
     }
@@ -258,16 +258,16 @@ static void check_facts(struct page *p, int32_t i, const struct observed *result
 {
     const struct check *check = core_check(p->view->core, i);
     page_facts(p, "check");
-    page_fact(p, "since", "So for");
+    page_fact(p, "since", "Since");
     put_time(p, view_wall_ms(p->view, check->since_ms));
     page_fact_end(p);
     fact_cause(p, i);
     fact_placement(p, i, result);
     if (result != NULL) {
-        page_fact(p, "looked", "Looked");
+        page_fact(p, "looked", "Last run");
         put_time(p, result->started_wall_ms);
         page_fact_end(p);
-        page_fact(p, "took", "It took");
+        page_fact(p, "took", "Duration");
         put_took(p, result);
         page_fact_end(p);
         page_fact(p, "runs", result->origin == 0 ? N_("Runs by this controller") : N_("Results"));
@@ -296,10 +296,10 @@ static void put_value(struct page *p, const struct perfdata_item *item)
 
 static void check_figures(struct page *p, const char *perfdata)
 {
-    static const struct column columns[] = {{"figure", "Figure"},
-                                            {"value", "Value"},
-                                            {"warning", "Warning"},
-                                            {"critical", "Critical"},
+    static const struct column columns[] = {{"figure", N_("Metric")},
+                                            {"value", N_("Value")},
+                                            {"warning", N_("Warning")},
+                                            {"critical", N_("Critical")},
                                             {NULL, NULL}};
     struct perfdata_item item;
     if (perfdata[0] == '\0')

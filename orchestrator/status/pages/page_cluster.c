@@ -15,7 +15,7 @@ static void cluster_facts(struct page *p, const Ephor__FeedState *state)
     page_facts(p, "log");
     page_fact(p, "leader", "Leader");
     if (feed_leader(view->feed) == NULL)
-        put_chip(p, "bad", "none", "Ephor makes no decisions without a leader");
+        put_chip(p, "bad", _("none"), _("Ephor makes no decisions without a leader"));
     else
         put(p, "%s, term %llu", feed_leader(view->feed), (unsigned long long)view->core->term);
     page_fact_end(p);
@@ -26,7 +26,7 @@ static void cluster_facts(struct page *p, const Ephor__FeedState *state)
         page_fact(p, "applied", "Log, applied up to");
         put_number(p, (int64_t)state->applied_index);
         page_fact_end(p);
-        page_fact(p, "storage", state->engine[0] != '\0' ? state->engine : "Its disk");
+        page_fact(p, "storage", state->engine[0] != '\0' ? state->engine : N_("Its disk"));
         if (state->storage_ok)
             put(p, "writes succeed");
         else
@@ -53,9 +53,10 @@ static void put_role(struct page *p, const struct seen *c)
 {
     const char *leader = feed_leader(p->view->feed);
     if (leader != NULL && strcmp(leader, c->name) == 0)
-        put_chip(p, "good", "leader", "it decides, and its actor runs the commands on the nodes");
+        put_chip(p, "good", _("leader"),
+                 _("it decides, and its actor runs the commands on the nodes"));
     else
-        put_text(p, c->kind);
+        put_text(p, _(c->kind));
 }
 
 static void put_trouble(struct page *p, const struct seen *c)
@@ -70,7 +71,7 @@ static void put_trouble(struct page *p, const struct seen *c)
     put(p, " %s", trouble);
     if (core_file_differs(p->view->core, c->seat)) {
         put(p, " ");
-        put_chip(p, "busy", "its file differs", view_file_text(p->view->feed, c->seat, trouble));
+        put_chip(p, "busy", _("its file differs"), view_file_text(p->view->feed, c->seat, trouble));
     }
 }
 
@@ -87,7 +88,7 @@ static void put_peer(struct page *p, const struct seen *c)
         put(p, "linked, %llu entries behind",
             (unsigned long long)(state->last_index - c->peer->match_index));
     else
-        put_text(p, state->leading ? "linked, has all entries" : "linked");
+        put_text(p, state->leading ? _("linked, has all entries") : _("linked"));
 }
 
 static void put_certificate(struct page *p, const struct seen *c)
@@ -148,7 +149,7 @@ static const Ephor__FeedPeer *peer_of(const Ephor__FeedState *state, uint32_t id
 /* By the log where it is known, by the board of the core otherwise. */
 static void controller_rows(struct page *p, const Ephor__FeedState *state)
 {
-    static const char *const kinds[] = {"voter", "witness", "learner"};
+    static const char *const kinds[] = {N_("voter"), N_("witness"), N_("learner")};
     const struct core *core = p->view->core;
     size_t count = state == NULL || state->members == NULL ? 0 : state->members->n_members;
     for (size_t i = 0; i < count; i++) {
@@ -175,12 +176,12 @@ static void observer_row(struct page *p, const struct observer *observer)
     put_strong(p, observer->name);
     page_cell_end(p);
     page_cell(p);
-    put_text(p, link == NULL ? "not linked to this controller" : "linked");
+    put_text(p, link == NULL ? _("not linked to this controller") : _("linked"));
     page_cell_end(p);
     page_cell(p);
     if (link != NULL)
-        put(p, "%s%s%s", link->sees ? "sees" : "cannot see", link->reason[0] != '\0' ? ": " : "",
-            link->reason);
+        put(p, "%s%s%s", link->sees ? _("sees") : _("cannot see"),
+            link->reason[0] != '\0' ? ": " : "", link->reason);
     page_cell_end(p);
     page_cell(p);
     put_text(p, link == NULL ? "" : link->version);
@@ -190,10 +191,10 @@ static void observer_row(struct page *p, const struct observer *observer)
 
 static void cluster_observers(struct page *p)
 {
-    static const struct column columns[] = {{"observer", "Observer"},
-                                            {"link", "Link"},
-                                            {"sight", "Sight"},
-                                            {"version", "Version"},
+    static const struct column columns[] = {{"observer", N_("Observer")},
+                                            {"link", N_("Link")},
+                                            {"sight", N_("Sight")},
+                                            {"version", N_("Version")},
                                             {NULL, NULL}};
     const struct registry *registry = &p->view->feed->machine.registry;
     page_section(p, "observers", registry->count == 0 ? NULL : "Observers");
@@ -228,19 +229,19 @@ static void process_row(struct page *p, const struct process_view *process)
     put_number(p, process->restarts);
     page_cell_end(p);
     page_cell(p);
-    put_text(p, process->reason[0] != '\0' ? process->reason : "never");
+    put_text(p, process->reason[0] != '\0' ? process->reason : _("never"));
     page_cell_end(p);
     page_row_end(p);
 }
 
 void piece_processes(struct page *p)
 {
-    static const struct column columns[] = {{"process", "Process"},  {"up", "Up"},
-                                            {"pid", "Pid"},          {"restarts", "Restarts"},
-                                            {"ended", "Ended last"}, {NULL, NULL}};
+    static const struct column columns[] = {
+        {"process", N_("Process")},   {"up", N_("State")},        {"pid", N_("PID")},
+        {"restarts", N_("Restarts")}, {"ended", N_("Last exit")}, {NULL, NULL}};
     const struct feed *feed = p->view->feed;
     char title[96];
-    text_format(title, sizeof(title), "Processes on %s", feed->controller_name);
+    text_format(title, sizeof(title), _("Processes on %s"), feed->controller_name);
     page_section(p, "processes", title);
     page_table(p, "processes", title, columns);
     for (uint32_t i = 0; i < feed->process_count; i++)
@@ -252,9 +253,9 @@ void piece_processes(struct page *p)
 bool page_cluster(struct page *p, const char *name)
 {
     static const struct column columns[] = {
-        {"controller", "Controller"}, {"role", "Role"}, {"state", "State"},
-        {"trouble", "Trouble"},       {"link", "Link"}, {"certificate", "Certificate"},
-        {"version", "Version"},       {NULL, NULL}};
+        {"controller", N_("Controller")}, {"role", N_("Role")}, {"state", N_("State")},
+        {"trouble", N_("Problem")},       {"link", N_("Link")}, {"certificate", N_("Certificate")},
+        {"version", N_("Version")},       {NULL, NULL}};
     const Ephor__FeedState *state = p->view->feed->is_linked ? p->view->feed->state : NULL;
     struct observer_links counts = observer_links_counted(p->view->feed);
     char text[LINE_SIZE];

@@ -13,9 +13,9 @@ static void policy_row(struct page *p, const struct past_policy *policy)
     page_cell_end(p);
     page_cell(p);
     if (is_in_force)
-        put_chip(p, "good", "active", "");
+        put_chip(p, "good", _("active"), "");
     else
-        put_dim(p, "%s", policy->bytes == NULL ? "its text is not stored" : "before");
+        put_dim(p, "%s", policy->bytes == NULL ? _("its text is not stored") : _("before"));
     page_cell_end(p);
     page_cell(p);
     put_time(p, policy->wall_ms);
@@ -67,9 +67,13 @@ static void config_facts(struct page *p)
 
 bool page_config(struct page *p, const char *name)
 {
-    static const struct column columns[] = {
-        {"number", "Policy"},   {"state", "It is"},   {"at", "Adopted"}, {"author", "By"},
-        {"changes", "Changes"}, {"digest", "Digest"}, {NULL, NULL}};
+    static const struct column columns[] = {{"number", N_("Policy")},
+                                            {"state", N_("State")},
+                                            {"at", N_("Adopted")},
+                                            {"author", N_("By")},
+                                            {"changes", N_("Changes")},
+                                            {"digest", N_("Digest")},
+                                            {NULL, NULL}};
     const struct history *history = &p->view->feed->machine.history;
     (void)name;
     page_section(p, "policies", "Policy");

@@ -13,7 +13,7 @@ static void put_event(struct page *p, const struct line *line)
     if (page_is_html(p))
         html_format(p->out, "<span class=\"state %s\"><i aria-hidden=\"true\">%s</i> ",
                     tones[line->severity], shapes[line->severity]);
-    put_text(p, line->event);
+    put_text(p, _(line->event)); /* a word of EVENT_LIST */
     if (page_is_html(p))
         buf_text(p->out, "</span>");
 }
@@ -70,8 +70,11 @@ static void make_wish(const struct page_request *request, struct line_wish *wish
     line_wish_add(wish, request->service);
 }
 
-static const struct column line_columns[] = {
-    {"at", "When"}, {"event", "What"}, {"object", "About"}, {"text", "Text"}, {NULL, NULL}};
+static const struct column line_columns[] = {{"at", N_("Time")},
+                                             {"event", N_("Event")},
+                                             {"object", N_("Object")},
+                                             {"text", N_("Text")},
+                                             {NULL, NULL}};
 
 void table_journal(struct page *p, const char *const *names, uint32_t rows_max)
 {

@@ -71,8 +71,8 @@ void graph_results(struct page *p, int32_t check)
         write_letters(p, results + count - shown, shown);
         return;
     }
-    text_format(label, sizeof(label), "%u of the last %u results not ok", count_bad(results, count),
-                count);
+    text_format(label, sizeof(label), _("%u of the last %u results not ok"),
+                count_bad(results, count), count);
     svg_begin(p, "bars", PAST_RESULTS * BAR, 16, label);
     write_bars(p, results, count);
     buf_text(p->out, "</svg>");
@@ -81,11 +81,11 @@ void graph_results(struct page *p, int32_t check)
 static void write_column(struct page *p, const struct past_result *result, uint32_t place,
                          uint32_t longest_ms)
 {
-    char iso[40];
+    char date[LOCALE_TIME_SIZE];
     uint32_t height = 4 + (uint32_t)((uint64_t)result->duration_ms * (HIGH - 4) / longest_ms);
     html_format(p->out, "<path class=\"%s\" d=\"M%u %dv-%u\"><title>%s: %s, %u ms</title></path>",
                 state_name((enum state)(result->state & 3)), place * BAR + BAR / 2, HIGH, height,
-                view_iso_time(result->wall_ms, iso), state_name((enum state)(result->state & 3)),
+                locale_date(date, result->wall_ms), _(state_name((enum state)(result->state & 3))),
                 result->duration_ms);
 }
 
@@ -101,7 +101,7 @@ void graph_durations(struct page *p, int32_t check)
     }
     for (uint32_t i = 0; i < count; i++)
         longest_ms = results[i].duration_ms > longest_ms ? results[i].duration_ms : longest_ms;
-    text_format(label, sizeof(label), "%u of the last %u results not ok, the slowest took %u ms",
+    text_format(label, sizeof(label), _("%u of the last %u results not ok, the slowest took %u ms"),
                 count_bad(results, count), count, longest_ms);
     if (count == 0)
         return;
@@ -139,11 +139,13 @@ static bool place_span(const struct scale *scale, const struct past_span *span, 
 
 static void span_title(struct page *p, const struct past_span *span)
 {
-    char from[40], until[40];
-    html_format(p->out, "<title>%s%s%s, %s to %s</title>",
-                state_name((enum state)(span->state & 3)), span->holder[0] != '\0' ? ", on " : "",
-                span->holder, view_iso_time(span->from_wall_ms, from),
-                span->until_wall_ms == 0 ? "now" : view_iso_time(span->until_wall_ms, until));
+    char from[LOCALE_TIME_SIZE], until[LOCALE_TIME_SIZE];
+    html_format(p->out, "<title>%s", _(state_name((enum state)(span->state & 3))));
+    if (span->holder[0] != '\0')
+        put(p, ", on %s", span->holder);
+    put(p, ", %s to %s", locale_date(from, span->from_wall_ms),
+        span->until_wall_ms == 0 ? _("now") : locale_date(until, span->until_wall_ms));
+    buf_text(p->out, "</title>");
 }
 
 void put_uptime(struct page *p, enum archive_kind kind, int32_t object, enum archive_period period)
@@ -162,7 +164,7 @@ void graph_states(struct page *p, enum archive_kind kind, int32_t object)
     struct scale scale = scale_of(p->view);
     int x, width;
     if (page_is_html(p) && count > 0) {
-        svg_begin(p, "day", STEPS * 10, 10, "states of the last 24 hours");
+        svg_begin(p, "day", STEPS * 10, 10, _("states of the last 24 hours"));
         for (int pass = 0; pass < 2; pass++) /* what is bad lies on top */
             for (uint32_t i = 0; i < count; i++) {
                 if ((spans[i].state != STATE_OK) != pass ||
@@ -207,7 +209,7 @@ void graph_holders(struct page *p, enum archive_kind kind, int32_t object)
     int x, width;
     if (!page_is_html(p) || count == 0 || spans[count - 1].holder[0] == '\0')
         return;
-    svg_begin(p, "day", STEPS * 10, 10, "where it was in the last 24 hours");
+    svg_begin(p, "day", STEPS * 10, 10, _("where it was in the last 24 hours"));
     for (uint32_t i = 0; i < count; i++) {
         if (spans[i].holder[0] == '\0' || !place_span(&scale, &spans[i], &x, &width))
             continue;
@@ -227,7 +229,7 @@ void graph_holders(struct page *p, enum archive_kind kind, int32_t object)
 void graph_uptimes(struct page *p, enum archive_kind kind, int32_t object)
 {
     static const char *const keys[] = {"uptime_24h", "uptime_7d", "uptime_30d"};
-    static const char *const titles[] = {"Up in 24 hours", "7 days", "30 days"};
+    static const char *const titles[] = {N_("Up in 24 hours"), N_("7 days"), N_("30 days")};
     for (enum archive_period i = ARCHIVE_DAY; i < ARCHIVE_PERIODS; i++) {
         page_fact(p, keys[i], titles[i]);
         if (archive_uptime(p->view->feed->archive, kind, object, i) < 0)
@@ -267,10 +269,10 @@ static void history_row(struct page *p, const struct past_span *span, bool has_h
 void graph_history(struct page *p, enum archive_kind kind, int32_t object)
 {
     bool has_holder = kind == ARCHIVE_SERVICE || kind == ARCHIVE_VIP;
-    const struct column columns[] = {{"from", "Began"},
-                                     {"state", "State"},
-                                     {"lasted", "For"},
-                                     {has_holder ? "node" : NULL, "On"},
+    const struct column columns[] = {{"from", N_("Began")},
+                                     {"state", N_("State")},
+                                     {"lasted", N_("Duration")},
+                                     {has_holder ? "node" : NULL, N_("Node")},
                                      {NULL, NULL}};
     struct past_span spans[PAST_SPANS];
     uint32_t count = archive_spans(p->view->feed->archive, kind, object, spans);

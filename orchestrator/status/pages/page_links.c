@@ -98,6 +98,7 @@ void put_turn(struct page *p, const char *key, const char *value, const char *te
         {"service", r->service},
         {"node", r->node},
         {"label", r->label},
+        {"q", r->search},
         {"sort", r->sort},
         {"until", r->until},
         {"range", r->range},

@@ -2,6 +2,7 @@
 #include "orchestrator/status/pages/page_list.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/view/search.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -116,6 +117,43 @@ static bool take_vip(const struct page *p, int32_t i, struct listed *item)
                      vip->holder == NONE ? "" : core_node(core, vip->holder)->name);
 }
 
+static const struct kind {
+    const char *search_path;
+    bool (*matches)(const struct search *search, const struct view *view, int32_t i);
+    bool (*take)(const struct page *p, int32_t i, struct listed *item);
+} kinds[] = {/* by enum list_kind */
+             {"/services?q=", search_service, take_service},
+             {"/nodes?q=", search_node, take_node},
+             {"/checks?q=", search_check, take_check},
+             {"/vips?q=", search_vip, take_vip}};
+
+static uint32_t count_all(const struct core *core, enum list_kind kind)
+{
+    const uint32_t totals[] = {core->shape.services, core->shape.nodes, core->shape.checks,
+                               core->shape.vips};
+    return totals[kind];
+}
+
+/* Fills items with at most max that the address asks for; returns how many. */
+static uint32_t collect(const struct page *p, enum list_kind kind, struct listed *items,
+                        uint32_t max)
+{
+    uint32_t total = count_all(p->view->core, kind), count = 0;
+    struct search search;
+    search_init(&search, p->request->search);
+    for (int32_t i = 0; i < (int32_t)total && count < max; i++)
+        count += (search_is_empty(&search) || kinds[kind].matches(&search, p->view, i)) &&
+                 kinds[kind].take(p, i, &items[count]) &&
+                 list_fits(p->request->state, state_name(items[count].state));
+    return count;
+}
+
+bool list_has_any(const struct page *p, enum list_kind kind)
+{
+    struct listed item;
+    return collect(p, kind, &item, 1) > 0;
+}
+
 /* ---------------------------------------------------------------- the order */
 
 static int compare(const struct listed *a, const struct listed *b, const char *field)
@@ -142,19 +180,10 @@ static int in_order(const void *a, const void *b, void *data)
 
 void list_open(struct list *list, const struct page *p, enum list_kind kind, uint32_t rows_max)
 {
-    static bool (*const take[])(const struct page *, int32_t,
-                                struct listed *) = {take_service, take_node, take_check, take_vip};
-    const struct core *core = p->view->core;
-    const uint32_t totals[] = {core->shape.services, core->shape.nodes, core->shape.checks,
-                               core->shape.vips};
-    *list = (struct list){.total = totals[kind]};
+    *list = (struct list){.kind = kind, .total = count_all(p->view->core, kind)};
     list->items = calloc(list->total + 1, sizeof(*list->items));
-    for (uint32_t i = 0; list->items != NULL && i < list->total; i++) {
-        struct listed *item = &list->items[list->count];
-        if (take[kind](p, (int32_t)i, item) &&
-            list_fits(p->request->state, state_name((enum state)item->state)))
-            list->count++;
-    }
+    if (list->items != NULL)
+        list->count = collect(p, kind, list->items, list->total);
     if (list->count > 1)
         qsort_r(list->items, list->count, sizeof(*list->items), in_order,
                 (void *)(uintptr_t)p->request->sort);
@@ -180,19 +209,26 @@ static void turn_to(struct page *p, uint32_t from, const char *text)
 void list_report_rest(struct page *p, const struct list *list, const char *plural)
 {
     uint32_t rows = list->until - list->from;
-    if (rows == list->total)
+    bool is_search = strcmp(p->request->path, "/search") == 0;
+    if (rows == (is_search ? list->count : list->total))
         return;
     page_paragraph(p, "rest");
     if (rows == 0)
-        put(p, "None of %u %s %s.", list->total, plural, list->total == 1 ? "fits" : "fit");
+        put(p, P_("None of %u %s fits.", "None of %u %s fit.", list->total), list->total,
+            _(plural));
     else if (rows == list->count)
-        put(p, "%u of %u %s.", rows, list->total, plural);
+        put(p, "%u of %u %s.", rows, list->total, _(plural));
     else
-        put(p, "%u to %u of %u %s.", list->from + 1, list->until, list->count, plural);
-    if (page_is_html(p) && list->from > 0)
-        turn_to(p, list->from > PAGE_ROWS_MAX ? list->from - PAGE_ROWS_MAX : 0, "Before");
-    if (page_is_html(p) && list->until < list->count)
-        turn_to(p, list->until, "More");
+        put(p, "%u to %u of %u %s.", list->from + 1, list->until, list->count, _(plural));
+    if (page_is_html(p) && is_search) {
+        buf_text(p->out, " ");
+        put_link(p, kinds[list->kind].search_path, p->request->search, _("Show all"));
+    } else if (page_is_html(p)) {
+        if (list->from > 0)
+            turn_to(p, list->from > PAGE_ROWS_MAX ? list->from - PAGE_ROWS_MAX : 0, N_("Previous"));
+        if (list->until < list->count)
+            turn_to(p, list->until, N_("More"));
+    }
     page_paragraph_end(p);
 }
 
@@ -206,43 +242,71 @@ static void form_choice(struct page *p, const char *name, const char *title,
     html_format(p->out, "<label>%s <select name=\"%s\">", title, name);
     for (; options->value != NULL; options++)
         html_format(p->out, "<option value=\"%s\"%s>%s</option>", options->value,
-                    strcmp(options->value, chosen) == 0 ? " selected" : "", options->text);
+                    strcmp(options->value, chosen) == 0 ? " selected" : "", _(options->text));
     buf_text(p->out, "</select></label> ");
+}
+
+static void form_text(struct page *p, const char *name, const char *title, const char *value,
+                      const char *example)
+{
+    html_format(p->out,
+                "<label>%s <input name=\"%s\" value=\"%s\" placeholder=\"%s\" "
+                "autocomplete=\"off\" autocapitalize=\"none\"></label> ",
+                title, name, value, example);
+}
+
+/* Lists of objects are searched; the filters by pattern appear while the address has them. */
+static void form_names(struct page *p, bool is_of_objects, const char *field)
+{
+    const struct page_request *r = p->request;
+    if (!is_of_objects) {
+        form_text(p, field, _("Name"), strcmp(field, "node") == 0 ? r->node : r->service, "web*");
+        return;
+    }
+    form_text(p, "q", _("Contains"), r->search, "");
+    if (r->service[0] != '\0')
+        form_text(p, "service", _("Service"), r->service, "");
+    if (r->node[0] != '\0')
+        form_text(p, "node", _("Node"), r->node, "");
+}
+
+static void form_until(struct page *p)
+{
+    char until[LOCALE_TIME_SIZE] = ""; /* as the field wants it: to the minute */
+    if (p->request->until[0] != '\0')
+        locale_format(until, "%Y-%m-%dT%H:%M", p->request->until_ms);
+    buf_text(p->out, "<label>");
+    put(p, "Before (%s)", page_zone(p));
+    html_format(p->out, " <input type=\"datetime-local\" name=\"until\" value=\"%s\"></label> ",
+                until);
 }
 
 void list_form(struct page *p, const char *path, const char *field)
 {
-    static const struct option states[] = {{"", "any"},
-                                           {"!ok", "not ok"},
-                                           {"critical", "critical"},
-                                           {"warning", "warning"},
-                                           {"unknown", "unknown"},
+    static const struct option states[] = {{"", N_("any")},
+                                           {"!ok", N_("not ok")},
+                                           {"critical", N_("critical")},
+                                           {"warning", N_("warning")},
+                                           {"unknown", N_("unknown")},
                                            {NULL, NULL}};
-    static const struct option orders[] = {
-        {"", "worst first"}, {"since", "newest first"}, {"name", "by name"}, {NULL, NULL}};
-    const char *value = strcmp(field, "node") == 0 ? p->request->node : p->request->service;
-    bool is_config = strcmp(path, "/config") == 0, is_events = strcmp(path, "/events") == 0;
+    static const struct option orders[] = {{"", N_("worst first")},
+                                           {"since", N_("newest first")},
+                                           {"name", N_("by name")},
+                                           {NULL, NULL}};
+    bool is_events = strcmp(path, "/events") == 0;
     bool is_past = is_events || strcmp(path, "/reports") == 0;
+    bool is_of_objects = !is_past && strcmp(path, "/config") != 0;
     if (!page_is_html(p))
         return;
-    html_format(p->out,
-                "<form class=\"filter\" role=\"search\" action=\"%s\"><label>Name "
-                "<input id=\"filter\" name=\"%s\" value=\"%s\" placeholder=\"web*\" "
-                "autocomplete=\"off\"></label> ",
-                path, field, value);
-    if (is_events || (!is_past && !is_config))
-        form_choice(p, "state", "State", states, p->request->state);
-    if (!is_past && !is_config)
-        form_choice(p, "sort", "Order", orders, p->request->sort);
-    if (is_past) {
-        char until[LOCALE_TIME_SIZE] = ""; /* as the field wants it: to the minute */
-        if (p->request->until[0] != '\0')
-            locale_format(until, "%Y-%m-%dT%H:%M", p->request->until_ms);
-        buf_text(p->out, "<label>");
-        put(p, "Before (%s)", page_zone(p));
-        html_format(p->out, " <input type=\"datetime-local\" name=\"until\" value=\"%s\"></label> ",
-                    until);
-    }
+    html_format(p->out, "<form class=\"filter\" aria-label=\"%s\" action=\"%s\">", _("Filter"),
+                path);
+    form_names(p, is_of_objects, field);
+    if (is_events || is_of_objects)
+        form_choice(p, "state", _("State"), states, p->request->state);
+    if (is_of_objects)
+        form_choice(p, "sort", _("Order"), orders, p->request->sort);
+    if (is_past)
+        form_until(p);
     page_form_choices(p, is_past);
-    buf_text(p->out, "<button>Show</button></form>\n");
+    html_format(p->out, "<button>%s</button></form>\n", _("Show"));
 }

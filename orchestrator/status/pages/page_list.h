@@ -15,6 +15,7 @@ struct listed {
 };
 
 struct list {
+    enum list_kind kind;
     struct listed *items;
     uint32_t count;       /* that are asked for */
     uint32_t total;       /* that there are */
@@ -25,7 +26,11 @@ struct list {
 void list_open(struct list *list, const struct page *p, enum list_kind kind, uint32_t rows_max);
 void list_close(struct list *list);
 
-/* "3 of 10000 services", and links to those before and behind; nothing if all are there. */
+/* Would it have a row? */
+bool list_has_any(const struct page *p, enum list_kind kind);
+
+/* "3 of 10000 services", and links to those before and behind; nothing if all are there.
+ * Mark plural with N_(). */
 void list_report_rest(struct page *p, const struct list *list, const char *plural);
 
 /* The fields with which people fill in the address. */

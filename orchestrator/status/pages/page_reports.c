@@ -41,7 +41,7 @@ static void incident_row(struct page *p, const struct incident *incident)
     put_text(p, incident->cause);
     page_cell_end(p);
     page_cell(p);
-    put_text(p, incident->over_wall_ms == 0 ? "it is not over yet" : incident->end);
+    put_text(p, incident->over_wall_ms == 0 ? _("it is not over yet") : incident->end);
     page_cell_end(p);
     page_row_end(p);
 }
@@ -67,9 +67,13 @@ static struct incidents *choose(const struct page *p, int32_t service)
 
 static void table_incidents(struct page *p, const struct incidents *all)
 {
-    static const struct column columns[] = {
-        {"number", "Report"}, {"service", "Service"}, {"began", "Began"}, {"lasted", "Lasted"},
-        {"cause", "Seen"},    {"end", "End"},         {NULL, NULL}};
+    static const struct column columns[] = {{"number", N_("Report")},
+                                            {"service", N_("Service")},
+                                            {"began", N_("Began")},
+                                            {"lasted", N_("Duration")},
+                                            {"cause", N_("Cause")},
+                                            {"end", N_("End")},
+                                            {NULL, NULL}};
     page_table(p, "incidents", "Incidents of services, newest first", columns);
     for (uint32_t i = all->count; i > 0; i--)
         incident_row(p, &all->list[i - 1]);
@@ -145,12 +149,15 @@ static void report_facts(struct page *p, const struct incident *incident)
 
 static void report_one(struct page *p, const struct incident *incident)
 {
-    static const struct column columns[] = {
-        {"after", "After"}, {"event", "What"}, {"object", "About"}, {"text", "Text"}, {NULL, NULL}};
+    static const struct column columns[] = {{"after", N_("After")},
+                                            {"event", N_("Event")},
+                                            {"object", N_("Object")},
+                                            {"text", N_("Text")},
+                                            {NULL, NULL}};
     const struct lines *lines = p->view->lines;
     uint32_t shown = 0;
-    char title[96];
-    text_format(title, sizeof(title), "Incident %llu: %s", (unsigned long long)incident->number,
+    char title[2 * NAME_SIZE];
+    text_format(title, sizeof(title), _("Incident %llu: %s"), (unsigned long long)incident->number,
                 service_name(core_service(p->view->core, incident->service)));
     page_section(p, "head", "");
     page_title(p, incident->over_wall_ms == 0 ? STATE_CRITICAL : STATE_OK, title);
@@ -192,7 +199,12 @@ bool page_report(struct page *p, const char *name)
     if (!find_number(p->view, name, &incident))
         return false;
     report_one(p, &incident);
-    piece_problems(p);
+    if (incident.over_wall_ms == 0) {
+        piece_problems(p);
+    } else if (p->request->format == PAGE_JSON) { /* the problems of today are not part of it */
+        jsonw_array(&p->json, "problems");
+        jsonw_array_end(&p->json);
+    }
     return true;
 }
 

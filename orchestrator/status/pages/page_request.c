@@ -77,6 +77,7 @@ bool page_request_read(struct page_request *page, const struct http_request *req
     text_copy(page->range, sizeof(page->range), query(request, "range"));
     text_copy(page->graph, sizeof(page->graph), query(request, "graph"));
     text_copy(page->label, sizeof(page->label), query(request, "label"));
+    text_copy(page->search, sizeof(page->search), query(request, "q"));
     text_copy(page->sort, sizeof(page->sort), query(request, "sort"));
     if (strcmp(theme, "dark") == 0 || strcmp(theme, "light") == 0)
         text_copy(page->theme, sizeof(page->theme), theme);

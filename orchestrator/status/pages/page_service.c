@@ -21,23 +21,24 @@ static void service_facts(struct page *p, int32_t service)
     page_fact(p, "addresses", "Addresses");
     put_vips(p, service, 8);
     page_fact_end(p);
-    page_fact(p, "since", "So for");
+    page_fact(p, "since", "Since");
     put_time(p, view_service_since(p->view, service));
     page_fact_end(p);
-    page_fact(p, "phase", "Under way");
+    page_fact(p, "phase", "In progress");
     if (strcmp(phase, "steady") == 0)
         put_dim(p, "nothing");
     else
-        put_chip(p, "busy", phase,
-                 s->phase == PHASE_STEADY ? "what is in progress"
+        put_chip(p, "busy", _(phase),
+                 s->phase == PHASE_STEADY ? _("what is in progress")
                                           : phase_help((enum phase)s->phase));
     page_fact_end(p);
-    page_fact(p, "moved", "Moved last");
+    page_fact(p, "moved", "Last move");
     put_time(p, view_wall_ms(p->view, core_service_more(p->view->core, s)->moved_ms));
     page_fact_end(p);
     if (s->is_observed) {
         page_fact(p, "mode", "Mode");
-        put_chip(p, "busy", "observed only", "Ephor reports what it would do but does not act");
+        put_chip(p, "busy", _("observed only"),
+                 _("Ephor reports what it would do but does not act"));
         page_fact_end(p);
     }
     graph_uptimes(p, ARCHIVE_SERVICE, service);
@@ -60,7 +61,7 @@ void piece_day(struct page *p, enum archive_kind kind, int32_t object)
     struct past_span spans[PAST_SPANS];
     if (!page_is_html(p) || archive_spans(p->view->feed->archive, kind, object, spans) == 0)
         return;
-    buf_text(p->out, "<figure class=\"days\"><figcaption>Last 24 hours</figcaption>");
+    html_format(p->out, "<figure class=\"days\"><figcaption>%s</figcaption>", _("Last 24 hours"));
     graph_states(p, kind, object);
     graph_holders(p, kind, object);
     buf_text(p->out, "</figure>\n");
@@ -84,7 +85,7 @@ static void service_head(struct page *p, int32_t service)
 static void service_why(struct page *p, int32_t service)
 {
     static const struct column columns[] = {
-        {"rule", "Rule"}, {"found", "Finding"}, {"settles", "Effect"}, {NULL, NULL}};
+        {"rule", N_("Rule")}, {"found", N_("Finding")}, {"settles", N_("Effect")}, {NULL, NULL}};
     struct explanation list[EXPLANATIONS_MAX];
     uint32_t count = core_explain(p->view->core, service, list);
     page_section(p, "why", "Why");
@@ -101,7 +102,7 @@ static void service_why(struct page *p, int32_t service)
         put_text(p, e->text);
         page_cell_end(p);
         page_cell(p);
-        put_text(p, e->decides ? "settles it" : "");
+        put_text(p, e->decides ? _("settles it") : "");
         page_cell_end(p);
         page_row_end(p);
     }
@@ -118,7 +119,7 @@ static void member_now(struct page *p, int32_t i)
     char reason[TEXT_SIZE], text[TEXT_SIZE];
     struct diagnosis diagnosis;
     if (m->step != STEP_IDLE) {
-        put_chip(p, "busy", step_name((enum step)m->step), "");
+        put_chip(p, "busy", _(step_name((enum step)m->step)), "");
         put(p, " ");
     }
     core_diagnose_member(p->view->core, i, &diagnosis);
@@ -128,11 +129,11 @@ static void member_now(struct page *p, int32_t i)
     else if (core_member_text(p->view->core, i, text)[0] != '\0')
         put_text(p, text);
     else
-        put_text(p, is_active ? "serves" : "fit to take over");
+        put_text(p, is_active ? _("serves") : _("fit to take over"));
     if (core_is_ready(p->view->core, i, reason))
         return;
     put(p, " ");
-    put_chip(p, "bad", "not ready", "it takes over only if no other member can");
+    put_chip(p, "bad", _("not ready"), _("it takes over only if no other member can"));
     put(p, " %s", reason);
 }
 
@@ -154,7 +155,7 @@ static void member_row(struct page *p, int32_t i, bool is_by_service)
     page_cell_end(p);
     page_cell(p);
     if (core_is_active(p->view->core, i))
-        put_chip(p, "good", "active", "it serves");
+        put_chip(p, "good", _("active"), _("it serves"));
     else
         put_dim(p, "standby");
     page_cell_end(p);
@@ -172,9 +173,10 @@ static void member_row(struct page *p, int32_t i, bool is_by_service)
 
 static void service_members(struct page *p, int32_t service)
 {
-    static const struct column columns[] = {
-        {"node", "Node"}, {"state", "State"}, {"role", "It is"}, {"priority", "Priority"},
-        {"now", "Now"},   {"since", "Since"}, {NULL, NULL}};
+    static const struct column columns[] = {{"node", N_("Node")}, {"state", N_("State")},
+                                            {"role", N_("Role")}, {"priority", N_("Priority")},
+                                            {"now", N_("Now")},   {"since", N_("Since")},
+                                            {NULL, NULL}};
     const struct service *s = core_service(p->view->core, service);
     page_section(p, "members", "Members");
     page_table(p, "members", "The nodes on which it can run", columns);
@@ -225,9 +227,9 @@ void piece_journal(struct page *p, const char *const *names)
     if (page_is_html(p)) {
         page_paragraph(p, "rest");
         put(p, "Complete history: ");
-        put_link(p, "/events?service=", names[0], "journal");
+        put_link(p, "/events?service=", names[0], _("journal"));
         put(p, ", ");
-        put_link(p, "/reports?service=", names[0], "incidents");
+        put_link(p, "/reports?service=", names[0], _("incidents"));
         page_paragraph_end(p);
     }
     page_section_end(p);
@@ -271,7 +273,7 @@ static void node_facts(struct page *p, int32_t i)
     struct diagnosis diagnosis;
     page_facts(p, "node");
     page_fact(p, "address", "Address");
-    put_text(p, node->is_local ? "this machine" : node->address);
+    put_text(p, node->is_local ? _("this machine") : node->address);
     page_fact_end(p);
     page_fact(p, "reach", "Reach");
     put_reach(p, i);
@@ -284,7 +286,7 @@ static void node_facts(struct page *p, int32_t i)
     if (channel == NULL || channel->holding_count == 0)
         put_dim(p, "no address");
     page_fact_end(p);
-    page_fact(p, "since", "So for");
+    page_fact(p, "since", "Since");
     put_time(p, view_wall_ms(p->view, node->since_ms));
     page_fact_end(p);
     page_fact(p, "maintenance", "Maintenance");
@@ -298,9 +300,13 @@ static void node_facts(struct page *p, int32_t i)
 
 static void node_members(struct page *p, int32_t node)
 {
-    static const struct column columns[] = {
-        {"service", "Service"}, {"state", "State"}, {"role", "It is"}, {"priority", "Priority"},
-        {"now", "Now"},         {"since", "Since"}, {NULL, NULL}};
+    static const struct column columns[] = {{"service", N_("Service")},
+                                            {"state", N_("State")},
+                                            {"role", N_("Role")},
+                                            {"priority", N_("Priority")},
+                                            {"now", N_("Now")},
+                                            {"since", N_("Since")},
+                                            {NULL, NULL}};
     const struct core *core = p->view->core;
     uint32_t shown = 0;
     page_section(p, "members", "Services that can run there");

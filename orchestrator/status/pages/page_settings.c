@@ -151,7 +151,7 @@ static void settings_end(struct page *p, const struct shown *s)
 void piece_settings(struct page *p)
 {
     static const struct column columns[] = {
-        {"object", "Object"}, {"settings", "Settings"}, {NULL, NULL}};
+        {"object", N_("Object")}, {"settings", N_("Settings")}, {NULL, NULL}};
     Ephor__Policy *policy = machine_policy(&p->view->feed->machine);
     struct shown s = {.count = 0};
     policy_settings_init(&s.settings);

@@ -10,7 +10,7 @@ static void vip_facts(struct page *p, int32_t i)
     page_fact(p, "address", "Address");
     put_code(p, vip->address);
     page_fact_end(p);
-    page_fact(p, "phase", "It is");
+    page_fact(p, "phase", "Phase");
     put_phase(p, i);
     page_fact_end(p);
     page_fact(p, "holder", "Held by");
@@ -28,7 +28,7 @@ static void vip_facts(struct page *p, int32_t i)
     page_fact(p, "lease", "Lease");
     put_lease(p, vip);
     page_fact_end(p);
-    page_fact(p, "since", "So for");
+    page_fact(p, "since", "Since");
     put_time(p, view_wall_ms(p->view, vip->since_ms));
     page_fact_end(p);
     graph_uptimes(p, ARCHIVE_VIP, i);

@@ -500,7 +500,7 @@ void put_object(struct page *p, const char *name)
 void put_diagnosis(struct page *p, const struct diagnosis *diagnosis)
 {
     if (diagnosis->kind != DIAGNOSIS_NONE)
-        put_chip(p, "bad", _(diagnosis_name(diagnosis->kind)), _(diagnosis_help(diagnosis->kind)));
+        put_chip(p, "bad", _(diagnosis_name(diagnosis->kind)), diagnosis_help(diagnosis->kind));
 }
 
 void put_diagnosed(struct page *p, const struct diagnosis *diagnosis, const char *text)

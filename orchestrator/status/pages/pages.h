@@ -10,7 +10,7 @@ typedef bool page_fn(struct page *p, const char *name);
 
 page_fn page_overview, page_services, page_service, page_nodes, page_node, page_checks, page_check,
     page_vips, page_vip, page_cluster, page_events, page_reports, page_report, page_config,
-    page_silence, page_acknowledge;
+    page_search, page_silence, page_acknowledge;
 
 /* Does a page need lines that are older than the newest? Then also which. */
 bool events_ask_older(const struct page_request *request, struct archive_ask *ask);

@@ -1,0 +1,59 @@
+/* The results of the search field: the rows of the four lists that match. */
+#include "orchestrator/status/pages/pages.h"
+#include "orchestrator/status/view/search.h"
+
+enum { SEARCH_ROWS = 20 };
+
+static void table_found_checks(struct page *p, uint32_t rows_max)
+{
+    int32_t checks[SEARCH_ROWS];
+    struct list list;
+    list_open(&list, p, LIST_CHECKS, rows_max);
+    for (uint32_t i = list.from; i < list.until; i++)
+        checks[i - list.from] = list.items[i].index;
+    table_checks(p, checks, list.until - list.from);
+    list_report_rest(p, &list, N_("checks"));
+    list_close(&list);
+}
+
+static const struct result {
+    enum list_kind kind;
+    const char *id, *title;
+    void (*table)(struct page *p, uint32_t rows_max);
+} results[] = {
+    {LIST_SERVICES, "services", N_("Services"), table_services},
+    {LIST_NODES, "nodes", N_("Nodes"), table_nodes},
+    {LIST_VIPS, "vips", N_("Addresses"), table_vips},
+    {LIST_CHECKS, "checks", N_("Checks"), table_found_checks},
+};
+
+enum { KINDS = sizeof(results) / sizeof(results[0]) };
+
+bool page_search(struct page *p, const char *name)
+{
+    struct search search;
+    bool is_found[KINDS], is_any_found = false;
+    (void)name;
+    search_init(&search, p->request->search);
+    for (size_t i = 0; i < KINDS; i++) {
+        is_found[i] = !search_is_empty(&search) && list_has_any(p, results[i].kind);
+        is_any_found = is_any_found || is_found[i];
+    }
+    page_section(p, "search", "Search");
+    page_paragraph(p, "lead");
+    if (search_is_empty(&search))
+        put(p, "Enter any part of a name, an address or a label.");
+    else if (is_any_found)
+        put(p, "Names, addresses and labels that contain '%s'.", p->request->search);
+    else
+        put(p, "No name, address or label contains '%s'.", p->request->search);
+    page_paragraph_end(p);
+    page_section_end(p);
+    for (size_t i = 0; i < KINDS; i++) {
+        page_section(p, results[i].id, is_found[i] ? results[i].title : NULL);
+        if (is_found[i])
+            results[i].table(p, SEARCH_ROWS);
+        page_section_end(p);
+    }
+    return true;
+}
