@@ -1,6 +1,7 @@
 /* Where a service is active, and what is going on with it, in a word. */
 #include "orchestrator/core/dependencies.h"
 
+#include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 
 #include <stdio.h>
@@ -29,11 +30,14 @@ bool core_is_active(const struct core *core, int32_t member)
 const char *core_active_nodes(const struct core *core, int32_t service, char text[LINE_SIZE])
 {
     const struct service *s = core_service(core, service);
+    char all[LINE_SIZE + NAME_SIZE + 2]; /* room for the name that no longer fits */
     size_t used = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (core_is_active(core, i) && used < LINE_SIZE)
-            used += (size_t)snprintf(text + used, LINE_SIZE - used, "%s%s", used > 0 ? ", " : "",
+            used += (size_t)snprintf(all + used, sizeof(all) - used, "%s%s", used > 0 ? ", " : "",
                                      core_node(core, core_member(core, i)->node)->name);
+    if (used > 0)
+        text_copy_words(text, LINE_SIZE, all);
     return used == 0 ? NULL : text;
 }
 

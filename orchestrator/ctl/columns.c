@@ -57,18 +57,18 @@ static void cell_addresses(struct cell *cell)
     const json_t *vip;
     json_array_foreach(json_object_get(cell->row, "vips"), i, vip)
     {
-        size_t used = strlen(cell->text);
+        char item[256];
         const char *holder = json_text(vip, "holder"), *phase = json_text(vip, "phase");
         if (cell->is_raw) {
-            text_format(cell->text + used, CELL_SIZE - used, "%s%s", i > 0 ? " " : "",
-                        json_text(vip, "address"));
+            cell_append(cell, " ", json_text(vip, "address"));
             continue;
         }
         bool is_settled = !cell->is_wide && strcmp(phase, "held") == 0 &&
                           text_has_word(json_text(cell->row, "active"), holder);
-        text_format(cell->text + used, CELL_SIZE - used, "%s%s%s%s%s%s", i > 0 ? ", " : "",
-                    json_text(vip, "address"), is_settled ? "" : " ", is_settled ? "" : phase,
+        text_format(item, sizeof(item), "%s%s%s%s%s", json_text(vip, "address"),
+                    is_settled ? "" : " ", is_settled ? "" : phase,
                     is_settled || holder[0] == '\0' ? "" : " by ", is_settled ? "" : holder);
+        cell_append(cell, ", ", item);
     }
 }
 
@@ -153,9 +153,8 @@ static void cell_holding(struct cell *cell)
     const json_t *address;
     json_array_foreach(json_object_get(cell->row, "holding"), i, address)
     {
-        size_t used = strlen(cell->text);
-        text_format(cell->text + used, CELL_SIZE - used, "%s%s", i > 0 ? ", " : "",
-                    json_string_value(address));
+        if (json_is_string(address))
+            cell_append(cell, ", ", json_string_value(address));
     }
 }
 

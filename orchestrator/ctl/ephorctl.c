@@ -34,11 +34,11 @@ static const struct subcommand subcommands[] = {
     {"why", "why SERVICE|NODE|VIP|CHECK|CONTROLLER [--at TIME] [--consistent]",
      "explain the state of an object, now or at an earlier time, and name the next step", 1, 1,
      TAKES(HAS(CONSISTENT), HAS(AT), HAS(STATE_DIR), HAS(WATCH)), show_why},
-    {"journal", "journal [-f] [-n LINES] [--object OBJECT] [--consistent]",
-     "show past events; with -f also new ones", 0, 0,
+    {"journal", "journal [-f] [-n LINES] [OBJECT] [--consistent]",
+     "show past events, all or those of one object; with -f also new ones", 0, 1,
      TAKES(HAS(FOLLOW), HAS(LINES), HAS(OBJECT), HAS(CONSISTENT), HAS(OUTPUT)), show_journal},
-    {"events", "events [-f] [-n LINES] [--object OBJECT] [--consistent]", "the same as journal", 0,
-     0, TAKES(HAS(FOLLOW), HAS(LINES), HAS(OBJECT), HAS(CONSISTENT), HAS(OUTPUT)), show_journal},
+    {"events", "events [-f] [-n LINES] [OBJECT] [--consistent]", "the same as journal", 0, 1,
+     TAKES(HAS(FOLLOW), HAS(LINES), HAS(OBJECT), HAS(CONSISTENT), HAS(OUTPUT)), show_journal},
     {"history", "history [OBJECT] [--since TIME] [-n LINES]",
      "show past states of an object and the actions taken", 0, 1,
      TAKES(HAS(SINCE), HAS(LINES), HAS(WATCH)), show_history},
@@ -293,6 +293,8 @@ int main(int argc, char **argv)
     bool given[OPTION_COUNT] = {false};
     signal(SIGPIPE, SIG_IGN);
     setlocale(LC_CTYPE, ""); /* widths of characters */
+    if (MB_CUR_MAX == 1)     /* tables would show the signs of states and "…" as escapes */
+        setlocale(LC_CTYPE, "C.UTF-8");
     if (argc > 1 && strcmp(argv[1], "complete") == 0) {
         int used = argc > 2 && strcmp(argv[2], "--") == 0 ? 3 : 2;
         return complete(&ctl, argc - used, argv + used);

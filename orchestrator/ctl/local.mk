@@ -67,6 +67,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/setup/setup.c \
 	orchestrator/ctl/setup/start.c orchestrator/ctl/setup/start.h \
 	orchestrator/ctl/setup/system.c orchestrator/ctl/setup/system.h \
+	orchestrator/ctl/shorten.c orchestrator/ctl/shorten.h \
 	orchestrator/ctl/show_attention.c \
 	orchestrator/ctl/show_cluster.c \
 	orchestrator/ctl/show_history.c \
@@ -120,6 +121,7 @@ CTL_TESTS = \
 	tests/ctl/test_history.sh \
 	tests/ctl/test_import.sh \
 	tests/ctl/test_problems.py \
+	tests/ctl/test_narrow.py \
 	tests/ctl/test_walk.py
 EXTRA_DIST += $(CTL_TESTS)
 TESTS += $(CTL_TESTS)

@@ -74,33 +74,62 @@ static size_t colour_size(const char *text)
     return text[1] == '[' && text[2 + digits] == 'm' ? digits + 3 : 0;
 }
 
-/* One character, if there is room; returns its bytes, and adds the place it takes to *columns. */
-static size_t put_character(struct screen *s, const char *text, size_t size_max, size_t *columns)
+/* Its bytes; the width is negative if it cannot be printed. */
+static size_t read_character(const char *text, size_t size_max, int *width)
 {
     wchar_t c = 0;
     mbstate_t state = {0};
     size_t size = mbrtowc(&c, text, size_max, &state);
     bool is_whole = size > 0 && size <= size_max;
-    int width = is_whole ? wcwidth(c) : -1;
+    *width = is_whole ? wcwidth(c) : -1;
+    return is_whole ? size : 1;
+}
+
+/* One character, if there is room; returns its bytes, and adds the place it takes to *columns. */
+static size_t put_character(struct screen *s, const char *text, size_t size_max, size_t *columns)
+{
+    int width;
+    size_t size = read_character(text, size_max, &width);
     size_t needed = width < 0 ? 1 : (size_t)width;
     if (*columns + needed <= s->columns && width < 0)
         buf_text(&s->out, (unsigned char)*text < 0x20 ? " " : "?");
     else if (*columns + needed <= s->columns)
         buf_append(&s->out, text, size);
     *columns += needed;
-    return is_whole ? size : 1;
+    return size;
+}
+
+/* The bytes that are shown of a line: all, or whole words that leave room for a mark. */
+static size_t visible_size(const struct screen *s, const char *text, size_t size)
+{
+    size_t columns = 0, words = 0, letters = 0;
+    for (size_t i = 0; i < size;) {
+        size_t colour = text[i] == '\033' ? colour_size(text + i) : 0;
+        int width = 0;
+        if (columns < s->columns)
+            letters = i;
+        if (columns < s->columns && i > 0 && text[i - 1] == ' ')
+            words = i;
+        bool is_space = text[i] == ' ';
+        i += colour > 0 ? colour : read_character(text + i, size - i, &width);
+        columns += width < 0 ? 1 : (size_t)width;
+        if (columns > s->columns && colour == 0 && !is_space)
+            return words > 0 ? words : letters;
+    }
+    return size;
 }
 
 static void put_line(struct screen *s, const char *text, size_t size, bool is_chosen)
 {
-    size_t columns = 0;
+    static const char more[] = "\xe2\x80\xa6";
+    size_t columns = 0, visible = visible_size(s, text, size);
     if (s->row == s->rows)
         return;
     if (s->row++ > 0)
         buf_text(&s->out, "\r\n");
     buf_text(&s->out, "\033[K"); /* at first: behind a full line it would take the last character */
     buf_text(&s->out, is_chosen ? "\033[7m" : "");
-    for (size_t i = 0; i < size;) {
+    for (size_t i = 0; i < visible;) {
         size_t colour = text[i] == '\033' ? colour_size(text + i) : 0;
         if (colour > 0) {
             buf_append(&s->out, text + i, colour);
@@ -108,6 +137,8 @@ static void put_line(struct screen *s, const char *text, size_t size, bool is_ch
         }
         i += colour > 0 ? colour : put_character(s, text + i, size - i, &columns);
     }
+    if (visible < size)
+        put_character(s, more, strlen(more), &columns);
     for (; is_chosen && columns < s->columns; columns++)
         buf_text(&s->out, " ");
     buf_text(&s->out, "\033[0m");

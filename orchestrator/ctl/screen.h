@@ -41,7 +41,8 @@ void screen_begin(struct screen *s);
 /* How many lines still fit. */
 size_t screen_left(const struct screen *s);
 
-/* One line, cut at the edge; control characters but colours are left out. */
+/* One line, ended by "…" after the last word that fits; control characters but colours are left
+ * out. */
 void screen_line(struct screen *s, const char *text, bool is_chosen);
 
 /* Several such lines. */

@@ -15,16 +15,17 @@ static const struct column line_columns[] = {
 
 struct follower {
     const struct ctl *ctl;
+    const char *object; /* NULL: all */
     struct table *rows; /* NULL: for people, or JSON */
     char last_id[64];
 };
 
 /* Is the line about the wanted object? The daemon does this for lines of the past; here it is for
  * those of the stream. */
-static bool is_wanted(const struct ctl *ctl, const json_t *line)
+static bool is_wanted(const char *object, const json_t *line)
 {
-    return ctl->object == NULL || strstr(json_text(line, "object"), ctl->object) != NULL ||
-           strstr(json_text(line, "text"), ctl->object) != NULL;
+    return object == NULL || text_has_word(json_text(line, "object"), object) ||
+           text_has_word(json_text(line, "text"), object);
 }
 
 static void print_line(const struct follower *f, const json_t *line)
@@ -74,7 +75,7 @@ static bool on_event(void *data, const char *id, const char *event, const char *
     if (line == NULL)
         return true;
     remember(f, line);
-    if (is_wanted(f->ctl, line))
+    if (is_wanted(f->object, line))
         print_line(f, line);
     json_decref(line);
     fflush(stdout);
@@ -97,13 +98,19 @@ static int follow(struct follower *f)
 
 int show_journal(const struct ctl *ctl)
 {
-    struct follower follower = {.ctl = ctl, .last_id = ""};
+    struct follower follower = {.ctl = ctl, .object = ctl->object, .last_id = ""};
     char path[512], object[400] = "";
     json_t *journal;
     size_t i;
     const json_t *line;
-    if (ctl->object != NULL)
-        ctl_encode(object, sizeof(object), ctl->object);
+    if (ctl->operand_count > 0 && ctl->object != NULL) {
+        out_error("name one object: either '%s' or --object '%s'", ctl->operands[0], ctl->object);
+        return CTL_USAGE;
+    }
+    if (ctl->operand_count > 0)
+        follower.object = ctl->operands[0];
+    if (follower.object != NULL)
+        ctl_encode(object, sizeof(object), follower.object);
     text_format(path, sizeof(path), "/api/v1/journal?count=%lld&object=%s", (long long)ctl->count,
                 object);
     int code = ctl_get(ctl, path, &journal);

@@ -2,13 +2,17 @@
 #include "orchestrator/ctl/table.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/ctl/shorten.h"
 
 #include <ctype.h>
 #include <libsmartcols.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
+
+enum { COLUMNS_MAX = 32, BRANCH_WIDTH = 2 };
 
 struct table {
     const struct ctl *ctl;
@@ -21,6 +25,18 @@ struct table {
 void cell_text(struct cell *cell)
 {
     cell->value = json_text(cell->row, cell->key);
+}
+
+void cell_append(struct cell *cell, const char *separator, const char *item)
+{
+    static const char more[] = " \xe2\x80\xa6";
+    size_t used = strlen(cell->text);
+    if (used >= strlen(more) && strcmp(cell->text + used - strlen(more), more) == 0)
+        return;
+    if (used + strlen(separator) + strlen(item) + sizeof(more) > CELL_SIZE)
+        text_copy(cell->text + used, CELL_SIZE - used, more);
+    else
+        text_format(cell->text + used, CELL_SIZE - used, "%s%s", used > 0 ? separator : "", item);
 }
 
 void cell_number(struct cell *cell)
@@ -128,10 +144,8 @@ static bool is_shown(const struct ctl *ctl, const struct column *column)
 
 static int flags_of(const struct column *column)
 {
-    return ((column->flags & COLUMN_CUT) != 0 ? SCOLS_FL_TRUNC : 0) |
-           ((column->flags & COLUMN_TREE) != 0 ? SCOLS_FL_TREE : 0) |
-           ((column->flags & COLUMN_RIGHT) != 0 ? SCOLS_FL_RIGHT : 0) |
-           ((column->flags & COLUMN_WRAP) != 0 ? SCOLS_FL_WRAP : 0);
+    return ((column->flags & COLUMN_TREE) != 0 ? SCOLS_FL_TREE : 0) |
+           ((column->flags & COLUMN_RIGHT) != 0 ? SCOLS_FL_RIGHT : 0);
 }
 
 static bool begin_lines(struct table *table)
@@ -140,8 +154,7 @@ static bool begin_lines(struct table *table)
     if (table->lines == NULL)
         return false;
     scols_table_enable_colors(table->lines, table->ctl->has_colour);
-    if (!isatty(STDOUT_FILENO))
-        scols_table_set_termforce(table->lines, SCOLS_TERMFORCE_NEVER);
+    scols_table_set_termforce(table->lines, SCOLS_TERMFORCE_NEVER); /* see fit_table */
     for (const struct column *column = table->columns; column->name != NULL; column++) {
         if (is_shown(table->ctl, column) &&
             scols_table_new_column(table->lines, column->name, 0, flags_of(column)) == NULL)
@@ -208,12 +221,126 @@ struct libscols_line *table_add(struct table *table, struct libscols_line *paren
     return line;
 }
 
+/* ---------------------------------------------------------------- on a narrow terminal */
+
+struct fit { /* of a column that is shown */
+    unsigned flags;
+    size_t width;
+    size_t floor; /* its heading and its addresses are never shortened */
+};
+
+static size_t larger(size_t a, size_t b)
+{
+    return a > b ? a : b;
+}
+
+static const char *data_of(struct libscols_line *line, size_t i)
+{
+    const char *data = scols_cell_get_data(scols_line_get_cell(line, i));
+    return data == NULL ? "" : data;
+}
+
+static size_t indent_of(struct libscols_line *line, const struct fit *fit)
+{
+    size_t indent = 0;
+    while ((fit->flags & COLUMN_TREE) != 0 && (line = scols_line_get_parent(line)) != NULL)
+        indent += BRANCH_WIDTH;
+    return indent;
+}
+
+static size_t measure_columns(const struct table *table, struct libscols_iter *rows,
+                              struct fit fits[COLUMNS_MAX])
+{
+    size_t count = 0;
+    struct libscols_line *line;
+    for (const struct column *c = table->columns; c->name != NULL && count < COLUMNS_MAX; c++)
+        if (is_shown(table->ctl, c))
+            fits[count++] = (struct fit){c->flags, strlen(c->name), larger(strlen(c->name), 1)};
+    while (scols_table_next_line(table->lines, rows, &line) == 0) {
+        for (size_t i = 0; i < count; i++) {
+            size_t indent = indent_of(line, &fits[i]);
+            fits[i].width = larger(fits[i].width, indent + shorten_width(data_of(line, i)));
+            fits[i].floor =
+                larger(fits[i].floor, indent + larger(shorten_address_width(data_of(line, i)), 1));
+        }
+    }
+    return count;
+}
+
+/* Texts and names give way in turns, the widest first. */
+static void narrow_columns(struct fit *fits, size_t count, size_t width)
+{
+    static const struct {
+        bool is_text;
+        size_t floor;
+    } turns[] = {{true, 24}, {false, 30}, {true, 14}, {false, 16}, {true, 0}, {false, 10}};
+    size_t total = count - 1;
+    for (size_t i = 0; i < count; i++)
+        total += fits[i].width;
+    for (size_t turn = 0; total > width && turn < sizeof(turns) / sizeof(turns[0]);) {
+        struct fit *widest = NULL;
+        for (struct fit *fit = fits; fit < fits + count; fit++)
+            if (((fit->flags & (COLUMN_CUT | COLUMN_WRAP)) != 0) == turns[turn].is_text &&
+                fit->width > larger(fit->floor, turns[turn].floor) &&
+                (widest == NULL || fit->width > widest->width))
+                widest = fit;
+        if (widest == NULL) {
+            turn++;
+            continue;
+        }
+        widest->width--;
+        total--;
+    }
+}
+
+static void fit_cell(struct libscols_line *line, size_t i, const struct fit *fit)
+{
+    size_t width = fit->width - indent_of(line, fit);
+    const char *data = data_of(line, i);
+    if (shorten_width(data) <= width)
+        return;
+    char *text = (fit->flags & COLUMN_WRAP) != 0  ? shorten_wrap(data, width)
+                 : (fit->flags & COLUMN_CUT) != 0 ? shorten_words(data, width)
+                                                  : shorten_name(data, width);
+    if (text != NULL && scols_line_refer_data(line, i, text) != 0) /* which frees it */
+        free(text);
+}
+
+/* libsmartcols would cut anywhere and without a mark: 192.0.2.100 into 192.0.2.1. */
+static void fit_table(struct table *table, size_t width)
+{
+    struct fit fits[COLUMNS_MAX];
+    struct libscols_line *line;
+    struct libscols_iter *rows = scols_new_iter(SCOLS_ITER_FORWARD);
+    if (rows == NULL)
+        return;
+    size_t count = measure_columns(table, rows, fits);
+    narrow_columns(fits, count, width);
+    scols_reset_iter(rows, SCOLS_ITER_FORWARD);
+    while (scols_table_next_line(table->lines, rows, &line) == 0)
+        for (size_t i = 0; i < count; i++)
+            fit_cell(line, i, &fits[i]);
+    scols_free_iter(rows);
+    for (size_t i = 0; i < count; i++) {
+        struct libscols_column *column = scols_table_get_column(table->lines, i);
+        if ((fits[i].flags & COLUMN_WRAP) == 0)
+            continue;
+        scols_column_set_flags(column, scols_column_get_flags(column) | SCOLS_FL_WRAP);
+        scols_column_set_wrapfunc(column, scols_wrapnl_chunksize, scols_wrapnl_nextchunk, NULL);
+        scols_column_set_safechars(column, "\n");
+    }
+}
+
 void table_print(struct table *table)
 {
     if (table == NULL)
         return;
-    if (table->lines != NULL && scols_table_get_nlines(table->lines) > 0)
+    if (table->lines != NULL && scols_table_get_nlines(table->lines) > 0) {
+        struct winsize size;
+        if (table->ctl->format != FORMAT_WIDE && ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0)
+            fit_table(table, size.ws_col > 0 ? size.ws_col : 80);
         scols_print_table(table->lines);
+    }
     free_table(table);
 }
 
@@ -222,8 +349,7 @@ char *table_lines(struct table *table, size_t width)
     char *text = NULL;
     if (table == NULL)
         return NULL;
-    scols_table_set_termforce(table->lines, SCOLS_TERMFORCE_ALWAYS);
-    scols_table_set_termwidth(table->lines, width);
+    fit_table(table, width);
     if (scols_print_table_to_string(table->lines, &text) != 0)
         text = NULL;
     free_table(table);

@@ -5,7 +5,7 @@
 
 #include "orchestrator/ctl/ctl.h"
 
-enum { CELL_SIZE = 512 };
+enum { CELL_SIZE = 4096 };
 
 /* What a column makes of a row. */
 struct cell {
@@ -22,7 +22,7 @@ typedef void cell_fn(struct cell *cell);
 
 enum column_flags {
     COLUMN_WIDE = 1,  /* left out in a plain table */
-    COLUMN_CUT = 2,   /* cut first where the terminal is narrow */
+    COLUMN_CUT = 2,   /* a text, which loses words at its end; others lose their middle */
     COLUMN_TREE = 4,  /* has the branches to rows below others */
     COLUMN_RIGHT = 8, /* figures */
     COLUMN_WRAP = 16, /* goes on in the next line */
@@ -37,6 +37,9 @@ struct column {
 
 /* Cells that only need a key: text, a whole number, yes or no, a state, how long ago, and when. */
 cell_fn cell_text, cell_number, cell_flag, cell_state, cell_age, cell_clock;
+
+/* Adds an item to the list in text. One that does not fit is omitted whole, and "…" ends it. */
+void cell_append(struct cell *cell, const char *separator, const char *item);
 
 /* Does a program read it, row by row? */
 bool wants_rows(const struct ctl *ctl);

@@ -35,7 +35,7 @@ static void policy_row(struct page *p, const struct past_policy *policy)
 static void config_facts(struct page *p)
 {
     const struct feed *feed = p->view->feed;
-    char names[LINE_SIZE] = "";
+    char names[CONTROLLERS_MAX * (NAME_SIZE + 2)] = "";
     page_facts(p, "config");
     page_fact(p, "file", "File");
     put_code(p, feed->config_path);
@@ -45,7 +45,7 @@ static void config_facts(struct page *p)
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
         if (p->view->core->controllers[seat - 1].is_member &&
             core_file_differs(p->view->core, seat)) {
-            char before[LINE_SIZE];
+            char before[sizeof(names)];
             text_copy(before, sizeof(before), names);
             text_format(names, sizeof(names), "%s%s%s", before, before[0] != '\0' ? ", " : "",
                         p->view->core->controllers[seat - 1].name);

@@ -1,0 +1,96 @@
+#!/usr/bin/env python3
+"""Long names and addresses on a terminal of 80 columns. Run from the build directory."""
+import fcntl
+import os
+import pty
+import re
+import select
+import shutil
+import struct
+import subprocess
+import sys
+import tempfile
+import termios
+import urllib.request
+
+from test_walk import NODES, PATIENCE_S, Person, Stage, claim
+
+REPORTS = "nightly-reports-of-the-accounting-department"
+ADDRESSES = {"2001:db8:12:34::25", *(f"192.0.2.{n}" for n in (80, 81, 100, 110, 120, *range(11, 19)))}
+
+
+def on_terminal(stage: Stage, line: str, until: str = "", columns: int = 80, language: str = "C.UTF-8") -> list[str]:
+    """The lines that ephorctl prints until it ends, or until a text appears."""
+    ours, theirs = pty.openpty()
+    fcntl.ioctl(ours, termios.TIOCSWINSZ, struct.pack("HHHH", 50, columns, 0, 0))
+    output = b""
+    with subprocess.Popen(["./ephorctl", "--socket", stage.socket, *line.split()], stdin=theirs, stdout=theirs,
+                          env=dict(os.environ, LC_ALL=language, TERM="xterm")) as process:
+        os.close(theirs)
+        try:
+            while not (until and until.encode() in output) and select.select([ours], [], [], PATIENCE_S)[0]:
+                output += os.read(ours, 65536)
+        except OSError:  # it has ended
+            pass
+        process.terminate()
+    os.close(ours)
+    picture = next(p for p in output.decode(errors="replace").split("\x1b[H") if until in p)
+    return [text.rstrip() for text in re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", picture).splitlines()]
+
+
+def claim_is_honest(what: str, lines: list[str], columns: int = 80) -> None:
+    """Each address and long name is whole, or marked as shortened."""
+    text = "\n".join(lines)
+    claim(len(lines) > 2 and all(len(line) <= columns for line in lines), f"{what} is too wide:\n{text}")
+    for address in re.findall(r"\b(?:192\.|2001:)[\w.:…]*", text):
+        claim(address.rstrip(".:") in ADDRESSES, f"{what} cuts an address to {address}:\n{text}")
+    for name in re.findall(r"\b(?:nightly|frankfurt)[\w…-]*", text):
+        claim(name in (REPORTS, NODES[-1]) or "…" in name, f"{what} cuts a name to {name}:\n{text}")
+
+
+def tables_fit(stage: Stage) -> None:
+    for command, rows in (("services", 6), ("nodes", 8), ("vips", 6), ("checks", 26)):
+        for columns, language in ((80, "C.UTF-8"), (80, "C"), (72, "C.UTF-8")):
+            lines = on_terminal(stage, command, columns=columns, language=language)
+            claim_is_honest(command, lines, columns)
+            claim(len(lines) >= rows + 1 and not any(line.startswith(" ") for line in lines[:rows + 1]),
+                  f"{command} has broken rows:\n" + "\n".join(lines))
+    claim(REPORTS in "".join(on_terminal(stage, "services -o wide")), "-o wide does not show the whole name")
+    for columns in (79, 80, 81):
+        claim_is_honest("top", on_terminal(stage, "top", "EVENTS", columns), columns)
+
+
+def text_pages_fit(stage: Stage) -> None:
+    for where in ("/", "/services", "/nodes", "/vips", "/checks", "/events", f"/services/{REPORTS}", "/?lang=de"):
+        with urllib.request.urlopen(stage.url + where, timeout=PATIENCE_S) as answer:
+            lines = answer.read().decode().splitlines()
+        claim_is_honest(where, lines)
+
+
+def the_journal_takes_an_object(stage: Stage) -> None:
+    person = Person(stage)
+    person.type("ephorctl journal web")
+    person.reads("web on web2")
+    claim(REPORTS not in person.screen, f"it shows other objects:\n{person.screen}")
+    person.type("ephorctl journal web --object mail")
+    person.reads("name one object")
+
+
+def main() -> int:
+    work = tempfile.mkdtemp(prefix="ephor-narrow-")
+    stage = Stage(work)
+    try:
+        stage.play(f"opinion {REPORTS}/db2/queue 1 no answer from 192.0.2.100 or 192.0.2.110 or 192.0.2.120",
+                   "opinion web/web2/http 2 after 3 attempts there is no route to 192.0.2.100 from 192.0.2.110")
+        Person(stage).types_until("ephorctl journal", "no route")
+        for test in (tables_fit, text_pages_fit, the_journal_takes_an_object):
+            test(stage)
+            print("ok:", test.__name__)
+    finally:
+        stage.close()
+        shutil.rmtree(work, ignore_errors=True)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
