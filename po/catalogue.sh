@@ -10,7 +10,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 # Functions that translate an argument themselves, and its position.
-formats=(put:2 put_dim:2 rule_pass:3 rule_decide:4 refuse:2)
+formats=(put:2 put_dim:2 rule_pass:3 rule_decide:4 refuse:2 diagnose_add:2 view_add_note:4 set_text:2)
 titles=(page_section:3 page_table:3 page_fact:3 put_turn:4)
 
 extract() {
@@ -28,7 +28,7 @@ extract() {
         { cat "$work/warnings" >&2; exit 1; }
     sed -i 's/charset=CHARSET/charset=UTF-8/' "$work/all.pot"
     # Formats without a word, such as "%s: %s", are the same in each language.
-    msggrep --no-wrap --msgid -E -e '(^|[^%A-Za-z0-9.*])[A-Za-z]{2}|%[YmdH]-?%|%[Ydm][-.]%|%b %' "$work/all.pot" >"$work/texts.pot"
+    msggrep --no-wrap --msgid -E -e '(^|[^%A-Za-z0-9.*])[A-Za-z]{2}|%[YmdH]-?%|%[Ydm][-.]%|%b %|%s[a-z]{3}' "$work/all.pot" >"$work/texts.pot"
 }
 
 merge() { # CATALOGUE

@@ -2,6 +2,7 @@
 #include "orchestrator/core/diagnose_text.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/controllers.h"
 
 #include <stdarg.h>
@@ -15,7 +16,7 @@ static void add_some(char text[LINE_SIZE], const struct census *census, uint32_t
     if (some == 0)
         return;
     if (text[0] == '\0')
-        text_format(text, LINE_SIZE, "%u of %u %s%s", some, census->seers, verb, what);
+        text_format(text, LINE_SIZE, _("%u of %u %s%s"), some, census->seers, verb, what);
     else
         text_format(text + strlen(text), LINE_SIZE - strlen(text), ", %u %s", some, what);
 }
@@ -27,12 +28,13 @@ void core_census_text(const struct census *census, char text[LINE_SIZE])
     text[0] = '\0';
     for (int i = 0; i < 3; i++) {
         told += census->newest[order[i]];
-        add_some(text, census, census->newest[order[i]], "report ", state_name(order[i]));
+        add_some(text, census, census->newest[order[i]], _("report "), _(state_name(order[i])));
     }
-    add_some(text, census, census->silent, "", "have no result yet");
-    add_some(text, census, census->seers > told ? census->seers - told : 0, "", "report no state");
+    add_some(text, census, census->silent, "", _("have no result yet"));
+    add_some(text, census, census->seers > told ? census->seers - told : 0, "",
+             _("report no state"));
     if (census->doubters > 0)
-        text_format(text + strlen(text), LINE_SIZE - strlen(text), "; %u are not certain yet",
+        text_format(text + strlen(text), LINE_SIZE - strlen(text), _("; %u are not certain yet"),
                     census->doubters);
 }
 
@@ -41,7 +43,7 @@ void diagnose_add(char line[DIAGNOSIS_SIZE], const char *fmt, ...)
     size_t used = strlen(line);
     va_list ap;
     va_start(ap, fmt);
-    text_vformat_words(line + used, DIAGNOSIS_SIZE - used, fmt, ap);
+    text_vformat_words(line + used, DIAGNOSIS_SIZE - used, _(fmt), ap);
     va_end(ap);
 }
 
@@ -55,7 +57,7 @@ void diagnose_add_seats(const struct core *core, uint32_t seats, char line[DIAGN
         left--;
         diagnose_add(line, "%s%s", controllers_name(core, seat, name),
                      left > 1    ? ", "
-                     : left == 1 ? " and "
+                     : left == 1 ? _(" and ")
                                  : "");
     }
 }
@@ -76,11 +78,11 @@ void diagnose_write_views(const struct core *core, const struct check_views *sig
 {
     line[0] = '\0';
     for (enum cause cause = CAUSE_NONE; cause < CAUSE_COUNT; cause++)
-        add_group(core, sight->by_cause[cause], cause == CAUSE_NONE ? "bad" : cause_name(cause),
-                  line);
-    add_group(core, sight->good, "ok", line);
-    add_group(core, sight->waiting, "no result yet", line);
-    add_group(core, sight->unable, "cannot see", line);
+        add_group(core, sight->by_cause[cause],
+                  cause == CAUSE_NONE ? _("bad") : _(cause_name(cause)), line);
+    add_group(core, sight->good, _("ok"), line);
+    add_group(core, sight->waiting, _("no result yet"), line);
+    add_group(core, sight->unable, _("cannot see"), line);
 }
 
 void diagnose_add_census(const struct census *census, char line[DIAGNOSIS_SIZE])
@@ -99,15 +101,18 @@ static const char *next_for_output(const char *output)
     static const struct {
         const char *built_in, *plugin, *next;
     } kinds[] = {
-        {"% full", "DISK ", "free some space: 'df -h', 'df -i' and 'du -xh / | sort -h' show what uses it"},
-        {"% of memory in use", "SWAP ", "find what uses the memory: 'ps -eo rss,args --sort=-rss | head'"},
-        {" processors (", "LOAD ", "find what causes the load: 'top', 'vmstat 1'"},
-        {"es are called ", "PROCS ", "check why the process is missing or runs too often: 'ps -ef', 'systemctl --failed'"},
-        {" was changed ", "FILE_AGE ", "check the job that writes this file"},
+        {"% full", "DISK ",
+         N_("free some space: 'df -h', 'df -i' and 'du -xh / | sort -h' show what uses it")},
+        {"% of memory in use", "SWAP ",
+         N_("find what uses the memory: 'ps -eo rss,args --sort=-rss | head'")},
+        {" processors (", "LOAD ", N_("find what causes the load: 'top', 'vmstat 1'")},
+        {"es are called ", "PROCS ",
+         N_("check why the process is missing or runs too often: 'ps -ef', 'systemctl --failed'")},
+        {" was changed ", "FILE_AGE ", N_("check the job that writes this file")},
     };
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
         if (strstr(output, kinds[i].built_in) != NULL || text_starts_with(output, kinds[i].plugin))
-            return kinds[i].next;
+            return _(kinds[i].next);
     return NULL;
 }
 
@@ -116,8 +121,8 @@ bool diagnose_is_measured(const char *output)
     return next_for_output(output) != NULL;
 }
 
-static void next_for_wrong(const struct core *core, const struct concern *concern, const char *where,
-                           char next[DIAGNOSIS_SIZE])
+static void next_for_wrong(const struct core *core, const struct concern *concern,
+                           const char *where, char next[DIAGNOSIS_SIZE])
 {
     const struct check *check = concern->check == NONE ? NULL : core_check(core, concern->check);
     if (concern->cause == CAUSE_REFUSED)
@@ -129,7 +134,8 @@ static void next_for_wrong(const struct core *core, const struct concern *concer
         diagnose_add(next, "connections are interrupted: on %s, read the log of the service",
                      where);
     else if (check != NULL && (check->scope == SCOPE_NODE || !check->failover))
-        diagnose_add(next, "on %s, fix what the check reports; 'ephorctl why %s' shows its whole output",
+        diagnose_add(next,
+                     "on %s, fix what the check reports; 'ephorctl why %s' shows its whole output",
                      where, core_check_id(core, check));
     else
         diagnose_add(next, "it answers, so the network works: on %s, read the log of the service",
@@ -158,9 +164,9 @@ static void next_for_ill(const struct core *core, const struct concern *concern,
 static void next_for_parent(const struct core *core, const struct concern *concern,
                             char next[DIAGNOSIS_SIZE])
 {
-    diagnose_add(next, "check");
+    diagnose_add(next, "%s", C_("a parent node first", "check"));
     for (int i = 0; i < PARENTS_MAX && core_node(core, concern->node)->parents[i] != NONE; i++)
-        diagnose_add(next, "%s %s", i > 0 ? " and" : "",
+        diagnose_add(next, "%s %s", i > 0 ? _(" and") : "",
                      core_node(core, core_node(core, concern->node)->parents[i])->name);
     diagnose_add(next, " first; %s is reached through it", core_node(core, concern->node)->name);
 }
@@ -216,11 +222,12 @@ void diagnose_write_next(const struct core *core, enum diagnosis_kind kind,
                          const struct concern *concern, char next[DIAGNOSIS_SIZE])
 {
     char name[NAME_SIZE];
-    const char *where = concern->node == NONE ? "its node" : core_node(core, concern->node)->name;
+    const char *where =
+        concern->node == NONE ? _("its node") : core_node(core, concern->node)->name;
     const char *address =
-        concern->node == NONE ? "ADDRESS" : core_node(core, concern->node)->address;
+        concern->node == NONE ? _("ADDRESS") : core_node(core, concern->node)->address;
     const char *who =
-        concern->seat == 0 ? "the controllers" : controllers_name(core, concern->seat, name);
+        concern->seat == 0 ? _("the controllers") : controllers_name(core, concern->seat, name);
     next[0] = '\0';
     if (next_of_policy(core, kind, concern, next) || next_on_node(kind, where, next))
         return;
@@ -244,8 +251,9 @@ void diagnose_write_next(const struct core *core, enum diagnosis_kind kind,
         next_for_wrong(core, concern, where, next);
         break;
     case DIAGNOSIS_LIMIT:
-        diagnose_add(next, "on %s, %s", where,
-                     next_for_output(core_check_more(core, core_check(core, concern->check))->text));
+        diagnose_add(
+            next, "on %s, %s", where,
+            next_for_output(core_check_more(core, core_check(core, concern->check))->text));
         break;
     case DIAGNOSIS_PATH:
         diagnose_add(next, "%s is healthy: on %s, try 'ip route get %s' and 'mtr %s'", where, who,
@@ -255,7 +263,7 @@ void diagnose_write_next(const struct core *core, enum diagnosis_kind kind,
         diagnose_add(next,
                      "on %s, run 'ephorctl node add %s': it verifies the host key, tests the login "
                      "and names what is missing",
-                     concern->seat == 0 ? "one of these controllers" : who, where);
+                     concern->seat == 0 ? _("one of these controllers") : who, where);
         break;
     case DIAGNOSIS_CUT_OFF:
         diagnose_add(next,

@@ -60,8 +60,19 @@ def the_reader_chooses_the_language(stage: Stage) -> None:
     claim('<html lang="en"' in page(stage, "/services?lang=en", Accept_Language="de"), "?lang= does not win")
     for where in ("/services/web", "/checks/web/web2/http", "/events", "/search"):
         links = re.findall(r'<a [^>]*href="(/(?!api|metrics)[^"]*)"', page(stage, where + "?lang=de&tz=Asia/Tokyo"))
-        lost = [link for link in links if link != "/" and ("lang=" not in link or "tz=Asia%2FTokyo" not in link)]
+        lost = [link for link in links if "lang=" not in link or "tz=Asia%2FTokyo" not in link]
         claim(len(links) > 8 and not lost, f"{where}: these links lose the language or zone: {lost}")
+
+
+def problems_are_german(stage: Stage) -> None:
+    reader = Reader(stage)
+    reader.open("/?lang=de")
+    reader.reads("Dienst fehlerhaft", "kritisch: http: HTTP 503: no backend is available", "das Log des Dienstes lesen",
+                 "36 Dienste und 6 Adressen auf 8 Knoten")
+    claim(re.search(r"neue(s Problem| Probleme)", reader.page), "the headline is not German")
+    claim(reader.page.count("aria-live") == 1, "a part that updates replace is a live region")
+    reader.open("/services/database?lang=de")
+    reader.reads("db2 ist nicht in Wartung", "move from db1 to db2")  # a rule now; a stored line
 
 
 def programs_get_english(stage: Stage) -> None:
@@ -123,7 +134,8 @@ def main() -> int:
         Person(stage).types_until("ephorctl why database", "active on db2, steady")
         stage.play("opinion web/web2/http 2 HTTP 503: no backend is available")
         Person(stage).types_until("ephorctl checks web/web2/http", "critical")
-        for test in (search_finds_any_part, the_reader_chooses_the_language, programs_get_english,
+        for test in (search_finds_any_part, the_reader_chooses_the_language, problems_are_german,
+                     programs_get_english,
                      output_is_never_translated, updates_keep_the_language, times_are_in_the_zone_of_the_reader,
                      old_reports_have_no_problems_of_today):
             test(stage)

@@ -171,7 +171,7 @@ def on_the_page(stage):
     reader.follow("/silence/mail1")
     tomorrow = time.strftime("%Y-%m-%dT%H:%M", time.gmtime(time.time() + 86400))
     reader.send("Plan", reason="new disk", **{"from": tomorrow})
-    reader.reads(f"mail1: in downtime by oncall via page from {tomorrow}Z until ", "new disk")
+    reader.reads(f"mail1: in downtime by oncall via page from {tomorrow.replace('T', ' ')} UTC until ", "new disk")
 
 
 def in_a_crowd(work):

@@ -24,7 +24,7 @@
     X(CONTROLLERS, "controllers", "/cluster", PAGE, get_page)                           \
     X(POLICY, "policy", "/config", PAGE, get_page)                                      \
     X(SILENCE, "silence", "/silence/", PAGE, get_page)                                  \
-    X(BULK, "bulk_acknowledge", "/acknowledge", PAGE, get_page) \
+    X(BULK, "bulk_acknowledge", "/acknowledge", PAGE, get_page)                         \
     X(STYLE, "style", "/style.css", GET, get_style)                                     \
     X(SCRIPT, "script", "/app.js", GET, get_script)                                     \
     X(STATUS, "status", "/api/v1/status", SHOW, get_status)                             \

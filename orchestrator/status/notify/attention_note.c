@@ -4,6 +4,7 @@
 #include "orchestrator/status/api/api.h"
 #include "orchestrator/status/notify/notify_problems.h"
 #include "orchestrator/status/view/findings.h"
+#include "orchestrator/status/view/locale.h"
 
 #include <string.h>
 
@@ -22,7 +23,8 @@ enum quiet attention_quiet_of(const struct view *view, const char *object,
         attention_quiet(attention_of(view), view->core, object, view->now_wall_ms, silence);
     for (uint32_t i = 0; quiet == QUIET_NOT && i < view->problem_count; i++) {
         const struct finding *f = view->problems[i].finding;
-        if (f->cause != NONE && finding_is_handled(f) && strcmp(view->problems[i].object, object) == 0) {
+        if (f->cause != NONE && finding_is_handled(f) &&
+            strcmp(view->problems[i].object, object) == 0) {
             quiet = f->quiet;
             *silence = f->silence;
         }
@@ -30,19 +32,31 @@ enum quiet attention_quiet_of(const struct view *view, const char *object,
     return quiet;
 }
 
+/* To the minute: on a page as its reader writes it, otherwise in ISO 8601. */
+static const char *write_minute(char text[LOCALE_TIME_SIZE], int64_t wall_ms)
+{
+    char iso[40];
+    if (locale_is_active())
+        return locale_format(text, _("%Y-%m-%d %H:%M %Z"), wall_ms);
+    text_format(text, LOCALE_TIME_SIZE, "%.16sZ", text_from_wall(iso, sizeof(iso), wall_ms));
+    return text;
+}
+
 const char *attention_describe(const struct view *view, const struct silence *silence,
                                char text[LINE_SIZE])
 {
-    char iso[40], from[40] = "", until[40] = "it is ok";
+    char minute[LOCALE_TIME_SIZE], from[TEXT_SIZE] = "", until[TEXT_SIZE];
     if (silence->from_wall_ms > view->now_wall_ms)
-        text_format(from, sizeof(from), " from %.16sZ",
-                    text_from_wall(iso, sizeof(iso), silence->from_wall_ms));
+        text_format(from, sizeof(from), _(" from %s"), write_minute(minute, silence->from_wall_ms));
     if (silence->until_wall_ms > 0)
-        text_format(until, sizeof(until), "%.16sZ",
-                    text_from_wall(iso, sizeof(iso), silence->until_wall_ms));
-    text_format(text, LINE_SIZE, "%s by %s%s until %s%s%s",
-                silence->kind == SILENCE_DOWNTIME ? "in downtime" : "acknowledged", silence->author,
-                from, until, silence->reason[0] ? ": " : "", silence->reason);
+        text_format(until, sizeof(until), _(" until %s"),
+                    write_minute(minute, silence->until_wall_ms));
+    else
+        text_copy(until, sizeof(until), _(" until it is ok"));
+    text_format(text, LINE_SIZE,
+                silence->kind == SILENCE_DOWNTIME ? _("in downtime by %s%s%s%s%s")
+                                                  : _("acknowledged by %s%s%s%s%s"),
+                silence->author, from, until, silence->reason[0] ? ": " : "", silence->reason);
     return text;
 }
 
@@ -77,7 +91,8 @@ const char *attention_note_problem(const struct view *view, const struct problem
     return text;
 }
 
-void attention_write_problem(struct jsonw *w, const struct view *view, const struct problem *problem)
+void attention_write_problem(struct jsonw *w, const struct view *view,
+                             const struct problem *problem)
 {
     const struct finding *f = problem->finding;
     char text[LINE_SIZE];

@@ -1,6 +1,7 @@
 #include "orchestrator/status/notify/notify_rules.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/machine/hours.h"
 #include "orchestrator/status/view/view.h"
 
@@ -333,16 +334,16 @@ bool notify_next(const Ephor__Receiver *receiver, const struct notified_receiver
 
 static const char *why_not(const Ephor__Receiver *receiver, const struct notify_problem *problem)
 {
-    static const char *const quiet[] = {"", "it is acknowledged", "it is in downtime",
-                                        "it is in maintenance"};
+    static const char *const quiet[] = {"", N_("it is acknowledged"), N_("it is in downtime"),
+                                        N_("it is in maintenance")};
     if (!notify_is_selected(receiver, problem))
-        return "it receives notifications about other objects";
+        return _("it receives notifications about other objects");
     if (!is_bad_enough(receiver, problem->state))
-        return "it receives critical problems only";
-    return problem->inhibited_by_parent     ? "the cause is a parent that is down"
-           : is_quiet(receiver, problem)    ? quiet[problem->quiet]
-           : knows_cause(receiver, problem) ? "it depends on another service that is down"
-           : is_unasked(problem) ? "the present time is outside of the hours of its check"
+        return _("it receives critical problems only");
+    return problem->inhibited_by_parent     ? _("the cause is a parent that is down")
+           : is_quiet(receiver, problem)    ? _(quiet[problem->quiet])
+           : knows_cause(receiver, problem) ? _("it depends on another service that is down")
+           : is_unasked(problem) ? _("the present time is outside of the hours of its check")
                                  : "";
 }
 
@@ -355,21 +356,22 @@ void notify_explain(const Ephor__Receiver *receiver, const struct notified_recei
     char age[32];
     enum news news = judge(receiver, told, problem, now.wall_ms, &due_ms);
     if (told != NULL)
-        text_format(text, LINE_SIZE, "%s was notified %s ago%s", receiver->name,
+        text_format(text, LINE_SIZE, _("%s was notified %s ago%s"), receiver->name,
                     text_from_age(age, sizeof(age), now.wall_ms - told->first_wall_ms),
                     news == NEWS_NONE && problem->state != STATE_OK
-                        ? ", and receives no more at the moment"
+                        ? _(", and receives no more at the moment")
                         : "");
     else if (record != NULL && record->trouble[0] != '\0')
-        text_format(text, LINE_SIZE, "%s cannot be notified: %s", receiver->name, record->trouble);
+        text_format(text, LINE_SIZE, _("%s cannot be notified: %s"), receiver->name,
+                    record->trouble);
     else if (news == NEWS_NONE)
-        text_format(text, LINE_SIZE, "%s is not notified: %s", receiver->name,
+        text_format(text, LINE_SIZE, _("%s is not notified: %s"), receiver->name,
                     why_not(receiver, problem));
     else if (open_ms > now.wall_ms && open_ms > due_ms)
-        text_format(text, LINE_SIZE, "%s will be notified when its hours begin", receiver->name);
+        text_format(text, LINE_SIZE, _("%s will be notified when its hours begin"), receiver->name);
     else if (due_ms > now.wall_ms)
-        text_format(text, LINE_SIZE, "%s will be notified in %s if the problem lasts",
+        text_format(text, LINE_SIZE, _("%s will be notified in %s if the problem lasts"),
                     receiver->name, text_from_age(age, sizeof(age), due_ms - now.wall_ms));
     else
-        text_format(text, LINE_SIZE, "%s is about to be notified", receiver->name);
+        text_format(text, LINE_SIZE, _("%s is about to be notified"), receiver->name);
 }

@@ -49,7 +49,7 @@
     const seen = new Map();
     return new Map([...part.querySelectorAll(CONTROLS)].map((e) => {
       const own = e.id || e.getAttribute("href") || (e.name && e.name + (e.matches("[type=checkbox], [type=radio]") ? e.value : ""));
-      const key = [e.tagName, own || e.parentNode.id, e.closest("tr")?.cells[0].querySelector("a")?.pathname].join(" ");
+      const key = [e.tagName, own || e.parentNode.dataset.name, e.closest("tr")?.cells[0].querySelector("a")?.pathname].join(" ");
       seen.set(key, (seen.get(key) ?? 0) + 1);
       return [key + seen.get(key), e];
     }));

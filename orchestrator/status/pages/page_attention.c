@@ -58,9 +58,9 @@ void piece_attention(struct page *p, const char *name)
     if (!is_quiet && !has_problem)
         put(p, "It has no problem that requires a notification. ");
     put_silence(p, name,
-                is_quiet      ? "End or change this"
-                : has_problem ? "Acknowledge it, or plan a downtime"
-                              : "Plan a downtime");
+                is_quiet      ? _("End or change this")
+                : has_problem ? _("Acknowledge it, or plan a downtime")
+                              : _("Plan a downtime"));
     if (!page_is_html(p) && has_problem && !is_quiet) {
         text_format(command, sizeof(command), "ephorctl ack %s", name);
         put_code(p, command);
@@ -92,14 +92,14 @@ static void put_choice(struct page *p, const char *title, const char *const choi
 {
     html_format(p->out, "<label>%s <select name=\"for\">", title);
     for (size_t i = 0; choices[i][0] != NULL; i++)
-        html_format(p->out, "<option value=\"%s\">%s</option>", choices[i][0], choices[i][1]);
+        html_format(p->out, "<option value=\"%s\">%s</option>", choices[i][0], _(choices[i][1]));
     buf_text(p->out, "</select></label>\n");
 }
 
 static void put_comment(struct page *p)
 {
-    html_format(p->out, "<label>Comment <input name=\"reason\" maxlength=\"%d\"></label>\n",
-                TEXT_SIZE - 1);
+    html_format(p->out, "<label>%s <input name=\"reason\" maxlength=\"%d\"></label>\n",
+                _("Comment"), TEXT_SIZE - 1);
 }
 
 bool page_has_forms(struct page *p, const char *command)
@@ -118,37 +118,39 @@ bool page_has_forms(struct page *p, const char *command)
 
 void put_acknowledge_fields(struct page *p)
 {
-    static const char *const choices[][2] = {{"", "it is ok"},     {"1h", "in 1 hour"},
-                                             {"4h", "in 4 hours"}, {"1d", "in 1 day"},
-                                             {"7d", "in 7 days"},  {NULL, NULL}};
+    static const char *const choices[][2] = {{"", N_("it is ok")},     {"1h", N_("in 1 hour")},
+                                             {"4h", N_("in 4 hours")}, {"1d", N_("in 1 day")},
+                                             {"7d", N_("in 7 days")},  {NULL, NULL}};
     put_comment(p);
-    put_choice(p, "Until", choices);
+    put_choice(p, _("Until"), choices);
 }
 
 static void form_acknowledge(struct page *p, const char *name)
 {
     begin_form(p, "acknowledge", name, name);
-    buf_text(p->out, "<h2>Acknowledge</h2><p>You handle the problem and its consequences: no "
-                     "further notifications.</p>\n");
+    html_format(p->out, "<h2>%s</h2><p>%s</p>\n", _("Acknowledge"),
+                _("You handle the problem and its consequences: no further notifications."));
     put_acknowledge_fields(p);
-    buf_text(p->out, "<button>Acknowledge</button></form>\n");
+    html_format(p->out, "<button>%s</button></form>\n", _("Acknowledge"));
 }
 
 static void form_downtime(struct page *p, const char *name)
 {
-    static const char *const choices[][2] = {
-        {"30m", "30 minutes"}, {"1h", "1 hour"}, {"2h", "2 hours"}, {"4h", "4 hours"},
-        {"8h", "8 hours"},     {"1d", "1 day"},  {"7d", "7 days"},  {NULL, NULL}};
+    static const char *const choices[][2] = {{"30m", N_("30 minutes")}, {"1h", N_("1 hour")},
+                                             {"2h", N_("2 hours")},     {"4h", N_("4 hours")},
+                                             {"8h", N_("8 hours")},     {"1d", N_("1 day")},
+                                             {"7d", N_("7 days")},      {NULL, NULL}};
     begin_form(p, "downtime", name, name);
-    buf_text(p->out, "<h2>Plan a downtime</h2><p>You work on it: no notifications during that "
-                     "time. Automatic actions continue.</p>\n");
+    html_format(
+        p->out, "<h2>%s</h2><p>%s</p>\n", _("Plan a downtime"),
+        _("You work on it: no notifications during that time. Automatic actions continue."));
     put_comment(p);
     buf_text(p->out, "<label>");
     put(p, "From, in %s; empty: now", page_zone(p));
     buf_text(p->out, " <input type=\"datetime-local\" name=\"from\"></label>\n");
     page_form_choices(p, true);
-    put_choice(p, "For", choices);
-    buf_text(p->out, "<button>Plan</button></form>\n");
+    put_choice(p, C_("duration", "For"), choices);
+    html_format(p->out, "<button>%s</button></form>\n", _("Plan"));
 }
 
 static bool is_same(const struct object *a, const struct object *b)
@@ -168,7 +170,7 @@ static void say_silence(struct page *p, const struct silence *silence, const cha
     begin_form(p, silence->kind == SILENCE_DOWNTIME ? "downtime" : "acknowledge", silence->object,
                name);
     put_hidden(p, "on", "0");
-    buf_text(p->out, "<button>End it</button></form>\n");
+    html_format(p->out, "<button>%s</button></form>\n", _("End it"));
 }
 
 /* What was said of it, or of what it belongs to, also what is still to come. */

@@ -55,11 +55,14 @@ static void say_facts(struct page *p)
         put(p, "There is no leader");
     else
         put(p, "%s leads%s", leader,
-            p->view->feed->is_leading ? "" : " (as known to this controller)");
+            p->view->feed->is_leading ? "" : _(" (as known to this controller)"));
     put_quorum(p);
-    put(p, ". %u service%s and %u address%s on %u node%s, %u check%s. Policy ", shape->services,
-        shape->services == 1 ? "" : "s", shape->vips, shape->vips == 1 ? "" : "es", shape->nodes,
-        shape->nodes == 1 ? "" : "s", shape->checks, shape->checks == 1 ? "" : "s");
+    put_text(p, ". ");
+    put(p, P_("%u service", "%u services", shape->services), shape->services);
+    put(p, P_(" and %u address", " and %u addresses", shape->vips), shape->vips);
+    put(p, P_(" on %u node", " on %u nodes", shape->nodes), shape->nodes);
+    put(p, P_(", %u check", ", %u checks", shape->checks), shape->checks);
+    put(p, ". Policy ");
     text_format(digest, sizeof(digest), "%.8s", p->view->feed->machine.policy_digest);
     put_link(p, "/config", "", digest);
     put(p, ".");
@@ -90,14 +93,17 @@ static void banner_begin(struct page *p, bool is_full)
     const char *name = view->core == NULL ? "Ephor" : view->core->name;
     page_part(p, "banner");
     html_format(p->out,
-                "<section id=\"banner\" class=\"banner%s %s\" aria-label=\"State\" data-title=\"",
-                is_full ? "" : " small", state_name(page_tone(view)));
+                "<section id=\"banner\" class=\"banner%s %s\" aria-label=\"%s\" data-title=\"",
+                is_full ? "" : " small", state_name(page_tone(view)), _("State"));
     if (view->new_count > 0)
         html_format(p->out, "(%u!) ", view->new_count);
     html_format(p->out, "%s\" data-icon=\"", name);
     page_icon(view, p->out);
-    buf_text(p->out,
-             is_full ? "\"><h1 aria-live=\"polite\">" : "\"><a href=\"/\" aria-live=\"polite\">");
+    buf_text(p->out, is_full ? "\"><h1>" : "\"><a href=\"/");
+    if (!is_full) {
+        page_keep_choices(p, false);
+        buf_text(p->out, "\">");
+    }
     html_format(p->out, "<i aria-hidden=\"true\">%s</i> %s", html_state_shape(page_tone(view)),
                 view->headline);
     buf_text(p->out, is_full ? "</h1>\n" : "</a>\n");

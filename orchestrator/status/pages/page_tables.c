@@ -21,7 +21,7 @@ void put_active(struct page *p, int32_t service)
         put_node(p, core_member(core, i)->node);
     }
     if (count == 0)
-        put_chip(p, "bad", "nowhere", "no member is active");
+        put_chip(p, "bad", _("nowhere"), _("no member is active"));
 }
 
 void put_vips(struct page *p, int32_t service, uint32_t max)
@@ -43,7 +43,7 @@ void put_vips(struct page *p, int32_t service, uint32_t max)
         if (view_vip_phase(p->view, vip) == VIP_HELD)
             continue;
         put(p, " ");
-        put_chip(p, "busy", vip_phase_name(view_vip_phase(p->view, vip)),
+        put_chip(p, "busy", _(vip_phase_name(view_vip_phase(p->view, vip))),
                  view_vip_help(p->view, i, help));
     }
     if (count > max)
@@ -66,11 +66,11 @@ static void put_standby(struct page *p, int32_t service)
     } else if (s->member_count < 2) {
         put_dim(p, "has only one member");
     } else if (best == NONE) {
-        put_chip(p, "bad", "none is fit", "no other member can take over at the moment");
+        put_chip(p, "bad", _("none is fit"), _("no other member can take over at the moment"));
     } else if (!core_is_ready(core, best, reason)) {
         put_node(p, core_member(core, best)->node);
         put(p, " ");
-        put_chip(p, "bad", "not ready", reason);
+        put_chip(p, "bad", _("not ready"), reason);
         put(p, " %s", reason);
     } else {
         put_node(p, core_member(core, best)->node);
@@ -93,11 +93,12 @@ static void service_row(struct page *p, int32_t service)
     put_state(p, state);
     if (strcmp(phase, "steady") != 0) {
         put(p, " ");
-        put_chip(p, "busy", phase, "what is in progress");
+        put_chip(p, "busy", _(phase), _("what is in progress"));
     }
     if (s->is_observed) {
         put(p, " ");
-        put_chip(p, "calm", "observed only", "Ephor reports what it would do but does not act");
+        put_chip(p, "calm", _("observed only"),
+                 _("Ephor reports what it would do but does not act"));
     }
     page_cell_end(p);
     page_cell(p);
@@ -120,17 +121,18 @@ static void service_row(struct page *p, int32_t service)
 
 void table_services(struct page *p, uint32_t rows_max)
 {
-    static const struct column columns[] = {{"service", "Service"},  {"state", "State"},
-                                            {"active", "Active on"}, {"addresses", "Address"},
-                                            {"standby", "Standby"},  {"day", "Last 24 hours"},
-                                            {"since", "Since"},      {NULL, NULL}};
+    static const struct column columns[] = {
+        {"service", N_("Service")},  {"state", N_("State")},
+        {"active", N_("Active on")}, {"addresses", N_("Address")},
+        {"standby", N_("Standby")},  {"day", N_("Last 24 hours")},
+        {"since", N_("Since")},      {NULL, NULL}};
     struct list list;
     list_open(&list, p, LIST_SERVICES, rows_max);
     page_table(p, "services", "Services", columns);
     for (uint32_t i = list.from; i < list.until; i++)
         service_row(p, list.items[i].index);
     page_table_end(p);
-    list_report_rest(p, &list, "services");
+    list_report_rest(p, &list, N_("services"));
     list_close(&list);
 }
 
@@ -141,12 +143,12 @@ void put_reach(struct page *p, int32_t i)
     const struct node *node = core_node(p->view->core, i);
     const struct channel *channel = feed_channel(p->view->feed, i);
     if (node->fence != FENCE_IDLE) {
-        put_chip(p, "bad", fence_name((enum fence)node->fence),
+        put_chip(p, "bad", _(fence_name((enum fence)node->fence)),
                  fence_help((enum fence)node->fence));
         put(p, " ");
     }
     if (node->reach == REACH_DOWN) {
-        put_chip(p, "bad", "unreachable", "no command can be run there");
+        put_chip(p, "bad", _("unreachable"), _("no command can be run there"));
         put(p, " %s", node->reach_text);
     } else if (node->is_seen_only) {
         put_dim(p, "only monitored");
@@ -189,8 +191,8 @@ void put_maintenance(struct page *p, int32_t i)
         put_dim(p, "no");
         return;
     }
-    put_chip(p, "busy", "\xe2\x80\x96 maintenance",
-             "services move away from it, and no new ones move to it");
+    put_chip(p, "busy", _("\xe2\x80\x96 maintenance"),
+             _("services move away from it, and no new ones move to it"));
     put(p, " by %s%s%s, for ", node->maintenance_author, node->maintenance_reason[0] ? ": " : "",
         node->maintenance_reason);
     put_time(p, view_wall_ms(p->view, node->maintenance_since_ms));
@@ -209,7 +211,7 @@ static void node_row(struct page *p, int32_t i)
     put_state(p, state);
     page_cell_end(p);
     page_cell(p);
-    put_text(p, node->is_local ? "this machine" : node->address);
+    put_text(p, node->is_local ? _("this machine") : node->address);
     page_cell_end(p);
     page_cell(p);
     put_reach(p, i);
@@ -226,17 +228,20 @@ static void node_row(struct page *p, int32_t i)
 
 void table_nodes(struct page *p, uint32_t rows_max)
 {
-    static const struct column columns[] = {
-        {"node", "Node"},   {"state", "State"},         {"address", "Address"},
-        {"reach", "Reach"}, {"active", "Active there"}, {"maintenance", "Maintenance"},
-        {NULL, NULL}};
+    static const struct column columns[] = {{"node", N_("Node")},
+                                            {"state", N_("State")},
+                                            {"address", N_("Address")},
+                                            {"reach", N_("Reach")},
+                                            {"active", N_("Active services")},
+                                            {"maintenance", N_("Maintenance")},
+                                            {NULL, NULL}};
     struct list list;
     list_open(&list, p, LIST_NODES, rows_max);
     page_table(p, "nodes", "Nodes", columns);
     for (uint32_t i = list.from; i < list.until; i++)
         node_row(p, list.items[i].index);
     page_table_end(p);
-    list_report_rest(p, &list, "nodes");
+    list_report_rest(p, &list, N_("nodes"));
     list_close(&list);
 }
 
@@ -249,7 +254,7 @@ void put_lease(struct page *p, const struct vip *vip)
         put(p, "kept until it is released");
     else
         put(p, "%s%s", text_from_duration(time, sizeof(time), vip_lease_ms(vip)),
-            vip->is_guarded ? ", guarded by nft" : "");
+            vip->is_guarded ? _(", guarded by nft") : "");
 }
 
 void put_phase(struct page *p, int32_t i)
@@ -257,7 +262,7 @@ void put_phase(struct page *p, int32_t i)
     const struct vip *vip = core_vip(p->view->core, i);
     char help[LINE_SIZE];
     enum vip_phase phase = view_vip_phase(p->view, vip);
-    put_chip(p, phase == VIP_HELD ? "good" : "busy", vip_phase_name(phase),
+    put_chip(p, phase == VIP_HELD ? "good" : "busy", _(vip_phase_name(phase)),
              view_vip_help(p->view, i, help));
 }
 
@@ -300,17 +305,18 @@ static void vip_row(struct page *p, int32_t i)
 
 void table_vips(struct page *p, uint32_t rows_max)
 {
-    static const struct column columns[] = {{"address", "Address"}, {"name", "Name"},
-                                            {"phase", "It is"},     {"holder", "Held by"},
-                                            {"service", "Service"}, {"interface", "Interface"},
-                                            {"lease", "Lease"},     {"day", "Last 24 hours"},
-                                            {"since", "Since"},     {NULL, NULL}};
+    static const struct column columns[] = {
+        {"address", N_("Address")}, {"name", N_("Name")},
+        {"phase", N_("Phase")},     {"holder", N_("Held by")},
+        {"service", N_("Service")}, {"interface", N_("Interface")},
+        {"lease", N_("Lease")},     {"day", N_("Last 24 hours")},
+        {"since", N_("Since")},     {NULL, NULL}};
     struct list list;
     list_open(&list, p, LIST_VIPS, rows_max);
     page_table(p, "vips", "Addresses", columns);
     for (uint32_t i = list.from; i < list.until; i++)
         vip_row(p, list.items[i].index);
     page_table_end(p);
-    list_report_rest(p, &list, "addresses");
+    list_report_rest(p, &list, N_("addresses"));
     list_close(&list);
 }

@@ -4,6 +4,7 @@
 #define STATUS_VIEW_ENGINE_TROUBLE_H
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/diagnose.h"
 #include "orchestrator/status/view/feed.h"
 
@@ -21,7 +22,7 @@ static inline bool engine_diagnose(const struct feed *feed, struct diagnosis *di
     *diagnosis = (struct diagnosis){.kind = DIAGNOSIS_QUORUM};
     text_copy_words(diagnosis->evidence, sizeof(diagnosis->evidence), feed->storage_text);
     text_format_words(diagnosis->next, sizeof(diagnosis->next),
-                      "check %s, and the way to it from %s; Ephor goes on as soon as it works",
+                      _("check %s, and the way to it from %s; Ephor goes on as soon as it works"),
                       engine_of(feed), feed->controller_name);
     return true;
 }

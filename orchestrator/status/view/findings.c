@@ -2,6 +2,7 @@
 #include "orchestrator/status/view/findings.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/fit.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/survey.h"
@@ -56,7 +57,7 @@ struct diagnosis *view_add_note(struct view *view, enum state state, const char 
     *note = (struct problem){.state = state};
     text_copy(note->object, sizeof(note->object), object);
     va_start(ap, fmt);
-    vsnprintf(text, sizeof(text), fmt, ap);
+    vsnprintf(text, sizeof(text), _(fmt), ap);
     va_end(ap);
     text_copy_words(note->text, sizeof(note->text), text);
     return &note->diagnosis;
@@ -153,7 +154,7 @@ static void find_vips(struct view *view)
         if (vip->is_retired)
             view_add_note(view, STATE_WARNING, vip->name,
                           "%s was removed from the policy but is still on %s", vip->address,
-                          node == NULL ? "its old node" : node);
+                          node == NULL ? _("its old node") : node);
         else if (vip->phase != VIP_HELD && !view->loss.is_lost &&
                  !core_service(view->core, vip->service)->is_observed)
             add(view, FINDING_VIP,
@@ -208,7 +209,8 @@ static bool is_expected_to_fail(const struct core *core, const struct check *che
     if (check->scope != SCOPE_MEMBER)
         return false;
     const struct service *s = core_service(core, core_member(core, check->target)->service);
-    return s->run == RUN_ACTIVE && (!core_is_active(core, check->target) || s->phase != PHASE_STEADY);
+    return s->run == RUN_ACTIVE &&
+           (!core_is_active(core, check->target) || s->phase != PHASE_STEADY);
 }
 
 /* Most controllers see it well, some do not; unless a node or controller already explains that. */
@@ -244,12 +246,12 @@ static void find_checks(struct view *view)
         if (check->state == STATE_OK || !check->is_known || is_named[i] ||
             is_expected_to_fail(core, check))
             continue;
-        bool is_of_standby = check->scope == SCOPE_MEMBER && check->failover &&
-                             check->state == STATE_CRITICAL &&
-                             (!core_is_active(core, check->target) ||
-                              view_service_state(view, core_member(core, check->target)->service) !=
-                                  STATE_CRITICAL);
-        add(view, FINDING_CHECK, is_of_standby ? STATE_WARNING : (enum state)check->state, about, i);
+        bool is_of_standby =
+            check->scope == SCOPE_MEMBER && check->failover && check->state == STATE_CRITICAL &&
+            (!core_is_active(core, check->target) ||
+             view_service_state(view, core_member(core, check->target)->service) != STATE_CRITICAL);
+        add(view, FINDING_CHECK, is_of_standby ? STATE_WARNING : (enum state)check->state, about,
+            i);
     }
     free(is_named);
 }

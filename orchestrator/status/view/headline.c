@@ -1,5 +1,6 @@
 /* The headline: what is new, in one line. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/status/view/findings.h"
 
 enum { WORST_SIZE = 120 }; /* of the worst problem: three lines on a phone */
@@ -11,11 +12,13 @@ static void write_looks_headline(struct view *view)
     uint32_t checks = looks->silent;
     for (size_t i = 0; i < looks->n_states; i++)
         checks += looks->states[i];
+    uint32_t ok = looks->n_states > 0 ? looks->states[STATE_OK] : 0;
+    char well[TEXT_SIZE];
+    text_format(well, sizeof(well), P_("%u of them is ok", "%u of them are ok", ok), ok);
     text_format(view->headline, sizeof(view->headline),
-                "An observer: it runs %u check%s for %u of %zu controllers; %u of them %s ok",
-                checks, checks == 1 ? "" : "s", view_count_linked(state), state->n_peers,
-                looks->n_states > 0 ? looks->states[STATE_OK] : 0,
-                looks->n_states > 0 && looks->states[STATE_OK] == 1 ? "is" : "are");
+                P_("An observer: it runs %u check for %u of %zu controllers; %s",
+                   "An observer: it runs %u checks for %u of %zu controllers; %s", checks),
+                checks, view_count_linked(state), state->n_peers, well);
 }
 
 static void write_loss_headline(struct view *view)
@@ -23,14 +26,19 @@ static void write_loss_headline(struct view *view)
     uint32_t down = 0, total = view->core->shape.services;
     for (uint32_t i = 0; i < total; i++)
         down += view_service_state(view, (int32_t)i) == STATE_CRITICAL;
-    const char *what = quorum_loss_is_short(&view->loss) ? "No quorum" : "No controller leads";
+    const char *what =
+        quorum_loss_is_short(&view->loss) ? _("No quorum") : _("No controller leads");
     if (down == 0)
         text_format(view->headline, sizeof(view->headline),
-                    "%s: no service is restarted or moved; services may still be up", what);
+                    _("%s: no service is restarted or moved; services may still be up"), what);
     else
         text_format(view->headline, sizeof(view->headline),
-                    "%s: %u of %u service%s %s down, and no service is restarted or moved", what,
-                    down, total, total == 1 ? "" : "s", down == 1 ? "is" : "are");
+                    total == 1
+                        ? _("%s: %u of %u service is down, and no service is restarted or moved")
+                        : P_("%s: %u of %u services is down, and no service is restarted or moved",
+                             "%s: %u of %u services are down, and no service is restarted or moved",
+                             down),
+                    what, down, total);
 }
 
 /* "2 acknowledged, 1 in downtime or maintenance"; "". */
@@ -39,12 +47,12 @@ static const char *write_handled(const struct view *view, char text[TEXT_SIZE])
     uint32_t acknowledged = view->acknowledged_count, planned = view->planned_count;
     text[0] = '\0';
     if (acknowledged > 0 && planned > 0)
-        text_format(text, TEXT_SIZE, "%u acknowledged, %u in downtime or maintenance", acknowledged,
-                    planned);
+        text_format(text, TEXT_SIZE, _("%u acknowledged, %u in downtime or maintenance"),
+                    acknowledged, planned);
     else if (acknowledged > 0)
-        text_format(text, TEXT_SIZE, "%u acknowledged", acknowledged);
+        text_format(text, TEXT_SIZE, _("%u acknowledged"), acknowledged);
     else if (planned > 0)
-        text_format(text, TEXT_SIZE, "%u in downtime or maintenance", planned);
+        text_format(text, TEXT_SIZE, _("%u in downtime or maintenance"), planned);
     return text;
 }
 
@@ -55,12 +63,12 @@ static void write_problem_headline(struct view *view)
     text_format_words(worst, sizeof(worst), "%s: %s", view->problems[0].object,
                       view->problems[0].text);
     if (view->new_count == 0)
-        text_format(view->headline, sizeof(view->headline), "Nothing new; %s", handled);
+        text_format(view->headline, sizeof(view->headline), _("Nothing new; %s"), handled);
     else if (view->new_count == 1)
-        text_format(view->headline, sizeof(view->headline), "1 new problem%s%s. %s", comma, handled,
-                    worst);
+        text_format(view->headline, sizeof(view->headline), _("1 new problem%s%s. %s"), comma,
+                    handled, worst);
     else
-        text_format(view->headline, sizeof(view->headline), "%u new problems%s%s. Worst: %s",
+        text_format(view->headline, sizeof(view->headline), _("%u new problems%s%s. Worst: %s"),
                     view->new_count, comma, handled, worst);
 }
 
@@ -70,14 +78,15 @@ void view_write_headline(struct view *view)
     if (view_is_observer(view->feed))
         write_looks_headline(view);
     else if (view->core == NULL)
-        text_copy(view->headline, sizeof(view->headline), "No data yet");
+        text_copy(view->headline, sizeof(view->headline), _("No data yet"));
     else if (view->loss.is_lost)
         write_loss_headline(view);
     else if (!view_is_ready(view->feed, why))
-        text_format_words(view->headline, sizeof(view->headline), "Outdated data: %s", why);
+        text_format_words(view->headline, sizeof(view->headline), _("Outdated data: %s"), why);
     else if (view->problem_count > 0)
         write_problem_headline(view);
     else
         text_copy(view->headline, sizeof(view->headline),
-                  view->core->shape.services == 1 ? "The service is up" : "All services are up");
+                  view->core->shape.services == 1 ? _("The service is up")
+                                                  : _("All services are up"));
 }

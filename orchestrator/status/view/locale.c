@@ -102,6 +102,11 @@ const char *locale_date(char text[LOCALE_TIME_SIZE], int64_t wall_ms)
     return locale_format(text, _("%Y-%m-%d %H:%M:%S %Z"), wall_ms);
 }
 
+const char *locale_weekday(char text[LOCALE_TIME_SIZE], int64_t wall_ms)
+{
+    return locale_format(text, current == NULL ? "%A %H:%M" : "%A %H:%M %Z", wall_ms);
+}
+
 bool locale_parse_time(const char *zone_name, const char *text, int64_t *wall_ms)
 {
     struct zone zone;

@@ -1,5 +1,6 @@
 /* Finding the problems of Ephor itself: this controller, the others, receivers, pauses. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/status/view/findings.h"
 #include "orchestrator/sys/pki.h"
 #include "orchestrator/sys/process.h"
@@ -13,16 +14,16 @@ static void find_certificate_problem(struct view *view)
     int64_t days = view_days_left(own, view->now_wall_ms);
     if (own->trouble[0] != '\0' && own->ca.len == 0)
         view_add_note(view, STATE_CRITICAL, "certificate", "no links to other controllers: %s",
-                    own->trouble);
+                      own->trouble);
     else if (own->trouble[0] != '\0')
         view_add_note(view, STATE_WARNING, "certificate", "the previous one stays in use: %s",
-                    own->trouble);
+                      own->trouble);
     if (own->ca.len > 0 && days < 0)
         view_add_note(view, STATE_CRITICAL, "certificate",
-                    "it has expired: run 'ephorctl cluster renew'");
+                      "it has expired: run 'ephorctl cluster renew'");
     else if (own->ca.len > 0 && days < PKI_WARN_DAYS)
         view_add_note(view, days < PKI_ALARM_DAYS ? STATE_CRITICAL : STATE_WARNING, "certificate",
-                    "it expires in %lld days: run 'ephorctl cluster renew'", (long long)days);
+                      "it expires in %lld days: run 'ephorctl cluster renew'", (long long)days);
 }
 
 void findings_add_own(struct view *view)
@@ -36,26 +37,28 @@ void findings_add_own(struct view *view)
             view, STATE_CRITICAL, "ephor",
             "there is no leader: leases are not renewed, and no service is restarted or moved") = d;
     else if (!view_is_ready(feed, why) && !view_is_observer(feed))
-        view_add_note(view, view->core == NULL ? STATE_UNKNOWN : STATE_CRITICAL, "ephor", "%s%s", why,
-                    view->core == NULL ? "" : "; the data shown is outdated");
+        view_add_note(view, view->core == NULL ? STATE_UNKNOWN : STATE_CRITICAL, "ephor", "%s%s",
+                      why, view->core == NULL ? "" : _("; the data shown is outdated"));
     struct problem storage = view_storage_problem(view);
     if (storage.state != STATE_OK)
         *view_add_note(view, storage.state, storage.object, "%s", storage.text) = storage.diagnosis;
     find_certificate_problem(view);
     if (!feed->is_responsive)
-        view_add_note(view, STATE_WARNING, "ephor", "only observes for a while: %s", feed->calm_text);
+        view_add_note(view, STATE_WARNING, "ephor", "only observes for a while: %s",
+                      feed->calm_text);
     if (feed->has_reloaded && !feed->is_reload_ok)
         view_add_note(view, STATE_WARNING, "configuration",
-                    "the last reload failed, the previous configuration stays active: %s",
-                    feed->reload_text);
+                      "the last reload failed, the previous configuration stays active: %s",
+                      feed->reload_text);
     else if (feed->file_trouble[0] != '\0')
         view_add_note(view, STATE_WARNING, "configuration",
-                    "ephord would not start with the present file: %s", feed->file_trouble);
+                      "ephord would not start with the present file: %s", feed->file_trouble);
     for (uint32_t i = 0; i < feed->process_count; i++) {
         const struct process_view *p = &feed->processes[i];
         if (!p->is_up)
             view_add_note(view, STATE_WARNING, process_role_name(p->role),
-                        "process is not running%s%s", p->reason[0] != '\0' ? ": " : "", p->reason);
+                          "process is not running%s%s", p->reason[0] != '\0' ? ": " : "",
+                          p->reason);
     }
 }
 
@@ -73,7 +76,8 @@ static void find_certificate_problems(struct view *view)
         int64_t days = view_days_left(view_certificate(view->feed, member->id), view->now_wall_ms);
         text_format(object, sizeof(object), "certificate of %s", member->name);
         *view_add_note(view, days < PKI_ALARM_DAYS ? STATE_CRITICAL : STATE_WARNING, object,
-                     days < 0 ? "it has expired" : "it expires in %lld days", (long long)days) = d;
+                       days < 0 ? "it has expired" : N_("it expires in %lld days"),
+                       (long long)days) = d;
     }
 }
 
@@ -88,14 +92,14 @@ static void find_controller_problems(struct view *view)
         view_diagnose_controller(view, seat, &d);
         if (d.kind == DIAGNOSIS_CERTIFICATE)
             *view_add_note(view, STATE_WARNING, c->name,
-                         "the other controllers reject it: its certificate has expired") = d;
+                           "the other controllers reject it: its certificate has expired") = d;
         else if (!core_controller_is_well(view->core, seat, trouble))
             *view_add_note(view, STATE_WARNING, c->name, "%s", trouble) = d;
         else if (d.kind != DIAGNOSIS_NONE)
             *view_add_note(view, STATE_WARNING, c->name, "%s", diagnosis_help(d.kind)) = d;
         if (core_file_differs(view->core, seat))
             view_add_note(view, STATE_WARNING, c->name, "%s",
-                        view_file_text(view->feed, seat, trouble));
+                          view_file_text(view->feed, seat, trouble));
     }
 }
 
@@ -109,7 +113,7 @@ static void find_receiver_problems(struct view *view)
         text_format(object, sizeof(object), "receiver %s", receiver->name);
         if (receiver->trouble[0] != '\0')
             view_add_note(view, STATE_WARNING, object, "cannot be notified of problems: %s",
-                        receiver->trouble);
+                          receiver->trouble);
     }
     for (uint32_t i = 0; i < NOTICE_COUNTS_MAX; i++) {
         const struct notice_count *count = &view->feed->notices[i];
@@ -117,7 +121,7 @@ static void find_receiver_problems(struct view *view)
         text_format(object, sizeof(object), "receiver %s", count->receiver);
         if (count->refusal[0] != '\0')
             view_add_note(view, STATE_WARNING, object, "some recipients get no notifications: %s",
-                        count->refusal);
+                          count->refusal);
     }
 }
 
@@ -133,13 +137,14 @@ static void find_freezes(struct view *view)
         const struct node *node = core_node(view->core, i);
         if (node->frozen[0] != '\0')
             view_add_note(view, STATE_WARNING, node->name, "frozen by a file 'freeze': %s",
-                        node->frozen);
+                          node->frozen);
     }
     for (uint32_t i = 0; i < view->core->pause_count; i++) {
         const struct pause *pause = &view->core->pauses[i];
         char name[ID_SIZE];
         view_add_note(view, STATE_WARNING, core_pause_object(view->core, pause, name),
-                    "paused by %s%s%s", pause->author, pause->reason[0] ? ": " : "", pause->reason);
+                      "paused by %s%s%s", pause->author, pause->reason[0] ? ": " : "",
+                      pause->reason);
     }
 }
 
@@ -147,8 +152,8 @@ void findings_add_of_cluster(struct view *view)
 {
     if (view->core->is_paused)
         view_add_note(view, STATE_WARNING, "ephor", "paused by %s%s%s: no automatic actions",
-                    view->core->paused_author, view->core->paused_reason[0] ? ", " : "",
-                    view->core->paused_reason);
+                      view->core->paused_author, view->core->paused_reason[0] ? ", " : "",
+                      view->core->paused_reason);
     find_freezes(view);
     find_certificate_problems(view);
     find_controller_problems(view);
@@ -170,7 +175,7 @@ static const char *name_of_member(const Ephor__FeedState *state, uint32_t id)
     for (size_t i = 0; state->members != NULL && i < state->members->n_members; i++)
         if (state->members->members[i]->id == id)
             return state->members->members[i]->name;
-    return "a controller";
+    return _("a controller");
 }
 
 void findings_add_of_observer(struct view *view)
@@ -181,14 +186,15 @@ void findings_add_of_observer(struct view *view)
     for (size_t i = 0; i < state->n_peers; i++)
         if (!state->peers[i]->connected)
             view_add_note(view, is_alone ? STATE_CRITICAL : STATE_WARNING,
-                        name_of_member(state, state->peers[i]->id), "is not connected: %s",
-                        state->peers[i]->text);
+                          name_of_member(state, state->peers[i]->id), "is not connected: %s",
+                          state->peers[i]->text);
     if (looks->policy_index == 0)
         view_add_note(view, STATE_UNKNOWN, "observer",
-                    "it has not received the policy from a leader yet");
+                      "it has not received the policy from a leader yet");
     if (!looks->sees)
-        view_add_note(view, STATE_WARNING, "observer", "its results do not count: %s", looks->reason);
+        view_add_note(view, STATE_WARNING, "observer", "its results do not count: %s",
+                      looks->reason);
     for (size_t i = 0; i < looks->n_wrong; i++)
         view_add_note(view, (enum state)looks->wrong[i]->state, looks->wrong[i]->check, "%s: %s",
-                    state_name((enum state)looks->wrong[i]->state), looks->wrong[i]->text);
+                      _(state_name((enum state)looks->wrong[i]->state)), looks->wrong[i]->text);
 }

@@ -1,5 +1,7 @@
-/* Describing a finding: the failing check with its output, the last failed action, the next step. */
+/* Describing a finding: the failing check with its output, the last failed action, the next step.
+ */
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/diagnose_text.h"
 #include "orchestrator/core/fit.h"
 #include "orchestrator/core/journal.h"
@@ -7,7 +9,14 @@
 
 #include <string.h>
 
-#define WRITE(problem, ...) text_format_words((problem)->text, sizeof((problem)->text), __VA_ARGS__)
+__attribute__((format(printf, 2, 3))) static void set_text(struct problem *problem, const char *fmt,
+                                                           ...)
+{
+    va_list ap;
+    va_start(ap, fmt);
+    text_vformat_words(problem->text, sizeof(problem->text), _(fmt), ap);
+    va_end(ap);
+}
 
 static void append(struct problem *problem, const char *text)
 {
@@ -25,7 +34,8 @@ static const char *write_output(const struct view *view, int32_t i, char text[LI
     const struct check *check = core_check(view->core, i);
     const char *logged = core_check_more(view->core, check)->text;
     struct observed result;
-    text_copy(text, LINE_SIZE, logged[0] == '\0' ? state_name((enum state)check->state) : logged);
+    text_copy(text, LINE_SIZE,
+              logged[0] == '\0' ? _(state_name((enum state)check->state)) : logged);
     if (diagnose_is_measured(logged) && view_result(view, i, &result) &&
         result.state == check->state && diagnose_is_measured(result.output))
         text_format_words(text, LINE_SIZE, "%.*s", (int)strcspn(result.output, "\n"),
@@ -85,17 +95,17 @@ static const struct failed_action *action_of_member(const struct view *view, int
 {
     char name[ID_SIZE];
     const struct member *m = core_member(view->core, member);
-    return m->state == STATE_OK
-               ? NULL
-               : failed_actions_find(&view->feed->failed_actions,
-                                     journal_member(view->core, member, name), since_wall_ms(view, m->since_ms));
+    return m->state == STATE_OK ? NULL
+                                : failed_actions_find(&view->feed->failed_actions,
+                                                      journal_member(view->core, member, name),
+                                                      since_wall_ms(view, m->since_ms));
 }
 
 static const struct failed_action *action_of_service(const struct view *view, int32_t service)
 {
     const struct service *s = core_service(view->core, service);
-    const struct failed_action *found =
-        failed_actions_find(&view->feed->failed_actions, service_name(s), since_wall_ms(view, s->state_since_ms));
+    const struct failed_action *found = failed_actions_find(
+        &view->feed->failed_actions, service_name(s), since_wall_ms(view, s->state_since_ms));
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (s->active == NONE || core_is_active(view->core, i))
             found = newer(found, action_of_member(view, i));
@@ -114,10 +124,11 @@ static void add_action(const struct view *view, const struct finding *f,
     if (kind > DIAGNOSIS_HUNG) /* the diagnosis explains the failure of the command, too */
         return;
     problem->diagnosis.kind = kind == DIAGNOSIS_NONE ? DIAGNOSIS_UNKNOWN : kind;
-    text_format(problem->diagnosis.next, sizeof(problem->diagnosis.next),
-                "fix what the failed command reports, and run it by hand; 'ephorctl why %s' shows "
-                "what Ephor does next",
-                service_name(core_service(view->core, f->about.service)));
+    text_format(
+        problem->diagnosis.next, sizeof(problem->diagnosis.next),
+        _("fix what the failed command reports, and run it by hand; 'ephorctl why %s' shows "
+          "what Ephor does next"),
+        service_name(core_service(view->core, f->about.service)));
 }
 
 /* ---------------------------------------------------------------- one function for each kind */
@@ -141,11 +152,11 @@ static void write_spread(const struct view *view, const struct service *s, const
     int32_t working = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         working += core_member(view->core, i)->state <= STATE_WARNING;
-    WRITE(problem, "%d of %d members work", working, s->member_count);
+    set_text(problem, "%d of %d members work", working, s->member_count);
     if (text_starts_with(why, problem->text)) /* the rule says so, too */
-        WRITE(problem, "%s", why);
+        set_text(problem, "%s", why);
     else
-        WRITE(problem, "%d of %d members work: %s", working, s->member_count, why);
+        set_text(problem, "%d of %d members work: %s", working, s->member_count, why);
 }
 
 static void write_service(const struct view *view, const struct finding *f, struct problem *problem)
@@ -159,17 +170,17 @@ static void write_service(const struct view *view, const struct finding *f, stru
         if (s->is_spread)
             write_spread(view, s, why, problem);
         else if (node == NULL)
-            WRITE(problem, "has no active member: %s", why);
+            set_text(problem, "has no active member: %s", why);
         else
-            WRITE(problem, "is being moved: %s", why);
+            set_text(problem, "is being moved: %s", why);
         append_failing_member(view, f, problem);
     } else if (core_member(view->core, s->active)->state != STATE_OK) {
-        WRITE(problem, "%s on %s: %s", state_name(f->state), node,
-              write_member(view, s->active, f->check, text));
+        set_text(problem, "%s on %s: %s", _(state_name(f->state)), node,
+                 write_member(view, s->active, f->check, text));
     } else if (fit_best(view->core, i, s->active) == NONE) {
-        WRITE(problem, "runs on %s; no other member is fit to take over", node);
+        set_text(problem, "runs on %s; no other member is fit to take over", node);
     } else {
-        WRITE(problem, "runs on %s; some of its members or addresses have a problem", node);
+        set_text(problem, "runs on %s; some of its members or addresses have a problem", node);
     }
 }
 
@@ -180,7 +191,7 @@ static void describe_service(const struct view *view, const struct finding *f,
     char why[LINE_SIZE], flaps[TEXT_SIZE];
     if (view->loss.is_lost) {
         view_service_rule(view, i, why);
-        WRITE(problem, "%s", why);
+        set_text(problem, "%s", why);
         view_diagnose_service(view, i, &problem->diagnosis);
         return;
     }
@@ -199,8 +210,8 @@ static void describe_member(const struct view *view, const struct finding *f,
 {
     enum state own = (enum state)core_member(view->core, f->about.member)->state;
     char text[LINE_SIZE];
-    WRITE(problem, "%s: %s", state_name(view_is_worse(f->state, own) ? f->state : own),
-          write_member(view, f->about.member, f->check, text));
+    set_text(problem, "%s: %s", _(state_name(view_is_worse(f->state, own) ? f->state : own)),
+             write_member(view, f->about.member, f->check, text));
     core_diagnose_member(view->core, f->about.member, &problem->diagnosis);
     diagnose_named_check(view, f, &problem->diagnosis);
     add_action(view, f, action_of_member(view, f->about.member), problem);
@@ -213,8 +224,8 @@ static void describe_unready(const struct view *view, const struct finding *f,
         fit_best(view->core, f->about.service, core_service(view->core, f->about.service)->active);
     char reason[TEXT_SIZE];
     core_is_ready(view->core, best, reason);
-    WRITE(problem, "no standby is ready: %s: %s",
-          view_node_name(view, core_member(view->core, best)->node), reason);
+    set_text(problem, "no standby is ready: %s: %s",
+             view_node_name(view, core_member(view->core, best)->node), reason);
 }
 
 static void describe_vip(const struct view *view, const struct finding *f, struct problem *problem)
@@ -222,20 +233,22 @@ static void describe_vip(const struct view *view, const struct finding *f, struc
     const struct vip *vip = core_vip(view->core, f->about.vip);
     const char *node = view_node_name(view, vip->holder);
     char help[LINE_SIZE];
-    WRITE(problem, "%s is %s%s%s: %s", vip->address, vip_phase_name(vip->phase),
-          node == NULL ? "" : ", ", node == NULL ? "" : node,
-          core_vip_help(view->core, f->about.vip, help));
+    set_text(problem, "%s is %s%s%s: %s", vip->address, _(vip_phase_name(vip->phase)),
+             node == NULL ? "" : ", ", node == NULL ? "" : node,
+             core_vip_help(view->core, f->about.vip, help));
     add_action(view, f,
-               failed_actions_find(&view->feed->failed_actions, vip->name, since_wall_ms(view, vip->since_ms)), problem);
+               failed_actions_find(&view->feed->failed_actions, vip->name,
+                                   since_wall_ms(view, vip->since_ms)),
+               problem);
 }
 
 static void describe_node(const struct view *view, const struct finding *f, struct problem *problem)
 {
     char text[LINE_SIZE];
     if (f->check == NONE)
-        WRITE(problem, "its checks have no result yet");
+        set_text(problem, "its checks have no result yet");
     else
-        WRITE(problem, "%s", write_check(view, f->check, text));
+        set_text(problem, "%s", write_check(view, f->check, text));
     view_diagnose_node(view, f->about.node, &problem->diagnosis);
     diagnose_named_check(view, f, &problem->diagnosis);
 }
@@ -247,11 +260,11 @@ static void describe_reach(const struct view *view, const struct finding *f,
     struct diagnosis *d = &problem->diagnosis;
     view_diagnose_reach(view, f->about.node, d);
     if (d->kind == DIAGNOSIS_SSH)
-        WRITE(problem, "unreachable over SSH %s", d->evidence);
+        set_text(problem, "unreachable over SSH %s", d->evidence);
     else if (node->reach == REACH_DOWN && node->members != NONE)
-        WRITE(problem, "unreachable over SSH: %s", node->reach_text);
+        set_text(problem, "unreachable over SSH: %s", node->reach_text);
     else
-        WRITE(problem, "%s", diagnosis_help(d->kind));
+        set_text(problem, "%s", diagnosis_help(d->kind));
 }
 
 static void describe_check(const struct view *view, const struct finding *f,
@@ -260,15 +273,17 @@ static void describe_check(const struct view *view, const struct finding *f,
     char output[LINE_SIZE];
     core_diagnose_check(view->core, f->about.check, &problem->diagnosis);
     if (f->kind == FINDING_DISSENT)
-        WRITE(problem, "%s", diagnosis_help(problem->diagnosis.kind));
+        set_text(problem, "%s", diagnosis_help(problem->diagnosis.kind));
     else
-        WRITE(problem, "%s: %s", state_name((enum state)core_check(view->core, f->check)->state),
-              write_output(view, f->check, output));
+        set_text(problem, "%s: %s",
+                 _(state_name((enum state)core_check(view->core, f->check)->state)),
+                 write_output(view, f->check, output));
 }
 
 void finding_describe(const struct view *view, const struct finding *f, struct problem *problem)
 {
-    static void (*const describe[])(const struct view *, const struct finding *, struct problem *) = {
+    static void (*const describe[])(const struct view *, const struct finding *,
+                                    struct problem *) = {
         [FINDING_SERVICE] = describe_service, [FINDING_VIP] = describe_vip,
         [FINDING_NODE] = describe_node,       [FINDING_REACH] = describe_reach,
         [FINDING_UNREADY] = describe_unready, [FINDING_MEMBER] = describe_member,

@@ -1,9 +1,11 @@
 #include "orchestrator/status/view/quorum_loss.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/lease_times.h"
 #include "orchestrator/core/vips.h"
 #include "orchestrator/status/view/engine_trouble.h"
+#include "orchestrator/status/view/locale.h"
 #include "orchestrator/status/view/view.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/tls_link.h"
@@ -118,39 +120,38 @@ static bool write_ended(const struct feed *feed, char names[LINE_SIZE])
 void quorum_loss_diagnose(const struct feed *feed, const struct quorum_loss *loss,
                           struct diagnosis *diagnosis)
 {
-    char missing[LINE_SIZE], since[32];
-    time_t begin = (time_t)((now_wall_ms() - loss->for_ms) / 1000);
-    struct tm tm = {.tm_wday = 0};
+    char missing[LINE_SIZE], since[LOCALE_TIME_SIZE];
     *diagnosis = (struct diagnosis){.kind = loss->is_lost ? DIAGNOSIS_QUORUM : DIAGNOSIS_NONE};
     if (!loss->is_lost || engine_diagnose(feed, diagnosis))
         return;
-    localtime_r(&begin, &tm);
-    strftime(since, sizeof(since), "%A %H:%M", &tm);
+    locale_weekday(since, now_wall_ms() - loss->for_ms);
     if (quorum_loss_is_short(loss)) {
         write_missing(feed, missing);
         text_format_words(
             diagnosis->evidence, sizeof(diagnosis->evidence),
-            "since %s, %s reaches %u of %u controllers, but %u are needed; missing: %s", since,
+            _("since %s, %s reaches %u of %u controllers, but %u are needed; missing: %s"), since,
             feed->controller_name, loss->reached, loss->voters, loss->needed, missing);
         if (write_ended(feed, missing))
             text_format_words(diagnosis->next, sizeof(diagnosis->next),
-                              "certificates have expired: on %s, run 'ephorctl cluster renew', "
-                              "then 'systemctl reload ephor'",
+                              _("certificates have expired: on %s, run 'ephorctl cluster renew', "
+                                "then 'systemctl reload ephor'"),
                               missing);
         else
             text_copy(
                 diagnosis->next, sizeof(diagnosis->next),
-                "start ephord on the missing controllers, or fix the network to them; only if they "
-                "are permanently lost, stop ephord here and run 'ephorctl cluster recover'");
+                _("start ephord on the missing controllers, or fix the network to them; only if "
+                  "they "
+                  "are permanently lost, stop ephord here and run 'ephorctl cluster recover'"));
         return;
     }
     text_format_words(diagnosis->evidence, sizeof(diagnosis->evidence),
-                      "since %s there is no leader, although %s reaches enough controllers%s%s",
-                      since, feed->controller_name, feed->is_storage_ok ? "" : "; its disk fails: ",
+                      _("since %s there is no leader, although %s reaches enough controllers%s%s"),
+                      since, feed->controller_name,
+                      feed->is_storage_ok ? "" : _("; its disk fails: "),
                       feed->is_storage_ok ? "" : feed->storage_text);
     text_copy(diagnosis->next, sizeof(diagnosis->next),
-              "an election takes seconds; if this lasts, check 'ephorctl cluster status' and "
-              "'journalctl -u ephor' on each controller");
+              _("an election takes seconds; if this lasts, check 'ephorctl cluster status' and "
+                "'journalctl -u ephor' on each controller"));
 }
 
 bool quorum_loss_ends(const struct quorum_loss *loss, const struct vip *vip)

@@ -1,7 +1,9 @@
 /* Questions about the moment that a view shows. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/verdict.h"
 #include "orchestrator/machine/policy_message.h"
+#include "orchestrator/status/view/locale.h"
 #include "orchestrator/status/view/view.h"
 
 #include <string.h>
@@ -30,14 +32,11 @@ bool view_rests(const struct view *view, const struct observed *result)
 /* An old answer must not look like a new one. */
 static void report_rest(struct observed *result)
 {
-    time_t seconds = (time_t)(result->asked_from_wall_ms / 1000);
-    struct tm tm = {.tm_wday = 0};
-    char until[32], before[sizeof(result->output)];
-    localtime_r(&seconds, &tm);
-    strftime(until, sizeof(until), "%A %H:%M", &tm);
+    char until[LOCALE_TIME_SIZE], before[sizeof(result->output)];
+    locale_weekday(until, result->asked_from_wall_ms);
     text_copy(before, sizeof(before), result->output);
-    text_format(result->output, sizeof(result->output), "not run until %s%s%s", until,
-                before[0] == '\0' ? "" : "; before: ", before);
+    text_format(result->output, sizeof(result->output), _("not run until %s%s%s"), until,
+                before[0] == '\0' ? "" : _("; before: "), before);
 }
 
 bool view_result(const struct view *view, int32_t check, struct observed *result)
@@ -97,7 +96,7 @@ enum vip_phase view_vip_phase(const struct view *view, const struct vip *vip)
 const char *view_vip_help(const struct view *view, int32_t vip, char text[LINE_SIZE])
 {
     return quorum_loss_ends(&view->loss, core_vip(view->core, vip))
-               ? "its lease has expired, because there is no leader"
+               ? _("its lease has expired, because there is no leader")
                : core_vip_help(view->core, vip, text);
 }
 
@@ -108,17 +107,18 @@ static void report_loss(const struct view *view, int32_t service, char text[LINE
     char nodes[LINE_SIZE];
     const char *node = core_active_nodes(view->core, service, nodes);
     if (has_lost_address(view, s))
-        text_copy(text, LINE_SIZE,
-                  "clients cannot reach it: its addresses expired with their leases, which only a "
-                  "leader renews");
+        text_copy(
+            text, LINE_SIZE,
+            _("clients cannot reach it: its addresses expired with their leases, which only a "
+              "leader renews"));
     else if (is_seen_down(view, s))
-        text_format_words(text, LINE_SIZE, "it is down on %s, and without a leader it cannot move",
-                          node);
+        text_format_words(text, LINE_SIZE,
+                          _("it is down on %s, and without a leader it cannot move"), node);
     else
         text_format_words(text, LINE_SIZE,
-                          "it may still be up: it was %s%s%s when the last leader was lost; "
-                          "without a leader it is not restarted or moved",
-                          state_name((enum state)s->state), node == NULL ? "" : " on ",
+                          _("it may still be up: it was %s%s%s when the last leader was lost; "
+                            "without a leader it is not restarted or moved"),
+                          _(state_name((enum state)s->state)), node == NULL ? "" : _(" on "),
                           node == NULL ? "" : node);
 }
 
@@ -147,7 +147,7 @@ bool view_flaps(const struct view *view, int32_t service, char text[TEXT_SIZE])
     if (count == 0)
         return false;
     text_format(text, TEXT_SIZE,
-                "it flaps: down %u times in %s; stable again after %s without a failure", count,
+                _("it flaps: down %u times in %s; stable again after %s without a failure"), count,
                 text_from_duration(window, sizeof(window), service_settings(s)->flaps_window_ms),
                 text_from_duration(quiet, sizeof(quiet), service_settings(s)->flaps_window_ms / 2));
     return true;
@@ -168,22 +168,22 @@ bool view_is_ready(const struct feed *feed, char text[ERR_TEXT_SIZE])
     const struct core *core = feed->machine.core;
     text[0] = '\0';
     if (!feed->is_linked)
-        text_copy(text, ERR_TEXT_SIZE, "the quorum process is not running; it is being started");
+        text_copy(text, ERR_TEXT_SIZE, _("the quorum process is not running; it is being started"));
     else if (view_is_observer(feed))
         text_copy(text, ERR_TEXT_SIZE,
-                  "this is an observer, which only runs checks: ask a controller");
+                  _("this is an observer, which only runs checks: ask a controller"));
     else if (quorum_loss_is_removed(feed))
         text_copy(text, ERR_TEXT_SIZE,
-                  "this controller was removed from the cluster: run 'systemctl disable --now "
-                  "ephor' here");
+                  _("this controller was removed from the cluster: run 'systemctl disable --now "
+                    "ephor' here"));
     else if (!feed->is_fed)
-        text_copy(text, ERR_TEXT_SIZE, "the state is being read");
+        text_copy(text, ERR_TEXT_SIZE, _("the state is being read"));
     else if (feed->trouble[0] != '\0')
         text_copy(text, ERR_TEXT_SIZE, feed->trouble);
     else if (core == NULL)
-        text_copy(text, ERR_TEXT_SIZE, "there is no policy yet");
+        text_copy(text, ERR_TEXT_SIZE, _("there is no policy yet"));
     else if (!feed_is_fresh(feed)) /* the state may still name who led when it was heard last */
-        text_copy(text, ERR_TEXT_SIZE, "there is no leader at the moment");
+        text_copy(text, ERR_TEXT_SIZE, _("there is no leader at the moment"));
     return text[0] == '\0';
 }
 
@@ -209,13 +209,13 @@ const char *view_file_text(const struct feed *feed, uint32_t seat, char text[LIN
         if (policy_digest_number(history->policies[i].digest) != file)
             continue;
         text_format_words(text, LINE_SIZE,
-                          "its file is outdated: update it to policy %llu (by %s); 'ephorctl "
-                          "config show' prints that policy",
+                          _("its file is outdated: update it to policy %llu (by %s); 'ephorctl "
+                            "config show' prints that policy"),
                           (unsigned long long)active->index, active->author);
         return text;
     }
     text_copy(text, LINE_SIZE,
-              "its file differs from the active policy: run 'ephorctl config diff' there");
+              _("its file differs from the active policy: run 'ephorctl config diff' there"));
     return text;
 }
 

@@ -1,5 +1,6 @@
 /* What is wrong with a thing: what the core says, and what only this controller knows. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/controllers.h"
 #include "orchestrator/core/diagnose_text.h"
 #include "orchestrator/status/view/engine_trouble.h"
@@ -13,8 +14,8 @@ struct diagnosis view_diagnose_disk(const struct view *view)
     struct diagnosis d = {.kind = DIAGNOSIS_ILL};
     if (engine_diagnose(view->feed, &d))
         return d;
-    text_format_words(d.evidence, sizeof(d.evidence), "disk: %s", view->feed->storage_text);
-    text_format_words(d.next, sizeof(d.next), "on %s, check 'df' and 'dmesg'",
+    text_format_words(d.evidence, sizeof(d.evidence), _("disk: %s"), view->feed->storage_text);
+    text_format_words(d.next, sizeof(d.next), _("on %s, check 'df' and 'dmesg'"),
                       view->feed->controller_name);
     return d;
 }
@@ -28,7 +29,7 @@ struct problem view_storage_problem(const struct view *view)
         problem.diagnosis = view_diagnose_disk(view);
         if (engine_of(feed) == NULL)
             text_copy(problem.object, sizeof(problem.object), "storage");
-        text_format_words(problem.text, sizeof(problem.text), "%s; Ephor makes no decisions",
+        text_format_words(problem.text, sizeof(problem.text), _("%s; Ephor makes no decisions"),
                           feed->storage_text);
     } else if (feed->state != NULL && feed->state->engine_warning[0] != '\0') {
         problem.state = STATE_WARNING;
@@ -36,8 +37,8 @@ struct problem view_storage_problem(const struct view *view)
     } else if (feed->state != NULL && feed->state->unused_engine[0] != '\0') {
         problem.state = STATE_WARNING;
         text_format(problem.text, sizeof(problem.text),
-                    "the cluster runs Raft, but this controller's file names another engine: run "
-                    "'ephorctl cluster engine %s', or set quorum.engine = \"raft\"",
+                    _("the cluster runs Raft, but this controller's file names another engine: run "
+                      "'ephorctl cluster engine %s', or set quorum.engine = \"raft\""),
                     feed->state->unused_engine);
     }
     return problem;
@@ -55,10 +56,12 @@ bool view_diagnose_certificate(const struct view *view, const Ephor__ClusterMemb
         return false;
     diagnosis->kind = DIAGNOSIS_CERTIFICATE;
     text_format(diagnosis->evidence, sizeof(diagnosis->evidence),
-                "the certificate of %s %s on %.10s", member->name, days < 0 ? "ended" : "ends",
-                view_iso_time(certificate->expires_s * 1000, date));
+                days < 0 ? _("the certificate of %s ended on %.10s")
+                         : _("the certificate of %s ends on %.10s"),
+                member->name, view_iso_time(certificate->expires_s * 1000, date));
     text_format(diagnosis->next, sizeof(diagnosis->next),
-                "on %s, run 'ephorctl cluster renew', then 'systemctl reload ephor'", member->name);
+                _("on %s, run 'ephorctl cluster renew', then 'systemctl reload ephor'"),
+                member->name);
     return true;
 }
 
@@ -79,7 +82,7 @@ static void diagnose_link(const struct view *view, const char *name, struct diag
         else if (peer->text[0] != '\0')
             text_format_words(diagnosis->evidence + strlen(diagnosis->evidence),
                               sizeof(diagnosis->evidence) - strlen(diagnosis->evidence),
-                              "; no link from %s: %s", view->feed->controller_name, peer->text);
+                              _("; no link from %s: %s"), view->feed->controller_name, peer->text);
     }
 }
 
@@ -104,7 +107,7 @@ const char *view_ssh_error(const struct view *view, int32_t i, uint32_t seat)
     if (text != NULL)
         return text;
     return seat == view->core->leader ? node->reach_text
-                                      : "'ephorctl nodes' there shows the reason";
+                                      : _("'ephorctl nodes' there shows the reason");
 }
 
 const char *view_ssh_errors(const struct view *view, int32_t node, char text[DIAGNOSIS_SIZE])
@@ -162,7 +165,7 @@ uint32_t view_vip_holders(const struct view *view, const struct vip *vip, char t
         int32_t node = core_member(view->core, i)->node;
         size_t used = strlen(text);
         if (holds(view, node, vip->address))
-            text_format_words(text + used, LINE_SIZE - used, "%s%s", count++ > 0 ? " and " : "",
+            text_format_words(text + used, LINE_SIZE - used, "%s%s", count++ > 0 ? _(" and ") : "",
                               view_node_name(view, node));
     }
     return count;
@@ -185,12 +188,12 @@ void view_diagnose_vip(const struct view *view, int32_t i, struct diagnosis *dia
     if (vip->service == NONE || view_vip_holders(view, vip, nodes) < 2)
         return;
     diagnosis->kind = DIAGNOSIS_TAKEN;
-    text_format_words(diagnosis->evidence, sizeof(diagnosis->evidence), "%s is on %s", vip->address,
-                      nodes);
+    text_format_words(diagnosis->evidence, sizeof(diagnosis->evidence), _("%s is on %s"),
+                      vip->address, nodes);
     text_format_words(
         diagnosis->next, sizeof(diagnosis->next),
-        "only %s was granted it: on the other one, check 'ip addr show to %s' and remove it",
-        vip->holder == NONE ? "no node" : view_node_name(view, vip->holder), vip->address);
+        _("only %s was granted it: on the other one, check 'ip addr show to %s' and remove it"),
+        vip->holder == NONE ? _("no node") : view_node_name(view, vip->holder), vip->address);
 }
 
 void view_diagnose_service(const struct view *view, int32_t service, struct diagnosis *diagnosis)
