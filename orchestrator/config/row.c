@@ -132,7 +132,7 @@ const char *conf_type_text(enum conf_type type)
         [CONF_TYPE_CANARY] = "\"gateway\", an IP address or a \"host:port\"",
         [CONF_TYPE_AGREE] = "\"majority\", \"all\", \"any\" or a number",
         [CONF_TYPE_VANTAGE] = "\"auto\", \"all\", a number or an array [ ] of names",
-        [CONF_TYPE_OBSERVERS] = "\"none\", \"all\" or a number",
+        [CONF_TYPE_OBSERVERS] = "\"none\", \"auto\", \"all\" or a number",
         [CONF_TYPE_LEASE] = "\"keep\" or a duration such as \"10s\"",
         [CONF_TYPE_STATUS] = "a status or range such as \"200-399\"",
         [CONF_TYPE_RANGE] = "a range such as \"10\" or \"5:20\"",
