@@ -131,6 +131,18 @@ START_TEST(the_duration_stands_in_for_a_missing_response_time)
 }
 END_TEST
 
+START_TEST(the_response_time_is_first_except_for_nodes)
+{
+    recording_add(&r, CHECK, "size=1", 1000);
+    recording_add(&r, "node/n1/load", "load=1", 1000);
+    recording_advance(&r, 60);
+    summary(CHECK, HOUR);
+    ck_assert(r.answer.chart_count == 2 && series_is_response_time(&r.answer.charts[0]));
+    summary("node/n1/load", HOUR);
+    ck_assert(r.answer.chart_count == 2 && series_is_response_time(&r.answer.charts[1]));
+}
+END_TEST
+
 START_TEST(each_tier_is_bounded)
 {
     r.limits.keep_days = 30;
@@ -289,6 +301,7 @@ int main(void)
     tcase_add_test(tc, another_prefix_continues_a_series_and_another_unit_does_not);
     tcase_add_test(tc, a_counter_becomes_a_rate_and_its_reset_a_gap);
     tcase_add_test(tc, the_duration_stands_in_for_a_missing_response_time);
+    tcase_add_test(tc, the_response_time_is_first_except_for_nodes);
     tcase_add_test(tc, each_tier_is_bounded);
     tcase_add_loop_test(tc, a_wrong_clock_deletes_nothing, 0, SERIES_RANGES);
     tcase_add_test(tc, a_removed_check_yields_its_slot_but_not_its_values);

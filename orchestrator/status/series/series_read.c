@@ -75,7 +75,9 @@ static void add_line(struct series_answer *answer, const struct series_source *s
     line->has_critical = read_range(s, 4, scale, &line->critical);
 }
 
-/* A series that ended before the day on which the grid begins has no chart. */
+/* A series that ended before the day on which the grid begins has no chart. A response time is
+ * first, except that those of a node's checks are last: the load matters more than how
+ * long it took to measure it. */
 static int read_lines(sqlite3 *db, struct series_answer *answer)
 {
     const struct series_query *query = answer->query;
@@ -83,15 +85,20 @@ static int read_lines(sqlite3 *db, struct series_answer *answer)
     int rc = sqlite3_prepare_v2(db,
                                 "SELECT label, unit, kind, warning, critical, scale, maximum, slot,"
                                 " since_s FROM series WHERE check_id = ?1 AND seen_s > ?2"
+                                " AND (?3 AND label = '" SERIES_TIME "') = ?4"
                                 " ORDER BY label != '" SERIES_TIME "', slot LIMIT 1000",
                                 -1, &s, NULL);
-    for (uint32_t i = 0; i < query->count && rc == SQLITE_OK; i++) {
-        sqlite3_bind_text(s, 1, query->sources[i].check, -1, SQLITE_STATIC);
-        sqlite3_bind_int64(s, 2, query->grid.from_s - SERIES_DAY_S);
-        while (sqlite3_step(s) == SQLITE_ROW)
-            add_line(answer, &query->sources[i], s);
-        rc = sqlite3_reset(s);
-    }
+    for (int is_last = 0; is_last < 2; is_last++)
+        for (uint32_t i = 0; i < query->count && rc == SQLITE_OK; i++) {
+            const char *check = query->sources[i].check;
+            sqlite3_bind_text(s, 1, check, -1, SQLITE_STATIC);
+            sqlite3_bind_int64(s, 2, query->grid.from_s - SERIES_DAY_S);
+            sqlite3_bind_int(s, 3, text_starts_with(check, "node/"));
+            sqlite3_bind_int(s, 4, is_last);
+            while (sqlite3_step(s) == SQLITE_ROW)
+                add_line(answer, &query->sources[i], s);
+            rc = sqlite3_reset(s);
+        }
     sqlite3_finalize(s);
     return rc;
 }
