@@ -243,6 +243,8 @@ struct service {
     uint8_t state;        /* for views: verdict of the service */
     bool is_stop_failed;  /* from may still run: see rule 16 */
     bool is_tied;         /* scratch: it has ties, or others have some with it */
+    bool has_followers;   /* scratch: others are `together` with it */
+    bool is_apart;        /* scratch: it is `apart` from another one */
     bool has_more;        /* scratch: see core_service_more */
     int32_t active;       /* member */
     int32_t from, target; /* members, of the open move */

@@ -32,7 +32,7 @@ int32_t dependency_head(const struct core *core, int32_t service)
 
 int32_t dependency_next_follower(const struct core *core, int32_t head, int32_t i)
 {
-    if (!core_service(core, head)->is_tied)
+    if (!core_service(core, head)->has_followers)
         return NONE;
     for (int32_t s = i == NONE ? 0 : i + 1; s < core_service_count(core); s++)
         if (s != head && core_service(core, s)->is_tied && dependency_head(core, s) == head &&

@@ -124,7 +124,7 @@ static bool has_room(const struct core *core, int32_t member, char *reason)
 {
     const struct member *m = core_member(core, member);
     const struct node *node = core_node(core, m->node);
-    if (node->capacity == 0 && !core_service(core, m->service)->is_tied)
+    if (node->capacity == 0 && !core_service(core, m->service)->is_apart)
         return true;
     int32_t head = dependency_head(core, m->service);
     uint32_t others = 0;

@@ -88,9 +88,14 @@ static void link_ties(struct core *core)
     for (int32_t i = 0; i < core_service_count(core); i++) {
         struct service *s = core_service(core, i);
         const struct tie *ties = core_service_more(core, s)->ties;
-        for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++)
+        for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++) {
+            struct service *other = core_service(core, ties[t].other);
             if (ties[t].kind != DEPENDENCY_INHIBITED_BY)
-                s->is_tied = core_service(core, ties[t].other)->is_tied = true;
+                s->is_tied = other->is_tied = true;
+            if (ties[t].kind == DEPENDENCY_APART)
+                s->is_apart = other->is_apart = true;
+            other->has_followers |= ties[t].kind == DEPENDENCY_TOGETHER;
+        }
     }
 }
 
