@@ -351,6 +351,7 @@ struct core {
     /* scratch, no state (stale.h); nodes that failed at once, and until when that holds */
     bool is_stale, is_many_stale;
     bool is_fence_stale;
+    bool is_muted; /* a copy for a simulation: no journal and no diagnoses, which decide nothing */
     uint32_t many_failed, many_nodes;
     int64_t many_until_ms; /* 0: they did not */
     bool is_many_held;     /* everything was decided while that held */

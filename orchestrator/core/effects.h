@@ -33,6 +33,7 @@ struct effects {
     uint32_t moved_count; /* further ones are left out */
     bool touched_all;     /* more than fit: any may have been */
     bool board_changed;   /* who looks at what may be otherwise now */
+    bool is_muted;        /* no lines are written: see core.is_muted */
     bool has_reply;       /* to the request in this fact */
     bool is_accepted;
     char reply[LINE_SIZE];

@@ -90,10 +90,12 @@ static bool blame_survivor(const struct failure_world *w, const struct service *
             failure_world_is_hit(w, i) ? BLAME_NONE : obstacle_of(core, i);
         const struct member *m = core_member(core, i);
         char why[TEXT_SIZE];
-        if (setting == BLAME_NONE)
+        if (setting == BLAME_NONE || (i == s->active && setting == BLAME_STANDBY))
             continue;
         if (setting == BLAME_READINESS)
             text_copy(why, sizeof(why), core_member_more(core, m)->unready);
+        else if (setting == BLAME_CAPACITY)
+            text_copy(why, sizeof(why), "it is full");
         else if (core_is_fit(core, i, why))
             text_copy(why, sizeof(why), d->text);
         blame(o, RULE_NO_CANDIDATE, setting, "");
@@ -178,6 +180,8 @@ static void blame_rules(const struct failure_world *w, int32_t service, struct f
         return;
     else if (s->active != NONE && core_member(core, s->active)->step != STEP_IDLE)
         blame(o, RULE_RESTART_FIRST, BLAME_RESTART_GRACE, "it is still being restarted");
+    else if (d.rule == RULE_NO_CANDIDATE)
+        blame(o, d.rule, BLAME_MEMBERS, d.text);
     else
         blame(o, d.rule, s->phase == PHASE_VERIFYING ? BLAME_RESTART_GRACE : BLAME_OTHER, d.text);
 }
@@ -189,7 +193,9 @@ void failure_blame(const struct failure_world *w, int32_t service, struct failur
     if (survivors < (s->is_spread ? dependency_count_needed(s) : 1)) {
         blame(o, RULE_NO_CANDIDATE, BLAME_MEMBERS,
               survivors == 0 ? "no member is left" : "fewer than active_min members are left");
-        o->is_unavoidable = true;
+        /* Several members that one failure takes are a matter of the configuration. */
+        o->is_unavoidable =
+            s->member_count == 1 || w->happened + (o->track.unstartable != NONE) > 1;
     } else if (s->is_observed) {
         blame(o, RULE_OBSERVE, BLAME_MODE, "Ephor only observes it");
     } else if (w->quorum_lost_by > 0) {

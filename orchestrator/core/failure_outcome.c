@@ -88,7 +88,7 @@ static struct prospect track_all(const struct failure_world *w, int64_t now_ms, 
             continue;
         prospect.judge_ms = sooner(prospect.judge_ms, track(w, i, now_ms));
         if (w->outcomes[i].result == OUTCOME_UNAFFECTED)
-            prospect.is_open |= s->phase != PHASE_STEADY || s->wake_ms < end_ms || s->is_tied;
+            prospect.is_open |= s->phase != PHASE_STEADY || s->wake_ms < end_ms;
     }
     return prospect;
 }
@@ -146,12 +146,15 @@ static void conclude(const struct failure_world *w, int32_t service)
                 o->outages, HORIZON_MS / 60000);
 }
 
-/* The core leaves a service running while one that it requires is stuck, but it is of no use. */
+/* The core leaves a service running while one that it requires is stuck, but it is of no use.
+ * Returns whether the outcome changed. */
 static bool inherit_outage(const struct failure_world *w, int32_t service)
 {
     const struct core *core = w->simulation.core;
     struct failure_outcome *o = &w->outcomes[service];
-    if (o->result == OUTCOME_DOWN || o->result == OUTCOME_ALREADY_DOWN)
+    bool was_down = o->result == OUTCOME_DOWN;
+    if (o->result == OUTCOME_ALREADY_DOWN || o->is_unavoidable ||
+        (was_down && o->setting != BLAME_REQUIRES))
         return false;
     for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;) {
         if (w->outcomes[i].result != OUTCOME_DOWN)
@@ -159,11 +162,13 @@ static bool inherit_outage(const struct failure_world *w, int32_t service)
         o->result = OUTCOME_DOWN;
         o->rule = RULE_ORDERED;
         o->setting = BLAME_REQUIRES;
+        /* To require a service that has no standby is a matter of the configuration. */
+        o->is_unavoidable |=
+            w->outcomes[i].is_unavoidable && core_service(core, i)->member_count > 1;
         text_format(o->reason, sizeof(o->reason), "it requires %s, which is down",
                     service_name(core_service(core, i)));
-        return true;
     }
-    return false;
+    return o->is_unavoidable || was_down != (o->result == OUTCOME_DOWN);
 }
 
 struct failure_summary failure_play(struct core *copy, const struct failure_scenario *scenario,

@@ -49,7 +49,7 @@ struct failure {
  * X(NAME, "name", "what would help") */
 #define FAILURE_SETTING_LIST(X)                                                                   \
     X(NONE, "", "")                                                                               \
-    X(MEMBERS, "services.*.members", "add a member on another node")                              \
+    X(MEMBERS, "services.*.members", "add a member that fails independently")                     \
     X(CONTROLLERS, "controllers", "run three or five controllers that fail independently")        \
     X(CHECKS, "services.*.checks", "add a check with failover that enough controllers run")       \
     X(MODE, "services.*.mode", "set mode = \"act\"")                                              \

@@ -157,6 +157,7 @@ void failure_world_open(struct failure_world *w, struct core *core,
                         const struct failure_scenario *scenario, struct effects *scratch,
                         struct failure_outcome *outcomes)
 {
+    core->is_muted = true;
     *w = (struct failure_world){
         .simulation = {.core = core,
                        .forecast = &w->forecast,

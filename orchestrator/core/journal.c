@@ -10,13 +10,13 @@ void effects_clear(struct effects *effects)
     effects->count = effects->dropped = 0;
     effects->touched_count = effects->moved_count = 0;
     effects->touched_all = effects->board_changed = false;
-    effects->has_reply = false;
+    effects->has_reply = effects->is_muted = false;
 }
 
 void journal_add(struct effects *effects, enum severity severity, enum event event,
                  const char *object, const char *fmt, ...)
 {
-    if (effects == NULL)
+    if (effects == NULL || effects->is_muted)
         return;
     if (effects->count == EFFECTS_MAX) {
         effects->dropped++;

@@ -201,6 +201,7 @@ static void apply_request(struct core *core, const struct fact *f, struct effect
 void core_step(struct core *core, const struct fact *f, struct effects *effects)
 {
     effects_clear(effects);
+    effects->is_muted = core->is_muted;
     core->index = f->index;
     core->is_stale |= core->rules >= RULES_SAFE && f->term != core->term;
     core->term = f->term;
@@ -252,7 +253,10 @@ void core_step(struct core *core, const struct fact *f, struct effects *effects)
     pause_end_expired(core, effects);
     verdict_refresh(core, effects);
     recovery_settle(core, effects);
-    diagnose_report(core, core_is_gathered(core, NULL, NULL) ? effects : NULL);
+    if (core->is_muted)
+        core->is_to_diagnose = false;
+    else
+        diagnose_report(core, core_is_gathered(core, NULL, NULL) ? effects : NULL);
 }
 
 static int64_t sooner(int64_t a, int64_t b)
