@@ -210,6 +210,15 @@ paths:
       responses:
         '200': {description: 'The message Policy of ephor.proto', content: {application/x-protobuf: {}}}
         default: *error
+  /api/v1/config/state:
+    get:
+      tags: [state]
+      summary: The shared state in its binary form, for the failure analysis of ephorctl
+      description: Requires the role operate. The format changes between versions.
+      security: [{token: []}]
+      responses:
+        '200': {description: 'The message Snapshot of ephor.proto, without the policy', content: {application/x-protobuf: {}}}
+        default: *error
   /api/v1/internals:
     get:
       tags: [state]

@@ -41,6 +41,7 @@
     X(CLUSTER, "cluster", "/api/v1/cluster", SHOW, get_cluster)                         \
     X(CONFIG, "config", "/api/v1/config", SHOW, get_config)                             \
     X(CONFIG_POLICY, "config_policy", "/api/v1/config/policy", SHOW, get_policy)        \
+    X(CONFIG_STATE, "config_state", "/api/v1/config/state", SHOW, get_state)            \
     X(INTERNALS, "internals", "/api/v1/internals", GET, get_internals)                  \
     X(METRICS, "metrics", "/metrics", GET, get_metrics)                                 \
     X(PROMETHEUS_SD, "prometheus_sd", "/api/v1/prometheus/sd", SHOW, get_prometheus_sd) \

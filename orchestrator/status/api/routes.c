@@ -76,8 +76,10 @@ static size_t limit_of(enum handler handler)
 {
     if (handler == HANDLER_METRICS)
         return METRICS_LIMIT;
-    return handler == HANDLER_STATUS || handler == HANDLER_CONFIG_POLICY ? API_BODY_LIMIT
-                                                                         : PAGE_LIMIT;
+    return handler == HANDLER_STATUS || handler == HANDLER_CONFIG_POLICY ||
+                   handler == HANDLER_CONFIG_STATE
+               ? API_BODY_LIMIT
+               : PAGE_LIMIT;
 }
 
 static void answer_quickly(struct context *c)

@@ -1,0 +1,36 @@
+/* A copy of the core's state, from which ephorctl analyses failures on its own time. */
+#include "orchestrator/core/snapshot.h"
+#include "orchestrator/status/actions.h"
+#include "orchestrator/status/context.h"
+
+#include <stdlib.h>
+
+static bool write_state(const struct machine *machine, struct buf *out)
+{
+    Ephor__Snapshot snapshot = EPHOR__SNAPSHOT__INIT;
+    snapshot.policy_index = machine->policy_index;
+    snapshot.policy_digest = (char *)(uintptr_t)machine->policy_digest;
+    snapshot.core.len = snapshot_size(machine->core);
+    snapshot.core.data = malloc(snapshot.core.len);
+    if (snapshot.core.data == NULL)
+        return false;
+    snapshot_write(machine->core, snapshot.core.data);
+    char *room = buf_reserve(out, ephor__snapshot__get_packed_size(&snapshot));
+    if (room != NULL)
+        buf_commit(out, ephor__snapshot__pack(&snapshot, (uint8_t *)room));
+    free(snapshot.core.data);
+    return room != NULL;
+}
+
+void get_state(struct context *c)
+{
+    const struct machine *machine = &c->routes->feed->machine;
+    if (!actions_are_open_to(c->routes, c->request, c->handler))
+        return;
+    if (machine->core == NULL)
+        context_error(c, 503, "unavailable", "there is no policy yet");
+    else if (!write_state(machine, &c->body))
+        context_error(c, 503, "unavailable", "the state is too large to be sent");
+    else
+        context_send(c, 200, "application/x-protobuf");
+}
