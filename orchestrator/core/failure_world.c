@@ -1,6 +1,7 @@
 #include "orchestrator/core/failure_world.h"
 
 #include "orchestrator/core/dependencies.h"
+#include "orchestrator/core/distribution.h"
 
 enum { PARENT_DEPTH_MAX = 16 };
 
@@ -202,7 +203,8 @@ static void hand_over_checks(struct core *core, uint32_t failed)
     for (int32_t i = 0; i < core_check_count(core); i++) {
         struct check *check = core_check(core, i);
         struct opinion opinion = *core_opinion(core, check, failed);
-        if (check->vantage != VANTAGE_NUMBER || !opinion.is_known)
+        bool is_for_some = check->vantage == VANTAGE_NUMBER || distribution_is_quiet(core, check);
+        if (!is_for_some || !opinion.is_known)
             continue;
         for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
             if (core->controllers[seat - 1].looks && !core_opinion(core, check, seat)->is_known)

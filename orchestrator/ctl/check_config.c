@@ -1,6 +1,6 @@
 /* ephorctl config check: every error of a configuration file, without a daemon. */
 #include "orchestrator/config/config.h"
-#include "orchestrator/ctl/ctl.h"
+#include "orchestrator/ctl/failures/failures.h"
 #include "orchestrator/status/notify/delivery.h"
 
 #include <stdio.h>
@@ -16,13 +16,17 @@ static void add_lines(json_t *to, const struct buf *lines)
     }
 }
 
-static void print_json(const char *path, bool is_ok, const struct conf_report *report)
+/* failures may be NULL. */
+static void print_json(const char *path, bool is_ok, const struct conf_report *report,
+                       json_t *failures)
 {
     json_t *errors = json_array(), *warnings = json_array();
     add_lines(errors, &report->errors);
     add_lines(warnings, &report->warnings);
     json_t *json = json_pack("{s:s,s:b,s:o,s:o}", "path", path, "ok", is_ok, "errors", errors,
                              "warnings", warnings);
+    if (failures != NULL)
+        json_object_set(json, "failures", failures);
     out_json(json);
     json_decref(json);
 }
@@ -32,7 +36,7 @@ void report_config(const struct ctl *ctl, const char *path, const struct conf *c
 {
     bool is_ok = conf != NULL;
     if (ctl->is_json) {
-        print_json(path, is_ok, report);
+        print_json(path, is_ok, report, NULL);
     } else {
         fputs(buf_string(&report->errors), stderr);
         fputs(buf_string(&report->warnings), stderr);
@@ -63,6 +67,20 @@ static void check_receivers(const struct conf *conf, struct conf_report *report)
     }
 }
 
+static int check_failures(const struct ctl *ctl, const char *path, const struct conf *conf,
+                          const struct conf_report *report)
+{
+    json_t *failures = failures_analyse(ctl, conf, FAILURES_CHECK_MS);
+    if (ctl->is_json)
+        print_json(path, true, report, failures);
+    else
+        failures_print(ctl, failures);
+    bool is_bad = ctl->wants_exit_code ? !failures_are_harmless(failures)
+                                       : json_text(failures, "error")[0] != '\0';
+    json_decref(failures);
+    return is_bad ? CTL_FAILED : CTL_OK;
+}
+
 int check_config(const struct ctl *ctl)
 {
     const char *path = ctl->operand_count > 1 ? ctl->operands[1] : CONFIG_PATH;
@@ -72,12 +90,15 @@ int check_config(const struct ctl *ctl)
     conf_load(path, &conf, &report);
     if (conf != NULL)
         check_receivers(conf, &report);
-    report_config(ctl, path, conf, &report);
+    bool analyses = conf != NULL && ctl->wants_failures;
+    if (!analyses || !ctl->is_json)
+        report_config(ctl, path, conf, &report);
     if (conf != NULL && !ctl->is_json)
         printf("%s: ok\n", path);
+    int code = conf == NULL ? CTL_FAILED
+               : analyses   ? check_failures(ctl, path, conf, &report)
+                            : CTL_OK;
     conf_report_close(&report);
-    if (conf == NULL)
-        return CTL_FAILED;
     conf_free(conf);
-    return CTL_OK;
+    return code;
 }

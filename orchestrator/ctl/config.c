@@ -167,10 +167,12 @@ static const struct config_verb {
     bool may_ask, may_be_consistent; /* does it take --yes, --consistent */
     int (*run)(const struct ctl *ctl);
 } verbs[] = {
-    {"check", "check [FILE]", 1, false, false, check_config},
+    {"check", "check [FILE] [--failures] [--time-limit TIME] [--exit-code]", 1, false, false,
+     check_config},
     {"show", "show [NUMBER] [--consistent]", 1, false, true, show_config},
-    {"diff", "diff [FILE] [--consistent]", 1, false, true, diff_config},
-    {"apply", "apply [--yes]", 0, true, false, apply_config},
+    {"diff", "diff [FILE] [--consistent] [--no-failures] [--time-limit TIME]", 1, false, true,
+     diff_config},
+    {"apply", "apply [--yes] [--no-failures] [--time-limit TIME]", 0, true, false, apply_config},
     {"history", "history [--consistent]", 0, false, true, show_config_history},
     {"rollback", "rollback [NUMBER] [--yes]", 1, true, false, rollback_config},
     {"gate", "gate NODE [FILE] | --program", 2, false, false, gate_config},
@@ -181,6 +183,16 @@ static bool is_program_right(const struct ctl *ctl, const struct config_verb *ve
 {
     return verb->run == gate_config ? ctl->wants_program == (ctl->operand_count == 1)
                                     : !ctl->wants_program;
+}
+
+/* check analyses failures on request, diff and apply unless they are asked not to. */
+static bool are_failure_options_right(const struct ctl *ctl, const struct config_verb *verb)
+{
+    if (verb->run == check_config && ctl->wants_failures)
+        return !ctl->skips_failures;
+    bool is_change = verb->run == diff_config || verb->run == apply_config;
+    return !ctl->wants_failures && !ctl->wants_exit_code &&
+           (is_change || (!ctl->skips_failures && ctl->time_limit_ms == 0));
 }
 
 /* Does it compare with the daemon's own file, and is that on another machine? */
@@ -208,7 +220,8 @@ int run_config(const struct ctl *ctl)
             continue;
         if (ctl->operand_count - 1 <= verb->operands_max && (verb->may_ask || !ctl->says_yes) &&
             (verb->may_be_consistent || !ctl->is_consistent) &&
-            (verb->run == show_config_history || !wants_rows(ctl)) && is_program_right(ctl, verb))
+            (verb->run == show_config_history || !wants_rows(ctl)) && is_program_right(ctl, verb) &&
+            are_failure_options_right(ctl, verb))
             return needs_file_there(ctl, verb) ? CTL_USAGE : verb->run(ctl);
         out_error("usage: ephorctl config %s", verb->synopsis);
         return CTL_USAGE;

@@ -3,7 +3,7 @@
  * one it replaces. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
-#include "orchestrator/ctl/ctl.h"
+#include "orchestrator/ctl/failures/failures.h"
 #include "orchestrator/machine/policy_diff.h"
 #include "orchestrator/machine/policy_message.h"
 
@@ -155,6 +155,18 @@ static bool is_refused(const struct ctl *ctl, const struct sides *sides, char te
     return ctl_try(ctl, "/api/v1/config/apply", body, text, ERR_TEXT_SIZE) == 409;
 }
 
+/* What failures would do under the file's policy; it is printed unless JSON is wanted. It never
+ * changes the exit status. NULL: not wanted. */
+static json_t *analyse_failures(const struct ctl *ctl, const struct sides *sides)
+{
+    if (ctl->skips_failures)
+        return NULL;
+    json_t *failures = failures_analyse(ctl, sides->conf, FAILURES_CHANGE_MS);
+    if (!ctl->is_json)
+        failures_print_brief(ctl, failures);
+    return failures;
+}
+
 /* ---------------------------------------------------------------- diff */
 
 static int print_diff(const struct ctl *ctl, const struct sides *sides)
@@ -163,17 +175,20 @@ static int print_diff(const struct ctl *ctl, const struct sides *sides)
     json_t *changes = ctl->is_json ? json_array() : NULL;
     int64_t count = report_changes(ctl, sides->policy, conf_policy(sides->conf), changes);
     bool would_be_refused = count > 0 && sides->is_daemons && is_refused(ctl, sides, refusal);
+    json_t *failures = count > 0 && !would_be_refused ? analyse_failures(ctl, sides) : NULL;
     if (ctl->is_json) {
         json_t *json =
             json_pack("{s:s, s:O, s:s, s:s, s:b, s:o}", "path", sides->path, "number",
                       json_object_get(sides->config, "number"), "digest", sides->digest,
                       "file_digest", sides->file_digest, "differs", count != 0, "changes", changes);
         json_object_set_new(json, "refusal", would_be_refused ? json_string(refusal) : json_null());
+        json_object_set(json, "failures", failures != NULL ? failures : json_null());
         out_json(json);
         json_decref(json);
     } else if (count == 0) {
         printf("%s contains the active policy\n", sides->path);
     }
+    json_decref(failures);
     if (would_be_refused)
         out_error("it would be rejected: %s", refusal);
     return count < 0 ? DIFF_ERROR : count == 0 ? DIFF_SAME : DIFF_DIFFERS;
@@ -217,14 +232,17 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
         out_error("%s", refusal);
         return CTL_REFUSED;
     }
+    json_t *answer = NULL, *failures = differs ? analyse_failures(ctl, sides) : NULL;
     if (differs && !ctl->is_json && is_outdated(sides))
         puts("THIS FILE IS OUTDATED: it contains an earlier policy, so this undoes later changes.");
-    if (differs && !ask_yes(ctl, "Apply it on all controllers?"))
-        return CTL_FAILED;
-    json_t *answer;
-    int code = ctl_send(ctl, "/api/v1/config/apply", make_body(sides), &answer);
-    if (code == CTL_OK)
+    int code = differs && !ask_yes(ctl, "Apply it on all controllers?")
+                   ? CTL_FAILED
+                   : ctl_send(ctl, "/api/v1/config/apply", make_body(sides), &answer);
+    if (code == CTL_OK) {
+        json_object_set(answer, "failures", failures != NULL ? failures : json_null());
         report_in_force(ctl, answer);
+    }
+    json_decref(failures);
     if (code == CTL_OK && differs && !ctl->is_json)
         remind_of_files(ctl, sides->path);
     json_decref(answer);

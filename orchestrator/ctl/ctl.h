@@ -77,6 +77,8 @@ struct ctl {
     struct setup_options setup;
     struct texts fingerprints; /* of host keys that the operator has verified */
     bool is_dry_run;
+    bool wants_failures, skips_failures; /* their analysis */
+    int64_t time_limit_ms;               /* of that; like span_ms */
     bool is_quiet;      /* it is a step of another command, which prints the next steps */
     const char *period; /* NULL = not given */
     bool wants_html;

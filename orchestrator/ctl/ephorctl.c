@@ -117,7 +117,9 @@ static const struct subcommand subcommands[] = {
      TAKES(HAS(FINGERPRINT), HAS(CONFIG), HAS(DRY_RUN), HAS(YES)), run_node},
     {"config", "config VERB [ARGUMENT]...",
      "manage the configuration: check, show, diff, apply, history, rollback, gate", 1, 3,
-     TAKES(HAS(YES), HAS(CONSISTENT), HAS(PROGRAM), HAS(OUTPUT)), run_config},
+     TAKES(HAS(YES), HAS(CONSISTENT), HAS(PROGRAM), HAS(OUTPUT), HAS(FAILURES), HAS(NO_FAILURES),
+           HAS(TIME_LIMIT), HAS(EXIT_CODE)),
+     run_config},
     {"cluster", "cluster VERB [ARGUMENT]...",
      "manage the controllers: status, init, add, join, promote, remove, transfer, renew,\n"
      "          trust, engine, log, backup, restore, recover",

@@ -18,6 +18,17 @@ IMPORT_NAGIOS = \
 	orchestrator/ctl/nagios/select.c \
 	orchestrator/ctl/nagios/write.c
 
+# The search of the failure analysis: a state in, findings out, for ephorctl and for tests.
+noinst_LIBRARIES += libfailures.a
+libfailures_a_SOURCES = \
+	orchestrator/ctl/failures/analysis.c orchestrator/ctl/failures/analysis.h \
+	orchestrator/ctl/failures/coupling.c orchestrator/ctl/failures/coupling.h \
+	orchestrator/ctl/failures/findings.c orchestrator/ctl/failures/findings.h \
+	orchestrator/ctl/failures/slice.c orchestrator/ctl/failures/slice.h \
+	orchestrator/ctl/failures/slice_key.c \
+	orchestrator/ctl/failures/start_state.c orchestrator/ctl/failures/start_state.h
+libfailures_a_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(XXHASH_CFLAGS)
+
 bin_PROGRAMS += ephorctl
 ephorctl_SOURCES = \
 	orchestrator/ctl/ask_attention.c \
@@ -47,6 +58,9 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/drill_probe.c \
 	orchestrator/ctl/drill_result.c \
 	orchestrator/ctl/ephorctl.c \
+	orchestrator/ctl/failures/failures.c orchestrator/ctl/failures/failures.h \
+	orchestrator/ctl/failures/print.c \
+	orchestrator/ctl/failures/report.c orchestrator/ctl/failures/report.h \
 	orchestrator/ctl/nagios/import.c $(IMPORT_NAGIOS) \
 	orchestrator/ctl/lines.c \
 	orchestrator/ctl/log_file.c orchestrator/ctl/log_file.h \
@@ -85,9 +99,19 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/top.c orchestrator/ctl/top_feed.c orchestrator/ctl/top_feed.h \
 	orchestrator/ctl/token.c
 ephorctl_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS) $(SMARTCOLS_CFLAGS) $(PROTOBUF_C_CFLAGS)
-ephorctl_LDADD = libstatus.a libactions.a libconf.a libchecks.a libconsensus.a libraft.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(JANSSON_LIBS) \
+ephorctl_LDADD = libfailures.a libstatus.a libactions.a libconf.a libchecks.a libconsensus.a libraft.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(JANSSON_LIBS) \
 	$(SMARTCOLS_LIBS) $(PROTOBUF_C_LIBS) $(LIBCONFIG_LIBS) $(XXHASH_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
 	$(SSL_LIBS) $(UV_LIBS) $(CURL_LIBS) $(MHD_LIBS) $(SSH2_LIBS) $(CAPNG_LIBS) -lm
+
+check_PROGRAMS += test_failure_search
+TESTS += test_failure_search
+test_failure_search_SOURCES = tests/unit/test_failure_search.c
+test_failure_search_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
+test_failure_search_LDADD = libfailures.a $(CONF_LIBS) libsys.a libmachine.a libproto.a libcore.a libbase.a \
+	$(XXHASH_LIBS) $(ZLIB_LIBS) $(CHECK_LIBS) -lpthread
+.PHONY: check-failures
+check-failures: test_failure_search
+	FAILURE_SEEDS=$${SEEDS:-1000} ./test_failure_search
 
 check_PROGRAMS += test_drill test_import_contacts test_import_nagios
 TESTS += test_drill test_import_contacts test_import_nagios
@@ -112,12 +136,14 @@ test_config_texts_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
 	-DTEST_SAMPLES='"$(abs_top_srcdir)/etc/samples"'
 test_config_texts_LDADD = $(CONF_LIBS) $(XXHASH_LIBS) $(CHECK_LIBS)
 
+EXTRA_DIST += tests/lab/predictions.py
 EXTRA_DIST += tests/lab/first_steps.py tests/lab/recipes.py
 EXTRA_DIST += tests/ctl/nagios_site.cfg tests/ctl/replay.conf tests/ctl/replay.db
 CTL_TESTS = \
 	tests/ctl/test_api.py \
 	tests/ctl/test_compare.sh \
 	tests/ctl/test_graphs.py \
+	tests/ctl/test_failures.py \
 	tests/ctl/test_history.sh \
 	tests/ctl/test_import.sh \
 	tests/ctl/test_problems.py \

@@ -53,6 +53,9 @@
     X(AT, "at", 0, TEXT, at, 0)                                    \
     X(DONE, "done", 0, FLAG, is_done, 0)                           \
     X(PROGRAM, "program", 0, FLAG, wants_program, 0)               \
+    X(FAILURES, "failures", 0, FLAG, wants_failures, 0)            \
+    X(NO_FAILURES, "no-failures", 0, FLAG, skips_failures, 0)      \
+    X(TIME_LIMIT, "time-limit", 0, SPAN, time_limit_ms, 0)         \
     X(CONFIG, "config", 0, TEXT, config, 0)                        \
     X(LOG, "log", 0, TEXT, log, 0)                                 \
     X(SINCE, "since", 0, TEXT, since, 0)                           \

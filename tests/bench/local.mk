@@ -40,6 +40,12 @@ bench-scale: all tests/bench/trivial
 	python3 $(srcdir)/tests/bench/scale.py --build $(builddir) --services 50000 \
 	  $${BENCH_BRIEF:+$(BRIEF_SCALE)}
 
+# The failure analysis of 50 nodes and 5,000 services; seconds.
+EXTRA_DIST += tests/bench/failures.py
+.PHONY: bench-failures
+bench-failures: all
+	python3 $(srcdir)/tests/bench/failures.py --build $(builddir) $${BENCH_BRIEF:+--nodes 5 --services 10}
+
 # What a start costs the schedule alone, with 1,000 to 1,000,000 checks; a minute.
 tests_bench_schedule_bench_SOURCES = tests/bench/schedule_bench.c
 tests_bench_schedule_bench_LDADD = libchecker.a libbase.a

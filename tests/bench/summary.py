@@ -86,6 +86,7 @@ MEASURES = (
     Measure("bench-scale", "memory for 10,000 services", "MB", "scale memory", goal=10),
     Measure("bench-scale", "CPU time to start 50,000 services", "s", "scale start"),
     Measure("bench-scale", "late checks during a reload of them", "", "scale late", goal=0),
+    Measure("bench-failures", "failure analysis of 5,000 services", "s", "failure analysis", goal=10),
     *compare_failovers("service failure", 0.33),
     *compare_failovers("holder's link cut", 0.5),
     *compare_failovers("planned switchover"),

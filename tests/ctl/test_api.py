@@ -423,10 +423,11 @@ def answers_are_as_documented(daemon):
         query = "&".join(f"{p['name']}={examples[p['name']]}" for p in parameters
                          if p["in"] == "query" and "example" in p)
         url = path.format(**examples) + ("?" + query if query else "")
-        status, headers, text = daemon.get(url, **daemon.bearer("operate")) if "policy" not in path else (200, {}, "")
+        is_binary = path in ("/api/v1/config/policy", "/api/v1/config/state")
+        status, headers, text = daemon.get(url, **daemon.bearer("operate")) if not is_binary else (200, {}, "")
         claim(str(status) == "200", f"{url} gives {status}, in place of what doc/openapi.yaml says: {text[:300]}")
         for kind, content in item["get"]["responses"]["200"].get("content", {}).items():
-            claim("policy" in path or headers["Content-Type"].startswith(kind), f"{url} is {headers.get('Content-Type')}")
+            claim(is_binary or headers["Content-Type"].startswith(kind), f"{url} is {headers.get('Content-Type')}")
             if "schema" in content:
                 claim_fits(daemon, content["schema"], json.loads(text), url)
 

@@ -43,6 +43,7 @@ import outages  # noqa: E402,F401
 import partitions  # noqa: E402,F401
 import passive  # noqa: E402,F401
 import policy  # noqa: E402,F401
+import predictions  # noqa: E402,F401
 import quorum  # noqa: E402,F401
 import recipes  # noqa: E402,F401
 import recovery  # noqa: E402,F401

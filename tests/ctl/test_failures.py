@@ -1,0 +1,117 @@
+#!/usr/bin/env python3
+"""ephorctl config check --failures without a daemon. Run from the build directory."""
+import json
+import os
+import socket
+import subprocess
+import tempfile
+import time
+import unittest
+from typing import Any
+
+ONCE = 'run = "active"; start = [ "true" ]; stop = [ "true" ];'
+REQUIRES = ONCE + 'fencing = "none"; requires = [ "db" ];'
+FENCE = 'fence = [ "pdu" ];'
+
+
+def service(name: str, nodes: str, settings: str = "") -> str:
+    members = ", ".join(f'{{ node = "n{n}"; priority = {90 - i}; }}' for i, n in enumerate(nodes))
+    return f'{name} : {{ members = ( {members} ); checks = [ "port" ]; {settings} }};\n'
+
+
+class Failures(unittest.TestCase):
+    def setUp(self) -> None:
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.path, self.key, self.socket = (os.path.join(folder.name, name) for name in ("conf", "key", "socket"))
+        os.close(os.open(self.key, os.O_CREAT, 0o600))
+
+    def write(self, services: str, node: str = "", recovery: str = "") -> None:
+        nodes = "".join(f'n{n} : {{ address = "192.0.2.{n}"; {node} }};\n' for n in (1, 2, 3, 4))
+        with open(self.path, "w", encoding="utf-8") as file:
+            file.write(f'''name = "test"; ssh : {{ key = "{self.key}"; known_hosts = "{self.key}"; }};
+                fences : {{ pdu : {{ agent = "/bin/true"; }}; }}; recovery : {{ {recovery} }};
+                checks : {{ port : {{ type = "tcp"; port = 80; }};
+                            up : {{ type = "tcp"; port = 22; scope = "node"; }}; }};
+                nodes : {{ sw : {{ address = "192.0.2.9"; transport = "none"; checks = [ "up" ]; }}; {nodes} }};
+                services : {{ {services} }};''')
+
+    def ctl(self, *args: str) -> "subprocess.CompletedProcess[str]":
+        return subprocess.run(["./ephorctl", "--socket", self.socket, "config", *args], capture_output=True,
+                              text=True, check=False, timeout=120)
+
+    def report(self, *args: str) -> Any:
+        return json.loads(self.ctl("check", self.path, "--failures", "--json", *args).stdout)["failures"]
+
+    def causes(self) -> list[tuple[str, int, list[str]]]:
+        report = self.report()
+        self.assertTrue(report["complete"], report)
+        return [(f["setting"], f["failures"], f["services"]) for f in report["findings"] if not f["unavoidable"]]
+
+    def test_a_sound_policy_has_only_unavoidable_outages(self) -> None:
+        self.write(service("web", "12") + service("db", "34", ONCE), FENCE)
+        self.assertEqual(self.causes(), [])
+        done = self.ctl("check", self.path, "--failures", "--exit-code")
+        self.assertEqual(done.returncode, 0)
+        self.assertIn("from a healthy state with 3 controllers: no findings", done.stdout)
+        self.assertIn("down after two failures: web\n    if node n1 fails, then node n2 fails", done.stdout)
+
+    def test_findings_are_grouped_and_the_worst_comes_first(self) -> None:
+        self.write(service("web", "123", "moves_max = 1;") + service("a", "12", ONCE) + service("b", "34", ONCE))
+        self.assertEqual(self.causes(), [("nodes.*.fence", 1, ["a", "b"]), ("services.*.moves_max", 2, ["web"])])
+        done = self.ctl("check", self.path, "--failures")
+        self.assertEqual(done.returncode, 0)
+        self.assertRegex(done.stdout, r"down after one failure: a, b\n  if +node n1 fails\n  then +a: .*\(rule 16, ")
+        self.assertEqual(self.ctl("check", self.path, "--failures", "--exit-code").returncode, 1)
+
+    def test_services_compete_for_capacity(self) -> None:
+        self.write(service("a", "13") + service("b", "23"), "capacity = 1;")
+        self.assertEqual(self.causes(), [("nodes.*.capacity", 2, ["a", "b"])])
+
+    def test_services_compete_for_the_budgets_of_the_cluster(self) -> None:
+        self.write(service("a", "12", ONCE) + service("b", "34", ONCE), FENCE, "fences_max = 1;")
+        self.assertEqual(self.causes(), [("recovery.fences_max", 2, ["a", "b"])])
+        self.write(service("a", "12") + service("b", "34"), "", "failed_nodes_max = 1;")
+        self.assertEqual(self.causes(), [("recovery.failed_nodes_max", 2, ["a", "b"])])
+
+    def test_a_requirement_without_a_standby(self) -> None:
+        self.write(service("db", "3") + service("web", "12", REQUIRES))
+        self.assertEqual(self.causes(), [("services.*.requires", 1, ["web"])])
+        self.write(service("db", "34") + service("web", "12", REQUIRES))
+        self.assertEqual(self.causes(), [])
+
+    def test_all_members_behind_one_switch(self) -> None:
+        self.write(service("web", "12"), 'parents = [ "sw" ];')
+        self.assertEqual(self.causes(), [("services.*.members", 1, ["web"])])
+
+    def test_a_check_that_needs_every_controller(self) -> None:
+        self.write(service("web", "12"))
+        with open(self.path, "r+", encoding="utf-8") as file:
+            text = file.read().replace("port = 80;", "port = 80; agree = 3;")
+            file.seek(0)
+            file.write(text)
+        self.assertEqual(self.causes(), [("services.*.checks", 2, ["web"])])
+
+    def test_the_time_limit_is_reported(self) -> None:
+        self.write("".join(service(f"s{i}", "1234", f'hold_down = "{i + 1}s";') for i in range(50)))
+        done = self.ctl("check", self.path, "--failures", "--time-limit", "1ms", "--exit-code")
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stdout, r"INCOMPLETE within 1ms.*\n.*single failures: analysed for \d+ of 50 services")
+
+    def test_a_daemon_that_hangs_is_not_waited_for(self) -> None:
+        self.write(service("web", "12"))
+        with socket.socket(socket.AF_UNIX) as silent:
+            silent.bind(self.socket)
+            silent.listen()
+            begin = time.monotonic()
+            self.assertEqual(self.report()["start"], "healthy")
+            self.assertLess(time.monotonic() - begin, 14)
+
+    def test_options_that_do_not_fit(self) -> None:
+        for args in (("check", "--exit-code"), ("check", "--failures", "--no-failures"), ("diff", "--failures"),
+                     ("history", "--time-limit", "1s"), ("check", "--failures", "--time-limit", "soon")):
+            self.assertEqual(self.ctl(*args).returncode, 2, args)
+
+
+if __name__ == "__main__":
+    unittest.main()
