@@ -113,6 +113,13 @@ EXTRA_DIST += tests/world/databases.py tests/world/guest.py tests/world/mail.py 
 check-lab: all
 	python3 $(srcdir)/tests/lab/run.py --build $(builddir) --keep $(builddir)/lab-failures
 
+# Published outages in the lab: doc/outages.md.
+EXTRA_DIST += tests/outages/evidence.py tests/outages/false_alarms.py tests/outages/missed_failovers.py \
+	tests/outages/network_faults.py tests/outages/run.py
+.PHONY: check-outages
+check-outages: all
+	python3 $(srcdir)/tests/outages/run.py --build $(builddir) --keep $(builddir)/lab-failures
+
 # From the first release, which is built from the history of this repository, to this build.
 .PHONY: check-upgrade
 check-upgrade: all

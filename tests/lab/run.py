@@ -144,7 +144,7 @@ class Result:
     def __init__(self, scenario, args):
         self.scenario = scenario
         begin = time.monotonic()
-        command = contained(sys.executable, os.path.abspath(__file__), "--inside", "--build", args.build, "--keep",
+        command = contained(sys.executable, os.path.abspath(sys.argv[0]), "--inside", "--build", args.build, "--keep",
                             args.keep, "--seed", str(args.seed), "--limit", str(args.limit), scenario.name)
         try:
             done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, check=False,
