@@ -28,8 +28,8 @@
     X(WAIT, "wait", 0, FLAG, waits, 0)                             \
     X(YES, "yes", 'y', FLAG, says_yes, 0)                          \
     X(REASON, "reason", 0, TEXT, reason, 0)                        \
-    X(ALL, "all", 0, FLAG, wants_all, 0) \
-    X(LABEL, "label", 0, TEXT, label, 0) \
+    X(ALL, "all", 0, FLAG, wants_all, 0)                           \
+    X(LABEL, "label", 0, TEXT, label, 0)                           \
     X(OFF, "off", 0, FLAG, is_off, 0)                              \
     X(CONSISTENT, "consistent", 0, FLAG, is_consistent, 0)         \
     X(DIR, "dir", 0, TEXT, dir, 0)                                 \
