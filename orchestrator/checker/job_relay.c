@@ -115,7 +115,7 @@ static void receive(struct jobs *jobs, struct job *job, uint32_t origin,
                             .is_truncated = from->truncated,
                             .duration_us = from->duration_us};
     struct result known;
-    results_look(jobs->results, job->entry, &known);
+    results_look_numbers(jobs->results, job->entry, &known);
     if (!is_newer(&known, origin, from->started_wall_ms))
         return;
     if (!job->is_dormant)

@@ -20,7 +20,7 @@ void job_write_observation(struct jobs *jobs, struct job *job, const struct obse
     struct result result;
     if (jobs->results == NULL && job->duty != DUTY_PRIMARY)
         return;
-    results_look(jobs->results, job->entry, &result);
+    results_look_numbers(jobs->results, job->entry, &result);
     result.origin = origin;
     result.state = job->state;
     result.runs++;

@@ -11,6 +11,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+enum { FORGET_MS = 20 }; /* how long that order waits for a start to travel with */
+
 struct launch {
     launch_end_cb *on_end;
     void *data;
@@ -28,7 +30,8 @@ struct launcher {
     struct loop *loop;
     int fd;
     struct watch *watch;
-    struct timer *gone;
+    struct timer *gone, *forget;
+    uint32_t forgotten; /* as in struct launch_order */
     void (*on_gone)(void *data);
     void *data;
     struct packet *first, **last;
@@ -150,6 +153,8 @@ static void on_ready(void *data, int events)
         take_report(data);
 }
 
+static void send_forgotten(void *data);
+
 struct launcher *launcher_new(struct loop *loop, int fd, void (*on_gone_cb)(void *data), void *data)
 {
     struct launcher *launcher = calloc(1, sizeof(*launcher));
@@ -164,7 +169,8 @@ struct launcher *launcher_new(struct loop *loop, int fd, void (*on_gone_cb)(void
     launcher->data = data;
     launcher->watch = watch_new(loop, fd, on_ready, launcher);
     launcher->gone = timer_new(loop, on_gone, launcher);
-    if (launcher->watch == NULL || launcher->gone == NULL) {
+    launcher->forget = timer_new(loop, send_forgotten, launcher);
+    if (launcher->watch == NULL || launcher->gone == NULL || launcher->forget == NULL) {
         launcher_free(launcher);
         return NULL;
     }
@@ -182,6 +188,7 @@ void launcher_free(struct launcher *launcher)
         drop_first(launcher);
     watch_free(launcher->watch);
     timer_free(launcher->gone);
+    timer_free(launcher->forget);
     close(launcher->fd);
     free(launcher);
 }
@@ -222,6 +229,7 @@ int launcher_start(struct launcher *launcher, const struct spawn *spawn, launch_
         return place;
     struct launch_order order = {.launch = (uint32_t)place,
                                  .verb = ORDER_START,
+                                 .forgotten = launcher->forgotten,
                                  .has_input = spawn->in >= 0,
                                  .may_gain = spawn->may_gain};
     parts[0] = (struct iovec){.iov_base = &order, .iov_len = sizeof(order)};
@@ -233,6 +241,8 @@ int launcher_start(struct launcher *launcher, const struct spawn *spawn, launch_
     int err = send_packet(launcher, parts, used, fds, order.has_input ? 3 : 2);
     if (err != 0)
         return err == EMSGSIZE ? -E2BIG : -err;
+    launcher->forgotten = 0;
+    timer_stop(launcher->forget);
     launcher->launches[place] = (struct launch){.on_end = on_end, .data = data, .is_used = true};
     return place;
 }
@@ -250,10 +260,21 @@ void launcher_signal(struct launcher *launcher, int launch, int signo)
         give_order(launcher, launch, ORDER_SIGNAL, signo);
 }
 
+static void send_forgotten(void *data)
+{
+    struct launcher *launcher = data;
+    if (launcher->forgotten != 0)
+        give_order(launcher, (int)launcher->forgotten - 1, ORDER_FORGET, 0);
+    launcher->forgotten = 0;
+}
+
+/* An order of its own would wake the launcher once more for each program. */
 void launcher_forget(struct launcher *launcher, int launch)
 {
     if (!launcher->launches[launch].is_used)
         return;
     launcher->launches[launch].is_used = false;
-    give_order(launcher, launch, ORDER_FORGET, 0);
+    send_forgotten(launcher);
+    launcher->forgotten = (uint32_t)launch + 1;
+    timer_start(launcher->forget, FORGET_MS, 0);
 }

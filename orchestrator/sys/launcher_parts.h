@@ -15,6 +15,7 @@ struct launch_order { /* START: words and environment follow, each with its end;
                          descriptors */
     uint32_t launch;
     uint32_t verb;
+    uint32_t forgotten; /* START: a launch to forget first, plus 1; 0: none */
     int32_t signo;
     uint32_t word_count, env_count;
     bool has_input, may_gain;

@@ -126,6 +126,8 @@ static void obey(struct service *s, size_t size, const int *fds, size_t fd_count
     memcpy(&order, s->packet, sizeof(order));
     if (order.launch >= LAUNCHES_MAX)
         return;
+    if (order.forgotten > 0 && order.forgotten <= LAUNCHES_MAX)
+        forget(&s->programs[order.forgotten - 1]);
     struct program *program = &s->programs[order.launch];
     if (order.verb == ORDER_START && program->pid == 0 && fd_count == (order.has_input ? 3 : 2)) {
         int err = start(s, &order, size, fds);

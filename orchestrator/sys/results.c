@@ -383,19 +383,13 @@ static void read_runs(const struct entry *e, uint32_t runs_by_state[4])
     }
 }
 
-static void copy_entry(const struct results *results, uint32_t entry, struct result *to)
+static void copy_numbers(const struct entry *e, struct result *to)
 {
-    const struct entry *e = &results->table->entries[entry];
     struct trouble trouble = {.timeouts = 0};
-    struct body body;
     uint32_t runs_by_state[4];
-    read_body(results, entry, &body);
     read_runs(e, runs_by_state);
-    const char *from = body.bytes, *end = from + body.size;
-    if (e->has_trouble && body.size >= sizeof(trouble)) {
-        memcpy(&trouble, from, sizeof(trouble));
-        from += sizeof(trouble);
-    }
+    if (e->has_trouble)
+        memcpy(&trouble, e->body, sizeof(trouble));
     to->policy_index = e->policy_index;
     to->state = e->state;
     to->is_truncated = e->is_truncated;
@@ -408,6 +402,17 @@ static void copy_entry(const struct results *results, uint32_t entry, struct res
     to->timeouts = trouble.timeouts;
     to->attempt = e->attempt;
     to->origin = e->origin;
+}
+
+static void copy_entry(const struct results *results, uint32_t entry, struct result *to)
+{
+    const struct entry *e = &results->table->entries[entry];
+    struct body body;
+    copy_numbers(e, to);
+    read_body(results, entry, &body);
+    const char *from = body.bytes, *end = from + body.size;
+    if (e->has_trouble && body.size >= sizeof(struct trouble))
+        from += sizeof(struct trouble);
     from = read_text(from, end, to->reason, sizeof(to->reason));
     from = read_text(from, end, to->output, sizeof(to->output));
     read_text(from, end, to->perfdata, sizeof(to->perfdata));
@@ -419,6 +424,13 @@ void results_look(const struct results *results, uint32_t entry, struct result *
         *result = (struct result){.runs = 0};
     else
         copy_entry(results, entry, result);
+}
+
+void results_look_numbers(const struct results *results, uint32_t entry, struct result *result)
+{
+    static const struct entry none;
+    copy_numbers(entry == 0 ? &none : &results->table->entries[entry], result);
+    result->reason[0] = result->output[0] = result->perfdata[0] = '\0';
 }
 
 bool results_read(const struct results *results, uint32_t check, struct result *result)

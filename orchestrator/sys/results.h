@@ -93,6 +93,9 @@ uint32_t results_put(struct results *results, uint32_t entry, uint32_t check,
 /* What is in an entry of one's own; all zero for 0. */
 void results_look(const struct results *results, uint32_t entry, struct result *result);
 
+/* The same with empty texts: reading long ones takes a system call. */
+void results_look_numbers(const struct results *results, uint32_t entry, struct result *result);
+
 /* The check of this entry goes on under another policy; or nobody needs it any more. 0 is fine. */
 void results_move(struct results *results, uint32_t entry, uint32_t check, uint64_t policy_index);
 void results_drop(struct results *results, uint32_t entry);
