@@ -63,7 +63,7 @@ check-whole: whole
 	  echo "$$n controllers: $$(($${SEEDS:-20000} * 60 / took)) seeds a minute"; \
 	done
 
-# Checks on 20 machines: 50,000 of them in `make check`, CHECKS=n (1,000,000) here, which needs 1.2 GB.
+# Checks on 20 machines: 50,000 of them in `make check`, CHECKS=n (1,000,000) here, which needs 1 GB.
 check_PROGRAMS += distribution_sim
 VIRTUAL_TESTS += distribution_sim
 distribution_sim_SOURCES = tests/sim/distribution.c orchestrator/quorum/observer_census.c \
