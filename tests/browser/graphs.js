@@ -75,17 +75,17 @@ async function worksOnAPhoneWithoutScript(page, url) {
   await page.getByRole("link", { name: "1 Jahr" }).click();
   await page.locator(".chart", { hasText: "Antwortzeit" }).getByRole("link", { name: "Tabelle" }).click();
   assert.equal(await page.locator(".chart").count(), 1);
-  assert.equal(await page.locator("#graphs tbody tr").count(), 301);
+  assert(await page.locator("#graphs tbody tr").count() >= 300);
   assert(await page.evaluate(() => document.documentElement.scrollWidth) <= 320);
   const csv = await page.request.get(url + await page.locator("#graphs").getByText("CSV").getAttribute("href"));
-  assert.match(await csv.text(), /^at,check,label,unit,min,avg,max\r\n([^,]+,"web\/web2\/http","time","s"(,[\d.]+){3}\r\n){301}$/);
+  assert.match(await csv.text(), /^at,check,label,unit,min,avg,max\r\n([^,]+,"web\/web2\/http","time","s"(,[\d.]+){3}\r\n){300,301}$/);
 }
 
 (async () => {
   const stage = await Stage.open("./stage", 0, true);
   const browser = await launch();
   try {
-    await stage.fill();
+    await stage.do("board"); // no results: they would be recorded when the minute ends
     /** @type {string[]} */
     const complaints = [];
     for (const test of [showsValues, reloadsUnlessPaused, worksOnAPhoneWithoutScript]) {

@@ -74,8 +74,9 @@ struct series_point chart_summary(const struct series_line *line, uint32_t count
         sum += (double)p->avg * p->minutes;
         minutes += p->minutes;
     }
-    return minutes == 0 ? (struct series_point){.minutes = 0}
-                        : (struct series_point){all.min, (float)(sum / minutes), all.max, 1};
+    if (minutes == 0)
+        return (struct series_point){.minutes = 0};
+    return (struct series_point){all.min, (float)(sum / minutes), all.max, 1};
 }
 
 static const struct range *threshold_of(const struct series_line *line, enum state state)

@@ -53,7 +53,7 @@ static double slope(const struct day *from, const struct day *to, bool of_peaks)
  * for days without growth. */
 static double growth(const struct day *list, uint32_t count)
 {
-    double least = INFINITY, slopes[TREND_DAYS];
+    double least = INFINITY, slopes[TREND_DAYS] = {0};
     for (int of_peaks = 0; of_peaks < 2; of_peaks++) {
         for (uint32_t i = 1; i < count; i++)
             slopes[i - 1] = slope(&list[i - 1], &list[i], of_peaks);
