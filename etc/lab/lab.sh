@@ -1,6 +1,6 @@
 #!/bin/bash
 # The demo lab: a controller (or several: LAB_CONTROLLERS, up to 5), two nodes (or LAB_NODES, up to
-# 3) with their own sshd and nginx, and a client, as network namespaces on one bridge. ./quickstart
+# 10) with their own sshd and nginx, and a client, as network namespaces on one bridge. ./quickstart
 # shows it, the end-to-end tests work in it.
 #
 # It does not start ephord (see "daemon"), touches no interface, firewall or service of the host,
@@ -90,17 +90,17 @@ find_lab() {
 
 check_node() {
     case ${1:-} in
-    [1-3]) ;;
-    *) die "'${1:-}' is no node: 1 to 3" ;;
+    [1-9] | 10) ;;
+    *) die "'${1:-}' is no node: 1 to 10" ;;
     esac
 }
 
 # The host of a node's number, or of a controller's name.
 host_of() {
     case ${1:-} in
-    [1-3]) echo "n$1" ;;
+    [1-9] | 10) echo "n$1" ;;
     c[1-5]) echo "$1" ;;
-    *) die "'${1:-}' is no node (1 to 3) and no controller (c1 to c5)" ;;
+    *) die "'${1:-}' is no node (1 to 10) and no controller (c1 to c5)" ;;
     esac
 }
 
@@ -146,7 +146,7 @@ TEXT
 # keep the kernel from reusing the inode numbers, by which the processes are then found.
 remove_network() {
     local name file fd which=(-false) fds=()
-    for name in cli n3 n2 n1 c5 c4 c3 c2 c1 sw try; do
+    for name in cli n{10..1} c5 c4 c3 c2 c1 sw try; do
         file=/run/netns/$prefix-$name
         [ -e "$file" ] || continue
         exec {fd}<"$file"
@@ -379,7 +379,7 @@ end_lab() {
 }
 
 remove_files() {
-    rm -rf "$dir/n1" "$dir/n2" "$dir/n3" "$dir/c2" "$dir/c3" "$dir/c4" "$dir/c5" "$dir/state" "$dir/cluster"
+    rm -rf "$dir"/n{1..10} "$dir/c2" "$dir/c3" "$dir/c4" "$dir/c5" "$dir/state" "$dir/cluster"
     rm -f "$dir"/{ssh_key,ssh_key.pub,known_hosts,ephor.conf,ctl.sock}
     rmdir --ignore-fail-on-non-empty "$dir" 2>/dev/null || true
 }

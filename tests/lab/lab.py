@@ -167,7 +167,7 @@ class Lab:
         self.env["LAB_NODES"] = str(nodes)
         self.lab("up", self.dir)
         self.tools["watch"] = Tool([os.path.join(self.build, "tests/tools/vipwatch"), VIP,
-                                    *(f"{n}=/run/netns/{self.ns(n)}" for n in ("n1", "n2", "n3")[:nodes])])
+                                    *(f"n{n}=/run/netns/{self.ns(f'n{n}')}" for n in range(1, nodes + 1))])
 
     def down(self):
         for tool in self.tools.values():
