@@ -26,6 +26,10 @@ void conf_timing(const struct conf_doc *doc, uint32_t *election_ms, uint32_t *he
 /* What the policy says of recoveries as a whole, and its fences. Called by conf_build_policy. */
 void conf_build_recovery(struct conf *conf, Ephor__Policy *policy);
 
+/* The texts of an array that has a default. */
+char **conf_build_texts(struct conf *conf, const struct conf_scope *scope, const char *name,
+                        size_t *count);
+
 /* Who is told, when all objects are there (conf_receivers.c). */
 void conf_build_receivers(struct conf *conf, Ephor__Policy *policy);
 

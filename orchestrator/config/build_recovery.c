@@ -162,6 +162,8 @@ void conf_build_recovery(struct conf *conf, Ephor__Policy *policy)
 {
     struct conf_scope scope = conf_scope_top(&conf->doc, "recovery");
     const struct conf_value *fences = conf_doc_map(&conf->doc, "fences");
+    struct conf_scope roll = conf_scope_top(&conf->doc, "roll");
+    policy->roll_commands = conf_build_texts(conf, &roll, "commands", &policy->n_roll_commands);
     policy->fence_after_ms = conf_setting_u32(&scope, "fence_after");
     policy->fences_max = conf_setting_u32(&scope, "fences_max");
     policy->fences_window_ms = conf_setting_u32(&scope, "fences_window");

@@ -135,8 +135,8 @@ void conf_rules_receivers(struct conf_issues *issues, struct conf_doc *doc)
 
 /* ---------------------------------------------------------------- the policy */
 
-static char **texts_of(struct conf *conf, const struct conf_scope *scope, const char *name,
-                       size_t *count)
+char **conf_build_texts(struct conf *conf, const struct conf_scope *scope, const char *name,
+                        size_t *count)
 {
     const struct conf_value *array = conf_setting(scope, name);
     char **texts = conf_arena_take(&conf->arena, (array->count + 1) * sizeof(char *));
@@ -176,12 +176,12 @@ static const char *template_of(const struct conf_scope *scope)
 static void fill_way(struct conf *conf, const struct conf_scope *scope, Ephor__Receiver *receiver)
 {
     bool is_mail = receiver->kind == EPHOR__RECEIVER_KIND__EMAIL;
-    receiver->to = texts_of(conf, scope, "to", &receiver->n_to);
+    receiver->to = conf_build_texts(conf, scope, "to", &receiver->n_to);
     receiver->from = borrow(conf_setting_text(scope, "from"));
     receiver->url = borrow(conf_setting_text(scope, is_mail ? "server" : "url"));
     if (receiver->kind == EPHOR__RECEIVER_KIND__WEBHOOK)
         receiver->template_ = borrow(template_of(scope));
-    receiver->command = texts_of(conf, scope, "command", &receiver->n_command);
+    receiver->command = conf_build_texts(conf, scope, "command", &receiver->n_command);
     receiver->secret = borrow(conf_setting_path(scope, "secret"));
     receiver->timeout_ms = conf_setting_u32(scope, "timeout");
 }
@@ -205,7 +205,7 @@ static Ephor__Receiver *build_receiver(struct conf *conf, const struct conf_valu
         : receiver->kind == EPHOR__RECEIVER_KIND__ALERTMANAGER ? REPEAT_ALERTMANAGER_MS
                                                                : REPEAT_MS;
     receiver->hours = conf_build_hours(&conf->arena, &scope, &receiver->n_hours);
-    receiver->select = texts_of(conf, &scope, "select", &receiver->n_select);
+    receiver->select = conf_build_texts(conf, &scope, "select", &receiver->n_select);
     receiver->services = find_objects(conf, receiver, "services", &receiver->n_services);
     receiver->nodes = find_objects(conf, receiver, "nodes", &receiver->n_nodes);
     return receiver;

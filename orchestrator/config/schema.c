@@ -201,6 +201,11 @@ const struct conf_row conf_rows[] = {
     DURATION("recovery.failed_nodes_window", SECOND, 7 * DAY, .formerly = "left_window",
              .fallback = "\"10m\"", .help = "Period for failed_nodes_max."),
 
+    GROUP("roll", .help = "Rolling maintenance with ephorctl roll."),
+    ARRAY("roll.commands", WORD, 64, .fallback = "[]",
+          .help = "Shell commands that an administrator may run on the nodes with ephorctl roll, "
+                  "each exactly as given to --run. \"*\": any command."),
+
     GROUP("defaults", .flags = CONF_FOR_OTHERS, .help = "Defaults for all objects of a kind."),
     GROUP("defaults.check", .like = "checks.*",
           .help = "Defaults for checks, such as interval, fall, agree and hours; ephor.conf(5) "

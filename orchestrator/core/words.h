@@ -236,6 +236,7 @@ enum dependency_kind {
     X(FENCE, "fence")                                                                              \
     X(DIAGNOSIS, "diagnosis")                                                                      \
     X(READY, "ready")                                                                              \
+    X(ROLL, "roll")                                                                                \
     X(NOTICE, "notice")
 /* clang-format on */
 

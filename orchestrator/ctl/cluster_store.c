@@ -28,15 +28,28 @@ const char *ctl_state_dir(const struct ctl *ctl)
 static void describe_fact(const struct store_entry *entry, char text[128])
 {
     static const char *const names[] = {
-        [EPHOR__FACT__BODY_POLICY] = "policy",     [EPHOR__FACT__BODY_OPINIONS] = "opinions",
-        [EPHOR__FACT__BODY_TICK] = "tick",         [EPHOR__FACT__BODY_OUTCOME] = "outcome",
-        [EPHOR__FACT__BODY_LEADER] = "leader",     [EPHOR__FACT__BODY_REQUEST] = "request",
-        [EPHOR__FACT__BODY_SIGHT] = "sight",       [EPHOR__FACT__BODY_REACH] = "reach",
-        [EPHOR__FACT__BODY_CALM] = "calm",         [EPHOR__FACT__BODY_BOARD] = "board",
-        [EPHOR__FACT__BODY_PRESENCE] = "presence", [EPHOR__FACT__BODY_OBSERVER] = "observer",
-        [EPHOR__FACT__BODY_CENSUS] = "census",     [EPHOR__FACT__BODY_FREEZE] = "freeze",
-        [EPHOR__FACT__BODY_READY] = "ready",       [EPHOR__FACT__BODY_ATTENTION] = "attention",
+        [EPHOR__FACT__BODY_POLICY] = "policy",
+        [EPHOR__FACT__BODY_OPINIONS] = "opinions",
+        [EPHOR__FACT__BODY_TICK] = "tick",
+        [EPHOR__FACT__BODY_OUTCOME] = "outcome",
+        [EPHOR__FACT__BODY_LEADER] = "leader",
+        [EPHOR__FACT__BODY_REQUEST] = "request",
+        [EPHOR__FACT__BODY_SIGHT] = "sight",
+        [EPHOR__FACT__BODY_REACH] = "reach",
+        [EPHOR__FACT__BODY_CALM] = "calm",
+        [EPHOR__FACT__BODY_BOARD] = "board",
+        [EPHOR__FACT__BODY_PRESENCE] = "presence",
+        [EPHOR__FACT__BODY_OBSERVER] = "observer",
+        [EPHOR__FACT__BODY_CENSUS] = "census",
+        [EPHOR__FACT__BODY_FREEZE] = "freeze",
+        [EPHOR__FACT__BODY_READY] = "ready",
+        [EPHOR__FACT__BODY_ATTENTION] = "attention",
         [EPHOR__FACT__BODY_TOLD] = "told",
+        /* rolling maintenance */
+        [EPHOR__FACT__BODY_ROLL_REQUEST] = "roll request",
+        [EPHOR__FACT__BODY_ROLL_REPORT] = "roll report",
+        [EPHOR__FACT__BODY_ROLL_CLUSTER] = "roll cluster",
+        [EPHOR__FACT__BODY_ROLL_STEP] = "roll step",
     };
     Ephor__Fact *fact = ephor__fact__unpack(NULL, entry->size, entry->bytes);
     const char *name = NULL;

@@ -282,6 +282,10 @@ void policy_text_write(const Ephor__Policy *policy, struct buf *out)
         buf_cut(out, before);
     else
         buf_text(out, "};\n");
+    policy_settings_take_roll(&w.settings, policy);
+    if (policy->n_roll_commands > 0)
+        buf_format(out, "roll : {\n  commands = %s;\n};\n",
+                   policy_settings_find(&w.settings, "commands"));
     for (enum policy_noun noun = 0; noun < POLICY_NOUNS && !out->failed; noun++) {
         if (w.objects.counts[noun] == 0)
             continue;

@@ -180,11 +180,15 @@ bool fact_has_times(const Ephor__Fact *m)
     return m->at_ms >= 0 && m->at_ms <= TIME_MAX_MS && m->wall_ms >= 0 && m->wall_ms <= TIME_MAX_MS;
 }
 
+uint64_t fact_digest(const char *text)
+{
+    return text[0] == '\0' ? 0 : XXH3_64bits(text, strlen(text));
+}
+
 /* 0: it is out of reach, or does not say it. */
 static uint64_t digest_boot(const Ephor__Reach *reach)
 {
-    size_t size = reach->reachable ? strlen(reach->boot) : 0;
-    return size == 0 ? 0 : XXH3_64bits(reach->boot, size);
+    return reach->reachable ? fact_digest(reach->boot) : 0;
 }
 
 bool fact_from_message(const Ephor__Fact *m, uint64_t index, uint64_t term, struct fact *fact,

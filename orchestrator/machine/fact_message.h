@@ -27,4 +27,7 @@ bool fact_from_message(const Ephor__Fact *message, uint64_t index, uint64_t term
  * which it does not read, the one who adopts it has to. */
 bool fact_has_times(const Ephor__Fact *message);
 
+/* Of a boot_id, as struct node has it, or of a name; 0 for "". */
+uint64_t fact_digest(const char *text);
+
 #endif

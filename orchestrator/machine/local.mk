@@ -20,6 +20,9 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/policy_settings.c orchestrator/machine/policy_settings.h \
 	orchestrator/machine/policy_walk.c orchestrator/machine/policy_walk.h \
 	orchestrator/machine/registry.c orchestrator/machine/registry.h \
+	orchestrator/machine/roll.c orchestrator/machine/roll.h orchestrator/machine/roll_decide.c \
+	orchestrator/machine/roll_obstacles.c orchestrator/machine/roll_parts.h \
+	orchestrator/machine/roll_requests.c orchestrator/machine/roll_state.c \
 	orchestrator/machine/replay.c orchestrator/machine/replay.h \
 	orchestrator/machine/replay_policy.c orchestrator/machine/replay_policy.h
 libmachine_a_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) -Wno-conversion

@@ -29,6 +29,7 @@ void machine_close(struct machine *machine)
     shared_bytes_drop(machine->shared_policy);
     free(machine->service_places);
     history_close(&machine->history);
+    rolling_close(&machine->rolling);
     attention_close(&machine->attention);
     machine_init(machine);
 }
@@ -331,6 +332,9 @@ void machine_take(struct machine *machine, uint64_t index, uint64_t term,
     } else if (message->body_case == EPHOR__FACT__BODY_ATTENTION ||
                message->body_case == EPHOR__FACT__BODY_TOLD) {
         change_attention(machine, message, effects);
+    } else if (rolling_takes(message)) {
+        rolling_apply(&machine->rolling, machine->core, machine->policy, index, term, message,
+                      effects);
     } else if (fact_from_message(message, index, term, &fact, &parts)) {
         core_step(machine->core, &fact, effects);
     } else {
@@ -402,6 +406,8 @@ static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBina
         snapshot_write(machine->core, snapshot.core.data);
         add_authors(machine, messages, &snapshot);
         add_observers(machine, messages, &snapshot);
+        snapshot.roll = machine->rolling.roll;
+        snapshot.roll_cluster = machine->rolling.cluster;
         is_whole = attention_to_snapshot(&machine->attention, &snapshot);
         snapshot.history = messages->past_pointers;
         snapshot.n_history =
@@ -471,6 +477,10 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
         err_set(e, ERR_CORRUPT, "the snapshot's observers make no sense");
         goto fail;
     }
+    if (!rolling_is_valid(snapshot)) {
+        err_set(e, ERR_CORRUPT, "the snapshot contains an invalid roll");
+        goto fail;
+    }
     if (!attention_restore(&attention, core, snapshot)) {
         err_set(e, ERR_CORRUPT, "the snapshot contains an invalid record of receivers");
         goto fail;
@@ -485,6 +495,7 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
         machine->history = history;
         attention_close(&machine->attention);
         machine->attention = attention;
+        rolling_restore(&machine->rolling, snapshot);
         registry_restore(&machine->registry, snapshot->observers, snapshot->n_observers,
                          snapshot->next_observer);
         return ERR_OK;

@@ -9,6 +9,7 @@
 #include "orchestrator/machine/attention.h"
 #include "orchestrator/machine/history.h"
 #include "orchestrator/machine/registry.h"
+#include "orchestrator/machine/roll.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/proto/shared_bytes.h"
 
@@ -35,6 +36,7 @@ struct machine {
     struct history history;     /* its last one is the policy in force */
     struct registry registry;   /* who observes */
     struct attention attention; /* who was told of what */
+    struct rolling rolling;     /* rolling maintenance */
     uint64_t index, term;       /* of the last entry applied */
     int64_t wall_ms;            /* when it was proposed; 0: not known */
     struct author authors[AUTHORS_MAX];

@@ -169,6 +169,10 @@ static void compare_all(struct diff *diff)
     policy_settings_take_recovery(&diff->b, fresh);
     if (old->version != 0)
         compare_rows(diff, &change);
+    change.object = "roll";
+    policy_settings_take_roll(&diff->a, old);
+    policy_settings_take_roll(&diff->b, fresh);
+    compare_rows(diff, &change);
     change.object = "";
     compare_words(diff);
     for (int noun = 0; noun < POLICY_NOUNS; noun++)

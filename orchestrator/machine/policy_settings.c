@@ -205,6 +205,13 @@ void policy_settings_take_recovery(struct policy_settings *s, const Ephor__Polic
     add_duration(s, "failed_nodes_window", p->failed_nodes_window_ms);
 }
 
+void policy_settings_take_roll(struct policy_settings *s, const Ephor__Policy *p)
+{
+    s->count = 0;
+    buf_clear(&s->text);
+    add_array(s, "commands", p->roll_commands, p->n_roll_commands);
+}
+
 /* { name = "value"; ... }, of words "name=value" */
 static void add_params(struct policy_settings *s, const char *name, char *const *words,
                        size_t count)

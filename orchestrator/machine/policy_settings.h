@@ -62,8 +62,9 @@ void policy_settings_close(struct policy_settings *settings);
 void policy_settings_take(struct policy_settings *settings, const struct policy_objects *objects,
                           enum policy_noun noun, uint32_t number);
 
-/* Likewise by those of the policy's group "recovery". */
+/* Likewise by those of the policy's groups "recovery" and "roll". */
 void policy_settings_take_recovery(struct policy_settings *settings, const Ephor__Policy *policy);
+void policy_settings_take_roll(struct policy_settings *settings, const Ephor__Policy *policy);
 
 /* The rest of a check: what may hold macros, as filled in for this target. */
 void policy_settings_take_words(struct policy_settings *settings, const Ephor__Check *check);

@@ -126,6 +126,13 @@ test_machine_scale_CPPFLAGS = $(UNIT_CPPFLAGS) $(PROTOBUF_C_CFLAGS)
 test_machine_scale_CFLAGS = $(AM_CFLAGS) -Wno-write-strings
 test_machine_scale_LDADD = libmachine.a libproto.a $(UNIT_CORE_LIBS) $(PROTOBUF_C_LIBS)
 
+check_PROGRAMS += test_roll
+TESTS += test_roll
+test_roll_SOURCES = tests/unit/test_roll.c tests/unit/roll_fixture.h
+test_roll_CPPFLAGS = $(UNIT_CPPFLAGS) $(PROTOBUF_C_CFLAGS)
+test_roll_CFLAGS = $(AM_CFLAGS) -Wno-write-strings
+test_roll_LDADD = libmachine.a libproto.a $(UNIT_CORE_LIBS) $(PROTOBUF_C_LIBS)
+
 check_PROGRAMS += test_replay
 TESTS += test_replay
 test_replay_SOURCES = tests/unit/test_replay.c tests/unit/replay_fixture.h

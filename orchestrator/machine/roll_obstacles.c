@@ -1,0 +1,322 @@
+/* What a node of a roll waits for: the quorum and the services must be able to spare it, its
+ * services must have left, and afterwards it must be healthy. */
+#include "orchestrator/machine/roll_parts.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/decide.h"
+#include "orchestrator/core/dependencies.h"
+#include "orchestrator/core/fit.h"
+
+#include <string.h>
+
+static const struct service *service_of(const struct core *core, int32_t member)
+{
+    return core_service(core, core_member(core, member)->service);
+}
+
+static bool is_bad(uint8_t state)
+{
+    return state == STATE_CRITICAL || state == STATE_UNKNOWN;
+}
+
+static bool is_unreachable(const struct node *node, char why[LINE_SIZE])
+{
+    return (node->reach != REACH_UP || node->boot == 0) &&
+           roll_because(why, "%s is unreachable over SSH: %s", node->name,
+                        node->reach == REACH_DOWN ? node->reach_text : "not reached yet");
+}
+
+/* ---------------------------------------------------------------- the quorum */
+
+bool roll_is_at_risk(const struct roll_view *view, const Ephor__RollController *controller,
+                     int32_t except)
+{
+    for (size_t i = 0; i < view->roll->n_nodes; i++) {
+        const Ephor__RollNode *entry = view->roll->nodes[i];
+        bool is_abandoned = entry->phase == ROLL_PHASE(SKIPPED) && entry->order != 0;
+        int32_t node = roll_node_is_in_progress(entry) || is_abandoned
+                           ? core_find_node(view->core, entry->name)
+                           : NONE;
+        if (node != NONE && node != except &&
+            (!is_abandoned || core_node(view->core, node)->in_maintenance) &&
+            roll_is_hosted(view, controller, node))
+            return true;
+    }
+    return false;
+}
+
+/* is_ideal: as if all other controllers were up. */
+static bool costs_quorum(const struct roll_view *view, int32_t node, bool is_ideal,
+                         char why[LINE_SIZE])
+{
+    const Ephor__RollCluster *cluster = view->cluster;
+    const char *name = core_node(view->core, node)->name, *hosted = NULL, *busy = NULL;
+    uint32_t votes = 0, leaders = 0;
+    for (size_t i = 0; i < cluster->n_controllers; i++)
+        if (cluster->controllers[i]->votes && roll_is_hosted(view, cluster->controllers[i], node))
+            hosted = cluster->controllers[i]->name;
+    for (size_t i = 0; hosted != NULL && i < cluster->n_controllers; i++) {
+        const Ephor__RollController *c = cluster->controllers[i];
+        if (!c->votes || roll_is_hosted(view, c, node))
+            continue;
+        if (!is_ideal && roll_is_at_risk(view, c, node))
+            busy = c->name;
+        votes += is_ideal || c->is_up;
+        leaders += (is_ideal || c->is_up) && c->can_lead;
+    }
+    if (busy != NULL)
+        return roll_because(why, "%s runs controller %s, and the node of controller %s is not done",
+                            name, hosted, busy);
+    return hosted != NULL && (votes < cluster->quorum || leaders == 0) &&
+           roll_because(why,
+                        "%s runs controller %s: without it, %u of the %u votes for a quorum are "
+                        "left%s",
+                        name, hosted, votes, cluster->quorum,
+                        is_ideal ? "; leave the node out, or add controllers" : "");
+}
+
+bool roll_costs_quorum(const struct roll_view *view, int32_t node, char why[LINE_SIZE])
+{
+    return costs_quorum(view, node, false, why);
+}
+
+/* ---------------------------------------------------------------- before its turn */
+
+static bool causes_outage(const struct core *core, int32_t node, char why[LINE_SIZE])
+{
+    static const char hint[] = "leave the node out, or accept that with --allow-outage";
+    const char *name = core_node(core, node)->name;
+    ROLL_EACH_MEMBER(m, core, node)
+    {
+        const struct service *s = service_of(core, m);
+        if (roll_member_is_essential(core, m))
+            return roll_because(why, "%s would be down with %s, %s: %s", service_name(s), name,
+                                s->member_count == 1 ? "its only member"
+                                : s->is_spread       ? "because active_min needs all members"
+                                                     : "because mode observe does not move it",
+                                hint);
+    }
+    for (int32_t i = 0; core_node(core, node)->is_parent && i < core_node_count(core); i++)
+        if (i != node && core_node(core, i)->members != NONE && roll_is_behind(core, i, node))
+            return roll_because(why, "%s would be unreachable with %s, its only parent: %s",
+                                core_node(core, i)->name, name, hint);
+    return false;
+}
+
+bool roll_refuses_node(const struct roll_view *view, int32_t node, char why[LINE_SIZE])
+{
+    const struct node *n = core_node(view->core, node);
+    if (n->is_seen_only)
+        return roll_because(why, "%s is only monitored (transport = \"none\")", n->name);
+    return is_unreachable(n, why) || costs_quorum(view, node, true, why) ||
+           (!view->roll->plan->allows_outage && causes_outage(view->core, node, why));
+}
+
+static bool is_moving(const struct core *core, int32_t member, char why[LINE_SIZE])
+{
+    const struct service *s = service_of(core, member);
+    bool is_restarted = s->active != NONE && core_member(core, s->active)->step != STEP_IDLE;
+    return (s->phase != PHASE_STEADY || is_restarted) &&
+           roll_because(why, "%s is %s", service_name(s),
+                        core_service_phase(core, core_member(core, member)->service));
+}
+
+/* Could it take over, or does it serve and stay? */
+static bool is_reliable(const struct core *core, int32_t member, char reason[TEXT_SIZE])
+{
+    const struct member *m = core_member(core, member);
+    if (roll_member_serves(core, member) && !is_bad(m->state) &&
+        !core_node(core, m->node)->in_maintenance)
+        return true;
+    if (!core_is_fit(core, member, reason) || !core_is_ready(core, member, reason))
+        return false;
+    text_copy(reason, TEXT_SIZE, "it is not ready to take over");
+    return fit_is_ready(core, member);
+}
+
+static bool cannot_spare(const struct core *core, int32_t member, char why[LINE_SIZE])
+{
+    const struct service *s = service_of(core, member);
+    uint32_t others = 0, needed = s->is_spread ? dependency_count_needed(s) : 1;
+    char reason[TEXT_SIZE], example[LINE_SIZE] = "";
+    if (is_moving(core, member, why))
+        return true;
+    if (roll_member_is_essential(core, member) ||
+        (!roll_member_serves(core, member) && !core_is_fit(core, member, NULL)))
+        return false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && others < needed;
+         i++) {
+        if (i != member && is_reliable(core, i, reason))
+            others++;
+        else if (i != member)
+            text_format(example, sizeof(example), "%s: %s",
+                        core_node(core, core_member(core, i)->node)->name, reason);
+    }
+    return others < needed &&
+           roll_because(why, "%s cannot spare %s: %s", service_name(s),
+                        core_node(core, core_member(core, member)->node)->name, example);
+}
+
+bool roll_is_too_wide(const struct roll_view *view, uint32_t count, char why[LINE_SIZE])
+{
+    uint32_t all = 0;
+    for (int32_t i = 0; count >= MANY_NODES_MIN && i < core_node_count(view->core); i++)
+        all += core_node(view->core, i)->members != NONE;
+    return all > 0 && 2 * count > all &&
+           roll_because(why, "half of all nodes are in progress already");
+}
+
+bool roll_cannot_begin(const struct roll_view *view, int32_t node, char why[LINE_SIZE])
+{
+    const struct core *core = view->core;
+    struct decision held;
+    ROLL_EACH_MEMBER(m, core, node)
+    {
+        if (cannot_spare(core, m, why))
+            return true;
+    }
+    if (decide_is_held(core, node, NONE, NULL, &held))
+        return roll_because(why, "%s", held.text);
+    return roll_refuses_node(view, node, why) || roll_costs_quorum(view, node, why);
+}
+
+/* ---------------------------------------------------------------- the drain */
+
+bool roll_is_undrained(const struct roll_view *view, const Ephor__RollNode *entry, int32_t node,
+                       char why[LINE_SIZE])
+{
+    const struct core *core = view->core;
+    char text[TEXT_SIZE];
+    ROLL_EACH_MEMBER(m, core, node)
+    {
+        int32_t service = core_member(core, m)->service;
+        const struct service *s = core_service(core, service);
+        if (is_moving(core, m, why))
+            return true;
+        if (roll_member_is_essential(core, m) && view->roll->plan->allows_outage)
+            continue;
+        if (roll_member_serves(core, m))
+            return roll_because(why, "%s has not left %s (rule %d, %s): see 'ephorctl why %s'",
+                                service_name(s), entry->name, s->rule,
+                                rule_name((enum rule)s->rule), service_name(s));
+        if (roll_find_service(entry, s) != NULL && !dependency_is_up(core, service))
+            return roll_because(why, "%s does not work since it left %s: %s", service_name(s),
+                                entry->name,
+                                s->active == NONE ? "it has no active member"
+                                                  : core_member_text(core, s->active, text));
+    }
+    return false;
+}
+
+bool roll_is_needed(const struct roll_view *view, const Ephor__RollNode *entry, int32_t node,
+                    char why[LINE_SIZE])
+{
+    const struct core *core = view->core;
+    ROLL_EACH_MEMBER(m, core, node)
+    {
+        const struct member *member = core_member(core, m);
+        const struct service *s = service_of(core, m);
+        bool could_serve = s->active != m && (s->run == RUN_ACTIVE || !is_bad(member->state));
+        if (entry->owns_maintenance && could_serve && s->phase == PHASE_STEADY &&
+            s->state == STATE_CRITICAL && s->state_since_ms >= entry->began_ms &&
+            !roll_member_is_essential(core, m) &&
+            (s->is_spread || fit_best(core, member->service, s->active) == NONE))
+            return roll_because(why, "%s is down, and only %s can take it over", service_name(s),
+                                entry->name);
+    }
+    return false;
+}
+
+/* ---------------------------------------------------------------- after the command */
+
+/* Any check counts, also one that triggers no failover, unless it failed before `since_ms`. */
+static bool has_failed_check(const struct core *core, int32_t first, int64_t since_ms,
+                             char why[LINE_SIZE])
+{
+    for (int32_t i = first; i != NONE; i = core_check(core, i)->next) {
+        const struct check *check = core_check(core, i);
+        if (check->is_known && is_bad(check->state) && check->since_ms >= since_ms)
+            return roll_because(why, "%s is %s: %s", core_check_id(core, check),
+                                state_name((enum state)check->state),
+                                core_check_more(core, check)->text);
+    }
+    return false;
+}
+
+/* A standby of run = active does not run. Nor is a service that stayed restarted during the
+ * maintenance: it is verified afterwards. */
+static bool should_run(const struct core *core, int32_t member)
+{
+    const struct service *s = service_of(core, member);
+    bool stays =
+        s->active == member && core_node(core, core_member(core, member)->node)->in_maintenance;
+    return !stays && (s->run == RUN_EVERYWHERE || s->active == member);
+}
+
+static bool is_member_down(const struct core *core, int32_t member, char why[LINE_SIZE])
+{
+    const struct member *m = core_member(core, member);
+    char text[TEXT_SIZE];
+    return should_run(core, member) && is_bad(m->state) &&
+           roll_because(why, "%s on %s is %s: %s", service_name(service_of(core, member)),
+                        core_node(core, m->node)->name, state_name((enum state)m->state),
+                        core_member_text(core, member, text));
+}
+
+bool roll_is_unhealthy(const struct roll_view *view, const Ephor__RollNode *entry, int32_t node,
+                       char why[LINE_SIZE])
+{
+    const struct core *core = view->core;
+    const struct node *n = core_node(core, node);
+    if (is_unreachable(n, why) || has_failed_check(core, n->checks, entry->began_ms, why))
+        return true;
+    /* During an operator's own maintenance, members may be stopped on purpose. */
+    bool is_kept = n->in_maintenance && !entry->owns_maintenance;
+    ROLL_EACH_MEMBER(m, core, node)
+    {
+        const struct member *member = core_member(core, m);
+        const char *unready = core_member_more(core, member)->unready;
+        if (is_kept && is_bad(member->state) && member->since_ms < entry->began_ms)
+            continue;
+        if (is_member_down(core, m, why) ||
+            (should_run(core, m) && has_failed_check(core, member->checks, entry->began_ms, why)))
+            return true;
+        if (unready[0] != '\0')
+            return roll_because(why, "%s on %s is not ready to take over: %s",
+                                service_name(service_of(core, m)), n->name, unready);
+    }
+    for (size_t i = 0; i < view->cluster->n_controllers; i++) {
+        const Ephor__RollController *c = view->cluster->controllers[i];
+        if (!c->is_up && roll_is_hosted(view, c, node))
+            return roll_because(why, "controller %s on %s has not rejoined the cluster", c->name,
+                                n->name);
+    }
+    return false;
+}
+
+static bool has_failed(const struct core *core, int32_t node, char why[LINE_SIZE])
+{
+    const struct node *n = core_node(core, node);
+    if (n->state == STATE_CRITICAL)
+        return roll_because(why, "%s is down", n->name);
+    ROLL_EACH_MEMBER(m, core, node)
+    {
+        if (is_member_down(core, m, why))
+            return true;
+    }
+    return is_unreachable(n, why);
+}
+
+bool roll_has_casualty(const struct roll_view *view, char why[LINE_SIZE])
+{
+    char reason[LINE_SIZE];
+    for (size_t i = 0; i < view->roll->n_nodes; i++) {
+        const Ephor__RollNode *entry = view->roll->nodes[i];
+        int32_t node =
+            entry->phase == ROLL_PHASE(DONE) ? core_find_node(view->core, entry->name) : NONE;
+        if (node != NONE && !core_node(view->core, node)->in_maintenance &&
+            has_failed(view->core, node, reason))
+            return roll_because(why, "%s has failed since its turn: %s", entry->name, reason);
+    }
+    return false;
+}
