@@ -7,6 +7,7 @@
 #   address ADDRESS INTERFACE
 #   command WORD...             exactly these words; a last * stands for any further ones, or none
 #   check WORD...               likewise, to look at something
+#   roll 'SHELL COMMAND'        exactly this, for rolling maintenance; * stands for any
 # Quotes of either kind keep blanks in a word, # begins a comment, and nothing else is special.
 # "gate check", said on the node, tells whether that file is right. See ephor-gate(8).
 PATH=/usr/sbin:/usr/bin:/sbin:/bin; export PATH
@@ -65,10 +66,10 @@ gate_split() {
 }
 # Does $gate_line say something that can be allowed? If not -> $gate_why
 gate_judge() {
-    gate_why="write 'address ADDRESS INTERFACE' or 'command|check WORD...'"
+    gate_why="write 'address ADDRESS INTERFACE' or 'command|check|roll WORD...'"
     case $gate_line in
     *"$gate_nl*$gate_nl"*) gate_why="a * can only be the last word; or put it in quotes" ;;
-    "$gate_nl command$gate_nl"* | "$gate_nl check$gate_nl"*) return 0 ;;
+    "$gate_nl command$gate_nl"* | "$gate_nl check$gate_nl"* | "$gate_nl roll$gate_nl"*) return 0 ;;
     "$gate_nl address$gate_nl "*"$gate_nl "*)
         case ${gate_line#"$gate_nl address$gate_nl "} in
         *[!0-9A-Fa-f.:]*"$gate_nl "* | *"$gate_nl "*[!0-9A-Za-z._-]*) ;;
@@ -141,6 +142,10 @@ allowed_command() { # WORD...
     gate_read
     gate_allows command "$@"
 }
+allowed_roll() { # COMMAND
+    gate_read
+    gate_allows roll "$1"
+}
 allowed_check() { # WORD...
     gate_read_once
     gate_allows check "$@"
@@ -170,6 +175,9 @@ ephor-ready-1)
     ;;
 ephor-check-1)
     @check.sh@
+    ;;
+ephor-roll-1)
+    @roll.sh@
     ;;
 ephor-lease-*) echo "error $gate_old" ;;
 *) echo "refused $gate_old" ;;

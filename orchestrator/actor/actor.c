@@ -9,6 +9,7 @@
 #include "orchestrator/actor/providers.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/actor/remote_check.h"
+#include "orchestrator/actor/roll_commands.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
@@ -117,6 +118,8 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
     }
     if (m->body_case == EPHOR__MESSAGE__BODY_ORDERS)
         pending_orders_take(actor, m->orders);
+    else if (m->body_case == EPHOR__MESSAGE__BODY_ROLL_ORDERS)
+        roll_commands_take(actor, m->roll_orders);
     else if (m->body_case == EPHOR__MESSAGE__BODY_ROLES)
         agent_roles_take(actor, m->roles);
     else if (m->body_case == EPHOR__MESSAGE__BODY_ADOPTED)
@@ -191,6 +194,7 @@ static void on_beat(void *data)
     providers_run(actor);
     readiness_run(actor);
     remote_checks_run(actor);
+    roll_commands_run(actor);
     if (now_mono_ms() - actor->reported_status_ms >= TELL_STATUS_MS)
         report_status(actor);
 }
@@ -315,6 +319,7 @@ static void on_stop(void *data)
     actor->is_leading = false; /* no line is sent any more; addresses end by themselves */
     pending_orders_close(actor);
     remote_checks_close(actor);
+    roll_commands_close(actor);
     nodes_close(actor);
     /* programs on this machine get a moment to end, so that they are reaped */
     timer_free(actor->beat);

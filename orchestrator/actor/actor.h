@@ -47,6 +47,7 @@ struct actor {
     size_t question_count;
     struct remote_check *strays; /* that no policy here knows yet */
     struct remote_check *asked;  /* of fence devices */
+    struct roll_command *roll_commands;
     struct report *reports;
     uint64_t sequence;
     struct timer *resend;

@@ -33,6 +33,8 @@ libactor_a_SOURCES = \
 	orchestrator/actor/remote_check.h \
 	orchestrator/actor/remote_check_node.c \
 	orchestrator/actor/remote_checks.c \
+	orchestrator/actor/roll_commands.c \
+	orchestrator/actor/roll_commands.h \
 	orchestrator/actor/state.c
 
 check_PROGRAMS += test_actor

@@ -6,6 +6,7 @@
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/actor/remote_check.h"
+#include "orchestrator/actor/roll_commands.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>
@@ -22,6 +23,7 @@ void node_close_session(struct actor_node *node)
     node->lease = NULL;
     readiness_cancel(node);
     remote_checks_cancel(node);
+    roll_commands_cancel(node);
     for (struct pending_order *pending = node->actor->pending; pending != NULL;
          pending = pending->next)
         if (strcmp(pending->node, node->name) == 0 && !node->is_local) /* there it goes on */

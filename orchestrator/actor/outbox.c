@@ -113,6 +113,15 @@ void outbox_ready(struct actor *actor, Ephor__Readiness *ready)
     add_report(actor, &fact);
 }
 
+void outbox_roll(struct actor *actor, Ephor__RollReport *report)
+{
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    fact.wall_ms = now_wall_ms();
+    fact.body_case = EPHOR__FACT__BODY_ROLL_REPORT;
+    fact.roll_report = report;
+    add_report(actor, &fact);
+}
+
 bool outbox_has_ready(const struct actor *actor, const char *node)
 {
     for (const struct report *report = actor->reports; report != NULL; report = report->next)

@@ -105,6 +105,22 @@ static void add_addresses(json_t *lines, const Ephor__Policy *policy, uint32_t s
     buf_close(&line);
 }
 
+/* "roll *" would undo the gate: that is left to the node's administrator. */
+static void add_rolls(json_t *lines, const Ephor__Policy *policy)
+{
+    struct buf line;
+    buf_init(&line, LINE_MAX_BYTES);
+    for (size_t i = 0; i < policy->n_roll_commands; i++) {
+        if (strcmp(policy->roll_commands[i], "*") == 0)
+            continue;
+        buf_clear(&line);
+        buf_text(&line, "roll");
+        add_word(&line, policy->roll_commands[i]);
+        add_line(lines, &line);
+    }
+    buf_close(&line);
+}
+
 /* What may be ordered of the members of this node. */
 static json_t *lines_of(const Ephor__Policy *policy, const Ephor__Node *node)
 {
@@ -123,6 +139,7 @@ static json_t *lines_of(const Ephor__Policy *policy, const Ephor__Node *node)
         add_command(lines, service->demote);
     }
     add_checks(lines, policy, node);
+    add_rolls(lines, policy);
     return lines;
 }
 

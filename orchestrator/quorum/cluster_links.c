@@ -119,6 +119,7 @@ int cluster_open(struct quorum *q, const Ephor__Setup *setup, struct errbuf *e)
         .cluster = q->cluster,
         .incarnation = engine_incarnation(q->engine),
         .run = q->proposals.run,
+        .boot = q->roll.boot,
         .identity = q->certificate.identity,
         .unheard_max_ms = 3 * q->fresh_ms > UNHEARD_MAX_MS ? 3 * q->fresh_ms : UNHEARD_MAX_MS};
     q->mesh = mesh_new(q->loop, &params, &ops, q);

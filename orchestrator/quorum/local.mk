@@ -16,6 +16,7 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/connectivity.c \
 	orchestrator/quorum/connectivity.h \
 	orchestrator/quorum/engine_request.c orchestrator/quorum/engine_request.h \
+	orchestrator/quorum/roll_work.c orchestrator/quorum/roll_work.h \
 	orchestrator/quorum/saved_controllers.c \
 	orchestrator/quorum/saved_controllers.h \
 	orchestrator/quorum/forwarded_policy.c \

@@ -212,6 +212,12 @@ const char *mesh_version(const struct mesh *mesh, uint32_t id)
     return peer == NULL ? "" : peer->version;
 }
 
+const char *mesh_boot(const struct mesh *mesh, uint32_t id)
+{
+    const struct mesh_peer *peer = mesh_find(mesh, id);
+    return peer == NULL ? "" : peer->boot;
+}
+
 struct tls_server_counts mesh_counts(const struct mesh *mesh)
 {
     struct tls_server_counts none = {0};

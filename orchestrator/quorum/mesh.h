@@ -43,6 +43,7 @@ struct mesh_params {
     uint64_t cluster; /* 0: not known */
     uint64_t incarnation;
     uint64_t run; /* drawn when this process began, so that a copy of this controller is noticed */
+    const char *boot;              /* boot_id of this machine, borrowed for life; may be NULL */
     struct tls_identity *identity; /* kept as long as needed; NULL: no links before mesh_use */
     int64_t unheard_max_ms;        /* a link whose bytes nobody acknowledges is given up */
     bool observes;                 /* it opens MESH_WATCH to the members, and nothing else */
@@ -91,6 +92,7 @@ const struct mesh_certificate *mesh_certificate(const struct mesh *mesh, uint32_
 
 /* The version of a member's program when it connected last; "": it has not. Borrowed likewise. */
 const char *mesh_version(const struct mesh *mesh, uint32_t id);
+const char *mesh_boot(const struct mesh *mesh, uint32_t id); /* likewise, of its machine */
 
 struct tls_server_counts mesh_counts(const struct mesh *mesh);
 

@@ -138,6 +138,7 @@ static void let_in(struct inbound *in, const Ephor__Hello *hello)
         drop_other_runs(in);
         mesh_note_certificate(peer, tls_link_peer(in->link));
         text_sanitize(peer->version, sizeof(peer->version), hello->version, strlen(hello->version));
+        text_sanitize(peer->boot, sizeof(peer->boot), hello->boot, strlen(hello->boot));
         return;
     }
     mesh_drop_observer(in->mesh, id);

@@ -40,6 +40,7 @@ static void send_hello(struct outbound *out)
     hello.id = params->id;
     hello.incarnation = params->incarnation;
     hello.run = params->run;
+    hello.boot = (char *)(uintptr_t)params->boot;
     hello.version = (char *)(uintptr_t)EPHOR_VERSION;
     size_t size = ephor__hello__pack(&hello, bytes);
     tls_link_send(out->link, bytes, size);

@@ -38,6 +38,7 @@ struct mesh_peer { /* another member */
     struct outbound *out[MESH_CHANNELS]; /* NULL: not opened from here */
     struct mesh_certificate shown;
     char version[32]; /* from its last hello */
+    char boot[40];    /* likewise */
 };
 
 struct inbound {

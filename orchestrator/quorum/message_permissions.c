@@ -1,5 +1,6 @@
 #include "orchestrator/quorum/message_permissions.h"
 
+#include "orchestrator/machine/roll.h"
 #include "orchestrator/sys/process.h"
 
 /* What a request of the status process needs, if it is not the role of a token. */
@@ -11,6 +12,8 @@ static int role_for_fact(const Ephor__Fact *fact)
         return FORBIDDEN;
     if (fact->body_case == EPHOR__FACT__BODY_TOLD) /* what it told to whom is its own business */
         return NO_PROOF;
+    if (fact->body_case == EPHOR__FACT__BODY_ROLL_REQUEST)
+        return roll_verb_needs_admin(fact->roll_request->verb) ? TOKEN_ADMIN : TOKEN_OPERATE;
     bool is_asked = fact->body_case == EPHOR__FACT__BODY_REQUEST ||
                     fact->body_case == EPHOR__FACT__BODY_ATTENTION;
     return is_asked ? TOKEN_OPERATE : FORBIDDEN;
@@ -62,6 +65,7 @@ int message_check_permission(const struct callers *callers, Ephor__Role role,
               m->body_case == EPHOR__MESSAGE__BODY_RELAYED_RESULTS;
     else if (role == EPHOR__ROLE__ACTOR)
         may = kind == EPHOR__FACT__BODY_OUTCOME || kind == EPHOR__FACT__BODY_REACH ||
-              kind == EPHOR__FACT__BODY_READY || m->body_case == EPHOR__MESSAGE__BODY_LEAD_HEARD;
+              kind == EPHOR__FACT__BODY_READY || kind == EPHOR__FACT__BODY_ROLL_REPORT ||
+              m->body_case == EPHOR__MESSAGE__BODY_LEAD_HEARD;
     return may ? ERR_OK : err_set(e, ERR_DENIED, "it may not send this message");
 }

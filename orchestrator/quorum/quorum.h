@@ -27,6 +27,7 @@
 #include "orchestrator/quorum/proposals.h"
 #include "orchestrator/quorum/registry_work.h"
 #include "orchestrator/quorum/retired.h"
+#include "orchestrator/quorum/roll_work.h"
 #include "orchestrator/sys/callers.h"
 #include "orchestrator/sys/link.h"
 #include "orchestrator/sys/now.h"
@@ -80,6 +81,7 @@ struct quorum {
     struct linearizable_reads readers;
     struct presence_state presence;
     struct leader_handover handover;
+    struct roll_work roll;
     struct observers *observers;
     struct connectivity connectivity;
     uint32_t leader;      /* id; 0: unknown */

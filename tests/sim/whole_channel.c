@@ -20,6 +20,7 @@ enum {
 const char channel_lease_program[] = "lease";
 const char channel_order_program[] = "order";
 const char channel_ready_program[] = "ready";
+const char channel_roll_program[] = "roll";
 const char channel_check_program[] = "check"; /* nobody asks for it here */
 
 enum item_kind { ITEM_BEGIN, ITEM_LINE, ITEM_END };

@@ -21,6 +21,7 @@ enum { TERM = 7, FRESH_MS = 60000, PATIENCE_MS = 10000 };
 const char channel_lease_program[] = "";
 const char channel_ready_program[] = "";
 const char channel_check_program[] = "";
+const char channel_roll_program[] = "";
 const char channel_order_program[] =
     "[ \"$HOME\" != /silent ] || read -r line; "
     "echo ready 100 b1 1; read -r numbers; read -r program; read -r status; echo exit $status";

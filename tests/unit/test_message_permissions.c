@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 static struct callers callers;
+static Ephor__RollRequest roll_request;
 
 /* A message of that kind with a fact of that kind, if it is a proposal. */
 static int judge_on_word(Ephor__Role role, int body, int fact_body, const char *token)
@@ -19,6 +20,7 @@ static int judge_on_word(Ephor__Role role, int body, int fact_body, const char *
     fact.body_case = (Ephor__Fact__BodyCase)fact_body;
     propose.fact = &fact;
     caller.token = (char *)(uintptr_t)token;
+    fact.roll_request = &roll_request;
     m.body_case = (Ephor__Message__BodyCase)body;
     m.propose = &propose;
     m.caller = token[0] == '\0' ? NULL : &caller;
@@ -39,7 +41,7 @@ static void set_up(void)
     token_hash("admin", callers.tokens[1].hash);
 }
 
-enum { PROPOSE = EPHOR__MESSAGE__BODY_PROPOSE, LAST_BODY = 120, LAST_FACT = 60 };
+enum { PROPOSE = EPHOR__MESSAGE__BODY_PROPOSE, LAST_BODY = 120, LAST_FACT = 200 };
 
 /* All kinds of messages and facts that there are, but for these. */
 START_TEST(nothing_else_is_taken)
@@ -51,7 +53,8 @@ START_TEST(nothing_else_is_taken)
         {EPHOR__ROLE__CHECKER, {EPHOR__MESSAGE__BODY_CHECKER_STATE}, {EPHOR__FACT__BODY_OPINIONS}},
         {EPHOR__ROLE__ACTOR,
          {EPHOR__MESSAGE__BODY_LEAD_HEARD},
-         {EPHOR__FACT__BODY_OUTCOME, EPHOR__FACT__BODY_REACH, EPHOR__FACT__BODY_READY}},
+         {EPHOR__FACT__BODY_OUTCOME, EPHOR__FACT__BODY_REACH, EPHOR__FACT__BODY_READY,
+          EPHOR__FACT__BODY_ROLL_REPORT}},
         {EPHOR__ROLE__STATUS, {EPHOR__MESSAGE__BODY_READ}, {EPHOR__FACT__BODY_TOLD}},
         {EPHOR__ROLE__LAUNCHER, {0}, {0}},
     };
@@ -101,6 +104,19 @@ START_TEST(people_are_taken_at_their_word)
 }
 END_TEST
 
+START_TEST(only_an_admin_makes_a_roll_advance)
+{
+    for (int verb = 0; verb < 10; verb++) {
+        bool halts = verb == EPHOR__ROLL_VERB__ROLL_PAUSE || verb == EPHOR__ROLL_VERB__ROLL_CANCEL;
+        const int fact = EPHOR__FACT__BODY_ROLL_REQUEST;
+        roll_request.verb = (Ephor__RollVerb)verb;
+        ck_assert_int_eq(judge_on_word(EPHOR__ROLE__STATUS, PROPOSE, fact, "admin"), ERR_OK);
+        ck_assert_int_eq(judge_on_word(EPHOR__ROLE__STATUS, PROPOSE, fact, "operate"),
+                         halts ? ERR_OK : ERR_DENIED);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("authority");
@@ -108,6 +124,7 @@ int main(void)
     tcase_add_checked_fixture(tests, set_up, NULL);
     tcase_add_test(tests, nothing_else_is_taken);
     tcase_add_test(tests, people_are_taken_at_their_word);
+    tcase_add_test(tests, only_an_admin_makes_a_roll_advance);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
