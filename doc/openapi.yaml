@@ -276,6 +276,44 @@ paths:
       security: *needed
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [node, 'on'], properties: {node: {type: string}, 'on': {type: boolean}, for_ms: {$ref: '#/components/schemas/Span'}, reason: {type: string}}, additionalProperties: false}}}}
       responses: *done
+  /api/v1/roll:
+    get:
+      tags: [state]
+      summary: The newest rolling maintenance
+      parameters: *state
+      responses:
+        '200': {description: 'The roll; null if there has been none', content: {application/json: {schema: {type: object, required: [roll], properties: {roll: {$ref: '#/components/schemas/Roll'}}}}}}
+        default: *error
+  /api/v1/roll/{action}:
+    parameters:
+      - {name: action, in: path, required: true, schema: {enum: [preview, start, pause, resume, retry, skip, cancel]}, example: pause}
+    post:
+      tags: [act]
+      summary: Preview, start or change a rolling maintenance
+      description: pause and cancel need the role operate, the others admin. preview takes the body of start and changes nothing. See ephorctl(8), ROLLING MAINTENANCE.
+      security: *needed
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                reason: {type: string}
+                node: {type: string, description: 'Required by skip. The following fields are for start and preview'}
+                command: {type: string, maxLength: 1000, description: 'Required; one line for /bin/sh, which roll.commands allows'}
+                nodes: {type: array, items: {type: string}, description: 'Names, or selectors of labels; by default all nodes'}
+                except: {type: array, items: {type: string}}
+                reboot: {type: boolean, default: false}
+                parallel: {type: integer, minimum: 1, maximum: 10000, default: 1}
+                hours: {type: array, maxItems: 20, items: {type: string}}
+                timeout_ms: {type: integer, minimum: 1000, default: 3600000}
+                settle_ms: {type: integer, minimum: 0, default: 30000}
+                stay: {type: boolean, default: false}
+                allow_outage: {type: boolean, default: false}
+      responses:
+        '200': {description: 'It was accepted, or the preview', content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/Accepted'}, {$ref: '#/components/schemas/RollPreview'}]}}}}
+        default: *error
   /api/v1/fence:
     post:
       tags: [act]
@@ -602,6 +640,7 @@ components:
         state: {$ref: '#/components/schemas/State'}
         headline: {type: string}
         summary: {type: object, required: [services, nodes, problems, causes], properties: {services: {type: object, description: Number in each state}, nodes: {type: object}, problems: {type: integer, description: 'Total number; the list has at most 200'}, new: {type: integer, description: Causes that are not handled}, acknowledged: {type: integer}, planned: {type: integer, description: Causes in downtime or maintenance}, causes: {type: array, items: {type: object, required: [cause, help, services, examples]}, description: 'Services that are not ok, grouped by the cause that their checks report'}}}
+        roll: {$ref: '#/components/schemas/Roll', description: 'The open roll, with only its nodes in progress'}
         services: {type: array, items: {$ref: '#/components/schemas/Service'}}
         nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}
         checks: {type: array, items: {$ref: '#/components/schemas/Check'}}
@@ -610,6 +649,44 @@ components:
         problems: {type: array, items: {$ref: '#/components/schemas/Problem'}, description: 'Each cause is followed by its consequences; new ones first, and of these the worst'}
         silences: {type: array, items: {type: object, required: [kind, object, author, reason, since, from, until]}, description: 'Acknowledgements and downtimes, including scheduled ones'}
         config: {type: object, required: [path, last_reload_ok, last_reload_text]}
+    Roll:
+      type: [object, 'null']
+      required: [state, open, command, reboot, parallel, timeout_ms, settle_ms, allow_outage, stay, hours, author, reason, began, ended, problem, waits_for, total, done, skipped, remaining_ms, nodes]
+      properties:
+        state: {enum: [running, paused, stopped, cancelled, finished]}
+        open: {type: boolean, description: No other roll can start}
+        began: {$ref: '#/components/schemas/Moment'}
+        ended: {$ref: '#/components/schemas/Moment'}
+        problem: {type: string, description: Why it stopped}
+        waits_for: {type: string, description: Why no further node begins}
+        remaining_ms: {type: [integer, 'null'], description: 'Working time, estimated once a node is done'}
+        nodes:
+          type: array
+          items:
+            type: object
+            required: [name, phase, since, took_ms, failed, text, exit_status, rebooted, output]
+            properties:
+              phase: {enum: [waiting, draining, handover, command, rebooting, verifying, settling, returning, done, skipped]}
+              since: {$ref: '#/components/schemas/Moment'}
+              failed: {type: boolean, description: It waits for an operator}
+              text: {type: string, description: 'Its problem, or what it waits for'}
+              exit_status: {type: [integer, 'null']}
+              output: {type: string, description: 'The last 12 lines, until the node is done'}
+    RollPreview:
+      type: object
+      required: [command, reboot, parallel, timeout_ms, settle_ms, allow_outage, stay, hours, nodes]
+      properties:
+        nodes:
+          type: array
+          description: In the expected order
+          items:
+            type: object
+            required: [name, refusal, waits_for, maintenance, leader, controllers, moves, outages]
+            properties:
+              refusal: {type: string, description: Why a roll with this node is refused}
+              waits_for: {type: string, description: Why it could not begin now}
+              moves: {type: array, items: {type: string}, description: Services that move away}
+              outages: {type: array, items: {type: string}, description: Services that cannot}
     Why:
       type: object
       required: [rules, services]

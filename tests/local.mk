@@ -64,7 +64,7 @@ EXTRA_DIST += tests/needs.py tests/needs.sh \
 	tests/lab/first_release.sh tests/lab/listener.py tests/lab/lsan.supp tests/lab/distribution.py tests/lab/many_eyes.py tests/lab/measure.py tests/lab/passive.py tests/lab/upgrade.py tests/lab/nodes.py \
 	tests/lab/observers.py \
 	tests/lab/operate.py tests/lab/outages.py tests/lab/partitions.py tests/lab/policy.py tests/lab/quorum.py tests/lab/replay.py tests/lab/run.py \
-	tests/lab/routed.py tests/lab/scenario.py tests/lab/told.py \
+	tests/lab/rolling.py tests/lab/routed.py tests/lab/scenario.py tests/lab/told.py \
 	tests/browser/modules.sh tests/lint/eslint.config.js tests/lint/javascript.sh \
 	tests/lint/clang-tidy.yml tests/lint/lint.sh tests/lint/unannotated.txt .clang-format .ci/run
 

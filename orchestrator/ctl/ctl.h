@@ -32,6 +32,12 @@ struct setup_options { /* NULL = not given */
     struct texts nodes, controllers;
 };
 
+struct roll_options { /* NULL = not given */
+    const char *command, *parallel, *timeout, *settle;
+    struct texts except, hours;
+    bool reboots, allows_outage;
+};
+
 #define CONFIG_PATH EPHOR_SYSCONFDIR "/ephor.conf"
 #define SOCKET_PATH EPHOR_RUNDIR "/ctl.sock"
 
@@ -75,6 +81,7 @@ struct ctl {
     bool wants_new_ca, drops_old;
     struct wishes wishes;
     struct setup_options setup;
+    struct roll_options roll;
     struct texts fingerprints; /* of host keys that the operator has verified */
     bool is_dry_run;
     bool wants_failures, skips_failures; /* their analysis */
@@ -235,6 +242,7 @@ int ask_resume(const struct ctl *ctl);
 int ask_fence(const struct ctl *ctl);
 int ask_passive(const struct ctl *ctl);
 int ask_maintenance(const struct ctl *ctl);
+int ask_roll(const struct ctl *ctl);
 int ask_ack(const struct ctl *ctl);
 int ask_downtime(const struct ctl *ctl);
 int ask_notify(const struct ctl *ctl);

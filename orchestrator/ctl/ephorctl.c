@@ -83,6 +83,18 @@ static const struct subcommand subcommands[] = {
     {"maintenance", "maintenance NODE [--off] [--for TIME] [--yes] [--reason TEXT]",
      "move all services away from a node (for 4h by default), or end that", 1, 1,
      TAKES(HAS(REASON), HAS(OFF), HAS(FOR), HAS(YES)), ask_maintenance},
+    {"roll",
+     "roll [status|pause|resume|retry|skip|cancel|NODE]... [--run COMMAND] [--reboot]\n"
+     "       [--parallel N|auto] [--except NODE]... [--hours HOURS]... [--timeout TIME]\n"
+     "       [--settle TIME] [--stay] [--allow-outage] [--dry-run] [--wait] [--yes]\n"
+     "       [--reason TEXT]",
+     "with --run, drain each node (all, or by names and labels), run a command there, and wait\n"
+     "          until it is healthy; without, show or change that roll",
+     0, OPERANDS_MAX,
+     TAKES(HAS(RUN), HAS(REBOOT), HAS(PARALLEL), HAS(EXCEPT), HAS(HOURS), HAS(TIMEOUT), HAS(SETTLE),
+           HAS(STAY), HAS(OUTAGE), HAS(DRY_RUN), HAS(WAIT), HAS(YES), HAS(REASON), HAS(WATCH),
+           HAS(CONSISTENT)),
+     ask_roll},
     {"ack",
      "ack OBJECT... [--for TIME] [--reason TEXT] [--off]; instead of objects:\n"
      "      [--all] [--state STATES] [--service NAME] [--node NAME] [--label SELECTOR]",

@@ -35,6 +35,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/ask_cluster.c \
 	orchestrator/ctl/ask_fence.c \
 	orchestrator/ctl/ask_maintenance.c \
+	orchestrator/ctl/ask_roll.c orchestrator/ctl/roll.h orchestrator/ctl/show_roll.c \
 	orchestrator/ctl/ask_move.c \
 	orchestrator/ctl/ask_passive.c \
 	orchestrator/ctl/ask_pause.c \

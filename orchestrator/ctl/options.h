@@ -63,6 +63,14 @@
     X(HTML, "html", 0, FLAG, wants_html, 0)                        \
     X(PROBE, "probe", 0, TEXT, probe, 0)                           \
     X(STAY, "stay", 0, FLAG, stays, 0)                             \
+    X(RUN, "run", 0, TEXT, roll.command, 0)                        \
+    X(REBOOT, "reboot", 0, FLAG, roll.reboots, 0)                  \
+    X(PARALLEL, "parallel", 0, TEXT, roll.parallel, 0)             \
+    X(EXCEPT, "except", 0, TEXTS, roll.except, 0)                  \
+    X(HOURS, "hours", 0, TEXTS, roll.hours, 0)                     \
+    X(TIMEOUT, "timeout", 0, TEXT, roll.timeout, 0)                \
+    X(SETTLE, "settle", 0, TEXT, roll.settle, 0)                   \
+    X(OUTAGE, "allow-outage", 0, FLAG, roll.allows_outage, 0)      \
     X(INTERNALS, "internals", 0, FLAG, wants_internals, 0)         \
     X(DEBUG, "debug", 0, FLAG, wants_debug, 0)                     \
     X(SERVICE, "service", 0, TEXT, setup.service, 0)               \

@@ -1,6 +1,7 @@
 /* ephorctl status: what is the case, at a glance. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/columns.h"
+#include "orchestrator/ctl/roll.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -134,6 +135,7 @@ void print_status_head(const struct ctl *ctl, const json_t *status)
     print_controllers(status);
     print_versions(json_object_get(status, "controllers"));
     print_pauses(cluster);
+    print_roll_line(json_object_get(status, "roll"));
     print_lateness(status);
     putchar('\n');
 }

@@ -173,7 +173,7 @@ static bool is_observer(const struct body *body)
     return strcmp(body->kind, "observer") == 0;
 }
 
-static json_t *read_json(const struct http_request *request, struct errbuf *e)
+json_t *actions_read_json(const struct http_request *request, struct errbuf *e)
 {
     json_error_t error;
     size_t size;
@@ -295,7 +295,8 @@ static const char *clean_reason(const struct body *body, char reason[TEXT_SIZE])
 }
 
 static void start_attention(struct routes *routes, struct http_request *request,
-                            enum handler handler, const struct body *body, const json_t *objects, char *author)
+                            enum handler handler, const struct body *body, const json_t *objects,
+                            char *author)
 {
     enum { LATE_MS = 600000 }; /* it may have been asked for as "now", by another clock */
     Ephor__Attention m = EPHOR__ATTENTION__INIT;
@@ -336,18 +337,15 @@ static void start_request(struct routes *routes, struct http_request *request, e
     requests_start(routes->requests, request, handler, &m);
 }
 
-/* Who it is that may act. If nobody, the request is answered and gone. */
-static bool find_author(struct routes *routes, struct http_request *request, enum handler handler,
-                        char author[NAME_SIZE])
+bool actions_find_author(struct routes *routes, struct http_request *request, enum handler handler,
+                         enum token_role role, char author[NAME_SIZE])
 {
     char text[ERR_TEXT_SIZE];
     uid_t uid;
     gid_t gid;
     pid_t pid;
     if (!http_peer(request, &uid, &gid, &pid))
-        return access_is_given(
-            routes, request, handler,
-            is_of_cluster(handler) || is_of_policy(handler) ? TOKEN_ADMIN : TOKEN_OPERATE, author);
+        return access_is_given(routes, request, handler, role, author);
     if (callers_have_user(&routes->access.callers, uid, gid)) {
         write_author(request, uid, author);
         return true;
@@ -357,6 +355,14 @@ static bool find_author(struct routes *routes, struct http_request *request, enu
                 (unsigned)uid);
     context_refuse(routes, request, handler, 403, "not_an_operator", text);
     return false;
+}
+
+static bool find_author(struct routes *routes, struct http_request *request, enum handler handler,
+                        char author[NAME_SIZE])
+{
+    bool needs_admin = is_of_cluster(handler) || is_of_policy(handler);
+    return actions_find_author(routes, request, handler, needs_admin ? TOKEN_ADMIN : TOKEN_OPERATE,
+                               author);
 }
 
 bool actions_are_open_to(struct routes *routes, struct http_request *request, enum handler handler)
@@ -400,7 +406,7 @@ void actions_start(struct routes *routes, struct http_request *request, enum han
     struct errbuf e = {.text = ""};
     char author[NAME_SIZE];
     if (find_author(routes, request, handler, author))
-        start(routes, request, handler, read_json(request, &e), &e, author);
+        start(routes, request, handler, actions_read_json(request, &e), &e, author);
 }
 
 void actions_start_form(struct routes *routes, struct http_request *request)

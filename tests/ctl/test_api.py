@@ -74,6 +74,7 @@ class Daemon:
     def configure(self, http=""):
         write(self.path("ephor.conf"), f"""
             name = "api";
+            roll : {{ commands = [ "true" ]; }};
             local : {{ state_dir = "{self.work}/state"; cluster_dir = "{self.work}/cluster"; user = "";
                       socket = "{self.work}/ctl.sock"; operator_group = ""; canaries = []; }};
             http : {{ listen = [ "127.0.0.1:{self.port}" ]; agent_check = [ "127.0.0.1:{self.agent}" ];
@@ -439,7 +440,7 @@ POSTS = {
     "downtime": {"object": "n2", "for_ms": 60000}, "passive": "n1\thttp\t0\tfine\n", "config/apply": {"digest": "x", "replaces": "x"},
     "config/rollback": {"replaces": "x"}, "cluster/add": {"name": "c9", "fingerprint": "00", "address": "127.0.0.1:1"},
     "cluster/remove": {"name": "c9"}, "cluster/promote": {"name": "c9"}, "cluster/transfer": {"name": "c9"},
-    "cluster/engine": {"name": "etcd"}}
+    "roll/{action}": {}, "cluster/engine": {"name": "etcd"}}
 
 
 def changes_are_answered_as_documented(daemon):
@@ -452,12 +453,28 @@ def changes_are_answered_as_documented(daemon):
         if isinstance(body, dict):
             claim_fits(daemon, kinds["application/json"]["schema"], body, f"the request to {path}")
             body = json.dumps(body)
-        status, _, text = daemon.ask("POST", path, body, **daemon.bearer("admin"))
+        status, _, text = daemon.ask("POST", path.format(action="pause"), body, **daemon.bearer("admin"))
         answers = item["post"]["responses"]
         answer = resolved(daemon, answers.get(str(status), answers["default"]))
         claim_fits(daemon, answer["content"]["application/json"]["schema"], json.loads(text), f"{status} of {path}")
         done += status == 200
     claim(done >= 4, f"only {done} were done")
+
+
+def rolls_need_an_admin(daemon):
+    def ask(action, role, **body):
+        return daemon.ask("POST", f"/api/v1/roll/{action}", json.dumps(body), **daemon.bearer(role))
+
+    refused(ask("start", "operate", command="true"), 403, "not_allowed")
+    refused(ask("cancel", "operate"), 409, "refused")
+    refused(ask("again", "admin"), 404, "not_found")
+    for bad in ({"command": "a\nb"}, {"nodes": ["n9"]}, {"hours": ["often"]}, {"parallel": 0}, {"except": ["n1"]}, {"x": 1}):
+        refused(ask("start", "admin", **{"command": "true", **bad}), 400, "bad_request")
+    wait_for("a preview", lambda: ask("preview", "admin", command="true")[0] == 200)
+    preview = json.loads(ask("preview", "admin", command="true")[2])
+    claim_fits(daemon, daemon.api["components"]["schemas"]["RollPreview"], preview, "the preview")
+    claim(preview["nodes"][0]["refusal"] and "web" in preview["nodes"][0]["outages"], f"{preview}")
+    refused(ask("start", "admin", command="true"), 409, "refused")
 
 
 def events_are_as_documented(daemon):
@@ -563,6 +580,7 @@ def run(work):
         all_paths_are_documented(daemon)
         answers_are_as_documented(daemon)
         changes_are_answered_as_documented(daemon)
+        rolls_need_an_admin(daemon)
         events_are_as_documented(daemon)
         badges_are_pictures(daemon)
         who_knows_it_is_told_so(daemon)

@@ -20,6 +20,7 @@ FUZZ_TARGETS = \
 	fuzz_replay \
 	fuzz_resident \
 	fuzz_series \
+	fuzz_roll \
 	fuzz_store \
 	fuzz_tls \
 	fuzz_token \
@@ -60,6 +61,13 @@ fuzz_syntax_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) $(LIBCONFIG_CFLAGS)
 	-DFUZZ_SEEDS='"$(abs_top_srcdir)/tests/conf"'
 fuzz_syntax_LDFLAGS = $(FUZZ_LINK)
 fuzz_syntax_LDADD = $(CONF_LIBS)
+
+fuzz_roll_SOURCES = tests/fuzz/fuzz_roll.c $(FUZZ_MAIN) orchestrator/status/api/roll_body.c \
+	orchestrator/status/view/labels.c
+fuzz_roll_CPPFLAGS = $(AM_CPPFLAGS) -DFUZZ_RUNS=300 $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/roll"'
+fuzz_roll_CFLAGS = $(AM_CFLAGS) -Wno-write-strings
+fuzz_roll_LDFLAGS = $(FUZZ_LINK)
+fuzz_roll_LDADD = libmachine.a libproto.a libcore.a libbase.a $(JANSSON_LIBS) $(PROTOBUF_C_LIBS)
 
 fuzz_kinds_SOURCES = tests/fuzz/fuzz_kinds.c $(FUZZ_MAIN)
 fuzz_kinds_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/kinds"'

@@ -48,6 +48,7 @@ import quorum  # noqa: E402,F401
 import recipes  # noqa: E402,F401
 import recovery  # noqa: E402,F401
 import replay  # noqa: E402,F401
+import rolling  # noqa: E402,F401
 import routed  # noqa: E402,F401
 import told  # noqa: E402,F401
 import upgrade  # noqa: E402,F401

@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/vips.h"
+#include "orchestrator/status/api/api_roll.h"
 #include "orchestrator/status/notify/attention_note.h"
 #include "orchestrator/status/view/placement.h"
 #include "orchestrator/sys/process.h"
@@ -429,6 +430,7 @@ static void write_head(struct jsonw *w, const struct view *view)
     jsonw_text(w, "state", state_name(view->state));
     jsonw_text(w, "headline", view->headline);
     api_write_summary(w, view);
+    api_write_roll(w, view);
 }
 
 /* One that is in maintenance is not to be missed. */

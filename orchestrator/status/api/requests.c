@@ -207,8 +207,8 @@ static struct waiting *start(struct requests *q, struct http_request *http, enum
     return w;
 }
 
-static void start_fact(struct requests *q, struct http_request *http, enum handler handler,
-                       Ephor__Fact *fact)
+void requests_start_fact(struct requests *q, struct http_request *http, enum handler handler,
+                         Ephor__Fact *fact)
 {
     struct waiting *w = start(q, http, handler, false);
     if (w == NULL)
@@ -229,7 +229,7 @@ void requests_start(struct requests *q, struct http_request *http, enum handler 
     Ephor__Fact fact = EPHOR__FACT__INIT;
     fact.body_case = EPHOR__FACT__BODY_REQUEST;
     fact.request = m;
-    start_fact(q, http, handler, &fact);
+    requests_start_fact(q, http, handler, &fact);
 }
 
 void requests_start_attention(struct requests *q, struct http_request *http, enum handler handler,
@@ -238,7 +238,7 @@ void requests_start_attention(struct requests *q, struct http_request *http, enu
     Ephor__Fact fact = EPHOR__FACT__INIT;
     fact.body_case = EPHOR__FACT__BODY_ATTENTION;
     fact.attention = m;
-    start_fact(q, http, handler, &fact);
+    requests_start_fact(q, http, handler, &fact);
 }
 
 void requests_start_cluster(struct requests *q, struct http_request *http, enum handler handler,

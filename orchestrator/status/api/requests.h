@@ -29,6 +29,10 @@ bool requests_report(struct requests *requests, const struct http_request *http,
 void requests_start(struct requests *requests, struct http_request *http, enum handler handler,
                     Ephor__Request *m);
 
+/* Likewise any fact. */
+void requests_start_fact(struct requests *requests, struct http_request *http, enum handler handler,
+                         Ephor__Fact *fact);
+
 /* Likewise an acknowledgement or a downtime. */
 void requests_start_attention(struct requests *requests, struct http_request *http,
                               enum handler handler, Ephor__Attention *m);

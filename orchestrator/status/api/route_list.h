@@ -42,6 +42,7 @@
     X(CONFIG, "config", "/api/v1/config", SHOW, get_config)                             \
     X(CONFIG_POLICY, "config_policy", "/api/v1/config/policy", SHOW, get_policy)        \
     X(CONFIG_STATE, "config_state", "/api/v1/config/state", SHOW, get_state)            \
+    X(ROLL, "roll", "/api/v1/roll", SHOW, get_roll)                                     \
     X(INTERNALS, "internals", "/api/v1/internals", GET, get_internals)                  \
     X(METRICS, "metrics", "/metrics", GET, get_metrics)                                 \
     X(PROMETHEUS_SD, "prometheus_sd", "/api/v1/prometheus/sd", SHOW, get_prometheus_sd) \
@@ -57,6 +58,7 @@
     X(PAUSE, "pause", "/api/v1/pause", POST, post_action)                               \
     X(RESUME, "resume", "/api/v1/resume", POST, post_action)                            \
     X(MAINTENANCE, "maintenance", "/api/v1/maintenance", POST, post_action)             \
+    X(ROLL_ACTION, "roll_action", "/api/v1/roll/", POST, post_roll)                     \
     X(FENCE, "fence", "/api/v1/fence", POST, post_action)                               \
     X(ACKNOWLEDGE, "acknowledge", "/api/v1/acknowledge", POST, post_action)             \
     X(DOWNTIME, "downtime", "/api/v1/downtime", POST, post_action)                      \

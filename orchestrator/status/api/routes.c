@@ -126,7 +126,7 @@ static bool answer_as_before(struct context *c)
 /* Of what is asked for by programs only the whole status tells problems. */
 static bool tells_problems(enum handler handler)
 {
-    return handler == HANDLER_STATUS || !is_tagged(handler);
+    return handler == HANDLER_STATUS || (!is_tagged(handler) && handler != HANDLER_ROLL);
 }
 
 static void answer_from_view(struct context *c, const char *refusal)

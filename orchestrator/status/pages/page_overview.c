@@ -14,6 +14,7 @@ bool page_overview(struct page *p, const char *name)
         piece_processes(p);
         return true;
     }
+    piece_roll(p);
     page_section(p, "services", "Services");
     table_services(p, OVERVIEW_ROWS);
     page_section_end(p);

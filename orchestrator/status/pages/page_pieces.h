@@ -18,6 +18,9 @@ void page_icon(const struct view *view, struct buf *out);
 /* What is wrong, the worst first, and what to do about it. */
 void piece_problems(struct page *p);
 
+/* The progress of a roll, while there is one. */
+void piece_roll(struct page *p);
+
 /* Who is told of a service's or node's problem, and the way to end or begin that. */
 void piece_attention(struct page *p, const char *name);
 

@@ -154,6 +154,9 @@ void findings_add_of_cluster(struct view *view)
         view_add_note(view, STATE_WARNING, "ephor", "paused by %s%s%s: no automatic actions",
                       view->core->paused_author, view->core->paused_reason[0] ? ", " : "",
                       view->core->paused_reason);
+    const Ephor__Roll *roll = view->feed->machine.rolling.roll;
+    if (roll != NULL && ROLL_IS(roll, STOPPED))
+        view_add_note(view, STATE_WARNING, "roll", "it has stopped: %s", roll->problem);
     find_freezes(view);
     find_certificate_problems(view);
     find_controller_problems(view);
