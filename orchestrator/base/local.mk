@@ -2,6 +2,7 @@
 noinst_LIBRARIES += libbase.a
 libbase_a_SOURCES = \
 	orchestrator/base/arena.c orchestrator/base/arena.h \
+	orchestrator/base/availability.c orchestrator/base/availability.h \
 	orchestrator/base/buf.c orchestrator/base/buf.h \
 	orchestrator/base/charset.c orchestrator/base/charset.h \
 	orchestrator/base/contract.c orchestrator/base/contract.h \

@@ -3,6 +3,7 @@
  * same bytes on every controller. */
 #include "orchestrator/config/build.h"
 
+#include "orchestrator/base/availability.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/check_models.h"
@@ -324,6 +325,9 @@ static void fill_limits(Ephor__Service *service, const struct conf_scope *scope)
     service->moves_window_ms = conf_setting_u32(scope, "moves_window");
     service->flaps_max = conf_setting_u32(scope, "flaps_max");
     service->flaps_window_ms = conf_setting_u32(scope, "flaps_window");
+    const struct conf_value *target = conf_setting(scope, "availability_target");
+    if (target != NULL)
+        availability_parse_target(target->text, &service->availability_target_ppm);
 }
 
 static Ephor__Member *build_member(struct build *build, const struct conf_value *from)
@@ -485,6 +489,7 @@ void conf_build_policy(struct conf_issues *issues, struct conf *conf)
     conf_build_placement(policy);
     conf_build_recovery(conf, policy);
     conf_build_receivers(conf, policy);
+    conf_build_public(conf, policy);
     conf->policy = policy;
     conf_models_list_secrets(&build.models);
     if (policy->n_vantage_names > VANTAGE_NAMES_MAX)

@@ -33,6 +33,9 @@ char **conf_build_texts(struct conf *conf, const struct conf_scope *scope, const
 /* Who is told, when all objects are there (conf_receivers.c). */
 void conf_build_receivers(struct conf *conf, Ephor__Policy *policy);
 
+/* The public page (public_page.c). */
+void conf_build_public(struct conf *conf, Ephor__Policy *policy);
+
 /* What a service does when it moves, and its ties; from may be NULL: one that says nothing. */
 void conf_build_steps(struct conf *conf, const struct conf_value *from, Ephor__Service *service);
 

@@ -76,6 +76,8 @@ static void build_http_access(struct conf *conf, struct conf_issues *issues,
               name->text);
     CONF_EACH_TEXT(address, agents)
     conf_format_listen(address->text, &local->agent_check[local->agent_check_count++]);
+    CONF_EACH_TEXT(address, conf_setting(scope, "public_listen"))
+    conf_format_listen(address->text, &local->public_listen[local->public_listen_count++]);
 }
 
 static bool is_loopback(const struct conf_listen *at)

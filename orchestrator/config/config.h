@@ -84,6 +84,8 @@ struct conf_local {
     uint32_t http_name_count;
     struct conf_listen agent_check[CONF_LISTEN_MAX]; /* for HAProxy */
     uint32_t agent_check_count;
+    struct conf_listen public_listen[CONF_LISTEN_MAX];
+    uint32_t public_listen_count;
     uint32_t perfdata_series_max;
     bool perfdata_thresholds;
     struct conf_push pushes[CONF_PUSHES_MAX];

@@ -3,6 +3,7 @@
 #include "orchestrator/config/format.h"
 
 #include "checks/range.h"
+#include "orchestrator/base/availability.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/labels.h"
 #include "orchestrator/machine/hours.h"
@@ -265,6 +266,8 @@ const char *conf_format_flaw(enum conf_type type, const char *text)
         return "is not the name of a network interface";
     if (type == CONF_TYPE_RANGE && !range_parse(text, &range))
         return "is not a range such as \"10\", \"5:20\", \"~:0\" or \"@10:20\"";
+    if (type == CONF_TYPE_PERCENT && !availability_parse_target(text, &from))
+        return "is not a percentage such as \"99.9%\": above 0, up to 100, at most four decimals";
     if (type == CONF_TYPE_STATUS && !conf_format_status(text, &from, &to))
         return "is not a status or range such as \"200\" or \"200-399\", within 100-599";
     if (type == CONF_TYPE_HOURS && !hours_read(text, &hours))

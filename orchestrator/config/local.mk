@@ -23,6 +23,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/parse.c orchestrator/config/parse.h \
 	orchestrator/config/paths.c \
 	orchestrator/config/quorum_engine.c orchestrator/config/quorum_engine.h \
+	orchestrator/config/public_page.c \
 	orchestrator/config/receivers.c \
 	orchestrator/config/row.c \
 	orchestrator/config/rules.c orchestrator/config/rules.h \

@@ -557,6 +557,8 @@ void conf_rules(struct conf_issues *issues, struct conf_doc *doc, unsigned flags
     check_pushes(&rules);
     check_access(&rules);
     check_url(&rules, "http", "url");
+    check_url(&rules, "public", "url");
+    conf_rules_public(issues, doc);
     check_url(&rules, "notify", "heartbeat_url");
     conf_rules_checks(issues, doc, flags);
     conf_rules_recovery(issues, doc, flags);

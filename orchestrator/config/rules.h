@@ -21,6 +21,9 @@ void conf_rules_recovery(struct conf_issues *issues, struct conf_doc *doc, unsig
 /* Those of receivers (conf_receivers.c). */
 void conf_rules_receivers(struct conf_issues *issues, struct conf_doc *doc);
 
+/* Those of the public page (public_page.c). */
+void conf_rules_public(struct conf_issues *issues, struct conf_doc *doc);
+
 /* Those of a check of type compare; and of its `name` among those of a service
  * (conf_compare.c). */
 void conf_rules_compare(struct conf_issues *issues, struct conf_doc *doc, struct conf_value *check);

@@ -6,6 +6,7 @@
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/value.h"
 #include "orchestrator/core/limits.h"
+#include "orchestrator/machine/announcements.h"
 #include "orchestrator/machine/attention.h"
 #include "orchestrator/machine/hours.h"
 
@@ -405,6 +406,9 @@ const struct conf_row conf_rows[] = {
           .fallback = "[]",
           .help = "Services on which this one depends. While one of them is down, receivers that "
                   "are notified about it are not notified about this service."),
+    TEXT("services.*.availability_target", PERCENT, 15, .flags = CONF_IN_DEFAULTS,
+         .help = "Uptime that the service should reach, such as \"99.9%\". The availability "
+                 "report compares with it; it does not affect any decision."),
     INT("services.*.restart_tries", 0, 8, .flags = CONF_IN_DEFAULTS, .fallback = "1",
         .help = "Number of restarts of a member before the service moves."),
     INT("services.*.restart_budget", 0, 8, .flags = CONF_IN_DEFAULTS, .fallback = "3",

@@ -28,6 +28,25 @@
          .help = "Private key of the certificate, without a passphrase."),
     ARRAY("http.agent_check", LISTEN, CONF_LISTEN_MAX, .fallback = "[]",
           .help = "IP addresses and ports that respond to HAProxy's agent-check."),
+    ARRAY("http.public_listen", LISTEN, CONF_LISTEN_MAX, .fallback = "[]",
+          .help = "IP addresses and ports that serve only the public page, over http and "
+                  "without tokens."),
+
+    GROUP("public", .help = "The public status page for customers. It is part of the policy."),
+    TEXT("public.title", TEXT, PUBLIC_NAME_SIZE - 1, .flags = CONF_NO_EMPTY,
+         .fallback = "\"Service status\"", .help = "Title of the page and of its feed."),
+    TEXT("public.url", TEXT, CONF_PAGE_URL_MAX, .fallback = "\"\"",
+         .help = "URL at which customers reach the page, for links in the feed. \"\": relative "
+                 "links."),
+    CHOICE("public.language", "en|de", .fallback = "\"en\"", .help = "Language of the page."),
+    {.path = "public.services",
+     .type = CONF_TYPE_LIST,
+     .max = PUBLIC_SERVICES_MAX,
+     .help = "Services on the page, in this order. If there are none, there is no public page."},
+    TEXT("public.services[].service", NAME, 47, .flags = CONF_REQUIRED,
+         .help = "Name of a service. It does not appear on the page."),
+    TEXT("public.services[].name", TEXT, PUBLIC_NAME_SIZE - 1,
+         .flags = CONF_REQUIRED | CONF_NO_EMPTY, .help = "Name that customers see."),
 
     GROUP("metrics",
           .help = "Optional contents of the metrics page. All metrics are listed in "

@@ -45,7 +45,7 @@ static void describe_fact(const struct store_entry *entry, char text[128])
         [EPHOR__FACT__BODY_READY] = "ready",
         [EPHOR__FACT__BODY_ATTENTION] = "attention",
         [EPHOR__FACT__BODY_TOLD] = "told",
-        /* rolling maintenance */
+        [EPHOR__FACT__BODY_ANNOUNCE] = "announce",
         [EPHOR__FACT__BODY_ROLL_REQUEST] = "roll request",
         [EPHOR__FACT__BODY_ROLL_REPORT] = "roll report",
         [EPHOR__FACT__BODY_ROLL_CLUSTER] = "roll cluster",

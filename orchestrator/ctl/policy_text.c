@@ -286,6 +286,12 @@ void policy_text_write(const Ephor__Policy *policy, struct buf *out)
     if (policy->n_roll_commands > 0)
         buf_format(out, "roll : {\n  commands = %s;\n};\n",
                    policy_settings_find(&w.settings, "commands"));
+    if (policy->public_page != NULL) {
+        buf_text(out, "public : {\n");
+        policy_settings_take_public(&w.settings, policy);
+        put_settings(&w, "public", NULL, "  ", out);
+        buf_text(out, "};\n");
+    }
     for (enum policy_noun noun = 0; noun < POLICY_NOUNS && !out->failed; noun++) {
         if (w.objects.counts[noun] == 0)
             continue;

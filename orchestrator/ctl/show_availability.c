@@ -1,55 +1,30 @@
 /* ephorctl availability: for how much of a time services were up; as a table, as lines for a
  * spreadsheet, or as a page that can be mailed. */
+#include "orchestrator/base/availability.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/table.h"
 
-#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
 /* ---------------------------------------------------------------- for people */
 
-/* "0", "45s", "3m 20s", "2h 5m", "3d 4h" */
-static void write_span(char text[CELL_SIZE], int64_t ms)
-{
-    static const struct {
-        const char *name;
-        int64_t s;
-    } units[] = {{"d", 86400}, {"h", 3600}, {"m", 60}, {"s", 1}};
-    int64_t s = ms / 1000;
-    size_t i = 0;
-    if (s == 0) {
-        text_copy(text, CELL_SIZE, ms > 0 ? "<1s" : "0");
-        return;
-    }
-    while (s < units[i].s)
-        i++;
-    int64_t rest = i == 3 ? 0 : s % units[i].s / units[i + 1].s;
-    if (rest > 0)
-        text_format(text, CELL_SIZE, "%lld%s %lld%s", (long long)(s / units[i].s), units[i].name,
-                    (long long)rest, units[i + 1].name);
-    else
-        text_format(text, CELL_SIZE, "%lld%s", (long long)(s / units[i].s), units[i].name);
-}
-
 static void cell_span(struct cell *cell)
 {
-    write_span(cell->text, json_number(cell->row, cell->key));
+    availability_span(cell->text, json_number(cell->row, cell->key));
 }
 
 static void cell_not_known(struct cell *cell)
 {
-    write_span(cell->text,
-               json_number(cell->row, "unknown_ms") + json_number(cell->row, "not_watched_ms"));
+    availability_span(cell->text, json_number(cell->row, "unknown_ms") +
+                                      json_number(cell->row, "not_watched_ms"));
 }
 
-/* Rounded down: 100% is said only of what was never down. */
 static void cell_percent(struct cell *cell)
 {
     const json_t *uptime = json_object_get(cell->row, "uptime");
     if (json_is_number(uptime))
-        text_format(cell->text, CELL_SIZE, "%.3f%%",
-                    floor(json_number_value(uptime) * 100000.0 + 1e-6) / 1000.0);
+        availability_percent(cell->text, json_number_value(uptime));
     else
         cell->value = "not known";
 }

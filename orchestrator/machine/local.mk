@@ -1,6 +1,7 @@
 # Floor 2: the replicated state machine, and the policy in its messages.
 noinst_LIBRARIES += libmachine.a
 libmachine_a_SOURCES = \
+	orchestrator/machine/announcements.c orchestrator/machine/announcements.h \
 	orchestrator/machine/attention.c orchestrator/machine/attention.h \
 	orchestrator/machine/attention_quiet.c \
 	orchestrator/machine/attention_snapshot.c \

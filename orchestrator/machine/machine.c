@@ -30,6 +30,7 @@ void machine_close(struct machine *machine)
     free(machine->service_places);
     history_close(&machine->history);
     rolling_close(&machine->rolling);
+    announcements_close(&machine->announcements);
     attention_close(&machine->attention);
     machine_init(machine);
 }
@@ -297,6 +298,9 @@ static void change_attention(struct machine *machine, const Ephor__Fact *fact,
     else if (fact->body_case == EPHOR__FACT__BODY_ATTENTION)
         attention_apply(&machine->attention, machine->core, fact->attention, fact->wall_ms,
                         effects);
+    else if (fact->body_case == EPHOR__FACT__BODY_ANNOUNCE)
+        announcements_apply(&machine->announcements, machine->policy, fact->announce, fact->wall_ms,
+                            effects);
     else
         attention_report(&machine->attention, fact->told, fact->wall_ms, effects);
 }
@@ -330,7 +334,9 @@ void machine_take(struct machine *machine, uint64_t index, uint64_t term,
     } else if (message->body_case == EPHOR__FACT__BODY_OBSERVER) {
         change_observers(machine, message, effects);
     } else if (message->body_case == EPHOR__FACT__BODY_ATTENTION ||
-               message->body_case == EPHOR__FACT__BODY_TOLD) {
+               message->body_case == EPHOR__FACT__BODY_TOLD ||
+               (message->body_case == EPHOR__FACT__BODY_ANNOUNCE &&
+                machine->core->rules >= RULES_SAFE)) {
         change_attention(machine, message, effects);
     } else if (rolling_takes(message)) {
         rolling_apply(&machine->rolling, machine->core, machine->policy, index, term, message,
@@ -408,6 +414,7 @@ static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBina
         add_observers(machine, messages, &snapshot);
         snapshot.roll = machine->rolling.roll;
         snapshot.roll_cluster = machine->rolling.cluster;
+        announcements_to_snapshot(&machine->announcements, &snapshot);
         is_whole = attention_to_snapshot(&machine->attention, &snapshot);
         snapshot.history = messages->past_pointers;
         snapshot.n_history =
@@ -481,6 +488,10 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
         err_set(e, ERR_CORRUPT, "the snapshot contains an invalid roll");
         goto fail;
     }
+    if (!announcements_are_valid(snapshot)) {
+        err_set(e, ERR_CORRUPT, "the snapshot contains an invalid announcement");
+        goto fail;
+    }
     if (!attention_restore(&attention, core, snapshot)) {
         err_set(e, ERR_CORRUPT, "the snapshot contains an invalid record of receivers");
         goto fail;
@@ -496,6 +507,7 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
         attention_close(&machine->attention);
         machine->attention = attention;
         rolling_restore(&machine->rolling, snapshot);
+        announcements_restore(&machine->announcements, snapshot);
         registry_restore(&machine->registry, snapshot->observers, snapshot->n_observers,
                          snapshot->next_observer);
         return ERR_OK;

@@ -6,6 +6,7 @@
 
 #include "orchestrator/base/err.h"
 #include "orchestrator/core/core.h"
+#include "orchestrator/machine/announcements.h"
 #include "orchestrator/machine/attention.h"
 #include "orchestrator/machine/history.h"
 #include "orchestrator/machine/registry.h"
@@ -39,6 +40,7 @@ struct machine {
     struct rolling rolling;     /* rolling maintenance */
     uint64_t index, term;       /* of the last entry applied */
     int64_t wall_ms;            /* when it was proposed; 0: not known */
+    struct announcements announcements;
     struct author authors[AUTHORS_MAX];
     struct author last; /* of the last entry applied; id 0: none */
 };

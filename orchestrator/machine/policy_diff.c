@@ -173,6 +173,10 @@ static void compare_all(struct diff *diff)
     policy_settings_take_roll(&diff->a, old);
     policy_settings_take_roll(&diff->b, fresh);
     compare_rows(diff, &change);
+    change.object = "public";
+    policy_settings_take_public(&diff->a, old);
+    policy_settings_take_public(&diff->b, fresh);
+    compare_rows(diff, &change);
     change.object = "";
     compare_words(diff);
     for (int noun = 0; noun < POLICY_NOUNS; noun++)

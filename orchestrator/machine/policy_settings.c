@@ -1,6 +1,7 @@
 /* From a policy's message back to the words of the file. */
 #include "orchestrator/machine/policy_settings.h"
 
+#include "orchestrator/base/availability.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/ocf.h"
 #include "orchestrator/base/text.h"
@@ -212,6 +213,26 @@ void policy_settings_take_roll(struct policy_settings *s, const Ephor__Policy *p
     add_array(s, "commands", p->roll_commands, p->n_roll_commands);
 }
 
+void policy_settings_take_public(struct policy_settings *s, const Ephor__Policy *p)
+{
+    const Ephor__PublicPage *page = p->public_page;
+    buf_clear(&s->text);
+    s->count = 0;
+    if (page == NULL)
+        return;
+    add_text(s, "title", page->title);
+    add_text(s, "url", page->url);
+    add_text(s, "language", page->language);
+    struct buf *out = begin_row(s, "services");
+    for (size_t i = 0; i < page->n_services; i++) {
+        buf_text(out, i == 0 ? "( { service = " : ", { service = ");
+        put_quoted(out, page->services[i]->service);
+        buf_text(out, "; name = ");
+        put_quoted(out, page->services[i]->name);
+        buf_text(out, i + 1 == page->n_services ? "; } )" : "; }");
+    }
+}
+
 /* { name = "value"; ... }, of words "name=value" */
 static void add_params(struct policy_settings *s, const char *name, char *const *words,
                        size_t count)
@@ -370,6 +391,10 @@ static void take_service(struct policy_settings *s, const struct policy_objects 
     add_text(s, "fencing", fencings[(unsigned)service->fencing % 3]);
     add_number(s, "flaps_max", service->flaps_max);
     add_duration(s, "flaps_window", service->flaps_window_ms);
+    char target[AVAILABILITY_TEXT_SIZE];
+    if (service->availability_target_ppm != 0)
+        add_text(s, "availability_target",
+                 availability_target(target, service->availability_target_ppm));
     add_number(s, "restart_tries", service->restart_tries);
     add_number(s, "restart_budget", service->restart_budget);
     add_duration(s, "restart_window", service->restart_window_ms);

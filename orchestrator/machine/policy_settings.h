@@ -66,6 +66,9 @@ void policy_settings_take(struct policy_settings *settings, const struct policy_
 void policy_settings_take_recovery(struct policy_settings *settings, const Ephor__Policy *policy);
 void policy_settings_take_roll(struct policy_settings *settings, const Ephor__Policy *policy);
 
+/* Likewise by those of its group "public"; none if there is no public page. */
+void policy_settings_take_public(struct policy_settings *settings, const Ephor__Policy *policy);
+
 /* The rest of a check: what may hold macros, as filled in for this target. */
 void policy_settings_take_words(struct policy_settings *settings, const Ephor__Check *check);
 bool policy_words_are_alike(const Ephor__Check *a, const Ephor__Check *b);

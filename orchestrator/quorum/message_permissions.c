@@ -15,6 +15,7 @@ static int role_for_fact(const Ephor__Fact *fact)
     if (fact->body_case == EPHOR__FACT__BODY_ROLL_REQUEST)
         return roll_verb_needs_admin(fact->roll_request->verb) ? TOKEN_ADMIN : TOKEN_OPERATE;
     bool is_asked = fact->body_case == EPHOR__FACT__BODY_REQUEST ||
+                    fact->body_case == EPHOR__FACT__BODY_ANNOUNCE ||
                     fact->body_case == EPHOR__FACT__BODY_ATTENTION;
     return is_asked ? TOKEN_OPERATE : FORBIDDEN;
 }

@@ -129,6 +129,13 @@ static void all_rows(struct page *p, struct shown *s)
         put_settings(p, &s->settings);
         end_row(p);
     }
+    policy_settings_take_public(&s->settings, s->objects.policy);
+    if (p->request->from == 0 && s->settings.count > 0 &&
+        list_fits(p->request->service, "public")) {
+        begin_row(p, "public");
+        put_settings(p, &s->settings);
+        end_row(p);
+    }
     for (size_t n = 0; n < sizeof(order) / sizeof(order[0]); n++)
         for (size_t i = 0; i < s->objects.counts[order[n]]; i++)
             object_row(p, s, order[n], &s->objects.sorted[order[n]][i]);
