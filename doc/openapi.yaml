@@ -123,6 +123,17 @@ paths:
         '200': {description: Incidents, headers: *told, content: {application/json: {schema: {type: object, required: [incidents], properties: {incidents: {type: array, items: {type: object, required: [number, service, began, decided, over, cause, end], properties: {timeline: {type: array, items: {$ref: '#/components/schemas/Line'}}}}}}}}}}
         '304': *same
         default: *error
+  /api/v1/announcements:
+    get:
+      tags: [state]
+      summary: Incidents and maintenance on the public page, newest first, each with its newest update
+      parameters:
+        - {$ref: '#/components/parameters/consistent'}
+        - {$ref: '#/components/parameters/index'}
+        - {$ref: '#/components/parameters/wait'}
+      responses:
+        '200': {description: Announcements, content: {application/json: {schema: {type: object, required: [announcements], properties: {announcements: {type: array, items: {type: object, required: [number, kind, state, ended, title, text, updated, from, until, services]}}}}}}}
+        default: *error
   /api/v1/history:
     get:
       tags: [state]
@@ -335,6 +346,14 @@ paths:
       summary: Schedule a downtime, during which problems of the object cause no notifications
       security: *needed
       requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {object: {type: string}, objects: {type: array, items: {type: string}, minItems: 1, maxItems: 1024, description: Instead of object}, 'on': {type: boolean, default: true}, from_ms: {type: integer, description: 'Milliseconds since 1970; by default now'}, for_ms: {$ref: '#/components/schemas/Span'}, reason: {type: string}}, additionalProperties: false}}}}
+      responses: *done
+  /api/v1/announce:
+    post:
+      tags: [act]
+      summary: Publish, update or remove an incident or maintenance on the public page
+      description: Without number, a new announcement; it needs title and text, and is maintenance if it has for_ms. With number, an update, which needs text; omitted fields stay as they are.
+      security: *needed
+      requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {number: {type: integer}, remove: {type: boolean}, title: {type: string, maxLength: 120}, text: {type: string, maxLength: 1000}, state: {enum: [investigating, identified, monitoring, scheduled, resolved]}, services: {type: array, items: {type: string}, description: Services in public.services}, from_ms: {type: integer, description: 'Start of maintenance in milliseconds since 1970; by default now'}, for_ms: {type: integer, description: Its duration}}, additionalProperties: false}}}}
       responses: *done
   /api/v1/notify/test:
     post:

@@ -33,6 +33,7 @@ clean-before:
 if !SANITIZE # it is about what the browser makes of it
 SHIPPED_TESTS += tests/browser/pages.sh
 endif
+EXTRA_DIST += tests/browser/made_up_history.py tests/browser/overviews.js
 EXTRA_DIST += tests/browser/browser.js tests/browser/package.json tests/browser/package-lock.json \
 	tests/browser/pages.js tests/browser/pages.sh tests/browser/pictures.js tests/browser/stage.js
 
@@ -52,8 +53,9 @@ CLEANFILES += stage_pictures
 stage_pictures_SOURCES = $(stage_SOURCES) tests/browser/made_up_past.c
 stage_pictures_LDFLAGS = -Wl,--wrap=archive_results -Wl,--wrap=archive_spans -Wl,--wrap=archive_uptime
 stage_pictures_LDADD = $(stage_LDADD)
-pictures: stage_pictures made_up_series
+pictures: stage_pictures made_up_series stage
 	$(srcdir)/tests/browser/pages.sh pictures
+	for more in 0 200 10000; do $(srcdir)/tests/browser/pages.sh overviews pictures $$more || exit; done
 
 EXTRA_DIST += tests/needs.py tests/needs.sh \
 	tests/lab/bad_disk.py tests/lab/bad_input.py tests/lab/certificates.py tests/lab/cluster.py tests/lab/contained.sh \

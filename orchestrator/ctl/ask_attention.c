@@ -8,8 +8,7 @@
 
 enum { MINUTE_S = 60, DAY_S = 86400 };
 
-/* "2h" from now on, the next "22:00" of this machine's clock, or a date with a time. */
-static bool read_begin(const char *text, int64_t *wall_ms)
+bool read_begin(const char *text, int64_t *wall_ms)
 {
     static const char *const dates[] = {"%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M"};
     int64_t now_ms = now_wall_ms(), in_ms;
@@ -40,7 +39,7 @@ static bool read_begin(const char *text, int64_t *wall_ms)
         return false;
     }
     if (has_date && begin + MINUTE_S <= now) {
-        out_error("%s is in the past: leave out --at for a downtime that begins now", text);
+        out_error("%s is in the past: leave out --at to begin now", text);
         return false;
     }
     *wall_ms = (int64_t)(begin <= now && !has_date ? begin + DAY_S : begin) * 1000;

@@ -126,6 +126,8 @@ static void suggest_kinds(const struct line *line, const char *kinds)
         suggest_list(line, OUTPUT_FORMATS);
     if (text_has_word(kinds, "STATES"))
         suggest_list(line, "ok,warning,critical,unknown");
+    if (text_has_word(kinds, "PHASE"))
+        suggest_list(line, "investigating,identified,monitoring");
     if (text_has_word(kinds, "NUMBER") && strcmp(command, "config") == 0)
         suggest_policies(line);
     for (const char *word = kinds; word[0] != '\0'; word += word[0] == '|') {

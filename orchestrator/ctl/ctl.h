@@ -209,6 +209,13 @@ int set_maintenance(const struct ctl *ctl);
 /* Show what becomes of the services on a node in maintenance, and ask. */
 int ask_to_empty(const struct ctl *ctl);
 
+/* "2h" from now on, the next "22:00" of this machine's clock, or a date with a time. False: the
+ * error was printed. */
+bool read_begin(const char *text, int64_t *wall_ms);
+
+/* Replace a file atomically: a reader finds the old one or the new one. Returns an exit status. */
+int replace_file(const char *path, const struct buf *bytes);
+
 /* Is there somebody to ask? */
 bool has_terminal(void);
 
@@ -251,6 +258,8 @@ int show_version(const struct ctl *ctl);
 int run_cluster(const struct ctl *ctl);
 int run_disk(const struct ctl *ctl);
 const char *disk_verb_at(size_t i);
+int run_public(const struct ctl *ctl);
+const char *public_verb_at(size_t i);
 int run_check(const struct ctl *ctl);
 int run_setup(const struct ctl *ctl);
 int run_node(const struct ctl *ctl);

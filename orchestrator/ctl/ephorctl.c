@@ -106,6 +106,9 @@ static const struct subcommand subcommands[] = {
     {"downtime", "downtime OBJECT... [--at TIME] --for TIME [--reason TEXT] | --off",
      "suppress notifications for objects, now or in a planned period", 1, OPERANDS_MAX,
      TAKES(HAS(REASON), HAS(OFF), HAS(FOR), HAS(AT)), ask_downtime},
+    {"public", "public VERB [ARGUMENT]...",
+     "manage the public page: list, incident, maintenance, update, resolve, remove, export", 1, 3,
+     TAKES(HAS(SERVICE), HAS(STATES), HAS(AT), HAS(FOR), HAS(OUTPUT), HAS(CONSISTENT)), run_public},
     {"notify", "notify test RECEIVER", "send a test notification to a receiver", 2, 2, TAKES_NONE,
      ask_notify},
     {"fence", "fence NODE [--done] [--yes] [--reason TEXT]",
@@ -207,6 +210,7 @@ const char *verb_at(const char *subcommand, size_t i)
 {
     return strcmp(subcommand, "config") == 0    ? config_verb_at(i)
            : strcmp(subcommand, "cluster") == 0 ? cluster_verb_at(i)
+           : strcmp(subcommand, "public") == 0  ? public_verb_at(i)
            : strcmp(subcommand, "disk") == 0    ? disk_verb_at(i)
                                                 : NULL;
 }

@@ -69,6 +69,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/output.c \
 	orchestrator/ctl/policy_text.c orchestrator/ctl/policy_text.h \
 	orchestrator/ctl/prometheus_sd.c \
+	orchestrator/ctl/public.c \
 	orchestrator/ctl/replay.c \
 	orchestrator/ctl/report.c \
 	orchestrator/ctl/show_availability.c \
@@ -142,6 +143,7 @@ EXTRA_DIST += tests/lab/first_steps.py tests/lab/recipes.py
 EXTRA_DIST += tests/ctl/nagios_site.cfg tests/ctl/replay.conf tests/ctl/replay.db
 CTL_TESTS = \
 	tests/ctl/test_api.py \
+	tests/ctl/test_public.py \
 	tests/ctl/test_compare.sh \
 	tests/ctl/test_graphs.py \
 	tests/ctl/test_failures.py \

@@ -20,8 +20,7 @@ static bool write_all(int fd, const struct buf *bytes)
     return fsync(fd) == 0 && fchmod(fd, 0644) == 0;
 }
 
-/* Prometheus may read at any moment: it finds the old file or the new one. */
-static int replace_file(const char *path, const struct buf *bytes)
+int replace_file(const char *path, const struct buf *bytes)
 {
     char fresh[4096];
     if (!text_format(fresh, sizeof(fresh), "%s.new", path)) {

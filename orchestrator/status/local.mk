@@ -33,6 +33,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/pages/page_problems.c \
 	orchestrator/status/api/acknowledge.c orchestrator/status/api/acknowledge.h \
 	orchestrator/status/view/labels.c orchestrator/status/view/labels.h \
+	orchestrator/status/view/forecasts.c orchestrator/status/view/forecasts.h \
 	orchestrator/status/view/moves.c orchestrator/status/view/moves.h \
 	orchestrator/status/view/ssh_errors.c orchestrator/status/view/ssh_errors.h \
 	orchestrator/status/notify/notify_moves.c orchestrator/status/notify/notify_moves.h \
@@ -127,15 +128,27 @@ libstatus_a_SOURCES = \
 	orchestrator/status/notify/receiver_secret.c orchestrator/status/notify/receiver_secret.h \
 	orchestrator/status/pages/chart_scale.c orchestrator/status/pages/chart_scale.h \
 	orchestrator/status/pages/chart_svg.c orchestrator/status/pages/chart_svg.h \
+	orchestrator/status/archive/tallies.c orchestrator/status/archive/tallies.h \
+	orchestrator/status/map/map.h orchestrator/status/map/map_boxes.c \
+	orchestrator/status/map/map_graph.c orchestrator/status/map/map_layout.c \
+	orchestrator/status/map/map_svg.c orchestrator/status/map/page_map.c \
+	orchestrator/status/public/announce.c \
+	orchestrator/status/public/announce_request.c orchestrator/status/public/announce_request.h \
+	orchestrator/status/public/public_feeds.c orchestrator/status/public/public_html.c \
+	orchestrator/status/public/public_site.c orchestrator/status/public/public_site.h \
+	orchestrator/status/public/public_status.c orchestrator/status/public/public_status.h \
+	orchestrator/status/pages/get_availability_page.c \
 	orchestrator/status/pages/get_pages.c \
 	orchestrator/status/pages/html.c orchestrator/status/pages/html.h \
 	orchestrator/status/pages/page.c orchestrator/status/pages/page.h \
 	orchestrator/status/pages/page_attention.c orchestrator/status/pages/page_banner.c \
 	orchestrator/status/pages/page_charts.c orchestrator/status/pages/page_charts.h \
+	orchestrator/status/pages/page_availability.c \
 	orchestrator/status/pages/page_checks.c \
 	orchestrator/status/pages/page_cluster.c \
 	orchestrator/status/pages/page_config.c \
 	orchestrator/status/pages/page_events.c \
+	orchestrator/status/pages/page_forecast.c \
 	orchestrator/status/pages/page_graph.c orchestrator/status/pages/page_graph.h \
 	orchestrator/status/pages/page_links.c \
 	orchestrator/status/pages/page_list.c orchestrator/status/pages/page_list.h \
@@ -149,6 +162,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/pages/page_settings.c \
 	orchestrator/status/pages/page_text.c \
 	orchestrator/status/pages/page_vip.c \
+	orchestrator/status/pages/page_wall.c \
 	orchestrator/status/pages/page_writer.c orchestrator/status/pages/page_writer.h \
 	orchestrator/status/pages/pages.h
 nodist_libstatus_a_SOURCES = orchestrator/status/assets.h orchestrator/status/openapi.h \
@@ -160,17 +174,33 @@ libstatus_a_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(JANSSON_CFLAGS) $(XXHAS
 # Style and script, as strings in the program.
 STATUS_ASSETS = orchestrator/status/pages/page.css orchestrator/status/pages/page.js
 STATUS_ASSETS += orchestrator/status/pages/charts.css orchestrator/status/pages/charts.js
+STATUS_ASSETS += orchestrator/status/map/map.css orchestrator/status/pages/availability.css \
+	orchestrator/status/pages/wall.css orchestrator/status/pages/wall.js
 BUILT_SOURCES += orchestrator/status/assets.h
 CLEANFILES += orchestrator/status/assets.h
 EXTRA_DIST += $(STATUS_ASSETS)
 orchestrator/status/assets.h: $(STATUS_ASSETS)
 	$(AM_V_GEN)$(MKDIR_P) orchestrator/status && { \
-	  echo '/* Made from page.css and page.js. */'; \
+	  echo '/* Made from the style sheets and scripts of the pages. */'; \
 	  for kind in css js; do \
 	    echo "static const char asset_$$kind[] ="; \
 	    sed 's/\\/\\\\/g; s/"/\\"/g; s/.*/    "&\\n"/' \
-	      $(top_srcdir)/orchestrator/status/pages/page.$$kind \
-	      $(top_srcdir)/orchestrator/status/pages/charts.$$kind; \
+	      $$(printf '$(top_srcdir)/%s\n' $(STATUS_ASSETS) | grep "[.]$$kind$$"); \
+	    echo '    ;'; \
+	  done; } > $@.tmp && mv $@.tmp $@
+
+# Those of the public page, which shares none with the others.
+PUBLIC_ASSETS = orchestrator/status/public/public.css orchestrator/status/public/public.js
+BUILT_SOURCES += orchestrator/status/public_assets.h
+CLEANFILES += orchestrator/status/public_assets.h
+EXTRA_DIST += $(PUBLIC_ASSETS)
+orchestrator/status/public_assets.h: $(PUBLIC_ASSETS)
+	$(AM_V_GEN)$(MKDIR_P) orchestrator/status && { \
+	  echo '/* Made from public.css and public.js. */'; \
+	  for kind in css js; do \
+	    echo "static const char public_$$kind[] ="; \
+	    sed 's/\\/\\\\/g; s/"/\\"/g; s/.*/    "&\\n"/' \
+	      $(top_srcdir)/orchestrator/status/public/public.$$kind; \
 	    echo '    ;'; \
 	  done; } > $@.tmp && mv $@.tmp $@
 
@@ -253,6 +283,15 @@ test_observer_links_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 test_metrics_SOURCES = tests/unit/test_metrics.c $(STATUS_FIXTURES)
 test_metrics_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) -DTEST_SRCDIR='"$(abs_top_srcdir)"'
 test_metrics_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
+
+check_PROGRAMS += test_announcements test_map
+TESTS += test_announcements test_map
+test_announcements_SOURCES = tests/unit/test_announcements.c $(STATUS_FIXTURES) tests/ctl/stage_shop.c
+test_announcements_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
+test_announcements_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
+test_map_SOURCES = tests/unit/test_map.c tests/unit/view_fixture.h $(STATUS_FIXTURES) tests/ctl/stage_shop.c
+test_map_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
+test_map_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 
 check_PROGRAMS += test_archive test_archive_file test_archive_keeper
 TESTS += test_archive test_archive_file test_archive_keeper

@@ -12,6 +12,7 @@
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/notify/heartbeat.h"
 #include "orchestrator/status/notify/notifier.h"
+#include "orchestrator/status/public/public_site.h"
 #include "orchestrator/status/series/series_file.h"
 #include "orchestrator/status/series/series_store.h"
 #include "orchestrator/status/series/trend_alerts.h"
@@ -168,6 +169,10 @@ static void start_listening(struct status *s, const Ephor__Listen *m, int fd)
         start_agent(s, fd);
         return;
     }
+    if (strcmp(m->name, "public") == 0) {
+        public_site_listen(s->routes.public_site, s->loop, fd);
+        return;
+    }
     if (s->routes.http_port == 0)
         s->routes.http_port = port_of(fd);
     if (s->routes.server_count == SERVERS_MAX) {
@@ -263,6 +268,7 @@ static void on_look(void *data)
                  s->feed.results, now_wall_ms());
     series_store_tick(s->feed.series, &s->feed, now_wall_ms());
     trend_alerts_tick(s->trend_alerts, s->quorum);
+    public_site_refresh(s->routes.public_site);
 }
 
 static int on_start(void *data, struct process *process, const Ephor__Setup *setup,
@@ -282,6 +288,7 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
     s->routes.sse = sse_new(s->loop, &s->feed);
     s->routes.loop = s->loop;
     s->routes.push = push_new(s->loop, routes_write_metrics, &s->routes);
+    s->routes.public_site = public_site_new(&s->feed);
     s->feed.archive = archive_new();
     s->feed.series = series_store_new(s->loop);
     s->trend_alerts = trend_alerts_new(&s->feed);
@@ -291,7 +298,8 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
     if (s->routes.requests == NULL || s->routes.consistent == NULL || s->routes.long_poll == NULL ||
         s->routes.sse == NULL || s->routes.push == NULL || s->feed.archive == NULL ||
         s->look == NULL || s->routes.notifier == NULL || s->heartbeat == NULL ||
-        s->certificate == NULL || s->feed.series == NULL || s->trend_alerts == NULL)
+        s->certificate == NULL || s->feed.series == NULL || s->trend_alerts == NULL ||
+        s->routes.public_site == NULL)
         return err_set(e, ERR_NOMEM, "out of memory");
     timer_start(s->look, LOOK_MS / 10, LOOK_MS);
     on_setup(s, setup);
@@ -322,6 +330,7 @@ static void on_stop(void *data)
     archive_end(s->feed.archive);
     series_store_stop(s->feed.series);
     trend_alerts_free(s->trend_alerts);
+    public_site_free(s->routes.public_site);
     for (uint32_t i = 0; i < s->routes.server_count; i++)
         http_server_free(s->routes.servers[i]);
     for (uint32_t i = 0; i < s->agent_count; i++)

@@ -177,6 +177,9 @@ int listeners_open(struct supervisor *s, struct errbuf *e)
         err = open_each(s, local->agent_check, local->agent_check_count, "agent",
                         "http.agent_check", e);
     if (err == ERR_OK)
+        err = open_each(s, local->public_listen, local->public_listen_count, "public",
+                        "http.public_listen", e);
+    if (err == ERR_OK)
         err = open_cluster(s, e);
     return err == ERR_OK ? open_local(s, e) : err;
 }

@@ -98,6 +98,10 @@ static const char *needs_restart(const struct supervisor *s, const struct conf *
         memcmp(old->agent_check, fresh->agent_check,
                sizeof(old->agent_check[0]) * old->agent_check_count) != 0)
         return "http.agent_check";
+    if (old->public_listen_count != fresh->public_listen_count ||
+        memcmp(old->public_listen, fresh->public_listen,
+               sizeof(old->public_listen[0]) * old->public_listen_count) != 0)
+        return "http.public_listen";
     if ((old->tls_cert_path[0] == '\0') != (fresh->tls_cert_path[0] == '\0'))
         return "http.tls_cert";
     if (strcmp(old->cluster_dir, fresh->cluster_dir) != 0)

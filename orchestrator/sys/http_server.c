@@ -251,7 +251,8 @@ static void judge_headers(struct http_request *r)
         refuse(r, 414, "path_too_long", "the path is too long");
     else if (length != NULL && strtoull(length, NULL, 10) > r->server->limits->body_max)
         refuse(r, 413, "body_too_large", "the body is too large");
-    else if (r->server->is_loopback && host != NULL && !is_this_machine(host)) /* browsers say it */
+    else if (r->server->is_loopback && !r->server->limits->serves_any_host && host != NULL &&
+             !is_this_machine(host)) /* browsers say it */
         refuse(
             r, 421, "wrong_host",
             "this address serves only localhost; listen on another address to serve other names");

@@ -29,6 +29,7 @@ struct http_limits {
     uint32_t path_max;         /* bytes of a path */
     uint32_t stream_queue_max; /* bytes that a stream's reader may lag behind */
     uint64_t answers_max;      /* bytes of all answers that are not read yet */
+    bool serves_any_host;      /* also on a loopback address, for what is public anyway */
 };
 
 /* The limits of the daemon. A proxy may stand for everybody who looks, so one address may have most

@@ -15,9 +15,14 @@ for tool in node npm chromium; do
 done
 "$here/modules.sh" || skip "npm could not bring what it needs, see $modules/npm.out"
 export NODE_PATH="$modules/node_modules"
+if [ "${1:-}" = overviews ]; then
+    shift
+    exec node "$here/overviews.js" "$@"
+fi
 if [ "${1:-}" = pictures ]; then
     shift
     exec node "$here/pictures.js" "$@"
 fi
 timeout 90 node "$here/graphs.js" || exit
+timeout 120 node "$here/overviews.js" || exit
 exec timeout 170 node "$here/pages.js"

@@ -43,4 +43,7 @@ void stage_use_policy(const Ephor__Policy *policy);
  * services. Never freed. */
 const Ephor__Policy *stage_shop(uint32_t more);
 
+/* The same with two switches, dependencies, targets and a public page. */
+const Ephor__Policy *stage_shop_complete(uint32_t more);
+
 #endif

@@ -173,3 +173,57 @@ const Ephor__Policy *stage_shop(uint32_t more)
     fill_receiver(&policy);
     return &policy;
 }
+
+static void fill_tie(Ephor__Service *service, Ephor__TieKind kind, uint32_t other)
+{
+    Ephor__Tie *tie = malloc(sizeof(*tie));
+    service->ties = realloc(service->ties, (service->n_ties + 1) * sizeof(void *));
+    PRE(tie != NULL && service->ties != NULL);
+    ephor__tie__init(tie);
+    tie->kind = kind;
+    tie->other = other;
+    service->ties[service->n_ties++] = tie;
+}
+
+static void fill_public_page(Ephor__Policy *p)
+{
+    static const char *const names[] = {"Online shop", "Customer accounts", "E-mail", NULL,
+                                        NULL,          "Product search"};
+    static Ephor__PublicService services[SERVICES], *list[SERVICES];
+    static Ephor__PublicPage page;
+    ephor__public_page__init(&page);
+    page.title = TEXT("Example Shop status");
+    page.services = list;
+    for (size_t i = 0; i < SERVICES; i++) {
+        if (names[i] == NULL)
+            continue;
+        ephor__public_service__init(&services[i]);
+        services[i].service = p->services[i]->name;
+        services[i].name = TEXT(names[i]);
+        list[page.n_services++] = &services[i];
+        p->services[i]->availability_target_ppm = i == 0 ? 999500 : 999000;
+    }
+    p->public_page = &page;
+}
+
+const Ephor__Policy *stage_shop_complete(uint32_t more)
+{
+    enum { WEB, DATABASE, MAIL, CACHE, REPORTS, SEARCH };
+    static uint32_t switches[] = {NODES, NODES + 1};
+    Ephor__Policy *p = (Ephor__Policy *)(uintptr_t)stage_shop(more);
+    for (uint32_t i = 0; i < 2; i++) {
+        Ephor__Node *node = add_node(p);
+        node->name = write_text("switch%u", i + 1);
+        node->address = write_text("192.0.2.%u", i + 1);
+    }
+    for (uint32_t i = 0; i < NODES; i++) {
+        p->nodes[i]->parents = &switches[i == 3 || i == 4];
+        p->nodes[i]->n_parents = 1;
+    }
+    fill_tie(p->services[WEB], EPHOR__TIE_KIND__TIE_INHIBITED_BY, DATABASE);
+    fill_tie(p->services[SEARCH], EPHOR__TIE_KIND__TIE_INHIBITED_BY, CACHE);
+    fill_tie(p->services[MAIL], EPHOR__TIE_KIND__TIE_AFTER, DATABASE);
+    fill_tie(p->services[REPORTS], EPHOR__TIE_KIND__TIE_REQUIRES, DATABASE);
+    fill_public_page(p);
+    return p;
+}

@@ -23,10 +23,11 @@ import needs  # noqa: E402
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 USAGE = 2
 SETTINGS = {"name", "nodes", "checks", "vips", "services", "receivers", "notify", "templates", "fences", "http",
-            "quorum", "defaults"}
+            "quorum", "defaults", "public"}
 STUBS = {
     "node": ("nodes", 'address = "192.0.2.{}";'),
     "check": ("checks", 'type = "tcp"; port = 80; # {}'),
+    "service": ("services", 'members = ( {{ node = "n{}"; }} ); mode = "observe";'),
     "VIP": ("vips", 'address = "198.51.100.{}"; interface = "eth0";'),
 }
 # They would change this machine, never end, or have a word to be replaced.
@@ -126,7 +127,7 @@ def check_configuration(example: Example, folder: str) -> str:
         done = subprocess.run(["./ephord", "--check-config", "-c", path], capture_output=True, text=True, check=False,
                               timeout=60)
         said = done.stdout + done.stderr
-        missing = re.search(r"(nodes\.)?[^ ]*: there is no (node|check|VIP) '([\w-]+)'", said)
+        missing = re.search(r"(nodes\.)?[^ ]*: there is no (node|check|VIP|service) '([\w-]+)'", said)
         plugin = re.search(r"'([\w-]+)' is not in any directory", said)
         if plugin is not None:
             shutil.copy("/bin/true", os.path.join(folder, plugin.group(1)))

@@ -2,6 +2,7 @@
 # check-fuzz builds them with libFuzzer (configure --enable-fuzzer, in fuzz/) and lets it look for
 # FUZZ seconds each. An input that found something goes to tests/fuzz/seeds/.
 FUZZ_TARGETS = \
+	fuzz_announce \
 	fuzz_archive \
 	fuzz_conf \
 	fuzz_etcd \
@@ -40,6 +41,11 @@ TESTS += $(FUZZ_TARGETS)
 endif
 
 # Its files take longer than text does.
+fuzz_announce_SOURCES = tests/fuzz/fuzz_announce.c $(FUZZ_MAIN)
+fuzz_announce_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/announce"'
+fuzz_announce_LDFLAGS = $(FUZZ_LINK)
+fuzz_announce_LDADD = $(STATUS_LIBS) -lm
+
 fuzz_archive_SOURCES = tests/fuzz/fuzz_archive.c $(FUZZ_MAIN)
 fuzz_archive_CPPFLAGS = $(AM_CPPFLAGS) -DFUZZ_RUNS=150 $(SQLITE_CFLAGS) $(PROTOBUF_C_CFLAGS) \
 	-DFUZZ_SEEDS='"$(FUZZ_SEEDS)/archive"'

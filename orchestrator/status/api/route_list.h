@@ -21,6 +21,12 @@
     X(EVENTS, "events", "/events", PAGE, get_events)                                    \
     X(REPORTS, "reports", "/reports", PAGE, get_page)                                   \
     X(REPORT, "report", "/reports/", PAGE, get_page)                                    \
+    X(MAP, "map", "/map", PAGE, get_page)                                               \
+    X(FORECAST, "forecast", "/forecast/", PAGE, get_page)                               \
+    X(UPTIMES, "uptimes", "/availability", PAGE, get_availability_page)                 \
+    X(UPTIME, "uptime", "/availability/", PAGE, get_availability_page)                  \
+    X(PUBLIC, "public", "/public", GET, get_public)                                     \
+    X(PUBLIC_FILE, "public_file", "/public/", GET, get_public)                          \
     X(CONTROLLERS, "controllers", "/cluster", PAGE, get_page)                           \
     X(POLICY, "policy", "/config", PAGE, get_page)                                      \
     X(SILENCE, "silence", "/silence/", PAGE, get_page)                                  \
@@ -37,6 +43,7 @@
     X(HISTORY, "history", "/api/v1/history", GET, get_history)                          \
     X(SERIES, "series", "/api/v1/series", GET, get_series)                              \
     X(AVAILABILITY, "availability", "/api/v1/availability", GET, get_availability)      \
+    X(ANNOUNCEMENTS, "announcements", "/api/v1/announcements", SHOW, get_announcements) \
     X(INCIDENTS, "incidents", "/api/v1/incidents", SHOW, get_incidents)                 \
     X(CLUSTER, "cluster", "/api/v1/cluster", SHOW, get_cluster)                         \
     X(CONFIG, "config", "/api/v1/config", SHOW, get_config)                             \
@@ -62,6 +69,7 @@
     X(FENCE, "fence", "/api/v1/fence", POST, post_action)                               \
     X(ACKNOWLEDGE, "acknowledge", "/api/v1/acknowledge", POST, post_action)             \
     X(DOWNTIME, "downtime", "/api/v1/downtime", POST, post_action)                      \
+    X(ANNOUNCE, "announce", "/api/v1/announce", POST, post_announce)                    \
     X(NOTIFY_TEST, "notify_test", "/api/v1/notify/test", POST, post_action)             \
     X(CONFIG_APPLY, "config_apply", "/api/v1/config/apply", POST, post_action)          \
     X(CONFIG_ROLLBACK, "config_rollback", "/api/v1/config/rollback", POST, post_action) \

@@ -34,7 +34,8 @@ static bool is_at(const struct route *route, const char *path, const char **rest
     size_t size = strlen(route->path);
     bool is_prefix = size > 1 && route->path[size - 1] == '/';
     *rest = path + (is_prefix ? size : 0);
-    return is_prefix ? text_starts_with(path, route->path) && (*rest)[0] != '\0'
+    bool has_index = route->answer == get_public;
+    return is_prefix ? text_starts_with(path, route->path) && (has_index || (*rest)[0] != '\0')
                      : strcmp(path, route->path) == 0;
 }
 

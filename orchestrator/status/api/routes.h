@@ -31,6 +31,7 @@ struct routes {
     bool is_ending; /* nothing may wait any more */
     struct loop *loop;
     struct push *push;
+    struct public_site *public_site;
     uint32_t packing;             /* pages that threads pack for their way */
     uint32_t perfdata_series_max; /* of struct metrics */
     bool perfdata_thresholds;

@@ -73,7 +73,20 @@ void archive_health(const struct archive *archive, struct archive_health *health
 enum archive_question {
     ARCHIVE_HISTORY, /* what changed, with the journal; as JSON */
     ARCHIVE_SHARES,  /* how long everything was what; as JSON */
+    ARCHIVE_TALLIES, /* the same of services in several periods: tallies.h */
     ARCHIVE_LINES,   /* of the journal: a struct archive_found, records behind it, their texts */
+};
+
+enum { ARCHIVE_PERIODS_MAX = 96, ARCHIVE_NAMES_MAX = 100 };
+
+struct archive_tallies_ask {
+    struct {
+        int64_t from_ms, to_ms; /* within those of the question */
+    } periods[ARCHIVE_PERIODS_MAX];
+    uint32_t period_count;
+    char names[ARCHIVE_NAMES_MAX][NAME_SIZE]; /* of services; none: all */
+    uint32_t name_count;
+    bool wants_outages; /* of the first period */
 };
 
 /* A question that only the file can answer. cb runs once, with the answer or with why there is
@@ -87,6 +100,7 @@ struct archive_ask {
     uint32_t skip;          /* lines newer than those that are wanted */
     uint64_t index;         /* > 0: lines from this entry on, and what led to it, to the end */
     struct line_wish wish;  /* which lines */
+    struct archive_tallies_ask tallies;
 };
 
 struct archive_found {

@@ -209,7 +209,10 @@ int archive_file_ask(struct archive_file *file, const struct archive_ask *ask, s
 {
     struct query q = {.file = file, .ask = ask, .e = e, .deadline_ms = now_mono_ms() + ASK_MS};
     buf_init(&q.times, TIMES_SIZE);
-    if (ask->question == ARCHIVE_LINES)
+    if (ask->question == ARCHIVE_TALLIES) {
+        read_times(&q);
+        query_answer_tallies(&q, out);
+    } else if (ask->question == ARCHIVE_LINES)
         query_answer_lines(&q, out);
     else
         write_json(&q, out);

@@ -44,4 +44,7 @@ void query_answer_lines(struct query *q, struct buf *out);
 /* "objects" of ARCHIVE_SHARES, and "next": the last one, if some are left for another answer. */
 void query_write_shares(struct query *q);
 
+/* The answer to ARCHIVE_TALLIES. */
+void query_answer_tallies(struct query *q, struct buf *out);
+
 #endif

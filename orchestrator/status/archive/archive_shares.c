@@ -1,52 +1,78 @@
 /* For how much of a time objects were what, from the archive's file. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/archive/archive_query.h"
+#include "orchestrator/status/archive/tallies.h"
 #include "orchestrator/sys/now.h"
 
-struct tally { /* of one object */
-    struct shares shares;
-    uint32_t outages;
-    int64_t longest_ms;
+#include <string.h>
+
+struct counter { /* walks through the changes of one object */
+    struct query *q;
+    struct tally *tally;
+    struct tallies *list; /* that outages are added to; NULL: they are only counted */
+    uint8_t state;
+    bool is_planned;
+    int64_t at_ms;     /* up to which it has counted */
     int64_t outage_ms; /* of the one that lasts; what was planned does not count */
 };
 
-static void add(struct tally *t, uint8_t state, bool is_planned, int64_t lasted_ms)
+static void list_outage(const struct counter *c, bool is_new, int64_t until_ms)
 {
-    t->shares.state_ms[state] += lasted_ms;
-    if (state != STATE_CRITICAL) {
-        t->outage_ms = lasted_ms > 0 ? 0 : t->outage_ms;
-        return;
-    }
-    if (is_planned) {
-        t->shares.planned_ms += lasted_ms;
-        return;
-    }
-    t->outages += t->outage_ms == 0 && lasted_ms > 0;
-    t->outage_ms += lasted_ms;
-    t->longest_ms = t->outage_ms > t->longest_ms ? t->outage_ms : t->longest_ms;
+    c->list->outage_count += is_new;
+    struct outage *outage = &c->list->outages[(c->list->outage_count - 1) % OUTAGES_MAX];
+    *outage = (struct outage){is_new ? c->at_ms : outage->from_ms, until_ms, c->outage_ms};
 }
 
-static void tally_object(struct query *q, sqlite3_stmt *s, int64_t object, struct tally *t)
+static void count_until(struct counter *c, int64_t until_ms)
 {
-    int64_t from_ms = q->ask->from_ms;
-    uint8_t state = PAST_GONE;
-    bool is_planned = false;
-    *t = (struct tally){0};
-    sqlite3_bind_int64(s, 1, object);
-    sqlite3_bind_int64(s, 2, q->ask->from_ms);
-    sqlite3_bind_int64(s, 3, q->ask->to_ms);
-    while (query_next_of_all(q, s)) {
-        int64_t at_ms = sqlite3_column_int64(s, 0);
-        if (at_ms > from_ms) {
-            add(t, state, is_planned, query_watched(q, from_ms, at_ms));
-            from_ms = at_ms;
-        }
-        state = query_state(s, 1);
-        is_planned = sqlite3_column_int(s, 2) != 0;
+    struct tally *t = c->tally;
+    int64_t lasted_ms = query_watched(c->q, c->at_ms, until_ms);
+    t->shares.state_ms[c->state] += lasted_ms;
+    if (c->state != STATE_CRITICAL) {
+        c->outage_ms = lasted_ms > 0 ? 0 : c->outage_ms;
+    } else if (c->is_planned) {
+        t->shares.planned_ms += lasted_ms;
+    } else if (lasted_ms > 0) {
+        bool is_new = c->outage_ms == 0;
+        t->outages += is_new;
+        c->outage_ms += lasted_ms;
+        t->longest_ms = c->outage_ms > t->longest_ms ? c->outage_ms : t->longest_ms;
+        if (c->list != NULL)
+            list_outage(c, is_new, until_ms);
     }
-    add(t, state, is_planned, query_watched(q, from_ms, q->ask->to_ms));
-    sqlite3_reset(s);
+    c->at_ms = until_ms;
 }
+
+static sqlite3_stmt *prepare_changes(struct query *q)
+{
+    return query_prepare(
+        q, "SELECT at_ms, state, planned FROM changes WHERE object = ?1 AND at_ms < ?3 AND"
+           " at_ms >= coalesce((SELECT max(at_ms) FROM changes WHERE object = ?1 AND"
+           " at_ms <= ?2), 0) ORDER BY at_ms");
+}
+
+static struct tally tally_object(struct query *q, sqlite3_stmt *changes, int64_t object,
+                                 struct known_time period, struct tallies *list)
+{
+    struct tally tally = {.outages = 0};
+    struct counter c = {
+        .q = q, .tally = &tally, .list = list, .state = PAST_GONE, .at_ms = period.from_ms};
+    sqlite3_bind_int64(changes, 1, object);
+    sqlite3_bind_int64(changes, 2, period.from_ms);
+    sqlite3_bind_int64(changes, 3, period.until_ms);
+    while (query_next_of_all(q, changes)) {
+        int64_t at_ms = sqlite3_column_int64(changes, 0);
+        if (at_ms > c.at_ms)
+            count_until(&c, at_ms);
+        c.state = query_state(changes, 1);
+        c.is_planned = sqlite3_column_int(changes, 2) != 0;
+    }
+    count_until(&c, period.until_ms);
+    sqlite3_reset(changes);
+    return tally;
+}
+
+/* ---------------------------------------------------------------- as JSON */
 
 static void write_shares(struct query *q, int kind, const char *name, const struct tally *t)
 {
@@ -75,7 +101,7 @@ static void write_shares(struct query *q, int kind, const char *name, const stru
  * time for is left to the next one: each object is added up to its end. */
 void query_write_shares(struct query *q)
 {
-    struct tally tally;
+    const struct known_time period = {q->ask->from_ms, q->ask->to_ms};
     char last[ID_SIZE] = "";
     uint32_t left = q->ask->count;
     bool is_one = q->ask->object[0] != '\0';
@@ -83,14 +109,12 @@ void query_write_shares(struct query *q)
         q, is_one
                ? "SELECT id, kind, name FROM objects WHERE name = ?1 ORDER BY kind"
                : "SELECT id, kind, name FROM objects WHERE kind = 0 AND name > ?1 ORDER BY name");
-    sqlite3_stmt *changes = query_prepare(
-        q, "SELECT at_ms, state, planned FROM changes WHERE object = ?1 AND at_ms < ?3 AND"
-           " at_ms >= coalesce((SELECT max(at_ms) FROM changes WHERE object = ?1 AND"
-           " at_ms <= ?2), 0) ORDER BY at_ms");
+    sqlite3_stmt *changes = prepare_changes(q);
     sqlite3_bind_text(objects, 1, is_one ? q->ask->object : q->ask->after, -1, SQLITE_STATIC);
     jsonw_array(&q->w, "objects");
     while (!q->is_cut && query_next_of_all(q, objects)) {
-        tally_object(q, changes, sqlite3_column_int64(objects, 0), &tally);
+        struct tally tally =
+            tally_object(q, changes, sqlite3_column_int64(objects, 0), period, NULL);
         const int64_t *ms = tally.shares.state_ms;
         if (ms[STATE_OK] + ms[STATE_WARNING] + ms[STATE_CRITICAL] + ms[STATE_UNKNOWN] > 0)
             write_shares(q, sqlite3_column_int(objects, 1), query_text(objects, 2), &tally);
@@ -99,6 +123,48 @@ void query_write_shares(struct query *q)
     }
     jsonw_array_end(&q->w);
     jsonw_text(&q->w, "next", q->is_cut ? last : NULL);
+    sqlite3_finalize(objects);
+    sqlite3_finalize(changes);
+}
+
+/* ---------------------------------------------------------------- for pages */
+
+static void add_row(struct query *q, sqlite3_stmt *changes, int64_t object, const char *name,
+                    struct tallies *head, struct buf *out)
+{
+    const struct archive_tallies_ask *ask = &q->ask->tallies;
+    char padded[NAME_SIZE] = "";
+    text_copy(padded, sizeof(padded), name);
+    buf_append(out, padded, sizeof(padded));
+    for (uint32_t i = 0; i < ask->period_count; i++) {
+        const struct known_time period = {ask->periods[i].from_ms, ask->periods[i].to_ms};
+        struct tally tally =
+            tally_object(q, changes, object, period, i == 0 && ask->wants_outages ? head : NULL);
+        buf_append(out, &tally, sizeof(tally));
+    }
+    head->row_count++;
+}
+
+void query_answer_tallies(struct query *q, struct buf *out)
+{
+    _Static_assert(sizeof(struct tally_row) == NAME_SIZE, "tallies follow the name directly");
+    struct tallies head = {.ask = q->ask->tallies};
+    sqlite3_stmt *changes = prepare_changes(q);
+    sqlite3_stmt *objects = query_prepare(
+        q, head.ask.name_count > 0 ? "SELECT id FROM objects WHERE kind = 0 AND name = ?1"
+                                   : "SELECT id, name FROM objects WHERE kind = 0 ORDER BY name");
+    buf_append(out, &head, sizeof(head));
+    while (head.ask.name_count == 0 && query_next(q, objects))
+        add_row(q, changes, sqlite3_column_int64(objects, 0), query_text(objects, 1), &head, out);
+    for (uint32_t i = 0; i < head.ask.name_count; i++) {
+        sqlite3_bind_text(objects, 1, head.ask.names[i], -1, SQLITE_STATIC);
+        int64_t object = query_next(q, objects) ? sqlite3_column_int64(objects, 0) : -1;
+        sqlite3_reset(objects);
+        add_row(q, changes, object, head.ask.names[i], &head, out);
+    }
+    head.is_cut = q->is_cut;
+    if (!out->failed)
+        memcpy(out->data, &head, sizeof(head));
     sqlite3_finalize(objects);
     sqlite3_finalize(changes);
 }

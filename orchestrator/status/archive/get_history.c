@@ -1,13 +1,12 @@
 /* What the archive's file tells: the history of objects, and for how much of a time they were up.
  */
 #include "orchestrator/base/text.h"
-#include "orchestrator/status/archive/archive.h"
+#include "orchestrator/status/archive/tallies.h"
 #include "orchestrator/status/context.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 enum { COUNT_DEFAULT = 100, COUNT_MAX = 2000, SHARES_MAX = 10000 };
 static const int64_t DAY_MS = INT64_C(86400000);
@@ -37,26 +36,6 @@ static void start(struct context *c, const struct archive_ask *ask)
     }
     *r = (struct reader){c->routes, c->request, c->handler};
     archive_start(c->routes->feed->archive, ask, on_answer, r);
-}
-
-/* "30d", or a month such as "2026-11" in UTC. */
-static bool read_period(const char *text, int64_t now_ms, int64_t *from_ms, int64_t *to_ms)
-{
-    struct tm tm = {.tm_mday = 1};
-    int64_t span_ms;
-    if (text_parse_duration(text, &span_ms) && span_ms > 0) {
-        *from_ms = span_ms < now_ms ? now_ms - span_ms : 0;
-        *to_ms = now_ms;
-        return true;
-    }
-    const char *rest = strptime(text, "%Y-%m", &tm);
-    if (rest == NULL || rest[0] != '\0')
-        return false;
-    *from_ms = (int64_t)timegm(&tm) * 1000;
-    tm.tm_mon++;
-    *to_ms = (int64_t)timegm(&tm) * 1000;
-    *to_ms = *to_ms < now_ms ? *to_ms : now_ms;
-    return *from_ms < *to_ms;
 }
 
 /* from, to, and the name; false: it was answered with what is wrong. */
@@ -107,7 +86,7 @@ void get_availability(struct context *c)
     const char *period = http_query(c->request, "period");
     const char *after = http_query(c->request, "after");
     text_copy(ask.after, sizeof(ask.after), after == NULL ? "" : after);
-    if (period != NULL && !read_period(period, now_ms, &ask.from_ms, &ask.to_ms)) {
+    if (period != NULL && !tallies_read_period(period, now_ms, &ask.from_ms, &ask.to_ms)) {
         context_error(c, 400, "bad_request",
                       "'period' has to be a time such as 30d, or a month that has begun, such as "
                       "2026-11");

@@ -25,6 +25,11 @@ static const struct entry {
     {"/events", N_("Events"), page_events},
     {"/reports", NULL, page_reports},
     {"/reports/", NULL, page_report},
+    {"/map", N_("Map"), page_map},
+    {"/forecast/services/", NULL, page_service_forecast},
+    {"/forecast/nodes/", NULL, page_node_forecast},
+    {"/availability", N_("Availability"), page_availability},
+    {"/availability/", NULL, page_service_availability},
     {"/cluster", N_("Controllers"), page_cluster},
     {"/config", N_("Policy"), page_config},
     {"/acknowledge", NULL, page_acknowledge},
@@ -177,12 +182,15 @@ static void write_head(struct page *p, const struct page_assets *assets, const s
                 "\">\n<link rel=\"stylesheet\" href=\"/style.css?v=%s\">"
                 "<script src=\"/app.js?v=%s\"></script>",
                 assets->style_tag, assets->script_tag);
-    if (open != NULL && open->write != page_silence) /* nothing is taken from who is typing */
+    bool is_report = open != NULL && (text_starts_with(open->path, "/forecast/") ||
+                                      text_starts_with(open->path, "/availability"));
+    /* A reload would discard what is being typed, or repeat an expensive report. */
+    if (open != NULL && open->write != page_silence && !is_report)
         buf_text(p->out, "<noscript><meta http-equiv=\"refresh\" content=\"15\"></noscript>");
     buf_text(p->out, "</head>\n");
     html_format(p->out, "<body class=\"%s%s\" data-version=\"%s\"%s>\n",
                 r->is_compact ? "compact " : "", r->is_wall ? "wall" : "", EPHOR_VERSION,
-                p->view->older != NULL ? " data-still" : ""); /* nothing new belongs to it */
+                p->view->older != NULL || is_report ? " data-still" : "");
     html_format(p->out,
                 "<a class=\"skip\" href=\"#main\">%s</a>\n<header><a class=\"brand\" href=\"/",
                 _("Skip to content"));

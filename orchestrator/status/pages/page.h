@@ -36,6 +36,7 @@ struct page_request {
     char range[8], graph[12]; /* of graphs: "24h", and the key of the only one; "": the default */
     struct locale locale;
     bool has_language, has_zone; /* the address names them, so links keep them */
+    char period[16];             /* "30d", "2026-11"; "": the usual one */
     bool is_compact;
     bool is_wall; /* for a screen that nobody sits at */
 };

@@ -67,7 +67,8 @@
     });
   };
 
-  const isBusy = (old) => paused || old.querySelector("input:not([type=checkbox]):focus, select:focus, textarea:focus") ||
+  const isBusy = (old) => !by("wall-head") && isInUse(old);
+  const isInUse = (old) => paused || old.querySelector("input:not([type=checkbox]):focus, select:focus, textarea:focus") ||
     (old.tagName !== "TR" && old.matches(":hover") && old.querySelector("tr")) ||
     (!getSelection().isCollapsed && getSelection().containsNode(old, true));
   const patch = (id, html) => {
@@ -122,6 +123,7 @@
     const silent = Math.floor((Date.now() - last) / 1000);
     /* a browser gives up for good after any answer but 200, such as a proxy's while ephord starts */
     if (source && (source.readyState === 2 || silent > 40) && Date.now() - opened > 10000) open();
+    document.dispatchEvent(new CustomEvent("tick", { detail: silent }));
     if (!paused) flush();
     if (paused) say("paused");
     else if (silent > 20) say("old", silent);

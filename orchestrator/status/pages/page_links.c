@@ -103,6 +103,7 @@ void put_turn(struct page *p, const char *key, const char *value, const char *te
         {"until", r->until},
         {"range", r->range},
         {"graph", r->graph},
+        {"period", r->period},
         {"compact", r->is_compact ? "1" : ""},
         {"view", r->is_wall ? "wall" : ""},
     };

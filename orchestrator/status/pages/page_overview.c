@@ -7,7 +7,8 @@ enum { OVERVIEW_ROWS = 50, OVERVIEW_LINES = 12 };
 
 bool page_overview(struct page *p, const char *name)
 {
-    (void)name;
+    if (p->request->is_wall && page_is_html(p))
+        return page_wall(p, name);
     piece_banner(p, true);
     piece_problems(p);
     if (p->view->core == NULL) {

@@ -55,6 +55,10 @@ void piece_incidents(struct page *p, int32_t service);
 /* Who sees what: the controllers as columns, checks as rows. */
 void table_sights(struct page *p, const int32_t *checks, uint32_t count);
 
+/* A section: what would happen if it failed now. */
+void piece_service_forecast(struct page *p, int32_t service);
+void piece_node_forecast(struct page *p, int32_t node);
+
 void piece_processes(struct page *p);
 
 /* Sections: the settings in force, of the objects that the address names. */

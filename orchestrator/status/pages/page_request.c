@@ -79,6 +79,7 @@ bool page_request_read(struct page_request *page, const struct http_request *req
     text_copy(page->label, sizeof(page->label), query(request, "label"));
     text_copy(page->search, sizeof(page->search), query(request, "q"));
     text_copy(page->sort, sizeof(page->sort), query(request, "sort"));
+    text_copy(page->period, sizeof(page->period), query(request, "period"));
     if (strcmp(theme, "dark") == 0 || strcmp(theme, "light") == 0)
         text_copy(page->theme, sizeof(page->theme), theme);
     read_language(page, request);

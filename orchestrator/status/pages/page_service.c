@@ -255,6 +255,7 @@ bool page_service(struct page *p, const char *name)
     service_head(p, service);
     piece_attention(p, name);
     service_members(p, service);
+    piece_service_forecast(p, service);
     service_why(p, service);
     piece_charts(p);
     service_checks(p, service);
@@ -332,6 +333,7 @@ bool page_node(struct page *p, const char *name)
     page_section_end(p);
     piece_attention(p, name);
     node_members(p, node);
+    piece_node_forecast(p, node);
     piece_charts(p);
     checks_add_list(&checks, core, core_node(core, node)->checks);
     for (int32_t i = core_node(core, node)->members; i != NONE;

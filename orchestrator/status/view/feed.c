@@ -6,6 +6,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/core_pages.h"
 #include "orchestrator/status/archive/archive.h"
+#include "orchestrator/status/view/forecasts.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -17,7 +18,9 @@ int feed_init(struct feed *feed)
     machine_init(&feed->machine);
     feed->effects = calloc(1, sizeof(*feed->effects));
     feed->lines = lines_new(LINES_MAX);
-    return feed->effects == NULL || feed->lines == NULL ? ERR_NOMEM : ERR_OK;
+    feed->forecasts = forecasts_new();
+    return feed->effects == NULL || feed->lines == NULL || feed->forecasts == NULL ? ERR_NOMEM
+                                                                                   : ERR_OK;
 }
 
 void feed_close(struct feed *feed)
@@ -27,6 +30,7 @@ void feed_close(struct feed *feed)
     machine_close(&feed->machine);
     counts_close(&feed->counts);
     moves_close(&feed->moves);
+    forecasts_free(feed->forecasts);
     labels_close(&feed->labels);
     failed_actions_close(&feed->failed_actions);
     ssh_errors_close(&feed->ssh_errors);

@@ -98,6 +98,7 @@ struct feed {
     struct archive *archive;     /* of what was; NULL: none is kept */
     bool has_tokens;             /* somebody may act over the network */
     struct series_store *series; /* values for graphs; NULL: none are kept */
+    struct forecasts *forecasts; /* a cache */
     int64_t started_wall_ms;
     struct notice_count notices[NOTICE_COUNTS_MAX]; /* those without a receiver are free */
 

@@ -85,6 +85,7 @@ struct older {
     int64_t begins_ms;         /* the oldest one of all; 0: there is none */
     bool is_cut;               /* there may be more: it took too long */
     const char *trouble;       /* why only the newest were looked at; NULL: all were */
+    const struct buf *tallies; /* instead of lines: archive/tallies.h; NULL: none */
 };
 
 #endif

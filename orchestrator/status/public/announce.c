@@ -1,0 +1,73 @@
+/* The API of announcements, for operators. */
+#include "orchestrator/base/jsonw.h"
+#include "orchestrator/status/actions.h"
+#include "orchestrator/status/context.h"
+#include "orchestrator/status/public/announce_request.h"
+#include "orchestrator/sys/now.h"
+
+void post_announce(struct context *c)
+{
+    const struct core *core = c->routes->feed->machine.core;
+    struct announce_request asked;
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    struct errbuf e = {.text = ""};
+    char author[NAME_SIZE];
+    size_t size;
+    if (!actions_find_author(c->routes, c->request, c->handler, TOKEN_OPERATE, author))
+        return;
+    const char *bytes = http_body(c->request, &size);
+    int err = announce_request_read(&asked, bytes, size, now_wall_ms(), &e);
+    asked.m.author = author;
+    fact.body_case = EPHOR__FACT__BODY_ANNOUNCE;
+    fact.announce = &asked.m;
+    if (err != ERR_OK)
+        context_error(c, 400, "bad_request", e.text);
+    else if (core != NULL && core->rules < RULES_SAFE)
+        context_error(c, 409, "refused",
+                      "announcements are possible once all controllers have been upgraded");
+    else
+        requests_start_fact(c->routes->requests, c->request, c->handler, &fact);
+}
+
+/* ---------------------------------------------------------------- the list */
+
+static void write_time(struct jsonw *w, const char *key, int64_t wall_ms)
+{
+    char iso[40];
+    jsonw_text(w, key, wall_ms <= 0 ? NULL : view_iso_time(wall_ms, iso));
+}
+
+static void write_announcement(struct jsonw *w, const Ephor__Announcement *a, int64_t now_ms)
+{
+    const Ephor__AnnouncementUpdate *newest = a->updates[a->n_updates - 1];
+    jsonw_object(w, NULL);
+    jsonw_int(w, "number", (int64_t)a->number);
+    jsonw_text(w, "kind", announcement_is_maintenance(a) ? "maintenance" : "incident");
+    jsonw_text(w, "state", announcement_phase_name(newest->phase));
+    jsonw_bool(w, "ended", announcement_has_ended(a, now_ms));
+    jsonw_text(w, "title", a->title);
+    jsonw_text(w, "text", newest->text);
+    write_time(w, "updated", newest->wall_ms);
+    write_time(w, "from", a->from_wall_ms);
+    write_time(w, "until", a->until_wall_ms);
+    jsonw_array(w, "services");
+    for (size_t i = 0; i < a->n_services; i++)
+        jsonw_text(w, NULL, a->services[i]);
+    jsonw_array_end(w);
+    jsonw_object_end(w);
+}
+
+void get_announcements(struct context *c)
+{
+    const struct announcements *all = &c->routes->feed->machine.announcements;
+    struct jsonw w;
+    jsonw_init(&w, &c->body);
+    jsonw_object(&w, NULL);
+    jsonw_array(&w, "announcements");
+    for (uint32_t i = all->count; i-- > 0;)
+        write_announcement(&w, all->list[i], c->view.now_wall_ms);
+    jsonw_array_end(&w);
+    jsonw_object_end(&w);
+    buf_text(&c->body, "\n");
+    context_send(c, 200, TYPE_JSON);
+}

@@ -1,0 +1,154 @@
+/* Announcements in the state machine, and what the public page makes of the state. */
+#include "orchestrator/base/availability.h"
+#include "orchestrator/status/public/public_status.h"
+#include "tests/unit/feed_fixture.h"
+
+#define TEXT(literal) ((char *)(uintptr_t)(literal))
+
+static struct play play;
+static const struct announcements *const all = &play.feed.machine.announcements;
+
+static void open_shop(void)
+{
+    stage_use_policy(stage_shop_complete(0));
+    play_open(&play);
+    play.feed.machine.core->rules = RULES_SAFE;
+}
+
+static void close_shop(void)
+{
+    feed_close(&play.feed);
+    stage_use_policy(NULL);
+}
+
+/* Was it accepted? */
+static bool announce(uint64_t number, const char *text, Ephor__AnnouncedPhase phase, int64_t for_ms)
+{
+    static char *services[] = {TEXT("web")};
+    Ephor__Announce m = EPHOR__ANNOUNCE__INIT;
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    m.number = number;
+    m.title = TEXT("title");
+    m.text = TEXT(text);
+    m.phase = phase;
+    m.for_ms = for_ms;
+    m.services = services;
+    m.n_services = 1;
+    fact.body_case = EPHOR__FACT__BODY_ANNOUNCE;
+    fact.announce = &m;
+    play_fact(&play, &fact);
+    const struct reply *reply = feed_reply(&play.feed, play.index);
+    return reply != NULL && reply->is_accepted;
+}
+
+static enum public_state state_of_web(void)
+{
+    static struct public_status status;
+    public_status_read(&status, &play.feed, NULL, NOW_WALL_MS + play.at_ms);
+    return status.services[0].state;
+}
+
+START_TEST(older_rules_ignore_them_as_older_controllers_do)
+{
+    play.feed.machine.core->rules = RULES_SAFE - 1;
+    ck_assert(!announce(0, "text", 0, 0));
+    ck_assert_uint_eq(all->count, 0);
+    ck_assert_uint_eq(all->last_number, 0);
+}
+END_TEST
+
+START_TEST(only_ended_ones_make_room)
+{
+    for (int i = 0; i < ANNOUNCEMENTS_MAX; i++)
+        ck_assert(announce(0, "text", 0, 0));
+    ck_assert(!announce(0, "one more", 0, 0));
+    ck_assert(announce(7, "over", EPHOR__ANNOUNCED_PHASE__ANNOUNCED_RESOLVED, 0));
+    ck_assert(announce(0, "one more", 0, 0));
+    ck_assert_uint_eq(all->list[6]->number, 8);
+    ck_assert_uint_eq(all->list[ANNOUNCEMENTS_MAX - 1]->number, ANNOUNCEMENTS_MAX + 1);
+}
+END_TEST
+
+START_TEST(the_first_and_the_newest_updates_are_kept)
+{
+    ck_assert(announce(0, "first", 0, 0));
+    for (int i = 0; i < 2 * ANNOUNCEMENT_UPDATES_MAX; i++)
+        ck_assert(announce(1, "later", 0, 0));
+    ck_assert(!announce(1, "", 0, 0));
+    ck_assert(!announce(1, "text", (Ephor__AnnouncedPhase)9, 0));
+    const Ephor__Announcement *a = all->list[0];
+    ck_assert_uint_eq(a->n_updates, ANNOUNCEMENT_UPDATES_MAX);
+    ck_assert_str_eq(a->updates[0]->text, "first");
+    ck_assert_uint_eq(a->updates[a->n_updates - 1]->number, 2 * ANNOUNCEMENT_UPDATES_MAX + 1);
+}
+END_TEST
+
+START_TEST(a_snapshot_has_them)
+{
+    struct machine copy;
+    struct errbuf e;
+    size_t size;
+    ck_assert(announce(0, "incident", 0, 0));
+    ck_assert(announce(0, "maintenance", 0, 60000));
+    uint8_t *bytes = machine_snapshot(&play.feed.machine, &size);
+    machine_init(&copy);
+    ck_assert_int_eq(machine_restore(&copy, play.index, 1, bytes, size, &e), ERR_OK);
+    ck_assert_uint_eq(copy.announcements.last_number, 2);
+    ck_assert_str_eq(copy.announcements.list[1]->updates[0]->text, "maintenance");
+    Ephor__Snapshot *damaged = ephor__snapshot__unpack(NULL, size, bytes);
+    damaged->announcements[0]->n_updates = 0;
+    ck_assert_int_eq(machine_become(&copy, play.index, 1, damaged, &e), ERR_CORRUPT);
+    damaged->announcements[0]->n_updates = 1;
+    ephor__snapshot__free_unpacked(damaged, NULL);
+    machine_close(&copy);
+    free(bytes);
+}
+END_TEST
+
+START_TEST(customers_see_outages_but_no_warnings_and_no_frozen_state)
+{
+    struct service *web = core_service(play.feed.machine.core, 0);
+    ck_assert(announce(0, "maintenance", 0, 60000));
+    web->state = STATE_CRITICAL;
+    ck_assert_int_eq(state_of_web(), PUBLIC_MAINTENANCE);
+    play.at_ms += 60000;
+    ck_assert_int_eq(state_of_web(), PUBLIC_OUTAGE);
+    web->state = STATE_WARNING;
+    ck_assert_int_eq(state_of_web(), PUBLIC_OPERATIONAL);
+    play_quorum_loss(&play, 60000);
+    ck_assert_int_eq(state_of_web(), PUBLIC_UNKNOWN);
+}
+END_TEST
+
+START_TEST(targets_are_exact)
+{
+    static const char *const invalid[] = {"", "99", "0%", "100.1%", "99.%", "99.99999%", "9,9%"};
+    uint32_t ppm;
+    for (size_t i = 0; i < sizeof(invalid) / sizeof(invalid[0]); i++)
+        ck_assert_msg(!availability_parse_target(invalid[i], &ppm), "%s", invalid[i]);
+    ck_assert(availability_parse_target("99.05%", &ppm));
+    ck_assert_uint_eq(ppm, 990500);
+    ck_assert_int_eq(availability_budget_ms(999000, 999000, 1000), 0);
+    ck_assert_int_eq(availability_budget_ms(999000, 998999, 1001), -1);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("announcements");
+    TCase *tcase = tcase_create("all");
+    tcase_add_checked_fixture(tcase, open_shop, close_shop);
+    tcase_set_timeout(tcase, 60);
+    tcase_add_test(tcase, older_rules_ignore_them_as_older_controllers_do);
+    tcase_add_test(tcase, only_ended_ones_make_room);
+    tcase_add_test(tcase, the_first_and_the_newest_updates_are_kept);
+    tcase_add_test(tcase, a_snapshot_has_them);
+    tcase_add_test(tcase, customers_see_outages_but_no_warnings_and_no_frozen_state);
+    tcase_add_test(tcase, targets_are_exact);
+    suite_add_tcase(suite, tcase);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? 0 : 1;
+}
