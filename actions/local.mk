@@ -5,7 +5,7 @@ nodist_libactions_a_SOURCES = actions/programs.c actions/gate.c
 CLEANFILES += actions/programs.c actions/gate.c actions/gate
 EXTRA_DIST += actions/scripts/memory.sh actions/scripts/neighbours.sh actions/scripts/lease.sh \
 	actions/scripts/agent.sh actions/scripts/order.sh actions/scripts/ready.sh actions/scripts/check.sh actions/scripts/gate.sh \
-	actions/scripts/roll.sh
+	actions/scripts/roll.sh actions/scripts/renew.sh
 
 # Lines of text as those of a C string; "?" because of trigraphs.
 C_LINES = -e 's/[\\"?]/\\&/g' -e 's/^/    "/' -e 's/$$/\\n"/'
@@ -14,10 +14,11 @@ C_LINES = -e 's/[\\"?]/\\&/g' -e 's/^/    "/' -e 's/$$/\\n"/'
 actions/programs.c: $(top_srcdir)/actions/scripts/memory.sh $(top_srcdir)/actions/scripts/neighbours.sh \
   $(top_srcdir)/actions/scripts/lease.sh $(top_srcdir)/actions/scripts/agent.sh \
   $(top_srcdir)/actions/scripts/order.sh $(top_srcdir)/actions/scripts/ready.sh \
-  $(top_srcdir)/actions/scripts/check.sh $(top_srcdir)/actions/scripts/roll.sh
+  $(top_srcdir)/actions/scripts/check.sh $(top_srcdir)/actions/scripts/roll.sh \
+  $(top_srcdir)/actions/scripts/renew.sh
 	$(AM_V_GEN)$(MKDIR_P) actions && { \
 	  echo '#include "actions/channel.h"'; \
-	  for p in "lease memory neighbours lease" "order memory agent order" \
+	  for p in "lease memory neighbours renew lease" "order memory agent order" \
 	    "ready memory agent ready" "roll memory roll" \
 	    "check agent check"; do \
 	    set -- $$p; echo "const char channel_$${1}_program[] ="; shift; \
@@ -29,13 +30,14 @@ actions/programs.c: $(top_srcdir)/actions/scripts/memory.sh $(top_srcdir)/action
 
 # The gate has them in it, and its comments: root of a node is to read what is installed there.
 actions/gate: $(top_srcdir)/actions/scripts/gate.sh $(top_srcdir)/actions/scripts/memory.sh \
-  $(top_srcdir)/actions/scripts/neighbours.sh \
+  $(top_srcdir)/actions/scripts/neighbours.sh $(top_srcdir)/actions/scripts/renew.sh \
   $(top_srcdir)/actions/scripts/lease.sh $(top_srcdir)/actions/scripts/agent.sh \
   $(top_srcdir)/actions/scripts/order.sh $(top_srcdir)/actions/scripts/ready.sh \
   $(top_srcdir)/actions/scripts/check.sh $(top_srcdir)/actions/scripts/roll.sh
 	$(AM_V_GEN)$(MKDIR_P) actions && \
 	  sed -e '/@memory.sh@/{' -e 'r $(top_srcdir)/actions/scripts/memory.sh' -e 'd' -e '}' \
 	    -e '/@neighbours.sh@/{' -e 'r $(top_srcdir)/actions/scripts/neighbours.sh' -e 'd' -e '}' \
+	    -e '/@renew.sh@/{' -e 'r $(top_srcdir)/actions/scripts/renew.sh' -e 'd' -e '}' \
 	    -e '/@lease.sh@/{' -e 'r $(top_srcdir)/actions/scripts/lease.sh' -e 'd' -e '}' \
 	    -e '/@agent.sh@/{' -e 'r $(top_srcdir)/actions/scripts/agent.sh' -e 'd' -e '}' \
 	    -e '/@order.sh@/{' -e 'r $(top_srcdir)/actions/scripts/order.sh' -e 'd' -e '}' \
@@ -54,10 +56,10 @@ check_PROGRAMS += test_lease
 TESTS += test_lease
 if !SANITIZE # they are shell
 TESTS += tests/actor/test_scripts.py tests/actor/test_gate.py tests/actor/test_ready.py \
-	tests/actor/test_check.py tests/actor/test_poor_nodes.py tests/actor/test_roll.py
+	tests/actor/test_check.py tests/actor/test_poor_nodes.py tests/actor/test_roll.py tests/actor/test_renew.py
 endif
 dist_check_SCRIPTS = tests/actor/test_scripts.py tests/actor/test_gate.py tests/actor/test_ready.py \
-	tests/actor/test_check.py tests/actor/test_poor_nodes.py tests/actor/test_roll.py
+	tests/actor/test_check.py tests/actor/test_poor_nodes.py tests/actor/test_roll.py tests/actor/test_renew.py
 test_lease_SOURCES = tests/unit/test_lease.c
 test_lease_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 test_lease_LDADD = libcore.a libbase.a $(CHECK_LIBS)

@@ -165,6 +165,7 @@ ephor-lease-1)
     gate_read
     [ -z "$gate_problem" ] || echo "error this node's $gate_conf $gate_problem"
     @neighbours.sh@
+    @renew.sh@
     @lease.sh@
     ;;
 ephor-order-1)

@@ -1,5 +1,5 @@
-# The lease loop. Sent to a node over one long-lived channel, behind the functions of memory.sh and
-# neighbours.sh; needs a POSIX shell, ip and /proc.
+# The lease loop. Sent to a node over one long-lived channel, behind the functions of memory.sh,
+# neighbours.sh and renew.sh; needs a POSIX shell, ip and /proc.
 # Protocol (one line each way):
 #   any:    cluster ID NAME                                first: which cluster this controller is of
 #   any:    serve CONTROLLER SESSION                       once, at the start: whose shell this is
@@ -28,6 +28,7 @@
 #           taken ADDR@DEV MAC                             likewise: who answers for it
 #           contested ADDR@DEV MAC                         likewise: it is held here, and there, too
 #   leader: announce ADDR@DEV
+#           resident                                       short leases will come: see renew.sh
 #   node:   error TEXT                                     something else went wrong
 # Every controller may keep its shell open; which one has the word is decided with each hold line. A
 # new epoch takes it from whoever had it. Within an epoch it belongs to the controller that came
@@ -331,6 +332,7 @@ EOF
 }
 # Run nft with the commands $1, all or none. -> $problem
 nft_run() {
+    [ -z "$uses_resident" ] || { resident_run "$1"; return; }
     problem=$("$nft" -f - 2>&1 <<EOF
 $1
 EOF
@@ -432,6 +434,9 @@ extend_guarded() {
         done
     fi
     [ $listed_at -ge $began ] || return 0 # to set its life would bring back one that is gone
+    set_guarded_lives
+}
+set_guarded_lives() { # of the words of $kept
     commands=''
     for word in $kept; do
         parse_guarded "$word"
@@ -468,6 +473,7 @@ open_guard() { # the words of $opens -> $opened, until the next line
     for w in $opens; do
         if [ -z "$nft" ] || ! parse_guarded "$w" || [ $((date - uptime)) -gt "$cap" ]; then continue; fi
         case $listed in *" $addr"[/\ ]*) continue ;; esac
+        [ -n "$arping" ] || find_arping
         if acquire_guarded open; then opened="$opened$w "; else guard_shut; fi
     done
 }
@@ -614,6 +620,8 @@ hold() { # EPOCH BOOT UNTIL CAP words...
     e=$1 b=$2 until=$3 cap=$4; shift 4
     if [ "$b" != "$boot" ]; then say "refused $seq the node was restarted"; return; fi
     if ! take_word "$e"; then say "outranked $seq $epoch $reason"; return; fi
+    if ! await_renewals; then say "refused $seq another session holds the lock"; return; fi
+    [ -z "$resident" ] || remember "looked.$controller" ""
     # What may not be held is as if it were not named: it goes if it is here.
     for word in "$@"; do shift; ! may_hold "$word" || set -- "$@" "$word"; done
     now; began=$uptime
@@ -661,6 +669,7 @@ probe_guard
 find_memory || { say "error $why"; exit 1; }
 # One shell for each controller: the last one to start stays. Others of it lost their connection.
 serve() {
+    await_renewals
     recall "lease.$controller"; old=${found%% *}
     case $found in *" "*) [ "${found#* }" = "$cluster" ] || old='' ;; esac # of the same name elsewhere
     case $old in ''|"$$"|*[!0-9]*) ;; *)
@@ -707,9 +716,13 @@ while read -r verb a1 rest; do
         [ $# -ge 4 ] || { say "refused $seq malformed line"; continue; }
         case $1$3$4 in *[!0-9]*) say "refused $seq malformed number"; continue ;; esac
         [ -n "$controller" ] || { say "refused $seq whose shell is this?"; continue; }
-        locked hold "$@"
+        renew "$@" || locked hold "$@"
         ;;
-    announce) announce "$a1"; jobs >/dev/null 2>&1 ;; # which makes the shell forget those that ended
+    resident) [ -n "$resident" ] || [ -z "$nft" ] || [ -z "$controller" ] || resident_start ;;
+    announce)
+        if [ -n "$resident" ] && parse "$a1"; then say "announce $a1" >&6; else announce "$a1"; fi
+        jobs >/dev/null 2>&1 # which makes the shell forget those that ended
+        ;;
     *) say "error unknown line" ;;
     esac
 done

@@ -1,0 +1,102 @@
+#!/usr/bin/env python3
+"""Short leases are renewed by a resident nft, without the lock (renew.sh). See test_scripts.py."""
+# mypy: allow-untyped-defs, disable-error-code=attr-defined
+import os
+import signal
+import subprocess
+import sys
+import time
+
+sys.dont_write_bytecode = True
+import test_scripts as scripts  # noqa: E402
+from test_scripts import LONG, NS, Program, addresses, alive, claim, guarded, hold, lifetime, wait_for  # noqa: E402
+
+ADDRESS = "10.9.0.100"
+WORD = f"{ADDRESS}@eth0"
+
+
+def resident_of(p):
+    done = subprocess.run(["pgrep", "-P", str(p.process.pid), "-f", "nft -i"], capture_output=True, text=True,
+                          check=False)
+    return int(done.stdout.split()[0]) if done.stdout else 0
+
+
+def begin(shell):
+    p = Program(shell, "lease.sh")
+    p.send(guarded(1, 1, f"^{WORD}", **LONG), "resident", "clock")
+    p.holds(1, WORD)
+    p.line("clock")
+    claim(resident_of(p), "there is no resident nft")
+    return p
+
+
+def renew(p, seq, **dates):
+    p.send(guarded(seq, 1, f"~{WORD}", **(dates or LONG)))
+    return WORD in p.line(f"held {seq}")
+
+
+def written(pid):
+    with open(f"/proc/{pid}/io", encoding="ascii") as f:
+        return dict(line.split(": ") for line in f)["wchar"]
+
+
+def test_the_resident_renews_and_never_revives(shell):
+    p = begin(shell)
+    before = written(resident_of(p))
+    wait_for("the resident nft is used", lambda: renew(p, 3) and written(resident_of(p)) != before, 10)
+    claim(renew(p, 4, left=100), "not renewed")
+    wait_for("the lease ends", lambda: ADDRESS not in alive(), 3)
+    claim(not renew(p, 5) and ADDRESS not in alive() + addresses(), "an expired lease came back")
+    p.close()
+
+
+def test_the_address_is_looked_after(shell):
+    p = begin(shell)
+    claim(renew(p, 4, left=3000, cap=3010), "not renewed")
+    wait_for("its lifetime is set", lambda: renew(p, 5, left=3000, cap=3010) and lifetime(ADDRESS) > 20, 10)
+    subprocess.run(["ip", "-n", NS, "addr", "del", f"{ADDRESS}/32", "dev", "eth0"], check=True)
+    wait_for("its removal is noticed", lambda: not renew(p, 6), 5)
+    claim(ADDRESS not in addresses(), "it was added again")
+    p.close()
+
+
+def test_a_new_leader_waits_for_a_renewal(shell):
+    p = begin(shell)
+    other = Program(shell, "lease.sh", controller="c2")
+    resident = resident_of(p)
+    os.kill(resident, signal.SIGSTOP)
+    try:
+        p.send(guarded(4, 1, f"~{WORD}", **LONG))
+        wait_for("it renews", lambda: subprocess.run(
+            ["nsenter", f"--mount={scripts.MOUNTS}", "grep", "-qs", str(resident), f"{scripts.STATE}/renewing.c1"],
+            check=False).returncode == 0, 5)
+        other.send(hold(1, 2))
+        time.sleep(0.2)  # long enough to show a release that does not wait
+        claim(ADDRESS in addresses(), "released during a renewal")
+    finally:
+        os.kill(resident, signal.SIGCONT)
+    other.holds(1)
+    p.send(guarded(5, 1, f"~{WORD}", **LONG))
+    p.line("outranked 5")
+    wait_for("the guard is shut", lambda: ADDRESS not in alive(), 3)
+    p.close()
+    other.close()
+
+
+def test_nothing_is_left_when_the_session_ends(shell):
+    p = begin(shell)
+    claim(renew(p, 4), "not renewed")
+    p.close()
+    wait_for("all processes have ended", lambda: not subprocess.run(
+        ["ip", "netns", "pids", NS], capture_output=True, check=True).stdout, 10)
+
+
+def test_leases_outlive_the_resident(shell):
+    p = begin(shell)
+    os.kill(resident_of(p), signal.SIGKILL)
+    claim(renew(p, 4) and renew(p, 5), "not renewed without it")
+    p.close()
+
+
+if __name__ == "__main__":
+    sys.exit(scripts.main(globals()))
