@@ -556,7 +556,7 @@ components:
     Vip:
       type: object
       required: [name, address, interface, holder, phase, lease_ms, since]
-      properties: {name: {type: string}, address: {type: string}, interface: {type: string}, holder: {type: [string, 'null']}, phase: {type: string}, lease_ms: {type: integer}, kept: {type: boolean}, guarded: {type: boolean}, since: {$ref: '#/components/schemas/Moment'}}
+      properties: {name: {type: string}, address: {type: string}, interface: {type: string}, holder: {type: [string, 'null']}, phase: {type: string}, lease_ms: {type: integer}, short_lease_ms: {type: integer, description: 'Used instead while the fast profile is active'}, kept: {type: boolean}, guarded: {type: boolean}, since: {$ref: '#/components/schemas/Moment'}}
     Member:
       type: object
       required: [node, priority, state, active, idle, step, text, fit, unfit_reason, unready_reason, diagnosis, since, checks]
@@ -654,7 +654,7 @@ components:
         cluster:
           type: object
           required: [name, leader, term, leading, rules, policy_index, policy_digest, paused, pauses, calm, storage_ok, at]
-          properties: {name: {type: [string, 'null']}, leader: {type: [string, 'null']}, term: {type: integer}, leading: {type: boolean}, quorum: {type: [object, 'null'], required: [voters, reached, needed, leaderless_since], properties: {voters: {type: integer}, reached: {type: integer, description: 'Including this controller'}, needed: {type: integer}, leaderless_since: {$ref: '#/components/schemas/Moment'}}, description: 'null: the voters are not known'}, paused: {type: [object, 'null']}, pauses: {type: array, items: {type: object, required: [object, author, reason, since, until]}, description: Pauses of single objects}, at: {$ref: '#/components/schemas/Moment'}}
+          properties: {name: {type: [string, 'null']}, leader: {type: [string, 'null']}, term: {type: integer}, leading: {type: boolean}, quorum: {type: [object, 'null'], required: [voters, reached, needed, leaderless_since], properties: {voters: {type: integer}, reached: {type: integer, description: 'Including this controller'}, needed: {type: integer}, leaderless_since: {$ref: '#/components/schemas/Moment'}}, description: 'null: the voters are not known'}, paused: {type: [object, 'null']}, pauses: {type: array, items: {type: object, required: [object, author, reason, since, until]}, description: Pauses of single objects}, profile: {type: object, required: [configured, active, fallback], properties: {configured: {enum: [default, fast]}, active: {enum: [default, fast]}, fallback: {type: [object, 'null'], required: [reason, since, until], description: 'To the default timing, after an overload'}}}, at: {$ref: '#/components/schemas/Moment'}}
         controllers: {type: array, items: {type: object, required: [name, seat, there, looks, sees, trouble, frozen, file_differs, rules, version, diagnosis]}}
         state: {$ref: '#/components/schemas/State'}
         headline: {type: string}

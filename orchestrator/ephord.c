@@ -1,6 +1,7 @@
 /* ephord: main. It is the supervisor, which starts a program for each of the other processes. */
 #include "orchestrator/base/log.h"
 #include "orchestrator/build_id.h"
+#include "orchestrator/config/profile.h"
 #include "orchestrator/supervisor/secrets.h"
 #include "orchestrator/supervisor/supervisor.h"
 #include "orchestrator/sys/memory.h"
@@ -119,7 +120,7 @@ static int run_config(const struct arguments *a)
     } else if (a->what == DO_CHECK && !secrets_check_keys(conf_local(conf))) {
         status = EXIT_CONFIG;
     } else if (a->what == DO_CHECK) {
-        printf("%s: ok\n", a->config);
+        printf("%s%s: ok\n", conf_policy(conf)->fast ? conf_profile_requirements : "", a->config);
     } else if (a->what == DO_DUMP) {
         print_dump(conf);
     } else {

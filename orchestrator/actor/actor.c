@@ -3,6 +3,7 @@
 
 #include "orchestrator/actor/commands.h"
 #include "orchestrator/actor/lease.h"
+#include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
@@ -24,6 +25,21 @@
 enum { BEAT_MS = 50, LATE_MS = 250, TELL_STATUS_MS = 2000, STOP_MS = 200 };
 
 /* ---------------------------------------------------------------- orders */
+
+/* Clients wait for the end of a lease: that is not left to the next beat. */
+static void on_expiry(void *data)
+{
+    struct actor *actor = data;
+    int64_t next_ms = leases_report_ended(actor);
+    if (next_ms != INT64_MAX)
+        timer_start(actor->expiry, next_ms - now_mono_ms(), 0);
+}
+
+static void on_orders(struct actor *actor, const Ephor__Orders *orders)
+{
+    pending_orders_take(actor, orders);
+    on_expiry(actor);
+}
 
 /* ---------------------------------------------------------------- links */
 
@@ -61,9 +77,11 @@ static void on_lead(struct actor *actor, const Ephor__Lead *lead)
 {
     bool is_new = lead->leading && (!actor->is_leading || actor->term != lead->term);
     bool is_over = actor->is_leading && !lead->leading;
-    bool may_act = actor_may_act(actor);
+    bool could_extend = actor_may_extend(actor);
     actor->is_leading = lead->leading;
     actor->fresh_until_ms = lead->fresh_until_ms;
+    actor->extend_until_ms = lead->extend_until_ms;
+    actor->short_until_ms = lead->short_until_ms;
     actor->confirmed_ms = lead->confirmed_ms;
     if (lead->cluster != 0)
         actor->cluster = lead->cluster;
@@ -77,11 +95,13 @@ static void on_lead(struct actor *actor, const Ephor__Lead *lead)
     actor->longest_fresh_ms = lead->longest_fresh_ms;
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)
         lease_sender_doubt(node, is_doubted(lead, node->name));
-    if (!is_new && !may_act && actor_may_act(actor))
+    if (!is_new && !could_extend && actor_may_extend(actor))
         lease_sender_beat_all(actor); /* leases have waited for this */
     lease_sender_resume(actor);
-    if (!is_new)
+    if (!is_new) {
+        lease_sender_lengthen(actor);
         return;
+    }
     /* Another controller may have extended any lease until just now: what this one remembers of
      * leases is worth nothing (rule 7 of the lease protocol). */
     leases_close(actor);
@@ -113,11 +133,13 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         Ephor__Message answer = EPHOR__MESSAGE__INIT;
         on_lead(actor, m->lead);
         answer.body_case = EPHOR__MESSAGE__BODY_LEAD_HEARD;
+        heard.overload = actor->overload;
         answer.lead_heard = &heard;
         link_send(actor->quorum, &answer, -1);
+        actor->overload[0] = '\0';
     }
     if (m->body_case == EPHOR__MESSAGE__BODY_ORDERS)
-        pending_orders_take(actor, m->orders);
+        on_orders(actor, m->orders);
     else if (m->body_case == EPHOR__MESSAGE__BODY_ROLL_ORDERS)
         roll_commands_take(actor, m->roll_orders);
     else if (m->body_case == EPHOR__MESSAGE__BODY_ROLES)
@@ -187,7 +209,10 @@ static void on_beat(void *data)
     int64_t now_ms = now_mono_ms();
     if (now_ms - actor->beat_ms > BEAT_MS + LATE_MS)
         nodes_excuse(actor);
+    if (actor->beat_ms > 0)
+        short_lease_note_lateness(actor, now_ms - actor->beat_ms - BEAT_MS);
     actor->beat_ms = now_ms;
+    lease_sender_lengthen(actor);
     lease_channel_check(actor);
     commands_run(actor);
     local_programs_run(actor);
@@ -289,7 +314,8 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
     actor->blind_until_ms = now_mono_ms();
     actor->beat = timer_new(actor->loop, on_beat, actor);
     actor->resend = timer_new(actor->loop, on_resend, actor);
-    if (actor->beat == NULL || actor->resend == NULL)
+    actor->expiry = timer_new(actor->loop, on_expiry, actor);
+    if (actor->beat == NULL || actor->resend == NULL || actor->expiry == NULL)
         return err_set(e, ERR_NOMEM, "out of memory");
     on_setup(actor, setup);
     timer_start(actor->beat, BEAT_MS, BEAT_MS);
@@ -301,6 +327,7 @@ static void on_stopped(void *data)
 {
     struct actor *actor = data;
     timer_free(actor->resend);
+    timer_free(actor->expiry);
     outbox_close(actor);
     readiness_adopt(actor, NULL, NULL, 0);
     leases_close(actor);

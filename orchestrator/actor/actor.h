@@ -51,7 +51,8 @@ struct actor {
     struct report *reports;
     uint64_t sequence;
     struct timer *resend;
-    struct timer *beat; /* waiting orders, states to the status process */
+    struct timer *expiry; /* of the next lease that a release waits for */
+    struct timer *beat;   /* waiting orders, states to the status process */
     char name[NAME_SIZE];
     int64_t session; /* the number of the lease channel opened last */
     bool is_leading;
@@ -61,6 +62,10 @@ struct actor {
     uint64_t orders_term; /* whose orders these are */
     uint32_t rules;       /* that the cluster follows */
     int64_t fresh_until_ms;
+    int64_t extend_until_ms;  /* the same for hold lines: no sooner */
+    int64_t short_until_ms;   /* short leases may be used until then */
+    int64_t overloaded_ms;    /* when something was last too slow for them; 0: never */
+    char overload[TEXT_SIZE]; /* what, until the quorum process was told; "": nothing */
     int64_t fresh_ms;         /* this controller may lead for so long unconfirmed ... */
     int64_t longest_fresh_ms; /* ... and so long any other */
     int64_t confirmed_ms;     /* a quorum was asked then, and has confirmed our leadership */
@@ -81,7 +86,8 @@ const Ephor__Secret *actor_find_secret(const struct actor *actor, const char *pa
 /* The service of a member, by number in the policy; free it. */
 Ephor__Service *actor_service_of(const struct actor *actor, size_t member);
 
-/* LEADER-FRESH: may a line be composed, an order begun, now? Asked at that very moment. */
+/* LEADER-FRESH: may an order begin, a hold line be composed, now? Asked at that very moment. */
 bool actor_may_act(const struct actor *actor);
+bool actor_may_extend(const struct actor *actor);
 
 #endif

@@ -1,6 +1,7 @@
 /* Leases of addresses, over the lease channel of each node: lease_channel.c (the channel),
  * lease_sender.c (lines to the node), lease_reply.c (lines of the node), lease_expiry.c (when
- * leases have ended), announce_address.c (of addresses, to their links). */
+ * leases have ended), lease_short.h (the fast profile), announce_address.c (of addresses, to their
+ * links). */
 #ifndef ACTOR_LEASE_H
 #define ACTOR_LEASE_H
 
@@ -19,10 +20,13 @@ struct grant { /* when the lease that hold lines gave this address has certainly
 bool lease_channel_open(struct actor_node *node);
 void lease_channel_check(struct actor *actor);
 
+/* Report the releases whose leases have ended. Returns when the next one does, or INT64_MAX. */
+int64_t leases_report_ended(struct actor *actor);
+
 /* ---- lease_sender.c */
 /* ask: for the time there, which needs no authority; first, if what was heard last is too old to
  * date a lease. beat: a hold line if we may, a question otherwise; arm: the next one, by its phase.
- * resume: our leadership was confirmed, for which lines may have waited. */
+ * resume: our leadership was confirmed, or an heir is prepared, for which lines may have waited. */
 bool lease_sender_introduce(struct actor_node *node); /* the first lines on a channel */
 void lease_sender_ask(struct actor_node *node);
 void lease_sender_ask_first(struct actor_node *node);
@@ -30,6 +34,7 @@ void lease_sender_arm(struct actor_node *node);
 void lease_sender_beat(struct actor_node *node);
 void lease_sender_beat_all(struct actor *actor); /* something is new for many of them */
 void lease_sender_resume(struct actor *actor);
+void lease_sender_lengthen(struct actor *actor); /* short leases that may not be used any more */
 void lease_sender_doubt(struct actor_node *node, bool is_doubted);
 bool lease_sender_is_silent(const struct actor_node *node); /* for too long */
 bool node_takes_address(const struct actor_node *node);     /* does it take one now? */
@@ -48,7 +53,7 @@ void leases_promise(struct actor_node *node, const struct pending_order *pending
                     uint32_t lease_ms);
 void leases_confirm(struct actor_node *node, const struct pending_order *pending);
 bool leases_were_promised(const struct actor_node *node, const char *address); /* by this leader */
-bool leases_have_ended(const struct pending_order *release, int64_t now_ms);
+int64_t leases_end_ms(const struct pending_order *release); /* INT64_MAX: not by time alone */
 void leases_close(struct actor *actor);
 
 /* ---- announce_address.c */

@@ -2,6 +2,7 @@
 #include "orchestrator/actor/lease.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
@@ -38,6 +39,8 @@ bool lease_channel_open(struct actor_node *node)
     for (struct pending_order *pending = actor->pending; pending != NULL; pending = pending->next)
         if (strcmp(pending->node, node->name) == 0)
             pending->first_seq = pending->foreign_seq = 0; /* numbers begin anew */
+    node->short_leases.busy_ms = now_mono_ms();
+    node->short_leases.is_prepared = false;
     node->lease =
         channel_open(actor->loop, node->ssh, CHANNEL_LEASE, channel_lease_program, &ops, node);
     return lease_sender_introduce(node);
@@ -55,15 +58,29 @@ static void check_patience(struct actor_node *node, int64_t now_ms)
     node_lost(node, "the lease channel does not answer");
 }
 
+int64_t leases_report_ended(struct actor *actor)
+{
+    int64_t now_ms = now_mono_ms(), next_ms = INT64_MAX;
+    for (struct pending_order *pending = actor->pending; pending != NULL && actor->is_leading;
+         pending = pending->next) {
+        if (pending->kind != EPHOR__ORDER_KIND__RELEASE || pending->is_reported)
+            continue;
+        int64_t end_ms = leases_end_ms(pending);
+        if (now_ms >= end_ms)
+            lease_reply_done(pending, EPHOR__RESULT__RESULT_ENDED);
+        else if (end_ms < next_ms)
+            next_ms = end_ms;
+    }
+    return next_ms;
+}
+
 void lease_channel_check(struct actor *actor)
 {
     int64_t now_ms = now_mono_ms();
+    leases_report_ended(actor);
     for (struct pending_order *pending = actor->pending; pending != NULL && actor->is_leading;
          pending = pending->next) {
         struct actor_node *node = actor_find_node(actor, pending->node);
-        if (pending->kind == EPHOR__ORDER_KIND__RELEASE && !pending->is_reported &&
-            leases_have_ended(pending, now_ms))
-            lease_reply_done(pending, EPHOR__RESULT__RESULT_ENDED);
         if (pending->kind != EPHOR__ORDER_KIND__HOLD)
             continue;
         bool is_open = node != NULL && node->phase == NODE_OPEN;
@@ -75,6 +92,7 @@ void lease_channel_check(struct actor *actor)
             announce_now(node, pending);
     }
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
+        short_lease_check(node);
         if (lease_sender_is_silent(node)) {
             node_lost(node, "it no longer answers");
             if (node->slow < SLOW_MAX)

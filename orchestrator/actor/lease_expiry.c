@@ -60,7 +60,7 @@ bool leases_were_promised(const struct actor_node *node, const char *address)
     return grant_of(node->actor, node->name, address) != NULL;
 }
 
-bool leases_have_ended(const struct pending_order *pending, int64_t now_ms)
+int64_t leases_end_ms(const struct pending_order *pending)
 {
     struct actor *actor = pending->actor;
     const struct grant *grant = grant_of(actor, pending->node, pending->address);
@@ -68,8 +68,10 @@ bool leases_have_ended(const struct pending_order *pending, int64_t now_ms)
     int64_t fresh_ms =
         actor->longest_fresh_ms > actor->fresh_ms ? actor->longest_fresh_ms : actor->fresh_ms;
     int64_t unseen_end_ms = actor->blind_until_ms + fresh_ms + pending->wait_ms;
-    return !pending->strict && (grant == NULL || now_ms >= grant->end_ms) &&
-           (!is_blind || now_ms >= unseen_end_ms);
+    int64_t end_ms = grant == NULL ? 0 : grant->end_ms;
+    if (pending->strict)
+        return INT64_MAX;
+    return is_blind && unseen_end_ms > end_ms ? unseen_end_ms : end_ms;
 }
 
 void leases_close(struct actor *actor)

@@ -2,6 +2,7 @@
 #include "orchestrator/actor/lease.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
@@ -41,7 +42,8 @@ void lease_reply_done(struct pending_order *pending, Ephor__Result result)
 static Ephor__Result how_lost(const struct pending_order *pending)
 {
     int64_t unseen_ms = now_mono_ms() - pending->held_ms;
-    bool ran_out = !pending->is_kept && unseen_ms >= (int64_t)pending->lease_ms * 3 / 4;
+    int64_t lease_ms = pending->least_lease_ms > 0 ? pending->least_lease_ms : pending->lease_ms;
+    bool ran_out = !pending->is_kept && unseen_ms >= lease_ms * 3 / 4;
     return ran_out ? EPHOR__RESULT__RESULT_ENDED : EPHOR__RESULT__RESULT_LOST;
 }
 
@@ -75,6 +77,7 @@ static void judge_orders(struct actor_node *node, uint64_t seq)
             has_taken = has_taken || !pending->is_held;
             pending->is_held = true;
             pending->held_ms = now_mono_ms();
+            pending->least_lease_ms = pending->sent_lease_ms;
             /* Also if its node could not be reached before: a steady service's grant waits on. */
             if (pending->acquire &&
                 (!pending->is_reported || pending->told != EPHOR__RESULT__RESULT_DONE))
@@ -132,6 +135,7 @@ static bool read_held(struct actor_node *node, char *rest)
         at += strlen(word) + 1;
         node->held_count++;
     }
+    short_lease_note_answer(node, (uint64_t)seq >= node->seq);
     node_clock_compare(node, uptime_cs, words[2]);
     node->uptime_cs = uptime_cs;
     node->received_ms = now_ms;
@@ -145,6 +149,7 @@ static bool read_held(struct actor_node *node, char *rest)
     judge_orders(node, (uint64_t)seq);
     if (is_last && node->has_news && node->phase == NODE_OPEN)
         lease_sender_beat(node);
+    lease_sender_resume(node->actor);
     return true;
 }
 
@@ -171,6 +176,7 @@ static bool read_clock(struct actor_node *node, char *rest)
         return false;
     if (guard != NULL)
         read_guard(node, guard, save);
+    short_lease_note_answer(node, false);
     node_clock_compare(node, uptime_cs, boot);
     node->uptime_cs = uptime_cs;
     node->received_ms = now_mono_ms();

@@ -8,6 +8,7 @@
 #include "orchestrator/actor/lease.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/base/contract.h"
@@ -33,6 +34,8 @@ enum {
     CAP_SLACK_CS = 10,
     UNABLE_AGAIN_MS = 500, /* a node that cannot have an address is not asked with every line */
     LEASE_DEFAULT_MS = 3000,
+    SHORT_DATE_MS = 10, /* the oldest answer that dates one: asking again starts no program */
+    HEIR_MS = 50,       /* a release waits so long at most for the next holder to be prepared */
     HOLD_WORD_SIZE = ADDRESS_SIZE + INTERFACE_SIZE + 32,
     CLUSTER_NAME_MAX = 24, /* what a node says of it has to fit into TEXT_SIZE */
 };
@@ -67,6 +70,9 @@ static uint32_t lease_of(const struct actor_node *node)
 
 static int64_t period_of(const struct actor_node *node)
 {
+    int64_t short_ms = short_lease_period_ms(node);
+    if (short_ms > 0)
+        return short_ms;
     uint32_t lease_ms = lease_of(node);
     int64_t period_ms = lease_ms == 0 ? PING_MS : lease_period_ms(lease_ms);
     return period_ms > PING_MS && node_takes_address(node) ? PING_MS : period_ms;
@@ -160,7 +166,7 @@ void lease_sender_doubt(struct actor_node *node, bool is_doubted)
  * front it has to ask first whether somebody else has it; " !ADDRESS@DEV/UNTIL" opens the guard;
  * " -ADDRESS@DEV" is to be gone. */
 static void hold_word(const struct actor_node *node, const struct pending_order *pending,
-                      char word[HOLD_WORD_SIZE])
+                      uint32_t lease_ms, char word[HOLD_WORD_SIZE])
 {
     if (pending_is_for_node(pending, node, EPHOR__ORDER_KIND__RELEASE)) {
         text_format(word, HOLD_WORD_SIZE, " -%s", pending->address);
@@ -168,14 +174,14 @@ static void hold_word(const struct actor_node *node, const struct pending_order 
     }
     if (is_coming_to(pending, node)) {
         text_format(word, HOLD_WORD_SIZE, " !%s/%" PRId64, pending->address,
-                    lease_until_cs(node->uptime_cs, pending->lease_ms));
+                    lease_until_cs(node->uptime_cs, lease_ms));
         return;
     }
     bool acquires = pending->acquire && !pending->is_held && node_boot_is_logged(node);
     const char *probe = acquires && pending->probe ? "?" : "";
     if (pending->guarded)
         text_format(word, HOLD_WORD_SIZE, " %s%c%s/%" PRId64, probe, acquires ? '^' : '~',
-                    pending->address, lease_until_cs(node->uptime_cs, pending->lease_ms));
+                    pending->address, lease_until_cs(node->uptime_cs, lease_ms));
     else
         text_format(word, HOLD_WORD_SIZE, " %s%c%s%s", probe, acquires ? '+' : '=',
                     pending->address, pending->is_kept ? "/keep" : "");
@@ -197,7 +203,7 @@ static int turn_of(const struct pending_order *pending, const struct actor_node 
 }
 
 /* As far as they fit; a newline has to, too. */
-static void add_words(struct actor_node *node, int turn, uint32_t bare_ms,
+static void add_words(struct actor_node *node, int turn, uint32_t bare_ms, bool is_short,
                       char line[CHANNEL_LINE_MAX])
 {
     size_t used = strlen(line);
@@ -206,7 +212,8 @@ static void add_words(struct actor_node *node, int turn, uint32_t bare_ms,
          pending = pending->next) {
         if (turn_of(pending, node) != turn)
             continue;
-        hold_word(node, pending, word);
+        uint32_t lease_ms = short_lease_of(pending, is_short);
+        hold_word(node, pending, lease_ms, word);
         if (used + strlen(word) + 2 > CHANNEL_LINE_MAX) {
             log_error("hold",
                       "%s has more addresses than fit into one line of the lease protocol: %s has "
@@ -216,12 +223,15 @@ static void add_words(struct actor_node *node, int turn, uint32_t bare_ms,
         }
         memcpy(line + used, word, strlen(word) + 1);
         used += strlen(word);
-        if (is_coming_to(pending, node))
+        if (is_coming_to(pending, node)) {
+            pending->heir_seq = pending->heir_seq == 0 ? node->seq : pending->heir_seq;
             continue;
+        }
+        pending->sent_lease_ms = lease_ms;
         if (pending->first_seq == 0)
             pending->first_seq = node->seq;
         if (turn != TURN_LEAVES)
-            leases_promise(node, pending, pending->guarded ? pending->lease_ms : bare_ms);
+            leases_promise(node, pending, pending->guarded ? lease_ms : bare_ms);
     }
 }
 
@@ -257,7 +267,7 @@ bool lease_sender_introduce(struct actor_node *node)
     return channel_send(node->lease, line);
 }
 
-static void send_hold(struct actor_node *node)
+static void send_hold(struct actor_node *node, bool is_short)
 {
     struct actor *actor = node->actor;
     uint32_t bare_ms, longest_ms;
@@ -270,8 +280,9 @@ static void send_hold(struct actor_node *node)
                 node->seq, actor->term, node->boot, lease_until_cs(node->uptime_cs, bare_ms),
                 (int64_t)longest_ms / 10 + CAP_SLACK_CS);
     for (int turn = 0; turn < TURNS; turn++)
-        add_words(node, turn, bare_ms, line);
+        add_words(node, turn, bare_ms, is_short, line);
     send_line(node, line);
+    short_lease_note_line(node, is_short);
 }
 
 /* What was heard last is too old to date a lease, since this process slept or the way is slow. */
@@ -281,18 +292,60 @@ void lease_sender_ask_first(struct actor_node *node)
     lease_sender_ask(node);
 }
 
+/* Opening a guard takes longer than the rest of a move. Clients that are still served need not wait
+ * for it: the time for which the release may wait instead; 0: it does not. */
+static int64_t heir_wait_ms(const struct actor_node *node)
+{
+    for (const struct pending_order *pending = node->actor->pending; pending != NULL;
+         pending = pending->next) {
+        if (!pending->serves || pending->first_seq != 0 ||
+            !pending_is_for_node(pending, node, EPHOR__ORDER_KIND__RELEASE))
+            continue;
+        const struct actor_node *heir = actor_find_node(node->actor, pending->heir);
+        int64_t left_ms = pending->since_ms + HEIR_MS - now_mono_ms();
+        if (heir != NULL && heir->phase == NODE_OPEN && left_ms > 0 &&
+            (pending->heir_seq == 0 || heir->answered_seq < pending->heir_seq))
+            return left_ms;
+    }
+    return 0;
+}
+
+/* Is the last answer too old to date the leases of a line? */
+static bool is_outdated(const struct actor_node *node, bool is_short)
+{
+    int64_t age_ms = now_mono_ms() - node->received_ms, lease_ms = lease_of(node);
+    return is_short ? age_ms > SHORT_DATE_MS : lease_ms > 0 && age_ms > lease_ms / 2;
+}
+
+/* Two nodes that exchange addresses would wait for each other: an heir does not wait. */
+static bool is_heir(const struct actor_node *node)
+{
+    for (const struct pending_order *pending = node->actor->pending; pending != NULL;
+         pending = pending->next)
+        if (is_coming_to(pending, node))
+            return true;
+    return false;
+}
+
 void lease_sender_beat(struct actor_node *node)
 {
     bool is_open = node->phase == NODE_OPEN;
     if (!is_open && node->phase != NODE_WARM)
         return; /* what it waits for has a limit of its own */
+    int64_t wait_ms = is_open && !is_heir(node) ? heir_wait_ms(node) : 0;
+    node->awaits_heir = wait_ms > 0;
+    if (node->awaits_heir) {
+        timer_start(node->beat, wait_ms, 0);
+        return;
+    }
+    bool is_short = short_lease_choose(node) > 0;
     lease_sender_arm(node);
-    if (!is_open || !actor_may_act(node->actor))
+    if (!is_open || !actor_may_extend(node->actor))
         lease_sender_ask(node);
-    else if (now_mono_ms() - node->received_ms > (int64_t)lease_of(node) / 2 && lease_of(node) > 0)
+    else if (is_outdated(node, is_short))
         lease_sender_ask_first(node);
     else if (node_clock_is_trusted(node))
-        send_hold(node);
+        send_hold(node, is_short);
     else /* not asked again: each answer may be doubted, too */
         node->awaits_quorum = true;
 }
@@ -312,9 +365,18 @@ void lease_sender_beat_all(struct actor *actor)
 void lease_sender_resume(struct actor *actor)
 {
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
+        if (node->awaits_heir && heir_wait_ms(node) == 0)
+            lease_sender_beat(node);
         if (!node->awaits_quorum || !node_clock_is_trusted(node))
             continue;
         node->awaits_quorum = false;
         lease_sender_beat(node);
     }
+}
+
+void lease_sender_lengthen(struct actor *actor)
+{
+    for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)
+        if (node->short_leases.sent_ms > 0 && node->sent_ms == 0 && short_lease_choose(node) == 0)
+            lease_sender_beat(node);
 }

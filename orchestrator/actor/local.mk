@@ -15,6 +15,8 @@ libactor_a_SOURCES = \
 	orchestrator/actor/lease_expiry.c \
 	orchestrator/actor/lease_reply.c \
 	orchestrator/actor/lease_sender.c \
+	orchestrator/actor/lease_short.c \
+	orchestrator/actor/lease_short.h \
 	orchestrator/actor/node.c \
 	orchestrator/actor/node.h \
 	orchestrator/actor/node_clocks.c \
@@ -56,6 +58,12 @@ TESTS += test_holds
 test_holds_SOURCES = tests/unit/test_holds.c tests/unit/actor_fixture.h
 test_holds_CPPFLAGS = $(test_actor_CPPFLAGS)
 test_holds_LDADD = $(test_actor_LDADD)
+
+check_PROGRAMS += test_short_leases
+TESTS += test_short_leases
+test_short_leases_SOURCES = tests/unit/test_short_leases.c tests/unit/actor_fixture.h
+test_short_leases_CPPFLAGS = $(test_actor_CPPFLAGS)
+test_short_leases_LDADD = $(test_actor_LDADD)
 
 check_PROGRAMS += test_commands
 TESTS += test_commands

@@ -9,6 +9,7 @@
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/lease.h"
+#include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/remote_check.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
@@ -25,6 +26,7 @@ static void on_retry(void *data);
 static void on_beat(void *data)
 {
     struct actor_node *node = data;
+    short_lease_check(node);
     if (node->phase == NODE_OPEN && node->answered_seq < node->seq)
         lease_sender_arm(node);
     else
@@ -209,6 +211,7 @@ void nodes_lead(struct actor *actor)
 void nodes_follow(struct actor *actor)
 {
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
+        node->short_leases = (struct short_leases){.sent_ms = 0};
         if (node->phase <= NODE_WARM)
             continue;
         node->phase = NODE_WARM;

@@ -30,6 +30,15 @@ struct remote_checks { /* checks on one node */
     char refusal[TEXT_SIZE];   /* of the node's gate; "": none */
 };
 
+struct short_leases {      /* of one node: lease_short.h */
+    uint32_t sent_ms;      /* the longest in the newest hold line; 0: it has none */
+    int64_t sent_until_ms; /* when that expires, on this machine's clock */
+    int64_t until_ms;      /* the same of the newest line that was answered; 0: they are long */
+    int64_t expired_ms;    /* when they expired without an answer; 0: the node has answered since */
+    bool is_prepared;      /* its shell was asked to keep nft running */
+    int64_t busy_ms;       /* when it last had more to do than to extend leases */
+};
+
 enum node_phase {
     NODE_WAITING,
     NODE_CONNECTING,
@@ -75,6 +84,8 @@ struct actor_node {
     bool is_doubted;         /* the leader cannot work on it */
     uint64_t outranked_term; /* in which the node told us that others have the word */
     int64_t outranked_ms;    /* ... for the first time */
+    bool awaits_heir;        /* a line that releases waits until the next holder is prepared */
+    struct short_leases short_leases;
     /* what was reported about it */
     enum { REACH_UNTOLD, REACH_TOLD_UP, REACH_TOLD_DOWN } told;
     char reported_text[TEXT_SIZE], told_boot[BOOT_SIZE];

@@ -45,6 +45,9 @@ void node_lost(struct actor_node *node, const char *why)
     node_report_reach(node, false, node->problem[0] != '\0' ? node->problem : why);
     node_close_session(node);
     int64_t wait_ms = node->refusal[0] != '\0' ? REFUSED_MS : node->back_off_ms;
+    if (node->short_leases.until_ms > 0 && node->back_off_ms <= NODE_BACK_OFF_MIN_MS &&
+        node->refusal[0] == '\0')
+        wait_ms = 0; /* a short lease has no time for it */
     timer_start(node->retry, node_splay(node, wait_ms), 0);
     node->back_off_ms = node->back_off_ms == 0 ? NODE_BACK_OFF_MIN_MS : node->back_off_ms * 2;
     if (node->back_off_ms > BACK_OFF_MAX_MS)

@@ -96,6 +96,7 @@ void outbox_reach(struct actor_node *node, bool reachable, const char *text)
     reach.frozen = node->frozen;
     reach.boot = node->boot;
     reach.reachable = reachable;
+    reach.short_leases_expired = !reachable && node->short_leases.expired_ms > 0;
     reach.text = (char *)(uintptr_t)text;
     fact.wall_ms = now_wall_ms();
     fact.body_case = EPHOR__FACT__BODY_REACH;

@@ -19,6 +19,11 @@ struct pending_order { /* an order of the newest list, and what was done about i
     char node[NAME_SIZE], service[NAME_SIZE], vip[NAME_SIZE];
     char address[ADDRESS_SIZE + INTERFACE_SIZE]; /* ADDRESS@INTERFACE */
     uint32_t lease_ms;
+    uint32_t short_lease_ms; /* HOLD: see lease_short.h; 0: none */
+    uint32_t sent_lease_ms;  /* HOLD: of the newest line that named it; 0: none did */
+    uint32_t least_lease_ms; /* HOLD: that of the line that was answered at held_ms; likewise */
+    bool serves;             /* RELEASE: clients are still served there */
+    uint64_t heir_seq;       /* RELEASE: the first line that has the heir open its guard; 0: none */
     char heir[NAME_SIZE]; /* RELEASE: the node that is to open its guard for lease_ms; "": none */
     bool strict;          /* RELEASE: only the node's own word ends it */
     bool guarded;         /* HOLD: by nft, and the lease is to the millisecond */

@@ -140,6 +140,8 @@ void pending_orders_take(struct actor *actor, const Ephor__Orders *orders)
             wait_for_next_answer(pending);
         pending->acquire = order->acquire;
         pending->probe = order->probe;
+        pending->short_lease_ms = order->short_lease_ms;
+        pending->serves = order->serves;
         text_copy(pending->heir, sizeof(pending->heir), order->heir);
         announce_missed(pending, order->missed);
         provider_take(pending, order->provider);

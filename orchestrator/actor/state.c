@@ -18,10 +18,20 @@ struct actor_node *actor_find_node(const struct actor *actor, const char *name)
     return NULL;
 }
 
-bool actor_may_act(const struct actor *actor)
+static bool leads_until(const struct actor *actor, int64_t until_ms)
 {
     return actor->is_leading && actor->cluster != 0 && actor->orders_term == actor->term &&
-           now_mono_ms() < actor->fresh_until_ms;
+           now_mono_ms() < until_ms;
+}
+
+bool actor_may_act(const struct actor *actor)
+{
+    return leads_until(actor, actor->fresh_until_ms);
+}
+
+bool actor_may_extend(const struct actor *actor)
+{
+    return actor_may_act(actor) || leads_until(actor, actor->extend_until_ms);
 }
 
 const Ephor__Secret *actor_find_secret(const struct actor *actor, const char *path)

@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/format.h"
+#include "orchestrator/config/profile.h"
 #include "orchestrator/config/quorum_engine.h"
 #include "orchestrator/config/rules.h"
 
@@ -242,4 +243,6 @@ void conf_build_local(struct conf_issues *issues, struct conf *conf)
     local->labels = conf_labels_text(&conf->doc);
     conf_build_engine(issues, &conf->doc, &local->engine);
     conf_timing(&conf->doc, &local->election_ms, &local->heartbeat_ms);
+    local->has_fast_profile = conf_profile_is_fast(&conf->doc);
+    local->has_fast_elections = conf_profile_may_hasten(&conf->doc);
 }

@@ -2,6 +2,7 @@
 #include "orchestrator/config/build.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/config/profile.h"
 #include "orchestrator/config/rules.h"
 #include "orchestrator/core/limits.h"
 
@@ -164,6 +165,8 @@ void conf_build_recovery(struct conf *conf, Ephor__Policy *policy)
     const struct conf_value *fences = conf_doc_map(&conf->doc, "fences");
     struct conf_scope roll = conf_scope_top(&conf->doc, "roll");
     policy->roll_commands = conf_build_texts(conf, &roll, "commands", &policy->n_roll_commands);
+    policy->fast = conf_profile_is_fast(&conf->doc);
+    policy->calm_ms = policy->fast ? conf_setting_u32(&scope, "calm_period") : 0;
     policy->fence_after_ms = conf_setting_u32(&scope, "fence_after");
     policy->fences_max = conf_setting_u32(&scope, "fences_max");
     policy->fences_window_ms = conf_setting_u32(&scope, "fences_window");

@@ -2,6 +2,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/build.h"
 #include "orchestrator/config/format.h"
+#include "orchestrator/config/profile.h"
 #include "orchestrator/config/rules.h"
 #include "orchestrator/core/limits.h"
 
@@ -54,6 +55,11 @@ Ephor__Vip *conf_build_vip(struct conf *conf, const struct conf_value *from)
     vip->watched = conf_setting_bool(&scope, "watch");
     vip->guarded_lease_ms = conf_setting_u32(&scope, "lease");
     vip->keep = vip->guarded_lease_ms == 0;
+    if (conf_profile_is_fast(&conf->doc) && !vip->keep &&
+        vip->guarded_lease_ms < CONF_FALLBACK_LEASE_MS) {
+        vip->short_lease_ms = vip->guarded_lease_ms;
+        vip->guarded_lease_ms = CONF_FALLBACK_LEASE_MS;
+    }
     vip->lease_ms = vip->guarded_lease_ms < BARE_LEASE_MIN_MS
                         ? BARE_LEASE_MIN_MS
                         : (vip->guarded_lease_ms + 999) / 1000 * 1000;

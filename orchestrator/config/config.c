@@ -8,6 +8,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/config/build.h"
 #include "orchestrator/config/load.h"
+#include "orchestrator/config/profile.h"
 #include "orchestrator/config/rules.h"
 #include "orchestrator/config/template.h"
 #include "orchestrator/config/validate.h"
@@ -36,6 +37,7 @@ static void check_and_build(struct conf *conf, struct conf_issues *issues)
     if (conf->doc.is_partial || !conf_template_link(issues, &conf->doc))
         return;
     conf_apply(issues, &conf->doc);
+    conf_profile_apply(issues, &conf->doc);
     conf_validate_required(issues, &conf->doc);
     conf_rules(issues, &conf->doc, conf->flags);
     if (issues->errors > 0)

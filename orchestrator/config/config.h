@@ -69,6 +69,7 @@ struct conf_local {
     char modules_dir[256];    /* shared objects with kinds of checks */
     char controller_name[48]; /* when it is alone */
     uint32_t election_ms, heartbeat_ms;
+    bool has_fast_profile, has_fast_elections; /* the second: if that is selected */
     struct conf_engine engine;
     char ctl_socket[108];                   /* path of the local API socket */
     char users[CONF_ROLES][CONF_USER_SIZE]; /* name or number; used when started as root */

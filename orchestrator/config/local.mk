@@ -11,6 +11,8 @@ libconf_a_SOURCES = \
 	orchestrator/config/build_vip.c \
 	orchestrator/config/validate.c orchestrator/config/validate.h \
 	orchestrator/config/capacity.c \
+	orchestrator/config/profile.c \
+	orchestrator/config/profile.h \
 	orchestrator/config/compare.c \
 	orchestrator/config/placement.c orchestrator/config/placement.h \
 	orchestrator/config/doc.c orchestrator/config/doc.h \

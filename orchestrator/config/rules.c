@@ -8,6 +8,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/format.h"
+#include "orchestrator/config/profile.h"
 #include "orchestrator/config/quorum_engine.h"
 
 #include <string.h>
@@ -141,6 +142,10 @@ static void check_timing(struct rules *rules)
                    "heartbeat to at most %u ms, or the election timeout to at least %u ms",
                    rules->heartbeat_ms, rules->election_ms, rules->election_ms / 3,
                    3 * rules->heartbeat_ms);
+    if (conf_profile_is_fast(rules->doc) && conf_profile_may_hasten(rules->doc)) {
+        rules->election_ms = FAST_ELECTION_MS;
+        rules->heartbeat_ms = FAST_HEARTBEAT_MS;
+    }
 }
 
 /* The next leader must have taken over before the leases that the last one gave run out: a fifth of

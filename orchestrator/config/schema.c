@@ -188,7 +188,12 @@ const struct conf_row conf_rows[] = {
           .fallback = "[ \"" EPHOR_LIBDIR "/plugins\", \"/usr/lib/nagios/plugins\" ]",
           .help = "Directories that are searched, in this order, for a command without a slash."),
 
-    GROUP("recovery", .help = "Limits for automatic actions in the whole cluster."),
+    GROUP("recovery", .help = "Timing and limits of automatic actions in the whole cluster."),
+    CHOICE("recovery.profile", "default|fast", .fallback = "\"default\"",
+           .help = "fast: short leases, elections and check intervals for a reliable network, "
+                   "unless they are set explicitly; the default timing during an overload."),
+    DURATION("recovery.calm_period", SECOND, DAY, .fallback = "\"1m\"",
+             .help = "Time without an overload after which the fast profile is used again."),
     DURATION("recovery.fence_after", 0, HOUR, .fallback = "\"5s\"",
              .help = "How long a node must be unreachable before it is switched off."),
     INT("recovery.fences_max", 0, 8, .fallback = "2",

@@ -455,6 +455,14 @@ static int raft_engine_transfer(void *self, uint32_t to)
     return result == RAFT_OK ? ERR_OK : ERR_AGAIN;
 }
 
+static void raft_engine_hasten(void *self, uint32_t election_ms, uint32_t heartbeat_ms)
+{
+    struct raft_engine *engine = self;
+    struct raft_event event = {.type = RAFT_HASTEN, .haste = {election_ms, heartbeat_ms}};
+    if (!engine->has_failed && !engine->is_closing)
+        drive_step(engine, &event);
+}
+
 static void raft_engine_snapshot(void *self, uint64_t index, const void *bytes, size_t size)
 {
     struct raft_engine *engine = self;
@@ -504,6 +512,7 @@ const struct engine_ops raft_engine_ops = {
     .connected = raft_engine_connected,
     .change = raft_engine_change,
     .transfer = raft_engine_transfer,
+    .hasten = raft_engine_hasten,
     .incarnation = raft_engine_incarnation,
     .members = raft_engine_members,
     .status = raft_engine_status,

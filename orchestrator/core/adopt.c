@@ -397,6 +397,8 @@ static void carry_cluster(struct core *fresh, const struct core *old)
     memcpy(fresh->controllers, old->controllers, sizeof(fresh->controllers));
     carry_pauses(fresh, old);
     fresh->fences = old->fences;
+    if (fresh->calm_ms > 0)
+        fresh->fallback = old->fallback;
     for (int i = 0, at = 0; i < BUDGET_MAX && old->left[i].node != NONE; i++) {
         int32_t node = core_find_node(fresh, core_node(old, old->left[i].node)->name);
         if (node != NONE)

@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/fence.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/profile.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/verdict.h"
 
@@ -115,6 +116,7 @@ static void reach_set(struct core *core, int32_t i, enum reach reach, const char
         return;
     if (node->reach != reach) {
         node->reach_since_ms = core->at_ms;
+        node->has_expired = false;
         core->is_many_stale = true;
         stale_node(core, i);
     }
@@ -256,6 +258,11 @@ void controllers_apply_reach(struct core *core, const struct fact *f, struct eff
     }
     if (f->reach.reachable)
         node_freeze(core, i, f->reach.frozen, effects);
-    if (seat == core->leader)
-        reach_set(core, i, reach, f->reach.text, effects);
+    if (seat != core->leader)
+        return;
+    reach_set(core, i, reach, f->reach.text, effects);
+    if (reach == REACH_DOWN && f->reach.has_expired && profile_is_selected(core)) {
+        core_node(core, i)->has_expired = true;
+        stale_node(core, i);
+    }
 }

@@ -14,6 +14,7 @@
 #include "orchestrator/core/effects.h"
 #include "orchestrator/core/fact.h"
 #include "orchestrator/core/limits.h"
+#include "orchestrator/core/order.h"
 #include "orchestrator/core/vantage.h"
 #include "orchestrator/core/words.h"
 
@@ -112,6 +113,7 @@ struct node {
     uint8_t reach;                     /* enum reach: can the leader's actor work on it */
     uint8_t reach_by[CONTROLLERS_MAX]; /* enum reach: can this controller's */
     int64_t reach_since_ms;
+    bool has_expired;    /* it is unreachable, and its short leases have expired */
     int64_t answered_ms; /* it answered the leader after this time: target_node.h */
     uint64_t ask_order;  /* it is being asked, since asked_ms; 0: it is not */
     int64_t asked_ms;
@@ -181,6 +183,7 @@ struct vip {
     int32_t service;           /* NONE when retired */
     uint32_t lease_ms;         /* where the address alone ends by time */
     uint32_t guarded_lease_ms; /* where nft guards it; 0: never */
+    uint32_t short_lease_ms;   /* the same with the fast profile (profile.h); 0: none */
     uint32_t load;             /* what it weighs where addresses are spread */
     bool is_kept;              /* its holder has it until it lets go of it: no lease */
     bool is_retired;           /* gone from the policy, still to be let go of */
@@ -317,6 +320,11 @@ struct pause {                  /* of one object by an operator */
     char reason[TEXT_SIZE];
 };
 
+struct fallback {               /* from the fast profile to the default timing */
+    int64_t since_ms, until_ms; /* until_ms 0: there is none */
+    char reason[TEXT_SIZE];
+};
+
 struct core {
     struct core_shape shape;
     char name[NAME_SIZE]; /* of the cluster */
@@ -327,7 +335,9 @@ struct core {
     uint32_t fences_max, fences_window_ms; /* of all nodes */
     /* Nodes that may be left: rule 29; 0: any number. */
     uint32_t failed_nodes_max, failed_nodes_window_ms;
+    uint32_t calm_ms; /* see profile.h; 0: the profile is not fast */
     /* state */
+    struct fallback fallback;
     struct budget fences;              /* begun by rule 23 */
     struct left_node left[BUDGET_MAX]; /* newest first */
     uint32_t rules;                    /* that are followed */
@@ -524,19 +534,6 @@ bool core_reaches_all_of(const struct core *core, uint32_t seat, uint32_t other)
 void core_census_text(const struct census *census, char text[LINE_SIZE]);
 
 /* ---- orders: all that is owed now, re-derivable at any time */
-
-struct order {
-    enum order_kind kind;
-    uint64_t id;
-    int32_t node;
-    int32_t service;     /* NONE for a retired VIP, and of FENCE */
-    int32_t vip;         /* HOLD, RELEASE */
-    bool acquire;        /* HOLD: the grant is not confirmed yet */
-    bool is_missed;      /* HOLD: somebody on its link does not see it there (seen.h) */
-    bool is_strict;      /* RELEASE: the node has to confirm it, time alone does not end it */
-    int32_t heir;        /* RELEASE: the node that gets it then and can guard it; NONE: not known */
-    int64_t deadline_ms; /* core time; of all but HOLD and RELEASE */
-};
 
 /* Call emit for each order now owed; only the leader's actor may carry them out. HOLD to DEMOTE,
  * and ASK, are for the node, but for FENCE, which is about it; BEFORE and AFTER are hooks, run by

@@ -349,8 +349,8 @@ static bool is_out_of_reach(const struct core *core, int32_t service, struct rul
     const struct node *node = core_node(core, core_member(core, s->active)->node);
     int64_t patience_ms = 0;
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
-        if (vip_patience_ms(core_vip(core, i)) > patience_ms)
-            patience_ms = vip_patience_ms(core_vip(core, i));
+        if (vip_patience_ms(core, core_vip(core, i)) > patience_ms)
+            patience_ms = vip_patience_ms(core, core_vip(core, i));
     if (node->fence == FENCE_DONE)
         return true;
     if (patience_ms == 0 || patience_ms == NEVER_MS || node->reach != REACH_DOWN)

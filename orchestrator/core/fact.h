@@ -23,6 +23,7 @@ enum fact_kind {
     FACT_PRESENCE,
     FACT_CENSUS,
     FACT_FREEZE,
+    FACT_OVERLOAD,
     FACT_READY,
 };
 
@@ -113,6 +114,7 @@ struct fact {
             const char *text;
             const char *frozen; /* what the file says that freezes it; "": it is not frozen */
             uint64_t boot;      /* digest of its boot_id; 0: it is not known */
+            bool has_expired;   /* its short leases have */
         } reach;
         struct {
             uint32_t controller;
@@ -123,6 +125,10 @@ struct fact {
             uint32_t controller;
             const char *text; /* of its file; "": there is none */
         } freeze;
+        struct {
+            uint32_t controller;
+            const char *reason;
+        } overload;
         struct {
             uint32_t controller; /* whose actor has asked: only the leader's counts */
             const char *node;

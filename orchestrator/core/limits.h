@@ -51,6 +51,11 @@
 
 /* The longest lease; sums of it with margins fit into 32 bits by far. */
 #define LEASE_MAX_MS 3600000
+/* The fast profile (profile.h): its lease, and the election timeout and heartbeat with which a new
+ * leader renews that in time. */
+#define FAST_LEASE_MS 200
+#define FAST_ELECTION_MS 60
+#define FAST_HEARTBEAT_MS 10
 /* How long to wait for the end of what is kept. */
 #define WAIT_NEVER_MS UINT32_MAX
 

@@ -3,6 +3,7 @@ noinst_LIBRARIES += libcore.a
 libcore_a_SOURCES = \
 	orchestrator/core/activity.c orchestrator/core/activity.h \
 	orchestrator/core/adopt.c \
+	orchestrator/core/order.h orchestrator/core/profile.c orchestrator/core/profile.h \
 	orchestrator/core/target_node.c orchestrator/core/target_node.h \
 	orchestrator/core/foreign_address.c orchestrator/core/foreign_address.h \
 	orchestrator/core/common_cause.c orchestrator/core/common_cause.h \

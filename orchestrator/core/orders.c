@@ -32,6 +32,13 @@ static int32_t heir_of(const struct core *core, const struct vip *vip)
     return can ? node : NONE;
 }
 
+static bool still_serves(const struct core *core, const struct vip *vip)
+{
+    const struct service *s = core_service(core, vip->service);
+    return s->from != NONE && !service_has_stop(s) &&
+           core_member(core, s->from)->state != STATE_CRITICAL;
+}
+
 static void vip_orders(const struct core *core, core_order_fn *emit, void *data)
 {
     for (int32_t i = 0; i < core_vip_count(core); i++) {
@@ -58,6 +65,7 @@ static void vip_orders(const struct core *core, core_order_fn *emit, void *data)
             order.kind = ORDER_RELEASE;
             order.is_strict = vip_is_strict(core, vip);
             order.heir = heir_of(core, vip);
+            order.serves = order.heir != NONE && still_serves(core, vip);
             break;
         }
         emit(data, &order);

@@ -234,6 +234,9 @@ static void visit_head(struct visit *v, struct core *core)
     if (v->version >= VERSION_SAFE) {
         visit_time(v, &core->adopted_ms);
         visit_time(v, &core->leads_ms);
+        visit_time(v, &core->fallback.since_ms);
+        visit_time(v, &core->fallback.until_ms);
+        visit_text(v, core->fallback.reason, sizeof(core->fallback.reason));
     }
 }
 
@@ -246,6 +249,8 @@ static void visit_node(struct visit *v, struct node *node)
     for (int i = 0; i < CONTROLLERS_MAX; i++)
         visit_u8(v, &node->reach_by[i], REACH_DOWN + 1);
     visit_time(v, &node->reach_since_ms);
+    if (v->version >= VERSION_SAFE)
+        visit_bool(v, &node->has_expired);
     visit_text(v, node->reach_text, sizeof(node->reach_text));
     visit_bool(v, &node->in_maintenance);
     visit_time(v, &node->maintenance_since_ms);

@@ -96,7 +96,7 @@ static enum rule reason_to_leave(const struct core *core, const struct vip *vip,
     if (member == NONE)
         return RULE_SPREAD;
     const struct member *m = core_member(core, member);
-    int64_t patience_ms = vip_patience_ms(vip);
+    int64_t patience_ms = vip_patience_ms(core, vip);
     struct decision held;
     if (decide_is_held(core, vip->holder, vip->service, NULL, &held))
         return RULE_NONE;

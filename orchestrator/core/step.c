@@ -15,6 +15,7 @@
 #include "orchestrator/core/move.h"
 #include "orchestrator/core/observer_census.h"
 #include "orchestrator/core/pause.h"
+#include "orchestrator/core/profile.h"
 #include "orchestrator/core/recovery.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/survey.h"
@@ -243,6 +244,9 @@ void core_step(struct core *core, const struct fact *f, struct effects *effects)
     case FACT_FREEZE:
         controllers_apply_freeze(core, f, effects);
         break;
+    case FACT_OVERLOAD:
+        profile_apply_overload(core, f, effects);
+        break;
     case FACT_READY:
         fit_apply_ready(core, f, effects);
         break;
@@ -251,6 +255,7 @@ void core_step(struct core *core, const struct fact *f, struct effects *effects)
         break;
     }
     pause_end_expired(core, effects);
+    profile_end_fallback(core, effects);
     verdict_refresh(core, effects);
     recovery_settle(core, effects);
     if (core->is_muted)
@@ -269,6 +274,7 @@ static int64_t next_other_ms(const struct core *core)
 {
     int64_t next_ms = sooner(pause_next_ms(core), common_cause_next_ms(core));
     next_ms = sooner(next_ms, diagnose_next_ms(core));
+    next_ms = sooner(next_ms, profile_next_ms(core));
     return sooner(next_ms, fence_next_ms(core));
 }
 

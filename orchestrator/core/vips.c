@@ -7,6 +7,7 @@
 #include "orchestrator/core/budget.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/lease_times.h"
+#include "orchestrator/core/profile.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/verdict.h"
 
@@ -77,15 +78,19 @@ uint32_t vip_lease_ms(const struct vip *vip)
 }
 
 /* Its last answer came a line before the one that was missed for so long. A short lease may have
- * been over when it was missed. */
-int64_t vip_patience_ms(const struct vip *vip)
+ * been over when it was missed. The next holder is prepared during the margin E of a guard. */
+int64_t vip_patience_ms(const struct core *core, const struct vip *vip)
 {
     if (vip->phase == VIP_FREE)
         return vip->lease_ms;
     if (vip->wait_ms == WAIT_NEVER_MS)
         return NEVER_MS;
+    if (core_node(core, vip->holder)->has_expired && profile_short_lease_ms(core, vip) > 0)
+        return 1;
     int64_t patience_ms = (int64_t)vip->wait_ms - lease_silent_ms(vip->granted_lease_ms) -
                           lease_period_ms(vip->granted_lease_ms);
+    if (core->rules >= RULES_SAFE && vip->is_guarded)
+        patience_ms -= lease_margin_ms(vip->granted_lease_ms, true);
     return patience_ms > 1 ? patience_ms : 1;
 }
 
@@ -142,7 +147,8 @@ void vip_put_back(struct core *core, struct vip *vip, struct effects *effects)
     budget_spend(&vip->put_backs, core->at_ms);
     /* Without a leader nobody extended it: that does not make its node a slow one. */
     bool had_leader = core->rules < RULES_SAFE || core->at_ms >= core->leads_ms + LEADER_NEW_MS;
-    if (vip->has_run_out && had_leader && vip->stretches < STRETCHES_MAX)
+    if (vip->has_run_out && had_leader && !profile_explains_expiry(core, vip) &&
+        vip->stretches < STRETCHES_MAX)
         vip->stretches++;
     vip->has_run_out = false;
     vip_grant(core, vip, vip->holder, effects);

@@ -44,7 +44,7 @@ enum state { STATE_OK, STATE_WARNING, STATE_CRITICAL, STATE_UNKNOWN };
     X(MANY, "many at once", "more than half failed within seconds: probably one common cause")     \
     X(TAKEN, "address taken", "another machine answers for the address")                           \
     X(QUORUM, "no quorum", "too few controllers are connected to elect a leader")                  \
-    X(SSH, "no SSH", "the checks of the node get answers, but a controller cannot log in") \
+    X(SSH, "no SSH", "the checks of the node get answers, but a controller cannot log in")         \
     X(LIMIT, "over limit", "a measured value, such as disk space, is beyond its threshold")
 
 /* How many of the controllers able to see a check must agree that it is down. */
@@ -230,6 +230,7 @@ enum dependency_kind {
     X(OPERATOR, "operator")                                                                        \
     X(SIGHT, "sight")                                                                              \
     X(CALM, "calm")                                                                                \
+    X(PROFILE, "profile")                                                                          \
     X(CONTROLLER, "controller")                                                                    \
     X(REFUSED, "refused")                                                                          \
     X(FREEZE, "freeze")                                                                            \

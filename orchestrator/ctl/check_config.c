@@ -1,5 +1,6 @@
 /* ephorctl config check: every error of a configuration file, without a daemon. */
 #include "orchestrator/config/config.h"
+#include "orchestrator/config/profile.h"
 #include "orchestrator/ctl/failures/failures.h"
 #include "orchestrator/status/notify/delivery.h"
 
@@ -16,17 +17,24 @@ static void add_lines(json_t *to, const struct buf *lines)
     }
 }
 
+static const char *requirements_of(const struct conf *conf)
+{
+    return conf != NULL && conf_policy(conf)->fast ? conf_profile_requirements : "";
+}
+
 /* failures may be NULL. */
-static void print_json(const char *path, bool is_ok, const struct conf_report *report,
+static void print_json(const char *path, const struct conf *conf, const struct conf_report *report,
                        json_t *failures)
 {
     json_t *errors = json_array(), *warnings = json_array();
     add_lines(errors, &report->errors);
     add_lines(warnings, &report->warnings);
-    json_t *json = json_pack("{s:s,s:b,s:o,s:o}", "path", path, "ok", is_ok, "errors", errors,
-                             "warnings", warnings);
+    json_t *json = json_pack("{s:s,s:b,s:o,s:o}", "path", path, "ok", conf != NULL, "errors",
+                             errors, "warnings", warnings);
     if (failures != NULL)
         json_object_set(json, "failures", failures);
+    if (requirements_of(conf)[0] != '\0')
+        json_object_set_new(json, "requirements", json_string(requirements_of(conf)));
     out_json(json);
     json_decref(json);
 }
@@ -36,7 +44,7 @@ void report_config(const struct ctl *ctl, const char *path, const struct conf *c
 {
     bool is_ok = conf != NULL;
     if (ctl->is_json) {
-        print_json(path, is_ok, report, NULL);
+        print_json(path, conf, report, NULL);
     } else {
         fputs(buf_string(&report->errors), stderr);
         fputs(buf_string(&report->warnings), stderr);
@@ -72,7 +80,7 @@ static int check_failures(const struct ctl *ctl, const char *path, const struct 
 {
     json_t *failures = failures_analyse(ctl, conf, FAILURES_CHECK_MS);
     if (ctl->is_json)
-        print_json(path, true, report, failures);
+        print_json(path, conf, report, failures);
     else
         failures_print(ctl, failures);
     bool is_bad = ctl->wants_exit_code ? !failures_are_harmless(failures)
@@ -94,7 +102,7 @@ int check_config(const struct ctl *ctl)
     if (!analyses || !ctl->is_json)
         report_config(ctl, path, conf, &report);
     if (conf != NULL && !ctl->is_json)
-        printf("%s: ok\n", path);
+        printf("%s%s: ok\n", requirements_of(conf), path);
     int code = conf == NULL ? CTL_FAILED
                : analyses   ? check_failures(ctl, path, conf, &report)
                             : CTL_OK;

@@ -46,6 +46,7 @@ static void describe_fact(const struct store_entry *entry, char text[128])
         [EPHOR__FACT__BODY_ATTENTION] = "attention",
         [EPHOR__FACT__BODY_TOLD] = "told",
         [EPHOR__FACT__BODY_ANNOUNCE] = "announce",
+        [EPHOR__FACT__BODY_OVERLOAD] = "overload",
         [EPHOR__FACT__BODY_ROLL_REQUEST] = "roll request",
         [EPHOR__FACT__BODY_ROLL_REPORT] = "roll report",
         [EPHOR__FACT__BODY_ROLL_CLUSTER] = "roll cluster",

@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
+#include "orchestrator/config/profile.h"
 #include "orchestrator/config/schema.h"
 #include "orchestrator/machine/history.h"
 #include "orchestrator/machine/policy_message.h"
@@ -23,6 +24,7 @@ struct writer {
     struct policy_objects objects;
     struct policy_settings settings;
     struct conf_index index;
+    bool is_fast;               /* the profile, which has other defaults */
     const char *macros[MACROS]; /* values to write as macros; NULL: none */
 };
 
@@ -143,7 +145,7 @@ static void put_settings(const struct writer *w, const char *prefix, const char 
             continue;
         buf_clear(&value);
         put_value(w, row, buf_string(&w->settings.text) + w->settings.rows[i].at, &value);
-        if (is_default(row, buf_string(&value)))
+        if (is_default(row, buf_string(&value)) && !(w->is_fast && conf_profile_changes(row)))
             continue;
         text_format(group, sizeof(group), "%.*s", dot == NULL ? 0 : (int)(dot - name), name);
         if (open[0] != '\0' && strcmp(open, group) != 0)
@@ -268,7 +270,7 @@ static void put_objects(struct writer *w, enum policy_noun noun, struct buf *out
 
 void policy_text_write(const Ephor__Policy *policy, struct buf *out)
 {
-    struct writer w = {.macros = {NULL}};
+    struct writer w = {.is_fast = policy->fast};
     conf_index_init(&w.index);
     policy_settings_init(&w.settings);
     out->failed |= policy_objects_init(&w.objects, policy) != ERR_OK;

@@ -228,6 +228,7 @@ bool fact_from_message(const Ephor__Fact *m, uint64_t index, uint64_t term, stru
         fact->reach.text = m->reach->text;
         fact->reach.boot = digest_boot(m->reach);
         fact->reach.frozen = m->reach->frozen;
+        fact->reach.has_expired = m->reach->short_leases_expired;
         fact->reach.guard =
             m->reach->guard <= EPHOR__GUARD__GUARD_NFT ? (uint8_t)m->reach->guard : GUARD_UNTOLD;
     } else if (m->body_case == EPHOR__FACT__BODY_CALM) {
@@ -239,6 +240,10 @@ bool fact_from_message(const Ephor__Fact *m, uint64_t index, uint64_t term, stru
         fact->kind = FACT_FREEZE;
         fact->freeze.controller = m->freeze->controller;
         fact->freeze.text = m->freeze->text;
+    } else if (m->body_case == EPHOR__FACT__BODY_OVERLOAD) {
+        fact->kind = FACT_OVERLOAD;
+        fact->overload.controller = m->overload->controller;
+        fact->overload.reason = m->overload->reason;
     } else if (m->body_case == EPHOR__FACT__BODY_BOARD) {
         return board_from_message(m->board, fact, seats);
     } else if (m->body_case == EPHOR__FACT__BODY_PRESENCE) {

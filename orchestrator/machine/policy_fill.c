@@ -205,6 +205,7 @@ static void fill_vips(const Ephor__Policy *p, struct core *core)
         to->service = (int32_t)p->vips[i]->service;
         to->lease_ms = p->vips[i]->lease_ms;
         to->guarded_lease_ms = p->vips[i]->guarded_lease_ms;
+        to->short_lease_ms = p->vips[i]->short_lease_ms;
         to->load = p->vips[i]->load > 0 ? p->vips[i]->load : 1;
         to->is_kept = p->vips[i]->keep;
         fill_provider(p->vips[i], core, core_service(core, to->service));
@@ -220,6 +221,7 @@ bool policy_fill(const struct packed_policy *policy, struct core *core)
     core->fences_window_ms = p->fences_window_ms;
     core->failed_nodes_max = p->failed_nodes_max;
     core->failed_nodes_window_ms = p->failed_nodes_window_ms;
+    core->calm_ms = p->fast ? p->calm_ms : 0;
     for (size_t i = 0; i < p->n_vantage_names; i++)
         text_copy(core->vantage_names[i], NAME_SIZE, p->vantage_names[i]);
     fill_nodes(p, core);

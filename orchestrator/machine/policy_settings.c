@@ -204,6 +204,10 @@ void policy_settings_take_recovery(struct policy_settings *s, const Ephor__Polic
     add_duration(s, "fences_window", p->fences_window_ms);
     add_number(s, "failed_nodes_max", p->failed_nodes_max);
     add_duration(s, "failed_nodes_window", p->failed_nodes_window_ms);
+    if (!p->fast)
+        return;
+    add_text(s, "profile", "fast");
+    add_duration(s, "calm_period", p->calm_ms);
 }
 
 void policy_settings_take_roll(struct policy_settings *s, const Ephor__Policy *p)
@@ -266,6 +270,8 @@ static void take_vip(struct policy_settings *s, const struct policy_objects *obj
     add_text(s, "interface", vip->interface);
     if (vip->keep)
         add_text(s, "lease", "keep");
+    else if (vip->short_lease_ms > 0)
+        add_duration(s, "lease", vip->short_lease_ms);
     else
         add_duration(s, "lease", vip->guarded_lease_ms > 0 ? vip->guarded_lease_ms : vip->lease_ms);
     add_number(s, "load", vip->load > 0 ? vip->load : 1);

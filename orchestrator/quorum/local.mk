@@ -21,6 +21,8 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/saved_controllers.h \
 	orchestrator/quorum/forwarded_policy.c \
 	orchestrator/quorum/forwarded_policy.h \
+	orchestrator/quorum/fast_timing.c \
+	orchestrator/quorum/fast_timing.h \
 	orchestrator/quorum/freeze.c \
 	orchestrator/quorum/freeze.h \
 	orchestrator/quorum/leader_change.c \

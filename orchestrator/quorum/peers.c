@@ -33,6 +33,13 @@ static void take_checker_state(struct quorum *q, const Ephor__CheckerState *stat
     connectivity_report(q);
 }
 
+static void take_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard)
+{
+    q->leads_unheard = 0;
+    if (heard->overload[0] != '\0')
+        fast_timing_note_overload(q, heard->overload);
+}
+
 /* Others may well look at this machine and call it the node. */
 static int32_t node_of_check(const void *data, uint32_t check)
 {
@@ -125,7 +132,7 @@ static void on_message(void *data, const Ephor__Message *m, int fd)
     if (m->body_case == EPHOR__MESSAGE__BODY_CHECKER_STATE)
         take_checker_state(peer->quorum, m->checker_state);
     if (m->body_case == EPHOR__MESSAGE__BODY_LEAD_HEARD)
-        peer->quorum->leads_unheard = 0;
+        take_lead_heard(peer->quorum, m->lead_heard);
     if (m->body_case != EPHOR__MESSAGE__BODY_PROPOSE)
         return;
     if (peer->role == EPHOR__ROLE__CHECKER)

@@ -62,7 +62,9 @@ void peers_send_lead(struct quorum *q)
     int64_t since_ms = engine_fresh_since(q->engine);
     lead.leading = since_ms > 0;
     lead.term = q->term;
-    lead.fresh_until_ms = since_ms > 0 ? since_ms + fresh_for_ms(q) : 0;
+    lead.fresh_until_ms = lead.extend_until_ms = since_ms > 0 ? since_ms + fresh_for_ms(q) : 0;
+    if (lead.leading)
+        fast_timing_fill_lead(q, since_ms, &lead);
     /* Alone, nobody else can have led meanwhile: nothing waits for a confirmation. */
     lead.confirmed_ms = since_ms > 0 && cluster_is_alone(q) ? INT64_MAX : since_ms;
     lead.cluster = q->change_is_pending ? 0 : engine_members(q->engine)->cluster;

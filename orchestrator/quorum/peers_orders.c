@@ -1,5 +1,6 @@
 /* All orders now owed, as messages for the actor: what the core says, with the commands, devices
  * and providers of the policy. */
+#include "orchestrator/core/profile.h"
 #include "orchestrator/quorum/peers.h"
 #include "orchestrator/quorum/quorum.h"
 
@@ -143,6 +144,8 @@ static void add_order(void *data, const struct order *order)
         to->interface = vip->interface;
         to->lease_ms = vip->granted_lease_ms;
         to->guarded = vip->is_guarded;
+        to->short_lease_ms = order->kind == ORDER_HOLD ? profile_short_lease_ms(core, vip) : 0;
+        to->serves = order->serves;
         to->wait_ms = vip->wait_ms;
         to->keep = order->kind == ORDER_HOLD && vip->granted_lease_ms == 0;
         to->acquire = order->acquire;
@@ -175,8 +178,9 @@ static uint64_t digest_orders(const struct order_list *list)
     uint64_t digest = list->quorum->machine.policy_index;
     for (size_t i = 0; i < list->count; i++) {
         const Ephor__Order *o = &list->orders[i].message;
-        const uint64_t numbers[] = {(uint64_t)o->kind, o->id, (uint64_t)o->acquire,
-                                    (uint64_t)o->missed, (uint64_t)o->probe};
+        const uint64_t numbers[] = {(uint64_t)o->kind,    o->id,
+                                    (uint64_t)o->acquire, (uint64_t)o->missed,
+                                    (uint64_t)o->probe,   o->short_lease_ms};
         digest = XXH3_64bits_withSeed(numbers, sizeof(numbers), digest);
         digest = XXH3_64bits_withSeed(o->node, strlen(o->node), digest);
         digest = XXH3_64bits_withSeed(o->vip, strlen(o->vip), digest);

@@ -211,6 +211,8 @@ static void stamp_seat(Ephor__Fact *fact, uint32_t seat)
         fact->ready->controller = seat;
     else if (fact->body_case == EPHOR__FACT__BODY_FREEZE)
         fact->freeze->controller = seat;
+    else if (fact->body_case == EPHOR__FACT__BODY_OVERLOAD)
+        fact->overload->controller = seat;
     else if (fact->body_case == EPHOR__FACT__BODY_PRESENCE && fact->presence->there)
         fact->presence->controller = seat;
 }

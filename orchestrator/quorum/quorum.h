@@ -17,6 +17,7 @@
 #include "orchestrator/quorum/certificate.h"
 #include "orchestrator/quorum/clock_health.h"
 #include "orchestrator/quorum/connectivity.h"
+#include "orchestrator/quorum/fast_timing.h"
 #include "orchestrator/quorum/freeze.h"
 #include "orchestrator/quorum/leader_handover.h"
 #include "orchestrator/quorum/linearizable_reads.h"
@@ -72,6 +73,7 @@ struct quorum {
     bool is_storage_ok;
     char storage_text[ERR_TEXT_SIZE];
     struct clock_health clock_health;
+    struct fast_timing fast;
     struct freeze freeze;
     bool is_lag_proposed, is_connectivity_proposed; /* one fact of each at a time */
     struct timer *beat;                             /* lead messages, self-doubt */

@@ -28,6 +28,13 @@ int64_t election_patience_ms(const struct raft *raft)
            << (raft->late_count > GAPS_FREE ? raft->late_count - GAPS_FREE : 0);
 }
 
+/* How long a follower waits for its leader at least. No haste on a network that is often late. */
+static int64_t timeout_ms(const struct raft *raft)
+{
+    bool is_hasty = raft->haste.election_ms > 0 && raft->late_count <= GAPS_FREE;
+    return is_hasty ? raft->haste.election_ms : election_patience_ms(raft);
+}
+
 /* A lost TCP segment costs 200 ms and more, and another leader would lose as many. A few gaps are
  * hiccups of a process, gap after gap is the network. More patience is always safe: what a leader
  * may do without confirmation depends on the minimum election timeout only. */
@@ -47,11 +54,19 @@ void election_note_gap(struct raft *raft, int64_t gap_ms)
  * rare and soon resolved (§3.4). */
 void election_arm(struct raft *raft)
 {
-    int64_t election_ms = raft->params.election_ms, patience_ms = election_patience_ms(raft);
+    int64_t election_ms = raft->params.election_ms, patience_ms = timeout_ms(raft);
     int64_t wait_ms = patience_ms + (int64_t)(draw(raft) % (uint64_t)patience_ms);
     if (membership_is_witness(raft))
         wait_ms += WITNESS_PATIENCE * election_ms;
     raft->deadline_ms = raft->now_ms + wait_ms;
+}
+
+void election_hasten(struct raft *raft, const struct raft_haste *haste)
+{
+    bool is_changed = raft->haste.election_ms != haste->election_ms;
+    raft->haste = *haste;
+    if (is_changed && raft->role != RAFT_LEADER)
+        election_arm(raft);
 }
 
 void election_follow(struct raft *raft, struct raft_update *update, uint64_t term, uint32_t leader)
@@ -76,7 +91,7 @@ void election_follow(struct raft *raft, struct raft_update *update, uint64_t ter
  * rates: leadership that was confirmed less than that timeout ago is then the only one. */
 bool election_is_loyal(const struct raft *raft)
 {
-    int64_t loyal_ms = election_patience_ms(raft) + raft->params.election_ms / 50 + 1;
+    int64_t loyal_ms = timeout_ms(raft) + raft->params.election_ms / 50 + 1;
     return raft->role == RAFT_LEADER || raft->now_ms < raft->received_ms + loyal_ms;
 }
 

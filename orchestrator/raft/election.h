@@ -18,6 +18,9 @@ void election_note_gap(struct raft *raft, int64_t gap_ms);
 /* The next timeout, counted from now. */
 void election_arm(struct raft *raft);
 
+/* RAFT_HASTEN. A changed timeout counts from now. */
+void election_hasten(struct raft *raft, const struct raft_haste *haste);
+
 /* The timeout is over. */
 void election_tick(struct raft *raft, struct raft_update *update);
 

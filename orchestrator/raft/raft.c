@@ -253,6 +253,9 @@ static void dispatch(struct raft *raft, struct raft_update *update, const struct
         if (raft->role == RAFT_LEADER)
             replication_heartbeat(raft, update);
         return;
+    case RAFT_HASTEN:
+        election_hasten(raft, &event->haste);
+        return;
     case RAFT_STORAGE_FAILED:
         on_storage_failed(raft, update);
         return;

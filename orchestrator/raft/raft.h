@@ -130,7 +130,15 @@ enum raft_event_type {
     RAFT_SNAPSHOT_TAKEN, /* of the own state machine; durable */
     RAFT_CONNECTED,      /* a peer can be reached again: what was under way is lost */
     RAFT_READ,           /* confirm leadership soon (§6.4) */
+    RAFT_HASTEN,         /* use shorter times than those of the parameters, or no longer */
     RAFT_STORAGE_FAILED, /* nothing but RAFT_TICK and a new start is understood afterwards */
+};
+
+struct raft_haste { /* 0: as in raft_params */
+    /* How long a follower waits for its leader, and stays loyal to it. A leader waits for its
+     * quorum as long as before. */
+    int64_t election_ms;
+    int64_t heartbeat_ms;
 };
 
 struct raft_event {
@@ -160,6 +168,7 @@ struct raft_event {
             uint64_t membership_index;
         } taken;
         uint32_t peer;
+        struct raft_haste haste;
     };
 };
 

@@ -101,7 +101,8 @@ static void send_to_all(struct raft *raft, struct raft_update *update)
 
 void replication_heartbeat(struct raft *raft, struct raft_update *update)
 {
-    raft->heartbeat_due_ms = raft->now_ms + raft->params.heartbeat_ms;
+    int64_t haste_ms = raft->haste.heartbeat_ms;
+    raft->heartbeat_due_ms = raft->now_ms + (haste_ms > 0 ? haste_ms : raft->params.heartbeat_ms);
     for (uint32_t i = 0; i < raft->config.membership.count; i++) {
         struct progress *p = &raft->progress[i];
         uint32_t before = update->message_count;

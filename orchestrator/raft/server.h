@@ -57,6 +57,8 @@ struct raft {
     /* The last entry that it acknowledged and lost since; index 0: there is none. */
     uint64_t lost_index, lost_term;
 
+    struct raft_haste haste;
+
     enum raft_role role;
     uint32_t leader;
     int64_t deadline_ms;    /* election, or of a leader's own duties */

@@ -16,6 +16,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/api/roll_body.c orchestrator/status/api/roll_body.h \
 	orchestrator/status/view/roll_progress.c orchestrator/status/view/roll_progress.h \
 	orchestrator/status/pages/page_roll.c \
+	orchestrator/status/api/api_profile.c \
 	orchestrator/status/api/api_summary.c \
 	orchestrator/status/api/api_was.c \
 	orchestrator/status/view/consistent.c orchestrator/status/view/consistent.h \

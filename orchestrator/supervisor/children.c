@@ -158,6 +158,8 @@ static void send_setup(struct child *child)
     setup.fresh_ms = local->election_ms; /* X of the lease protocol */
     setup.election_ms = local->election_ms;
     setup.heartbeat_ms = local->heartbeat_ms;
+    setup.fast_elections = local->has_fast_elections;
+    setup.fast_profile = local->has_fast_profile;
     setup.config_path = (char *)(uintptr_t)child->supervisor->conf_path;
     setup.n_operator_uids = s->operators.count;
     setup.operator_uids = s->operators.uids;

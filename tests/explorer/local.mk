@@ -26,6 +26,7 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/lease_times.c orchestrator/core/vips.c \
 	orchestrator/core/restart.c orchestrator/core/rules.c orchestrator/core/vip_visibility.c \
 	orchestrator/core/snapshot.c \
+	orchestrator/core/profile.c \
 	orchestrator/core/snapshot_whole.c orchestrator/core/target_node.c orchestrator/core/foreign_address.c \
 	orchestrator/core/command_limit.c orchestrator/core/move_limits.c \
 	orchestrator/core/spread.c orchestrator/core/stale.c orchestrator/core/step.c \

@@ -71,6 +71,18 @@ void node_answers(struct actor_node *node, uint64_t epoch)
     node->phase = world.may_act && epoch <= TERM ? NODE_OPEN : NODE_WARM;
 }
 
+void node_report_up(struct actor_node *unused)
+{
+    (void)unused;
+}
+
+void node_report_reach(struct actor_node *unused, bool reachable, const char *text)
+{
+    (void)unused;
+    (void)reachable;
+    (void)text;
+}
+
 void node_obeys(struct actor_node *unused)
 {
     (void)unused;

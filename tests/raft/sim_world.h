@@ -190,6 +190,7 @@ struct sim_profile {
     bool has_churn;           /* no leader lasts */
     bool begins_alone;        /* one founder; the others are added to it */
     bool is_in_order;         /* links are streams, as TCP makes them */
+    int64_t fast_election_ms; /* that servers may be hastened to; 0: they are not */
     int64_t slow_election_ms; /* of server 1, whose file says another one; 0: the same */
     bool has_frozen_clocks; /* who is stopped does not know it: nobody can be sure to lead alone */
     bool has_changes, has_transfers, has_witness, has_reboots;

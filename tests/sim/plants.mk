@@ -11,7 +11,7 @@ WHOLE_PLANTED = \
 	whole_planted_two_leaders whole_planted_observed whole_planted_untold \
 	whole_planted_timing whole_planted_paused whole_planted_slowed whole_planted_booted \
 	whole_planted_rival whole_planted_inside whole_planted_leftover whole_planted_copied \
-	whole_planted_claimed whole_planted_clock
+	whole_planted_claimed whole_planted_clock whole_planted_fallback
 whole_plant = $(MKDIR_P) tests/sim && sh $(srcdir)/tests/explorer/plant.sh
 
 # A lease ends when its last line is dated, and nobody waits it out.
@@ -59,6 +59,17 @@ whole_planted_timing_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_timing.c: orchestrator/actor/lease_expiry.c tests/explorer/plant.sh
 	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ lease_expiry.c \
 	  's/actor->longest_fresh_ms > actor->fresh_ms/actor->longest_fresh_ms < 0/'
+
+# The fast profile waits for a short lease, also after a line that fell back to the granted one.
+whole_planted_fallback_SOURCES = tests/raft/sim.c
+nodist_whole_planted_fallback_SOURCES = tests/sim/whole_planted_fallback.c
+whole_planted_fallback_CPPFLAGS = $(WHOLE_CPPFLAGS) \
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' -DSIM_WITHIN=3000
+whole_planted_fallback_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_fallback_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_fallback.c: orchestrator/actor/lease_sender.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ lease_sender.c \
+	  's/pending->guarded ? lease_ms : bare_ms/pending->guarded ? short_lease_of(pending, true) : bare_ms/'
 
 # A machine that was paused goes on as if nothing had been.
 whole_planted_paused_SOURCES = tests/raft/sim.c
@@ -113,7 +124,7 @@ whole_planted_fresh_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_fresh_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_fresh.c: orchestrator/actor/state.c tests/explorer/plant.sh
 	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ state.c \
-	  's/now_mono_ms() < actor->fresh_until_ms;/(actor->fresh_until_ms > 0 || now_mono_ms() > 0);/'
+	  's/now_mono_ms() < until_ms;/(until_ms > 0 || now_mono_ms() > 0);/'
 
 # An order to hold an address goes out before its grant.
 whole_planted_granted_SOURCES = tests/raft/sim.c

@@ -9,8 +9,28 @@ enum {
     COPY_WITHIN_US = 20000000,
     COPY_AGAIN_US = 10000,
 };
+enum { FAST_SEEDS = 17 };
 enum { SET_MAX_MS = 3600000 };
 enum { RACK_MIN_US = 3000000, RACK_MAX_US = 12000000 };
+
+/* One seed in 17, with every kind of the others; each takes several times as long. Most get the
+ * network that the profile requires, or they would never leave the fallback. */
+static void choose_fast(struct whole *whole)
+{
+    struct whole_profile *p = &whole->profile;
+    struct sim_profile *net = &whole->world->profile;
+    p->is_fast = whole->world->seed % FAST_SEEDS == 0;
+    if (!p->is_fast)
+        return;
+    net->fast_election_ms = FAST_ELECTION_MS;
+    p->guarded_lease_ms = 1000;
+    p->guard = p->guard == 0 ? 100 : p->guard;
+    if (whole->world->seed / FAST_SEEDS % 4 == 0)
+        return;
+    net->loss = 0;
+    net->delay_us = net->jitter_us = net->flush_us = 300;
+    p->path_us = 300;
+}
 
 void whole_accidents_choose(struct whole *whole)
 {
@@ -34,6 +54,7 @@ void whole_accidents_choose(struct whole *whole)
     whole->world->profile.slow_election_ms =
         p->has_slow_timing ? 8 * whole->world->profile.election_ms : 0;
     whole->world->profile.has_frozen_clocks = p->has_frozen_clocks;
+    choose_fast(whole);
 }
 
 static void on_lag(struct whole_call *call)

@@ -70,6 +70,31 @@ END_TEST
     "b : { address = \"fd00::1\"; labels : { port = \"2\"; }; }; };"                        \
     "services : { s : { members = ({ node = \"a\"; }, { node = \"b\"; }); checks = [\"c\"]; }; };"
 
+START_TEST(the_fast_profile_changes_defaults_only)
+{
+    struct conf *conf = load_text(
+        "name = \"t\"; recovery : { profile = \"fast\"; };\n"
+        "nodes : { a : { address = \"10.0.0.1\"; }; };\n"
+        "checks : { one : { type = \"tcp\"; port = 1; };\n"
+        "  set : { type = \"tcp\"; port = 2; interval = \"5s\"; };\n"
+        "  idle : { type = \"tcp\"; port = 3; }; };\n"
+        "vips : { one : { address = \"10.0.0.8\"; interface = \"eth0\"; watch = false; };\n"
+        "  set : { address = \"10.0.0.9\"; interface = \"eth0\"; watch = false;\n"
+        "    lease = \"1s\"; }; };\n"
+        "services : { web : { members = ( { node = \"a\"; } ); checks = [ \"one\", \"set\" ];\n"
+        "    vips = [ \"one\", \"set\" ]; };\n"
+        "  other : { members = ( { node = \"a\"; } ); checks = [ \"idle\" ]; }; };\n");
+    const Ephor__Policy *policy = conf_policy(conf);
+    ck_assert_uint_eq(policy->vips[0]->short_lease_ms, 200);
+    ck_assert_uint_eq(policy->vips[0]->guarded_lease_ms, 1000);
+    ck_assert_uint_eq(policy->vips[1]->short_lease_ms, 0);
+    ck_assert_uint_eq(policy->checks[0]->interval_ms, 250);
+    ck_assert_uint_eq(policy->checks[1]->interval_ms, 5000);
+    ck_assert_uint_eq(policy->checks[2]->interval_ms, 5000);
+    assert_shown(conf, true, "profile = \"fast\"");
+}
+END_TEST
+
 START_TEST(macros_are_recognised)
 {
     assert_shown(
@@ -137,6 +162,7 @@ int main(void)
     TCase *tc = tcase_create("all");
     tcase_add_loop_test(tc, samples_are_safe_and_shown_as_the_same_policy, 0, 4);
     tcase_add_test(tc, macros_are_recognised);
+    tcase_add_test(tc, the_fast_profile_changes_defaults_only);
     tcase_add_test(tc, what_depends_on_labels_is_not_exact);
     tcase_add_loop_test(tc, a_node_is_edited_in_place, 0, (int)(sizeof(edits) / sizeof(edits[0])));
     suite_add_tcase(suite, tc);

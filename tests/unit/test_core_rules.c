@@ -317,7 +317,7 @@ START_TEST(test_rule_11_not_when_the_node_is_gone)
     ck_assert_int_eq(bench_rule(&b), RULE_MANY_AT_ONCE);
     bench_say(&b, 1, 1, STATE_OK);
     bench_reach(&b, "n1", false);
-    bench_wait(&b, vip_patience_ms(core_vip(b.core, 0)));
+    bench_wait(&b, vip_patience_ms(b.core, core_vip(b.core, 0)));
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
     ck_assert_int_eq(web()->target, 1);
 }
@@ -329,7 +329,7 @@ START_TEST(test_rule_19_asks_the_new_node_first)
     open_settled();
     b.is_silent = true;
     bench_reach(&b, "n1", false);
-    bench_wait(&b, vip_patience_ms(core_vip(b.core, 0)));
+    bench_wait(&b, vip_patience_ms(b.core, core_vip(b.core, 0)));
     uint64_t order = bench_order(&b, ORDER_ASK, "n2");
     ck_assert_uint_ne(order, 0);
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
@@ -580,7 +580,7 @@ START_TEST(test_rule_19_out_of_reach)
     open_settled();
     bench_reach(&b, "n1", false);
     ck_assert_int_eq(web()->phase, PHASE_STEADY); /* its lease still runs */
-    int64_t patience_ms = vip_patience_ms(core_vip(b.core, 0));
+    int64_t patience_ms = vip_patience_ms(b.core, core_vip(b.core, 0));
     ck_assert_int_eq(core_next_deadline(b.core), b.at_ms + patience_ms);
     bench_wait(&b, patience_ms);
     ck_assert(bench_told(&b, EVENT_DECISION, "rule 19, out-of-reach"));

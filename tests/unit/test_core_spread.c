@@ -166,7 +166,7 @@ START_TEST(test_rule_19_one_that_stays_does_not_keep_the_others)
     open_settled();
     bench_reach(&b, "n1", false);
     bench_say(&b, 1, 0, STATE_CRITICAL);
-    bench_wait(&b, vip_patience_ms(core_vip(b.core, 3)));
+    bench_wait(&b, vip_patience_ms(b.core, core_vip(b.core, 3)));
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_HELD);
     ck_assert_int_eq(core_vip(b.core, 3)->phase, VIP_RELEASING);
 }

@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/dependencies.h"
+#include "orchestrator/core/profile.h"
 #include "orchestrator/core/vips.h"
 #include "orchestrator/status/api/api_roll.h"
 #include "orchestrator/status/notify/attention_note.h"
@@ -112,6 +113,7 @@ static void write_cluster(struct jsonw *w, const struct view *view)
     jsonw_text(w, "policy_digest", feed->machine.policy_digest);
     write_paused(w, view);
     write_pauses(w, view);
+    api_write_profile(w, view);
     jsonw_bool(w, "calm", feed->is_responsive);
     jsonw_text(w, "calm_reason", feed->calm_text);
     jsonw_bool(w, "storage_ok", feed->is_storage_ok);
@@ -166,6 +168,8 @@ static void write_vips(struct jsonw *w, const struct view *view, int32_t service
         jsonw_text(w, "holder", view_node_name(view, vip->holder));
         jsonw_text(w, "phase", vip_phase_name(view_vip_phase(view, vip)));
         jsonw_int(w, "lease_ms", vip_lease_ms(vip));
+        if (profile_is_active(view->core) && profile_short_lease_ms(view->core, vip) > 0)
+            jsonw_int(w, "short_lease_ms", profile_short_lease_ms(view->core, vip));
         jsonw_bool(w, "kept", vip_lease_ms(vip) == 0);
         jsonw_bool(w, "guarded", vip->is_guarded);
         write_at(w, "since", view, vip->since_ms);

@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/fit.h"
+#include "orchestrator/core/profile.h"
 #include "orchestrator/core/vips.h"
 
 #include <stdio.h>
@@ -65,6 +66,12 @@ void metric_ephor_maintenance(struct page *page)
 void metric_ephor_paused(struct page *page)
 {
     metrics_sample(page, NULL, page->view->core->is_paused);
+}
+
+void metric_ephor_fast_profile_fallback(struct page *page)
+{
+    const struct core *core = page->view->core;
+    metrics_sample(page, NULL, core->calm_ms > 0 && !profile_is_active(core));
 }
 
 /* ---------------------------------------------------------------- services */

@@ -77,6 +77,8 @@ X(ephor_silences, GAUGE, "kind", CORE, \
   "Acknowledgements and downtimes, including scheduled ones.") \
 X(ephor_paused, GAUGE, "", CORE, \
   "1 while Ephor is paused by an operator.") \
+X(ephor_fast_profile_fallback, GAUGE, "", CORE, \
+  "1 while the fast profile is configured and the default timing is used instead.") \
 SECTION("Services") \
 X(ephor_service_state, GAUGE, "service state", CORE, \
   "1 for the current state of the service, 0 for the others.") \

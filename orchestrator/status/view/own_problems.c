@@ -157,6 +157,10 @@ void findings_add_of_cluster(struct view *view)
     const Ephor__Roll *roll = view->feed->machine.rolling.roll;
     if (roll != NULL && ROLL_IS(roll, STOPPED))
         view_add_note(view, STATE_WARNING, "roll", "it has stopped: %s", roll->problem);
+    if (view->core->fallback.until_ms != 0)
+        view_add_note(view, STATE_WARNING, "ephor",
+                      "failovers are slower: the fast profile fell back to the default: %s",
+                      view->core->fallback.reason);
     find_freezes(view);
     find_certificate_problems(view);
     find_controller_problems(view);

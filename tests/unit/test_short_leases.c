@@ -1,0 +1,99 @@
+/* When the actor gives short leases, and how long it waits for them. */
+#include "tests/unit/actor_fixture.h"
+
+#include "orchestrator/actor/lease_short.h"
+#include "orchestrator/core/lease_times.h"
+
+static void set_up_held(void)
+{
+    set_up();
+    open_lease();
+    actor.short_until_ms = actor.fresh_until_ms;
+    node.short_leases.is_prepared = true;
+    pending.acquire = false;
+    pending.is_held = pending.guarded = true;
+    pending.lease_ms = 1000;
+    pending.short_lease_ms = FAST_LEASE_MS;
+}
+
+static void tear_down_held(void)
+{
+    close_lease();
+    tear_down();
+}
+
+/* An answer from the future is never too old to date a line, however busy the machine is. */
+static void send_hold(void)
+{
+    node.received_ms = now_mono_ms() + FRESH_MS;
+    lease_sender_beat(&node);
+}
+
+START_TEST(test_it_waits_for_what_the_lines_gave)
+{
+    send_hold();
+    wait_sent("~10.0.0.1@eth0/5020");
+    ck_assert_int_eq(actor.grants->end_ms, node.received_ms + lease_wait_ms(FAST_LEASE_MS, true));
+    actor.short_until_ms = 0;
+    send_hold();
+    wait_sent("~10.0.0.1@eth0/5100");
+    int64_t end_ms = node.received_ms + lease_wait_ms(1000, true);
+    actor.short_until_ms = actor.fresh_until_ms;
+    node.received_ms = end_ms - 1000;
+    lease_sender_beat(&node);
+    wait_sent("~10.0.0.1@eth0/5020");
+    ck_assert_int_eq(actor.grants->end_ms, end_ms);
+}
+END_TEST
+
+START_TEST(test_a_slow_answer_is_an_overload)
+{
+    send_hold();
+    node.sent_ms -= FAST_LEASE_MS / 2;
+    hear_held("10.0.0.1@eth0");
+    ck_assert_ptr_nonnull(strstr(actor.overload, "n1 took"));
+    actor.overloaded_ms += FRESH_MS;
+    ck_assert_uint_eq(short_lease_choose(&node), 0);
+}
+END_TEST
+
+START_TEST(test_a_node_that_acquires_gets_the_granted_lease)
+{
+    ck_assert_uint_eq(short_lease_choose(&node), FAST_LEASE_MS);
+    pending.acquire = true;
+    ck_assert_uint_eq(short_lease_choose(&node), 0);
+}
+END_TEST
+
+START_TEST(test_a_silent_node_is_reported_when_its_leases_expire)
+{
+    node.sent_ms = now_mono_ms() - FAST_LEASE_MS;
+    node.short_leases.sent_ms = FAST_LEASE_MS;
+    node.short_leases.until_ms = now_mono_ms() + FRESH_MS;
+    short_lease_check(&node);
+    ck_assert_ptr_null(actor.reports);
+    node.short_leases.until_ms = now_mono_ms();
+    short_lease_check(&node);
+    ck_assert(actor.reports->fact->reach->short_leases_expired);
+    hear_held("10.0.0.1@eth0");
+    ck_assert(actor.reports->fact->reach->reachable);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("short_leases");
+    TCase *all = tcase_create("all");
+    tcase_set_timeout(all, 30);
+    tcase_add_checked_fixture(all, set_up_held, tear_down_held);
+    tcase_add_test(all, test_it_waits_for_what_the_lines_gave);
+    tcase_add_test(all, test_a_slow_answer_is_an_overload);
+    tcase_add_test(all, test_a_node_that_acquires_gets_the_granted_lease);
+    tcase_add_test(all, test_a_silent_node_is_reported_when_its_leases_expire);
+    suite_add_tcase(suite, all);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
