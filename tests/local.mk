@@ -62,6 +62,7 @@ EXTRA_DIST += tests/needs.py tests/needs.sh \
 	tests/lab/dashboards.py tests/lab/detect.py tests/lab/diagnosis.py tests/lab/endings.py tests/lab/errands.py tests/lab/failover.py tests/lab/fault_server.py \
 	tests/lab/gate.py tests/lab/holder.py tests/lab/isolation.py tests/lab/http_poll.py tests/lab/lab.py \
 	tests/lab/lossy_ping.sh tests/lab/own_hosts.sh tests/lab/receivers.py tests/lab/recovery.py \
+	tests/lab/fast_profile.py \
 	tests/lab/leading.py tests/lab/migration.py \
 	tests/lab/first_release.sh tests/lab/listener.py tests/lab/lsan.supp tests/lab/distribution.py tests/lab/many_eyes.py tests/lab/measure.py tests/lab/passive.py tests/lab/upgrade.py tests/lab/nodes.py \
 	tests/lab/observers.py \
@@ -134,11 +135,13 @@ check-storm: all
 	EPHOR_STORM_SECONDS=$${STORM:-300} python3 $(srcdir)/tests/lab/run.py --build $(builddir) \
 	  --keep $(builddir)/lab-failures --limit $$(( $${STORM:-300} + 600 )) acknowledged_is_kept in_a_storm
 
-# The holder of the address cut off in every way, N times, by one controller and by three.
+# The holder of the address cut off in every way, N times, by one controller and by three, in LABS labs at
+# once; with PROFILE=fast, during short leases.
 .PHONY: check-partitions
 check-partitions: all
-	EPHOR_PARTITIONS=$$(( ($${N:-200} + 1) / 2 )) timeout 3600 python3 $(srcdir)/tests/lab/run.py \
-	  --build $(builddir) --keep $(builddir)/lab-failures --limit 3600 random_partitions
+	labs=$${LABS:-4}; EPHOR_LABS=$$labs EPHOR_PROFILE=$${PROFILE:-default} \
+	  EPHOR_PARTITIONS=$$(( ($${N:-200} + labs - 1) / labs )) timeout 3600 python3 $(srcdir)/tests/lab/run.py \
+	  --build $(builddir) --keep $(builddir)/lab-failures --limit 3600 --jobs $$labs --once random_partitions
 
 # A new policy for 5,000 services while their checks run, on an idle machine.
 .PHONY: check-many

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Failovers of Ephor beside those of Keepalived, where it is installed: the same nodes, nginx and
 client, run by run in turns. The client connects through the address every 2 ms; an outage is the time
-between two attempts that succeeded. Prints medians, maxima and ratios.
+between two attempts that succeeded. Prints medians, maxima, ratios, the goals, and where Ephor's time goes.
 
 Ephor: three controllers, checks every second, everything else as it is by default, and no restart,
-since Keepalived has none. Keepalived: a script every second, advertisements every 1 s and every 0.1 s.
+since Keepalived has none; once more with the fast profile and its check interval, where a fault waits
+until short leases are in use. Keepalived: a script every second, advertisements every 1 s and every 0.1 s.
 """
 import argparse
 import atexit
@@ -19,9 +20,15 @@ import time
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lab"))
 from cluster import Cluster  # noqa: E402
+from failover_budget import print_budget, split_outage  # noqa: E402
+from fast_profile import FAST, await_short_lease, journal_of  # noqa: E402
 from lab import VIP, Failed, Lab, Skipped, Tool, wait_for  # noqa: E402
 from result import exit_skipped, result_add  # noqa: E402
 from scenario import HASTY  # noqa: E402
+
+GOALS_MS = {"service failure": (250, 150), "holder's link cut": (1200, 300), "planned switchover": (30, 30)}
+GOLDEN_RATIO = 0.618034
+EPHORS = ("Ephor", "Ephor, fast")
 
 # One setting a line: what follows on the same line is not read.
 KEEPALIVED = """
@@ -60,6 +67,7 @@ class Contender:
         self.lab = Lab(build, f"ephor-b{name}")
         self.lab.env["LAB_CONTROLLERS"] = controllers
         self.build = build
+        self.phase = 0
         atexit.register(self.remove)
         self.lab.up()
 
@@ -70,20 +78,31 @@ class Contender:
     def outage(self, fail, mend):
         """Milliseconds without the service, for the client."""
         wait_for("a steady start", self.is_ready, 60, 0.2)
+        self.prepare()
         n = self.holder()
         poll = Tool(["ip", "netns", "exec", self.lab.ns("cli"),
                      os.path.join(self.build, "tests/tools/vippoll"), VIP, "80"])
-        time.sleep(0.5)
+        self.phase = (self.phase + GOLDEN_RATIO) % 1  # spreads the faults evenly over a period of checks or leases
+        period = 1 if fail is fail_service else 0.2
+        time.sleep(0.2 + (self.phase * period - time.monotonic()) % period)
         try:
             undo = fail(self, n)
+            time.sleep(0.4)  # asking takes processor time from a quick failover
             wait_for("the other node has the service",
-                     lambda: self.lab.has_address(3 - n) and self.lab.client() == f"n{3 - n}", 30)
-            time.sleep(0.2)
+                     lambda: self.lab.has_address(3 - n) and self.lab.client() == f"n{3 - n}", 30, 0.2)
+            time.sleep(0.1)
         finally:
             _, totals = poll.end()
+        self.account(totals)
         mend(self, n)
         del undo
         return totals["longest_outage_ms"]
+
+    def prepare(self):
+        """Before a fault."""
+
+    def account(self, totals):
+        """After the failover."""
 
     def remove(self):
         self.lab.down()
@@ -91,11 +110,16 @@ class Contender:
 
 
 class Ephor(Contender):
-    def __init__(self, build):
-        super().__init__(build, "e", "3")
+    def __init__(self, build, is_fast=False):
+        super().__init__(build, "f" if is_fast else "e", "3")
+        self.is_fast = is_fast
+        self.seen = 0
+        self.steps = []
+        if is_fast:
+            self.lab.edit_all(FAST, ('interval = "1s"; ', ""))
         self.lab.edit_all(('timeout = "1s"; retry = "300ms"; fall = 3; rise = 2;', ""),
                           ('restart = [ "/run/node/nginx-ctl", "restart" ];', ""),
-                          ('vips = [ "web" ];', f'vips = [ "web" ]; {HASTY}'))
+                          ('vips = [ "web" ];', f'vips = [ "web" ]; {HASTY} flaps_max = 0;'))
         self.lab.cluster = Cluster(self.lab, 3)
         atexit.register(self.lab.cluster.close, False)
         self.lab.cluster.form()
@@ -106,6 +130,16 @@ class Ephor(Contender):
         return self.lab.cluster.held_by() is not None and \
             all(m["state"] == "ok" for m in service["members"]) and \
             all(m["fit"] or m["active"] for m in service["members"])
+
+    def prepare(self):
+        if self.is_fast:
+            await_short_lease(self.lab, 1, 2)
+        self.seen = self.lab.cluster.leader().log_index()
+
+    def account(self, totals):
+        lines = sorted((line for line in self.lab.cluster.leader().journal() if line["index"] > self.seen),
+                       key=lambda line: (line["index"], line["line"]))
+        self.steps.append(split_outage(lines, totals["outage_began_ms"], totals["longest_outage_ms"]))
 
     def switch_over(self):
         self.lab.cluster.leader().ctl("failover", "web", "--yes")
@@ -198,9 +232,12 @@ def block_controllers(c, n, action):
 def double_ownership(c, seconds):
     """Seconds with the address on both nodes, while what keeps them apart is cut and clients are not."""
     wait_for("a steady start", c.is_ready, 60, 0.2)
+    c.prepare()
     n = c.holder()
-    before = c.lab.tools["watch"]
-    before.end()
+    if isinstance(c, Ephor):
+        c.lab.watched()  # fails if the address was on two nodes in any run before
+    else:
+        c.lab.tools["watch"].end()
     c.lab.tools["watch"] = Tool(before_command(c))
     if isinstance(c, Ephor):
         block_controllers(c, n, "add")
@@ -235,15 +272,16 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # removes the labs, too
     if os.geteuid() != 0:
         exit_skipped("needs root, for network namespaces")
-    contenders = {"Ephor": Ephor(build)}
+    contenders = {"Ephor": Ephor(build), "Ephor, fast": Ephor(build, is_fast=True)}
     if shutil.which("keepalived", path="/usr/sbin:/usr/bin") is None:
         print("keepalived is not installed: Ephor alone")
     else:
         contenders["Keepalived, 1 s"] = Keepalived(build, 1)
         contenders["Keepalived, 0.1 s"] = Keepalived(build, 0.1)
     print(f"| outage in ms, {args.runs} runs | " + " | ".join(
-        f"{name}: median / max" for name in contenders) + " |")
-    print("| --- |" + " --- |" * len(contenders))
+        f"{name}: median / max" for name in contenders) + " | goal: default / fast |")
+    print("| --- |" + " --- |" * (len(contenders) + 1))
+    budgets = {}
     for what, (fail, mend) in SITUATIONS.items():
         outages = {name: [] for name in contenders}
         for _ in range(args.runs):
@@ -251,16 +289,24 @@ def main():
                 outages[name].append(contender.outage(fail, mend))
         for name, times in outages.items():
             result_add(statistics.median(times), f"{name} {what}")
-        base = statistics.median(outages["Ephor"])
+        medians = [statistics.median(outages[name]) for name in EPHORS]
+        for name in EPHORS:
+            budgets[f"{what}: {name}"] = contenders[name].steps[-args.runs:]
         cells = [f"{statistics.median(o):.0f} / {max(o):.0f}" +
-                 ("" if name == "Ephor" else f" (Ephor takes {base / statistics.median(o):.2f})")
+                 ("" if name in EPHORS else
+                  " (Ephor takes " + " / ".join(f"{m / statistics.median(o):.2f}" for m in medians) + ")")
                  for name, o in outages.items()]
+        cells.append(" / ".join(f"{goal} {'reached' if median <= goal else 'MISSED'}"
+                                for median, goal in zip(medians, GOALS_MS[what])))
         print(f"| {what} | " + " | ".join(cells) + " |", flush=True)
     both = {name: double_ownership(c, args.partition) for name, c in contenders.items()}
     for name, seconds in both.items():
         result_add(seconds, f"{name} on two nodes during a partition")
     print(f"| on two nodes during {args.partition} s of a partition between them | " +
-          " | ".join(f"{seconds:.1f} s" for seconds in both.values()) + " |")
+          " | ".join(f"{seconds:.1f} s" for seconds in both.values()) + " | 0 / 0 |")
+    print_budget(budgets)
+    fallbacks = [text for text in journal_of(contenders["Ephor, fast"].lab, "profile") if "falling back" in text]
+    print(f"\nThe fast profile fell back {len(fallbacks)} times" + (f", last: {fallbacks[-1]}" if fallbacks else ""))
 
 
 if __name__ == "__main__":

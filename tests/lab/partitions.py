@@ -1,14 +1,20 @@
 """Random partitions of the holder of the address. Whatever is cut, for however long: the address is
 never on two nodes, and the service is held again. EPHOR_PARTITIONS says how many (make
-check-partitions N=200); the rest of the tests contents itself with a few."""
+check-partitions N=200); the rest of the tests contents itself with a few. EPHOR_LABS labs do
+that many each. With EPHOR_PROFILE=fast each partition begins during short leases."""
 import os
 import random
 import time
 
+from fast_profile import FAST, await_short_lease
 from lab import claim, wait_for
 from scenario import HASTY, scenario
 
 COUNT = int(os.environ.get("EPHOR_PARTITIONS", "5"))
+LABS = int(os.environ.get("EPHOR_LABS", "2"))
+IS_FAST = os.environ.get("EPHOR_PROFILE") == "fast"
+EDITS = [FAST] if IS_FAST else []
+LONGEST_S = 0.6 if IS_FAST else 2.5  # about two leases
 # Each partition is a fall of a member on the node that was cut off.
 SETTINGS = f"{HASTY} flaps_max = 0;"
 CONTROLLERS = [f"10.77.0.{i}" for i in range(1, 6)]
@@ -67,11 +73,13 @@ def reach_all(lab):
 
 
 def partition(lab, kind):
+    if IS_FAST:
+        await_short_lease(lab, 1, 2)
     n = int(wait_for("somebody holds the address", lambda: held_by(lab), 60)[1])
     wait_for("all nodes are reached", lambda: reach_all(lab), 60)
     heal = kind(lab, n)
     try:
-        time.sleep(random.uniform(0.05, 2.5))
+        time.sleep(random.uniform(0.05, LONGEST_S))
         if kind != stopped and random.random() < 0.6:  # a new session may help where they stand still
             wait_for("another node holds it", lambda: held_by(lab) not in (None, f"n{n}"), 30)
     finally:
@@ -89,11 +97,22 @@ def partitions(lab, count):
     claim(totals["moves"] > 0, f"nothing moved: {changes}")
 
 
-@scenario(settings=SETTINGS, seconds=30)
+@scenario(settings=SETTINGS, edits=EDITS, seconds=30)
 def random_partitions_of_the_holder(lab):
     partitions(lab, COUNT)
 
 
-@scenario(settings=SETTINGS, controllers=3, seconds=40, patient=False)
+@scenario(settings=SETTINGS, edits=EDITS, controllers=3, seconds=40, patient=False)
 def random_partitions_of_the_holder_from_three(lab):
     partitions(lab, COUNT)
+
+
+def add_lab(number):
+    def more(lab):
+        partitions(lab, COUNT)
+    more.__name__ = f"random_partitions_in_lab_{number:02}"
+    scenario(settings=SETTINGS, edits=EDITS, controllers=3, seconds=40, patient=False)(more)
+
+
+for lab_number in range(3, LABS + 1):
+    add_lab(lab_number)

@@ -29,6 +29,7 @@ import distribution  # noqa: E402,F401
 import endings  # noqa: E402,F401
 import errands  # noqa: E402,F401
 import failover  # noqa: E402,F401
+import fast_profile  # noqa: E402,F401
 import first_steps  # noqa: E402,F401
 import gate  # noqa: E402,F401
 import holder  # noqa: E402,F401
@@ -170,7 +171,7 @@ def run_all(chosen, args):
     with concurrent.futures.ThreadPoolExecutor(args.jobs) as pool:
         for done in concurrent.futures.as_completed([pool.submit(Result, s, args) for s in chosen]):
             result = done.result()
-            if result.status not in (0, EXIT_SKIP) and args.jobs > 1:
+            if result.status not in (0, EXIT_SKIP) and args.jobs > 1 and not args.once:
                 result.tell("late")
                 again.append(result)
             else:
@@ -203,6 +204,7 @@ def main():
     parser.add_argument("--without", default="", metavar="NAMES",
                         help="leave these out: parts of names, separated by commas")
     parser.add_argument("--limit", type=int, default=600, metavar="SECONDS", help="for each of them (600)")
+    parser.add_argument("--once", action="store_true", help="do not try again what fails")
     parser.add_argument("--list", action="store_true", help="print the names, and end")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument("names", nargs="*", help="scenarios, or parts of their names")

@@ -5,7 +5,8 @@
  * Every 2 ms (-i) a new connection is begun, whatever became of those before; one that is not there
  * after 500 ms (-t) has failed. At the end (SIGTERM, SIGINT,
  * or the end of standard input) one line of JSON: the longest time
- * between two attempts that succeeded with none in between that did, by when they were begun. */
+ * between two attempts that succeeded with none in between that did, by when they were begun; and
+ * when that began, in CLOCK_MONOTONIC. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
@@ -30,7 +31,7 @@ struct attempt {
 static struct attempt attempts[ATTEMPTS_MAX]; /* a ring: those under way */
 static uint32_t first, last;
 static double good[ATTEMPTS_MAX];
-static double newest_good_ms, longest_ms;
+static double newest_good_ms, longest_ms, longest_began_ms;
 static uint64_t tried, succeeded;
 static volatile sig_atomic_t is_ended;
 
@@ -95,8 +96,10 @@ static void collect(double timeout_ms)
     while (first != last && attempts[first % ATTEMPTS_MAX].fd < 0) {
         double begun_ms = attempts[first % ATTEMPTS_MAX].begun_ms;
         if (good[first % ATTEMPTS_MAX] > 0) {
-            if (newest_good_ms > 0 && begun_ms - newest_good_ms > longest_ms)
+            if (newest_good_ms > 0 && begun_ms - newest_good_ms > longest_ms) {
                 longest_ms = begun_ms - newest_good_ms;
+                longest_began_ms = newest_good_ms;
+            }
             newest_good_ms = begun_ms;
             succeeded++;
         }
@@ -143,8 +146,9 @@ int main(int argc, char **argv)
     }
     for (; first != last; usleep(1000)) /* those under way count, too */
         collect((double)timeout_ms);
-    printf("{\"tried\":%llu,\"succeeded\":%llu,\"longest_outage_ms\":%.1f,\"silent_ms\":%.1f}\n",
+    printf("{\"tried\":%llu,\"succeeded\":%llu,\"longest_outage_ms\":%.1f,\"silent_ms\":%.1f,"
+           "\"outage_began_ms\":%.1f}\n",
            (unsigned long long)tried, (unsigned long long)succeeded, longest_ms,
-           now_ms() - newest_good_ms);
+           now_ms() - newest_good_ms, longest_began_ms);
     return 0;
 }

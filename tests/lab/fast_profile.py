@@ -1,0 +1,152 @@
+"""The fast profile: switched on and off, with a leader that fails, and on an overloaded machine."""
+# mypy: allow-untyped-decorators, disable-error-code=union-attr
+import os
+import re
+import signal
+import subprocess
+import time
+from typing import Any
+
+from lab import VIP, Lab, Tool, claim, wait_for
+from leading import another_leads, everything_of, send
+from scenario import HASTY, scenario
+
+SETTING = 'recovery : { profile = "fast"; calm_period = "1s"; };'
+FAST = ('name = "lab";', f'name = "lab"; {SETTING}')
+LONG_CALM = ('calm_period = "1s"', 'calm_period = "4s"')
+DEFAULT_LEASE_S = 1.0
+
+
+def status_of(lab: Lab) -> Any:
+    return lab.status() if lab.cluster is None else lab.cluster.leader().json("status")
+
+
+def profile_of(lab: Lab) -> Any:
+    return status_of(lab)["cluster"]["profile"]
+
+
+def lease_ms(lab: Lab, n: int) -> int:
+    """What the kernel of the node was given last; 0: it has no lease."""
+    done = subprocess.run(["ip", "netns", "exec", lab.ns(f"n{n}"), "nft", "list", "set", "inet", "ephor1", "alive4"],
+                          capture_output=True, text=True, check=False)
+    found = re.search(rf"{re.escape(VIP)} timeout (?:(\d+)s)?(?:(\d+)ms)?", done.stdout)
+    return int(found.group(1) or 0) * 1000 + int(found.group(2) or 0) if found else 0
+
+
+def await_short_lease(lab: Lab, *nodes: int) -> None:
+    """Until the leader no longer has to wait for a long lease that it gave before."""
+    long_at = time.monotonic()
+
+    def look() -> bool:
+        nonlocal long_at
+        if not any(0 < lease_ms(lab, n) <= 200 for n in nodes):
+            long_at = time.monotonic()
+        return time.monotonic() - long_at > DEFAULT_LEASE_S
+    wait_for(f"one of the nodes {nodes} has had short leases for a second", look, 90, 0.2)
+
+
+def watch(lab: Lab) -> None:
+    """Sample the address from now on."""
+    lab.watched()
+    lab.tools["watch"] = Tool([os.path.join(lab.build, "tests/tools/vipwatch"), VIP,
+                               *(f"{n}=/run/netns/{lab.ns(n)}" for n in ("n1", "n2"))])
+
+
+def claim_never_lost(lab: Lab) -> None:
+    changes, totals = lab.watched()
+    claim(totals["moves"] == 0 and totals["longest_none_ms"] == 0, f"the address was lost: {changes}")
+
+
+def journal_of(lab: Lab, event: str) -> list[str]:
+    return [line["text"] for line in lab.cluster.leader().journal() if line["event"] == event]
+
+
+def apply(lab: Lab, old: str, new: str) -> None:
+    lab.edit_all((old, new))
+    lab.cluster.leader().ctl("config", "apply", "--yes")
+
+
+@scenario(settings=HASTY, controllers=3, patient=False, seconds=15)
+def the_fast_profile_is_switched_on_and_off(lab: Lab) -> None:
+    watch(lab)
+    term = status_of(lab)["cluster"]["term"]
+    apply(lab, *FAST)
+    await_short_lease(lab, 1)
+    apply(lab, SETTING, "")
+    wait_for("n1 has the default lease", lambda: lease_ms(lab, 1) > 500)
+    claim(profile_of(lab) == {"configured": "default", "active": "default", "fallback": None}, f"{profile_of(lab)}")
+    apply(lab, *FAST)
+    await_short_lease(lab, 1)
+    claim(status_of(lab)["cluster"]["term"] == term, "there was an election")
+    claim_never_lost(lab)
+
+
+@scenario(settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=15)
+def the_fast_profile_keeps_addresses_when_the_leader_fails(lab: Lab) -> None:
+    await_short_lease(lab, 1)
+    watch(lab)
+    leader = lab.cluster.leader()
+    send(signal.SIGKILL, everything_of(leader))
+    leader.kill()
+    another_leads(lab.cluster, leader)
+    await_short_lease(lab, 1)
+    claim_never_lost(lab)
+
+
+def fallback_metric(lab: Lab) -> str:
+    found = re.search(r"^ephor_fast_profile_fallback\S* (\d)$", lab.page("/metrics", headers={})[1], re.MULTILINE)
+    return found.group(1) if found else ""
+
+
+def pause(pids: list[int], seconds: float) -> None:
+    send(signal.SIGSTOP, pids)
+    time.sleep(seconds)
+    send(signal.SIGCONT, pids)
+
+
+def overload(lab: Lab, pids: list[int]) -> None:
+    """Busy loops, and pauses of all controllers that grow beyond a short lease."""
+    loops = [subprocess.Popen(["sh", "-c", "while :; do :; done"], start_new_session=True)
+             for _ in range(4 * len(os.sched_getaffinity(0)))]
+    try:
+        for seconds in (0.07, 0.1, 0.15, 0.22, 0.22, 0.22):
+            pause(pids, seconds)
+            wait_for("the fallback", lambda: profile_of(lab)["fallback"])
+            wait_for("the default lease", lambda: lease_ms(lab, 1) > 500)
+        claim(fallback_metric(lab) == "1", "the metric shows no fallback")
+        claim(any("fast profile" in p["text"] for p in status_of(lab)["problems"]), "the status shows no fallback")
+    finally:
+        for loop in loops:
+            loop.kill()
+            loop.wait()
+
+
+@scenario(settings=HASTY, edits=[FAST, LONG_CALM], controllers=3, patient=False, seconds=25)
+def the_fast_profile_falls_back_during_an_overload(lab: Lab) -> None:
+    pids = [pid for controller in lab.cluster.all for pid in everything_of(controller)]
+    await_short_lease(lab, 1)
+    watch(lab)
+    term = status_of(lab)["cluster"]["term"]
+    overload(lab, pids)
+    await_short_lease(lab, 1)
+    texts = " / ".join(journal_of(lab, "profile"))
+    claim("falling back" in texts and "returning" in texts, f"the journal says: {texts}")
+    claim(status_of(lab)["cluster"]["term"] == term, "there was an election")
+    claim_never_lost(lab)
+
+
+@scenario(settings=HASTY, edits=[FAST, LONG_CALM], controllers=3, patient=False, seconds=20)
+def the_fast_profile_falls_back_for_a_slow_node(lab: Lab) -> None:
+    await_short_lease(lab, 1)
+    watch(lab)
+    pids = [int(pid) for pid in subprocess.run(["ip", "netns", "pids", lab.ns("n1")], capture_output=True, text=True,
+                                               check=True).stdout.split()]
+    before = len(journal_of(lab, "profile"))
+
+    def is_noticed() -> bool:  # only a line that waits for most of the pause shows it
+        pause(pids, 0.08)
+        return len(journal_of(lab, "profile")) > before
+    wait_for("the fallback", is_noticed, 20, 0.2)
+    wait_for("the default lease", lambda: lease_ms(lab, 1) > 500)
+    await_short_lease(lab, 1)
+    claim_never_lost(lab)
