@@ -309,13 +309,22 @@ static void node_members(struct page *p, int32_t node)
                                             {"since", N_("Since")},
                                             {NULL, NULL}};
     const struct core *core = p->view->core;
-    uint32_t shown = 0;
+    uint32_t count = 0;
     page_section(p, "members", "Services that can run there");
     page_table(p, "members", "Services that can run there", columns);
-    for (int32_t i = core_node(core, node)->members; i != NONE && shown < PAGE_ROWS_MAX;
-         i = core_member(core, i)->next_on_node, shown++)
-        member_row(p, i, true);
+    for (int32_t i = core_node(core, node)->members; i != NONE;
+         i = core_member(core, i)->next_on_node)
+        if (count++ < PAGE_ROWS_MAX)
+            member_row(p, i, true);
     page_table_end(p);
+    if (count > PAGE_ROWS_MAX) {
+        page_paragraph(p, "rest");
+        put(p, "And %u more.", count - PAGE_ROWS_MAX);
+        put_text(p, " ");
+        put_link(p, "/services?node=", core_node(core, node)->name,
+                 page_is_html(p) ? _("Show all") : "");
+        page_paragraph_end(p);
+    }
     page_section_end(p);
 }
 
