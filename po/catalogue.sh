@@ -46,6 +46,12 @@ for catalogue in po/*.po; do
         ;;
     check)
         msgfmt --check --output=/dev/null "$work/merged.po" 2>&1 | sed "s|$work/merged.po|$catalogue|"
+        if ! msgcmp --no-fuzzy-matching "$work/merged.po" "$work/texts.pot" 2>/dev/null; then
+            echo "$catalogue:1: translation: run 'make update-po' and translate these texts:"
+            { msgattrib --untranslated --no-wrap "$work/merged.po"; msgattrib --only-fuzzy --no-wrap "$work/merged.po"; } |
+                grep '^msgid "[^"]'
+            exit 1
+        fi
         ;;
     *)
         echo "usage: $0 update|check" >&2
