@@ -22,6 +22,8 @@ extract() {
     for name in "${titles[@]}"; do options+=("--keyword=$name"); done
     # The vocabulary of the core, without the names of rules, which the manual refers to.
     sed -E 's/X\([0-9]+, [A-Z_]+, "[^"]*"/X(/; s/"[^"]+"/N_(&)/g; /^#include/d' orchestrator/core/words.h >"$work/words.h"
+    sed -nE '/define FAILURE_SETTING_LIST/,/^$/ { s/X\([A-Z_]+, "[^"]*",/N_(/; s/^#.*|\\$//; p }' \
+        orchestrator/core/failure_outcome.h >>"$work/words.h"
     find "$work/words.h" orchestrator/core orchestrator/machine orchestrator/status -name '*.[ch]' | sort |
         xgettext --language=C --from-code=UTF-8 --no-location --sort-output \
             "${options[@]}" --files-from=- --output="$work/all.pot" 2>"$work/warnings" ||

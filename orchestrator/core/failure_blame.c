@@ -1,6 +1,7 @@
 #include "orchestrator/core/failure_blame.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/budget.h"
 #include "orchestrator/core/decide.h"
 #include "orchestrator/core/dependencies.h"
@@ -95,11 +96,11 @@ static bool blame_survivor(const struct failure_world *w, const struct service *
         if (setting == BLAME_READINESS)
             text_copy(why, sizeof(why), core_member_more(core, m)->unready);
         else if (setting == BLAME_CAPACITY)
-            text_copy(why, sizeof(why), "it is full");
+            text_copy(why, sizeof(why), _("it is full"));
         else if (core_is_fit(core, i, why))
             text_copy(why, sizeof(why), d->text);
         blame(o, RULE_NO_CANDIDATE, setting, "");
-        text_format(o->reason, sizeof(o->reason), "%s cannot take over: %s",
+        text_format(o->reason, sizeof(o->reason), _("%s cannot take over: %s"),
                     core_node(core, m->node)->name, why);
         return true;
     }
@@ -114,14 +115,14 @@ static void blame_fencing(const struct failure_world *w, int32_t service, const 
     const struct core *core = w->simulation.core;
     int32_t awaited = fence_awaited(core, service);
     if (awaited != NONE && core_node(core, awaited)->fence_tries > 0) {
-        blame(o, RULE_FENCE, BLAME_FENCE, "the old node cannot be switched off");
+        blame(o, RULE_FENCE, BLAME_FENCE, _("the old node cannot be switched off"));
         o->is_unavoidable = w->scenario->commands == COMMANDS_FENCE_FAILS;
         return;
     }
     bool is_spent = budget_next_ms(&core->fences, core->at_ms, core->fences_window_ms,
                                    core->fences_max) > core->at_ms;
     blame(o, RULE_FENCE, is_spent ? BLAME_FENCES_MAX : BLAME_FENCE_AFTER,
-          core->fences_max == 0 ? "only operators may switch nodes off" : d->text);
+          core->fences_max == 0 ? _("only operators may switch nodes off") : d->text);
 }
 
 /* NONE: the rule alone does not identify it. */
@@ -167,19 +168,20 @@ static void blame_rules(const struct failure_world *w, int32_t service, struct f
     bool is_retried =
         d.rule == RULE_MOVE_BUDGET || d.rule == RULE_HOLD_DOWN || d.rule == RULE_RECOVERY_OPEN;
     if (is_unnoticed(w, s))
-        blame(o, d.rule, BLAME_CHECKS, "no check reports the failure");
+        blame(o, d.rule, BLAME_CHECKS, _("no check reports the failure"));
     else if (d.rule == RULE_FENCE)
         blame_fencing(w, service, &d, o);
     else if (o->track.has_hook_failed)
-        blame(o, RULE_HOOK, BLAME_HOOK, "the hook refuses every move");
+        blame(o, RULE_HOOK, BLAME_HOOK, _("the hook refuses every move"));
     else if (o->track.has_stop_failed && is_retried && s->from == s->active)
-        blame(o, RULE_STOP_FAILED, BLAME_FENCE, "it may still run, and its node cannot be fenced");
+        blame(o, RULE_STOP_FAILED, BLAME_FENCE,
+              _("it may still run, and its node cannot be fenced"));
     else if (setting_of(d.rule) != BLAME_NONE)
         blame(o, d.rule, setting_of(d.rule), d.text);
     else if (blame_survivor(w, s, &d, o))
         return;
     else if (s->active != NONE && core_member(core, s->active)->step != STEP_IDLE)
-        blame(o, RULE_RESTART_FIRST, BLAME_RESTART_GRACE, "it is still being restarted");
+        blame(o, RULE_RESTART_FIRST, BLAME_RESTART_GRACE, _("it is still being restarted"));
     else if (d.rule == RULE_NO_CANDIDATE)
         blame(o, d.rule, BLAME_MEMBERS, d.text);
     else
@@ -192,15 +194,16 @@ void failure_blame(const struct failure_world *w, int32_t service, struct failur
     uint32_t survivors = count_survivors(w, s);
     if (survivors < (s->is_spread ? dependency_count_needed(s) : 1)) {
         blame(o, RULE_NO_CANDIDATE, BLAME_MEMBERS,
-              survivors == 0 ? "no member is left" : "fewer than active_min members are left");
+              survivors == 0 ? _("no member is left")
+                             : _("fewer than active_min members are left"));
         /* Several members that one failure takes are a matter of the configuration. */
         o->is_unavoidable =
             s->member_count == 1 || w->happened + (o->track.unstartable != NONE) > 1;
     } else if (s->is_observed) {
-        blame(o, RULE_OBSERVE, BLAME_MODE, "Ephor only observes it");
+        blame(o, RULE_OBSERVE, BLAME_MODE, _("Ephor only observes it"));
     } else if (w->quorum_lost_by > 0) {
         blame(o, RULE_NONE, BLAME_CONTROLLERS,
-              "no quorum is left: leases expire, and nothing is restarted or moved");
+              _("no quorum is left: leases expire, and nothing is restarted or moved"));
         o->is_unavoidable = w->quorum_lost_by > 1;
     } else {
         blame_rules(w, service, o);

@@ -2,6 +2,7 @@
 #include "orchestrator/core/failure_outcome.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/failure_blame.h"
 
@@ -142,7 +143,7 @@ static void conclude(const struct failure_world *w, int32_t service)
                  : o->rule == RULE_ORDERED  ? BLAME_REQUIRES
                  : o->rule == RULE_TOGETHER ? BLAME_TOGETHER
                                             : BLAME_OTHER;
-    text_format(o->reason, sizeof(o->reason), "it is interrupted %u times in %d minutes",
+    text_format(o->reason, sizeof(o->reason), _("it is interrupted %u times in %d minutes"),
                 o->outages, HORIZON_MS / 60000);
 }
 
@@ -165,7 +166,7 @@ static bool inherit_outage(const struct failure_world *w, int32_t service)
         /* To require a service that has no standby is a matter of the configuration. */
         o->is_unavoidable |=
             w->outcomes[i].is_unavoidable && core_service(core, i)->member_count > 1;
-        text_format(o->reason, sizeof(o->reason), "it requires %s, which is down",
+        text_format(o->reason, sizeof(o->reason), _("it requires %s, which is down"),
                     service_name(core_service(core, i)));
     }
     return o->is_unavoidable || was_down != (o->result == OUTCOME_DOWN);
