@@ -9,7 +9,7 @@ process.env.EPHOR_STAGE_TOKEN = "a token, so that the forms are shown";
 const SHOP_SERVICES = 6;
 // With each page of the navigation, and the newest report.
 const DETAILS = ["/services/database", "/nodes/web2", "/vips/web-ip1", "/checks/web/web2/http", "/silence/web%20on%20web2",
-  "/acknowledge", "/reports", "/search?q=web", "/?view=wall", "/services/none"];
+  "/forecast/nodes/db1", "/availability/web", "/acknowledge", "/reports", "/search?q=web", "/?view=wall", "/services/none"];
 
 const allPages = async (stage) => {
   const text = await (await fetch(stage.url + "/events", { headers: { Accept: "text/html" } })).text();
