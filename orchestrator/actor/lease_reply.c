@@ -19,6 +19,8 @@
 enum {
     LOST_AGAIN_MS = 5000, /* an address that is lost, and that the log still has there */
     UNABLE_MS = 3000,     /* a node cannot have an address for so long before that is told */
+    QUICK_MS = 100,       /* a node that answers within this time is no longer slow ... */
+    RECOVERED_MS = 5000,  /* ... once its session has lasted for so long */
     CHATTER_MAX = 3,      /* lines in the log for what a node says beside the protocol, a channel */
 };
 
@@ -142,6 +144,9 @@ static bool read_held(struct actor_node *node, char *rest)
     text_copy(node->boot, sizeof(node->boot), words[2]);
     if (node->sent_ms > 0)
         node->rtt_us = (now_ms - node->sent_ms) * 1000;
+    if (node->sent_ms > 0 && now_ms - node->sent_ms < QUICK_MS && node->since_ms > 0 &&
+        now_ms - node->since_ms >= RECOVERED_MS)
+        node->slow = 0;
     bool is_last = (uint64_t)seq >= node->seq;
     node->sent_ms = is_last ? 0 : now_ms; /* who is behind and answers is not silent */
     node->answered_seq = (uint64_t)seq;

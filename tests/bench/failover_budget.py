@@ -27,4 +27,4 @@ def print_budget(budgets: dict[str, list[list[float]]]) -> None:
     print("\n| budget in ms, median of each step | " + " | ".join(STEPS) + " |")
     print("| --- |" + " --- |" * len(STEPS))
     for name, runs in budgets.items():
-        print(f"| {name} | " + " | ".join(f"{statistics.median(step):.0f}" for step in zip(*runs)) + " |")
+        print(f"| {name} | " + " | ".join(str(round(statistics.median(step))) for step in zip(*runs)) + " |")
