@@ -259,7 +259,7 @@ paths:
       tags: [act]
       summary: Move a service
       security: &needed [{token: []}]
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [service], properties: {service: {type: string}, node: {type: string, description: 'By default the best fit member'}, reason: {type: string}}, additionalProperties: false}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [service], properties: {service: {type: string}, node: {type: string, description: 'By default the best fit member'}, accept_loss: {type: boolean, description: 'Promote a member of a replicated service although it lacks more than max_lag'}, reason: {type: string}}, additionalProperties: false}}}}
       responses: &done
         '200': {description: 'The request was recorded and is being carried out', content: {application/json: {schema: {$ref: '#/components/schemas/Accepted'}}}}
         '401': {description: 'The token is missing or wrong', content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
@@ -571,6 +571,7 @@ components:
         fit: {type: boolean, description: It can take over}
         unfit_reason: {type: string}
         unready_reason: {type: string}
+        lag: {type: integer, description: 'Of a replicated service, if known: what the member lacks of the last recorded position of the primary'}
         diagnosis: {$ref: '#/components/schemas/Diagnosis'}
         since: {$ref: '#/components/schemas/Moment'}
         checks: {type: array, items: {type: string}}

@@ -7,6 +7,7 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
+#include "orchestrator/actor/positions.h"
 #include "orchestrator/actor/providers.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/actor/remote_check.h"
@@ -60,9 +61,11 @@ static void on_adopted(struct actor *actor, const Ephor__Adopted *adopted, int f
         log_error("policy", "policy %llu cannot be read", (unsigned long long)adopted->index);
         return;
     }
+    positions_close(actor);
     nodes_adopt(actor, policy);
     readiness_adopt(actor, policy, shared, counts.members);
     remote_checks_adopt(actor);
+    positions_adopt(actor);
 }
 
 static bool is_doubted(const Ephor__Lead *lead, const char *name)
@@ -220,6 +223,7 @@ static void on_beat(void *data)
     readiness_run(actor);
     remote_checks_run(actor);
     roll_commands_run(actor);
+    positions_run(actor);
     if (now_mono_ms() - actor->reported_status_ms >= TELL_STATUS_MS)
         report_status(actor);
 }
@@ -345,6 +349,7 @@ static void on_stop(void *data)
     actor->is_stopping = true;
     actor->is_leading = false; /* no line is sent any more; addresses end by themselves */
     pending_orders_close(actor);
+    positions_close(actor);
     remote_checks_close(actor);
     roll_commands_close(actor);
     nodes_close(actor);

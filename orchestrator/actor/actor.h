@@ -45,6 +45,8 @@ struct actor {
     struct active_role *roles;          /* by service */
     size_t role_count;
     size_t question_count;
+    struct position_reader *readers; /* one for each replicated service */
+    size_t reader_count;
     struct remote_check *strays; /* that no policy here knows yet */
     struct remote_check *asked;  /* of fence devices */
     struct roll_command *roll_commands;

@@ -30,7 +30,7 @@ static bool is_command(const struct pending_order *pending)
     return pending->kind == EPHOR__ORDER_KIND__RESTART ||
            pending->kind == EPHOR__ORDER_KIND__START || pending->kind == EPHOR__ORDER_KIND__STOP ||
            pending->kind == EPHOR__ORDER_KIND__PROMOTE ||
-           pending->kind == EPHOR__ORDER_KIND__DEMOTE;
+           pending->kind == EPHOR__ORDER_KIND__DEMOTE || pending->kind == EPHOR__ORDER_KIND__REJOIN;
 }
 
 static void end_command(struct pending_order *pending, Ephor__Result result, const char *text)

@@ -30,6 +30,8 @@ libactor_a_SOURCES = \
 	orchestrator/actor/local_programs.c \
 	orchestrator/actor/providers.c \
 	orchestrator/actor/providers.h \
+	orchestrator/actor/positions.c \
+	orchestrator/actor/positions.h \
 	orchestrator/actor/readiness.c \
 	orchestrator/actor/readiness.h \
 	orchestrator/actor/remote_check.h \

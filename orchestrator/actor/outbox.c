@@ -123,6 +123,25 @@ void outbox_roll(struct actor *actor, Ephor__RollReport *report)
     add_report(actor, &fact);
 }
 
+/* Newer positions replace those that are not in the log yet. */
+void outbox_positions(struct actor *actor, Ephor__Positions *positions)
+{
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    for (struct report **at = &actor->reports; *at != NULL; at = &(*at)->next) {
+        struct report *report = *at;
+        if (report->fact->body_case == EPHOR__FACT__BODY_POSITIONS &&
+            strcmp(report->fact->positions->service, positions->service) == 0) {
+            *at = report->next;
+            free_report(report);
+            break;
+        }
+    }
+    fact.wall_ms = now_wall_ms();
+    fact.body_case = EPHOR__FACT__BODY_POSITIONS;
+    fact.positions = positions;
+    add_report(actor, &fact);
+}
+
 bool outbox_has_ready(const struct actor *actor, const char *node)
 {
     for (const struct report *report = actor->reports; report != NULL; report = report->next)

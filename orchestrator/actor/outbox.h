@@ -16,6 +16,7 @@ void outbox_outcome(struct actor *actor, struct pending_order *pending, Ephor__R
 void outbox_reach(struct actor_node *node, bool reachable, const char *text);
 void outbox_ready(struct actor *actor, Ephor__Readiness *ready);
 void outbox_roll(struct actor *actor, Ephor__RollReport *report);
+void outbox_positions(struct actor *actor, Ephor__Positions *positions);
 bool outbox_has_ready(const struct actor *actor, const char *node); /* not in the log yet */
 
 /* Returns the node of which the log knows by this that it was booted, as far as it did not; NULL.

@@ -12,9 +12,13 @@ enum {
     REMOTE_CHECK_AGAIN_MS = 1000
 };
 
+typedef void remote_check_done_fn(void *data, const Ephor__RemoteCheckDone *done);
+
 struct remote_check {
     struct remote_check *next;
     uint32_t checker;
+    remote_check_done_fn *on_done; /* instead of a checker, the actor itself has asked */
+    void *data;
     uint64_t number, question;
     const Ephor__Check *check; /* of the policy in force; NULL when it was begun */
     int64_t timeout_ms, begun_us;
@@ -38,6 +42,12 @@ void remote_checks_run(struct actor *actor);        /* go on with what is due */
 void remote_checks_excuse(struct actor_node *node); /* we were late ourselves */
 void remote_checks_cancel(struct actor_node *node); /* its session is over */
 void remote_checks_close(struct actor *actor);
+
+/* A question of the actor itself. on_done runs once, possibly at once, unless it is abandoned;
+ * until then the check is borrowed. */
+void remote_checks_ask(struct actor_node *node, const Ephor__Check *check, uint64_t question,
+                       remote_check_done_fn *on_done, void *data);
+void remote_checks_abandon(struct actor_node *node, const void *data);
 
 /* ---- fence_devices.c */
 void fence_devices_run(struct actor *actor); /* begin what waits in actor->asked */

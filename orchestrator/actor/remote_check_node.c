@@ -40,7 +40,9 @@ static void send_done(struct actor *actor, struct remote_check *remote_check,
     done->number = remote_check->number;
     m.body_case = EPHOR__MESSAGE__BODY_REMOTE_CHECK_DONE;
     m.remote_check_done = done;
-    if (!remote_check->is_told)
+    if (!remote_check->is_told && remote_check->on_done != NULL)
+        remote_check->on_done(remote_check->data, done);
+    else if (!remote_check->is_told)
         link_send(actor->checkers[remote_check->checker].link, &m, -1);
     remote_check->is_told = true;
 }

@@ -69,6 +69,22 @@ static const char *why_not(const struct actor_node *node, const struct remote_ch
                : NULL;
 }
 
+static void place_on(struct actor_node *node, const Ephor__Check *check,
+                     struct remote_check *remote_check)
+{
+    remote_check->check = check;
+    remote_check->timeout_ms = check->timeout_ms;
+    remote_check->due_ms = now_mono_ms() + remote_check->timeout_ms;
+    const char *why = why_not(node, remote_check);
+    append(&node->remote_checks.list, remote_check);
+    if (why != NULL) {
+        remote_check_report_unasked(node->actor, remote_check, why);
+        remote_check_free(&node->remote_checks.list, remote_check);
+    } else {
+        remote_check_go_on(node);
+    }
+}
+
 /* To the node that it is about, or where those wait that no policy here knows. */
 static void place(struct actor *actor, struct remote_check *remote_check)
 {
@@ -89,31 +105,48 @@ static void place(struct actor *actor, struct remote_check *remote_check)
             actor->strays->due_ms = 0;
         return;
     }
-    struct actor_node *node = question->node;
-    remote_check->check = question->check;
-    remote_check->timeout_ms = question->check->timeout_ms;
-    remote_check->due_ms = now_mono_ms() + remote_check->timeout_ms;
-    const char *why = why_not(node, remote_check);
-    append(&node->remote_checks.list, remote_check);
-    if (why != NULL) {
-        remote_check_report_unasked(actor, remote_check, why);
-        remote_check_free(&node->remote_checks.list, remote_check);
-    } else {
-        remote_check_go_on(node);
+    place_on(question->node, question->check, remote_check);
+}
+
+static struct remote_check *new_remote_check(uint32_t checker, uint64_t question)
+{
+    struct remote_check *remote_check = calloc(1, sizeof(*remote_check));
+    PRE(remote_check != NULL);
+    remote_check->checker = checker;
+    remote_check->question = question;
+    buf_init(&remote_check->out, REMOTE_CHECK_OUT_MAX);
+    buf_init(&remote_check->err, REMOTE_CHECK_ERR_MAX);
+    return remote_check;
+}
+
+void remote_checks_ask(struct actor_node *node, const Ephor__Check *check, uint64_t question,
+                       remote_check_done_fn *on_done, void *data)
+{
+    struct remote_check *remote_check = new_remote_check(CHECKERS_MAX, question);
+    remote_check->on_done = on_done;
+    remote_check->data = data;
+    place_on(node, check, remote_check);
+}
+
+void remote_checks_abandon(struct actor_node *node, const void *data)
+{
+    for (struct remote_check *remote_check = node->remote_checks.list, *next; remote_check != NULL;
+         remote_check = next) {
+        next = remote_check->next;
+        if (remote_check->data == data && remote_check->line == 0)
+            remote_check_free(&node->remote_checks.list, remote_check);
+        else if (remote_check->data == data)
+            remote_check->is_told = true;
     }
 }
 
 static void on_remote_check(struct checker_link *from, const Ephor__RemoteCheck *message)
 {
     struct actor *actor = from->actor;
-    struct remote_check *remote_check = calloc(1, sizeof(*remote_check));
-    PRE(remote_check != NULL);
-    remote_check->checker = (uint32_t)(from - actor->checkers);
+    struct remote_check *remote_check =
+        new_remote_check((uint32_t)(from - actor->checkers), message->question);
     remote_check->number = message->number;
-    remote_check->question = message->question;
     remote_check->due_ms = now_mono_ms() + POLICY_MS;
-    buf_init(&remote_check->out, REMOTE_CHECK_OUT_MAX);
-    buf_init(&remote_check->err, REMOTE_CHECK_ERR_MAX);
     place(actor, remote_check);
 }
 

@@ -488,6 +488,7 @@ void conf_build_policy(struct conf_issues *issues, struct conf *conf)
     add_node_checks(&build, node);
     conf_build_placement(policy);
     conf_build_recovery(conf, policy);
+    conf_build_replications(conf, policy);
     conf_build_receivers(conf, policy);
     conf_build_public(conf, policy);
     conf->policy = policy;

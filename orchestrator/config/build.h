@@ -30,6 +30,9 @@ void conf_build_recovery(struct conf *conf, Ephor__Policy *policy);
 char **conf_build_texts(struct conf *conf, const struct conf_scope *scope, const char *name,
                         size_t *count);
 
+/* The replicated services, when all services are there. */
+void conf_build_replications(struct conf *conf, Ephor__Policy *policy);
+
 /* Who is told, when all objects are there (conf_receivers.c). */
 void conf_build_receivers(struct conf *conf, Ephor__Policy *policy);
 

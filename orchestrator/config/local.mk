@@ -8,6 +8,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/build_figure.c \
 	orchestrator/config/build_local.c \
 	orchestrator/config/build_recovery.c \
+	orchestrator/config/replication.c \
 	orchestrator/config/build_vip.c \
 	orchestrator/config/validate.c orchestrator/config/validate.h \
 	orchestrator/config/capacity.c \

@@ -18,6 +18,10 @@ void conf_rules_url(struct conf_issues *issues, struct conf_value *url);
 /* Those of fences, ties and what a service does (conf_rules_recovery.c). */
 void conf_rules_recovery(struct conf_issues *issues, struct conf_doc *doc, unsigned flags);
 
+/* Those of a service's group "replication". */
+void conf_rules_replication(struct conf_issues *issues, struct conf_doc *doc,
+                            struct conf_value *service);
+
 /* Those of receivers (conf_receivers.c). */
 void conf_rules_receivers(struct conf_issues *issues, struct conf_doc *doc);
 

@@ -335,6 +335,7 @@ static void check_service(struct recovery_rules *rules, struct conf_value *servi
     check_reach(rules, service);
     check_agent(rules, service);
     check_promotable(rules, service);
+    conf_rules_replication(rules->issues, rules->doc, service);
     check_vips_first(rules, service);
     check_hook(rules, service, "before_move");
     check_hook(rules, service, "after_move");

@@ -368,6 +368,32 @@ const struct conf_row conf_rows[] = {
     ACTION("services.*.demote", .like = "services.*.restart",
            .help = "Command that runs on the previous active member. Only with run = "
                    "\"everywhere\"."),
+    GROUP("services.*.replication",
+          .help = "Promote the member with the newest data, and only if the loss is acceptable."),
+    ACTION("services.*.replication.position", .flags = CONF_REQUIRED,
+           .help = "Command on the nodes that prints the replication position."),
+    COMMAND("services.*.replication.position.command", .flags = CONF_REQUIRED,
+            .help = "Program, as an absolute path, and its arguments."),
+    DURATION("services.*.replication.position.timeout", SECOND, MINUTE, .fallback = "\"5s\"",
+             .help = "Time after which the position is unknown."),
+    DURATION("services.*.replication.interval", 100 * MS, HOUR, .fallback = "\"2s\"",
+             .help = "Time between two readings of the positions."),
+    INT("services.*.replication.max_lag", 0, INT64_C(1) << 50, .fallback = "0",
+        .help = "Largest known loss that an automatic failover accepts, in the unit of the "
+                "positions. Beyond it an operator decides."),
+    INT("services.*.replication.synchronous", 0, REPLICAS_MAX - 1, .fallback = "0",
+        .help = "Number of standbys that confirm each write before it is acknowledged. If not 0, "
+                "a member that may lack such a write is never promoted."),
+    DURATION("services.*.replication.catch_up", SECOND, HOUR, .fallback = "\"10s\"",
+             .help = "Time that standbys get to catch up with the demoted primary, before that is "
+                     "promoted again."),
+    ACTION("services.*.replication.rejoin",
+           .help = "Command that makes a member follow a new primary. It receives the name and "
+                   "the address of the primary's node as two more arguments."),
+    COMMAND("services.*.replication.rejoin.command", .flags = CONF_REQUIRED,
+            .help = "Program, as an absolute path, and its arguments."),
+    DURATION("services.*.replication.rejoin.timeout", SECOND, HOUR, .fallback = "\"10m\"",
+             .help = "Time after which the command is terminated."),
     ACTION("services.*.agent",
            .help = "OCF resource agent on the nodes, [ \"ocf:heartbeat:nginx\", \"name=value\" "
                    "]. It performs every action that has no command of its own, and monitors the "

@@ -7,7 +7,7 @@ bool activity_is_move_by_command(const struct service *s)
 
 bool activity_is_command(const struct member *m)
 {
-    return m->step == STEP_RESTARTING || m->step == STEP_STOPPING;
+    return m->step == STEP_RESTARTING || m->step == STEP_STOPPING || m->step == STEP_REJOINING;
 }
 
 bool activity_has_commands(const struct core *core, const struct service *s)

@@ -9,6 +9,7 @@
 #include "orchestrator/core/diagnose.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery.h"
+#include "orchestrator/core/replication.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/verdict.h"
 #include "orchestrator/core/vips.h"
@@ -222,12 +223,28 @@ static void carry_service(struct core *fresh, struct service *to, const struct c
     to->target = target;
 }
 
+static void carry_replication(struct core *fresh, struct replication *to, const struct core *old,
+                              const struct replication *from)
+{
+    const struct service *s = core_service(old, from->service);
+    size_t state_at = offsetof(struct replication, is_reported);
+    memcpy((char *)to + state_at, (const char *)from + state_at, sizeof(*to) - state_at);
+    to->primary = find_member(fresh, old, from->primary - 1) + 1;
+    for (int32_t o = s->member_first; o < s->member_first + s->member_count; o++) {
+        int32_t i = find_member(fresh, old, o);
+        if (i != NONE)
+            *replication_replica(fresh, to, i) = *replication_replica(old, from, o);
+    }
+}
+
 static void carry_services(struct core *fresh, const struct core *old)
 {
     for (int32_t i = 0; i < core_service_count(fresh); i++) {
         int32_t o = core_find_service(old, service_name(core_service(fresh, i)));
         if (o != NONE)
             carry_service(fresh, core_service(fresh, i), old, core_service(old, o));
+        if (replication_of(fresh, i) != NULL && replication_of(old, o) != NULL)
+            carry_replication(fresh, replication_of(fresh, i), old, replication_of(old, o));
     }
 }
 
@@ -406,9 +423,14 @@ static void carry_cluster(struct core *fresh, const struct core *old)
     }
 }
 
-/* Controllers of the earlier rules refuse one address on two links. */
+/* Controllers of the earlier rules refuse one address on two links, and ignore replication. */
 static bool is_for_rules(const struct core *fresh, const struct core *old, char *refusal)
 {
+    if (old->rules < RULES_SAFE && fresh->shape.replications > 0) {
+        text_copy(refusal, LINE_SIZE,
+                  "replication can be configured once all controllers have this version");
+        return false;
+    }
     for (int32_t i = 0; i < core_vip_count(fresh) && old->rules < RULES_SAFE; i++)
         for (int32_t k = 0; k < i && text_is_link_local(core_vip(fresh, i)->address); k++)
             if (strcmp(core_vip(fresh, i)->address, core_vip(fresh, k)->address) == 0) {

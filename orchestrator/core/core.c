@@ -4,6 +4,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/core/block.h"
 #include "orchestrator/core/names.h"
+#include "orchestrator/core/replication.h"
 #include "orchestrator/core/stale.h"
 
 #include <string.h>
@@ -29,6 +30,8 @@ static size_t lay_out(struct core *core, const struct core_shape *shape)
     core->member_offset = array_at(&end, shape->members, sizeof(struct member));
     core->check_offset = array_at(&end, shape->checks, sizeof(struct check));
     core->vip_offset = array_at(&end, shape->vips, sizeof(struct vip));
+    core->replication_offset = array_at(&end, shape->replications, sizeof(struct replication));
+    core->replica_offset = array_at(&end, shape->replicas, sizeof(struct replica));
     core->service_more_offset = array_at(&end, shape->services, sizeof(struct service_more));
     core->member_more_offset = array_at(&end, shape->members, sizeof(struct member_more));
     core->check_more_offset = array_at(&end, shape->checks, sizeof(struct check_more));

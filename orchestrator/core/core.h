@@ -275,8 +275,8 @@ struct service_more {
 
 struct core_shape {
     uint32_t nodes, services, members, checks, vips;
-    uint32_t
-        ids_size; /* bytes of all checks' identities and services' names; 0: what they may need */
+    uint32_t replications, replicas; /* services with replication.h, and their members */
+    uint32_t ids_size; /* bytes of checks' identities and services' names; 0: what they may need */
 };
 
 struct controller_state {
@@ -372,7 +372,7 @@ struct core {
     uint32_t commands; /* that run now */
     size_t service_offset, member_offset, check_offset, vip_offset, node_offset;
     size_t service_more_offset, member_more_offset, check_more_offset, opinion_offset, id_offset;
-    size_t settings_offset;
+    size_t settings_offset, replication_offset, replica_offset;
     uint32_t settings_end; /* of those that are in use */
     uint32_t ids_end;      /* of those that were set */
     size_t mark_offset;    /* of services to be decided about anew, and of busy ones: stale.h */

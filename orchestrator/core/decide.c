@@ -12,6 +12,7 @@
 #include "orchestrator/core/foreign_address.h"
 #include "orchestrator/core/move_limits.h"
 #include "orchestrator/core/pause.h"
+#include "orchestrator/core/promotion.h"
 #include "orchestrator/core/spread.h"
 #include "orchestrator/core/target_node.h"
 #include "orchestrator/core/unconfirmed_stop.h"
@@ -47,6 +48,8 @@ static void settle_no_candidate(const struct core *core, int32_t service, int32_
 static void settle_move(const struct core *core, struct rule_trace *trace, struct decision *d,
                         enum rule rule, int32_t target, const char *why)
 {
+    if (!promotion_allows(core, core_member(core, target)->service, rule, &target, trace, d))
+        return;
     rule_decide(d, trace, rule, "to %s: %s", member_node(core, target), why);
     d->acts = true;
     d->target = target;

@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/decide.h"
+#include "orchestrator/core/replication.h"
 
 static void add_regrant(const struct core *core, int32_t vip, struct rule_trace *trace)
 {
@@ -36,5 +37,6 @@ uint32_t core_explain(const struct core *core, int32_t service,
     struct decision decision;
     decide_service(core, service, &trace, &decision);
     explain_vips(core, service, &trace);
+    replication_explain(core, service, &trace);
     return trace.count;
 }

@@ -25,6 +25,7 @@ enum fact_kind {
     FACT_FREEZE,
     FACT_OVERLOAD,
     FACT_READY,
+    FACT_POSITIONS,
 };
 
 enum verb {
@@ -68,6 +69,14 @@ struct member_ready { /* of the member of this service on one node, as that node
     const char *text; /* why it could not take over; "": it could */
 };
 
+struct member_position { /* what the position command of one member printed: position.h */
+    const char *node;
+    const char *position;
+    const char *problem; /* why there is none; "": there is */
+    const char *written; /* a recent one that it printed while it was not a standby; "": none */
+    int64_t written_age_ms;
+};
+
 /* All pointers are borrowed for the step. Strings are never NULL. */
 struct fact {
     enum fact_kind kind;
@@ -100,6 +109,7 @@ struct fact {
             const char *node, *author, *reason;
             int64_t for_ms; /* PAUSE, PAUSE_OBJECT, MAINTENANCE_ON: until it ends by itself; 0: it
                                does not */
+            bool accepts_loss; /* FAILOVER: rule 34 */
         } request;
         struct {
             uint32_t controller;
@@ -135,6 +145,14 @@ struct fact {
             const struct member_ready *members;
             uint32_t count;
         } ready;
+        struct {
+            uint32_t controller; /* whose actor has asked: only the leader's counts */
+            const char *service;
+            uint64_t order; /* for which they were read; 0: by the regular checks */
+            int64_t age_ms;
+            const struct member_position *members;
+            uint32_t count;
+        } positions;
         struct {
             const struct seat *seats; /* CONTROLLERS_MAX of them */
         } board;

@@ -8,6 +8,7 @@
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/pause.h"
+#include "orchestrator/core/replication.h"
 #include "orchestrator/core/rule_trace.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/verdict.h"
@@ -92,7 +93,8 @@ static bool can_begin(const struct core *core, int32_t member, char *reason)
         return refuse(reason, "it could not take over; Ephor tries again in %s%s%s",
                       rule_time_left(core, avoided_ms, wait), unready[0] == '\0' ? "" : ": ",
                       unready);
-    return m->step == STEP_IDLE || refuse(reason, "it is being restarted");
+    return m->step == STEP_IDLE ||
+           refuse(reason, m->step == STEP_REJOINING ? "it is rejoining" : "it is being restarted");
 }
 
 static bool stands_alone(const struct core *core, int32_t member, char *reason)
@@ -190,7 +192,7 @@ bool core_is_ready(const struct core *core, int32_t member, char reason[TEXT_SIZ
                     budget_used(&core_member_more(core, m)->falls, core->at_ms,
                                 service_settings(core_service(core, m->service))->flaps_window_ms),
                     rule_time_left(core, flaps_until_ms(core, member), wait));
-    return reason[0] == '\0';
+    return reason[0] == '\0' && !replication_is_behind(core, member, reason);
 }
 
 bool fit_is_ready(const struct core *core, int32_t member)

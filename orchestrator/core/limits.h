@@ -42,6 +42,11 @@
 #ifndef WAITS_MAX
 #define WAITS_MAX 100 /* services that wait one for the other: more is a mistake, too */
 #endif
+#ifndef POSITION_PARTS_MAX
+#define POSITION_PARTS_MAX 16 /* timelines, or servers that ever wrote, in one position */
+#endif
+#define POSITION_TEXT_SIZE 1280 /* as many UUIDs with their numbers fit */
+#define REPLICAS_MAX 16         /* members of a replicated service: their positions are one fact */
 #ifndef EFFECTS_MAX
 #define EFFECTS_MAX 128 /* journal lines of one fact; 64 opinions each with its consequence fit */
 #endif
@@ -125,6 +130,19 @@
 /* One that the leader has lost, and that another controller reaches which does not get to lead, is
  * left alone for this long: the leader may find it again. */
 #define FENCE_LEFT_MS 60000
+/* A primary's last position counts if it failed this soon after the next one was due: so long may
+ * it take to notice the failure. */
+#define POSITION_SLACK_MS 30000
+/* A failover waits this long for writes that max_lag allows it to lose, if they can still arrive.
+ */
+#define CATCH_UP_BRIEFLY_MS 2000
+/* A planned move whose target did not catch up was an outage: no automatic one for this long. */
+#define PLANNED_AGAIN_MS 3600000
+/* A failed rejoin is repeated after this long, then twice as long, up to ten minutes. */
+#define REJOIN_AGAIN_MS 5000
+#define REJOIN_DOUBLINGS_MAX 7
+/* For this long after a promotion, a rejoin is a part of the move. */
+#define REJOIN_OF_MOVE_MS 120000
 /* What requires a service that moves has this long to stop, beyond its own timeout. */
 #define CLEAR_SLACK_MS 5000
 /* A pause or maintenance that ends by itself does so within a year. */

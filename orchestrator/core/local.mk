@@ -37,6 +37,12 @@ libcore_a_SOURCES = \
 	orchestrator/core/unconfirmed_stop.c orchestrator/core/unconfirmed_stop.h \
 	orchestrator/core/limits.h \
 	orchestrator/core/move.c orchestrator/core/move.h \
+	orchestrator/core/move_compare.c orchestrator/core/move_compare.h \
+	orchestrator/core/position.c orchestrator/core/position.h \
+	orchestrator/core/promotion.c orchestrator/core/promotion.h \
+	orchestrator/core/rejoin.c orchestrator/core/rejoin.h \
+	orchestrator/core/replication.c orchestrator/core/replication.h \
+	orchestrator/core/simulation_positions.c orchestrator/core/simulation_positions.h \
 	orchestrator/core/move_state.c orchestrator/core/move_state.h \
 	orchestrator/core/names.c orchestrator/core/names.h \
 	orchestrator/core/opinion.c orchestrator/core/opinion.h \

@@ -3,7 +3,7 @@
  * something is in the way:
  *
  *   STEADY -> [PREPARING] -> [CLEARING] -> [STOPPING] -> [FENCING] -> RELEASING ->
- *   [ACQUIRING_FIRST] -> [STARTING] -> ACQUIRING -> [VERIFYING] -> STEADY
+ *   [COMPARING] -> [ACQUIRING_FIRST] -> [STARTING] -> ACQUIRING -> [VERIFYING] -> STEADY
  *
  * WAIT-OUT: no grant to another node before every address of the service is FREE again, and FREE
  * comes only from a confirmed release, from the certain end of the lease, or from the node being
@@ -19,7 +19,9 @@
 #include "orchestrator/core/fit.h"
 #include "orchestrator/core/foreign_address.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/move_compare.h"
 #include "orchestrator/core/move_state.h"
+#include "orchestrator/core/replication.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/unconfirmed_stop.h"
 #include "orchestrator/core/verdict.h"
@@ -105,6 +107,7 @@ static void begin_start(struct core *core, int32_t service, struct effects *effe
     struct service *s = core_service(core, service);
     set_active(core, s, s->target);
     unconfirmed_stop_forget(core, s->target);
+    replication_note_promotion(core, service);
     if (!service_has_start(s)) {
         begin_acquire(core, s, PHASE_ACQUIRING);
         return;
@@ -150,6 +153,7 @@ static void begin_stop(struct core *core, int32_t service, struct effects *effec
     struct service *s = core_service(core, service);
     bool is_stopped = s->cause == RULE_OPERATOR && s->is_stop_failed;
     s->is_stop_failed = false;
+    move_compare_reset(core, service);
     if (is_stopped && s->from != NONE && service_has_stop(s))
         unconfirmed_stop_note(core, s->from);
     if (s->from == NONE || !service_has_stop(s) || is_stopped) {
@@ -376,10 +380,23 @@ static bool advance_releasing(struct core *core, int32_t service, struct effects
         phase_set(core, s, PHASE_STEADY, NEVER_MS);
     else if (move_is_old_node_back(core, s))
         begin_stop(core, service, effects);
+    else if (move_compare_begin(core, service))
+        return true;
     else if (move_takes_vips_first(core, s))
         begin_acquire(core, s, PHASE_ACQUIRING_FIRST);
     else
         begin_start(core, service, effects);
+    return true;
+}
+
+static bool advance_comparing(struct core *core, int32_t service, struct effects *effects)
+{
+    if (move_is_old_node_back(core, core_service(core, service)))
+        begin_stop(core, service, effects);
+    else if (move_compare_end(core, service, effects))
+        stop_done(core, service, effects);
+    else
+        return false;
     return true;
 }
 
@@ -501,6 +518,8 @@ bool move_advance(struct core *core, int32_t service, struct effects *effects)
         return advance_fencing(core, service, effects);
     case PHASE_RELEASING:
         return advance_releasing(core, service, effects);
+    case PHASE_COMPARING:
+        return advance_comparing(core, service, effects);
     case PHASE_STARTING:
         if (is_over)
             move_give_up(core, service, "the start command did not end in time", effects);

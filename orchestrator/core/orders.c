@@ -2,6 +2,7 @@
  * again. GRANT-FIRST holds because this reads committed state only. */
 #include "orchestrator/core/core.h"
 
+#include "orchestrator/core/activity.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/vip_visibility.h"
 #include "orchestrator/core/vips.h"
@@ -84,6 +85,8 @@ static bool phase_order(const struct core *core, const struct service *s, struct
         order->kind = is_started ? ORDER_START : ORDER_PROMOTE;
     } else if (s->phase == PHASE_PREPARING) {
         order->kind = ORDER_BEFORE;
+    } else if (s->phase == PHASE_COMPARING) {
+        order->kind = ORDER_POSITIONS;
     } else {
         return false;
     }
@@ -116,11 +119,12 @@ static void restart_orders_of(const struct core *core, const struct service *s, 
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(core, i);
         bool is_restart = m->step == STEP_RESTARTING;
-        if ((!is_restart && m->step != STEP_STOPPING) || !may_begin_on(core, m->node))
+        if (!activity_is_command(m) || !may_begin_on(core, m->node))
             continue;
-        struct order order = {.kind = is_restart             ? ORDER_RESTART
-                                      : s->run == RUN_ACTIVE ? ORDER_STOP
-                                                             : ORDER_DEMOTE,
+        struct order order = {.kind = is_restart                  ? ORDER_RESTART
+                                      : m->step == STEP_REJOINING ? ORDER_REJOIN
+                                      : s->run == RUN_ACTIVE      ? ORDER_STOP
+                                                                  : ORDER_DEMOTE,
                               .id = core_member_more(core, m)->order,
                               .node = m->node,
                               .service = m->service,

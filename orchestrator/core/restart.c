@@ -8,6 +8,7 @@
 #include "orchestrator/core/budget.h"
 #include "orchestrator/core/decide.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/rejoin.h"
 #include "orchestrator/core/unconfirmed_stop.h"
 #include "orchestrator/core/verdict.h"
 
@@ -58,7 +59,8 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
     case STEP_IDLE: {
         struct decision d;
         int64_t stop_ms = NEVER_MS;
-        if (unconfirmed_stop_begin(core, member, &stop_ms, effects))
+        if (unconfirmed_stop_begin(core, member, &stop_ms, effects) ||
+            rejoin_begin(core, member, &stop_ms, effects))
             return true;
         if (works && core_member_more(core, m)->tries > 0)
             core_change_member(core, m)->tries = 0;
@@ -90,6 +92,8 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
         return true;
     case STEP_STOPPING:
         return unconfirmed_stop_advance(core, member, effects);
+    case STEP_REJOINING:
+        return rejoin_advance(core, member, effects);
     }
     NEVER("a step that is none");
 }
@@ -116,6 +120,7 @@ static void restart_ended(struct core *core, int32_t member, const struct fact *
 static enum step step_of(enum order_kind kind)
 {
     return kind == ORDER_RESTART                        ? STEP_RESTARTING
+           : kind == ORDER_REJOIN                       ? STEP_REJOINING
            : kind == ORDER_STOP || kind == ORDER_DEMOTE ? STEP_STOPPING
                                                         : STEP_IDLE;
 }
@@ -132,6 +137,8 @@ bool restart_outcome(struct core *core, int32_t service, const struct fact *f,
             continue;
         if (m->step == STEP_STOPPING)
             unconfirmed_stop_outcome(core, i, f, effects);
+        else if (m->step == STEP_REJOINING)
+            rejoin_outcome(core, i, f, effects);
         else
             restart_ended(core, i, f, effects);
         return true;

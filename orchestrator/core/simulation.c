@@ -1,4 +1,5 @@
 #include "orchestrator/core/simulation.h"
+#include "orchestrator/core/simulation_positions.h"
 
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/distribution.h"
@@ -133,7 +134,7 @@ static int64_t lease_end_ms(const struct simulation *p, const struct order *orde
 static int64_t due_ms(const struct simulation *p, const struct order *order)
 {
     int64_t now_ms = p->core->at_ms;
-    if (is_of_leader(order->kind))
+    if (is_of_leader(order->kind) || order->kind == ORDER_POSITIONS)
         return now_ms + COMMAND_MS;
     if (is_silent(p, order->node) && order->kind == ORDER_RELEASE) {
         int64_t end_ms = lease_end_ms(p, order);
@@ -212,6 +213,24 @@ static const char *text_of(enum order_result result)
                                           : "";
 }
 
+static bool has_position(const void *data, int32_t member)
+{
+    const struct simulation *p = data;
+    const struct member *m = core_member(p->core, member);
+    return !is_silent(p, m->node) && !is_assumed(p, FORECAST_FAIL, m->service, m->node);
+}
+
+/* They are read again for as long as the move waits for better ones. */
+static void end_positions(struct simulation *p, struct simulated_order *o)
+{
+    const struct service *s = core_service(p->core, o->service);
+    if (s->order == o->id)
+        simulation_positions(p->core, o->service, has_position, p);
+    simulation_take(p, (struct fact){.kind = FACT_TICK, .at_ms = o->due_ms});
+    o->phase = s->phase == PHASE_COMPARING && s->order == o->id ? PLAYED_ORDERED : PLAYED_OVER;
+    o->due_ms = s->deadline_ms;
+}
+
 static void end_order(struct simulation *p, struct simulated_order *o)
 {
     enum order_result result = result_of(p, o);
@@ -259,6 +278,10 @@ void simulation_next(struct simulation *p)
     struct simulated_order *next = next_order(p);
     if (next == NULL)
         return;
+    if (next->kind == ORDER_POSITIONS) {
+        end_positions(p, next);
+        return;
+    }
     if (next->phase == PLAYED_ORDERED) {
         end_order(p, next);
         return;

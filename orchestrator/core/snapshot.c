@@ -5,6 +5,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/core/diagnose.h"
+#include "orchestrator/core/replication.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/survey.h"
 #include "orchestrator/core/vips.h"
@@ -289,7 +290,7 @@ static void visit_member(struct visit *v, struct core *core, struct member *m)
     visit_bool(v, &m->is_known);
     visit_time(v, &m->since_ms);
     visit_gone_text(v);
-    visit_u8(v, &m->step, STEP_STOPPING + 1);
+    visit_u8(v, &m->step, STEP_REJOINING + 1);
     visit_u64(v, &more.order);
     int64_t deadline_ms = m->step == STEP_IDLE ? NEVER_MS : m->wake_ms;
     visit_deadline(v, &deadline_ms);
@@ -438,6 +439,46 @@ static void visit_service(struct visit *v, struct core *core, struct service *s)
         *core_change_service(core, s) = more;
 }
 
+static void visit_position(struct visit *v, struct position *p)
+{
+    visit_bool(v, &p->is_known);
+    visit_u8(v, &p->role, POSITION_STANDBY + 1);
+    visit_u8(v, &p->unit, POSITION_TRANSACTIONS + 1);
+    visit_bool(v, &p->has_synchronous);
+    visit_bytes(v, &p->synchronous, 1);
+    visit_u8(v, &p->count, POSITION_PARTS_MAX + 1);
+    for (int i = 0; i < p->count && !v->failed; i++) {
+        visit_u64(v, &p->parts[i].stream);
+        visit_u64(v, &p->parts[i].branch);
+        visit_u64(v, &p->parts[i].end);
+    }
+}
+
+/* Only policies with replicated services have this part, so it needs no version of its own. */
+static void visit_replication(struct visit *v, struct core *core, struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    bool *const flags[] = {&r->is_reported,  &r->is_outdated, &r->is_planned,  &r->is_pinned,
+                           &r->accepts_loss, &r->is_answered, &r->is_confirmed};
+    for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++)
+        visit_bool(v, flags[i]);
+    visit_index(v, &r->primary, s->member_first + s->member_count + 1);
+    v->failed |= r->primary != 0 && r->primary <= s->member_first;
+    visit_position(v, &r->seen);
+    visit_position(v, &r->floor);
+    visit_time(v, &r->seen_ms);
+    visit_time(v, &r->promoted_ms);
+    visit_time(v, &r->retry_ms);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        struct replica *replica = replication_replica(core, r, i);
+        visit_position(v, &replica->position);
+        visit_text(v, replica->problem, sizeof(replica->problem));
+        visit_time(v, &replica->rejoin_ms);
+        visit_u32(v, &replica->rejoin_tries);
+        v->failed |= replica->rejoin_tries > REJOIN_DOUBLINGS_MAX;
+    }
+}
+
 static void visit_shape(struct visit *v, struct core_shape *shape)
 {
     uint8_t head[4] = {'E', 'P', 'H', v->version};
@@ -471,6 +512,8 @@ static void visit_core(struct visit *v, struct core *core)
         visit_vip(v, core, core_vip(core, i));
     for (int32_t i = 0; i < core_service_count(core); i++)
         visit_service(v, core, core_service(core, i));
+    for (uint32_t i = 0; i < core->shape.replications; i++)
+        visit_replication(v, core, replication_at(core, i));
 }
 
 /* Counting and writing only read the state, so that const may be cast away for them. */

@@ -31,6 +31,7 @@ static bool is_service_whole(const struct core *core, const struct service *s)
     case PHASE_FENCING:
         return !has_deadline && s->from != NONE;
     case PHASE_PREPARING:
+    case PHASE_COMPARING:
     case PHASE_ACQUIRING_FIRST:
         return has_deadline && s->target != NONE;
     case PHASE_CLEARING:

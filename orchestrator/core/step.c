@@ -13,9 +13,11 @@
 #include "orchestrator/core/fit.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/move.h"
+#include "orchestrator/core/move_compare.h"
 #include "orchestrator/core/observer_census.h"
 #include "orchestrator/core/pause.h"
 #include "orchestrator/core/profile.h"
+#include "orchestrator/core/promotion.h"
 #include "orchestrator/core/recovery.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/survey.h"
@@ -147,6 +149,7 @@ static void request_failover(struct core *core, const struct fact *f, struct eff
         return;
     }
     int32_t target = failover_target(core, i, f->request.node, reply);
+    target = promotion_for_request(core, i, target, f, reply);
     if (target == NONE) {
         journal_add(effects, SEVERITY_INFO, EVENT_REFUSED, service_name(s),
                     "failover requested by %s: %s", f->request.author, reply);
@@ -162,9 +165,11 @@ static void request_failover(struct core *core, const struct fact *f, struct eff
     }
     const char *to = core_node(core, core_member(core, target)->node)->name;
     journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, f->request.author,
-                "failover of %s to %s%s%s", service_name(s), to, f->request.reason[0] ? ": " : "",
-                f->request.reason);
+                "failover of %s to %s%s%s%s", service_name(s), to,
+                f->request.accepts_loss ? ", accepting a loss of data" : "",
+                f->request.reason[0] ? ": " : "", f->request.reason);
     text_format(reply, sizeof(reply), "to %s: requested by %s", to, f->request.author);
+    move_compare_prepare(core, i, f);
     move_begin(core, i, target, RULE_OPERATOR, reply, effects);
     stale_service(core, i);
     journal_reply(effects, true, "moving %s to %s", service_name(s), to);
@@ -249,6 +254,9 @@ void core_step(struct core *core, const struct fact *f, struct effects *effects)
         break;
     case FACT_READY:
         fit_apply_ready(core, f, effects);
+        break;
+    case FACT_POSITIONS:
+        replication_apply(core, f, effects);
         break;
     case FACT_CENSUS:
         observer_census_apply(core, f, effects);

@@ -91,9 +91,8 @@ enum dependency_kind {
 };
 
 /* The move of a service, in the order of its phases but for the later ones: PREPARING, CLEARING,
- * STOPPING, FENCING, RELEASING, ACQUIRING_FIRST, STARTING, ACQUIRING, VERIFYING; each only where it
- * is needed.
- * X(NAME, "name", "what is going on") */
+ * STOPPING, FENCING, RELEASING, COMPARING, ACQUIRING_FIRST, STARTING, ACQUIRING, VERIFYING; each
+ * only where it is needed. X(NAME, "name", "what is going on") */
 #define PHASE_LIST(X)                                                                            \
     X(STEADY, "steady", "no action is in progress")                                              \
     X(STOPPING, "stopping", "the service is being stopped or demoted on the old node")           \
@@ -106,7 +105,8 @@ enum dependency_kind {
     X(CLEARING, "clearing", "the services that require it are stopped first")                    \
     X(VERIFYING, "verifying", "waiting for the checks to confirm that it works on the new node") \
     X(ACQUIRING_FIRST, "acquiring_first",                                                        \
-      "the new node acquires the addresses before the service is started there")
+      "the new node acquires the addresses before the service is started there")                 \
+    X(COMPARING, "comparing", "the replication positions of the members are being compared")
 
 /* Switching off one node. */
 #define FENCE_LIST(X)                                                       \
@@ -120,7 +120,9 @@ enum dependency_kind {
     X(IDLE, "idle", "no action is in progress")                                                   \
     X(RESTARTING, "restarting", "the restart command is running on the node")                     \
     X(CONFIRMING, "confirming", "the restart has finished; waiting for the checks to confirm it") \
-    X(STOPPING, "stopping", "it may run here although it is active elsewhere, and is being stopped")
+    X(STOPPING, "stopping",                                                                       \
+      "it may run here although it is active elsewhere, and is being stopped")                    \
+    X(REJOINING, "rejoining", "it is being made a standby of the new primary")
 
 #define VIP_PHASE_LIST(X)                                                                \
     X(FREE, "free", "no node may hold it")                                               \
@@ -129,18 +131,20 @@ enum dependency_kind {
     X(LOST, "lost", "its holder reports that the address is missing; it is added again") \
     X(RELEASING, "releasing", "its holder has to release it, or its lease expires")
 
-#define ORDER_KIND_LIST(X) \
-    X(HOLD, "hold")        \
-    X(RELEASE, "release")  \
-    X(RESTART, "restart")  \
-    X(START, "start")      \
-    X(STOP, "stop")        \
-    X(FENCE, "fence")      \
-    X(PROMOTE, "promote")  \
-    X(DEMOTE, "demote")    \
-    X(BEFORE, "before")    \
-    X(AFTER, "after")      \
-    X(ASK, "ask")
+#define ORDER_KIND_LIST(X)    \
+    X(HOLD, "hold")           \
+    X(RELEASE, "release")     \
+    X(RESTART, "restart")     \
+    X(START, "start")         \
+    X(STOP, "stop")           \
+    X(FENCE, "fence")         \
+    X(PROMOTE, "promote")     \
+    X(DEMOTE, "demote")       \
+    X(BEFORE, "before")       \
+    X(AFTER, "after")         \
+    X(ASK, "ask")             \
+    X(POSITIONS, "positions") \
+    X(REJOIN, "rejoin")
 
 #define RESULT_LIST(X)            \
     X(DONE, "done")               \
@@ -213,7 +217,9 @@ enum dependency_kind {
     X(32, DENIED, "address-denied",                                                                \
       "a service leaves a node that cannot acquire its address, if another one can")               \
     X(33, BUSY, "busy",                                                                            \
-      "the number of commands that run at once, on one node and in total, is limited")
+      "the number of commands that run at once, on one node and in total, is limited")             \
+    X(34, NEWEST_DATA, "newest-data",                                                              \
+      "the member with the newest data is promoted, and only if the loss is acceptable")
 #define EVENT_LIST(X)                                                                              \
     X(POLICY, "policy")                                                                            \
     X(LEADER, "leader")                                                                            \

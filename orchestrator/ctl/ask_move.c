@@ -38,6 +38,24 @@ static int ask(const struct ctl *ctl, const json_t *service, const struct move *
     return ask_yes(ctl, "Move it?") ? CTL_OK : CTL_FAILED;
 }
 
+/* The figures, instead of a forecast that would only repeat the refusal. */
+static int ask_for_loss(const struct ctl *ctl, const json_t *service, const struct move *move)
+{
+    size_t i;
+    const json_t *member;
+    json_array_foreach(json_object_get(service, "members"), i, member)
+    {
+        if (ctl->is_json || json_flag(member, "active"))
+            continue;
+        const char *reason = json_text(member, "unready_reason");
+        printf("%s on %s: ", move->service, json_text(member, "node"));
+        out_text(reason[0] != '\0' ? reason : "it is not known to be behind the primary");
+        putchar('\n');
+    }
+    return ask_yes(ctl, "Move it, and lose the writes that the new primary lacks?") ? CTL_OK
+                                                                                    : CTL_FAILED;
+}
+
 /* Stay until the service is steady again. */
 static int wait_for_end(const struct ctl *ctl, const struct move *move)
 {
@@ -76,6 +94,8 @@ static json_t *make_body(const struct ctl *ctl, const struct move *move)
     json_t *body = json_pack("{s:s}", "service", move->service);
     if (move->to != NULL)
         json_object_set_new(body, "node", json_string(move->to));
+    if (ctl->accepts_loss)
+        json_object_set_new(body, "accept_loss", json_true());
     if (ctl->reason != NULL)
         json_object_set_new(body, "reason", json_string(ctl->reason));
     return body;
@@ -121,7 +141,7 @@ static int move_service(const struct ctl *ctl, bool goes_home, bool waits)
         code = home == NULL ? CTL_FAILED : CTL_OK;
     }
     if (code == CTL_OK)
-        code = ask(ctl, service, &move);
+        code = ctl->accepts_loss ? ask_for_loss(ctl, service, &move) : ask(ctl, service, &move);
     json_decref(status);
     if (code == CTL_OK)
         code = ctl_post(ctl, "/api/v1/failover", make_body(ctl, &move), NULL);

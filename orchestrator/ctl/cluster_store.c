@@ -43,6 +43,7 @@ static void describe_fact(const struct store_entry *entry, char text[128])
         [EPHOR__FACT__BODY_CENSUS] = "census",
         [EPHOR__FACT__BODY_FREEZE] = "freeze",
         [EPHOR__FACT__BODY_READY] = "ready",
+        [EPHOR__FACT__BODY_POSITIONS] = "positions",
         [EPHOR__FACT__BODY_ATTENTION] = "attention",
         [EPHOR__FACT__BODY_TOLD] = "told",
         [EPHOR__FACT__BODY_ANNOUNCE] = "announce",

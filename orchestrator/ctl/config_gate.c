@@ -6,6 +6,7 @@
 #include "orchestrator/config/config.h"
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/machine/policy_message.h"
+#include "orchestrator/machine/policy_replication.h"
 #include "orchestrator/sys/pki.h"
 #include "orchestrator/sys/ssh_key.h"
 
@@ -76,15 +77,22 @@ static void add_checks(json_t *lines, const Ephor__Policy *policy, const Ephor__
     buf_close(&line);
 }
 
+/* Begins a line. */
+static void add_words(struct buf *line, const char *kind, const Ephor__Action *action)
+{
+    buf_clear(line);
+    buf_text(line, kind);
+    for (size_t i = 0; i < action->n_argv; i++)
+        add_word(line, action->argv[i]);
+}
+
 static void add_command(json_t *lines, const Ephor__Action *action)
 {
     struct buf line;
     if (action == NULL || action->n_argv == 0)
         return;
     buf_init(&line, LINE_MAX_BYTES);
-    buf_text(&line, "command");
-    for (size_t i = 0; i < action->n_argv; i++)
-        add_word(&line, action->argv[i]);
+    add_words(&line, "command", action);
     for (size_t i = 0; i < action->n_params; i++)
         add_word(&line, action->params[i]);
     add_line(lines, &line);
@@ -121,6 +129,28 @@ static void add_rolls(json_t *lines, const Ephor__Policy *policy)
     buf_close(&line);
 }
 
+/* The position is read like a check; a rejoin names any other member as the primary. */
+static void add_replication(json_t *lines, const Ephor__Policy *policy, const Ephor__Member *own)
+{
+    const Ephor__Replication *r = policy_replication_of(policy, own->service);
+    struct buf line;
+    if (r == NULL)
+        return;
+    buf_init(&line, LINE_MAX_BYTES);
+    add_words(&line, "check", r->position);
+    add_line(lines, &line);
+    for (size_t i = 0; i < policy->n_members && r->rejoin != NULL && r->rejoin->n_argv > 0; i++) {
+        const Ephor__Member *other = policy->members[i];
+        if (other == own || other->service != own->service)
+            continue;
+        add_words(&line, "command", r->rejoin);
+        add_word(&line, policy->nodes[other->node]->name);
+        add_word(&line, policy->nodes[other->node]->address);
+        add_line(lines, &line);
+    }
+    buf_close(&line);
+}
+
 /* What may be ordered of the members of this node. */
 static json_t *lines_of(const Ephor__Policy *policy, const Ephor__Node *node)
 {
@@ -137,6 +167,7 @@ static json_t *lines_of(const Ephor__Policy *policy, const Ephor__Node *node)
         add_command(lines, service->stop);
         add_command(lines, service->promote);
         add_command(lines, service->demote);
+        add_replication(lines, policy, policy->members[i]);
     }
     add_checks(lines, policy, node);
     add_rolls(lines, policy);

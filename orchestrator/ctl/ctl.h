@@ -66,6 +66,7 @@ struct ctl {
     bool wants_problems, wants_all;
     const char *label; /* a selector; NULL = not given */
     bool wants_internals;
+    bool accepts_loss;
     bool wants_exit_code, follows, waits, says_yes, is_off, is_done;
     bool is_consistent; /* what is read may not be old */
     bool wants_program, wants_debug;

@@ -130,6 +130,33 @@ static bool ready_from_message(const Ephor__Readiness *m, struct fact *fact,
     return true;
 }
 
+static bool is_age(int64_t ms)
+{
+    return ms >= 0 && ms <= TIME_MAX_MS;
+}
+
+static bool positions_from_message(const Ephor__Positions *m, struct fact *fact,
+                                   struct member_position members[REPLICAS_MAX])
+{
+    if (m->n_members > REPLICAS_MAX || !is_age(m->age_ms))
+        return false;
+    for (size_t i = 0; i < m->n_members; i++) {
+        const Ephor__MemberPosition *from = m->members[i];
+        if (!is_age(from->written_age_ms))
+            return false;
+        members[i] = (struct member_position){from->node, from->position, from->problem,
+                                              from->written, from->written_age_ms};
+    }
+    fact->kind = FACT_POSITIONS;
+    fact->positions.controller = m->controller;
+    fact->positions.service = m->service;
+    fact->positions.order = m->order;
+    fact->positions.age_ms = m->age_ms;
+    fact->positions.members = members;
+    fact->positions.count = (uint32_t)m->n_members;
+    return true;
+}
+
 static bool outcome_from_message(const Ephor__Outcome *m, struct fact *fact)
 {
     if ((unsigned)m->kind >= ORDER_KIND_COUNT || (unsigned)m->result > RESULT_DECLINED)
@@ -154,6 +181,7 @@ static bool request_from_message(const Ephor__Request *m, struct fact *fact)
     fact->request.node = m->node;
     fact->request.author = m->author;
     fact->request.reason = m->reason;
+    fact->request.accepts_loss = m->accept_loss;
     fact->request.for_ms = m->for_ms < 0 || m->for_ms > SWITCH_MAX_MS ? SWITCH_MAX_MS : m->for_ms;
     return true;
 }
@@ -207,6 +235,8 @@ bool fact_from_message(const Ephor__Fact *m, uint64_t index, uint64_t term, stru
         return request_from_message(m->request, fact);
     if (m->body_case == EPHOR__FACT__BODY_CENSUS)
         return census_from_message(m->census, fact, parts->census);
+    if (m->body_case == EPHOR__FACT__BODY_POSITIONS)
+        return positions_from_message(m->positions, fact, parts->positions);
     if (m->body_case == EPHOR__FACT__BODY_READY)
         return ready_from_message(m->ready, fact, parts->members);
     if (m->body_case == EPHOR__FACT__BODY_TICK) {

@@ -10,6 +10,7 @@ struct fact_parts {                                          /* what a fact poin
     struct opinion_change changes[OPINIONS_MAX];
     struct census_change census[CENSUS_MAX];
     struct member_ready members[READY_MAX];
+    struct member_position positions[REPLICAS_MAX];
     struct seat seats[CONTROLLERS_MAX];
 };
 

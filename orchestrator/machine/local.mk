@@ -14,6 +14,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/policy_diff.c orchestrator/machine/policy_diff.h \
 	orchestrator/machine/policy_digest.c \
 	orchestrator/machine/policy_fill.c \
+	orchestrator/machine/policy_replication.c orchestrator/machine/policy_replication.h \
 	orchestrator/machine/policy_message.c orchestrator/machine/policy_message.h \
 	orchestrator/machine/policy_objects.c \
 	orchestrator/machine/policy_pack.c orchestrator/machine/policy_pack.h \

@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/distribution.h"
+#include "orchestrator/machine/policy_replication.h"
 
 #include <string.h>
 
@@ -19,13 +20,15 @@ static uint32_t names_size(const struct packed_policy *p, uint32_t number)
 
 struct core_shape policy_shape(const struct packed_policy *p)
 {
-    return (struct core_shape){.ids_size =
+    struct core_shape shape = {.ids_size =
                                    names_size(p, POLICY_CHECKS) + names_size(p, POLICY_SERVICES),
                                .nodes = (uint32_t)p->few->n_nodes,
                                .services = (uint32_t)p->services,
                                .members = (uint32_t)p->members,
                                .checks = (uint32_t)p->checks,
                                .vips = (uint32_t)p->few->n_vips};
+    policy_replication_shape(p->few, &shape);
+    return shape;
 }
 
 static bool is_there(const Ephor__Action *action)
@@ -228,5 +231,6 @@ bool policy_fill(const struct packed_policy *policy, struct core *core)
     if (!fill_services(policy, core) || !fill_members(policy, core) || !fill_checks(policy, core))
         return false;
     fill_vips(p, core);
+    policy_replication_fill(p, core);
     return true;
 }

@@ -5,6 +5,7 @@
 #include "orchestrator/machine/attention.h"
 #include "orchestrator/machine/hours.h"
 #include "orchestrator/machine/policy_parts.h"
+#include "orchestrator/machine/policy_replication.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -446,6 +447,8 @@ int policy_validate(const struct packed_policy *p, struct errbuf *e)
         err = check_services(p, e);
     if (err == ERR_OK)
         err = check_members(p, e);
+    if (err == ERR_OK)
+        err = policy_replication_validate(p, e);
     if (err == ERR_OK)
         err = check_checks(p, e);
     return err != ERR_OK ? err : check_names(p, e);

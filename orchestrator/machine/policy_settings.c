@@ -7,6 +7,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/limits.h"
 #include "orchestrator/machine/policy_message.h"
+#include "orchestrator/machine/policy_replication.h"
 
 #include <string.h>
 
@@ -365,6 +366,18 @@ static void add_action(struct policy_settings *s, const char *command, const cha
     add_duration(s, timeout, action->timeout_ms);
 }
 
+static void add_replication(struct policy_settings *s, const Ephor__Replication *r)
+{
+    if (r == NULL)
+        return;
+    add_action(s, "replication.position.command", "replication.position.timeout", r->position);
+    add_action(s, "replication.rejoin.command", "replication.rejoin.timeout", r->rejoin);
+    buf_format(begin_row(s, "replication.max_lag"), "%llu", (unsigned long long)r->max_lag);
+    add_number(s, "replication.synchronous", r->synchronous);
+    add_duration(s, "replication.interval", r->interval_ms);
+    add_duration(s, "replication.catch_up", r->catch_up_ms);
+}
+
 static void take_service(struct policy_settings *s, const struct policy_objects *objects,
                          uint32_t i)
 {
@@ -389,6 +402,7 @@ static void take_service(struct policy_settings *s, const struct policy_objects 
     add_action(s, "after_move.command", "after_move.timeout", service->after);
     add_text(s, "awaited_hooks", awaited[!service->before_beside + 2 * service->after_awaited]);
     add_agent(s, service);
+    add_replication(s, policy_replication_of(objects->policy, i));
     add_bool(s, "promotable", service->restart_active != NULL);
     add_ties(s, objects->policy, service);
     add_text(s, "mode", service->observed ? "observe" : "act");

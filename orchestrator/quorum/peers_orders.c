@@ -1,6 +1,8 @@
 /* All orders now owed, as messages for the actor: what the core says, with the commands, devices
  * and providers of the policy. */
 #include "orchestrator/core/profile.h"
+#include "orchestrator/core/replication.h"
+#include "orchestrator/machine/policy_replication.h"
 #include "orchestrator/quorum/peers.h"
 #include "orchestrator/quorum/quorum.h"
 
@@ -15,6 +17,7 @@ struct order_list {
     struct due_order { /* and what its message points into */
         Ephor__Order message;
         Ephor__Service *service;
+        char **argv;
     } *orders;
     size_t count, capacity;
     bool is_cut;           /* out of memory */
@@ -42,6 +45,8 @@ static const Ephor__Action *action_of(const Ephor__Service *s, enum order_kind k
     case ORDER_RELEASE:
     case ORDER_FENCE:
     case ORDER_ASK:
+    case ORDER_POSITIONS:
+    case ORDER_REJOIN:
     case ORDER_KIND_COUNT:
         break;
     }
@@ -68,6 +73,28 @@ static void fill_command(struct order_list *list, const struct order *order, Eph
     to->n_argv = action->n_argv;
     to->params = action->params;
     to->n_params = action->n_params;
+    to->timeout_ms = action->timeout_ms;
+}
+
+/* Its command, then the name and the address of the primary's node. */
+static void fill_rejoin(struct order_list *list, const struct order *order, Ephor__Order *to)
+{
+    const struct machine *machine = &list->quorum->machine;
+    const struct core *core = machine->core;
+    const Ephor__Action *action =
+        policy_replication_of(machine->policy, (size_t)order->service)->rejoin;
+    int32_t primary = replication_primary(core, replication_of(core, order->service));
+    if (action == NULL || action->n_argv == 0)
+        return;
+    const Ephor__Node *node = machine->policy->nodes[core_member(core, primary)->node];
+    to->argv = list->orders[list->count - 1].argv = calloc(action->n_argv + 2, sizeof(char *));
+    list->is_cut |= to->argv == NULL;
+    if (to->argv == NULL)
+        return;
+    memcpy(to->argv, action->argv, action->n_argv * sizeof(char *));
+    to->n_argv = action->n_argv + 2;
+    to->argv[to->n_argv - 2] = node->name;
+    to->argv[to->n_argv - 1] = node->address;
     to->timeout_ms = action->timeout_ms;
 }
 
@@ -117,6 +144,7 @@ static Ephor__Order *next_order(struct order_list *list)
     }
     struct due_order *next = &list->orders[list->count++];
     next->service = NULL;
+    next->argv = NULL;
     ephor__order__init(&next->message);
     return &next->message;
 }
@@ -165,6 +193,8 @@ static void add_order(void *data, const struct order *order)
                   (list->quorum->is_leading ? quorum_at_ms(list->quorum) : order->deadline_ms);
     if (order->kind == ORDER_FENCE)
         fill_fence(list, order, to);
+    else if (order->kind == ORDER_REJOIN)
+        fill_rejoin(list, order, to);
     else
         fill_command(list, order, to);
     if (order->kind == ORDER_BEFORE || order->kind == ORDER_AFTER)
@@ -221,9 +251,11 @@ void peers_send_orders(struct quorum *q, bool always)
         send_orders(q, &list);
         q->orders_digest = digest;
     }
-    for (size_t i = 0; i < list.count; i++)
+    for (size_t i = 0; i < list.count; i++) {
         if (list.orders[i].service != NULL)
             ephor__service__free_unpacked(list.orders[i].service, NULL);
+        free(list.orders[i].argv);
+    }
     free(list.fences);
     free(list.orders);
 }

@@ -209,6 +209,8 @@ static void stamp_seat(Ephor__Fact *fact, uint32_t seat)
         fact->reach->controller = seat;
     else if (fact->body_case == EPHOR__FACT__BODY_READY)
         fact->ready->controller = seat;
+    else if (fact->body_case == EPHOR__FACT__BODY_POSITIONS)
+        fact->positions->controller = seat;
     else if (fact->body_case == EPHOR__FACT__BODY_FREEZE)
         fact->freeze->controller = seat;
     else if (fact->body_case == EPHOR__FACT__BODY_OVERLOAD)

@@ -39,7 +39,7 @@ struct body { /* all strings belong to json */
     const char *name, *address, *fingerprint, *kind; /* of a controller */
     const char *digest, *replaces;                   /* of policies */
     int64_t number, for_ms, from_ms;
-    bool on, trial;
+    bool on, trial, accepts_loss;
 };
 
 struct field { /* with one of the three to be filled in */
@@ -132,6 +132,7 @@ static void choose_fields(enum handler handler, struct body *body, struct field 
     if (handler == HANDLER_FAILOVER) {
         fields[1] = TEXT_FIELD("service", true, NAME_SIZE, &body->service);
         fields[2] = TEXT_FIELD("node", false, NAME_SIZE, &body->node);
+        fields[3] = FLAG_FIELD("accept_loss", false, &body->accepts_loss);
     } else if (handler == HANDLER_MAINTENANCE) {
         fields[1] = TEXT_FIELD("node", true, NAME_SIZE, &body->node);
         fields[2] = FLAG_FIELD("on", true, &body->on);
@@ -334,6 +335,7 @@ static void start_request(struct routes *routes, struct http_request *request, e
     m.author = author;
     m.reason = (char *)(uintptr_t)clean_reason(body, reason);
     m.for_ms = body->for_ms;
+    m.accept_loss = body->accepts_loss;
     requests_start(routes->requests, request, handler, &m);
 }
 

@@ -1,6 +1,8 @@
 /* What happens: facts for the core, and what they and the orders do to the world. */
 #include "tests/explorer/world.h"
 
+#include "tests/explorer/replicas.h"
+
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/decide.h"
@@ -60,7 +62,8 @@ static void feed(struct system sys, const struct fact *fact, struct effects *eff
     }
     for (int32_t i = 0; i < core_member_count(core); i++)
         if (core_member_more(core, core_member(core, i))->order != restarts[i] &&
-            core_member(core, i)->step != STEP_STOPPING)
+            core_member(core, i)->step != STEP_STOPPING &&
+            core_member(core, i)->step != STEP_REJOINING)
             spend(&sys.world->restarts[i], core->at_ms);
 }
 
@@ -167,6 +170,14 @@ static void tell_ready(struct system sys, int32_t i, struct effects *effects)
     feed(sys, &fact, effects);
 }
 
+static void tell_positions(struct system sys, struct effects *effects)
+{
+    struct fact fact = fact_of(sys, FACT_POSITIONS);
+    struct replicas_report report;
+    replicas_fill_report(sys, &fact, &report);
+    feed(sys, &fact, effects);
+}
+
 void act_calm(struct system sys, bool is_responsive, struct effects *effects)
 {
     struct fact fact = fact_of(sys, FACT_CALM);
@@ -244,6 +255,11 @@ static void carry_out(struct system sys, const struct order *order, enum order_r
     case ORDER_START:
     case ORDER_PROMOTE:
         world->runs[order->service][order->node] = true;
+        if (sys.core->shape.replications > 0)
+            replicas_promote(world, order->node);
+        break;
+    case ORDER_REJOIN:
+        replicas_follow(world, order->node);
         break;
     case ORDER_STOP:
     case ORDER_DEMOTE:
@@ -255,6 +271,7 @@ static void carry_out(struct system sys, const struct order *order, enum order_r
     case ORDER_BEFORE:
     case ORDER_AFTER:
     case ORDER_ASK:
+    case ORDER_POSITIONS:
     case ORDER_KIND_COUNT:
         break;
     }
@@ -392,6 +409,15 @@ void act_do(struct system sys, const struct plan *plan, struct action action,
         sys.world->is_unable[action.a] = !sys.world->is_unable[action.a];
         memset(sys.world->holds[action.a], 0, sizeof(sys.world->holds[0]));
         break;
+    case ACT_WRITE:
+        replicas_write(sys.world, plan, action.a);
+        break;
+    case ACT_FOLLOW:
+        replicas_follow(sys.world, action.a);
+        break;
+    case ACT_POSITIONS:
+        tell_positions(sys, effects);
+        break;
     case ACT_LEAD:
         new_leader(sys, effects);
         break;
@@ -470,7 +496,10 @@ void act_tell(struct system sys, struct action action, char *text, size_t size)
                                         "an operator says that it is off:",
                                         "a file freezes, or does so no more,",
                                         "readiness changes of member",
-                                        "the network device goes, or is back, on"};
+                                        "the network device goes, or is back, on",
+                                        "a write on the primary reaches",
+                                        "the primary's writes reach",
+                                        "positions are reported"};
     static const char *const says[CROWD_COUNT] = {"do not look at", "have not seen yet", "find OK",
                                                   "begin to doubt", "find CRITICAL"};
     const char *what = words[action.act];
@@ -496,7 +525,8 @@ void act_tell(struct system sys, struct action action, char *text, size_t size)
         text_format(text, size, "%s %d", what, action.a + 1);
     else if (action.act == ACT_REACH || action.act == ACT_FREEZE || action.act == ACT_CUT ||
              action.act == ACT_MAINTAIN || action.act == ACT_FAILOVER || action.act == ACT_POWER ||
-             action.act == ACT_OFF || action.act == ACT_DENY)
+             action.act == ACT_OFF || action.act == ACT_DENY || action.act == ACT_WRITE ||
+             action.act == ACT_FOLLOW)
         text_format(text, size, "%s n%d", what, action.a + 1);
     else
         text_format(text, size, "%s", what);

@@ -3,6 +3,8 @@
  * therefore replayed without it before it is believed. */
 #include "tests/explorer/world.h"
 
+#include "tests/explorer/replicas.h"
+
 #include "orchestrator/base/contract.h"
 #include "orchestrator/core/snapshot.h"
 #include "orchestrator/core/stale.h"
@@ -88,9 +90,11 @@ static void more_form(struct service_more *more, const struct service *s, int64_
 
 static void service_form(struct core *core, struct service *s, int64_t now_ms, struct names *names)
 {
-    bool has_command =
-        s->phase == PHASE_STOPPING || s->phase == PHASE_STARTING || s->phase == PHASE_PREPARING;
-    s->since_ms = s->phase == PHASE_FENCING ? past(s->since_ms, now_ms, FENCE_SPAN_MS, 1) : 0;
+    bool has_command = s->phase == PHASE_STOPPING || s->phase == PHASE_STARTING ||
+                       s->phase == PHASE_PREPARING || s->phase == PHASE_COMPARING;
+    s->since_ms = s->phase == PHASE_FENCING || s->phase == PHASE_COMPARING
+                      ? past(s->since_ms, now_ms, FENCE_SPAN_MS, 1)
+                      : 0;
     s->state_since_ms = 0;
     s->state = STATE_OK;
     s->rule = RULE_NONE;
@@ -128,9 +132,10 @@ static void member_form(struct core *core, struct member *m, const struct servic
     m->rule = RULE_NONE;
     if (m->has_more) {
         struct member_more *more = core_change_member(core, m);
-        more->order = m->step == STEP_RESTARTING || m->step == STEP_STOPPING
-                          ? rename_order(names, more->order)
-                          : 0;
+        more->order =
+            m->step == STEP_RESTARTING || m->step == STEP_STOPPING || m->step == STEP_REJOINING
+                ? rename_order(names, more->order)
+                : 0;
         if (more->tries > service_settings(s)->restart_tries)
             more->tries = service_settings(s)->restart_tries;
         budget_form(&more->restarts, now_ms, service_settings(s)->restart_window_ms);
@@ -268,6 +273,7 @@ void canonical_form(struct system sys, const struct plan *plan)
         node_form(core_node(core, i), now_ms, &names);
     budget_form(&core->fences, now_ms, core->fences_window_ms);
     left_form(core, now_ms);
+    replicas_form(core, now_ms);
     for (int32_t i = 0; i < plan->nodes; i++)
         spent_form(&sys.world->left[i], now_ms, core->failed_nodes_window_ms);
     world_form(sys.world, plan, now_ms, s, &names);
@@ -329,6 +335,8 @@ size_t canonical_bytes(struct system sys, const struct plan *plan, uint8_t *data
     }
     for (int32_t i = 0; i < world_services(plan); i++)
         put_spent(&out, &world->moves[i]);
+    for (size_t i = 0; i < sizeof(world->replicas) && plan->is_replicated; i++)
+        put(&out, ((const uint8_t *)&world->replicas)[i], 1);
     put(&out, world->accidents, 1);
     put(&out, world->note_count, 1);
     for (uint32_t i = 0; i < world->note_count; i++) {

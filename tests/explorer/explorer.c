@@ -201,6 +201,22 @@ static const struct plan plans[] = {
      .accidents = 2,
      .has_roles = true,
      .may = MAY_CUT | MAY_BREAK | MAY_FAIL},
+#define REPLICATED                                                                  \
+    .is_settled = true, .controllers = 1, .has_roles = true, .is_replicated = true, \
+    .is_unlimited = true
+    {.name = "replicated",
+     REPLICATED,
+     .nodes = 2,
+     .accidents = 2,
+     .states_max = 60000,
+     .may = MAY_BREAK | MAY_FAIL | MAY_FAILOVER},
+    {.name = "synchronous",
+     REPLICATED,
+     .nodes = 3,
+     .synchronous = 1,
+     .accidents = 2,
+     .states_max = 60000,
+     .may = MAY_BREAK},
     {.name = "flapping",
      NEW,
      .vips = 1,

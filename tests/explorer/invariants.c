@@ -2,6 +2,8 @@
  * functions of the core that are on trial. */
 #include "tests/explorer/world.h"
 
+#include "tests/explorer/replicas.h"
+
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/unconfirmed_stop.h"
 
@@ -251,7 +253,9 @@ static void check_one_recovery(struct system now, struct violation *violation)
     for (int32_t i = 0; i < core_member_count(now.core); i++) {
         const struct member *m = core_member(now.core, i);
         const struct service *s = core_service(now.core, m->service);
-        if (s->phase != PHASE_STEADY && m->step != STEP_IDLE && (i == s->from || i == s->target))
+        bool has_left = m->step == STEP_REJOINING && i != s->target && i != s->active;
+        if (s->phase != PHASE_STEADY && m->step != STEP_IDLE && !has_left &&
+            (i == s->from || i == s->target))
             violate(violation, "ONE-RECOVERY", "n%d is restarted while its service moves",
                     m->node + 1);
     }
@@ -415,6 +419,9 @@ void invariants_check_step(struct system before, struct system now, struct actio
     check_wait_out(before, now, plan, violation);
     check_resurrection(before, now, action, plan, scratch, violation);
     check_quorum(before, now, violation);
+    const char *loss = replicas_find_loss(before, now, plan);
+    if (loss != NULL)
+        violate(violation, "DATA-FIRST", "the member that is promoted lacks %s", loss);
 }
 
 void invariants_check_state(struct system now, const struct plan *plan, void *scratch,
@@ -477,10 +484,26 @@ static void calm_down(struct system sys, const struct plan *plan, struct effects
     }
 }
 
+/* True: a move still waits for better ones, and its time has passed. */
+static bool report_positions(struct system sys, const struct plan *plan, struct effects *effects)
+{
+    for (int32_t n = 0; n < plan->nodes; n++)
+        if (replicas_can_follow(sys.world, n))
+            replicas_follow(sys.world, n);
+    for (int round = 0; round < 2; round++) /* the first one may begin a move */
+        act_do(sys, plan, (struct action){.act = ACT_POSITIONS}, effects);
+    if (core_service(sys.core, 0)->phase != PHASE_COMPARING)
+        return false;
+    act_tick(sys, sys.core->at_ms + REPLICAS_CATCH_UP_MS, effects);
+    return true;
+}
+
 /* Carry out what is owed, and let the outcomes arrive. False: there was nothing. */
 static bool work(struct system sys, const struct plan *plan, struct effects *effects)
 {
     struct owed owed;
+    if (plan->is_replicated && report_positions(sys, plan, effects))
+        return true;
     world_owed(sys.core, &owed);
     for (uint32_t i = 0; i < owed.count; i++) {
         const struct order *o = &owed.orders[i];

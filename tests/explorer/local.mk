@@ -2,7 +2,7 @@
 # core is compiled anew with small texts, so that states are small.
 EXPLORER_CPPFLAGS = $(AM_CPPFLAGS) -DNAME_SIZE=8 -DID_SIZE=24 -DTEXT_SIZE=8 -DADDRESS_SIZE=8 \
 	-DINTERFACE_SIZE=8 -DCONTROLLERS_MAX=3 -DBUDGET_MAX=3 -DEFFECTS_MAX=16 \
-	-DSTRETCH_MS=10000 -DPAUSES_MAX=1
+	-DSTRETCH_MS=10000 -DPAUSES_MAX=1 -DPOSITION_PARTS_MAX=3
 EXPLORER_CFLAGS = $(AM_CFLAGS) -O2
 
 check_LIBRARIES += libexplorer.a
@@ -10,6 +10,7 @@ libexplorer_a_CPPFLAGS = $(EXPLORER_CPPFLAGS)
 libexplorer_a_CFLAGS = $(EXPLORER_CFLAGS)
 libexplorer_a_SOURCES = \
 	tests/explorer/act.c tests/explorer/canonical.c tests/explorer/invariants.c \
+	tests/explorer/replicas.c tests/explorer/replicas.h \
 	tests/explorer/search.c tests/explorer/search.h \
 	tests/explorer/world.c tests/explorer/world.h \
 	orchestrator/core/adopt.c orchestrator/core/common_cause.c orchestrator/core/controllers.c \
@@ -21,6 +22,8 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/observer_census.c orchestrator/core/journal.c orchestrator/core/unconfirmed_stop.c \
 	orchestrator/core/activity.c orchestrator/core/controller_facts.c orchestrator/core/active_members.c \
 	orchestrator/core/records.c orchestrator/core/tally.c \
+	orchestrator/core/move_compare.c orchestrator/core/position.c orchestrator/core/promotion.c \
+	orchestrator/core/rejoin.c orchestrator/core/replication.c \
 	orchestrator/core/move.c orchestrator/core/move_state.c \
 	orchestrator/core/names.c orchestrator/core/orders.c orchestrator/core/recovery.c \
 	orchestrator/core/lease_times.c orchestrator/core/vips.c \
@@ -45,7 +48,8 @@ explorer_LDADD = libexplorer.a libbase.a
 # takes the place of the library's.
 EXPLORER_PLANTED = planted_grant planted_unreachable planted_budget planted_older planted_settle \
 	planted_stale planted_unknown planted_unheard planted_again planted_off planted_unfenced \
-	planted_apart planted_observed planted_standby planted_full planted_left planted_frozen
+	planted_apart planted_observed planted_standby planted_full planted_left planted_frozen \
+	planted_witness
 EXTRA_DIST += tests/explorer/plant.sh
 plant = $(MKDIR_P) tests/explorer && \
 	sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/orchestrator/core $@
@@ -219,5 +223,15 @@ planted_frozen_CFLAGS = $(EXPLORER_CFLAGS)
 planted_frozen_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_frozen.c: orchestrator/core/fit.c tests/explorer/plant.sh
 	$(AM_V_GEN)$(plant) fit.c 's/if (node->frozen\[0\] != .*/if (node->name[0] == 0)/'
+
+# One standby too few is asked what it has, although it alone may have confirmed a write.
+planted_witness_SOURCES = tests/explorer/explorer.c
+nodist_planted_witness_SOURCES = tests/explorer/planted_witness.c
+planted_witness_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"DATA-FIRST"' \
+	-DEXPLORER_ONLY='"synchronous"'
+planted_witness_CFLAGS = $(EXPLORER_CFLAGS)
+planted_witness_LDADD = libexplorer.a libbase.a
+tests/explorer/planted_witness.c: orchestrator/core/promotion.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(plant) promotion.c 's/if (witnesses < needed)/if (witnesses + 1 < needed)/'
 
 CLEANFILES += tests/explorer/planted_*.c

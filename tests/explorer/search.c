@@ -226,7 +226,10 @@ const char *explore(const struct plan *plan)
 {
     struct search search = {.plan = plan,
                             .block_size = (world_size(plan) + 15) / 16 * 16,
-                            .states_max = EXPLORE_STATES_MAX,
+                            .states_max =
+                                plan->states_max > 0 && plan->states_max < EXPLORE_STATES_MAX
+                                    ? plan->states_max
+                                    : EXPLORE_STATES_MAX,
                             .table_size = 1};
     while (search.table_size < search.states_max * 2)
         search.table_size *= 2;

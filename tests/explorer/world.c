@@ -1,6 +1,8 @@
 /* The world: its first state, and what can happen in it next. */
 #include "tests/explorer/world.h"
 
+#include "tests/explorer/replicas.h"
+
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/stale.h"
@@ -35,7 +37,9 @@ static struct core_shape shape_of(const struct plan *plan)
                                .services = (uint32_t)world_services(plan),
                                .members = members,
                                .checks = members,
-                               .vips = (uint32_t)plan->vips};
+                               .vips = (uint32_t)plan->vips,
+                               .replications = plan->is_replicated,
+                               .replicas = plan->is_replicated ? members : 0};
 }
 
 static size_t core_at(void)
@@ -138,6 +142,7 @@ void world_init(struct system sys, const struct plan *plan, struct effects *effe
         vip->is_kept = plan->is_kept;
         vip->load = 1;
     }
+    replicas_init(core, plan);
     stale_link(core);
     core->at_ms = WORLD_START_MS;
     core->index = WORLD_ORDER;
@@ -296,6 +301,8 @@ static void add_order(struct menu *menu, struct system sys, const struct plan *p
             add(menu, ACT_CARRY, i, 0, RESULT_DONE);
         return;
     }
+    if (o->kind == ORDER_POSITIONS) /* add_data */
+        return;
     if (o->kind == ORDER_ASK) { /* who does not answer is lost soon */
         if (!is_cut)
             add(menu, ACT_CARRY, i, 0, RESULT_DONE);
@@ -350,6 +357,20 @@ static void add_accidents(struct menu *menu, struct system sys, const struct pla
         add_accident(menu, ACT_FORGET, 0, 0, 0);
 }
 
+static void add_data(struct menu *menu, const struct world *world, const struct plan *plan)
+{
+    const struct replicas *r = &world->replicas;
+    add(menu, ACT_POSITIONS, 0, 0, 0);
+    for (int32_t n = 0; n < plan->nodes; n++) {
+        bool can_follow = replicas_can_follow(world, n);
+        if (can_follow && r->data[n] != r->data[r->primary])
+            add(menu, ACT_FOLLOW, n, 0, 0);
+        if (world->runs[0][r->primary] && r->writes < WORLD_WRITES &&
+            (can_follow || n == r->primary))
+            add_toggle(menu, r->writes == 0, ACT_WRITE, n); /* the first one is free */
+    }
+}
+
 uint32_t world_actions(struct system sys, const struct plan *plan,
                        struct action actions[ACTIONS_MAX])
 {
@@ -357,5 +378,7 @@ uint32_t world_actions(struct system sys, const struct plan *plan,
     add_facts(&menu, sys, plan);
     add_orders(&menu, sys, plan);
     add_accidents(&menu, sys, plan);
+    if (plan->is_replicated)
+        add_data(&menu, sys.world, plan);
     return menu.count;
 }

@@ -17,6 +17,7 @@ enum {
     WORLD_SERVICES = 2,
     WORLD_NODES = 3,
     WORLD_VIPS = 2,
+    WORLD_WRITES = 2,
     WORLD_NOTES = 2,          /* outcomes under way; the oldest is lost beyond that */
     WORLD_SPENT = 3,          /* remembered restarts and moves: one more than any budget here */
     WORLD_START_MS = 1000000, /* core time of every state in its normal form */
@@ -49,19 +50,22 @@ struct plan {
     int32_t nodes, vips, controllers;
     enum run_mode run;
     bool can_restart, failback_auto;
-    bool is_spread;  /* active/active */
-    bool has_roles;  /* promote and demote, with run = everywhere */
-    bool has_fences; /* every node can be switched off */
-    bool has_hooks;  /* before and after a move */
+    bool is_spread;     /* active/active */
+    bool has_roles;     /* promote and demote, with run = everywhere */
+    bool has_fences;    /* every node can be switched off */
+    bool has_hooks;     /* before and after a move */
+    bool is_replicated; /* with roles; see replicas.c */
+    uint32_t synchronous;
     enum fencing fencing;
     enum dependency_kind tie; /* there is a second service, with this tie to the first */
     uint32_t may;
-    uint32_t accidents; /* at most so many in one path; healing, orders and time are free */
-    bool is_settled;    /* begin where all is well, not from nothing */
-    bool is_unlimited;  /* no budgets: others explore them, and each time that counts is a state */
-    bool is_observed;   /* it is only told what would be done */
-    bool is_kept;       /* addresses stay until they are let go of */
-    uint32_t capacity;  /* of nodes, in services, of which there are two then; 0: any number */
+    uint32_t accidents;  /* at most so many in one path; healing, orders and time are free */
+    uint32_t states_max; /* fewer than others get, where the states are too many; 0: as many */
+    bool is_settled;     /* begin where all is well, not from nothing */
+    bool is_unlimited;   /* no budgets: others explore them, and each time that counts is a state */
+    bool is_observed;    /* it is only told what would be done */
+    bool is_kept;        /* addresses stay until they are let go of */
+    uint32_t capacity;   /* of nodes, in services, of which there are two then; 0: any number */
     uint32_t flaps_max, failed_nodes_max; /* 0: any number */
 };
 
@@ -77,7 +81,16 @@ struct spent { /* counted by the model itself, to check the budgets of the core 
     uint32_t count;
 };
 
+struct replicas { /* sets of writes, as bits */
+    uint8_t data[WORLD_NODES];
+    uint8_t acknowledged; /* by synchronous replication */
+    uint8_t recorded;     /* the log knows that the primary had them */
+    uint8_t primary;      /* the node that was promoted last */
+    uint8_t writes;       /* how many there were */
+};
+
 struct world {
+    struct replicas replicas;
     bool is_cut[WORLD_NODES];               /* the actor cannot reach it */
     bool is_off[WORLD_NODES];               /* nor can anybody else */
     bool is_unable[WORLD_NODES];            /* it cannot have addresses */
@@ -99,33 +112,36 @@ struct system {
 
 /* One thing that can happen. */
 enum act {
-    ACT_NONE,     /* nothing: the first state */
-    ACT_TICK,     /* time goes on to the core's next deadline */
-    ACT_LATER,    /* a long time passes while nothing is due */
-    ACT_OPINION,  /* a: check, b: controller - 1, c: state */
-    ACT_CENSUS,   /* a: check, c: what the observers say */
-    ACT_REACH,    /* a: node; the actor tells what it knows about reaching it */
-    ACT_CUT,      /* a: node; toggles */
-    ACT_PAUSE,    /* toggles */
-    ACT_MAINTAIN, /* a: node; toggles */
-    ACT_FAILOVER, /* a: node */
-    ACT_LEAD,     /* a new leader */
-    ACT_LAG,      /* toggles */
-    ACT_CARRY,    /* a: owed order; c: result as told; carried out */
-    ACT_FAIL,     /* a: owed order; c: result; not carried out */
-    ACT_DELAY,    /* a: owed order, a HOLD; it is under way */
-    ACT_ARRIVE,   /* a: node, b: VIP; what was under way arrives */
-    ACT_END,      /* a: owed order, a RELEASE; the lease has certainly ended */
-    ACT_EXPIRE,   /* a: node, b: VIP; the lease of a node out of reach runs out */
-    ACT_REMOVE,   /* a: node, b: VIP; somebody removed the address by hand */
-    ACT_DELIVER,  /* a: note */
-    ACT_REPEAT,   /* a: note; delivered, and once more later */
-    ACT_FORGET,   /* the actor restarts: outcomes under way are lost */
-    ACT_POWER,    /* a: node; goes off, or on again */
-    ACT_OFF,      /* a: node; an operator says that it is off, which is so */
-    ACT_FREEZE,   /* a: node, or after them the leader; toggles */
-    ACT_READY,    /* a: member; its node says that it could not take over, or could; toggles */
-    ACT_DENY,     /* a: node; its network device goes, or is back */
+    ACT_NONE,      /* nothing: the first state */
+    ACT_TICK,      /* time goes on to the core's next deadline */
+    ACT_LATER,     /* a long time passes while nothing is due */
+    ACT_OPINION,   /* a: check, b: controller - 1, c: state */
+    ACT_CENSUS,    /* a: check, c: what the observers say */
+    ACT_REACH,     /* a: node; the actor tells what it knows about reaching it */
+    ACT_CUT,       /* a: node; toggles */
+    ACT_PAUSE,     /* toggles */
+    ACT_MAINTAIN,  /* a: node; toggles */
+    ACT_FAILOVER,  /* a: node */
+    ACT_LEAD,      /* a new leader */
+    ACT_LAG,       /* toggles */
+    ACT_CARRY,     /* a: owed order; c: result as told; carried out */
+    ACT_FAIL,      /* a: owed order; c: result; not carried out */
+    ACT_DELAY,     /* a: owed order, a HOLD; it is under way */
+    ACT_ARRIVE,    /* a: node, b: VIP; what was under way arrives */
+    ACT_END,       /* a: owed order, a RELEASE; the lease has certainly ended */
+    ACT_EXPIRE,    /* a: node, b: VIP; the lease of a node out of reach runs out */
+    ACT_REMOVE,    /* a: node, b: VIP; somebody removed the address by hand */
+    ACT_DELIVER,   /* a: note */
+    ACT_REPEAT,    /* a: note; delivered, and once more later */
+    ACT_FORGET,    /* the actor restarts: outcomes under way are lost */
+    ACT_POWER,     /* a: node; goes off, or on again */
+    ACT_OFF,       /* a: node; an operator says that it is off, which is so */
+    ACT_FREEZE,    /* a: node, or after them the leader; toggles */
+    ACT_READY,     /* a: member; its node says that it could not take over, or could; toggles */
+    ACT_DENY,      /* a: node; its network device goes, or is back */
+    ACT_WRITE,     /* a: the node that the primary's write reaches */
+    ACT_FOLLOW,    /* a: node; it catches up with the primary */
+    ACT_POSITIONS, /* the actor reads and reports them */
 };
 
 struct action {

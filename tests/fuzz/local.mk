@@ -18,6 +18,7 @@ FUZZ_TARGETS = \
 	fuzz_peer \
 	fuzz_plugin \
 	fuzz_relay \
+	fuzz_position \
 	fuzz_replay \
 	fuzz_resident \
 	fuzz_series \
@@ -79,6 +80,11 @@ fuzz_kinds_SOURCES = tests/fuzz/fuzz_kinds.c $(FUZZ_MAIN)
 fuzz_kinds_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/kinds"'
 fuzz_kinds_LDFLAGS = $(FUZZ_LINK)
 fuzz_kinds_LDADD = libchecks.a libbase.a $(JANSSON_LIBS) -lm
+
+fuzz_position_SOURCES = tests/fuzz/fuzz_position.c $(FUZZ_MAIN)
+fuzz_position_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/position"'
+fuzz_position_LDFLAGS = $(FUZZ_LINK)
+fuzz_position_LDADD = libcore.a libbase.a
 
 # Channels and links are played.
 fuzz_remote_check_SOURCES = tests/fuzz/fuzz_remote_check.c $(FUZZ_MAIN) orchestrator/actor/remote_checks.c \

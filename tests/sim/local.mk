@@ -18,6 +18,7 @@ WHOLE_PRODUCT = \
 	orchestrator/actor/node.c orchestrator/actor/node_clocks.c orchestrator/actor/node_reach.c \
 	orchestrator/actor/node_session.c orchestrator/actor/node_standing.c orchestrator/actor/outbox.c \
 	orchestrator/actor/pending_orders.c orchestrator/actor/state.c \
+	orchestrator/actor/positions.c \
 	orchestrator/actor/providers.c \
 	orchestrator/actor/readiness.c orchestrator/actor/roll_commands.c \
 	orchestrator/quorum/message_permissions.c orchestrator/quorum/clock_health.c orchestrator/quorum/policy_proposals.c orchestrator/quorum/peers.c \

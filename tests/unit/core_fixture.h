@@ -25,6 +25,7 @@ struct draft { /* a policy; what is not said is filled in by draft_core */
     int32_t members[2][DRAFT_MAX]; /* nodes of each service, plus 1; 0 ends */
     enum run_mode run;
     bool can_restart, failback_auto;
+    bool is_replicated;        /* room for the first service's replication, for adjust to fill in */
     uint16_t observers;        /* that look at each check */
     uint32_t guarded_lease_ms; /* of all VIPs */
     bool is_kept;              /* likewise */
@@ -103,7 +104,9 @@ static inline struct core *draft_core(const struct draft *draft, uint32_t spare,
                                .members = (uint32_t)draft_members(draft),
                                .checks =
                                    (uint32_t)draft_members(draft) + draft->more_checks + spare,
-                               .vips = (uint32_t)draft->vips + retired};
+                               .vips = (uint32_t)draft->vips + retired,
+                               .replications = draft->is_replicated,
+                               .replicas = draft->is_replicated ? DRAFT_MAX : 0};
     struct core *core = core_init(malloc(core_size(&shape)), &shape);
     core->rules = core_rules_max;
     int32_t member = 0;

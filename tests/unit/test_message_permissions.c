@@ -48,13 +48,13 @@ START_TEST(nothing_else_is_taken)
 {
     static const struct {
         Ephor__Role role;
-        int bodies[3], facts[4];
+        int bodies[3], facts[5];
     } allowed[] = {
         {EPHOR__ROLE__CHECKER, {EPHOR__MESSAGE__BODY_CHECKER_STATE}, {EPHOR__FACT__BODY_OPINIONS}},
         {EPHOR__ROLE__ACTOR,
          {EPHOR__MESSAGE__BODY_LEAD_HEARD},
          {EPHOR__FACT__BODY_OUTCOME, EPHOR__FACT__BODY_REACH, EPHOR__FACT__BODY_READY,
-          EPHOR__FACT__BODY_ROLL_REPORT}},
+          EPHOR__FACT__BODY_ROLL_REPORT, EPHOR__FACT__BODY_POSITIONS}},
         {EPHOR__ROLE__STATUS, {EPHOR__MESSAGE__BODY_READ}, {EPHOR__FACT__BODY_TOLD}},
         {EPHOR__ROLE__LAUNCHER, {0}, {0}},
     };
@@ -67,7 +67,7 @@ START_TEST(nothing_else_is_taken)
         }
         for (int fact = 1; fact < LAST_FACT; fact++) {
             bool may = false;
-            for (int k = 0; k < 4; k++)
+            for (int k = 0; k < 5; k++)
                 may |= fact == allowed[i].facts[k];
             ck_assert_msg((judge(allowed[i].role, PROPOSE, fact) == ERR_OK) == may,
                           "%d proposes %d", (int)allowed[i].role, fact);

@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/profile.h"
+#include "orchestrator/core/replication.h"
 #include "orchestrator/core/vips.h"
 #include "orchestrator/status/api/api_roll.h"
 #include "orchestrator/status/notify/attention_note.h"
@@ -196,6 +197,8 @@ static void write_member(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_text(w, "unfit_reason", reason);
     core_is_ready(view->core, i, reason);
     jsonw_text(w, "unready_reason", reason);
+    if (replication_lag(view->core, i) != POSITION_UNKNOWN)
+        jsonw_int(w, "lag", (int64_t)replication_lag(view->core, i));
     core_diagnose_member(view->core, i, &diagnosis);
     api_write_diagnosis(w, &diagnosis);
     write_at(w, "since", view, m->since_ms);

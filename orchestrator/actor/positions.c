@@ -1,0 +1,280 @@
+/* Every controller reads positions, so that a new leader knows how far a primary had come that
+ * failed together with the old leader. They stay in memory. The leader writes them to the log when
+ * a decision could change, once a minute, and after each round that a move has asked for. */
+#include "orchestrator/actor/positions.h"
+
+#include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/outbox.h"
+#include "orchestrator/actor/pending_order.h"
+#include "orchestrator/actor/readiness.h"
+#include "orchestrator/actor/remote_check.h"
+#include "orchestrator/base/contract.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/position.h"
+#include "orchestrator/sys/now.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <xxhash.h>
+
+enum {
+    REFRESH_MS = 60000, /* of the log, if nothing of importance changes */
+    LAG_MS = 5000,      /* between two reports that only differ in who is within max_lag */
+    AGAIN_MS = 200,     /* between the rounds for a move */
+};
+
+struct sample {
+    char text[POSITION_TEXT_SIZE]; /* "": there is none */
+    int64_t asked_ms;
+};
+
+struct source { /* one member */
+    struct position_reader *reader;
+    const char *node;
+    struct sample answer;
+    char problem[TEXT_SIZE]; /* why there is no answer */
+    struct position position;
+    struct sample written[2]; /* its last answer not as a standby: now, and a round ago */
+};
+
+struct position_reader { /* of one service */
+    struct actor *actor;
+    const Ephor__Replication *settings;
+    char service[NAME_SIZE];
+    Ephor__Check check; /* the command, as remote checks take it */
+    struct source *sources;
+    size_t count;
+    size_t open;    /* answers that the round still waits for */
+    uint64_t order; /* for which the round began; 0: a regular one */
+    int64_t begun_ms, ended_ms;
+    uint64_t roles, lags, term; /* digests and term of the last regular report; 0: none counts */
+    int64_t reported_ms;
+};
+
+/* ---------------------------------------------------------------- reports */
+
+/* A standby is compared with where the primary was one round earlier: answers of one round are
+ * milliseconds apart, which under load would look like lag. */
+static const struct sample *written_of(const struct source *source)
+{
+    return &source->written[source->reader->order == 0];
+}
+
+static uint64_t digest_roles(const struct position_reader *reader)
+{
+    uint64_t digest = 1;
+    for (const struct source *s = reader->sources; s < reader->sources + reader->count; s++) {
+        const struct position *p = &s->position;
+        uint64_t words[] = {p->is_known, p->role, p->synchronous, written_of(s)->text[0] != '\0',
+                            0};
+        for (int i = 0; i < p->count; i++)
+            words[4] += p->parts[i].stream ^ p->parts[i].branch;
+        digest = XXH3_64bits_withSeed(words, sizeof(words), digest);
+    }
+    return digest;
+}
+
+static uint64_t digest_lag(const struct position_reader *reader, const struct position *of,
+                           uint64_t digest)
+{
+    for (size_t i = 0; i < reader->count; i++) {
+        const struct position *p = &reader->sources[i].position;
+        const bool words[] = {position_missing(p, of) > reader->settings->max_lag,
+                              position_has_diverged(p, of)};
+        digest = XXH3_64bits_withSeed(words, sizeof(words), digest);
+    }
+    return digest;
+}
+
+/* Without a primary, what matters is which member is the newest. */
+static uint64_t digest_lags(const struct position_reader *reader)
+{
+    uint64_t digest = 1;
+    bool has_primary = false;
+    for (const struct source *s = reader->sources; s < reader->sources + reader->count; s++) {
+        struct position written;
+        position_parse(written_of(s)->text, &written);
+        digest = digest_lag(reader, &written, digest);
+        has_primary |= s->position.is_known && s->position.role != POSITION_STANDBY;
+    }
+    for (size_t i = 0; i < reader->count && !has_primary; i++)
+        digest = digest_lag(reader, &reader->sources[i].position, digest);
+    return digest;
+}
+
+static void send_report(struct position_reader *reader)
+{
+    Ephor__Positions report = EPHOR__POSITIONS__INIT;
+    Ephor__MemberPosition members[REPLICAS_MAX], *pointers[REPLICAS_MAX];
+    int64_t now_ms = now_mono_ms();
+    for (size_t i = 0; i < reader->count; i++) {
+        struct source *source = &reader->sources[i];
+        const struct sample *written = written_of(source);
+        pointers[i] = &members[i];
+        ephor__member_position__init(&members[i]);
+        members[i].node = (char *)(uintptr_t)source->node;
+        members[i].position = source->answer.text;
+        members[i].problem = source->problem;
+        members[i].written = (char *)(uintptr_t)written->text;
+        members[i].written_age_ms = written->text[0] == '\0' ? 0 : now_ms - written->asked_ms;
+    }
+    report.service = reader->service;
+    report.order = reader->order;
+    report.age_ms = now_ms - reader->begun_ms;
+    report.members = pointers;
+    report.n_members = reader->count;
+    outbox_positions(reader->actor, &report);
+}
+
+static void end_round(struct position_reader *reader)
+{
+    const struct actor *actor = reader->actor;
+    uint64_t roles = digest_roles(reader), lags = digest_lags(reader);
+    reader->ended_ms = now_mono_ms();
+    int64_t quiet_ms = reader->ended_ms - reader->reported_ms;
+    bool is_news = reader->order != 0 || reader->term != actor->term || roles != reader->roles ||
+                   quiet_ms >= (lags != reader->lags ? LAG_MS : REFRESH_MS);
+    if (!is_news || !actor_may_act(actor))
+        return;
+    send_report(reader);
+    reader->roles = roles;
+    reader->lags = lags;
+    reader->term = reader->order == 0 ? actor->term : 0;
+    reader->reported_ms = reader->ended_ms;
+}
+
+/* ---------------------------------------------------------------- a round */
+
+/* False: the line does not fit. */
+static bool copy_line(char *to, size_t size, const ProtobufCBinaryData *output)
+{
+    const char *text = output->len == 0 ? "" : (const char *)output->data;
+    size_t length = strcspn(text, "\n");
+    text_sanitize(to, size, text, length);
+    return length < size;
+}
+
+static void read_answer(struct source *source, const Ephor__RemoteCheckDone *done)
+{
+    char said[TEXT_SIZE];
+    copy_line(said, sizeof(said), done->err.len > 1 ? &done->err : &done->out);
+    source->problem[0] = '\0';
+    if (done->unasked[0] != '\0')
+        text_copy(source->problem, TEXT_SIZE, done->unasked);
+    else if (done->timed_out)
+        text_copy(source->problem, TEXT_SIZE, "no answer in time");
+    else if (done->status != 0)
+        text_format(source->problem, TEXT_SIZE, "exit %u%s%s", done->status,
+                    said[0] == '\0' ? "" : ": ", said);
+    else if (!copy_line(source->answer.text, POSITION_TEXT_SIZE, &done->out))
+        text_copy(source->problem, TEXT_SIZE, "its output is too long");
+    if (source->problem[0] != '\0')
+        source->answer.text[0] = '\0';
+}
+
+static void on_answer(void *data, const Ephor__RemoteCheckDone *done)
+{
+    struct source *source = data;
+    read_answer(source, done);
+    source->answer.asked_ms = source->reader->begun_ms;
+    position_parse(source->answer.text, &source->position);
+    source->written[1] = source->written[0];
+    if (source->position.is_known && source->position.role != POSITION_STANDBY)
+        source->written[0] = source->answer;
+    if (--source->reader->open == 0)
+        end_round(source->reader);
+}
+
+/* Answers of a round that is still open are dropped: they may be from before the stop. */
+static void begin_round(struct position_reader *reader, uint64_t order)
+{
+    uint64_t question = XXH3_64bits(reader->service, strlen(reader->service));
+    reader->order = order;
+    reader->begun_ms = now_mono_ms();
+    reader->open = reader->count;
+    for (struct source *s = reader->sources; s < reader->sources + reader->count; s++) {
+        struct actor_node *node = actor_find_node(reader->actor, s->node);
+        if (node == NULL) {
+            Ephor__RemoteCheckDone done = EPHOR__REMOTE_CHECK_DONE__INIT;
+            done.unasked = (char *)(uintptr_t)"commands cannot run on its node";
+            on_answer(s, &done);
+            continue;
+        }
+        remote_checks_abandon(node, s);
+        remote_checks_ask(node, &reader->check, question, on_answer, s);
+    }
+}
+
+static uint64_t pending_order_of(const struct position_reader *reader)
+{
+    for (const struct pending_order *p = reader->actor->pending; p != NULL; p = p->next)
+        if (p->kind == EPHOR__ORDER_KIND__POSITIONS && strcmp(p->service, reader->service) == 0)
+            return p->id;
+    return 0;
+}
+
+void positions_run(struct actor *actor)
+{
+    int64_t now_ms = now_mono_ms();
+    for (size_t i = 0; i < actor->reader_count; i++) {
+        struct position_reader *reader = &actor->readers[i];
+        uint64_t order = actor_may_act(actor) ? pending_order_of(reader) : 0;
+        int64_t due_ms = order != 0 ? reader->ended_ms + AGAIN_MS
+                                    : reader->begun_ms + reader->settings->interval_ms;
+        if ((order != 0 && order != reader->order) || (reader->open == 0 && now_ms >= due_ms))
+            begin_round(reader, order);
+    }
+}
+
+/* ---------------------------------------------------------------- the policy */
+
+void positions_close(struct actor *actor)
+{
+    for (size_t n = 0; n < actor->reader_count; n++) {
+        struct position_reader *r = &actor->readers[n];
+        for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)
+            for (size_t i = 0; i < r->count; i++)
+                remote_checks_abandon(node, &r->sources[i]);
+        free(r->sources);
+    }
+    free(actor->readers);
+    actor->readers = NULL;
+    actor->reader_count = 0;
+}
+
+/* Members are ordered by service, like the replications; *member is where the search goes on. */
+static void open_reader(struct position_reader *reader, size_t *member)
+{
+    const struct actor *actor = reader->actor;
+    const Ephor__Replication *settings = reader->settings;
+    while (actor->findings[*member].service != settings->service)
+        ++*member;
+    Ephor__Service *service = actor_service_of(actor, *member);
+    text_copy(reader->service, sizeof(reader->service), service->name);
+    ephor__service__free_unpacked(service, NULL);
+    ephor__check__init(&reader->check);
+    reader->check.kind = EPHOR__CHECK_KIND__NODE_PLUGIN;
+    reader->check.argv = settings->position->argv;
+    reader->check.n_argv = settings->position->n_argv;
+    reader->check.timeout_ms = settings->position->timeout_ms;
+    reader->count = settings->members;
+    reader->sources = calloc(reader->count, sizeof(reader->sources[0]));
+    PRE(reader->sources != NULL);
+    for (size_t i = 0; i < reader->count; i++) {
+        reader->sources[i].reader = reader;
+        reader->sources[i].node = actor->policy->nodes[actor->findings[*member + i].node]->name;
+    }
+}
+
+void positions_adopt(struct actor *actor)
+{
+    size_t member = 0;
+    actor->reader_count = actor->policy->n_replications;
+    actor->readers = calloc(actor->reader_count + 1, sizeof(actor->readers[0]));
+    PRE(actor->readers != NULL);
+    for (size_t i = 0; i < actor->reader_count; i++) {
+        actor->readers[i].actor = actor;
+        actor->readers[i].settings = actor->policy->replications[i];
+        open_reader(&actor->readers[i], &member);
+    }
+}

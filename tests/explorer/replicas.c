@@ -1,0 +1,107 @@
+/* The data of a replicated service: each node has a set of at most WORLD_WRITES writes, as bits.
+ * Its position names each of them as a stream, so that copies can diverge. A standby follows the
+ * primary as long as it has nothing that the primary lacks, also when Ephor cannot reach either. */
+#include "tests/explorer/replicas.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/replication.h"
+
+#include <string.h>
+
+void replicas_init(struct core *core, const struct plan *plan)
+{
+    if (plan->is_replicated)
+        *replication_at(core, 0) = (struct replication){.synchronous = plan->synchronous,
+                                                        .interval_ms = 1000,
+                                                        .position_timeout_ms = 500,
+                                                        .catch_up_ms = REPLICAS_CATCH_UP_MS,
+                                                        .rejoin_timeout_ms = 1000};
+}
+
+bool replicas_can_follow(const struct world *world, int32_t node)
+{
+    const struct replicas *r = &world->replicas;
+    return !world->is_off[node] && !world->is_off[r->primary] && !world->runs[0][node] &&
+           (r->data[node] & ~r->data[r->primary]) == 0;
+}
+
+void replicas_follow(struct world *world, int32_t node)
+{
+    world->replicas.data[node] = world->replicas.data[world->replicas.primary];
+}
+
+void replicas_write(struct world *world, const struct plan *plan, int32_t standby)
+{
+    struct replicas *r = &world->replicas;
+    r->data[r->primary] |= (uint8_t)(1U << r->writes++);
+    replicas_follow(world, standby);
+    if (plan->synchronous > 0 && standby != r->primary)
+        r->acknowledged |= r->data[standby];
+}
+
+void replicas_promote(struct world *world, int32_t node)
+{
+    world->replicas.primary = (uint8_t)node;
+    world->replicas.recorded &= world->replicas.data[node];
+}
+
+void replicas_fill_report(struct system sys, struct fact *fact, struct replicas_report *report)
+{
+    const struct service *s = core_service(sys.core, 0);
+    struct replicas *r = &sys.world->replicas;
+    for (int32_t n = 0; n < s->member_count; n++) {
+        bool is_silent = world_is_silent(sys.world, n), is_primary = sys.world->runs[0][n];
+        text_format(report->texts[n], sizeof(report->texts[n]), "%s 0%s%s",
+                    is_primary ? "primary" : "standby", r->data[n] & 1 ? " a/:1" : "",
+                    r->data[n] & 2 ? " b/:1" : "");
+        report->members[n] =
+            (struct member_position){.node = core_node(sys.core, n)->name,
+                                     .position = is_silent ? "" : report->texts[n],
+                                     .problem = is_silent ? "silent" : "",
+                                     .written = is_primary && !is_silent ? report->texts[n] : ""};
+        if (is_primary && !is_silent && s->active == n)
+            r->recorded = r->data[n];
+    }
+    fact->positions.controller = sys.core->leader;
+    fact->positions.service = service_name(s);
+    fact->positions.order = s->phase == PHASE_COMPARING ? s->order : 0;
+    fact->positions.members = report->members;
+    fact->positions.count = (uint32_t)s->member_count;
+}
+
+/* How old the primary's position is does not matter here: tests/unit/test_core_promotion.c. */
+void replicas_form(struct core *core, int64_t now_ms)
+{
+    struct replication *r = replication_of(core, 0);
+    if (r == NULL)
+        return;
+    int64_t shift_ms = WORLD_START_MS - now_ms;
+    r->seen_ms = WORLD_START_MS;
+    r->promoted_ms = 0;
+    r->retry_ms = r->retry_ms > now_ms ? WORLD_START_MS + PLANNED_AGAIN_MS : 0;
+    if (core_service(core, 0)->phase == PHASE_STEADY)
+        r->is_planned = r->is_pinned = r->is_confirmed = false;
+    for (int32_t i = 0; i < core_member_count(core); i++) {
+        struct replica *replica = replication_replica(core, r, i);
+        memset(replica->problem, 0, sizeof(replica->problem));
+        if (replica->rejoin_ms != 0)
+            replica->rejoin_ms = replica->rejoin_ms <= now_ms ? 1 : replica->rejoin_ms + shift_ms;
+    }
+}
+
+/* max_lag is 0. A planned move is one that an operator asked for while the primary worked. */
+const char *replicas_find_loss(struct system before, struct system now, const struct plan *plan)
+{
+    const struct service *s = core_service(now.core, 0);
+    const struct replicas *r = &now.world->replicas;
+    if (!plan->is_replicated || s->phase != PHASE_STARTING ||
+        core_service(before.core, 0)->phase == PHASE_STARTING)
+        return NULL;
+    uint8_t lacks = (uint8_t)~r->data[s->target];
+    if ((r->acknowledged & lacks) != 0)
+        return "an acknowledged write";
+    if (plan->synchronous == 0 && (r->recorded & lacks) != 0)
+        return "a write that was recorded";
+    bool is_planned = s->cause == RULE_OPERATOR && replication_of(now.core, 0)->is_planned;
+    return is_planned && (r->data[s->from] & lacks) != 0 ? "a write, in a planned move" : NULL;
+}

@@ -1,0 +1,27 @@
+/* Any bytes as the output of two position commands, one line each. */
+#include "orchestrator/core/position.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    char *text = malloc(size + 1);
+    struct position a, b;
+    if (text == NULL)
+        return 0;
+    memcpy(text, data, size);
+    text[size] = '\0';
+    const char *second = strchr(text, '\n');
+    if ((position_parse(text, &a) == NULL) != a.is_known)
+        abort();
+    position_parse(second == NULL ? "" : second + 1, &b);
+    if (position_missing(&a, &a) != (a.is_known ? 0 : POSITION_UNKNOWN) ||
+        (!b.is_known && position_missing(&a, &b) != POSITION_UNKNOWN) ||
+        position_has_diverged(&a, &b) != position_has_diverged(&b, &a))
+        abort();
+    free(text);
+    return 0;
+}
