@@ -29,6 +29,10 @@ dist_providers_SCRIPTS = etc/providers/route
 TESTS += tests/actor/test_route.py
 dist_check_SCRIPTS += tests/actor/test_route.py
 
+# The commands of replicated services, for the nodes; doc/databases.md.
+databasesdir = $(prefix)/lib/ephor/databases
+dist_databases_SCRIPTS = etc/databases/mysql etc/databases/postgres etc/databases/redis
+
 # What Prometheus, Alertmanager and Grafana take over; doc/grafana.md.
 prometheusdir = $(datadir)/ephor/prometheus
 dist_prometheus_DATA = etc/prometheus/alertmanager.yml etc/prometheus/ephor.recording.yml \

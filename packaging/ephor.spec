@@ -102,6 +102,7 @@ exit 0
 %dir %{_prefix}/lib/%{name}/checks
 %{_prefix}/lib/%{name}/plugins
 %{_prefix}/lib/%{name}/providers
+%{_prefix}/lib/%{name}/databases
 %{_prefix}/lib/sysusers.d/ephor.conf
 %{_unitdir}/ephor.service
 %{_datadir}/%{name}

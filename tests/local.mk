@@ -68,6 +68,7 @@ EXTRA_DIST += tests/needs.py tests/needs.sh \
 	tests/lab/observers.py \
 	tests/lab/operate.py tests/lab/outages.py tests/lab/partitions.py tests/lab/policy.py tests/lab/quorum.py tests/lab/replay.py tests/lab/run.py \
 	tests/lab/rolling.py tests/lab/routed.py tests/lab/scenario.py tests/lab/told.py \
+	tests/lab/replicated.py \
 	tests/browser/modules.sh tests/lint/eslint.config.js tests/lint/javascript.sh \
 	tests/lint/clang-tidy.yml tests/lint/lint.sh tests/lint/unannotated.txt .clang-format .ci/run
 
@@ -128,6 +129,12 @@ check-outages: all
 check-upgrade: all
 	$(srcdir)/tests/lab/first_release.sh $(builddir)
 	python3 $(srcdir)/tests/lab/run.py --build $(builddir) --keep $(builddir)/lab-failures upgrade
+
+# Failovers of real PostgreSQL, MariaDB, MySQL and Redis servers; N=failovers.
+.PHONY: check-databases
+check-databases: all
+	EPHOR_FAILOVERS=$${N:-100} python3 $(srcdir)/tests/lab/run.py --build $(builddir) \
+	  --keep $(builddir)/lab-failures --limit $$(( $${N:-100} * 30 + 600 )) real_database
 
 # Some minutes of kill -9 with a history at the end; STORM=seconds.
 .PHONY: check-storm

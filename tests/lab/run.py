@@ -50,6 +50,7 @@ import recipes  # noqa: E402,F401
 import recovery  # noqa: E402,F401
 import replay  # noqa: E402,F401
 import rolling  # noqa: E402,F401
+import replicated  # noqa: E402,F401
 import routed  # noqa: E402,F401
 import told  # noqa: E402,F401
 import upgrade  # noqa: E402,F401

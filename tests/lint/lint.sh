@@ -189,7 +189,7 @@ if command -v shellcheck >/dev/null; then
     tell_all < <(shellcheck -S warning -f gcc quickstart autogen.sh .ci/run etc/lab/*.sh \
         etc/lab/nginx-ctl etc/lab/node-init etc/ephorctl.bash checks/plugins/*.sh po/*.sh tests/browser/*.sh tests/lint/*.sh tests/platforms/*.sh \
         tests/packages/*.sh tests/needs.sh packaging/*.sh debian/ephor.{postinst,postrm,prerm} 2>&1)
-    tell_all < <(shellcheck -s sh -S warning -f gcc actions/scripts/*.sh etc/providers/* \
+    tell_all < <(shellcheck -s sh -S warning -f gcc actions/scripts/*.sh etc/providers/* etc/databases/* \
         tests/fuzz/*.sh 2>&1)
 fi
 mapfile -t annotated < <(find checks etc orchestrator tests -name '*.py' | sort | grep -vxF -f "$here/unannotated.txt")

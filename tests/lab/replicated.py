@@ -1,0 +1,481 @@
+"""Promotion by data: with a custom position command, and (make check-databases) with real servers.
+
+EPHOR_FAILOVERS is the number of random failovers of each PostgreSQL scenario. EPHOR_MYSQL names the directory with
+the programs of MySQL, which Debian does not have."""
+import os
+import pwd
+import random
+import re
+import shutil
+import subprocess
+
+from gate import gate
+from lab import TOP, VIP, claim, wait_for
+from scenario import HASTY, scenario
+
+FAILOVERS = int(os.environ.get("EPHOR_FAILOVERS", "3"))
+MYSQL = os.environ.get("EPHOR_MYSQL", "/usr/local/mysql/bin")
+NODES = (1, 2, 3)
+PATIENCE = 90
+
+
+def edits(port, replication=""):
+    """web runs on three nodes, and /run/node/db has its commands."""
+    def command(verb):
+        return f'[ "/run/node/db", "-f", "/run/node/db.conf", "{verb}" ]'
+    return (('checks = [ "ping", "load" ]; };', "};"),
+            ("nodes : {", 'nodes : { n3 : { address = "10.77.0.13"; };'),
+            ("priority = 50; }", 'priority = 50; }, { node = "n3"; priority = 10; }'),
+            ('type = "http"; url = "http://$ADDRESS$/";', f'type = "tcp"; port = {port};'),
+            ('interval = "1s"; timeout = "1s"; retry = "300ms"', 'interval = "300ms"; timeout = "1s"; retry = "100ms"'),
+            ('restart = [ "/run/node/nginx-ctl", "restart" ];',
+             f'''promote = {command("promote")}; demote = {command("demote")};
+             replication : {{ position : {{ command = {command("position")}; timeout = "10s"; }};
+                              rejoin = {command("rejoin")}; {replication} }};'''))
+
+
+def replicated(port, replication="", seconds=60, needs=(), controllers=1):
+    return scenario(settings=f"{HASTY} flaps_max = 0;", edits=edits(port, replication), settle=False, nodes=3,
+                    patient=True, seconds=seconds, needs=needs, controllers=controllers)
+
+
+def write(lab, n, name, text, mode=0o644):
+    with open(lab.path(f"n{n}", name), "w", encoding="utf-8") as f:
+        f.write(text)
+    os.chmod(lab.path(f"n{n}", name), mode)
+
+
+def install(lab, database, settings):
+    for n in NODES:
+        shutil.copy(os.path.join(TOP, "etc", "databases", database), lab.path(f"n{n}", "db"))
+        write(lab, n, "db.conf", settings)
+
+
+def add_user(lab, name):
+    """To the nodes, with a directory /run/node/data of its own."""
+    user = pwd.getpwnam(name)
+    for n in NODES:
+        with open(lab.path(f"n{n}", "passwd"), "a", encoding="utf-8") as f:
+            f.write(f"{name}:x:{user.pw_uid}:{user.pw_gid}::/run/node/data:/bin/sh\n")
+        os.mkdir(lab.path(f"n{n}", "data"))
+        os.chown(lab.path(f"n{n}", "data"), user.pw_uid, user.pw_gid)
+
+
+def in_background(lab, n, command):
+    lab.lab("on", n, "sh", "-c", f"setsid {command} </dev/null >>/run/node/server.log 2>&1 &")
+
+
+def nft(lab, n, rules):
+    subprocess.run(["ip", "netns", "exec", lab.ns(f"n{n}"), "nft", "-f", "-"], input=rules, text=True, check=True)
+
+
+def hold_back(lab, standby, primary):
+    """The standby receives nothing from the primary's node."""
+    nft(lab, standby, f"""table ip lag {{ chain lost {{ type filter hook input priority 0;
+        ip saddr 10.77.0.1{primary} drop; }}; }}""")
+
+
+def let_through(lab, standby):
+    nft(lab, standby, "delete table ip lag")
+
+
+def kill(lab, n, *names):
+    """SIGKILL for these programs in the process namespace of the node."""
+    lab.lab("on", n, "sh", "-c", f"kill -KILL $(grep -lxE '{'|'.join(names)}' /proc/[0-9]*/comm | cut -d/ -f3)",
+            check=False)
+
+
+def power_off(lab, n):
+    lab.lab("power", n, "off")
+    wait_for("the node is unreachable", lambda: not lab.node(f"n{n}")["reachable"], PATIENCE)
+    lab.ctl("fence", f"n{n}", "--done", "--yes")
+
+
+def moved_from(lab, old):
+    """The number of the node on which the service is steady, once that is another one."""
+    def look():
+        service = lab.service()
+        return service["phase"] == "steady" and service["active"] not in (None, f"n{old}") and service["active"]
+    return int(wait_for(f"web has left n{old}", look, PATIENCE, 0.1)[1])
+
+
+def is_whole(lab, primary):
+    service = lab.service()
+    return (service["phase"] == "steady" and service["active"] == f"n{primary}" and service["state"] == "ok" and
+            all(m["step"] == "idle" and m["unready_reason"] == "" and (m["fit"] or m["active"]) and "lag" in m
+                for m in service["members"]))
+
+
+def wait_until_whole(lab, primary):
+    wait_for(f"n{primary} is the primary of two standbys", lambda: is_whole(lab, primary), PATIENCE, 0.1)
+
+
+# ---------------------------------------------------------------- a custom command
+
+CUSTOM = """#!/bin/sh
+shift 2
+case $1 in
+position) cat /run/node/position; echo >>/run/node/readings ;;
+*) echo "$*" >>/run/node/orders ;;
+esac
+"""
+
+
+def set_positions(lab, *positions):
+    for n, position in zip(NODES, positions):
+        write(lab, n, "position.new", f"{position}\n")
+        os.rename(lab.path(f"n{n}", "position.new"), lab.path(f"n{n}", "position"))
+
+
+@replicated(80, 'interval = "200ms"; max_lag = 10;', seconds=10)
+def the_newest_member_is_promoted_and_an_operator_accepts_more_loss(lab):
+    def orders(n):
+        with open(lab.path(f"n{n}", "orders"), encoding="utf-8") as f:
+            return f.read().splitlines()
+
+    for n in NODES:
+        write(lab, n, "db", CUSTOM, 0o755)
+    set_positions(lab, "primary 100", "standby 92", "standby 97")
+    lab.start()
+    wait_until_whole(lab, 1)
+    set_positions(lab, "", "standby 92", "standby 97")
+    lab.lab("stop-service", 1)
+    claim(moved_from(lab, 1) == 3, "not the newest was promoted")
+    lab.in_journal("chose n3 by its position .*lacks 3, within max_lag")
+    lab.in_journal("n2: rejoin: done")
+    claim(orders(2) == ["rejoin n3 10.77.0.13"] and orders(3) == ["promote"], f"{orders(2)} {orders(3)}")
+
+    set_positions(lab, "", "standby 150", "primary 200")
+    wait_for("the lag is shown", lambda: "it is 50 behind the primary" in lab.problems())
+    lab.lab("stop-service", 3)
+    advice = "n2 lacks 50 (max_lag is 10); to go on: ephorctl failover web --to n2 --accept-loss"
+    wait_for("an operator has to decide", lambda: advice in lab.ctl("why", "web").stdout)
+    claim(advice in lab.problems(), lab.problems())
+    claim(lab.ctl("failover", "web", "--yes", check=False).returncode != 0, "the loss was not accepted")
+    set_positions(lab, "", "standby 150", "")
+    lab.ctl("failover", "web", "--to", "n2", "--accept-loss", "--yes", "--wait")
+    lab.in_journal("chose n2 by its position .*lacks 50, which an operator accepted")
+
+
+@replicated(80, 'interval = "300ms"; max_lag = 10;', controllers=3)
+def a_new_leader_knows_the_position_that_was_not_in_the_log(lab):
+    """Through gates. The primary's last writes are read, but the leader dies before it logs them."""
+    def wait_for_readings(count):
+        path = lab.path("n1", "readings")
+        end = os.path.getsize(path) + count
+        wait_for("positions are read", lambda: os.path.getsize(path) >= end, PATIENCE)
+
+    def why():
+        return lab.cluster.leader().ctl("why", "web").stdout
+
+    for n in NODES:
+        write(lab, n, "db", CUSTOM, 0o755)
+        gate(lab, n)
+    set_positions(lab, "primary 100", "standby 100", "standby 100")
+    lab.cluster.form()
+    lab.cluster.service_is("n1", PATIENCE)
+    wait_for("the standbys are known", lambda: "n3: it is 0 behind" in why(), PATIENCE)
+    leader = lab.cluster.leader()
+    index = leader.log_index()
+    for position in range(101, 121):
+        set_positions(lab, f"primary {position}", f"standby {position}", f"standby {position}")
+        wait_for_readings(3)
+    claim(leader.log_index() - index < 15, f"20 rounds took {leader.log_index() - index} entries")
+
+    leader.kill()
+    set_positions(lab, "", "standby 105", "standby 100")
+    lab.lab("stop-service", 1)
+    wait_for("the loss is known", lambda: re.search(r"n2 lacks 1[45] \(max_lag is 10\)", why()), PATIENCE)
+    set_positions(lab, "", "standby 105", "standby 120")
+    wait_for("the others rejoin", lambda: "n2: rejoin: done" in lab.cluster.leader().ctl("journal").stdout, PATIENCE)
+    lab.cluster.service_is("n3")
+
+
+# ---------------------------------------------------------------- PostgreSQL
+
+PG_DATA = "/run/node/data/pg"
+PG_CONF = """listen_addresses = '*'
+unix_socket_directories = '/run/node/data'
+shared_buffers = 2MB
+max_connections = 20
+dynamic_shared_memory_type = mmap
+autovacuum = off
+fsync = off
+wal_log_hints = on
+wal_keep_size = 16MB
+min_wal_size = 2MB
+max_wal_size = 16MB
+wal_retrieve_retry_interval = 200ms
+"""
+
+
+def pg_bin():
+    return f"/usr/lib/postgresql/{max(os.listdir('/usr/lib/postgresql'), key=int)}/bin"
+
+
+def psql(lab, host):
+    return ["ip", "netns", "exec", lab.ns("cli"), f"{pg_bin()}/psql", "-XAtq", "-v", "ON_ERROR_STOP=1",
+            f"host={host} user=postgres connect_timeout=10"]
+
+
+def sql(lab, n, text):
+    done = subprocess.run([*psql(lab, f"10.77.0.1{n}"), "-c", text], capture_output=True, text=True, timeout=PATIENCE,
+                          check=False)
+    return done.stdout.split() if done.returncode == 0 else None
+
+
+def start_postgres(lab, more=""):
+    def run(n, program, *words):
+        lab.lab("on", n, "setpriv", "--reuid", "postgres", "--regid", "postgres", "--clear-groups", "sh", "-c",
+                '"$@" >>/run/node/data/setup.log 2>&1', "sh", f"{pg_bin()}/{program}", "-D", PG_DATA, *words)
+    add_user(lab, "postgres")
+    install(lab, "postgres", f"data={PG_DATA} socket=/run/node/data patience=30\n")
+    run(1, "initdb", "--no-sync", "--wal-segsize=1", "--auth=trust", "--no-locale")
+    for name, text in (("postgresql.conf", PG_CONF + more),
+                       ("pg_hba.conf", "host all,replication all 10.77.0.0/24 trust\n")):
+        with open(lab.path("n1", "data", "pg", name), "a", encoding="utf-8") as f:
+            f.write(text)
+    for n in NODES:
+        if n > 1:
+            run(n, "pg_basebackup", "-R", "--no-sync", "-c", "fast", "-d", f"host=10.77.0.11 application_name=n{n}")
+        run(n, "pg_ctl", "-l", f"{PG_DATA}.log", "start")
+    sql(lab, 1, "CREATE TABLE t (id bigint PRIMARY KEY)")
+    lab.start()
+
+
+class Writer:
+    """Inserts rows through the service's address, and remembers those that were acknowledged."""
+
+    def __init__(self, lab):
+        self.lab = lab
+        self.next = 1
+        self.acknowledged = set()
+        self.process = None
+
+    def start(self):
+        with open(self.lab.path("inserts"), "w", encoding="ascii") as f:
+            f.writelines(f"INSERT INTO t SELECT {i} FROM pg_sleep(0.005) RETURNING id;\n"
+                         for i in range(self.next, self.next + 20000))
+        self.next += 20000
+        self.process = subprocess.Popen([*psql(self.lab, VIP), "-f", self.lab.path("inserts")], text=True,
+                                        stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+
+    def wait(self, rows):
+        """Returns the last of them."""
+        for _ in range(rows):
+            row = self.process.stdout.readline().strip()
+            claim(row, "the primary takes no writes")
+            self.acknowledged.add(row)
+        return row
+
+    def stop(self):
+        self.process.kill()
+        self.acknowledged.update(self.process.communicate()[0].split())
+
+    def missing_on(self, n):
+        return self.acknowledged - set(sql(self.lab, n, "SELECT id FROM t"))
+
+
+def has_row(lab, n, row):
+    return sql(lab, n, f"SELECT id FROM t WHERE id = {row}") == [row]
+
+
+def fail_at_random(lab, is_synchronous):
+    """One standby lags, the other may have received more than it has replayed; then the primary dies."""
+    writer, primary, against_priority = Writer(lab), 1, 0
+    for _ in range(FAILOVERS):
+        wait_until_whole(lab, primary)
+        lagging, newest = random.sample([n for n in NODES if n != primary], 2)
+        writer.start()
+        row = writer.wait(1)
+        wait_for("both standbys follow", lambda: has_row(lab, lagging, row) and has_row(lab, newest, row), PATIENCE)
+        if random.random() < 0.3:
+            sql(lab, newest, "SELECT pg_wal_replay_pause()")
+        hold_back(lab, lagging, primary)
+        lsn = sql(lab, primary, "SELECT pg_current_wal_insert_lsn() + 500")[0]
+        wait_for("the other standby has more", lambda: sql(
+            lab, newest, f"SELECT pg_last_wal_receive_lsn() > '{lsn}'") == ["t"], PATIENCE)
+        writer.wait(random.randint(1, 20))
+        is_off = random.random() < 0.3
+        if is_off:
+            power_off(lab, primary)
+        else:
+            kill(lab, primary, "postgres")
+        promoted = moved_from(lab, primary)
+        writer.stop()
+        claim(promoted == newest, f"n{promoted} was promoted, but n{newest} was the newest")
+        missing = writer.missing_on(promoted)
+        claim(not (is_synchronous and missing), f"acknowledged rows are missing: {sorted(missing)}")
+        let_through(lab, lagging)
+        if is_off:
+            lab.lab("power", primary, "on")
+        primary, against_priority = promoted, against_priority + (lagging < newest)
+    wait_until_whole(lab, primary)
+    print(f"{FAILOVERS} failovers, {against_priority} against priority; "
+          f"{len(writer.missing_on(primary))} of {len(writer.acknowledged)} acknowledged rows are missing")
+
+
+@replicated(5432, "max_lag = 1048576;", needs=("psql",))
+def real_database_postgres_promotes_the_newest(lab):
+    start_postgres(lab)
+    fail_at_random(lab, False)
+
+
+@replicated(5432, "synchronous = 1; max_lag = 1048576;", needs=("psql",))
+def real_database_postgres_synchronous_keeps_acknowledged_rows(lab):
+    start_postgres(lab, "synchronous_standby_names = 'ANY 1 (n1, n2, n3)'\n")
+    fail_at_random(lab, True)
+
+
+@replicated(5432, "synchronous = 1;", needs=("psql",))
+def real_database_postgres_waits_for_the_synchronous_standby(lab):
+    start_postgres(lab, "synchronous_standby_names = 'FIRST 1 (n2, n3, n1)'\n")
+    wait_until_whole(lab, 1)
+    writer = Writer(lab)
+    hold_back(lab, 3, 1)
+    writer.start()
+    writer.wait(20)
+    lab.lab("cut", 2)
+    power_off(lab, 1)
+    writer.stop()
+    wait_for("it waits", lambda: "n3 may lack acknowledged writes: 1 of 2" in lab.ctl("why", "web").stdout, PATIENCE)
+    done = lab.ctl("failover", "web", "--to", "n3", "--accept-loss", "--yes", check=False)
+    claim(done.returncode != 0, "an operator gave up acknowledged writes")
+    lab.lab("heal", 2)
+    claim(moved_from(lab, 1) == 2 and not writer.missing_on(2), "rows are missing")
+
+
+@replicated(5432, "max_lag = 1048576;", needs=("psql",))
+def real_database_postgres_switches_over_without_loss(lab):
+    start_postgres(lab, "wal_sender_timeout = 3s\n")
+    writer = Writer(lab)
+    for primary, target in ((1, 3), (3, 2), (2, 1)):
+        wait_until_whole(lab, primary)
+        writer.start()
+        writer.wait(20)
+        lab.ctl("switchover", "web", "--to", f"n{target}", "--yes")
+        writer.stop()
+        claim(lab.active() == f"n{target}" and not writer.missing_on(target), "rows are missing")
+    wait_until_whole(lab, 1)
+    hold_back(lab, 2, 1)
+    writer.start()
+    writer.wait(20)
+    lab.ctl("failover", "web", "--to", "n2", "--yes")
+    lab.in_journal("n1 stays the primary .*n2 lacks [0-9]+ bytes", PATIENCE)
+    wait_for("n1 is the primary again", lambda: lab.is_settled("n1"), PATIENCE)
+    writer.stop()
+    claim(not writer.missing_on(1) and sql(lab, 1, "SELECT pg_is_in_recovery()") == ["f"], "rows are missing")
+
+
+# ---------------------------------------------------------------- MariaDB and MySQL
+
+MY_CONF = """[mysqld]
+user = mysql
+datadir = /run/node/data/db
+socket = /run/node/data/socket
+pid_file = /run/node/data/pid
+tmpdir = /run/node/data
+log_bin = binlog
+relay_log = relay
+skip_name_resolve
+innodb_buffer_pool_size = 16M
+innodb_use_native_aio = 0
+"""
+
+
+def start_mysql(lab, server, client, initialize, more):
+    """Returns a function that runs statements on a node."""
+    def ask(n, text):
+        return lab.lab("on", n, "sh", "-c", f'{client} -BN -e "$1" 2>&1', "sh", text, check=False).strip()
+    client += " --no-defaults -uroot -S /run/node/data/socket"
+    add_user(lab, "mysql")
+    options = "GET_SOURCE_PUBLIC_KEY=1" if "gtid_mode" in more else ""
+    install(lab, "mysql", f"""client='{client}' replication_password="it's" replication_options={options}\n""")
+    for n in NODES:
+        write(lab, n, "my.cnf", f"{MY_CONF}server_id = {n}\n{more}")
+        lab.lab("on", n, *initialize)
+        in_background(lab, n, f"{server} --defaults-file=/run/node/my.cnf --read-only")
+    for n in NODES:
+        wait_for("it runs", lambda: ask(n, "SELECT 1") == "1", PATIENCE, 0.3)
+    ask(1, """SET GLOBAL read_only = OFF; CREATE USER replication IDENTIFIED BY 'it''s';
+        GRANT REPLICATION SLAVE ON *.* TO replication; CREATE DATABASE d; CREATE TABLE d.t (id int PRIMARY KEY)""")
+    for n in (2, 3):
+        lab.lab("on", n, "/run/node/db", "-f", "/run/node/db.conf", "rejoin", "n1", "10.77.0.11")
+    lab.start()
+    return ask
+
+
+def fail_mysql(lab, ask, server):
+    """n3 has received the last rows, but has not applied them."""
+    wait_until_whole(lab, 1)
+    hold_back(lab, 2, 1)
+    ask(3, "STOP REPLICA SQL_THREAD")
+    ask(1, "INSERT INTO d.t VALUES (1); INSERT INTO d.t VALUES (2)")
+    wait_for("the lag is shown", lambda: "n2: it is 2 transactions behind" in lab.ctl("why", "web").stdout, PATIENCE)
+    claim(ask(3, "SELECT count(*) FROM d.t") == "0", "n3 has applied them")
+    kill(lab, 1, "mariadbd", "mysqld")
+    claim(moved_from(lab, 1) == 3, "not the newest was promoted")
+    claim(ask(3, "INSERT INTO d.t VALUES (3); SELECT count(*), @@read_only FROM d.t") == "3\t0", "rows are missing")
+    in_background(lab, 1, f"{server} --defaults-file=/run/node/my.cnf --read-only")
+    for n in (1, 2):
+        wait_for(f"n{n} follows", lambda: ask(n, "SELECT count(*) FROM d.t") == "3", PATIENCE, 0.3)
+    wait_until_whole(lab, 3)
+    ask(3, "INSERT INTO d.t VALUES (4)")
+    lab.ctl("switchover", "web", "--to", "n1", "--yes")
+    claim(ask(1, "SELECT count(*), @@read_only FROM d.t") == "4\t0", "rows are missing after the switchover")
+    wait_until_whole(lab, 1)
+
+
+@replicated(3306, needs=("mariadbd",))
+def real_database_mariadb_promotes_the_newest(lab):
+    initialize = ("mariadb-install-db", "--defaults-file=/run/node/my.cnf", "--skip-log-bin", "--skip-test-db")
+    more = "log_slave_updates\ngtid_strict_mode\ninnodb_log_file_size = 4M\n"
+    fail_mysql(lab, start_mysql(lab, "mariadbd", "mariadb", initialize, more), "mariadbd")
+
+
+@replicated(3306, needs=(f"{MYSQL}/mysqld",))
+def real_database_mysql_promotes_the_newest(lab):
+    server = f"{MYSQL}/mysqld"
+    initialize = (server, "--defaults-file=/run/node/my.cnf", "--initialize-insecure")
+    more = "gtid_mode = ON\nenforce_gtid_consistency\ninnodb_redo_log_capacity = 8M\nloose_mysqlx = OFF\n"
+    fail_mysql(lab, start_mysql(lab, server, f"{MYSQL}/mysql", initialize, more), server)
+
+
+# ---------------------------------------------------------------- Redis
+
+@replicated(6379, "max_lag = 1000;", needs=("redis-server",))
+def real_database_redis_promotes_the_newest_and_no_empty_replica(lab):
+    def ask(n, *words):
+        return lab.lab("on", n, "redis-cli", *words, check=False).strip()
+
+    def start(n, primary):
+        follows = f"--replicaof 10.77.0.1{primary} 6379" if n != primary else ""
+        in_background(lab, n, "redis-server --protected-mode no --save '' --dir /run/node --repl-diskless-sync-delay 0 "
+                              f"--repl-diskless-load swapdb {follows}")
+        wait_for("it runs", lambda: ask(n, "PING") == "PONG")
+
+    install(lab, "redis", "")
+    for n in NODES:
+        start(n, 1)
+    lab.start()
+    wait_until_whole(lab, 1)
+    hold_back(lab, 2, 1)
+    ask(1, "SET", "key", "first")
+    wait_for("n3 has it", lambda: ask(3, "GET", "key") == "first")
+    kill(lab, 1, "redis-server")
+    claim(moved_from(lab, 1) == 3, "not the newest was promoted")
+    let_through(lab, 2)
+    start(1, 3)
+    wait_until_whole(lab, 3)
+    ask(3, "SET", "key", "second")
+    lab.ctl("switchover", "web", "--to", "n1", "--yes")
+    claim(ask(1, "GETSET", "key", "third") == "second", "the switchover lost a write")
+    wait_until_whole(lab, 1)
+
+    for n in (2, 3):  # both come back empty, with an offset that is within max_lag
+        hold_back(lab, n, 1)
+        kill(lab, n, "redis-server")
+        start(n, 1)
+    kill(lab, 1, "redis-server")
+    wait_for("none is promoted", lambda: "n2 has no common history" in lab.ctl("why", "web").stdout, PATIENCE)
+    claim(all(ask(n, "ROLE").startswith("slave") for n in (2, 3)), "an empty replica was promoted")
