@@ -147,6 +147,8 @@ static void link_service(const struct links *l, int32_t i)
     if (f->kind == FINDING_UNREADY) {
         int32_t best = fit_best(l->core, f->about.service, s->active);
         link_to(l, i, l->reach[core_member(l->core, best)->node]);
+    } else if (s->rule == RULE_NEWEST_DATA) {
+        return;                        /* a loss of data needs an operator, whatever the cause */
     } else if (s->state != STATE_OK) { /* else it flaps */
         bool is_advisory = f->check != NONE && !core_check(l->core, f->check)->failover;
         if (!link_to(l, i, common_cause(l, f->about.service)) && !is_advisory)

@@ -5,6 +5,7 @@
 #include "orchestrator/core/diagnose_text.h"
 #include "orchestrator/core/fit.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/replication.h"
 #include "orchestrator/status/view/findings.h"
 
 #include <string.h>
@@ -165,7 +166,7 @@ static void write_service(const struct view *view, const struct finding *f, stru
     const struct service *s = core_service(view->core, i);
     char why[LINE_SIZE], nodes[LINE_SIZE], text[LINE_SIZE];
     const char *node = core_active_nodes(view->core, i, nodes);
-    view_service_rule(view, i, why);
+    enum rule rule = view_service_rule(view, i, why);
     if (s->is_spread || node == NULL || s->phase != PHASE_STEADY) {
         if (s->is_spread)
             write_spread(view, s, why, problem);
@@ -174,9 +175,15 @@ static void write_service(const struct view *view, const struct finding *f, stru
         else
             set_text(problem, "is being moved: %s", why);
         append_failing_member(view, f, problem);
+    } else if (rule == RULE_NEWEST_DATA) {
+        set_text(problem, "%s on %s, and no standby is promoted: %s", _(state_name(f->state)), node,
+                 why);
+        append_failing_member(view, f, problem);
     } else if (core_member(view->core, s->active)->state != STATE_OK) {
         set_text(problem, "%s on %s: %s", _(state_name(f->state)), node,
                  write_member(view, s->active, f->check, text));
+    } else if (replication_problem(view->core, i, text) != NULL) {
+        set_text(problem, "runs on %s; %s", node, text);
     } else if (fit_best(view->core, i, s->active) == NONE) {
         set_text(problem, "runs on %s; no other member is fit to take over", node);
     } else {
