@@ -136,6 +136,7 @@ static enum failure_setting setting_of(enum rule rule)
         [RULE_NODE_BUDGET] = BLAME_FAILED_NODES_MAX,
         [RULE_STOP_FAILED] = BLAME_FENCE,
         [RULE_HIDDEN] = BLAME_PARENTS,
+        [RULE_NEWEST_DATA] = BLAME_REPLICATION,
         [RULE_ORDERED] = BLAME_REQUIRES,
         [RULE_TOGETHER] = BLAME_TOGETHER,
     };

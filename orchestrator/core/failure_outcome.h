@@ -64,6 +64,7 @@ struct failure {
     X(CAPACITY, "nodes.*.capacity", "raise the capacity or add a member on another node")         \
     X(FENCE, "nodes.*.fence", "give the node a fence device, or a second one")                    \
     X(PARENTS, "nodes.*.parents", "set fencing = \"required\", or give the node a second parent") \
+    X(REPLICATION, "services.*.replication", "add a standby, or reduce the lag of the standbys")  \
     X(FENCES_MAX, "recovery.fences_max", "raise fences_max")                                      \
     X(FENCE_AFTER, "recovery.fence_after", "shorten fence_after")                                 \
     X(FAILED_NODES_MAX, "recovery.failed_nodes_max", "raise failed_nodes_max")                    \

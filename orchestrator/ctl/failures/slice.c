@@ -1,6 +1,7 @@
 #include "orchestrator/ctl/failures/slice.h"
 
 #include "orchestrator/core/dependencies.h"
+#include "orchestrator/core/replication.h"
 #include "orchestrator/core/stale.h"
 
 #include <stdlib.h>
@@ -168,6 +169,12 @@ static struct core_shape shape_of(const struct slice *slice)
             count_checks(whole, core_vip(whole, v)->checks, &shape);
             shape.vips++;
         }
+    for (int32_t i = 0; i < slice->services.count; i++) {
+        if (replication_of(whole, slice->services.whole[i]) == NULL)
+            continue;
+        shape.replications++;
+        shape.replicas += (uint32_t)core_service(whole, slice->services.whole[i])->member_count;
+    }
     shape.ids_size += shape.services * NAME_SIZE;
     return shape;
 }
@@ -290,6 +297,26 @@ static void copy_service(struct copier *c, int32_t i)
     }
 }
 
+static void copy_replications(const struct slice *slice)
+{
+    uint32_t count = 0;
+    for (int32_t i = 0, replicas = 0; i < slice->services.count; i++) {
+        const struct replication *from = replication_of(slice->whole, slice->services.whole[i]);
+        if (from == NULL)
+            continue;
+        const struct service *s = core_service(slice->core, i);
+        struct replication *to = replication_at(slice->core, count++);
+        memcpy(to, from, sizeof(*to));
+        to->service = i;
+        to->replica_first = replicas;
+        to->primary = local_of(&slice->members, from->primary - 1) + 1;
+        memcpy(replication_replica(slice->core, to, s->member_first),
+               replication_replica(slice->whole, from, slice->members.whole[s->member_first]),
+               (size_t)s->member_count * sizeof(struct replica));
+        replicas += s->member_count;
+    }
+}
+
 /* Services outside the slice stay where they are. One filler stands for all of them on a node,
  * because a capacity of 0 would mean "no limit". */
 static void add_filler(const struct slice *slice, int32_t node, int32_t service, int32_t member)
@@ -382,6 +409,7 @@ bool slice_build(struct slice *slice)
         copy_member(&copier, i);
     for (int32_t i = 0; i < slice->services.count; i++)
         copy_service(&copier, i);
+    copy_replications(slice);
     for (int32_t i = 0, fillers = 0; i < slice->nodes.count; i++) {
         if (!can_fill_up(slice, i))
             continue;

@@ -3,6 +3,7 @@
 #include "orchestrator/ctl/failures/slice.h"
 
 #include "orchestrator/core/budget.h"
+#include "orchestrator/core/replication.h"
 
 #include <string.h>
 #include <xxhash.h>
@@ -157,5 +158,12 @@ struct slice_key slice_key(const struct core *core)
         add_check(&key, core, core_check(core, i));
     for (int32_t i = 0; i < core_vip_count(core); i++)
         add_vip(&key, core, core_vip(core, i));
+    for (uint32_t i = 0; i < shape->replications; i++) {
+        const struct replication *r = replication_at(core, i);
+        const struct service *s = core_service(core, r->service);
+        add(&key, r, sizeof(*r));
+        add(&key, replication_replica(core, r, s->member_first),
+            (size_t)s->member_count * sizeof(struct replica));
+    }
     return key;
 }
