@@ -94,7 +94,8 @@ static bool can_begin(const struct core *core, int32_t member, char *reason)
                       rule_time_left(core, avoided_ms, wait), unready[0] == '\0' ? "" : ": ",
                       unready);
     return m->step == STEP_IDLE ||
-           refuse(reason, m->step == STEP_REJOINING ? "it is rejoining" : "it is being restarted");
+           refuse(reason,
+                  m->step == STEP_REJOINING ? N_("it is rejoining") : N_("it is being restarted"));
 }
 
 static bool stands_alone(const struct core *core, int32_t member, char *reason)

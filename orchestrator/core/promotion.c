@@ -4,6 +4,7 @@
 #include "orchestrator/core/promotion.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/fit.h"
 
 #include <stdarg.h>
@@ -36,9 +37,9 @@ static const char *node_name(const struct core *core, int32_t member)
 }
 
 /* Returns false. */
-static bool refuse(struct finding *f, bool is_acceptable, const char *fmt, ...)
+static bool reject(struct finding *f, bool is_acceptable, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-static bool refuse(struct finding *f, bool is_acceptable, const char *fmt, ...)
+static bool reject(struct finding *f, bool is_acceptable, const char *fmt, ...)
 {
     va_list ap;
     va_start(ap, fmt);
@@ -89,13 +90,13 @@ static uint64_t known_loss(const struct judge *j, int32_t candidate)
     return !position_of(j, candidate)->is_known ? POSITION_UNKNOWN : lag > loss ? lag : loss;
 }
 
-static bool refuse_loss(const struct judge *j, int32_t candidate, struct finding *f,
+static bool reject_loss(const struct judge *j, int32_t candidate, struct finding *f,
                         bool is_acceptable, const char *limit)
 {
     char amount[POSITION_AMOUNT_SIZE];
     if (f->loss == POSITION_UNKNOWN)
-        return refuse(f, is_acceptable, "has no common history with the newest data");
-    return refuse(f, is_acceptable, "lacks %s (%s)",
+        return reject(f, is_acceptable, _("has no common history with the newest data"));
+    return reject(f, is_acceptable, _("lacks %s (%s)"),
                   position_amount(position_of(j, candidate)->unit, f->loss, amount), limit);
 }
 
@@ -114,27 +115,29 @@ static bool has_acknowledged(const struct judge *j, int32_t candidate, struct fi
     for (int32_t i = j->first; i < j->end; i++)
         witnesses += i != j->primary && is_witness(j, i);
     if (copies == 0)
-        return refuse(f, false, "may lack acknowledged writes: the primary waited for no standby");
+        return reject(f, false,
+                      _("may lack acknowledged writes: the primary waited for no standby"));
     if (!r->seen.is_known || candidate == j->primary || !is_witness(j, candidate))
-        return refuse(f, false, "may lack acknowledged writes: its data cannot be verified");
+        return reject(f, false, _("may lack acknowledged writes: its data cannot be verified"));
     if (witnesses < needed)
-        return refuse(f, false, "may lack acknowledged writes: %d of %d required standbys answer",
+        return reject(f, false,
+                      _("may lack acknowledged writes: %d of %d required standbys answer"),
                       witnesses, needed);
     if (lack_of_others(j, candidate, j->primary) > 0 ||
         (r->floor.is_known && position_missing(position_of(j, candidate), &r->floor) > 0))
-        return refuse_loss(j, candidate, f, false, "possibly acknowledged");
+        return reject_loss(j, candidate, f, false, _("possibly acknowledged"));
     return true;
 }
 
 static bool is_within_max_lag(const struct judge *j, int32_t candidate, struct finding *f)
 {
-    char limit[48];
-    text_format(limit, sizeof(limit), "max_lag is %llu", (unsigned long long)j->r->max_lag);
+    char limit[64];
+    text_format(limit, sizeof(limit), _("max_lag is %llu"), (unsigned long long)j->r->max_lag);
     if (f->loss > j->r->max_lag)
-        return refuse_loss(j, candidate, f, true, limit);
+        return reject_loss(j, candidate, f, true, limit);
     if (j->has_final || (j->r->seen.is_known && !j->r->is_outdated))
         return true;
-    return refuse(f, true, "lacks an unknown amount: the last position of %s is not known",
+    return reject(f, true, _("lacks an unknown amount: the last position of %s is not known"),
                   node_name(j->core, j->primary));
 }
 
@@ -142,11 +145,11 @@ static bool is_within_max_lag(const struct judge *j, int32_t candidate, struct f
 static bool has_everything(const struct judge *j, int32_t candidate, struct finding *f)
 {
     if (!j->has_final)
-        return refuse(f, true, "cannot be compared: the position of %s is unknown",
+        return reject(f, true, _("cannot be compared: the position of %s is unknown"),
                       node_name(j->core, j->primary));
     if (j->is_live)
         return is_within_max_lag(j, candidate, f);
-    return f->loss == 0 || refuse_loss(j, candidate, f, true, "a planned move loses nothing");
+    return f->loss == 0 || reject_loss(j, candidate, f, true, _("a planned move loses nothing"));
 }
 
 /* Without a history, any member that does not answer may be the primary. One that says so itself is
@@ -156,14 +159,14 @@ static bool is_first_primary(const struct judge *j, int32_t candidate, struct fi
     const struct position *own = position_of(j, candidate);
     for (int32_t i = j->first; i < j->end; i++) {
         if (!position_of(j, i)->is_known && own->role != POSITION_PRIMARY)
-            return refuse(f, true, "may be outdated: the position of %s is unknown",
+            return reject(f, true, _("may be outdated: the position of %s is unknown"),
                           node_name(j->core, i));
         if (position_has_diverged(own, position_of(j, i)))
-            return refuse(f, true, "has other data than %s", node_name(j->core, i));
+            return reject(f, true, _("has other data than %s"), node_name(j->core, i));
     }
     if (own->role == POSITION_PRIMARY)
         f->loss = 0;
-    return f->loss == 0 || refuse_loss(j, candidate, f, true, "another member is newer");
+    return f->loss == 0 || reject_loss(j, candidate, f, true, _("another member is newer"));
 }
 
 static bool is_only_primary(const struct judge *j, int32_t candidate, struct finding *f)
@@ -172,7 +175,7 @@ static bool is_only_primary(const struct judge *j, int32_t candidate, struct fin
         bool is_old = i == j->primary;
         if (i != candidate && position_of(j, i)->role == POSITION_PRIMARY &&
             (is_old ? !j->is_live : is_witness(j, i)))
-            return refuse(f, !is_old, "would be a second primary next to %s",
+            return reject(f, !is_old, _("would be a second primary next to %s"),
                           node_name(j->core, i));
     }
     return true;
@@ -185,8 +188,8 @@ static bool may_promote(const struct judge *j, int32_t candidate, struct finding
     bool is_synchronous = j->r->synchronous > 0 && j->primary != NONE;
     f->loss = known_loss(j, candidate);
     if (!replica->position.is_known)
-        return refuse(f, j->terms->pinned != NONE && !is_synchronous,
-                      "has an unknown position (%s)", replica->problem);
+        return reject(f, j->terms->pinned != NONE && !is_synchronous,
+                      _("has an unknown position (%s)"), replica->problem);
     if ((is_synchronous && !has_acknowledged(j, candidate, f)) || !is_only_primary(j, candidate, f))
         return false;
     if (j->primary == NONE)
@@ -225,10 +228,10 @@ static void write_refusal(const struct judge *j, const char *reasons, int32_t ac
     char advice[LINE_SIZE / 2 + NAME_SIZE] = "";
     if (acceptable != NONE)
         text_format(advice, sizeof(advice),
-                    "; to go on: ephorctl failover %s --to %s --accept-loss", service,
+                    _("; to go on: ephorctl failover %s --to %s --accept-loss"), service,
                     node_name(j->core, acceptable));
     text_copy_words(why, LINE_SIZE - strlen(advice),
-                    reasons[0] == '\0' ? "no member is fit" : reasons);
+                    reasons[0] == '\0' ? _("no member is fit") : reasons);
     text_copy(why + strlen(why), LINE_SIZE - strlen(why), advice);
 }
 

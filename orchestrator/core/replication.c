@@ -1,6 +1,7 @@
 #include "orchestrator/core/replication.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/stale.h"
@@ -171,16 +172,16 @@ bool replication_is_behind(const struct core *core, int32_t member, char reason[
     const struct replica *replica = replication_replica(core, r, member);
     uint64_t lag = replication_lag(core, member);
     if (!replica->position.is_known)
-        text_format_words(reason, TEXT_SIZE, "its position is unknown: %s", replica->problem);
+        text_format_words(reason, TEXT_SIZE, _("its position is unknown: %s"), replica->problem);
     else if (!r->seen.is_known || member == replication_primary(core, r))
         return false;
     else if (lag == POSITION_UNKNOWN)
-        text_copy(reason, TEXT_SIZE, "its data has no common history with the primary's");
+        text_copy(reason, TEXT_SIZE, _("its data has no common history with the primary's"));
     else if (position_has_diverged(&replica->position, &r->seen))
-        text_format(reason, TEXT_SIZE, "its data has diverged from the primary's, and lacks %s",
+        text_format(reason, TEXT_SIZE, _("its data has diverged from the primary's, and lacks %s"),
                     position_amount(r->seen.unit, lag, amount));
     else if (lag > r->max_lag)
-        text_format(reason, TEXT_SIZE, "it is %s behind the primary (max_lag is %llu)",
+        text_format(reason, TEXT_SIZE, _("it is %s behind the primary (max_lag is %llu)"),
                     position_amount(r->seen.unit, lag, amount), (unsigned long long)r->max_lag);
     else
         return false;
@@ -197,16 +198,17 @@ const char *replication_problem(const struct core *core, int32_t service, char t
     text[0] = '\0';
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (i != s->active && replication_replica(core, r, i)->position.role == POSITION_PRIMARY)
-            text_format(text, LINE_SIZE, "%s also reports that it is a primary: make it a standby",
+            text_format(text, LINE_SIZE,
+                        _("%s also reports that it is a primary: make it a standby"),
                         node_name(core, i));
     if (!own->position.is_known)
-        text_format(text, LINE_SIZE, "the position of the primary is unknown: %s", own->problem);
+        text_format(text, LINE_SIZE, _("the position of the primary is unknown: %s"), own->problem);
     else if (own->position.role == POSITION_STANDBY)
-        text_format(text, LINE_SIZE, "%s is active but reports that it is a standby",
+        text_format(text, LINE_SIZE, _("%s is active but reports that it is a standby"),
                     node_name(core, s->active));
     else if (own->position.has_synchronous && own->position.synchronous < r->synchronous)
         text_format(text, LINE_SIZE,
-                    "the primary waits for %u standbys, but replication.synchronous is %u",
+                    _("the primary waits for %u standbys, but replication.synchronous is %u"),
                     own->position.synchronous, r->synchronous);
     return text[0] == '\0' ? NULL : text;
 }
