@@ -96,11 +96,12 @@ static void write_group(struct page *p, const struct problem *cause, uint32_t ke
     page_cell_end(p);
     cell_since(p, cause);
     page_cell(p);
-    put_text(p, cause->diagnosis.next);
     if (page_is_html(p) && (f->silence != NULL || finding_can_be_acknowledged(p->view, f))) {
+        put_silence(p, cause->object,
+                    f->silence != NULL && f->is_group_handled ? _("Change") : _("Acknowledge"));
         put_text(p, " ");
-        put_silence(p, cause->object, f->is_group_handled ? _("Change") : _("Acknowledge"));
     }
+    put_text(p, cause->diagnosis.next);
     page_cell_end(p);
     page_row_end(p);
 }

@@ -125,10 +125,15 @@ static int32_t common_cause(const struct links *l, int32_t service)
 {
     const struct service *s = core_service(l->core, service);
     int32_t found = NONE;
+    bool has_critical = false; /* then members that only warn are not the reason */
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        has_critical |=
+            core_member(l->core, i)->state == STATE_CRITICAL && !core_is_idle(l->core, i);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(l->core, i);
         int32_t cause = l->down[m->node];
-        bool is_well = m->state == STATE_OK || core_is_idle(l->core, i);
+        bool is_well = m->state == STATE_OK || core_is_idle(l->core, i) ||
+                       (has_critical && m->state == STATE_WARNING && !core_is_active(l->core, i));
         if (cause == NONE && s->state != STATE_CRITICAL)
             cause = is_well ? l->reach[m->node] : l->member[i];
         if (cause == NONE && is_well)
