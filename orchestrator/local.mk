@@ -2,6 +2,7 @@
 noinst_LIBRARIES += libsupervisor.a
 libsupervisor_a_SOURCES = \
 	orchestrator/supervisor/children.c \
+	orchestrator/supervisor/setup.c \
 	orchestrator/supervisor/secrets.c orchestrator/supervisor/secrets.h \
 	orchestrator/supervisor/secrets_http.c \
 	orchestrator/supervisor/key_watch.c \

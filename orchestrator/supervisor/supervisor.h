@@ -144,4 +144,9 @@ void offer_share(struct supervisor *supervisor, int fd); /* the policy in force;
 int listeners_open(struct supervisor *supervisor, struct errbuf *e);
 void listeners_close(struct supervisor *supervisor);
 
+/* ---- setup.c */
+
+void setup_find_operators(struct supervisor *supervisor); /* once for each configuration */
+void setup_send(struct child *child);
+
 #endif
