@@ -192,13 +192,15 @@ if command -v shellcheck >/dev/null; then
     tell_all < <(shellcheck -s sh -S warning -f gcc actions/scripts/*.sh etc/providers/* etc/databases/* \
         tests/fuzz/*.sh 2>&1)
 fi
-mapfile -t annotated < <(find checks etc orchestrator tests -name '*.py' | sort | grep -vxF -f "$here/unannotated.txt")
+mapfile -t linted < <(find checks etc orchestrator tests -name '*.py' | sort | grep -vxF -f "$here/unannotated.txt")
+# Tests need no type annotations; those that have some are checked.
+mapfile -t annotated < <({ printf '%s\n' "${linted[@]}" | grep -v '^tests/'; grep -l ') -> ' "${linted[@]}"; } | sort -u)
 if command -v mypy >/dev/null; then
     tell_all < <(mypy --strict --allow-untyped-calls --follow-imports=silent --cache-dir=/dev/null \
         "${annotated[@]}" 2>&1 | grep -v '^Success: ')
 fi
 if command -v flake8 >/dev/null; then
-    tell_all < <(flake8 --max-line-length 120 "${annotated[@]}")
+    tell_all < <(flake8 --max-line-length 120 "${linted[@]}")
 fi
 tell_all < <("$here/javascript.sh" "$src" "$build" 2>&1)
 tell_all < <(po/catalogue.sh check 2>&1)
