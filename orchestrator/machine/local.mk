@@ -20,6 +20,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/policy_pack.c orchestrator/machine/policy_pack.h \
 	orchestrator/machine/policy_parts.c orchestrator/machine/policy_parts.h \
 	orchestrator/machine/policy_settings.c orchestrator/machine/policy_settings.h \
+	orchestrator/machine/policy_values.c orchestrator/machine/policy_values.h \
 	orchestrator/machine/policy_walk.c orchestrator/machine/policy_walk.h \
 	orchestrator/machine/registry.c orchestrator/machine/registry.h \
 	orchestrator/machine/roll.c orchestrator/machine/roll.h orchestrator/machine/roll_decide.c \

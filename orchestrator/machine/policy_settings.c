@@ -8,96 +8,9 @@
 #include "orchestrator/core/limits.h"
 #include "orchestrator/machine/policy_message.h"
 #include "orchestrator/machine/policy_replication.h"
+#include "orchestrator/machine/policy_values.h"
 
 #include <string.h>
-
-/* ---------------------------------------------------------------- values */
-
-void policy_settings_init(struct policy_settings *settings)
-{
-    settings->count = 0;
-    buf_init(&settings->text, POLICY_SETTINGS_SIZE_MAX);
-}
-
-void policy_settings_close(struct policy_settings *settings)
-{
-    buf_close(&settings->text);
-}
-
-const char *policy_settings_find(const struct policy_settings *settings, const char *name)
-{
-    for (size_t i = 0; i < settings->count; i++)
-        if (strcmp(settings->rows[i].name, name) == 0)
-            return buf_string(&settings->text) + settings->rows[i].at;
-    return NULL;
-}
-
-static struct buf *begin_row(struct policy_settings *s, const char *name)
-{
-    PRE(s->count < POLICY_SETTINGS_MAX);
-    if (s->count > 0)
-        buf_append(&s->text, "", 1);
-    text_copy(s->rows[s->count].name, POLICY_SETTING_NAME_SIZE, name);
-    s->rows[s->count++].at = s->text.size;
-    return &s->text;
-}
-
-static void put_quoted(struct buf *out, const char *text)
-{
-    buf_text(out, "\"");
-    for (; *text != '\0'; text++) {
-        if (*text == '"' || *text == '\\')
-            buf_format(out, "\\%c", *text);
-        else if (*text == '\n' || *text == '\t')
-            buf_text(out, *text == '\n' ? "\\n" : "\\t");
-        else
-            buf_append(out, text, 1);
-    }
-    buf_text(out, "\"");
-}
-
-static void add_text(struct policy_settings *s, const char *name, const char *text)
-{
-    put_quoted(begin_row(s, name), text);
-}
-
-static void add_duration(struct policy_settings *s, const char *name, int64_t ms)
-{
-    char text[32];
-    add_text(s, name, text_from_duration(text, sizeof(text), ms));
-}
-
-static void add_number(struct policy_settings *s, const char *name, uint32_t number)
-{
-    buf_format(begin_row(s, name), "%u", number);
-}
-
-static void add_bool(struct policy_settings *s, const char *name, bool is_so)
-{
-    buf_text(begin_row(s, name), is_so ? "true" : "false");
-}
-
-static void add_array(struct policy_settings *s, const char *name, char *const *words, size_t count)
-{
-    struct buf *out = begin_row(s, name);
-    for (size_t i = 0; i < count; i++) {
-        buf_text(out, i == 0 ? "[ " : ", ");
-        put_quoted(out, words[i]);
-    }
-    buf_text(out, count == 0 ? "[]" : " ]");
-}
-
-/* One more element of a list in brackets that begins at row_at. */
-static void put_element(struct buf *out, size_t row_at, const char *name)
-{
-    buf_text(out, out->size == row_at ? "[ " : ", ");
-    put_quoted(out, name);
-}
-
-static void end_list(struct buf *out, size_t row_at)
-{
-    buf_text(out, out->size == row_at ? "[]" : " ]");
-}
 
 /* ---------------------------------------------------------------- the objects' settings */
 
@@ -106,51 +19,51 @@ static void take_node(struct policy_settings *s, const struct policy_objects *ob
     const Ephor__Policy *p = objects->policy;
     const Ephor__Node *node = p->nodes[i];
     bool has_ssh = node->transport == EPHOR__TRANSPORT__SSH;
-    add_text(s, "address", node->address);
-    add_text(s, "transport",
-             has_ssh                                      ? "ssh"
-             : node->transport == EPHOR__TRANSPORT__LOCAL ? "local"
-                                                          : "none");
-    add_text(s, "guard", node->unguarded ? "none" : "auto");
+    setting_text(s, "address", node->address);
+    setting_text(s, "transport",
+                 has_ssh                                      ? "ssh"
+                 : node->transport == EPHOR__TRANSPORT__LOCAL ? "local"
+                                                              : "none");
+    setting_text(s, "guard", node->unguarded ? "none" : "auto");
     if (has_ssh) {
-        add_text(s, "host_key", node->host_key);
-        add_text(s, "ssh.user", node->user);
-        add_number(s, "ssh.port", node->port);
-        add_duration(s, "ssh.connect_timeout", node->connect_timeout_ms);
+        setting_text(s, "host_key", node->host_key);
+        setting_text(s, "ssh.user", node->user);
+        setting_number(s, "ssh.port", node->port);
+        setting_duration(s, "ssh.connect_timeout", node->connect_timeout_ms);
     }
-    struct buf *out = begin_row(s, "checks");
+    struct buf *out = setting_begin(s, "checks");
     size_t at = out->size;
     for (uint32_t c = objects->node_checks[i]; c != 0; c = objects->next_check[c - 1])
-        put_element(out, at, p->checks[c - 1]->name);
-    end_list(out, at);
-    out = begin_row(s, "parents");
+        setting_element(out, at, p->checks[c - 1]->name);
+    setting_end_list(out, at);
+    out = setting_begin(s, "parents");
     at = out->size;
     for (size_t k = 0; k < node->n_parents; k++)
-        put_element(out, at, p->nodes[node->parents[k]]->name);
-    end_list(out, at);
-    out = begin_row(s, "fence");
+        setting_element(out, at, p->nodes[node->parents[k]]->name);
+    setting_end_list(out, at);
+    out = setting_begin(s, "fence");
     at = out->size;
     for (size_t k = 0; k < node->n_fences; k++)
-        put_element(out, at, p->fences[node->fences[k]]->name);
-    end_list(out, at);
-    add_number(s, "capacity", node->capacity);
-    add_text(s, "alias", node->alias);
+        setting_element(out, at, p->fences[node->fences[k]]->name);
+    setting_end_list(out, at);
+    setting_number(s, "capacity", node->capacity);
+    setting_text(s, "alias", node->alias);
 }
 
 static void take_fence(struct policy_settings *s, const Ephor__Fence *fence)
 {
-    add_text(s, "agent", fence->agent);
-    add_array(s, "options", fence->options, fence->n_options);
-    add_text(s, "secret", fence->secret);
-    add_text(s, "action", fence->reboots ? "reboot" : "off");
-    add_duration(s, "timeout", fence->timeout_ms);
+    setting_text(s, "agent", fence->agent);
+    setting_array(s, "options", fence->options, fence->n_options);
+    setting_text(s, "secret", fence->secret);
+    setting_text(s, "action", fence->reboots ? "reboot" : "off");
+    setting_duration(s, "timeout", fence->timeout_ms);
 }
 
 /* [ "mon,tue 08:00-18:00" ] */
 static void add_hours(struct policy_settings *s, Ephor__Hours *const *list, size_t count)
 {
     static const char *const days[] = {"mon", "tue", "wed", "thu", "fri", "sat", "sun"};
-    struct buf *out = begin_row(s, "hours");
+    struct buf *out = setting_begin(s, "hours");
     for (size_t i = 0; i < count; i++) {
         const Ephor__Hours *hours = list[i];
         const char *before = i == 0 ? "[ \"" : ", \"";
@@ -169,7 +82,7 @@ static void add_hours(struct policy_settings *s, Ephor__Hours *const *list, size
 /* What labels find may change without the selectors. */
 static void add_select(struct policy_settings *s, const Ephor__Receiver *receiver)
 {
-    add_array(s, "select", receiver->select, receiver->n_select);
+    setting_array(s, "select", receiver->select, receiver->n_select);
     if (receiver->n_select > 0)
         buf_format(&s->text, " (%zu services, %zu nodes)", receiver->n_services, receiver->n_nodes);
 }
@@ -177,21 +90,22 @@ static void add_select(struct policy_settings *s, const Ephor__Receiver *receive
 static void take_receiver(struct policy_settings *s, const Ephor__Receiver *receiver)
 {
     static const char *const types[] = {"email", "webhook", "command", "alertmanager"};
-    add_text(s, "type", types[(unsigned)receiver->kind % 4]);
-    add_array(s, "to", receiver->to, receiver->n_to);
-    add_text(s, "from", receiver->from);
-    add_text(s, receiver->kind == EPHOR__RECEIVER_KIND__EMAIL ? "server" : "url", receiver->url);
-    add_text(s, "template", receiver->template_);
-    add_array(s, "command", receiver->command, receiver->n_command);
-    add_text(s, "secret", receiver->secret);
-    add_duration(s, "timeout", receiver->timeout_ms);
-    add_text(s, "severity",
-             receiver->severity == EPHOR__STATE__STATE_CRITICAL ? "critical" : "warning");
-    add_duration(s, "after", receiver->after_ms);
-    add_duration(s, "group_wait", receiver->group_wait_ms);
-    add_text(s, "acknowledged", receiver->ignores_worse ? "none" : "critical");
-    add_bool(s, "moves", receiver->moves);
-    add_duration(s, "repeat", receiver->repeat_ms);
+    setting_text(s, "type", types[(unsigned)receiver->kind % 4]);
+    setting_array(s, "to", receiver->to, receiver->n_to);
+    setting_text(s, "from", receiver->from);
+    setting_text(s, receiver->kind == EPHOR__RECEIVER_KIND__EMAIL ? "server" : "url",
+                 receiver->url);
+    setting_text(s, "template", receiver->template_);
+    setting_array(s, "command", receiver->command, receiver->n_command);
+    setting_text(s, "secret", receiver->secret);
+    setting_duration(s, "timeout", receiver->timeout_ms);
+    setting_text(s, "severity",
+                 receiver->severity == EPHOR__STATE__STATE_CRITICAL ? "critical" : "warning");
+    setting_duration(s, "after", receiver->after_ms);
+    setting_duration(s, "group_wait", receiver->group_wait_ms);
+    setting_text(s, "acknowledged", receiver->ignores_worse ? "none" : "critical");
+    setting_bool(s, "moves", receiver->moves);
+    setting_duration(s, "repeat", receiver->repeat_ms);
     add_hours(s, receiver->hours, receiver->n_hours);
     add_select(s, receiver);
 }
@@ -200,22 +114,22 @@ void policy_settings_take_recovery(struct policy_settings *s, const Ephor__Polic
 {
     buf_clear(&s->text);
     s->count = 0;
-    add_duration(s, "fence_after", p->fence_after_ms);
-    add_number(s, "fences_max", p->fences_max);
-    add_duration(s, "fences_window", p->fences_window_ms);
-    add_number(s, "failed_nodes_max", p->failed_nodes_max);
-    add_duration(s, "failed_nodes_window", p->failed_nodes_window_ms);
+    setting_duration(s, "fence_after", p->fence_after_ms);
+    setting_number(s, "fences_max", p->fences_max);
+    setting_duration(s, "fences_window", p->fences_window_ms);
+    setting_number(s, "failed_nodes_max", p->failed_nodes_max);
+    setting_duration(s, "failed_nodes_window", p->failed_nodes_window_ms);
     if (!p->fast)
         return;
-    add_text(s, "profile", "fast");
-    add_duration(s, "calm_period", p->calm_ms);
+    setting_text(s, "profile", "fast");
+    setting_duration(s, "calm_period", p->calm_ms);
 }
 
 void policy_settings_take_roll(struct policy_settings *s, const Ephor__Policy *p)
 {
     s->count = 0;
     buf_clear(&s->text);
-    add_array(s, "commands", p->roll_commands, p->n_roll_commands);
+    setting_array(s, "commands", p->roll_commands, p->n_roll_commands);
 }
 
 void policy_settings_take_public(struct policy_settings *s, const Ephor__Policy *p)
@@ -225,15 +139,15 @@ void policy_settings_take_public(struct policy_settings *s, const Ephor__Policy 
     s->count = 0;
     if (page == NULL)
         return;
-    add_text(s, "title", page->title);
-    add_text(s, "url", page->url);
-    add_text(s, "language", page->language);
-    struct buf *out = begin_row(s, "services");
+    setting_text(s, "title", page->title);
+    setting_text(s, "url", page->url);
+    setting_text(s, "language", page->language);
+    struct buf *out = setting_begin(s, "services");
     for (size_t i = 0; i < page->n_services; i++) {
         buf_text(out, i == 0 ? "( { service = " : ", { service = ");
-        put_quoted(out, page->services[i]->service);
+        setting_quote(out, page->services[i]->service);
         buf_text(out, "; name = ");
-        put_quoted(out, page->services[i]->name);
+        setting_quote(out, page->services[i]->name);
         buf_text(out, i + 1 == page->n_services ? "; } )" : "; }");
     }
 }
@@ -242,11 +156,11 @@ void policy_settings_take_public(struct policy_settings *s, const Ephor__Policy 
 static void add_params(struct policy_settings *s, const char *name, char *const *words,
                        size_t count)
 {
-    struct buf *out = begin_row(s, name);
+    struct buf *out = setting_begin(s, name);
     for (size_t i = 0; i < count; i++) {
         size_t size = strcspn(words[i], "=");
         buf_format(out, "%s%.*s = ", i == 0 ? "{ " : " ", (int)size, words[i]);
-        put_quoted(out, words[i] + size + (words[i][size] == '='));
+        setting_quote(out, words[i] + size + (words[i][size] == '='));
         buf_text(out, ";");
     }
     buf_text(out, " }");
@@ -256,40 +170,41 @@ static void add_provider(struct policy_settings *s, const Ephor__Provider *provi
 {
     if (provider == NULL)
         return;
-    add_array(s, "provider.command", provider->argv, provider->n_argv);
-    add_duration(s, "provider.timeout", provider->timeout_ms);
+    setting_array(s, "provider.command", provider->argv, provider->n_argv);
+    setting_duration(s, "provider.timeout", provider->timeout_ms);
     if (provider->n_params > 0)
         add_params(s, "provider.params", provider->params, provider->n_params);
     if (provider->secret_file[0] != '\0')
-        add_text(s, "provider.secret_file", provider->secret_file);
+        setting_text(s, "provider.secret_file", provider->secret_file);
 }
 
 static void take_vip(struct policy_settings *s, const struct policy_objects *objects, uint32_t i)
 {
     const Ephor__Vip *vip = objects->policy->vips[i];
-    add_text(s, "address", vip->address);
-    add_text(s, "interface", vip->interface);
+    setting_text(s, "address", vip->address);
+    setting_text(s, "interface", vip->interface);
     if (vip->keep)
-        add_text(s, "lease", "keep");
+        setting_text(s, "lease", "keep");
     else if (vip->short_lease_ms > 0)
-        add_duration(s, "lease", vip->short_lease_ms);
+        setting_duration(s, "lease", vip->short_lease_ms);
     else
-        add_duration(s, "lease", vip->guarded_lease_ms > 0 ? vip->guarded_lease_ms : vip->lease_ms);
-    add_number(s, "load", vip->load > 0 ? vip->load : 1);
-    add_bool(s, "watch", vip->watched);
+        setting_duration(s, "lease",
+                         vip->guarded_lease_ms > 0 ? vip->guarded_lease_ms : vip->lease_ms);
+    setting_number(s, "load", vip->load > 0 ? vip->load : 1);
+    setting_bool(s, "watch", vip->watched);
     add_provider(s, vip->provider);
 }
 
 static void add_members(struct policy_settings *s, const struct policy_objects *objects, uint32_t i)
 {
     const Ephor__Policy *p = objects->policy;
-    struct buf *out = begin_row(s, "members");
+    struct buf *out = setting_begin(s, "members");
     uint32_t first = objects->first_member[i];
     buf_text(out, "(");
     for (size_t m = first == 0 ? p->n_members : first - 1;
          m < p->n_members && p->members[m]->service == i; m++) {
         buf_text(out, m + 1 == first ? " { node = " : ", { node = ");
-        put_quoted(out, p->nodes[p->members[m]->node]->name);
+        setting_quote(out, p->nodes[p->members[m]->node]->name);
         buf_format(out, "; priority = %u; ", p->members[m]->priority);
         if (p->members[m]->capacity > 1)
             buf_format(out, "capacity = %u; ", p->members[m]->capacity);
@@ -303,16 +218,16 @@ static void add_service_checks(struct policy_settings *s, const struct policy_ob
                                uint32_t i)
 {
     const Ephor__Policy *p = objects->policy;
-    struct buf *out = begin_row(s, "checks");
+    struct buf *out = setting_begin(s, "checks");
     size_t at = out->size;
     for (uint32_t c = objects->service_checks[i]; c != 0; c = objects->next_check[c - 1]) {
         const Ephor__Check *check = p->checks[c - 1];
         uint32_t first =
             check->scope == EPHOR__SCOPE__VIP ? objects->service_vips[i] : objects->first_member[i];
         if (check->target + 1 == first)
-            put_element(out, at, check->name);
+            setting_element(out, at, check->name);
     }
-    end_list(out, at);
+    setting_end_list(out, at);
 }
 
 static void add_agent(struct policy_settings *s, const Ephor__Service *service)
@@ -322,13 +237,13 @@ static void add_agent(struct policy_settings *s, const Ephor__Service *service)
     for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++) {
         if (actions[i] == NULL || !ocf_is_agent(actions[i]->argv, actions[i]->n_argv))
             continue;
-        struct buf *out = begin_row(s, "agent.command");
+        struct buf *out = setting_begin(s, "agent.command");
         size_t at = out->size;
-        put_element(out, at, actions[i]->argv[0]);
+        setting_element(out, at, actions[i]->argv[0]);
         for (size_t k = 0; k < actions[i]->n_params; k++)
-            put_element(out, at, actions[i]->params[k]);
-        end_list(out, at);
-        add_duration(s, "agent.timeout", actions[i]->timeout_ms);
+            setting_element(out, at, actions[i]->params[k]);
+        setting_end_list(out, at);
+        setting_duration(s, "agent.timeout", actions[i]->timeout_ms);
         return;
     }
 }
@@ -346,13 +261,13 @@ static void add_ties(struct policy_settings *s, const Ephor__Policy *p,
             if ((int)service->ties[i]->kind != kind)
                 continue;
             if (out == NULL) {
-                out = begin_row(s, names[kind]);
+                out = setting_begin(s, names[kind]);
                 at = out->size;
             }
-            put_element(out, at, p->services[service->ties[i]->other]->name);
+            setting_element(out, at, p->services[service->ties[i]->other]->name);
         }
         if (out != NULL)
-            end_list(out, at);
+            setting_end_list(out, at);
     }
 }
 
@@ -362,8 +277,8 @@ static void add_action(struct policy_settings *s, const char *command, const cha
     /* What a resource agent does has no command of its own in the file. */
     if (action == NULL || action->n_argv == 0 || ocf_is_agent(action->argv, action->n_argv))
         return;
-    add_array(s, command, action->argv, action->n_argv);
-    add_duration(s, timeout, action->timeout_ms);
+    setting_array(s, command, action->argv, action->n_argv);
+    setting_duration(s, timeout, action->timeout_ms);
 }
 
 static void add_replication(struct policy_settings *s, const Ephor__Replication *r)
@@ -372,10 +287,10 @@ static void add_replication(struct policy_settings *s, const Ephor__Replication 
         return;
     add_action(s, "replication.position.command", "replication.position.timeout", r->position);
     add_action(s, "replication.rejoin.command", "replication.rejoin.timeout", r->rejoin);
-    buf_format(begin_row(s, "replication.max_lag"), "%llu", (unsigned long long)r->max_lag);
-    add_number(s, "replication.synchronous", r->synchronous);
-    add_duration(s, "replication.interval", r->interval_ms);
-    add_duration(s, "replication.catch_up", r->catch_up_ms);
+    buf_format(setting_begin(s, "replication.max_lag"), "%llu", (unsigned long long)r->max_lag);
+    setting_number(s, "replication.synchronous", r->synchronous);
+    setting_duration(s, "replication.interval", r->interval_ms);
+    setting_duration(s, "replication.catch_up", r->catch_up_ms);
 }
 
 static void take_service(struct policy_settings *s, const struct policy_objects *objects,
@@ -386,13 +301,13 @@ static void take_service(struct policy_settings *s, const struct policy_objects 
     const Ephor__Service *service = objects->policy->services[i];
     add_members(s, objects, i);
     add_service_checks(s, objects, i);
-    struct buf *out = begin_row(s, "vips");
+    struct buf *out = setting_begin(s, "vips");
     size_t at = out->size;
     for (uint32_t v = objects->service_vips[i]; v != 0; v = objects->next_vip[v - 1])
-        put_element(out, at, objects->policy->vips[v - 1]->name);
-    end_list(out, at);
-    add_bool(s, "vips_first", service->vips_first);
-    add_text(s, "run", service->run == EPHOR__RUN_MODE__ACTIVE_ONLY ? "active" : "everywhere");
+        setting_element(out, at, objects->policy->vips[v - 1]->name);
+    setting_end_list(out, at);
+    setting_bool(s, "vips_first", service->vips_first);
+    setting_text(s, "run", service->run == EPHOR__RUN_MODE__ACTIVE_ONLY ? "active" : "everywhere");
     add_action(s, "restart.command", "restart.timeout", service->restart);
     add_action(s, "start.command", "start.timeout", service->start);
     add_action(s, "stop.command", "stop.timeout", service->stop);
@@ -400,30 +315,30 @@ static void take_service(struct policy_settings *s, const struct policy_objects 
     add_action(s, "demote.command", "demote.timeout", service->demote);
     add_action(s, "before_move.command", "before_move.timeout", service->before);
     add_action(s, "after_move.command", "after_move.timeout", service->after);
-    add_text(s, "awaited_hooks", awaited[!service->before_beside + 2 * service->after_awaited]);
+    setting_text(s, "awaited_hooks", awaited[!service->before_beside + 2 * service->after_awaited]);
     add_agent(s, service);
     add_replication(s, policy_replication_of(objects->policy, i));
-    add_bool(s, "promotable", service->restart_active != NULL);
+    setting_bool(s, "promotable", service->restart_active != NULL);
     add_ties(s, objects->policy, service);
-    add_text(s, "mode", service->observed ? "observe" : "act");
-    add_text(s, "active", service->spread ? "all" : "one");
-    add_number(s, "active_min", service->active_min > 0 ? service->active_min : 1);
-    add_text(s, "fencing", fencings[(unsigned)service->fencing % 3]);
-    add_number(s, "flaps_max", service->flaps_max);
-    add_duration(s, "flaps_window", service->flaps_window_ms);
+    setting_text(s, "mode", service->observed ? "observe" : "act");
+    setting_text(s, "active", service->spread ? "all" : "one");
+    setting_number(s, "active_min", service->active_min > 0 ? service->active_min : 1);
+    setting_text(s, "fencing", fencings[(unsigned)service->fencing % 3]);
+    setting_number(s, "flaps_max", service->flaps_max);
+    setting_duration(s, "flaps_window", service->flaps_window_ms);
     char target[AVAILABILITY_TEXT_SIZE];
     if (service->availability_target_ppm != 0)
-        add_text(s, "availability_target",
-                 availability_target(target, service->availability_target_ppm));
-    add_number(s, "restart_tries", service->restart_tries);
-    add_number(s, "restart_budget", service->restart_budget);
-    add_duration(s, "restart_window", service->restart_window_ms);
-    add_duration(s, "restart_grace", service->restart_grace_ms);
-    add_duration(s, "hold_down", service->hold_down_ms);
-    add_text(s, "failback", service->failback_auto ? "auto" : "manual");
-    add_duration(s, "failback_after", service->failback_after_ms);
-    add_number(s, "moves_max", service->moves_max);
-    add_duration(s, "moves_window", service->moves_window_ms);
+        setting_text(s, "availability_target",
+                     availability_target(target, service->availability_target_ppm));
+    setting_number(s, "restart_tries", service->restart_tries);
+    setting_number(s, "restart_budget", service->restart_budget);
+    setting_duration(s, "restart_window", service->restart_window_ms);
+    setting_duration(s, "restart_grace", service->restart_grace_ms);
+    setting_duration(s, "hold_down", service->hold_down_ms);
+    setting_text(s, "failback", service->failback_auto ? "auto" : "manual");
+    setting_duration(s, "failback_after", service->failback_after_ms);
+    setting_number(s, "moves_max", service->moves_max);
+    setting_duration(s, "moves_window", service->moves_window_ms);
 }
 
 static void add_status(struct policy_settings *s, const Ephor__Check *check)
@@ -432,43 +347,43 @@ static void add_status(struct policy_settings *s, const Ephor__Check *check)
     text_format(text, sizeof(text),
                 check->http_status_min == check->http_status_max ? "%u" : "%u-%u",
                 check->http_status_min, check->http_status_max);
-    add_text(s, "status", text);
+    setting_text(s, "status", text);
 }
 
 static void add_agree(struct policy_settings *s, const Ephor__Check *check)
 {
     static const char *const words[] = {"majority", "all", "any"};
     if (check->agree == EPHOR__AGREE__AGREE_NUMBER)
-        add_number(s, "agree", check->agree_count);
+        setting_number(s, "agree", check->agree_count);
     else
-        add_text(s, "agree", words[(unsigned)check->agree % 3]);
+        setting_text(s, "agree", words[(unsigned)check->agree % 3]);
 }
 
 static void add_vantage(struct policy_settings *s, const Ephor__Policy *p,
                         const Ephor__Check *check)
 {
     if (check->vantage == EPHOR__VANTAGE__VANTAGE_NUMBER) {
-        add_number(s, "vantage", check->vantage_count);
+        setting_number(s, "vantage", check->vantage_count);
     } else if (check->vantage == EPHOR__VANTAGE__VANTAGE_NAMES) {
-        struct buf *out = begin_row(s, "vantage");
+        struct buf *out = setting_begin(s, "vantage");
         size_t at = out->size;
         for (size_t i = 0; i < check->n_vantage_names; i++)
-            put_element(out, at, p->vantage_names[check->vantage_names[i]]);
-        end_list(out, at);
+            setting_element(out, at, p->vantage_names[check->vantage_names[i]]);
+        setting_end_list(out, at);
     } else {
-        add_text(s, "vantage",
-                 check->placement == EPHOR__PLACEMENT__PLACEMENT_FIXED ? "all" : "auto");
+        setting_text(s, "vantage",
+                     check->placement == EPHOR__PLACEMENT__PLACEMENT_FIXED ? "all" : "auto");
     }
 }
 
 static void add_observers(struct policy_settings *s, const Ephor__Check *check)
 {
     if (check->observers > 0 && check->observers < OBSERVERS_MAX)
-        add_number(s, "observers", check->observers);
+        setting_number(s, "observers", check->observers);
     else if (check->auto_observers)
-        add_text(s, "observers", "auto");
+        setting_text(s, "observers", "auto");
     else
-        add_text(s, "observers", check->observers == 0 ? "none" : "all");
+        setting_text(s, "observers", check->observers == 0 ? "none" : "all");
 }
 
 /* Those that only some types of checks have, and no field in the message. */
@@ -476,21 +391,21 @@ static void add_params_of(struct policy_settings *s, const Ephor__Check *check)
 {
     char name[NAME_SIZE];
     if (check->module[0] != '\0')
-        add_text(s, "module", check->module);
+        setting_text(s, "module", check->module);
     if (check->secret_file[0] != '\0')
-        add_text(s, "secret_file", check->secret_file);
+        setting_text(s, "secret_file", check->secret_file);
     for (size_t i = 0; i < check->n_params; i++) {
         text_format(name, sizeof(name), "%.*s", (int)strcspn(check->params[i], "="),
                     check->params[i]);
-        add_text(s, name, check->params[i] + strcspn(check->params[i], "=") + 1);
+        setting_text(s, name, check->params[i] + strcspn(check->params[i], "=") + 1);
     }
 }
 
 static void add_http(struct policy_settings *s, const Ephor__Check *check)
 {
     add_status(s, check);
-    add_text(s, "body", check->http_body);
-    add_bool(s, "keepalive", check->keepalive);
+    setting_text(s, "body", check->http_body);
+    setting_bool(s, "keepalive", check->keepalive);
 }
 
 static const char *state_setting(Ephor__State state)
@@ -504,17 +419,17 @@ static const char *state_setting(Ephor__State state)
 static void add_figure(struct policy_settings *s, const Ephor__Check *check)
 {
     if (strcmp(check->type, "disk") == 0)
-        add_array(s, "disks", check->argv + 1, check->n_argv - 1);
+        setting_array(s, "disks", check->argv + 1, check->n_argv - 1);
     else if (check->n_argv == 2)
-        add_text(s, check->type, check->argv[1]);
+        setting_text(s, check->type, check->argv[1]);
 }
 
 static void add_tls(struct policy_settings *s, const Ephor__Check *check)
 {
-    add_bool(s, "tls_verify", check->tls_verify);
-    add_text(s, "tls_ca", check->tls_ca);
-    add_number(s, "tls_warning_days", check->tls_warning_days);
-    add_number(s, "tls_critical_days", check->tls_critical_days);
+    setting_bool(s, "tls_verify", check->tls_verify);
+    setting_text(s, "tls_ca", check->tls_ca);
+    setting_number(s, "tls_warning_days", check->tls_warning_days);
+    setting_number(s, "tls_critical_days", check->tls_critical_days);
 }
 
 static bool is_plugin(const Ephor__Check *check)
@@ -526,38 +441,38 @@ static bool is_plugin(const Ephor__Check *check)
 static void take_check(struct policy_settings *s, const Ephor__Policy *p, const Ephor__Check *check)
 {
     static const char *const scopes[] = {"member", "node", "vip"};
-    add_text(s, "type", policy_check_type(check));
-    add_text(s, "scope", scopes[(unsigned)check->scope % 3]);
-    add_duration(s, "interval", check->interval_ms);
-    add_duration(s, "timeout", check->timeout_ms);
-    add_duration(s, "slow", check->slow_ms);
+    setting_text(s, "type", policy_check_type(check));
+    setting_text(s, "scope", scopes[(unsigned)check->scope % 3]);
+    setting_duration(s, "interval", check->interval_ms);
+    setting_duration(s, "timeout", check->timeout_ms);
+    setting_duration(s, "slow", check->slow_ms);
     if (check->trend_s > 0)
-        add_duration(s, "trend", check->trend_s * INT64_C(1000));
-    add_duration(s, "retry", check->retry_ms);
-    add_number(s, "fall", check->fall);
-    add_number(s, "rise", check->rise);
+        setting_duration(s, "trend", check->trend_s * INT64_C(1000));
+    setting_duration(s, "retry", check->retry_ms);
+    setting_number(s, "fall", check->fall);
+    setting_number(s, "rise", check->rise);
     add_agree(s, check);
     add_vantage(s, p, check);
     add_observers(s, check);
-    add_bool(s, "confirm", check->confirm);
-    add_bool(s, "stagger", check->stagger);
-    add_bool(s, "failover", check->failover);
+    setting_bool(s, "confirm", check->confirm);
+    setting_bool(s, "stagger", check->stagger);
+    setting_bool(s, "failover", check->failover);
     add_hours(s, check->hours, check->n_hours);
     if (check->kind == EPHOR__CHECK_KIND__NODE_FIGURE)
         add_figure(s, check);
     if (is_plugin(check)) {
-        add_text(s, "via", check->kind == EPHOR__CHECK_KIND__PLUGIN ? "local" : "ssh");
-        add_text(s, "timeout_state", state_setting(check->timeout_state));
-        add_text(s, "exit_status", check->is_script ? "script" : "nagios");
-        add_bool(s, "resident", check->resident);
-        add_bool(s, "new_privileges", check->new_privileges);
+        setting_text(s, "via", check->kind == EPHOR__CHECK_KIND__PLUGIN ? "local" : "ssh");
+        setting_text(s, "timeout_state", state_setting(check->timeout_state));
+        setting_text(s, "exit_status", check->is_script ? "script" : "nagios");
+        setting_bool(s, "resident", check->resident);
+        setting_bool(s, "new_privileges", check->new_privileges);
     }
     if (check->kind == EPHOR__CHECK_KIND__PASSIVE) {
-        add_duration(s, "fresh", check->fresh_ms);
-        add_text(s, "stale_state", state_setting(check->timeout_state));
+        setting_duration(s, "fresh", check->fresh_ms);
+        setting_text(s, "stale_state", state_setting(check->timeout_state));
     }
     if (check->kind == EPHOR__CHECK_KIND__TCP || check->kind == EPHOR__CHECK_KIND__TALK)
-        add_number(s, "port", check->port);
+        setting_number(s, "port", check->port);
     if (check->kind == EPHOR__CHECK_KIND__HTTP)
         add_http(s, check);
     if (check->kind == EPHOR__CHECK_KIND__HTTP || check->kind == EPHOR__CHECK_KIND__TALK)
@@ -599,12 +514,12 @@ void policy_settings_take_words(struct policy_settings *s, const Ephor__Check *c
     buf_clear(&s->text);
     s->count = 0;
     if (is_plugin(check))
-        add_array(s, "command", check->argv, check->n_argv);
+        setting_array(s, "command", check->argv, check->n_argv);
     if (check->kind == EPHOR__CHECK_KIND__TCP || check->kind == EPHOR__CHECK_KIND__TALK)
-        add_text(s, "host", check->host);
+        setting_text(s, "host", check->host);
     if (check->kind == EPHOR__CHECK_KIND__HTTP) {
-        add_text(s, "url", check->url);
-        add_text(s, "vhost", check->http_host);
+        setting_text(s, "url", check->url);
+        setting_text(s, "vhost", check->http_host);
     }
 }
 
