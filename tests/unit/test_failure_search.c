@@ -247,6 +247,43 @@ START_TEST(test_the_search_finds_what_brute_force_finds)
 }
 END_TEST
 
+static bool is_replication_blamed(const char *standby_position)
+{
+    static const struct forecast nothing;
+    struct simulation s = {.core = machine.core, .forecast = &nothing, .effects = &effects};
+    const struct member_position positions[] = {{"n0", "primary 100", "", "primary 100", 0},
+                                                {"n1", standby_position, "", "", 0}};
+    const struct finding like = {.result = OUTCOME_DOWN, .setting = BLAME_REPLICATION};
+    struct analysis analysis = {.core = machine.core, .deadline_ms = NEVER_MS};
+    simulation_take(
+        &s, (struct fact){.kind = FACT_POSITIONS, .positions = {1, "db", 0, 0, positions, 2}});
+    ck_assert(analysis_run(&analysis));
+    bool is_blamed = findings_find(&analysis.findings, 0, &like) != NULL;
+    analysis_close(&analysis);
+    return is_blamed;
+}
+
+/* Positions do not go out of date in the minute before a second failure. */
+START_TEST(test_only_a_standby_that_lags_is_blamed)
+{
+    struct errbuf e = {.text = ""};
+    conf_test_load_text(&t,
+                        "name = \"db\"; fences : { pdu : { agent = \"fence_dummy\"; }; };\n"
+                        "checks : { port : { type = \"tcp\"; port = 5432; }; };\n"
+                        "nodes : { n0 : { address = \"10.0.0.1\"; fence = [ \"pdu\" ]; };\n"
+                        "  n1 : { address = \"10.0.0.2\"; fence = [ \"pdu\" ]; }; };\n"
+                        "services : { db : { checks = [ \"port\" ]; promote = [ \"true\" ]; demote "
+                        "= [ \"true\" ];\n"
+                        "  members = ( { node = \"n0\"; }, { node = \"n1\"; priority = 50; } );\n"
+                        "  replication : { position = [ \"/bin/true\" ]; }; }; };\n",
+                        CONF_ELSEWHERE);
+    ck_assert_msg(t.conf != NULL, "%s", buf_string(&t.report.errors));
+    ck_assert_int_eq(start_state_make(&machine, conf_packed(t.conf), &e), ERR_OK);
+    ck_assert(!is_replication_blamed("standby 100"));
+    ck_assert(is_replication_blamed("standby 40"));
+}
+END_TEST
+
 START_TEST(test_an_analysis_without_time_is_incomplete)
 {
     make_cluster(1);
@@ -275,6 +312,7 @@ int main(void)
     tcase_set_timeout(c, 300);
     tcase_add_loop_test(c, test_the_search_finds_what_brute_force_finds, first,
                         first + number_from("FAILURE_SEEDS", USUAL_SEEDS));
+    tcase_add_test(c, test_only_a_standby_that_lags_is_blamed);
     tcase_add_test(c, test_an_analysis_without_time_is_incomplete);
     suite_add_tcase(suite, c);
     SRunner *runner = srunner_create(suite);
