@@ -118,11 +118,13 @@ void failure_judge_certificate(struct check_run *run, int64_t end_ms, int64_t wa
     text_copy(said, sizeof(said), o->output);
     said[strcspn(said, "\n")] = '\0';
     if (left_ms <= 0)
-        check_set_result(run, state, "certificate", "%s, but the certificate has expired, on %.19sZ", said, end);
+        check_set_result(run, state, "certificate",
+                         "%s, but the certificate has expired, on %.19sZ", said, end);
     else
         check_set_result(
             run, state, "certificate",
             "%s, but the certificate expires in %lld days, on %.19sZ (warning below %lld, critical "
             "below %lld)",
-            said, (long long)(left_ms / DAY_MS), end, (long long)warning_days, (long long)critical_days);
+            said, (long long)(left_ms / DAY_MS), end, (long long)warning_days,
+            (long long)critical_days);
 }

@@ -119,10 +119,10 @@ check-lab: all
 
 # Published outages in the lab: doc/outages.md.
 EXTRA_DIST += tests/outages/evidence.py tests/outages/false_alarms.py tests/outages/missed_failovers.py \
-	tests/outages/network_faults.py tests/outages/run.py
+	tests/outages/network_faults.py tests/outages/reproduce.py
 .PHONY: check-outages
 check-outages: all
-	python3 $(srcdir)/tests/outages/run.py --build $(builddir) --keep $(builddir)/lab-failures
+	python3 $(srcdir)/tests/outages/reproduce.py --build $(builddir) --keep $(builddir)/lab-failures
 
 # From the first release, which is built from the history of this repository, to this build.
 .PHONY: check-upgrade

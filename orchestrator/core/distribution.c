@@ -2,6 +2,22 @@
 
 enum { SEVERAL_MIN = 3 };
 
+/* The finalizer of MurmurHash3: every bit of the input changes half of those of the output. */
+static uint64_t mix(uint64_t x)
+{
+    x ^= x >> 33;
+    x *= UINT64_C(0xff51afd7ed558ccd);
+    x ^= x >> 33;
+    x *= UINT64_C(0xc4ceb9fe1a85ec53);
+    return x ^ (x >> 33);
+}
+
+/* Highest random weight, or rendezvous, hashing. */
+uint64_t core_weight(uint64_t hash, uint32_t who)
+{
+    return mix(hash ^ mix(who));
+}
+
 /* Unlike `presence`, is_missed outlasts a change of the leader, which must not move any check. A
  * controller that lagged keeps its share: moving load under overload would spread the overload. */
 static bool has_share(const struct controller_state *c)

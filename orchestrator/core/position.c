@@ -113,7 +113,7 @@ static bool is_head(const struct position *p, int part)
     const struct position_part *own = &p->parts[part];
     for (int i = 0; i < p->count; i++)
         if (p->parts[i].stream == own->stream &&
-            (p->parts[i].end > own->end || (p->parts[i].end == own->end && i < part)))
+            (p->parts[i].end > own->end || (i < part && p->parts[i].end == own->end)))
             return false;
     return true;
 }

@@ -6,22 +6,6 @@
 
 #include <string.h>
 
-/* The finalizer of MurmurHash3: every bit of the input changes half of those of the output. */
-static uint64_t mix(uint64_t x)
-{
-    x ^= x >> 33;
-    x *= UINT64_C(0xff51afd7ed558ccd);
-    x ^= x >> 33;
-    x *= UINT64_C(0xc4ceb9fe1a85ec53);
-    return x ^ (x >> 33);
-}
-
-/* Highest random weight, or rendezvous, hashing. */
-uint64_t core_weight(uint64_t hash, uint32_t who)
-{
-    return mix(hash ^ mix(who));
-}
-
 static uint64_t weight(const struct check *check, uint32_t seat)
 {
     return core_weight(check->hash, seat);

@@ -177,7 +177,8 @@ static bool restore(struct attention *attention, const Ephor__Snapshot *snapshot
     return true;
 }
 
-bool attention_restore(struct attention *attention, const struct core *core, const Ephor__Snapshot *snapshot)
+bool attention_restore(struct attention *attention, const struct core *core,
+                       const Ephor__Snapshot *snapshot)
 {
     *attention = (struct attention){.silences = NULL};
     if (snapshot->n_silences == 0 && snapshot->n_told == 0)

@@ -339,7 +339,7 @@ static Ephor__RollNode *choose_node(const struct roll_view *view, uint32_t in_pr
 {
     const Ephor__Roll *roll = view->roll;
     Ephor__RollNode *leaders = NULL;
-    char other[LINE_SIZE];
+    char other[LINE_SIZE] = "";
     bool is_first = true, has_retry = false;
     for (size_t i = 0; i < roll->n_nodes; i++)
         has_retry |= roll->nodes[i]->phase == ROLL_PHASE(WAITING) && roll->nodes[i]->has_run;

@@ -203,7 +203,8 @@ def a_switch_is_one_row_and_is_acknowledged_once(shop):
 def a_database_and_a_certificate_are_one_row_each(shop):
     ends = "but the certificate expires in 5 days, on 2031-01-0%dT10:00:00Z"
     shop.report([(node_of(i), f"c{i}", 2, "refused") for i in (0, 1)] +
-                [(node_of(i), f"c{i}", 1, f"HTTP 200 in {i} ms, " + ends % (1 if i < 13 else 2)) for i in range(10, 14)])
+                [(node_of(i), f"c{i}", 1, f"HTTP 200 in {i} ms, " + ends % (1 if i < 13 else 2))
+                 for i in range(10, 14)])
     wait_for("six problems", lambda: shop.status()["summary"]["problems"] == 6)
     causes = {p["object"]: p["cause"] for p in shop.status()["problems"]}
     claim(causes == {"s0": None, "s1": "s0", "s10": None, "s11": "s10", "s12": "s10", "s13": None}, causes)

@@ -90,7 +90,8 @@ def roll_of(home):
     return (ask(os.path.join(home, "ctl.sock"), "roll") or {}).get("roll") or {"state": "", "done": 0, "nodes": []}
 
 
-@scenario(settings=HASTY, edits=[ALLOW, ('address = "10.77.0.12";', 'address = "10.77.0.12"; labels = { os = "new"; };')],
+@scenario(settings=HASTY,
+          edits=[ALLOW, ('address = "10.77.0.12";', 'address = "10.77.0.12"; labels = { os = "new"; };')],
           patient=True, seconds=10)
 def a_roll_survives_a_lost_session_and_stops_at_a_failure(lab):
     for n in (1, 2):
@@ -140,7 +141,8 @@ def configure_ten_nodes(lab):
     policy += """};
 checks : { http : { type = "http"; url = "http://$ADDRESS$/"; interval = "1s"; timeout = "1s"; retry = "300ms"; }; };
 vips : {\n"""
-    policy += "".join(f'{s} : {{ address = "{a}"; interface = "eth0"; lease = "3s"; }};\n' for s, (_, a) in HOMES.items())
+    policy += "".join(f'{s} : {{ address = "{a}"; interface = "eth0"; lease = "3s"; }};\n'
+                      for s, (_, a) in HOMES.items())
     policy += "};\nservices : {\n"
     policy += "".join(f'{s} : {{ members = ( {members(n)} ); checks = [ "http" ]; vips = [ "{s}" ]; }};\n'
                       for s, (n, _) in HOMES.items())
@@ -198,7 +200,8 @@ def ten_nodes_are_rolled_with_reboots(lab):
                                          for n in roll["nodes"])
 
     def roll():
-        preview = cluster.leader().ctl("roll", "--run", "/run/node/reboot", "--reboot", "--settle", "2s", "--yes").stdout
+        preview = cluster.leader().ctl("roll", "--run", "/run/node/reboot", "--reboot", "--settle", "2s",
+                                       "--yes").stdout
         claim(preview.count("runs controller") == 3 and "the leader hands over" in preview, preview)
         wait_for("half of the nodes are done", is_half_way, 240, 0.1)
         victim = cluster.leader()

@@ -229,7 +229,8 @@ START_TEST(a_failed_restart_is_named_until_one_works)
     json_t *json = status_of(&play);
     ck_assert_str_eq(text_at(json, "problems", 0, "text"),
                      "critical on n1: http: HTTP 502; restart failed: said <b>so</b>");
-    ck_assert(text_starts_with(kind_at(json, "problems", 0, "next"), "fix what the failed command"));
+    ck_assert(
+        text_starts_with(kind_at(json, "problems", 0, "next"), "fix what the failed command"));
     json_decref(json);
     while (play_outcome(&play, RESULT_DONE))
         continue;

@@ -25,9 +25,10 @@ static int read_filter(json_t *body, struct problem_filter *filter, struct errbu
     if (json_unpack_ex(body, &error, 0, "{s?b s?s s?s s?s s?s s?I s?b}", "all", &is_all, "state",
                        &filter->state, "service", &filter->service, "node", &filter->node, "label",
                        &filter->label, "before_ms", &before_ms, "on", &is_on) != 0)
-        return err_set(e, ERR_INVALID,
-                       "'all' and 'on' have to be true or false, 'before_ms' a number, and 'state', "
-                       "'service', 'node' and 'label' strings");
+        return err_set(
+            e, ERR_INVALID,
+            "'all' and 'on' have to be true or false, 'before_ms' a number, and 'state', "
+            "'service', 'node' and 'label' strings");
     /* An empty variable in a script must not silence everything. */
     if (!is_all && filter->state[0] == '\0' && filter->service[0] == '\0' &&
         filter->node[0] == '\0' && filter->label[0] == '\0')
@@ -49,10 +50,9 @@ static int choose_names(const struct feed *feed, const struct problem_filter *fi
     int err = problem_filter_choose(&view, filter, &choice, e);
     for (uint32_t i = 0; i < choice.count; i++) {
         const struct finding *f = &view.findings[choice.findings[i]];
-        json_object_set_new(names,
-                            filter->wants_acknowledged ? f->silence->object
-                                                       : finding_name(&view, f, name),
-                            json_true());
+        json_object_set_new(
+            names, filter->wants_acknowledged ? f->silence->object : finding_name(&view, f, name),
+            json_true());
     }
     free(choice.findings);
     view_close(&view);

@@ -106,8 +106,10 @@ static void write_problem(struct jsonw *w, const struct view *view, uint32_t i)
     jsonw_text(w, "text", problem->text);
     api_write_time(w, "since", problem->since_wall_ms);
     jsonw_text(w, "check",
-               f->check == NONE ? NULL : core_check_id(view->core, core_check(view->core, f->check)));
-    jsonw_text(w, "failed_action", problem->failed_action[0] == '\0' ? NULL : problem->failed_action);
+               f->check == NONE ? NULL
+                                : core_check_id(view->core, core_check(view->core, f->check)));
+    jsonw_text(w, "failed_action",
+               problem->failed_action[0] == '\0' ? NULL : problem->failed_action);
     jsonw_text(w, "cause", f == root ? NULL : finding_name(view, root, name));
     jsonw_int(w, "consequences", f->consequences);
     jsonw_text(w, "group_state", state_name(root->group_state));

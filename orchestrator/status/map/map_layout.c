@@ -193,7 +193,7 @@ static void pack(struct map *map, const struct wish *wishes, uint32_t count)
 static void arrange_column(struct map *map, int32_t column, int sides, bool may_reorder)
 {
     struct segment segments[SEGMENTS_MAX];
-    struct wish wishes[MAP_SLOTS_MAX];
+    struct wish wishes[MAP_SLOTS_MAX] = {{0}};
     int32_t sums[MAP_SLOTS_MAX] = {0}, counts[MAP_SLOTS_MAX] = {0};
     uint32_t count = 0;
     for (uint32_t i = list_segments(map, segments); i-- > 0;) {
@@ -254,7 +254,7 @@ static void assign_rows(struct map *map)
 /* Rows in which no column has anything are removed. */
 static void close_gaps(struct map *map)
 {
-    struct wish rows[MAP_SLOTS_MAX];
+    struct wish rows[MAP_SLOTS_MAX] = {{0}};
     int32_t bottom = MARGIN - BOX_GAP / 2, shift = 0;
     for (int32_t i = 0; i < (int32_t)map->slot_count; i++)
         rows[i] = (struct wish){i, map->slots[i].y - half_height(map, i), 0};

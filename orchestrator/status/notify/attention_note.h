@@ -7,7 +7,8 @@
 #include "orchestrator/status/view/view.h"
 
 /* attention_quiet, including the acknowledgement of a problem that causes the object's. */
-enum quiet attention_quiet_of(const struct view *view, const char *object, const struct silence **silence);
+enum quiet attention_quiet_of(const struct view *view, const char *object,
+                              const struct silence **silence);
 
 /* Why nobody is told of this object's problems now: "acknowledged by root until it is ok: on it";
  * "" if somebody is. */
@@ -24,7 +25,8 @@ void attention_write(struct jsonw *w, const struct view *view, const char *objec
 /* The same of a problem, which may be covered by the acknowledgement of its cause. */
 const char *attention_note_problem(const struct view *view, const struct problem *problem,
                                    char text[LINE_SIZE]);
-void attention_write_problem(struct jsonw *w, const struct view *view, const struct problem *problem);
+void attention_write_problem(struct jsonw *w, const struct view *view,
+                             const struct problem *problem);
 
 /* Of each receiver a sentence about the i-th problem: is it told of it, and why (not). */
 typedef void attention_recipient_cb(void *data, const char *sentence);

@@ -99,9 +99,10 @@ void notify_problem_of(const struct view *view, uint32_t i, struct notify_proble
     const struct problem *from = &view->problems[i];
     const struct finding *f = from->finding;
     char text[TEXT_SIZE];
-    *problem = (struct notify_problem){.state = from->state, .source = i, .inhibited_by = NONE,
-                                       .service = NONE, .node = NONE};
-    text_copy(problem->object, sizeof(problem->object), f == NULL ? from->object : name_of(view, from));
+    *problem = (struct notify_problem){
+        .state = from->state, .source = i, .inhibited_by = NONE, .service = NONE, .node = NONE};
+    text_copy(problem->object, sizeof(problem->object),
+              f == NULL ? from->object : name_of(view, from));
     if (f == NULL)
         return;
     problem->service = f->about.service;
@@ -273,7 +274,9 @@ static void judge_ended(const struct view *view, struct notify_problem *ended)
         return;
     ended->service = about.service;
     ended->node = about.node;
-    ended->state = about.seat == 0 && (about.vip == NONE || about.check != NONE) ? object_state(view->core, &about) : STATE_OK;
+    ended->state = about.seat == 0 && (about.vip == NONE || about.check != NONE)
+                       ? object_state(view->core, &about)
+                       : STATE_OK;
     if (about.check != NONE && about.member != NONE && core_is_idle(view->core, about.member))
         ended->state = STATE_OK; /* the service has moved, and is stopped there */
     ended->inhibited_by_parent = ended->state != STATE_OK; /* no word of it alone */

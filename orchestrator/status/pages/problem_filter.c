@@ -10,14 +10,16 @@ static bool matches(const struct view *view, const struct problem_filter *filter
 {
     const struct core *core = view->core;
     const struct label_index *labels = &view->feed->labels;
-    int32_t member = f->kind == FINDING_SERVICE ? view_failing_member(core, f->about.service) : NONE;
+    int32_t member =
+        f->kind == FINDING_SERVICE ? view_failing_member(core, f->about.service) : NONE;
     int32_t place = member == NONE ? f->about.node : core_member(core, member)->node;
     const char *node = place == NONE ? "" : core_node(core, place)->name;
     const char *service =
         f->about.service == NONE ? "" : service_name(core_service(core, f->about.service));
-    bool has_label = selector == NULL ||
-                     (node[0] != '\0' && labels_match(labels, LABELLED_NODE, node, selector)) ||
-                     (service[0] != '\0' && labels_match(labels, LABELLED_SERVICE, service, selector));
+    bool has_label =
+        selector == NULL ||
+        (node[0] != '\0' && labels_match(labels, LABELLED_NODE, node, selector)) ||
+        (service[0] != '\0' && labels_match(labels, LABELLED_SERVICE, service, selector));
     return has_label && list_fits(filter->service, service) && list_fits(filter->node, node) &&
            list_fits(filter->state, state_name(f->cause == NONE ? f->group_state : f->state)) &&
            (filter->before_wall_ms == 0 ||

@@ -88,7 +88,7 @@ static void replace_noncharacters(struct buf *out)
 
 void public_write_atom(const struct public_status *status, struct buf *out)
 {
-    struct entry entries[ANNOUNCEMENTS_MAX * ANNOUNCEMENT_UPDATES_MAX];
+    struct entry entries[ANNOUNCEMENTS_MAX * ANNOUNCEMENT_UPDATES_MAX] = {{0}};
     size_t count = 0;
     char iso[40];
     for (const struct public_announcement *a = status->announcements;

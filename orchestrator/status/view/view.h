@@ -32,17 +32,17 @@ struct view {
     char headline[LINE_SIZE]; /* in plain words */
     /* In groups of a cause and its consequences: new ones first, and of these the worst. */
     struct problem *problems;
-    uint32_t problem_count;   /* of those kept */
+    uint32_t problem_count; /* of those kept */
     uint32_t problem_total;
-    uint32_t problems_max;   /* of those kept */
+    uint32_t problems_max;                                 /* of those kept */
     uint32_t new_count, acknowledged_count, planned_count; /* of groups */
-    enum state new_state; /* the worst of what is not handled */
-    struct finding *findings; /* problem_total of them, as found */
-    int32_t *order; /* of the findings, as that of the problems */
-    uint32_t own_total;      /* the first findings are of this controller alone */
+    enum state new_state;                                  /* the worst of what is not handled */
+    struct finding *findings;                              /* problem_total of them, as found */
+    int32_t *order;        /* of the findings, as that of the problems */
+    uint32_t own_total;    /* the first findings are of this controller alone */
     struct problem *notes; /* the texts of FINDING_NOTE */
     uint32_t note_count;
-    bool has_failed; /* out of memory while it was made */
+    bool has_failed;         /* out of memory while it was made */
     struct diagnosis unkept; /* of a note that could not be kept */
     int32_t *member_check;   /* the first check of each member, NONE */
     int32_t *next_check;     /* of the same member */

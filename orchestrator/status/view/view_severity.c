@@ -1,4 +1,5 @@
-/* Which check and which member a problem names, and the state of a node as people have to know it. */
+/* Which check and which member a problem names, and the state of a node as people have to know it.
+ */
 #include "orchestrator/core/survey.h"
 #include "orchestrator/status/view/view.h"
 
