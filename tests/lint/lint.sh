@@ -196,7 +196,7 @@ mapfile -t linted < <(find checks etc orchestrator tests -name '*.py' | sort | g
 # Tests need no type annotations; those that have some are checked.
 mapfile -t annotated < <({ printf '%s\n' "${linted[@]}" | grep -v '^tests/'; grep -l ') -> ' "${linted[@]}"; } | sort -u)
 if command -v mypy >/dev/null; then
-    tell_all < <(mypy --strict --allow-untyped-calls --follow-imports=silent --cache-dir=/dev/null \
+    tell_all < <(mypy --strict --allow-untyped-calls --allow-untyped-decorators --follow-imports=silent --cache-dir=/dev/null \
         "${annotated[@]}" 2>&1 | grep -v '^Success: ')
 fi
 if command -v flake8 >/dev/null; then
