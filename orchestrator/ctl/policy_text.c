@@ -40,7 +40,7 @@ static const struct conf_row *find_row(const struct writer *w, const char *prefi
         return conf_row_find_former(prefix, name);
     if (strchr(name, '.') == NULL)
         return row;
-    return conf_row_find(&w->index, conf_row_prefix(row, inner), strchr(name, '.') + 1);
+    return find_row(w, conf_row_prefix(row, inner), strchr(name, '.') + 1);
 }
 
 /* The policy has 0 or "" for what does not apply. */
@@ -122,6 +122,19 @@ static void put_value(const struct writer *w, const struct conf_row *row, const 
     buf_close(&folded);
 }
 
+/* Close and open groups from one path such as "replication.position." to another; "": none. */
+static void change_group(const char *from, const char *to, const char *indent, struct buf *out)
+{
+    size_t common = 0;
+    for (size_t i = 0; from[i] != '\0' && from[i] == to[i]; i++)
+        common = from[i] == '.' ? i + 1 : common;
+    for (const char *c = from + common; *c != '\0'; c++)
+        buf_text(out, *c == '.' ? " };" : "");
+    buf_text(out, common == 0 && from[0] != '\0' ? "\n" : "");
+    for (const char *c = to + common; *c != '\0'; c += strcspn(c, ".") + 1)
+        buf_format(out, "%s%.*s : {", c == to ? indent : " ", (int)strcspn(c, "."), c);
+}
+
 /* Those that differ from their default; "a.b" and "a.c" as one group. type: of a check, or NULL. */
 static void put_settings(const struct writer *w, const char *prefix, const char *type,
                          const char *indent, struct buf *out)
@@ -132,13 +145,13 @@ static void put_settings(const struct writer *w, const char *prefix, const char 
     struct buf value;
     buf_init(&value, POLICY_TEXT_MAX);
     for (size_t i = 0; i < w->settings.count; i++) {
-        const char *name = w->settings.rows[i].name, *dot = strchr(name, '.');
+        const char *name = w->settings.rows[i].name;
         const struct conf_row *row = find_row(w, prefix, name);
-        if (row != NULL && row->formerly != NULL && dot == NULL)
+        if (row != NULL && row->formerly != NULL && strchr(name, '.') == NULL)
             name = conf_row_name(row, prefix);
         if (row == NULL && type != NULL && strcmp(type, "module") == 0) {
             text_format(parameter, sizeof(parameter), "params.%s", name);
-            dot = strchr(name = parameter, '.');
+            name = parameter;
             row = &module_parameter;
         }
         if (row == NULL || (type != NULL && row->only != NULL && !conf_row_is_for(row, type)))
@@ -147,18 +160,16 @@ static void put_settings(const struct writer *w, const char *prefix, const char 
         put_value(w, row, buf_string(&w->settings.text) + w->settings.rows[i].at, &value);
         if (is_default(row, buf_string(&value)) && !(w->is_fast && conf_profile_changes(row)))
             continue;
-        text_format(group, sizeof(group), "%.*s", dot == NULL ? 0 : (int)(dot - name), name);
-        if (open[0] != '\0' && strcmp(open, group) != 0)
-            buf_text(out, " };\n");
-        if (dot == NULL)
+        const char *last = strrchr(name, '.');
+        text_format(group, sizeof(group), "%.*s", last == NULL ? 0 : (int)(last + 1 - name), name);
+        change_group(open, group, indent, out);
+        if (last == NULL)
             buf_format(out, "%s%s = %s;\n", indent, name, buf_string(&value));
-        else if (strcmp(open, group) != 0)
-            buf_format(out, "%s%s : { %s = %s;", indent, group, dot + 1, buf_string(&value));
         else
-            buf_format(out, " %s = %s;", dot + 1, buf_string(&value));
+            buf_format(out, " %s = %s;", last + 1, buf_string(&value));
         text_copy(open, sizeof(open), group);
     }
-    buf_text(out, open[0] != '\0' ? " };\n" : "");
+    change_group(open, "", indent, out);
     buf_close(&value);
 }
 

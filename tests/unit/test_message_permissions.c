@@ -41,7 +41,7 @@ static void set_up(void)
     token_hash("admin", callers.tokens[1].hash);
 }
 
-enum { PROPOSE = EPHOR__MESSAGE__BODY_PROPOSE, LAST_BODY = 120, LAST_FACT = 200 };
+enum { PROPOSE = EPHOR__MESSAGE__BODY_PROPOSE, LAST_BODY = 200, LAST_FACT = 200 };
 
 /* All kinds of messages and facts that there are, but for these. */
 START_TEST(nothing_else_is_taken)
@@ -50,17 +50,21 @@ START_TEST(nothing_else_is_taken)
         Ephor__Role role;
         int bodies[3], facts[5];
     } allowed[] = {
-        {EPHOR__ROLE__CHECKER, {EPHOR__MESSAGE__BODY_CHECKER_STATE}, {EPHOR__FACT__BODY_OPINIONS}},
+        {EPHOR__ROLE__CHECKER,
+         {EPHOR__MESSAGE__BODY_CHECKER_STATE, EPHOR__MESSAGE__BODY_RELAYED_RESULTS},
+         {EPHOR__FACT__BODY_OPINIONS}},
         {EPHOR__ROLE__ACTOR,
          {EPHOR__MESSAGE__BODY_LEAD_HEARD},
          {EPHOR__FACT__BODY_OUTCOME, EPHOR__FACT__BODY_REACH, EPHOR__FACT__BODY_READY,
           EPHOR__FACT__BODY_ROLL_REPORT, EPHOR__FACT__BODY_POSITIONS}},
-        {EPHOR__ROLE__STATUS, {EPHOR__MESSAGE__BODY_READ}, {EPHOR__FACT__BODY_TOLD}},
+        {EPHOR__ROLE__STATUS,
+         {EPHOR__MESSAGE__BODY_READ, EPHOR__MESSAGE__BODY_FORECASTS},
+         {EPHOR__FACT__BODY_TOLD}},
         {EPHOR__ROLE__LAUNCHER, {0}, {0}},
     };
     for (size_t i = 0; i < sizeof(allowed) / sizeof(allowed[0]); i++) {
         for (int body = 1; body < LAST_BODY; body++) {
-            bool may = body == allowed[i].bodies[0];
+            bool may = body == allowed[i].bodies[0] || body == allowed[i].bodies[1];
             if (body != PROPOSE)
                 ck_assert_msg((judge(allowed[i].role, body, 0) == ERR_OK) == may, "%d sends %d",
                               (int)allowed[i].role, body);

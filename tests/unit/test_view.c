@@ -218,7 +218,7 @@ START_TEST(the_status_has_exactly_these_keys)
         const char *path;
         const char *keys;
     } wanted[] = {
-        {NULL, "cluster controllers state headline summary services nodes checks processes "
+        {NULL, "cluster controllers state headline summary roll services nodes checks processes "
                "schedule problems "
                "silences config"},
         {"schedule", "running waiting late_failover_ms late_other_ms lack"},
