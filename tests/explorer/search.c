@@ -222,14 +222,18 @@ static bool replay(struct search *search)
     return violation.name != NULL && strcmp(violation.name, search->violation.name) == 0;
 }
 
+static uint32_t states_max_of(const struct plan *plan)
+{
+    const char *wanted = getenv("EXPLORE_STATES");
+    uint32_t max = wanted == NULL ? EXPLORE_STATES_MAX : (uint32_t)strtoul(wanted, NULL, 10);
+    return plan->states_max > 0 && plan->states_max < max ? plan->states_max : max;
+}
+
 const char *explore(const struct plan *plan)
 {
     struct search search = {.plan = plan,
                             .block_size = (world_size(plan) + 15) / 16 * 16,
-                            .states_max =
-                                plan->states_max > 0 && plan->states_max < EXPLORE_STATES_MAX
-                                    ? plan->states_max
-                                    : EXPLORE_STATES_MAX,
+                            .states_max = states_max_of(plan),
                             .table_size = 1};
     while (search.table_size < search.states_max * 2)
         search.table_size *= 2;

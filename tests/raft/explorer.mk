@@ -22,7 +22,8 @@ raft_explorer_LDADD = libraftexplorer.a
 
 # Wider bounds: about a quarter of an hour.
 .PHONY: check-explore
-check-explore: raft_explorer
+check-explore: explorer raft_explorer
+	EXPLORE_STATES=1500000 ./explorer
 	./raft_explorer --long
 
 # Does it find mistakes? Each of these has one planted in a copy of a file of the core, and succeeds
