@@ -95,7 +95,8 @@ void diagnose_add_census(const struct census *census, char line[DIAGNOSIS_SIZE])
 
 /* ---------------------------------------------------------------- the next step */
 
-/* By the outputs of the built-in checks, and of the Monitoring Plugins, which begin with a word. */
+/* By the outputs of the built-in checks and trends, and of the Monitoring Plugins, which begin with
+ * a word. */
 static const char *next_for_output(const char *output)
 {
     static const struct {
@@ -109,9 +110,12 @@ static const char *next_for_output(const char *output)
         {"es are called ", "PROCS ",
          N_("check why the process is missing or runs too often: 'ps -ef', 'systemctl --failed'")},
         {" was changed ", "FILE_AGE ", N_("check the job that writes this file")},
+        {" full in ", NULL, N_("find what makes this value grow; its graph shows since when")},
+        {" critical in ", NULL, N_("find what makes this value grow; its graph shows since when")},
     };
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
-        if (strstr(output, kinds[i].built_in) != NULL || text_starts_with(output, kinds[i].plugin))
+        if (strstr(output, kinds[i].built_in) != NULL ||
+            (kinds[i].plugin != NULL && text_starts_with(output, kinds[i].plugin)))
             return _(kinds[i].next);
     return NULL;
 }

@@ -157,6 +157,7 @@ START_TEST(over_limit)
         {"97% of memory in use, 80 MiB available", "rss"},
         {"LOAD CRITICAL - total load average: 31.20, 20.02, 9.00", "vmstat"},
         {"0 processes are called cron", "ps -ef"},
+        {"queue critical in 9 days; 312 jobs", "its graph"},
     };
     all_see(0, STATE_CRITICAL, CAUSE_WRONG);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

@@ -129,11 +129,11 @@ static void figure_row(struct page *p, const struct figures *f, const char *peri
 /* ---------------------------------------------------------------- the frame */
 
 /* Periods are in UTC, so that all readers of a report get the same figures. */
-static const char *utc_text(char text[32], int64_t wall_ms, bool has_seconds)
+static const char *utc_text(char text[32], int64_t wall_ms)
 {
     char iso[40] = "";
     view_iso_time(wall_ms > 0 ? wall_ms : 1, iso);
-    text_format(text, 32, "%.10s %.*s", iso, has_seconds ? 8 : 5, iso + 11);
+    text_format(text, 32, "%.10s %.5s", iso, iso + 11);
     return text;
 }
 
@@ -187,9 +187,8 @@ static const struct tallies *begin_report(struct page *p, bool has_filter)
         put(p, "The history cannot be read: %s.", older->trouble);
     else
         put(p, "From %s to %s UTC, as recorded by controller %s of %s.",
-            utc_text(from, all->ask.periods[0].from_ms, false),
-            utc_text(to, all->ask.periods[0].to_ms, false), p->view->feed->controller_name,
-            p->view->core->name);
+            utc_text(from, all->ask.periods[0].from_ms), utc_text(to, all->ask.periods[0].to_ms),
+            p->view->feed->controller_name, p->view->core->name);
     page_paragraph_end(p);
     if (all != NULL && p->request->format == PAGE_JSON) {
         jsonw_int(&p->json, "from_ms", all->ask.periods[0].from_ms);
@@ -330,16 +329,15 @@ static void month_table(struct page *p, const struct tallies *all, uint32_t targ
 
 static void outage_row(struct page *p, const struct outage *outage, bool is_open)
 {
-    char text[32];
     page_row(p, "", 0, "");
     page_cell(p);
-    put_text(p, utc_text(text, outage->from_ms, true));
+    put_date(p, outage->from_ms);
     page_cell_end(p);
     page_cell(p);
     if (is_open)
         put(p, "not within this period");
     else
-        put_text(p, utc_text(text, outage->until_ms, true));
+        put_date(p, outage->until_ms);
     page_cell_end(p);
     page_cell(p);
     put_span(p, outage->down_ms);
@@ -350,7 +348,7 @@ static void outage_row(struct page *p, const struct outage *outage, bool is_open
 static void outage_table(struct page *p, const struct tallies *all, const char *name)
 {
     static const struct column columns[] = {
-        {"start", N_("Start (UTC)")}, {"end", N_("End (UTC)")}, {"down", N_("Down")}, {NULL, NULL}};
+        {"start", N_("Start")}, {"end", N_("End")}, {"down", N_("Down")}, {NULL, NULL}};
     uint32_t count = all->outage_count, oldest = count > OUTAGES_MAX ? count - OUTAGES_MAX : 0;
     page_section(p, "outages", "Outages");
     if (count > 0 || p->request->format == PAGE_JSON) {
