@@ -2,6 +2,7 @@
  * read a chart. Usage: series_bench DIR SERIES */
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/series/series_file.h"
+#include "tests/bench/result.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -83,6 +84,7 @@ int main(int argc, char **argv)
     printf("%u series\n", b.count);
     printf("collecting a value: %.2f us\n", b.collect_ms * 1000 / MEASURED / b.count);
     printf("writing a minute: %.1f ms\n", b.write_ms / MEASURED);
+    result_add(b.write_ms / MEASURED, "series write");
     printf("reading 24 hours of a series: %.1f ms\n", read_day(&b, checks[b.count / 2]));
     series_file_close(&b.file);
     stat(b.file.path, &st);

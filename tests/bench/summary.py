@@ -53,7 +53,8 @@ def compare_views(view: str, goal: float | None = None, icinga: bool = False) ->
 def compare_failovers(what: str, goal: float | None = None, unit: str = "ms") -> list[Measure]:
     slow, fast = "Keepalived, 1 s", "Keepalived, 0.1 s"
     return [Measure("bench-failover", what, unit, f"Ephor {what}", slow, f"{slow} {what}", goal),
-            Measure("bench-failover", what, unit, f"Ephor {what}", fast, f"{fast} {what}")]
+            Measure("bench-failover", what, unit, f"Ephor {what}", fast, f"{fast} {what}"),
+            Measure("bench-failover", f"{what}, fast profile", unit, f"Ephor, fast {what}", fast, f"{fast} {what}")]
 
 
 MEASURES = (
@@ -86,6 +87,7 @@ MEASURES = (
     Measure("bench-scale", "memory for 10,000 services", "MB", "scale memory", goal=10),
     Measure("bench-scale", "CPU time to start 50,000 services", "s", "scale start"),
     Measure("bench-scale", "late checks during a reload of them", "", "scale late", goal=0),
+    Measure("bench-series", "writing a minute of 10,000 series", "ms", "series write"),
     Measure("bench-failures", "failure analysis of 5,000 services", "s", "failure analysis", goal=10),
     *compare_failovers("service failure", 0.33),
     *compare_failovers("holder's link cut", 0.5),

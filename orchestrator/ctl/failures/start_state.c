@@ -73,8 +73,12 @@ static void reach_new_nodes(struct simulation *simulation)
         for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
             if (core->controllers[seat - 1].looks && core_sees(core, seat))
                 simulation_take(simulation, (struct fact){.kind = FACT_REACH,
-                                                          .reach = {seat, node->name, true,
-                                                                    GUARD_NFT, "", "", 0}});
+                                                          .reach = {.controller = seat,
+                                                                    .node = node->name,
+                                                                    .reachable = true,
+                                                                    .guard = GUARD_NFT,
+                                                                    .text = "",
+                                                                    .frozen = ""}});
     }
 }
 
