@@ -76,8 +76,11 @@ void simulation_lose_node(struct simulation *p, int32_t node, int64_t at_ms)
         if (n->reach_by[seat - 1] == REACH_UP)
             simulation_take(p, (struct fact){.kind = FACT_REACH,
                                              .at_ms = at_ms,
-                                             .reach = {seat, n->name, false, GUARD_UNTOLD,
-                                                       "it no longer answers", "", 0}});
+                                             .reach = {.controller = seat,
+                                                       .node = n->name,
+                                                       .guard = GUARD_UNTOLD,
+                                                       .text = "it no longer answers",
+                                                       .frozen = ""}});
 }
 
 void simulation_silence_node(struct simulation *p, int32_t node, int64_t at_ms)
