@@ -200,6 +200,25 @@ def a_switch_is_one_row_and_is_acknowledged_once(shop):
     shop.headline("1 new problem, 1 acknowledged. n2: ping")
 
 
+def the_wall_shows_each_cause_among_hundreds_of_consequences(shop):
+    shop.report([(name, "ping", 2, SILENT) for name in ["sw1", "sw2"] + [f"n{i}" for i in range(1, NODES)]] +
+                [("n50", "disk", 1, "/ is 90% full")])
+    wait_for("51 nodes, their services and a disk", lambda: shop.status()["summary"]["problems"] >= 248)
+    section = re.search(r'<section id="problems".*?</section>', shop.page("/?view=wall"), re.S).group()
+    names = re.findall("<strong>(.*?)</strong>", section)
+    claim(set(names) - {"shop"} == {"sw1", "sw2", "n50"}, names)
+
+
+def a_certificate_that_becomes_critical_elsewhere_is_new(shop):
+    text = "the certificate expires in 5 days, on 2031-01-01T10:00:00Z"
+    shop.report([(node, "disk", 1, text) for node in ("n1", "n2")])
+    wait_for("both", lambda: shop.status()["summary"]["problems"] == 2)
+    shop.ctl("ack", "n1")
+    shop.headline("Nothing new; 1 acknowledged$")
+    shop.report([("n2", "disk", 2, text)])
+    shop.headline("1 new problem")
+
+
 def a_database_and_a_certificate_are_one_row_each(shop):
     ends = "but the certificate expires in 5 days, on 2031-01-0%dT10:00:00Z"
     shop.report([(node_of(i), f"c{i}", 2, "refused") for i in (0, 1)] +
@@ -261,6 +280,8 @@ def forms_are_offered_only_with_tokens(shop):
 
 TESTS = [a_full_disk_is_named_in_the_first_line, a_second_check_is_reported_even_after_an_acknowledgement,
          a_switch_is_one_row_and_is_acknowledged_once,
+         the_wall_shows_each_cause_among_hundreds_of_consequences,
+         a_certificate_that_becomes_critical_elsewhere_is_new,
          a_database_and_a_certificate_are_one_row_each, two_hundred_problems_fit_on_a_screen,
          problems_are_acknowledged_by_name_filter_and_label, forms_are_offered_only_with_tokens]
 

@@ -60,16 +60,18 @@ static void write_group(struct page *p, const struct problem *cause)
     buf_text(p->out, "</span></li>\n");
 }
 
-/* A row for each cause, which its consequences follow in the view. */
+/* A row for each cause. */
 static void write_problems(struct page *p)
 {
     const struct view *view = p->view;
     uint32_t groups = view->new_count + view->acknowledged_count + view->planned_count, shown = 0;
     page_section(p, "problems", view->problem_total == 0 ? NULL : N_("Problems"));
     buf_text(p->out, "<ul>\n");
-    for (uint32_t i = 0; i < view->problem_count && shown < WALL_PROBLEMS; shown++) {
+    for (uint32_t i = 0; i < view->problem_count && shown < WALL_PROBLEMS; i++) {
+        if (view->problems[i].finding->cause != NONE)
+            continue;
         write_group(p, &view->problems[i]);
-        i += 1 + view->problems[i].finding->consequences;
+        shown++;
     }
     buf_text(p->out, "</ul>\n");
     if (groups > shown) {

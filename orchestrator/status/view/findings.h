@@ -26,10 +26,11 @@ struct finding {
     int32_t check; /* the failing check that it names; NONE */
     int32_t note;  /* in view.notes; NONE */
     /* problem_causes.c */
-    int32_t cause;         /* the finding that it directly results from; NONE */
-    int32_t root;          /* the end of that chain; itself if it has no cause */
-    uint32_t consequences; /* of a root */
-    bool is_implied;       /* a check that cannot answer because its node does not */
+    int32_t cause;          /* the finding that it directly results from; NONE */
+    int32_t root;           /* the end of that chain; itself if it has no cause */
+    uint32_t consequences;  /* of a root */
+    bool is_implied;        /* a check that cannot answer because its node does not */
+    bool has_failed_parent; /* a node whose cause is its parent */
     /* problem_attention.c */
     enum quiet quiet;
     const struct silence *silence; /* NULL: none, or maintenance */

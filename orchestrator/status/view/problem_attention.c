@@ -31,6 +31,15 @@ static enum known known_at(const struct view *view, const struct finding *f, int
     return known;
 }
 
+/* Nodes behind a failed parent stop answering one after the other, which is no news. */
+static bool is_behind_parent(const struct view *view, const struct finding *f)
+{
+    for (; f->about.service == NONE && f->cause != NONE; f = &view->findings[f->cause])
+        if (f->has_failed_parent)
+            return true;
+    return false;
+}
+
 static bool is_new_since(const struct view *view, const struct finding *f,
                          const struct silence *ack)
 {
@@ -38,9 +47,7 @@ static bool is_new_since(const struct view *view, const struct finding *f,
     bool is_later = view_wall_ms(view, finding_since_ms(view, f)) > ack->since_wall_ms;
     if (f->kind == FINDING_SERVICE && view_flaps(view, f->about.service, text))
         return known_at(view, f, ack->since_wall_ms) == KNOWN_BELOW_CRITICAL;
-    bool is_behind_parent =
-        f->cause != NONE && f->about.service == NONE && f->about.node != ack->about.node;
-    if (!is_later || f->is_implied || is_behind_parent)
+    if (!is_later || f->is_implied || is_behind_parent(view, f))
         return false;
     if (f->state == STATE_CRITICAL)
         return known_at(view, f, ack->since_wall_ms) != KNOWN_AS_CRITICAL;

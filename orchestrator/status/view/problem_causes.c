@@ -98,7 +98,7 @@ static void link_to_node(const struct links *l, int32_t i)
         return; /* a fence that failed needs an operator, whatever the cause */
     int32_t down = l->down[node];
     if (down == i && has_no_answer(l->core, f->check))
-        link_to(l, i, failed_parent(l, node));
+        f->has_failed_parent = link_to(l, i, failed_parent(l, node));
     else if (down != NONE && f->kind == FINDING_CHECK)
         f->is_implied = has_no_answer(l->core, f->check) && link_to(l, i, down);
     else if (down != NONE)
