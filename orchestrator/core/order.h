@@ -14,7 +14,7 @@ struct order {
     int32_t service;     /* NONE for a retired VIP, and of FENCE */
     int32_t vip;         /* HOLD, RELEASE */
     bool acquire;        /* HOLD: the grant is not confirmed yet */
-    bool is_missed;      /* HOLD: somebody on its link does not see it there (seen.h) */
+    bool is_missed;      /* HOLD: a controller on its link does not see it there (seen.h) */
     bool is_strict;      /* RELEASE: the node has to confirm it, time alone does not end it */
     bool serves;         /* RELEASE: clients are still served on that node */
     int32_t heir;        /* RELEASE: the node that gets it then and can guard it; NONE: not known */

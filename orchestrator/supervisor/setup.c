@@ -20,9 +20,9 @@ static void find_process_uids(struct supervisor *s)
             o->process_uids[o->process_count++] = uid;
 }
 
-/* An unknown name is told, and left out. Once a configuration: a directory service may take its
- * time to answer. Whoever has started ephord may act as well; its processes and plugins may not,
- * unless the configuration names them. */
+/* An unknown name is logged and omitted. Once for each configuration: a directory service may take
+ * its time to answer. The user who started ephord may act as well; its processes and plugins may
+ * not, unless the configuration names them. */
 void setup_find_operators(struct supervisor *s)
 {
     const struct conf_local *local = conf_local(s->conf);

@@ -9,7 +9,7 @@ const path = require("path");
 class Stage {
   url = "";
 
-  // more: services beside those of the shop; hasGraphs: with an invented year of values
+  // more: services in addition to those of the shop; hasGraphs: with an invented year of values
   static async open(program = "./stage", more = 0, hasGraphs = false) {
     const stage = new Stage();
     stage.folder = fs.mkdtempSync(path.join(os.tmpdir(), "ephor-browser-"));

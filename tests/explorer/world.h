@@ -64,7 +64,7 @@ struct plan {
     bool is_settled;     /* begin where all is well, not from nothing */
     bool is_unlimited;   /* no budgets: others explore them, and each time that counts is a state */
     bool is_observed;    /* it is only told what would be done */
-    bool is_kept;        /* addresses stay until they are let go of */
+    bool is_kept;        /* addresses stay until they are released */
     uint32_t capacity;   /* of nodes, in services, of which there are two then; 0: any number */
     uint32_t flaps_max, failed_nodes_max; /* 0: any number */
 };
@@ -124,13 +124,13 @@ enum act {
     ACT_FAILOVER,  /* a: node */
     ACT_LEAD,      /* a new leader */
     ACT_LAG,       /* toggles */
-    ACT_CARRY,     /* a: owed order; c: result as told; carried out */
-    ACT_FAIL,      /* a: owed order; c: result; not carried out */
-    ACT_DELAY,     /* a: owed order, a HOLD; it is under way */
+    ACT_CARRY,     /* a: pending order; c: reported result; carried out */
+    ACT_FAIL,      /* a: pending order; c: result; not carried out */
+    ACT_DELAY,     /* a: pending order, a HOLD; it is under way */
     ACT_ARRIVE,    /* a: node, b: VIP; what was under way arrives */
-    ACT_END,       /* a: owed order, a RELEASE; the lease has certainly ended */
+    ACT_END,       /* a: pending order, a RELEASE; the lease has certainly ended */
     ACT_EXPIRE,    /* a: node, b: VIP; the lease of a node out of reach runs out */
-    ACT_REMOVE,    /* a: node, b: VIP; somebody removed the address by hand */
+    ACT_REMOVE,    /* a: node, b: VIP; an operator removed the address by hand */
     ACT_DELIVER,   /* a: note */
     ACT_REPEAT,    /* a: note; delivered, and once more later */
     ACT_FORGET,    /* the actor restarts: outcomes under way are lost */

@@ -283,7 +283,7 @@ static void run_controller(uint32_t m)
 
 /* ---------------------------------------------------------------- phases */
 
-/* The worst order: controllers fill in before the observers have chosen anew, and these announce
+/* The worst order: controllers fill in before the observers have chosen again, and these announce
  * their share before they have results. */
 static void settle(bool has_moved)
 {

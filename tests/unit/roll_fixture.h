@@ -156,7 +156,7 @@ static inline char *boot_of(uint32_t i, char text[24])
     return text;
 }
 
-/* The core knows one seat, whoever has it. */
+/* The core knows one seat, for any controller. */
 static inline void elect(uint32_t controller)
 {
     Ephor__Leader leader = EPHOR__LEADER__INIT;

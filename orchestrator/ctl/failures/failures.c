@@ -21,7 +21,7 @@
 enum {
     FETCH_MS = 2000,
     REPORT_MS = 2000,   /* after the time limit: for the last scenario, and the report */
-    PATIENCE_MS = 1000, /* after that a person is told why it takes so long */
+    PATIENCE_MS = 1000, /* after that a message explains the wait */
     CHUNK_SIZE = 65536,
 };
 

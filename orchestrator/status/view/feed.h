@@ -96,7 +96,7 @@ struct feed {
     char page_url[256];          /* where people reach the status page; "" if that is not said */
     struct results *results;     /* NULL until the table came */
     struct archive *archive;     /* of what was; NULL: none is kept */
-    bool has_tokens;             /* somebody may act over the network */
+    bool has_tokens;             /* changes over the network are possible */
     struct series_store *series; /* values for graphs; NULL: none are kept */
     struct forecasts *forecasts; /* a cache */
     int64_t started_wall_ms;
