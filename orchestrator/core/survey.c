@@ -71,6 +71,18 @@ static bool is_bad(const struct check *check, const struct opinion *o)
     return newest != STATE_OK && (check->state != STATE_OK || o->state != STATE_OK);
 }
 
+bool survey_has_bad_opinion(const struct core *core, int32_t i)
+{
+    const struct check *check = core_check(core, i);
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct opinion *o = core_opinion(core, check, seat);
+        if (o->is_known && is_bad(check, o) && !survey_is_elsewhere(check, o) &&
+            survey_counts(core, seat))
+            return true;
+    }
+    return false;
+}
+
 struct check_views survey_views(const struct core *core, int32_t i)
 {
     const struct check *check = core_check(core, i);

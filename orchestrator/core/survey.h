@@ -24,6 +24,8 @@ uint32_t survey_only(uint32_t seats);
 bool survey_counts(const struct core *core, uint32_t seat);
 
 struct check_views survey_views(const struct core *core, int32_t check);
+/* Whether survey_views has a `bad` one; cheap enough to ask for every check. */
+bool survey_has_bad_opinion(const struct core *core, int32_t check);
 
 /* The node that a check is about; of a VIP its holder. NONE: nobody holds it. */
 int32_t survey_node(const struct core *core, const struct check *check);

@@ -218,7 +218,7 @@ static bool has_dissent(const struct core *core, int32_t i)
 {
     const struct check *check = core_check(core, i);
     struct diagnosis d;
-    if (survey_views(core, i).bad == 0)
+    if (!survey_has_bad_opinion(core, i))
         return false;
     core_diagnose_check(core, i, &d);
     if (d.kind == DIAGNOSIS_NONE || d.kind == DIAGNOSIS_CUT_OFF || d.kind == DIAGNOSIS_ILL)
