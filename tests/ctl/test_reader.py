@@ -126,6 +126,18 @@ def old_reports_have_no_problems_of_today(stage: Stage) -> None:
     claim(json.loads(get(stage, f"/reports/{number}.json")[0])["problems"] == [], "its JSON has them")
 
 
+def services_that_move_together_have_their_own_reports(stage: Stage) -> None:
+    for node in ("web1", "web3"):
+        Person(stage).type(f"ephorctl drain {node} --yes")
+    Person(stage).types_until("ephorctl report", "customer-00024")
+    links = re.findall(r'href="(/reports/(\d+)\?service=([^"]+))"', page(stage, "/reports"))
+    claim(len({number for _, number, _ in links}) < len(links), f"no number is shared: {links}")
+    for link, number, service in links:
+        claim(f"Incident {number}: {service}" in page(stage, link), f"{link} shows another service")
+    events = page(stage, "/events")
+    claim(events.count('href="/reports/') == 10 < len(links), "the incidents push the journal out of sight")
+
+
 def main() -> int:
     work = tempfile.mkdtemp(prefix="ephor-reader-")
     stage = Stage(work, more=30)
@@ -137,7 +149,7 @@ def main() -> int:
         for test in (search_finds_any_part, the_reader_chooses_the_language, problems_are_german,
                      programs_get_english,
                      output_is_never_translated, updates_keep_the_language, times_are_in_the_zone_of_the_reader,
-                     old_reports_have_no_problems_of_today):
+                     old_reports_have_no_problems_of_today, services_that_move_together_have_their_own_reports):
             test(stage)
             print("ok:", test.__name__)
     finally:

@@ -165,7 +165,7 @@ def on_the_page(stage):
     reader.open("/")
     reader.follow("/services/database")
     reader.reads("in downtime by ")
-    reader.follow("/reports/[0-9]+")
+    reader.follow(r"/reports/[0-9]+\?service=database")
     reader.reads("move from db1 to db2: login: connection refused")
     reader.open("/nodes/mail1")
     reader.follow("/silence/mail1")

@@ -226,7 +226,7 @@ START_TEST(everything_can_be_read)
     show_open(&show);
     await(&show, "/api/v1/status", "\"state\":\"ok\"");
     expect(&show, "/", NULL, 200, "All services are up");
-    expect(&show, "/services/web", NULL, 200, "settles it");
+    expect(&show, "/services/web", NULL, 200, "decides");
     expect(&show, "/services/none", NULL, 404, "not_found");
     expect(&show, "/services/", NULL, 404, "not_found");
     expect(&show, "/api/v1/why?service=web", NULL, 200, "\"decides\":true");
@@ -593,7 +593,7 @@ START_TEST(consistent_reads_miss_nothing)
     struct show show;
     show_open(&show);
     expect(&show, "/?consistent=1", NULL, 200, "All services are up");
-    expect(&show, "/services/web?consistent=1", NULL, 200, "settles it");
+    expect(&show, "/services/web?consistent=1", NULL, 200, "decides");
     expect(&show, "/services/none?consistent=1", NULL, 404, "not_found");
     expect(&show, "/api/v1/why?service=web&consistent=1", NULL, 200, "\"decides\":true");
     expect(&show, "/api/v1/journal?consistent=1&count=3", NULL, 200, "lines");

@@ -654,7 +654,7 @@ START_TEST(an_incident_has_a_report)
     ck_assert(write_page(&view, "/services/web", PAGE_HTML, &out));
     const char *link = strstr(out.data, "/reports/");
     ck_assert_ptr_nonnull(link);
-    text_format(path, sizeof(path), "%.*s", (int)strcspn(link, "\""), link);
+    text_format(path, sizeof(path), "%.*s", (int)strcspn(link, "?"), link);
     buf_close(&out);
     view_close(&view);
     check_pages(&play);

@@ -2,7 +2,7 @@
  * repeats them. */
 #include "orchestrator/status/map/map.h"
 
-enum { ARROW = 7, NAMED_TIES_MAX = 24, PORT_GAP = 7, SHRINKING_MAX = 1600 };
+enum { ARROW = 7, NAMED_TIES_MAX = 24, PORT_GAP = 7, NARROW_MAX = 1000, SHRINKING_MAX = 1600 };
 
 static const char *const classes[MAP_RELATIONS] = {"requires",  "after",     "together",
                                                    "apart",     "inhibited", "address",
@@ -178,8 +178,10 @@ void map_draw(struct page *p, const struct map *map)
     html_format(p->out,
                 "<div class=\"map%s\"><svg width=\"%d\" height=\"%d\" viewBox=\"0 0 %d %d\" "
                 "role=\"group\" aria-label=\"",
-                map->width <= SHRINKING_MAX ? " shrinks" : "", map->width, map->height, map->width,
-                map->height);
+                map->width <= NARROW_MAX      ? " narrow"
+                : map->width <= SHRINKING_MAX ? " shrinks"
+                                              : "",
+                map->width, map->height, map->width, map->height);
     put(p, "Map of dependencies; the table below has the same content");
     buf_text(p->out, "\">\n");
     for (int32_t column = 0; column < MAP_BOXES_MAX; column++)

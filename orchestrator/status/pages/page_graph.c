@@ -254,7 +254,7 @@ static void history_row(struct page *p, const struct past_span *span, bool has_h
     page_cell_end(p);
     page_cell(p);
     if (span->until_wall_ms == 0)
-        put_dim(p, "it lasts");
+        put_dim(p, "ongoing");
     else
         put_text(p, text_from_age(time, sizeof(time), span->until_wall_ms - span->from_wall_ms));
     page_cell_end(p);

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { NEWEST_SHOWN = 10 }; /* above a journal, which has to stay in sight */
+
 /* ---------------------------------------------------------------- incidents */
 
 static void put_span(struct page *p, int64_t from_ms, int64_t until_ms)
@@ -20,13 +22,15 @@ static void put_span(struct page *p, int64_t from_ms, int64_t until_ms)
         put_text(p, text_from_age(text, sizeof(text), span_ms));
 }
 
+/* Services that fail with the same entry share a number, so the link names the service. */
 static void incident_row(struct page *p, const struct incident *incident)
 {
-    char number[24];
+    char number[24], report[48];
     text_format(number, sizeof(number), "%llu", (unsigned long long)incident->number);
+    text_format(report, sizeof(report), "/reports/%s?service=", number);
     page_row(p, "", 0, incident->over_wall_ms == 0 ? "critical" : "");
     page_cell(p);
-    put_link(p, "/reports/", number, number);
+    put_link(p, report, service_name(core_service(p->view->core, incident->service)), number);
     page_cell_end(p);
     page_cell(p);
     put_service(p, incident->service);
@@ -41,7 +45,7 @@ static void incident_row(struct page *p, const struct incident *incident)
     put_text(p, incident->cause);
     page_cell_end(p);
     page_cell(p);
-    put_text(p, incident->over_wall_ms == 0 ? _("it is not over yet") : incident->end);
+    put_text(p, incident->over_wall_ms == 0 ? _("ongoing") : incident->end);
     page_cell_end(p);
     page_row_end(p);
 }
@@ -65,7 +69,7 @@ static struct incidents *choose(const struct page *p, int32_t service)
     return all;
 }
 
-static void table_incidents(struct page *p, const struct incidents *all)
+static void table_incidents(struct page *p, const struct incidents *all, uint32_t rows_max)
 {
     static const struct column columns[] = {{"number", N_("Report")},
                                             {"service", N_("Service")},
@@ -75,7 +79,7 @@ static void table_incidents(struct page *p, const struct incidents *all)
                                             {"end", N_("End")},
                                             {NULL, NULL}};
     page_table(p, "incidents", "Incidents of services, newest first", columns);
-    for (uint32_t i = all->count; i > 0; i--)
+    for (uint32_t i = all->count; i > 0 && all->count - i < rows_max; i--)
         incident_row(p, &all->list[i - 1]);
     page_table_end(p);
 }
@@ -85,8 +89,17 @@ void piece_incidents(struct page *p, int32_t service)
     struct incidents *all = choose(p, service);
     bool are_there = all != NULL && all->count > 0;
     page_section(p, "incidents", are_there ? "Incidents" : NULL);
+    uint32_t rows_max = page_is_html(p) ? NEWEST_SHOWN : INCIDENTS_MAX;
     if (are_there)
-        table_incidents(p, all);
+        table_incidents(p, all, rows_max);
+    if (are_there && all->count > rows_max) {
+        page_paragraph(p, "rest");
+        put_link(p, "/reports?service=",
+                 service == NONE ? p->request->service
+                                 : service_name(core_service(p->view->core, service)),
+                 _("Show all"));
+        page_paragraph_end(p);
+    }
     page_section_end(p);
     free(all);
 }
@@ -100,7 +113,7 @@ bool page_reports(struct page *p, const char *name)
     page_section(p, "reports", "Incidents");
     list_form(p, "/reports", "service");
     if (all != NULL)
-        table_incidents(p, all);
+        table_incidents(p, all, INCIDENTS_MAX);
     page_paragraph(p, "rest");
     if (all != NULL && all->count == 0)
         put(p, "There is none. ");
@@ -175,7 +188,9 @@ static void report_one(struct page *p, const struct incident *incident)
     page_section_end(p);
 }
 
-static bool find_number(const struct view *view, const char *name, struct incident *incident)
+/* The first with that number whose service fits the filter. */
+static bool find_number(const struct view *view, const char *name, const char *services,
+                        struct incident *incident)
 {
     struct incidents *all = malloc(sizeof(*all));
     int64_t number = 0;
@@ -183,20 +198,20 @@ static bool find_number(const struct view *view, const char *name, struct incide
     if (all != NULL && text_parse_int(name, 1, INT64_MAX, &number)) {
         incidents_find(all, view);
         for (uint32_t i = 0; i < all->count && !is_found; i++) {
-            is_found = all->list[i].number == (uint64_t)number;
             *incident = all->list[i];
+            is_found =
+                incident->number == (uint64_t)number &&
+                list_fits(services, service_name(core_service(view->core, incident->service)));
         }
     }
     free(all);
     return is_found;
 }
 
-/* Of several services that failed with the same entry the first one is shown; the others are on
- * their own pages. */
 bool page_report(struct page *p, const char *name)
 {
     struct incident incident;
-    if (!find_number(p->view, name, &incident))
+    if (!find_number(p->view, name, p->request->service, &incident))
         return false;
     report_one(p, &incident);
     if (incident.over_wall_ms == 0) {
@@ -220,7 +235,7 @@ bool reports_ask_older(const struct view *view, const struct page_request *reque
         return true;
     }
     if (!text_parse_int(number + 1, 1, INT64_MAX, &index) ||
-        find_number(view, number + 1, &incident))
+        find_number(view, number + 1, request->service, &incident))
         return false;
     ask->index = (uint64_t)index;
     return true;

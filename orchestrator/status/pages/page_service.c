@@ -102,7 +102,7 @@ static void service_why(struct page *p, int32_t service)
         put_text(p, e->text);
         page_cell_end(p);
         page_cell(p);
-        put_text(p, e->decides ? _("settles it") : "");
+        put_text(p, e->decides ? _("decides") : "");
         page_cell_end(p);
         page_row_end(p);
     }
