@@ -4,9 +4,20 @@
 
 #include <string.h>
 
+static bool is_all_handled(const struct view *view)
+{
+    return view->problem_total > 0 && view->new_count == 0;
+}
+
 enum state page_tone(const struct view *view)
 {
-    return view->problem_total > 0 && view->new_count == 0 ? STATE_UNKNOWN : view->new_state;
+    return is_all_handled(view) ? STATE_UNKNOWN : view->new_state;
+}
+
+/* Handled problems are grey like the unknown, but get a tick instead of its question mark. */
+static const char *banner_mark(const struct view *view)
+{
+    return is_all_handled(view) ? "\xe2\x9c\x93" : html_state_shape(view->new_state);
 }
 
 void page_icon(const struct view *view, struct buf *out)
@@ -104,8 +115,7 @@ static void banner_begin(struct page *p, bool is_full)
         page_keep_choices(p, false);
         buf_text(p->out, "\">");
     }
-    html_format(p->out, "<i aria-hidden=\"true\">%s</i> %s", html_state_shape(page_tone(view)),
-                view->headline);
+    html_format(p->out, "<i aria-hidden=\"true\">%s</i> %s", banner_mark(view), view->headline);
     buf_text(p->out, is_full ? "</h1>\n" : "</a>\n");
     p->has_heading = is_full;
 }
@@ -116,7 +126,7 @@ void piece_banner(struct page *p, bool is_full)
         banner_begin(p, is_full);
     } else if (p->request->format == PAGE_TEXT) {
         page_paragraph(p, "");
-        put(p, "%s %s", html_state_shape(page_tone(p->view)), p->view->headline);
+        put(p, "%s %s", banner_mark(p->view), p->view->headline);
         page_paragraph_end(p);
     }
     if (is_full && view_is_observer(p->view->feed)) {
