@@ -35,6 +35,7 @@ Usage: lab.sh VERB [ARGUMENT]...
   break-service N      stop it and break its configuration: it cannot start
   mend-service N       mend its configuration; it is started by whoever looks after it
   power N off|on       pull the plug of node N, or start it anew; "status" prints on or off
+  power N cycle        off and on, with a new network namespace
   cut N, heal N        pull and plug the network cable of node N, or of a controller (c1 ...)
   drop N in|out        lose all that it receives, or sends; undrop N ends both
   on N COMMAND...      run a command on node N
@@ -274,8 +275,23 @@ await_node() { # N
     cp "$dir/n$1/init.pid" "$record/n$1.pid"
 }
 
+# Its card keeps the hardware address, which the neighbours remember.
+replace_network() { # N
+    local name=n$1 mac
+    read -r _ _ mac _ < <(ip -n "$prefix-$name" -brief link show eth0)
+    ip -n "$prefix-sw" link del "$name"
+    ip -batch - <<TEXT
+netns del $prefix-$name
+netns add $prefix-$name
+link add $name netns $prefix-sw type veth peer name eth0 address $mac netns $prefix-$name
+TEXT
+    ip -n "$prefix-sw" link set "$name" master br0 up
+    ip -n "$prefix-$name" link set eth0 up
+    ip -n "$prefix-$name" link set lo up
+}
+
 # What a kernel loses with its power: processes, addresses, firewall. Its wire stays where it is.
-power() { # N off|on|status
+power() { # N off|on|cycle|status
     local pid
     [ "${2:-}" = status ] || lock
     [ -e "$record" ] || die "no lab '$prefix' is up"
@@ -292,8 +308,13 @@ power() { # N off|on|status
         start_node "$1"
         await_node "$1"
         ;;
+    cycle)
+        power "$1" off
+        replace_network "$1"
+        power "$1" on
+        ;;
     status) if node_pid "$1" >/dev/null; then say on; else say off; fi ;;
-    *) die "power N off|on|status" ;;
+    *) die "power N off|on|cycle|status" ;;
     esac
 }
 

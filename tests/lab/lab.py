@@ -169,6 +169,14 @@ class Lab:
         self.tools["watch"] = Tool([os.path.join(self.build, "tests/tools/vipwatch"), VIP,
                                     *(f"n{n}=/run/netns/{self.ns(f'n{n}')}" for n in range(1, nodes + 1))])
 
+    def power_cycle(self, n):
+        """Reboot a node with a new network namespace. Samplers are bound to the old one, and are replaced."""
+        self.lab("power", n, "cycle")
+        for name, old in list(self.tools.items()):
+            if old.process.args[0].endswith("/vipwatch"):
+                self.tools[name] = Tool(old.process.args)
+                claim(old.end()[1]["both_ms"] == 0, f"{old.process.args[1]} was on two nodes")
+
     def down(self):
         for tool in self.tools.values():
             tool.kill()

@@ -42,9 +42,8 @@ class Power(threading.Thread):
             if controller.leads():
                 self.leaders_lost.append(controller.name)
             controller.kill()
-        self.lab.lab("power", n, "off")
         os.unlink(self.lab.path(f"n{n}", "reboot-wanted"))
-        self.lab.lab("power", n, "on")
+        self.lab.power_cycle(n)
         if controller is not None:
             start_on(controller, n)
 
