@@ -172,14 +172,14 @@ static void run_end(struct schedule *s, struct schedule_item *item)
         s->young = NULL;
 }
 
-/* To wake up costs as much as a connection, so those of a moment begin together. Programs do not:
- * they come one after the other. */
+/* To wake up costs as much as a connection, or a fifth of a program, so those of a moment become
+ * due together. Programs still begin one after the other. */
 static int64_t with_others(const struct schedule_item *item, int64_t beat_ms)
 {
     int64_t grain_ms = item->interval_ms / GRAIN_SHARE;
     if (grain_ms > GRAIN_MS)
         grain_ms = GRAIN_MS;
-    if (grain_ms == 0 || item->takes == TAKES_PROGRAM)
+    if (grain_ms == 0)
         return beat_ms;
     return (beat_ms + grain_ms - 1) / grain_ms * grain_ms;
 }

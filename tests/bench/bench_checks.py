@@ -397,6 +397,7 @@ def run_round(bench, seconds):
     take("haproxy tcp", "haproxy", lambda: Haproxy(bench, 10 * checks, 1))
     take("blackbox tcp", BLACKBOX, lambda: Blackbox(bench, "tcp"))
     cost["curl"] = limit_us(bench, "http", 5 * spawns, url)
+    cost["paced curl"] = limit_us(bench, "paced", 5 * spawns, url)
     take("ephor http", ephor, lambda: Ephor(bench, "http", 5 * checks, 1))
     take("blackbox http", BLACKBOX, lambda: Blackbox(bench, "http"))
     return cost, memory

@@ -2,9 +2,10 @@
  *   check_limits spawn COUNT PROGRAM     start it, read what it prints, wait for its end
  *   check_limits connect COUNT PORT      connect to 127.0.0.1, close
  *   check_limits http COUNT URL          a libcurl multi handle, 16 at once, a connection each
- *   check_limits answer PORT             the other side of these two, until it is killed, at
+ *   check_limits paced COUNT URL         the same in bursts of 40 with pauses, as checks come
+ *   check_limits answer PORT             the other side of these, until it is killed, at
  *                                        127.0.0.1 to 127.0.0.64
- * The first three print the microseconds of processor time of one, children included. */
+ * All but the last print the microseconds of processor time of one, children included. */
 #include <arpa/inet.h>
 #include <curl/curl.h>
 #include <fcntl.h>
@@ -21,7 +22,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { AT_ONCE = 16, ADDRESSES = 64 };
+enum { AT_ONCE = 16, ADDRESSES = 64, BURST = 40, PAUSE_US = 36000 };
 
 extern char **environ;
 
@@ -85,7 +86,8 @@ static size_t drop(char *bytes, size_t size, size_t count, void *data)
     return size * count;
 }
 
-static void http_all(long count, const char *url)
+/* A pause after each `burst` requests lets the processor sleep and its caches cool. */
+static void http_all(long count, const char *url, long burst)
 {
     CURLM *multi = curl_multi_init();
     long started = 0, done = 0;
@@ -107,7 +109,8 @@ static void http_all(long count, const char *url)
                 fprintf(stderr, "%s: %s\n", url, curl_easy_strerror(m->data.result));
                 exit(1);
             }
-            done++;
+            if (++done % burst == 0 && done < count)
+                usleep(PAUSE_US);
             curl_multi_remove_handle(multi, easy);
             if (started++ < count)
                 curl_multi_add_handle(multi, easy);
@@ -183,13 +186,16 @@ int main(int argc, char **argv)
     if (argc == 3 && strcmp(argv[1], "answer") == 0)
         answer(argv[2]);
     if (argc != 4) {
-        fputs("usage: check_limits spawn|connect|http COUNT PROGRAM|PORT|URL, or answer PORT\n",
-              stderr);
+        fputs(
+            "usage: check_limits spawn|connect|http|paced COUNT PROGRAM|PORT|URL, or answer PORT\n",
+            stderr);
         return 2;
     }
     long count = strtol(argv[2], NULL, 10);
     if (strcmp(argv[1], "http") == 0) {
-        http_all(count, argv[3]);
+        http_all(count, argv[3], count);
+    } else if (strcmp(argv[1], "paced") == 0) {
+        http_all(count, argv[3], BURST);
     } else if (strcmp(argv[1], "spawn") == 0) {
         for (long i = 0; i < count; i++)
             spawn_one(argv[3]);

@@ -63,6 +63,7 @@ MEASURES = (
     *compare_checks("CPU time of a tcp check", "ephor tcp", ("bare connect loop", "connect", 2),
                     ("HAProxy", "haproxy tcp", 1), ("blackbox exporter", "blackbox tcp", None)),
     *compare_checks("CPU time of an http check", "ephor http", ("bare libcurl loop", "curl", 1.3),
+                    ("the same with pauses", "paced curl", None),
                     ("blackbox exporter", "blackbox http", None)),
     Measure("bench-checks", "highest rate of plugins", "/s", "ephor rate", "bare spawn loops", "spawn rate",
             0.95),

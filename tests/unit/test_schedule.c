@@ -73,8 +73,8 @@ START_TEST(ten_thousand_checks_spread_evenly)
 }
 END_TEST
 
-/* Each wake-up costs: beats of a moment are one, but for programs, and where 40 ms matter. */
-START_TEST(connections_begin_together)
+/* Each wake-up costs: beats of a moment are one, except where 40 ms matter. */
+START_TEST(checks_become_due_together)
 {
     static const struct {
         enum schedule_takes takes;
@@ -82,7 +82,7 @@ START_TEST(connections_begin_together)
     } cases[] = {{TAKES_CONNECTION, 1000, 25},
                  {TAKES_CONNECTION, 10000, 250},
                  {TAKES_CONNECTION, 100, 25},
-                 {TAKES_PROGRAM, 1000, 1000}};
+                 {TAKES_PROGRAM, 1000, 25}};
     for (size_t c = 0; c < sizeof(cases) / sizeof(cases[0]); c++) {
         struct schedule_item item = {.takes = (uint8_t)cases[c].takes};
         int64_t moments = 0, last_ms = 0, interval_ms = cases[c].interval_ms;
@@ -559,7 +559,7 @@ int main(void)
     TCase *tests = tcase_create("virtual time");
     tcase_set_timeout(tests, 60);
     tcase_add_test(tests, ten_thousand_checks_spread_evenly);
-    tcase_add_test(tests, connections_begin_together);
+    tcase_add_test(tests, checks_become_due_together);
     tcase_add_test(tests, slow_checks_start_within_ten_seconds_without_a_burst);
     tcase_add_test(tests, phases_survive_a_restart);
     tcase_add_test(tests, nothing_bursts_after_a_pause);
