@@ -518,6 +518,7 @@ int supervisor_run(struct conf *conf, const char *conf_path, const char *build)
     s->lock_fd = s->results_fd = -1;
     s->last_reload_ok = true;
     s->last_reload_wall_ms = now_wall_ms();
+    privileges_raise_session();
     notify_init(&s->notify);
     s->loop = loop_new();
     int err = s->loop == NULL ? ERR_NOMEM : prepare(s, &e);

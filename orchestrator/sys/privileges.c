@@ -8,6 +8,7 @@
 
 #include <cap-ng.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <linux/sched.h>
 #include <linux/sched/types.h>
@@ -95,11 +96,23 @@ static void go_first(void)
     syscall(SYS_sched_setattr, 0, &first, 0);
 }
 
+void privileges_raise_session(void)
+{
+    int fd = getsid(0) == getpid() ? open("/proc/self/autogroup", O_WRONLY | O_CLOEXEC) : -1;
+    if (fd < 0)
+        return;
+    if (write(fd, "-19", 3) < 0)
+        log_debug("privileges", "the session keeps its priority: %s", strerror(errno));
+    close(fd);
+}
+
 int privileges_drop(Ephor__Role role, const char *user, int keep_fd, struct errbuf *e)
 {
     close_range((unsigned)keep_fd + 1, ~0U, 0);
     if (role != EPHOR__ROLE__STATUS)
         go_first();
+    else
+        setsid(); /* a flood of requests must not have the priority of the session */
     if (geteuid() == 0 && user[0] != '\0') {
         int err = change_user(role, user, e);
         if (err != ERR_OK)

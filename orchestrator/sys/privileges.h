@@ -14,6 +14,11 @@ int privileges_find_user(const char *user, uid_t *uid, gid_t *gid, struct errbuf
 /* A group name or number to its id. */
 int privileges_find_group(const char *group, gid_t *gid, struct errbuf *e);
 
+/* With autogroups the kernel shares time among sessions first, and a nice value counts only within
+ * one. Let the session go before others, if this process leads it. Plugins and commands have
+ * sessions of their own. Best effort. */
+void privileges_raise_session(void);
+
 /* Become `user` (when started as root; "" = stay), keep only the role's capabilities (the
  * checker's CAP_NET_RAW, for ping and ARP), bound the rest away, no new privileges (but for the
  * launcher, which decides that for each plugin), not dumpable,

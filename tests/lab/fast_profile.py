@@ -7,7 +7,7 @@ import subprocess
 import time
 from typing import Any
 
-from lab import VIP, Lab, Tool, claim, wait_for
+from lab import VIP, Lab, Tool, claim, stays, wait_for
 from leading import another_leads, everything_of, send
 from scenario import HASTY, scenario
 
@@ -15,6 +15,8 @@ SETTING = 'recovery : { profile = "fast"; calm_period = "1s"; };'
 FAST = ('name = "lab";', f'name = "lab"; {SETTING}')
 LONG_CALM = ('calm_period = "1s"', 'calm_period = "4s"')
 DEFAULT_LEASE_S = 1.0
+LOADS = ("while :; do :; done", "while :; do /bin/true; done",
+         "while :; do dd if=/dev/zero of=/dev/null bs=32M count=4; done 2>/dev/null")
 
 
 def status_of(lab: Lab) -> Any:
@@ -81,8 +83,7 @@ def the_fast_profile_is_switched_on_and_off(lab: Lab) -> None:
     claim_never_lost(lab)
 
 
-@scenario(settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=15)
-def the_fast_profile_keeps_addresses_when_the_leader_fails(lab: Lab) -> None:
+def lose_the_leader(lab: Lab) -> None:
     await_short_lease(lab, 1)
     watch(lab)
     leader = lab.cluster.leader()
@@ -91,6 +92,20 @@ def the_fast_profile_keeps_addresses_when_the_leader_fails(lab: Lab) -> None:
     another_leads(lab.cluster, leader)
     await_short_lease(lab, 1)
     claim_never_lost(lab)
+
+
+@scenario(settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=15)
+def the_fast_profile_keeps_addresses_when_the_leader_fails(lab: Lab) -> None:
+    lose_the_leader(lab)
+
+
+@scenario(settings=HASTY, edits=[FAST], controllers=2, patient=False, seconds=20)
+def the_fast_profile_keeps_addresses_with_a_witness(lab: Lab) -> None:
+    witness = lab.cluster.extend("c3")
+    lab.cluster.add("c3", "--witness")
+    witness.start()
+    wait_for("the witness votes", lambda: lab.cluster.is_voter("c3"), 30)
+    lose_the_leader(lab)
 
 
 def fallback_metric(lab: Lab) -> str:
@@ -149,4 +164,26 @@ def the_fast_profile_falls_back_for_a_slow_node(lab: Lab) -> None:
     wait_for("the fallback", is_noticed, 20, 0.2)
     wait_for("the default lease", lambda: lease_ms(lab, 1) > 500)
     await_short_lease(lab, 1)
+    claim_never_lost(lab)
+
+
+@scenario(settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=35)
+def the_fast_profile_keeps_addresses_under_a_sudden_load(lab: Lab) -> None:
+    """24 programs a core begin at once, each in a session of its own, as those of many users would."""
+    await_short_lease(lab, 1)
+    watch(lab)
+    term = status_of(lab)["cluster"]["term"]
+    for _ in range(4):
+        loops = [subprocess.Popen(["sh", "-c", "read -r go; " + LOADS[i % len(LOADS)]], stdin=subprocess.PIPE,
+                                  start_new_session=True) for i in range(24 * len(os.sched_getaffinity(0)))]
+        try:
+            await_short_lease(lab, 1)
+            for loop in loops:
+                loop.stdin.close()
+            stays("n1 has a lease", lambda: lease_ms(lab, 1) > 0, 4)
+        finally:
+            for loop in loops:
+                os.killpg(loop.pid, signal.SIGKILL)
+                loop.wait()
+    claim(status_of(lab)["cluster"]["term"] == term, "there was an election")
     claim_never_lost(lab)
