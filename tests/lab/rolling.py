@@ -222,5 +222,5 @@ def ten_nodes_are_rolled_with_reboots(lab):
     for service in list(HOMES)[1:]:
         claim(lab.tools.pop(service).end()[1]["both_ms"] == 0, f"{service} was on two nodes")
     print(f"longest outage {roll_ms:.0f} ms; of 18 switchovers {switchover_ms:.0f} ms", end="")
-    # Both are the slowest of a few moves on a shared machine. A lease that expires costs seconds.
-    claim(roll_ms <= 2 * switchover_ms, "; that is longer than a switchover")
+    # Both are the slowest of a few equal moves, so either can be a little longer by chance.
+    claim(roll_ms <= 1.25 * switchover_ms, "; that is longer than a switchover")
