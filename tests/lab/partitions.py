@@ -2,6 +2,7 @@
 never on two nodes, and the service is held again. EPHOR_PARTITIONS says how many (make
 check-partitions N=200); the rest of the tests contents itself with a few. EPHOR_LABS labs do
 that many each. With EPHOR_PROFILE=fast each partition begins during short leases."""
+import contextlib
 import os
 import random
 import time
@@ -88,6 +89,8 @@ def partition(lab, kind):
 
 
 def partitions(lab, count):
+    with contextlib.suppress(PermissionError):  # Ephor's own priority would make the sampler miss overlaps
+        os.sched_setscheduler(lab.tools["watch"].process.pid, os.SCHED_FIFO, os.sched_param(1))
     for i in range(count):
         partition(lab, KINDS[i % len(KINDS)] if count < 3 * len(KINDS) else random.choice(KINDS))
     changes, totals = lab.watched()
