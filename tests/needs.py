@@ -51,8 +51,9 @@ def is_there(name: str) -> bool:
 def missing(*names: str) -> str:
     """Which of them are missing, and what to install; "": none."""
     lacking = [name for name in names if not is_there(name)]
-    packages = sorted({PACKAGES.get(name) or MODULES[name] for name in lacking})
-    return f"{', '.join(lacking)} missing: apt-get install {' '.join(packages)}" if lacking else ""
+    packages = sorted({(PACKAGES | MODULES).get(name, "") for name in lacking} - {""})
+    advice = f": apt-get install {' '.join(packages)}" if packages else ""
+    return f"{', '.join(lacking)} missing{advice}" if lacking else ""
 
 
 def have(*names: str) -> bool:
