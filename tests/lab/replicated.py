@@ -346,6 +346,26 @@ def real_database_postgres_waits_for_the_synchronous_standby(lab):
 
 
 @replicated(5432, "max_lag = 1048576;", needs=("psql",))
+def real_database_postgres_rejoins_after_a_crash_before_its_first_checkpoint(lab):
+    start_postgres(lab, "checkpoint_timeout = 1h\nbgwriter_lru_maxpages = 0\nshared_buffers = 16MB\n"
+                        "max_wal_size = 1GB\n")
+    wait_until_whole(lab, 1)
+    lab.ctl("switchover", "web", "--to", "n2", "--yes")
+    wait_until_whole(lab, 2)
+    claim(sql(lab, 2, "SELECT timeline_id FROM pg_control_checkpoint()") == ["1"], "n2 has written a checkpoint")
+    for n in (1, 3):
+        hold_back(lab, n, 2)
+    sql(lab, 2, "INSERT INTO t VALUES (1)")
+    power_off(lab, 2)
+    primary = moved_from(lab, 2)
+    for n in (1, 3):
+        let_through(lab, n)
+    lab.lab("power", 2, "on")
+    sql(lab, primary, "INSERT INTO t VALUES (2)")
+    wait_for("n2 has the rows of the new primary", lambda: sql(lab, 2, "SELECT id FROM t") == ["2"], PATIENCE)
+
+
+@replicated(5432, "max_lag = 1048576;", needs=("psql",))
 def real_database_postgres_switches_over_without_loss(lab):
     start_postgres(lab, "wal_sender_timeout = 3s\n")
     writer = Writer(lab)
