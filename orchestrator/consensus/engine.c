@@ -174,10 +174,11 @@ int engine_transfer(struct engine *engine, uint32_t to)
     return engine_is_frozen(engine) ? ERR_AGAIN : engine->ops->transfer(engine->self, to);
 }
 
-void engine_hasten(struct engine *engine, uint32_t election_ms, uint32_t heartbeat_ms)
+void engine_hasten(struct engine *engine, uint32_t election_ms, uint32_t loyal_ms,
+                   uint32_t heartbeat_ms)
 {
     if (engine->ops->hasten != NULL)
-        engine->ops->hasten(engine->self, election_ms, heartbeat_ms);
+        engine->ops->hasten(engine->self, election_ms, loyal_ms, heartbeat_ms);
 }
 
 uint64_t engine_incarnation(const struct engine *engine)

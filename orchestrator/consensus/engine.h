@@ -117,9 +117,10 @@ void engine_change(struct engine *engine, const Ephor__Membership *members, engi
  * not leading, or it is being handed over already; ERR_NOT_FOUND: nobody to hand over to. */
 int engine_transfer(struct engine *engine, uint32_t to);
 
-/* Use a shorter election timeout and heartbeat than those of the parameters; 0: these. Only Raft
- * does, and forgets them when its storage fails. */
-void engine_hasten(struct engine *engine, uint32_t election_ms, uint32_t heartbeat_ms);
+/* Campaign, vote for others and send heartbeats sooner than the parameters say; 0: as they say.
+ * Only Raft does, and forgets it when its storage fails. */
+void engine_hasten(struct engine *engine, uint32_t election_ms, uint32_t loyal_ms,
+                   uint32_t heartbeat_ms);
 
 /* Switch the whole cluster from Raft to the external engine of `setup`, or back to "raft". All
  * members must run and be ready for it. Entries go on without a gap or a repetition, under a new

@@ -23,7 +23,8 @@ struct engine_ops {
     void (*connected)(void *self, uint32_t id);
     void (*change)(void *self, const Ephor__Membership *members, engine_propose_cb *cb, void *data);
     int (*transfer)(void *self, uint32_t to);
-    void (*hasten)(void *self, uint32_t election_ms, uint32_t heartbeat_ms); /* may be NULL */
+    void (*hasten)(void *self, uint32_t election_ms, uint32_t loyal_ms,
+                   uint32_t heartbeat_ms); /* may be NULL */
     uint64_t (*incarnation)(const void *self);
     const Ephor__Membership *(*members)(const void *self);
     void (*status)(const void *self, struct engine_status *status);

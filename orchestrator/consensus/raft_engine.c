@@ -455,10 +455,11 @@ static int raft_engine_transfer(void *self, uint32_t to)
     return result == RAFT_OK ? ERR_OK : ERR_AGAIN;
 }
 
-static void raft_engine_hasten(void *self, uint32_t election_ms, uint32_t heartbeat_ms)
+static void raft_engine_hasten(void *self, uint32_t election_ms, uint32_t loyal_ms,
+                               uint32_t heartbeat_ms)
 {
     struct raft_engine *engine = self;
-    struct raft_event event = {.type = RAFT_HASTEN, .haste = {election_ms, heartbeat_ms}};
+    struct raft_event event = {.type = RAFT_HASTEN, .haste = {election_ms, loyal_ms, heartbeat_ms}};
     if (!engine->has_failed && !engine->is_closing)
         drive_step(engine, &event);
 }

@@ -29,23 +29,26 @@ static bool is_active(const struct quorum *q)
     return is_selected(q) && (q->machine.core == NULL || q->machine.core->fallback.until_ms == 0);
 }
 
-static bool is_fast(const struct quorum *q)
+/* The leader does not know who has just started, and gives short leases anyway. They only outlive
+ * it if such a controller votes as early as the others campaign. */
+static bool votes_early(const struct quorum *q)
 {
     const struct fast_timing *fast = &q->fast;
-    return is_active(q) && fast->due_ms != 0 && now_mono_ms() >= fast->settled_ms &&
-           fast->overloaded_ms == 0 && !fast->is_proposed;
+    return is_active(q) && fast->due_ms != 0 && fast->overloaded_ms == 0 && !fast->is_proposed;
+}
+
+static bool is_fast(const struct quorum *q)
+{
+    return votes_early(q) && now_mono_ms() >= q->fast.settled_ms;
 }
 
 void fast_timing_note_overload(struct quorum *q, const char *reason)
 {
     struct fast_timing *fast = &q->fast;
     int64_t now_ms = now_mono_ms();
-    if (!is_selected(q) || fast->due_ms == 0 || now_ms < fast->settled_ms)
+    /* A witness cannot ask for long leases, so it must not fall back either. */
+    if (!is_selected(q) || fast->due_ms == 0 || now_ms < fast->settled_ms || cluster_is_witness(q))
         return;
-    if (cluster_is_witness(q)) { /* it proposes nothing */
-        fast->settled_ms = now_ms + SETTLE_MS;
-        return;
-    }
     fast->overloaded_ms = now_ms;
     text_copy(fast->reason, sizeof(fast->reason), reason);
 }
@@ -101,6 +104,7 @@ bool fast_timing_tick(struct quorum *q)
     bool was_fast = fast->was_fast;
     fast->was_fast = is_fast(q);
     engine_hasten(q->engine, fast->may_hasten && fast->was_fast ? FAST_ELECTION_MS : 0,
+                  fast->may_hasten && votes_early(q) ? FAST_ELECTION_MS : 0,
                   fast->may_hasten && goes_on ? FAST_HEARTBEAT_MS : 0);
     fast->due_ms = goes_on ? now_mono_ms() + TICK_MS : 0;
     if (goes_on)

@@ -16,8 +16,9 @@ void leader_change_look(struct quorum *q)
         return;
     q->leader = leader;
     q->leader_term = status.term;
-    if (leader != 0 && leader != q->controller)
-        log_info("leader", "%s leads", cluster_name_of(q, leader));
+    const char *name = cluster_name_of(q, leader); /* who joins knows no names yet */
+    if (leader != q->controller && name[0] != '\0')
+        log_info("leader", "%s leads", name);
     observers_on_leader(q->observers);
     proposals_restart(q);
     linearizable_reads_restart(q);

@@ -28,11 +28,10 @@ int64_t election_patience_ms(const struct raft *raft)
            << (raft->late_count > GAPS_FREE ? raft->late_count - GAPS_FREE : 0);
 }
 
-/* How long a follower waits for its leader at least. No haste on a network that is often late. */
-static int64_t timeout_ms(const struct raft *raft)
+/* One of the times of raft_haste, if it is set. No haste on a network that is often late. */
+static int64_t timeout_ms(const struct raft *raft, int64_t haste_ms)
 {
-    bool is_hasty = raft->haste.election_ms > 0 && raft->late_count <= GAPS_FREE;
-    return is_hasty ? raft->haste.election_ms : election_patience_ms(raft);
+    return haste_ms > 0 && raft->late_count <= GAPS_FREE ? haste_ms : election_patience_ms(raft);
 }
 
 /* A lost TCP segment costs 200 ms and more, and another leader would lose as many. A few gaps are
@@ -54,7 +53,8 @@ void election_note_gap(struct raft *raft, int64_t gap_ms)
  * rare and soon resolved (§3.4). */
 void election_arm(struct raft *raft)
 {
-    int64_t election_ms = raft->params.election_ms, patience_ms = timeout_ms(raft);
+    int64_t election_ms = raft->params.election_ms;
+    int64_t patience_ms = timeout_ms(raft, raft->haste.election_ms);
     int64_t wait_ms = patience_ms + (int64_t)(draw(raft) % (uint64_t)patience_ms);
     if (membership_is_witness(raft))
         wait_ms += WITNESS_PATIENCE * election_ms;
@@ -91,7 +91,7 @@ void election_follow(struct raft *raft, struct raft_update *update, uint64_t ter
  * rates: leadership that was confirmed less than that timeout ago is then the only one. */
 bool election_is_loyal(const struct raft *raft)
 {
-    int64_t loyal_ms = timeout_ms(raft) + raft->params.election_ms / 50 + 1;
+    int64_t loyal_ms = timeout_ms(raft, raft->haste.loyal_ms) + raft->params.election_ms / 50 + 1;
     return raft->role == RAFT_LEADER || raft->now_ms < raft->received_ms + loyal_ms;
 }
 

@@ -135,9 +135,9 @@ enum raft_event_type {
 };
 
 struct raft_haste { /* 0: as in raft_params */
-    /* How long a follower waits for its leader, and stays loyal to it. A leader waits for its
-     * quorum as long as before. */
+    /* How long a follower waits for its leader. A leader waits for its quorum as long as before. */
     int64_t election_ms;
+    int64_t loyal_ms; /* how long after its leader's last message it refuses votes */
     int64_t heartbeat_ms;
 };
 

@@ -108,6 +108,16 @@ def the_fast_profile_keeps_addresses_with_a_witness(lab: Lab) -> None:
     lose_the_leader(lab)
 
 
+@scenario(settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=15)
+def the_fast_profile_keeps_addresses_after_a_followers_restart(lab: Lab) -> None:
+    await_short_lease(lab, 1)
+    follower = lab.cluster.follower()
+    follower.stop()
+    follower.start()
+    lab.cluster.agree()
+    lose_the_leader(lab)
+
+
 def fallback_metric(lab: Lab) -> str:
     found = re.search(r"^ephor_fast_profile_fallback\S* (\d)$", lab.page("/metrics", headers={})[1], re.MULTILINE)
     return found.group(1) if found else ""

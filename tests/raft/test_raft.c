@@ -164,6 +164,24 @@ START_TEST(test_who_caught_up_with_a_term_is_as_loyal)
 }
 END_TEST
 
+START_TEST(test_server_may_vote_sooner_than_it_campaigns)
+{
+    struct cluster *c = cluster_new(3);
+    cluster_elect(c, 1);
+    uint64_t before = cluster_term(c, 1);
+    int64_t short_ms = ELECTION_MS / 10;
+    struct raft_haste hasty = {.election_ms = short_ms, .loyal_ms = short_ms};
+    cluster_crash(c, 1);
+    cluster_step(c, 2, (struct raft_event){.type = RAFT_HASTEN, .haste = hasty});
+    cluster_pass(c, 4 * short_ms);
+    ck_assert_uint_eq(cluster_term(c, 2), before);
+    cluster_step(c, 3, (struct raft_event){.type = RAFT_HASTEN, .haste.loyal_ms = short_ms});
+    cluster_pass(c, 3 * short_ms);
+    ck_assert_uint_eq(cluster_leader(c), 2);
+    cluster_free(c);
+}
+END_TEST
+
 START_TEST(test_restarted_server_keeps_its_promise)
 {
     struct cluster *c = cluster_new(3);
@@ -668,6 +686,7 @@ static Suite *raft_suite(void)
                                       test_isolated_server_does_not_unseat_the_leader,
                                       test_who_just_heard_from_a_leader_votes_for_nobody,
                                       test_who_caught_up_with_a_term_is_as_loyal,
+                                      test_server_may_vote_sooner_than_it_campaigns,
                                       test_restarted_server_keeps_its_promise,
                                       test_leader_without_a_quorum_steps_down,
                                       test_fresh_since_is_the_send_time_that_a_quorum_answered,
