@@ -9,7 +9,7 @@ struct arena { /* all zero: an empty one */
     struct arena_block *blocks;
 };
 
-/* All zero, aligned for everything. NULL: out of memory. */
+/* All zero, aligned for pointers and 64-bit numbers. NULL: out of memory. */
 void *arena_take(struct arena *arena, size_t size);
 
 void arena_close(struct arena *arena); /* leaves an empty one */

@@ -14,6 +14,5 @@ libbase_a_SOURCES = \
 	orchestrator/base/selector.c orchestrator/base/selector.h \
 	orchestrator/base/snappy.c orchestrator/base/snappy.h \
 	orchestrator/base/name.c orchestrator/base/name.h \
-	orchestrator/base/pages.c orchestrator/base/pages.h \
 	orchestrator/base/text.c orchestrator/base/text.h \
 	orchestrator/base/translate.c orchestrator/base/translate.h

@@ -116,11 +116,9 @@ static void append(struct parse *p, struct conf_value *parent, struct conf_value
 
 static struct conf_value *convert(struct parse *p, config_setting_t *from)
 {
-    const char *name = config_setting_name(from), *text = "";
     uint32_t line = p->lines[p->line_at < p->line_count ? p->line_at++ : 0];
     struct conf_value *value =
-        conf_value_new(p->arena, kind_of(from),
-                       name == NULL ? NULL : conf_arena_text(p->arena, name), p->file, line);
+        conf_value_new(p->arena, kind_of(from), config_setting_name(from), p->file, line);
     if (value->kind == CONF_INT) {
         value->number = config_setting_get_int64(from);
     } else if (value->kind == CONF_FLOAT) {
@@ -128,7 +126,7 @@ static struct conf_value *convert(struct parse *p, config_setting_t *from)
     } else if (value->kind == CONF_BOOL) {
         value->number = config_setting_get_bool(from);
     } else if (value->kind == CONF_STRING) {
-        text = config_setting_get_string(from);
+        const char *text = config_setting_get_string(from);
         value->text = conf_arena_text(p->arena, text == NULL ? "" : text);
     } else {
         for (int i = 0; i < config_setting_length(from); i++)

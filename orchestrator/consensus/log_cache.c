@@ -2,7 +2,6 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/err.h"
-#include "orchestrator/base/pages.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +11,7 @@ enum { CAPACITY_MIN = 1024 };
 struct log_entry *log_entry_new(enum raft_entry_kind kind, uint64_t term, const void *bytes,
                                 size_t size)
 {
-    struct log_entry *entry = pages_malloc(sizeof(*entry) + size);
+    struct log_entry *entry = malloc(sizeof(*entry) + size);
     if (entry == NULL)
         return NULL;
     *entry = (struct log_entry){.holders = 1, .kind = kind, .term = term, .size = size};

@@ -4,9 +4,7 @@
 
 #include "orchestrator/core/core.h"
 
-/* The parts of a block of this shape that are written when a state is made. */
 typedef void core_part_fn(void *data, size_t at, size_t size);
-void core_parts_made(const struct core_shape *shape, core_part_fn *use, void *data);
 
 /* The parts of the block that may be anything but zero, from its beginning to its end. */
 void core_in_use(const struct core *core, core_part_fn *use, void *data);

@@ -50,14 +50,6 @@ size_t core_size(const struct core_shape *shape)
     return lay_out(&head, shape);
 }
 
-void core_parts_made(const struct core_shape *shape, core_part_fn *use, void *data)
-{
-    struct core head;
-    size_t end = lay_out(&head, shape);
-    use(data, 0, head.service_more_offset);
-    use(data, head.id_offset, end - head.id_offset);
-}
-
 struct core *core_init(void *block, const struct core_shape *shape)
 {
     memset(block, 0, core_size(shape));

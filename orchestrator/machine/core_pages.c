@@ -1,7 +1,6 @@
 #include "orchestrator/machine/core_pages.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/base/pages.h"
 #include "orchestrator/core/block.h"
 
 #include <fcntl.h>
@@ -16,19 +15,11 @@ static size_t round_up(size_t size)
     return (size + PAGE - 1) / PAGE * PAGE;
 }
 
-static void populate(void *pages, size_t at, size_t size)
-{
-    pages_populate((char *)pages + at, size);
-}
-
 void *core_pages_new(const struct core_shape *shape)
 {
     void *pages = mmap(NULL, round_up(core_size(shape)), PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-    if (pages == MAP_FAILED)
-        return NULL;
-    core_parts_made(shape, populate, pages);
-    return pages;
+    return pages == MAP_FAILED ? NULL : pages;
 }
 
 void core_pages_free(struct core *core)

@@ -2,7 +2,6 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
-#include "orchestrator/base/pages.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/cluster.h"
 #include "orchestrator/quorum/forwarded_policy.h"
@@ -308,7 +307,7 @@ static void add(struct quorum *q, Ephor__Fact *fact, struct proposal end)
     *p = end;
     p->sequence = fact->sequence;
     p->deadline_ms = now_mono_ms() + WAIT_MAX_MS;
-    p->bytes = pages_malloc(size + TAIL_MAX);
+    p->bytes = malloc(size + TAIL_MAX);
     p->size = size;
     PRE(p->bytes != NULL);
     message_pack(fact, p->bytes);
