@@ -2,7 +2,6 @@
 #include "orchestrator/core/core.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/core/block.h"
 #include "orchestrator/core/names.h"
 #include "orchestrator/core/replication.h"
 #include "orchestrator/core/stale.h"
@@ -87,45 +86,6 @@ struct core *core_init_zeroed(void *block, const struct core_shape *shape)
         core_vip(core, i)->service = NONE;
     }
     return core;
-}
-
-/* ---- what of the block is in use */
-
-static size_t offset_of(const struct core *core, const void *place)
-{
-    return (size_t)((const char *)place - (const char *)core);
-}
-
-static void mores_in_use(const struct core *core, core_part_fn *use, void *data)
-{
-    for (int32_t i = 0; i < core_service_count(core); i++)
-        if (core_service(core, i)->has_more)
-            use(data, offset_of(core, core_service_more(core, core_service(core, i))),
-                sizeof(struct service_more));
-    for (int32_t i = 0; i < core_member_count(core); i++)
-        if (core_member(core, i)->has_more)
-            use(data, offset_of(core, core_member_more(core, core_member(core, i))),
-                sizeof(struct member_more));
-    for (int32_t i = 0; i < core_check_count(core); i++)
-        if (core_check(core, i)->has_more)
-            use(data, offset_of(core, core_check_more(core, core_check(core, i))),
-                sizeof(struct check_more));
-}
-
-void core_in_use(const struct core *core, core_part_fn *use, void *data)
-{
-    size_t seat_size = core->shape.checks * sizeof(struct opinion);
-    uint32_t said = 0;
-    use(data, 0, core->service_more_offset);
-    mores_in_use(core, use, data);
-    for (int32_t i = 0; i < core_check_count(core); i++)
-        said |= core_check(core, i)->said;
-    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
-        if ((said & 1U << seat) != 0)
-            use(data, core->opinion_offset + (seat - 1) * seat_size, seat_size);
-    use(data, core->settings_offset, core->settings_end * sizeof(struct service_settings));
-    use(data, core->id_offset, core->ids_end);
-    use(data, core->mark_offset, core_size(&core->shape) - core->mark_offset);
 }
 
 /* ---- texts and settings */

@@ -7,7 +7,6 @@ libcore_a_SOURCES = \
 	orchestrator/core/target_node.c orchestrator/core/target_node.h \
 	orchestrator/core/foreign_address.c orchestrator/core/foreign_address.h \
 	orchestrator/core/common_cause.c orchestrator/core/common_cause.h \
-	orchestrator/core/block.h \
 	orchestrator/core/controllers.c orchestrator/core/controllers.h \
 	orchestrator/core/controller_facts.c \
 	orchestrator/core/budget.c orchestrator/core/budget.h \

@@ -6,7 +6,6 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/attention_quiet.c \
 	orchestrator/machine/attention_snapshot.c \
 	orchestrator/machine/decision_diff.c orchestrator/machine/decision_diff.h \
-	orchestrator/machine/core_pages.c orchestrator/machine/core_pages.h \
 	orchestrator/machine/fact_message.c orchestrator/machine/fact_message.h \
 	orchestrator/machine/history.c orchestrator/machine/history.h \
 	orchestrator/machine/hours.c orchestrator/machine/hours.h \

@@ -6,7 +6,6 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/snapshot.h"
-#include "orchestrator/machine/core_pages.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/policy_message.h"
 #include "orchestrator/machine/policy_parts.h"
@@ -23,7 +22,7 @@ void machine_init(struct machine *machine)
 
 void machine_close(struct machine *machine)
 {
-    core_pages_free(machine->core);
+    free(machine->core);
     if (machine->policy != NULL)
         ephor__policy__free_unpacked(machine->policy, NULL);
     shared_bytes_drop(machine->shared_policy);
@@ -40,12 +39,12 @@ static struct core *make_core(const struct packed_policy *policy, uint32_t retir
 {
     struct core_shape shape = policy_shape(policy);
     shape.vips += retired;
-    void *block = core_pages_new(&shape);
+    void *block = calloc(1, core_size(&shape)); /* what is never written takes no memory */
     if (block == NULL)
         return NULL;
     struct core *core = core_init_zeroed(block, &shape);
     if (!policy_fill(policy, core)) {
-        core_pages_free(core);
+        free(core);
         return NULL;
     }
     core_index_names(core);
@@ -81,7 +80,7 @@ static bool become(struct machine *machine, struct core *core, struct packed_pol
         return false;
     }
     *old = machine->shared_policy;
-    core_pages_free(machine->core);
+    free(machine->core);
     if (machine->policy != NULL)
         ephor__policy__free_unpacked(machine->policy, NULL);
     machine->core = core;
@@ -152,7 +151,7 @@ static bool may_succeed(const struct packed_policy *policy, const struct core *o
     struct core *core = make_core(policy, 0);
     text_copy(refusal, LINE_SIZE, "out of memory");
     bool may_adopt = core != NULL && core_may_adopt(core, old, refusal);
-    core_pages_free(core);
+    free(core);
     return may_adopt;
 }
 
@@ -181,7 +180,7 @@ static struct core *make_successor(const struct packed_policy *policy, const str
     uint32_t retiring = core == NULL ? 0 : core_retiring(old, core);
     if (retiring == 0)
         return core;
-    core_pages_free(core);
+    free(core);
     return make_core(policy, retiring);
 }
 
@@ -232,7 +231,7 @@ refuse:
     effects_clear(effects);
     journal_add(effects, SEVERITY_ERROR, EVENT_REFUSED, "policy", "%s", refusal);
     journal_reply(effects, false, "%s", refusal);
-    core_pages_free(fresh);
+    free(fresh);
     packed_policy_close(&policy);
     return false;
 }
@@ -516,7 +515,7 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
 
 fail:
     attention_close(&attention);
-    core_pages_free(core);
+    free(core);
     packed_policy_close(&policy);
     return ERR_CORRUPT;
 }

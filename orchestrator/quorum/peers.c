@@ -5,7 +5,6 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/machine/core_pages.h"
 #include "orchestrator/quorum/cluster.h"
 #include "orchestrator/quorum/connectivity_report.h"
 #include "orchestrator/quorum/message_permissions.h"

@@ -25,7 +25,6 @@ void peers_send_outlook(struct quorum *quorum);  /* to checkers: who runs what, 
 void peers_send_verdicts(struct quorum *quorum); /* to checkers: what the last entry touched */
 void peers_send_snapshot(struct quorum *quorum); /* to status: the whole state */
 void peers_send_state(struct quorum *quorum);    /* to status */
-void peers_share_core(struct quorum *quorum);    /* with status, once much of it has changed */
 
 /* To status, the newest entry: as its bytes, or as the fact by which the policy in force came. */
 void peers_send_fact(struct quorum *quorum, const void *bytes, size_t size);

@@ -4,7 +4,6 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/core/distribution.h"
-#include "orchestrator/machine/core_pages.h"
 #include "orchestrator/quorum/cluster.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
@@ -16,9 +15,6 @@
 enum {
     JOURNAL_FEED = 2000,
     JOURNAL_BATCH = 200,
-    SHARED_CHECKS = 1000, /* a smaller state is not worth it */
-    SHARED_PART = 16,     /* of all checks, that changed */
-    SHARED_MS = 30000,
 };
 
 /* Is the node down, or the leader's way to it? This controller's actor is to find out for itself at
@@ -284,8 +280,6 @@ void peers_send_snapshot(struct quorum *q)
 {
     if (q->status.link == NULL)
         return;
-    if (q->machine.core != NULL) /* it makes one of its own */
-        q->core_changes = q->machine.core->shape.checks;
     Ephor__FeedSnapshot feed = EPHOR__FEED_SNAPSHOT__INIT;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
     size_t size = 0;
@@ -305,28 +299,6 @@ void peers_send_snapshot(struct quorum *q)
         return;
     feed.snapshot->policy = (ProtobufCBinaryData){.data = NULL};
     ephor__snapshot__free_unpacked(feed.snapshot, NULL);
-}
-
-/* Both processes have the same state. What has not changed since is in memory once. */
-void peers_share_core(struct quorum *q)
-{
-    struct core *core = q->machine.core;
-    size_t checks = core == NULL ? 0 : core->shape.checks;
-    if (q->status.link == NULL || checks < SHARED_CHECKS ||
-        q->core_changes < checks / SHARED_PART || now_mono_ms() < q->core_shared_ms + SHARED_MS)
-        return;
-    Ephor__FeedCore feed = EPHOR__FEED_CORE__INIT;
-    Ephor__Message m = EPHOR__MESSAGE__INIT;
-    int fd = core_pages_share(core);
-    feed.index = q->machine.index;
-    m.body_case = EPHOR__MESSAGE__BODY_FEED_CORE;
-    m.feed_core = &feed;
-    if (fd >= 0) {
-        link_send(q->status.link, &m, fd);
-        close(fd);
-    }
-    q->core_changes = 0;
-    q->core_shared_ms = now_mono_ms();
 }
 
 static void send_fact(struct quorum *q, const ProtobufCBinaryData *fact, int fd)

@@ -53,10 +53,8 @@ struct quorum {
     struct engine *engine;
     struct machine machine;
     struct effects *effects; /* of the last entry */
-    size_t core_changes;     /* checks that changed since the state was shared with status */
-    int64_t core_shared_ms;
-    uint32_t controller; /* own id in the log */
-    uint32_t seat;       /* own place in the core, 1-9 */
+    uint32_t controller;     /* own id in the log */
+    uint32_t seat;           /* own place in the core, 1-9 */
     char controller_name[NAME_SIZE];
     uint32_t checker_count;
     struct callers callers; /* on whose word the status process may ask for something */

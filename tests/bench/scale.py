@@ -3,8 +3,8 @@
 late while the configuration is read anew. One controller; each service runs on one of 100 nodes and has
 one check with a plugin that does nothing; the nodes cannot be reached (they refuse on loopback).
 
-Memory is that of all processes (see resident.py), a minute after every check has run, as often as is wanted:
-in it the state goes into a file that two of them share. CPU time is that of the processes themselves, without plugins.
+Memory is that of all processes (see resident.py), a minute after every check has run, as often as is wanted.
+CPU time is that of the processes themselves, without plugins.
 """
 import argparse
 import http.client

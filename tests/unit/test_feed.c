@@ -1,10 +1,6 @@
 /* What the status process keeps of what the quorum process tells it. */
 #include "tests/unit/feed_fixture.h"
 
-#include "orchestrator/machine/core_pages.h"
-
-#include <unistd.h>
-
 START_TEST(old_lines_make_room)
 {
     struct lines *lines = lines_new(LINES_MAX);
@@ -76,37 +72,6 @@ START_TEST(a_policy_that_did_not_arrive_is_missed)
 }
 END_TEST
 
-/* The file has 7 where this process has 8. Does it have the state from there afterwards? */
-static bool takes_core(struct play *play, int fd, uint64_t index)
-{
-    struct check *check = core_check(play->feed.machine.core, 0);
-    Ephor__FeedCore feed = EPHOR__FEED_CORE__INIT;
-    Ephor__Message m = EPHOR__MESSAGE__INIT;
-    feed.index = index;
-    m.body_case = EPHOR__MESSAGE__BODY_FEED_CORE;
-    m.feed_core = &feed;
-    check->since_ms = 8;
-    ck_assert(feed_take(&play->feed, &m, dup(fd)));
-    return check->since_ms == 7;
-}
-
-/* The state of another moment, or of another version of the program, would be another one. */
-START_TEST(only_the_same_state_is_shared)
-{
-    struct play play;
-    play_open_well(&play);
-    struct core *core = play.feed.machine.core;
-    uint64_t index = play.feed.machine.index;
-    core_check(core, 0)->since_ms = 7;
-    int fd = core_pages_share(core);
-    ck_assert_int_ge(fd, 0);
-    ck_assert(!takes_core(&play, fd, index + 1));
-    ck_assert(takes_core(&play, fd, index));
-    close(fd);
-    feed_close(&play.feed);
-}
-END_TEST
-
 int main(void)
 {
     Suite *suite = suite_create("feed");
@@ -115,7 +80,6 @@ int main(void)
     tcase_add_test(tcase, facts_that_are_known_are_left_out);
     tcase_add_test(tcase, who_leads_is_something_new);
     tcase_add_test(tcase, a_policy_that_did_not_arrive_is_missed);
-    tcase_add_test(tcase, only_the_same_state_is_shared);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -4,7 +4,6 @@
 
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/machine/core_pages.h"
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/view/forecasts.h"
 #include "orchestrator/sys/now.h"
@@ -87,13 +86,6 @@ static void take_snapshot(struct feed *feed, const Ephor__FeedSnapshot *m,
     text_format(feed->trouble, sizeof(feed->trouble), "the state cannot be read: %.900s",
                 e.text[0] != '\0' ? e.text : err_text(err));
     log_error("feed", "%s", feed->trouble);
-}
-
-/* It is what this process has, too: from now on in the same memory. */
-static void take_core(struct feed *feed, const Ephor__FeedCore *m, const struct shared_bytes *file)
-{
-    if (file != NULL && feed->machine.core != NULL && feed->machine.index == m->index)
-        core_pages_join(feed->machine.core, file->fd);
 }
 
 static void keep_reply(struct feed *feed, uint64_t index)
@@ -313,8 +305,6 @@ static bool apply_message(struct feed *feed, const Ephor__Message *m, struct sha
         take_state(feed, m->feed_state);
     else if (m->body_case == EPHOR__MESSAGE__BODY_FEED_SNAPSHOT)
         take_snapshot(feed, m->feed_snapshot, policy);
-    else if (m->body_case == EPHOR__MESSAGE__BODY_FEED_CORE)
-        take_core(feed, m->feed_core, policy);
     else if (m->body_case == EPHOR__MESSAGE__BODY_FEED_JOURNAL)
         take_journal(feed, m->feed_journal);
     else if (m->body_case == EPHOR__MESSAGE__BODY_NODE_CHANNEL)
