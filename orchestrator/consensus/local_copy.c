@@ -12,7 +12,6 @@
 enum { GATHER_MS = 20, RETRY_MS = 1000 };
 
 struct local_copy {
-    struct loop *loop;
     struct store *store; /* the worker's while is_writing */
     struct round *round;
     struct timer *timer;
@@ -100,7 +99,7 @@ static void on_timer(void *data)
     copy->is_due = false;
     copy->is_writing = true;
     fill_round(copy);
-    if (round_start(copy->round, copy->loop, on_round_done, copy) != ERR_OK)
+    if (round_start(copy->round) != ERR_OK)
         on_round_done(copy);
 }
 
@@ -171,9 +170,8 @@ struct local_copy *local_copy_new(struct loop *loop, struct store *store, const 
         store_close(store);
         return NULL;
     }
-    *copy = (struct local_copy){.loop = loop,
-                                .store = store,
-                                .round = round_new(store),
+    *copy = (struct local_copy){.store = store,
+                                .round = round_new(loop, store, on_round_done, copy),
                                 .timer = timer_new(loop, on_timer, copy),
                                 .engine = engine,
                                 .log = state->log,
@@ -201,8 +199,7 @@ void local_copy_free(struct local_copy *copy)
         if (copy->err != ERR_OK)
             break;
     }
-    if (copy->round != NULL)
-        round_drop(copy->round);
+    round_free(copy->round);
     timer_free(copy->timer);
     store_close(copy->store);
     log_cache_close(&copy->entries);

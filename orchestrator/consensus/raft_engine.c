@@ -55,7 +55,7 @@ static void start_round(struct raft_engine *engine)
 {
     engine->is_writing = true;
     timer_start(engine->hang, HANG_MS, HANG_AGAIN_MS);
-    if (round_start(engine->round, engine->loop, on_round_done, engine) != 0)
+    if (round_start(engine->round) != 0)
         on_round_done(engine);
 }
 
@@ -286,6 +286,7 @@ static void free_engine(struct raft_engine *engine)
     timer_free(engine->hang);
     reads_free(engine->reads);
     scrub_free(engine->scrub);
+    round_free(engine->round);
     drive_close(engine);
     store_close(engine->store);
     row_clear(&engine->rows);
@@ -306,7 +307,7 @@ static int prepare(struct raft_engine *engine, const struct engine_params *param
     engine->raft_params = drive_params(params, store_state(engine->store));
     engine->raft = malloc(raft_size_bytes(engine->raft_params.log_max));
     engine->update = malloc(sizeof(*engine->update));
-    engine->round = round_new(engine->store);
+    engine->round = round_new(engine->loop, engine->store, on_round_done, engine);
     engine->reads = reads_new(engine, params->read_max_ms == 0 ? READ_MAX_MS : params->read_max_ms);
     engine->scrub =
         scrub_new(engine->loop, params->state_dir,
@@ -337,7 +338,6 @@ static int raft_engine_open(struct loop *loop, const struct engine_params *param
     if (err == 0)
         err = prepare(engine, params, e);
     if (err != 0) {
-        round_free(engine->round);
         free_engine(engine);
         return err;
     }
@@ -387,7 +387,6 @@ static void raft_engine_close(void *self)
     report_given_up(engine, ERR_CANCELED);
     reads_close(engine);
     report_answers(engine, &engine->refused);
-    round_drop(engine->round);
     free_engine(engine);
 }
 

@@ -1,16 +1,11 @@
-/* A round: filling, writing on the worker, and the hand-over between the two threads.
- *
- * The mutex guards `stage` only; everything else belongs to whoever the stage says. An engine that
- * closes must not wait for a worker that has not even begun (the pool may be busy with others), so
- * it takes the round over: the worker then finds the stage changed and goes away.
- *
- * Decides nothing: what a failure means is the engine's business. */
+/* A round: filling it, and writing it on the worker. Decides nothing: what a failure means is the
+ * engine's business. */
 #include "orchestrator/consensus/round.h"
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/consensus/stored_snapshot.h"
+#include "orchestrator/sys/worker.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,19 +15,8 @@ enum {
     ROUND_BYTES_MAX = 16 << 20, /* but always one entry: keeps the latency of a round bounded */
 };
 
-enum stage {
-    STAGE_IDLE,
-    STAGE_QUEUED,  /* the worker has not begun */
-    STAGE_WRITING, /* the worker has it */
-    STAGE_WRITTEN, /* the worker is done, its callback is not */
-    STAGE_ENDED,   /* ended by round_wait; a callback is still to come */
-};
-
 struct round {
-    pthread_mutex_t mutex;
-    pthread_cond_t written;
-    enum stage stage;
-    bool is_dropped;
+    struct worker *worker;
     struct store *store;
     work_fn *done;
     void *data;
@@ -50,25 +34,36 @@ struct round {
     struct journal_row journal[ROUND_ROWS_MAX];
 };
 
-struct round *round_new(struct store *store)
+static void write_round(void *data);
+
+static void on_written(void *data)
+{
+    struct round *round = data;
+    round->done(round->data);
+}
+
+struct round *round_new(struct loop *loop, struct store *store, work_fn *done, void *data)
 {
     struct round *round = calloc(1, sizeof(*round));
     if (round == NULL)
         return NULL;
     round->store = store;
-    pthread_mutex_init(&round->mutex, NULL);
-    pthread_cond_init(&round->written, NULL);
-    return round;
+    round->done = done;
+    round->data = data;
+    round->worker = worker_new(loop, write_round, on_written, round);
+    if (round->worker != NULL)
+        return round;
+    free(round);
+    return NULL;
 }
 
 void round_free(struct round *round)
 {
     if (round == NULL)
         return;
+    worker_free(round->worker);
     round_clear(round);
     row_clear(&round->rows);
-    pthread_cond_destroy(&round->written);
-    pthread_mutex_destroy(&round->mutex);
     free(round);
 }
 
@@ -86,7 +81,6 @@ void round_clear(struct round *round)
 
 struct store_write *round_begin(struct round *round, bool needs_room)
 {
-    PRE(round->stage == STAGE_IDLE || round->stage == STAGE_ENDED);
     PRE(round->rows.head == NULL);
     round_clear(round);
     round->result = (struct round_result){0};
@@ -167,8 +161,9 @@ static void shrink_snapshot(struct round *round)
     free(kept);
 }
 
-static void write_round(struct round *round)
+static void write_round(void *data)
 {
+    struct round *round = data;
     struct round_result *result = &round->result;
     if (round->kept_snapshot != NULL && round->kept_snapshot->is_own)
         shrink_snapshot(round);
@@ -178,48 +173,11 @@ static void write_round(struct round *round)
         result->err = store_write(round->store, &round->write, &result->is_unknown, &result->text);
 }
 
-static bool move_stage(struct round *round, enum stage from, enum stage to)
+int round_start(struct round *round)
 {
-    pthread_mutex_lock(&round->mutex);
-    bool is_moved = round->stage == from;
-    if (is_moved)
-        round->stage = to;
-    pthread_cond_broadcast(&round->written);
-    pthread_mutex_unlock(&round->mutex);
-    return is_moved;
-}
-
-static void on_worker(void *data)
-{
-    struct round *round = data;
-    if (!move_stage(round, STAGE_QUEUED, STAGE_WRITING))
-        return;
-    write_round(round);
-    move_stage(round, STAGE_WRITING, STAGE_WRITTEN);
-}
-
-static void on_worker_done(void *data)
-{
-    struct round *round = data;
-    if (round->stage == STAGE_WRITTEN) {
-        round->stage = STAGE_IDLE;
-        round->done(round->data);
-    } else if (round->is_dropped) {
-        round->stage = STAGE_IDLE;
-        round_free(round);
-    }
-}
-
-int round_start(struct round *round, struct loop *loop, work_fn *done, void *data)
-{
-    round->done = done;
-    round->data = data;
-    round->stage = STAGE_QUEUED;
-    int err = loop_work(loop, on_worker, on_worker_done, round);
-    if (err != 0) {
-        round->stage = STAGE_IDLE;
+    int err = worker_start(round->worker);
+    if (err != 0)
         round->result.err = err_set(&round->result.text, err, "start writing: %s", err_text(err));
-    }
     return err;
 }
 
@@ -230,25 +188,7 @@ void round_run(struct round *round)
 
 void round_wait(struct round *round)
 {
-    if (move_stage(round, STAGE_QUEUED, STAGE_ENDED)) {
-        write_round(round);
-        return;
-    }
-    pthread_mutex_lock(&round->mutex);
-    while (round->stage == STAGE_WRITING)
-        pthread_cond_wait(&round->written, &round->mutex);
-    if (round->stage == STAGE_WRITTEN)
-        round->stage = STAGE_ENDED;
-    pthread_mutex_unlock(&round->mutex);
-}
-
-void round_drop(struct round *round)
-{
-    PRE(round->stage == STAGE_IDLE || round->stage == STAGE_ENDED);
-    if (round->stage == STAGE_IDLE)
-        round_free(round);
-    else
-        round->is_dropped = true;
+    worker_wait(round->worker);
 }
 
 const struct round_result *round_result(const struct round *round)

@@ -20,8 +20,8 @@ struct round_result {
     struct errbuf text;
 };
 
-/* store is borrowed. NULL: out of memory. */
-struct round *round_new(struct store *store);
+/* store is borrowed; done(data) runs on the loop after each round_start. NULL: out of memory. */
+struct round *round_new(struct loop *loop, struct store *store, work_fn *done, void *data);
 void round_free(struct round *round); /* NULL is fine; not while one is under way */
 
 /* Empty it, and fill in: term, voted_for, truncate_from, compact_to as in store.h; the rest below.
@@ -36,19 +36,15 @@ void round_mend_entry(struct round *round, uint64_t index, struct log_entry *ent
 void round_add_rows(struct round *round, struct row_queue *rows);         /* as many as it takes */
 void round_add_snapshot(struct round *round, struct kept_snapshot *kept); /* taken */
 
-/* Write; done(data) runs on the loop, unless round_wait was called. If the worker cannot be had,
- * the error is returned and the round is over: take things back from it. */
-int round_start(struct round *round, struct loop *loop, work_fn *done, void *data);
+/* Write. If the worker cannot be had, the error is returned and the round is over: take things back
+ * from it. */
+int round_start(struct round *round);
 
 /* Write here and now; done callbacks do not run. */
 void round_run(struct round *round);
 
-/* End the round under way, blocking: written by the worker, or here if none has begun. Its done
- * callback will not run. */
+/* Block until the round under way is written. Its done callback will not run. */
 void round_wait(struct round *round);
-
-/* No longer wanted, though its worker may still have to come by: it frees itself then. */
-void round_drop(struct round *round);
 
 const struct round_result *round_result(const struct round *round);
 struct row_queue *round_rows(struct round *round);

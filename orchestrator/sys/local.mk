@@ -27,6 +27,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/line_server.c orchestrator/sys/line_server.h \
 	orchestrator/sys/link.c orchestrator/sys/link.h \
 	orchestrator/sys/loop.c orchestrator/sys/loop.h \
+	orchestrator/sys/worker.c orchestrator/sys/worker.h \
 	orchestrator/sys/loop_parts.h \
 	orchestrator/sys/macs.c orchestrator/sys/macs.h \
 	orchestrator/sys/memory.c orchestrator/sys/memory.h \

@@ -122,6 +122,11 @@ void loop_free(struct loop *loop)
     free(loop);
 }
 
+uv_loop_t *loop_uv(struct loop *loop)
+{
+    return &loop->uv;
+}
+
 struct watches *loop_watches(struct loop *loop)
 {
     return &loop->watches;

@@ -27,6 +27,7 @@ int watches_open(struct watches *watches, uv_loop_t *uv);
 /* Frees those that are left. uv is closed, its memory is in use until the loop's next turn. */
 void watches_close(struct watches *watches);
 
+uv_loop_t *loop_uv(struct loop *loop);
 struct watches *loop_watches(struct loop *loop);
 
 struct tcp_probes { /* sockets that can connect again */
