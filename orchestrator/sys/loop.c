@@ -14,6 +14,17 @@
 
 enum { HEARTBEAT_MS = 100 };
 
+struct call { /* one that may wait in a queue */
+    struct call *next;
+    void (*cb)(void *data);
+    void *data;
+    bool is_waiting;
+};
+
+struct calls {
+    struct call *first, **tail;
+};
+
 struct loop {
     uv_loop_t uv;
     struct watches watches;
@@ -22,7 +33,11 @@ struct loop {
     struct launcher *launcher;
     uv_timer_t heartbeat;
     uv_prepare_t end; /* of a turn, while somebody waits for it */
-    struct turn_end *ends, **ends_tail;
+    struct calls ends;
+    /* Timers without a delay. libuv before 1.45 runs one that starts itself again and again,
+     * without a look at descriptors in between. */
+    uv_idle_t soon;
+    struct calls due, due_now;
     int64_t heartbeat_due_ms;
     int64_t late_max_ms;
     uint32_t resolving; /* names */
@@ -31,16 +46,13 @@ struct loop {
 
 struct timer {
     uv_timer_t uv;
-    timer_cb *cb;
-    void *data;
+    struct loop *loop;
+    struct call call;
 };
 
 struct turn_end {
     struct loop *loop;
-    struct turn_end *next;
-    turn_end_cb *cb;
-    void *data;
-    bool is_waiting;
+    struct call call;
 };
 
 struct signal_handle {
@@ -78,7 +90,10 @@ struct loop *loop_new(void)
     uv_unref((uv_handle_t *)&loop->heartbeat);
     uv_prepare_init(&loop->uv, &loop->end);
     loop->end.data = loop;
-    loop->ends_tail = &loop->ends;
+    uv_idle_init(&loop->uv, &loop->soon);
+    loop->soon.data = loop;
+    loop->ends.tail = &loop->ends.first;
+    loop->due.tail = &loop->due.first;
     return loop;
 }
 
@@ -102,7 +117,8 @@ static void close_left(uv_handle_t *uv, void *arg)
     struct loop *loop = arg;
     if (uv_is_closing(uv))
         return;
-    bool is_own = uv == (uv_handle_t *)&loop->heartbeat || uv == (uv_handle_t *)&loop->end;
+    bool is_own = uv == (uv_handle_t *)&loop->heartbeat || uv == (uv_handle_t *)&loop->end ||
+                  uv == (uv_handle_t *)&loop->soon;
     uv_close(uv, is_own ? NULL : on_closed_free);
 }
 
@@ -161,10 +177,53 @@ int64_t loop_late_max_ms(struct loop *loop)
     return late_ms;
 }
 
+static void calls_add(struct calls *calls, struct call *call)
+{
+    call->is_waiting = true;
+    call->next = NULL;
+    *calls->tail = call;
+    calls->tail = &call->next;
+}
+
+/* Nothing happens if it is not among them. */
+static void calls_remove(struct calls *calls, struct call *call)
+{
+    if (!call->is_waiting)
+        return;
+    struct call **at = &calls->first;
+    while (*at != NULL && *at != call)
+        at = &(*at)->next;
+    if (*at == NULL)
+        return;
+    *at = call->next;
+    if (calls->tail == &call->next)
+        calls->tail = at;
+    call->is_waiting = false;
+}
+
+static void calls_run(struct calls *calls)
+{
+    while (calls->first != NULL) {
+        struct call *call = calls->first;
+        calls_remove(calls, call);
+        call->cb(call->data);
+    }
+}
+
+static void on_soon(uv_idle_t *uv)
+{
+    struct loop *loop = uv->data;
+    loop->due_now = loop->due;
+    loop->due = (struct calls){.tail = &loop->due.first};
+    calls_run(&loop->due_now);
+    if (loop->due.first == NULL)
+        uv_idle_stop(uv);
+}
+
 static void on_timer(uv_timer_t *uv)
 {
     struct timer *timer = uv->data;
-    timer->cb(timer->data);
+    timer->call.cb(timer->call.data);
 }
 
 struct timer *timer_new(struct loop *loop, timer_cb *cb, void *data)
@@ -174,13 +233,19 @@ struct timer *timer_new(struct loop *loop, timer_cb *cb, void *data)
         return NULL;
     uv_timer_init(&loop->uv, &timer->uv);
     timer->uv.data = timer;
-    timer->cb = cb;
-    timer->data = data;
+    timer->loop = loop;
+    timer->call = (struct call){.cb = cb, .data = data};
     return timer;
 }
 
 void timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms)
 {
+    timer_stop(timer);
+    if (delay_ms <= 0 && repeat_ms == 0) {
+        calls_add(&timer->loop->due, &timer->call);
+        uv_idle_start(&timer->loop->soon, on_soon);
+        return;
+    }
     uv_update_time(timer->uv.loop);
     uv_timer_start(&timer->uv, on_timer, delay_ms < 0 ? 0 : (uint64_t)delay_ms,
                    (uint64_t)repeat_ms);
@@ -189,31 +254,22 @@ void timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms)
 void timer_stop(struct timer *timer)
 {
     uv_timer_stop(&timer->uv);
+    calls_remove(&timer->loop->due, &timer->call);
+    calls_remove(&timer->loop->due_now, &timer->call);
 }
 
 void timer_free(struct timer *timer)
 {
-    if (timer != NULL)
-        uv_close((uv_handle_t *)&timer->uv, on_closed_free);
-}
-
-static void drop_end(struct loop *loop, struct turn_end **at)
-{
-    struct turn_end *end = *at;
-    *at = end->next;
-    if (loop->ends_tail == &end->next)
-        loop->ends_tail = at;
-    end->is_waiting = false;
+    if (timer == NULL)
+        return;
+    timer_stop(timer);
+    uv_close((uv_handle_t *)&timer->uv, on_closed_free);
 }
 
 static void on_turn_end(uv_prepare_t *uv)
 {
     struct loop *loop = uv->data;
-    while (loop->ends != NULL) {
-        struct turn_end *end = loop->ends;
-        drop_end(loop, &loop->ends);
-        end->cb(end->data);
-    }
+    calls_run(&loop->ends);
     uv_prepare_stop(uv);
 }
 
@@ -223,19 +279,15 @@ struct turn_end *turn_end_new(struct loop *loop, turn_end_cb *cb, void *data)
     if (end == NULL)
         return NULL;
     end->loop = loop;
-    end->cb = cb;
-    end->data = data;
+    end->call = (struct call){.cb = cb, .data = data};
     return end;
 }
 
 void turn_end_start(struct turn_end *end)
 {
-    if (end->is_waiting)
+    if (end->call.is_waiting)
         return;
-    end->is_waiting = true;
-    end->next = NULL;
-    *end->loop->ends_tail = end;
-    end->loop->ends_tail = &end->next;
+    calls_add(&end->loop->ends, &end->call);
     uv_prepare_start(&end->loop->end, on_turn_end);
 }
 
@@ -243,11 +295,7 @@ void turn_end_free(struct turn_end *end)
 {
     if (end == NULL)
         return;
-    struct turn_end **at = &end->loop->ends;
-    while (end->is_waiting && *at != end)
-        at = &(*at)->next;
-    if (end->is_waiting)
-        drop_end(end->loop, at);
+    calls_remove(&end->loop->ends, &end->call);
     free(end);
 }
 

@@ -19,7 +19,8 @@ void loop_run(struct loop *loop); /* until loop_stop */
 void loop_stop(struct loop *loop);
 void loop_free(struct loop *loop); /* closes what is left open */
 
-/* Timers. delay and repeat in ms; repeat 0 = once. Starting a started timer moves it. */
+/* Timers. delay and repeat in ms; repeat 0 = once. Starting a started timer moves it. One that
+ * starts itself again with delay 0 runs after descriptors that are ready have been served. */
 typedef void timer_cb(void *data);
 struct timer *timer_new(struct loop *loop, timer_cb *cb, void *data);
 void timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms);

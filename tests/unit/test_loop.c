@@ -1,5 +1,6 @@
-/* The ends of turns, and watches that are told what they know. */
+/* The ends of turns, timers, workers, and watches that are told what they know. */
 #include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/worker.h"
 
 #include <arpa/inet.h>
 #include <check.h>
@@ -216,6 +217,76 @@ START_TEST(an_address_does_not_wait_for_names)
 }
 END_TEST
 
+struct yielder {
+    struct timer *timer, *other;
+    int fds[2];
+    int runs;
+};
+
+static void on_yield(void *data)
+{
+    struct yielder *y = data;
+    tell("t");
+    timer_free(y->other); /* it waits in the same turn */
+    y->other = NULL;
+    ck_assert_int_eq(write(y->fds[1], "x", 1), 1);
+    if (++y->runs < 3)
+        timer_start(y->timer, 0, 0);
+    else
+        loop_stop(loop);
+}
+
+static void on_yielded(void *data, int events)
+{
+    struct yielder *y = data;
+    char byte;
+    (void)events;
+    ck_assert_int_eq(read(y->fds[0], &byte, 1), 1);
+    tell("r");
+}
+
+START_TEST(a_timer_without_delay_lets_descriptors_be_served)
+{
+    struct yielder y = {.timer = timer_new(loop, on_yield, &y),
+                        .other = timer_new(loop, on_yield, &y)};
+    ck_assert_int_eq(pipe(y.fds), 0);
+    struct watch *watch = watch_new(loop, y.fds[0], on_yielded, &y);
+    watch_set(watch, WATCH_READ);
+    timer_start(y.timer, 0, 0);
+    timer_start(y.other, 0, 0);
+    loop_run(loop);
+    ck_assert_str_eq(told, "trtrtr");
+    timer_free(y.timer);
+    watch_close(watch);
+    close(y.fds[1]);
+}
+END_TEST
+
+static void on_work(void *data)
+{
+    ++*(int *)data;
+}
+
+static void on_worked(void *data)
+{
+    tell(*(int *)data == 2 ? "done" : "early");
+}
+
+/* The loop ends by itself when no job is under way. */
+START_TEST(a_job_that_was_waited_for_is_not_told)
+{
+    int jobs = 0;
+    struct worker *worker = worker_new(loop, on_work, on_worked, &jobs);
+    ck_assert_int_eq(worker_start(worker), ERR_OK);
+    worker_wait(worker);
+    ck_assert_int_eq(jobs, 1);
+    ck_assert_int_eq(worker_start(worker), ERR_OK);
+    loop_run(loop);
+    ck_assert_str_eq(told, "done");
+    worker_free(worker);
+}
+END_TEST
+
 static Suite *loop_suite(void)
 {
     Suite *suite = suite_create("loop");
@@ -224,6 +295,8 @@ static Suite *loop_suite(void)
     tcase_add_test(tc, an_address_does_not_wait_for_names);
     tcase_add_test(tc, ends_run_once_in_order_behind_the_turn);
     tcase_add_test(tc, an_end_may_go_while_it_waits);
+    tcase_add_test(tc, a_timer_without_delay_lets_descriptors_be_served);
+    tcase_add_test(tc, a_job_that_was_waited_for_is_not_told);
     tcase_add_test(tc, a_watch_goes_on_as_it_was_told);
     tcase_add_test(tc, a_watch_that_is_gone_is_not_told);
     suite_add_tcase(suite, tc);
