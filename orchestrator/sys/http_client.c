@@ -1,10 +1,10 @@
-/* The HTTP client over libcurl's multi interface: curl tells which sockets and which timer it
- * wants watched, the loop tells curl what happened. */
+/* The HTTP client over libcurl's multi interface: the options of a call, and its answer. */
 #include "orchestrator/sys/http_client.h"
 
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/http_phases.h"
+#include "orchestrator/sys/http_sockets.h"
 #include "orchestrator/sys/http_steps.h"
 
 #include <curl/curl.h>
@@ -14,20 +14,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { URL_MAX = 2048, CONNECTIONS_KEPT_MAX = 256, HEADER_SIZE = 4096, SPARE_MAX = 32 };
+enum { URL_MAX = 2048, CONNECTIONS_KEPT_MAX = 256, HEADER_SIZE = 4096, SPARE_MAX = 64 };
 
 struct http_client {
-    struct loop *loop;
     CURLM *multi;
-    struct timer *timer;
+    struct http_sockets *sockets;
     CURL *spare[SPARE_MAX]; /* handles of calls that are over: making one costs more than a call */
     size_t spare_count;
-};
-
-struct socket_watch {
-    struct http_client *client;
-    curl_socket_t fd;
-    struct watch *watch;
 };
 
 struct http_call {
@@ -176,8 +169,9 @@ static void finish(struct http_call *call, CURLcode code)
 }
 
 /* Tell every call that is over. A callback may start others, or drop them. */
-static void report_finished(struct http_client *client)
+static void report_finished(void *data)
 {
+    struct http_client *client = data;
     CURLMsg *message;
     int left;
     while ((message = curl_multi_info_read(client->multi, &left)) != NULL) {
@@ -189,66 +183,7 @@ static void report_finished(struct http_client *client)
     }
 }
 
-/* ------------------------------------------------------------------ loop and curl */
-
-static void on_timer(void *data)
-{
-    struct http_client *client = data;
-    int running;
-    curl_multi_socket_action(client->multi, CURL_SOCKET_TIMEOUT, 0, &running);
-    report_finished(client);
-}
-
-static void on_socket_ready(void *data, int events)
-{
-    struct socket_watch *w = data;
-    struct http_client *client = w->client;
-    int running;
-    curl_multi_socket_action(client->multi, w->fd,
-                             (events & WATCH_READ ? CURL_CSELECT_IN : 0) |
-                                 (events & WATCH_WRITE ? CURL_CSELECT_OUT : 0),
-                             &running); /* w may be gone now */
-    report_finished(client);
-}
-
-static int on_curl_timer(CURLM *multi, long timeout_ms, void *data)
-{
-    struct http_client *client = data;
-    (void)multi;
-    if (timeout_ms < 0)
-        timer_stop(client->timer);
-    else
-        timer_start(client->timer, timeout_ms, 0);
-    return 0;
-}
-
-static int on_curl_socket(CURL *easy, curl_socket_t fd, int what, void *data, void *socket_data)
-{
-    struct http_client *client = data;
-    struct socket_watch *w = socket_data;
-    (void)easy;
-    if (what == CURL_POLL_REMOVE) {
-        if (w != NULL)
-            watch_free(w->watch);
-        free(w);
-        return 0;
-    }
-    if (w == NULL) {
-        w = calloc(1, sizeof(*w));
-        if (w == NULL)
-            return -1;
-        *w = (struct socket_watch){.client = client, .fd = fd};
-        w->watch = watch_new(client->loop, fd, on_socket_ready, w);
-        if (w->watch == NULL) {
-            free(w);
-            return -1;
-        }
-        curl_multi_assign(client->multi, fd, w);
-    }
-    watch_set(w->watch,
-              (what & CURL_POLL_IN ? WATCH_READ : 0) | (what & CURL_POLL_OUT ? WATCH_WRITE : 0));
-    return 0;
-}
+/* ------------------------------------------------------------------ the client */
 
 struct http_client *http_client_new(struct loop *loop)
 {
@@ -257,17 +192,13 @@ struct http_client *http_client_new(struct loop *loop)
         free(client);
         return NULL;
     }
-    client->loop = loop;
-    client->timer = timer_new(loop, on_timer, client);
     client->multi = curl_multi_init();
-    if (client->timer == NULL || client->multi == NULL) {
+    if (client->multi != NULL)
+        client->sockets = http_sockets_new(loop, client->multi, report_finished, client);
+    if (client->sockets == NULL) {
         http_client_free(client);
         return NULL;
     }
-    curl_multi_setopt(client->multi, CURLMOPT_TIMERFUNCTION, on_curl_timer);
-    curl_multi_setopt(client->multi, CURLMOPT_TIMERDATA, client);
-    curl_multi_setopt(client->multi, CURLMOPT_SOCKETFUNCTION, on_curl_socket);
-    curl_multi_setopt(client->multi, CURLMOPT_SOCKETDATA, client);
     curl_multi_setopt(client->multi, CURLMOPT_MAXCONNECTS, (long)CONNECTIONS_KEPT_MAX);
     return client;
 }
@@ -278,9 +209,9 @@ void http_client_free(struct http_client *client)
         return;
     while (client->spare_count > 0)
         curl_easy_cleanup(client->spare[--client->spare_count]);
-    curl_multi_cleanup(client->multi); /* closes kept connections through on_curl_socket */
+    curl_multi_cleanup(client->multi);
     curl_global_cleanup();
-    timer_free(client->timer);
+    http_sockets_free(client->sockets);
     free(client);
 }
 
