@@ -22,6 +22,7 @@ enum {
     JSON_BODY_MAX = 1 << 20,
     VALUE_SIZE = 512,
     FIGURE_SIZE = 200,
+    FRACTION_DIGITS = 6,
     BAD_REQUEST = 400,
     UNAUTHORIZED = 401
 };
@@ -138,15 +139,33 @@ static void judge_json(struct http_run *http, const struct http_answer *answer)
                     wish->critical);
 }
 
-/* Where the time went, also when nothing came of it. */
+/* As "%.6f" of seconds, which would take a fortieth of the whole check. */
+static char *put_seconds(char *at, const char *before, int64_t us)
+{
+    char digits[20];
+    size_t count = 0;
+    at = stpcpy(at, before);
+    for (uint64_t rest = us < 0 ? 0 : (uint64_t)us; rest > 0 || count <= FRACTION_DIGITS;
+         rest /= 10)
+        digits[count++] = (char)('0' + rest % 10);
+    while (count > 0) {
+        *at++ = digits[--count];
+        if (count == FRACTION_DIGITS)
+            *at++ = '.';
+    }
+    return at;
+}
+
+/* Where the time went, also when nothing came of it. It fits whatever the numbers are. */
 static void fill_times(struct http_run *http, const struct http_answer *answer)
 {
-    text_format(http->run->observation.perfdata, RESULTS_PERFDATA_SIZE,
-                "time=%.6fs;;;0;%.3f time_resolve=%.6fs;;;0 time_connect=%.6fs;;;0 "
-                "time_tls=%.6fs;;;0 time_firstbyte=%.6fs;;;0",
-                (double)answer->total_us / 1e6, (double)http->timeout_ms / 1e3,
-                (double)answer->resolve_us / 1e6, (double)answer->connect_us / 1e6,
-                (double)answer->tls_us / 1e6, (double)answer->first_byte_us / 1e6);
+    char *at = put_seconds(http->run->observation.perfdata, "time=", answer->total_us);
+    at = put_seconds(at, "s;;;0;", http->timeout_ms * 1000) - 3; /* milliseconds are enough */
+    at = put_seconds(at, " time_resolve=", answer->resolve_us);
+    at = put_seconds(at, "s;;;0 time_connect=", answer->connect_us);
+    at = put_seconds(at, "s;;;0 time_tls=", answer->tls_us);
+    at = put_seconds(at, "s;;;0 time_firstbyte=", answer->first_byte_us);
+    stpcpy(at, "s;;;0");
 }
 
 static void add_figures(struct http_run *http, const struct http_answer *answer)

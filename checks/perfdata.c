@@ -2,6 +2,7 @@
  * comma decimal, "nan" or "0x10" is a bad item and not a wrong number. LC_NUMERIC must be C. */
 #include "checks/perfdata.h"
 
+#include <float.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,7 +32,10 @@ static const struct unit units[] = {
 
 static size_t digits(const char *s)
 {
-    return strspn(s, "0123456789");
+    size_t count = 0;
+    while (s[count] >= '0' && s[count] <= '9')
+        count++;
+    return count;
 }
 
 /* Length of the number at s, 0 if there is none. */
@@ -54,6 +58,24 @@ static size_t number_size(const char *s)
             size += exponent + count;
     }
     return size;
+}
+
+/* Of a number of that size. Few digits and their power of ten are exact as doubles, so that their
+ * quotient is what strtod gives, in a fraction of its time. */
+static double number_value(const char *s, size_t size)
+{
+    double whole = 0, divisor = 1;
+    bool is_fraction = false;
+    for (size_t i = 0; i < size; i++) {
+        if (size > DBL_DIG || (s[i] != '.' && (s[i] < '0' || s[i] > '9')))
+            return strtod(s, NULL);
+        if (s[i] != '.')
+            whole = 10 * whole + (s[i] - '0');
+        if (is_fraction)
+            divisor *= 10;
+        is_fraction |= s[i] == '.';
+    }
+    return whole / divisor;
 }
 
 static bool copy_part(char *dst, size_t dst_size, const char *src, size_t size)
@@ -93,7 +115,7 @@ static void find_unit(struct perfdata_item *item)
     item->kind = PERFDATA_PLAIN;
     item->scale = 1;
     for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
-        if (strcmp(units[i].name, item->unit) == 0) {
+        if (*units[i].name == *item->unit && strcmp(units[i].name, item->unit) == 0) {
             item->kind = units[i].kind;
             item->scale = units[i].scale;
         }
@@ -109,7 +131,7 @@ static const char *parse_value(const char *s, struct perfdata_item *item)
         size_t size = number_size(s);
         if (size == 0)
             return NULL;
-        item->value = strtod(s, NULL);
+        item->value = number_value(s, size);
         item->has_value = isfinite(item->value);
         s += size;
     }
@@ -125,7 +147,7 @@ static bool parse_bound(const char *s, size_t size, double *value)
 {
     if (size == 0 || number_size(s) != size)
         return false;
-    *value = strtod(s, NULL);
+    *value = number_value(s, size);
     return isfinite(*value);
 }
 

@@ -28,10 +28,10 @@ const int64_t results_lateness_ms[RESULTS_LATENESS_BUCKETS] = {1,   5,   10,   5
 const int64_t results_duration_ms[RESULTS_DURATION_BUCKETS] = {1,    5,    25,    100,      500,
                                                                1000, 5000, 10000, INT64_MAX};
 
-/* What check_http or check_ping say fits into the first two, which are mapped. The rest, nine
- * tenths of the file, is read and written by system calls: address spaces of 32 bits have no room
+/* What an http check or check_ping say fits into the first two, which are mapped. The rest, four
+ * fifths of the file, is read and written by system calls: address spaces of 32 bits have no room
  * for it. */
-enum { BODY_SIZE = 40, MORE_SIZE = 96, REST_SIZE = 1472 };
+enum { BODY_SIZE = 40, MORE_SIZE = 216, REST_SIZE = 1352 };
 
 enum { BLOCK_ENTRIES = 1024, BLOCKS = RESULTS_SLOTS_MAX / BLOCK_ENTRIES * 2 + 16 };
 enum { ENTRIES = BLOCKS * BLOCK_ENTRIES, PAGE = 4096 };

@@ -193,7 +193,8 @@ START_TEST(good_answer)
     ck_assert_double_gt(perfdata_value(o, "time"), 0);
     ck_assert_double_gt(perfdata_value(o, "time_connect"), 0);
     ck_assert_double_gt(perfdata_value(o, "time_firstbyte"), 0);
-    ck_assert_double_eq(perfdata_value(o, "time_tls"), 0);
+    ck_assert_ptr_nonnull(strstr(o->perfdata, " time_tls=0.000000s;;;0 "));
+    ck_assert_ptr_nonnull(strstr(o->perfdata, ".000 time_resolve=")); /* behind the timeout */
 }
 END_TEST
 

@@ -168,6 +168,23 @@ START_TEST(random_bytes)
 }
 END_TEST
 
+START_TEST(numbers_are_those_of_strtod)
+{
+    uint64_t random = 1;
+    for (int n = 0; n < 20000; n++) {
+        char text[32] = "n=";
+        int size = 2 + n % 19;
+        for (int i = 0; i < size; i++) {
+            random = random * 6364136223846793005ULL + 1442695040888963407ULL;
+            text[2 + i] = (char)('0' + (random >> 33) % 10);
+        }
+        text[2 + (random >> 50) % (uint64_t)size] = '.';
+        if (!parse_one(text) || item.value != strtod(text + 2, NULL))
+            ck_abort_msg("%s is read as %.17g", text, item.value);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("perfdata");
@@ -177,6 +194,7 @@ int main(void)
     tcase_add_test(tests, unknown_value);
     tcase_add_test(tests, labels);
     tcase_add_test(tests, numbers);
+    tcase_add_test(tests, numbers_are_those_of_strtod);
     tcase_add_test(tests, units);
     tcase_add_test(tests, bad_item_spares_its_neighbours);
     tcase_add_test(tests, random_bytes);

@@ -125,7 +125,7 @@ START_TEST(a_mapping_leaves_room_for_others)
 {
     size_t before = address_space();
     struct results *other = results_open(fd, true);
-    ck_assert_uint_lt(address_space() - before, 128 << 20);
+    ck_assert_uint_lt(address_space() - before, 192 << 20);
     results_close(other);
     ck_assert_uint_le(address_space(), before + (1 << 20));
 }
