@@ -5,12 +5,13 @@
 #include "orchestrator/base/contract.h"
 
 enum {
-    SPREAD_MS = 10000, /* the first runs of slow checks spread over this */
-    GRAIN_MS = 40,     /* beats that are as close as this become one, */
-    GRAIN_SHARE = 25,  /* or as this part of the interval */
-    PAUSE_MS = 1000,   /* nobody looked for longer: missed runs are not made up */
-    USUAL_US = 30000,  /* of a program, before any has told: an interpreter that starts */
-    USUAL_SHARE = 8,   /* of the newest one in what is usual */
+    SPREAD_MS = 10000,     /* the first runs of slow checks spread over this */
+    GRAIN_MS = 100,        /* beats that are as close as this become one, */
+    GRAIN_SHARE = 10,      /* or as this part of the interval; */
+    PROGRAM_GRAIN_MS = 40, /* programs would wait too long for each other */
+    PAUSE_MS = 1000,       /* nobody looked for longer: missed runs are not made up */
+    USUAL_US = 30000,      /* of a program, before any has told: an interpreter that starts */
+    USUAL_SHARE = 8,       /* of the newest one in what is usual */
 };
 
 static void queue_add(struct schedule_queue *queue, struct schedule_item *item)
@@ -177,8 +178,9 @@ static void run_end(struct schedule *s, struct schedule_item *item)
 static int64_t with_others(const struct schedule_item *item, int64_t beat_ms)
 {
     int64_t grain_ms = item->interval_ms / GRAIN_SHARE;
-    if (grain_ms > GRAIN_MS)
-        grain_ms = GRAIN_MS;
+    int64_t grain_max_ms = item->takes == TAKES_PROGRAM ? PROGRAM_GRAIN_MS : GRAIN_MS;
+    if (grain_ms > grain_max_ms)
+        grain_ms = grain_max_ms;
     if (grain_ms == 0)
         return beat_ms;
     return (beat_ms + grain_ms - 1) / grain_ms * grain_ms;

@@ -2,7 +2,7 @@
  *   check_limits spawn COUNT PROGRAM     start it, read what it prints, wait for its end
  *   check_limits connect COUNT PORT      connect to 127.0.0.1, close
  *   check_limits http COUNT URL          a libcurl multi handle, 16 at once, a connection each
- *   check_limits paced COUNT URL         the same in bursts of 40 with pauses, as checks come
+ *   check_limits paced COUNT URL         the same in bursts of 100 with pauses, as checks come
  *   check_limits answer PORT             the other side of these, until it is killed, at
  *                                        127.0.0.1 to 127.0.0.64
  * All but the last print the microseconds of processor time of one, children included. */
@@ -22,7 +22,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { AT_ONCE = 16, ADDRESSES = 64, BURST = 40, PAUSE_US = 36000 };
+enum { AT_ONCE = 16, ADDRESSES = 64, BURST = 100, PAUSE_US = 90000 };
 
 extern char **environ;
 

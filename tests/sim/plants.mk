@@ -75,7 +75,7 @@ tests/sim/whole_planted_fallback.c: orchestrator/actor/lease_sender.c tests/expl
 whole_planted_paused_SOURCES = tests/raft/sim.c
 nodist_whole_planted_paused_SOURCES = tests/sim/whole_planted_paused.c
 whole_planted_paused_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' -DSIM_FIRST=15168 -DSIM_WITHIN=3000
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' -DSIM_FIRST=8779 -DSIM_WITHIN=3000
 whole_planted_paused_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_paused_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_paused.c: orchestrator/actor/node_clocks.c tests/explorer/plant.sh
@@ -253,7 +253,7 @@ whole_planted_rival_LDADD = libwhole.a $(WHOLE_LIBS)
 whole_planted_claimed_SOURCES = tests/raft/sim.c
 nodist_whole_planted_claimed_SOURCES = tests/sim/whole_planted_claimed.c
 whole_planted_claimed_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"LIVENESS"' -DSIM_FIRST=224 -DSIM_WITHIN=3000
+	-DSIM_EXPECTS='"LIVENESS"' -DSIM_FIRST=5877 -DSIM_WITHIN=3000
 whole_planted_claimed_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_claimed_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_claimed.c: orchestrator/actor/node_reach.c tests/explorer/plant.sh

@@ -58,30 +58,30 @@ static size_t largest(const size_t *slots, size_t count)
     return max;
 }
 
-/* 100 are due in each slot on average, 80 or 120, since each has two or three moments. Phases are
- * hashes, so slots vary as chance does: 120 more or less 11 (one standard deviation); five of them
+/* 100 are due in each slot on average. Phases are
+ * hashes, so slots vary as chance does: 100 more or less 10 (one standard deviation); five of them
  * is never seen among 100 slots. */
-enum { MEAN = 100, MOST = 175 };
+enum { MEAN = 100, MOST = 150 };
 
 START_TEST(ten_thousand_checks_spread_evenly)
 {
     size_t slots[201] = {0};
-    set_up_items(MANY, 10000, 1000, 123480);
-    ck_assert_uint_eq(play(123480, 20001, slots), 2 * MANY); /* each once in each interval */
+    set_up_items(MANY, 10000, 1000, 123500);
+    ck_assert_uint_eq(play(123500, 20001, slots), 2 * MANY); /* each once in each interval */
     ck_assert_uint_lt(largest(slots, 201), MOST);
     tear_down();
 }
 END_TEST
 
-/* Each wake-up costs: beats of a moment are one, except where 40 ms matter. */
+/* Each wake-up costs: beats of a moment are one, within a tenth of the interval. */
 START_TEST(checks_become_due_together)
 {
     static const struct {
         enum schedule_takes takes;
         int64_t interval_ms, moments;
-    } cases[] = {{TAKES_CONNECTION, 1000, 25},
-                 {TAKES_CONNECTION, 10000, 250},
-                 {TAKES_CONNECTION, 100, 25},
+    } cases[] = {{TAKES_CONNECTION, 1000, 10},
+                 {TAKES_CONNECTION, 10000, 100},
+                 {TAKES_CONNECTION, 100, 10},
                  {TAKES_PROGRAM, 1000, 25}};
     for (size_t c = 0; c < sizeof(cases) / sizeof(cases[0]); c++) {
         struct schedule_item item = {.takes = (uint8_t)cases[c].takes};
@@ -91,7 +91,7 @@ START_TEST(checks_become_due_together)
             schedule_add(&schedule, &item, (uint32_t)phase_ms, (uint32_t)interval_ms, 500,
                          interval_ms - 1);
             ck_assert_int_ge(item.due_ms, interval_ms + phase_ms);
-            ck_assert_int_lt(item.due_ms, interval_ms + phase_ms + 40);
+            ck_assert_int_lt(item.due_ms, interval_ms + phase_ms + interval_ms / cases[c].moments);
             moments += item.due_ms != last_ms;
             last_ms = item.due_ms;
             schedule_remove(&schedule, &item);
