@@ -399,6 +399,8 @@ def run_round(bench, seconds):
     cost["curl"] = limit_us(bench, "http", 5 * spawns, url)
     cost["paced curl"] = limit_us(bench, "paced", 5 * spawns, url)
     take("ephor http", ephor, lambda: Ephor(bench, "http", 5 * checks, 1))
+    cost["curl"] = (cost["curl"] + limit_us(bench, "http", 5 * spawns, url)) / 2
+    cost["paced curl"] = (cost["paced curl"] + limit_us(bench, "paced", 5 * spawns, url)) / 2
     take("blackbox http", BLACKBOX, lambda: Blackbox(bench, "http"))
     return cost, memory
 
