@@ -49,6 +49,12 @@ void election_note_gap(struct raft *raft, int64_t gap_ms)
     }
 }
 
+/* What loyalty lasts longer than a timeout, for clocks that run at different rates. */
+static int64_t margin_ms(const struct raft *raft)
+{
+    return raft->params.election_ms / 50 + 1;
+}
+
 /* Timeouts are drawn anew each time from a range as wide as the minimum, so that split votes are
  * rare and soon resolved (§3.4). */
 void election_arm(struct raft *raft)
@@ -56,6 +62,11 @@ void election_arm(struct raft *raft)
     int64_t election_ms = raft->params.election_ms;
     int64_t patience_ms = timeout_ms(raft, raft->haste.election_ms);
     int64_t wait_ms = patience_ms + (int64_t)(draw(raft) % (uint64_t)patience_ms);
+    /* A campaign while the others are still loyal is refused, and in haste there is no time for a
+     * second one. They heard the leader's last message a little later, perhaps. */
+    int64_t earliest_ms = patience_ms + 2 * margin_ms(raft);
+    if (patience_ms < election_ms && wait_ms < earliest_ms)
+        wait_ms += 2 * margin_ms(raft);
     if (membership_is_witness(raft))
         wait_ms += WITNESS_PATIENCE * election_ms;
     raft->deadline_ms = raft->now_ms + wait_ms;
@@ -91,7 +102,7 @@ void election_follow(struct raft *raft, struct raft_update *update, uint64_t ter
  * rates: leadership that was confirmed less than that timeout ago is then the only one. */
 bool election_is_loyal(const struct raft *raft)
 {
-    int64_t loyal_ms = timeout_ms(raft, raft->haste.loyal_ms) + raft->params.election_ms / 50 + 1;
+    int64_t loyal_ms = timeout_ms(raft, raft->haste.loyal_ms) + margin_ms(raft);
     return raft->role == RAFT_LEADER || raft->now_ms < raft->received_ms + loyal_ms;
 }
 
