@@ -182,6 +182,21 @@ START_TEST(test_server_may_vote_sooner_than_it_campaigns)
 }
 END_TEST
 
+START_TEST(test_hasty_server_campaigns_after_loyalty_has_ended)
+{
+    struct cluster *c = cluster_new(3);
+    cluster_elect(c, 1);
+    const struct raft *raft = cluster_server(c, 2)->raft;
+    for (int i = 0; i < 200; i++) { /* each change of the timeout draws anew */
+        int64_t short_ms = ELECTION_MS / 5 + i % 2;
+        cluster_step(c, 2, (struct raft_event){.type = RAFT_HASTEN, .haste.election_ms = short_ms});
+        ck_assert_int_gt(raft_deadline(raft) - c->now_ms, short_ms + ELECTION_MS / 50 + 1);
+        ck_assert_int_lt(raft_deadline(raft) - c->now_ms, 2 * short_ms);
+    }
+    cluster_free(c);
+}
+END_TEST
+
 START_TEST(test_restarted_server_keeps_its_promise)
 {
     struct cluster *c = cluster_new(3);
@@ -687,6 +702,7 @@ static Suite *raft_suite(void)
                                       test_who_just_heard_from_a_leader_votes_for_nobody,
                                       test_who_caught_up_with_a_term_is_as_loyal,
                                       test_server_may_vote_sooner_than_it_campaigns,
+                                      test_hasty_server_campaigns_after_loyalty_has_ended,
                                       test_restarted_server_keeps_its_promise,
                                       test_leader_without_a_quorum_steps_down,
                                       test_fresh_since_is_the_send_time_that_a_quorum_answered,
