@@ -85,13 +85,15 @@ static int change_user(Ephor__Role role, const char *user, struct errbuf *e)
 }
 
 /* An answer that comes too late moves a service: what a loop has to do goes before whatever else
- * this machine is busy with. Not so the programs that it starts, checks and commands. Best effort.
- */
-static void go_first(void)
+ * this machine is busy with. Not so the programs that it starts, checks and commands. The kernel
+ * resets threads as well, and votes wait for the quorum process's disk thread; that process starts
+ * no programs. Best effort. */
+static void go_first(Ephor__Role role)
 {
+    bool is_inherited = role == EPHOR__ROLE__QUORUM;
     struct sched_attr first = {.size = sizeof(first),
                                .sched_policy = SCHED_NORMAL,
-                               .sched_flags = SCHED_FLAG_RESET_ON_FORK,
+                               .sched_flags = is_inherited ? 0 : SCHED_FLAG_RESET_ON_FORK,
                                .sched_nice = -10};
     syscall(SYS_sched_setattr, 0, &first, 0);
 }
@@ -110,7 +112,7 @@ int privileges_drop(Ephor__Role role, const char *user, int keep_fd, struct errb
 {
     close_range((unsigned)keep_fd + 1, ~0U, 0);
     if (role != EPHOR__ROLE__STATUS)
-        go_first();
+        go_first(role);
     else
         setsid(); /* a flood of requests must not have the priority of the session */
     if (geteuid() == 0 && user[0] != '\0') {

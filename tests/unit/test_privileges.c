@@ -3,16 +3,23 @@
 #include "orchestrator/sys/privileges.h"
 
 #include <check.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 struct priorities {
-    int own, of_child;
+    int own, of_thread, of_child;
 };
 
 static struct priorities told;
+
+static void *look_in_thread(void *priority)
+{
+    *(int *)priority = getpriority(PRIO_PROCESS, 0);
+    return NULL;
+}
 
 /* privileges_drop closes descriptors and is for good: it is done in a process of its own. */
 static void look(Ephor__Role role, int to)
@@ -22,6 +29,10 @@ static void look(Ephor__Role role, int to)
     if (privileges_drop(role, "", to, &e) != ERR_OK)
         _exit(1);
     found.own = getpriority(PRIO_PROCESS, 0);
+    pthread_t thread;
+    if (pthread_create(&thread, NULL, look_in_thread, &found.of_thread) != 0)
+        _exit(1);
+    pthread_join(thread, NULL);
     pid_t child = fork();
     if (child == 0)
         _exit(getpriority(PRIO_PROCESS, 0) + 20);
@@ -58,8 +69,7 @@ static bool may_go_first(void)
 
 START_TEST(loops_go_first_and_not_what_they_start)
 {
-    static const Ephor__Role roles[] = {EPHOR__ROLE__QUORUM, EPHOR__ROLE__ACTOR,
-                                        EPHOR__ROLE__CHECKER};
+    static const Ephor__Role roles[] = {EPHOR__ROLE__ACTOR, EPHOR__ROLE__CHECKER};
     int as_usual = getpriority(PRIO_PROCESS, 0);
     for (size_t i = 0; may_go_first() && i < sizeof(roles) / sizeof(roles[0]); i++) {
         ask(roles[i]);
@@ -72,11 +82,20 @@ START_TEST(loops_go_first_and_not_what_they_start)
 }
 END_TEST
 
+START_TEST(the_disk_thread_of_the_quorum_goes_first)
+{
+    ask(EPHOR__ROLE__QUORUM);
+    ck_assert_int_eq(told.own, may_go_first() ? -10 : getpriority(PRIO_PROCESS, 0));
+    ck_assert_int_eq(told.of_thread, told.own);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("privileges");
     TCase *tcase = tcase_create("privileges");
     tcase_add_test(tcase, loops_go_first_and_not_what_they_start);
+    tcase_add_test(tcase, the_disk_thread_of_the_quorum_goes_first);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
