@@ -657,6 +657,15 @@ hold() { # EPOCH BOOT UNTIL CAP words...
 # session has a priority of its own as well, where the kernel shares out time among sessions.
 renice -n -19 -p $$ >/dev/null 2>&1
 { echo -19 >/proc/$$/autogroup; } 2>/dev/null
+# Lines pass through the sshd of this connection, also the first one of a new leader. Commands that it starts do
+# not inherit its priority.
+raise_sshd() {
+    read -r parent </proc/$PPID/comm
+    case $parent in sshd*) ;; *) return ;; esac
+    echo -19 >/proc/$PPID/autogroup
+    chrt -R -o -p 0 $PPID && renice -n -19 -p $PPID
+}
+raise_sshd >/dev/null 2>&1
 
 # The real ip: BusyBox has one of its own that knows no lifetimes.
 ip=

@@ -26,18 +26,9 @@ resident_run() {
     resident='' problem="nft has ended"
     return 1
 }
-# Lines pass through the sshd of this connection, which then needs the priority of the loop. Commands that it
-# starts do not inherit that.
-raise_sshd() {
-    read -r parent </proc/$PPID/comm
-    case $parent in sshd*) ;; *) return ;; esac
-    echo -19 >/proc/$PPID/autogroup
-    chrt -R -o -p 0 $PPID && renice -n -19 -p $PPID
-}
 resident_start() {
     pipe=$dir/nft.$$ resident_bytes=0
     exec 6>&- 7>&- 8<&-
-    [ -n "$resident" ] || raise_sshd >/dev/null 2>&1 &
     mkfifo "$pipe.in" "$pipe.out" "$pipe.chores" 2>/dev/null || { resident=''; return 1; }
     # Each is first opened for both directions: that does not wait, and the end of a reader is no SIGPIPE.
     exec 6<>"$pipe.chores" 5<"$pipe.chores"

@@ -611,6 +611,17 @@ def test_a_busy_node_answers_first(shell):
     p.close()
 
 
+def test_the_sshd_of_a_standing_shell_goes_first_as_well(shell):
+    class BehindSshd(Program):
+        def command(self, shell, script):
+            return ["sh", "-c", 'printf sshd >/proc/$$/comm; "$@"; exit', "sh", *super().command(shell, script)]
+    p = BehindSshd(shell, "lease.sh")
+    nice = os.getpriority(os.PRIO_PROCESS, p.process.pid)
+    claim(nice == -19, f"a new leader's first line has to wait for others: nice {nice}")
+    claim(os.sched_getscheduler(p.process.pid) & os.SCHED_RESET_ON_FORK, "commands inherit the priority")
+    p.close()
+
+
 def test_what_is_kept_stays_until_a_line_comes_without_it(shell):
     p = Program(shell, "lease.sh")
     p.send(hold(1, 1, "=10.9.0.100@eth0/keep =fd00::5@eth0/keep"))
