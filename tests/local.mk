@@ -62,7 +62,7 @@ EXTRA_DIST += tests/needs.py tests/needs.sh \
 	tests/lab/dashboards.py tests/lab/detect.py tests/lab/diagnosis.py tests/lab/endings.py tests/lab/errands.py tests/lab/failover.py tests/lab/fault_server.py \
 	tests/lab/gate.py tests/lab/holder.py tests/lab/isolation.py tests/lab/http_poll.py tests/lab/lab.py \
 	tests/lab/lossy_ping.sh tests/lab/own_hosts.sh tests/lab/receivers.py tests/lab/recovery.py \
-	tests/lab/fast_profile.py \
+	tests/lab/fast_profile.py tests/lab/stalls.py \
 	tests/lab/leading.py tests/lab/migration.py \
 	tests/lab/first_release.sh tests/lab/listener.py tests/lab/lsan.supp tests/lab/distribution.py tests/lab/many_eyes.py tests/lab/measure.py tests/lab/passive.py tests/lab/upgrade.py tests/lab/nodes.py \
 	tests/lab/observers.py \

@@ -1,13 +1,17 @@
 """The fast profile: switched on and off, with a leader that fails, and on an overloaded machine."""
 # mypy: allow-untyped-decorators, disable-error-code=union-attr
+import contextlib
 import os
+import random
 import re
 import signal
 import subprocess
+import sys
 import time
+from collections.abc import Iterator
 from typing import Any
 
-from lab import VIP, Lab, Tool, claim, stays, wait_for
+from lab import HERE, VIP, Lab, Skipped, Tool, claim, stays, wait_for
 from leading import another_leads, everything_of, send
 from scenario import HASTY, scenario
 
@@ -15,6 +19,8 @@ SETTING = 'recovery : { profile = "fast"; calm_period = "1s"; };'
 FAST = ('name = "lab";', f'name = "lab"; {SETTING}')
 LONG_CALM = ('calm_period = "1s"', 'calm_period = "4s"')
 DEFAULT_LEASE_S = 1.0
+RENEWAL_S = 0.06  # between two short leases
+STALL_MAX_MS = 50  # a leader that stalls for longer may be replaced
 LOADS = ("while :; do :; done", "while :; do /bin/true; done",
          "while :; do dd if=/dev/zero of=/dev/null bs=32M count=4; done 2>/dev/null")
 
@@ -168,7 +174,9 @@ def the_fast_profile_falls_back_for_a_slow_node(lab: Lab) -> None:
                                                check=True).stdout.split()]
     before = len(journal_of(lab, "profile"))
 
-    def is_noticed() -> bool:  # only a line that waits for most of the pause shows it
+    def is_noticed() -> bool:
+        # Only a renewal that waits for most of the pause shows it. Pauses at a fixed pace may all miss that.
+        time.sleep(random.uniform(0, RENEWAL_S))
         pause(pids, 0.08)
         return len(journal_of(lab, "profile")) > before
     wait_for("the fallback", is_noticed, 20, 0.2)
@@ -177,23 +185,69 @@ def the_fast_profile_falls_back_for_a_slow_node(lab: Lab) -> None:
     claim_never_lost(lab)
 
 
-@scenario(settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=35)
-def the_fast_profile_keeps_addresses_under_a_sudden_load(lab: Lab) -> None:
-    """24 programs a core begin at once, each in a session of its own, as those of many users would."""
+@scenario(settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=30)
+def the_fast_profile_keeps_addresses_when_the_leader_stalls(lab: Lab) -> None:
+    """It comes back before, during and after the election of another one."""
     await_short_lease(lab, 1)
     watch(lab)
     term = status_of(lab)["cluster"]["term"]
+    for seconds in (0.07, 0.08, 0.09, 0.1, 0.12, 0.15, 0.25):
+        pause(everything_of(lab.cluster.leader()), seconds)
+        await_short_lease(lab, 1)
+    claim(status_of(lab)["cluster"]["term"] > term, "there was no election")
+    claim_never_lost(lab)
+
+
+def watch_stalls(lab: Lab) -> None:
+    for cpu in os.sched_getaffinity(0):
+        lab.tools[f"cpu{cpu}"] = Tool([sys.executable, os.path.join(HERE, "stalls.py"), str(cpu)])
+
+
+def longest_stall_ms(lab: Lab) -> int:
+    return int(max(lab.tools.pop(f"cpu{cpu}").end()[1]["longest_ms"] for cpu in os.sched_getaffinity(0)))
+
+
+@contextlib.contextmanager
+def sudden_load(lab: Lab) -> Iterator[None]:
+    """24 programs a core begin at once, each in a session of its own, as those of many users would."""
+    loops = [subprocess.Popen(["sh", "-c", "read -r go; " + LOADS[i % len(LOADS)]], stdin=subprocess.PIPE,
+                              start_new_session=True) for i in range(24 * len(os.sched_getaffinity(0)))]
+    try:
+        await_short_lease(lab, 1)
+        for loop in loops:
+            loop.stdin.close()
+        yield
+    finally:
+        for loop in loops:
+            os.killpg(loop.pid, signal.SIGKILL)
+            loop.wait()
+
+
+@scenario(settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=35)
+def the_fast_profile_keeps_addresses_under_a_sudden_load(lab: Lab) -> None:
+    await_short_lease(lab, 1)
+    watch(lab)
+    watch_stalls(lab)
+    term = status_of(lab)["cluster"]["term"]
     for _ in range(4):
-        loops = [subprocess.Popen(["sh", "-c", "read -r go; " + LOADS[i % len(LOADS)]], stdin=subprocess.PIPE,
-                                  start_new_session=True) for i in range(24 * len(os.sched_getaffinity(0)))]
-        try:
-            await_short_lease(lab, 1)
-            for loop in loops:
-                loop.stdin.close()
+        with sudden_load(lab):
             stays("n1 has a lease", lambda: lease_ms(lab, 1) > 0, 4)
-        finally:
-            for loop in loops:
-                os.killpg(loop.pid, signal.SIGKILL)
-                loop.wait()
-    claim(status_of(lab)["cluster"]["term"] == term, "there was an election")
+    stall_ms, has_new_term = longest_stall_ms(lab), status_of(lab)["cluster"]["term"] != term
+    claim_never_lost(lab)
+    if has_new_term and stall_ms > STALL_MAX_MS:
+        raise Skipped(f"there was an election, but the machine itself stalled for {stall_ms} ms")
+    claim(not has_new_term, f"there was an election; the machine stalled for at most {stall_ms} ms")
+
+
+@scenario(settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=20)
+def the_fast_profile_keeps_addresses_when_a_load_kills_the_leader(lab: Lab) -> None:
+    await_short_lease(lab, 1)
+    watch(lab)
+    leader = lab.cluster.leader()
+    pids = everything_of(leader)
+    with sudden_load(lab):
+        send(signal.SIGKILL, pids)
+        leader.kill()
+        another_leads(lab.cluster, leader)
+        stays("n1 has a lease", lambda: lease_ms(lab, 1) > 0, 1)
     claim_never_lost(lab)
