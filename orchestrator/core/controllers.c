@@ -115,9 +115,10 @@ uint32_t core_better_leader(const struct core *core)
         return 0;
     uint32_t best = 0, most = nodes_reached(core, core->leader);
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        if (seat == core->leader || !core->controllers[seat - 1].votes || !core_sees(core, seat))
+            continue;
         uint32_t count = nodes_reached(core, seat);
-        if (core->controllers[seat - 1].votes && core_sees(core, seat) && count > most &&
-            core_reaches_all_of(core, seat, core->leader)) {
+        if (count > most && core_reaches_all_of(core, seat, core->leader)) {
             best = seat;
             most = count;
         }
