@@ -3,9 +3,11 @@
 
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/sys/http_names.h"
 #include "orchestrator/sys/http_phases.h"
 #include "orchestrator/sys/http_sockets.h"
 #include "orchestrator/sys/http_steps.h"
+#include "orchestrator/sys/http_trust.h"
 
 #include <curl/curl.h>
 #include <errno.h>
@@ -19,6 +21,8 @@ enum { URL_MAX = 2048, CONNECTIONS_KEPT_MAX = 256, HEADER_SIZE = 4096, SPARE_MAX
 struct http_client {
     CURLM *multi;
     struct http_sockets *sockets;
+    struct http_names names;
+    struct tls_trust *trust;
     CURL *spare[SPARE_MAX]; /* handles of calls that are over: making one costs more than a call */
     size_t spare_count;
 };
@@ -195,7 +199,8 @@ struct http_client *http_client_new(struct loop *loop)
     client->multi = curl_multi_init();
     if (client->multi != NULL)
         client->sockets = http_sockets_new(loop, client->multi, report_finished, client);
-    if (client->sockets == NULL) {
+    client->trust = tls_trust_new();
+    if (client->sockets == NULL || client->trust == NULL) {
         http_client_free(client);
         return NULL;
     }
@@ -210,6 +215,8 @@ void http_client_free(struct http_client *client)
     while (client->spare_count > 0)
         curl_easy_cleanup(client->spare[--client->spare_count]);
     curl_multi_cleanup(client->multi);
+    http_names_close(&client->names);
+    tls_trust_free(client->trust);
     curl_global_cleanup();
     http_sockets_free(client->sockets);
     free(client);
@@ -448,8 +455,8 @@ int http_start(struct http_call **call, struct http_client *client,
     if (c->easy == NULL)
         goto fail;
     set_plain_options(c, request);
-    if (request->ca_path != NULL && request->ca_path[0] != '\0')
-        curl_easy_setopt(c->easy, CURLOPT_CAINFO, request->ca_path);
+    http_names_use(&client->names, c->easy, request->url);
+    c->phases.cas = http_trust_use(client->trust, c->easy, request);
     err = set_url(c, request, e);
     if (err == ERR_OK)
         err = set_more(c, request);

@@ -62,6 +62,10 @@ static CURLcode on_tls_context(CURL *easy, void *context, void *data)
     phases->tls = context;
     SSL_CTX_set_app_data(context, phases);
     SSL_CTX_set_info_callback(context, on_tls);
+    if (phases->cas != NULL) {
+        SSL_CTX_set1_verify_cert_store(context, phases->cas);
+        SSL_CTX_set1_chain_cert_store(context, phases->cas); /* completes a client certificate */
+    }
     http_phases_enter(phases, CLIENT_SECURING);
     return CURLE_OK;
 }
@@ -105,4 +109,5 @@ void http_phases_watch(struct http_phases *phases, CURL *easy)
 void http_phases_close(struct http_phases *phases)
 {
     forget_tls(phases);
+    X509_STORE_free(phases->cas);
 }

@@ -13,7 +13,9 @@ libsys_a_SOURCES = \
 	orchestrator/sys/client_phase.h \
 	orchestrator/sys/http_client.c orchestrator/sys/http_client.h \
 	orchestrator/sys/http_phases.c orchestrator/sys/http_phases.h \
+	orchestrator/sys/http_names.c orchestrator/sys/http_names.h \
 	orchestrator/sys/http_sockets.c orchestrator/sys/http_sockets.h \
+	orchestrator/sys/http_trust.c orchestrator/sys/http_trust.h \
 	orchestrator/sys/http_connections.c \
 	orchestrator/sys/http_request.c \
 	orchestrator/sys/http_steps.c orchestrator/sys/http_steps.h \

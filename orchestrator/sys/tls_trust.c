@@ -123,6 +123,14 @@ static SSL_CTX *ctx_for(struct tls_trust *trust, const char *ca_path, bool verif
     return ctx;
 }
 
+X509_STORE *tls_trust_store(struct tls_trust *trust, const char *ca_path)
+{
+    struct errbuf e;
+    const SSL_CTX *ctx = ctx_for(trust, ca_path, true, &e);
+    X509_STORE *store = ctx == NULL ? NULL : SSL_CTX_get_cert_store(ctx);
+    return store != NULL && X509_STORE_up_ref(store) == 1 ? store : NULL;
+}
+
 static bool is_address(const char *host)
 {
     unsigned char address[16];

@@ -10,6 +10,7 @@
 
 struct tls_trust;
 struct ssl_st; /* OpenSSL's */
+struct x509_store_st;
 
 struct tls_trust *tls_trust_new(void);        /* NULL: out of memory */
 void tls_trust_free(struct tls_trust *trust); /* NULL is fine */
@@ -19,6 +20,9 @@ void tls_trust_free(struct tls_trust *trust); /* NULL is fine */
  * ERR_INVALID: the file has no certificates. */
 int tls_trust_client(struct tls_trust *trust, const char *ca_path, bool verify, const char *host,
                      struct ssl_st **ssl, struct errbuf *e);
+
+/* The certificates of a file, for X509_STORE_free. NULL: it has none. */
+struct x509_store_st *tls_trust_store(struct tls_trust *trust, const char *ca_path);
 
 /* Show this certificate, with those behind it, to a server that asks. PEM. ERR_INVALID: see e. */
 int tls_trust_show(struct ssl_st *ssl, const char *cert_pem, const char *key_pem, struct errbuf *e);

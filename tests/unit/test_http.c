@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <sched.h>
 #include <stdio.h>
+#include <sys/inotify.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 
@@ -30,14 +31,14 @@ static void run_shell(const char *command)
     ck_assert_msg(status == 0, "%s: status %d", command, status);
 }
 
-static void make_certificate(const char *name, const char *host, int days)
+static void make_certificate(const char *name, const char *host, int days, const char *issuer)
 {
     char command[1024];
     snprintf(command, sizeof(command),
              "cd %s && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes "
              "-keyout %s.key -out %s.pem -days %d -subj /CN=%s "
-             "-addext subjectAltName=DNS:%s,IP:127.0.0.1 2>/dev/null",
-             dir, name, name, days, host, host);
+             "-addext subjectAltName=DNS:%s,IP:127.0.0.1 %s 2>/dev/null",
+             dir, name, name, days, host, host, issuer);
     run_shell(command);
 }
 
@@ -70,6 +71,7 @@ static void write_config(void)
         "  location = /certificate { return 496; }\n"
         "  location = /sent { return 302 /asked; }\n"
         "  location = /elsewhere { return 302 http://127.0.0.2:$server_port/; }\n"
+        "  location = /secure { return 302 https://127.0.0.1:%u/; }\n"
         "  location = /packed { root %s; add_header Content-Encoding gzip; }\n"
         "  location = /close { return 444; }\n"
         "  location = /slow { root %s; limit_rate 100; }\n"
@@ -83,8 +85,8 @@ static void write_config(void)
         "server { listen 127.0.0.1:%u ssl; ssl_certificate %s/b.pem;\n"
         "  ssl_certificate_key %s/b.key; location / { return 200 'b'; } }\n"
         "}\n",
-        dir, dir, dir, dir, dir, dir, dir, (unsigned)port, dir, dir, dir, (unsigned)port,
-        (unsigned)tls_port, dir, dir, (unsigned)strange_tls_port, dir, dir);
+        dir, dir, dir, dir, dir, dir, dir, (unsigned)port, (unsigned)tls_port, dir, dir, dir,
+        (unsigned)port, (unsigned)tls_port, dir, dir, (unsigned)strange_tls_port, dir, dir);
     fclose(f);
 }
 
@@ -108,8 +110,9 @@ static void start_nginx(void)
     port = free_port();
     tls_port = free_port();
     strange_tls_port = free_port();
-    make_certificate("a", "www.example.org", 30);
-    make_certificate("b", "other.example.org", 5);
+    make_certificate("a", "www.example.org", 30, "");
+    make_certificate("root", "ca.example.org", 30, "");
+    make_certificate("b", "other.example.org", 5, "-CA root.pem -CAkey root.key");
     snprintf(command, sizeof(command), "head -c 200000 /dev/zero | tr '\\0' z > %s/big", dir);
     run_shell(command);
     snprintf(command, sizeof(command), "(cat %s/big; echo Imprint) | gzip >%s/packed", dir, dir);
@@ -489,6 +492,86 @@ START_TEST(tls_is_verified)
 }
 END_TEST
 
+static void in_dir(const char *command)
+{
+    char whole[1024];
+    snprintf(whole, sizeof(whole), "cd %s && %s", dir, command);
+    run_shell(whole);
+}
+
+START_TEST(cas_are_read_once_and_after_a_change)
+{
+    char events[4096];
+    Ephor__Check check = check_of("https", tls_port, "/");
+    snprintf(ca, sizeof(ca), "%s/changing.pem", dir);
+    in_dir("cp a.pem changing.pem");
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    int opens = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+    ck_assert_int_ge(inotify_add_watch(opens, ca, IN_OPEN), 0);
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    ck_assert_int_eq(read(opens, events, sizeof(events)), -1);
+    close(opens);
+    in_dir("cp b.pem changing.pem && touch -d yesterday changing.pem");
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
+    in_dir("rm changing.pem");
+    ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "unsupported", "changing.pem");
+}
+END_TEST
+
+START_TEST(a_trusted_certificate_need_not_be_a_root)
+{
+    Ephor__Check check = check_of("https", strange_tls_port, "/");
+    snprintf(ca, sizeof(ca), "%s/b.pem", dir);
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+}
+END_TEST
+
+/* People add their CA to either of them. */
+START_TEST(the_systems_bundle_and_folder_are_trusted)
+{
+    static const char system_cas[] = "/etc/ssl/certs";
+    in_dir("mkdir certs && cp a.pem certs/ca-certificates.crt && "
+           "cp root.pem certs/$(openssl x509 -noout -hash -in root.pem).0");
+    snprintf(ca, sizeof(ca), "%s/certs", dir);
+    if (access("/etc/debian_version", F_OK) != 0 || unshare(CLONE_NEWNS) != 0 ||
+        mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
+        mount(ca, system_cas, NULL, MS_BIND, NULL) != 0) {
+        fprintf(stderr, "skipped: needs Debian's folders and the right to mount\n");
+        return;
+    }
+    for (int i = 0; i < 2; i++) {
+        Ephor__Check check = check_of("https", i == 0 ? tls_port : strange_tls_port, "/");
+        ca[0] = '\0';
+        ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    }
+    ck_assert_int_eq(umount(system_cas), 0);
+}
+END_TEST
+
+START_TEST(a_kept_connection_is_not_for_other_cas)
+{
+    Ephor__Check check = check_of("https", tls_port, "/");
+    check.keepalive = true;
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    snprintf(ca, sizeof(ca), "%s/b.pem", dir);
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
+    ca[0] = '\0';
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
+}
+END_TEST
+
+START_TEST(a_redirect_to_tls_is_verified)
+{
+    char redirects[] = "redirects=1", *params[] = {redirects};
+    Ephor__Check check = check_of("http", port, "/secure");
+    check.params = params;
+    check.n_params = 1;
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    snprintf(ca, sizeof(ca), "%s/b.pem", dir);
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
+}
+END_TEST
+
 START_TEST(http2_is_spoken_on_request)
 {
     char first[] = " HTTP/1.1", second[] = " HTTP/2.0", http2[] = "http2=1", *params[] = {http2};
@@ -858,6 +941,11 @@ int main(void)
     tcase_add_test(tests, half_an_answer_hangs);
     tcase_add_test(tests, slow_answers_are_a_warning);
     tcase_add_test(tests, tls_is_verified);
+    tcase_add_test(tests, cas_are_read_once_and_after_a_change);
+    tcase_add_test(tests, a_trusted_certificate_need_not_be_a_root);
+    tcase_add_test(tests, the_systems_bundle_and_folder_are_trusted);
+    tcase_add_test(tests, a_kept_connection_is_not_for_other_cas);
+    tcase_add_test(tests, a_redirect_to_tls_is_verified);
     tcase_add_test(tests, http2_is_spoken_on_request);
     tcase_add_test(tests, half_an_answer_is_none);
     tcase_add_test(tests, certificate_age);
