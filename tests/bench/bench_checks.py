@@ -39,6 +39,8 @@ TICK_US = 1e6 / os.sysconf("SC_CLK_TCK")
 CORES = os.cpu_count()
 BLACKBOX = "prometheus-blackbox-exporter"
 NODES = 64  # as many addresses: connections that are over keep their ports for a while
+HOSTS = 5000  # at most: the addresses at which check_limits answers
+SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt"
 
 
 def tree(root):
@@ -91,16 +93,18 @@ class Ephor:
     """One controller; a service for each check, and nothing to do but to look: it connects to its nodes
     for nothing else. Services in `refused` are asked for at a closed port."""
 
-    def __init__(self, bench, kind, checks, interval_s, refused=()):
+    def __init__(self, bench, kind, checks, interval_s, refused=(), hosts=NODES):
         self.dir = tempfile.mkdtemp(dir=bench.dir)
         self.socket = os.path.join(self.dir, "ctl.sock")
         question = {"plugin": f'type = "plugin"; command = [ "{bench.plugin}" ];',
                     "tcp": f'type = "tcp"; port = {bench.port};',
-                    "http": f'type = "http"; url = "http://$ADDRESS$:{bench.port}/";'}[kind]
-        nodes = "\n".join(f'n{i} : {{ address = "127.0.0.{i + 1}"; transport = "none"; }};'
-                          for i in range(min(NODES, checks)))
+                    "http": f'type = "http"; url = "http://$ADDRESS$:{bench.port}/";',
+                    "https": f'type = "http"; url = "{getattr(bench, "tls_url", "")}"; '
+                             f'tls_ca = "{bench.dir}/bundle.pem";'}[kind]
+        nodes = "\n".join(f'n{i} : {{ address = "127.0.{(i + 1) // 256}.{(i + 1) % 256}"; transport = "none"; }};'
+                          for i in range(min(hosts, checks)))
         services = "\n".join(
-            f's{i} : {{ members = ( {{ node = "n{i % NODES}"; }} ); checks = '
+            f's{i} : {{ members = ( {{ node = "n{i % hosts}"; }} ); checks = '
             f'[ "{"closed" if i in refused else "ask"}" ]; }};' for i in range(checks))
         closed = (f'closed : {{ type = "tcp"; port = {bench.closed_port}; '
                   f'interval = "{interval_s}s"; }};' if refused else "")
@@ -337,9 +341,31 @@ class Haproxy:
         self.process.wait(30)
 
 
-def limit_us(bench, kind, count, target):
+class TlsServer:
+    """An nginx, whose certificate is in a bundle with the CAs of the system."""
+
+    def __init__(self, bench):
+        port, self.certificate = free_port(), os.path.join(bench.dir, "tls.pem")
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
+                        "-nodes", "-keyout", "tls.key", "-out", "tls.pem", "-subj", "/CN=bench",
+                        "-addext", "subjectAltName=IP:127.0.0.1"], cwd=bench.dir, capture_output=True, check=True)
+        with open(SYSTEM_CAS, encoding="utf-8") as cas, open(self.certificate, encoding="utf-8") as own:
+            write(os.path.join(bench.dir, "bundle.pem"), cas.read() + own.read())
+        folders = " ".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        write(os.path.join(bench.dir, "nginx.conf"), f"""
+daemon off; master_process off; pid nginx.pid; events {{ }}
+http {{ access_log off; {folders}
+  server {{ listen 127.0.0.1:{port} ssl; ssl_certificate tls.pem; ssl_certificate_key tls.key; return 200 ok; }} }}
+""")
+        self.process = subprocess.Popen(["nginx", "-p", bench.dir, "-c", "nginx.conf", "-e", "stderr"])
+        atexit.register(self.process.kill)
+        wait_for("nginx has started", lambda: os.path.exists(os.path.join(bench.dir, "nginx.pid")))
+        bench.tls_url = f"https://127.0.0.1:{port}/"
+
+
+def limit_us(bench, kind, count, *target):
     """A bare loop."""
-    done = subprocess.run([bench.limits, kind, str(count), target], stdout=subprocess.PIPE,
+    done = subprocess.run([bench.limits, kind, str(count), *target], stdout=subprocess.PIPE,
                           text=True, check=True)
     return float(done.stdout)
 
@@ -401,7 +427,11 @@ def run_round(bench, seconds):
     take("ephor http", ephor, lambda: Ephor(bench, "http", 5 * checks, 1))
     cost["curl"] = (cost["curl"] + limit_us(bench, "http", 5 * spawns, url)) / 2
     cost["paced curl"] = (cost["paced curl"] + limit_us(bench, "paced", 5 * spawns, url)) / 2
+    take("ephor http hosts", ephor, lambda: Ephor(bench, "http", min(25 * checks, HOSTS), 5, hosts=HOSTS))
     take("blackbox http", BLACKBOX, lambda: Blackbox(bench, "http"))
+    if bench.tls is not None:
+        cost["curl tls"] = limit_us(bench, "https", spawns, bench.tls_url, bench.tls.certificate)
+        take("ephor https", ephor, lambda: Ephor(bench, "https", checks // 2, 1))
     return cost, memory
 
 
@@ -412,7 +442,7 @@ def tell(rounds):
         text = f"{statistics.median(values):8.1f}  ({min(values):.1f} to {max(values):.1f})"
         if name in rounds[0][1]:
             text += f"; {statistics.median(memory[name] for _, memory in rounds):.1f}"
-        print(f"  {name:14} {text}")
+        print(f"  {name:16} {text}")
     print("\nratios, median")
     for one, other, wanted in ((m.ours, m.theirs, m.goal) for m in MEASURES):
         if other in rounds[0][0]:
@@ -460,6 +490,7 @@ def main():
                                   stdout=subprocess.PIPE)
         atexit.register(server.kill)
         server.stdout.readline()
+        bench.tls = TlsServer(bench) if shutil.which("nginx") and os.path.exists(SYSTEM_CAS) else None
         rounds = []
         for i in range(bench.rounds):
             rounds.append(run_round(bench, bench.seconds))

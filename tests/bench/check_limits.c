@@ -2,9 +2,10 @@
  *   check_limits spawn COUNT PROGRAM     start it, read what it prints, wait for its end
  *   check_limits connect COUNT PORT      connect to 127.0.0.1, close
  *   check_limits http COUNT URL          a libcurl multi handle, 16 at once, a connection each
- *   check_limits paced COUNT URL         the same in bursts of 100 with pauses, as checks come
+ *   check_limits https COUNT URL CA      the same with TLS, verified by this one CA
+ *   check_limits paced COUNT URL         like http, in bursts of 100 with pauses, as checks come
  *   check_limits answer PORT             the other side of these, until it is killed, at
- *                                        127.0.0.1 to 127.0.0.64
+ *                                        5000 addresses from 127.0.0.1 on
  * All but the last print the microseconds of processor time of one, children included. */
 #include <arpa/inet.h>
 #include <curl/curl.h>
@@ -13,6 +14,7 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <spawn.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +24,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { AT_ONCE = 16, ADDRESSES = 64, BURST = 100, PAUSE_US = 90000 };
+enum { AT_ONCE = 16, ADDRESSES = 5000, BURST = 100, PAUSE_US = 90000 };
 
 extern char **environ;
 
@@ -87,7 +89,7 @@ static size_t drop(char *bytes, size_t size, size_t count, void *data)
 }
 
 /* A pause after each `burst` requests lets the processor sleep and its caches cool. */
-static void http_all(long count, const char *url, long burst)
+static void http_all(long count, const char *url, long burst, const char *ca)
 {
     CURLM *multi = curl_multi_init();
     long started = 0, done = 0;
@@ -98,6 +100,12 @@ static void http_all(long count, const char *url, long burst)
         curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, drop);
         curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
         curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
+        if (ca != NULL) {
+            curl_easy_setopt(easy, CURLOPT_CAINFO, ca);
+            curl_easy_setopt(easy, CURLOPT_CAPATH, NULL); /* or libcurl reads the CA each time */
+            curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
+            curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+        }
         curl_multi_add_handle(multi, easy);
     }
     while (done < count) {
@@ -156,6 +164,10 @@ static void answer(const char *port)
     struct sockaddr_in address = address_of(port);
     int epoll = epoll_create1(0);
     int last = epoll;
+    struct rlimit files;
+    getrlimit(RLIMIT_NOFILE, &files);
+    files.rlim_cur = files.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &files);
     for (int i = 0; i < ADDRESSES; i++, last++) { /* they get the numbers behind it */
         listen_at(epoll, address);
         address.sin_addr.s_addr = htonl(ntohl(address.sin_addr.s_addr) + 1);
@@ -185,17 +197,18 @@ int main(int argc, char **argv)
 {
     if (argc == 3 && strcmp(argv[1], "answer") == 0)
         answer(argv[2]);
-    if (argc != 4) {
-        fputs(
-            "usage: check_limits spawn|connect|http|paced COUNT PROGRAM|PORT|URL, or answer PORT\n",
-            stderr);
+    bool is_tls = argc == 5 && strcmp(argv[1], "https") == 0;
+    if (argc != 4 && !is_tls) {
+        fputs("usage: check_limits spawn|connect|http|paced COUNT PROGRAM|PORT|URL, "
+              "https COUNT URL CA, or answer PORT\n",
+              stderr);
         return 2;
     }
     long count = strtol(argv[2], NULL, 10);
-    if (strcmp(argv[1], "http") == 0) {
-        http_all(count, argv[3], count);
+    if (strcmp(argv[1], "http") == 0 || is_tls) {
+        http_all(count, argv[3], count, argv[4]);
     } else if (strcmp(argv[1], "paced") == 0) {
-        http_all(count, argv[3], BURST);
+        http_all(count, argv[3], BURST, NULL);
     } else if (strcmp(argv[1], "spawn") == 0) {
         for (long i = 0; i < count; i++)
             spawn_one(argv[3]);
