@@ -101,7 +101,7 @@ def lose_the_leader(lab: Lab) -> None:
 
 
 @scenario(settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=15)
-def the_fast_profile_keeps_addresses_when_the_leader_fails(lab: Lab) -> None:
+def short_leases_outlive_the_leader(lab: Lab) -> None:
     lose_the_leader(lab)
 
 
