@@ -97,8 +97,8 @@ CHECKS_TEST_SERVERS = tests/unit/box_fixture.h tests/unit/dovecot_fixture.h test
 
 check_PROGRAMS += test_mail test_ldap test_daemons test_strangers
 TESTS += test_mail test_ldap test_daemons test_strangers
-check_PROGRAMS += test_plugin_output test_perfdata test_plugin test_tcp test_http test_holder test_shipped test_redis test_datagram test_talk
-TESTS += test_plugin_output test_perfdata test_plugin test_tcp test_http test_holder test_shipped test_redis test_datagram test_talk
+check_PROGRAMS += test_plugin_output test_perfdata test_plugin test_tcp test_http test_https test_holder test_shipped test_redis test_datagram test_talk
+TESTS += test_plugin_output test_perfdata test_plugin test_tcp test_http test_https test_holder test_shipped test_redis test_datagram test_talk
 check_PROGRAMS += test_compare test_etcd test_prometheus test_zookeeper
 TESTS += test_compare test_etcd test_prometheus test_zookeeper
 
@@ -212,9 +212,14 @@ test_modules_CPPFLAGS = $(CHECKS_TEST_CPPFLAGS) \
 test_modules_LDADD = $(CHECKS_TEST_LIBS)
 EXTRA_test_modules_DEPENDENCIES = $(EXAMPLES)
 
-test_http_SOURCES = tests/unit/test_http.c $(CHECKS_TEST_FIXTURES)
+CHECKS_TEST_NGINX = tests/unit/nginx_fixture.h tests/unit/server_fixture.h $(CHECKS_TEST_FIXTURES)
+test_http_SOURCES = tests/unit/test_http.c $(CHECKS_TEST_NGINX)
 test_http_CPPFLAGS = $(CHECKS_TEST_CPPFLAGS)
 test_http_LDADD = $(CHECKS_TEST_LIBS)
+
+test_https_SOURCES = tests/unit/test_https.c $(CHECKS_TEST_NGINX)
+test_https_CPPFLAGS = $(CHECKS_TEST_CPPFLAGS)
+test_https_LDADD = $(CHECKS_TEST_LIBS)
 
 test_holder_SOURCES = tests/unit/test_holder.c tests/unit/segment_fixture.h $(CHECKS_TEST_FIXTURES)
 test_holder_CPPFLAGS = $(CHECKS_TEST_CPPFLAGS)

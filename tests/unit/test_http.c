@@ -1,190 +1,14 @@
-/* HTTP checks against a real nginx on loopback that the test starts, with and without TLS, and
- * against sockets that misbehave. Skipped with a word when nginx or openssl is not installed. */
+/* HTTP checks against nginx, and against sockets that misbehave. */
 #include "checks/cause.h"
 #include "checks/json_value.h"
-#include "checks/perfdata.h"
 #include "orchestrator/sys/http_steps.h"
-#include "tests/unit/server_fixture.h"
+#include "tests/unit/nginx_fixture.h"
 
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
-#include <stdio.h>
-#include <sys/inotify.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-
-static struct observe t;
-static char dir[64];
-static pid_t nginx;
-static uint16_t port, tls_port, strange_tls_port;
-
-static void run_shell(const char *command)
-{
-    pid_t pid = fork();
-    if (pid == 0) {
-        execl("/bin/sh", "sh", "-c", command, (char *)NULL);
-        _exit(127);
-    }
-    int status = -1;
-    ck_assert_int_eq(waitpid(pid, &status, 0), pid);
-    ck_assert_msg(status == 0, "%s: status %d", command, status);
-}
-
-static void make_certificate(const char *name, const char *host, int days, const char *issuer)
-{
-    char command[1024];
-    snprintf(command, sizeof(command),
-             "cd %s && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes "
-             "-keyout %s.key -out %s.pem -days %d -subj /CN=%s "
-             "-addext subjectAltName=DNS:%s,IP:127.0.0.1 %s 2>/dev/null",
-             dir, name, name, days, host, host, issuer);
-    run_shell(command);
-}
-
-static void write_config(void)
-{
-    char path[128];
-    snprintf(path, sizeof(path), "%s/nginx.conf", dir);
-    FILE *f = fopen(path, "we");
-    ck_assert_ptr_nonnull(f);
-    fprintf(
-        f,
-        "daemon off; master_process off; pid %s/pid; error_log %s/error.log;\n"
-        "events { worker_connections 64; }\n"
-        "http { access_log off; keepalive_requests 100000000; client_body_temp_path %s/b; "
-        "proxy_temp_path %s/p;\n"
-        "fastcgi_temp_path %s/f; uwsgi_temp_path %s/u; scgi_temp_path %s/s;\n"
-        "server { listen 127.0.0.1:%u; server_name _;\n"
-        "  location = / { return 200 'all is well\\n'; }\n"
-        "  location = /bad { return 502; }\n"
-        "  location = /move { return 301 http://127.0.0.1:1/; }\n"
-        "  location = /host { return 200 'host=$http_host'; }\n"
-        "  location = /asked { return 200 '$request_method $content_length $http_x_a $http_x_b "
-        "$http_authorization'; }\n"
-        "  location = /there { return 302 /; }\n"
-        "  location = /circle { return 302 /circle; }\n"
-        "  location = /json { return 200 '{\"lag\":7,\"nodes\":[{},{\"role\":\"leader\"}]}'; }\n"
-        "  location = /cookie { if ($http_cookie = 'sid=1') { return 200 'welcome'; }\n"
-        "    add_header Set-Cookie 'sid=1; Path=/' always; return 302 /cookie; }\n"
-        "  location = /closed { return 401; }\n"
-        "  location = /certificate { return 496; }\n"
-        "  location = /sent { return 302 /asked; }\n"
-        "  location = /elsewhere { return 302 http://127.0.0.2:$server_port/; }\n"
-        "  location = /secure { return 302 https://127.0.0.1:%u/; }\n"
-        "  location = /packed { root %s; add_header Content-Encoding gzip; }\n"
-        "  location = /close { return 444; }\n"
-        "  location = /slow { root %s; limit_rate 100; }\n"
-        "  location = /big { root %s; }\n"
-        "}\n"
-        "server { listen 127.0.0.2:%u; location / { return 200 'elsewhere'; } }\n"
-        "server { listen 127.0.0.1:%u ssl http2; ssl_certificate %s/a.pem;\n"
-        "  ssl_certificate_key %s/a.key;\n"
-        "  location = /resumed { return 200 'resumed=$ssl_session_reused'; }\n"
-        "  location / { return 200 'name=$ssl_server_name $server_protocol'; } }\n"
-        "server { listen 127.0.0.1:%u ssl; ssl_certificate %s/b.pem;\n"
-        "  ssl_certificate_key %s/b.key; location / { return 200 'b'; } }\n"
-        "}\n",
-        dir, dir, dir, dir, dir, dir, dir, (unsigned)port, (unsigned)tls_port, dir, dir, dir,
-        (unsigned)port, (unsigned)tls_port, dir, dir, (unsigned)strange_tls_port, dir, dir);
-    fclose(f);
-}
-
-static bool is_listening(void *data)
-{
-    struct sockaddr_in address = {.sin_family = AF_INET,
-                                  .sin_port = htons(strange_tls_port),
-                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    (void)data;
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    bool is_there = connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0;
-    close(fd);
-    return is_there;
-}
-
-static void start_nginx(void)
-{
-    char command[256];
-    snprintf(dir, sizeof(dir), "/tmp/ephor-test-http-XXXXXX");
-    ck_assert_ptr_nonnull(mkdtemp(dir));
-    port = free_port();
-    tls_port = free_port();
-    strange_tls_port = free_port();
-    make_certificate("a", "www.example.org", 30, "");
-    make_certificate("root", "ca.example.org", 30, "");
-    make_certificate("b", "other.example.org", 5, "-CA root.pem -CAkey root.key");
-    snprintf(command, sizeof(command), "head -c 200000 /dev/zero | tr '\\0' z > %s/big", dir);
-    run_shell(command);
-    snprintf(command, sizeof(command), "(cat %s/big; echo Imprint) | gzip >%s/packed", dir, dir);
-    run_shell(command);
-    snprintf(command, sizeof(command), "echo Imprint >>%s/big", dir);
-    run_shell(command);
-    snprintf(command, sizeof(command), "head -c 150 /dev/zero | tr '\\0' z > %s/slow", dir);
-    run_shell(command);
-    write_config();
-    nginx = fork();
-    if (nginx == 0) {
-        snprintf(command, sizeof(command), "%s/nginx.conf", dir);
-        execl("/usr/sbin/nginx", "nginx", "-c", command, "-e", "stderr", (char *)NULL);
-        _exit(127);
-    }
-    struct loop *loop = loop_new();
-    ck_assert_msg(wait_until(loop, is_listening, NULL, 10000), "nginx did not start");
-    loop_free(loop);
-}
-
-static void stop_nginx(void)
-{
-    char command[128];
-    kill(nginx, SIGKILL);
-    waitpid(nginx, NULL, 0);
-    snprintf(command, sizeof(command), "rm -rf %s", dir);
-    run_shell(command);
-}
-
-static void set_up(void)
-{
-    observe_init(&t);
-}
-
-static void tear_down(void)
-{
-    observe_close(&t);
-}
-
-static char url[256];
-static char ca[128];
-
-static Ephor__Check check_of(const char *scheme, uint16_t to, const char *path)
-{
-    Ephor__Check check = EPHOR__CHECK__INIT;
-    snprintf(url, sizeof(url), "%s://127.0.0.1:%u%s", scheme, (unsigned)to, path);
-    snprintf(ca, sizeof(ca), "%s/a.pem", dir);
-    check.kind = EPHOR__CHECK_KIND__HTTP;
-    check.url = url;
-    check.timeout_ms = 3000;
-    check.http_status_min = 200;
-    check.http_status_max = 399;
-    check.tls_verify = true;
-    check.tls_ca = ca;
-    return check;
-}
-
-static const struct observation *ask(const char *path)
-{
-    Ephor__Check check = check_of("http", port, path);
-    return observe(&t, &check);
-}
-
-static double perfdata_value(const struct observation *o, const char *label)
-{
-    const char *cursor = o->perfdata;
-    struct perfdata_item item;
-    while (perfdata_next(&cursor, &item))
-        if (strcmp(item.label, label) == 0)
-            return item.value;
-    ck_abort_msg("no %s in '%s'", label, o->perfdata);
-}
 
 START_TEST(good_answer)
 {
@@ -470,121 +294,6 @@ START_TEST(slow_answers_are_a_warning)
 }
 END_TEST
 
-START_TEST(tls_is_verified)
-{
-    Ephor__Check check = check_of("https", tls_port, "/");
-    const struct observation *o = observe(&t, &check);
-    ASSERT_OBSERVED(o, OK, "", "HTTP 200");
-    ck_assert_double_gt(perfdata_value(o, "time_tls"), 0);
-    char system_ca[] = "";
-    check.tls_ca = system_ca; /* does not know our certificate */
-    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
-    check.tls_verify = false;
-    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
-    check = check_of("https", strange_tls_port, "/");
-    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
-    char missing[] = "/no/such/ca.pem";
-    check.tls_ca = missing;
-    ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "unsupported", "/no/such/ca.pem");
-    check = check_of("https", port, "/"); /* no TLS there */
-    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "protocol",
-                    "no TLS: the server answers without it");
-}
-END_TEST
-
-static void in_dir(const char *command)
-{
-    char whole[1024];
-    snprintf(whole, sizeof(whole), "cd %s && %s", dir, command);
-    run_shell(whole);
-}
-
-START_TEST(cas_are_read_once_and_after_a_change)
-{
-    char events[4096];
-    Ephor__Check check = check_of("https", tls_port, "/");
-    snprintf(ca, sizeof(ca), "%s/changing.pem", dir);
-    in_dir("cp a.pem changing.pem");
-    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
-    int opens = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
-    ck_assert_int_ge(inotify_add_watch(opens, ca, IN_OPEN), 0);
-    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
-    ck_assert_int_eq(read(opens, events, sizeof(events)), -1);
-    close(opens);
-    in_dir("cp b.pem changing.pem && touch -d yesterday changing.pem");
-    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
-    in_dir("rm changing.pem");
-    ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "unsupported", "changing.pem");
-}
-END_TEST
-
-START_TEST(a_trusted_certificate_need_not_be_a_root)
-{
-    Ephor__Check check = check_of("https", strange_tls_port, "/");
-    snprintf(ca, sizeof(ca), "%s/b.pem", dir);
-    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
-}
-END_TEST
-
-/* People add their CA to either of them. */
-START_TEST(the_systems_bundle_and_folder_are_trusted)
-{
-    static const char system_cas[] = "/etc/ssl/certs";
-    in_dir("mkdir certs && cp a.pem certs/ca-certificates.crt && "
-           "cp root.pem certs/$(openssl x509 -noout -hash -in root.pem).0");
-    snprintf(ca, sizeof(ca), "%s/certs", dir);
-    if (access("/etc/debian_version", F_OK) != 0 || unshare(CLONE_NEWNS) != 0 ||
-        mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
-        mount(ca, system_cas, NULL, MS_BIND, NULL) != 0) {
-        fprintf(stderr, "skipped: needs Debian's folders and the right to mount\n");
-        return;
-    }
-    for (int i = 0; i < 2; i++) {
-        Ephor__Check check = check_of("https", i == 0 ? tls_port : strange_tls_port, "/");
-        ca[0] = '\0';
-        ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
-    }
-    ck_assert_int_eq(umount(system_cas), 0);
-}
-END_TEST
-
-START_TEST(a_kept_connection_is_not_for_other_cas)
-{
-    Ephor__Check check = check_of("https", tls_port, "/");
-    check.keepalive = true;
-    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
-    snprintf(ca, sizeof(ca), "%s/b.pem", dir);
-    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
-    ca[0] = '\0';
-    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
-}
-END_TEST
-
-START_TEST(a_redirect_to_tls_is_verified)
-{
-    char redirects[] = "redirects=1", *params[] = {redirects};
-    Ephor__Check check = check_of("http", port, "/secure");
-    check.params = params;
-    check.n_params = 1;
-    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
-    snprintf(ca, sizeof(ca), "%s/b.pem", dir);
-    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
-}
-END_TEST
-
-START_TEST(http2_is_spoken_on_request)
-{
-    char first[] = " HTTP/1.1", second[] = " HTTP/2.0", http2[] = "http2=1", *params[] = {http2};
-    Ephor__Check check = check_of("https", tls_port, "/");
-    check.http_body = first;
-    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
-    check.params = params;
-    check.n_params = 1;
-    check.http_body = second;
-    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
-}
-END_TEST
-
 /* What no server should say, and one that dies in the middle of it. */
 START_TEST(half_an_answer_is_none)
 {
@@ -647,54 +356,6 @@ START_TEST(steps_tell_no_login)
     struct http_steps steps = {add_step, told};
     http_steps_debug(NULL, CURLINFO_TEXT, text, strlen(text), &steps);
     ck_assert_str_eq(told, "h2h3 [accept: */*]|");
-}
-END_TEST
-
-START_TEST(certificate_age)
-{
-    Ephor__Check check = check_of("https", tls_port, "/");
-    check.tls_warning_days = 14;
-    check.tls_critical_days = 3;
-    const struct observation *o = observe(&t, &check);
-    ASSERT_OBSERVED(o, OK, "", "HTTP 200");
-    ck_assert_double_gt(perfdata_value(o, "certificate"), 29.9);
-    ck_assert_double_lt(perfdata_value(o, "certificate"), 30.1);
-    check.tls_warning_days = 40;
-    ASSERT_OBSERVED(observe(&t, &check), WARNING, "certificate", "expires in 29 days");
-    check.tls_critical_days = 35;
-    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "expires in 29 days");
-    check = check_of("https", strange_tls_port, "/");
-    check.tls_verify = false; /* age is looked at even so */
-    check.tls_warning_days = 14;
-    ASSERT_OBSERVED(observe(&t, &check), WARNING, "certificate", "expires in 4 days");
-    check.http_status_min = 500;
-    check.http_status_max = 599; /* the worse news wins */
-    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "status", "HTTP 200, wanted 500-599");
-}
-END_TEST
-
-/* A resumed session shows no certificate, and would hide that it was replaced or revoked. */
-START_TEST(no_session_is_resumed)
-{
-    Ephor__Check check = check_of("https", tls_port, "/resumed");
-    char wanted[] = "resumed=.";
-    check.http_body = wanted;
-    for (int round = 0; round < 6; round++) {
-        check.tls_verify = round % 2 == 0;
-        ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
-    }
-}
-END_TEST
-
-START_TEST(a_kept_connection_has_a_certificate)
-{
-    Ephor__Check check = check_of("https", tls_port, "/");
-    check.tls_warning_days = 40;
-    check.keepalive = true;
-    for (int round = 0; round < 3; round++) {
-        ASSERT_OBSERVED(observe(&t, &check), WARNING, "certificate", "expires in 29 days");
-        ck_assert_int_eq(perfdata_value(&t.seen.o, "time_connect") == 0, round > 0);
-    }
 }
 END_TEST
 
@@ -781,59 +442,6 @@ START_TEST(cancel_comes_back_once)
 }
 END_TEST
 
-static bool has_fds(void *data)
-{
-    return count_fds() == *(int *)data;
-}
-
-/* Between a check and nginx, for one connection: damages the client's goodbye, a record of 24
- * bytes, so that the server ends TLS with an alert. */
-static pid_t damage_goodbye(uint16_t *own_port)
-{
-    struct sockaddr_in address = {.sin_family = AF_INET,
-                                  .sin_port = htons(tls_port),
-                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    int listener = listen_anywhere(own_port);
-    pid_t pid = fork();
-    if (pid != 0) {
-        close(listener);
-        return pid;
-    }
-    struct pollfd fds[] = {{.events = POLLIN}, {.events = POLLIN}};
-    char bytes[4096];
-    ssize_t size = 1;
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    fds[0].fd = accept(listener, NULL, NULL);
-    fds[1].fd = socket(AF_INET, SOCK_STREAM, 0);
-    if (connect(fds[1].fd, (struct sockaddr *)&address, sizeof(address)) != 0)
-        _exit(1);
-    while (size > 0 && poll(fds, 2, -1) > 0) {
-        int from = fds[1].revents != 0 ? 1 : 0;
-        size = read(fds[from].fd, bytes, sizeof(bytes));
-        if (from == 0 && size == 24)
-            bytes[23] ^= 1;
-        if (size > 0 && write(fds[1 - from].fd, bytes, (size_t)size) != size)
-            break;
-    }
-    _exit(0);
-}
-
-/* Since 8.9 curl waits for the server's goodbye when the request is over and its memory free: what
- * uses that is found by the address sanitizer. */
-START_TEST(an_alert_may_come_after_the_answer)
-{
-    uint16_t between;
-    Ephor__Check check = check_of("https", tls_port, "/");
-    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
-    int fds = count_fds();
-    pid_t pid = damage_goodbye(&between);
-    check = check_of("https", between, "/");
-    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
-    ck_assert(wait_until(t.context.loop, has_fds, &fds, 10000));
-    ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
-}
-END_TEST
-
 /* A name server that never answers, in a mount namespace of this test only: neither the check nor
  * the loop waits for it. */
 START_TEST(dead_resolver_does_not_block_the_loop)
@@ -912,15 +520,7 @@ END_TEST
 
 int main(void)
 {
-    if (access("/usr/sbin/nginx", X_OK) != 0 || access("/usr/bin/openssl", X_OK) != 0) {
-        fprintf(stderr, "skipped: nginx-light and openssl are needed\n");
-        return 77;
-    }
-    Suite *suite = suite_create("http");
     TCase *tests = tcase_create("observations");
-    tcase_add_unchecked_fixture(tests, start_nginx, stop_nginx);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 60);
     tcase_add_test(tests, good_answer);
     tcase_add_test(tests, status_must_be_in_the_range);
     tcase_add_test(tests, body_must_contain_the_text);
@@ -940,18 +540,7 @@ int main(void)
     tcase_add_test(tests, without_a_connection_it_is_silent);
     tcase_add_test(tests, half_an_answer_hangs);
     tcase_add_test(tests, slow_answers_are_a_warning);
-    tcase_add_test(tests, tls_is_verified);
-    tcase_add_test(tests, cas_are_read_once_and_after_a_change);
-    tcase_add_test(tests, a_trusted_certificate_need_not_be_a_root);
-    tcase_add_test(tests, the_systems_bundle_and_folder_are_trusted);
-    tcase_add_test(tests, a_kept_connection_is_not_for_other_cas);
-    tcase_add_test(tests, a_redirect_to_tls_is_verified);
-    tcase_add_test(tests, http2_is_spoken_on_request);
     tcase_add_test(tests, half_an_answer_is_none);
-    tcase_add_test(tests, certificate_age);
-    tcase_add_test(tests, no_session_is_resumed);
-    tcase_add_test(tests, a_kept_connection_has_a_certificate);
-    tcase_add_test(tests, an_alert_may_come_after_the_answer);
     tcase_add_test(tests, a_kept_connection_is_replaced);
     tcase_add_test(tests, connections_are_reused_only_on_request);
     tcase_add_test(tests, bad_urls_are_told);
@@ -960,10 +549,5 @@ int main(void)
     tcase_add_test(tests, dead_resolver_does_not_block_the_loop);
     tcase_add_test(tests, name_that_does_not_resolve);
     tcase_add_test(tests, many_at_once);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
+    return run_with_nginx("http", tests);
 }

@@ -1,0 +1,235 @@
+/* HTTP checks with TLS: who is trusted, and what the certificate shows. */
+#include "tests/unit/nginx_fixture.h"
+
+#include <poll.h>
+#include <sched.h>
+#include <sys/inotify.h>
+#include <sys/mount.h>
+
+START_TEST(tls_is_verified)
+{
+    Ephor__Check check = check_of("https", tls_port, "/");
+    const struct observation *o = observe(&t, &check);
+    ASSERT_OBSERVED(o, OK, "", "HTTP 200");
+    ck_assert_double_gt(perfdata_value(o, "time_tls"), 0);
+    char system_ca[] = "";
+    check.tls_ca = system_ca; /* does not know our certificate */
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
+    check.tls_verify = false;
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    check = check_of("https", strange_tls_port, "/");
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
+    char missing[] = "/no/such/ca.pem";
+    check.tls_ca = missing;
+    ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "unsupported", "/no/such/ca.pem");
+    check = check_of("https", port, "/"); /* no TLS there */
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "protocol",
+                    "no TLS: the server answers without it");
+}
+END_TEST
+
+static void in_dir(const char *command)
+{
+    char whole[1024];
+    snprintf(whole, sizeof(whole), "cd %s && %s", dir, command);
+    run_shell(whole);
+}
+
+START_TEST(cas_are_read_once_and_after_a_change)
+{
+    char events[4096];
+    Ephor__Check check = check_of("https", tls_port, "/");
+    snprintf(ca, sizeof(ca), "%s/changing.pem", dir);
+    in_dir("cp a.pem changing.pem");
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    int opens = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+    ck_assert_int_ge(inotify_add_watch(opens, ca, IN_OPEN), 0);
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    ck_assert_int_eq(read(opens, events, sizeof(events)), -1);
+    close(opens);
+    in_dir("cp b.pem changing.pem && touch -d yesterday changing.pem");
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
+    in_dir("rm changing.pem");
+    ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "unsupported", "changing.pem");
+}
+END_TEST
+
+START_TEST(a_trusted_certificate_need_not_be_a_root)
+{
+    Ephor__Check check = check_of("https", strange_tls_port, "/");
+    snprintf(ca, sizeof(ca), "%s/b.pem", dir);
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+}
+END_TEST
+
+/* People add their CA to either of them. */
+START_TEST(the_systems_bundle_and_folder_are_trusted)
+{
+    static const char system_cas[] = "/etc/ssl/certs";
+    in_dir("mkdir certs && cp a.pem certs/ca-certificates.crt && "
+           "cp root.pem certs/$(openssl x509 -noout -hash -in root.pem).0");
+    snprintf(ca, sizeof(ca), "%s/certs", dir);
+    if (access("/etc/debian_version", F_OK) != 0 || unshare(CLONE_NEWNS) != 0 ||
+        mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
+        mount(ca, system_cas, NULL, MS_BIND, NULL) != 0) {
+        fprintf(stderr, "skipped: needs Debian's folders and the right to mount\n");
+        return;
+    }
+    for (int i = 0; i < 2; i++) {
+        Ephor__Check check = check_of("https", i == 0 ? tls_port : strange_tls_port, "/");
+        ca[0] = '\0';
+        ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    }
+    ck_assert_int_eq(umount(system_cas), 0);
+}
+END_TEST
+
+START_TEST(a_kept_connection_is_not_for_other_cas)
+{
+    Ephor__Check check = check_of("https", tls_port, "/");
+    check.keepalive = true;
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    snprintf(ca, sizeof(ca), "%s/b.pem", dir);
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
+    ca[0] = '\0';
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
+}
+END_TEST
+
+START_TEST(a_redirect_to_tls_is_verified)
+{
+    char redirects[] = "redirects=1", *params[] = {redirects};
+    Ephor__Check check = check_of("http", port, "/secure");
+    check.params = params;
+    check.n_params = 1;
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    snprintf(ca, sizeof(ca), "%s/b.pem", dir);
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
+}
+END_TEST
+
+START_TEST(http2_is_spoken_on_request)
+{
+    char first[] = " HTTP/1.1", second[] = " HTTP/2.0", http2[] = "http2=1", *params[] = {http2};
+    Ephor__Check check = check_of("https", tls_port, "/");
+    check.http_body = first;
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    check.params = params;
+    check.n_params = 1;
+    check.http_body = second;
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+}
+END_TEST
+
+START_TEST(certificate_age)
+{
+    Ephor__Check check = check_of("https", tls_port, "/");
+    check.tls_warning_days = 14;
+    check.tls_critical_days = 3;
+    const struct observation *o = observe(&t, &check);
+    ASSERT_OBSERVED(o, OK, "", "HTTP 200");
+    ck_assert_double_gt(perfdata_value(o, "certificate"), 29.9);
+    ck_assert_double_lt(perfdata_value(o, "certificate"), 30.1);
+    check.tls_warning_days = 40;
+    ASSERT_OBSERVED(observe(&t, &check), WARNING, "certificate", "expires in 29 days");
+    check.tls_critical_days = 35;
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "expires in 29 days");
+    check = check_of("https", strange_tls_port, "/");
+    check.tls_verify = false; /* age is looked at even so */
+    check.tls_warning_days = 14;
+    ASSERT_OBSERVED(observe(&t, &check), WARNING, "certificate", "expires in 4 days");
+    check.http_status_min = 500;
+    check.http_status_max = 599; /* the worse news wins */
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "status", "HTTP 200, wanted 500-599");
+}
+END_TEST
+
+/* A resumed session shows no certificate, and would hide that it was replaced or revoked. */
+START_TEST(no_session_is_resumed)
+{
+    Ephor__Check check = check_of("https", tls_port, "/resumed");
+    char wanted[] = "resumed=.";
+    check.http_body = wanted;
+    for (int round = 0; round < 6; round++) {
+        check.tls_verify = round % 2 == 0;
+        ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    }
+}
+END_TEST
+
+START_TEST(a_kept_connection_has_a_certificate)
+{
+    Ephor__Check check = check_of("https", tls_port, "/");
+    check.tls_warning_days = 40;
+    check.keepalive = true;
+    for (int round = 0; round < 3; round++) {
+        ASSERT_OBSERVED(observe(&t, &check), WARNING, "certificate", "expires in 29 days");
+        ck_assert_int_eq(perfdata_value(&t.seen.o, "time_connect") == 0, round > 0);
+    }
+}
+END_TEST
+
+/* Between a check and nginx, for one connection: damages the client's goodbye, a record of 24
+ * bytes, so that the server ends TLS with an alert. */
+static pid_t damage_goodbye(uint16_t *own_port)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET,
+                                  .sin_port = htons(tls_port),
+                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int listener = listen_anywhere(own_port);
+    pid_t pid = fork();
+    if (pid != 0) {
+        close(listener);
+        return pid;
+    }
+    struct pollfd fds[] = {{.events = POLLIN}, {.events = POLLIN}};
+    char bytes[4096];
+    ssize_t size = 1;
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    fds[0].fd = accept(listener, NULL, NULL);
+    fds[1].fd = socket(AF_INET, SOCK_STREAM, 0);
+    if (connect(fds[1].fd, (struct sockaddr *)&address, sizeof(address)) != 0)
+        _exit(1);
+    while (size > 0 && poll(fds, 2, -1) > 0) {
+        int from = fds[1].revents != 0 ? 1 : 0;
+        size = read(fds[from].fd, bytes, sizeof(bytes));
+        if (from == 0 && size == 24)
+            bytes[23] ^= 1;
+        if (size > 0 && write(fds[1 - from].fd, bytes, (size_t)size) != size)
+            break;
+    }
+    _exit(0);
+}
+
+/* Since 8.9 curl waits for the server's goodbye when the request is over and its memory free: what
+ * uses that is found by the address sanitizer. */
+START_TEST(an_alert_may_come_after_the_answer)
+{
+    uint16_t between;
+    Ephor__Check check = check_of("https", tls_port, "/");
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    int fds = count_fds();
+    pid_t pid = damage_goodbye(&between);
+    check = check_of("https", between, "/");
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    ck_assert(wait_until(t.context.loop, has_fds, &fds, 10000));
+    ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
+}
+END_TEST
+
+int main(void)
+{
+    TCase *tests = tcase_create("observations");
+    tcase_add_test(tests, tls_is_verified);
+    tcase_add_test(tests, cas_are_read_once_and_after_a_change);
+    tcase_add_test(tests, a_trusted_certificate_need_not_be_a_root);
+    tcase_add_test(tests, the_systems_bundle_and_folder_are_trusted);
+    tcase_add_test(tests, a_kept_connection_is_not_for_other_cas);
+    tcase_add_test(tests, a_redirect_to_tls_is_verified);
+    tcase_add_test(tests, http2_is_spoken_on_request);
+    tcase_add_test(tests, certificate_age);
+    tcase_add_test(tests, no_session_is_resumed);
+    tcase_add_test(tests, a_kept_connection_has_a_certificate);
+    tcase_add_test(tests, an_alert_may_come_after_the_answer);
+    return run_with_nginx("https", tests);
+}
