@@ -39,7 +39,6 @@ TICK_US = 1e6 / os.sysconf("SC_CLK_TCK")
 CORES = os.cpu_count()
 BLACKBOX = "prometheus-blackbox-exporter"
 NODES = 64  # as many addresses: connections that are over keep their ports for a while
-HOSTS = 5000  # at most: the addresses at which check_limits answers
 SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt"
 
 
@@ -427,7 +426,7 @@ def run_round(bench, seconds):
     take("ephor http", ephor, lambda: Ephor(bench, "http", 5 * checks, 1))
     cost["curl"] = (cost["curl"] + limit_us(bench, "http", 5 * spawns, url)) / 2
     cost["paced curl"] = (cost["paced curl"] + limit_us(bench, "paced", 5 * spawns, url)) / 2
-    take("ephor http hosts", ephor, lambda: Ephor(bench, "http", min(25 * checks, HOSTS), 5, hosts=HOSTS))
+    take("ephor http hosts", ephor, lambda: Ephor(bench, "http", 25 * checks, 5, hosts=bench.hosts))
     take("blackbox http", BLACKBOX, lambda: Blackbox(bench, "http"))
     if bench.tls is not None:
         cost["curl tls"] = limit_us(bench, "https", spawns, bench.tls_url, bench.tls.certificate)
@@ -489,7 +488,7 @@ def main():
         server = subprocess.Popen([bench.limits, "answer", str(bench.port)],
                                   stdout=subprocess.PIPE)
         atexit.register(server.kill)
-        server.stdout.readline()
+        bench.hosts = int(server.stdout.readline())
         bench.tls = TlsServer(bench) if shutil.which("nginx") and os.path.exists(SYSTEM_CAS) else None
         rounds = []
         for i in range(bench.rounds):

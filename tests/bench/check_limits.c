@@ -5,7 +5,7 @@
  *   check_limits https COUNT URL CA      the same with TLS, verified by this one CA
  *   check_limits paced COUNT URL         like http, in bursts of 100 with pauses, as checks come
  *   check_limits answer PORT             the other side of these, until it is killed, at
- *                                        5000 addresses from 127.0.0.1 on
+ *                                        up to 5000 addresses from 127.0.0.1 on; prints how many
  * All but the last print the microseconds of processor time of one, children included. */
 #include <arpa/inet.h>
 #include <curl/curl.h>
@@ -159,25 +159,33 @@ static void accept_all(int epoll, int listener)
     }
 }
 
+/* Half of the descriptors are left for connections. */
+static int possible_addresses(void)
+{
+    struct rlimit files;
+    if (getrlimit(RLIMIT_NOFILE, &files) != 0)
+        fail("getrlimit");
+    files.rlim_cur = files.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &files);
+    return files.rlim_max / 2 < ADDRESSES ? (int)(files.rlim_max / 2) : ADDRESSES;
+}
+
 static void answer(const char *port)
 {
     struct sockaddr_in address = address_of(port);
     int epoll = epoll_create1(0);
     int last = epoll;
-    struct rlimit files;
-    getrlimit(RLIMIT_NOFILE, &files);
-    files.rlim_cur = files.rlim_max;
-    setrlimit(RLIMIT_NOFILE, &files);
-    for (int i = 0; i < ADDRESSES; i++, last++) { /* they get the numbers behind it */
+    int count = possible_addresses();
+    for (int i = 0; i < count; i++, last++) { /* they get the numbers behind it */
         listen_at(epoll, address);
         address.sin_addr.s_addr = htonl(ntohl(address.sin_addr.s_addr) + 1);
     }
-    puts("listening");
+    printf("%d\n", count);
     fflush(stdout);
     for (;;) {
         struct epoll_event events[64];
-        int count = epoll_wait(epoll, events, 64, -1);
-        for (int i = 0; i < count; i++)
+        int ready = epoll_wait(epoll, events, 64, -1);
+        for (int i = 0; i < ready; i++)
             if (events[i].data.fd > last)
                 answer_one(events[i].data.fd);
             else
