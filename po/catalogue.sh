@@ -25,7 +25,7 @@ extract() {
     sed -nE '/define FAILURE_SETTING_LIST/,/^$/ { s/X\([A-Z_]+, "[^"]*",/N_(/; s/^#.*|\\$//; p }' \
         orchestrator/core/failure_outcome.h >>"$work/words.h"
     find "$work/words.h" orchestrator/core orchestrator/machine orchestrator/status -name '*.[ch]' | sort |
-        xgettext --language=C --from-code=UTF-8 --no-location --sort-output \
+        xgettext --language=C --from-code=UTF-8 --no-location \
             "${options[@]}" --files-from=- --output="$work/all.pot" 2>"$work/warnings" ||
         { cat "$work/warnings" >&2; exit 1; }
     sed -i 's/charset=CHARSET/charset=UTF-8/' "$work/all.pot"
@@ -34,8 +34,8 @@ extract() {
 }
 
 merge() { # CATALOGUE
-    msgmerge --quiet --no-fuzzy-matching --sort-output "$1" "$work/texts.pot" |
-        msgattrib --no-obsolete --no-wrap | grep -vE '^"(POT-Creation-Date|Report-Msgid-Bugs-To):'
+    msgmerge --quiet --no-fuzzy-matching "$1" "$work/texts.pot" |
+        msgattrib --no-obsolete --no-wrap --sort-output | grep -vE '^"(POT-Creation-Date|Report-Msgid-Bugs-To):'
 }
 
 extract

@@ -160,6 +160,7 @@ struct value_axis chart_value_axis(const struct series_chart *chart, uint32_t co
 /* NULL: this time gets no tick. */
 static const char *tick_format(const struct tm *tm, int64_t span_s)
 {
+    /* xgettext:no-c-format */
     const char *day = C_("date on an axis", "%b %-d");
     if (span_s > 60 * SERIES_DAY_S)
         return tm->tm_mday != 1 || tm->tm_mon % 2 != 0 ? NULL : tm->tm_mon == 0 ? "%Y" : "%b";

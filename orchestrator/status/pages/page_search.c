@@ -6,7 +6,7 @@ enum { SEARCH_ROWS = 20 };
 
 static void table_found_checks(struct page *p, uint32_t rows_max)
 {
-    int32_t checks[SEARCH_ROWS];
+    int32_t checks[SEARCH_ROWS] = {0};
     struct list list;
     list_open(&list, p, LIST_CHECKS, rows_max);
     for (uint32_t i = list.from; i < list.until; i++)

@@ -104,7 +104,8 @@ static double scale_of(const struct perfdata_item *item)
 static void append_text(struct buf *out, const char *text)
 {
     char clean[PERFDATA_LABEL_SIZE];
-    buf_append(out, clean, text_sanitize(clean, sizeof(clean), text, strlen(text)) + 1);
+    size_t size = text_sanitize(clean, sizeof(clean), text, strlen(text));
+    buf_append(out, clean, size + 1);
 }
 
 static void describe(struct collector *c, struct tally *tally, uint64_t id, const char *check,
