@@ -22,11 +22,12 @@ struct remote_check {
     uint64_t number, question;
     const Ephor__Check *check; /* of the policy in force; NULL when it was begun */
     int64_t timeout_ms, begun_us;
-    int64_t due_ms;  /* to begin or, if begun, to end */
-    uint32_t line;   /* its number on the node; 0: not begun */
-    bool is_told;    /* the checker has its answer */
-    bool is_ended;   /* the command; its output may still come */
-    uint32_t status; /* with is_ended */
+    int64_t due_ms;   /* to begin or, if begun, to end */
+    uint32_t line;    /* its number on the node; 0: not begun */
+    bool is_told;     /* the checker has its answer */
+    bool is_ended;    /* the command; its output may still come */
+    uint32_t status;  /* with is_ended */
+    bool was_cut_off; /* with is_ended: by the time limit on the node */
     struct buf out, err;
     size_t member;            /* of a resource agent, by number in the policy */
     Ephor__AgentRole role;    /* likewise, when it was begun */

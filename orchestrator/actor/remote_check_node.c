@@ -9,6 +9,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
 
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -69,7 +70,7 @@ static ProtobufCBinaryData bytes_of(const struct buf *from)
 void remote_check_report_end(struct actor *actor, struct remote_check *remote_check, bool is_held)
 {
     Ephor__RemoteCheckDone done = EPHOR__REMOTE_CHECK_DONE__INIT;
-    done.timed_out = !remote_check->is_ended;
+    done.timed_out = !remote_check->is_ended || remote_check->was_cut_off;
     done.status = remote_check->status;
     done.out = bytes_of(&remote_check->out);
     done.err = bytes_of(&remote_check->err);
@@ -108,12 +109,23 @@ static void keep(struct buf *to, const char *text)
         to->failed = true;
 }
 
+/* The node's timeout(1) may end a check before the actor notices that its time is over. It exits
+ * with 124; BusyBox's, and a plugin that has to be killed, leave the signal. */
+static bool is_timeout(const struct remote_check *remote_check, int64_t status)
+{
+    int64_t took_ms = (now_mono_us() - remote_check->begun_us) / 1000;
+    int64_t earliest_ms = remote_check->timeout_ms * 99 / 100; /* clocks differ in their rates */
+    return took_ms >= earliest_ms &&
+           (status == 124 || status == 128 + SIGTERM || status == 128 + SIGKILL);
+}
+
 static void on_status(struct remote_check *remote_check, const char *text)
 {
     int64_t status;
     if (!text_parse_int(text, 0, 255, &status))
         return;
     remote_check->is_ended = true;
+    remote_check->was_cut_off = is_timeout(remote_check, status);
     remote_check->status = (uint32_t)status;
     remote_check->due_ms = now_mono_ms() + HELD_MS;
 }

@@ -166,6 +166,16 @@ START_TEST(plugins_are_judged_as_if_they_ran_here)
 }
 END_TEST
 
+START_TEST(a_timeout_that_the_node_notices_first_is_one)
+{
+    check.timeout_ms = 1000;
+    ASSERT_OBSERVED(ASK("/bin/sh", "-c", "exit 124"), UNKNOWN, "bad-exit", "exit status 124");
+    timer_stop(beat);
+    ASSERT_OBSERVED(ASK("/bin/sh", "-c", "echo it begins; exec sleep 1000"), CRITICAL, "hung",
+                    "it begins");
+}
+END_TEST
+
 START_TEST(several_lines_come_as_they_are)
 {
     const struct observation *o =
@@ -386,6 +396,7 @@ int main(void)
     tcase_add_loop_test(tc, plugins_are_judged_as_if_they_ran_here, 0,
                         (int)(sizeof(plugins) / sizeof(plugins[0])));
     tcase_add_test(tc, several_lines_come_as_they_are);
+    tcase_add_test(tc, a_timeout_that_the_node_notices_first_is_one);
     tcase_add_test(tc, what_hangs_is_critical_and_not_begun_twice);
     tcase_add_test(tc, figures_are_judged);
     tcase_add_test(tc, agents_are_judged_by_their_status);
