@@ -31,6 +31,8 @@ def shares(controller: Controller, names: Sequence[str]) -> Any:
     """Waits until each check is OK on one of these machines, and has a result from there."""
     def look() -> dict[str, str] | None:
         checks = infos(controller)
+        if any("placement" not in c for c in checks):  # it knows of no other machine yet
+            return None
         found = collections.Counter(name for c in checks for name in c["placement"]["runs_on"])
         is_settled = all(c["state"] == c["observed"] == "ok" and
                          c["placement"]["runs_on"] == [c.get("result_from", controller.name)] for c in checks)
