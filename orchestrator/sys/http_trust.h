@@ -1,4 +1,4 @@
-/* The CA certificates of an HTTP call. Debian's libcurl reads them anew for every connection, and
+/* The CA certificates of an HTTP call. Debian's libcurl reads them again for each connection, and
  * the system's bundle takes many times as long as the handshake. */
 #ifndef SYS_HTTP_TRUST_H
 #define SYS_HTTP_TRUST_H
