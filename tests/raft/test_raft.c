@@ -187,7 +187,7 @@ START_TEST(test_hasty_server_campaigns_after_loyalty_has_ended)
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
     const struct raft *raft = cluster_server(c, 2)->raft;
-    for (int i = 0; i < 200; i++) { /* each change of the timeout draws anew */
+    for (int i = 0; i < 200; i++) { /* each change draws a new timeout */
         int64_t short_ms = ELECTION_MS / 5 + i % 2;
         cluster_step(c, 2, (struct raft_event){.type = RAFT_HASTEN, .haste.election_ms = short_ms});
         ck_assert_int_gt(raft_deadline(raft) - c->now_ms, short_ms + ELECTION_MS / 50 + 1);
