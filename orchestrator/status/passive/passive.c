@@ -145,8 +145,7 @@ static bool find_checks(struct passive *p)
     p->results = calloc(RESULTS_MAX, sizeof(*p->results));
     p->pointers = calloc(RESULTS_MAX, sizeof(*p->pointers));
     p->is_meant = calloc(p->check_count + 1, sizeof(*p->is_meant));
-    return p->checks != NULL && p->is_meant != NULL && p->machine->policy != NULL &&
-           p->results != NULL && p->pointers != NULL;
+    return p->checks != NULL && p->is_meant != NULL && p->results != NULL && p->pointers != NULL;
 }
 
 static void answer(struct routes *routes, struct http_request *request, const struct passive *p)
@@ -189,6 +188,11 @@ void passive_start(struct routes *routes, struct http_request *request)
     size_t size;
     if (!is_allowed(routes, request))
         return;
+    if (p.machine->policy == NULL) {
+        reply_error(&routes->counts, HANDLER_PASSIVE, request, 503, "unavailable",
+                    "there is no policy yet: send it again");
+        return;
+    }
     const char *body = http_body(request, &size);
     buf_init(&p.troubles, ANSWER_MAX / 2);
     jsonw_init(&p.writer, &p.troubles);
