@@ -46,7 +46,7 @@ def goes_on(clerk, words):
     wait_for(f"requests are acknowledged {words}", lambda: len(clerk.acknowledged) >= count + 4)
 
 
-@scenario(controllers=3, seconds=40)
+@scenario(tier="slow", controllers=3, seconds=40)
 def a_follower_with_io_errors_steps_aside(lab):
     """It says so, the others go on; it comes back by itself and catches up, also when its quorum
     process was killed meanwhile and cannot start."""
@@ -99,7 +99,7 @@ def a_leader_with_io_errors_is_replaced(lab):
     cluster.service_is("n1")
 
 
-@scenario(controllers=3, seconds=30)
+@scenario(tier="slow", controllers=3, seconds=30)
 def damage_that_comes_to_light_later_is_repaired(lab):
     """A row is damaged under a running follower; it is read again when the disk has failed. The
     quorum process starts anew and has all of it back."""

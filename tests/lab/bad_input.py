@@ -85,7 +85,7 @@ def fill(path):
         os.close(fd)
 
 
-@scenario(settle=False, seconds=30, patient=True)
+@scenario(tier="sanitized", settle=False, seconds=30, patient=True)
 def full_disk_is_told_leases_go_on_and_it_comes_back(lab):
     os.mkdir(lab.path("state"))
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=4m,mode=750", "tmpfs", lab.path("state")],
@@ -126,7 +126,7 @@ BAD_PLUGINS = {  # name: program, the state that it gets, a word of its output o
 }
 
 
-@scenario(settle=False, seconds=20)
+@scenario(tier="sanitized", settle=False, seconds=20)
 def misbehaving_plugins_are_told_and_stop_nothing(lab):
     os.mkdir(lab.path("plugins"))
     checks = ""
@@ -187,7 +187,7 @@ def quorum_notices_nothing(lab):
         s.close()
 
 
-@scenario(patient=True)
+@scenario(tier="sanitized", patient=True)
 def hostile_requests_change_nothing(lab):
     claim(lab.page("/../../etc/passwd")[0] in (400, 404), "a path trick")
     claim(lab.page("/" + "a" * 7000)[0] in (400, 404, 414, 431), "a long path")

@@ -59,7 +59,7 @@ def page(controller, path):
     return done.stdout
 
 
-@scenario(controllers=3, seconds=20)
+@scenario(tier="sanitized", controllers=3, seconds=20)
 def a_certificate_is_renewed_away_from_the_ca(lab):
     """Few days are left, which is told; renewed with the CA's key from elsewhere, also beside a
     configuration that is broken: links and keys stay."""
@@ -112,7 +112,7 @@ def mend_key(_cluster, controller):
     reload(controller)
 
 
-@scenario(controllers=3, seconds=30)
+@scenario(tier="slow", controllers=3, seconds=30)
 def a_certificate_that_cannot_be_used_is_mended(lab):
     """Expired, damaged, or with a key that others may read: ephord starts, lives without links and
     says why; a reload puts the mended one to use."""
@@ -167,7 +167,7 @@ def drop_old(controller, check=True):
                           check=check)
 
 
-@scenario(controllers=3, seconds=30)
+@scenario(tier="slow", controllers=3, seconds=30)
 def the_ca_is_replaced_while_the_cluster_works(lab):
     """As ephorctl(8) says: trust both, renew all, trust the new one, one controller after the other.
     No link is lost, no key changes, nothing acknowledged is lost."""

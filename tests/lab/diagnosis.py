@@ -286,7 +286,7 @@ def faults_of_nodes(f, lab):
     f.calm()
 
 
-@scenario(controllers=3, seconds=75, edits=EDITS, program=os.path.join(HERE, "own_hosts.sh"))
+@scenario(tier="slow", controllers=3, seconds=75, edits=EDITS, program=os.path.join(HERE, "own_hosts.sh"))
 def each_fault_is_named_rightly(lab):
     """Of the service, of the way, of nodes and of controllers; while Ephor is paused, so that
     nothing is mended by it."""

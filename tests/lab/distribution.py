@@ -88,7 +88,7 @@ def checks_are_distributed(lab: Any) -> None:
     told(cluster, "node/n1/info0: critical", begin)
 
 
-@scenario(controllers=3, seconds=20, edits=EDITS)
+@scenario(tier="slow", controllers=3, seconds=20, edits=EDITS)
 def a_controller_without_a_quorum_runs_all_checks(lab: Any) -> None:
     """The others are paused: nothing can be written to the log, and still no result gets old."""
     cluster = lab.cluster

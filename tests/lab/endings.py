@@ -86,7 +86,7 @@ def is_up(watch: Watch) -> bool:
     return any("(ephord" in process for process in processes() - watch.before)
 
 
-@scenario(settle=False, seconds=40)
+@scenario(tier="slow", settle=False, seconds=40)
 def nothing_is_left_however_a_scenario_ends(lab: Lab) -> None:
     watch = Watch(lab)
     for name, options, ending in (("ends_well", (), "1 passed, 0 failed"),
@@ -160,7 +160,7 @@ class Demo:
             time.sleep(0.05)
 
 
-@scenario(settle=False, seconds=40)
+@scenario(tier="slow", settle=False, seconds=40)
 def nothing_is_left_of_the_demo(lab: Lab) -> None:
     if not os.path.exists(os.path.join(TOP, "build", "ephord")):
         raise Skipped("the demo is not built in build/")

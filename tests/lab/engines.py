@@ -133,7 +133,7 @@ def with_each(engines: list[type[Engine]], controllers: int = 0,
             function.__name__ = f"{body.__name__}_with_{kind.name}"
             lease = ('interface = "eth0";', f'interface = "eth0"; lease = "{kind.lease_s}s";')
             scenario(settings=HASTY, controllers=controllers or kind.controllers, settle=False, patient=False,
-                     edits=[lease])(function)
+                     edits=[lease], tier="slow", seconds=40)(function)
         return body
     return add
 

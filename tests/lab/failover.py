@@ -10,7 +10,7 @@ from lab import claim, stays, wait_for
 from scenario import HASTY, scenario
 
 
-@scenario()
+@scenario(tier="sanitized")
 def killed_service_is_restarted_and_the_address_stays(lab):
     lab.poll()
     lab.lab("kill-service", 1)
@@ -63,7 +63,7 @@ def cut_off(lab, cut, heal):
     claim(len(gone) == 1 and len(taken) == 1 and gone[0] < taken[0], f"the order: {changes}")
 
 
-@scenario(seconds=25)
+@scenario(tier="sanitized", seconds=25)
 def unplugged_node_loses_the_address_before_the_other_gets_it(lab):
     cut_off(lab, lambda: lab.lab("cut", 1), lambda: lab.lab("heal", 1))
 
@@ -140,17 +140,17 @@ def kill_in_failovers(lab, fail, mend, rounds, longest):
         on, other = other, on
 
 
-@scenario(settings=HASTY, seconds=45)
+@scenario(tier="slow", settings=HASTY, seconds=45)
 def ephord_killed_while_it_moves_a_service_finishes(lab):
     kill_in_failovers(lab, lambda n: lab.lab("break-service", n), lab.mend, 6, 2.5)
 
 
-@scenario(settings=HASTY, seconds=60)
+@scenario(tier="slow", settings=HASTY, seconds=60)
 def ephord_killed_while_it_waits_out_a_lease_finishes(lab):
     kill_in_failovers(lab, lambda n: lab.lab("cut", n), lambda n: lab.lab("heal", n), 4, 6)
 
 
-@scenario(seconds=30)
+@scenario(tier="sanitized", seconds=30)
 def every_child_killed_is_restarted_and_nothing_is_lost(lab):
     before = lab.journal()
     for role in ("checker", "quorum", "actor", "status"):
@@ -172,7 +172,7 @@ def every_child_killed_is_restarted_and_nothing_is_lost(lab):
     claim(totals["moves"] == 1 and totals["longest_none_ms"] < 1000, f"the address: {totals}")
 
 
-@scenario()
+@scenario(tier="slow")
 def a_stopped_child_is_noticed_and_replaced(lab):
     old = lab.process("checker")
     claim(old["up"], "status shows no checker process")
@@ -206,7 +206,7 @@ def vip(lab):
     return lab.service()["vips"][0]
 
 
-@scenario(seconds=12)
+@scenario(tier="sanitized", seconds=12)
 def what_guards_an_address_may_come_and_go(lab):
     """nft is there, is flushed, is gone, and is there again: each time the address is held in the
     best way that there is, and by nobody else."""
@@ -281,7 +281,7 @@ def address_that_somebody_put_on_its_old_holder_is_not_free(lab):
     lab.client_reaches("n2")
 
 
-@scenario(settle=False, seconds=60, edits=[('interface = "eth0";', 'interface = "front0"; lease = "6s";')])
+@scenario(tier="slow", settle=False, seconds=60, edits=[('interface = "eth0";', 'interface = "front0"; lease = "6s";')])
 def service_leaves_a_node_that_lost_its_interface(lab):
     """It works there, and nobody can reach it."""
     for n in (1, 2):

@@ -74,7 +74,7 @@ def apply(lab: Lab, old: str, new: str) -> None:
     lab.cluster.leader().ctl("config", "apply", "--yes")
 
 
-@scenario(settings=HASTY, controllers=3, patient=False, seconds=15)
+@scenario(tier="slow", settings=HASTY, controllers=3, patient=False, seconds=15)
 def the_fast_profile_is_switched_on_and_off(lab: Lab) -> None:
     watch(lab)
     term = status_of(lab)["cluster"]["term"]
@@ -105,7 +105,7 @@ def short_leases_outlive_the_leader(lab: Lab) -> None:
     lose_the_leader(lab)
 
 
-@scenario(settings=HASTY, edits=[FAST], controllers=2, patient=False, seconds=20)
+@scenario(tier="slow", settings=HASTY, edits=[FAST], controllers=2, patient=False, seconds=20)
 def the_fast_profile_keeps_addresses_with_a_witness(lab: Lab) -> None:
     witness = lab.cluster.extend("c3")
     lab.cluster.add("c3", "--witness")
@@ -114,7 +114,7 @@ def the_fast_profile_keeps_addresses_with_a_witness(lab: Lab) -> None:
     lose_the_leader(lab)
 
 
-@scenario(settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=15)
+@scenario(tier="slow", settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=15)
 def the_fast_profile_keeps_addresses_after_a_followers_restart(lab: Lab) -> None:
     await_short_lease(lab, 1)
     follower = lab.cluster.follower()
@@ -152,7 +152,7 @@ def overload(lab: Lab, pids: list[int]) -> None:
             loop.wait()
 
 
-@scenario(settings=HASTY, edits=[FAST, LONG_CALM], controllers=3, patient=False, seconds=25)
+@scenario(tier="slow", settings=HASTY, edits=[FAST, LONG_CALM], controllers=3, patient=False, seconds=25)
 def the_fast_profile_falls_back_during_an_overload(lab: Lab) -> None:
     pids = [pid for controller in lab.cluster.all for pid in everything_of(controller)]
     await_short_lease(lab, 1)
@@ -166,7 +166,7 @@ def the_fast_profile_falls_back_during_an_overload(lab: Lab) -> None:
     claim_never_lost(lab)
 
 
-@scenario(settings=HASTY, edits=[FAST, LONG_CALM], controllers=3, patient=False, seconds=20)
+@scenario(tier="slow", settings=HASTY, edits=[FAST, LONG_CALM], controllers=3, patient=False, seconds=20)
 def the_fast_profile_falls_back_for_a_slow_node(lab: Lab) -> None:
     await_short_lease(lab, 1)
     watch(lab)
@@ -185,7 +185,7 @@ def the_fast_profile_falls_back_for_a_slow_node(lab: Lab) -> None:
     claim_never_lost(lab)
 
 
-@scenario(settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=30)
+@scenario(tier="slow", settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=30)
 def the_fast_profile_keeps_addresses_when_the_leader_stalls(lab: Lab) -> None:
     """It comes back before, during and after the election of another one."""
     await_short_lease(lab, 1)
@@ -223,7 +223,7 @@ def sudden_load(lab: Lab) -> Iterator[None]:
             loop.wait()
 
 
-@scenario(settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=35)
+@scenario(tier="slow", settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=35)
 def the_fast_profile_keeps_addresses_under_a_sudden_load(lab: Lab) -> None:
     await_short_lease(lab, 1)
     watch(lab)
@@ -239,7 +239,7 @@ def the_fast_profile_keeps_addresses_under_a_sudden_load(lab: Lab) -> None:
     claim(not has_new_term, f"there was an election; the machine stalled for at most {stall_ms} ms")
 
 
-@scenario(settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=20)
+@scenario(tier="slow", settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=20)
 def the_fast_profile_keeps_addresses_when_a_load_kills_the_leader(lab: Lab) -> None:
     await_short_lease(lab, 1)
     watch(lab)

@@ -68,7 +68,7 @@ def try_the_key(lab):
 
 
 # Long leases without nft: what is slow on a busy machine has nothing to do with the gate.
-@scenario(settings=HASTY, settle=False, seconds=25, patient=True, needs=("sudo",), edits=[
+@scenario(tier="sanitized", settings=HASTY, settle=False, seconds=25, patient=True, needs=("sudo",), edits=[
     ('address = "10.77.0.11";', 'address = "10.77.0.11"; guard = "none";'),
     ('address = "10.77.0.12";', 'address = "10.77.0.12"; guard = "none"; ssh : { user = "ephor"; };')])
 def a_gated_node_does_what_its_file_allows(lab):

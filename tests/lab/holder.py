@@ -82,7 +82,7 @@ def is_quiet(lab, seconds=5.5):
     return True
 
 
-@scenario(edits=own_check("500ms"), seconds=25)
+@scenario(tier="slow", edits=own_check("500ms"), seconds=25)
 def after_a_conflict_clients_find_the_holder_again(lab):
     """They believe whoever spoke last: that is the holder, once the other is gone."""
     lab.tools.pop("watch").kill()

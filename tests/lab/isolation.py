@@ -133,7 +133,7 @@ def memory_mb(pid: int) -> int:
         return next(int(line.split()[1]) // 1024 for line in status if line.startswith("VmRSS"))
 
 
-@scenario(controllers=3, seconds=60, patient=False, settle=False)
+@scenario(tier="slow", controllers=3, seconds=60, patient=False, settle=False)
 def ten_thousand_connections_to_a_port_disturb_nobody(lab: Lab) -> None:
     lab.edit_all(('name = "lab";', 'name = "lab"; quorum : { election = "2400ms"; };'),
                  ('interface = "eth0";', 'interface = "eth0"; lease = "10s";'))  # the crowd needs this machine too

@@ -179,7 +179,7 @@ def waits_for_lock(lab):
     return "sleep 0.05" in lab.lab("on", 1, "ps", "ax")  # between two looks: memory.sh
 
 
-@scenario(controllers=3, seconds=40, patient=False)
+@scenario(tier="slow", controllers=3, seconds=40, patient=False)
 def a_leader_that_was_stopped_does_not_act(lab):
     """SIGSTOP of one process of the leader, or of all, for shorter than X, for longer, and for longer
     than a lease, at any moment. Who wakes up composes no line any more; sessions stay."""

@@ -68,7 +68,7 @@ QUICK = [('interval = "1s"; timeout = "1s"; retry = "300ms"; fall = 3; rise = 2;
          ("local : {", f'local : {{ canaries = [ "{CANARY}" ];')]
 
 
-@scenario(controllers=3, seconds=20, edits=QUICK)
+@scenario(tier="slow", controllers=3, seconds=20, edits=QUICK)
 def who_sees_nothing_is_outvoted(lab):
     """A controller cut off from a node, from all nodes, from its canary as well, from everything: no
     false verdict, nothing is done."""
@@ -122,7 +122,7 @@ def starve(controller, seconds):
             os.kill(pid, signal.SIGCONT)
 
 
-@scenario(controllers=3, seconds=30, edits=QUICK)
+@scenario(tier="slow", controllers=3, seconds=30, edits=QUICK)
 def bad_links_and_slow_controllers_change_nothing(lab):
     """One-way cuts, a third of all packets lost, and controllers that are stopped for a while, or
     hardly ever run, the leader as well."""
@@ -203,7 +203,7 @@ def check_runs(controller):
                if c["name"] == "http")
 
 
-@scenario(controllers=5, seconds=30, edits=QUICK)
+@scenario(tier="slow", controllers=5, seconds=30, edits=QUICK)
 def a_split_of_two_against_three(lab):
     """The three go on and act; the two, among them the leader, do nothing."""
     cluster = lab.cluster

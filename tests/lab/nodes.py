@@ -40,7 +40,7 @@ def a_node_obeys_one_cluster_until_it_is_handed_over(lab: Lab) -> None:
     wait_for("it has the other node, too", lambda: node_of(second, "n2").get("reachable"))
 
 
-@scenario(controllers=3, settle=False, seconds=40)
+@scenario(tier="slow", controllers=3, settle=False, seconds=40)
 def a_node_without_free_space_keeps_its_address_under_a_new_leader(lab: Lab) -> None:
     for n in (1, 2):
         lab.lab("on", n, "sh", "-c", "mkdir -p /run/ephor && mount -t tmpfs -o size=128k tmpfs /run/ephor")

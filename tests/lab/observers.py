@@ -63,7 +63,7 @@ def counted(cluster, seconds=20, **wanted):
     wait_for(f"the observers are counted as {wanted}, not as {census(cluster)}", look, seconds)
 
 
-@scenario(controllers=3, seconds=35, edits=LOOKED_AT)
+@scenario(tier="slow", controllers=3, seconds=35, edits=LOOKED_AT)
 def observers_are_counted(lab):
     """Two observers beside three controllers: they outvote two controllers that see wrongly, abstain
     when they cannot see, go with their link, and stay what they are when the leader changes."""
@@ -112,7 +112,7 @@ def observers_are_counted(lab):
     counted(cluster, seers=0)
 
 
-@scenario(controllers=2, seconds=30, edits=LOOKED_AT)
+@scenario(tier="sanitized", controllers=2, seconds=30, edits=LOOKED_AT)
 def who_observes_is_for_operators_to_say(lab):
     """Two controllers and an observer: a policy that asks for nothing, one that asks again, the
     observer's own commands, one that was removed, and a key that is not its own."""
@@ -167,7 +167,7 @@ def pid_of(observer, role):
     return next(p["pid"] for p in observer.json("status")["processes"] if p["role"] == role)
 
 
-@scenario(controllers=3, seconds=60, edits=LOOKED_AT)
+@scenario(tier="slow", controllers=3, seconds=60, edits=LOOKED_AT)
 def a_crowd_of_observers_is_counted(lab):
     """A hundred and fifty observers beside three controllers: all are linked to each, an outage is
     agreed with all of them, and the next leader has all of them from the beginning."""

@@ -13,7 +13,7 @@ from lab import TOP, claim, free_port, stays, wait_for
 from scenario import HASTY, scenario
 
 
-@scenario(needs=("promtool",))
+@scenario(tier="sanitized", needs=("promtool",))
 def page_api_and_metrics_answer_on_the_hosts_loopback(lab):
     code, page = lab.page("/")
     claim(code == 200 and "web" in page and "10.77.0.100" in page, f"the page: {code}")
@@ -162,7 +162,7 @@ def summary(text):
     return dict(re.findall(r"(\w+)=(\S+)", text.splitlines()[-1]))
 
 
-@scenario(settings='run = "active"; stop = [ "/run/node/nginx-ctl", "stop" ]; '
+@scenario(tier="slow", settings='run = "active"; stop = [ "/run/node/nginx-ctl", "stop" ]; '
           'start = [ "sh", "-c", "sleep 1; /run/node/nginx-ctl start" ];',
           patient=True, seconds=30)
 def a_drill_tells_what_clients_see(lab):
@@ -201,7 +201,7 @@ def a_drill_that_is_interrupted_leaves_the_service_steady(lab):
     lab.client_reaches("n2")
 
 
-@scenario(controllers=3, seconds=30)
+@scenario(tier="slow", controllers=3, seconds=30)
 def a_drill_comes_home_past_a_change_of_leaders(lab):
     leader, follower = lab.cluster.leader(), lab.cluster.follower()
     process = subprocess.Popen(["ip", "netns", "exec", lab.ns("cli"),
@@ -245,7 +245,7 @@ def a_drill_looks_again_after_it_has_asked(lab):
     os.close(ours)
 
 
-@scenario(patient=True)
+@scenario(tier="sanitized", patient=True)
 def reload_keeps_state_and_refuses_nonsense(lab):
     lab.edit(('interval = "1s"', 'intervall = "1s"'))
     lab.reload()

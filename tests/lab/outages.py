@@ -39,7 +39,7 @@ def a_switch_that_fails_moves_nothing_to_another_lost_node(lab: Lab) -> None:
     claim(not any("move from n1 to n2" in line["text"] for line in lab.journal()), "it was moved to n2")
 
 
-@scenario(controllers=3, patient=False, settle=False, seconds=50,
+@scenario(tier="slow", controllers=3, patient=False, settle=False, seconds=50,
           edits=[('interface = "eth0";', 'interface = "eth0"; lease = "8s";')])
 def controllers_with_different_elections_agree_on_one_holder(lab: Lab) -> None:
     """c1 takes longer than the others to notice that it does not lead any more, and reaches n1 alone."""
@@ -60,7 +60,7 @@ def controllers_with_different_elections_agree_on_one_holder(lab: Lab) -> None:
     join(lab, "c1")
 
 
-@scenario(controllers=3, seconds=40)
+@scenario(tier="slow", controllers=3, seconds=40)
 def a_quorum_that_was_lost_leaves_no_longer_leases(lab: Lab) -> None:
     cluster: Any = lab.cluster
     leader = cluster.leader()
@@ -90,7 +90,7 @@ def many_services() -> str:
 LAST = '"restart" ];\n    };\n'  # of the configuration
 
 
-@scenario(edits=[(LAST, LAST + many_services()),
+@scenario(tier="slow", edits=[(LAST, LAST + many_services()),
                  ("checks : {\n", 'checks : {\n    port : { type = "tcp"; port = 9000; interval = "1s"; };\n')],
           settle=False, seconds=60)
 def a_hundred_restarts_cost_no_other_service_its_address(lab: Lab) -> None:

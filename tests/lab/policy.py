@@ -88,7 +88,7 @@ def is_unwritten(leader, controller):
     return leader.cluster()["log"]["last_index"] == before
 
 
-@scenario(controllers=3, seconds=8)
+@scenario(tier="sanitized", controllers=3, seconds=8)
 def a_policy_is_applied_on_all_and_taken_back(lab):
     """Edited on a follower, adopted everywhere at one entry; what is stale, old or wrong is not."""
     cluster = lab.cluster
@@ -216,7 +216,7 @@ class Lateness:
         return sum(sums.values()), seconds
 
 
-@scenario(controllers=3, seconds=25)
+@scenario(tier="slow", controllers=3, seconds=25)
 def many_checks_go_on_under_a_new_policy(lab):
     """No verdict, no attempt and no check is lost, and none runs late or in a burst."""
     cluster = lab.cluster

@@ -75,7 +75,7 @@ def plant_in_the_state(lab: Lab) -> None:
     is_reported_before_apply(lab, "readiness", 1, WITHOUT_N3)
 
 
-@scenario(edits=THREE, nodes=3, patient=True, seconds=20)
+@scenario(tier="slow", edits=THREE, nodes=3, patient=True, seconds=20)
 def planted_problems_are_reported_before_they_are_applied(lab: Lab) -> None:
     wait_for("all members are well", lab.all_ok)
     harmful = {f["setting"] for f in findings_of(lab, "check", "--failures", lab.path("ephor.conf"))

@@ -108,7 +108,7 @@ def check_history(cluster, clerk):
               f"the journals differ: {name} {history[-20:]} and {first[-20:]}")
 
 
-@scenario(controllers=3, seconds=40)
+@scenario(tier="sanitized", controllers=3, seconds=40)
 def one_controller_becomes_three(lab):
     """State kept, nothing moved; the leader is killed, and the address stays where it is."""
     cluster = lab.cluster
@@ -155,13 +155,13 @@ def storm(cluster, most, seconds):
     check_history(cluster, clerk)
 
 
-@scenario(controllers=3, seconds=60)
+@scenario(tier="slow", controllers=3, seconds=60)
 def what_was_acknowledged_is_kept(lab):
     """Three controllers in a storm of kills."""
     storm(lab.cluster, 1, 30)
 
 
-@scenario(controllers=5, seconds=50)
+@scenario(tier="slow", controllers=5, seconds=50)
 def what_five_acknowledged_is_kept(lab):
     """Five, two of which may be killed at once."""
     storm(lab.cluster, 2, 15)
@@ -212,7 +212,7 @@ class Changer(threading.Thread):
         claim(self.rounds >= 2, f"only {self.rounds} changes were made")
 
 
-@scenario(controllers=3, seconds=70)
+@scenario(tier="slow", controllers=3, seconds=70)
 def members_change_in_a_storm(lab):
     """A fourth comes and goes while the three are killed, stopped, cut off and heard one way only."""
     cluster = lab.cluster
@@ -249,7 +249,7 @@ def members_change_in_a_storm(lab):
     check_history(cluster, clerk)
 
 
-@scenario(controllers=3, seconds=50)
+@scenario(tier="slow", controllers=3, seconds=50)
 def a_leader_that_is_cut_off_stops_acting(lab):
     """It steps down, the others elect one; one-way cuts, too; nothing is lost."""
     cluster = lab.cluster
@@ -287,7 +287,7 @@ def wake(pid):
         pass
 
 
-@scenario(controllers=3, seconds=50)
+@scenario(tier="slow", controllers=3, seconds=50)
 def consistent_reads_see_the_latest_or_nothing(lab):
     """A follower shows what was acknowledged a moment ago; a leader whom nobody answers, and one
     that is cut off, still show what they know, but confirm nothing."""
@@ -330,7 +330,7 @@ def consistent_reads_see_the_latest_or_nothing(lab):
     cluster.leader().ctl("resume")
 
 
-@scenario(controllers=3, seconds=50)
+@scenario(tier="slow", controllers=3, seconds=50)
 def consistent_reads_while_leaders_change(lab):
     """Whatever was acknowledged before a consistent read began is in it, while leadership is handed
     over and leaders are cut off, stopped and killed."""
@@ -368,7 +368,7 @@ def consistent_reads_while_leaders_change(lab):
     check_history(cluster, clerk)
 
 
-@scenario(controllers=3, seconds=50)
+@scenario(tier="slow", controllers=3, seconds=50)
 def stopped_and_continued(lab):
     """SIGSTOP of leader and followers for 1, 2 and 5 election timeouts."""
     cluster = lab.cluster
@@ -386,7 +386,7 @@ def stopped_and_continued(lab):
     check_history(cluster, clerk)
 
 
-@scenario(controllers=3, seconds=60)
+@scenario(tier="slow", controllers=3, seconds=60)
 def a_slow_follower_gets_a_snapshot(lab):
     """It was away for longer than the others keep their log."""
     cluster = lab.cluster
@@ -559,7 +559,7 @@ def a_log_of_a_newer_version_is_refused_without_a_crash(lab):
     claim("ended by signal" not in lab.log(), lab.log())
 
 
-@scenario(controllers=3, seconds=30)
+@scenario(tier="sanitized", controllers=3, seconds=30)
 def damage_is_repaired_from_the_others(lab):
     """Rows of a follower's log are not what was written. It starts, says so, does not lead, and
     has all of them back when the others are there."""
@@ -594,7 +594,7 @@ def damage_is_repaired_from_the_others(lab):
     wait_for(f"{victim.name} leads", victim.leads, 10)
 
 
-@scenario(controllers=3, seconds=20, needs=("openssl",))
+@scenario(tier="sanitized", controllers=3, seconds=20, needs=("openssl",))
 def strangers_are_refused_and_counted(lab):
     """Garbage, plain HTTP, a certificate of another CA, none at all."""
     cluster = lab.cluster
@@ -623,7 +623,7 @@ def strangers_are_refused_and_counted(lab):
         raise Failed(f"strangers disturbed the cluster: {e}") from e
 
 
-@scenario(controllers=2, seconds=30)
+@scenario(tier="sanitized", controllers=2, seconds=30)
 def a_witness_votes_and_does_not_act(lab):
     """Two controllers and a witness survive the loss of one; the witness needs no keys, no checks."""
     cluster = lab.cluster

@@ -37,7 +37,7 @@ def remove(cluster: Any, victim: Controller, asked: Controller) -> None:
     wait_for(f"{victim.name} votes again", lambda: cluster.is_voter(victim.name), 30)
 
 
-@scenario(controllers=3, seconds=30, patient=False)
+@scenario(tier="slow", controllers=3, seconds=30, patient=False)
 def a_controller_is_removed_in_any_order(lab: Lab) -> None:
     """Leader or follower, running or stopped, on itself or on another one; with leases of a second."""
     cluster: Any = lab.cluster
@@ -57,7 +57,7 @@ def a_controller_is_removed_in_any_order(lab: Lab) -> None:
     claim(not lost, f"the address did not stay: {lost}")
 
 
-@scenario(controllers=3, seconds=15)
+@scenario(tier="slow", controllers=3, seconds=15)
 def the_founder_is_replaced_without_its_ca_key(lab: Lab) -> None:
     """The error names the steps, and they work."""
     cluster: Any = lab.cluster
@@ -194,7 +194,7 @@ def each_move_is_notified_once(lab: Lab) -> None:
     claim(json.loads(read(path).split("\n")[1])["count"] == 1, "the first move was sent again")
 
 
-@scenario(controllers=3, seconds=15)
+@scenario(tier="slow", controllers=3, seconds=15)
 def a_lost_cluster_is_restored_from_a_backup(lab: Lab) -> None:
     """On a new machine, and with nodes that have to be handed over."""
     cluster: Any = lab.cluster

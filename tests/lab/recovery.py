@@ -95,7 +95,7 @@ FENCES = ('services : {', 'fences : {\n' + "".join(
 FENCED = [FENCES] + [(f'"10.77.0.1{n}";', f'"10.77.0.1{n}"; fence = [ "bmc{n}" ];') for n in (1, 2)]
 
 
-@scenario(settings=HASTY, edits=(ONCE, *FENCED), settle=False, seconds=45)
+@scenario(tier="sanitized", settings=HASTY, edits=(ONCE, *FENCED), settle=False, seconds=45)
 def who_cannot_be_asked_is_switched_off_first(lab):
     """The fence agent fails while the BMC is away, and is asked again. Nothing starts before."""
     lab.edit_all(("@DIR@", lab.dir))
@@ -126,7 +126,7 @@ def who_cannot_be_asked_is_switched_off_first(lab):
 OCF = (RESTART, 'agent = [ "ocf:heartbeat:nginx", "configfile=/run/node/nginx.conf" ];')
 
 
-@scenario(settings=HASTY, edits=(OCF,), settle=False, seconds=30,
+@scenario(tier="sanitized", settings=HASTY, edits=(OCF,), settle=False, seconds=30,
           needs=("/usr/lib/ocf/resource.d/heartbeat/nginx",))
 def a_resource_agent_starts_and_stops_it(lab):
     """Debian's own, as it is, and nothing else. What it declines to do is not asked of it again."""
@@ -155,7 +155,7 @@ PROMOTABLE = [(RESTART, 'promotable = true; agent = [ "ocf:heartbeat:Stateful", 
               ("checks : {", 'checks : { agent : { type = "agent"; interval = "2s"; };')]
 
 
-@scenario(settings=HASTY, edits=PROMOTABLE, settle=False, seconds=40,
+@scenario(tier="sanitized", settings=HASTY, edits=PROMOTABLE, settle=False, seconds=40,
           needs=("/usr/lib/ocf/resource.d/heartbeat/Stateful",))
 def a_resource_agent_promotes_it_where_it_is_active(lab):
     """Also when it was started anew there, which alone makes a standby."""
@@ -294,7 +294,7 @@ def holders(lab):
     return {v["name"]: v["holder"] for v in lab.service()["vips"] if v["phase"] == "held"}
 
 
-@scenario(edits=SPREAD, settle=False, seconds=30)
+@scenario(tier="sanitized", edits=SPREAD, settle=False, seconds=30)
 def addresses_are_spread_over_all_that_work(lab):
     lab.start()
     wait_for("each has one", lambda: sorted(holders(lab).values()) == ["n1", "n2"], 30)
@@ -364,7 +364,7 @@ def what_belongs_together_moves_in_order(lab):
 
 # ---------------------------------------------------------------- restraint
 
-@scenario(settings='mode = "observe";', settle=False, seconds=15)
+@scenario(tier="sanitized", settings='mode = "observe";', settle=False, seconds=15)
 def in_mode_observe_it_only_tells(lab):
     lab.start()
     lab.in_journal("decision web: would move it to n1")
@@ -401,7 +401,7 @@ def a_hook_may_refuse_a_move_and_another_hears_of_it(lab):
     claim(int(epoch) > 10 ** 12, f"the epoch {epoch} has no term")
 
 
-@scenario(settings='flaps_max = 2; flaps_window = "1m"; restart_budget = 8;' + HASTY, seconds=30)
+@scenario(tier="slow", settings='flaps_max = 2; flaps_window = "1m"; restart_budget = 8;' + HASTY, seconds=30)
 def a_flapping_member_is_told_and_better_than_none(lab):
     for _ in range(2):
         lab.lab("kill-service", 2)
@@ -412,7 +412,7 @@ def a_flapping_member_is_told_and_better_than_none(lab):
     lab.client_reaches("n2")
 
 
-@scenario(settings=HASTY, seconds=20)
+@scenario(tier="slow", settings=HASTY, seconds=20)
 def when_nothing_is_left_it_says_so_and_goes_on_when_something_is(lab):
     lab.lab("break-service", 2)
     lab.lab("break-service", 1)
@@ -456,7 +456,7 @@ def lack(lab, n, is_lacking):
 
 
 # Long leases: how fast a busy machine answers has nothing to do with who is ready.
-@scenario(settings=HASTY, nodes=3, settle=False, seconds=40, patient=True, edits=(
+@scenario(tier="slow", settings=HASTY, nodes=3, settle=False, seconds=40, patient=True, edits=(
     *THREE, (RESTART, 'restart = [ "/run/node/again", "restart" ];')))
 def a_standby_that_is_not_ready_is_told_and_chosen_last(lab):
     for n in (1, 2, 3):
@@ -487,7 +487,7 @@ SLOWLY = (RESTART, f'run = "active"; start = {PAUSE % "start"}; stop = {PAUSE % 
           'start = [ "/bin/true" ]; stop = [ "/bin/sleep", "0.6" ]; requires = [ "web" ];')
 
 
-@scenario(settings=HASTY, edits=(SLOWLY,), controllers=3, seconds=90)
+@scenario(tier="slow", settings=HASTY, edits=(SLOWLY,), controllers=3, seconds=90)
 def a_move_outlives_its_leader_at_each_step(lab):
     """Whoever leads next goes on where it stands; nothing is done twice, and never on both nodes."""
     cluster = lab.cluster
@@ -513,7 +513,7 @@ def a_move_outlives_its_leader_at_each_step(lab):
     lab.client_reaches(wait_for("somebody has it", cluster.held_by, 30))
 
 
-@scenario(settings=HASTY, edits=(ONCE, *FENCED), controllers=3, settle=False, seconds=50)
+@scenario(tier="slow", settings=HASTY, edits=(ONCE, *FENCED), controllers=3, settle=False, seconds=50)
 def a_node_is_switched_off_though_the_leader_dies(lab):
     """While it tries: its devices do not answer yet. The next one goes on, and nothing starts before."""
     lab.edit_all(("@DIR@", lab.dir))

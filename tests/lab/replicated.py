@@ -34,9 +34,9 @@ def edits(port, replication=""):
                               rejoin = {command("rejoin")}; {replication} }};'''))
 
 
-def replicated(port, replication="", seconds=60, needs=(), controllers=1):
+def replicated(port, replication="", seconds=60, needs=(), controllers=1, tier="slow"):
     return scenario(settings=f"{HASTY} flaps_max = 0;", edits=edits(port, replication), settle=False, nodes=3,
-                    patient=True, seconds=seconds, needs=needs, controllers=controllers)
+                    patient=True, seconds=seconds, needs=needs, controllers=controllers, tier=tier)
 
 
 def write(lab, n, name, text, mode=0o644):
@@ -127,7 +127,7 @@ def set_positions(lab, *positions):
         os.rename(lab.path(f"n{n}", "position.new"), lab.path(f"n{n}", "position"))
 
 
-@replicated(80, 'interval = "200ms"; max_lag = 10;', seconds=10)
+@replicated(80, 'interval = "200ms"; max_lag = 10;', seconds=10, tier="quick")
 def the_newest_member_is_promoted_and_an_operator_accepts_more_loss(lab):
     def orders(n):
         with open(lab.path(f"n{n}", "orders"), encoding="utf-8") as f:

@@ -170,7 +170,7 @@ def longest_outage_ms(lab, work):
     return max(max(t["longest_outage_ms"], t["silent_ms"]) for t in totals)
 
 
-@scenario(controllers=3, nodes=10, settle=False, patient=False, seconds=90)
+@scenario(tier="slow", controllers=3, nodes=10, settle=False, patient=False, seconds=90)
 def ten_nodes_are_rolled_with_reboots(lab):
     cluster = lab.cluster
     configure_ten_nodes(lab)

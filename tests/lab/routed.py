@@ -64,7 +64,7 @@ def configure(lab):
              ('interface = "eth0";', f'interface = "eth0"; {PROVIDER.replace("@DIR@", lab.dir)}'))
 
 
-@scenario(settle=False, seconds=45)
+@scenario(tier="slow", settle=False, seconds=45)
 def router_leads_the_client_to_the_holder(lab):
     def leads_to(n):
         return f" via 10.77.{n}.1 " in ip(lab, "sw", "route", "show", VIP)

@@ -56,7 +56,7 @@ import told  # noqa: E402,F401
 import upgrade  # noqa: E402,F401
 from cluster import Cluster  # noqa: E402
 from lab import EXIT_SKIP, HERE, TOP, Failed, Lab, Skipped, need  # noqa: E402
-from scenario import SCENARIOS  # noqa: E402
+from scenario import SCENARIOS, TIERS  # noqa: E402
 
 JOURNAL_LINES, JOURNAL_WIDTH = 25, 180
 AGAIN_MAX = 12
@@ -202,8 +202,7 @@ def main():
     parser.add_argument("--jobs", type=int, default=2, help="labs side by side (2)")
     parser.add_argument("--seed", type=int, default=random.randrange(10 ** 6),
                         help="of the moments of random kills")
-    parser.add_argument("--without", default="", metavar="NAMES",
-                        help="leave these out: parts of names, separated by commas")
+    parser.add_argument("--tier", choices=TIERS, help="only the scenarios of this tier")
     parser.add_argument("--limit", type=int, default=600, metavar="SECONDS", help="for each of them (600)")
     parser.add_argument("--once", action="store_true", help="do not try again what fails")
     parser.add_argument("--list", action="store_true", help="print the names, and end")
@@ -213,8 +212,7 @@ def main():
     args.build = os.path.abspath(args.build)
     args.keep = os.path.abspath(args.keep or os.path.join(args.build, "lab-failures"))
     chosen = [s for s in SCENARIOS
-              if (not args.names or any(name in s.name for name in args.names)) and
-              not any(name in s.name for name in args.without.split(",") if name)]
+              if (not args.names or any(name in s.name for name in args.names)) and args.tier in (None, s.tier)]
     if args.list:
         print("\n".join(s.name for s in chosen))
         return 0

@@ -7,6 +7,9 @@ import os
 from lab import Skipped
 
 SCENARIOS = []
+# "./quickstart test" runs the quick scenarios as shipped and the sanitized ones with sanitizers; the latter cover each
+# process, each kind of input from outside and each kind of action. "./quickstart test all" also runs the slow ones.
+TIERS = ("quick", "sanitized", "slow")
 
 # Settings that stand in the way of many failovers in a short time.
 HASTY = 'hold_down = "0s"; moves_max = 8; moves_window = "1s"; restart_window = "1s";'
@@ -19,7 +22,10 @@ PATIENT = ('interface = "eth0";', 'interface = "eth0"; lease = "6s";')
 class Scenario:
     """One promise, shown."""
 
-    def __init__(self, function, settings, edits, settle, seconds, controllers, program, nodes, patient, needs):
+    def __init__(self, function, settings, edits, settle, seconds, controllers, program, nodes, patient, needs, tier):
+        if tier not in TIERS:
+            raise ValueError(f"{function.__name__}: tier '{tier}' is not one of {', '.join(TIERS)}")
+        self.tier = tier
         self.function = function
         self.name = function.__name__
         self.settings = settings
@@ -50,14 +56,15 @@ class Scenario:
 
 
 def scenario(settings="", edits=(), settle=True, seconds=10, controllers=1, program="", nodes=2,
-             patient=None, needs=()):
+             patient=None, needs=(), tier="quick"):
     """settings: added to the service. edits: other changes of the configuration. settle=False: the
     scenario starts ephord itself. seconds: about how long it takes, to plan by. controllers: how
     many form a cluster (lab.cluster) before it begins. program: in place of ephord. nodes: 2 or 3, of which
     the configuration knows the third only by an edit. patient: with long leases, where these are not
-    the point; by default with several controllers, which are a lot for one machine. needs: programs without which it is skipped; see needs.py."""
+    the point; by default with several controllers, which are a lot for one machine. needs: programs
+    without which it is skipped; see needs.py. tier: one of TIERS."""
     def add(function):
         SCENARIOS.append(Scenario(function, settings, edits, settle, seconds, controllers,
-                                  program, nodes, patient, needs))
+                                  program, nodes, patient, needs, tier))
         return function
     return add

@@ -124,7 +124,7 @@ def upgrade_one_by_one(lab: Lab, upgrade: Callable[[Any], None]) -> None:
 
 
 # Its processes and plugins had no users of their own unless the configuration said so.
-@scenario(controllers=3, nodes=3, seconds=60, settle=False, program="first-release/ephord",
+@scenario(tier="slow", controllers=3, nodes=3, seconds=60, settle=False, program="first-release/ephord",
           edits=(*EDITS, (' plugins = "64105";', "")))
 def an_upgrade_from_the_first_release(lab: Lab) -> None:
     def upgrade(controller: Controller) -> None:

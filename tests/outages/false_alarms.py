@@ -10,7 +10,7 @@ def signal_nginx(lab: Lab, n: int, signal: str) -> None:
     lab.lab("on", n, "sh", "-c", f"m=$(cat /run/node/nginx.pid); kill -{signal} $m $(cat /proc/$m/task/$m/children)")
 
 
-@scenario(settings="moves_max = 1;", edits=[NO_RESTART], patient=True, seconds=25)
+@scenario(tier="slow", settings="moves_max = 1;", edits=[NO_RESTART], patient=True, seconds=25)
 def github_2012_load_causes_a_failover_and_a_failback(lab: Lab) -> None:
     """The load follows the address. Ephor makes the first move too, but not the second."""
     signal_nginx(lab, 1, "STOP")
@@ -24,7 +24,8 @@ def github_2012_load_causes_a_failover_and_a_failback(lab: Lab) -> None:
     claim(count_moves(lab.journal()) == 1, "it moved back")
 
 
-@scenario(edits=[NO_RESTART, ("http://$ADDRESS$/", "http://$ADDRESS$/home")], patient=True, settle=False, seconds=25)
+@scenario(tier="slow",
+          edits=[NO_RESTART, ("http://$ADDRESS$/", "http://$ADDRESS$/home")], patient=True, settle=False, seconds=25)
 def stack_exchange_2016_the_checked_page_fails_on_all_servers(lab: Lab) -> None:
     """All other pages work, and stay reachable."""
     for n in (1, 2):
@@ -41,7 +42,7 @@ def stack_exchange_2016_the_checked_page_fails_on_all_servers(lab: Lab) -> None:
     claim(outage < 5, f"the other pages were unreachable for {outage} s")
 
 
-@scenario(settings='active = "all";', edits=[NO_RESTART], patient=True, settle=False, seconds=25)
+@scenario(tier="slow", settings='active = "all";', edits=[NO_RESTART], patient=True, settle=False, seconds=25)
 def github_2024_a_change_makes_all_servers_ignore_health_checks(lab: Lab) -> None:
     """They still serve clients, and keep their addresses."""
     lab.start()

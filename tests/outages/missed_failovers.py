@@ -18,7 +18,7 @@ def active_nodes(lab: Lab) -> dict[str, str]:
     return {s["name"]: s["active"] for s in lab.status()["services"] if s["phase"] == "steady"}
 
 
-@scenario(nodes=3, edits=[THREE[0], BACKUP, BACKUP_VIP], patient=True, settle=False, seconds=30)
+@scenario(tier="slow", nodes=3, edits=[THREE[0], BACKUP, BACKUP_VIP], patient=True, settle=False, seconds=30)
 def gocardless_2017_three_settings_block_the_promotion(lab: Lab) -> None:
     """A backup address sits on the only standby, must be apart from the primary, and has no reason to leave.
     Ephor is blocked as well, but reports that beforehand and names the obstacle when it happens."""
@@ -32,7 +32,7 @@ def gocardless_2017_three_settings_block_the_promotion(lab: Lab) -> None:
     lab.client_reaches("n2", 40)
 
 
-@scenario(edits=[NO_RESTART], patient=True, seconds=35)
+@scenario(tier="slow", edits=[NO_RESTART], patient=True, seconds=35)
 def github_2009_standbys_are_left_out_of_service(lab: Lab) -> None:
     """The analysis reports maintenance that was forgotten, and it ends by itself."""
     claim("maintenance" not in predicted_causes(lab), "it reports maintenance before there is any")
@@ -44,7 +44,7 @@ def github_2009_standbys_are_left_out_of_service(lab: Lab) -> None:
     lab.client_reaches("n2", 30)
 
 
-@scenario(edits=[NO_RESTART], patient=True, settle=False, seconds=25)
+@scenario(tier="slow", edits=[NO_RESTART], patient=True, settle=False, seconds=25)
 def github_2023_a_primary_loses_its_disk_and_still_answers(lab: Lab) -> None:
     """Ephor notices only what a check exercises."""
     for n in (1, 2):

@@ -37,7 +37,7 @@ def is_served(lab: Lab) -> bool:
     return cluster.held_by() is not None and lab.client() == cluster.held_by()
 
 
-@scenario(settings=ROLES, edits=[NO_RESTART], patient=True, seconds=70)
+@scenario(tier="slow", settings=ROLES, edits=[NO_RESTART], patient=True, seconds=70)
 def github_2018_a_partition_of_43_seconds(lab: Lab) -> None:
     """The primary keeps running on the far side. Without a fence device nothing else is promoted."""
     claim(primaries(lab) == [1], f"the primaries are {primaries(lab)}")
@@ -53,7 +53,7 @@ def github_2018_a_partition_of_43_seconds(lab: Lab) -> None:
     wait_for("clients reach the one primary", is_back, 60)
 
 
-@scenario(controllers=3, settle=False, seconds=130, edits=[
+@scenario(tier="slow", controllers=3, settle=False, seconds=130, edits=[
     ONCE, ("services : {", 'fences : { pdu : { agent = "@DIR@/pdu"; }; };\nservices : {'),
     *((f'"10.77.0.1{n}";', f'"10.77.0.1{n}"; fence = [ "pdu" ];') for n in (1, 2))])
 def github_2012_a_frozen_network_makes_pairs_fence_each_other(lab: Lab) -> None:
@@ -77,7 +77,7 @@ def github_2012_a_frozen_network_makes_pairs_fence_each_other(lab: Lab) -> None:
     stays("no node is switched off afterwards, and it runs on one", is_calm, 10)
 
 
-@scenario(controllers=3, settings=ROLES, edits=[NO_RESTART], seconds=90)
+@scenario(tier="slow", controllers=3, settings=ROLES, edits=[NO_RESTART], seconds=90)
 def gocardless_2015_a_router_that_flaps(lab: Lab) -> None:
     """All machines lose each other three times. No operator has to repair anything."""
     def has_one_primary() -> bool:
@@ -91,7 +91,7 @@ def gocardless_2015_a_router_that_flaps(lab: Lab) -> None:
                  [lab.client()] == [f"n{n}" for n in primaries(lab)], 90)
 
 
-@scenario(controllers=3, patient=False, settle=False, seconds=60,
+@scenario(tier="slow", controllers=3, patient=False, settle=False, seconds=60,
           edits=[('name = "lab";', 'name = "lab"; quorum : { timing = "wan"; };'),
                  ('interface = "eth0";', 'interface = "eth0"; lease = "10s";')])
 def cloudflare_2020_a_switch_that_fails_in_part(lab: Lab) -> None:
@@ -132,7 +132,7 @@ def serve_heartbeats(lab: Lab) -> None:
     http.server.HTTPServer(("10.77.0.50", 8080), Heartbeats).serve_forever()
 
 
-@scenario(controllers=3, settle=False, seconds=50, edits=[
+@scenario(tier="slow", controllers=3, settle=False, seconds=50, edits=[
     ('name = "lab";', 'name = "lab"; notify : { heartbeat_url = "http://10.77.0.50:8080/"; '
                       'heartbeat_interval = "5s"; };')])
 def roblox_2021_monitoring_that_depends_on_the_failed_cluster(lab: Lab) -> None:
@@ -151,7 +151,7 @@ def roblox_2021_monitoring_that_depends_on_the_failed_cluster(lab: Lab) -> None:
     claim(not lab.has_address(1), "the address outlived its lease without a quorum")
 
 
-@scenario(settle=False, seconds=45)
+@scenario(tier="slow", settle=False, seconds=45)
 def aws_2025_a_stale_plan_is_applied_late(lab: Lab) -> None:
     """The provider's request for the old holder reaches the router after that for the new one."""
     routed.part(lab)

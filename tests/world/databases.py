@@ -340,7 +340,7 @@ def resp_replica(place: Guest, program: str, login: str) -> None:
     place.stop(server)
 
 
-@software("Redis", "redis-server")
+@software("Redis", "redis-server", tier="quick")
 def redis(place: Guest) -> None:
     resp(place, "redis")
 

@@ -27,6 +27,7 @@ class Software:
     packages: Sequence[str]  # the first is the one whose version counts; "a|b": the first that there is
     unpacked: Sequence[str]  # packages that cannot be installed next to others
     releases: Sequence[str]
+    tier: str
     test: Callable[[Guest], None]
 
 
@@ -34,10 +35,11 @@ ALL: dict[str, Software] = {}
 
 
 def software(name: str, *packages: str, unpacked: Sequence[str] = (), releases: Sequence[str] = tuple(RELEASES),
-             ) -> Callable[[Callable[[Guest], None]], Callable[[Guest], None]]:
-    """Marks the function that tests it; its name is what people choose it by."""
+             tier: str = "release") -> Callable[[Callable[[Guest], None]], Callable[[Guest], None]]:
+    """Marks the function that tests it; its name is what people choose it by. "./quickstart test" runs the tier
+    "quick": servers that checks meet here in states which no other test has. "make check-world" runs all tiers."""
     def add(test: Callable[[Guest], None]) -> Callable[[Guest], None]:
-        ALL[test.__name__] = Software(name, packages, unpacked, releases, test)
+        ALL[test.__name__] = Software(name, packages, unpacked, releases, tier, test)
         return test
     return add
 

@@ -112,7 +112,7 @@ def dnsmasq(place: Guest) -> None:
 LDAP = 'type = "ldap";'
 
 
-@software("OpenLDAP", "slapd")
+@software("OpenLDAP", "slapd", tier="quick")
 def openldap(place: Guest) -> None:
     cert, key = place.certificate("openldap")
 

@@ -237,12 +237,14 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--folder", help="where the releases are kept (BUILD/world)")
     parser.add_argument("--releases", default=" ".join(guest.RELEASES), help="'%(default)s', or 'here'")
     parser.add_argument("--table", help="write the versions there when all software has passed, now or earlier")
+    parser.add_argument("--tier", choices=("quick", "release"), help="only the software of this tier")
     parser.add_argument("--one", nargs=3, help=argparse.SUPPRESS)
     parser.add_argument("software", nargs="*", help=f"one or more of: {', '.join(guest.ALL)}")
     chosen = parser.parse_args()
     chosen.build = os.path.abspath(chosen.build)
     chosen.folder = os.path.abspath(chosen.folder or f"{chosen.build}/world")
-    chosen.releases, chosen.software = chosen.releases.split(), chosen.software or list(guest.ALL)
+    chosen.releases = chosen.releases.split()
+    chosen.software = chosen.software or [key for key, each in guest.ALL.items() if chosen.tier in (None, each.tier)]
     unknown = {*chosen.software, *chosen.releases} - {*guest.ALL, *guest.RELEASES, guest.HOST}
     if unknown:
         parser.error(f"unknown: {', '.join(unknown)}; there are {', '.join([*guest.ALL, *guest.RELEASES, guest.HOST])}")

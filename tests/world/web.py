@@ -27,7 +27,7 @@ def ask_pages(place: Guest, status_without_application: str) -> None:
     place.expect("client certificate required", UNKNOWN, own + place.ca)
 
 
-@software("nginx", "nginx-light|nginx")
+@software("nginx", "nginx-light|nginx", tier="quick")
 def nginx(place: Guest) -> None:
     cert, key = place.certificate()
     place.write("/srv/index.html", "all is well\n")
@@ -106,7 +106,7 @@ ProxyPass /app http://127.0.0.1:8080
     place.expect("stopped", CRITICAL, HTTP, "refused")
 
 
-@software("HAProxy", "haproxy")
+@software("HAProxy", "haproxy", tier="quick")
 def haproxy(place: Guest) -> None:
     cert, key = place.certificate()
     place.run("sh", "-c", f"cat {cert} {key} >/srv/both.pem")
