@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { LOOK_MS = 1000 };
@@ -19,16 +20,20 @@ void freeze_init(struct freeze *freeze, const char *state_dir)
     text_format(freeze->path, sizeof(freeze->path), "%s/freeze", state_dir);
 }
 
-/* Its first line, or "" if there is none. False: that cannot be found out now, say for want of file
- * descriptors or since the disk fails; what one disk does holds no cluster. */
-static bool read_text(const char *path, char text[TEXT_SIZE])
+/* Stores the file's first line in text, or "" if there is no file. Returns an errno if it is
+ * unknown whether the file exists. A file that exists counts even if it cannot be opened. */
+static int read_text(const char *path, char text[TEXT_SIZE])
 {
     char bytes[TEXT_SIZE];
+    struct stat file;
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    bool is_there = fd >= 0 || errno == EACCES || errno == EPERM || errno == ELOOP;
+    int error = fd < 0 ? errno : 0;
+    bool is_denied = error == EACCES || error == EPERM;
     text[0] = '\0';
-    if (!is_there)
-        return errno == ENOENT || errno == ENOTDIR;
+    if (error == ENOENT || error == ENOTDIR)
+        return 0;
+    if (error != 0 && ((!is_denied && error != ELOOP) || lstat(path, &file) != 0))
+        return error;
     ssize_t size = fd < 0 ? 0 : read(fd, bytes, sizeof(bytes) - 1);
     if (fd >= 0)
         close(fd);
@@ -36,8 +41,8 @@ static bool read_text(const char *path, char text[TEXT_SIZE])
         text_sanitize(text, TEXT_SIZE, bytes, (size_t)size);
     text[strcspn(text, "\n")] = '\0';
     if (text[0] == '\0')
-        text_copy(text, TEXT_SIZE, "it gives no reason");
-    return true;
+        text_copy(text, TEXT_SIZE, is_denied ? "its reason is not readable" : "it gives no reason");
+    return 0;
 }
 
 void freeze_look(struct freeze *freeze, int64_t now_ms)
@@ -46,7 +51,14 @@ void freeze_look(struct freeze *freeze, int64_t now_ms)
     if (freeze->looked_ms != 0 && now_ms - freeze->looked_ms < LOOK_MS)
         return;
     freeze->looked_ms = now_ms;
-    if (!read_text(freeze->path, text))
+    int error = read_text(freeze->path, text);
+    if (error != 0 && error != freeze->error)
+        log_error("freeze",
+                  "cannot find out whether %s exists: %s; this controller stays %s until its "
+                  "state directory is accessible",
+                  freeze->path, strerror(error), freeze->text[0] != '\0' ? "frozen" : "unfrozen");
+    freeze->error = error;
+    if (error != 0) /* An error is neither an order to freeze nor one to resume. */
         return;
     if (strcmp(text, freeze->text) != 0 && text[0] != '\0')
         log_warning("freeze", "%s: %s", freeze->path, text);

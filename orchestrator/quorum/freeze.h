@@ -14,6 +14,7 @@ struct quorum;
 struct freeze {
     char path[PATH_MAX];
     char text[TEXT_SIZE]; /* its first line; "": there is no file */
+    int error;            /* the errno of the last attempt to find the file, or 0 */
     int64_t looked_ms;
     bool is_proposed;
 };

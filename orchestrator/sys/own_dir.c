@@ -53,7 +53,8 @@ static void give_file(int dir_fd, const char *name, uid_t from, uid_t uid, gid_t
     int fd = openat(dir_fd, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
         return;
-    if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_nlink == 1 && st.st_uid == from)
+    if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_nlink == 1 && st.st_uid != uid &&
+        (st.st_uid == from || strstr(name, ".db") != NULL))
         (void)!fchown(fd, uid, gid); /* who cannot open it then says so */
     close(fd);
 }
@@ -63,13 +64,13 @@ int own_dir_give(int dir_fd, uid_t uid, gid_t gid)
     struct stat st;
     if (fstat(dir_fd, &st) != 0)
         return err_from_errno(errno);
-    if (st.st_uid == uid && st.st_gid == gid)
-        return ERR_OK;
     int copy = openat(dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *dir = copy < 0 ? NULL : fdopendir(copy);
     for (const struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;)
         give_file(dir_fd, entry->d_name, st.st_uid, uid, gid);
     if (dir != NULL)
         closedir(dir);
+    if (st.st_uid == uid && st.st_gid == gid)
+        return ERR_OK;
     return fchown(dir_fd, uid, gid) == 0 ? ERR_OK : err_from_errno(errno);
 }

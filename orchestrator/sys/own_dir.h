@@ -11,8 +11,8 @@
  * alone could have made them. Returns a descriptor, or an error: see e. */
 int own_dir_open(const char *path, mode_t mode, struct errbuf *e);
 
-/* Give it to that user, and the files in it that belong to whom it belonged to before. 0 or an
- * error. */
+/* Gives the directory to that user, with the files of its previous owner and with all databases,
+ * which root may have copied there. Returns 0 or an error. */
 int own_dir_give(int dir_fd, uid_t uid, gid_t gid);
 
 #endif

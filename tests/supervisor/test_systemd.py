@@ -28,10 +28,18 @@ def test_exposure() -> None:
     assert done.returncode == 0 and "Overall exposure level" in done.stdout, done
 
 
+def test_systemd_does_not_own_the_state() -> None:
+    """Before each command of a unit without User=, systemd gives such directories and their contents to root."""
+    with open("etc/systemd/ephor.service", encoding="utf-8") as file:
+        settings = {line.split("=")[0] for line in file}
+    assert not settings & {"StateDirectory", "RuntimeDirectory"}, settings
+
+
 if __name__ == "__main__":
     if not shutil.which("systemd-sysusers") or not shutil.which("systemd-analyze"):
         print("skipped: systemd-sysusers and systemd-analyze are not installed")
         sys.exit(SKIP)
     test_users()
     test_exposure()
-    print("2 passed")
+    test_systemd_does_not_own_the_state()
+    print("3 passed")

@@ -5,6 +5,7 @@
 #include "orchestrator/quorum/quorum.h"
 
 #include <check.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { SECOND_MS = 1000 };
+enum { SECOND_MS = 1000, STRANGER = 64102 };
 
 static char folder[64];
 static struct freeze freeze;
@@ -123,6 +124,40 @@ START_TEST(test_what_cannot_be_found_out_stays_as_it_was)
 }
 END_TEST
 
+/* Permissions do not apply to root, so it reads the file as another user. */
+static const char *text_without_privileges(void)
+{
+    bool is_root = geteuid() == 0;
+    ck_assert(!is_root || seteuid(STRANGER) == 0);
+    const char *seen = text();
+    ck_assert(!is_root || seteuid(0) == 0);
+    return seen;
+}
+
+START_TEST(test_an_inaccessible_directory_neither_freezes_nor_resumes)
+{
+    ck_assert_int_eq(chmod(folder, 0), 0);
+    ck_assert_str_eq(text_without_privileges(), "");
+    ck_assert_int_eq(freeze.error, EACCES);
+    ck_assert_int_eq(chmod(folder, 0755), 0);
+    write_file("frozen");
+    ck_assert_str_eq(text(), "frozen");
+    ck_assert_int_eq(freeze.error, 0);
+    ck_assert_int_eq(chmod(folder, 0), 0);
+    ck_assert_str_eq(text_without_privileges(), "frozen");
+    ck_assert_int_eq(chmod(folder, 0755), 0);
+}
+END_TEST
+
+START_TEST(test_an_unreadable_file_freezes)
+{
+    write_file("private");
+    ck_assert_int_eq(chmod(folder, 0755), 0);
+    ck_assert_int_eq(chmod(freeze.path, 0), 0);
+    ck_assert_str_eq(text_without_privileges(), "its reason is not readable");
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("freeze");
@@ -133,6 +168,8 @@ int main(void)
     tcase_add_test(t, test_whatever_has_that_name_counts);
     tcase_add_test(t, test_much_text_is_cut_and_controls_are_not_taken);
     tcase_add_test(t, test_what_cannot_be_found_out_stays_as_it_was);
+    tcase_add_test(t, test_an_inaccessible_directory_neither_freezes_nor_resumes);
+    tcase_add_test(t, test_an_unreadable_file_freezes);
     suite_add_tcase(suite, t);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -117,6 +117,17 @@ START_TEST(files_go_with_their_directory)
 }
 END_TEST
 
+START_TEST(a_database_that_root_copied_there_is_given)
+{
+    ck_assert_int_eq(give(state), ERR_OK);
+    write_file(in(state, "log.db"), 0);
+    ck_assert_int_eq(link(in(secret, "key"), in(state, "key.db")), 0);
+    ck_assert_int_eq(give(state), ERR_OK);
+    ck_assert_uint_eq(owner_of(in(state, "log.db")), HEIR);
+    ck_assert_uint_eq(owner_of(in(secret, "key")), 0);
+}
+END_TEST
+
 int main(void)
 {
     if (geteuid() != 0) {
@@ -129,6 +140,7 @@ int main(void)
     tcase_add_test(tests, a_directory_is_made_and_given);
     tcase_add_test(tests, no_link_of_the_owner_is_followed);
     tcase_add_test(tests, files_go_with_their_directory);
+    tcase_add_test(tests, a_database_that_root_copied_there_is_given);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
