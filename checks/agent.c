@@ -2,6 +2,7 @@
  * rights, says nothing against it: that is UNKNOWN, and moves nothing. */
 #include "checks/agent.h"
 
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/ocf.h"
 #include "orchestrator/base/text.h"
 
@@ -28,7 +29,7 @@ static Ephor__State state_of(int status)
 /* The first line of its standard error, unless it only tells what it does. */
 static void read_reason(char reason[RESULTS_OUTPUT_SIZE], const struct exec_result *result)
 {
-    text_sanitize(reason, RESULTS_OUTPUT_SIZE, result->err, strcspn(result->err, "\n"));
+    mask_sanitize(reason, RESULTS_OUTPUT_SIZE, result->err, strcspn(result->err, "\n"));
     if (strstr(reason, "INFO: ") != NULL)
         reason[0] = '\0';
 }
@@ -75,7 +76,7 @@ void agent_judge_device(const struct exec_result *result, struct observation *o)
 {
     bool is_on = result->code == 0, is_off = result->code == 2;
     char said[RESULTS_OUTPUT_SIZE];
-    text_sanitize(said, sizeof(said), result->err, result->err_size);
+    mask_sanitize(said, sizeof(said), result->err, result->err_size);
     o->state = is_on || is_off ? EPHOR__STATE__STATE_OK : EPHOR__STATE__STATE_CRITICAL;
     text_copy(o->reason, sizeof(o->reason), is_on || is_off ? "" : "agent");
     text_format(o->output, sizeof(o->output), "%s%s",

@@ -53,21 +53,6 @@ void check_secret_trim(char *text)
         text[strcspn(text, "\r\n")] = '\0';
 }
 
-/* Where a text was cut, only the beginning of the secret is there. */
-void check_secret_hide(char *text, const char *secret)
-{
-    size_t whole = strlen(secret), least = whole < 8 ? whole : 8;
-    for (char *at = text; least > 0 && *at != '\0'; at++) {
-        size_t size = 0;
-        while (size < whole && at[size] == secret[size])
-            size++;
-        if (size < least)
-            continue;
-        *at = '*';
-        memmove(at + 1, at + size, strlen(at + size) + 1);
-    }
-}
-
 static void run_free(struct check_run *run)
 {
     timer_free(run->later);

@@ -69,9 +69,6 @@ const char *check_secret_of(const struct check_context *context, const char *pat
 /* Of a password its first line, without the end that an editor puts there. PEM stays whole. */
 void check_secret_trim(char *text);
 
-/* Leaves a star of it wherever it is in a text: servers repeat what they do not understand. */
-void check_secret_hide(char *text, const char *secret);
-
 struct check_run;
 
 /* Ask once. `check` is borrowed during this call only. NULL: out of memory, no callback. */

@@ -3,6 +3,7 @@
 #include "checks/figure.h"
 
 #include "checks/range.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 
 #include <math.h>
@@ -222,7 +223,7 @@ static bool judge_disks(struct figures *f, const struct exec_result *result)
         worsen(f, EPHOR__STATE__STATE_CRITICAL);
         add_text(f, "%s%s cannot be read", f->o->output[0] == '\0' ? "" : "; ", f->check->argv[i]);
     }
-    text_sanitize(error, sizeof(error), result->err, result->err_size);
+    mask_sanitize(error, sizeof(error), result->err, result->err_size);
     if (result->code != 0)
         add_text(f, " (%s)", error);
     return *f->rest == '\0';
@@ -302,7 +303,7 @@ void figure_judge(const Ephor__Check *check, const struct exec_result *result,
     observation->state = EPHOR__STATE__STATE_UNKNOWN;
     observation->perfdata[0] = '\0';
     text_copy(observation->reason, sizeof(observation->reason), "bad-answer");
-    text_sanitize(said, sizeof(said), result->err_size > 0 ? result->err : result->out,
+    mask_sanitize(said, sizeof(said), result->err_size > 0 ? result->err : result->out,
                   result->err_size > 0 ? result->err_size : result->out_size);
     text_format(observation->output, sizeof(observation->output),
                 "the node does not report it (status %d): %s", result->code, said);

@@ -8,6 +8,7 @@
 #include "checks/range.h"
 
 #include "orchestrator/base/buf.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/gzip.h"
 #include "orchestrator/sys/http_client.h"
@@ -41,7 +42,7 @@ struct http_run {
 };
 
 struct json_wish { /* the texts are behind it */
-    const char *path, *expect, *warning, *critical;
+    const char *path, *expect, *warning, *critical, *secret_file;
 };
 
 static void http_free(struct http_run *http)
@@ -110,12 +111,16 @@ static void say_answer(struct http_run *http, const struct http_answer *answer)
 static void judge_json(struct http_run *http, const struct http_answer *answer)
 {
     const struct json_wish *wish = http->json;
-    char value[VALUE_SIZE], *end;
+    char value[VALUE_SIZE], shown[VALUE_SIZE], *end;
     if (wish == NULL || http->run->observation.state != EPHOR__STATE__STATE_OK)
         return;
-    if (!json_value_find(answer->body, answer->body_size, wish->path, value, sizeof(value))) {
+    bool is_found =
+        json_value_find(answer->body, answer->body_size, wish->path, value, sizeof(value));
+    text_copy(shown, sizeof(shown), value);
+    mask_text_with(shown, check_secret_of(http->run->context, wish->secret_file));
+    if (!is_found) {
         check_set_result(http->run, EPHOR__STATE__STATE_CRITICAL, "body", "HTTP %d, but %s",
-                         answer->status, value);
+                         answer->status, shown);
         return;
     }
     double number = strtod(value, &end);
@@ -123,17 +128,17 @@ static void judge_json(struct http_run *http, const struct http_answer *answer)
     bool has_ranges = wish->warning[0] != '\0' || wish->critical[0] != '\0';
     if ((wish->expect[0] != '\0' && strcmp(value, wish->expect) != 0) || (has_ranges && !is_number))
         check_set_result(http->run, EPHOR__STATE__STATE_CRITICAL, "body",
-                         "%s is '%.200s', wanted %s", wish->path, value,
+                         "%s is '%.200s', wanted %s", wish->path, shown,
                          has_ranges ? "a number" : wish->expect);
     else if (range_breaks(wish->critical, number))
         check_set_result(http->run, EPHOR__STATE__STATE_CRITICAL, "threshold",
-                         "%s is %s, wanted %s", wish->path, value, wish->critical);
+                         "%s is %s, wanted %s", wish->path, shown, wish->critical);
     else if (range_breaks(wish->warning, number))
         check_set_result(http->run, EPHOR__STATE__STATE_WARNING, "threshold", "%s is %s, wanted %s",
-                         wish->path, value, wish->warning);
+                         wish->path, shown, wish->warning);
     else
         check_set_result(http->run, EPHOR__STATE__STATE_OK, NULL, "HTTP %d, %s is %.200s",
-                         answer->status, wish->path, value);
+                         answer->status, wish->path, shown);
     if (is_number)
         text_format(http->figure, sizeof(http->figure), " value=%.10g;%s;%s", number, wish->warning,
                     wish->critical);
@@ -192,6 +197,8 @@ static void on_answer(void *data, const struct http_answer *answer)
     if (answer->err != ERR_OK) {
         failure_describe(run, answer->err, failure_of_http(text, sizeof(text), answer),
                          answer->phase, http->timeout_ms);
+        if (answer->is_stranger) /* the output quotes what the server sent instead of HTTP */
+            mask_text(run->observation.output);
     } else {
         struct http_answer unpacked = *answer;
         struct buf page;
@@ -224,7 +231,7 @@ static bool keep_wish(struct http_run *http, const Ephor__Check *check)
     if (path[0] == '\0')
         return true;
     http->json = malloc(sizeof(*http->json) + strlen(path) + strlen(expect) + strlen(warning) +
-                        strlen(critical) + 4);
+                        strlen(critical) + strlen(check->secret_file) + 5);
     if (http->json == NULL)
         return false;
     char *at = (char *)(http->json + 1);
@@ -232,6 +239,7 @@ static bool keep_wish(struct http_run *http, const Ephor__Check *check)
     http->json->expect = put_text(&at, expect);
     http->json->warning = put_text(&at, warning);
     http->json->critical = put_text(&at, critical);
+    http->json->secret_file = put_text(&at, check->secret_file);
     return true;
 }
 

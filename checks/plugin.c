@@ -12,6 +12,7 @@
 
 #include "checks/plugin_output.h"
 
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 
 #include <stdlib.h>
@@ -54,7 +55,7 @@ static void keep_output(struct check_run *run, const struct exec_result *result)
 static void say_without_output(struct check_run *run, const struct exec_result *result)
 {
     char text[256];
-    text_sanitize(text, sizeof(text), result->err, result->err_size);
+    mask_sanitize(text, sizeof(text), result->err, result->err_size);
     text[strcspn(text, "\n")] = '\0';
     if (text[0] == '\0')
         check_set_result(run, run->observation.state, run->observation.reason,
@@ -78,7 +79,7 @@ static void say_exit(struct check_run *run, const struct plugin_limit *limit,
     if (has_failed_as_script(limit, result->code)) {
         text_format(prefix, sizeof(prefix), "exit status %d", result->code);
         if (o->output[0] == '\0')
-            text_sanitize(o->output, sizeof(o->output), result->err, result->err_size);
+            mask_sanitize(o->output, sizeof(o->output), result->err, result->err_size);
         set_output(run, EPHOR__STATE__STATE_CRITICAL, "script", prefix);
         return;
     }
@@ -94,7 +95,7 @@ static void say_exit(struct check_run *run, const struct plugin_limit *limit,
                                                : "bad-exit";
     text_format(prefix, sizeof(prefix), "exit status %d is not one of 0 to 3", result->code);
     if (o->output[0] == '\0')
-        text_sanitize(o->output, sizeof(o->output), result->err, result->err_size);
+        mask_sanitize(o->output, sizeof(o->output), result->err, result->err_size);
     set_output(run, EPHOR__STATE__STATE_UNKNOWN, reason, prefix);
 }
 

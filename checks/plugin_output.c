@@ -2,8 +2,10 @@
 #include "checks/plugin_output.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 enum {
@@ -104,10 +106,10 @@ static struct piece split_long_text(const char *start, const char *end, const ch
     return (struct piece){start, end};
 }
 
-bool plugin_output_split(const char *bytes, size_t size, char *text, size_t text_size,
-                         char *perfdata, size_t perfdata_size)
+static bool split(const char *bytes, char *text, size_t text_size, char *perfdata,
+                  size_t perfdata_size)
 {
-    const char *end = bytes + strnlen(bytes, size);
+    const char *end = bytes + strlen(bytes);
     struct piece line = first_line(bytes, end);
     const char *long_start = line.end < end ? line.end + 1 : end;
     struct piece first_perfdata = {end, end};
@@ -130,4 +132,15 @@ bool plugin_output_split(const char *bytes, size_t size, char *text, size_t text
     if (!perfdata_fits)
         drop_last_item(perfdata);
     return fits && perfdata_fits;
+}
+
+bool plugin_output_split(const char *bytes, size_t size, char *text, size_t text_size,
+                         char *perfdata, size_t perfdata_size)
+{
+    char *masked = strndup(bytes, size);
+    PRE(masked != NULL);
+    mask_plugin_output(masked);
+    bool fits = split(masked, text, text_size, perfdata, perfdata_size);
+    free(masked);
+    return fits;
 }

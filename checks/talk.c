@@ -10,6 +10,7 @@
 
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/http_client.h"
 #include "orchestrator/sys/now.h"
@@ -116,7 +117,7 @@ void talk_finish(struct talk_run *t)
         t->times = *stream_times(t->stream);
     }
     fill_perfdata(t);
-    check_secret_hide(run->observation.output, on_setting(&t->talk, "password"));
+    mask_text_with(run->observation.output, on_setting(&t->talk, "password"));
     if (!t->kind->is_witness)
         failure_judge_certificate(run, t->certificate_end_ms, t->warning_days, t->critical_days);
     talk_free(t);
@@ -323,7 +324,7 @@ static void on_step(void *data, const char *text)
     const struct check_context *context = t->run->context;
     char copy[STEP_SIZE];
     text_copy(copy, sizeof(copy), text);
-    check_secret_hide(copy, on_setting(&t->talk, "password"));
+    mask_text_with(copy, on_setting(&t->talk, "password"));
     context->on_step(context->step_data, copy);
 }
 

@@ -10,6 +10,7 @@
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/base/log.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/ocf.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/core.h"
@@ -161,7 +162,7 @@ static void on_line(void *data, const char *line)
     char copy[CHANNEL_LINE_MAX + 1];
     text_copy(copy, sizeof(copy), line);
     if (text_starts_with(copy, "| "))
-        text_sanitize(pending->output, sizeof(pending->output), copy + 2, strlen(copy + 2));
+        mask_sanitize(pending->output, sizeof(pending->output), copy + 2, strlen(copy + 2));
     else if (text_starts_with(copy, "ready ") && !pending->ready.is_received)
         read_ready(pending, copy + 6);
     else if (text_starts_with(copy, "exit "))

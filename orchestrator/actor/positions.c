@@ -9,6 +9,7 @@
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/actor/remote_check.h"
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/position.h"
 #include "orchestrator/sys/now.h"
@@ -145,10 +146,14 @@ static void end_round(struct position_reader *reader)
 
 /* ---------------------------------------------------------------- a round */
 
-/* False: the line does not fit. */
-static bool copy_line(char *to, size_t size, const ProtobufCBinaryData *output)
+static const char *text_of(const ProtobufCBinaryData *output)
 {
-    const char *text = output->len == 0 ? "" : (const char *)output->data;
+    return output->len == 0 ? "" : (const char *)output->data;
+}
+
+/* False: the line does not fit. */
+static bool copy_line(char *to, size_t size, const char *text)
+{
     size_t length = strcspn(text, "\n");
     text_sanitize(to, size, text, length);
     return length < size;
@@ -157,7 +162,8 @@ static bool copy_line(char *to, size_t size, const ProtobufCBinaryData *output)
 static void read_answer(struct source *source, const Ephor__RemoteCheckDone *done)
 {
     char said[TEXT_SIZE];
-    copy_line(said, sizeof(said), done->err.len > 1 ? &done->err : &done->out);
+    const char *message = text_of(done->err.len > 1 ? &done->err : &done->out);
+    mask_sanitize(said, sizeof(said), message, strcspn(message, "\n"));
     source->problem[0] = '\0';
     if (done->unasked[0] != '\0')
         text_copy(source->problem, TEXT_SIZE, done->unasked);
@@ -166,7 +172,7 @@ static void read_answer(struct source *source, const Ephor__RemoteCheckDone *don
     else if (done->status != 0)
         text_format(source->problem, TEXT_SIZE, "exit %u%s%s", done->status,
                     said[0] == '\0' ? "" : ": ", said);
-    else if (!copy_line(source->answer.text, POSITION_TEXT_SIZE, &done->out))
+    else if (!copy_line(source->answer.text, POSITION_TEXT_SIZE, text_of(&done->out)))
         text_copy(source->problem, TEXT_SIZE, "its output is too long");
     if (source->problem[0] != '\0')
         source->answer.text[0] = '\0';
@@ -178,6 +184,8 @@ static void on_answer(void *data, const Ephor__RemoteCheckDone *done)
     read_answer(source, done);
     source->answer.asked_ms = source->reader->begun_ms;
     position_parse(source->answer.text, &source->position);
+    if (!source->position.is_known) /* it is only shown */
+        mask_text(source->answer.text);
     source->written[1] = source->written[0];
     if (source->position.is_known && source->position.role != POSITION_STANDBY)
         source->written[0] = source->answer;

@@ -1,6 +1,7 @@
 /* How a program of this machine ended, in one line. */
 #include "orchestrator/actor/fence_devices.h"
 
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/exec.h"
 
@@ -14,7 +15,7 @@ static void last_line(char line[TEXT_SIZE], const char *output, size_t size)
     size_t begin = size;
     while (begin > 0 && output[begin - 1] != '\n')
         begin--;
-    text_sanitize(line, TEXT_SIZE, output + begin, size - begin);
+    mask_sanitize(line, TEXT_SIZE, output + begin, size - begin);
 }
 
 void program_result_write(char text[TEXT_SIZE], const struct exec_result *result)

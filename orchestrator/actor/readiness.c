@@ -11,6 +11,7 @@
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/ocf.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/core.h"
@@ -166,7 +167,7 @@ static void go_on(struct actor_node *node, size_t member)
 static void note(struct finding *finding, const char *why)
 {
     char text[TEXT_SIZE];
-    text_sanitize(text, sizeof(text), why, strlen(why));
+    mask_sanitize(text, sizeof(text), why, strlen(why));
     bool is_other = strcmp(finding->text == NULL ? "" : finding->text, text) != 0;
     finding->is_new |= !finding->is_known || is_other;
     finding->is_known = true;

@@ -6,6 +6,7 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/base/log.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
 
@@ -64,12 +65,16 @@ void remote_check_report_unasked(struct actor *actor, struct remote_check *remot
 static ProtobufCBinaryData bytes_of(const struct buf *from)
 {
     return (ProtobufCBinaryData){.data = (uint8_t *)from->data,
-                                 .len = from->data == NULL ? 0 : from->size + 1};
+                                 .len = from->data == NULL ? 0 : strlen(from->data) + 1};
 }
 
 void remote_check_report_end(struct actor *actor, struct remote_check *remote_check, bool is_held)
 {
     Ephor__RemoteCheckDone done = EPHOR__REMOTE_CHECK_DONE__INIT;
+    if (remote_check->is_plugin && remote_check->out.data != NULL) /* other output is parsed */
+        mask_plugin_output(remote_check->out.data);
+    if (remote_check->err.data != NULL)
+        mask_text(remote_check->err.data);
     done.timed_out = !remote_check->is_ended || remote_check->was_cut_off;
     done.status = remote_check->status;
     done.out = bytes_of(&remote_check->out);

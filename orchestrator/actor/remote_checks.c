@@ -73,6 +73,8 @@ static void place_on(struct actor_node *node, const Ephor__Check *check,
                      struct remote_check *remote_check)
 {
     remote_check->check = check;
+    remote_check->is_plugin =
+        check->kind == EPHOR__CHECK_KIND__NODE_PLUGIN && remote_check->on_done == NULL;
     remote_check->timeout_ms = check->timeout_ms;
     remote_check->due_ms = now_mono_ms() + remote_check->timeout_ms;
     const char *why = why_not(node, remote_check);

@@ -8,6 +8,7 @@
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/roll.h"
@@ -105,7 +106,7 @@ static void add_output(struct roll_command *c, const char *line)
     size_t used = strlen(c->output);
     if (used > 0 && used + 2 < sizeof(c->output))
         c->output[used++] = '\n';
-    text_sanitize(c->output + used, sizeof(c->output) - used, line, strlen(line));
+    mask_sanitize(c->output + used, sizeof(c->output) - used, line, strlen(line));
 }
 
 static void read_running(struct roll_command *c)

@@ -7,9 +7,10 @@ libbase_a_SOURCES = \
 	orchestrator/base/charset.c orchestrator/base/charset.h \
 	orchestrator/base/contract.c orchestrator/base/contract.h \
 	orchestrator/base/err.c orchestrator/base/err.h \
+	orchestrator/base/escapes.c orchestrator/base/escapes.h \
 	orchestrator/base/jsonw.c orchestrator/base/jsonw.h \
 	orchestrator/base/log.c orchestrator/base/log.h \
-	orchestrator/base/mask.c orchestrator/base/mask.h \
+	orchestrator/base/mask.c orchestrator/base/mask.h orchestrator/base/mask_files.c \
 	orchestrator/base/ocf.c orchestrator/base/ocf.h \
 	orchestrator/base/selector.c orchestrator/base/selector.h \
 	orchestrator/base/snappy.c orchestrator/base/snappy.h \

@@ -2,7 +2,6 @@
  * several processes never mix. Control characters become spaces: a line stays a line. */
 #include "orchestrator/base/log.h"
 
-#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 
 #include <stdarg.h>
@@ -75,7 +74,6 @@ static void write_line(enum log_level level, const char *event, const char *fmt,
     for (size_t i = 0; i < used; i++)
         if (line[i] == '\n')
             line[i] = ' ';
-    mask_bytes(line, used);
     line[used++] = '\n';
     ssize_t ignored = write(STDERR_FILENO, line, used);
     (void)ignored; /* nowhere left to complain */

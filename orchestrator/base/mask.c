@@ -1,138 +1,261 @@
 #include "orchestrator/base/mask.h"
 
+#include "orchestrator/base/contract.h"
+#include "orchestrator/base/escapes.h"
+#include "orchestrator/base/text.h"
+
+#include <ctype.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum {
-    SECRETS_MAX = 1024,
-    FILTER_BITS = 13,
-    LONG_SIZE = 16, /* no name and no word that appears by chance */
+    FORMS_MAX = 1 << 16,
+    BUCKET_BITS = 10,
+    LONG_SIZE = 16, /* a text of this size does not appear by chance */
+    NAME_DIGITS_MAX = 3,
 };
 
-/* One pass over the bytes, however many secrets there are: four bytes tell whether one may begin
- * here. */
-static struct {
-    struct {
-        char *bytes;
-        size_t size;
-    } list[SECRETS_MAX];
-    size_t count;
-    uint8_t filter[1 << FILTER_BITS];
-} secrets;
+static const char base64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-static uint32_t hash_of(const char *bytes)
+struct form { /* of a secret */
+    struct form *next;
+    bool is_base64;
+    bool is_old;
+    size_t size;
+    char bytes[];
+};
+
+/* Forms are hashed by their beginning, so that a search takes one pass however many there are. */
+static struct form *buckets[1 << BUCKET_BITS];
+static size_t form_count;
+
+static struct form **bucket_of(const char *bytes)
 {
-    uint32_t word;
+    uint64_t word;
+    _Static_assert(sizeof(word) == MASK_SIZE_MIN, "every match begins with one word");
     memcpy(&word, bytes, sizeof(word));
-    return (word * 2654435761u) >> (32 - FILTER_BITS);
+    return &buckets[word * UINT64_C(0x9e3779b97f4a7c15) >> (64 - BUCKET_BITS)];
 }
 
-void mask_clear(void)
+static bool consists_of(const char *text, size_t size, const char *set)
 {
-    while (secrets.count > 0) {
-        secrets.count--;
-        explicit_bzero(secrets.list[secrets.count].bytes, secrets.list[secrets.count].size);
-        free(secrets.list[secrets.count].bytes);
+    for (size_t i = 0; i < size; i++)
+        if (text[i] == '\0' || strchr(set, text[i]) == NULL)
+            return false;
+    return true;
+}
+
+bool mask_is_like_name(const char *text, size_t size)
+{
+    for (size_t i = 0; i < size; i++) {
+        size_t begin = i;
+        i += isupper((unsigned char)text[i]) != 0;
+        while (i < size && islower((unsigned char)text[i]))
+            i++;
+        size_t letters = i - begin;
+        while (i < size && isdigit((unsigned char)text[i]))
+            i++;
+        if (letters >= LONG_SIZE || i - begin - letters > NAME_DIGITS_MAX ||
+            (i < size && !consists_of(text + i, 1, "-_./ ")))
+            return false;
     }
-    memset(secrets.filter, 0, sizeof(secrets.filter));
+    return true;
 }
 
-/* "services" of a webhook's URL, or a password "postgres", would take keys of the API and names of
- * services along. */
-static bool is_word(const char *text, size_t size)
+/* ---------------------------------------------------------------- the list */
+
+static void add_form(const char *bytes, size_t size, bool is_base64)
 {
-    return size < LONG_SIZE && strspn(text, "abcdefghijklmnopqrstuvwxyz-_./") >= size;
+    if (size < MASK_SIZE_MIN)
+        return;
+    struct form **bucket = bucket_of(bytes);
+    for (struct form *form = *bucket; form != NULL; form = form->next) {
+        if (form->size == size && memcmp(form->bytes, bytes, size) == 0) {
+            form->is_old = false;
+            return;
+        }
+    }
+    if (form_count == FORMS_MAX)
+        return;
+    struct form *form = malloc(sizeof(*form) + size);
+    PRE(form != NULL);
+    *form = (struct form){.next = *bucket, .is_base64 = is_base64, .size = size};
+    memcpy(form->bytes, bytes, size);
+    *bucket = form;
+    form_count++;
+}
+
+/* Basic authentication and SMTP encode a password together with the user name before it. Depending
+ * on the size of that name, the first digit that only the password determines begins at its bit 0,
+ * 2 or 4. */
+static void add_base64_forms(const unsigned char *secret, size_t size)
+{
+    char *digits = malloc(2 * size + 1);
+    PRE(digits != NULL);
+    for (size_t first = 0; first < 6; first += 2) {
+        size_t count = 0;
+        for (size_t bit = first; bit + 6 <= 8 * size; bit += 6) {
+            size_t i = bit / 8;
+            unsigned pair = (unsigned)secret[i] << 8 | (i + 1 < size ? secret[i + 1] : 0u);
+            digits[count++] = base64[pair >> (10 - bit % 8) & 63];
+        }
+        add_form(digits, count, true);
+    }
+    explicit_bzero(digits, 2 * size);
+    free(digits);
 }
 
 void mask_add(const char *secret, size_t size)
 {
-    if (size < MASK_SIZE_MIN || is_word(secret, size))
-        return;
-    char *copy = secrets.count == SECRETS_MAX ? NULL : malloc(size);
-    if (copy == NULL)
-        return;
-    memcpy(copy, secret, size);
-    secrets.list[secrets.count].bytes = copy;
-    secrets.list[secrets.count++].size = size;
-    secrets.filter[hash_of(copy)] = 1;
+    if (size >= LONG_SIZE || !consists_of(secret, size, "abcdefghijklmnopqrstuvwxyz-_./"))
+        add_form(secret, size, false);
+    add_base64_forms((const unsigned char *)secret, size);
 }
 
-void mask_add_url(const char *url)
+void mask_renew(void)
 {
-    const char *host = strstr(url, "://");
-    const char *at = host == NULL ? url : host + 3 + strcspn(host + 3, "/?");
-    mask_add(at, strlen(at));
-    while (*at != '\0') {
-        at += strspn(at, "/?&=:");
-        size_t size = strcspn(at, "/?&=:");
-        mask_add(at, size);
-        at += size;
-    }
-}
-
-/* Files with secrets also have logins, addresses and names of machines. */
-static bool is_secret_name(const char *line)
-{
-    static const char *const parts[] = {"pass", "pw",   "secret", "token",
-                                        "key",  "auth", "header", "url"};
-    const char *end = strchr(line, '=');
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
-        const char *found = strcasestr(line, parts[i]);
-        if (found != NULL && found < end)
-            return true;
-    }
-    return false;
-}
-
-void mask_add_lines(const char *text)
-{
-    while (*text != '\0') {
-        size_t size = strcspn(text, "\r\n");
-        char *line = strndup(text, size);
-        const char *value = line == NULL ? NULL : strchr(line, '=');
-        mask_add(text, size);
-        if (value != NULL) {
-            value += 1 + strspn(value + 1, " \t");
-            if (strlen(value) >= LONG_SIZE || is_secret_name(line))
-                mask_add(value, strlen(value));
-            if (strstr(value, "://") != NULL)
-                mask_add_url(value);
+    for (size_t i = 0; i < sizeof(buckets) / sizeof(buckets[0]); i++) {
+        for (struct form **at = &buckets[i], *form; (form = *at) != NULL;) {
+            if (!form->is_old) {
+                form->is_old = true;
+                at = &form->next;
+                continue;
+            }
+            *at = form->next;
+            explicit_bzero(form->bytes, form->size);
+            free(form);
+            form_count--;
         }
-        free(line);
-        text += size;
-        text += strspn(text, "\r\n");
     }
 }
 
-/* How long the longest one is that begins here; 0: none does. */
-static size_t secret_at(const char *at, size_t left)
+/* ---------------------------------------------------------------- the search */
+
+/* All readings of a text are searched before it is changed: a star for the beginning of an escaped
+ * secret would keep its rest from being found. */
+struct search {
+    size_t size;
+    const char *password;  /* "": none */
+    size_t perfdata_start; /* numbers from here on stay */
+    bool *is_secret;       /* of each byte; NULL: none is */
+};
+
+struct reading { /* the text itself, or the text with one kind of escapes decoded */
+    const char *bytes;
+    size_t size;
+    const size_t *origins; /* of each byte and of the end in the text; NULL: they are the same */
+};
+
+static void mark(struct search *search, const struct reading *r, size_t begin, size_t end)
 {
-    size_t longest = 0;
-    if (secrets.filter[hash_of(at)] == 0)
-        return 0;
-    for (size_t i = 0; i < secrets.count; i++)
-        if (secrets.list[i].size > longest && secrets.list[i].size <= left &&
-            memcmp(at, secrets.list[i].bytes, secrets.list[i].size) == 0)
-            longest = secrets.list[i].size;
-    return longest;
+    size_t first = r->origins == NULL ? begin : r->origins[begin];
+    size_t last = r->origins == NULL ? end : r->origins[end];
+    if (first >= search->perfdata_start &&
+        consists_of(r->bytes + begin, end - begin, "0123456789."))
+        return;
+    if (search->is_secret == NULL)
+        search->is_secret = calloc(search->size, sizeof(bool));
+    PRE(search->is_secret != NULL);
+    for (size_t i = first; i < last; i++)
+        search->is_secret[i] = true;
 }
 
-bool mask_has(const void *bytes, size_t size)
+static size_t common_size(const struct reading *r, size_t at, const char *bytes, size_t size)
 {
-    const char *at = bytes;
-    for (size_t i = 0; secrets.count > 0 && i + MASK_SIZE_MIN <= size; i++)
-        if (secret_at(at + i, size - i) > 0)
-            return true;
-    return false;
+    size_t same = 0;
+    while (same < size && at + same < r->size && r->bytes[at + same] == bytes[same])
+        same++;
+    return same;
 }
 
-void mask_bytes(void *bytes, size_t size)
+static void match_form(struct search *search, const struct reading *r, size_t at,
+                       const struct form *form)
 {
-    char *at = bytes;
-    for (size_t i = 0; secrets.count > 0 && i + MASK_SIZE_MIN <= size; i++) {
-        size_t found = secret_at(at + i, size - i);
-        memset(at + i, '*', found);
-        i += found > 0 ? found - 1 : 0;
+    size_t same = common_size(r, at, form->bytes, form->size), end = at + same;
+    if (same < MASK_SIZE_MIN)
+        return;
+    /* "postgres" in the middle of a sentence is not what is left of the password "postgres-7Xk". */
+    if (same < form->size && same < LONG_SIZE && end < r->size && !form->is_base64 &&
+        mask_is_like_name(r->bytes + at, same))
+        return;
+    if (form->is_base64) { /* the digits on both sides have bits of the secret, too */
+        at -= at > 0 && consists_of(r->bytes + at - 1, 1, base64);
+        end += end < r->size && consists_of(r->bytes + end, 1, base64);
     }
+    mark(search, r, at, end);
+}
+
+static void search_reading(struct search *search, const struct reading *r)
+{
+    size_t whole = strlen(search->password);
+    for (size_t at = 0; whole > 0 && at < r->size; at++) {
+        size_t same = common_size(r, at, search->password, whole);
+        if (same == whole || same >= MASK_SIZE_MIN)
+            mark(search, r, at, at + same);
+    }
+    for (size_t at = 0; at + MASK_SIZE_MIN <= r->size; at++)
+        for (const struct form *form = *bucket_of(r->bytes + at); form != NULL; form = form->next)
+            match_form(search, r, at, form);
+}
+
+static void search_decoded(struct search *search, const char *text, enum escapes kind)
+{
+    char *bytes = malloc(search->size);
+    size_t *origins = malloc((search->size + 1) * sizeof(*origins));
+    PRE(bytes != NULL && origins != NULL);
+    size_t size = escapes_decode(kind, text, search->size, bytes, origins);
+    search_reading(search, &(struct reading){bytes, size, origins});
+    free(origins);
+    free(bytes);
+}
+
+static void mask(char *text, const char *password, bool has_perfdata)
+{
+    if (text[0] == '\0' || (form_count == 0 && password[0] == '\0'))
+        return;
+    struct search search = {.size = strlen(text), .password = password};
+    search.perfdata_start = has_perfdata ? strcspn(text, "|") : search.size;
+    search_reading(&search, &(struct reading){text, search.size, NULL});
+    for (enum escapes kind = 0; kind < ESCAPES_KINDS; kind++)
+        if (escapes_are_in(kind, text, search.size))
+            search_decoded(&search, text, kind);
+    if (search.is_secret == NULL)
+        return;
+    size_t used = 0;
+    for (size_t i = 0; i < search.size; i++) {
+        if (!search.is_secret[i])
+            text[used++] = text[i];
+        else if (i == 0 || !search.is_secret[i - 1])
+            text[used++] = '*';
+    }
+    memset(text + used, 0, search.size - used);
+    free(search.is_secret);
+}
+
+void mask_text(char *text)
+{
+    mask(text, "", false);
+}
+
+void mask_text_with(char *text, const char *password)
+{
+    mask(text, password, false);
+}
+
+void mask_plugin_output(char *text)
+{
+    mask(text, "", true);
+}
+
+size_t mask_sanitize(char *dst, size_t dst_size, const char *src, size_t src_size)
+{
+    if (form_count == 0 || src_size == 0)
+        return text_sanitize(dst, dst_size, src, src_size);
+    char *copy = strndup(src, src_size);
+    PRE(copy != NULL);
+    mask_text(copy);
+    size_t size = text_sanitize(dst, dst_size, copy, strlen(copy));
+    free(copy);
+    return size;
 }

@@ -1,5 +1,6 @@
 #include "orchestrator/consensus/etcd_reply.h"
 
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/base64.h"
 
@@ -28,7 +29,7 @@ static const struct {
 static int explain(int status, const char *said, size_t size, struct errbuf *e)
 {
     char words[WORDS_SIZE];
-    text_sanitize(words, sizeof(words), said, size);
+    mask_sanitize(words, sizeof(words), said, size);
     words[strcspn(words, "\n")] = '\0';
     for (size_t i = 0; i < sizeof(known_errors) / sizeof(known_errors[0]); i++)
         if (strstr(words, known_errors[i].words) != NULL)

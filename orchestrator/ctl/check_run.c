@@ -4,6 +4,7 @@
 #include "checks/check_ops.h"
 #include "checks/kinds.h"
 #include "checks/params.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
 #include "orchestrator/ctl/ctl.h"
@@ -101,6 +102,8 @@ static void read_secrets(struct try *try)
         if (text == NULL)
             continue;
         check_secret_trim(text);
+        if (i == 0)
+            mask_add(text, strlen(text));
         try->secret_texts[i] = text;
         try->secrets[try->context.n_secrets++] = (struct check_secret){paths[i], text};
     }

@@ -150,6 +150,7 @@ CTL_TESTS = \
 	tests/ctl/test_history.sh \
 	tests/ctl/test_import.sh \
 	tests/ctl/test_problems.py \
+	tests/ctl/test_secrets.py \
 	tests/ctl/test_narrow.py \
 	tests/ctl/test_walk.py
 EXTRA_DIST += $(CTL_TESTS)

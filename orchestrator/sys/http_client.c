@@ -2,6 +2,7 @@
 #include "orchestrator/sys/http_client.h"
 
 #include "orchestrator/base/buf.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/http_names.h"
 #include "orchestrator/sys/http_phases.h"
@@ -17,6 +18,7 @@
 #include <string.h>
 
 enum { URL_MAX = 2048, CONNECTIONS_KEPT_MAX = 256, HEADER_SIZE = 4096, SPARE_MAX = 64 };
+enum { URL_SHOWN_SIZE = 200 };
 
 struct http_client {
     CURLM *multi;
@@ -150,6 +152,7 @@ static void finish(struct http_call *call, CURLcode code)
         code = CURLE_OK; /* we hung up ourselves */
     curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &status);
     answer.err = err_of_curl(call, code);
+    mask_text(call->error); /* libcurl quotes URLs and parts of answers */
     answer.text = words_for(call, code);
     if (call->is_stranger) {
         answer.err = ERR_PROTOCOL;
@@ -423,8 +426,11 @@ static int set_url(struct http_call *call, const struct http_request *request, s
     CURLUcode code = strlen(request->url) > URL_MAX
                          ? CURLUE_MALFORMED_INPUT
                          : curl_url_set(url, CURLUPART_URL, request->url, 0);
-    if (code != CURLUE_OK)
-        err = err_set(e, ERR_INVALID, "URL '%.200s': %s", request->url, curl_url_strerror(code));
+    if (code != CURLUE_OK) {
+        char shown[URL_SHOWN_SIZE];
+        mask_sanitize(shown, sizeof(shown), request->url, strlen(request->url));
+        err = err_set(e, ERR_INVALID, "URL '%s': %s", shown, curl_url_strerror(code));
+    }
     if (err == ERR_OK && request->virtual_host != NULL && request->virtual_host[0] != '\0') {
         err = set_virtual_host(call, url, request->virtual_host);
         if (err == ERR_INVALID)

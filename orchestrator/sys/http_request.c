@@ -1,6 +1,5 @@
 /* One HTTP request: what was asked, the answer, the stream. */
 #include "orchestrator/base/contract.h"
-#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/http_server_parts.h"
 #include "orchestrator/sys/now.h"
@@ -174,15 +173,9 @@ void http_answer(struct http_request *r, const struct http_answer *answer)
     PRE(r->response == NULL);
     if (!connection_hold(r->server, r->connection, answer->size))
         answer = &later;
-    char *masked = mask_has(answer->body, answer->size) ? malloc(answer->size) : NULL;
-    if (masked != NULL) {
-        memcpy(masked, answer->body, answer->size);
-        mask_bytes(masked, answer->size);
-    }
-    const void *body = masked != NULL ? masked : answer->size > 0 ? answer->body : "";
+    const void *body = answer->size > 0 ? answer->body : "";
     r->response = MHD_create_response_from_buffer(answer->size, (void *)(uintptr_t)body,
                                                   MHD_RESPMEM_MUST_COPY);
-    free(masked);
     r->status = answer->status;
 #if MHD_VERSION >= 0x01000000 /* a length of 0 would be that of the page itself: RFC 9110, 8.6 */
     if (r->response != NULL && answer->status == MHD_HTTP_NOT_MODIFIED)
@@ -254,7 +247,6 @@ void http_stream_send(struct http_request *r, const void *bytes, size_t size)
         connection_cut(r->connection);
         return;
     }
-    mask_bytes(r->out.data + r->out.size - size, size);
     http_request_wake(r);
 }
 

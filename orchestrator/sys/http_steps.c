@@ -1,5 +1,6 @@
 #include "orchestrator/sys/http_steps.h"
 
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 
 #include <string.h>
@@ -24,6 +25,7 @@ int http_steps_debug(CURL *easy, curl_infotype type, char *bytes, size_t size, v
         int length = (int)((end == NULL ? bytes + size : end) - at);
         text_format(line, sizeof(line), "%s%.*s", sign, length, at);
         line[strcspn(line, "\r")] = '\0';
+        mask_text(line);
         if (line[strlen(sign)] != '\0' && strcasestr(line, "Authorization:") == NULL)
             s->tell(s->data, line);
         at += length + 1;

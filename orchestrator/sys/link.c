@@ -6,7 +6,6 @@
 
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/contract.h"
-#include "orchestrator/base/mask.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/sys/now.h"
 
@@ -310,8 +309,6 @@ void link_send(struct link *link, const Ephor__Message *m, int fd)
     for (int i = 0; i < HEADER_SIZE; i++)
         room[i] = (char)(header >> (8 * i) & 0xff);
     message_pack(m, (uint8_t *)room + HEADER_SIZE);
-    if (m->caller == NULL) /* who shows a secret to prove something */
-        mask_bytes(room + HEADER_SIZE, size);
     buf_commit(&link->out, HEADER_SIZE + size);
     if (fd >= 0) {
         int copy = fcntl(fd, F_DUPFD_CLOEXEC, 3);

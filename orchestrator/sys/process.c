@@ -121,17 +121,25 @@ size_t process_raise_files(size_t max)
     return (size_t)limit.rlim_cur;
 }
 
-/* What it was given to keep. */
-static void hide_secrets(const Ephor__Setup *setup)
+/* The file of a check has a password in its first line, whatever that looks like, or PEM. */
+static void register_secret_file(Ephor__Role role, const ProtobufCBinaryData *bytes)
 {
-    mask_clear();
-    for (size_t i = 0; i < setup->n_secrets; i++) {
-        const ProtobufCBinaryData *bytes = &setup->secrets[i]->bytes;
-        char *text = bytes->len == 0 ? NULL : strndup((const char *)bytes->data, bytes->len);
-        if (text != NULL)
-            mask_add_lines(text);
-        free(text);
-    }
+    char *text = bytes->len == 0 ? NULL : strndup((const char *)bytes->data, bytes->len);
+    if (text == NULL)
+        return;
+    if (role == EPHOR__ROLE__CHECKER && strstr(text, "-----BEGIN ") == NULL)
+        mask_add(text, strcspn(text, "\r\n"));
+    else
+        mask_add_lines(text);
+    explicit_bzero(text, strlen(text));
+    free(text);
+}
+
+static void register_secrets(Ephor__Role role, const Ephor__Setup *setup)
+{
+    mask_renew();
+    for (size_t i = 0; i < setup->n_secrets; i++)
+        register_secret_file(role, &setup->secrets[i]->bytes);
     for (size_t i = 0; i < setup->n_pushes; i++)
         mask_add(setup->pushes[i]->secret, strlen(setup->pushes[i]->secret));
     mask_add(setup->passive_secret, strlen(setup->passive_secret));
@@ -147,7 +155,7 @@ static void setup_process(struct process *process, const Ephor__Setup *setup)
     if (process->is_stopping)
         return; /* what it is for is gone */
     log_init(process_role_name(process->role), (enum log_level)setup->log_level);
-    hide_secrets(setup);
+    register_secrets(process->role, setup);
     if (process->is_started) {
         process->ops->on_setup(process->data, setup);
         return;

@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/arena.h"
 #include "orchestrator/base/buf.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 
 #include <curl/curl.h>
@@ -295,12 +296,13 @@ static void call_free(struct smtp_call *call)
     free(call);
 }
 
+/* Replies are masked here, because the thread must not read the list of secrets. */
 static void on_delivered(void *data)
 {
     struct smtp_call *call = data;
     char result[ERR_TEXT_SIZE];
     if (!atomic_load(&call->is_dropped)) {
-        text_sanitize(result, sizeof(result), call->result, strlen(call->result));
+        mask_sanitize(result, sizeof(result), call->result, strlen(call->result));
         if (call->refused_to != NULL)
             memcpy(call->refused_to, call->mail.is_refused, call->mail.to_count * sizeof(bool));
         call->done(call->data, call->err, call->may_help, result);

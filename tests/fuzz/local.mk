@@ -11,6 +11,7 @@ FUZZ_TARGETS = \
 	fuzz_hold \
 	fuzz_kinds \
 	fuzz_locale \
+	fuzz_mask \
 	fuzz_nagios \
 	fuzz_neighbour \
 	fuzz_notice \
@@ -139,6 +140,11 @@ fuzz_relay_SOURCES = tests/fuzz/fuzz_relay.c $(FUZZ_MAIN)
 fuzz_relay_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/relay"'
 fuzz_relay_LDFLAGS = $(FUZZ_LINK)
 fuzz_relay_LDADD = libchecker.a $(CHECKS_TEST_LIBS)
+
+fuzz_mask_SOURCES = tests/fuzz/fuzz_mask.c $(FUZZ_MAIN)
+fuzz_mask_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/mask"'
+fuzz_mask_LDFLAGS = $(FUZZ_LINK)
+fuzz_mask_LDADD = libbase.a
 
 fuzz_token_SOURCES = tests/fuzz/fuzz_token.c $(FUZZ_MAIN)
 fuzz_token_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/token"'

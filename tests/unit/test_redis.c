@@ -1,5 +1,6 @@
 /* Checks of type redis against the real server: alone, with a password, as a replica; and what it
  * says in trouble. */
+#include "orchestrator/base/mask.h"
 #include "tests/unit/server_fixture.h"
 
 static struct observe t;
@@ -118,7 +119,7 @@ END_TEST
 START_TEST(half_a_password_is_not_told_either)
 {
     char text[] = "'correct horse' and 'correct hor', not corn";
-    check_secret_hide(text, "correct horse");
+    mask_text_with(text, "correct horse");
     ck_assert_str_eq(text, "'*' and '*', not corn");
 }
 END_TEST

@@ -1,6 +1,7 @@
 /* One target. Text is only worth something while it is new: what did not arrive is replaced by the
  * next page. Of remote write, where each sample has its time, batches wait until they are taken. */
 #include "orchestrator/base/log.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/metrics/push_parts.h"
 #include "orchestrator/status/metrics/remote_write.h"
@@ -37,7 +38,7 @@ static void drop_first(struct push_target *t)
 /* The first line of what it says, safe to print. */
 static const char *first_line(const struct http_answer *answer, char text[SAID_MAX])
 {
-    text_sanitize(text, SAID_MAX, answer->body, answer->body_size);
+    mask_sanitize(text, SAID_MAX, answer->body, answer->body_size);
     text[strcspn(text, "\n")] = '\0';
     return text;
 }

@@ -1,5 +1,6 @@
 /* Who waits, who is under way, and what all ways have in common. */
 #include "orchestrator/base/log.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/status/notify/delivery_parts.h"
@@ -389,7 +390,7 @@ static void on_answer(void *data, const struct http_answer *answer)
     char said[QUOTE_MAX];
     size_t size = strcspn(answer->body, "\r\n");
     parcel->http = NULL;
-    text_sanitize(said, sizeof(said), answer->body,
+    mask_sanitize(said, sizeof(said), answer->body,
                   size < answer->body_size ? size : answer->body_size);
     const char *colon = said[0] != '\0' ? ": " : "";
     bool may_help = answer->status == 429 || answer->status == 408 || answer->status >= 500;

@@ -1,5 +1,6 @@
 /* A command of the users' own, without a shell: what it is about stands in its words, in its
  * environment and, as JSON, on its standard input. */
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/notify/delivery_parts.h"
 #include "orchestrator/status/notify/nagios_macros.h"
@@ -104,7 +105,7 @@ int delivery_command_check(char *const *words, size_t count, struct errbuf *e)
 static void quote(const struct exec_result *result, char text[QUOTE_SIZE])
 {
     const char *said = result->err_size > 0 ? result->err : result->out;
-    text_sanitize(text, QUOTE_SIZE, said, strcspn(said, "\r\n"));
+    mask_sanitize(text, QUOTE_SIZE, said, strcspn(said, "\r\n"));
 }
 
 static void on_done(void *data, const struct exec_result *result)

@@ -3,6 +3,7 @@
 #include "orchestrator/status/notify/notice_template.h"
 
 #include "orchestrator/base/jsonw.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/notify/notice_text.h"
 #include "orchestrator/status/notify/receiver_secret.h"
@@ -297,9 +298,11 @@ static int check_json(const struct buf *out, struct errbuf *e)
 {
     json_error_t error;
     json_t *json = json_loadb(buf_string(out), out->size, 0, &error);
-    if (json == NULL)
+    if (json == NULL) {
+        mask_text(error.text); /* it quotes the result, which may contain secrets */
         return err_set(e, ERR_INVALID, "the result is not valid JSON: line %d: %s", error.line,
                        error.text);
+    }
     json_decref(json);
     return ERR_OK;
 }

@@ -1,6 +1,7 @@
 #include "orchestrator/status/passive/passive.h"
 
 #include "orchestrator/base/jsonw.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/policy_parts.h"
 #include "orchestrator/status/actions.h"
@@ -76,6 +77,7 @@ static bool add_results(struct passive *p, const struct passive_line *line, stru
         char *output = p->is_meant[i] ? strdup(line->output) : NULL;
         if (output == NULL)
             continue;
+        mask_plugin_output(output);
         Ephor__PassiveResult *result = &p->results[p->count];
         ephor__passive_result__init(result);
         result->check = p->checks[i]->id;

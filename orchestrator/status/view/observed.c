@@ -1,6 +1,7 @@
 /* Reading the results table. A checker that went wrong may have written anything there. */
 #include "orchestrator/status/view/observed.h"
 
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/results.h"
 
@@ -46,6 +47,7 @@ bool observed_read(const struct results *results, uint32_t check, struct observe
     memcpy(to->runs_by_state, from.runs_by_state, sizeof(to->runs_by_state));
     text_sanitize(to->reason, sizeof(to->reason), from.reason, sizeof(from.reason));
     text_sanitize(to->output, sizeof(to->output), from.output, sizeof(from.output));
+    mask_text(to->output); /* checkers do not know the secrets of this process */
     text_sanitize(to->perfdata, sizeof(to->perfdata), from.perfdata, sizeof(from.perfdata));
     return true;
 }

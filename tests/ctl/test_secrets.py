@@ -1,0 +1,220 @@
+#!/usr/bin/env python3
+"""Secrets with one real ephord. Its secret files also contain names and settings, which must stay intact, and its
+servers and programs repeat their credentials, which must appear nowhere. Run from the build directory."""
+import base64
+import http.server
+import json
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import traceback
+import urllib.parse
+import urllib.request
+from typing import Callable
+
+NODE, SERVICE, SENDER = "webserver-prod-01", "shop-frontend-prod", "alerts@example.org"
+MARK = "Zq7xK"  # at both ends of every secret, so that a part of one is noticed, too
+PASSWORD = f'{MARK}pass"w/rd {MARK}'
+BASIC = base64.b64encode(f"ann:{PASSWORD}".encode()).decode()
+ECHOES = ("bearer", "basic", "raw", "json", "url", "cut")
+notifications: list[str] = []
+
+
+def token(name: str) -> str:
+    return f"{MARK}-{name}-0123456789-{MARK}"
+
+
+class Server(http.server.BaseHTTPRequestHandler):
+    """Accepts notifications at /, and rejects other requests with their credentials in the form that the path names."""
+
+    def answer(self) -> None:
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        shown = self.headers.get("Authorization", "none").split()[-1]
+        if self.path == "/":
+            notifications.append(body.decode())
+        forms = {"/raw": PASSWORD, "/json": json.dumps(PASSWORD), "/url": urllib.parse.quote_plus(PASSWORD),
+                 "/cut": "x" * 170 + " " + shown}
+        text = f"invalid {forms.get(self.path, shown)}"
+        reply = (json.dumps({"error": text}) if self.path == "/check" else text).encode()
+        self.send_response(200 if self.path in ("/", "/check") else 401)
+        self.send_header("Content-Length", str(len(reply)))
+        self.end_headers()
+        self.wfile.write(reply)
+
+    do_GET = do_POST = do_PUT = answer
+
+    def log_message(self, *words: object) -> None:
+        pass
+
+
+def wait_for(what: str, is_so: Callable[[], bool]) -> None:
+    end = time.monotonic() + 30
+    while not is_so():
+        assert time.monotonic() < end, f"not within 30 s: {what}"
+        time.sleep(0.1)
+
+
+class Daemon:
+    def __init__(self, work: str, server: str, closed_port: int) -> None:
+        self.work, self.server, self.closed_port = work, server, closed_port
+        with socket.create_server(("127.0.0.1", 0)) as s:
+            self.port = s.getsockname()[1]
+        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", f"{work}/key"], check=True)
+        self.configure("1h")
+        with open(f"{work}/log", "w", encoding="utf-8") as log:
+            self.process = subprocess.Popen([os.path.abspath("ephord"), "-c", f"{work}/ephor.conf"], stderr=log)
+
+    def file(self, name: str, text: str, mode: int = 0o600) -> str:
+        path = f"{self.work}/{name}"
+        with open(path, "w", encoding="utf-8") as f:
+            f.write(text + "\n")
+        os.chmod(path, mode)
+        return f'"{path}"'
+
+    def configure(self, fresh: str) -> None:
+        bearer = self.file("bearer", f"header=Authorization: Bearer {token('hook')}")
+        login = self.file("login", f"user=ann\npassword={PASSWORD}")
+        echoes = "".join(f'{name} : {{ type = "webhook"; url = "{self.server}/{name}"; after = "0s"; group_wait = "1s";'
+                         f' secret = {bearer if name in ("bearer", "cut") else login}; }};' for name in ECHOES)
+        agent = self.file("agent", "#!/bin/sh\necho \"rejected $(sed -n 's/^password=//p')\" >&2; exit 1", 0o700)
+        fence = self.file("fence", f"plug={NODE}\npassword={token('fence')}")
+        mail = self.file("mail", f"user={SENDER}\npassword={token('mail')}")
+        self.file("ephor.conf", f"""
+            name = "t";
+            local : {{ state_dir = "{self.work}/state"; cluster_dir = "{self.work}/cluster"; user = ""; checkers = 1;
+                      socket = "{self.work}/ctl.sock"; operator_group = ""; canaries = []; }};
+            http : {{ listen = [ "127.0.0.1:{self.port}" ];
+                     passive_secret_file = {self.file("passive", token("passive"))}; }};
+            notify : {{ heartbeat_url = "{self.server}/{NODE}"; }};
+            push : {{ central : {{ type = "text"; url = "{self.server}/push"; interval = "1s";
+                                  secret_file = {self.file("push", token("push"))}; }}; }};
+            ssh : {{ key = "{self.work}/key"; known_hosts = {self.file("known_hosts", "")};
+                    port = {self.closed_port}; }};
+            fences : {{ bmc : {{ agent = {agent}; secret = {fence}; }}; }};
+            nodes : {{ {NODE} : {{ address = "127.0.0.1"; fence = [ "bmc" ]; }};
+                      other : {{ address = "127.0.0.1"; transport = "none"; checks = [ "api", "job", "plugin" ]; }}; }};
+            checks : {{
+              api : {{ scope = "node"; type = "http"; url = "{self.server}/check"; json = "error"; interval = "1s";
+                      secret_file = {self.file("check", token("check"))}; }};
+              job : {{ scope = "node"; type = "passive"; fresh = "{fresh}"; }};
+              plugin : {{ scope = "node"; command = [ "/bin/cat", "{self.work}/check", "{self.work}/push" ];
+                         interval = "1s"; }};
+              down : {{ command = [ "/bin/sh", "-c", "exit 2" ]; interval = "1s"; fall = 1; }}; }};
+            services : {{ {SERVICE} : {{ members = ( {{ node = "other"; }} ); checks = [ "down" ]; }}; }};
+            receivers : {{ {echoes}
+              program : {{ type = "command"; command = [ "/bin/sh", "{self.work}/program" ]; }};
+              mail : {{ to = [ "ops@example.org" ]; from = "{SENDER}"; server = "smtp://127.0.0.1:{self.closed_port}";
+                       secret = {mail}; }};
+              ntfy : {{ type = "webhook"; template = "ntfy"; url = "{self.server}"; after = "0s"; group_wait = "1s";
+                       secret = {self.file("ntfy", f"topic={SERVICE}")}; }}; }};""")
+        self.file("program", f"echo invalid {token('mail')}; exit 1")
+
+    def ctl(self, *words: str) -> str:
+        done = subprocess.run(["./ephorctl", "-s", f"{self.work}/ctl.sock", *words], capture_output=True, text=True)
+        return f"{done.stdout}{done.stderr}exit {done.returncode}"
+
+    def get(self, path: str) -> str:
+        try:
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.port}{path}", timeout=30) as answer:
+                return str(answer.read().decode())
+        except OSError:
+            return ""
+
+    def log(self) -> str:
+        with open(f"{self.work}/log", encoding="utf-8") as f:
+            return f.read()
+
+
+def assert_no_secret(text: str) -> None:
+    leaks = [line for line in text.splitlines() if MARK in line or BASIC[8:16] in line]
+    assert not leaks, leaks[0][:1000]
+
+
+def a_node_may_be_named_in_a_secret_file(d: Daemon) -> None:
+    wait_for("the actor's report about the node", lambda: "unreachable" in d.ctl("journal", NODE))
+    assert f'"{NODE}"' in d.get("/api/v1/status")
+
+
+def a_service_may_have_the_name_of_a_topic(d: Daemon) -> None:
+    wait_for("a notification", lambda: any(f"{SERVICE}:" in text for text in notifications))
+    wait_for("its record", lambda: "ntfy: was notified" in d.log())
+    assert f'service="{SERVICE}"' in d.get("/metrics")
+    record = [line for line in d.log().splitlines() if "ntfy: was notified" in line]
+    assert sum(f"{SERVICE} critical" in line for line in record) == 1, record
+
+
+def the_sender_may_be_the_login(d: Daemon) -> None:
+    assert SENDER in d.ctl("config", "show")
+    d.configure("2h")
+    answer = d.ctl("config", "apply", "--yes", "--no-failures")
+    assert answer.endswith("exit 0"), answer
+
+
+def answers_of_receivers_are_masked(d: Daemon) -> None:
+    for name in ECHOES + ("program",):
+        answer = d.ctl("notify", "test", name)
+        assert "invalid " in answer and "*" in answer, answer
+        assert_no_secret(answer)
+
+
+def output_of_fence_agents_is_masked(d: Daemon) -> None:
+    answer = d.ctl("fence", NODE, "--yes")
+    wait_for(f"the failure of the agent after {answer}", lambda: "bmc: exit 1: rejected *" in d.log())
+
+
+def results_of_checks_are_masked(d: Daemon) -> None:
+    def shows(text: str) -> None:
+        wait_for(text, lambda: text in d.ctl("checks", "-o", "json"))
+    shows("error is invalid *")
+    shows('"*\\n*"')
+    d.ctl("passive", "other", "job", "critical", f"sent with {token('passive')}")
+    shows("sent with *")
+
+
+def no_secret_is_shown_or_stored(d: Daemon) -> None:
+    wait_for("the answer to a push", lambda: "status 401 invalid" in d.log())
+    wait_for("failed notifications", lambda: all(f"{name} was not notified" in d.log() for name in ECHOES))
+    assert_no_secret(d.log() + d.ctl("journal") + "\n".join(notifications))
+    for path in ("/", "/events", "/checks", "/nodes/other", "/api/v1/status", "/metrics"):
+        page = d.get(path)
+        assert page, path
+        assert_no_secret(page)
+    for folder, _, names in os.walk(f"{d.work}/state"):
+        for name in names:
+            with open(os.path.join(folder, name), "rb") as f:
+                assert MARK.encode() not in f.read(), name
+
+
+def main() -> int:
+    failed = False
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Server)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    with tempfile.TemporaryDirectory() as work, socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        d = Daemon(work, f"http://127.0.0.1:{server.server_port}", closed.getsockname()[1])
+        try:
+            wait_for("the start", lambda: d.process.poll() is not None or d.get("/readyz") != "")
+            assert d.process.poll() is None, d.log()
+            for test in (a_node_may_be_named_in_a_secret_file, a_service_may_have_the_name_of_a_topic,
+                         answers_of_receivers_are_masked, output_of_fence_agents_is_masked,
+                         results_of_checks_are_masked, no_secret_is_shown_or_stored, the_sender_may_be_the_login):
+                try:
+                    test(d)
+                    print(f"ok: {test.__name__}", flush=True)
+                except AssertionError:
+                    failed = True
+                    print(f"FAILED: {test.__name__}\n{traceback.format_exc()}", flush=True)
+            if failed:
+                print(d.log(), d.ctl("journal"), d.ctl("checks"), sep="\n")
+        finally:
+            d.process.terminate()
+            failed |= d.process.wait(30) != 0
+    return int(failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
