@@ -27,15 +27,17 @@ struct form { /* of a secret */
 };
 
 /* Forms are hashed by their beginning, so that a search takes one pass however many there are. */
-static struct form *buckets[1 << BUCKET_BITS];
-static size_t form_count;
+static struct {
+    struct form *buckets[1 << BUCKET_BITS];
+    size_t form_count;
+} secrets;
 
 static struct form **bucket_of(const char *bytes)
 {
     uint64_t word;
     _Static_assert(sizeof(word) == MASK_SIZE_MIN, "every match begins with one word");
     memcpy(&word, bytes, sizeof(word));
-    return &buckets[word * UINT64_C(0x9e3779b97f4a7c15) >> (64 - BUCKET_BITS)];
+    return &secrets.buckets[word * UINT64_C(0x9e3779b97f4a7c15) >> (64 - BUCKET_BITS)];
 }
 
 static bool consists_of(const char *text, size_t size, const char *set)
@@ -76,14 +78,14 @@ static void add_form(const char *bytes, size_t size, bool is_base64)
             return;
         }
     }
-    if (form_count == FORMS_MAX)
+    if (secrets.form_count == FORMS_MAX)
         return;
     struct form *form = malloc(sizeof(*form) + size);
     PRE(form != NULL);
     *form = (struct form){.next = *bucket, .is_base64 = is_base64, .size = size};
     memcpy(form->bytes, bytes, size);
     *bucket = form;
-    form_count++;
+    secrets.form_count++;
 }
 
 /* Basic authentication and SMTP encode a password together with the user name before it. Depending
@@ -115,8 +117,8 @@ void mask_add(const char *secret, size_t size)
 
 void mask_renew(void)
 {
-    for (size_t i = 0; i < sizeof(buckets) / sizeof(buckets[0]); i++) {
-        for (struct form **at = &buckets[i], *form; (form = *at) != NULL;) {
+    for (size_t i = 0; i < 1 << BUCKET_BITS; i++) {
+        for (struct form **at = &secrets.buckets[i], *form; (form = *at) != NULL;) {
             if (!form->is_old) {
                 form->is_old = true;
                 at = &form->next;
@@ -125,7 +127,7 @@ void mask_renew(void)
             *at = form->next;
             explicit_bzero(form->bytes, form->size);
             free(form);
-            form_count--;
+            secrets.form_count--;
         }
     }
 }
@@ -212,7 +214,7 @@ static void search_decoded(struct search *search, const char *text, enum escapes
 
 static void mask(char *text, const char *password, bool has_perfdata)
 {
-    if (text[0] == '\0' || (form_count == 0 && password[0] == '\0'))
+    if (text[0] == '\0' || (secrets.form_count == 0 && password[0] == '\0'))
         return;
     struct search search = {.size = strlen(text), .password = password};
     search.perfdata_start = has_perfdata ? strcspn(text, "|") : search.size;
@@ -250,7 +252,7 @@ void mask_plugin_output(char *text)
 
 size_t mask_sanitize(char *dst, size_t dst_size, const char *src, size_t src_size)
 {
-    if (form_count == 0 || src_size == 0)
+    if (secrets.form_count == 0 || src_size == 0)
         return text_sanitize(dst, dst_size, src, src_size);
     char *copy = strndup(src, src_size);
     PRE(copy != NULL);
