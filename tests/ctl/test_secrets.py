@@ -6,6 +6,7 @@ import http.server
 import json
 import os
 import socket
+import socketserver
 import subprocess
 import sys
 import tempfile
@@ -51,6 +52,17 @@ class Server(http.server.BaseHTTPRequestHandler):
         pass
 
 
+class MailServer(socketserver.StreamRequestHandler):
+    """Rejects the login, and repeats it after decoding it."""
+
+    def handle(self) -> None:
+        self.wfile.write(b"220 mail\r\n")
+        for reply in (b"250-mail\r\n250 AUTH PLAIN\r\n", b"334 \r\n"):
+            self.rfile.readline()
+            self.wfile.write(reply)
+        self.wfile.write(b"535 invalid " + base64.b64decode(self.rfile.readline()).split(b"\0")[-1] + b"\r\n")
+
+
 def wait_for(what: str, is_so: Callable[[], bool]) -> None:
     end = time.monotonic() + 30
     while not is_so():
@@ -59,8 +71,8 @@ def wait_for(what: str, is_so: Callable[[], bool]) -> None:
 
 
 class Daemon:
-    def __init__(self, work: str, server: str, closed_port: int) -> None:
-        self.work, self.server, self.closed_port = work, server, closed_port
+    def __init__(self, work: str, server: str, mail_port: int, closed_port: int) -> None:
+        self.work, self.server, self.mail_port, self.closed_port = work, server, mail_port, closed_port
         with socket.create_server(("127.0.0.1", 0)) as s:
             self.port = s.getsockname()[1]
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", f"{work}/key"], check=True)
@@ -107,7 +119,7 @@ class Daemon:
             services : {{ {SERVICE} : {{ members = ( {{ node = "other"; }} ); checks = [ "down" ]; }}; }};
             receivers : {{ {echoes}
               program : {{ type = "command"; command = [ "/bin/sh", "{self.work}/program" ]; }};
-              mail : {{ to = [ "ops@example.org" ]; from = "{SENDER}"; server = "smtp://127.0.0.1:{self.closed_port}";
+              mail : {{ to = [ "ops@example.org" ]; from = "{SENDER}"; server = "smtp://127.0.0.1:{self.mail_port}";
                        secret = {mail}; }};
               ntfy : {{ type = "webhook"; template = "ntfy"; url = "{self.server}"; after = "0s"; group_wait = "1s";
                        secret = {self.file("ntfy", f"topic={SERVICE}")}; }}; }};""")
@@ -155,7 +167,7 @@ def the_sender_may_be_the_login(d: Daemon) -> None:
 
 
 def answers_of_receivers_are_masked(d: Daemon) -> None:
-    for name in ECHOES + ("program",):
+    for name in ECHOES + ("program", "mail"):
         answer = d.ctl("notify", "test", name)
         assert "invalid " in answer and "*" in answer, answer
         assert_no_secret(answer)
@@ -192,10 +204,12 @@ def no_secret_is_shown_or_stored(d: Daemon) -> None:
 def main() -> int:
     failed = False
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Server)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+    mail = socketserver.TCPServer(("127.0.0.1", 0), MailServer)
+    for each in (server, mail):
+        threading.Thread(target=each.serve_forever, daemon=True).start()
     with tempfile.TemporaryDirectory() as work, socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
-        d = Daemon(work, f"http://127.0.0.1:{server.server_port}", closed.getsockname()[1])
+        d = Daemon(work, f"http://127.0.0.1:{server.server_port}", mail.server_address[1], closed.getsockname()[1])
         try:
             wait_for("the start", lambda: d.process.poll() is not None or d.get("/readyz") != "")
             assert d.process.poll() is None, d.log()

@@ -2,6 +2,8 @@
  * error has no member "error", and that of a stream has "code" in place of "grpc_code". */
 #include "orchestrator/consensus/etcd_reply.h"
 
+#include "orchestrator/base/mask.h"
+
 #include <check.h>
 #include <string.h>
 
@@ -45,6 +47,16 @@ START_TEST(errors_keep_the_words_of_etcd)
 }
 END_TEST
 
+START_TEST(a_proxy_that_repeats_the_login_shows_no_password)
+{
+    static const char body[] = "denied: {\"password\":\"Sword\\\"fish-7\"}";
+    json_t *reply;
+    mask_add("Sword\"fish-7", strlen("Sword\"fish-7"));
+    ck_assert_int_eq(etcd_reply_open(403, body, strlen(body), &reply, &e), ERR_PROTOCOL);
+    ck_assert_str_eq(e.text, "HTTP status 403: denied: {\"password\":\"*\"}");
+}
+END_TEST
+
 START_TEST(a_stream_gives_its_first_result)
 {
     static const char body[] = "{\"result\":{\"header\":{}, \"ID\":\"7587886303136071429\"}}\n{}";
@@ -84,6 +96,7 @@ int main(void)
     TCase *tc = tcase_create("reply");
     tcase_add_loop_test(tc, errors_keep_the_words_of_etcd, 0,
                         sizeof(refusals) / sizeof(refusals[0]));
+    tcase_add_test(tc, a_proxy_that_repeats_the_login_shows_no_password);
     tcase_add_test(tc, a_stream_gives_its_first_result);
     tcase_add_test(tc, a_range_has_records_their_end_and_the_lock);
     suite_add_tcase(suite, tc);

@@ -7,6 +7,7 @@
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/remote_check.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "tests/unit/observe_fixture.h"
 
@@ -223,6 +224,35 @@ START_TEST(figures_are_judged)
 }
 END_TEST
 
+/* ---------------------------------------------------------------- secrets */
+
+static void on_position(void *data, const Ephor__RemoteCheckDone *done)
+{
+    ck_assert_str_eq((const char *)done->out.data, "primary 12345678\n");
+    ck_assert_str_eq((const char *)done->err.data, "PIN *");
+    *(bool *)data = true;
+}
+
+static bool is_true(void *data)
+{
+    return *(const bool *)data;
+}
+
+START_TEST(secrets_are_masked_only_in_what_is_not_parsed)
+{
+    const char *const argv[] = {"/bin/sh", "-c", "echo primary 12345678; echo PIN 12345678 >&2"};
+    bool is_answered = false;
+    mask_add("12345678", 8);
+    const struct observation *o = ASK("/bin/echo", "PIN 12345678 | sent=12345678");
+    ck_assert_str_eq(o->output, "PIN *");
+    ck_assert_str_eq(o->perfdata, "sent=12345678");
+    check.argv = (char **)(uintptr_t)argv;
+    check.n_argv = 3;
+    remote_checks_ask(&node, &check, 1, on_position, &is_answered);
+    ck_assert(wait_until(t.context.loop, is_true, &is_answered, 10000));
+}
+END_TEST
+
 /* ---------------------------------------------------------------- resource agents */
 
 START_TEST(agents_are_judged_by_their_status)
@@ -399,6 +429,7 @@ int main(void)
     tcase_add_test(tc, a_timeout_that_the_node_notices_first_is_one);
     tcase_add_test(tc, what_hangs_is_critical_and_not_begun_twice);
     tcase_add_test(tc, figures_are_judged);
+    tcase_add_test(tc, secrets_are_masked_only_in_what_is_not_parsed);
     tcase_add_test(tc, agents_are_judged_by_their_status);
     tcase_add_test(tc, agents_are_judged_by_their_role);
     tcase_add_test(tc, fence_devices_are_asked_here);
