@@ -61,6 +61,7 @@ look_for_claim() {
     if [ -n "$cluster" ] && [ -n "$found" ] && [ "${found%% *}" != "$cluster" ]; then
         claimed="it belongs to cluster ${found#* }; hand it over there: echo $cluster >$dir/handover"
         recall handover
+        [ -r "$dir/handover" ] || [ ! -e "$dir/handover" ] || claimed="cannot read $dir/handover as $(id -un)"
         [ "$found" != "$cluster" ] || claimed='' heir=yes
     fi
     [ "$claimed" = "$was" ] || say "claimed $claimed"
@@ -114,6 +115,11 @@ look_for_freeze() {
     if [ -e $dir/freeze ]; then
         read -r frozen 2>/dev/null <$dir/freeze
         [ -n "$frozen" ] || frozen="it gives no reason"
+    elif [ -n "$was" ]; then # An error is no order to resume.
+        case $(ls -dL $dir/freeze 2>&1) in
+        *"No such file"*) ;;
+        *) frozen="cannot access $dir to find out whether it is still there" ;;
+        esac
     fi
     [ "$frozen" = "$was" ] || if [ -n "$frozen" ]; then say "frozen $frozen"; else say thawed; fi
 }

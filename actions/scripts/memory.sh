@@ -8,9 +8,17 @@ find_memory() {
     why="/bin/sh there is ksh; make it dash or BusyBox"
     [ -z "${KSH_VERSION:-}" ] || return 1
     why="cannot write $dir as $(id -un)"
-    if [ ! -w $dir ] && [ ! -w /run ]; then find_own_folder; return; fi
-    mkdir -p $dir 2>/dev/null
-    [ -w $dir ]
+    if [ ! -w $dir ] && [ ! -w /run ]; then
+        find_own_folder || return 1
+    else
+        mkdir -p $dir 2>/dev/null
+        [ -w $dir ] || return 1
+    fi
+    # What cannot be read must not count as removed by an operator, which would release the node.
+    for memory in "$dir/." "$dir/cluster" "$dir/epoch" "$dir/word"; do
+        [ -r "$memory" ] || { [ -x "$dir" ] && [ ! -e "$memory" ]; } ||
+            { why="cannot read ${memory%/.} as $(id -un)"; return 1; }
+    done
 }
 # Of an ordinary user. At home if possible: /run/user goes with the last session, /tmp is tidied. The home
 # may be that of other nodes, too. Elsewhere others could have made it.

@@ -206,13 +206,17 @@ def test_a_node_that_was_always_full_says_why(shell):
     p.close()
 
 
-def order_as_user(shell, home, number, *argv):
+def program_as_user(shell, home, script, **options):
     class AsUser(Program):
         def command(self, shell, script):
             return ["env", f"HOME={home}", "setpriv", "--reuid=65534", "--regid=65534", "--clear-groups",
                     *super().command(shell, script)]
+    return AsUser(shell, script, **options)
+
+
+def order_as_user(shell, home, number, *argv):
     try:
-        p = AsUser(shell, "order.sh")
+        p = program_as_user(shell, home, "order.sh")
     except AssertionError:
         return "refused"
     p.send(f"1 {scripts.BOOT} {uptime() + 3000} {number} web 5 {len(argv)}", *argv)
@@ -230,6 +234,28 @@ def test_an_ordinary_user_remembers_where_no_other_can_write(shell):
     claim(order_as_user(shell, "/nonexistent", 10, "true") == "refused", "it uses the folder of another user")
     run_there("chown 65534 /tmp/ephor-65534")
     claim(order_as_user(shell, "/nonexistent", 10, "true") == "exit 0", "without a home")
+
+
+def test_what_a_user_cannot_read_is_no_order_of_an_operator(shell):
+    home = f"{STATE}/home"
+    memory = f"{home}/.ephor/{scripts.BOOT}"
+    run_there(f"chmod 755 {STATE}; mkdir {home}; chown 65534 {home}")
+    claim(order_as_user(shell, home, 10, "true") == "exit 0", "at home")
+    p = program_as_user(shell, home, "lease.sh", cluster="bb22 test")
+
+    def reports(change, expected):
+        run_there(f"cd {memory}; {change}")
+        p.send("clock")
+        line = p.any_line()
+        claim(line.startswith(expected), f"after '{change}': {line}")
+        p.line("clock")
+    reports("echo disk swap >freeze; chmod 644 freeze", "frozen disk swap")
+    reports("chmod 0 .", "frozen cannot access")
+    reports("chmod 700 .; rm freeze", "thawed")
+    reports("echo aa11 prod >cluster; echo bb22 >handover; chmod 600 handover", "claimed cannot read")
+    p.close()
+    run_there(f"echo 99 >{memory}/epoch; chown 0 {memory}/epoch; chmod 600 {memory}/epoch")
+    claim(order_as_user(shell, home, 11, "true").startswith("refused"), "an unreadable epoch counts as none")
 
 
 def test_an_interface_may_have_a_long_name(shell):
