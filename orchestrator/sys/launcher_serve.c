@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/landlock.h>
+#include <pwd.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,18 +30,31 @@ struct service {
     char packet[PACKET_MAX];
 };
 
+/* Only a user that exists for plugins has no other processes. Under that of a service, plugins need
+ * signals: "pg_ctl status" would report a running server as stopped without them. */
+static bool is_user_of_plugins(void)
+{
+    const struct passwd *user = getpwuid(getuid());
+    const char *suffix = user == NULL ? NULL : strrchr(user->pw_name, '-');
+    return suffix != NULL && strcmp(suffix, "-plugins") == 0;
+}
+
 /* Programs of one user could read each other's memory and standard input, in which there may be
  * secrets. Landlock forbids that to whom it restricts at all: here in what nobody of them may do
- * anyway. */
+ * anyway. From its version 6 on, it can also forbid signals to each other and to the launcher. */
 static int open_fence(void)
 {
-    struct landlock_ruleset_attr all = {.handled_access_fs = LANDLOCK_ACCESS_FS_MAKE_BLOCK |
-                                                             LANDLOCK_ACCESS_FS_REFER};
+    enum { SCOPE_SIGNAL = 1 << 1 };
+    struct { /* This is landlock_ruleset_attr, whose last fields older headers lack. */
+        uint64_t handled_access_fs, handled_access_net, scoped;
+    } all = {.handled_access_fs = LANDLOCK_ACCESS_FS_MAKE_BLOCK | LANDLOCK_ACCESS_FS_REFER};
     struct landlock_path_beneath_attr rename = {.allowed_access = LANDLOCK_ACCESS_FS_REFER};
     long version = syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION);
     if (version < 2) /* the first one forbids to rename files into other folders */
         return 0;
-    int fence = (int)syscall(SYS_landlock_create_ruleset, &all, sizeof(all.handled_access_fs), 0);
+    if (version >= 6 && is_user_of_plugins())
+        all.scoped = SCOPE_SIGNAL;
+    int fence = (int)syscall(SYS_landlock_create_ruleset, &all, sizeof(all), 0);
     rename.parent_fd = open("/", O_PATH | O_CLOEXEC);
     if (fence >= 0 &&
         syscall(SYS_landlock_add_rule, fence, LANDLOCK_RULE_PATH_BENEATH, &rename, 0) != 0) {
