@@ -348,7 +348,7 @@ bool actions_find_author(struct routes *routes, struct http_request *request, en
     pid_t pid;
     if (!http_peer(request, &uid, &gid, &pid))
         return access_is_given(routes, request, handler, role, author);
-    if (callers_have_user(&routes->access.callers, uid, gid)) {
+    if (callers_have_user(&routes->access.callers, uid, gid, http_local_connection(request))) {
         write_author(request, uid, author);
         return true;
     }

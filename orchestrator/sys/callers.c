@@ -4,6 +4,7 @@
 #include "orchestrator/sys/now.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -44,11 +45,27 @@ static bool has_uid(const uid_t *uids, uint32_t count, uid_t uid)
     return false;
 }
 
-bool callers_have_user(const struct callers *callers, uid_t uid, gid_t gid)
+/* The supplementary groups that the peer had when it connected. */
+static bool peer_has_group(int fd, gid_t gid)
 {
-    bool is_of_group = callers->gid != 0 && gid == callers->gid &&
-                       !has_uid(callers->process_uids, callers->process_count, uid);
-    return uid == 0 || is_of_group || has_uid(callers->uids, callers->uid_count, uid);
+    socklen_t size = 0;
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &size) == 0 || errno != ERANGE)
+        return false;
+    gid_t *groups = malloc(size);
+    bool has = false;
+    if (groups != NULL && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &size) == 0)
+        for (size_t i = 0; i < size / sizeof(groups[0]); i++)
+            has = has || groups[i] == gid;
+    free(groups);
+    return has;
+}
+
+bool callers_have_user(const struct callers *callers, uid_t uid, gid_t gid, int fd)
+{
+    if (uid == 0 || has_uid(callers->uids, callers->uid_count, uid))
+        return true;
+    return callers->gid != 0 && !has_uid(callers->process_uids, callers->process_count, uid) &&
+           (gid == callers->gid || peer_has_group(fd, callers->gid));
 }
 
 /* All are looked at, so that the time says nothing. */
@@ -86,7 +103,7 @@ static int judge_connection(const struct callers *callers, int fd, bool waits, s
         return err_set(e, ERR_DENIED, "it did not come over the local socket");
     if (waits && recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0)
         return err_set(e, ERR_DENIED, "the client has disconnected");
-    if (!callers_have_user(callers, peer.uid, peer.gid))
+    if (!callers_have_user(callers, peer.uid, peer.gid, fd))
         return err_set(e, ERR_DENIED, "user id %u is not an operator", (unsigned)peer.uid);
     return ERR_OK;
 }

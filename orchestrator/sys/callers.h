@@ -27,8 +27,8 @@ struct callers {
 
 void callers_take(struct callers *callers, const Ephor__Setup *setup);
 
-/* Is this user an operator? */
-bool callers_have_user(const struct callers *callers, uid_t uid, gid_t gid);
+/* Is this user an operator? fd is its connection, which knows its supplementary groups. */
+bool callers_have_user(const struct callers *callers, uid_t uid, gid_t gid, int fd);
 
 /* The token that was shown; NULL: it is none of ours. It may have ended. */
 const struct token *callers_find_token(const struct callers *callers, const char *text);

@@ -49,11 +49,11 @@ static void set_up(void)
 
 START_TEST(a_process_of_ephord_is_no_operator)
 {
-    ck_assert(callers_have_user(&callers, 0, 0));
-    ck_assert(callers_have_user(&callers, OPERATOR, 1));
-    ck_assert(callers_have_user(&callers, OF_GROUP, GROUP));
-    ck_assert(!callers_have_user(&callers, PROCESS, GROUP));
-    ck_assert(!callers_have_user(&callers, STRANGER, 1));
+    ck_assert(callers_have_user(&callers, 0, 0, -1));
+    ck_assert(callers_have_user(&callers, OPERATOR, 1, -1));
+    ck_assert(callers_have_user(&callers, OF_GROUP, GROUP, -1));
+    ck_assert(!callers_have_user(&callers, PROCESS, GROUP, -1));
+    ck_assert(!callers_have_user(&callers, STRANGER, 1, -1));
 }
 END_TEST
 
