@@ -18,11 +18,6 @@
     "add NAME ADDRESS [--learner|--witness] [--out FILE] [--ca-key FILE|-] [--dir DIR]\n" \
     "  ephorctl cluster add NAME --observer [--out FILE] [--ca-key FILE|-] [--dir DIR]"
 
-const char *cluster_dir(const struct ctl *ctl)
-{
-    return ctl->dir != NULL ? ctl->dir : EPHOR_SYSCONFDIR "/cluster";
-}
-
 static int fail(const struct errbuf *e)
 {
     out_error("%s", e->text);

@@ -18,11 +18,6 @@ static int fail(const struct errbuf *e)
     return CTL_FAILED;
 }
 
-const char *ctl_state_dir(const struct ctl *ctl)
-{
-    return ctl->state_dir != NULL ? ctl->state_dir : EPHOR_STATEDIR;
-}
-
 /* ---------------------------------------------------------------- log */
 
 static void describe_fact(const struct store_entry *entry, char text[128])

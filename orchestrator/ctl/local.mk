@@ -45,6 +45,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/cluster.c \
 	orchestrator/ctl/cluster_renew.c \
 	orchestrator/ctl/cluster_store.c \
+	orchestrator/ctl/directories.c \
 	orchestrator/ctl/columns.c orchestrator/ctl/columns.h \
 	orchestrator/ctl/complete.c orchestrator/ctl/complete.h \
 	orchestrator/ctl/config.c \
