@@ -242,7 +242,8 @@ void policy_proposals_read(struct quorum *q, const Ephor__PolicyOffer *offer, in
         reply(q, false, offer->sequence, false, obstacle);
         return;
     }
-    if (offers->waiting != NULL)
+    /* Without a sequence, the supervisor would take this reply for that to the new offer. */
+    if (offers->waiting != NULL && offers->waiting->sequence != 0)
         reply(q, false, offers->waiting->sequence, false,
               "the file was read again in the meantime");
     drop(offers);

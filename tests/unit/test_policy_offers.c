@@ -449,7 +449,8 @@ START_TEST(test_who_waits_for_a_leader)
     roll_back(1, q.machine.policy_digest);
     ck_assert(!answer.is_accepted);
     uint32_t answers = answer.to_supervisor;
-    hang_up(2);
+    hang_up(4);
+    hang_up(2); /* A refusal of the first would count as the result of this one. */
     ck_assert(proposed == NULL && answer.to_supervisor == answers);
     q.leader = OTHER;
     policy_proposals_propose(&q);
