@@ -1,7 +1,9 @@
 /* ephord: main. It is the supervisor, which starts a program for each of the other processes. */
 #include "orchestrator/base/log.h"
+#include "orchestrator/base/text.h"
 #include "orchestrator/build_id.h"
 #include "orchestrator/config/profile.h"
+#include "orchestrator/supervisor/file_access.h"
 #include "orchestrator/supervisor/secrets.h"
 #include "orchestrator/supervisor/supervisor.h"
 #include "orchestrator/sys/memory.h"
@@ -21,6 +23,7 @@ static const char usage_text[] =
     "  -f, --foreground     stay in the foreground; always so, for clarity in scripts\n"
     "\n"
     "  -t, --check-config   check the configuration, report every error, and exit\n"
+    "      --reload PID     make that ephord reload its file, and report the result\n"
     "      --dump-config    print the effective configuration with origins, and exit\n"
     "      --print-schema   print every setting with its type and default, and exit\n"
     "  -h, --help           print this help and exit\n"
@@ -32,14 +35,16 @@ static const char usage_text[] =
 
 struct arguments {
     const char *config;
-    enum { DO_RUN, DO_CHECK, DO_DUMP, DO_SCHEMA } what;
+    int64_t pid;
+    enum { DO_RUN, DO_CHECK, DO_DUMP, DO_SCHEMA, DO_RELOAD } what;
 };
 
-enum option_value { OPT_DUMP = 256, OPT_SCHEMA };
+enum option_value { OPT_DUMP = 256, OPT_SCHEMA, OPT_RELOAD };
 
 static const struct option options[] = {{"config", required_argument, NULL, 'c'},
                                         {"foreground", no_argument, NULL, 'f'},
                                         {"check-config", no_argument, NULL, 't'},
+                                        {"reload", required_argument, NULL, OPT_RELOAD},
                                         {"dump-config", no_argument, NULL, OPT_DUMP},
                                         {"print-schema", no_argument, NULL, OPT_SCHEMA},
                                         {"help", no_argument, NULL, 'h'},
@@ -60,6 +65,12 @@ static int parse_arguments(int argc, char **argv, struct arguments *a)
         case 't':
             a->what = DO_CHECK;
             break;
+        case OPT_RELOAD:
+            a->what = DO_RELOAD;
+            if (text_parse_int(optarg, 1, INT32_MAX, &a->pid))
+                break;
+            fprintf(stderr, "ephord: --reload needs the id of a process, not '%s'\n", optarg);
+            return EXIT_USAGE;
         case OPT_DUMP:
             a->what = DO_DUMP;
             break;
@@ -103,6 +114,21 @@ static int print_schema(void)
     return 0;
 }
 
+/* What only the processes would find out, after the start. */
+static bool check_files(const struct conf *conf)
+{
+    struct buf lines;
+    struct errbuf warning;
+    if (file_access_exposes_log(conf_local(conf), &warning))
+        fprintf(stderr, "warning: %s\n", warning.text);
+    buf_init(&lines, 1 << 20);
+    file_access_check(conf, FILE_ACCESS_BEFORE_START, &lines);
+    fputs(buf_string(&lines), stderr);
+    bool are_usable = lines.size == 0;
+    buf_close(&lines);
+    return secrets_check_keys(conf_local(conf)) && are_usable;
+}
+
 static int run_config(const struct arguments *a)
 {
     struct conf_report report;
@@ -117,7 +143,7 @@ static int run_config(const struct arguments *a)
         fprintf(stderr, "ephord: %u error%s in %s\n", report.error_count,
                 report.error_count == 1 ? "" : "s", a->config);
         status = stat(a->config, &file) != 0 ? EXIT_NO_INPUT : EXIT_CONFIG;
-    } else if (a->what == DO_CHECK && !secrets_check_keys(conf_local(conf))) {
+    } else if (a->what == DO_CHECK && !check_files(conf)) {
         status = EXIT_CONFIG;
     } else if (a->what == DO_CHECK) {
         printf("%s%s: ok\n", conf_policy(conf)->fast ? conf_profile_requirements : "", a->config);
@@ -143,5 +169,7 @@ int main(int argc, char **argv)
         return status;
     if (a.what == DO_SCHEMA)
         return print_schema();
+    if (a.what == DO_RELOAD)
+        return reload_socket_request((pid_t)a.pid);
     return run_config(&a);
 }

@@ -5,10 +5,12 @@ libsupervisor_a_SOURCES = \
 	orchestrator/supervisor/setup.c \
 	orchestrator/supervisor/secrets.c orchestrator/supervisor/secrets.h \
 	orchestrator/supervisor/secrets_http.c \
+	orchestrator/supervisor/file_access.c orchestrator/supervisor/file_access.h \
 	orchestrator/supervisor/key_watch.c \
 	orchestrator/supervisor/listeners.c \
 	orchestrator/supervisor/offer.c \
 	orchestrator/supervisor/programs.c \
+	orchestrator/supervisor/reload.c orchestrator/supervisor/reload_socket.c \
 	orchestrator/supervisor/supervisor.c orchestrator/supervisor/supervisor.h
 
 # Floor 5: the programs. tests/supervisor/test_programs.py looks that each has just the libraries it needs.

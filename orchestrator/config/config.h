@@ -152,6 +152,13 @@ const struct conf_local *conf_local(const struct conf *conf);
 /* Whom the process of a role becomes. False: it has no user of its own, and should have one. */
 bool conf_choose_user(const struct conf_local *local, Ephor__Role role, char user[CONF_USER_SIZE]);
 
+/* The user whose group a process joins when it runs as `user`, the result of conf_choose_user; or
+ * "". That keeps files of the group of local.user usable, except for plugins. */
+const char *conf_group_user(const struct conf_local *local, Ephor__Role role, const char *user);
+
+/* Returns true if a node has the transport "local", for which the actor stays root. */
+bool conf_has_local_node(const struct conf *conf);
+
 /* How many checkers there are to be on this machine as it is now. */
 uint32_t conf_checkers(const struct conf_local *local);
 

@@ -34,3 +34,18 @@ bool conf_choose_user(const struct conf_local *local, Ephor__Role role, char use
     memcpy(user, own, sizeof(own));
     return true;
 }
+
+const char *conf_group_user(const struct conf_local *local, Ephor__Role role, const char *user)
+{
+    bool is_derived = role != EPHOR__ROLE__LAUNCHER && strcmp(user, local->users[role]) != 0;
+    return is_derived ? local->users[role] : "";
+}
+
+bool conf_has_local_node(const struct conf *conf)
+{
+    const Ephor__Policy *policy = conf_policy(conf);
+    for (size_t i = 0; i < policy->n_nodes; i++)
+        if (policy->nodes[i]->transport == EPHOR__TRANSPORT__LOCAL)
+            return true;
+    return false;
+}

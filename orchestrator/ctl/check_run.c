@@ -121,7 +121,21 @@ static struct conf *load(const char *path, unsigned flags, const struct ctl *tel
     return conf;
 }
 
-/* Root becomes the checkers' user; anybody else stays who it is, and may not read the
+/* The user as which ephord would run this check, so that the same files are accessible. */
+static int become_user(const struct try *try, const struct conf_local *local, struct errbuf *e)
+{
+    char user[CONF_USER_SIZE];
+    const Ephor__Check *check = try->check;
+    if (check->kind == EPHOR__CHECK_KIND__COMPARE && check->compare_count > 0)
+        check = try->context.policy->checks[check->compare_first];
+    Ephor__Role role =
+        check->kind == EPHOR__CHECK_KIND__PLUGIN ? EPHOR__ROLE__LAUNCHER : EPHOR__ROLE__CHECKER;
+    conf_choose_user(local, role, user);
+    return privileges_drop(EPHOR__ROLE__CHECKER, user, conf_group_user(local, role, user),
+                           STDERR_FILENO, e);
+}
+
+/* Root becomes that user; anybody else stays who it is, and may not read the
  * configuration: then modules are where they were installed. */
 static int become_checker(struct try *try)
 {
@@ -138,8 +152,7 @@ static int become_checker(struct try *try)
             "one with --config",
             path);
     else if (is_root)
-        err = privileges_drop(EPHOR__ROLE__CHECKER, conf_local(conf)->users[EPHOR__ROLE__CHECKER],
-                              STDERR_FILENO, &e);
+        err = become_user(try, conf_local(conf), &e);
     if (err != ERR_OK)
         out_error("%s", e.text);
     try->context.kinds =

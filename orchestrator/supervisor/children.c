@@ -245,18 +245,9 @@ static void on_close(void *data, const char *reason)
     child->control = NULL;
 }
 
-static bool acts_here(const struct conf *conf)
-{
-    const Ephor__Policy *policy = conf_policy(conf);
-    for (size_t i = 0; i < policy->n_nodes; i++)
-        if (policy->nodes[i]->transport == EPHOR__TRANSPORT__LOCAL)
-            return true;
-    return false;
-}
-
 bool children_need_root(const struct supervisor *s, const struct conf *fresh)
 {
-    return geteuid() == 0 && !s->acts_here && acts_here(fresh);
+    return geteuid() == 0 && !s->acts_here && conf_has_local_node(fresh);
 }
 
 /* The user to become. An actor that works on this very machine has to stay root; also when that is
@@ -332,7 +323,7 @@ static void on_restart(void *data)
 
 void children_start(struct supervisor *s)
 {
-    s->acts_here = acts_here(s->conf);
+    s->acts_here = conf_has_local_node(s->conf);
     setup_find_operators(s);
     for (uint32_t i = 0; i < s->child_count; i++)
         start_child(&s->children[i]);

@@ -19,9 +19,12 @@ test_children_LDADD = $(CONF_LIBS) libsys.a libmachine.a libproto.a libbase.a $(
 check_PROGRAMS += test_offer
 TESTS += test_offer
 test_offer_SOURCES = tests/unit/test_offer.c tests/unit/conf_fixture.h \
-	orchestrator/supervisor/offer.c
+	orchestrator/supervisor/offer.c orchestrator/supervisor/file_access.c orchestrator/sys/privileges.c
 test_offer_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
-test_offer_LDADD = $(CONF_LIBS) $(XXHASH_LIBS) $(CHECK_LIBS)
+test_offer_LDADD = $(CONF_LIBS) $(CAPNG_LIBS) $(XXHASH_LIBS) $(CHECK_LIBS)
 
-TESTS += tests/supervisor/test_programs.py tests/supervisor/test_systemd.py
-dist_check_SCRIPTS += tests/supervisor/test_programs.py tests/supervisor/test_systemd.py
+TESTS += tests/supervisor/test_programs.py tests/supervisor/test_systemd.py \
+	tests/supervisor/test_reload.py tests/supervisor/test_users.py
+dist_check_SCRIPTS += tests/supervisor/test_programs.py tests/supervisor/test_systemd.py \
+	tests/supervisor/test_reload.py tests/supervisor/test_users.py
+EXTRA_DIST += tests/supervisor/machine.py

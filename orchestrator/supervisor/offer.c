@@ -5,6 +5,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/policy_message.h"
+#include "orchestrator/supervisor/file_access.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>
@@ -52,6 +53,24 @@ static void report_digest(struct supervisor *s, const struct conf *conf)
     children_report(s, EPHOR__ROLE__QUORUM, &m, -1);
 }
 
+bool offer_check_access(struct supervisor *s, const struct conf *conf)
+{
+    struct buf lines;
+    char first[ERR_TEXT_SIZE];
+    buf_init(&lines, 1 << 20);
+    file_access_check(conf, FILE_ACCESS_RUNNING, &lines);
+    const char *line = buf_string(&lines);
+    text_format(first, sizeof(first), "%.*s", (int)strcspn(line, "\n"), line);
+    bool has_changed = strcmp(first, s->access_trouble) != 0;
+    for (size_t size; has_changed && *line != '\0'; line += size + (line[size] == '\n')) {
+        size = strcspn(line, "\n");
+        log_error("files", "%.*s", (int)size, line);
+    }
+    text_copy(s->access_trouble, sizeof(s->access_trouble), first);
+    buf_close(&lines);
+    return has_changed;
+}
+
 void offer_compare(struct supervisor *s)
 {
     struct conf_report report;
@@ -70,9 +89,10 @@ void offer_compare(struct supervisor *s)
         text_format_words(trouble, sizeof(trouble), "%.*s",
                           (int)strcspn(buf_string(&report.errors), "\n"),
                           buf_string(&report.errors));
+    bool has_access_changed = conf != NULL && offer_check_access(s, conf);
     conf_free(conf);
     conf_report_close(&report);
-    if (strcmp(trouble, s->file_trouble) != 0) {
+    if (has_access_changed || strcmp(trouble, s->file_trouble) != 0) {
         text_copy(s->file_trouble, sizeof(s->file_trouble), trouble);
         supervisor_on_change(s);
     }

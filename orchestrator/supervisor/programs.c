@@ -64,7 +64,12 @@ pid_t programs_start(const struct supervisor *s, Ephor__Role role, uint32_t numb
                      const char *user, int fd)
 {
     char name[32], instance[16], path[32];
-    char *const argv[] = {name, (char *)(uintptr_t)s->build, instance, (char *)(uintptr_t)user,
+    const char *group_user = conf_group_user(conf_local(s->conf), role, user);
+    char *const argv[] = {name,
+                          (char *)(uintptr_t)s->build,
+                          instance,
+                          (char *)(uintptr_t)user,
+                          (char *)(uintptr_t)group_user,
                           NULL};
     posix_spawn_file_actions_t actions;
     pid_t pid = 0;

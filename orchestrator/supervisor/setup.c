@@ -8,14 +8,16 @@
 
 enum { ALONE_ID = 1 };
 
+/* The user of the quorum process is left out, unless another process shares it: it owns the log
+ * and starts no programs, so it gains nothing by being an operator. */
 static void find_process_uids(struct supervisor *s)
 {
     struct operators *o = &s->operators;
     struct errbuf e;
     uid_t uid;
     gid_t gid;
-    for (int role = 0; geteuid() == 0 && role < CONF_ROLES; role++)
-        if (s->users[role][0] != '\0' &&
+    for (int role = EPHOR__ROLE__CHECKER; geteuid() == 0 && role < CONF_ROLES; role++)
+        if (role != EPHOR__ROLE__QUORUM && s->users[role][0] != '\0' &&
             privileges_find_user(s->users[role], &uid, &gid, &e) == ERR_OK && uid != 0)
             o->process_uids[o->process_count++] = uid;
 }

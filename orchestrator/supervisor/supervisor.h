@@ -1,8 +1,9 @@
 /* The supervisor: reads and checks the configuration, starts, watches and restarts the other
  * processes, passes descriptors, reloads. It never touches the network itself.
- * Files: supervisor.c (life, signals, reload), children.c (processes and their links), programs.c
- * (what they execute), offer.c (the policy's way to the quorum process), secrets.c (the actor's),
- * listeners.c (sockets that the status process serves). */
+ * Files: supervisor.c (life, signals), reload.c and reload_socket.c (reloads and their results),
+ * children.c (processes and their links), programs.c (what they execute), offer.c (the policy's way
+ * to the quorum process), secrets.c (the actor's), listeners.c (sockets that the status process
+ * serves), file_access.c (whether the processes can use their files). */
 #ifndef SUPERVISOR_SUPERVISOR_H
 #define SUPERVISOR_SUPERVISOR_H
 
@@ -53,6 +54,15 @@ struct operators { /* who may act over the local socket */
     size_t process_count;
 };
 
+enum { RELOAD_CLIENTS_MAX = 8 };
+
+struct reload_socket {
+    int fd;
+    struct watch *watch;
+    int clients[RELOAD_CLIENTS_MAX]; /* They wait for the result of the reload. */
+    size_t client_count;
+};
+
 struct supervisor {
     struct loop *loop;
     struct conf *conf;
@@ -84,9 +94,12 @@ struct supervisor {
     bool last_reload_ok;
     char last_reload_text[ERR_TEXT_SIZE];
     int64_t last_reload_wall_ms;
-    char file_trouble[ERR_TEXT_SIZE]; /* why the file on disk cannot be used now; "": it can */
-    int64_t compare_ms;               /* when it is read next */
-    uint64_t key_stamp;               /* of the SSH files that the actor has */
+    char file_trouble[ERR_TEXT_SIZE];   /* why the file on disk cannot be used now; "": it can */
+    char access_trouble[ERR_TEXT_SIZE]; /* the first file that a process may not use; or "" */
+    char cluster_reload_trouble[ERR_TEXT_SIZE]; /* why the last reload kept the cluster's files */
+    struct reload_socket reload_socket;
+    int64_t compare_ms; /* when it is read next */
+    uint64_t key_stamp; /* of the SSH files that the actor has */
     int status;
     struct memory memory;
 };
@@ -97,14 +110,23 @@ int supervisor_run(struct conf *conf, const char *conf_path, const char *build);
 /* It cannot go on: end with this status. */
 void supervisor_give_up(struct supervisor *supervisor, int status);
 
-/* An operator wants the file to be applied. */
-void supervisor_apply(struct supervisor *supervisor, const Ephor__PolicyApply *apply);
-
 /* Is this ephord one that only looks? */
 bool supervisor_observes(const struct supervisor *supervisor);
 
 /* Something about the children changed: tell systemd and the status process. */
 void supervisor_on_change(struct supervisor *supervisor);
+
+/* reload.c */
+void supervisor_apply(struct supervisor *supervisor,
+                      const Ephor__PolicyApply *apply); /* NULL: SIGHUP */
+void reload_report(struct supervisor *supervisor);      /* the last result, to the status process */
+int reload_open_cluster(struct supervisor *supervisor, struct errbuf *e); /* at the start */
+
+/* reload_socket.c */
+void reload_socket_open(struct supervisor *supervisor);
+void reload_socket_answer(struct supervisor *supervisor); /* if the result is known */
+void reload_socket_close(struct supervisor *supervisor);
+int reload_socket_request(pid_t pid); /* Prints the result, and returns the exit status. */
 
 /* children.c */
 void children_init(struct supervisor *supervisor);
@@ -137,7 +159,9 @@ void offer_send(struct supervisor *supervisor, const struct conf *conf, bool ask
                 const Ephor__PolicyApply *apply);
 void offer_refuse(struct supervisor *supervisor, const Ephor__PolicyApply *apply, const char *text);
 void offer_on_reply(struct supervisor *supervisor, const Ephor__PolicyReply *reply);
-void offer_compare(struct supervisor *supervisor);       /* regularly: was the file edited since? */
+void offer_compare(struct supervisor *supervisor); /* regularly: was the file edited since? */
+/* Updates access_trouble for a configuration that is not settled. Returns true if it changed. */
+bool offer_check_access(struct supervisor *supervisor, const struct conf *conf);
 void offer_share(struct supervisor *supervisor, int fd); /* the policy in force; taken, -1: none */
 
 /* listeners.c */

@@ -53,16 +53,30 @@ int privileges_find_group(const char *group, gid_t *gid, struct errbuf *e)
     return ERR_OK;
 }
 
+int privileges_join_group(const char *group_user, struct errbuf *e)
+{
+    struct errbuf missing;
+    uid_t uid;
+    gid_t gid = 0;
+    bool has_group = group_user[0] != '\0' &&
+                     privileges_find_user(group_user, &uid, &gid, &missing) == ERR_OK && gid != 0;
+    if (setgroups(has_group ? 1 : 0, &gid) != 0)
+        return err_set(e, ERR_DENIED, "cannot set the groups: %s", strerror(errno));
+    return ERR_OK;
+}
+
 static bool needs_raw_sockets(Ephor__Role role)
 {
     return role == EPHOR__ROLE__CHECKER || role == EPHOR__ROLE__LAUNCHER;
 }
 
-static int change_user(Ephor__Role role, const char *user, struct errbuf *e)
+static int change_user(Ephor__Role role, const char *user, const char *group_user, struct errbuf *e)
 {
     uid_t uid;
     gid_t gid;
     int err = privileges_find_user(user, &uid, &gid, e);
+    if (err == ERR_OK)
+        err = privileges_join_group(group_user, e);
     if (err != ERR_OK)
         return err;
     capng_clear(CAPNG_SELECT_ALL);
@@ -74,7 +88,7 @@ static int change_user(Ephor__Role role, const char *user, struct errbuf *e)
     /* the bounding set while CAP_SETPCAP is still there, ambient after the change of user; some
      * plugins may gain what this process does not have */
     if ((role != EPHOR__ROLE__LAUNCHER && capng_apply(CAPNG_SELECT_BOUNDS) != 0) ||
-        capng_change_id((int)uid, (int)gid, CAPNG_DROP_SUPP_GRP) != 0)
+        capng_change_id((int)uid, (int)gid, CAPNG_NO_FLAG) != 0)
         return err_set(e, ERR_DENIED, "cannot become user '%s': %s", user, strerror(errno));
     /* plugins inherit it: ping works without setuid */
     if (needs_raw_sockets(role) && capng_apply(CAPNG_SELECT_AMBIENT) != 0)
@@ -108,7 +122,8 @@ void privileges_raise_session(void)
     close(fd);
 }
 
-int privileges_drop(Ephor__Role role, const char *user, int keep_fd, struct errbuf *e)
+int privileges_drop(Ephor__Role role, const char *user, const char *group_user, int keep_fd,
+                    struct errbuf *e)
 {
     close_range((unsigned)keep_fd + 1, ~0U, 0);
     if (role != EPHOR__ROLE__STATUS)
@@ -116,7 +131,7 @@ int privileges_drop(Ephor__Role role, const char *user, int keep_fd, struct errb
     else
         setsid(); /* a flood of requests must not have the priority of the session */
     if (geteuid() == 0 && user[0] != '\0') {
-        int err = change_user(role, user, e);
+        int err = change_user(role, user, group_user, e);
         if (err != ERR_OK)
             return err;
     }

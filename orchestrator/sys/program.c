@@ -26,7 +26,7 @@ int program_run(const struct program *program, int argc, char **argv)
     memory_init();
     text_format(name, sizeof(name), "ephor-%s", role);
     prctl(PR_SET_NAME, name); /* it was started by a descriptor, which is none for people */
-    if (argc != 4 || !text_parse_int(argv[2], 0, 63, &instance) || !is_started_by_ephord()) {
+    if (argc != 5 || !text_parse_int(argv[2], 0, 63, &instance) || !is_started_by_ephord()) {
         fprintf(stderr, "%s: only ephord starts this\n", name);
         return PROGRAM_USAGE;
     }
@@ -37,7 +37,7 @@ int program_run(const struct program *program, int argc, char **argv)
                   name, program->build, argv[1]);
         return PROGRAM_OTHER_BUILD;
     }
-    if (privileges_drop(program->role, argv[3], PROGRAM_CONTROL_FD, &e) != ERR_OK) {
+    if (privileges_drop(program->role, argv[3], argv[4], PROGRAM_CONTROL_FD, &e) != ERR_OK) {
         log_error("start", "%s", e.text);
         return PROGRAM_NO_PERMISSION;
     }

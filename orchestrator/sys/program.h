@@ -21,7 +21,8 @@ enum program_status {
     PROGRAM_OTHER_BUILD = 78,
 };
 
-/* Arguments: BUILD INSTANCE USER ("": stay who it is). Returns the exit status. */
+/* Arguments: BUILD INSTANCE USER GROUP_USER, the last two as for privileges_drop. Returns the exit
+ * status. */
 int program_run(const struct program *program, int argc, char **argv);
 
 #endif

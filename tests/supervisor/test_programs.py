@@ -40,8 +40,8 @@ def test_libraries() -> None:
 
 def test_only_ephord_starts_them() -> None:
     for program in list(NOT_IN)[1:]:
-        done = subprocess.run(["./" + program, build_id(), "0", ""], capture_output=True, text=True, check=False,
-                              stdin=subprocess.DEVNULL, timeout=20)
+        done = subprocess.run(["./" + program, build_id(), "0", "", ""], capture_output=True, text=True,
+                              check=False, stdin=subprocess.DEVNULL, timeout=20)
         assert done.returncode == USAGE and "only ephord starts this" in done.stderr, done
 
 

@@ -26,7 +26,7 @@ static void look(Ephor__Role role, int to)
 {
     struct errbuf e;
     struct priorities found;
-    if (privileges_drop(role, "", to, &e) != ERR_OK)
+    if (privileges_drop(role, "", "", to, &e) != ERR_OK)
         _exit(1);
     found.own = getpriority(PRIO_PROCESS, 0);
     pthread_t thread;

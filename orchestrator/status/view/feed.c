@@ -294,6 +294,7 @@ static void take_reloaded(struct feed *feed, const Ephor__Reloaded *m)
         feed->reload_ok_wall_ms = m->wall_ms;
     text_copy(feed->reload_text, sizeof(feed->reload_text), m->text);
     text_copy(feed->file_trouble, sizeof(feed->file_trouble), m->file_trouble);
+    text_copy(feed->access_trouble, sizeof(feed->access_trouble), m->access_trouble);
 }
 
 /* Every message of the feed and what takes it; the rest is somebody else's. */

@@ -87,7 +87,8 @@ struct feed {
     uint32_t process_count;
     bool has_reloaded, is_reload_ok;
     char reload_text[ERR_TEXT_SIZE];
-    char file_trouble[ERR_TEXT_SIZE]; /* why ephord would not start with its file as it is now */
+    char file_trouble[ERR_TEXT_SIZE];   /* why ephord would not start with its file as it is now */
+    char access_trouble[ERR_TEXT_SIZE]; /* a file that one of its processes may not use */
     int64_t reload_wall_ms, reload_ok_wall_ms;
 
     uint32_t controller;

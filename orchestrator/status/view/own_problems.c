@@ -53,6 +53,8 @@ void findings_add_own(struct view *view)
     else if (feed->file_trouble[0] != '\0')
         view_add_note(view, STATE_WARNING, "configuration",
                       "ephord would not start with the present file: %s", feed->file_trouble);
+    if (feed->access_trouble[0] != '\0')
+        view_add_note(view, STATE_WARNING, "permissions", "%s", feed->access_trouble);
     for (uint32_t i = 0; i < feed->process_count; i++) {
         const struct process_view *p = &feed->processes[i];
         if (!p->is_up)
