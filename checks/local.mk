@@ -171,13 +171,22 @@ test_zookeeper_SOURCES = tests/unit/test_zookeeper.c $(CHECKS_TEST_PROXY)
 test_zookeeper_CPPFLAGS = $(CHECKS_TEST_CPPFLAGS)
 test_zookeeper_LDADD = $(CHECKS_TEST_LIBS)
 
+check_PROGRAMS += test_client_cert
+TESTS += test_client_cert
+test_client_cert_SOURCES = tests/unit/test_client_cert.c tests/unit/database_fixture.h \
+	tests/unit/server_fixture.h $(CHECKS_TEST_FIXTURES)
+test_client_cert_CPPFLAGS = $(CHECKS_TEST_CPPFLAGS)
+test_client_cert_LDADD = $(CHECKS_TEST_LIBS)
+
 if HAVE_PQ
 check_PROGRAMS += test_postgres
 TESTS += test_postgres
+test_client_cert_CPPFLAGS += -DTEST_WITH_PQ
 endif
 if HAVE_MARIADB
 check_PROGRAMS += test_mysql test_mysql_8_4
 TESTS += test_mysql test_mysql_8_4
+test_client_cert_CPPFLAGS += -DTEST_WITH_MARIADB
 endif
 test_mysql_SOURCES = tests/unit/test_mysql.c tests/unit/database_fixture.h \
 	tests/unit/server_fixture.h $(CHECKS_TEST_FIXTURES)

@@ -6,18 +6,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* With TLS 1.3 a client is through with the handshake before the server has seen its certificate.
- * The alert about that is lost to one that finds the connection closed when it goes on. libmariadb
- * 3.4 then says what it thinks of the server's certificate, even if nobody wants that verified. */
-static bool ends_at_certificate(const struct ephor_talk *talk, const char *text)
-{
-    bool verifies = strcmp(ephor_setting(talk, "tls_verify"), "true") == 0;
-    return ephor_setting(talk, "tls_cert")[0] != '\0' &&
-           (strstr(text, "sending authentication information") != NULL ||
-            strstr(text, "could not send startup packet") != NULL ||
-            (!verifies && strstr(text, "certificate") != NULL));
-}
-
 void client_lost(struct ephor_talk *talk, const char *text)
 {
     static const struct {
@@ -36,13 +24,6 @@ void client_lost(struct ephor_talk *talk, const char *text)
         {"gone away", "closed"},
     };
     const char *reason = "protocol";
-    if (ends_at_certificate(talk, text)) {
-        ephor_end(
-            talk, EPHOR_UNKNOWN, "refusal",
-            "the server closes the connection, probably because it rejects the client certificate: "
-            "the one in tls_cert must be issued for clients by a CA that the server trusts");
-        return;
-    }
     for (size_t i = 0; i < sizeof(meanings) / sizeof(meanings[0]); i++) {
         if (strcasestr(text, meanings[i].words) != NULL) {
             reason = meanings[i].reason;

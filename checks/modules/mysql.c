@@ -17,6 +17,7 @@
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <ucontext.h>
+#include <unistd.h>
 
 #ifndef CR_PLUGIN_NOT_ALLOWED /* since libmariadb 3.2 */
 #define CR_PLUGIN_NOT_ALLOWED 5010
@@ -33,6 +34,7 @@ struct mysql {
     ucontext_t outside, inside;
     char host[HOST_SIZE];
     struct client_files files;
+    int socket_copy;   /* outlives the library's socket, for has_unread_alert; -1: none */
     bool is_over;      /* the inside is */
     bool gives_up;     /* nothing is waited for any more */
     bool has_received; /* the greeting */
@@ -116,10 +118,15 @@ static int wait_ready(my_socket fd, my_bool is_read, int timeout)
     set_name(talk);
     forbid_waiting(fd);
     leave_until(talk, fd, is_read);
-    if (mysql->gives_up || !is_connected(fd))
+    if (mysql->gives_up)
         return -1;
-    if (!mysql->has_received)
-        look_at_greeting(talk, fd, is_read);
+    if (mysql->has_received)
+        return 1; /* After a reset, the library can still read the alert that explains it. */
+    if (!is_connected(fd))
+        return -1;
+    if (mysql->files.cert[0] != '\0')
+        mysql->socket_copy = fcntl(fd, F_DUPFD_CLOEXEC, 3);
+    look_at_greeting(talk, fd, is_read);
     return mysql->gives_up ? -1 : 1;
 }
 
@@ -160,6 +167,22 @@ static void go_inside(struct mysql *mysql)
 
 /* ---------------------------------------------------------------- what goes wrong */
 
+/* With TLS 1.3 the server judges the client certificate after the client has finished its
+ * handshake. If the server is quick, the library fails to send its login and never reads the alert.
+ * That is encrypted, but recognizable: a record of two bytes, their type and a tag (RFC 8446,
+ * 5.2). A server that crashed leaves nothing, and one that accepted the certificate sends session
+ * tickets first. */
+static bool has_unread_alert(const struct mysql *mysql)
+{
+    enum { CONTENT_SIZE = 2 + 1 + 16 };
+    static const char head[] = {0x17, 3, 3, 0, CONTENT_SIZE};
+    char bytes[sizeof(head) + CONTENT_SIZE];
+    return mysql->socket_copy >= 0 &&
+           recv(mysql->socket_copy, bytes, sizeof(bytes), MSG_PEEK | MSG_DONTWAIT) ==
+               sizeof(bytes) &&
+           memcmp(bytes, head, sizeof(head)) == 0;
+}
+
 static void judge_failure(struct ephor_talk *talk, MYSQL *connection)
 {
     unsigned code = mysql_errno(connection);
@@ -181,6 +204,17 @@ static void judge_failure(struct ephor_talk *talk, MYSQL *connection)
     } else {
         sql_judge_mysql(talk, code, mysql_sqlstate(connection), text);
     }
+}
+
+static void judge_failed_login(struct ephor_talk *talk, MYSQL *connection)
+{
+    unsigned code = mysql_errno(connection);
+    if ((code == CR_SERVER_LOST || code == CR_SSL_CONNECTION_ERROR) && has_unread_alert(talk->own))
+        ephor_end(talk, EPHOR_UNKNOWN, "refusal",
+                  "the server rejects the client certificate: the one in tls_cert must be valid, "
+                  "and issued for clients by a CA that the server trusts");
+    else
+        judge_failure(talk, connection);
 }
 
 /* ---------------------------------------------------------------- questions */
@@ -347,7 +381,7 @@ static void converse(struct ephor_talk *talk)
     if (has_login)
         forbid_waiting(mysql_get_socket(connection));
     if (!has_login)
-        judge_failure(talk, connection);
+        judge_failed_login(talk, connection);
     else if (wants_tls(talk) && mysql_get_ssl_cipher(connection) == NULL)
         ephor_end(talk, EPHOR_CRITICAL, "wrong", "it has no TLS");
     else if (wants_verification(talk) && !is_certificate_trusted(connection))
@@ -366,6 +400,7 @@ static void converse(struct ephor_talk *talk)
 static void begin(struct ephor_talk *talk)
 {
     struct mysql *mysql = talk->own;
+    mysql->socket_copy = -1;
     if (!client_files_open(&mysql->files, talk))
         return;
     if (make_stack(talk))
@@ -385,6 +420,8 @@ static void drop(struct ephor_talk *talk)
     struct mysql *mysql = talk->own;
     mysql->gives_up = true;
     client_files_close(&mysql->files);
+    if (mysql->socket_copy >= 0)
+        close(mysql->socket_copy);
     if (mysql->region == NULL)
         return;
     if (!mysql->is_over && mysql->inside.uc_stack.ss_sp != NULL)
