@@ -57,7 +57,8 @@ static bool repeat(struct jobs *jobs, const struct job *job, int64_t now_wall)
     if (job->duty != DUTY_PRIMARY || job->check->interval_ms <= REPEAT_MS)
         return false;
     results_look(jobs->results, job->entry, &result);
-    if (result.runs == 0 || result.origin != 0 || now_wall - result.started_wall_ms < REPEAT_MS)
+    int64_t age_ms = now_wall - result.started_wall_ms; /* negative: the clock was set back */
+    if (result.runs == 0 || result.origin != 0 || (age_ms >= 0 && age_ms < REPEAT_MS))
         return false;
     job_relay_result(jobs, job, &result);
     return true;

@@ -25,12 +25,13 @@ void job_look_at_age(struct jobs *jobs, struct job *job)
     job_learn(jobs, job, &o, 0);
 }
 
-/* Queues of senders may bring an old result behind a newer one. */
+/* Queues of senders may bring an old result behind a newer one. A remembered time in the future
+ * comes from a clock that has been corrected since, and means nothing. */
 static bool is_late(struct job_more *more, int64_t found_s)
 {
     enum { CLOCKS_DIFFER_S = 60 };
     int64_t now_s = now_wall_ms() / 1000;
-    if (found_s > 0 && found_s < more->found_s)
+    if (found_s > 0 && found_s < more->found_s && more->found_s <= now_s)
         return true;
     int64_t known_s = found_s <= 0 ? now_s - CLOCKS_DIFFER_S : found_s;
     more->found_s = (uint32_t)(known_s < now_s ? known_s : now_s);

@@ -42,6 +42,7 @@ test_results_LDADD = libsys.a libbase.a $(CHECK_LIBS)
 test_checker_SOURCES = tests/unit/test_checker.c tests/unit/checker_fixture.h \
 	tests/unit/checks_fixture.h
 test_checker_CPPFLAGS = $(CHECKS_TEST_CPPFLAGS)
+test_checker_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=now_wall_ms
 test_checker_LDADD = libchecker.a $(CHECKS_TEST_LIBS)
 
 test_hours_SOURCES = tests/unit/test_hours.c tests/unit/checker_fixture.h \

@@ -2,8 +2,26 @@
 #include "orchestrator/checker/urgency.h"
 #include "tests/unit/checker_fixture.h"
 
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <xxhash.h>
+
+static volatile int64_t *ahead_ms; /* of the wall clock; shared with the checker */
+
+int64_t __real_now_wall_ms(void);
+int64_t __wrap_now_wall_ms(void);
+
+int64_t __wrap_now_wall_ms(void)
+{
+    return __real_now_wall_ms() + *ahead_ms;
+}
+
+static void set_up_clock(void)
+{
+    ahead_ms =
+        mmap(NULL, sizeof(*ahead_ms), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    ck_assert(ahead_ms != MAP_FAILED);
+}
 
 START_TEST(opinions_follow_the_target)
 {
@@ -527,6 +545,19 @@ START_TEST(late_passive_results_change_nothing)
 }
 END_TEST
 
+START_TEST(passive_results_count_after_a_clock_that_was_ahead)
+{
+    t.fresh_ms = HOUR_MS;
+    adopt(POLICY_A, two, 1);
+    *ahead_ms = 365LL * 24 * HOUR_MS;
+    send_passive(two[0].id, EPHOR__STATE__STATE_OK, now_wall_ms() / 1000, "next year");
+    WAIT_OPINION(0, OK);
+    *ahead_ms = 0;
+    send_passive(two[0].id, EPHOR__STATE__STATE_CRITICAL, now_wall_ms() / 1000, "today");
+    WAIT_OPINION(0, CRITICAL);
+}
+END_TEST
+
 START_TEST(results_outlive_a_checker)
 {
     static const struct made one[] = {{"a", 3600000, NULL}};
@@ -748,6 +779,7 @@ int main(void)
 {
     Suite *suite = suite_create("checker");
     TCase *tests = tcase_create("process");
+    tcase_add_checked_fixture(tests, set_up_clock, NULL);
     tcase_add_checked_fixture(tests, set_up, tear_down);
     tcase_set_timeout(tests, 60);
     tcase_add_test(tests, opinions_follow_the_target);
@@ -769,6 +801,7 @@ int main(void)
     tcase_add_test(tests, new_policy_hears_only_what_was_not_acknowledged);
     tcase_add_test(tests, passive_results_outlive_a_checker);
     tcase_add_test(tests, late_passive_results_change_nothing);
+    tcase_add_test(tests, passive_results_count_after_a_clock_that_was_ahead);
     tcase_add_test(tests, results_outlive_a_checker);
     tcase_add_test(tests, each_checker_runs_its_share);
     tcase_add_test(tests, many_opinions_go_in_batches);
