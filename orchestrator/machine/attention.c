@@ -179,10 +179,29 @@ static bool is_well(const struct core *core, const struct object *object)
     return !object_flaps(core, object) && !object_has_problem(core, object);
 }
 
-/* Why it ends by itself; NULL: it does not yet. */
-static const char *why_over(struct silence *silence, const struct core *core, int64_t wall_ms)
+/* The wall clock of any controller may be wrong for a while, and must not delete a silence then. So
+ * core time, which never jumps, has to agree. Because that stands still while there is no leader, a
+ * wall clock that insists for a day is believed, too. */
+static bool has_run_out(struct silence *silence, int64_t at_ms, int64_t wall_ms)
 {
-    if (silence->until_wall_ms > 0 && wall_ms >= silence->until_wall_ms)
+    enum { CLOCKS_DIFFER_MS = 60000, DOUBT_MS = 86400000 };
+    if (silence->until_wall_ms <= 0)
+        return false;
+    if (!silence_has_expired(silence, wall_ms)) {
+        int64_t left_ms = silence->until_wall_ms - wall_ms;
+        silence->until_at_ms = at_ms + (left_ms < TIME_MAX_MS ? left_ms : TIME_MAX_MS);
+        return false;
+    }
+    if (silence->until_at_ms > at_ms + DOUBT_MS)
+        silence->until_at_ms = at_ms + DOUBT_MS;
+    return silence->until_at_ms <= at_ms + CLOCKS_DIFFER_MS;
+}
+
+/* Why it ends by itself; NULL: it does not yet. */
+static const char *why_over(struct silence *silence, const struct core *core, int64_t at_ms,
+                            int64_t wall_ms)
+{
+    if (has_run_out(silence, at_ms, wall_ms))
         return "its time has ended";
     if (!object_find(core, silence->object, &silence->about))
         return "it is no longer in the policy";
@@ -191,13 +210,13 @@ static const char *why_over(struct silence *silence, const struct core *core, in
                : NULL;
 }
 
-void attention_settle(struct attention *attention, const struct core *core, int64_t wall_ms,
-                      struct effects *effects)
+void attention_settle(struct attention *attention, const struct core *core, int64_t at_ms,
+                      int64_t wall_ms, struct effects *effects)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < attention->silence_count; i++) {
         struct silence *silence = &attention->silences[i];
-        const char *why = why_over(silence, core, wall_ms);
+        const char *why = why_over(silence, core, at_ms, wall_ms);
         if (why == NULL)
             attention->silences[kept++] = *silence;
         else

@@ -41,7 +41,14 @@ struct silence { /* no messages about an object; nothing is moved by it */
     int64_t since_wall_ms; /* when it was asked for */
     int64_t from_wall_ms;
     int64_t until_wall_ms; /* 0: until the object is well again */
+    int64_t until_at_ms;   /* the same in core time, as far as it is known */
 };
+
+/* Such a silence is kept for a while if the clock may be wrong. Views leave it out. */
+static inline bool silence_has_expired(const struct silence *silence, int64_t wall_ms)
+{
+    return silence->until_wall_ms > 0 && wall_ms >= silence->until_wall_ms;
+}
 
 struct notified_problem { /* what a receiver knows of one problem */
     char object[ID_SIZE];
@@ -82,8 +89,8 @@ void attention_report(struct attention *attention, const Ephor__Told *told, int6
                       struct effects *effects);
 
 /* The core or the time went on: what is over by itself ends. */
-void attention_settle(struct attention *attention, const struct core *core, int64_t wall_ms,
-                      struct effects *effects);
+void attention_settle(struct attention *attention, const struct core *core, int64_t at_ms,
+                      int64_t wall_ms, struct effects *effects);
 
 /* Another policy: forget receivers that it does not have. */
 void attention_adopt(struct attention *attention, const Ephor__Policy *policy);

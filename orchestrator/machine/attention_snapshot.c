@@ -39,6 +39,7 @@ static bool add_silences(const struct attention *attention, Ephor__Snapshot *sna
         to->since_wall_ms = from->since_wall_ms;
         to->from_wall_ms = from->from_wall_ms;
         to->until_wall_ms = from->until_wall_ms;
+        to->until_at_ms = from->until_at_ms;
     }
     snapshot->n_silences = count;
     return true;
@@ -116,7 +117,8 @@ static bool read_silence(const Ephor__Silence *from, struct silence *to)
     *to = (struct silence){.kind = (enum silence_kind)from->kind,
                            .since_wall_ms = from->since_wall_ms,
                            .from_wall_ms = from->from_wall_ms,
-                           .until_wall_ms = from->until_wall_ms};
+                           .until_wall_ms = from->until_wall_ms,
+                           .until_at_ms = from->until_at_ms};
     return (unsigned)from->kind <= EPHOR__SILENCE_KIND__DOWNTIME && from->object[0] != '\0' &&
            text_copy(to->object, sizeof(to->object), from->object) &&
            text_copy(to->author, sizeof(to->author), from->author) &&

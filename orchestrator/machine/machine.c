@@ -347,7 +347,9 @@ void machine_take(struct machine *machine, uint64_t index, uint64_t term,
                     "entry %llu is not known to this version", (unsigned long long)index);
     }
     if (machine->attention.silence_count > 0)
-        attention_settle(&machine->attention, machine->core, machine->wall_ms, effects);
+        attention_settle(&machine->attention, machine->core,
+                         fact_has_times(message) ? message->at_ms : machine->core->at_ms,
+                         machine->wall_ms, effects);
 }
 
 void machine_apply(struct machine *machine, uint64_t index, uint64_t term, const void *bytes,

@@ -160,6 +160,37 @@ START_TEST(a_downtime_may_be_planned)
 }
 END_TEST
 
+static const int64_t DAY_MS = 86400000;
+
+START_TEST(a_clock_that_is_ahead_deletes_no_silence)
+{
+    play_opinion(&play, PING_OF_N1, STATE_CRITICAL, "silent");
+    acknowledge("n1", 7 * DAY_MS);
+    plan("web", 2 * DAY_MS, 10 * MINUTE_MS);
+    play.ahead_ms = 365 * DAY_MS;
+    for (int hour = 0; hour < 20; hour++, play.at_ms += 60 * MINUTE_MS)
+        play_reach(&play, "n3", true, "");
+    play.ahead_ms = 0;
+    play.at_ms += 28 * 60 * MINUTE_MS;
+    play_reach(&play, "n3", true, "");
+    ck_assert_int_eq(quiet_of("n1"), QUIET_ACKNOWLEDGED);
+    ck_assert_int_eq(quiet_of("web"), QUIET_DOWNTIME);
+}
+END_TEST
+
+/* Core time stands still while the cluster is off. */
+START_TEST(a_clock_that_stays_ahead_is_believed)
+{
+    plan("web", 7 * DAY_MS, MINUTE_MS);
+    play.ahead_ms = 8 * DAY_MS;
+    play_reach(&play, "n3", true, "");
+    ck_assert_uint_eq(attention()->silence_count, 1);
+    play.at_ms += DAY_MS;
+    play_reach(&play, "n3", true, "");
+    ck_assert_uint_eq(attention()->silence_count, 0);
+}
+END_TEST
+
 START_TEST(a_downtime_of_a_node_covers_what_runs_there)
 {
     plan("n1", 0, MINUTE_MS);
@@ -226,6 +257,7 @@ START_TEST(a_snapshot_has_all_of_it)
     ck_assert_msg(machine_restore(&other, play.index, 1, bytes, size, &e) == ERR_OK, "%s", e.text);
     ck_assert_uint_eq(other.attention.silence_count, 2);
     ck_assert_str_eq(other.attention.silences[0].reason, "on it");
+    ck_assert_int_eq(other.attention.silences[1].until_at_ms, play.at_ms + 2 * MINUTE_MS);
     const struct notified_receiver *ops = attention_receiver(&other.attention, "ops");
     ck_assert_uint_eq(ops->count, 40);
     ck_assert_uint_eq(ops->number, 40);
@@ -252,6 +284,8 @@ int main(void)
     tcase_add_test(t, an_acknowledgement_lasts_while_it_flaps);
     tcase_add_test(t, it_ends_at_its_time_or_when_it_is_said);
     tcase_add_test(t, a_downtime_may_be_planned);
+    tcase_add_test(t, a_clock_that_is_ahead_deletes_no_silence);
+    tcase_add_test(t, a_clock_that_stays_ahead_is_believed);
     tcase_add_test(t, a_downtime_of_a_node_covers_what_runs_there);
     tcase_add_test(t, maintenance_silences_as_well);
     tcase_add_test(t, the_log_knows_who_was_told);

@@ -138,6 +138,8 @@ void attention_write_silences(struct jsonw *w, const struct view *view)
     jsonw_array(w, "silences");
     for (uint32_t i = 0; i < attention->silence_count; i++) {
         const struct silence *silence = &attention->silences[i];
+        if (silence_has_expired(silence, view->now_wall_ms))
+            continue;
         jsonw_object(w, NULL);
         jsonw_text(w, "kind", silence->kind == SILENCE_DOWNTIME ? "downtime" : "acknowledgement");
         jsonw_text(w, "object", silence->object);

@@ -180,7 +180,8 @@ static void say_silences(struct page *p, const char *name, const struct object *
     attention_quiet_of(p->view, name, &now);
     for (uint32_t i = 0; i < attention_of(p)->silence_count; i++) {
         const struct silence *silence = &attention_of(p)->silences[i];
-        if (silence == now || is_same(&silence->about, object))
+        if (!silence_has_expired(silence, p->view->now_wall_ms) &&
+            (silence == now || is_same(&silence->about, object)))
             say_silence(p, silence, name);
     }
 }
