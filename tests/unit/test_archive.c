@@ -3,6 +3,7 @@
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/archive/archive_parts.h"
 #include "orchestrator/status/archive/past.h"
+#include "orchestrator/status/view/view.h"
 #include "orchestrator/sys/results.h"
 #include "tests/unit/feed_fixture.h"
 
@@ -142,9 +143,9 @@ START_TEST(a_clock_that_is_put_back)
         ck_assert_int_le(spans[i].until_ms, spans[i + 1].from_ms);
     ck_assert_int_eq(spans[count - 1].state, STATE_OK);
     look_until(START + HOUR, START + 2 * DAY);
-    ck_assert(!known_cut(&known, START + HOUR)); /* that much is rather right */
+    ck_assert(!known_cut(&known, START + HOUR, DAY)); /* that much is rather right */
     ck_assert_int_eq(known_within(&known, START, START + 2 * DAY), 2 * DAY);
-    ck_assert(known_cut(&known, START + 2 * DAY - HOUR));
+    ck_assert(known_cut(&known, START + 2 * DAY - HOUR, DAY));
     ck_assert_int_eq(known_within(&known, START, START + 2 * DAY), 2 * DAY - HOUR);
 }
 END_TEST
@@ -159,7 +160,7 @@ START_TEST(what_was_ahead_counts_no_more)
         become(at, STATE_CRITICAL, holder);
         look_until(at, at + 60000);
     }
-    ck_assert(known_cut(&known, START));
+    ck_assert(known_cut(&known, START, DAY));
     past_cut(&past, START);
     at = START;
     for (uint32_t holder = 1; at < START + 2 * DAY; at += 600000, holder = 3 - holder) {
@@ -265,18 +266,83 @@ START_TEST(a_clock_that_is_behind_at_first)
 }
 END_TEST
 
+static void restart(void)
+{
+    struct archive *loaded = archive;
+    archive = archive_new();
+    archive_restore(archive, loaded);
+    archive_free(loaded);
+}
+
 /* As on one without a battery for its clock, when the network is away for long. */
 START_TEST(what_was_known_at_the_start_stays)
 {
     struct past_span spans[PAST_SPANS];
-    struct archive *loaded = archive;
     pass(3 * HOUR);
-    archive = archive_new();
-    archive_restore(archive, loaded);
-    archive_free(loaded);
+    restart();
     wall_ms -= HOUR;
     pass(HOUR / 2);
     wall_ms += HOUR;
+    pass(5000);
+    ck_assert_uint_ge(archive_spans(archive, ARCHIVE_CHECK, 4, spans), 1);
+    ck_assert_int_le(spans[0].from_wall_ms, START + 2000);
+    ck_assert_int_ge(spans[0].until_wall_ms, START + 3 * HOUR);
+}
+END_TEST
+
+static bool warns_about_history(void)
+{
+    struct view view;
+    bool warns = false;
+    play.feed.archive = archive;
+    ck_assert_int_eq(view_init(&view, &play.feed, wall_ms), ERR_OK);
+    for (uint32_t i = 0; i < view.problem_count; i++)
+        warns |= strcmp(view.problems[i].object, "history") == 0;
+    view_close(&view);
+    play.feed.archive = NULL;
+    return warns;
+}
+
+static const struct {
+    int64_t ahead_s, wait_s; /* for how long the clock is a year ahead; until recording resumes */
+    bool restarts;
+} wrong_clocks[] = {{5, 900, true}, {7200, 7200, true}, {100000, 100000, false}};
+
+START_TEST(recording_resumes_after_a_clock_that_was_ahead)
+{
+    struct past_span spans[PAST_SPANS];
+    pass(HOUR);
+    wall_ms += 365 * DAY;
+    pass(wrong_clocks[_i].ahead_s * 1000);
+    ck_assert(!warns_about_history());
+    if (wrong_clocks[_i].restarts)
+        restart();
+    wall_ms -= 365 * DAY;
+    pass(wrong_clocks[_i].wait_s * 1000 - 10000);
+    ck_assert(warns_about_history());
+    pass(20000);
+    ck_assert(!warns_about_history());
+    tell(4, STATE_CRITICAL);
+    pass(6000);
+    tell(4, STATE_OK);
+    uint32_t count = archive_spans(archive, ARCHIVE_CHECK, 4, spans);
+    ck_assert_int_eq(spans[count - 2].state, STATE_CRITICAL);
+    ck_assert_int_eq(spans[count - 2].until_wall_ms - spans[count - 2].from_wall_ms, 6000);
+    ck_assert_int_le(spans[0].from_wall_ms, START + 2000);
+}
+END_TEST
+
+/* The jump from one wrong time to another is no evidence that the clock is right. */
+START_TEST(a_clock_that_begins_years_ago_drops_nothing)
+{
+    struct past_span spans[PAST_SPANS];
+    pass(3 * HOUR);
+    restart();
+    wall_ms -= 3650 * DAY;
+    pass(HOUR);
+    wall_ms += 3649 * DAY;
+    pass(HOUR);
+    wall_ms += DAY;
     pass(5000);
     ck_assert_uint_ge(archive_spans(archive, ARCHIVE_CHECK, 4, spans), 1);
     ck_assert_int_le(spans[0].from_wall_ms, START + 2000);
@@ -562,6 +628,8 @@ int main(void)
     tcase_add_test(all, a_clock_that_was_ahead);
     tcase_add_test(all, a_clock_that_is_behind_at_first);
     tcase_add_test(all, what_was_known_at_the_start_stays);
+    tcase_add_loop_test(all, recording_resumes_after_a_clock_that_was_ahead, 0, 3);
+    tcase_add_test(all, a_clock_that_begins_years_ago_drops_nothing);
     tcase_add_test(all, holders_have_names);
     tcase_add_test(all, objects_keep_their_past_in_a_new_policy);
     tcase_add_test(all, an_old_state_costs_no_past);

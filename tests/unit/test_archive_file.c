@@ -371,6 +371,7 @@ START_TEST(a_damaged_file_is_moved_aside)
     }
     WELL(archive_file_open(&file, dir, &usual, told, &e));
     ck_assert_ptr_nonnull(strstr(told, "archive.db.damaged-"));
+    ck_assert_ptr_nonnull(strstr(told, "nothing of it could be read"));
     ck_assert(file.is_new);
     ck_assert_int_eq(damaged_files(), 2);
     write_a_day();
@@ -416,6 +417,34 @@ START_TEST(what_can_be_read_of_a_damaged_file_is_kept)
     ck_assert_int_eq(number("SELECT count(*) FROM changes"), 0);
     write_a_day();
     ck_assert_int_eq(number("SELECT count(*) FROM changes"), 6);
+}
+END_TEST
+
+START_TEST(a_clock_that_was_ahead_does_not_hinder_the_copy)
+{
+    char later[128];
+    begin_batch();
+    add_line(now_wall_ms() - DAY, 1, "web");
+    add_line(now_wall_ms() + 3650 * DAY, 2, "web");
+    write_batch();
+    for (int year = 1; year <= 2; year++) {
+        text_format(later, sizeof(later), "%s/archive.db.damaged-300%d0101T000000Z", dir, year);
+        close(open(later, O_CREAT | O_WRONLY | O_CLOEXEC, 0600));
+    }
+    WELL(archive_file_renew(&file, told, &e));
+    ck_assert_int_eq(number("SELECT count(*) FROM journal"), 2);
+}
+END_TEST
+
+START_TEST(a_copy_without_room_says_so)
+{
+    begin_batch();
+    for (uint64_t i = 0; i < 5000; i++)
+        add_line(START, i, "web");
+    write_batch();
+    file.limits.size_max = 96 << 10;
+    WELL(archive_file_renew(&file, told, &e));
+    ck_assert_ptr_nonnull(strstr(told, "there was no room to copy"));
 }
 END_TEST
 
@@ -599,6 +628,8 @@ int main(void)
     tcase_add_test(tcase, a_damaged_file_is_moved_aside);
     tcase_add_test(tcase, damage_within_is_found);
     tcase_add_test(tcase, what_can_be_read_of_a_damaged_file_is_kept);
+    tcase_add_test(tcase, a_clock_that_was_ahead_does_not_hinder_the_copy);
+    tcase_add_test(tcase, a_copy_without_room_says_so);
     tcase_add_test(tcase, a_full_file_refuses_and_goes_on);
     tcase_add_test(tcase, the_oldest_goes_when_the_file_fills);
     tcase_add_test(tcase, results_of_one_check);

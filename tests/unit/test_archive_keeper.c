@@ -206,6 +206,34 @@ START_TEST(no_line_is_missed)
 }
 END_TEST
 
+/* To the keeper, a line from 500 days ago looks the same as a clock that is so far ahead. */
+START_TEST(nothing_expires_until_the_clock_is_steady)
+{
+    struct archive_file file;
+    struct errbuf e;
+    char told[ERR_TEXT_SIZE], sql[256];
+    int64_t wall_ms = now_wall_ms();
+    long long old_ms = wall_ms - 500 * DAY;
+    text_format(sql, sizeof(sql),
+                "INSERT INTO known VALUES (%lld, %lld);"
+                "INSERT INTO journal VALUES (%lld, 1, 0, 1, 0, '', '', '')",
+                old_ms, old_ms + 1, old_ms);
+    ck_assert_int_eq(archive_file_open(&file, dir, &large, told, &e), ERR_OK);
+    ck_assert_int_eq(archive_file_run(&file, sql, "test", &e), ERR_OK);
+    archive_file_close(&file);
+    mono_ms = DAY;
+    begin(&large);
+    for (int minute = 0; minute <= 25; minute++) {
+        ck_assert_int_eq(count_lines(), 1);
+        mono_ms += 60000;
+        wall_ms += minute == 10 ? DAY : 60000;
+        archive_look(archive, NULL, NULL, wall_ms);
+        let_work();
+    }
+    ck_assert_int_eq(count_lines(), 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("archive_keeper");
@@ -215,6 +243,7 @@ int main(void)
     tcase_add_loop_test(tcase, a_full_file_makes_room, 0, 2);
     tcase_add_test(tcase, it_is_well_once_something_was_written);
     tcase_add_test(tcase, no_line_is_missed);
+    tcase_add_test(tcase, nothing_expires_until_the_clock_is_steady);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

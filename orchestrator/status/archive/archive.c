@@ -288,10 +288,11 @@ static bool is_same_policy(const struct archive *archive, const struct core *cor
 
 /* ---------------------------------------------------------------- looking */
 
-static void cut(struct archive *archive, int64_t wall_ms)
+static void cut(struct archive *archive, int64_t wall_ms, int64_t loss_max_ms)
 {
-    if (!known_cut(&archive->known, wall_ms))
+    if (!known_cut(&archive->known, wall_ms, loss_max_ms))
         return;
+    archive->loaded_ms = archive->loaded_ms < wall_ms ? archive->loaded_ms : wall_ms;
     for (enum archive_kind kind = 0; kind < ARCHIVE_KINDS; kind++)
         for (uint32_t i = 0; i < archive->kinds[kind].ids.count; i++)
             past_cut(&archive->kinds[kind].pasts[i], wall_ms);
@@ -300,19 +301,42 @@ static void cut(struct archive *archive, int64_t wall_ms)
         batch_cut(archive->batch, wall_ms);
 }
 
-/* The clock is behind what is known. Soon after a start it may not have been put right yet, and
- * then nothing is added for a while; if it stays so, it was ahead before. What was there at the
- * start stays: a machine without a battery begins with an old time, and may wait long for another.
- */
+/* How much of the history that lies in the future may be dropped. Either the clock was ahead or it
+ * is behind now, as on a machine without a battery that waits for its network, so history from
+ * before the start gets the benefit of the doubt. The clock that has run for longer always wins. */
+static int64_t tolerable_loss_ms(const struct archive *archive, int64_t wall_ms)
+{
+    bool is_loaded = wall_ms <= archive->loaded_ms;
+    int64_t least_ms = is_loaded ? BEHIND_MS : CUT_MS;
+    if (is_loaded && known_within(&archive->known, wall_ms, wall_ms + 1) > 0)
+        return 0; /* The clock reaches the end of this period by itself. */
+    return archive->waited_ms > least_ms ? archive->waited_ms : least_ms;
+}
+
+int64_t archive_lead_ms(const struct archive *archive)
+{
+    const struct known *known = archive == NULL ? NULL : &archive->known;
+    return known == NULL || known->count == 0
+               ? 0
+               : known->list[known->count - 1].until_ms - archive->wall_ms;
+}
+
+/* While the clock is behind the history, nothing is added. If it stays behind, it was ahead before,
+ * and what it left is dropped. */
 static void mind_clock(struct archive *archive, int64_t wall_ms)
 {
-    const struct known *known = &archive->known;
-    if (known->count == 0 || known->list[known->count - 1].until_ms - wall_ms <= GAP_MS)
-        archive->behind_ms = 0;
-    else if (archive->behind_ms == 0 || wall_ms < archive->behind_ms)
+    int64_t step_ms = wall_ms - archive->judged_ms;
+    archive->judged_ms = wall_ms;
+    if (archive_lead_ms(archive) <= GAP_MS) {
+        archive->behind_ms = archive->waited_ms = 0;
+    } else if (archive->behind_ms == 0 || wall_ms < archive->behind_ms) {
         archive->behind_ms = wall_ms;
-    else if (wall_ms - archive->behind_ms > BEHIND_MS && wall_ms > archive->loaded_ms)
-        cut(archive, wall_ms);
+        archive->waited_ms = 0;
+    } else {
+        archive->waited_ms += llabs(step_ms) <= GAP_MS ? step_ms : 0;
+        if (wall_ms - archive->behind_ms > BEHIND_MS)
+            cut(archive, wall_ms, tolerable_loss_ms(archive, wall_ms));
+    }
 }
 
 static void begin_look(struct archive *archive, const struct core *core, int64_t wall_ms)

@@ -11,8 +11,9 @@
 #include <stdint.h>
 
 enum {
-    PAST_RESULTS = 60, /* of each check, for the bar */
-    PAST_SPANS = 48,   /* of each object, for the timeline */
+    PAST_RESULTS = 60,  /* of each check, for the bar */
+    PAST_SPANS = 48,    /* of each object, for the timeline */
+    BEHIND_MS = 900000, /* for which a clock that has jumped is not believed */
 };
 
 enum archive_kind {
@@ -69,6 +70,10 @@ struct archive_health {
     int64_t bytes;
 };
 void archive_health(const struct archive *archive, struct archive_health *health);
+
+/* By how much the history is ahead of the clock. While that is positive, no availability is
+ * recorded. archive may be NULL. */
+int64_t archive_lead_ms(const struct archive *archive);
 
 enum archive_question {
     ARCHIVE_HISTORY, /* what changed, with the journal; as JSON */

@@ -159,17 +159,18 @@ static int is_damaged_one(const struct dirent *entry)
            (size < 4 || strcmp(entry->d_name + size - 4, "-wal") != 0);
 }
 
-/* Only the newest ones stay: they are for whoever wants to look. */
+/* Makes room for one more. This precedes the renaming, because with a wrong clock the name of the
+ * newest file does not sort last. */
 static void drop_old_damaged(const char *dir)
 {
     struct dirent **list;
     char path[PATH_MAX];
     int count = scandir(dir, &list, is_damaged_one, alphasort);
     for (int i = 0; i < count; i++) {
-        if (i < count - DAMAGED_MAX &&
+        if (i <= count - DAMAGED_MAX &&
             text_format(path, sizeof(path), "%s/%s", dir, list[i]->d_name))
             unlink(path);
-        if (i < count - DAMAGED_MAX &&
+        if (i <= count - DAMAGED_MAX &&
             text_format(path, sizeof(path), "%s/%s-wal", dir, list[i]->d_name))
             unlink(path);
         free(list[i]);
@@ -192,20 +193,19 @@ int archive_file_renew(struct archive_file *file, char told[ERR_TEXT_SIZE], stru
         !text_format(from, sizeof(from), "%s-wal", file->path) ||
         !text_format(to, sizeof(to), "%s-wal", aside))
         return err_set(e, ERR_LIMIT, "'%s' is too long for a path", file->path);
+    drop_old_damaged(dir);
     if (rename(file->path, aside) != 0)
         return err_set(e, err_from_errno(errno), "move the damaged %s away: %s", file->path,
                        strerror(errno));
     rename(from, to); /* what SQLite had not brought into the file yet, if there is any */
     text_format(from, sizeof(from), "%s-shm", file->path);
     unlink(from);
-    drop_old_damaged(dir);
+    char result[160] = "no new one could be created";
     int err = open_it(file, e);
-    int64_t lines = err == ERR_OK ? archive_file_salvage(file, aside) : 0;
-    text_format(
-        told, ERR_TEXT_SIZE,
-        "the file was damaged: a new one has begun, with %lld lines of the journal and what "
-        "else could be read; the old one is %.700s",
-        (long long)lines, aside);
+    if (err == ERR_OK)
+        archive_file_salvage(file, aside, result, sizeof(result));
+    text_format(told, ERR_TEXT_SIZE, "the file was damaged: %s; the old one is %.700s", result,
+                aside);
     return err;
 }
 

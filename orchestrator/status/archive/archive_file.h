@@ -30,9 +30,9 @@ void archive_file_close(struct archive_file *file);
 /* The file is damaged (ERR_CORRUPT): as at archive_file_open. */
 int archive_file_renew(struct archive_file *file, char told[ERR_TEXT_SIZE], struct errbuf *e);
 
-/* Copy what can be read of a damaged file into this one, which is new. How many lines of the
- * journal there are now. */
-int64_t archive_file_salvage(struct archive_file *file, const char *damaged);
+/* Copies what can be read of a damaged file into this one, which is new, and describes the result
+ * in `text`. */
+void archive_file_salvage(struct archive_file *file, const char *damaged, char *text, size_t size);
 
 /* Is the structure of one table sound? step: 0, 1, ... ; ERR_NOT_FOUND: that was the last one. */
 int archive_file_check(struct archive_file *file, int step, struct errbuf *e);

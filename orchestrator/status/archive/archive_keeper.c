@@ -59,6 +59,7 @@ struct keeper {
     uint32_t line_number;
     int64_t runs_from_s;
     int64_t begun_ms, saved_ms, newest_ms, trimmed_ms, again_ms; /* monotonic */
+    int64_t offset_ms, steady_ms; /* of the wall clock from the monotonic one, and since when */
     struct archive_health health;
 };
 
@@ -315,6 +316,16 @@ static bool is_save_due(const struct keeper *k, int64_t now_ms)
     return now_ms - k->saved_ms >= (batch_is_empty(batch) ? ALIVE_MS : SAVE_MS);
 }
 
+/* Old rows are deleted by the clock, so it must have run for a while without a jump. */
+static bool is_clock_steady(struct keeper *k, int64_t now_ms)
+{
+    int64_t offset_ms = k->archive->wall_ms - now_ms;
+    if (llabs(offset_ms - k->offset_ms) > BEHIND_MS)
+        k->steady_ms = now_ms;
+    k->offset_ms = offset_ms;
+    return now_ms - k->steady_ms >= BEHIND_MS;
+}
+
 void keeper_look(struct keeper *k, const struct core *core)
 {
     int64_t now_ms = now_mono_ms();
@@ -326,13 +337,14 @@ void keeper_look(struct keeper *k, const struct core *core)
     if (k->archive->is_loading || k->is_ending)
         return;
     gather(k, core);
+    bool is_steady = is_clock_steady(k, now_ms);
     if (k->job != NULL || (!is_save_due(k, now_ms) && k->check < 0))
         return;
     struct job *job = new_job(k);
     if (job == NULL)
         return;
     job->check = k->check;
-    job->wants_trim = now_ms - k->trimmed_ms >= TRIM_MS;
+    job->wants_trim = is_steady && now_ms - k->trimmed_ms >= TRIM_MS;
     k->trimmed_ms = job->wants_trim ? now_ms : k->trimmed_ms;
     take_batch(k, job);
     start(k, job);

@@ -8,8 +8,8 @@
 #include "orchestrator/status/view/ids.h"
 
 enum {
-    GAP_MS = 10000,     /* without a look: nothing is known of this time */
-    BEHIND_MS = 900000, /* so long a clock may be behind without being believed */
+    GAP_MS = 10000,    /* without a look: nothing is known of this time */
+    CUT_MS = 86400000, /* of history that a clock which is set back while ephord runs may drop */
 };
 
 struct objects { /* of one kind, by their number in the core */
@@ -35,6 +35,8 @@ struct archive {
     int64_t state_at_ms; /* of the newest fact then: one clock for all, unlike the facts' own */
     int64_t loaded_ms;   /* until when the file knew of this time */
     int64_t behind_ms;   /* since when the clock is behind what is known; 0: it is not */
+    int64_t waited_ms;   /* for how long it has been running since, without its jumps */
+    int64_t judged_ms;   /* its time when these two were updated */
     struct ids holders;  /* nodes that held something, once and for all */
     char (*holder_names)[NAME_SIZE];
     bool is_loading;       /* what was before is being read: nothing is looked at until then */

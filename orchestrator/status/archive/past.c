@@ -10,7 +10,6 @@ enum { HOLDER_BITS = 18, STATE_BITS = 3, STATE_MASK = (1 << STATE_BITS) - 1 };
 enum { PIECES = 128 };
 static const int64_t WALL_MAX_MS = (INT64_C(1) << 42) - 1;
 static const int64_t PIECE_MS = INT64_C(6) * 3600 * 1000;
-static const int64_t CUT_MAX_MS = INT64_C(24) * 3600 * 1000;
 
 struct earlier { /* seconds of each piece, by its number modulo PIECES */
     int64_t newest;
@@ -41,10 +40,11 @@ void known_extend(struct known *known, int64_t wall_ms, int64_t gap_ms)
     known->count++;
 }
 
-bool known_cut(struct known *known, int64_t wall_ms)
+bool known_cut(struct known *known, int64_t wall_ms, int64_t loss_max_ms)
 {
     uint32_t count = known->count;
-    if (known_within(known, wall_ms, INT64_MAX) > CUT_MAX_MS)
+    bool has_unlisted = count == KNOWN_MAX && wall_ms < known->list[0].from_ms;
+    if (has_unlisted || known_within(known, wall_ms, INT64_MAX) > loss_max_ms)
         return false;
     while (count > 0 && known->list[count - 1].from_ms > wall_ms)
         count--;

@@ -52,9 +52,9 @@ struct past { /* begins as zero */
 /* Somebody looks at this moment. More than `gap_ms` after the last one it is a new time. */
 void known_extend(struct known *known, int64_t wall_ms, int64_t gap_ms);
 
-/* The clock was ahead, and is put right: nobody looked at what is still to come. False: that is
- * more than a day, and stays, for it may be the clock of now that is wrong. */
-bool known_cut(struct known *known, int64_t wall_ms);
+/* Forgets the times after wall_ms, which a clock that was ahead has left. Returns false and keeps
+ * them if they may add up to more than loss_max_ms. */
+bool known_cut(struct known *known, int64_t wall_ms, int64_t loss_max_ms);
 
 /* A time behind the others, as a file tells it; one that cannot be is left out. */
 void known_add(struct known *known, int64_t from_ms, int64_t until_ms);

@@ -1,6 +1,7 @@
 /* Finding the problems of Ephor itself: this controller, the others, receivers, pauses. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/view/findings.h"
 #include "orchestrator/sys/pki.h"
 #include "orchestrator/sys/process.h"
@@ -26,6 +27,17 @@ static void find_certificate_problem(struct view *view)
                       "it expires in %lld days: run 'ephorctl cluster renew'", (long long)days);
 }
 
+static void find_history_problem(struct view *view)
+{
+    char lead[32];
+    int64_t lead_ms = archive_lead_ms(view->feed->archive);
+    if (lead_ms > BEHIND_MS)
+        view_add_note(view, STATE_WARNING, "history",
+                      "availability is not recorded, because the history ends %s in the future: "
+                      "check the clock; if it is right, recording resumes by itself",
+                      text_from_age(lead, sizeof(lead), lead_ms));
+}
+
 void findings_add_own(struct view *view)
 {
     const struct feed *feed = view->feed;
@@ -43,6 +55,7 @@ void findings_add_own(struct view *view)
     if (storage.state != STATE_OK)
         *view_add_note(view, storage.state, storage.object, "%s", storage.text) = storage.diagnosis;
     find_certificate_problem(view);
+    find_history_problem(view);
     if (!feed->is_responsive)
         view_add_note(view, STATE_WARNING, "ephor", "only observes for a while: %s",
                       feed->calm_text);
