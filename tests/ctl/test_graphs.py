@@ -32,15 +32,16 @@ class Daemon:
             self.port = probe.getsockname()[1]
         self.process: subprocess.Popen[bytes] | None = None
 
-    def configure(self, trend: str) -> None:
+    def configure(self, trend: str, label: str = "/", max_series: int = 20000) -> None:
         (self.work / "ephor.conf").write_text(f"""
             name = "graphs";
             local : {{ state_dir = "{self.work}/state"; cluster_dir = "{self.work}/cluster"; user = "";
                       socket = "{self.work}/ctl.sock"; operator_group = ""; canaries = []; }};
             http : {{ listen = [ "127.0.0.1:{self.port}" ]; }};
+            history : {{ max_series = {max_series}; }};
             nodes : {{ web2 : {{ address = "127.0.0.1"; transport = "none"; checks = [ "disk" ]; }}; }};
             checks : {{ disk : {{ scope = "node"; interval = "100ms"; fall = 1; rise = 1; trend = "{trend}";
-                command = [ "/bin/echo", "DISK OK | /=81%;90;95 '<b>'=3KB" ]; }}; }};
+                command = [ "/bin/echo", "DISK OK | {label}=81%;90;95 '<b>'=3KB" ]; }}; }};
             receivers : {{ log : {{ type = "command"; severity = "warning"; after = "0s"; group_wait = "0s";
                 command = [ "/bin/sh", "-c", "(cat; echo) >>{self.work}/notified" ]; }}; }};""")
 
@@ -105,6 +106,14 @@ def test(daemon: Daemon) -> None:
     daemon.process.send_signal(signal.SIGHUP)
     wait_for("a recovery", lambda: daemon.count_recorded_notifications() == 2)
     assert "full in" not in daemon.latest_result()
+
+    daemon.configure("5d", label="/srv", max_series=1)
+    daemon.process.send_signal(signal.SIGHUP)
+    wait_for("a warning about the limit", lambda: daemon.count_recorded_notifications() == 3)
+    assert "no trend alert: the limit of series is reached, raise history.max_series" in daemon.notifications()[2]
+    daemon.configure("5d", label="/srv")
+    daemon.process.send_signal(signal.SIGHUP)
+    wait_for("its recovery", lambda: daemon.count_recorded_notifications() == 4)
 
 
 def main() -> None:

@@ -84,10 +84,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         abort();
     series_file_close(&file);
     damage(file.path, data + length, size - length);
+    const char *outcome;
     int err = series_file_open(&file, dir, &limits, &e);
     err = err != ERR_OK ? err : write_minutes(&file, perfdata);
     err = err != ERR_OK ? err : draw(&file);
-    if (err == ERR_CORRUPT && (series_file_replace(&file, &e) != ERR_OK ||
+    if (err == ERR_CORRUPT && (series_file_replace(&file, &outcome, &e) != ERR_OK ||
                                write_minutes(&file, perfdata) != ERR_OK || draw(&file) != ERR_OK))
         abort();
     series_file_close(&file);

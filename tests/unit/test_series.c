@@ -228,9 +228,38 @@ START_TEST(a_damaged_page_costs_only_its_values)
     close(fd);
     recording_load(&r, r.collector.at_s, false);
     ck_assert_int_eq(recording_read(&r, CHECK, HOUR), ERR_CORRUPT);
-    ck_assert_int_eq(series_file_replace(&r.file, &r.e), ERR_OK);
+    const char *outcome;
+    ck_assert_int_eq(series_file_replace(&r.file, &outcome, &r.e), ERR_OK);
+    ck_assert_ptr_nonnull(strstr(outcome, "were copied"));
     ck_assert_float_eq(summary(CHECK, HOUR).avg, 5);
     ck_assert_float_eq(summary(CHECK, YEAR).max, 777);
+}
+END_TEST
+
+START_TEST(a_truncated_file_is_not_called_copied)
+{
+    const char *outcome;
+    record(CHECK, "x=5", 60);
+    series_file_close(&r.file);
+    ck_assert_int_eq(truncate(r.file.path, 8192), 0);
+    ck_assert_int_eq(series_file_open(&r.file, r.dir, &r.limits, &r.e), ERR_CORRUPT);
+    ck_assert_int_eq(series_file_replace(&r.file, &outcome, &r.e), ERR_OK);
+    ck_assert_ptr_nonnull(strstr(outcome, "none of its values could be read"));
+}
+END_TEST
+
+START_TEST(a_clock_that_was_ahead_neither_frees_nor_blocks_a_slot)
+{
+    recording_load(&r, START + YEAR, false);
+    recording_add(&r, "removed", "x=1", 0);
+    recording_advance(&r, -YEAR);
+    record("removed", "x=1", 60);
+    for (int day = 0; day <= SERIES_UNUSED_DAYS + 1; day++) {
+        record("added", day == 0 ? "x=9" : "x=1", DAY);
+        recording_load(&r, r.collector.at_s, true);
+        ck_assert_float_eq(summary("added", YEAR).max, 9);
+    }
+    ck_assert_uint_eq(r.collector.free_count, 1);
 }
 END_TEST
 
@@ -309,6 +338,8 @@ int main(void)
     tcase_add_test(tc, the_size_limits_the_number_of_series);
     tcase_add_test(tc, a_damaged_page_costs_only_its_values);
     tcase_add_test(tc, a_newer_format_is_left_alone);
+    tcase_add_test(tc, a_truncated_file_is_not_called_copied);
+    tcase_add_test(tc, a_clock_that_was_ahead_neither_frees_nor_blocks_a_slot);
     tcase_add_test(tc, slow_checks_are_connected_and_outages_are_gaps);
     tcase_add_loop_test(tc, the_value_axis_is_round, 0, COUNT(axes));
     tcase_add_test(tc, days_begin_at_the_midnight_of_the_reader);

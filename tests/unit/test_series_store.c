@@ -132,6 +132,7 @@ static void set_up(void)
 {
     int fd = results_create();
     clock_ms = INT64_C(1800000000000);
+    free_mib = 1000;
     got = (struct reception){.answers = 0};
     recording_open(&r);
     play_open_well(&play);
@@ -247,10 +248,63 @@ START_TEST(a_reached_limit_is_reported_until_it_is_raised)
     ck_assert(health.is_full);
     ck_assert_str_eq(health.limit, "history.max_series");
     ck_assert_uint_eq(count_points(), 2);
+    put_result("c=1");
+    tick(1000);
     series_store_configure(store, r.dir, &r.limits);
     record_minute("a=1 b=1 c=1");
     ck_assert(!health.is_full);
     ck_assert_uint_eq(count_points(), 5);
+}
+END_TEST
+
+START_TEST(a_copy_without_room_says_so)
+{
+    const char *outcome;
+    record_minute("x=1");
+    stop();
+    free_mib = 63;
+    ck_assert_int_eq(series_file_open(&r.file, r.dir, &r.limits, &r.e), ERR_OK);
+    ck_assert_int_eq(series_file_replace(&r.file, &outcome, &r.e), ERR_OK);
+    ck_assert_ptr_nonnull(strstr(outcome, "no room to copy"));
+    start();
+}
+END_TEST
+
+static enum series_gap find_gap(void)
+{
+    return series_store_find_gap(store, play.feed.machine.core, 0);
+}
+
+START_TEST(only_values_with_a_limit_are_missed_by_a_trend)
+{
+    r.limits.series_max = 1;
+    series_store_configure(store, r.dir, &r.limits);
+    record_minute("a=1% b=1 time=1s;2;3");
+    ck_assert_int_eq(find_gap(), SERIES_NO_GAP);
+    record_minute("a=1% b=1;;5");
+    ck_assert_int_eq(find_gap(), SERIES_NO_SLOT);
+    play_opinion(&play, 0, STATE_WARNING, "no trend alert");
+    stop();
+    clock_ms += 600000;
+    start();
+    tick(1000);
+    ck_assert_int_eq(find_gap(), SERIES_NO_SLOT); /* before the first result after a restart */
+    record_minute("a=1%");
+    ck_assert_int_eq(find_gap(), SERIES_NO_GAP);
+}
+END_TEST
+
+START_TEST(a_file_that_stays_unwritable_ends_trends)
+{
+    free_mib = 63;
+    for (int minute = 0; minute <= 60; minute++) {
+        ck_assert_int_eq(find_gap(), SERIES_NO_GAP);
+        record_minute("a=1%");
+    }
+    ck_assert_int_eq(find_gap(), SERIES_NOT_WRITTEN);
+    free_mib = 1000;
+    record_minute("a=1%");
+    ck_assert_int_eq(find_gap(), SERIES_NO_GAP);
 }
 END_TEST
 
@@ -280,6 +334,9 @@ int main(void)
     tcase_add_test(tc, the_last_space_is_left_for_the_log);
     tcase_add_test(tc, a_file_that_is_no_database_is_replaced);
     tcase_add_test(tc, a_reached_limit_is_reported_until_it_is_raised);
+    tcase_add_test(tc, a_copy_without_room_says_so);
+    tcase_add_test(tc, only_values_with_a_limit_are_missed_by_a_trend);
+    tcase_add_test(tc, a_file_that_stays_unwritable_ends_trends);
     tcase_add_test(tc, a_move_is_stored_once);
     suite_add_tcase(suite, tc);
     SRunner *runner = srunner_create(suite);

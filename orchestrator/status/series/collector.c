@@ -72,13 +72,18 @@ void collector_close(struct collector *c)
     *c = (struct collector){.tallies = NULL};
 }
 
+static uint32_t next_slot(const struct collector *c)
+{
+    return c->free_count > 0 ? c->free_slots[c->free_count - 1] : c->slot_count;
+}
+
 /* NULL: there is no room for the series. */
 static struct tally *find_tally(struct collector *c, uint64_t id, uint8_t *added)
 {
     int64_t number = ids_find(&c->ids, id, 0);
     if (number != IDS_NONE)
         return c->tallies[number].slot < c->slots_max ? &c->tallies[number] : NULL;
-    uint32_t slot = c->free_count > 0 ? c->free_slots[c->free_count - 1] : c->slot_count;
+    uint32_t slot = next_slot(c);
     struct tally *tally = slot < c->slots_max ? add_tally(c, id, slot) : NULL;
     if (tally == NULL)
         return NULL;
@@ -145,47 +150,63 @@ static double rate_of(struct tally *tally, double value, int64_t wall_ms)
     return rate;
 }
 
-static void add_item(struct collector *c, const struct collector_result *result,
+/* Returns false if there is no slot for it. */
+static bool add_item(struct collector *c, const struct collector_result *result,
                      const struct perfdata_item *item, bool has_thresholds, uint8_t *added)
 {
     /* MB and GB are one series; ms and % are two. */
     uint64_t id = hash_text(item->label, hash_text(result->check, item->kind));
     id = hash_text(item->kind == PERFDATA_PLAIN ? item->unit : "", id) | 1;
     if (*added == COLLECTOR_NEW_MAX && ids_find(&c->ids, id, 0) == IDS_NONE)
-        return;
+        return false;
     struct tally *tally = find_tally(c, id, added);
     if (tally == NULL) {
         c->refused++;
-        return;
+        return false;
     }
     describe(c, tally, id, result->check, item, has_thresholds);
     double exact = item->kind == PERFDATA_COUNTER ? rate_of(tally, item->value, result->wall_ms)
                                                   : item->value * scale_of(item);
     if (!(fabs(exact) <= VALUE_MAX))
-        return;
+        return true;
     float value = (float)exact;
     tally->min = tally->count == 0 || value < tally->min ? value : tally->min;
     tally->max = tally->count == 0 || value > tally->max ? value : tally->max;
     tally->sum = tally->count++ == 0 ? value : tally->sum + value;
+    return true;
 }
 
-void collector_add(struct collector *c, const struct collector_result *result, uint8_t *added)
+static bool has_limit(const struct perfdata_item *item)
+{
+    return item->kind != PERFDATA_COUNTER &&
+           (item->has_max || item->kind == PERFDATA_RATIO || item->critical[0] != '\0');
+}
+
+bool collector_add(struct collector *c, const struct collector_result *result, uint8_t *added)
 {
     struct perfdata_item item;
-    bool has_time = false;
+    bool has_time = false, is_complete = true;
     for (const char *cursor = result->perfdata; perfdata_next(&cursor, &item);) {
         if (!item.has_value)
             continue;
-        has_time |= item.kind == PERFDATA_SECONDS && strcmp(item.label, SERIES_TIME) == 0;
-        add_item(c, result, &item, true, added);
+        bool is_time = item.kind == PERFDATA_SECONDS && strcmp(item.label, SERIES_TIME) == 0;
+        has_time |= is_time;
+        if (!add_item(c, result, &item, true, added) && !is_time && has_limit(&item))
+            is_complete = false;
     }
     if (has_time || result->duration_us <= 0)
-        return;
+        return is_complete;
     item = (struct perfdata_item){.label = SERIES_TIME,
                                   .kind = PERFDATA_SECONDS,
                                   .scale = 1,
                                   .value = (double)result->duration_us / 1e6};
     add_item(c, result, &item, false, added);
+    return is_complete;
+}
+
+bool collector_is_full(const struct collector *c)
+{
+    return next_slot(c) >= c->slots_max;
 }
 
 bool collector_take(struct collector *c, int64_t next_s, struct series_batch *batch)

@@ -49,8 +49,12 @@ struct collector_result {
     int64_t duration_us; /* 0: it did not run here */
 };
 
-/* *added counts the series that this check has added. */
-void collector_add(struct collector *c, const struct collector_result *result, uint8_t *added);
+/* *added counts the series that this check has added. Returns false if there was no slot for a
+ * value that has a limit, and whose trend could therefore matter. */
+bool collector_add(struct collector *c, const struct collector_result *result, uint8_t *added);
+
+/* Would another series be refused? */
+bool collector_is_full(const struct collector *c);
 
 /* Ends the current minute and begins the one at next_s. False: out of memory, it is lost. */
 bool collector_take(struct collector *c, int64_t next_s, struct series_batch *batch);

@@ -128,8 +128,13 @@ void series_file_close(struct series_file *file)
 
 /* ---------------------------------------------------------------- damage */
 
+struct salvage {
+    int64_t rows; /* of points */
+    bool lacks_room;
+};
+
 /* Bucket by bucket, so that a damaged page costs only the buckets on it. */
-static void salvage_points(sqlite3 *db)
+static void salvage_points(sqlite3 *db, struct salvage *result)
 {
     sqlite3_stmt *next = NULL, *copy = NULL;
     sqlite3_prepare_v2(db, "SELECT number, tier, at_s FROM main.buckets WHERE number > ?1 LIMIT 1",
@@ -145,14 +150,16 @@ static void salvage_points(sqlite3 *db)
         sqlite3_bind_int64(copy, 1, series_row_key(tier, sqlite3_column_int64(next, 2), 0));
         sqlite3_reset(next);
         sqlite3_bind_int64(next, 1, number);
-        sqlite3_step(copy);
+        int rc = sqlite3_step(copy);
+        result->rows += rc == SQLITE_DONE ? sqlite3_changes(db) : 0;
+        result->lacks_room |= rc == SQLITE_FULL;
         sqlite3_reset(copy);
     }
     sqlite3_finalize(next);
     sqlite3_finalize(copy);
 }
 
-static void salvage(sqlite3 *db, const char *damaged)
+static void salvage(sqlite3 *db, const char *damaged, struct salvage *result)
 {
     char *attach = sqlite3_mprintf("ATTACH %Q AS old", damaged);
     int rc = attach == NULL ? SQLITE_NOMEM : sqlite3_exec(db, attach, NULL, NULL, NULL);
@@ -161,15 +168,26 @@ static void salvage(sqlite3 *db, const char *damaged)
         return;
     sqlite3_exec(db, "INSERT INTO main.moves SELECT * FROM old.moves WHERE 1", NULL, NULL, NULL);
     /* Points are useless without their series. The WHERE keeps SQLite from copying indexes. */
-    if (sqlite3_exec(db,
-                     "INSERT INTO main.series SELECT * FROM old.series NOT INDEXED WHERE 1;"
-                     "INSERT INTO main.buckets SELECT * FROM old.buckets NOT INDEXED WHERE 1",
-                     NULL, NULL, NULL) == SQLITE_OK)
-        salvage_points(db);
+    rc = sqlite3_exec(db,
+                      "INSERT INTO main.series SELECT * FROM old.series NOT INDEXED WHERE 1;"
+                      "INSERT INTO main.buckets SELECT * FROM old.buckets NOT INDEXED WHERE 1",
+                      NULL, NULL, NULL);
+    result->lacks_room = rc == SQLITE_FULL;
+    if (rc == SQLITE_OK)
+        salvage_points(db, result);
     sqlite3_exec(db, "DETACH old", NULL, NULL, NULL);
 }
 
-int series_file_replace(struct series_file *file, struct errbuf *e)
+static const char *describe_salvage(const struct salvage *result)
+{
+    if (result->lacks_room)
+        return result->rows == 0 ? "there was no room to copy its values, so all graphs start empty"
+                                 : "there was room to copy only some of its values to a new file";
+    return result->rows == 0 ? "none of its values could be read, so all graphs start empty"
+                             : "its readable values were copied to a new file";
+}
+
+int series_file_replace(struct series_file *file, const char **outcome, struct errbuf *e)
 {
     char damaged[sizeof(file->path) + 16], from[sizeof(damaged)], to[sizeof(damaged)];
     series_file_close(file);
@@ -184,23 +202,29 @@ int series_file_replace(struct series_file *file, struct errbuf *e)
     text_format(from, sizeof(from), "%s-shm", file->path);
     unlink(from);
     int err = open_path(file, e);
+    if (err != ERR_OK)
+        return err;
     struct stat st;
-    if (err == ERR_OK && stat(damaged, &st) == 0 && series_file_has_room(file, st.st_size))
-        salvage(file->db, damaged);
-    return err;
+    struct salvage result = {.lacks_room = stat(damaged, &st) == 0 &&
+                                           !series_file_has_room(file, st.st_size)};
+    if (!result.lacks_room)
+        salvage(file->db, damaged, &result);
+    *outcome = describe_salvage(&result);
+    return ERR_OK;
 }
 
 /* ---------------------------------------------------------------- slots */
 
-/* Counts days with values rather than days of the clock, which may jump. */
+/* Counts days with values rather than days of the clock, which may jump. The earliest of the latest
+ * days is the limit: a day from a clock that was ahead would make every series look unused. */
 static int reclaim_slots(sqlite3 *db)
 {
-    char sql[320];
+    char sql[400];
     text_format(sql, sizeof(sql),
-                "UPDATE series SET id = NULL, check_id = NULL, since_s = seen_s + %d WHERE id IS"
-                " NOT NULL AND seen_s < (SELECT at_s FROM buckets WHERE tier = %d"
-                " ORDER BY number DESC LIMIT 1 OFFSET %d)",
-                SERIES_DAY_S, SERIES_DAY_TIER, SERIES_UNUSED_DAYS);
+                "UPDATE series SET id = NULL, check_id = NULL, since_s = max(seen_s + %d, limit_s)"
+                " FROM (SELECT min(at_s) AS limit_s FROM (SELECT at_s FROM buckets WHERE tier = %d"
+                " ORDER BY number DESC LIMIT %d)) WHERE id IS NOT NULL AND seen_s < limit_s",
+                SERIES_DAY_S, SERIES_DAY_TIER, SERIES_UNUSED_DAYS + 1);
     return sqlite3_exec(db, sql, NULL, NULL, NULL);
 }
 

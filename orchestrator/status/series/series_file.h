@@ -37,8 +37,9 @@ int series_file_open(struct series_file *file, const char *dir, const struct ser
                      struct errbuf *e);
 void series_file_close(struct series_file *file);
 
-/* Renames a damaged file, and copies what is readable into a new one. */
-int series_file_replace(struct series_file *file, struct errbuf *e);
+/* Renames a damaged file, and copies what is readable into a new one. On success, *outcome is a
+ * constant text about what became of the values. */
+int series_file_replace(struct series_file *file, const char **outcome, struct errbuf *e);
 
 /* Appends the id of each slot as uint64_t, 0 for a free one. With `reclaim`, series without values
  * for SERIES_UNUSED_DAYS are deleted first. */

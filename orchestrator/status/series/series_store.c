@@ -37,7 +37,7 @@ struct job { /* belongs to the worker while is_busy; it loads, writes or reads *
     struct series_batch batch; /* points NULL: none */
     struct series_query *query;
     struct series_answer answer;
-    bool was_damaged;
+    const char *damage; /* what became of the values of a damaged file; NULL: it was sound */
     int err;
     struct errbuf e;
 };
@@ -46,7 +46,9 @@ struct progress { /* of one check */
     uint32_t sequence;
     uint16_t runs; /* the last digits */
     uint8_t added; /* see collector_add */
-    bool is_known;
+    bool is_known : 1;
+    bool is_collected : 1; /* a result, since the start or the last change of the policy */
+    bool lacks_slot : 1;   /* for a value of the latest one; see collector_add */
 };
 
 struct series_store {
@@ -62,7 +64,7 @@ struct series_store {
     uint32_t batch_count;
     struct reader readers[READERS_MAX], reading;
     uint32_t reader_count;
-    int64_t started_ms, retry_ms, reclaim_ms, full_until_ms; /* monotonic */
+    int64_t started_ms, retry_ms, reclaim_ms, full_until_ms, trouble_ms; /* monotonic */
     char trouble[512];
     struct job job;
 };
@@ -88,8 +90,8 @@ static void work(void *data)
                                     : series_file_open(&job->file, job->dir, &job->limits, &job->e);
     if (job->err == ERR_OK)
         job->err = do_job(job);
-    job->was_damaged =
-        job->err == ERR_CORRUPT && series_file_replace(&job->file, &job->e) == ERR_OK;
+    if (job->err == ERR_CORRUPT)
+        series_file_replace(&job->file, &job->damage, &job->e);
     if (job->file.db != NULL)
         sqlite3_db_release_memory(job->file.db);
 }
@@ -128,6 +130,8 @@ static void set_trouble(struct series_store *s, const char *trouble)
         log_error("series", "values for graphs are not recorded: %s", trouble);
     else if (trouble[0] == '\0' && s->trouble[0] != '\0')
         log_info("series", "values for graphs are recorded again");
+    if (s->trouble[0] == '\0')
+        s->trouble_ms = now_mono_ms();
     text_copy(s->trouble, sizeof(s->trouble), trouble);
 }
 
@@ -149,7 +153,7 @@ static void finish_load(struct series_store *s, struct job *job)
         if (!s->is_loaded)
             err_set(&job->e, ERR_NOMEM, "out of memory");
     }
-    if (job->was_damaged)
+    if (job->damage != NULL)
         return;
     set_trouble(s, job->err == ERR_OK ? "" : job->e.text);
     s->retry_ms = job->err == ERR_OK ? 0 : now_mono_ms() + RETRY_MS;
@@ -161,12 +165,9 @@ static void on_done(void *data)
 {
     struct series_store *s = data;
     struct job *job = &s->job;
-    if (job->was_damaged) {
-        log_warning("series",
-                    "%s was damaged: its readable values were copied to a new file, and "
-                    "%s.damaged can be deleted",
-                    job->file.path, job->file.path);
-    }
+    if (job->damage != NULL)
+        log_warning("series", "%s was damaged: %s; the old file is %s.damaged", job->file.path,
+                    job->damage, job->file.path);
     if (job->err == ERR_CORRUPT) { /* the new file may lack series */
         s->is_loaded = false;
         drop_batches(s);
@@ -174,7 +175,7 @@ static void on_done(void *data)
     if (job->loads) {
         finish_load(s, job);
     } else if (job->query == NULL) {
-        set_trouble(s, job->err == ERR_OK || job->was_damaged ? "" : job->e.text);
+        set_trouble(s, job->err == ERR_OK || job->damage != NULL ? "" : job->e.text);
         if (job->err != ERR_OK) {
             collector_repeat_descriptions(&s->collector);
             s->move_index = 0;
@@ -216,7 +217,7 @@ static void start_next(struct series_store *s)
         return;
     }
     job->limits = s->limits;
-    job->was_damaged = false;
+    job->damage = NULL;
     s->is_busy = true;
     s->started_ms = now_mono_ms();
     if (loop_work(s->loop, work, on_done, s) == ERR_OK)
@@ -301,8 +302,10 @@ static void collect_check(struct series_store *s, const struct feed *feed, uint3
     result.perfdata[sizeof(result.perfdata) - 1] = '\0';
     struct collector_result values = {core_check_id(core, core_check(core, (int32_t)check)),
                                       result.perfdata, result.started_wall_ms, result.duration_us};
-    if (!is_old && values.wall_ms > 0)
-        collector_add(&s->collector, &values, &progress->added);
+    if (is_old || values.wall_ms <= 0)
+        return;
+    progress->is_collected = true;
+    progress->lacks_slot = !collector_add(&s->collector, &values, &progress->added);
 }
 
 static void collect(struct series_store *s, const struct feed *feed, int64_t wall_ms)
@@ -366,13 +369,35 @@ void series_store_health(const struct series_store *s, struct series_health *hea
     text_copy(health->trouble, sizeof(health->trouble), s->trouble);
 }
 
+enum series_gap series_store_find_gap(const struct series_store *s, const struct core *core,
+                                      int32_t check)
+{
+    if (s->limits.series_max == 0)
+        return SERIES_NO_GAP;
+    if (s->trouble[0] != '\0' && now_mono_ms() - s->trouble_ms >= HOUR_MS)
+        return SERIES_NOT_WRITTEN;
+    if (s->checks == NULL || s->policy_index != core->policy_index)
+        return SERIES_NO_GAP;
+    const struct progress *progress = &s->checks[check];
+    if (progress->lacks_slot)
+        return progress->added == COLLECTOR_NEW_MAX ? SERIES_TOO_MANY_LABELS : SERIES_NO_SLOT;
+    /* Until the next result shows it, a warning of the last run continues. Otherwise each restart
+     * would end the problem and begin it again. */
+    return !progress->is_collected && collector_is_full(&s->collector) &&
+                   core_check(core, check)->state == STATE_WARNING
+               ? SERIES_NO_SLOT
+               : SERIES_NO_GAP;
+}
+
 void series_store_configure(struct series_store *s, const char *dir,
                             const struct series_limits *limits)
 {
     if (s->job.dir[0] == '\0')
         text_copy(s->job.dir, sizeof(s->job.dir), dir);
-    if (series_slots_max(limits) > series_slots_max(&s->limits))
+    if (series_slots_max(limits) > series_slots_max(&s->limits)) {
         s->full_until_ms = 0;
+        s->collector.refused = 0;
+    }
     s->limits = *limits;
     start_next(s);
 }

@@ -33,6 +33,11 @@ struct series_health {
 void series_store_health(const struct series_store *store, /* may be NULL */
                          struct series_health *health);
 
+/* Why values of a check that its trend needs are not recorded. */
+enum series_gap { SERIES_NO_GAP, SERIES_NO_SLOT, SERIES_TOO_MANY_LABELS, SERIES_NOT_WRITTEN };
+enum series_gap series_store_find_gap(const struct series_store *store, const struct core *core,
+                                      int32_t check);
+
 /* Takes the query (NULL: out of memory). cb runs once within a few seconds, possibly from inside
  * this call, and borrows the answer. */
 typedef void series_cb(void *data, const struct series_answer *answer);

@@ -24,7 +24,7 @@ static const char *const sql[STATEMENTS] = {
                  " scale, maximum, seen_s) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)"
                  " ON CONFLICT (slot) DO UPDATE SET check_id = ?1, label = ?2, unit = ?3,"
                  " warning = ?4, critical = ?5, id = ?7, kind = ?8, scale = ?9, maximum = ?10,"
-                 " seen_s = max(seen_s, ?11)",
+                 " seen_s = ?11",
     [ADD_BUCKET] = "INSERT OR IGNORE INTO buckets (tier, at_s) VALUES (?1, ?2)",
     [FIND_EXPIRED] = "SELECT at_s, number FROM buckets NOT INDEXED WHERE tier = ?1"
                      " ORDER BY number DESC LIMIT 1 OFFSET ?2",

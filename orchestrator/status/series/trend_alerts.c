@@ -151,12 +151,38 @@ static void fetch_next(struct trend_alerts *f)
     series_store_fetch(f->feed->series, query, on_answer, f);
 }
 
-static void send_list(const struct trend_alerts *f, struct link *quorum)
+/* A trend that cannot be computed must not pass for a harmless one. */
+static void add_gaps(const struct trend_alerts *f, struct buf *list)
 {
-    struct warning *list = (void *)f->list.data;
+    const struct core *core = f->feed->machine.core;
+    struct series_health health;
+    series_store_health(f->feed->series, &health);
+    for (size_t i = 0; core->policy_index == f->policy_index && i < count_targets(f); i++) {
+        int32_t check = target_at(f, i)->check;
+        enum series_gap gap = series_store_find_gap(f->feed->series, core, check);
+        if (gap == SERIES_NO_GAP)
+            continue;
+        struct warning warning;
+        text_copy(warning.check, sizeof(warning.check),
+                  core_check_id(core, core_check(core, check)));
+        if (gap == SERIES_NO_SLOT)
+            text_format(warning.text, sizeof(warning.text),
+                        "no trend alert: the limit of series is reached, raise %s", health.limit);
+        else
+            text_copy(warning.text, sizeof(warning.text),
+                      gap == SERIES_TOO_MANY_LABELS
+                          ? "no trend alert: its performance data has too many different labels"
+                          : "no trend alert: series.db cannot be written, see the log of ephord");
+        buf_append(list, &warning, sizeof(warning));
+    }
+}
+
+static void send_warnings(const struct buf *warnings, struct link *quorum)
+{
+    struct warning *list = (void *)warnings->data;
     Ephor__Forecasts all = EPHOR__FORECASTS__INIT;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
-    size_t count = f->list.size / sizeof(*list);
+    size_t count = warnings->size / sizeof(*list);
     Ephor__Forecast *items = calloc(count + 1, sizeof(*items));
     all.forecasts = calloc(count + 1, sizeof(Ephor__Forecast *));
     if (items != NULL && all.forecasts != NULL) {
@@ -172,6 +198,17 @@ static void send_list(const struct trend_alerts *f, struct link *quorum)
     }
     free(items);
     free(all.forecasts);
+}
+
+/* Checkers use the first entry of a check, so a forecast takes precedence over a gap. */
+static void send_list(const struct trend_alerts *f, struct link *quorum)
+{
+    struct buf warnings;
+    buf_init(&warnings, 2 * WARNINGS_MAX * sizeof(struct warning));
+    buf_append(&warnings, buf_string(&f->list), f->list.size);
+    add_gaps(f, &warnings);
+    send_warnings(&warnings, quorum);
+    buf_close(&warnings);
 }
 
 void trend_alerts_tick(struct trend_alerts *f, struct link *quorum)
