@@ -444,6 +444,13 @@ static int end_stage(struct stage *s)
     return WIFEXITED(status) ? WEXITSTATUS(status) : 100 + WTERMSIG(status);
 }
 
+static bool withholds_policy;
+
+void stage_withhold_policy(void)
+{
+    withholds_policy = true;
+}
+
 int stage_play(int command_fd, int ready_fd, const char *socket_path)
 {
     static const struct link_ops control_ops = {on_control_message, on_control_closed};
@@ -472,7 +479,8 @@ int stage_play(int command_fd, int ready_fd, const char *socket_path)
     stage_begin_feed(s);
     s->actor = connect_peer(s, EPHOR__ROLE__ACTOR, &actor_ops);
     s->index = 1; /* the older line's */
-    stage_adopt_policy(s);
+    if (!withholds_policy)
+        stage_adopt_policy(s);
     watch_set(s->commands, WATCH_READ);
     timer_start(s->beat, 100, 100);
     loop_run(s->loop);

@@ -14,6 +14,7 @@
  *   census CHECK STATE         200 observers say so of it
  *   result CHECK STATE TEXT    its latest observation in the results table
  *   reach NODE 0|1 TEXT        channel NODE 0|1 TEXT
+ *   adopt                      the policy is adopted (see stage_withhold_policy)
  *   rules now                  all controllers know the newest rules
  *   work on|off                orders are carried out at once, or not at all
  *   leading 0|1   silent 0|1 (proposals and reads are ignored)   storage 0|1 TEXT   calm 0|1 TEXT
@@ -35,6 +36,9 @@ int stage_play(int command_fd, int ready_fd, const char *socket_path);
 /* The policy that is played: services web (n1, n2; an address) and batch (n2, n3), hostile names of
  * checks included. Static. */
 const Ephor__Policy *stage_policy(void);
+
+/* Begin without a policy. To be called before stage_play. */
+void stage_withhold_policy(void);
 
 /* Play another one, from the beginning on. It is borrowed. */
 void stage_use_policy(const Ephor__Policy *policy);

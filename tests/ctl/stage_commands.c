@@ -272,6 +272,8 @@ void stage_carry_out(struct stage *s, const char *verb, const char *a, const cha
         s->is_dropping = read_number(a);
     else if (strcmp(verb, "early") == 0)
         s->is_early = read_number(a);
+    else if (strcmp(verb, "adopt") == 0)
+        stage_adopt_policy(s);
     else if (strcmp(verb, "lose") == 0)
         lose_quorum(s);
     else if (strcmp(verb, "again") == 0)

@@ -48,20 +48,8 @@ static void show_do(const struct show *show, const char *command)
 
 static void await(const struct show *show, const char *path, const char *text);
 
-static void show_open(struct show *show)
+static void show_start(struct show *show)
 {
-    static const char *const well[] = {
-        "work on",
-        "reach n1 1 ",
-        "reach n2 1 ",
-        "reach n3 1 ",
-        "opinion web/n1/http 0 fine",
-        "opinion web/n2/http 0 fine",
-        "opinion batch/n2/<b>queue</b> 0 fine",
-        "opinion batch/n3/<b>queue</b> 0 fine",
-        "opinion node/n1/ping 0 fine",
-        "opinion vip/web-ip/answers 0 fine",
-    };
     int to[2], from[2];
     char line[64];
     ck_assert_int_eq(pipe2(to, O_CLOEXEC), 0);
@@ -79,6 +67,23 @@ static void show_open(struct show *show)
     show->from = from[0];
     read_line(show, line, sizeof(line));
     show->port = (uint16_t)strtoul(line, NULL, 10);
+}
+
+static void show_open(struct show *show)
+{
+    static const char *const well[] = {
+        "work on",
+        "reach n1 1 ",
+        "reach n2 1 ",
+        "reach n3 1 ",
+        "opinion web/n1/http 0 fine",
+        "opinion web/n2/http 0 fine",
+        "opinion batch/n2/<b>queue</b> 0 fine",
+        "opinion batch/n3/<b>queue</b> 0 fine",
+        "opinion node/n1/ping 0 fine",
+        "opinion vip/web-ip/answers 0 fine",
+    };
+    show_start(show);
     for (size_t i = 0; i < sizeof(well) / sizeof(well[0]); i++)
         show_do(show, well[i]);
     await(show, "/api/v1/status", "All services are up"); /* it has been fed all of it */
@@ -189,6 +194,20 @@ static uint64_t applied_index(const char *answer)
     ck_assert_ptr_nonnull(at);
     return strtoull(at + strlen(name), NULL, 10);
 }
+
+START_TEST(passive_results_wait_for_the_first_policy)
+{
+    struct show show;
+    stage_withhold_policy();
+    show_start(&show);
+    expect(&show, "/api/v1/passive", "n1\tping\t0\tfine\n", 503, "there is no policy yet");
+    int fd = ask_local(&show, "POST", "/api/v1/passive");
+    expect(&show, "/api/v1/config/policy", NULL, 503, "no policy"); /* the other one has arrived */
+    show_do(&show, "adopt");
+    expect_local(fd, "400", "there is no result in it");
+    show_close(&show);
+}
+END_TEST
 
 START_TEST(a_request_waits_for_what_is_newer)
 {
@@ -768,6 +787,7 @@ int main(void)
     tcase_set_timeout(tcase, 40);
     tcase_add_test(tcase, everything_can_be_read);
     tcase_add_test(tcase, a_request_waits_for_what_is_newer);
+    tcase_add_test(tcase, passive_results_wait_for_the_first_policy);
     tcase_add_test(tcase, pages_carry_their_headers);
     tcase_add_test(tcase, pages_come_in_the_format_that_is_asked_for);
     tcase_add_test(tcase, the_status_can_be_about_one_thing);

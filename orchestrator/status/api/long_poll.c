@@ -16,6 +16,8 @@ enum {
 
 struct waiting {
     struct http_request *http; /* NULL: a free place */
+    long_poll_cb *cb;
+    bool needs_policy;
     uint64_t index;
     int64_t deadline_ms;
 };
@@ -35,13 +37,19 @@ static void end(struct long_poll *n, struct waiting *w)
     w->http = NULL;
     if (--n->count == 0)
         timer_stop(n->timer);
-    n->cb(n->data, http);
+    w->cb(n->data, http);
+}
+
+static bool is_satisfied(const struct long_poll *n, const struct waiting *w)
+{
+    const struct machine *machine = &n->feed->machine;
+    return w->needs_policy ? machine->policy != NULL : machine->index > w->index;
 }
 
 void long_poll_settle(struct long_poll *n)
 {
     for (uint32_t i = 0; i < NEWER_MAX && n->count > 0; i++)
-        if (n->waiting[i].http != NULL && n->feed->machine.index > n->waiting[i].index)
+        if (n->waiting[i].http != NULL && is_satisfied(n, &n->waiting[i]))
             end(n, &n->waiting[i]);
 }
 
@@ -54,22 +62,34 @@ static void on_look(void *data)
             end(n, &n->waiting[i]);
 }
 
-bool long_poll_start(struct long_poll *n, struct http_request *http, uint64_t index,
-                     int64_t wait_ms)
+static bool start(struct long_poll *n, struct waiting request, int64_t wait_ms)
 {
     struct waiting *w = n->waiting;
-    if (n->feed->machine.index > index) {
-        n->cb(n->data, http);
+    if (is_satisfied(n, &request)) {
+        request.cb(n->data, request.http);
         return true;
     }
     if (n->count == NEWER_MAX)
         return false;
     while (w->http != NULL)
         w++;
-    *w = (struct waiting){.http = http, .index = index, .deadline_ms = now_mono_ms() + wait_ms};
+    *w = request;
+    w->deadline_ms = now_mono_ms() + wait_ms;
     if (n->count++ == 0)
         timer_start(n->timer, LOOK_MS, LOOK_MS);
     return true;
+}
+
+bool long_poll_start(struct long_poll *n, struct http_request *http, uint64_t index,
+                     int64_t wait_ms)
+{
+    return start(n, (struct waiting){.http = http, .cb = n->cb, .index = index}, wait_ms);
+}
+
+bool long_poll_await_policy(struct long_poll *n, struct http_request *http, int64_t wait_ms,
+                            long_poll_cb *cb)
+{
+    return start(n, (struct waiting){.http = http, .cb = cb, .needs_policy = true}, wait_ms);
 }
 
 struct long_poll *long_poll_new(struct loop *loop, const struct feed *feed, long_poll_cb *cb,

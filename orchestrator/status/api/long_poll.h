@@ -24,6 +24,10 @@ void long_poll_free(struct long_poll *long_poll); /* gives back all that wait; N
 bool long_poll_start(struct long_poll *long_poll, struct http_request *http, uint64_t index,
                      int64_t wait_ms);
 
+/* The same until there is a policy, with a callback of its own that gets the same data. */
+bool long_poll_await_policy(struct long_poll *long_poll, struct http_request *http, int64_t wait_ms,
+                            long_poll_cb *cb);
+
 /* Facts were applied. */
 void long_poll_settle(struct long_poll *long_poll);
 

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RESULTS_MAX = 1024, TROUBLES_MAX = 20, ANSWER_MAX = 16 << 10 };
+enum { RESULTS_MAX = 1024, TROUBLES_MAX = 20, ANSWER_MAX = 16 << 10, POLICY_WAIT_MS = 3000 };
 
 struct passive { /* of one request */
     const struct machine *machine;
@@ -182,14 +182,13 @@ static void passive_close(struct passive *p)
     buf_close(&p->troubles);
 }
 
-void passive_start(struct routes *routes, struct http_request *request)
+static void take_request(void *data, struct http_request *request)
 {
+    struct routes *routes = data;
     struct passive p = {.machine = &routes->feed->machine};
     Ephor__Message m = EPHOR__MESSAGE__INIT;
     Ephor__PassiveResults results = EPHOR__PASSIVE_RESULTS__INIT;
     size_t size;
-    if (!is_allowed(routes, request))
-        return;
     if (p.machine->policy == NULL) {
         reply_error(&routes->counts, HANDLER_PASSIVE, request, 503, "unavailable",
                     "there is no policy yet: send it again");
@@ -218,4 +217,12 @@ void passive_start(struct routes *routes, struct http_request *request)
         reply_error(&routes->counts, HANDLER_PASSIVE, request, 503, "unavailable",
                     "the quorum process is not there: send it again");
     passive_close(&p);
+}
+
+/* Few senders try again, so a result that arrives right after the start waits for the policy. */
+void passive_start(struct routes *routes, struct http_request *request)
+{
+    if (is_allowed(routes, request) &&
+        !long_poll_await_policy(routes->long_poll, request, POLICY_WAIT_MS, take_request))
+        take_request(routes, request);
 }
