@@ -51,6 +51,7 @@ class Machine:
         with open(self.path("log"), "wb") as log:
             self.process = subprocess.Popen(["./ephord", "-c", self.conf], stderr=log)
         wait_for("ephord is ready", lambda: "processes are up" in self.log())
+        wait_for("the status process has the policy", lambda: self.ctl("config", "show")[0] == 0)
 
     def log(self) -> str:
         with open(self.path("log"), encoding="utf-8") as file:

@@ -23,7 +23,7 @@ def test_the_policy_is_active_when_the_reload_returns(machine: Machine) -> None:
     machine.configure(RECEIVER, ONE_USER)
     status, said = machine.reload()
     assert status == 0 and "waiting" not in said, said
-    assert "/bin/true" in machine.ctl("config", "show")[1]
+    assert "/bin/true" in machine.ctl("config", "show", "--consistent")[1]
 
 
 def test_a_rejected_file_fails_with_the_reason(machine: Machine) -> None:
