@@ -184,6 +184,14 @@ static void next_for_taken(const struct core *core, const struct concern *concer
                  core_vip(core, core_check(core, concern->check)->target)->address);
 }
 
+/* An address that its node could not add does not answer, but the network is not the cause. */
+static bool is_not_acquired(const struct core *core, const struct concern *concern)
+{
+    const struct check *check = concern->check == NONE ? NULL : core_check(core, concern->check);
+    return check != NULL && check->scope == SCOPE_VIP && concern->node != NONE &&
+           core_vip(core, check->target)->phase != VIP_HELD;
+}
+
 /* What needs the policy to be told. False: it is not one of these. */
 static bool next_of_policy(const struct core *core, enum diagnosis_kind kind,
                            const struct concern *concern, char next[DIAGNOSIS_SIZE])
@@ -192,6 +200,11 @@ static bool next_of_policy(const struct core *core, enum diagnosis_kind kind,
         next_for_parent(core, concern, next);
     else if (kind == DIAGNOSIS_TAKEN)
         next_for_taken(core, concern, next);
+    else if (kind == DIAGNOSIS_NETWORK && is_not_acquired(core, concern))
+        diagnose_add(next,
+                     "%s has not acquired the address, and 'ephorctl journal' shows why; a user "
+                     "other than root needs ssh.sudo, or sudo and the gate",
+                     core_node(core, concern->node)->name);
     else
         return false;
     return true;

@@ -8,6 +8,7 @@
 #include "orchestrator/core/fence.h"
 #include "orchestrator/core/pause.h"
 #include "orchestrator/core/verdict.h"
+#include "orchestrator/core/vips.h"
 
 static void blame(struct failure_outcome *o, enum rule rule, enum failure_setting setting,
                   const char *reason)
@@ -189,6 +190,14 @@ static void blame_rules(const struct failure_world *w, int32_t service, struct f
         blame(o, d.rule, s->phase == PHASE_VERIFYING ? BLAME_RESTART_GRACE : BLAME_OTHER, d.text);
 }
 
+static bool has_lease(const struct core *core, const struct service *s)
+{
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        if (vip_lease_ms(core_vip(core, i)) > 0)
+            return true;
+    return false;
+}
+
 void failure_blame(const struct failure_world *w, int32_t service, struct failure_outcome *o)
 {
     const struct service *s = core_service(w->simulation.core, service);
@@ -204,7 +213,9 @@ void failure_blame(const struct failure_world *w, int32_t service, struct failur
         blame(o, RULE_OBSERVE, BLAME_MODE, _("Ephor only observes it"));
     } else if (w->quorum_lost_by > 0) {
         blame(o, RULE_NONE, BLAME_CONTROLLERS,
-              _("no quorum is left: leases expire, and nothing is restarted or moved"));
+              has_lease(w->simulation.core, s)
+                  ? _("no quorum is left: leases expire, and nothing is restarted or moved")
+                  : _("no quorum is left: nothing is restarted or moved"));
         o->is_unavoidable = w->quorum_lost_by > 1;
     } else {
         blame_rules(w, service, o);

@@ -222,6 +222,17 @@ static void why_controller(const json_t *controller)
 
 /* ---------------------------------------------------------------- a node, an address */
 
+static void print_leaderless(const json_t *status)
+{
+    const json_t *quorum = json_object_get(json_object_get(status, "cluster"), "quorum");
+    const json_t *since = json_object_get(quorum, "leaderless_since");
+    char clock[32];
+    if (json_is_string(since))
+        printf("There is no leader since %s, so no verdict is reached. Checks and SSH show what "
+               "this controller sees.\n",
+               out_clock(since, clock));
+}
+
 static void why_node(const struct ctl *ctl, const json_t *status, const json_t *node)
 {
     const char *name = json_text(node, "name");
@@ -239,6 +250,7 @@ static void why_node(const struct ctl *ctl, const json_t *status, const json_t *
     printf(" (");
     out_text(is_seen_only ? "transport \"none\"" : json_text(node, "channel"));
     puts(")");
+    print_leaderless(status);
     if (json_flag(node, "maintenance")) {
         printf("In maintenance by ");
         out_text(json_text(node, "maintenance_author"));

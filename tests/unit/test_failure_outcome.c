@@ -181,8 +181,19 @@ START_TEST(test_a_new_leader_acts_and_leases_need_a_quorum)
     ck_assert_int_eq(web->result, OUTCOME_MOVED);
     play_pair(c1, c2);
     assert_down(RULE_NONE, BLAME_CONTROLLERS);
+    ck_assert_ptr_nonnull(strstr(web->reason, "leases expire"));
     play_scenario((struct failure_scenario){{c1, c2}, 2, COMMANDS_SUCCEED, true});
     ck_assert_int_eq(web->result, OUTCOME_UNAFFECTED);
+}
+END_TEST
+
+START_TEST(test_a_kept_address_has_no_lease_to_expire)
+{
+    draft.is_kept = true;
+    open_bench();
+    seat_controllers("VV");
+    play_pair(c1, n1);
+    ck_assert_str_eq(web->reason, "no quorum is left: nothing is restarted or moved");
 }
 END_TEST
 
@@ -212,6 +223,7 @@ int main(void)
     tcase_add_test(t, test_a_service_that_may_still_run_needs_a_fence_device);
     tcase_add_test(t, test_fencing_works_within_its_budget);
     tcase_add_test(t, test_a_parent_takes_the_nodes_behind_it);
+    tcase_add_test(t, test_a_kept_address_has_no_lease_to_expire);
     tcase_add_test(t, test_a_new_leader_acts_and_leases_need_a_quorum);
     tcase_add_test(t, test_failback_to_a_member_that_cannot_start_repeats);
     suite_add_tcase(suite, t);

@@ -50,6 +50,35 @@ START_TEST(without_a_quorum_services_are_not_up)
 }
 END_TEST
 
+START_TEST(without_a_quorum_old_verdicts_are_not_shown_as_current)
+{
+    struct result down = {.policy_index = 1, .state = STATE_CRITICAL, .runs = 9};
+    struct play play;
+    int fd = results_create();
+    play_open_well(&play);
+    play.feed.results = results_open(fd, true);
+    close(fd);
+    down.started_wall_ms = INT64_MAX;
+    results_write(play.feed.results, 0, &down);
+    play_quorum_loss(&play, 60000);
+    json_t *json = status_of(&play);
+    const json_t *web = json_array_get(json_object_get(json, "services"), 0);
+    const json_t *standby = json_array_get(json_object_get(web, "members"), 1);
+    const json_t *node = json_array_get(json_object_get(json, "nodes"), 1);
+    ck_assert_str_eq(text_at(json, "nodes", 1, "state"), "unknown");
+    ck_assert(!json_is_true(json_object_get(node, "reachable")));
+    ck_assert_str_eq(json_string_value(json_object_get(standby, "state")), "unknown");
+    ck_assert(json_is_false(json_object_get(standby, "fit")));
+    ck_assert_ptr_nonnull(
+        strstr(json_string_value(json_object_get(standby, "unfit_reason")), "no leader since"));
+    ck_assert_str_eq(text_at(json, "checks", 0, "state"), "critical");
+    ck_assert_str_eq(text_at(json, "checks", 1, "state"), "unknown");
+    json_decref(json);
+    ck_assert(page_says(&play, "/services/web", "its state is not known"));
+    feed_close(&play.feed);
+}
+END_TEST
+
 /* Its holder has it without a lease; what this controller sees itself is known, too. */
 START_TEST(without_a_quorum_a_kept_address_may_be_up)
 {
@@ -266,6 +295,7 @@ int main(void)
     Suite *suite = suite_create("view trouble");
     TCase *tcase = tcase_create("view trouble");
     tcase_add_test(tcase, without_a_quorum_services_are_not_up);
+    tcase_add_test(tcase, without_a_quorum_old_verdicts_are_not_shown_as_current);
     tcase_add_test(tcase, without_a_quorum_a_kept_address_may_be_up);
     tcase_add_test(tcase, an_address_on_two_nodes_is_told_of_its_service);
     tcase_add_test(tcase, a_failed_restart_is_named_until_one_works);

@@ -184,11 +184,12 @@ static void write_member(struct jsonw *w, const struct view *view, int32_t i)
     const struct member *m = core_member(view->core, i);
     char reason[TEXT_SIZE], text[TEXT_SIZE];
     struct diagnosis diagnosis;
-    bool is_fit = core_is_fit(view->core, i, reason);
+    bool is_fit = view_is_fit(view, i, reason);
+    enum state state = view_member_state(view, i);
     jsonw_object(w, NULL);
     jsonw_text(w, "node", view_node_name(view, m->node));
     jsonw_int(w, "priority", m->priority);
-    jsonw_text(w, "state", state_name((enum state)m->state));
+    jsonw_text(w, "state", state_name(state));
     jsonw_bool(w, "active", core_is_active(view->core, i));
     jsonw_bool(w, "idle", core_is_idle(view->core, i));
     jsonw_text(w, "step", step_name(m->step));
@@ -201,7 +202,7 @@ static void write_member(struct jsonw *w, const struct view *view, int32_t i)
         jsonw_int(w, "lag", (int64_t)replication_lag(view->core, i));
     core_diagnose_member(view->core, i, &diagnosis);
     api_write_diagnosis(w, &diagnosis);
-    write_at(w, "since", view, m->since_ms);
+    api_write_time(w, "since", view_state_since(view, state, (enum state)m->state, m->since_ms));
     jsonw_array(w, "checks");
     for (int32_t c = view->member_check[i]; c != NONE; c = view->next_check[c])
         jsonw_text(w, NULL, core_check_id(view->core, core_check(view->core, c)));
@@ -248,10 +249,10 @@ static void write_node(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_text(w, "address", node->address);
     jsonw_text(w, "state", state_name(view_node_state(view, i)));
     jsonw_text(w, "transport", node->is_local ? "local" : node->is_seen_only ? "none" : "ssh");
-    if (node->reach == REACH_UNKNOWN)
+    if (view_node_reach(view, i) == REACH_UNKNOWN)
         jsonw_null(w, "reachable");
     else
-        jsonw_bool(w, "reachable", node->reach == REACH_UP);
+        jsonw_bool(w, "reachable", view_node_reach(view, i) == REACH_UP);
     jsonw_text(w, "channel",
                node->is_seen_only                           ? "none"
                : channel == NULL                            ? "not known"
@@ -288,11 +289,12 @@ static void write_check(struct jsonw *w, const struct view *view, int32_t i)
     struct observed r = {.state = STATE_UNKNOWN};
     struct diagnosis diagnosis;
     bool has_result = view_result(view, i, &r);
+    enum state state = view_check_state(view, i);
     jsonw_object(w, NULL);
     jsonw_text(w, "id", core_check_id(view->core, check));
     jsonw_text(w, "name", core_check_name(view->core, check));
     jsonw_text(w, "scope", scopes[check->scope % 3]);
-    jsonw_text(w, "state", state_name((enum state)check->state));
+    jsonw_text(w, "state", state_name(state));
     jsonw_text(w, "observed", has_result ? state_name((enum state)r.state) : NULL);
     jsonw_text(w, "output", has_result ? r.output : core_check_more(view->core, check)->text);
     jsonw_text(w, "reason", has_result ? r.reason : "");
@@ -302,7 +304,8 @@ static void write_check(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_int(w, "runs", has_result ? (int64_t)r.runs : 0);
     api_write_time(w, "not_asked_until",
                    has_result && view_rests(view, &r) ? r.asked_from_wall_ms : 0);
-    write_at(w, "since", view, check->since_ms);
+    api_write_time(w, "since",
+                   view_state_since(view, state, (enum state)check->state, check->since_ms));
     core_diagnose_check(view->core, i, &diagnosis);
     api_write_diagnosis(w, &diagnosis);
     attention_write(w, view, core_check_id(view->core, check));

@@ -39,7 +39,7 @@ static void put_answer(struct page *p, int32_t i)
     if (!view_result(p->view, i, &result)) {
         put_text(p, !check->is_known ? _("there is no result yet") : is_theirs ? "" : more->text);
     } else {
-        if (result.state != check->state && result.state <= STATE_UNKNOWN) {
+        if (result.state != view_check_state(p->view, i) && result.state <= STATE_UNKNOWN) {
             put_chip(p, "busy", _(state_name((enum state)result.state)),
                      _("the newest result, not confirmed yet"));
             put(p, result.attempt > 1 ? " %u times in a row: " : N_(" once: "), result.attempt);
@@ -61,14 +61,14 @@ static void check_row(struct page *p, int32_t i)
     struct observed result;
     bool has_result = view_result(p->view, i, &result);
     bool is_elsewhere = core_is_elsewhere(p->view->core, i);
-    page_row(p, "check", i, is_elsewhere ? "" : state_name((enum state)check->state));
+    page_row(p, "check", i, is_elsewhere ? "" : state_name(view_check_state(p->view, i)));
     page_cell(p);
     put_check(p, i);
     if (!check->failover)
         put_dim(p, " (informs only)");
     page_cell_end(p);
     page_cell(p);
-    put_state(p, (enum state)check->state);
+    put_state(p, view_check_state(p->view, i));
     page_cell_end(p);
     page_cell(p);
     graph_results(p, i);
@@ -202,7 +202,7 @@ static void check_head(struct page *p, int32_t i)
 {
     const struct core *core = p->view->core;
     const struct check *check = core_check(core, i);
-    page_title(p, (enum state)check->state, core_check_id(core, check));
+    page_title(p, view_check_state(p->view, i), core_check_id(core, check));
     page_paragraph(p, "lead");
     if (check->scope == SCOPE_MEMBER) {
         put(p, "It checks ");

@@ -87,7 +87,8 @@ static bool take_check(const struct page *p, int32_t i, struct listed *item)
     const struct core *core = p->view->core;
     const struct check *check = core_check(core, i);
     int32_t service = NONE, node = NONE;
-    *item = (struct listed){i, check->state, check->since_ms, core_check_id(core, check)};
+    *item = (struct listed){i, view_check_state(p->view, i), check->since_ms,
+                            core_check_id(core, check)};
     if (core_is_elsewhere(core, i))
         item->state = STATE_OK;
     if (check->scope == SCOPE_MEMBER) {

@@ -124,7 +124,7 @@ static void member_now(struct page *p, int32_t i)
     }
     core_diagnose_member(p->view->core, i, &diagnosis);
     put_diagnosed(p, &diagnosis, "");
-    if (!core_is_fit(p->view->core, i, reason) && !is_active)
+    if (!view_is_fit(p->view, i, reason) && !is_active)
         put(p, "not fit: %s", reason);
     else if (core_member_text(p->view->core, i, text)[0] != '\0')
         put_text(p, text);
@@ -151,7 +151,7 @@ static void member_row(struct page *p, int32_t i, bool is_by_service)
     if (core_is_idle(p->view->core, i) && (page_is_html(p) || p->request->format == PAGE_TEXT))
         put_dim(p, "stopped");
     else
-        put_state(p, (enum state)m->state);
+        put_state(p, view_member_state(p->view, i));
     page_cell_end(p);
     page_cell(p);
     if (core_is_active(p->view->core, i))

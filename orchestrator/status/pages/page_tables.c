@@ -59,7 +59,9 @@ static void put_standby(struct page *p, int32_t service)
     const struct service *s = core_service(core, service);
     int32_t best = fit_best(core, service, s->active), working = 0;
     char reason[TEXT_SIZE];
-    if (s->is_spread) {
+    if (p->view->loss.is_lost) {
+        put_dim(p, "not known without a leader");
+    } else if (s->is_spread) {
         for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
             working += core_member(core, i)->state <= STATE_WARNING;
         put(p, "%d of %d members work", working, s->member_count);

@@ -128,6 +128,18 @@ bool view_is_hard_to_reach(const struct core *core, int32_t node);
 /* The verdict of its checks, or a warning if it has another problem. */
 enum state view_node_state(const struct view *view, int32_t node);
 
+/* Verdicts are frozen while no controller leads. A node or member that was ok is then unknown, a
+ * check has the state of this controller's own result, and a node is reachable if it is from here.
+ */
+enum state view_member_state(const struct view *view, int32_t member);
+enum state view_check_state(const struct view *view, int32_t check);
+enum reach view_node_reach(const struct view *view, int32_t node);
+bool view_is_fit(const struct view *view, int32_t member, char reason[TEXT_SIZE]);
+
+/* Since when `shown`, one of those states, applies, on the wall clock. */
+int64_t view_state_since(const struct view *view, enum state shown, enum state verdict,
+                         int64_t verdict_since_ms);
+
 /* With how many controllers an observer is connected. */
 uint32_t view_count_linked(const Ephor__FeedState *state);
 

@@ -83,9 +83,8 @@ enum state view_service_state(const struct view *view, int32_t service)
 int64_t view_service_since(const struct view *view, int32_t service)
 {
     const struct service *s = core_service(view->core, service);
-    return view_service_state(view, service) == (enum state)s->state
-               ? view_wall_ms(view, s->state_since_ms)
-               : view->now_wall_ms - view->loss.for_ms;
+    return view_state_since(view, view_service_state(view, service), (enum state)s->state,
+                            s->state_since_ms);
 }
 
 enum vip_phase view_vip_phase(const struct view *view, const struct vip *vip)

@@ -1,6 +1,9 @@
 /* Which check and which member a problem names, and the state of a node as people have to know it.
  */
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/survey.h"
+#include "orchestrator/status/view/locale.h"
 #include "orchestrator/status/view/view.h"
 
 static bool is_bad(const struct check *check)
@@ -62,7 +65,54 @@ enum state view_node_state(const struct view *view, int32_t i)
     const struct node *node = core_node(view->core, i);
     if (node->state != STATE_OK)
         return (enum state)node->state;
+    if (view->loss.is_lost)
+        return STATE_UNKNOWN;
     bool is_impaired = node->fence != FENCE_IDLE || node->frozen[0] != '\0' ||
                        view_is_hard_to_reach(view->core, i);
     return is_impaired ? STATE_WARNING : STATE_OK;
+}
+
+enum state view_member_state(const struct view *view, int32_t i)
+{
+    enum state state = (enum state)core_member(view->core, i)->state;
+    return view->loss.is_lost && state == STATE_OK ? STATE_UNKNOWN : state;
+}
+
+enum state view_check_state(const struct view *view, int32_t i)
+{
+    enum state state = (enum state)core_check(view->core, i)->state;
+    struct observed result;
+    if (!view->loss.is_lost)
+        return state;
+    /* A result from before the loss, or one that another controller relayed, may be old. */
+    if (view_result(view, i, &result) && result.state <= STATE_UNKNOWN &&
+        result.started_wall_ms >= view->now_wall_ms - view->loss.for_ms)
+        return (enum state)result.state;
+    return state == STATE_OK ? STATE_UNKNOWN : state;
+}
+
+enum reach view_node_reach(const struct view *view, int32_t i)
+{
+    if (!view->loss.is_lost)
+        return (enum reach)core_node(view->core, i)->reach;
+    const struct channel *channel = feed_channel(view->feed, i);
+    return channel == NULL ? REACH_UNKNOWN : channel->is_up ? REACH_UP : REACH_DOWN;
+}
+
+bool view_is_fit(const struct view *view, int32_t i, char reason[TEXT_SIZE])
+{
+    char since[LOCALE_TIME_SIZE];
+    bool is_fit = core_is_fit(view->core, i, reason);
+    if (!is_fit || !view->loss.is_lost)
+        return is_fit;
+    locale_weekday(since, view->now_wall_ms - view->loss.for_ms);
+    text_format(reason, TEXT_SIZE, _("its state is not known: there is no leader since %s"), since);
+    return false;
+}
+
+int64_t view_state_since(const struct view *view, enum state shown, enum state verdict,
+                         int64_t verdict_since_ms)
+{
+    return shown == verdict ? view_wall_ms(view, verdict_since_ms)
+                            : view->now_wall_ms - view->loss.for_ms;
 }
