@@ -91,7 +91,7 @@ take_word() {
     if [ -n "$claimed" ]; then
         reason=$claimed
     elif [ "$1" -lt "$epoch" ]; then
-        reason="epoch $1 is old, $epoch was seen (if Ephor was installed again from scratch, run rm -r $dir there)"
+        reason="epoch $1 is old, $epoch was seen (after a new installation, run there: cd $dir && rm -f epoch word order.*)"
     elif [ "$1" -gt "$epoch" ] || [ -z "$who" ]; then
         reason=
     elif [ "$who" != "$controller" ]; then

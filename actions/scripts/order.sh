@@ -65,7 +65,7 @@ if command -v flock >/dev/null 2>&1; then
 fi
 recall epoch; epoch=${found:-0}
 [ "$b" = "$boot" ] || { say "refused the node was restarted"; exit 1; }
-[ "$e" -ge "$epoch" ] || { say "outranked $epoch epoch $e is old, $epoch was seen (if Ephor was installed again from scratch, run rm -r $dir there)"; exit 1; }
+[ "$e" -ge "$epoch" ] || { say "outranked $epoch epoch $e is old, $epoch was seen (after a new installation, run there: cd $dir && rm -f epoch word order.*)"; exit 1; }
 recall "order.$key"
 last=${found%% *} since=${found##* } result=${found#* }; result=${result%% *}
 case $last in ''|*[!0-9]*) last=0 ;; esac
@@ -73,7 +73,7 @@ case $since in ''|*[!0-9]*) since=$e ;; esac
 # So far ahead is only a log that was restored or recovered: it has lost entries, and gives their numbers
 # to other orders.
 [ $((e - since)) -lt 500 ] || last=0
-if [ "$last" -gt "$order" ]; then say "refused a newer order was carried out (if Ephor was installed again from scratch, run rm -r $dir there)"; exit 1; fi
+if [ "$last" -gt "$order" ]; then say "refused a newer order was carried out (after a new installation, run there: cd $dir && rm -f epoch word order.*)"; exit 1; fi
 if [ "$last" -eq "$order" ]; then
     case $result in
     begun) say "unknown" ;;

@@ -72,8 +72,8 @@ void node_answers(struct actor_node *node, uint64_t epoch)
     if (leads && epoch > node->actor->term) {
         char text[TEXT_SIZE];
         text_format(text, sizeof(text),
-                    "it has seen epoch %llu; if Ephor was installed again from scratch, run 'rm -r "
-                    "/run/ephor' there",
+                    "it has seen epoch %llu; after a new installation, run there: "
+                    "cd /run/ephor && rm -f epoch word order.*", /* ctl.sock may be there too */
                     (unsigned long long)epoch);
         node_outranked(node, epoch, text);
         return;
