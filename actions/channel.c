@@ -162,13 +162,13 @@ static char *make_command(const char *name, const char *program)
 
 /* A command that all shells read alike. The program follows on standard input, up to a line with a
  * full stop; the shell reads that byte by byte, and leaves the rest to the program. */
-static char *make_short_command(const char *name)
+static char *make_short_command(const char *name, bool uses_sudo)
 {
     struct buf command;
     buf_init(&command, 1024);
-    buf_text(&command,
-             "exec /bin/sh -c 'n=$(printf \"\\n.\"); n=${n%.}; p=; while IFS= read -r l; do "
-             "case $l in .) break;; esac; p=$p$l$n; done; eval \"$p\"' ");
+    buf_text(&command, uses_sudo ? "exec sudo -n " : "exec ");
+    buf_text(&command, "/bin/sh -c 'n=$(printf \"\\n.\"); n=${n%.}; p=; while IFS= read -r l; do "
+                       "case $l in .) break;; esac; p=$p$l$n; done; eval \"$p\"' ");
     buf_text(&command, name);
     return command.data;
 }
@@ -176,8 +176,9 @@ static char *make_short_command(const char *name)
 static bool open_ssh(struct channel *channel)
 {
     static const struct ssh_channel_ops ops = {on_ssh_output, on_ssh_end};
-    char *command = channel->is_short ? make_short_command(channel->name)
-                                      : make_command(channel->name, channel->program);
+    char *command = channel->is_short
+                        ? make_short_command(channel->name, ssh_uses_sudo(channel->session))
+                        : make_command(channel->name, channel->program);
     channel->ssh = command == NULL ? NULL : ssh_exec(channel->session, command, &ops, channel);
     free(command);
     if (channel->ssh == NULL)
@@ -204,7 +205,8 @@ struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *nam
     channel->session = ssh;
     channel->name = name;
     channel->program = program;
-    channel->is_short = ssh != NULL && ssh_takes_short_commands(ssh);
+    /* sudo logs each command, so it gets the short one. */
+    channel->is_short = ssh != NULL && (ssh_takes_short_commands(ssh) || ssh_uses_sudo(ssh));
     bool is_open = ssh == NULL ? open_local(channel, loop, name, program) : open_ssh(channel);
     if (!is_open) {
         channel_free(channel);

@@ -8,6 +8,7 @@
 #include "orchestrator/sys/ssh.h"
 
 #include <stdbool.h>
+#include <string.h>
 
 enum { CHANNEL_LINE_MAX = 4096 };
 
@@ -33,6 +34,18 @@ struct channel_ops {
  * the session is not ready, or out of memory. name, program and ops are borrowed for life. */
 struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *name,
                              const char *program, const struct channel_ops *ops, void *data);
+
+/* Is this line a complaint of sudo, or of a shell that does not find it? sudo also warns about
+ * harmless things, so the line only explains a program that ends without an answer. */
+static inline bool channel_is_from_sudo(const char *line)
+{
+    return strstr(line, "sudo: ") != NULL || strstr(line, "sudoers") != NULL;
+}
+
+/* Remedies, short enough for TEXT_SIZE. ready.sh has a copy of the second one. */
+#define CHANNEL_SUDO_ADVICE "ssh.sudo needs NOPASSWD in sudoers"
+#define CHANNEL_ROOT_ADVICE \
+    "may not change addresses: set ssh.sudo = true, or see ephor-gate(8) for sudo with the gate"
 
 /* Has the program begun, or does it wait for a free session on the node? */
 bool channel_is_open(const struct channel *channel);

@@ -379,14 +379,14 @@ paths:
       tags: [admin]
       summary: Apply the configuration file of this controller
       security: *needed
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [digest, replaces], properties: {digest: {type: string, description: Digest that the file must have}, replaces: {type: string, description: Digest that the active policy must have}, trial: {type: boolean}}, additionalProperties: false}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [digest, replaces], properties: {digest: {type: string, description: Digest that the file must have}, replaces: {type: string, description: Digest that the active policy must have}, trial: {type: boolean}, force: {type: boolean, description: Skip the test of changed SSH logins}}, additionalProperties: false}}}}
       responses: *done
   /api/v1/config/rollback:
     post:
       tags: [admin]
       summary: Return to an earlier policy
       security: *needed
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [replaces], properties: {number: {type: integer, minimum: 1}, replaces: {type: string}, trial: {type: boolean}}, additionalProperties: false}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [replaces], properties: {number: {type: integer, minimum: 1}, replaces: {type: string}, trial: {type: boolean}, force: {type: boolean, description: Skip the test of changed SSH logins}}, additionalProperties: false}}}}
       responses: *done
   /api/v1/cluster/add:
     post:

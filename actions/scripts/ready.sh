@@ -42,6 +42,11 @@ can_hold() { # ADDR DEV
     [ -n "$ip" ] || return 1
     why="there is no interface $2"
     $ip link show dev "$2" >/dev/null 2>&1 || return 1
+    # This request changes nothing, but the kernel checks the same privilege as for an address.
+    case $($ip link set dev lo 2>&1) in *"not permitted"*)
+        why="$(id -un) may not change addresses: set ssh.sudo = true, or see ephor-gate(8) for sudo with the gate"
+        return 1 ;;
+    esac
     case $1 in
     [Ff][Ee][89ABab]?:*) found=$($ip -6 -o addr show dev "$2" to "$1/128" 2>/dev/null) ;; # others have it, too
     *:*) found=$($ip -6 -o addr show to "$1/128" 2>/dev/null) ;;

@@ -4,6 +4,7 @@
 #include "orchestrator/actor/commands.h"
 #include "orchestrator/actor/lease.h"
 #include "orchestrator/actor/lease_short.h"
+#include "orchestrator/actor/login_test.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
@@ -151,6 +152,17 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         on_adopted(actor, m->adopted, fd);
     else if (m->body_case == EPHOR__MESSAGE__BODY_PROPOSED)
         on_proposed(actor, m->proposed);
+    else if (m->body_case == EPHOR__MESSAGE__BODY_LOGIN_TEST)
+        login_test_start(actor, EPHOR__ROLE__QUORUM, m->login_test, -1);
+}
+
+static void on_supervisor_message(void *data, const Ephor__Message *m, int fd)
+{
+    struct actor *actor = data;
+    if (m->body_case == EPHOR__MESSAGE__BODY_LOGIN_TEST && !actor->is_stopping)
+        login_test_start(actor, EPHOR__ROLE__SUPERVISOR, m->login_test, fd);
+    else if (fd >= 0)
+        close(fd);
 }
 
 static void on_quorum_close(void *data, const char *reason)
@@ -224,6 +236,7 @@ static void on_beat(void *data)
     remote_checks_run(actor);
     roll_commands_run(actor);
     positions_run(actor);
+    login_tests_run(actor);
     if (now_mono_ms() - actor->reported_status_ms >= TELL_STATUS_MS)
         report_status(actor);
 }
@@ -231,19 +244,6 @@ static void on_beat(void *data)
 static void on_resend(void *data)
 {
     outbox_send(data, false);
-}
-
-static void free_identities(struct actor *actor)
-{
-    while (actor->identities != NULL) {
-        struct identity *identity = actor->identities;
-        actor->identities = identity->next;
-        explicit_bzero(identity->key, identity->key_size);
-        free(identity->key);
-        free(identity->known_hosts);
-        free(identity->nodes);
-        free(identity);
-    }
 }
 
 static void free_secrets(struct actor *actor)
@@ -257,15 +257,6 @@ static void free_secrets(struct actor *actor)
     actor->secret_count = 0;
 }
 
-static uint8_t *copy_bytes(const ProtobufCBinaryData *bytes)
-{
-    uint8_t *copy = malloc(bytes->len + 1);
-    PRE(copy != NULL);
-    if (bytes->len > 0)
-        memcpy(copy, bytes->data, bytes->len);
-    return copy;
-}
-
 static void adopt_secrets(struct actor *actor, const Ephor__Setup *setup)
 {
     free_secrets(actor);
@@ -277,8 +268,10 @@ static void adopt_secrets(struct actor *actor, const Ephor__Setup *setup)
         ephor__secret__init(secret);
         secret->path = strdup(setup->secrets[i]->path);
         secret->bytes.len = setup->secrets[i]->bytes.len;
-        secret->bytes.data = copy_bytes(&setup->secrets[i]->bytes);
-        PRE(secret->path != NULL);
+        secret->bytes.data = malloc(secret->bytes.len + 1);
+        PRE(secret->path != NULL && secret->bytes.data != NULL);
+        if (secret->bytes.len > 0)
+            memcpy(secret->bytes.data, setup->secrets[i]->bytes.data, secret->bytes.len);
         actor->secrets[actor->secret_count++] = secret;
     }
 }
@@ -288,23 +281,8 @@ static void on_setup(void *data, const Ephor__Setup *setup)
     struct actor *actor = data;
     actor->fresh_ms = setup->fresh_ms;
     text_copy(actor->name, sizeof(actor->name), setup->controller_name);
-    free_identities(actor);
-    for (size_t i = 0; i < setup->n_ssh; i++) {
-        const Ephor__SshIdentity *from = setup->ssh[i];
-        struct identity *identity = calloc(1, sizeof(*identity));
-        PRE(identity != NULL);
-        identity->nodes = calloc(from->n_nodes + 1, sizeof(identity->nodes[0]));
-        PRE(identity->nodes != NULL);
-        for (; identity->node_count < from->n_nodes; identity->node_count++)
-            text_copy(identity->nodes[identity->node_count], NAME_SIZE,
-                      from->nodes[identity->node_count]);
-        identity->key = copy_bytes(&from->key);
-        identity->key_size = from->key.len;
-        identity->known_hosts = copy_bytes(&from->known_hosts);
-        identity->known_hosts_size = from->known_hosts.len;
-        identity->next = actor->identities;
-        actor->identities = identity;
-    }
+    identities_free(actor->identities);
+    actor->identities = identities_copy(setup->ssh, setup->n_ssh);
     adopt_secrets(actor, setup);
     nodes_reconnect(actor);
 }
@@ -335,7 +313,7 @@ static void on_stopped(void *data)
     outbox_close(actor);
     readiness_adopt(actor, NULL, NULL, 0);
     leases_close(actor);
-    free_identities(actor);
+    identities_free(actor->identities);
     free_secrets(actor);
     link_free(actor->quorum);
     link_free(actor->status);
@@ -352,6 +330,7 @@ static void on_stop(void *data)
     positions_close(actor);
     remote_checks_close(actor);
     roll_commands_close(actor);
+    login_tests_close(actor);
     nodes_close(actor);
     /* programs on this machine get a moment to end, so that they are reaped */
     timer_free(actor->beat);
@@ -362,7 +341,8 @@ static void on_stop(void *data)
 
 int actor_main(uint32_t instance, int control_fd)
 {
-    static const struct process_ops ops = {on_start, on_setup, on_peer, NULL, on_stop};
+    static const struct process_ops ops = {on_start, on_setup, on_peer, on_supervisor_message,
+                                           on_stop};
     struct actor *actor = calloc(1, sizeof(*actor));
     if (actor == NULL)
         return 71;

@@ -31,6 +31,7 @@ struct actor {
     struct pending_order *pending;
     struct grant *grants;
     struct identity *identities;
+    struct login_test *login_tests;
     Ephor__Secret **secrets; /* files that the policy names */
     size_t secret_count;
     struct provider_run *provider_runs;

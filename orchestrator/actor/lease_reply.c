@@ -293,7 +293,12 @@ static void read_forbidden(struct actor_node *node, char *rest)
  * make its own: that is no outcome before it has lasted. */
 static void read_unable(struct actor_node *node, char *rest)
 {
-    char *text, *address = read_reason(rest, &text);
+    char advice[TEXT_SIZE], *text, *address = read_reason(rest, &text);
+    if (address != NULL && strstr(text, "Operation not permitted") != NULL) {
+        text_format(advice, sizeof(advice), "%.24s " CHANNEL_ROOT_ADVICE,
+                    node->is_local ? "ephord" : node->user);
+        text = advice;
+    }
     for (struct pending_order *pending = node->actor->pending; address != NULL && pending != NULL;
          pending = pending->next) {
         if (!pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD) ||
@@ -379,6 +384,8 @@ void lease_reply_parse(struct actor_node *node, const char *line)
         node_has_old_gate(node);
     else if (text_starts_with(copy, "error "))
         read_error(node, copy + 6);
+    else if (node->uses_sudo && node->phase == NODE_OPENING && channel_is_from_sudo(copy))
+        text_format(node->problem, sizeof(node->problem), "%.80s; " CHANNEL_SUDO_ADVICE, copy);
     else if (node->chatter++ < CHATTER_MAX)
         log_warning("lease", "%s sent an unexpected line: %.200s", node->name, copy);
     if (!is_good)

@@ -9,6 +9,10 @@ libactor_a_SOURCES = \
 	orchestrator/actor/commands.h \
 	orchestrator/actor/fence_devices.c \
 	orchestrator/actor/fence_devices.h \
+	orchestrator/actor/identity.c \
+	orchestrator/actor/identity.h \
+	orchestrator/actor/login_test.c \
+	orchestrator/actor/login_test.h \
 	orchestrator/actor/program_result.c \
 	orchestrator/actor/lease.h \
 	orchestrator/actor/lease_channel.c \

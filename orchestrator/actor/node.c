@@ -58,41 +58,26 @@ static void on_ssh_close(void *data, int err, const char *text)
     node_lost(node, why);
 }
 
-static const struct identity *identity_of(const struct actor_node *node)
-{
-    const struct identity *other = NULL;
-    for (const struct identity *i = node->actor->identities; i != NULL; i = i->next) {
-        for (size_t j = 0; j < i->node_count; j++)
-            if (strcmp(i->nodes[j], node->name) == 0)
-                return i;
-        if (i->node_count == 0)
-            other = i;
-    }
-    return other;
-}
-
 static void on_retry(void *data)
 {
     static const struct ssh_ops ops = {on_ssh_ready, on_ssh_close};
     struct actor_node *node = data;
-    const struct identity *identity = identity_of(node);
+    const struct identity *identity = identity_find(node->actor->identities, node->name);
     if (node->is_local) {
         on_ssh_ready(node);
         return;
     }
-    if (identity == NULL || identity->key_size == 0) {
+    if (identity == NULL) {
         node_lost(node, "there is no SSH key for it");
         return;
     }
     struct ssh_params params = {.host = node->address,
                                 .port = node->port,
                                 .user = node->user,
-                                .key = identity->key,
-                                .key_size = identity->key_size,
-                                .known_hosts = (const char *)identity->known_hosts,
-                                .known_hosts_size = identity->known_hosts_size,
                                 .host_key = node->host_key,
-                                .timeout_ms = node->connect_timeout_ms};
+                                .timeout_ms = node->connect_timeout_ms,
+                                .uses_sudo = node->uses_sudo};
+    identity_fill(identity, &params);
     node->phase = NODE_CONNECTING;
     node->ssh = ssh_connect(node->actor->loop, &params, &ops, node);
     if (node->ssh == NULL)
@@ -104,7 +89,7 @@ static void on_retry(void *data)
 static bool is_same(const struct actor_node *node, const Ephor__Node *policy)
 {
     return strcmp(node->address, policy->address) == 0 && strcmp(node->user, policy->user) == 0 &&
-           node->port == policy->port &&
+           node->port == policy->port && node->uses_sudo == (policy->sudo != 0) &&
            node->is_local == (policy->transport == EPHOR__TRANSPORT__LOCAL) &&
            policy->transport != EPHOR__TRANSPORT__TRANSPORT_NONE;
 }
@@ -143,6 +128,7 @@ static void add_node(struct actor *actor, const Ephor__Node *policy, uint32_t nu
     text_copy(node->address, sizeof(node->address), policy->address);
     text_copy(node->user, sizeof(node->user), policy->user);
     node->port = (uint16_t)policy->port;
+    node->uses_sudo = policy->sudo;
     node->is_local = policy->transport == EPHOR__TRANSPORT__LOCAL;
     node->connect_timeout_ms = policy->connect_timeout_ms;
     node->is_listed = true;

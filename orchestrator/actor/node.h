@@ -6,6 +6,7 @@
 #define ACTOR_NODE_H
 
 #include "actions/channel.h"
+#include "orchestrator/actor/identity.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/core/limits.h"
 #include "orchestrator/proto/ephor.pb-c.h"
@@ -56,7 +57,7 @@ struct actor_node {
     char address[256], user[64];
     char *host_key; /* of the policy; NULL: none */
     uint16_t port;
-    bool is_local;
+    bool is_local, uses_sudo;
     int64_t connect_timeout_ms;
     bool is_listed; /* scratch while a policy is merged */
     enum node_phase phase;
@@ -102,16 +103,6 @@ struct actor_node {
     unsigned chatter;           /* lines of this channel that are not of the protocol */
     struct inquiry inquiry;
     struct remote_checks remote_checks;
-};
-
-struct identity {
-    struct identity *next;
-    char (*nodes)[NAME_SIZE]; /* that have it; none: all others */
-    size_t node_count;
-    uint8_t *key;
-    size_t key_size;
-    uint8_t *known_hosts;
-    size_t known_hosts_size;
 };
 
 enum {

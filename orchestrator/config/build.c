@@ -103,6 +103,7 @@ static Ephor__Node *build_node(struct build *build, const struct conf_value *fro
     node->host_key = borrow(conf_setting_text(&scope, "host_key"));
     node->user = borrow(conf_setting_text(&ssh, "user"));
     node->port = conf_setting_u32(&ssh, "port");
+    node->sudo = conf_setting_bool(&ssh, "sudo");
     node->connect_timeout_ms = conf_setting_u32(&ssh, "connect_timeout");
     return node;
 }

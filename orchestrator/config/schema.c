@@ -171,7 +171,11 @@ const struct conf_row conf_rows[] = {
           .help = "How controllers log in to nodes. nodes.*.ssh overrides these settings for one "
                   "node."),
     TEXT("ssh.user", USER, 63, .flags = CONF_NO_EMPTY, .fallback = "\"root\"",
-         .help = "User on the nodes."),
+         .help = "User on the nodes. To change addresses, any other than root needs ssh.sudo or "
+                 "the gate."),
+    BOOL("ssh.sudo", .fallback = "false",
+         .help = "Run everything on the nodes as root, with sudo, which must not ask for a "
+                 "password."),
     INT("ssh.port", 1, 65535, .fallback = "22", .help = "Port of the SSH server."),
     TEXT("ssh.key", PATH, 1023, .flags = CONF_NO_EMPTY,
          .fallback = "\"" EPHOR_SYSCONFDIR "/ssh_key\"",

@@ -128,10 +128,11 @@ static int roll_back(const struct ctl *ctl, int64_t number, const Ephor__Policy 
     ephor__policy__free_unpacked(wanted, NULL);
     if (!ask_yes(ctl, "Activate it on all controllers?"))
         return CTL_FAILED;
-    json_t *answer;
-    code = ctl_send(ctl, "/api/v1/config/rollback",
-                    json_pack("{s:I, s:s}", "number", (json_int_t)number, "replaces", digest),
-                    &answer);
+    json_t *answer,
+        *body = json_pack("{s:I, s:s}", "number", (json_int_t)number, "replaces", digest);
+    if (ctl->forces) /* earlier versions reject the field */
+        json_object_set_new(body, "force", json_true());
+    code = ctl_send(ctl, "/api/v1/config/rollback", body, &answer);
     if (code == CTL_OK)
         report_in_force(ctl, answer);
     if (code == CTL_OK && !ctl->is_json)
@@ -164,7 +165,7 @@ int rollback_config(const struct ctl *ctl)
 static const struct config_verb {
     const char *name, *synopsis;
     int operands_max;
-    bool may_ask, may_be_consistent; /* does it take --yes, --consistent */
+    bool may_ask, may_be_consistent; /* does it take --yes and --force, --consistent */
     int (*run)(const struct ctl *ctl);
 } verbs[] = {
     {"check", "check [FILE] [--failures] [--time-limit TIME] [--exit-code]", 1, false, false,
@@ -172,9 +173,10 @@ static const struct config_verb {
     {"show", "show [NUMBER] [--consistent]", 1, false, true, show_config},
     {"diff", "diff [FILE] [--consistent] [--no-failures] [--time-limit TIME]", 1, false, true,
      diff_config},
-    {"apply", "apply [--yes] [--no-failures] [--time-limit TIME]", 0, true, false, apply_config},
+    {"apply", "apply [--yes] [--force] [--no-failures] [--time-limit TIME]", 0, true, false,
+     apply_config},
     {"history", "history [--consistent]", 0, false, true, show_config_history},
-    {"rollback", "rollback [NUMBER] [--yes]", 1, true, false, rollback_config},
+    {"rollback", "rollback [NUMBER] [--yes] [--force]", 1, true, false, rollback_config},
     {"gate", "gate NODE [FILE] | --program", 2, false, false, gate_config},
 };
 
@@ -218,7 +220,8 @@ int run_config(const struct ctl *ctl)
         const struct config_verb *verb = &verbs[i];
         if (strcmp(verb->name, ctl->operands[0]) != 0)
             continue;
-        if (ctl->operand_count - 1 <= verb->operands_max && (verb->may_ask || !ctl->says_yes) &&
+        if (ctl->operand_count - 1 <= verb->operands_max &&
+            (verb->may_ask || (!ctl->says_yes && !ctl->forces)) &&
             (verb->may_be_consistent || !ctl->is_consistent) &&
             (verb->run == show_config_history || !wants_rows(ctl)) && is_program_right(ctl, verb) &&
             are_failure_options_right(ctl, verb))

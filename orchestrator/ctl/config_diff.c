@@ -142,15 +142,18 @@ static void close_sides(struct sides *sides)
     json_decref(sides->config);
 }
 
-static json_t *make_body(const struct sides *sides)
+static json_t *make_body(const struct ctl *ctl, const struct sides *sides)
 {
-    return json_pack("{s:s, s:s}", "digest", sides->file_digest, "replaces", sides->digest);
+    json_t *body = json_pack("{s:s, s:s}", "digest", sides->file_digest, "replaces", sides->digest);
+    if (ctl->forces) /* earlier versions reject the field */
+        json_object_set_new(body, "force", json_true());
+    return body;
 }
 
 /* Would ephord refuse it now? Only operators are told. */
 static bool is_refused(const struct ctl *ctl, const struct sides *sides, char text[ERR_TEXT_SIZE])
 {
-    json_t *body = make_body(sides);
+    json_t *body = make_body(ctl, sides);
     json_object_set_new(body, "trial", json_true());
     return ctl_try(ctl, "/api/v1/config/apply", body, text, ERR_TEXT_SIZE) == 409;
 }
@@ -237,7 +240,7 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
         puts("THIS FILE IS OUTDATED: it contains an earlier policy, so this undoes later changes.");
     int code = differs && !ask_yes(ctl, "Apply it on all controllers?")
                    ? CTL_FAILED
-                   : ctl_send(ctl, "/api/v1/config/apply", make_body(sides), &answer);
+                   : ctl_send(ctl, "/api/v1/config/apply", make_body(ctl, sides), &answer);
     if (code == CTL_OK) {
         json_object_set(answer, "failures", failures != NULL ? failures : json_null());
         report_in_force(ctl, answer);

@@ -28,7 +28,7 @@ struct texts { /* of an option that can be repeated */
 };
 
 struct setup_options { /* NULL = not given */
-    const char *service, *vip, *interface, *check, *restart;
+    const char *service, *vip, *interface, *check, *restart, *user;
     struct texts nodes, controllers;
 };
 
@@ -66,7 +66,7 @@ struct ctl {
     bool wants_problems, wants_all;
     const char *label; /* a selector; NULL = not given */
     bool wants_internals;
-    bool accepts_loss;
+    bool accepts_loss, forces;
     bool wants_exit_code, follows, waits, says_yes, is_off, is_done;
     bool is_consistent; /* what is read may not be old */
     bool wants_program, wants_debug;

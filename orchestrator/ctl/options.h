@@ -28,6 +28,7 @@
     X(ACCEPT_LOSS, "accept-loss", 0, FLAG, accepts_loss, 0)        \
     X(WAIT, "wait", 0, FLAG, waits, 0)                             \
     X(YES, "yes", 'y', FLAG, says_yes, 0)                          \
+    X(FORCE, "force", 0, FLAG, forces, 0)                          \
     X(REASON, "reason", 0, TEXT, reason, 0)                        \
     X(ALL, "all", 0, FLAG, wants_all, 0)                           \
     X(LABEL, "label", 0, TEXT, label, 0)                           \
@@ -76,6 +77,7 @@
     X(DEBUG, "debug", 0, FLAG, wants_debug, 0)                     \
     X(SERVICE, "service", 0, TEXT, setup.service, 0)               \
     X(NODE, "node", 0, TEXTS, setup.nodes, 0)                      \
+    X(USER, "user", 0, TEXT, setup.user, 0)                        \
     X(VIP, "vip", 0, TEXT, setup.vip, 0)                           \
     X(INTERFACE, "interface", 0, TEXT, setup.interface, 0)         \
     X(CHECK, "check", 0, TEXT, setup.check, 0)                     \

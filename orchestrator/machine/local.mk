@@ -16,6 +16,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/policy_replication.c orchestrator/machine/policy_replication.h \
 	orchestrator/machine/policy_message.c orchestrator/machine/policy_message.h \
 	orchestrator/machine/policy_objects.c \
+	orchestrator/machine/policy_logins.c orchestrator/machine/policy_logins.h \
 	orchestrator/machine/policy_pack.c orchestrator/machine/policy_pack.h \
 	orchestrator/machine/policy_parts.c orchestrator/machine/policy_parts.h \
 	orchestrator/machine/policy_settings.c orchestrator/machine/policy_settings.h \

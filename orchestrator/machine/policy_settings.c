@@ -28,6 +28,7 @@ static void take_node(struct policy_settings *s, const struct policy_objects *ob
     if (has_ssh) {
         setting_text(s, "host_key", node->host_key);
         setting_text(s, "ssh.user", node->user);
+        setting_bool(s, "ssh.sudo", node->sudo);
         setting_number(s, "ssh.port", node->port);
         setting_duration(s, "ssh.connect_timeout", node->connect_timeout_ms);
     }

@@ -40,6 +40,10 @@ static void on_talk(struct quorum *q, uint32_t from, const uint8_t *bytes, size_
         passive_give(q, talk->passive_results);
     else if (talk->body_case == EPHOR__TALK__BODY_RELAYED_RESULTS)
         relay_receive(q, cluster_seat_of(q, from), talk->relayed_results);
+    else if (talk->body_case == EPHOR__TALK__BODY_LOGIN_TEST)
+        login_tests_on_request(q, from, talk->login_test);
+    else if (talk->body_case == EPHOR__TALK__BODY_LOGIN_RESULT)
+        login_tests_on_result(q, from, talk->login_result);
     ephor__talk__free_unpacked(talk, NULL);
 }
 

@@ -31,6 +31,8 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/leader_handover.h \
 	orchestrator/quorum/linearizable_reads.c \
 	orchestrator/quorum/linearizable_reads.h \
+	orchestrator/quorum/login_tests.c \
+	orchestrator/quorum/login_tests.h \
 	orchestrator/quorum/mesh.c \
 	orchestrator/quorum/mesh.h \
 	orchestrator/quorum/mesh_accept.c \
@@ -95,7 +97,7 @@ test_certificate_LDADD = $(QUORUM_LINK_LIBS)
 check_PROGRAMS += test_policy_offers
 TESTS += test_policy_offers
 test_policy_offers_SOURCES = tests/unit/test_policy_offers.c tests/unit/big_policy.h orchestrator/quorum/policy_proposals.c \
-	orchestrator/quorum/forwarded_policy.c
+	orchestrator/quorum/forwarded_policy.c orchestrator/quorum/login_tests.c
 test_policy_offers_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
 test_policy_offers_CFLAGS = $(AM_CFLAGS) -Wno-write-strings
 test_policy_offers_LDADD = libmachine.a libproto.a libcore.a libbase.a $(PROTOBUF_C_LIBS) $(XXHASH_LIBS) $(CHECK_LIBS)

@@ -132,6 +132,8 @@ static void on_message(void *data, const Ephor__Message *m, int fd)
         take_checker_state(peer->quorum, m->checker_state);
     if (m->body_case == EPHOR__MESSAGE__BODY_LEAD_HEARD)
         take_lead_heard(peer->quorum, m->lead_heard);
+    if (m->body_case == EPHOR__MESSAGE__BODY_LOGIN_RESULT)
+        login_tests_on_actor(peer->quorum, m->login_result);
     if (m->body_case != EPHOR__MESSAGE__BODY_PROPOSE)
         return;
     if (peer->role == EPHOR__ROLE__CHECKER)

@@ -66,8 +66,13 @@ static void on_applied(struct quorum *q, int err, uint64_t index)
 
 /* ---------------------------------------------------------------- proposing */
 
+enum testers { TESTERS_NONE, TESTERS_OTHERS, TESTERS_ALL }; /* of changed logins */
+
+static void on_logins_tested(struct quorum *q, const char *refusal);
+
 /* Judge it; propose it, or say why not. What it replaces is filled in if nobody said it. */
-static void propose(struct quorum *q, Ephor__PolicyAdopted *adopted, bool is_trial)
+static void propose(struct quorum *q, Ephor__PolicyAdopted *adopted, bool is_trial,
+                    enum testers testers)
 {
     struct policy_proposals *offers = &q->offers;
     char author[TEXT_SIZE], refusal[LINE_SIZE] = "";
@@ -77,6 +82,13 @@ static void propose(struct quorum *q, Ephor__PolicyAdopted *adopted, bool is_tri
      */
     bool is_first = q->machine.core == NULL && !is_trial && !offers->is_rollback;
     bool may_adopt = is_first || machine_may_adopt(&q->machine, adopted, refusal);
+    if (may_adopt && testers != TESTERS_NONE &&
+        login_tests_start(q, &adopted->policy, testers == TESTERS_ALL, on_logins_tested)) {
+        offers->tested = message_copy(adopted);
+        offers->is_trial = is_trial;
+        offers->is_under_way = true;
+        return;
+    }
     if (!may_adopt || is_trial) {
         reply(q, offers->is_rollback, offers->sequence, may_adopt,
               may_adopt ? "it would be adopted" : refusal);
@@ -91,6 +103,22 @@ static void propose(struct quorum *q, Ephor__PolicyAdopted *adopted, bool is_tri
     offers->is_under_way = true;
     offers->refusal[0] = '\0';
     proposals_add(q, PROPOSAL_FORWARDED, &fact, NULL, 0, on_applied);
+}
+
+static void on_logins_tested(struct quorum *q, const char *refusal)
+{
+    struct policy_proposals *offers = &q->offers;
+    Ephor__PolicyAdopted *adopted = offers->tested;
+    offers->tested = NULL;
+    offers->is_under_way = false;
+    if (refusal[0] != '\0')
+        reply(q, offers->is_rollback, offers->sequence, false, refusal);
+    else
+        propose(q, adopted, offers->is_trial, TESTERS_NONE);
+    ephor__policy_adopted__free_unpacked(adopted, NULL);
+    if (!offers->is_under_way)
+        forget_proposed(offers);
+    policy_proposals_propose(q);
 }
 
 /* The changes from the policy in force to these bytes, in a line. */
@@ -126,7 +154,10 @@ static void propose_file(struct quorum *q, Ephor__PolicyOffer *offer)
     q->offers.sequence = offer->sequence;
     forget_proposed(&q->offers);
     q->offers.proposed = shared_bytes_keep(q->offers.policy);
-    propose(q, &adopted, offer->trial);
+    propose(q, &adopted, offer->trial,
+            !offer->asked || offer->force ? TESTERS_NONE
+            : offer->is_tested            ? TESTERS_OTHERS
+                                          : TESTERS_ALL);
     if (!q->offers.is_under_way)
         forget_proposed(&q->offers);
 }
@@ -311,7 +342,7 @@ void policy_proposals_roll_back(struct quorum *q, const Ephor__PolicyRollback *w
     adopted.changes = line;
     q->offers.is_rollback = true;
     q->offers.sequence = wanted->sequence;
-    propose(q, &adopted, wanted->trial);
+    propose(q, &adopted, wanted->trial, wanted->force ? TESTERS_NONE : TESTERS_ALL);
 }
 
 /* ---------------------------------------------------------------- between controllers */
@@ -327,6 +358,9 @@ void policy_proposals_on_refused(struct quorum *q, uint32_t from,
 
 void policy_proposals_close(struct quorum *q)
 {
+    if (q->offers.tested != NULL)
+        ephor__policy_adopted__free_unpacked(q->offers.tested, NULL);
+    q->offers.tested = NULL;
     drop(&q->offers);
     forget_proposed(&q->offers);
 }

@@ -17,6 +17,8 @@ struct policy_proposals {
     Ephor__PolicyOffer *waiting;   /* the file's: for leadership, or for the one on its way */
     struct shared_bytes *policy;   /* its */
     struct shared_bytes *proposed; /* the newest that was proposed; NULL: none is on its way */
+    Ephor__PolicyAdopted *tested;  /* waits for its login tests; NULL: none does */
+    bool is_trial;                 /* of that one */
     bool is_under_way;
     bool is_kept;            /* what waits is under way, and is proposed again if that fails */
     bool is_rollback;        /* the one on its way is not the file's */

@@ -21,6 +21,7 @@
 #include "orchestrator/quorum/freeze.h"
 #include "orchestrator/quorum/leader_handover.h"
 #include "orchestrator/quorum/linearizable_reads.h"
+#include "orchestrator/quorum/login_tests.h"
 #include "orchestrator/quorum/mesh.h"
 #include "orchestrator/quorum/observers.h"
 #include "orchestrator/quorum/policy_proposals.h"
@@ -102,7 +103,8 @@ struct quorum {
     uint64_t unmet_incarnation;
 
     struct policy_proposals offers; /* policies on their way into the log */
-    char file_digest[DIGEST_SIZE];  /* of the policy that this controller's file says */
+    struct login_tests login_tests;
+    char file_digest[DIGEST_SIZE]; /* of the policy that this controller's file says */
 
     struct peer checkers[QUORUM_CHECKERS_MAX];
     struct peer actor, status;

@@ -39,7 +39,7 @@ struct body { /* all strings belong to json */
     const char *name, *address, *fingerprint, *kind; /* of a controller */
     const char *digest, *replaces;                   /* of policies */
     int64_t number, for_ms, from_ms;
-    bool on, trial, accepts_loss;
+    bool on, trial, force, accepts_loss;
 };
 
 struct field { /* with one of the three to be filled in */
@@ -158,6 +158,7 @@ static void choose_fields(enum handler handler, struct body *body, struct field 
         fields[0] = TEXT_FIELD("replaces", true, DIGEST_SIZE, &body->replaces);
         fields[1] = FLAG_FIELD("trial", false, &body->trial);
         fields[2] = TEXT_FIELD("digest", true, DIGEST_SIZE, &body->digest);
+        fields[3] = FLAG_FIELD("force", false, &body->force);
     }
     if (handler == HANDLER_CONFIG_ROLLBACK)
         fields[2] = (struct field){.name = "number", .number = &body->number};
@@ -277,12 +278,14 @@ static void start_policy(struct routes *routes, struct http_request *request, en
         apply.replaces = (char *)(uintptr_t)body->replaces;
         apply.author = author;
         apply.trial = body->trial;
+        apply.force = body->force;
         requests_start_apply(routes->requests, request, handler, &apply);
     } else {
         rollback.number = (uint64_t)body->number;
         rollback.replaces = (char *)(uintptr_t)body->replaces;
         rollback.author = author;
         rollback.trial = body->trial;
+        rollback.force = body->force;
         requests_start_rollback(routes->requests, request, handler, &rollback);
     }
 }

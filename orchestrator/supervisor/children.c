@@ -233,6 +233,8 @@ static void on_message(void *data, const Ephor__Message *m, int fd)
     else if (m->body_case == EPHOR__MESSAGE__BODY_POLICY_APPLY &&
              child->role == EPHOR__ROLE__STATUS)
         take_apply(child->supervisor, m, fd);
+    else if (m->body_case == EPHOR__MESSAGE__BODY_LOGIN_RESULT && child->role == EPHOR__ROLE__ACTOR)
+        logins_on_result(child->supervisor, m->login_result);
     if (fd >= 0)
         close(fd);
 }

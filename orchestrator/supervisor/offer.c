@@ -28,12 +28,14 @@ void offer_send(struct supervisor *s, const struct conf *conf, bool asked,
         offer.policy = *conf_packed(conf);
     offer.digest = digest;
     offer.asked = asked || s->is_reload_open; /* who was asked first may have ended since */
+    offer.is_tested = s->are_logins_tested;
     offer.author = (char *)(uintptr_t)"configuration file";
     if (apply != NULL) {
         offer.author = apply->author;
         offer.replaces = apply->replaces;
         offer.sequence = apply->sequence;
         offer.trial = apply->trial;
+        offer.force = apply->force;
     }
     m.body_case = EPHOR__MESSAGE__BODY_POLICY_OFFER;
     m.policy_offer = &offer;

@@ -21,9 +21,10 @@ void reload_report(struct supervisor *s)
     children_report(s, EPHOR__ROLE__STATUS, &m, -1);
 }
 
-static void note_reload(struct supervisor *s, bool ok, const char *text)
+void reload_note(struct supervisor *s, bool ok, const char *text)
 {
     s->last_reload_ok = ok;
+    s->has_key_noted = false;
     s->last_reload_wall_ms = now_wall_ms();
     text_copy(s->last_reload_text, sizeof(s->last_reload_text), text);
     reload_report(s);
@@ -161,7 +162,7 @@ static void reload_certificates(struct supervisor *s)
 /* The file cannot be used; certificates may be new all the same. */
 static void refuse_reload(struct supervisor *s, const Ephor__PolicyApply *apply, const char *text)
 {
-    note_reload(s, false, text);
+    reload_note(s, false, text);
     offer_refuse(s, apply, text);
     reload_certificates(s);
 }
@@ -187,9 +188,9 @@ static void adopt_file(struct supervisor *s, struct conf *fresh, const Ephor__Po
     offer_check_access(s, fresh);
     conf_settle(fresh);
     s->is_reload_open = true;
-    note_reload(s, true, "read; waiting for its adoption");
+    reload_note(s, true, "read; waiting for its adoption");
     reload_cluster(s);
-    s->key_stamp = key_watch_stamp(conf_local(fresh));
+    key_watch_reset(s);
     children_setup(s);
     offer_send(s, s->conf, true, apply);
 }
@@ -224,9 +225,29 @@ static void refuse_errors(struct supervisor *s, const Ephor__PolicyApply *apply,
         offer_refuse(s, apply, buf_string(&report->errors));
         return;
     }
+    logins_cancel(s, LOGIN_FOR_RELOAD); /* its result would be taken for that of this reload */
     log_lines(&report->errors, true);
     log_error("reload", "the old configuration stays active");
     refuse_reload(s, apply, buf_string(&report->errors));
+}
+
+static void on_logins_tested(struct supervisor *s, struct conf *fresh,
+                             const Ephor__PolicyApply *apply, const char *refusal)
+{
+    bool is_trial = apply != NULL && apply->trial;
+    if (refusal[0] == '\0' && !is_trial) {
+        adopt_file(s, fresh, apply);
+        fresh = NULL;
+    } else if (refusal[0] == '\0') {
+        try_file(s, fresh, apply);
+    } else if (is_trial) {
+        offer_refuse(s, apply, refusal);
+    } else {
+        log_error("reload", "%s", refusal);
+        refuse_reload(s, apply, refusal);
+    }
+    conf_free(fresh);
+    reload_socket_answer(s);
 }
 
 static void reload(struct supervisor *s, const Ephor__PolicyApply *apply)
@@ -248,11 +269,8 @@ static void reload(struct supervisor *s, const Ephor__PolicyApply *apply)
                      "the file that ephord reads has changed since the differences were shown: "
                      "check them again");
         conf_free(fresh);
-    } else if (is_trial) {
-        try_file(s, fresh, apply);
-        conf_free(fresh);
     } else {
-        adopt_file(s, fresh, apply);
+        logins_test(s, fresh, apply, on_logins_tested);
     }
     conf_report_close(&report);
     if (!is_trial)

@@ -53,7 +53,7 @@ static void answer(int fd, int status, const char *prefix, const char *text)
 void reload_socket_answer(struct supervisor *s)
 {
     struct reload_socket *r = &s->reload_socket;
-    if (s->is_reload_open && s->last_reload_ok)
+    if (s->logins[LOGIN_FOR_RELOAD].then != NULL || (s->is_reload_open && s->last_reload_ok))
         return;
     while (r->client_count > 0) {
         int fd = r->clients[--r->client_count];

@@ -79,7 +79,7 @@ static bool is_same(const struct conf_ssh *one, const struct conf_ssh *other)
 }
 
 /* Hundreds of nodes may have the same files, from a template: these go over once. */
-static void add_identities(const struct conf_local *local, Ephor__Setup *setup)
+void secrets_read_ssh(const struct conf_local *local, Ephor__Setup *setup)
 {
     const struct conf_ssh **from = calloc(local->ssh_count + 1, sizeof(*from));
     setup->ssh = calloc(local->ssh_count + 1, sizeof(Ephor__SshIdentity *));
@@ -340,7 +340,7 @@ void secrets_read(const struct conf *conf, const struct secrets_past *past, Epho
     if (role == EPHOR__ROLE__QUORUM && conf_local(conf)->engine.place.name[0] != '\0')
         add_engine(&conf_local(conf)->engine, setup);
     if (role == EPHOR__ROLE__ACTOR)
-        add_identities(conf_local(conf), setup);
+        secrets_read_ssh(conf_local(conf), setup);
 }
 
 void secrets_free(Ephor__Setup *setup)

@@ -22,6 +22,9 @@ void secrets_past_close(struct secrets_past *past);
 void secrets_read(const struct conf *conf, const struct secrets_past *past, Ephor__Role role,
                   Ephor__Setup *setup);
 
+/* Only the SSH keys and known hosts. */
+void secrets_read_ssh(const struct conf_local *local, Ephor__Setup *setup);
+
 /* Wipe and free what secrets_read put there. */
 void secrets_free(Ephor__Setup *setup);
 

@@ -111,6 +111,7 @@ static void on_watch(void *data)
         children_watch(s);
         offer_compare(s);
         key_watch_compare(s);
+        logins_watch(s);
     }
     memory_tidy(&s->memory);
 }
@@ -256,12 +257,13 @@ static void run_loop(struct supervisor *s)
     timer_start(s->watch, WATCH_MS, WATCH_MS);
     if (s->notify.watchdog_ms > 0)
         timer_start(watchdog, 0, s->notify.watchdog_ms);
-    s->key_stamp = key_watch_stamp(conf_local(s->conf));
+    key_watch_reset(s);
     children_init(s);
     reload_socket_open(s);
     children_start(s);
     loop_run(s->loop);
     reload_socket_close(s);
+    logins_close(s);
     children_close(s);
     timer_free(watchdog);
     timer_free(s->watch);

@@ -63,6 +63,21 @@ struct reload_socket {
     size_t client_count;
 };
 
+/* Takes `fresh`. refusal is "" if no working login would be lost. */
+typedef void logins_then(struct supervisor *supervisor, struct conf *fresh,
+                         const Ephor__PolicyApply *apply, const char *refusal);
+
+/* A test replaces an earlier one with the same purpose. */
+enum login_purpose { LOGIN_FOR_KEYS, LOGIN_FOR_TRIAL, LOGIN_FOR_RELOAD, LOGIN_PURPOSES };
+
+struct pending_login {
+    logins_then *then; /* NULL: no test is running */
+    struct conf *conf;
+    Ephor__PolicyApply *apply;
+    uint64_t sequence;
+    int64_t begin_ms;
+};
+
 struct supervisor {
     struct loop *loop;
     struct conf *conf;
@@ -98,8 +113,13 @@ struct supervisor {
     char access_trouble[ERR_TEXT_SIZE]; /* the first file that a process may not use; or "" */
     char cluster_reload_trouble[ERR_TEXT_SIZE]; /* why the last reload kept the cluster's files */
     struct reload_socket reload_socket;
-    int64_t compare_ms; /* when it is read next */
-    uint64_t key_stamp; /* of the SSH files that the actor has */
+    int64_t compare_ms;   /* when it is read next */
+    uint64_t key_stamp;   /* of the SSH files that were read last */
+    int64_t key_retry_ms; /* when they are tested again; 0: the actor has them */
+    bool has_key_noted;   /* last_reload_text is about these files */
+    struct pending_login logins[LOGIN_PURPOSES];
+    uint64_t login_sequence;
+    bool are_logins_tested; /* of the file whose test has just ended */
     int status;
     struct memory memory;
 };
@@ -120,7 +140,8 @@ void supervisor_on_change(struct supervisor *supervisor);
 void supervisor_apply(struct supervisor *supervisor,
                       const Ephor__PolicyApply *apply); /* NULL: SIGHUP */
 void reload_report(struct supervisor *supervisor);      /* the last result, to the status process */
-int reload_open_cluster(struct supervisor *supervisor, struct errbuf *e); /* at the start */
+void reload_note(struct supervisor *supervisor, bool ok, const char *text); /* and report */
+int reload_open_cluster(struct supervisor *supervisor, struct errbuf *e);   /* at the start */
 
 /* reload_socket.c */
 void reload_socket_open(struct supervisor *supervisor);
@@ -144,8 +165,16 @@ void children_report(struct supervisor *supervisor, Ephor__Role role, const Epho
                      int fd); /* -1: none */
 
 /* key_watch.c */
-uint64_t key_watch_stamp(const struct conf_local *local); /* changes with any of the SSH files */
+void key_watch_reset(struct supervisor *supervisor); /* the actor is about to get the SSH files */
 void key_watch_compare(struct supervisor *supervisor);
+
+/* logins.c; `fresh` NULL: only the SSH files have changed. `then` may be called at once. */
+void logins_test(struct supervisor *supervisor, struct conf *fresh, const Ephor__PolicyApply *apply,
+                 logins_then *then);
+void logins_on_result(struct supervisor *supervisor, const Ephor__LoginResult *result);
+void logins_watch(struct supervisor *supervisor);
+void logins_cancel(struct supervisor *supervisor, enum login_purpose purpose);
+void logins_close(struct supervisor *supervisor);
 
 /* programs.c */
 int programs_open(struct supervisor *supervisor, struct errbuf *e);

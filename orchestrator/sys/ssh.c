@@ -258,6 +258,7 @@ struct ssh *ssh_connect(struct loop *loop, const struct ssh_params *params,
     ssh->data = data;
     ssh->fd = -1;
     ssh->port = params->port;
+    ssh->uses_sudo = params->uses_sudo;
     text_copy(ssh->host, sizeof(ssh->host), params->host);
     text_copy(ssh->user, sizeof(ssh->user), params->user);
     ssh->key = calloc(1, params->key_size + 1);
@@ -287,6 +288,11 @@ bool ssh_takes_short_commands(const struct ssh *ssh)
 void ssh_set_short_commands(struct ssh *ssh)
 {
     ssh->takes_short_commands = true;
+}
+
+bool ssh_uses_sudo(const struct ssh *ssh)
+{
+    return ssh->uses_sudo;
 }
 
 const struct ssh_host_key *ssh_host_key(const struct ssh *ssh)

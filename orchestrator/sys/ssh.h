@@ -30,6 +30,7 @@ struct ssh_params {   /* borrowed during ssh_connect */
     size_t known_hosts_size;
     const char *host_key; /* "TYPE BASE64", accepted in addition; NULL or "": none */
     int64_t timeout_ms;   /* until on_ready */
+    bool uses_sudo;       /* only stored, for the code that composes commands */
 };
 
 struct ssh_ops {
@@ -57,6 +58,7 @@ const struct ssh_host_key *ssh_host_key(const struct ssh *ssh);
  * shells that read longer ones in their own way, as was found out on this session. */
 bool ssh_takes_short_commands(const struct ssh *ssh);
 void ssh_set_short_commands(struct ssh *ssh);
+bool ssh_uses_sudo(const struct ssh *ssh);
 
 /* Close at once; channels get no callbacks any more and are gone. NULL is fine. */
 void ssh_free(struct ssh *ssh);

@@ -60,7 +60,7 @@ struct ssh {
     struct ssh_memory memory;
     struct ssh_channel *channels[SSH_CHANNELS_MAX];
     struct ssh_channel *stuck;
-    bool takes_short_commands;
+    bool takes_short_commands, uses_sudo;
     struct address_search *search;
     bool is_pumping, is_free_wanted;
     int64_t full_until_ms; /* the server refused another channel: none is opened before */

@@ -18,7 +18,7 @@ WHOLE_PRODUCT = \
 	orchestrator/actor/node.c orchestrator/actor/node_clocks.c orchestrator/actor/node_reach.c \
 	orchestrator/actor/node_session.c orchestrator/actor/node_standing.c orchestrator/actor/outbox.c \
 	orchestrator/actor/pending_orders.c orchestrator/actor/state.c \
-	orchestrator/actor/positions.c \
+	orchestrator/actor/positions.c orchestrator/actor/identity.c orchestrator/actor/login_test.c \
 	orchestrator/actor/providers.c \
 	orchestrator/actor/readiness.c orchestrator/actor/roll_commands.c \
 	orchestrator/quorum/message_permissions.c orchestrator/quorum/clock_health.c orchestrator/quorum/policy_proposals.c orchestrator/quorum/peers.c \
@@ -26,7 +26,7 @@ WHOLE_PRODUCT = \
 	orchestrator/quorum/leader_change.c orchestrator/quorum/connectivity_report.c \
 	orchestrator/quorum/leader_handover.c orchestrator/quorum/presence.c orchestrator/quorum/proposals.c \
 	orchestrator/quorum/passive.c orchestrator/quorum/quorum.c orchestrator/quorum/linearizable_reads.c orchestrator/quorum/retired.c \
-	orchestrator/quorum/connectivity.c \
+	orchestrator/quorum/connectivity.c orchestrator/quorum/login_tests.c \
 	orchestrator/checker/job_trends.c \
 	orchestrator/checker/job_hours.c orchestrator/checker/job_results.c \
 	orchestrator/checker/job_duty.c orchestrator/checker/job_relay.c orchestrator/quorum/relay.c \

@@ -48,6 +48,13 @@ void offer_send(struct supervisor *supervisor, const struct conf *conf, bool ask
     (void)supervisor, (void)conf, (void)asked, (void)apply;
 }
 
+void logins_on_result(struct supervisor *supervisor, const Ephor__LoginResult *result)
+{
+    (void)supervisor;
+    (void)result;
+    ck_abort_msg("no login test was started");
+}
+
 void offer_refuse(struct supervisor *supervisor, const Ephor__PolicyApply *apply, const char *text)
 {
     (void)supervisor, (void)apply, (void)text;

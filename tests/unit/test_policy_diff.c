@@ -272,7 +272,7 @@ START_TEST(test_all_settings_are_those_of_the_file)
     memset(is_told, 0, sizeof(is_told));
     static const char *const edits[] = {
         "\"10.0.0.1\"",
-        "\"10.0.0.9\"; ssh : { user = \"u\"; port = 23; connect_timeout = \"9s\"; }",
+        "\"10.0.0.9\"; ssh : { user = \"u\"; sudo = true; port = 23; connect_timeout = \"9s\"; }",
         "interval = \"5s\"",
         "interval = \"9s\"; timeout = \"9s\"; retry = \"900ms\"; fall = 9; rise = 9; failover = "
         "false; slow = \"1s\"; hours = [ \"mon 08:00-18:00\" ]; agree = 2; vantage = [ \"c1\", "

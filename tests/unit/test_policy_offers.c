@@ -3,6 +3,7 @@
 #include "orchestrator/quorum/policy_proposals.h"
 
 #include "orchestrator/base/log.h"
+#include "orchestrator/machine/policy_logins.h"
 #include "orchestrator/machine/policy_message.h"
 #include "orchestrator/machine/policy_pack.h"
 #include "orchestrator/quorum/cluster.h"
@@ -33,8 +34,22 @@ static struct answer { /* the last one, and how many */
     char text[512];
 } answer;
 static char told_other[512];
+static uint64_t login_test; /* the sequence that the other controller received; 0: none */
+static int64_t mono_ms;
+static uint32_t ssh_port; /* of the first node */
 
 /* ---------------------------------------------------------------- what is played */
+
+int64_t now_mono_ms(void)
+{
+    return mono_ms;
+}
+
+const char *cluster_name_of(const struct quorum *quorum, uint32_t id)
+{
+    (void)quorum;
+    return id == OTHER ? "c2" : "c1";
+}
 
 static void keep(const Ephor__Message *m)
 {
@@ -55,6 +70,8 @@ void process_send(struct process *process, const Ephor__Message *m, int fd)
 
 void link_send(struct link *link, const Ephor__Message *m, int fd)
 {
+    if (link == NULL && m->body_case == EPHOR__MESSAGE__BODY_LOGIN_TEST) /* there is no actor */
+        return;
     ck_assert(link == q.status.link && fd == -1);
     answer.to_status++;
     keep(m);
@@ -82,6 +99,10 @@ int cluster_talk(struct quorum *quorum, uint32_t to, const Ephor__Talk *talk)
 {
     (void)quorum;
     ck_assert_uint_eq(to, OTHER);
+    if (talk->body_case == EPHOR__TALK__BODY_LOGIN_TEST) {
+        login_test = talk->login_test->sequence;
+        return ERR_OK;
+    }
     ck_assert_int_eq(talk->body_case, EPHOR__TALK__BODY_FORWARD_REFUSED);
     ck_assert_uint_eq(talk->forward_refused->sequence, 5);
     ck_assert_uint_eq(talk->forward_refused->run, 77);
@@ -143,6 +164,7 @@ static ProtobufCBinaryData packed(uint32_t mark, char digest[DIGEST_SIZE])
 {
     Ephor__Policy *policy = big_policy(BIG_NODES + 1, false); /* the last one is like the first */
     policy->services[0]->hold_down_ms = mark;
+    policy->nodes[0]->port = ssh_port;
     policy->services[0]->moves_max = mark == 0 ? BUDGET_MAX + 1 : 2;
     ProtobufCBinaryData bytes = policy_pack(policy);
     policy_digest(&bytes, digest);
@@ -211,6 +233,8 @@ static void setup(void)
     members.members = list;
     members.n_members = 1;
     is_alone = is_witness = false;
+    ssh_port = 22;
+    login_test = 0;
     written = 0;
     told_other[0] = '\0';
     answer = (struct answer){.index = 0};
@@ -517,6 +541,46 @@ START_TEST(test_a_witness_needs_none)
 }
 END_TEST
 
+/* The other controller refuses, begins and never ends, or is too old to know the test. */
+START_TEST(test_a_changed_login_waits_for_the_other_controllers)
+{
+    Ephor__ClusterMember self = EPHOR__CLUSTER_MEMBER__INIT, other = self;
+    Ephor__ClusterMember *list[] = {&self, &other};
+    Ephor__LoginResult result = EPHOR__LOGIN_RESULT__INIT;
+    self.id = SELF;
+    other.id = OTHER;
+    members.members = list;
+    members.n_members = 2;
+    hang_up(7000);
+    commit();
+    ck_assert_uint_eq(login_test, 0);
+    ssh_port = 23;
+    hang_up(7000);
+    result.sequence = login_test;
+    result.refusal = "no login";
+    login_tests_on_result(&q, OTHER, &result);
+    ck_assert(proposed == NULL && !answer.is_accepted);
+    ck_assert_str_eq(answer.text, "no login");
+
+    hang_up(7000);
+    login_tests_on_result(&q, OTHER, &result); /* of the earlier test */
+    result.sequence = login_test;
+    result.is_pending = true;
+    login_tests_on_result(&q, OTHER, &result);
+    mono_ms += LOGIN_TEST_MS;
+    login_tests_watch(&q);
+    ck_assert(proposed == NULL && strstr(answer.text, "c2 did not finish") != NULL);
+
+    hang_up(7000);
+    login_tests_watch(&q);
+    ck_assert_ptr_null(proposed);
+    mono_ms += LOGIN_TEST_MS / 2;
+    login_tests_watch(&q);
+    commit();
+    ck_assert(answer.is_accepted);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("offers");
@@ -536,6 +600,7 @@ int main(void)
     tcase_add_test(tcase, test_the_first_policy_waits_for_a_leader);
     tcase_add_test(tcase, test_the_leader_judges_what_is_forwarded);
     tcase_add_test(tcase, test_what_the_leader_refused_is_told);
+    tcase_add_test(tcase, test_a_changed_login_waits_for_the_other_controllers);
     tcase_add_test(tcase, test_a_witness_needs_none);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);

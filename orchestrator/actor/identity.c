@@ -1,0 +1,80 @@
+#include "orchestrator/actor/identity.h"
+
+#include "orchestrator/base/contract.h"
+#include "orchestrator/base/text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static uint8_t *copy_bytes(const ProtobufCBinaryData *bytes)
+{
+    uint8_t *copy = malloc(bytes->len + 1);
+    PRE(copy != NULL);
+    if (bytes->len > 0)
+        memcpy(copy, bytes->data, bytes->len);
+    return copy;
+}
+
+struct identity *identities_copy(Ephor__SshIdentity *const *from, size_t count)
+{
+    struct identity *list = NULL;
+    for (size_t i = 0; i < count; i++) {
+        struct identity *identity = calloc(1, sizeof(*identity));
+        PRE(identity != NULL);
+        identity->nodes = calloc(from[i]->n_nodes + 1, sizeof(identity->nodes[0]));
+        PRE(identity->nodes != NULL);
+        for (; identity->node_count < from[i]->n_nodes; identity->node_count++)
+            text_copy(identity->nodes[identity->node_count], NAME_SIZE,
+                      from[i]->nodes[identity->node_count]);
+        identity->key = copy_bytes(&from[i]->key);
+        identity->key_size = from[i]->key.len;
+        identity->known_hosts = copy_bytes(&from[i]->known_hosts);
+        identity->known_hosts_size = from[i]->known_hosts.len;
+        identity->next = list;
+        list = identity;
+    }
+    return list;
+}
+
+void identities_free(struct identity *list)
+{
+    while (list != NULL) {
+        struct identity *identity = list;
+        list = identity->next;
+        explicit_bzero(identity->key, identity->key_size);
+        free(identity->key);
+        free(identity->known_hosts);
+        free(identity->nodes);
+        free(identity);
+    }
+}
+
+const struct identity *identity_find(const struct identity *list, const char *node)
+{
+    const struct identity *other = NULL;
+    for (const struct identity *i = list; i != NULL; i = i->next) {
+        for (size_t j = 0; j < i->node_count; j++)
+            if (strcmp(i->nodes[j], node) == 0)
+                return i->key_size > 0 ? i : NULL;
+        if (i->node_count == 0 && i->key_size > 0)
+            other = i;
+    }
+    return other;
+}
+
+bool identity_equal(const struct identity *a, const struct identity *b)
+{
+    if (a == b || a == NULL || b == NULL)
+        return a == b;
+    return a->key_size == b->key_size && a->known_hosts_size == b->known_hosts_size &&
+           memcmp(a->key, b->key, a->key_size) == 0 &&
+           memcmp(a->known_hosts, b->known_hosts, a->known_hosts_size) == 0;
+}
+
+void identity_fill(const struct identity *identity, struct ssh_params *params)
+{
+    params->key = identity->key;
+    params->key_size = identity->key_size;
+    params->known_hosts = (const char *)identity->known_hosts;
+    params->known_hosts_size = identity->known_hosts_size;
+}

@@ -1,0 +1,29 @@
+/* The SSH keys and known_hosts that the supervisor has read, by node. */
+#ifndef ACTOR_IDENTITY_H
+#define ACTOR_IDENTITY_H
+
+#include "orchestrator/core/limits.h"
+#include "orchestrator/proto/ephor.pb-c.h"
+#include "orchestrator/sys/ssh.h"
+
+struct identity {
+    struct identity *next;
+    char (*nodes)[NAME_SIZE]; /* that have it; none: all others */
+    size_t node_count;
+    uint8_t *key;
+    size_t key_size;
+    uint8_t *known_hosts;
+    size_t known_hosts_size;
+};
+
+struct identity *identities_copy(Ephor__SshIdentity *const *from, size_t count);
+void identities_free(struct identity *list); /* wipes the keys */
+
+/* Returns NULL if the list has no key for this node. */
+const struct identity *identity_find(const struct identity *list, const char *node);
+bool identity_equal(const struct identity *a, const struct identity *b); /* NULL is fine */
+
+/* Lends the key and the known hosts to the parameters of a connection. */
+void identity_fill(const struct identity *identity, struct ssh_params *params);
+
+#endif
