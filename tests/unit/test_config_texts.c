@@ -136,13 +136,14 @@ static const struct {
 
 START_TEST(a_node_is_edited_in_place)
 {
+    const struct usual_login usual = {.user = "", .port = 22};
     static const struct login node = {
         .node = "b", .host = "h", .port = 22, .host_key = "ssh-ed25519 AAAAnew"};
     struct buf text, out;
     buf_init(&text, 1000);
     buf_init(&out, 1000);
     buf_text(&text, edits[_i].before);
-    ck_assert(node_edit(&text, &node, 22, &out));
+    ck_assert(node_edit(&text, &node, &usual, &out));
     ck_assert_str_eq(buf_string(&out), edits[_i].after);
     buf_text(&out, "\nname = \"t\";");
     struct conf *conf = load_text(buf_string(&out));
@@ -150,7 +151,7 @@ START_TEST(a_node_is_edited_in_place)
     ck_assert_str_eq(policy->nodes[policy->n_nodes - 1]->host_key, node.host_key);
     conf_free(conf);
     buf_append(&text, "\0x", 2); /* as in UTF-16 */
-    ck_assert(!node_edit(&text, &node, 22, &out));
+    ck_assert(!node_edit(&text, &node, &usual, &out));
     buf_close(&text);
     buf_close(&out);
 }

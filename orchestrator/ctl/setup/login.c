@@ -1,5 +1,6 @@
 #include "orchestrator/ctl/setup/login.h"
 
+#include "actions/channel.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/format.h"
@@ -14,6 +15,18 @@
 
 enum { LOGIN_MS = 10000 };
 
+bool login_set_user(struct login *login, const char *user)
+{
+    if (user == NULL)
+        return true;
+    const char *flaw = user[0] == '\0' ? "is empty" : conf_format_flaw(CONF_TYPE_USER, user);
+    if (flaw == NULL && !text_copy(login->user, sizeof(login->user), user))
+        flaw = "is too long";
+    if (flaw != NULL)
+        out_error("the user '%s' %s", user, flaw);
+    return flaw == NULL;
+}
+
 bool login_parse(struct login *login, const char *name, const char *address)
 {
     const char *flaw = conf_format_flaw(CONF_TYPE_NAME, name);
@@ -22,6 +35,14 @@ bool login_parse(struct login *login, const char *name, const char *address)
         return false;
     }
     text_copy(login->node, sizeof(login->node), name);
+    const char *at = strrchr(address, '@');
+    if (at != NULL) {
+        char user[2 * sizeof(login->user)];
+        text_format(user, sizeof(user), "%.*s", (int)(at - address), address);
+        if (!login_set_user(login, user))
+            return false;
+        address = at + 1;
+    }
     login->port = 0;
     if (conf_format_is_ip(address) ||
         !text_split_port(address, login->host, sizeof(login->host), &login->port))
@@ -38,7 +59,9 @@ struct attempt {
     struct loop *loop;
     struct login *login;
     struct ssh *ssh;
+    struct channel *channel;
     int err;
+    bool is_sudo_refused;
     char text[ERR_TEXT_SIZE];
 };
 
@@ -57,14 +80,44 @@ static void on_end(void *data, int status, const char *text)
     loop_stop(((struct attempt *)data)->loop);
 }
 
-static void on_ready(void *data)
+static void on_program_line(void *data, const char *line)
 {
     static const struct ssh_channel_ops ops = {on_output, on_end};
     struct attempt *attempt = data;
     const char *command = attempt->login->command;
+    if (strcmp(line, "ready") != 0) {
+        attempt->is_sudo_refused |= attempt->login->uses_sudo && channel_is_from_sudo(line);
+        if (line[0] != '\0')
+            text_sanitize(attempt->text, sizeof(attempt->text), line, strlen(line));
+        return;
+    }
+    channel_close(attempt->channel);
+    attempt->channel = NULL;
     attempt->err = ERR_OK;
+    attempt->is_sudo_refused = false;
     if (command == NULL || ssh_exec(attempt->ssh, command, &ops, attempt) == NULL)
         loop_stop(attempt->loop);
+}
+
+static void on_program_end(void *data, const char *text)
+{
+    struct attempt *attempt = data;
+    attempt->channel = NULL;
+    if (attempt->text[0] == '\0')
+        text_sanitize(attempt->text, sizeof(attempt->text), text, strlen(text));
+    loop_stop(attempt->loop);
+}
+
+/* A login may succeed and still run nothing: cloud images only print which user to use. */
+static void on_ready(void *data)
+{
+    static const struct channel_ops ops = {on_program_line, on_program_end};
+    struct attempt *attempt = data;
+    attempt->err = ERR_PROTOCOL;
+    attempt->channel = channel_open(attempt->loop, attempt->ssh, CHANNEL_READY,
+                                    channel_ready_program, &ops, attempt);
+    PRE(attempt->channel != NULL);
+    channel_send(attempt->channel, "end");
 }
 
 static void on_close(void *data, int err, const char *text)
@@ -92,13 +145,18 @@ static void try_login(struct attempt *attempt, const struct buf *key, const stru
                                       .known_hosts = buf_string(known_hosts),
                                       .known_hosts_size = known_hosts->size,
                                       .host_key = login->host_key,
-                                      .timeout_ms = LOGIN_MS};
+                                      .timeout_ms = LOGIN_MS,
+                                      .uses_sudo = login->uses_sudo};
     struct timer *deadline = timer_new(attempt->loop, on_deadline, attempt);
+    attempt->text[0] = '\0';
+    attempt->is_sudo_refused = false;
     ssh_free(attempt->ssh);
     attempt->ssh = ssh_connect(attempt->loop, &params, &ops, attempt);
     PRE(deadline != NULL && attempt->ssh != NULL);
     timer_start(deadline, 2 * LOGIN_MS, 0);
     loop_run(attempt->loop);
+    channel_close(attempt->channel);
+    attempt->channel = NULL;
     timer_free(deadline);
 }
 
@@ -179,7 +237,27 @@ static bool offer_key(const struct ctl *ctl, const struct login *login, const st
         printf("%s this line to ~%s/.ssh/authorized_keys on %s:\n  %s ephor\n",
                can_copy ? "Or add" : "Add", login->user, login->node, buf_string(&line));
     buf_close(&line);
+    if (strcmp(login->user, "root") == 0)
+        puts("If root may not log in there, name a user who has sudo with --user.");
     return false;
+}
+
+/* Returns true if the login is to be tried again without sudo. */
+static bool forgo_sudo(const struct attempt *attempt)
+{
+    struct login *login = attempt->login;
+    if (!login->is_sudo_optional) {
+        out_error("%s: %s\nEphor needs root there to change addresses. Add this line to "
+                  "/etc/sudoers.d/ephor on %s:\n  %s ALL = (root) NOPASSWD: ALL\nTo allow less, "
+                  "see ephor-gate(8)",
+                  login->node, attempt->text, login->node, login->user);
+        return false;
+    }
+    printf("%s: %s has no sudo without a password, so checks and commands run as this user, and "
+           "the node cannot hold addresses\n",
+           login->node, login->user);
+    login->uses_sudo = false;
+    return true;
 }
 
 static bool is_login_refused(const struct attempt *attempt)
@@ -204,12 +282,17 @@ static bool verify(const struct ctl *ctl, struct attempt *attempt, const struct 
         try_login(attempt, key, known_hosts);
     while (attempt->err != ERR_OK) {
         fflush(stdout);
-        out_error("%s: %s", login->node, attempt->text);
-        if (!is_login_refused(attempt) || !offer_key(ctl, login, key))
+        if (!attempt->is_sudo_refused)
+            out_error("%s: %s", login->node, attempt->text);
+        bool may_retry = attempt->is_sudo_refused
+                             ? forgo_sudo(attempt)
+                             : is_login_refused(attempt) && offer_key(ctl, login, key);
+        if (!may_retry)
             return ctl->is_dry_run && is_login_refused(attempt);
         try_login(attempt, key, known_hosts);
     }
-    printf("%s: the login as %s works\n", login->node, login->user);
+    printf("%s: the login as %s works%s\n", login->node, login->user,
+           login->uses_sudo ? ", with sudo" : "");
     return true;
 }
 

@@ -13,15 +13,19 @@ struct login {
     char node[NAME_SIZE];
     char host[256];
     uint16_t port; /* 0: not given */
-    const char *user, *key_path, *known_hosts_path;
+    char user[64]; /* "": not given */
+    bool uses_sudo;
+    bool is_sudo_optional; /* uses_sudo is cleared if sudo does not work */
+    const char *key_path, *known_hosts_path;
     char host_key[LOGIN_HOST_KEY_SIZE]; /* that of the configuration, then the confirmed one */
     const char *command;                /* to run there; NULL: none */
     char output[LOGIN_OUTPUT_SIZE];     /* of the command */
 };
 
-/* Fill in node, host and port from a name and "HOST", "HOST:PORT" or "[V6]:PORT". False: the error
- * was printed. */
+/* Fill in node, host and port from a name and "HOST", "HOST:PORT" or "[V6]:PORT", and the user if
+ * "USER@" precedes that. False: the error was printed. */
 bool login_parse(struct login *login, const char *name, const char *address);
+bool login_set_user(struct login *login, const char *user); /* likewise; NULL changes nothing */
 
 /* False: the reason was printed. With --dry-run nothing is asked, and only the host key is needed.
  */

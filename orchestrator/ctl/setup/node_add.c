@@ -18,7 +18,7 @@ struct addition {
     bool is_daemons; /* the running ephord reads this file */
     struct conf *conf;
     const char *file; /* that has the node, or gets it */
-    uint16_t usual_port;
+    struct usual_login usual;
     struct login login;
 };
 
@@ -37,7 +37,7 @@ static struct conf *load(const struct ctl *ctl, const char *path)
 /* ---------------------------------------------------------------- the node */
 
 static bool describe_existing(const struct ctl *ctl, struct addition *add,
-                              const struct conf_value *entry, uint16_t port)
+                              const struct conf_value *entry)
 {
     struct conf_scope node = conf_scope_of(&add->conf->doc, "nodes.*", entry);
     const char *address = conf_setting_text(&node, "address");
@@ -47,10 +47,15 @@ static bool describe_existing(const struct ctl *ctl, struct addition *add,
                   entry->file->name);
         return false;
     }
-    if (ctl->operand_count > 2 &&
-        (strcmp(address, login->host) != 0 || (login->port != 0 && login->port != port))) {
+    if (ctl->operand_count > 2 && (strcmp(address, login->host) != 0 ||
+                                   (login->port != 0 && login->port != add->usual.port))) {
         out_error("%s:%u: %s already exists with the address %s, port %u; edit it there",
-                  entry->file->name, entry->line, entry->name, address, port);
+                  entry->file->name, entry->line, entry->name, address, add->usual.port);
+        return false;
+    }
+    if (login->user[0] != '\0' && strcmp(login->user, add->usual.user) != 0) {
+        out_error("%s:%u: %s already exists with the user %s; edit ssh.user there",
+                  entry->file->name, entry->line, entry->name, add->usual.user);
         return false;
     }
     add->file = entry->file->name;
@@ -65,8 +70,9 @@ static bool describe(const struct ctl *ctl, struct addition *add)
     struct conf_scope ssh = entry == NULL ? conf_scope_top(doc, "ssh") : conf_scope_ssh(doc, entry);
     struct login *login = &add->login;
     add->file = add->config;
-    add->usual_port = (uint16_t)conf_setting_u32(&ssh, "port");
-    login->user = conf_setting_text(&ssh, "user");
+    add->usual = (struct usual_login){.user = conf_setting_text(&ssh, "user"),
+                                      .port = (uint16_t)conf_setting_u32(&ssh, "port"),
+                                      .uses_sudo = conf_setting_bool(&ssh, "sudo")};
     login->key_path = conf_setting_path(&ssh, "key");
     login->known_hosts_path = conf_setting_path(&ssh, "known_hosts");
     if (entry == NULL && ctl->operand_count < 3) {
@@ -74,11 +80,17 @@ static bool describe(const struct ctl *ctl, struct addition *add)
                   ctl->operands[1]);
         return false;
     }
-    if ((ctl->operand_count > 2 && !login_parse(login, ctl->operands[1], ctl->operands[2])) ||
-        (entry != NULL && !describe_existing(ctl, add, entry, add->usual_port)))
+    if (!login_set_user(login, ctl->setup.user) ||
+        (ctl->operand_count > 2 && !login_parse(login, ctl->operands[1], ctl->operands[2])) ||
+        (entry != NULL && !describe_existing(ctl, add, entry)))
         return false;
     if (login->port == 0)
-        login->port = add->usual_port;
+        login->port = add->usual.port;
+    if (login->user[0] == '\0')
+        text_copy(login->user, sizeof(login->user), add->usual.user);
+    login->is_sudo_optional = strcmp(login->user, add->usual.user) != 0;
+    login->uses_sudo =
+        login->is_sudo_optional ? strcmp(login->user, "root") != 0 : add->usual.uses_sudo;
     return true;
 }
 
@@ -88,7 +100,7 @@ static void print_entry(const struct addition *add)
 {
     struct buf entry;
     buf_init(&entry, 2 * LOGIN_HOST_KEY_SIZE);
-    node_edit_write(&entry, &add->login, add->usual_port, "\n");
+    node_edit_write(&entry, &add->login, &add->usual, "\n");
     printf("The group 'nodes' of %s needs these settings:\n%s", add->file, buf_string(&entry));
     buf_close(&entry);
 }
@@ -123,7 +135,7 @@ static int write_node(const struct ctl *ctl, const struct addition *add)
     buf_init(&fresh, old.size + 2 * LOGIN_HOST_KEY_SIZE);
     if (err != ERR_OK)
         out_error("%s", e.text);
-    else if (!node_edit(&old, &add->login, add->usual_port, &fresh))
+    else if (!node_edit(&old, &add->login, &add->usual, &fresh))
         out_error("%s is not UTF-8: edit it yourself, and run 'ephorctl config apply'", add->file);
     else
         code = strcmp(buf_string(&old), buf_string(&fresh)) == 0 ? CTL_OK

@@ -43,12 +43,22 @@ static struct span find_group(struct span outer, const char *name)
     return (struct span){group.begin + 1, group.end - 1};
 }
 
-void node_edit_write(struct buf *out, const struct login *node, uint16_t usual_port,
+void node_edit_write(struct buf *out, const struct login *node, const struct usual_login *usual,
                      const char *newline)
 {
     buf_format(out, "  %s : { address = \"%s\";", node->node, node->host);
-    if (node->port != usual_port)
-        buf_format(out, " ssh : { port = %u; };", node->port);
+    bool has_user = strcmp(node->user, usual->user) != 0, has_port = node->port != usual->port;
+    bool has_sudo = node->uses_sudo != usual->uses_sudo;
+    if (has_user || has_sudo || has_port) {
+        buf_text(out, " ssh : {");
+        if (has_user)
+            buf_format(out, " user = \"%s\";", node->user);
+        if (has_sudo)
+            buf_format(out, " sudo = %s;", node->uses_sudo ? "true" : "false");
+        if (has_port)
+            buf_format(out, " port = %u;", node->port);
+        buf_text(out, " };");
+    }
     buf_format(out, "%s  %*s     host_key = \"%s\"; };%s", newline, (int)strlen(node->node), "",
                node->host_key, newline);
 }
@@ -63,7 +73,7 @@ static const char *find_end(struct span group, bool *is_inline)
     return at;
 }
 
-bool node_edit(const struct buf *text, const struct login *node, uint16_t usual_port,
+bool node_edit(const struct buf *text, const struct login *node, const struct usual_login *usual,
                struct buf *out)
 {
     const struct span all = {buf_string(text), buf_string(text) + text->size};
@@ -83,10 +93,10 @@ bool node_edit(const struct buf *text, const struct login *node, uint16_t usual_
         buf_format(out, has_key ? "\"%s\"" : " host_key = \"%s\";", node->host_key);
     } else if (nodes.begin != NULL) {
         buf_text(out, is_inline ? newline : "");
-        node_edit_write(out, node, usual_port, newline);
+        node_edit_write(out, node, usual, newline);
     } else {
         buf_format(out, "%snodes : {%s", newline, newline);
-        node_edit_write(out, node, usual_port, newline);
+        node_edit_write(out, node, usual, newline);
         buf_format(out, "};%s", newline);
     }
     buf_append(out, cut.end, (size_t)(all.end - cut.end));

@@ -5,13 +5,20 @@
 
 #include "orchestrator/ctl/setup/login.h"
 
-/* The node as an entry of the map `nodes`; its port only if that is not `usual_port`. */
-void node_edit_write(struct buf *out, const struct login *node, uint16_t usual_port,
+struct usual_login { /* the settings of the group `ssh` */
+    const char *user;
+    uint16_t port;
+    bool uses_sudo;
+};
+
+/* The node as an entry of the map `nodes`, with those settings of ssh that are not the usual ones.
+ */
+void node_edit_write(struct buf *out, const struct login *node, const struct usual_login *usual,
                      const char *newline);
 
 /* Append to out the text with the node's host key, and with the node itself if it has none of this
  * name. False: this text cannot be edited. */
-bool node_edit(const struct buf *text, const struct login *node, uint16_t usual_port,
+bool node_edit(const struct buf *text, const struct login *node, const struct usual_login *usual,
                struct buf *out);
 
 #endif

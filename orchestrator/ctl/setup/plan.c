@@ -44,6 +44,7 @@ static bool add_node(struct plan *plan, const char *text)
     char name[ANSWER_SIZE];
     const char *address = split(text, name);
     struct login *node = &plan->nodes[plan->node_count];
+    node->user[0] = '\0'; /* of a rejected answer */
     if (address == NULL || !login_parse(node, name, address))
         return false;
     node->port = node->port == 0 ? 22 : node->port;
@@ -167,8 +168,9 @@ static bool read_options(struct plan *plan, const struct texts *options, answer_
 static bool ask_nodes(struct plan *plan)
 {
     enum asked asked = ASKED_TAKEN;
-    puts("The machines that run it, as NAME=ADDRESS, the preferred one first. An empty line ends "
-         "the list.");
+    puts(
+        "The machines that run it, as NAME=ADDRESS, the preferred one first; NAME=USER@ADDRESS if\n"
+        "root may not log in. An empty line ends the list.");
     while (asked != ASKED_ENDED && plan->node_count < TEXTS_MAX &&
            (asked == ASKED_TAKEN || plan->node_count == 0))
         asked = ask(plan, "  Node", NULL, add_node);
@@ -186,9 +188,16 @@ bool plan_read_service(const struct ctl *ctl, struct plan *plan)
                   "192.0.2.100 --restart 'systemctl restart nginx'");
         return false;
     }
-    if (!read_one(plan, given->service, asks ? "Name of the service" : NULL, "web", set_service) ||
+    struct login usual = {.user = "root"};
+    if (!login_set_user(&usual, given->user) ||
+        !read_one(plan, given->service, asks ? "Name of the service" : NULL, "web", set_service) ||
         !(asks ? ask_nodes(plan) : read_options(plan, &given->nodes, add_node)))
         return false;
+    for (struct login *node = plan->nodes; node < plan->nodes + plan->node_count; node++) {
+        if (node->user[0] == '\0')
+            text_copy(node->user, sizeof(node->user), usual.user);
+        node->uses_sudo = strcmp(node->user, "root") != 0;
+    }
     text_format(restart, sizeof(restart), "systemctl restart %s",
                 strcmp(plan->service, "web") == 0 ? "nginx" : plan->service);
     return read_one(plan, given->vip,

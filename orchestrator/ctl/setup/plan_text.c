@@ -39,13 +39,22 @@ static void put_command(struct buf *out, const char *command)
     buf_text(out, " ]");
 }
 
-/* For a file in another place than the usual one. */
-static void put_paths(const struct ctl *ctl, struct buf *out)
+/* Paths are only needed for a file in another place than the usual one. */
+static void put_groups(const struct ctl *ctl, const struct usual_login *usual, struct buf *out)
 {
     bool is_elsewhere = ctl->config != NULL && strcmp(ctl->config, CONFIG_PATH) != 0;
     bool has_socket = strcmp(ctl->server.address, SOCKET_PATH) != 0;
-    if (is_elsewhere)
-        buf_text(out, "ssh : { key = \"ssh_key\"; known_hosts = \"known_hosts\"; };\n");
+    bool has_user = strcmp(usual->user, "root") != 0;
+    if (is_elsewhere || has_user) {
+        buf_text(out, "ssh : {");
+        if (has_user)
+            put_setting(out, "user", usual->user);
+        if (usual->uses_sudo)
+            buf_text(out, " sudo = true;");
+        if (is_elsewhere)
+            buf_text(out, " key = \"ssh_key\"; known_hosts = \"known_hosts\";");
+        buf_text(out, " };\n");
+    }
     if (!is_elsewhere && !has_socket && ctl->state_dir == NULL)
         return;
     buf_text(out, "local : {");
@@ -81,23 +90,29 @@ static void put_service(const struct plan *plan, struct buf *out)
     buf_text(out, "  };\n};\n");
 }
 
-void plan_write_head(const struct ctl *ctl, const char *name, struct buf *out)
+static void put_head(const struct ctl *ctl, const char *name, const struct usual_login *usual,
+                     struct buf *out)
 {
     buf_format(out,
                "# Written by ephorctl setup. Edit it as you like, then run: ephorctl config apply\n"
                "# All settings: man ephor.conf\nname = \"%s\";\n",
                name);
-    put_paths(ctl, out);
+    put_groups(ctl, usual, out);
+}
+
+void plan_write_head(const struct ctl *ctl, const char *name, struct buf *out)
+{
+    put_head(ctl, name, &(struct usual_login){.user = "root"}, out);
 }
 
 void plan_write(const struct ctl *ctl, const struct plan *plan, struct buf *out)
 {
-    plan_write_head(ctl, plan->service, out);
-    buf_text(
-        out,
-        "\n# Reached over SSH as root. Add one with: ephorctl node add NAME ADDRESS\nnodes : {\n");
+    const struct usual_login usual = {plan->nodes[0].user, 22, plan->nodes[0].uses_sudo};
+    put_head(ctl, plan->service, &usual, out);
+    buf_text(out,
+             "\n# Reached over SSH. Add one with: ephorctl node add NAME ADDRESS\nnodes : {\n");
     for (int i = 0; i < plan->node_count; i++)
-        node_edit_write(out, &plan->nodes[i], 22, "\n");
+        node_edit_write(out, &plan->nodes[i], &usual, "\n");
     buf_text(
         out,
         "};\n\n# Runs against each member; $ADDRESS$ is the address of its node.\nchecks : {\n");

@@ -56,7 +56,7 @@ static bool verify_nodes(const struct ctl *ctl, struct plan *plan)
         return false;
     for (int i = 0; i < plan->node_count; i++) {
         struct login *node = &plan->nodes[i];
-        node->user = "root";
+        node->is_sudo_optional = plan->vip[0] == '\0';
         node->key_path = key;
         node->known_hosts_path = system_sibling(known_hosts, ctl->config, "known_hosts");
         node->command = plan_interface_command(plan, command);
@@ -230,6 +230,23 @@ static int add_controllers(const struct ctl *ctl, const struct plan *plan)
 
 /* ---------------------------------------------------------------- the command */
 
+static void print_page_url(const struct conf_local *local)
+{
+    char host[256] = "localhost";
+    if (local->http_count == 0)
+        return;
+    const char *address = local->http[0].address;
+    if (strcmp(address, "0.0.0.0") == 0 || strcmp(address, "::") == 0)
+        gethostname(host, sizeof(host) - 1);
+    else
+        text_format(host, sizeof(host), strchr(address, ':') != NULL ? "[%s]" : "%s", address);
+    if (local->page_url[0] != '\0')
+        printf("  status page:       %s\n", local->page_url);
+    else
+        printf("  status page:       %s://%s:%u/\n",
+               local->tls_cert_path[0] != '\0' ? "https" : "http", host, local->http[0].port);
+}
+
 static void print_next_steps(const struct ctl *ctl, const struct conf *conf)
 {
     const Ephor__Policy *policy = conf_policy(conf);
@@ -251,11 +268,7 @@ static void print_next_steps(const struct ctl *ctl, const struct conf *conf)
     json_decref(cluster);
     if (ctl->operand_count > 0)
         printf("  delete %s: it contains private keys\n", ctl->operands[0]);
-    if (local->http_count > 0)
-        printf(strchr(local->http[0].address, ':') != NULL
-                   ? "  status page:       http://[%s]:%u/\n"
-                   : "  status page:       http://%s:%u/\n",
-               local->http[0].address, local->http[0].port);
+    print_page_url(local);
     if (policy->n_vips > 0)
         printf("  test a failover:   ephorctl drill %s\n",
                policy->services[policy->vips[0]->service]->name);

@@ -1,5 +1,6 @@
 #include "orchestrator/ctl/setup/start.h"
 
+#include "orchestrator/base/text.h"
 #include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/machine/policy_message.h"
 #include "orchestrator/sys/now.h"
@@ -9,6 +10,7 @@
 #include <unistd.h>
 
 enum { ASK_MS = 2000, START_MS = 30000, BY_HAND_MS = 600000, TRIED_CHECKS_MAX = 20 };
+enum { USUAL_MS = 2000 /* problems of a normal start last so long */, PROBLEMS_MAX = 10 };
 
 typedef bool condition_fn(const json_t *answer);
 
@@ -21,16 +23,45 @@ static bool holds(const struct ctl *ctl, const char *path, condition_fn *conditi
     return is_so;
 }
 
-static bool await(const struct ctl *ctl, const char *path, condition_fn *condition, int64_t wait_ms)
+/* Prints each problem of a status once; `seen` is a JSON object that is used as a set. */
+static void print_new_problems(const json_t *status, json_t *seen)
 {
-    int64_t until_ms = now_mono_ms() + wait_ms;
-    fflush(stdout);
-    while (!holds(ctl, path, condition)) {
-        if (now_mono_ms() >= until_ms)
-            return false;
-        usleep(POLL_MS * 1000);
+    const json_t *problem;
+    size_t i;
+    json_array_foreach(json_object_get(status, "problems"), i, problem)
+    {
+        char line[ERR_TEXT_SIZE];
+        text_format(line, sizeof(line), "  %s: %s", json_text(problem, "object"),
+                    json_text(problem, "text"));
+        if (json_object_get(seen, line) != NULL || json_object_size(seen) >= PROBLEMS_MAX)
+            continue;
+        json_object_set_new_nocheck(seen, line, json_true());
+        out_text(line);
+        putchar('\n');
     }
-    return true;
+}
+
+/* `what` is printed if there is a wait; NULL: nothing is. */
+static bool await(const struct ctl *ctl, const char *path, condition_fn *condition, int64_t wait_ms,
+                  const char *what)
+{
+    int64_t begin_ms = now_mono_ms();
+    bool is_so = holds(ctl, path, condition);
+    json_t *seen = json_object();
+    if (!is_so && what != NULL)
+        printf("Waiting up to %d s for %s ...\n", (int)(wait_ms / 1000), what);
+    while (!is_so && now_mono_ms() - begin_ms < wait_ms) {
+        struct errbuf e;
+        fflush(stdout);
+        usleep(POLL_MS * 1000);
+        json_t *answer = ctl_ask(ctl, path, ASK_MS, &e);
+        is_so = answer != NULL && (condition == NULL || condition(answer));
+        if (!is_so && what != NULL && now_mono_ms() - begin_ms >= USUAL_MS)
+            print_new_problems(answer, seen);
+        json_decref(answer);
+    }
+    json_decref(seen);
+    return is_so;
 }
 
 /* A wrong check would make Ephor restart a healthy service on every node. */
@@ -83,7 +114,7 @@ static int start_by_hand(const struct ctl *ctl, bool is_running)
            is_running ? "Restart" : "Start", ctl->config);
     if (has_terminal() && !is_running) {
         puts("Waiting for it (Ctrl-C to stop) ...");
-        if (await(ctl, "/api/v1/cluster", NULL, BY_HAND_MS))
+        if (await(ctl, "/api/v1/cluster", NULL, BY_HAND_MS, NULL))
             return CTL_OK;
     }
     puts("Then repeat this command to finish.");
@@ -103,7 +134,8 @@ int start_daemon(const struct ctl *ctl, const struct conf *conf, bool is_new, bo
         return CTL_FAILED;
     if (!is_running || needs_restart)
         code = has_unit(ctl) ? start_unit() : start_by_hand(ctl, is_running);
-    if (code != CTL_OK || await(ctl, "/api/v1/cluster", has_leader, START_MS))
+    if (code != CTL_OK ||
+        await(ctl, "/api/v1/cluster", has_leader, START_MS, "ephord to find a leader"))
         return code;
     out_error("ephord does not answer or finds no leader; see 'ephorctl cluster status' and "
               "'journalctl -u ephor'. Controllers connect to each other on TCP port 7473");
@@ -150,12 +182,13 @@ static bool is_serving(const json_t *status)
 int start_await_services(const struct ctl *ctl)
 {
     static const char status[] = "/api/v1/status?rows=20";
-    bool has_vote = await(ctl, "/api/v1/cluster", has_its_vote, START_MS);
+    bool has_vote =
+        await(ctl, "/api/v1/cluster", has_its_vote, START_MS, "this controller to get its vote");
     if (holds(ctl, "/api/v1/cluster", is_witness)) /* it knows no services */
         return show_cluster(ctl);
-    bool is_up = await(ctl, status, is_serving, START_MS);
+    bool is_up = await(ctl, status, is_serving, START_MS, "the services and their addresses");
     if (is_up) /* warnings of the first seconds */
-        await(ctl, status, is_all_ok, ASK_MS);
+        await(ctl, status, is_all_ok, ASK_MS, NULL);
     putchar('\n');
     int code = show_status(ctl);
     if (!has_vote)
