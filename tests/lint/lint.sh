@@ -17,6 +17,12 @@ found=0
 tell() { printf '%s\n' "$1"; found=$((found + 1)); }
 tell_all() { local line; while IFS= read -r line; do [ -z "$line" ] || tell "$line"; done; }
 sources() { (cd "$1" && find orchestrator checks actions etc tests -name '*.[ch]' | sort); }
+tidied() { sources "$1" | grep '\.c$' | grep -vxFf "$here/untidy.txt"; }
+scripts() { # DIR: shell scripts, by their name or their first line
+    (cd "$1" && find quickstart autogen.sh .ci actions checks debian/ephor.* doc etc orchestrator packaging po tests \
+        -type f ! -path 'tests/fuzz/seeds/*' -exec awk '
+            FILENAME ~ /\.(ba)?sh$/ || /^#!.*[\/ ](ba)?sh( |$)/ { print FILENAME } { nextfile }' {} + | sort)
+}
 
 # ---- the floors: which folders a file may include from
 layering() { # DIR
@@ -146,6 +152,10 @@ if [ $self_test = yes ]; then
     plant clock orchestrator/quorum/quorum.c 'void f(void) { clock_gettime(0, 0); }'
     plant length orchestrator/core/words.c "$(yes '' | head -n 700; echo x)"
     told=$(own_rules "$copy")
+    touch "$copy/tests/unit/planted.c"
+    echo '#!/usr/bin/env bash' >"$copy/etc/planted"
+    expect '^tests/unit/planted.c$' "$(tidied "$copy")"
+    expect '^etc/planted$' "$(scripts "$copy" 2>/dev/null)"
     rm -rf "$copy"
     for rule in "${planted[@]}"; do expect "$rule" "$told"; done
     [ $found = 0 ]
@@ -181,16 +191,20 @@ fi
 if command -v clang-tidy-19 >/dev/null; then
     # One function at a time: a fifth of the time of "deep", which also follows calls.
     depth=(-Xclang -analyzer-config -Xclang "mode=${LINT_ANALYSIS:-shallow}")
-    tell_all < <(printf '%s\n' orchestrator/core/*.c orchestrator/base/*.c |
-        xargs -n 6 -P "$(nproc)" sh -c 'clang-tidy-19 --quiet --config-file="$0" "$@" -- -std=c11 \
-            -D_GNU_SOURCE -I. '"${depth[*]}" "$here/clang-tidy.yml" 2>/dev/null | grep -E 'warning:|error:')
+    # One set of flags for all files: the folders of the libraries, and any text for the macros that name paths.
+    mapfile -t flags < <({
+        grep -E '^[A-Z0-9_]+_CFLAGS = ' "$build/Makefile" | grep -oE -- '-I/[^ ]+' | sed 's/^-I/-isystem/'
+        grep -oE -- "-D[A-Z_]+='\"" "$build/Makefile" | sed 's/=.*/="text"/'
+    } | sort -u)
+    tell_all < <(tidied "$src" | xargs -P "$(nproc)" -I FILE clang-tidy-19 --quiet --config-file="$here/clang-tidy.yml" \
+        FILE -- -std=c11 -D_GNU_SOURCE -I. -I"$build" "${flags[@]}" "${depth[@]}" 2>/dev/null | grep -E 'warning:|error:')
+    tell_all < <(grep -v '^#' "$here/untidy.txt" | grep -vxFf <(sources "$src") |
+        sed 's|.*|tests/lint/untidy.txt:1: list: & does not exist; remove its line|')
 fi
 if command -v shellcheck >/dev/null; then
-    tell_all < <(shellcheck -S warning -f gcc quickstart autogen.sh .ci/run etc/lab/*.sh \
-        etc/lab/nginx-ctl etc/lab/node-init etc/ephorctl.bash checks/plugins/*.sh po/*.sh tests/browser/*.sh tests/lint/*.sh tests/platforms/*.sh \
-        tests/packages/*.sh tests/needs.sh packaging/*.sh debian/ephor.{postinst,postrm,prerm} 2>&1)
-    tell_all < <(shellcheck -s sh -S warning -f gcc actions/scripts/*.sh etc/providers/* etc/databases/* \
-        tests/fuzz/*.sh 2>&1)
+    # The fragments that run on nodes have no first line, and must work in any shell.
+    tell_all < <(shellcheck -s sh -S warning -f gcc actions/scripts/*.sh 2>&1)
+    tell_all < <(scripts "$src" | grep -v '^actions/scripts/' | xargs shellcheck -S warning -f gcc 2>&1)
 fi
 mapfile -t linted < <(find checks etc orchestrator tests -name '*.py' | sort | grep -vxF -f "$here/unannotated.txt")
 # Tests need no type annotations; those that have some are checked.
