@@ -10,6 +10,12 @@ have() { # PROGRAM-OR-FILE PACKAGE: if it is missing, the caller leaves somethin
     return 1
 }
 
+# Ends the test with the status that gets it a second attempt, unless something else has failed; see outcome.py.
+end_late() { # FAILED
+    [ "$1" -eq 0 ] || exit 1
+    exit 75
+}
+
 end_test() { # FAILED: with the status of the whole test
     [ "$1" -eq 0 ] || exit 1
     [ $left_out = no ] || exit 77

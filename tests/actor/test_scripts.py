@@ -11,6 +11,7 @@ import time
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
+from outcome import Late, exit_status, in_time  # noqa: E402
 
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 NS = f"ephor-script-{os.getpid()}"
@@ -70,7 +71,7 @@ class Program:
         while b"\n" not in self.buffer:
             left = end - time.monotonic()
             if left <= 0 or not select.select([self.process.stdout], [], [], left)[0]:
-                raise AssertionError("no line came in time")
+                raise Late("no line came in time")
             piece = os.read(self.process.stdout.fileno(), 4096)
             if piece == b"":
                 return None
@@ -148,7 +149,7 @@ def test_the_kernel_ends_it_when_nobody_extends(shell):
     claim("10.9.0.100" in addresses(), "it went with the program")
     end = time.monotonic() + 6
     while "10.9.0.100" in addresses():
-        claim(time.monotonic() < end, "the kernel did not end it")
+        in_time(time.monotonic() < end, "the kernel did not end it")
         time.sleep(0.05)
 
 
@@ -172,7 +173,7 @@ def alive():
 def wait_for(what, condition, seconds):
     end = time.monotonic() + seconds
     while not condition():
-        claim(time.monotonic() < end, f"not in time: {what}")
+        in_time(time.monotonic() < end, f"not in time: {what}")
         time.sleep(0.01)
 
 
@@ -254,7 +255,7 @@ def told_and_held(p, make, seconds=20):
             told.append(line)
         if told or len(line.split()) > 5:
             return told, line.split()[5:]
-        claim(time.monotonic() < end, "nobody says whether it is taken")
+        in_time(time.monotonic() < end, "nobody says whether it is taken")
         time.sleep(0.05)
 
 
@@ -299,7 +300,7 @@ def test_who_else_has_an_address_is_told_after_it_was_taken(shell):
                 line = p.any_line()
             if told:
                 break
-            claim(time.monotonic() < end, "nobody says that another machine has it, too")
+            in_time(time.monotonic() < end, "nobody says that another machine has it, too")
             time.sleep(0.05)
         claim(told == [f"contested 10.9.0.100@eth0 {mac}"], told)
         p.close()
@@ -598,7 +599,7 @@ def test_what_somebody_takes_away_is_noticed_soon(shell):
         p.send(guarded(seq, 1, "~10.9.0.100@eth0 ~fd00::5@eth0", **LONG))
         if "10.9.0.100" not in p.line(f"held {seq}"):
             break
-        claim(time.monotonic() < end, "it is told to be held, and is not there")
+        in_time(time.monotonic() < end, "it is told to be held, and is not there")
     claim("10.9.0.100" not in addresses() and "fd00::5" in addresses(), addresses())
     p.close()
 
@@ -706,7 +707,7 @@ def test_a_delayed_line_cannot_bring_it_back(shell):
     p.line("held 1")
     end = time.monotonic() + 6
     while "10.9.0.100" in addresses():
-        claim(time.monotonic() < end, "the kernel did not end it")
+        in_time(time.monotonic() < end, "the kernel did not end it")
         time.sleep(0.05)
     p.send(delayed)
     claim("too late" in p.line("refused 2"), "it was not refused")
@@ -890,7 +891,7 @@ def test_only_what_is_held_is_announced(shell):
                               capture_output=True, text=True, check=False).stdout
     end = time.monotonic() + 10
     while announced().count("10.9.0.100") < 2:
-        claim(time.monotonic() < end, f"not announced: {announced()}")
+        in_time(time.monotonic() < end, f"not announced: {announced()}")
         time.sleep(0.05)
     claim("10.9.0.101" not in announced(), "it announced an address that is not here")
     p.close()
@@ -1038,14 +1039,14 @@ def test_a_service_gets_the_usual_umask(shell):
 def test_an_order_has_a_limit(shell):
     begin = time.monotonic()
     lines = order(shell, 1, 21, "sleep", "60", timeout=1)
-    claim(time.monotonic() - begin < 10, "it was not ended")
+    in_time(time.monotonic() - begin < 10, "it was not ended")
     claim(lines[-1] in ("exit 124", "exit 143", "exit 137"), str(lines))
 
 
 def test_a_daemon_left_behind_does_not_hold_us_up(shell):
     begin = time.monotonic()
     lines = order(shell, 1, 22, "sh", "-c", "sleep 8 & echo started")
-    claim(time.monotonic() - begin < 5, "the background process held it up")
+    in_time(time.monotonic() - begin < 5, "the background process held it up")
     claim(lines == ["| started", "exit 0"], str(lines))
 
 
@@ -1079,7 +1080,7 @@ def main(tests):
     shells = [["/bin/sh"]]
     if needs.have("busybox"):
         shells.append(["busybox", "sh"])
-    failed = passed = 0
+    errors, passed = [], 0
     for shell in shells:
         for name, test in sorted(tests.items()):
             if not name.startswith("test_") or (sys.argv[1:] and name not in sys.argv[1:]):
@@ -1090,14 +1091,14 @@ def main(tests):
                 test(shell)
                 passed += 1
             except (AssertionError, OSError, subprocess.SubprocessError) as e:
-                failed += 1
+                errors.append(e)
                 print(f"not ok {name} ({' '.join(shell)}): {e}")
             finally:
                 holder.kill()
                 holder.wait()
                 subprocess.run(["ip", "netns", "del", NS], check=False)
-    print(f"{passed} passed, {failed} failed")
-    return needs.status(failed > 0)
+    print(f"{passed} passed, {len(errors)} failed")
+    return exit_status(*errors) or needs.status(False)
 
 
 if __name__ == "__main__":

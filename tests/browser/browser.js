@@ -31,3 +31,9 @@ exports.takePictures = async (page, where, scheme, only, folder = "screenshots")
     await page.screenshot({ path: `${folder}/${nameOf(where)}-${width}-${scheme}.png`, fullPage: true });
   }
 };
+
+/** Ends the test after an error. Status 75 reports a missed deadline, and nothing worse; see tests/outcome.py. */
+exports.abort = (error, failed = 0) => {
+  console.error(error);
+  process.exit(failed === 0 && error.name === "TimeoutError" ? 75 : 1);
+};

@@ -2,7 +2,7 @@
 "use strict";
 const assert = require("node:assert/strict");
 const fs = require("node:fs");
-const { launch } = require("./browser.js");
+const { abort, launch } = require("./browser.js");
 const { Stage } = require("./stage.js");
 
 /** @typedef {import("playwright-core").Page} Page */
@@ -103,4 +103,4 @@ async function worksOnAPhoneWithoutScript(page, url) {
     await browser.close();
     await stage.close();
   }
-})().catch((e) => { console.error(e); process.exit(1); });
+})().catch((e) => abort(e));

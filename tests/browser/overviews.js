@@ -5,7 +5,7 @@ const { execFileSync } = require("child_process");
 const fs = require("fs");
 const os = require("os");
 const path = require("path");
-const { launch, takePictures } = require("./browser.js");
+const { abort, launch, takePictures } = require("./browser.js");
 const { Stage } = require("./stage.js");
 
 /** @typedef {import("playwright-core").Browser} Browser */
@@ -29,7 +29,7 @@ const claim = (is, text) => {
 /** @param {string} what @param {() => Promise<boolean>} is */
 async function waitFor(what, is) {
   for (const end = Date.now() + 30000; !await is(); await new Promise((resolve) => { setTimeout(resolve, 100); })) {
-    if (Date.now() > end) throw new Error("not within 30 s: " + what);
+    if (Date.now() > end) throw new DOMException("not within 30 s: " + what, "TimeoutError");
   }
 }
 
@@ -166,4 +166,4 @@ async function main() {
   process.exitCode = failed === 0 ? 0 : 1;
 }
 
-main().catch((error) => { console.error(error); process.exit(1); });
+main().catch((error) => abort(error, failed));

@@ -1,7 +1,7 @@
 // The status page in a browser: nothing is complained of, what changes arrives, it can be read without
 // a script, on a small screen and by those who do not see it.
 "use strict";
-const { audit, launch, takePictures } = require("./browser.js");
+const { abort, audit, launch, takePictures } = require("./browser.js");
 const { Stage } = require("./stage.js");
 
 const PAGES = ["/", "/services", "/services/web", "/nodes", "/nodes/web2", "/vips", "/vips/web-ip1", "/checks", "/checks/web/web2/http",
@@ -238,4 +238,4 @@ async function isWholeWithoutScript(browser, stage) {
   await stage.close();
   console.log(failed === 0 ? "all is well" : `${failed} claims failed`);
   process.exit(failed === 0 ? 0 : 1);
-})().catch((e) => { console.error(e); process.exit(1); });
+})().catch((e) => abort(e, failed));

@@ -23,6 +23,15 @@ if [ "${1:-}" = pictures ]; then
     shift
     exec node "$here/pictures.js" "$@"
 fi
-timeout 90 node "$here/graphs.js" || exit
-timeout 120 node "$here/overviews.js" || exit
-exec timeout 170 node "$here/pages.js"
+run() { # SECONDS SCRIPT
+    status=0
+    out=$(timeout "$1" node "$here/$2" 2>&1) || status=$?
+    printf '%s\n' "$out"
+    # The end of its time is a missed deadline, unless a claim has failed before.
+    [ $status != 124 ] || printf '%s\n' "$out" | grep -q '^FAILED' || exit 75
+    [ $status = 0 ] || exit $status
+}
+
+run 90 graphs.js
+run 120 overviews.js
+run 170 pages.js

@@ -21,6 +21,7 @@ import xml.dom.minidom
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
+from outcome import Late, exit_status  # noqa: E402
 
 needs.require("jsonschema", "yaml", "openssl")
 import jsonschema  # noqa: E402
@@ -40,7 +41,7 @@ def wait_for(what, is_so):
     end = time.monotonic() + WAIT_S
     while not is_so():
         if time.monotonic() > end:
-            raise AssertionError(f"not within {WAIT_S} s: {what}")
+            raise Late(f"not within {WAIT_S} s: {what}")
         time.sleep(0.05)
 
 
@@ -597,8 +598,8 @@ def run(work):
         daemon.stop()
         https_is_renewed_without_a_gap(daemon)
     except AssertionError as e:
-        print(f"not ok: {e}\n{daemon.log()[-4000:]}")
-        return 1
+        print(f"not ok: {e}\n{daemon.log()}")
+        return exit_status(e)
     finally:
         if daemon.process is not None:
             daemon.process.kill()

@@ -2,6 +2,7 @@
 # A comparison from the configuration file to what ephorctl shows, with a real ephord: three members
 # of which one has something else. Run from the build directory.
 set -u
+. "$(dirname "$0")/../needs.sh"
 work=$(mktemp -d) || exit 99
 daemon=""
 
@@ -22,7 +23,8 @@ await() { # CHECK TEXT
         if [ $tries -gt 300 ] || ! kill -0 "$daemon"; then
             echo "FAILED: '$2' is not told of $1:"
             cat "$work/out" "$work/log"
-            exit 1
+            kill -0 "$daemon" || exit 1
+            end_late 0
         fi
         sleep 0.1
     done

@@ -14,6 +14,10 @@ import tempfile
 import threading
 import time
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from outcome import in_time  # noqa: E402
+
 WAIT_S = 30  # generous: for a busy machine
 MB = 1 << 20
 FOLLOWERS, SLEEPERS, UNREAD, IDLE, BATCH = 500, 40, 100, 10000, 500
@@ -100,7 +104,7 @@ class Followers:
         tails, missing = dict.fromkeys(self.streams, b""), set(self.streams)
         end = time.monotonic() + WAIT_S
         while missing:
-            claim(time.monotonic() < end, f"{len(missing)} were not told of {text}")
+            in_time(time.monotonic() < end, f"{len(missing)} were not told of {text}")
             for fd, _ in self.poll.poll(1):
                 data = self.streams[fd].recv(1 << 20)
                 claim(data, f"a stream ended; {len(missing)} were not told of {text}")

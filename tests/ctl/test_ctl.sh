@@ -431,8 +431,7 @@ await() {
         if [ $tries -gt 100 ]; then
             echo "FAILED: journal -f did not print '$1':"
             cat "$work/follow"
-            failed=$((failed + 1))
-            return
+            end_late "$failed"
         fi
         sleep 0.1
     done

@@ -7,6 +7,7 @@ import re
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 import urllib.error
@@ -15,13 +16,17 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from outcome import in_time  # noqa: E402
+
 WAIT_S = 90  # the first minute of a day is shown only when it has ended
 
 
 def wait_for(what: str, is_true: Callable[[], object]) -> None:
     end = time.monotonic() + WAIT_S
     while not is_true():
-        assert time.monotonic() < end, f"not within {WAIT_S} s: {what}"
+        in_time(time.monotonic() < end, f"not within {WAIT_S} s: {what}")
         time.sleep(0.05)
 
 

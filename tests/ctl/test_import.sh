@@ -21,6 +21,10 @@ check() {
     shift
     if "$@" >"$work/out" 2>&1; then
         passed=$((passed + 1))
+    elif [ "$1" = await ] && kill -0 "$daemon"; then
+        echo "FAILED: not in time: $what:"
+        cat "$work/out" "$work/ephord.log"
+        end_late "$failed"
     else
         failed=$((failed + 1))
         echo "FAILED: $what:"

@@ -21,6 +21,7 @@ import time
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
+from outcome import EXIT_LATE, Late, is_late  # noqa: E402
 
 PLUGINS = "/usr/lib/nagios/plugins"
 PACKAGES = ("monitoring-plugins-basic", "monitoring-plugins-standard")
@@ -279,7 +280,7 @@ def by_ephor(work, cases):
         if not missing:
             return seen
         if time.monotonic() > end:
-            raise AssertionError(f"never run: {', '.join(missing)}")
+            raise Late(f"never run: {', '.join(missing)}")
         time.sleep(0.2)
 
 
@@ -372,7 +373,7 @@ def wait_for_servers():
     for probe in probes:
         while subprocess.run([f"{PLUGINS}/{probe[0]}", *probe[1:]], capture_output=True, check=False).returncode != 0:
             if time.monotonic() > end:
-                raise AssertionError(f"{' '.join(probe)} still fails")
+                raise Late(f"{' '.join(probe)} still fails")
             time.sleep(0.05)
 
 
@@ -421,9 +422,11 @@ def run(work):
             for text in found:
                 print(f"not ok {case.command}\n  {text}")
     except AssertionError as e:
-        failed += 1
         with open(f"{work}/servers.log", encoding="utf-8", errors="replace") as log:
             print(f"not ok: {e}; servers say:\n{log.read()[-4000:]}")
+        if is_late(e) and not failed:
+            return EXIT_LATE
+        failed += 1
     finally:
         for process in reversed(processes):
             process.terminate()

@@ -19,6 +19,10 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from outcome import exit_status, in_time  # noqa: E402
+
 NODES, SERVICES, WAIT_S = 50, 200, 30
 FULL = "/ is 99% full, 212 MiB free"
 SILENT = "PING CRITICAL - Packet loss = 100%"
@@ -51,7 +55,7 @@ def claim(is_true, text):
 def wait_for(what, condition):
     deadline = time.monotonic() + WAIT_S
     while not (found := condition()):
-        claim(time.monotonic() < deadline, f"waited in vain for: {what}")
+        in_time(time.monotonic() < deadline, f"waited in vain for: {what}")
         time.sleep(0.02)
     return found
 
@@ -137,7 +141,7 @@ class Shop:
         try:
             return wait_for(pattern, lambda: re.match(pattern, (s := self.status())["headline"]) and s)
         except AssertionError as error:
-            raise AssertionError(f"{error}\n{self.ctl('status')}") from None
+            raise type(error)(f"{error}\n{self.ctl('status')}") from None
 
     def mail(self, text):
         """The first one that contains this text; it and all earlier ones count as read."""
@@ -287,7 +291,7 @@ TESTS = [a_full_disk_is_named_in_the_first_line, a_second_check_is_reported_even
 
 
 def main():
-    failed = 0
+    errors = []
     with tempfile.TemporaryDirectory() as folder:
         shop = Shop(folder)
         try:
@@ -299,12 +303,14 @@ def main():
                     test(shop)
                     print(f"ok: {test.__name__}")
                 except AssertionError as error:
-                    failed += 1
+                    errors.append(error)
                     print(f"FAILED: {test.__name__}: {str(error)[:3000]}")
         finally:
             shop.daemon.terminate()
             shop.daemon.wait()
-    return failed
+            if errors or sys.exc_info()[0]:
+                print(subprocess.getoutput(f"cat {folder}/log"))
+    return exit_status(*errors)
 
 
-sys.exit(1 if main() else 0)
+sys.exit(main())

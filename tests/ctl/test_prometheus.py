@@ -18,6 +18,7 @@ import urllib.request
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
+from outcome import Late  # noqa: E402
 
 WAIT_S = 60
 GATEWAY, TEXT, REMOTE_WRITE = range(3)
@@ -42,7 +43,7 @@ def wait_for(what, test):
         if found:
             return found
         time.sleep(0.05)
-    raise AssertionError(f"not within {WAIT_S} s: {what}")
+    raise Late(f"not within {WAIT_S} s: {what}")
 
 
 def get(url, **headers):

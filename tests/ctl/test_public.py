@@ -13,6 +13,10 @@ import time
 import xml.etree.ElementTree
 from typing import Any, Callable
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from outcome import in_time  # noqa: E402
+
 SOURCE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 ATOM = "{http://www.w3.org/2005/Atom}"
 FILES = ["app.js", "feed.atom", "index.html", "status.json", "style.css"]
@@ -23,7 +27,7 @@ HOSTILE = "<script>alert(1)</script> & \"quotes\" ]]> \uffff"
 def wait_for(what: str, is_so: Callable[[], bool]) -> None:
     end = time.monotonic() + 30
     while not is_so():
-        assert time.monotonic() < end, f"not within 30 s: {what}"
+        in_time(time.monotonic() < end, f"not within 30 s: {what}")
         time.sleep(0.05)
 
 

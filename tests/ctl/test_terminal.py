@@ -22,14 +22,11 @@ import time
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
+from outcome import Failed, exit_status, in_time  # noqa: E402
 
 SOURCE = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 BUILD = os.getcwd()
 PATIENCE_S = 30
-
-
-class Failed(Exception):
-    """Something was not as it should be."""
 
 
 def claim(is_so, words):
@@ -82,7 +79,7 @@ class Terminal:
         deadline = time.monotonic() + PATIENCE_S
         while not is_right(self.text):
             left = deadline - time.monotonic()
-            claim(left > 0, f"{words}; there is:\n{self.text[-4000:]}")
+            in_time(left > 0, f"{words}; there is:\n{self.text[-4000:]}")
             if select.select([self.fd], [], [], left)[0]:
                 try:
                     self.text += os.read(self.fd, 65536).decode(errors="replace")
@@ -233,7 +230,7 @@ def another_controller_is_asked(stage, work):
 
 def main():
     needs.require("openssl")
-    failed = 0
+    errors = []
     with tempfile.TemporaryDirectory() as work:
         stage = Stage(work)
         for test in (top_shows_what_happens, who_pauses_is_asked, shells_complete, another_controller_is_asked):
@@ -242,11 +239,11 @@ def main():
                 test(stage, work)
                 print(f"ok      {test.__name__} ({time.monotonic() - begin:.1f} s)")
             except Failed as error:
-                failed += 1
+                errors.append(error)
                 print(f"FAILED  {test.__name__}: {error}")
             stage.play("opinion web/n1/http 0 fine")
         stage.close()
-    sys.exit(needs.status(failed > 0))
+    sys.exit(exit_status(*errors) or needs.status(False))
 
 
 main()

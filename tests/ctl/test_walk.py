@@ -14,6 +14,10 @@ import time
 import urllib.parse
 import urllib.request
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from outcome import in_time  # noqa: E402
+
 PATIENCE_S = 20
 TOKEN = "a token of the one on call"
 LINES_MAX = 60  # of an answer: what is longer is not read at that hour
@@ -73,10 +77,10 @@ class Person:
     def types_until(self, line, word):
         end = time.monotonic() + PATIENCE_S
         self.type(line)
-        while word not in self.screen and time.monotonic() < end:
+        while word not in self.screen:
+            in_time(time.monotonic() < end, f"'{word}' is not there:\n{self.screen}")
             time.sleep(0.1)
             self.type(line)
-        self.reads(word)
 
 
 def on_the_terminal(stage):

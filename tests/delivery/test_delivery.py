@@ -21,6 +21,7 @@ import urllib.request
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
+from outcome import in_time  # noqa: E402
 
 needs.require("aiosmtpd", "openssl")
 from aiosmtpd.controller import Controller  # noqa: E402
@@ -42,7 +43,7 @@ def claim(truth, text):
 def wait_for(condition, text):
     deadline = time.monotonic() + 10
     while not condition():
-        claim(time.monotonic() < deadline, f"not within 10 s: {text}")
+        in_time(time.monotonic() < deadline, f"not within 10 s: {text}")
         time.sleep(0.01)
 
 
@@ -461,7 +462,7 @@ def test_command_fails():
     begin = time.monotonic()
     fails("took longer than 300ms", True, type="command", timeout="300",
           command=["/bin/sh", "-c", "sleep 30 & sleep 30"])
-    claim(time.monotonic() - begin < 5, "it was not ended in time")
+    in_time(time.monotonic() - begin < 5, "it was not ended in time")
     fails("", True, type="command", command=["/nowhere/notify"])
     claim("there is no $HOSTNAM$" in run("--check-command", "/bin/true", "$HOSTNAM$")[0], "macro")
     claim("the first word must be an absolute path" in run("--check-command", "notify", "$HOSTNAME$")[0], "path")

@@ -19,6 +19,7 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
+from outcome import in_time  # noqa: E402
 
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 USAGE = 2
@@ -170,7 +171,8 @@ class Daemon:
             self.process = subprocess.Popen(["./ephord", "-c", f"{folder}/ephor.conf"], stdout=log, stderr=log)
         deadline = time.monotonic() + 30
         while self.run("ephorctl services web").returncode != 0:
-            assert time.monotonic() < deadline and self.process.poll() is None, f"it does not start: {self.log()}"
+            assert self.process.poll() is None, f"it does not start: {self.log()}"
+            in_time(time.monotonic() < deadline, f"it does not start: {self.log()}")
             time.sleep(0.05)
 
     def log(self) -> str:

@@ -17,6 +17,7 @@
 #include "orchestrator/machine/policy_parts.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/sys/now.h"
+#include "tests/unit/deadline.h"
 
 #include <check.h>
 #include <fcntl.h>
@@ -101,7 +102,7 @@ static inline void on_echo(void *data, const char *line)
 static inline void on_late(void *data)
 {
     (void)data;
-    ck_abort_msg("only this was sent:\n%s", sent);
+    ck_abort_msg(MISSED_DEADLINE "only this was sent:\n%s", sent);
 }
 
 /* Wait until a line with these words was sent since the last one that was waited for. */

@@ -8,6 +8,7 @@
 #include "orchestrator/sys/link.h"
 #include "orchestrator/sys/results.h"
 #include "tests/unit/checks_fixture.h"
+#include "tests/unit/deadline.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -339,11 +340,12 @@ static bool is_seen(void *data)
         ck_assert(wait_until(t.loop, is_seen, &e_, 15000));          \
     } while (0)
 
-#define WAIT_OPINION(check_, state_)                                                     \
-    do {                                                                                 \
-        struct expected e_ = {check_, EPHOR__STATE__STATE_##state_};                     \
-        ck_assert_msg(wait_until(t.loop, is_seen, &e_, 8000), "seen %d times, state %d", \
-                      t.seen[check_].count, t.seen[check_].state);                       \
+#define WAIT_OPINION(check_, state_)                                                   \
+    do {                                                                               \
+        struct expected e_ = {check_, EPHOR__STATE__STATE_##state_};                   \
+        ck_assert_msg(wait_until(t.loop, is_seen, &e_, 8000),                          \
+                      MISSED_DEADLINE "seen %d times, state %d", t.seen[check_].count, \
+                      t.seen[check_].state);                                           \
     } while (0)
 
 static bool is_later(void *data)

@@ -8,6 +8,7 @@
 #include "orchestrator/proto/raft_message.h"
 #include "orchestrator/sys/now.h"
 #include "tests/tools/engine_disk_faults.h"
+#include "tests/unit/deadline.h"
 
 #include <check.h>
 #include <ftw.h>
@@ -159,7 +160,7 @@ static inline void run_until(bool (*condition)(void))
     timer_start(world.look, 0, 2);
     loop_run(world.loop);
     timer_stop(world.look);
-    ck_assert_msg(!world.is_late, "it did not come to that");
+    ck_assert_msg(!world.is_late, MISSED_DEADLINE "it did not come to that");
 }
 
 static inline void start(uint32_t id)

@@ -1,6 +1,7 @@
 #include "tests/unit/engine_world.h"
 
 #include "orchestrator/base/text.h"
+#include "tests/unit/deadline.h"
 
 #include <ftw.h>
 #include <stdio.h>
@@ -353,7 +354,8 @@ static void on_pause_over(void *data)
 void world_turn(int64_t deadline_ms, const char *awaited)
 {
     if (now_mono_ms() > deadline_ms)
-        ck_abort_msg("it did not come to %s (%s)", awaited, world.controllers[1].storage_text);
+        ck_abort_msg(MISSED_DEADLINE "it did not come to %s (%s)", awaited,
+                     world.controllers[1].storage_text);
     timer_start(pause_timer, 1, 0);
     loop_run(world.loop);
     check_freshness();

@@ -3,6 +3,7 @@
 #define TESTS_NGINX_FIXTURE_H
 
 #include "checks/perfdata.h"
+#include "tests/unit/deadline.h"
 #include "tests/unit/server_fixture.h"
 
 #include <stdio.h>
@@ -123,7 +124,8 @@ static inline void start_nginx(void)
         _exit(127);
     }
     struct loop *loop = loop_new();
-    ck_assert_msg(wait_until(loop, is_listening, NULL, 10000), "nginx did not start");
+    ck_assert_msg(wait_until(loop, is_listening, NULL, 10000),
+                  MISSED_DEADLINE "nginx did not start");
     loop_free(loop);
 }
 

@@ -1,6 +1,7 @@
 /* The checker process as a whole: opinions, acknowledgements, reloads, misbehaving plugins. */
 #include "orchestrator/checker/urgency.h"
 #include "tests/unit/checker_fixture.h"
+#include "tests/unit/deadline.h"
 
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -172,7 +173,7 @@ static struct result result_of(uint32_t slot)
     struct result result;
     int64_t end_ms = now_mono_ms() + 8000;
     while (!results_read(t.results, slot, &result)) /* whoever writes it may be out of turn */
-        ck_assert_int_lt(now_mono_ms(), end_ms);
+        ASSERT_IN_TIME(now_mono_ms() < end_ms);
     return result;
 }
 

@@ -10,6 +10,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/core.h"
 #include "orchestrator/sys/now.h"
+#include "tests/unit/deadline.h"
 
 #include <check.h>
 #include <signal.h>
@@ -29,7 +30,7 @@ const char channel_order_program[] =
 static void on_late(void *data)
 {
     (void)data;
-    ck_abort_msg("it does not end");
+    ck_abort_msg(MISSED_DEADLINE "it does not end");
 }
 
 /* A command that has answered is left to its end, and the loop with it. */

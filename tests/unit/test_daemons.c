@@ -1,6 +1,7 @@
 /* Checks of types ssh, ftp and memcached against OpenSSH, vsftpd and memcached; and what they say
  * in trouble. */
 #include "tests/unit/box_fixture.h"
+#include "tests/unit/deadline.h"
 
 static struct observe t;
 static struct box box;
@@ -46,7 +47,8 @@ static void assert_logged(const char *text)
         ck_assert_ptr_nonnull(file);
         log[fread(log, 1, sizeof(log) - 1, file)] = '\0';
         fclose(file);
-        ck_assert_msg(now_mono_ms() < end_ms, "'%s' is not in the log: %s", text, log);
+        ck_assert_msg(now_mono_ms() < end_ms, MISSED_DEADLINE "'%s' is not in the log: %s", text,
+                      log);
         usleep(5000);
     }
 }

@@ -2,6 +2,7 @@
 #include "orchestrator/ctl/drill.h"
 #include "orchestrator/sys/now.h"
 #include "tests/unit/checks_fixture.h"
+#include "tests/unit/deadline.h"
 
 #define TEXT(literal) ((char *)(uintptr_t)(literal))
 
@@ -77,7 +78,7 @@ static void await(const struct client *client, bool is_answered)
 {
     int64_t deadline_ms = now_mono_ms() + 20000;
     while (client_is_answered(client) != is_answered) {
-        ck_assert_int_lt(now_mono_ms(), deadline_ms);
+        ASSERT_IN_TIME(now_mono_ms() < deadline_ms);
         usleep(1000);
     }
 }

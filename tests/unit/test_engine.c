@@ -6,6 +6,7 @@
 #include "orchestrator/consensus/store_tools.h"
 #include "orchestrator/sys/now.h"
 #include "tests/tools/engine_disk_faults.h"
+#include "tests/unit/deadline.h"
 
 #include <check.h>
 #include <errno.h>
@@ -141,8 +142,8 @@ static void run_until(uint64_t *counter, uint64_t want)
     timer_start(world.timer, 0, 1);
     loop_run(world.loop);
     timer_stop(world.timer);
-    ck_assert_msg(!world.is_late, "still %lu, not %lu; trace: %.2000s", (unsigned long)*counter,
-                  (unsigned long)want, world.trace);
+    ck_assert_msg(!world.is_late, MISSED_DEADLINE "still %lu, not %lu; trace: %.2000s",
+                  (unsigned long)*counter, (unsigned long)want, world.trace);
 }
 
 static void open_with(uint32_t trailing)
@@ -409,7 +410,7 @@ START_TEST(mends_what_the_scrub_finds)
     timer_start(timer, 0, 5);
     loop_run(world.loop);
     timer_free(timer);
-    ck_assert(!world.is_late);
+    ASSERT_IN_TIME(!world.is_late);
     propose("z");
     run_until(&world.answered, 1);
     close_all();

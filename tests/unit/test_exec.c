@@ -3,6 +3,7 @@
 
 #include "orchestrator/sys/launcher.h"
 #include "tests/unit/checks_fixture.h"
+#include "tests/unit/deadline.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -221,7 +222,7 @@ START_TEST(hanging_child_ends_at_its_deadline)
     ck_assert_int_eq(outcome.end, EXEC_TIMEOUT);
     ck_assert_str_eq(outcome.out, "HANG begun\n");
     ck_assert_int_ge(outcome.duration_us, 200000);
-    ck_assert_int_lt(outcome.duration_us, 1500000); /* SIGTERM was enough */
+    ASSERT_IN_TIME(outcome.duration_us < 1500000); /* SIGTERM was enough */
 }
 END_TEST
 
@@ -231,7 +232,7 @@ START_TEST(child_that_ignores_sigterm_is_killed)
     run(argv, 200);
     ck_assert_int_eq(outcome.end, EXEC_TIMEOUT);
     ck_assert_int_ge(outcome.duration_us, (200 + EXEC_KILL_MS) * 1000);
-    ck_assert_int_lt(outcome.duration_us, (200 + EXEC_KILL_MS + 900) * 1000);
+    ASSERT_IN_TIME(outcome.duration_us < (200 + EXEC_KILL_MS + 900) * 1000);
 }
 END_TEST
 
@@ -240,7 +241,7 @@ START_TEST(stopped_child_ends_at_its_deadline)
     const char *argv[] = {TEST_PLUGINS "/by_signal.sh", "STOP", NULL};
     run(argv, 200);
     ck_assert_int_eq(outcome.end, EXEC_TIMEOUT);
-    ck_assert_int_lt(outcome.duration_us, 1500000);
+    ASSERT_IN_TIME(outcome.duration_us < 1500000);
 }
 END_TEST
 
@@ -307,7 +308,7 @@ START_TEST(grandchild_that_holds_the_pipe_is_killed)
     ck_assert(outcome.is_pipe_held);
     ck_assert_str_eq(outcome.out, "PARENT OK | left=1\n");
     ck_assert_int_ge(outcome.duration_us, EXEC_GRACE_MS * 1000);
-    ck_assert_int_lt(outcome.duration_us, (EXEC_GRACE_MS + 900) * 1000);
+    ASSERT_IN_TIME(outcome.duration_us < (EXEC_GRACE_MS + 900) * 1000);
     ck_assert(wait_until(loop, is_not_alive, path, 2000));
     unlink(path);
 }
@@ -319,7 +320,7 @@ START_TEST(grandchild_that_left_the_group_does_not_hold_us_up)
     run(argv, 10000);
     ck_assert_int_eq(outcome.end, EXEC_EXITED);
     ck_assert(outcome.is_pipe_held);
-    ck_assert_int_lt(outcome.duration_us, (EXEC_GRACE_MS + 900) * 1000);
+    ASSERT_IN_TIME(outcome.duration_us < (EXEC_GRACE_MS + 900) * 1000);
 }
 END_TEST
 

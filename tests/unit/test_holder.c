@@ -1,6 +1,7 @@
 /* Holder checks: machines in namespaces that have the address, or do not. */
 #include "checks/cause.h"
 #include "orchestrator/sys/macs.h"
+#include "tests/unit/deadline.h"
 #include "tests/unit/observe_fixture.h"
 #include "tests/unit/segment_fixture.h"
 
@@ -60,7 +61,7 @@ START_TEST(one_node_answers)
     ck_assert_str_eq(t.seen.o.perfdata, "holders=1");
     ck_assert_str_eq(t.seen.o.holder, "n1");
     ASSERT_ANSWER("fd09::100", OK, "", "n1 answers for fd09::100 (02:00:00:00:00:0b)");
-    ck_assert_int_lt(t.seen.o.duration_us, 600000); /* nobody has to be asked who he is again */
+    ASSERT_IN_TIME(t.seen.o.duration_us < 600000); /* nobody has to be asked who he is again */
 }
 END_TEST
 

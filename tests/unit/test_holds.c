@@ -1,6 +1,7 @@
 /* The lease channel: what a node is told, and what its answers mean for leases that are granted and
  * ended. */
 #include "tests/unit/actor_fixture.h"
+#include "tests/unit/deadline.h"
 
 /* ONE-HOLDER: none of them is taken for released while the node names it. */
 START_TEST(test_a_node_may_hold_as_many_as_a_line_names)
@@ -318,7 +319,7 @@ START_TEST(test_who_answers_an_older_line_is_not_silent)
     node.seq = 5;
     node.sent_ms = now_mono_ms() - LONG_AGO_MS;
     lease_reply_parse(&node, "held 4 5000 b1 7 10.0.0.1@eth0");
-    ck_assert_int_ge(node.sent_ms, now_mono_ms() - 1000);
+    ASSERT_IN_TIME(node.sent_ms >= now_mono_ms() - 1000);
     close_lease();
 }
 END_TEST
@@ -589,7 +590,7 @@ START_TEST(test_time_in_which_it_slept_is_not_the_nodes_silence)
 {
     node.sent_ms = now_mono_ms() - LONG_AGO_MS;
     nodes_excuse(&actor);
-    ck_assert_int_ge(node.sent_ms, now_mono_ms() - 1000);
+    ASSERT_IN_TIME(node.sent_ms >= now_mono_ms() - 1000);
     node.sent_ms = 0;
     nodes_excuse(&actor);
     ck_assert_int_eq(node.sent_ms, 0); /* nothing is awaited */

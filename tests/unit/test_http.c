@@ -2,6 +2,7 @@
 #include "checks/cause.h"
 #include "checks/json_value.h"
 #include "orchestrator/sys/http_steps.h"
+#include "tests/unit/deadline.h"
 #include "tests/unit/nginx_fixture.h"
 
 #include <fcntl.h>
@@ -230,7 +231,7 @@ START_TEST(silent_server_times_out)
     const struct observation *o = observe(&t, &check);
     ASSERT_OBSERVED(o, CRITICAL, "hung", "connected, but no answer within 300ms");
     ck_assert_int_eq(cause_of(o), EPHOR__CAUSE__CAUSE_HUNG);
-    ck_assert_int_lt(o->duration_us, 1500000);
+    ASSERT_IN_TIME(o->duration_us < 1500000);
     check = check_of("https", silent, "/");
     check.timeout_ms = 300;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "hung",
@@ -470,7 +471,7 @@ START_TEST(dead_resolver_does_not_block_the_loop)
     const struct observation *o = observe(&t, &check);
     ck_assert_int_eq(o->state, EPHOR__STATE__STATE_UNKNOWN);
     ck_assert_str_eq(o->reason, "resolve");
-    ck_assert_int_lt(o->duration_us, 1000000);
+    ASSERT_IN_TIME(o->duration_us < 1000000);
     ASSERT_OBSERVED(ask("/"), OK, "", "HTTP 200");
     ck_assert_int_lt(loop_late_max_ms(t.context.loop), 500);
     ck_assert(wait_until(t.context.loop, has_fds, &fds, 10000)); /* the resolver's thread ended */

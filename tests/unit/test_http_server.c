@@ -3,6 +3,7 @@
 #include "orchestrator/base/buf.h"
 #include "orchestrator/sys/http_server.h"
 #include "tests/unit/checks_fixture.h"
+#include "tests/unit/deadline.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -173,14 +174,14 @@ static bool has_fds(void *data)
 static void expect(struct house *house, struct client *c, const char *wanted)
 {
     c->wanted = wanted;
-    ck_assert_msg(wait_until(house->loop, has_wanted, c, LIMIT_MS), "no '%s' in '%s'", wanted,
-                  buf_string(&c->in));
+    ck_assert_msg(wait_until(house->loop, has_wanted, c, LIMIT_MS),
+                  MISSED_DEADLINE "no '%s' in '%s'", wanted, buf_string(&c->in));
 }
 
 static void expect_closed(struct house *house, struct client *c)
 {
-    ck_assert_msg(wait_until(house->loop, is_closed, c, LIMIT_MS), "still open: '%s'",
-                  buf_string(&c->in));
+    ck_assert_msg(wait_until(house->loop, is_closed, c, LIMIT_MS),
+                  MISSED_DEADLINE "still open: '%s'", buf_string(&c->in));
 }
 
 /* Ask and wait for the answer on a fresh connection. */
@@ -286,7 +287,7 @@ START_TEST(one_byte_now_and_then_is_cut_off)
         wait_until(house.loop, is_closed, &c, 50);
     }
     expect_closed(&house, &c);
-    ck_assert_int_lt(now_mono_ms() - begin_ms, 2500);
+    ASSERT_IN_TIME(now_mono_ms() - begin_ms < 2500);
     ck_assert_int_eq(house.handled, 0);
     client_close(&c);
     close_house(&house);

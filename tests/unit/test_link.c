@@ -2,6 +2,7 @@
  */
 #include "orchestrator/base/contract.h"
 #include "orchestrator/sys/link.h"
+#include "tests/unit/deadline.h"
 
 #include <check.h>
 #include <stdlib.h>
@@ -70,7 +71,7 @@ static const struct link_ops ops = {on_message, on_close};
 static void on_deadline(void *data)
 {
     (void)data;
-    ck_abort_msg("nothing came within the deadline");
+    ck_abort_msg(MISSED_DEADLINE "nothing came");
 }
 
 static void run(struct loop *loop)

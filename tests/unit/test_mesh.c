@@ -5,6 +5,7 @@
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki.h"
 #include "orchestrator/sys/pki_trust.h"
+#include "tests/unit/deadline.h"
 
 #include <arpa/inet.h>
 #include <check.h>
@@ -204,7 +205,7 @@ static void on_look(void *data)
 
 static void on_deadline(void *data)
 {
-    ck_abort_msg("not within the deadline: %s", (const char *)data);
+    ck_abort_msg(MISSED_DEADLINE "%s", (const char *)data);
 }
 
 static void wait_until(bool (*condition)(void), const char *name)

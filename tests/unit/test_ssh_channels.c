@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/ssh.h"
+#include "tests/unit/deadline.h"
 #include "tests/unit/needs.h"
 
 #include <arpa/inet.h>
@@ -165,7 +166,7 @@ static void start_sshd(void)
 static void on_tick(void *data)
 {
     (void)data;
-    ck_assert_msg(now_mono_ms() < end_ms, "it took too long");
+    ck_assert_msg(now_mono_ms() < end_ms, MISSED_DEADLINE "it took too long");
     loop_stop(loop);
 }
 

@@ -4,6 +4,7 @@
 #include "orchestrator/sys/api_client.h"
 #include "orchestrator/sys/now.h"
 #include "tests/ctl/stage.h"
+#include "tests/unit/deadline.h"
 
 #include <arpa/inet.h>
 #include <check.h>
@@ -129,8 +130,8 @@ static void await(const struct show *show, const char *path, const char *text)
         struct api_answer answer;
         call(show, path, NULL, &answer);
         found = strstr(buf_string(&answer.body), text) != NULL;
-        ck_assert_msg(found || now_mono_ms() < end_ms, "%s: no '%s' in %s", path, text,
-                      buf_string(&answer.body));
+        ck_assert_msg(found || now_mono_ms() < end_ms, MISSED_DEADLINE "%s: no '%s' in %s", path,
+                      text, buf_string(&answer.body));
         api_answer_close(&answer);
     }
 }

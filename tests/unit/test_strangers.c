@@ -2,6 +2,7 @@
  * one, it is slow, it hangs, it refuses connections. Nobody is taken for somebody else, and people
  * are told who it is. */
 #include "checks/kinds.h"
+#include "tests/unit/deadline.h"
 #include "tests/unit/proxy_fixture.h"
 #include "tests/unit/town_fixture.h"
 
@@ -242,7 +243,7 @@ static void pause_server(pid_t pid)
         ck_assert_ptr_nonnull(file);
         ck_assert_ptr_nonnull(fgets(line, sizeof(line), file));
         fclose(file);
-        ck_assert_int_lt(now_mono_ms(), end_ms);
+        ASSERT_IN_TIME(now_mono_ms() < end_ms);
     }
 }
 

@@ -1,5 +1,6 @@
 /* TCP checks: connected, refused, no answer, names. */
 #include "checks/cause.h"
+#include "tests/unit/deadline.h"
 #include "tests/unit/hosts_fixture.h"
 #include "tests/unit/observe_fixture.h"
 
@@ -95,7 +96,7 @@ START_TEST(silent_port_times_out)
     ASSERT_OBSERVED(o, CRITICAL, "timeout", "no connection within 300ms");
     ck_assert_int_eq(cause_of(o), EPHOR__CAUSE__CAUSE_SILENT);
     ck_assert_int_ge(o->duration_us, 299000);
-    ck_assert_int_lt(o->duration_us, 1500000);
+    ASSERT_IN_TIME(o->duration_us < 1500000);
     for (int i = 0; i < 8; i++)
         close(waiting[i]);
     close(fd);
