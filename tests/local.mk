@@ -57,6 +57,11 @@ pictures: stage_pictures made_up_series stage
 	$(srcdir)/tests/browser/pages.sh pictures
 	for more in 0 200 10000; do $(srcdir)/tests/browser/pages.sh overviews pictures $$more || exit; done
 
+EXTRA_DIST += tests/outcome.py tests/unit/deadline.h tests/runner/__init__.py tests/runner/__main__.py \
+	tests/runner/automake.py tests/runner/jobs.py tests/runner/rest.py tests/runner/results.py
+dist_check_SCRIPTS += tests/runner/test_runner.py
+TESTS += tests/runner/test_runner.py
+
 EXTRA_DIST += tests/needs.py tests/needs.sh \
 	tests/lab/bad_disk.py tests/lab/bad_input.py tests/lab/certificates.py tests/lab/cluster.py tests/lab/contained.sh \
 	tests/lab/dashboards.py tests/lab/detect.py tests/lab/diagnosis.py tests/lab/endings.py tests/lab/errands.py tests/lab/failover.py tests/lab/fault_server.py \
@@ -64,27 +69,41 @@ EXTRA_DIST += tests/needs.py tests/needs.sh \
 	tests/lab/lossy_ping.sh tests/lab/own_hosts.sh tests/lab/receivers.py tests/lab/recovery.py \
 	tests/lab/fast_profile.py tests/lab/stalls.py \
 	tests/lab/leading.py tests/lab/migration.py \
-	tests/lab/first_release.sh tests/lab/listener.py tests/lab/lsan.supp tests/lab/distribution.py tests/lab/many_eyes.py tests/lab/measure.py tests/lab/passive.py tests/lab/upgrade.py tests/lab/nodes.py \
+	tests/lab/release.sh tests/lab/listener.py tests/lab/lsan.supp tests/lab/distribution.py tests/lab/many_eyes.py tests/lab/measure.py tests/lab/passive.py tests/lab/upgrade.py tests/lab/nodes.py \
 	tests/lab/observers.py \
 	tests/lab/operate.py tests/lab/outages.py tests/lab/partitions.py tests/lab/policy.py tests/lab/quorum.py tests/lab/replay.py tests/lab/run.py \
 	tests/lab/rolling.py tests/lab/routed.py tests/lab/scenario.py tests/lab/told.py \
 	tests/lab/replicated.py \
 	tests/browser/modules.sh tests/lint/eslint.config.js tests/lint/javascript.sh \
-	tests/lint/clang-tidy.yml tests/lint/lint.sh tests/lint/unannotated.txt .clang-format .ci/run
+	tests/lint/clang-tidy.yml tests/lint/lint.sh tests/lint/unannotated.txt tests/lint/untidy.txt \
+	tests/lint/coverage.py .clang-format .ci/run
 
 .PHONY: lint check-lab
 lint: all
 	$(srcdir)/tests/lint/lint.sh --self-test $(srcdir) $(builddir)
 	$(srcdir)/tests/lint/lint.sh $(srcdir) $(builddir)
 
+# The lines that make check executes, in a build of its own in coverage/. TESTS="..." runs only some tests.
+.PHONY: coverage clean-coverage
+coverage:
+	$(MKDIR_P) coverage
+	cd coverage && { test -f Makefile || $(abs_top_srcdir)/configure --enable-coverage CC="$(CC)" \
+	  CFLAGS='-O0 -Wno-format-truncation'; }
+	find coverage -name '*.gcda' -delete
+	$(MAKE) $(AM_MAKEFLAGS) -C coverage check; status=$$?; \
+	  python3 $(srcdir)/tests/lint/coverage.py $(srcdir) coverage && exit $$status
+clean-local: clean-coverage
+clean-coverage:
+	rm -rf coverage
+
 # What a second run, after one with sanitizers, still has to show of the build as shipped; all others find
 # the same again. In two parts, since what runs in virtual time may be as slow as it likes.
-.PHONY: check-shipped recheck-shipped check-virtual recheck-virtual
-check-shipped recheck-shipped:
-	$(MAKE) $(AM_MAKEFLAGS) `echo $@ | sed 's/-shipped//'` TESTS="$(SHIPPED_TESTS)" \
+.PHONY: check-shipped check-virtual
+check-shipped:
+	$(MAKE) $(AM_MAKEFLAGS) check TESTS="$(SHIPPED_TESTS)" \
 	  check_PROGRAMS="made_up_series perfitems resident_c stage" check_LIBRARIES=
-check-virtual recheck-virtual:
-	$(MAKE) $(AM_MAKEFLAGS) `echo $@ | sed 's/-virtual//'` TESTS="$(VIRTUAL_TESTS)" \
+check-virtual:
+	$(MAKE) $(AM_MAKEFLAGS) check TESTS="$(VIRTUAL_TESTS)" \
 	  check_PROGRAMS="explorer raft_explorer sim whole $(PLANTED)"
 
 # Every supported platform, each in a folder of its own; needs root, debootstrap and hours. Only some:
@@ -124,10 +143,10 @@ EXTRA_DIST += tests/outages/evidence.py tests/outages/false_alarms.py tests/outa
 check-outages: all
 	python3 $(srcdir)/tests/outages/reproduce.py --build $(builddir) --keep $(builddir)/lab-failures
 
-# From the first release, which is built from the history of this repository, to this build.
+# From each release, which is built from the history of this repository, to this build.
 .PHONY: check-upgrade
 check-upgrade: all
-	$(srcdir)/tests/lab/first_release.sh $(builddir)
+	python3 $(srcdir)/tests/runner rest --build $(builddir) --prepare an_upgrade_from
 	python3 $(srcdir)/tests/lab/run.py --build $(builddir) --keep $(builddir)/lab-failures upgrade
 
 # Failovers of real PostgreSQL, MariaDB, MySQL and Redis servers; N=failovers.

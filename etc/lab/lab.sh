@@ -14,7 +14,7 @@ set -euo pipefail
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 export PATH LC_ALL=C
 
-readonly EXIT_SKIP=77
+readonly EXIT_LATE=75 EXIT_SKIP=77
 prefix=${LAB_PREFIX:-ephor}
 record=/run/$prefix-lab
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -48,9 +48,9 @@ say() {
     printf '%s\n' "$*"
 }
 
-die() {
-    printf 'lab: %s\n' "$*" >&2
-    exit 1
+die() { # TEXT [STATUS]
+    printf 'lab: %s\n' "$1" >&2
+    exit "${2:-1}"
 }
 
 skip() {
@@ -269,7 +269,7 @@ start_node() { # N
 await_node() { # N
     local end=$((SECONDS + ${LAB_PATIENCE:-40}))
     until [ -e "$dir/n$1/ready" ]; do
-        [ $SECONDS -lt $end ] || die "node n$1 does not start: $(tail -n 3 "$dir/n$1/init.log")"
+        [ $SECONDS -lt $end ] || die "node n$1 does not start: $(tail -n 3 "$dir/n$1/init.log")" $EXIT_LATE
         sleep 0.05
     done
     cp "$dir/n$1/init.pid" "$record/n$1.pid"

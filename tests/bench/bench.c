@@ -340,8 +340,10 @@ static int cluster_expect(struct cluster *cluster, condition is_met, int64_t wai
                           const char *what)
 {
     int got = cluster_wait(cluster, is_met, wait_ms);
-    if (got == 0)
+    if (got == 0) {
         fprintf(stderr, "after %lld s: %s\n", (long long)wait_ms / 1000, what);
+        result_late(what);
+    }
     return got == 1 ? 0 : -1;
 }
 
@@ -400,6 +402,7 @@ static int wait_caught_up(struct cluster *cluster)
             return 0;
     }
     fprintf(stderr, "after %d s: the servers have not caught up\n", WAIT_MS / 1000);
+    result_late("the servers have not caught up");
     return -1;
 }
 

@@ -32,7 +32,7 @@ sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "
 from icinga import Icinga  # noqa: E402
 from lab import LocalConnection  # noqa: E402
 from resident import resident_kib  # noqa: E402
-from result import result_add  # noqa: E402
+from result import exit_late, result_add  # noqa: E402
 from summary import MEASURES  # noqa: E402
 
 TICK_US = 1e6 / os.sysconf("SC_CLK_TCK")
@@ -73,7 +73,7 @@ def wait_for(what, is_true, seconds=60):
     end = time.monotonic() + seconds
     while not is_true():
         if time.monotonic() > end:
-            sys.exit(f"bench: {what}: not within {seconds:.0f} s")
+            exit_late(f"{what}: not within {seconds:.0f} s")
         time.sleep(0.1)
 
 

@@ -22,8 +22,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from cluster import Cluster  # noqa: E402
 from failover_budget import print_budget, split_outage  # noqa: E402
 from fast_profile import FAST, await_short_lease, journal_of  # noqa: E402
-from lab import VIP, Failed, Lab, Skipped, Tool, wait_for  # noqa: E402
-from result import exit_skipped, result_add  # noqa: E402
+from lab import VIP, Failed, Lab, Late, Skipped, Tool, wait_for  # noqa: E402
+from result import exit_late, exit_skipped, result_add  # noqa: E402
 from scenario import HASTY  # noqa: E402
 
 GOALS_MS = {"service failure": (250, 150), "holder's link cut": (1200, 300), "planned switchover": (30, 30)}
@@ -314,5 +314,7 @@ if __name__ == "__main__":
         main()
     except Skipped as reason:
         exit_skipped(str(reason))
+    except Late as reason:
+        exit_late(str(reason))
     except (Failed, subprocess.CalledProcessError) as problem:
         sys.exit(f"failover.py: {problem}")

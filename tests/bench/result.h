@@ -23,4 +23,15 @@ __attribute__((format(printf, 2, 3))) static inline void result_add(double value
     fclose(file);
 }
 
+/* The benchmark is about to fail, because it has missed a deadline. */
+static inline void result_late(const char *what)
+{
+    const char *path = getenv("BENCH_RESULTS");
+    FILE *file = path == NULL ? NULL : fopen(path, "ae");
+    if (file == NULL)
+        return;
+    fprintf(file, "late %s\n", what);
+    fclose(file);
+}
+
 #endif

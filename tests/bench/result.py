@@ -1,7 +1,11 @@
 """Figures for "make bench", like result.h."""
 import os
 import sys
+from types import TracebackType
 from typing import NoReturn
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from outcome import is_late  # noqa: E402
 
 
 def write_line(text: str) -> None:
@@ -19,3 +23,18 @@ def exit_skipped(reason: str) -> NoReturn:
     """The benchmark cannot run here, which is no failure of it."""
     write_line(f"skipped {reason}")
     sys.exit(f"skipped: {reason}")
+
+
+def exit_late(reason: str) -> NoReturn:
+    """The benchmark missed a deadline. An exit status could not say so, because make replaces it."""
+    write_line(f"late {reason.splitlines()[0]}")
+    sys.exit(f"late: {reason}")
+
+
+def on_uncaught(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
+    sys.__excepthook__(kind, error, trace)
+    if is_late(error):
+        exit_late(f"{kind.__name__}: {error}")
+
+
+sys.excepthook = on_uncaught

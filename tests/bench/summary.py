@@ -6,7 +6,6 @@ A benchmark is a target bench-* in local.mk. It writes its figures with result.h
 called here, what they are compared with and what the goal is, stands in MEASURES and nowhere else. Where
 BENCH_BRIEF is set, it does as little as it can."""
 import argparse
-import concurrent.futures
 import os
 import re
 import statistics
@@ -16,7 +15,13 @@ import tempfile
 import time
 from typing import NamedTuple
 
+sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.dirname(HERE))
+from outcome import CRASH  # noqa: E402
+from runner.jobs import Job, run_jobs  # noqa: E402
+from runner.results import Result, Results, Status, Total  # noqa: E402
+
 BRIEF = bool(os.environ.get("BENCH_BRIEF"))
 BRIEF_MAX_S = 300  # for one that ignores BENCH_BRIEF; others take seconds, on a very busy machine two minutes
 
@@ -105,6 +110,7 @@ class Outcome(NamedTuple):
     figures: dict[str, list[float]]
     skipped: str  # the reason
     failure: str
+    is_late: bool  # the failure is a missed deadline
     seconds: float
 
 
@@ -113,6 +119,7 @@ def run(build: str, benchmark: str) -> Outcome:
     begun = time.monotonic()
     figures: dict[str, list[float]] = {}
     skipped = failure = ""
+    is_late = False
     log_path = os.path.join(build, f"{benchmark}.log")
     with tempfile.NamedTemporaryFile("r", encoding="utf-8") as results, open(log_path, "wb") as log:
         process = subprocess.Popen(["make", "-s", "-C", build, benchmark], stdout=log, stderr=log,
@@ -121,7 +128,7 @@ def run(build: str, benchmark: str) -> Outcome:
             status = process.wait(BRIEF_MAX_S if BRIEF else None)
             failure = f"exit status {status}" if status else ""
         except subprocess.TimeoutExpired:
-            failure = f"not done after {BRIEF_MAX_S} s"
+            failure, is_late = f"not done after {BRIEF_MAX_S} s", True
         finally:
             process.terminate()  # make ends what it has started
             process.wait()
@@ -129,9 +136,11 @@ def run(build: str, benchmark: str) -> Outcome:
             value, name = line.rstrip("\n").split(" ", 1)
             if value == "skipped":
                 skipped, failure = name, ""
+            elif value == "late":
+                failure, is_late = name, True
             else:
                 figures.setdefault(name, []).append(float(value))
-    return Outcome(benchmark, figures, skipped, failure, time.monotonic() - begun)
+    return Outcome(benchmark, figures, skipped, failure, is_late, time.monotonic() - begun)
 
 
 def find_problem(outcome: Outcome) -> str:
@@ -149,11 +158,14 @@ def find_problem(outcome: Outcome) -> str:
     return ""
 
 
-def print_failure(build: str, outcome: Outcome, why: str) -> None:
-    path = os.path.join(build, f"{outcome.benchmark}.log")
-    with open(path, encoding="utf-8", errors="replace") as log:
-        tail = "".join(f"    {line}" for line in log.readlines()[-15:])
-    print(f"{outcome.benchmark}: FAILED: {why}; the end of {path}:\n{tail}", flush=True)
+def read_log(build: str, outcome: Outcome) -> str:
+    with open(os.path.join(build, f"{outcome.benchmark}.log"), encoding="utf-8", errors="replace") as log:
+        return log.read()
+
+
+def describe_failure(build: str, outcome: Outcome, why: str) -> str:
+    tail = "".join(f"\n    {line}" for line in read_log(build, outcome).splitlines()[-15:])
+    return f"{why}; the end of {os.path.join(build, outcome.benchmark)}.log:{tail}"
 
 
 def describe_goal(measure: Measure, reached: float) -> str:
@@ -206,25 +218,26 @@ def summarize(build: str, benchmarks: list[str]) -> bool:
         why = find_problem(outcome)
         if why:
             is_well = False
-            print_failure(build, outcome, why)
+            print(f"{benchmark}: FAILED: {describe_failure(build, outcome, why)}", flush=True)
     return is_well
 
 
 def check(build: str, benchmarks: list[str]) -> bool:
     """Whether all work. Side by side: nobody looks at their figures."""
-    is_well = True
-    with concurrent.futures.ThreadPoolExecutor(len(benchmarks)) as pool:
-        runs = [pool.submit(run, build, benchmark) for benchmark in benchmarks]
-        for done in concurrent.futures.as_completed(runs):
-            outcome = done.result()
-            why = find_problem(outcome)
-            if why:
-                is_well = False
-                print_failure(build, outcome, why)
-            else:
-                result = f"skipped: {outcome.skipped}" if outcome.skipped else "works"
-                print(f"{outcome.benchmark}: {result} ({outcome.seconds:.0f} s)", flush=True)
-    return is_well
+    def attempt(job: Job) -> Result:
+        outcome = run(build, job.name)
+        why = find_problem(outcome)
+        if not why:
+            status = Status.SKIPPED if outcome.skipped else Status.PASSED
+            return Result(job.name, status, outcome.skipped, outcome.seconds)
+        status = Status.LATE if outcome.is_late and not CRASH.search(read_log(build, outcome)) else Status.FAILED
+        return Result(job.name, status, describe_failure(build, outcome, why), outcome.seconds)
+
+    results = Results.from_environment()
+    run_jobs([Job(benchmark) for benchmark in benchmarks], len(benchmarks), results, attempt)
+    total = Total.of(results.added)
+    total.print_counts()
+    return not total.failed
 
 
 def main() -> int:

@@ -6,7 +6,7 @@ import signal
 import socket
 import subprocess
 
-from lab import claim, stays, wait_for
+from lab import claim, no_lapse, stays, wait_for
 from scenario import scenario
 
 
@@ -101,7 +101,7 @@ def full_disk_is_told_leases_go_on_and_it_comes_back(lab):
         lab.in_log("(?i)full|no space")
         claim("n1" == lab.client(), "the client lost the page")
         os.kill(lab.process("actor")["pid"], signal.SIGKILL)  # the next one learns what is held
-        stays("n1 has the address, longer than a lease", lambda: lab.has_address(1), 8)
+        stays("n1 has the address, longer than a lease", lambda: lab.has_address(1), 8, no_lapse)
         os.unlink(lab.path("state", "filler"))
         wait_for("it works again", lambda: lab.status()["cluster"]["storage_ok"] is True, 30)
         lab.in_journal("check web/n2/http: critical")
@@ -182,7 +182,7 @@ def quorum_notices_nothing(lab):
     for _ in range(50):
         claim(lab.page("/healthz")[0] == 200, "others are not answered")
     new = [line for line in lab.journal() if line["index"] > last and line["event"] in ("leader", "vip", "decision")]
-    claim(term() == led and not new, f"from term {led} to {term()}: {new}")
+    no_lapse(term() == led and not new, f"from term {led} to {term()}: {new}")
     for s in crowd:
         s.close()
 

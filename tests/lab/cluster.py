@@ -6,7 +6,7 @@ import shutil
 import signal
 import subprocess
 
-from lab import TOP, Failed, ask, claim, free_port, wait_for
+from lab import TOP, Failed, Late, ask, claim, ctl_failure, free_port, wait_for
 
 
 VIEWS = {("status",): "status", ("cluster", "status"): "cluster"}
@@ -49,7 +49,7 @@ class Controller:
         try:
             status = self.process.wait(20)
         except subprocess.TimeoutExpired as e:
-            raise Failed(f"{self.name} does not end within 20 s of SIGTERM") from e
+            raise Late(f"{self.name} does not end within 20 s of SIGTERM") from e
         self.process = None
         claim(status == 0, f"{self.name} ended with status {status}")
 
@@ -71,8 +71,7 @@ class Controller:
         done = subprocess.run(self.command(*args), capture_output=True, text=True, timeout=30, check=False,
                               env=self.lab.env)
         if check and done.returncode != 0:
-            raise Failed(f"{self.name}: ephorctl {' '.join(args)}: exit {done.returncode}: "
-                         f"{done.stdout}{done.stderr}")
+            raise ctl_failure(done, f"{self.name}: ephorctl {' '.join(args)}")
         return done
 
     def json(self, *args):
@@ -214,10 +213,3 @@ class Cluster:
                 controller.stop()
             else:
                 controller.kill()
-
-    def check_logs(self):
-        for controller in self.all + self.observers:
-            found = re.search(r".*(ERROR: \w+Sanitizer|runtime error:|contract:|precondition|"
-                              r"postcondition|must not happen).*", controller.log())
-            claim(found is None, f"in the log of {controller.name}: "
-                                 f"{found.group(0) if found else ''}")

@@ -6,7 +6,7 @@ import sys
 import time
 import urllib.request
 
-from lab import HERE, Failed, claim, need, wait_for
+from lab import HERE, Late, claim, need, wait_for
 from many_eyes import all_see, cut_off, join, newest, told
 from scenario import scenario
 
@@ -168,9 +168,9 @@ class Faults:
                 f"'{word}' for {fault}",
                 lambda: next((f for f in [self.word(group, key, name, via)]
                               if f[0] == word and evidence in f[1]), None), seconds)
-        except Failed as e:
-            raise Failed(f"{e}; {name} is said to have {self.word(group, key, name, via)}; "
-                         f"{self.of_all()}") from e
+        except Late as e:
+            raise Late(f"{e}; {name} is said to have {self.word(group, key, name, via)}; "
+                       f"{self.of_all()}") from e
         if os.environ.get("EPHOR_LAB_TALKS"):
             print(f"  {fault}: {word} ({found[1]}) after {time.monotonic() - begin:.1f} s",
                   flush=True)

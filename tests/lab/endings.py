@@ -77,7 +77,7 @@ class Watch:
 
 def run(lab: Lab, name: str, *options: str) -> subprocess.Popen[str]:
     return subprocess.Popen([sys.executable, os.path.join(HERE, "run.py"), "--build", lab.build, "--keep",
-                             lab.path("kept"), "--jobs", "1", *options, name], stdout=subprocess.PIPE, text=True,
+                             lab.path("kept"), "--once", *options, name], stdout=subprocess.PIPE, text=True,
                             env=dict(os.environ, LAB_ENDINGS="yes"))
 
 

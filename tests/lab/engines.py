@@ -19,7 +19,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import run  # noqa: E402
 from bad_input import fill  # noqa: E402
-from lab import Lab, Skipped, claim, need, stays, wait_for  # noqa: E402
+from lab import Failed, Lab, Skipped, claim, need, no_lapse, stays, wait_for  # noqa: E402
 from leading import everything_of, send  # noqa: E402
 from many_eyes import cut_off, join  # noqa: E402
 from scenario import HASTY, SCENARIOS, scenario  # noqa: E402
@@ -93,7 +93,7 @@ class ZooKeeper(Engine):
 
     def command(self) -> list[str]:
         if not os.path.exists(self.jar) or not os.path.exists(os.path.join(self.lab.build, "ephor-quorum-zookeeper")):
-            raise Skipped("apt-get install zookeeper libzookeeper-mt-dev, and configure again")
+            raise Skipped("apt-get install libzookeeper-java libzookeeper-mt-dev, and configure again")
         return [*self.java, "-Dzookeeper.admin.enableServer=false", "-Dzookeeper.preAllocSize=1024",
                 "org.apache.zookeeper.server.ZooKeeperServerMain", "2181", self.lab.path("engine"), "2000"]
 
@@ -146,8 +146,8 @@ def another_leads(cluster: Any, old: Any) -> Any:
 def never_left(lab: Any) -> None:
     changes, _ = lab.watched()
     since_first = itertools.dropwhile(lambda change: not change.get("holds"), changes)
-    claim([(change["node"], change["holds"]) for change in since_first] == [("n1", True)],
-          f"the address left n1: {changes}")
+    claim({change["node"] for change in changes} == {"n1"}, f"the address left n1: {changes}")
+    no_lapse([change["holds"] for change in since_first] == [True], f"the address left n1: {changes}")
 
 
 def fails_over(lab: Any, cluster: Any) -> None:
@@ -169,7 +169,7 @@ def a_killed_leader_costs_no_address(lab: Any, cluster: Any, engine: Engine) -> 
         leader.start()
         cluster.agree()
     claim(cluster.leader().cluster()["log"]["engine"] == engine.name, "the status names another engine")
-    stays("the address is on n1", lambda: lab.has_address(1), engine.lease_s)
+    stays("the address is on n1", lambda: lab.has_address(1), engine.lease_s, no_lapse)
     never_left(lab)
 
 
@@ -219,8 +219,9 @@ def everything_starts_again(lab: Any, cluster: Any, engine: Engine) -> None:
     cluster.leader(60)
     wait_for("the address is back on n2", lambda: lab.has_address(2), 30)
     for controller in cluster.all:
+        wait_for(f"{controller.name} is back", controller.log_index)
         wait_for(f"{controller.name} has the journal",
-                 lambda c=controller: c.log_index() > 0 and set(journal) <= {line["text"] for line in c.journal()})
+                 lambda c=controller: set(journal) <= {line["text"] for line in c.journal()}, failure=Failed)
 
 
 @with_each(ENGINES)
@@ -246,7 +247,7 @@ def steps_of_the_wall_clock_change_nothing(lab: Any, cluster: Any, engine: Engin
         os.rename(f.name, step)
         before = controller.json("status")["cluster"]["at"]
         wait_for("its clock has stepped", lambda t=before: controller.json("status")["cluster"]["at"][:10] != t[:10])
-        stays("the address is on n1", lambda: lab.has_address(1), engine.lease_s)
+        stays("the address is on n1", lambda: lab.has_address(1), engine.lease_s, no_lapse)
     never_left(lab)
 
 
@@ -285,7 +286,7 @@ def a_leader_that_reaches_only_the_engine_gives_way(lab: Any, cluster: Any, engi
     cut_off(lab, old.name, f"10.77.0.{new.name[1:]}", "10.77.0.11", "10.77.0.12")
     wait_for("the other one leads", new.leads, 30)
     wait_for("the address is on n1", lambda: lab.has_address(1) and cluster.held_by() == "n1")
-    stays("it stays so", lambda: lab.has_address(1) and new.leads(), engine.lease_s)
+    stays("it stays so", lambda: lab.has_address(1) and new.leads(), engine.lease_s, no_lapse)
     join(lab, old.name)
 
 
@@ -327,7 +328,7 @@ def a_full_quota_costs_no_address(lab: Any, cluster: Any, engine: Any) -> None:
     leader = cluster.leader()
     with subprocess.Popen(leader.command("pause", "--yes"), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
         wait_for("it says why", lambda: "database space exceeded" in trouble_of(leader))
-        stays("the address is on n1", lambda: lab.has_address(1), 2 * engine.lease_s)
+        stays("the address is on n1", lambda: lab.has_address(1), 2 * engine.lease_s, no_lapse)
         revision = engine.ask("kv/deleterange", key=junk["key"])["header"]["revision"]
         engine.ask("kv/compaction", revision=revision, physical=True)
         engine.ask("maintenance/defragment")
@@ -393,7 +394,7 @@ def a_lost_engine_is_left_by_recover(lab: Any, cluster: Any, engine: Engine) -> 
 def a_switch_there_and_back_costs_no_address(lab: Any, cluster: Any, engine: Engine) -> None:
     def runs(name: str) -> None:
         wait_for(f"all run {name}", lambda: all(c.cluster().get("log", {}).get("engine") == name for c in cluster.all))
-        stays("the address is on n1", lambda: lab.has_address(1), engine.lease_s)
+        stays("the address is on n1", lambda: lab.has_address(1), engine.lease_s, no_lapse)
 
     def refusal() -> str:
         done = cluster.follower().ctl("cluster", "engine", engine.name, "--yes", check=False)

@@ -16,7 +16,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import engines  # noqa: E402
 import run  # noqa: E402
 from engines import NAME, SERVER, Engine, another_leads, fails_over, never_left, trouble_of, with_each  # noqa: E402
-from lab import HERE, Skipped, claim, stays, wait_for  # noqa: E402
+from lab import HERE, Skipped, claim, no_lapse, stays, wait_for  # noqa: E402
 from many_eyes import cut_off, join  # noqa: E402
 from scenario import SCENARIOS  # noqa: E402
 
@@ -116,7 +116,7 @@ def survives_and_fails_over(lab: Any, cluster: Any, engine: Disk) -> None:
     leader = cluster.leader()
     leader.kill()
     another_leads(cluster, leader)
-    stays("the address is on n1", lambda: lab.has_address(1), engine.lease_s)
+    stays("the address is on n1", lambda: lab.has_address(1), engine.lease_s, no_lapse)
     never_left(lab)
     fails_over(lab, cluster)
     leader.start()

@@ -6,7 +6,7 @@ import signal
 import subprocess
 import time
 
-from lab import claim, stays, wait_for
+from lab import claim, claim_kept, in_time, no_lapse, stays, wait_for
 from scenario import HASTY, scenario
 
 
@@ -19,9 +19,9 @@ def killed_service_is_restarted_and_the_address_stays(lab):
     lab.client_reaches("n1")
     claim(lab.active() == "n1", "the service moved")
     outage = lab.outage()
-    claim(outage < 5, f"the client was without the page for {outage} s")
+    in_time(outage < 5, f"the client was without the page for {outage} s")
     _, totals = lab.watched()
-    claim(totals["moves"] == 0 and totals["none_ms"] == 0, f"the address moved: {totals}")
+    claim_kept(totals, f"the address moved: {totals}")
 
 
 @scenario()
@@ -35,9 +35,9 @@ def service_that_cannot_start_moves(lab):
     status = lab.ctl("status").stdout
     claim("; restart failed: exit 1" in status and "fix what the failed command reports" in status, status)
     outage = lab.outage()
-    claim(outage < 6, f"the client was without the page for {outage} s")
+    in_time(outage < 6, f"the client was without the page for {outage} s")
     _, totals = lab.watched()
-    claim(totals["longest_none_ms"] < 1000, f"a planned move left the address away: {totals}")
+    in_time(totals["longest_none_ms"] < 1000, f"a planned move left the address away: {totals}")
 
 
 def cut_off(lab, cut, heal):
@@ -50,12 +50,12 @@ def cut_off(lab, cut, heal):
     lab.in_journal("vip web: .* is free: n1 had it until its lease expired")
     lab.client_reaches("n2")
     outage = lab.outage()
-    claim(outage < 12, f"the client was without the page for {outage} s")
+    in_time(outage < 12, f"the client was without the page for {outage} s")
     heal()
     wait_for("n1 is ok again", lab.all_ok, 30)
     # failback is manual: nothing moves, and it says so
     lab.in_journal("hold web: nothing is done \\(rule 14, failback-manual\\)")
-    stays("the service is steady on n2", lambda: lab.is_settled("n2"), 3)
+    stays("the service is steady on n2", lambda: lab.is_settled("n2"), 3, no_lapse)
     changes, totals = lab.watched()
     claim(totals["moves"] == 1, f"it moved {totals['moves']} times: {changes}")
     gone = [c["at_ms"] for c in changes if c.get("node") == "n1" and not c["holds"]]
@@ -85,7 +85,7 @@ def automatic_failback_returns_once(lab):
     lab.lab("heal", 1)
     wait_for("n1 holds the address again", lambda: lab.is_settled("n1"), 30)
     lab.in_journal("\\(rule 13, failback\\)")
-    stays("the service is steady on n1", lambda: lab.is_settled("n1"), 2)
+    stays("the service is steady on n1", lambda: lab.is_settled("n1"), 2, no_lapse)
     changes, totals = lab.watched()
     claim(totals["moves"] == 2, f"it moved {totals['moves']} times: {changes}")
 
@@ -121,7 +121,7 @@ def killed_ephord_comes_back_with_the_same_state(lab):
     keep_journal(lab, before)
     claim(lab.node("n2")["maintenance"], "the maintenance was forgotten")
     _, totals = lab.watched()
-    claim(totals["moves"] == 0 and totals["none_ms"] == 0, f"the address moved: {totals}")
+    claim_kept(totals, f"the address moved: {totals}")
 
 
 def kill_in_failovers(lab, fail, mend, rounds, longest):
@@ -169,7 +169,8 @@ def every_child_killed_is_restarted_and_nothing_is_lost(lab):
     lab.lab("break-service", 1)  # and the whole still works
     lab.client_reaches("n2")
     _, totals = lab.watched()
-    claim(totals["moves"] == 1 and totals["longest_none_ms"] < 1000, f"the address: {totals}")
+    claim(totals["moves"] == 1, f"the address: {totals}")
+    in_time(totals["longest_none_ms"] < 1000, f"a planned move left the address away: {totals}")
 
 
 @scenario(tier="slow")
@@ -233,7 +234,7 @@ KEEP = ('interface = "eth0";', 'interface = "eth0"; lease = "keep";')
 def kept_address_moves_only_when_it_is_let_go(lab):
     """Nobody leads, then its holder is cut off: it stays. It moves when its holder can say so."""
     lab.stop()
-    stays("the client reaches n1", lambda: lab.client() == "n1", 5)
+    stays("the client reaches n1", lambda: lab.client() == "n1", 5, no_lapse)
     lab.start()
     lab.settled()
     lab.lab("cut", 1)

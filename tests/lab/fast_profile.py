@@ -11,7 +11,7 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from lab import HERE, VIP, Lab, Skipped, Tool, claim, stays, wait_for
+from lab import HERE, STALL_MAX_MS, VIP, Lab, Late, Tool, claim, claim_kept, no_lapse, stays, wait_for
 from leading import another_leads, everything_of, send
 from scenario import HASTY, scenario
 
@@ -20,7 +20,6 @@ FAST = ('name = "lab";', f'name = "lab"; {SETTING}')
 LONG_CALM = ('calm_period = "1s"', 'calm_period = "4s"')
 DEFAULT_LEASE_S = 1.0
 RENEWAL_S = 0.06  # between two short leases
-STALL_MAX_MS = 50  # a leader that stalls for longer may be replaced
 LOADS = ("while :; do :; done", "while :; do /bin/true; done",
          "while :; do dd if=/dev/zero of=/dev/null bs=32M count=4; done 2>/dev/null")
 
@@ -62,7 +61,7 @@ def watch(lab: Lab) -> None:
 
 def claim_never_lost(lab: Lab) -> None:
     changes, totals = lab.watched()
-    claim(totals["moves"] == 0 and totals["longest_none_ms"] == 0, f"the address was lost: {changes}")
+    claim_kept(totals, f"the address was lost: {changes}")
 
 
 def journal_of(lab: Lab, event: str) -> list[str]:
@@ -74,7 +73,7 @@ def apply(lab: Lab, old: str, new: str) -> None:
     lab.cluster.leader().ctl("config", "apply", "--yes")
 
 
-@scenario(tier="slow", settings=HASTY, controllers=3, patient=False, seconds=15)
+@scenario(tier="slow", alone=True, settings=HASTY, controllers=3, patient=False, seconds=15)
 def the_fast_profile_is_switched_on_and_off(lab: Lab) -> None:
     watch(lab)
     term = status_of(lab)["cluster"]["term"]
@@ -85,7 +84,7 @@ def the_fast_profile_is_switched_on_and_off(lab: Lab) -> None:
     claim(profile_of(lab) == {"configured": "default", "active": "default", "fallback": None}, f"{profile_of(lab)}")
     apply(lab, *FAST)
     await_short_lease(lab, 1)
-    claim(status_of(lab)["cluster"]["term"] == term, "there was an election")
+    no_lapse(status_of(lab)["cluster"]["term"] == term, "there was an election")
     claim_never_lost(lab)
 
 
@@ -105,7 +104,7 @@ def short_leases_outlive_the_leader(lab: Lab) -> None:
     lose_the_leader(lab)
 
 
-@scenario(tier="slow", settings=HASTY, edits=[FAST], controllers=2, patient=False, seconds=20)
+@scenario(tier="slow", alone=True, settings=HASTY, edits=[FAST], controllers=2, patient=False, seconds=20)
 def the_fast_profile_keeps_addresses_with_a_witness(lab: Lab) -> None:
     witness = lab.cluster.extend("c3")
     lab.cluster.add("c3", "--witness")
@@ -114,7 +113,7 @@ def the_fast_profile_keeps_addresses_with_a_witness(lab: Lab) -> None:
     lose_the_leader(lab)
 
 
-@scenario(tier="slow", settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=15)
+@scenario(tier="slow", alone=True, settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=15)
 def the_fast_profile_keeps_addresses_after_a_followers_restart(lab: Lab) -> None:
     await_short_lease(lab, 1)
     follower = lab.cluster.follower()
@@ -152,7 +151,7 @@ def overload(lab: Lab, pids: list[int]) -> None:
             loop.wait()
 
 
-@scenario(tier="slow", settings=HASTY, edits=[FAST, LONG_CALM], controllers=3, patient=False, seconds=25)
+@scenario(tier="slow", alone=True, settings=HASTY, edits=[FAST, LONG_CALM], controllers=3, patient=False, seconds=25)
 def the_fast_profile_falls_back_during_an_overload(lab: Lab) -> None:
     pids = [pid for controller in lab.cluster.all for pid in everything_of(controller)]
     await_short_lease(lab, 1)
@@ -162,11 +161,11 @@ def the_fast_profile_falls_back_during_an_overload(lab: Lab) -> None:
     await_short_lease(lab, 1)
     texts = " / ".join(journal_of(lab, "profile"))
     claim("falling back" in texts and "returning" in texts, f"the journal says: {texts}")
-    claim(status_of(lab)["cluster"]["term"] == term, "there was an election")
+    no_lapse(status_of(lab)["cluster"]["term"] == term, "there was an election")
     claim_never_lost(lab)
 
 
-@scenario(tier="slow", settings=HASTY, edits=[FAST, LONG_CALM], controllers=3, patient=False, seconds=20)
+@scenario(tier="slow", alone=True, settings=HASTY, edits=[FAST, LONG_CALM], controllers=3, patient=False, seconds=20)
 def the_fast_profile_falls_back_for_a_slow_node(lab: Lab) -> None:
     await_short_lease(lab, 1)
     watch(lab)
@@ -185,7 +184,7 @@ def the_fast_profile_falls_back_for_a_slow_node(lab: Lab) -> None:
     claim_never_lost(lab)
 
 
-@scenario(tier="slow", settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=30)
+@scenario(tier="slow", alone=True, settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=30)
 def the_fast_profile_keeps_addresses_when_the_leader_stalls(lab: Lab) -> None:
     """It comes back before, during and after the election of another one."""
     await_short_lease(lab, 1)
@@ -223,7 +222,7 @@ def sudden_load(lab: Lab) -> Iterator[None]:
             loop.wait()
 
 
-@scenario(tier="slow", settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=35)
+@scenario(tier="slow", alone=True, settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=35)
 def the_fast_profile_keeps_addresses_under_a_sudden_load(lab: Lab) -> None:
     await_short_lease(lab, 1)
     watch(lab)
@@ -231,15 +230,15 @@ def the_fast_profile_keeps_addresses_under_a_sudden_load(lab: Lab) -> None:
     term = status_of(lab)["cluster"]["term"]
     for _ in range(4):
         with sudden_load(lab):
-            stays("n1 has a lease", lambda: lease_ms(lab, 1) > 0, 4)
+            stays("n1 has a lease", lambda: lease_ms(lab, 1) > 0, 4, no_lapse)
     stall_ms, has_new_term = longest_stall_ms(lab), status_of(lab)["cluster"]["term"] != term
     claim_never_lost(lab)
     if has_new_term and stall_ms > STALL_MAX_MS:
-        raise Skipped(f"there was an election, but the machine itself stalled for {stall_ms} ms")
+        raise Late(f"there was an election, but the machine itself stalled for {stall_ms} ms")
     claim(not has_new_term, f"there was an election; the machine stalled for at most {stall_ms} ms")
 
 
-@scenario(tier="slow", settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=20)
+@scenario(tier="slow", alone=True, settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=20)
 def the_fast_profile_keeps_addresses_when_a_load_kills_the_leader(lab: Lab) -> None:
     await_short_lease(lab, 1)
     watch(lab)
@@ -249,5 +248,5 @@ def the_fast_profile_keeps_addresses_when_a_load_kills_the_leader(lab: Lab) -> N
         send(signal.SIGKILL, pids)
         leader.kill()
         another_leads(lab.cluster, leader)
-        stays("n1 has a lease", lambda: lease_ms(lab, 1) > 0, 1)
+        stays("n1 has a lease", lambda: lease_ms(lab, 1) > 0, 1, no_lapse)
     claim_never_lost(lab)

@@ -7,7 +7,7 @@ import sys
 import tempfile
 from typing import Any
 
-from lab import Lab, claim, stays, wait_for
+from lab import Lab, claim, no_lapse, stays, wait_for
 from scenario import scenario
 
 ATTEMPTS = """#!/bin/sh
@@ -133,7 +133,7 @@ def memory_mb(pid: int) -> int:
         return next(int(line.split()[1]) // 1024 for line in status if line.startswith("VmRSS"))
 
 
-@scenario(tier="slow", controllers=3, seconds=60, patient=False, settle=False)
+@scenario(tier="slow", alone=True, controllers=3, seconds=60, patient=False, settle=False)
 def ten_thousand_connections_to_a_port_disturb_nobody(lab: Lab) -> None:
     lab.edit_all(('name = "lab";', 'name = "lab"; quorum : { election = "2400ms"; };'),
                  ('interface = "eth0";', 'interface = "eth0"; lease = "10s";'))  # the crowd needs this machine too
@@ -152,7 +152,7 @@ def ten_thousand_connections_to_a_port_disturb_nobody(lab: Lab) -> None:
             claim(crowd.stdout.readline() == "all are there\n", f"the port for {what} does not take them")
             for _ in range(3):
                 claim(lab.page("/healthz")[0] == 200, f"with a crowd at the port for {what} the page does not answer")
-                stays("n1 answers clients", lambda: lab.client() == "n1", 1)
+                stays("n1 answers clients", lambda: lab.client() == "n1", 1, no_lapse)
             used = {role: memory_mb(first.pid_of(role)) for role in ("status", "quorum")}
             claim(max(used.values()) < MEMORY_MAX_MB, f"with a crowd at the port for {what}: {used} MB")
             if port == 7473:
@@ -161,4 +161,4 @@ def ten_thousand_connections_to_a_port_disturb_nobody(lab: Lab) -> None:
                 wait_for("a controller that was restarted is let in", lambda: cluster["c3"].cluster().get("leader"), 20)
             crowd.stdin.close()
     cluster.agree()
-    claim(first.cluster()["log"]["term"] == term, "another leader was elected")
+    no_lapse(first.cluster()["log"]["term"] == term, "another leader was elected")

@@ -23,13 +23,18 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 LAB = os.path.join(TOP, "etc/lab/lab.sh")
 sys.path.insert(0, os.path.join(TOP, "tests"))
 import needs  # noqa: E402
+from outcome import CRASH, EXIT_LATE  # noqa: E402
+# Scenarios import these from here.
+from outcome import EXIT_SKIP as EXIT_SKIP, Failed as Failed, Late as Late, in_time as in_time  # noqa: E402,F401
 
 VIP = "10.77.0.100"
-EXIT_SKIP = 77
+CRASH_SIGNALS = (signal.SIGILL, signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGSEGV)
+STALL_MAX_MS = 50  # a machine that stalls for longer may cost a lease or the leadership
 
 
-class Failed(Exception):
-    """A test's claim that does not hold."""
+class Lapse(Failed):
+    """A lease or a leadership was not renewed in time. That is a missed deadline if the sampler of the address shows
+    that the machine stalled, and otherwise a failure like any other."""
 
 
 class Skipped(Exception):
@@ -48,23 +53,41 @@ def claim(truth, text):
         raise Failed(text)
 
 
-def wait_for(what, condition, seconds=20.0, every=0.05):
-    """Until condition() is true (and returned); fails with `what` after so many seconds."""
+def no_lapse(truth, text):
+    if not truth:
+        raise Lapse(text)
+
+
+def claim_kept(totals, text):
+    """The totals of the sampler show that the address stayed on one node without a gap."""
+    claim(totals["moves"] == 0, text)
+    no_lapse(totals["none_ms"] == 0, text)
+
+
+def ctl_failure(done, command):
+    """Status 3 of ephorctl means that no daemon or no leader answered."""
+    failure = Lapse if done.returncode == 3 else Failed
+    return failure(f"{command}: exit {done.returncode}: {done.stdout}{done.stderr}")
+
+
+def wait_for(what, condition, seconds=20.0, every=0.05, failure=Late):
+    """Until condition() is true (and returned); fails with `what` after so many seconds. The wait for an invariant
+    passes failure=Failed, so that the scenario is not tried again."""
     end = time.monotonic() + seconds
     while True:
         value = condition()
         if value:
             return value
         if time.monotonic() >= end:
-            raise Failed(f"waited {seconds:g} s for: {what}")
+            raise failure(f"waited {seconds:g} s for: {what}")
         time.sleep(every)
 
 
-def stays(what, condition, seconds):
+def stays(what, condition, seconds, check=claim):
     """condition() must hold for so long."""
     end = time.monotonic() + seconds
     while time.monotonic() < end:
-        claim(condition(), f"did not last {seconds:g} s: {what}")
+        check(condition(), f"did not last {seconds:g} s: {what}")
         time.sleep(0.05)
 
 
@@ -144,6 +167,8 @@ class Lab:
         self.ephord = None
         self.cluster = None
         self.tools = {}
+        self.invariants = []  # functions that check_invariants calls, however the scenario ends
+        self.longest_pause_ms = 0
         self.port = free_port()
         self.log_path = os.path.join(self.dir, "ephord.log")
         self.env = dict(os.environ, LAB_PREFIX=prefix, NO_COLOR="1",
@@ -160,7 +185,8 @@ class Lab:
         if done.returncode == EXIT_SKIP:
             raise Skipped(done.stderr.strip())
         if check and done.returncode != 0:
-            raise Failed(f"lab.sh {' '.join(command[1:])}: {done.stdout}{done.stderr}")
+            failure = Late if done.returncode == EXIT_LATE else Failed
+            raise failure(f"lab.sh {' '.join(command[1:])}: {done.stdout}{done.stderr}")
         return done.stdout
 
     def up(self, nodes=2):
@@ -225,7 +251,7 @@ class Lab:
         try:
             status = self.ephord.wait(20)
         except subprocess.TimeoutExpired as e:
-            raise Failed("ephord does not end within 20 s of SIGTERM") from e
+            raise Late("ephord does not end within 20 s of SIGTERM") from e
         self.ephord = None
         claim(status == 0, f"ephord ended with status {status}")
 
@@ -264,8 +290,7 @@ class Lab:
         done = subprocess.run(command, capture_output=True, text=True, timeout=30, check=False,
                               env=self.env)
         if check and done.returncode != 0:
-            raise Failed(f"ephorctl {' '.join(args)}: exit {done.returncode}: "
-                         f"{done.stdout}{done.stderr}")
+            raise ctl_failure(done, f"ephorctl {' '.join(args)}")
         return done
 
     def try_status(self):
@@ -374,13 +399,26 @@ class Lab:
         claim(not totals["is_out"], "the client gets no page any more")
         return totals["longest_outage_ms"] / 1000
 
-    def watched(self):
+    def watched(self, sampler="watch"):
         """End the sampler: the changes that it saw, and the whole."""
-        changes, totals = self.tools.pop("watch").end()
+        changes, totals = self.tools.pop(sampler).end()
+        self.longest_pause_ms = max(self.longest_pause_ms, totals["longest_pause_ms"])
         claim(totals["both_ms"] == 0,
               f"the address was on two nodes for {totals['both_ms']} ms: {changes}")
         return changes, totals
 
-    def check_log(self):
-        found = re.search(r".*(ERROR: \w+Sanitizer|runtime error:|contract:).*", self.log())
-        claim(found is None, f"in the log: {found.group(0) if found else ''}")
+    def check_invariants(self):
+        """No process has crashed, and no address was on two nodes."""
+        daemons = [("ephord", self.ephord, self.log())]
+        if self.cluster is not None:
+            daemons += [(c.name, c.process, c.log()) for c in self.cluster.all + self.cluster.observers]
+        for name, process, log in daemons:
+            found = CRASH.search(log)
+            claim(found is None, f"in the log of {name}: {found and found.group(0)}")
+            status = process and process.poll()
+            claim(-(status or 0) not in CRASH_SIGNALS, f"{name} crashed with status {status}")
+        for name, tool in list(self.tools.items()):
+            if tool.process.args[0].endswith("/vipwatch"):
+                self.watched(name)
+        for check in self.invariants:
+            check()

@@ -6,7 +6,7 @@ import signal
 import subprocess
 import time
 
-from lab import claim, stays, wait_for
+from lab import claim, claim_kept, in_time, no_lapse, stays, wait_for
 from scenario import HASTY, scenario
 
 RESTART = """#!/bin/sh
@@ -208,8 +208,9 @@ def a_leader_that_was_stopped_does_not_act(lab):
                "the best fit member" not in line["text"]], "something was decided")
     wait_for("the address is there", lambda: lab.has_address(1), 20)
     changes, totals = lab.watched()  # without its actor a leader extends nothing: one gap, at the end
-    claim(totals["moves"] == 0 and totals["longest_none_ms"] < 3500 and
-          [c["holds"] for c in changes] in ([True], [True, False, True]), f"the address: {changes}")
+    claim(totals["moves"] == 0, f"the address: {changes}")
+    no_lapse([c["holds"] for c in changes] in ([True], [True, False, True]), f"the address: {changes}")
+    in_time(totals["longest_none_ms"] < 3500, f"the address: {changes}")
 
 
 def lease_shells(lab):
@@ -236,7 +237,7 @@ def who_reaches_the_nodes_gets_to_lead(lab):
     new = another_leads(cluster, old, 15)
     wait_for("it follows", lambda: not old.leads(), 5)
     cluster.service_is("n1")
-    stays("it leads", new.leads, 2)
+    stays("it leads", new.leads, 2, no_lapse)
     lines = [line for line in new.journal() if line["index"] > index]
     claim(any(line["event"] == "reach" and "unreachable" in line["text"] for line in lines),
           f"not told: {lines}")
@@ -247,7 +248,7 @@ def who_reaches_the_nodes_gets_to_lead(lab):
     wait_for("n2 is unreachable", lambda: any(
         line["event"] == "reach" and line["object"] == "n2" and "unreachable" in line["text"]
         for line in new.journal() if line["index"] > lines[-1]["index"]), 10)
-    stays("the same one leads", new.leads, 1.5)
+    stays("the same one leads", new.leads, 1.5, no_lapse)
     wait_for("its session is warm again", lambda: len(lease_shells(lab)) == 3, 20)
     changes, totals = lab.watched()
-    claim(totals["moves"] == 0 and totals["none_ms"] == 0, f"the address: {totals} {changes}")
+    claim_kept(totals, f"the address: {totals} {changes}")

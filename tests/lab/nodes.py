@@ -4,7 +4,7 @@ import re
 from typing import Any
 
 from cluster import Controller
-from lab import Lab, claim, stays, wait_for
+from lab import Lab, claim, no_lapse, stays, wait_for
 from scenario import scenario
 
 
@@ -27,7 +27,7 @@ def a_node_obeys_one_cluster_until_it_is_handed_over(lab: Lab) -> None:
     for name in ("n1", "n2"):
         wait_for(f"c2 learns whose {name} is",
                  lambda n=name: "belongs to cluster lab" in node_of(second, n).get("channel", ""))
-    stays("n1 answers clients", lambda: lab.client() == "n1", 3)
+    stays("n1 answers clients", lambda: lab.client() == "n1", 3, no_lapse)
     claim(node_of(first, "n1").get("reachable"), "the first cluster lost it")
 
     first.stop()
@@ -51,6 +51,6 @@ def a_node_without_free_space_keeps_its_address_under_a_new_leader(lab: Lab) -> 
     old = cluster.leader()
     old.kill()
     wait_for("another one leads", lambda: any(c.leads() for c in cluster.running()))
-    stays("n1 answers clients", lambda: lab.client() == "n1", 8)
+    stays("n1 answers clients", lambda: lab.client() == "n1", 8, no_lapse)
     wait_for("it is told that there is no space", lambda: any(
         "free some space there" in line["text"] for line in cluster.leader().journal()), 90)

@@ -167,7 +167,7 @@ def pid_of(observer, role):
     return next(p["pid"] for p in observer.json("status")["processes"] if p["role"] == role)
 
 
-@scenario(tier="slow", controllers=3, seconds=60, edits=LOOKED_AT)
+@scenario(tier="slow", alone=True, controllers=3, seconds=60, edits=LOOKED_AT)
 def a_crowd_of_observers_is_counted(lab):
     """A hundred and fifty observers beside three controllers: all are linked to each, an outage is
     agreed with all of them, and the next leader has all of them from the beginning."""

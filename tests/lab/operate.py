@@ -9,7 +9,7 @@ import signal
 import subprocess
 import tempfile
 
-from lab import TOP, claim, free_port, stays, wait_for
+from lab import TOP, claim, claim_kept, free_port, in_time, no_lapse, stays, wait_for
 from scenario import HASTY, scenario
 
 
@@ -50,7 +50,7 @@ def maintenance_drains_and_ends(lab):
     lab.ctl("failover", "web", "--to", "n1", "--yes")
     lab.client_reaches("n1")
     outage = lab.outage()
-    claim(outage < 1, f"a planned move took {outage} s")
+    in_time(outage < 1, f"a planned move took {outage} s")
 
 
 @scenario()
@@ -113,7 +113,7 @@ def a_file_freezes_a_controller_or_a_node(lab):
     lab.lab("break-service", 2)
     wait_for("it is held", lambda: "n2 is frozen" in
              cluster.leader().ctl("why", "web").stdout)
-    stays("n2 keeps what it has", lambda: lab.has_address(2), 2)
+    stays("n2 keeps what it has", lambda: lab.has_address(2), 2, no_lapse)
     lab.lab("on", 2, "rm", "/run/ephor/freeze")
     lab.client_reaches("n1")
 
@@ -175,8 +175,9 @@ def a_drill_tells_what_clients_see(lab):
     outages, _ = lab.tools.pop("poll").end()
     seen = sorted((outage["outage_ms"] for outage in outages), reverse=True)[:2]
     measured = sorted((int(told["there_outage_ms"]), int(told["back_outage_ms"])), reverse=True)
-    claim(len(seen) == 2 and all(m > 1000 and abs(m - s) < 400 for m, s in zip(measured, seen)),
-          f"measured: {measured} ms, seen: {seen} ms\n{text}")
+    both = f"measured: {measured} ms, seen: {seen} ms\n{text}"
+    claim(len(seen) == 2 and min(measured) > 1000, both)
+    in_time(all(abs(m - s) < 400 for m, s in zip(measured, seen)), both)
     claim(int(told["there_active_ms"]) > 1000 and "start on n2: done" in text, text)
     lab.in_journal("failover of web to n1: drill: friday")
     # what nobody knew: it cannot start there
@@ -257,7 +258,7 @@ def reload_keeps_state_and_refuses_nonsense(lab):
     lab.in_journal("policy lab: adopted", after=index)
     lab.settled()
     _, totals = lab.watched()
-    claim(totals["none_ms"] == 0 and totals["moves"] == 0, f"the reload moved it: {totals}")
+    claim_kept(totals, f"the reload moved it: {totals}")
 
 
 @scenario(seconds=5)

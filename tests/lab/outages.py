@@ -3,7 +3,7 @@
 import concurrent.futures
 from typing import Any
 
-from lab import Lab, claim, stays, wait_for
+from lab import Lab, claim, in_time, stays, wait_for
 from many_eyes import cut_off, join
 from recovery import THREE
 from scenario import scenario
@@ -27,7 +27,7 @@ def a_service_leaves_a_dead_node_as_often_as_it_takes(lab: Lab) -> None:
         wait_for(f"n{spare} holds the address", lambda n=spare: lab.is_settled(f"n{n}"), 20)
         lab.client_reaches(f"n{spare}")
         outage = lab.outage()
-        claim(outage < 12, f"clients waited for {outage} s")
+        in_time(outage < 12, f"clients waited for {outage} s")
         lab.lab("heal", dead)
 
 
@@ -90,7 +90,8 @@ def many_services() -> str:
 LAST = '"restart" ];\n    };\n'  # of the configuration
 
 
-@scenario(tier="slow", edits=[(LAST, LAST + many_services()),
+@scenario(tier="slow",
+          edits=[(LAST, LAST + many_services()),
                  ("checks : {\n", 'checks : {\n    port : { type = "tcp"; port = 9000; interval = "1s"; };\n')],
           settle=False, seconds=60)
 def a_hundred_restarts_cost_no_other_service_its_address(lab: Lab) -> None:
@@ -106,6 +107,6 @@ def a_hundred_restarts_cost_no_other_service_its_address(lab: Lab) -> None:
     most = max(int(n) for n in lab.lab("on", 1, "cat", "/run/many.log").split())
     claim(most <= 6, f"{most} commands ran at once")
     outage = lab.outage()
-    claim(outage < 1, f"clients of another service waited for {outage} s")
+    in_time(outage < 1, f"clients of another service waited for {outage} s")
     _, totals = lab.watched()
     claim(totals["none_ms"] == 0, f"its address was away: {totals}")

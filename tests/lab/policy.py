@@ -6,7 +6,7 @@ import signal
 import subprocess
 import time
 
-from lab import HERE, claim, wait_for
+from lab import HERE, claim, claim_kept, in_time, wait_for
 from scenario import scenario
 
 # What CI has time for; check-many of the Makefile has more.
@@ -151,7 +151,7 @@ def a_policy_is_applied_on_all_and_taken_back(lab):
     claim(not differs(forgotten), "its file is what was rolled back to")
     cluster.service_is("n1")
     _, totals = lab.watched()
-    claim(totals["none_ms"] == 0 and totals["moves"] == 0, f"the address moved: {totals}")
+    claim_kept(totals, f"the address moved: {totals}")
 
 
 # ---------------------------------------------------------------- many services
@@ -216,7 +216,7 @@ class Lateness:
         return sum(sums.values()), seconds
 
 
-@scenario(tier="slow", controllers=3, seconds=25)
+@scenario(tier="slow", alone=True, controllers=3, seconds=25)
 def many_checks_go_on_under_a_new_policy(lab):
     """No verdict, no attempt and no check is lost, and none runs late or in a burst."""
     cluster = lab.cluster
@@ -253,7 +253,7 @@ def many_checks_go_on_under_a_new_policy(lab):
         claim(not worse, f"lost on {controller.name}: {worse[:5]} of {len(worse)}")
     starts, seconds = watch.phase("during")
     # Beside the many there are a few others, and the answers take a moment to be read.
-    claim(starts <= 3 * (SERVICES / INTERVAL_S + 10) * (seconds + 1), f"a burst: {starts} starts")
+    in_time(starts <= 3 * (SERVICES / INTERVAL_S + 10) * (seconds + 1), f"a burst: {starts} starts")
     for controller in cluster.all:
         wait_for("every check goes on",
                  lambda c=controller: all_run(c, before[c.name], 2), 60, LOOK_S)
@@ -265,7 +265,7 @@ def many_checks_go_on_under_a_new_policy(lab):
     claim(not lines, f"the new policy did something: {lines}")
     cluster.service_is("n1")
     _, totals = lab.watched()
-    claim(totals["none_ms"] == 0 and totals["moves"] == 0, f"the address moved: {totals}")
+    claim_kept(totals, f"the address moved: {totals}")
 
 
 class Listener:

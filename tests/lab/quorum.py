@@ -8,7 +8,7 @@ import subprocess
 import threading
 import time
 
-from lab import Failed, claim, stays, wait_for
+from lab import Failed, Late, claim, in_time, stays, wait_for
 from scenario import scenario
 
 
@@ -48,7 +48,7 @@ class Clerk(threading.Thread):
     def end(self):
         self.ends.set()
         self.join(40)
-        claim(not self.is_alive(), "the clerk does not end")
+        in_time(not self.is_alive(), "the clerk does not end")
 
 
 class Auditor(threading.Thread):
@@ -61,6 +61,7 @@ class Auditor(threading.Thread):
         self.clerk = clerk
         self.confirmed = self.refused = 0
         self.missed = []
+        cluster.lab.invariants.append(lambda: claim(not self.missed, f"missed by consistent reads: {self.missed[:10]}"))
         self.ends = threading.Event()
 
     def run(self):
@@ -82,9 +83,8 @@ class Auditor(threading.Thread):
     def end(self):
         self.ends.set()
         self.join(40)
-        claim(not self.is_alive(), "the auditor does not end")
-        claim(self.confirmed > 10, f"only {self.confirmed} reads were confirmed")
-        claim(not self.missed, f"missed by consistent reads: {self.missed[:10]}")
+        in_time(not self.is_alive(), "the auditor does not end")
+        in_time(self.confirmed > 10, f"only {self.confirmed} reads were confirmed")
 
 
 def check_history(cluster, clerk):
@@ -93,7 +93,7 @@ def check_history(cluster, clerk):
     claim(clerk.acknowledged, "nothing was acknowledged")
     whole = cluster.running()[0]  # others may have joined later
     wait_for(f"{whole.name} has all that was acknowledged: {clerk.acknowledged}",
-             lambda: set(clerk.acknowledged) <= set(operator_reasons(whole)), 10)
+             lambda: set(clerk.acknowledged) <= set(operator_reasons(whole)), 10, failure=Failed)
     histories = {}
     for controller in cluster.running():
         wait_for(f"the journal of {controller.name}",
@@ -208,8 +208,8 @@ class Changer(threading.Thread):
     def end(self):
         self.ends.set()
         self.join(120)
-        claim(not self.is_alive(), "the changes do not end")
-        claim(self.rounds >= 2, f"only {self.rounds} changes were made")
+        in_time(not self.is_alive(), "the changes do not end")
+        in_time(self.rounds >= 2, f"only {self.rounds} changes were made")
 
 
 @scenario(tier="slow", controllers=3, seconds=70)
@@ -619,8 +619,8 @@ def strangers_are_refused_and_counted(lab):
     claim(leader.leads(), "it does not lead any more")
     try:
         cluster.agree()
-    except Failed as e:
-        raise Failed(f"strangers disturbed the cluster: {e}") from e
+    except Late as e:
+        raise Late(f"strangers disturbed the cluster: {e}") from e
 
 
 @scenario(tier="sanitized", controllers=2, seconds=30)

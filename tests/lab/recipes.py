@@ -8,7 +8,7 @@ import subprocess
 from typing import Any
 
 from cluster import Controller
-from lab import Lab, claim, wait_for
+from lab import Lab, claim, no_lapse, wait_for
 from leading import another_leads
 from scenario import scenario
 
@@ -49,7 +49,7 @@ def a_controller_is_removed_in_any_order(lab: Lab) -> None:
     remove(cluster, cluster.leader(), cluster.follower())
     leader = cluster.leader()
     remove(cluster, leader, leader)
-    claim(cluster.leader().cluster()["log"]["term"] <= term + 2, "there were elections besides the two transfers")
+    no_lapse(cluster.leader().cluster()["log"]["term"] <= term + 2, "there were elections besides the two transfers")
     leader, follower = cluster.leader(), cluster.follower()
     leader.stop()
     remove(cluster, leader, follower)

@@ -5,7 +5,7 @@ import subprocess
 import threading
 
 from gate import write
-from lab import VIP, Tool, ask, claim, wait_for
+from lab import VIP, Tool, ask, claim, in_time, wait_for
 from scenario import HASTY, scenario
 
 # Odd nodes return at once and go down a moment later; even ones go down in the middle of the command.
@@ -59,7 +59,8 @@ class Power(threading.Thread):
     def end(self):
         self.is_ending.set()
         self.join()
-        claim(self.error is None, f"a reboot failed: {self.error}")
+        if self.error is not None:
+            raise self.error
 
 
 def start_on(controller, n):
@@ -170,7 +171,7 @@ def longest_outage_ms(lab, work):
     return max(max(t["longest_outage_ms"], t["silent_ms"]) for t in totals)
 
 
-@scenario(tier="slow", controllers=3, nodes=10, settle=False, patient=False, seconds=90)
+@scenario(tier="slow", alone=True, controllers=3, nodes=10, settle=False, patient=False, seconds=90)
 def ten_nodes_are_rolled_with_reboots(lab):
     cluster = lab.cluster
     configure_ten_nodes(lab)
@@ -223,4 +224,4 @@ def ten_nodes_are_rolled_with_reboots(lab):
         claim(lab.tools.pop(service).end()[1]["both_ms"] == 0, f"{service} was on two nodes")
     print(f"longest outage {roll_ms:.0f} ms; of 18 switchovers {switchover_ms:.0f} ms", end="")
     # Both are the slowest of a few equal moves, so either can be a little longer by chance.
-    claim(roll_ms <= 1.25 * switchover_ms, "; that is longer than a switchover")
+    in_time(roll_ms <= 1.25 * switchover_ms, "; that is longer than a switchover")

@@ -4,7 +4,7 @@ import os
 import shutil
 import subprocess
 
-from lab import TOP, VIP, claim, wait_for
+from lab import TOP, VIP, claim, in_time, wait_for
 from scenario import scenario
 
 ROUTER = "10.77.0.254"
@@ -82,7 +82,7 @@ def router_leads_the_client_to_the_holder(lab):
     lab.client_reaches("n2")
     wait_for("n2 is steady", lambda: lab.is_settled("n2"))
     outage = lab.outage()
-    claim(outage < 8, f"the client was without the page for {outage} s")
+    in_time(outage < 8, f"the client was without the page for {outage} s")
 
     claim(os.path.exists(f"/run/ephor-route/{VIP}"), "the router has not stored the epoch")
     ip(lab, "sw", "route", "del", VIP)

@@ -1,23 +1,22 @@
 #!/usr/bin/env python3
 """Run the end-to-end scenarios in the lab (root and network namespaces needed).
 
-Prints "ok NAME", "not ok NAME: why" or "skipped NAME: what is missing" for each, and at the end
-"N passed, N failed". Logs of failures are kept under --keep. Labs run side by side (--jobs), and a
-busy machine is late with everything: what fails beside others is tried once more alone, and that
-counts; why it failed is told all the same.
+Prints "ok NAME", "not ok NAME: why", "late NAME: why" or "skipped NAME: what is missing" for each, and at the end
+"N passed, N failed". Logs of failures are kept under --keep. Labs run in parallel (--jobs). A scenario that missed a
+deadline, but broke no invariant and crashed no process, is tried once more alone.
 
 Each scenario runs as a process of its own in contained.sh, with which all its processes, namespaces and
 files end, also when it hangs or this program is killed. There is no clean-up code.
 """
 import argparse
-import concurrent.futures
+import dataclasses
+import json
 import os
 import random
 import shutil
 import signal
 import subprocess
 import sys
-import time
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import bad_disk  # noqa: E402,F401  adds its scenarios
@@ -56,11 +55,14 @@ import routed  # noqa: E402,F401
 import told  # noqa: E402,F401
 import upgrade  # noqa: E402,F401
 from cluster import Cluster  # noqa: E402
-from lab import EXIT_SKIP, HERE, TOP, Failed, Lab, Skipped, need  # noqa: E402
+from lab import STALL_MAX_MS, TOP, Failed, Lab, Lapse, Skipped, need  # noqa: E402
+from outcome import EXIT_LATE, EXIT_SKIP, is_late  # noqa: E402
+from runner.jobs import Job, contained, run_jobs  # noqa: E402
+from runner.results import Result, Results, Status, Total  # noqa: E402
 from scenario import SCENARIOS, TIERS  # noqa: E402
 
 JOURNAL_LINES, JOURNAL_WIDTH = 25, 180
-AGAIN_MAX = 12
+RELEASE_BUILD_S = 90
 GRACE_S = 60  # for the logs of a scenario that took too long
 
 
@@ -111,10 +113,21 @@ def run_in(lab, scenario):
         lab.stop()
     if lab.cluster is not None:
         lab.cluster.close(cleanly=True)
-        lab.cluster.check_logs()
-    lab.check_log()
-    if "watch" in lab.tools:
-        lab.watched()
+    lab.check_invariants()
+
+
+def judge(lab, error):
+    """The exit status and the reason, for a scenario that raised `error`."""
+    problem = str(error) if isinstance(error, (AssertionError, Skipped)) else f"{type(error).__name__}: {error}"
+    try:
+        lab.check_invariants()
+    except Exception as broken:  # pylint: disable=broad-except  without that check, nothing excuses the failure
+        return 1, problem if str(broken) == problem else f"{broken}; then: {problem}"
+    if isinstance(error, Skipped):
+        return EXIT_SKIP, problem
+    if isinstance(error, Lapse) and lab.longest_pause_ms > STALL_MAX_MS:
+        return EXIT_LATE, f"{problem}; the machine stalled for {lab.longest_pause_ms:.0f} ms"
+    return EXIT_LATE if is_late(error) else 1, problem
 
 
 def run_inside(scenario, args):
@@ -128,64 +141,22 @@ def run_inside(scenario, args):
     try:
         run_in(lab, scenario)
         return 0
-    except Skipped as e:
-        print(e)
-        return EXIT_SKIP
     except Exception as e:  # pylint: disable=broad-except  whatever it was, there are logs to keep
         signal.alarm(GRACE_S // 2)
-        problem = str(e) if isinstance(e, Failed) else f"{type(e).__name__}: {e}"
-        print(f"{problem} (see {keep_logs(lab, args.keep, scenario.name)}){last_journal(lab)}\n     ")
-        return 1
+        status, problem = judge(lab, e)
+        if status != EXIT_SKIP:
+            problem += f" (see {keep_logs(lab, args.keep, scenario.name)}){last_journal(lab)}\n     "
+        print(problem)
+        return status
 
 
-def contained(*command):
-    return [os.path.join(HERE, "contained.sh"), str(os.getpid()), *command]
-
-
-class Result:
-    """How a scenario ended."""
-
-    def __init__(self, scenario, args):
-        self.scenario = scenario
-        begin = time.monotonic()
-        command = contained(sys.executable, os.path.abspath(sys.argv[0]), "--inside", "--build", args.build, "--keep",
-                            args.keep, "--seed", str(args.seed), "--limit", str(args.limit), scenario.name)
-        try:
-            done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, check=False,
-                                  stderr=subprocess.STDOUT, encoding="utf-8", errors="replace",
-                                  timeout=args.limit + GRACE_S)
-            self.status = done.returncode
-            self.text = done.stdout.rstrip("\n") or (f"ended with status {self.status}" if self.status else "")
-        except subprocess.TimeoutExpired:
-            self.status = 1
-            self.text = f"it hangs after {args.limit} s"
-        self.seconds = time.monotonic() - begin
-
-    def tell(self, failed="not ok", how=""):
-        word = {0: "ok", EXIT_SKIP: "skipped"}.get(self.status, failed)
-        text = f": {self.text}" if self.text else ""
-        print(f"{word} {self.scenario.name}{how}{text} ({self.seconds:.1f} s)", flush=True)
-
-
-def run_all(chosen, args):
-    """The results. What fails beside others is tried again."""
-    results, again = [], []
-    with concurrent.futures.ThreadPoolExecutor(args.jobs) as pool:
-        for done in concurrent.futures.as_completed([pool.submit(Result, s, args) for s in chosen]):
-            result = done.result()
-            if result.status not in (0, EXIT_SKIP) and args.jobs > 1 and not args.once:
-                result.tell("late")
-                again.append(result)
-            else:
-                result.tell()
-                results.append(result)
-    if len(again) > AGAIN_MAX:
-        print(f"{len(again)} failed beside others: too many to blame the machine")
-        return results + again
-    for late in again:
-        results.append(Result(late.scenario, args))
-        results[-1].tell(how=", alone")
-    return results
+def job_of(scenario, args):
+    command = [sys.executable, os.path.abspath(sys.argv[0]), "--inside", "--build", args.build, "--keep", args.keep,
+               "--seed", str(args.seed), "--limit", str(args.limit), scenario.name]
+    prepare = [os.path.join(TOP, "tests/lab/release.sh"), scenario.release,
+               os.path.join(args.build, "releases", scenario.release)] if scenario.release else []
+    return Job(scenario.name, command, scenario.seconds, args.limit + GRACE_S, scenario.alone, contained=True,
+               prepare=prepare, prepare_seconds=RELEASE_BUILD_S if prepare else 0)
 
 
 def why_impossible():
@@ -205,8 +176,9 @@ def main():
                         help="of the moments of random kills")
     parser.add_argument("--tier", choices=TIERS, help="only the scenarios of this tier")
     parser.add_argument("--limit", type=int, default=600, metavar="SECONDS", help="for each of them (600)")
-    parser.add_argument("--once", action="store_true", help="do not try again what fails")
+    parser.add_argument("--once", action="store_true", help="do not try again after a missed deadline")
     parser.add_argument("--list", action="store_true", help="print the names, and end")
+    parser.add_argument("--json", action="store_true", help="print how to run them, for tests/runner, and end")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument("names", nargs="*", help="scenarios, or parts of their names")
     args = parser.parse_args()
@@ -217,26 +189,27 @@ def main():
     if args.list:
         print("\n".join(s.name for s in chosen))
         return 0
+    jobs = [job_of(s, args) for s in chosen]
+    if args.json:
+        print(json.dumps([dataclasses.asdict(job) for job in jobs]))
+        return 0
     if args.inside:
         status = run_inside(next(s for s in chosen if s.name == args.names[0]), args)
         sys.stdout.flush()
         os._exit(status)  # whatever its threads are at
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C ends all at once
+    results = Results.from_environment()
     reason = why_impossible()
     if reason:
         print(f"skipped: {reason}")
-        return EXIT_SKIP
-    print(f"{len(chosen)} scenarios, {args.jobs} at a time, seed {args.seed}", flush=True)
-    chosen.sort(key=lambda s: -s.seconds)  # the long ones first, so that none is left alone
-    statuses = [result.status for result in run_all(chosen, args)]
-    passed, skipped = statuses.count(0), statuses.count(EXIT_SKIP)
-    failed = len(statuses) - passed - skipped
-    if skipped:
-        print(f"{skipped} skipped")
-    print(f"{passed} passed, {failed} failed")
-    if passed + failed == 0 and skipped:
-        return EXIT_SKIP
-    return 0 if failed == 0 and passed > 0 else 1
+        for job in jobs:
+            results.add(Result(job.name, Status.SKIPPED, reason))
+    else:
+        print(f"{len(jobs)} scenarios, {args.jobs} at a time, seed {args.seed}", flush=True)
+        run_jobs(jobs, args.jobs, results, once=args.once)
+    total = Total.of(results.added)
+    total.print_counts()
+    return total.exit_status()
 
 
 if __name__ == "__main__":

@@ -22,10 +22,13 @@ PATIENT = ('interface = "eth0";', 'interface = "eth0"; lease = "6s";')
 class Scenario:
     """One promise, shown."""
 
-    def __init__(self, function, settings, edits, settle, seconds, controllers, program, nodes, patient, needs, tier):
+    def __init__(self, function, settings, edits, settle, seconds, controllers, program, nodes, patient, needs, tier,
+                 alone, release):
         if tier not in TIERS:
             raise ValueError(f"{function.__name__}: tier '{tier}' is not one of {', '.join(TIERS)}")
         self.tier = tier
+        self.alone = alone
+        self.release = release
         self.function = function
         self.name = function.__name__
         self.settings = settings
@@ -33,7 +36,7 @@ class Scenario:
         self.settle = settle
         self.seconds = seconds
         self.controllers = controllers
-        self.program = program
+        self.program = f"releases/{release}/ephord" if release else program
         self.nodes = nodes
         self.patient = controllers > 1 if patient is None else patient
         self.needs = needs
@@ -56,15 +59,16 @@ class Scenario:
 
 
 def scenario(settings="", edits=(), settle=True, seconds=10, controllers=1, program="", nodes=2,
-             patient=None, needs=(), tier="quick"):
+             patient=None, needs=(), tier="quick", alone=False, release=""):
     """settings: added to the service. edits: other changes of the configuration. settle=False: the
     scenario starts ephord itself. seconds: about how long it takes, to plan by. controllers: how
     many form a cluster (lab.cluster) before it begins. program: in place of ephord. nodes: 2 or 3, of which
     the configuration knows the third only by an edit. patient: with long leases, where these are not
     the point; by default with several controllers, which are a lot for one machine. needs: programs
-    without which it is skipped; see needs.py. tier: one of TIERS."""
+    without which it is skipped; see needs.py. tier: one of TIERS. alone: it loads the whole machine, or measures
+    what other labs would disturb. release: the commit whose ephord it begins with; release.sh builds that."""
     def add(function):
         SCENARIOS.append(Scenario(function, settings, edits, settle, seconds, controllers,
-                                  program, nodes, patient, needs, tier))
+                                  program, nodes, patient, needs, tier, alone, release))
         return function
     return add

@@ -1,4 +1,4 @@
-"""From the first release to this build, one controller after the other, while they guard a service.
+"""From each release to this build, one controller after the other, while they guard a service.
 tests/packages/scenarios.py does the same with packages."""
 # mypy: allow-untyped-decorators
 import os
@@ -7,7 +7,7 @@ import time
 from typing import Any, Callable
 
 from cluster import Controller
-from lab import Lab, claim, wait_for
+from lab import Lab, claim, in_time, wait_for
 from scenario import scenario
 
 # Checks that n1 counts. Each controller runs each of them once in ten seconds.
@@ -115,7 +115,7 @@ def upgrade_one_by_one(lab: Lab, upgrade: Callable[[Any], None]) -> None:
         claim(not lost, f"{name} has lost {len(lost)} lines of its journal or history: {list(lost)[:5]}")
         busiest = max(busiest, busiest_second(counted_runs(lab, controller, begin)))
     # A tenth on average; all of them if a start ran them at once.
-    claim(busiest <= COUNTED * 0.4, f"a controller ran {busiest} of {COUNTED} checks in one second")
+    in_time(busiest <= COUNTED * 0.4, f"a controller ran {busiest} of {COUNTED} checks in one second")
     _, requests = lab.tools.pop("poll").end()
     claim(requests["failures"] == 0, f"requests of the client failed: {requests}")
     changes, _ = lab.watched()
@@ -123,10 +123,7 @@ def upgrade_one_by_one(lab: Lab, upgrade: Callable[[Any], None]) -> None:
     print(f"{requests['answers']} requests, none failed; at most {busiest} of {COUNTED} checks in a second")
 
 
-# Its processes and plugins had no users of their own unless the configuration said so.
-@scenario(tier="slow", controllers=3, nodes=3, seconds=60, settle=False, program="first-release/ephord",
-          edits=(*EDITS, (' plugins = "64105";', "")))
-def an_upgrade_from_the_first_release(lab: Lab) -> None:
+def upgrade_programs(lab: Lab) -> None:
     def upgrade(controller: Controller) -> None:
         controller.stop()
         controller.start(EPHORD=os.path.join(lab.build, "ephord"))
@@ -136,3 +133,15 @@ def an_upgrade_from_the_first_release(lab: Lab) -> None:
     cluster.form()
     cluster.service_is("n1")
     upgrade_one_by_one(lab, upgrade)
+
+
+# Its processes and plugins had no users of their own unless the configuration said so.
+@scenario(tier="slow", controllers=3, nodes=3, seconds=60, settle=False, release="2adab6d",
+          edits=(*EDITS, (' plugins = "64105";', "")))
+def an_upgrade_from_2adab6d(lab: Lab) -> None:
+    upgrade_programs(lab)
+
+
+@scenario(tier="slow", controllers=3, nodes=3, seconds=60, settle=False, release="9be8020", edits=EDITS)
+def an_upgrade_from_9be8020(lab: Lab) -> None:
+    upgrade_programs(lab)

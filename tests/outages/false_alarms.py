@@ -1,7 +1,7 @@
 """Outages that health checks caused: the automation acted on servers that were busy, or healthy."""
 # mypy: allow-untyped-decorators
 from evidence import NO_RESTART, count_moves, edit_nginx, member_states, write_file
-from lab import Lab, claim, stays, wait_for
+from lab import Lab, claim, in_time, stays, wait_for
 from scenario import scenario
 
 
@@ -39,7 +39,7 @@ def stack_exchange_2016_the_checked_page_fails_on_all_servers(lab: Lab) -> None:
     lab.in_journal(r"hold web: nothing is done \(rule 5", 40)
     stays("a node holds the address", lambda: lab.holder() is not None, 5)
     outage = lab.outage()
-    claim(outage < 5, f"the other pages were unreachable for {outage} s")
+    in_time(outage < 5, f"the other pages were unreachable for {outage} s")
 
 
 @scenario(tier="slow", settings='active = "all";', edits=[NO_RESTART], patient=True, settle=False, seconds=25)
@@ -56,4 +56,4 @@ def github_2024_a_change_makes_all_servers_ignore_health_checks(lab: Lab) -> Non
     stays("it keeps the address", lambda: lab.holder() is not None, 5)
     claim(lab.service()["state"] == "critical", "operators are not alerted")
     outage = lab.outage()
-    claim(outage < 5, f"clients waited for {outage} s")
+    in_time(outage < 5, f"clients waited for {outage} s")

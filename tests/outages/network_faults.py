@@ -11,7 +11,7 @@ from typing import Any
 
 import routed
 from evidence import NO_RESTART, count_moves, read_file, write_file
-from lab import VIP, Lab, claim, stays, wait_for
+from lab import VIP, Lab, claim, no_lapse, stays, wait_for
 from many_eyes import cut_off
 from recovery import ONCE, runs
 from scenario import scenario
@@ -104,7 +104,7 @@ def cloudflare_2020_a_switch_that_fails_in_part(lab: Lab) -> None:
     cut_off(lab, follower.name, f"10.77.0.{leader.name[1:]}")
     wait_for("the leader misses it", lambda: any(
         line["object"] == follower.name and "is absent" in line["text"] for line in leader.journal()), 40)
-    stays("there is no election", lambda: leader.leads() and leader.cluster()["log"]["term"] == term, 15)
+    stays("there is no election", lambda: leader.leads() and leader.cluster()["log"]["term"] == term, 15, no_lapse)
     claim(count_moves(leader.journal()) == 0, "a healthy service was moved")
     lab.lab("break-service", 1)
     cluster.service_is("n2", 60)

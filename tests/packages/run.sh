@@ -200,8 +200,8 @@ add_first_release() { # DIR
     if [ ! -e "$root/home/first-release/installed.tar" ]; then
         rm -rf "$root/ephor"
         git clone --quiet "$top" "$root/ephor"
-        cp "$top/tests/lab/first_release.sh" "$root/ephor/tests/lab/"
-        run_in "$root" tests/lab/first_release.sh /home
+        cp "$top/tests/lab/release.sh" "$root/ephor/tests/lab/"
+        run_in "$root" tests/lab/release.sh 2adab6d /home/first-release
         rm -rf "$root/ephor"
     fi
     cp "$root/home/first-release/installed.tar" "$to/debs/first-release.tar"

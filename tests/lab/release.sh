@@ -1,0 +1,37 @@
+#!/bin/bash
+# Builds an earlier release from the history of this repository, for upgrades in the lab (upgrade.py) and to
+# packages (tests/packages/):
+#
+#   release.sh COMMIT DIR     puts its programs into DIR, and the files of "make install" into DIR/installed.tar,
+#                             unless they are there
+set -euo pipefail
+top=$(cd "$(dirname "$0")/../.." && pwd)
+[ $# = 2 ] || { echo "usage: release.sh COMMIT DIR" >&2; exit 1; }
+readonly commit=$1
+if [ "$commit" = 2adab6d ] && ! grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
+    echo "skipped: $commit compiles on Debian 12 only"
+    exit 77
+fi
+mkdir -p "$2"
+cd "$2"
+[ ! -e installed.tar ] || exit 0
+git -C "$top" cat-file -e "$commit^{commit}" 2>/dev/null || {
+    echo "release.sh: this clone does not reach back to $commit: git fetch --unshallow" >&2
+    exit 1
+}
+rm -rf source
+mkdir -p source/build
+git -C "$top" archive "$commit" | tar -x -C source
+(
+    cd source
+    ./autogen.sh
+    cd build
+    # An upgrade does not depend on optimization, which would triple the time of the build.
+    ../configure --prefix=/usr --sysconfdir=/etc --localstatedir=/var CFLAGS="${CFLAGS:--O0}"
+    make -j"$(nproc)"
+    make install DESTDIR="$PWD/installed"
+    find installed -type f \( -name ephord -o -path '*/libexec/*' \) -exec cp -t ../.. {} +
+    tar -C installed -cf installed.tar .
+    mv installed.tar ../..
+)
+rm -rf source

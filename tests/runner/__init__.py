@@ -1,0 +1,1 @@
+"""Runs the parts of the tests for ./quickstart, and counts their results."""
