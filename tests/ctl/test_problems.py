@@ -243,6 +243,9 @@ def two_hundred_problems_fit_on_a_screen(shop):
         claim("services: 200 critical" in screen, screen)
         shop.ctl("ack", "--all", code=None)
     shop.headline("Nothing new")
+    claim("more than half failed" in shop.page("/"), "there is no summary, which has no acknowledgement to end")
+    shop.ctl("ack", "--all", "--off")
+    claim(shop.status()["silences"] == [], shop.status()["silences"])
 
 
 def problems_are_acknowledged_by_name_filter_and_label(shop):

@@ -29,8 +29,8 @@ static bool matches(const struct view *view, const struct problem_filter *filter
 static bool is_wanted(const struct view *view, const struct problem_filter *filter,
                       const struct finding *f)
 {
-    if (filter->wants_acknowledged)
-        return f->quiet == QUIET_ACKNOWLEDGED;
+    if (filter->wants_acknowledged) /* a summary of problems has no acknowledgement of its own */
+        return f->quiet == QUIET_ACKNOWLEDGED && f->silence != NULL;
     return finding_can_be_acknowledged(view, f) &&
            !(f->cause == NONE ? f->is_group_handled : finding_is_handled(f));
 }

@@ -33,7 +33,7 @@ struct finding {
     bool has_failed_parent; /* a node whose cause is its parent */
     /* problem_attention.c */
     enum quiet quiet;
-    const struct silence *silence; /* NULL: none, or maintenance */
+    const struct silence *silence; /* NULL: none, maintenance, or a summary of handled problems */
     bool is_new_since_ack;         /* it began or became critical after the acknowledgement */
     enum state group_state;        /* of a root: the worst of its group */
     bool is_group_handled;
