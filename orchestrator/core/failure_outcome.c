@@ -48,7 +48,7 @@ static bool awaits_turn(const struct core *core, const struct service *s)
 }
 
 /* Record how the service is now. Returns when it counts as down; NEVER_MS: it is up, or judged. */
-static int64_t track(const struct failure_world *w, int32_t service, int64_t now_ms)
+static int64_t track(struct failure_world *w, int32_t service, int64_t now_ms)
 {
     const struct core *core = w->simulation.core;
     const struct service *s = core_service(core, service);
@@ -59,14 +59,17 @@ static int64_t track(const struct failure_world *w, int32_t service, int64_t now
         o->track.down_ms = o->track.waited_ms = now_ms;
     } else if (!is_down && o->track.is_down) {
         o->after_ms += now_ms - o->track.down_ms;
+        w->recovered_ms = now_ms;
     }
     o->track.is_down = is_down;
     if (!is_down)
         return NEVER_MS;
     if (s->phase != PHASE_STEADY && s->cause != RULE_PLACE && o->rule != RULE_FAILBACK)
         o->rule = (enum rule)s->cause;
-    if (awaits_turn(core, s)) /* the queue of commands moves on */
-        o->track.waited_ms = now_ms;
+    /* Time in the queue of commands does not count while the queue recovers other services. A queue
+     * of attempts that fail and are repeated never ends. */
+    if (awaits_turn(core, s) && w->recovered_ms > o->track.waited_ms)
+        o->track.waited_ms = w->recovered_ms;
     if (w->quorum_lost_by == 0 && now_ms < o->track.waited_ms + FAILURE_DOWN_MS)
         return o->track.waited_ms + FAILURE_DOWN_MS;
     o->result = OUTCOME_DOWN;
@@ -79,7 +82,7 @@ struct prospect {
     bool is_open;     /* a service that is not judged yet may still change */
 };
 
-static struct prospect track_all(const struct failure_world *w, int64_t now_ms, int64_t end_ms)
+static struct prospect track_all(struct failure_world *w, int64_t now_ms, int64_t end_ms)
 {
     const struct core *core = w->simulation.core;
     struct prospect prospect = {.judge_ms = NEVER_MS};

@@ -16,6 +16,7 @@ struct failure_world {
     uint32_t failed_seats;
     uint32_t quorum_lost_by; /* how many failures that took; 0: there is a quorum */
     int32_t fenced;          /* a node whose checks have not noticed yet; NONE */
+    int64_t recovered_ms;    /* when the outage of a service last ended */
     uint32_t commands;       /* as in struct failure_summary */
 };
 

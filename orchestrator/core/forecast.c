@@ -3,9 +3,10 @@
 #include "orchestrator/core/forecast.h"
 
 #include "orchestrator/core/simulation.h"
+#include "orchestrator/core/stale.h"
 
 enum {
-    STEPS_MAX = 1000,
+    STEPS_MAX = 200000, /* more than COMMANDS_MAX commands at a time need until the horizon */
     HORIZON_MS = 15 * 60 * 1000,
 };
 
@@ -62,6 +63,22 @@ static bool advance(struct simulation *p)
     return true;
 }
 
+/* The horizon may fall into an attempt that is bound to fail, during which the service counts as
+ * active on its target. Running orders therefore end, while a pause keeps new ones from beginning.
+ */
+static void end_running_orders(struct simulation *p)
+{
+    bool was_paused = p->core->is_paused;
+    if (simulation_next_ms(p) == NEVER_MS)
+        return;
+    p->on_line = NULL;
+    p->core->is_paused = true;
+    while (simulation_next_ms(p) != NEVER_MS)
+        simulation_next(p);
+    p->core->is_paused = was_paused;
+    stale_services(p->core);
+}
+
 bool forecast_run(struct core *copy, const struct forecast *forecast, struct effects *effects,
                   forecast_line_fn *on_line, void *data)
 {
@@ -72,8 +89,11 @@ bool forecast_run(struct core *copy, const struct forecast *forecast, struct eff
                            .data = data,
                            .start_ms = copy->at_ms};
     begin(&p);
-    for (int step = 0; step < STEPS_MAX; step++)
-        if (!advance(&p))
-            return true;
+    for (int step = 0; step < STEPS_MAX; step++) {
+        if (advance(&p))
+            continue;
+        end_running_orders(&p);
+        return true;
+    }
     return false;
 }

@@ -6,6 +6,7 @@ UNIT_CORE_TESTS = test_core_adopt test_core_board test_core_busy test_core_calm 
 	test_core_promotion \
 	test_core_step test_core_verdict \
 	test_failure_outcome \
+	test_simulation_size \
 	test_doubt test_snapshot
 
 check_PROGRAMS += $(UNIT_CORE_TESTS)
@@ -75,6 +76,9 @@ test_forecast_LDADD = $(UNIT_CORE_LIBS)
 test_failure_outcome_SOURCES = tests/unit/test_failure_outcome.c
 test_failure_outcome_CPPFLAGS = $(UNIT_CPPFLAGS)
 test_failure_outcome_LDADD = $(UNIT_CORE_LIBS)
+test_simulation_size_SOURCES = tests/unit/test_simulation_size.c
+test_simulation_size_CPPFLAGS = $(UNIT_CPPFLAGS)
+test_simulation_size_LDADD = $(UNIT_CORE_LIBS)
 
 test_core_denied_SOURCES = tests/unit/test_core_denied.c
 test_core_denied_CPPFLAGS = $(UNIT_CPPFLAGS)
