@@ -65,6 +65,12 @@ static const char *why_not(const struct attention *attention, const struct core 
     return attention->silence_count >= max ? text : NULL;
 }
 
+static void keep(struct attention *attention, uint32_t place, const struct silence *silence)
+{
+    if (silence != &attention->silences[place])
+        attention->silences[place] = *silence;
+}
+
 /* How many there were. */
 static uint32_t take_out(struct attention *attention, enum silence_kind kind, const char *object)
 {
@@ -72,7 +78,7 @@ static uint32_t take_out(struct attention *attention, enum silence_kind kind, co
     for (uint32_t i = 0; i < count; i++) {
         const struct silence *silence = &attention->silences[i];
         if (silence->kind != kind || strcmp(silence->object, object) != 0)
-            attention->silences[kept++] = *silence;
+            keep(attention, kept++, silence);
     }
     attention->silence_count = kept;
     return count - kept;
@@ -162,6 +168,7 @@ void attention_apply(struct attention *attention, const struct core *core,
         if (effects != NULL && !effects->is_accepted)
             text_copy(refusal, sizeof(refusal), effects->reply);
     }
+    attention_index(attention);
     if (count == 1 || done == 0)
         return;
     const char *what = asked->off                                     ? "ended"
@@ -199,11 +206,11 @@ static bool has_run_out(struct silence *silence, int64_t at_ms, int64_t wall_ms)
 
 /* Why it ends by itself; NULL: it does not yet. */
 static const char *why_over(struct silence *silence, const struct core *core, int64_t at_ms,
-                            int64_t wall_ms)
+                            int64_t wall_ms, bool is_stale)
 {
     if (has_run_out(silence, at_ms, wall_ms))
         return "its time has ended";
-    if (!object_find(core, silence->object, &silence->about))
+    if (is_stale && !object_find(core, silence->object, &silence->about))
         return "it is no longer in the policy";
     return silence->kind == SILENCE_ACKNOWLEDGEMENT && is_well(core, &silence->about)
                ? "it is ok again"
@@ -214,17 +221,25 @@ void attention_settle(struct attention *attention, const struct core *core, int6
                       int64_t wall_ms, struct effects *effects)
 {
     uint32_t kept = 0;
+    bool has_changed = false;
     for (uint32_t i = 0; i < attention->silence_count; i++) {
         struct silence *silence = &attention->silences[i];
-        const char *why = why_over(silence, core, at_ms, wall_ms);
+        /* Under one policy, only controllers and the holders of addresses change. */
+        bool is_stale = attention->policy_index != core->policy_index || silence->about.seat > 0 ||
+                        silence->about.vip != NONE;
+        const char *why = why_over(silence, core, at_ms, wall_ms, is_stale);
+        has_changed |= is_stale || why != NULL;
         if (why == NULL)
-            attention->silences[kept++] = *silence;
+            keep(attention, kept++, silence);
         else
             journal_add(effects, SEVERITY_INFO, EVENT_OPERATOR, silence->object,
                         "the %s by %s has ended: %s", kind_words[silence->kind], silence->author,
                         why);
     }
     attention->silence_count = kept;
+    attention->policy_index = core->policy_index;
+    if (has_changed)
+        attention_index(attention);
 }
 
 /* ---------------------------------------------------------------- who was told */

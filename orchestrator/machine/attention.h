@@ -12,6 +12,7 @@
 
 enum {
     SILENCES_MAX = 1024,
+    SILENCE_BUCKETS = 2039,   /* a prime */
     SILENCES_FIRST_MAX = 256, /* until all controllers support RULES_BULK_SILENCES */
     RULES_BULK_SILENCES = 15, /* also of problems that only some controllers see */
     RECEIVERS_MAX = 32,       /* of a policy */
@@ -42,6 +43,7 @@ struct silence { /* no messages about an object; nothing is moved by it */
     int64_t from_wall_ms;
     int64_t until_wall_ms; /* 0: until the object is well again */
     int64_t until_at_ms;   /* the same in core time, as far as it is known */
+    uint16_t next;         /* the next older one of its bucket, plus 1; not in snapshots */
 };
 
 /* Such a silence is kept for a while if the clock may be wrong. Views leave it out. */
@@ -74,6 +76,8 @@ struct attention { /* all zero: never used */
     uint32_t silence_count;
     struct notified_receiver *receivers;
     uint32_t receiver_count;
+    uint64_t policy_index;             /* under which the objects of the silences were found */
+    uint16_t buckets[SILENCE_BUCKETS]; /* by object: the newest silence, plus 1 */
 };
 
 void attention_close(struct attention *attention);
@@ -94,6 +98,9 @@ void attention_settle(struct attention *attention, const struct core *core, int6
 
 /* Another policy: forget receivers that it does not have. */
 void attention_adopt(struct attention *attention, const Ephor__Policy *policy);
+
+/* Fills the buckets. Whatever changes the silences or their objects calls it. */
+void attention_index(struct attention *attention);
 
 /* ---- questions */
 

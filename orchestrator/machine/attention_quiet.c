@@ -191,17 +191,52 @@ static bool covers(const struct object *about, const struct object *object)
     return about->node != NONE && about->node == object->node && object->vip == NONE;
 }
 
+enum level { LEVEL_CHECK, LEVEL_VIP, LEVEL_SEAT, LEVEL_MEMBER, LEVEL_SERVICE, LEVEL_NODE, LEVELS };
+
+/* The object, or what it belongs to at that level. Returns NONE if there is no such thing. */
+static int32_t bucket_at(const struct object *object, enum level level)
+{
+    const int32_t indexes[LEVELS] = {
+        object->check,  object->vip,     object->seat > 0 ? (int32_t)object->seat : NONE,
+        object->member, object->service, object->node};
+    return indexes[level] == NONE ? NONE
+                                  : (indexes[level] * LEVELS + (int32_t)level) % SILENCE_BUCKETS;
+}
+
+void attention_index(struct attention *attention)
+{
+    if (attention->silence_count > 0)
+        memset(attention->buckets, 0, sizeof(attention->buckets));
+    for (uint32_t i = 0; i < attention->silence_count; i++) {
+        struct silence *silence = &attention->silences[i];
+        int32_t bucket = NONE;
+        for (enum level level = 0; level < LEVELS && bucket == NONE; level++)
+            bucket = bucket_at(&silence->about, level);
+        if (bucket == NONE)
+            continue;
+        silence->next = attention->buckets[bucket];
+        attention->buckets[bucket] = (uint16_t)(i + 1);
+    }
+}
+
 /* The newest one of it, or of what it belongs to. */
 static const struct silence *find_silence(const struct attention *attention, enum silence_kind kind,
                                           const struct object *object, int64_t wall_ms)
 {
-    for (uint32_t i = attention->silence_count; object_exists(object) && i-- > 0;) {
-        const struct silence *silence = &attention->silences[i];
-        if (silence->kind == kind && covers(&silence->about, object) &&
-            is_current(silence, wall_ms))
-            return silence;
+    uint32_t newest = 0;
+    if (attention->silence_count == 0 || !object_exists(object))
+        return NULL;
+    for (enum level level = 0; level < LEVELS; level++) {
+        int32_t bucket = bucket_at(object, level);
+        for (uint32_t i = bucket == NONE ? 0 : attention->buckets[bucket]; i > newest;
+             i = attention->silences[i - 1].next) {
+            const struct silence *silence = &attention->silences[i - 1];
+            if (silence->kind == kind && covers(&silence->about, object) &&
+                is_current(silence, wall_ms))
+                newest = i;
+        }
     }
-    return NULL;
+    return newest == 0 ? NULL : &attention->silences[newest - 1];
 }
 
 /* Is nothing of this node to be heard? An acknowledgement of the node says nothing of what ran

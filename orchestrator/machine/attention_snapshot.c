@@ -191,5 +191,6 @@ bool attention_restore(struct attention *attention, const struct core *core,
     }
     for (uint32_t i = 0; i < attention->silence_count; i++)
         object_find(core, attention->silences[i].object, &attention->silences[i].about);
+    attention_index(attention);
     return true;
 }
