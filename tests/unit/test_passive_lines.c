@@ -136,7 +136,7 @@ static void assert_match(const char *host, const char *name, const char *wanted)
     Ephor__Policy policy = EPHOR__POLICY__INIT;
     Ephor__Node *node_list[NODES];
     Ephor__Check *check_list[CHECKS];
-    bool is_meant[CHECKS] = {false};
+    const Ephor__Check *meant[CHECKS];
     char seen[200] = "";
     for (int i = 0; i < NODES; i++) {
         ephor__node__init(node_list[i] = &nodes[i]);
@@ -153,11 +153,12 @@ static void assert_match(const char *host, const char *name, const char *wanted)
     policy.n_nodes = NODES;
     snprintf(line.node, sizeof(line.node), "%s", host);
     snprintf(line.name, sizeof(line.name), "%s", name);
-    bool is_found = passive_match(&policy, check_list, CHECKS, &line, is_meant, &e);
-    for (int i = 0; i < CHECKS; i++)
-        if (is_meant[i])
-            snprintf(seen + strlen(seen), sizeof(seen) - strlen(seen), "%s ", ids[i]);
-    ck_assert_str_eq(is_found ? seen : e.text, wanted);
+    struct passive_index *index = passive_index_new(&policy, check_list, CHECKS);
+    size_t count = passive_match(index, &line, meant, &e);
+    passive_index_free(index);
+    for (size_t i = 0; i < count; i++)
+        snprintf(seen + strlen(seen), sizeof(seen) - strlen(seen), "%s ", meant[i]->id);
+    ck_assert_str_eq(count > 0 ? seen : e.text, wanted);
 }
 
 START_TEST(names_of_others)
@@ -180,8 +181,13 @@ START_TEST(ambiguous_name)
     Ephor__Node *both[] = {&one, &two};
     one.name = (char *)"n-";
     two.name = (char *)"n--2";
-    ck_assert_ptr_eq(passive_find_node(both, 1, "Сервер", &e), &one);
-    ck_assert_ptr_null(passive_find_node(both, 2, "Сервер", &e));
+    Ephor__Policy policy = EPHOR__POLICY__INIT;
+    policy.nodes = both;
+    for (policy.n_nodes = 1; policy.n_nodes <= 2; policy.n_nodes++) {
+        struct passive_index *index = passive_index_new(&policy, NULL, 0);
+        ck_assert_ptr_eq(passive_find_node(index, "Сервер", &e), policy.n_nodes == 1 ? &one : NULL);
+        passive_index_free(index);
+    }
     ck_assert_str_eq(e.text, "'Сервер' may be node n- or n--2: set nodes.*.alias to the name that "
                              "is sent");
 }

@@ -17,7 +17,8 @@ struct passive { /* of one request */
     const struct machine *machine;
     Ephor__Check **checks; /* of type passive, in the order of the policy */
     size_t check_count;
-    bool *is_meant; /* of each: by the line at hand */
+    struct passive_index *index;
+    const Ephor__Check **meant; /* by the line at hand */
     Ephor__PassiveResult *results;
     Ephor__PassiveResult **pointers;
     size_t count;
@@ -71,22 +72,21 @@ static bool is_allowed(struct routes *routes, struct http_request *request)
  * e. */
 static bool add_results(struct passive *p, const struct passive_line *line, struct errbuf *e)
 {
-    if (!passive_match(p->machine->policy, p->checks, p->check_count, line, p->is_meant, e))
-        return false;
-    for (size_t i = 0; i < p->check_count && p->count < RESULTS_MAX; i++) {
-        char *output = p->is_meant[i] ? strdup(line->output) : NULL;
+    size_t count = passive_match(p->index, line, p->meant, e);
+    for (size_t i = 0; i < count && p->count < RESULTS_MAX; i++) {
+        char *output = strdup(line->output);
         if (output == NULL)
             continue;
         mask_plugin_output(output);
         Ephor__PassiveResult *result = &p->results[p->count];
         ephor__passive_result__init(result);
-        result->check = p->checks[i]->id;
+        result->check = p->meant[i]->id;
         result->state = line->state;
         result->output = output;
         result->time_s = line->time_s;
         p->pointers[p->count++] = result;
     }
-    return true;
+    return count > 0;
 }
 
 static void add_trouble(struct passive *p, const char *text)
@@ -146,8 +146,10 @@ static bool find_checks(struct passive *p)
     p->checks = policy_take_checks(&policy, is_passive, &p->check_count);
     p->results = calloc(RESULTS_MAX, sizeof(*p->results));
     p->pointers = calloc(RESULTS_MAX, sizeof(*p->pointers));
-    p->is_meant = calloc(p->check_count + 1, sizeof(*p->is_meant));
-    return p->checks != NULL && p->is_meant != NULL && p->results != NULL && p->pointers != NULL;
+    p->meant = calloc(p->check_count + 1, sizeof(const Ephor__Check *));
+    if (p->checks != NULL)
+        p->index = passive_index_new(p->machine->policy, p->checks, p->check_count);
+    return p->index != NULL && p->meant != NULL && p->results != NULL && p->pointers != NULL;
 }
 
 static void answer(struct routes *routes, struct http_request *request, const struct passive *p)
@@ -176,7 +178,8 @@ static void passive_close(struct passive *p)
     for (size_t i = 0; i < p->count; i++)
         free(p->results[i].output);
     policy_free_checks(p->checks, p->check_count);
-    free(p->is_meant);
+    passive_index_free(p->index);
+    free(p->meant);
     free(p->results);
     free(p->pointers);
     buf_close(&p->troubles);
