@@ -50,7 +50,7 @@ clean-local:
 .PHONY: pictures
 EXTRA_PROGRAMS += stage_pictures
 CLEANFILES += stage_pictures
-stage_pictures_SOURCES = $(stage_SOURCES) tests/browser/made_up_past.c
+stage_pictures_SOURCES = tests/ctl/stage_program.c $(STAGE_SOURCES) tests/browser/made_up_past.c
 stage_pictures_LDFLAGS = -Wl,--wrap=archive_results -Wl,--wrap=archive_spans -Wl,--wrap=archive_uptime
 stage_pictures_LDADD = $(stage_LDADD)
 pictures: stage_pictures made_up_series stage

@@ -362,6 +362,7 @@ struct core {
     bool is_stale, is_many_stale;
     bool is_fence_stale;
     bool is_muted; /* a copy for a simulation: no journal and no diagnoses, which decide nothing */
+    _Atomic bool is_abandoned; /* such a copy: another thread wants the simulation to end */
     uint32_t many_failed, many_nodes;
     int64_t many_until_ms; /* 0: they did not */
     bool is_many_held;     /* everything was decided while that held */

@@ -103,7 +103,7 @@ static bool play(struct failure_world *w)
     struct core *core = w->simulation.core;
     int64_t failure_ms = w->scenario->count > 0 ? core->at_ms : NEVER_MS;
     int64_t end_ms = core->at_ms + HORIZON_MS;
-    for (int round = 0; round < ROUNDS_MAX; round++) {
+    for (int round = 0; round < ROUNDS_MAX && !core->is_abandoned; round++) {
         int64_t now_ms = core->at_ms;
         if (now_ms >= failure_ms) {
             failure_world_fail(w, now_ms);

@@ -89,7 +89,7 @@ bool forecast_run(struct core *copy, const struct forecast *forecast, struct eff
                            .data = data,
                            .start_ms = copy->at_ms};
     begin(&p);
-    for (int step = 0; step < STEPS_MAX; step++) {
+    for (int step = 0; step < STEPS_MAX && !copy->is_abandoned; step++) {
         if (advance(&p))
             continue;
         end_running_orders(&p);

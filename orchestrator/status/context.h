@@ -14,11 +14,12 @@ struct context {
     struct routes *routes;
     struct http_request *request;
     enum handler handler;
-    const char *rest;                   /* of the path behind a prefix */
-    struct view view;                   /* not for POST; of QUICK only feed, core and time */
-    const struct older *older;          /* lines that the view is to have; NULL: the newest */
+    const char *rest;          /* of the path behind a prefix */
+    struct view view;          /* not for POST; of PLAIN and QUICK only feed, core and time */
+    const struct older *older; /* lines that the view is to have; NULL: the newest */
     const struct series_answer *graphs; /* likewise; NULL: none */
-    struct buf body;                    /* likewise; to be filled and sent */
+    bool has_forecast;                  /* it has waited for that of its page */
+    struct buf body;                    /* to be filled and sent; not for POST */
 };
 
 /* Send c->body. */
@@ -34,6 +35,9 @@ void context_not_found(struct context *c, const char *message);
 /* Style and script are asked for under addresses that change with what they say. */
 void context_tag_assets(struct routes *routes);
 struct page_assets context_assets(const struct context *c);
+
+/* Returns true if it took the request, because the page has to wait for a simulation. */
+bool context_await_forecast(struct context *c);
 
 /* Is it asked for by a form of a page? Programs ask below /api/. */
 bool context_is_form(const struct http_request *request);

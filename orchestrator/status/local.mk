@@ -34,6 +34,8 @@ libstatus_a_SOURCES = \
 	orchestrator/status/pages/page_problems.c \
 	orchestrator/status/api/acknowledge.c orchestrator/status/api/acknowledge.h \
 	orchestrator/status/view/labels.c orchestrator/status/view/labels.h \
+	orchestrator/status/view/simulator.c orchestrator/status/view/simulator.h \
+	orchestrator/status/view/slices.c orchestrator/status/view/slices.h \
 	orchestrator/status/view/forecasts.c orchestrator/status/view/forecasts.h \
 	orchestrator/status/view/moves.c orchestrator/status/view/moves.h \
 	orchestrator/status/view/ssh_errors.c orchestrator/status/view/ssh_errors.h \
@@ -75,6 +77,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/archive/archive.c orchestrator/status/archive/archive.h \
 	orchestrator/status/archive/archive_ask.c \
 	orchestrator/status/archive/archive_batch.c orchestrator/status/archive/archive_batch.h \
+	orchestrator/status/archive/archive_blocks.c orchestrator/status/archive/archive_blocks.h \
 	orchestrator/status/archive/archive_file.c orchestrator/status/archive/archive_file.h \
 	orchestrator/status/archive/archive_keeper.c \
 	orchestrator/status/archive/archive_lines.c \
@@ -242,8 +245,13 @@ STAGE_SOURCES = tests/ctl/stage.c tests/ctl/stage.h tests/ctl/stage_cluster.c \
 	tests/ctl/stage_commands.c tests/ctl/stage_parts.h tests/ctl/stage_policy.c \
 	tests/ctl/stage_shop.c
 check_PROGRAMS += stage
-stage_SOURCES = tests/ctl/stage_program.c $(STAGE_SOURCES)
+stage_SOURCES = tests/ctl/stage_program.c tests/ctl/stage_turns.c $(STAGE_SOURCES)
+stage_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_new -Wl,--wrap=loop_free
 stage_LDADD = $(STATUS_LIBS) -lm
+dist_check_SCRIPTS += tests/ctl/test_loop_time.py
+if !SANITIZE # it measures the program as it is shipped
+SHIPPED_TESTS += tests/ctl/test_loop_time.py
+endif
 
 check_PROGRAMS += test_passive_lines
 TESTS += test_passive_lines

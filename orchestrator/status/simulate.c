@@ -1,6 +1,4 @@
-/* Names in, a history out; or two, of which the second begins when the first is over. The copy
- * costs as much as the state itself, for as long as the answer is worked out: nobody gets two at a
- * time, since this process answers one request after the other. */
+/* Names in, a history out; or two, of which the second begins when the first is over. */
 #include "orchestrator/status/simulate.h"
 
 #include "orchestrator/base/jsonw.h"
@@ -9,11 +7,13 @@
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/fit.h"
 #include "orchestrator/core/forecast.h"
+#include "orchestrator/status/view/simulator.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
-enum { LINES_TOLD_MAX = 500, LIST_SIZE = 1024 };
+enum { LINES_TOLD_MAX = 500, LIST_SIZE = 1024, ANSWER_MAX = 32 << 20 };
 
 struct plan {
     struct forecast first, then; /* then: none, or moves that an operator asks for afterwards */
@@ -132,21 +132,28 @@ static int read_wishes(const struct core *core, const struct http_request *reque
 
 /* ---------------------------------------------------------------- the answer */
 
+/* Changes with the state of a service and with its active nodes. */
+static uint64_t digest_service(const struct core *core, int32_t service)
+{
+    char nodes[LINE_SIZE] = "";
+    core_active_nodes(core, service, nodes);
+    return XXH3_64bits_withSeed(nodes, strlen(nodes), core_service(core, service)->state);
+}
+
 /* Services that would not be as they are. */
-static void write_services(struct jsonw *w, const struct core *now, const struct core *then,
+static void write_services(struct jsonw *w, const uint64_t *digests, const struct core *then,
                            const struct forecast *forecast)
 {
     jsonw_array(w, "services");
     for (int32_t i = 0; i < core_service_count(then); i++) {
         const struct service *s = core_service(then, i);
         struct explanation list[EXPLANATIONS_MAX];
-        char before[LINE_SIZE] = "", after[LINE_SIZE] = "";
+        char after[LINE_SIZE] = "";
         const char *nodes = core_active_nodes(then, i, after);
-        core_active_nodes(now, i, before);
         bool is_named = false;
         for (uint32_t k = 0; k < forecast->count; k++)
             is_named = is_named || forecast->wishes[k].service == i;
-        if (!is_named && strcmp(before, after) == 0 && s->state == core_service(now, i)->state)
+        if (!is_named && digest_service(then, i) == digests[i])
             continue;
         uint32_t count = core_explain(then, i, list);
         jsonw_object(w, NULL);
@@ -163,9 +170,10 @@ static void write_services(struct jsonw *w, const struct core *now, const struct
     jsonw_array_end(w);
 }
 
-static void write_answer(const struct core *now, struct core *copy, const struct plan *plan,
+static void write_answer(const uint64_t *digests, struct core *copy, const struct plan *plan,
                          struct effects *effects, struct buf *out)
 {
+    int64_t start_ms = copy->at_ms;
     struct told h = {.count = 0};
     jsonw_init(&h.w, out);
     jsonw_object(&h.w, NULL);
@@ -179,29 +187,73 @@ static void write_answer(const struct core *now, struct core *copy, const struct
     }
     jsonw_bool(&h.w, "is_cut", h.is_cut);
     jsonw_bool(&h.w, "ends", is_over);
-    jsonw_int(&h.w, "lasts_ms", copy->at_ms - now->at_ms);
-    write_services(&h.w, now, copy, &plan->first);
+    jsonw_int(&h.w, "lasts_ms", copy->at_ms - start_ms);
+    write_services(&h.w, digests, copy, &plan->first);
     jsonw_object_end(&h.w);
     buf_text(out, "\n");
 }
 
-int simulate_answer(const struct view *view, const struct http_request *request, struct buf *out,
-                    struct errbuf *e)
+/* ---------------------------------------------------------------- the job */
+
+struct job {
+    struct simulator_job job;
+    struct routes *routes; /* these two are not for the worker */
+    struct http_request *request;
+    struct plan plan;
+    int err;
+    struct errbuf e;
+    struct buf body;
+};
+
+static bool begin(void *data, const struct machine *machine)
 {
-    struct plan plan = {.then = {.count = 0}};
-    if (read_wishes(view->core, request, &plan.first, e) != ERR_OK ||
-        add_wishes(view->core, http_query(request, "then"), FORECAST_FAILOVER, &plan.then, e) !=
-            ERR_OK)
-        return ERR_INVALID;
-    size_t size = core_size(&view->core->shape);
-    struct core *copy = malloc(size);
-    struct effects *effects = malloc(sizeof(*effects));
-    int err = copy == NULL || effects == NULL ? err_set(e, ERR_NOMEM, "out of memory") : ERR_OK;
-    if (err == ERR_OK) {
-        memcpy(copy, view->core, size);
-        write_answer(view->core, copy, &plan, effects, out);
+    struct job *j = data;
+    j->err = read_wishes(machine->core, j->request, &j->plan.first, &j->e);
+    if (j->err == ERR_OK)
+        j->err = add_wishes(machine->core, http_query(j->request, "then"), FORECAST_FAILOVER,
+                            &j->plan.then, &j->e);
+    return j->err == ERR_OK;
+}
+
+static void play(void *data, struct core *copy, struct effects *scratch)
+{
+    struct job *j = data;
+    uint64_t *digests = calloc(copy->shape.services + 1, sizeof(*digests));
+    if (digests == NULL) {
+        j->err = err_set(&j->e, ERR_NOMEM, "out of memory");
+        return;
     }
-    free(copy);
-    free(effects);
-    return err;
+    for (int32_t i = 0; i < core_service_count(copy); i++)
+        digests[i] = digest_service(copy, i);
+    write_answer(digests, copy, &j->plan, scratch, &j->body);
+    free(digests);
+}
+
+static void on_done(void *data, const char *trouble)
+{
+    struct job *j = data;
+    struct http_counts *counts = &j->routes->counts;
+    if (j->err == ERR_INVALID)
+        reply_error(counts, HANDLER_SIMULATE, j->request, 400, "bad_request", j->e.text);
+    else if (j->err != ERR_OK || trouble != NULL)
+        reply_error(counts, HANDLER_SIMULATE, j->request, 503, "unavailable",
+                    trouble != NULL ? trouble : j->e.text);
+    else
+        reply_send(counts, HANDLER_SIMULATE, j->request, 200, TYPE_JSON, false, &j->body);
+    buf_close(&j->body);
+    free(j);
+}
+
+void simulate_start(struct context *c)
+{
+    struct job *j = malloc(sizeof(*j));
+    if (j == NULL) {
+        context_error(c, 503, "unavailable", "out of memory");
+        return;
+    }
+    *j = (struct job){.job = {.begin = begin, .play = play, .done = on_done, .data = j},
+                      .routes = c->routes,
+                      .request = c->request};
+    buf_init(&j->body, ANSWER_MAX);
+    simulator_add(c->routes->simulator, &j->job);
 }

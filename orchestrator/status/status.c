@@ -17,6 +17,9 @@
 #include "orchestrator/status/series/series_store.h"
 #include "orchestrator/status/series/trend_alerts.h"
 #include "orchestrator/status/view/feed.h"
+#include "orchestrator/status/view/forecasts.h"
+#include "orchestrator/status/view/simulator.h"
+#include "orchestrator/status/view/slices.h"
 #include "orchestrator/sys/http_certificate.h"
 #include "orchestrator/sys/link.h"
 #include "orchestrator/sys/now.h"
@@ -271,6 +274,11 @@ static void on_look(void *data)
     public_site_refresh(s->routes.public_site);
 }
 
+static void on_forecast(void *sse)
+{
+    sse_changed(sse);
+}
+
 static int on_start(void *data, struct process *process, const Ephor__Setup *setup,
                     struct errbuf *e)
 {
@@ -287,6 +295,8 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
     s->routes.long_poll = long_poll_new(s->loop, &s->feed, routes_answer_change, &s->routes);
     s->routes.sse = sse_new(s->loop, &s->feed);
     s->routes.loop = s->loop;
+    s->routes.slices = slices_new(&s->routes);
+    s->routes.simulator = simulator_new(s->loop, &s->feed.machine);
     s->routes.push = push_new(s->loop, routes_write_metrics, &s->routes);
     s->routes.public_site = public_site_new(&s->feed);
     s->feed.archive = archive_new();
@@ -299,7 +309,8 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
         s->routes.sse == NULL || s->routes.push == NULL || s->feed.archive == NULL ||
         s->look == NULL || s->routes.notifier == NULL || s->heartbeat == NULL ||
         s->certificate == NULL || s->feed.series == NULL || s->trend_alerts == NULL ||
-        s->routes.public_site == NULL)
+        s->routes.public_site == NULL || s->routes.slices == NULL || s->routes.simulator == NULL ||
+        forecasts_start(s->feed.forecasts, s->loop, on_forecast, s->routes.sse) != ERR_OK)
         return err_set(e, ERR_NOMEM, "out of memory");
     timer_start(s->look, LOOK_MS / 10, LOOK_MS);
     on_setup(s, setup);
@@ -327,6 +338,10 @@ static void on_stop(void *data)
     requests_free(s->routes.requests);
     long_poll_free(s->routes.long_poll); /* may hand on to what follows */
     consistent_free(s->routes.consistent);
+    slices_free(s->routes.slices);
+    simulator_stop(s->routes.simulator);
+    simulator_free(s->routes.simulator);
+    forecasts_stop(s->feed.forecasts);
     archive_end(s->feed.archive);
     series_store_stop(s->feed.series);
     trend_alerts_free(s->trend_alerts);

@@ -145,12 +145,15 @@ void http_request_wake(struct http_request *r)
 
 void http_add_header(struct http_request *r, const char *name, const char *value)
 {
-    if (r->extra_count == HTTP_EXTRAS_MAX)
+    struct extra extra;
+    uint32_t i = 0;
+    while (i < r->extra_count && strcmp(r->extras[i].name, name) != 0)
+        i++;
+    if (i == HTTP_EXTRAS_MAX || !text_copy(extra.name, sizeof(extra.name), name) ||
+        !text_copy(extra.value, sizeof(extra.value), value))
         return;
-    struct extra *extra = &r->extras[r->extra_count];
-    if (text_copy(extra->name, sizeof(extra->name), name) &&
-        text_copy(extra->value, sizeof(extra->value), value))
-        r->extra_count++;
+    r->extras[i] = extra;
+    r->extra_count += i == r->extra_count;
 }
 
 static void add_headers(const struct http_request *r, const char *type, const char *const *headers)
@@ -171,11 +174,15 @@ void http_answer(struct http_request *r, const struct http_answer *answer)
     static const struct http_answer later = {
         .status = 503, .type = "application/json", .body = busy, .size = sizeof(busy) - 1};
     PRE(r->response == NULL);
+    void *given = answer->is_given ? (void *)(uintptr_t)answer->body : NULL;
     if (!connection_hold(r->server, r->connection, answer->size))
         answer = &later;
     const void *body = answer->size > 0 ? answer->body : "";
     r->response = MHD_create_response_from_buffer(answer->size, (void *)(uintptr_t)body,
-                                                  MHD_RESPMEM_MUST_COPY);
+                                                  body == given ? MHD_RESPMEM_MUST_FREE
+                                                                : MHD_RESPMEM_MUST_COPY);
+    if (body != given || r->response == NULL)
+        free(given);
     r->status = answer->status;
 #if MHD_VERSION >= 0x01000000 /* a length of 0 would be that of the page itself: RFC 9110, 8.6 */
     if (r->response != NULL && answer->status == MHD_HTTP_NOT_MODIFIED)

@@ -92,10 +92,11 @@ struct http_answer {
     const char *const *headers; /* name, value, name, value, ..., NULL; may be NULL */
     const void *body;           /* copied */
     size_t size;
+    bool is_given; /* the body is from malloc, and is taken instead of copied */
 };
 
 /* One more header of the answer to come, whoever gives it; both are copied. At most HTTP_EXTRAS_MAX
- * of them, and what does not fit is left out. */
+ * of them, and what does not fit is left out. It replaces an earlier one of that name. */
 enum { HTTP_EXTRAS_MAX = 4, HTTP_EXTRA_NAME_SIZE = 32, HTTP_EXTRA_VALUE_SIZE = 96 };
 void http_add_header(struct http_request *request, const char *name, const char *value);
 

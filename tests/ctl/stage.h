@@ -17,6 +17,7 @@
  *   adopt                      the policy is adopted (see stage_withhold_policy)
  *   rules now                  all controllers know the newest rules
  *   work on|off                orders are carried out at once, or not at all
+ *   settle                     all orders are carried out now, however many there are
  *   leading 0|1   silent 0|1 (proposals and reads are ignored)   storage 0|1 TEXT   calm 0|1 TEXT
  *   process ROLE 0|1 TEXT      reload 0|1 TEXT
  *   push NAME KIND URL         metrics go there, too, every half second (KIND: enum PushKind)
@@ -49,5 +50,9 @@ const Ephor__Policy *stage_shop(uint32_t more);
 
 /* The same with two switches, dependencies, targets and a public page. */
 const Ephor__Policy *stage_shop_complete(uint32_t more);
+
+/* The complete one, in which the other services have passive checks and are promoted by a command.
+ * Every seventh has an address. */
+const Ephor__Policy *stage_shop_large(uint32_t more);
 
 #endif

@@ -231,6 +231,17 @@ static void lose_quorum(struct stage *s)
     s->quorum = NULL;
 }
 
+static void settle(struct stage *s)
+{
+    bool works = s->works;
+    s->works = true;
+    for (uint64_t index = 0; index != s->index;) {
+        index = s->index;
+        stage_work(s);
+    }
+    s->works = works;
+}
+
 void stage_carry_out(struct stage *s, const char *verb, const char *a, const char *b,
                      const char *text)
 {
@@ -264,6 +275,8 @@ void stage_carry_out(struct stage *s, const char *verb, const char *a, const cha
         results_checker(s->results, 0)->late_other_ms = 1000 * (uint32_t)read_number(a);
     else if (strcmp(verb, "work") == 0)
         s->works = read_number(a);
+    else if (strcmp(verb, "settle") == 0)
+        settle(s);
     else if (strcmp(verb, "leading") == 0)
         s->is_leading = read_number(a);
     else if (strcmp(verb, "silent") == 0)

@@ -227,3 +227,23 @@ const Ephor__Policy *stage_shop_complete(uint32_t more)
     fill_public_page(p);
     return p;
 }
+
+const Ephor__Policy *stage_shop_large(uint32_t more)
+{
+    Ephor__Policy *p = (Ephor__Policy *)(uintptr_t)stage_shop_complete(more);
+    for (uint32_t i = SERVICES; i < p->n_services; i++) {
+        p->services[i]->promote = new_action();
+        if (i % 7 != 2)
+            continue;
+        Ephor__Vip *vip = add_vip(p);
+        vip->name = write_text("%s-ip", p->services[i]->name);
+        vip->address = write_text("10.0.%u.%u", i / 200, 1 + i % 200);
+        vip->interface = TEXT("eth0");
+        vip->service = i;
+        vip->lease_ms = 3000;
+    }
+    for (size_t i = 0; i < p->n_checks; i++)
+        if (strcmp(p->checks[i]->name, "tcp") == 0)
+            p->checks[i]->kind = EPHOR__CHECK_KIND__PASSIVE;
+    return p;
+}

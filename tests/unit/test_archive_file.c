@@ -112,8 +112,7 @@ static json_t *ask(bool wants_shares, const char *object, int64_t from_ms, int64
     struct buf out;
     text_copy(ask.object, sizeof(ask.object), object);
     text_copy(ask.after, sizeof(ask.after), behind);
-    ask.wish.fits = object[0] == '\0' ? NULL : line_is_about_words;
-    line_wish_add(&ask.wish, object);
+    line_wish_about(&ask.wish, object);
     buf_init(&out, 1 << 20);
     WELL(archive_file_ask(&file, &ask, &out, &e));
     json_t *json = json_loads(buf_string(&out), JSON_REJECT_DUPLICATES, NULL);
@@ -282,8 +281,7 @@ START_TEST(lines_that_are_asked_for)
     ck_assert_uint_eq(lines[0].index, 7);
     ck_assert_uint_eq(lines[2].index, 9);
     ck_assert_str_eq(line_recorded(&lines[0], (const char *)(lines + 3)).object, "web/n1/http");
-    ask.wish.fits = line_is_about_words;
-    line_wish_add(&ask.wish, "web");
+    line_wish_about(&ask.wish, "web");
     ask.skip = 1; /* the newest */
     ck_assert_uint_eq(find_lines(&ask, &out, 1)->index, 7);
     ask = (struct archive_ask){
@@ -296,6 +294,42 @@ START_TEST(lines_that_are_asked_for)
     ck_assert_uint_eq(lines[1].index, 9);
     ask.index = 99;
     find_lines(&ask, &out, 0);
+    buf_close(&out);
+}
+END_TEST
+
+static uint32_t lines_read;
+
+static bool count_line(const struct line_wish *wish, const struct line *line)
+{
+    lines_read++;
+    return line_is_about(line, line_wish_next(wish, NULL));
+}
+
+START_TEST(a_search_for_one_object_skips_most_lines)
+{
+    enum { LINES = 50000, RARE = 20000 };
+    struct archive_ask ask = {.question = ARCHIVE_LINES, .to_ms = INT64_MAX, .count = 10};
+    struct buf out;
+    buf_init(&out, 1 << 20);
+    begin_batch();
+    for (uint32_t i = 0; i < LINES; i++)
+        add_line(START + HOUR + i / 3, i + 1, i % RARE == 0 ? "web/n1/http" : "web-2/n1/http");
+    write_batch();
+    line_wish_about(&ask.wish, "web");
+    ask.wish.fits = count_line;
+    const struct line_record *lines = find_lines(&ask, &out, 3);
+    for (uint32_t i = 0; i < 3; i++)
+        ck_assert_uint_eq(lines[i].index, i * RARE + 1);
+    ck_assert_uint_lt(lines_read, LINES / 10);
+
+    begin_batch(); /* a clock that was set back adds a line to a block that was skipped */
+    add_line(START + HOUR + RARE / 6, LINES + 1, "web");
+    write_batch();
+    ck_assert_uint_eq(find_lines(&ask, &out, 4)[1].index, LINES + 1);
+    ask.from_ms = START + HOUR + 1;
+    ask.to_ms = START + HOUR + RARE / 2; /* within a block that is skipped */
+    ck_assert_uint_eq(find_lines(&ask, &out, 2)[1].index, RARE + 1);
     buf_close(&out);
 }
 END_TEST
@@ -623,6 +657,7 @@ int main(void)
     tcase_add_test(tcase, the_file_of_the_first_release_opens);
     tcase_add_test(tcase, history_of_one_object);
     tcase_add_test(tcase, lines_that_are_asked_for);
+    tcase_add_test(tcase, a_search_for_one_object_skips_most_lines);
     tcase_add_test(tcase, a_file_of_before_gets_what_is_new);
     tcase_add_test(tcase, a_format_that_cannot_be_is_damage);
     tcase_add_test(tcase, a_damaged_file_is_moved_aside);

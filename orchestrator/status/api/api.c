@@ -9,6 +9,7 @@
 #include "orchestrator/status/api/api_roll.h"
 #include "orchestrator/status/notify/attention_note.h"
 #include "orchestrator/status/view/placement.h"
+#include "orchestrator/sys/now.h"
 #include "orchestrator/sys/process.h"
 
 #include <string.h>
@@ -158,10 +159,9 @@ static void write_controllers(struct jsonw *w, const struct view *view)
 static void write_vips(struct jsonw *w, const struct view *view, int32_t service)
 {
     jsonw_array(w, "vips");
-    for (int32_t i = 0; i < core_vip_count(view->core); i++) {
+    for (int32_t i = core_service(view->core, service)->vips; i != NONE;
+         i = core_vip(view->core, i)->next) {
         const struct vip *vip = core_vip(view->core, i);
-        if (vip->service != service)
-            continue;
         jsonw_object(w, NULL);
         jsonw_text(w, "name", vip->name);
         jsonw_text(w, "address", vip->address);
@@ -409,16 +409,6 @@ static void write_rest(struct jsonw *w, const struct view *view, const struct ab
 typedef void write_one_fn(struct jsonw *w, const struct view *view, int32_t i);
 typedef bool is_about_fn(const struct core *core, const struct about *about, int32_t i);
 
-static void write_all(struct jsonw *w, const char *key, const struct view *view, uint32_t count,
-                      write_one_fn *write_one, const struct about *about, is_about_fn *is_about)
-{
-    jsonw_array(w, key);
-    for (int32_t i = 0; i < (int32_t)count; i++)
-        if (about->name == NULL || is_about(view->core, about, i))
-            write_one(w, view, i);
-    jsonw_array_end(w);
-}
-
 static void write_looks(struct jsonw *w, const Ephor__FeedLooks *looks)
 {
     jsonw_object(w, "observer");
@@ -450,57 +440,72 @@ static enum state urgency_of_node(const struct view *view, int32_t i)
     return state == STATE_OK && core_node(view->core, i)->in_maintenance ? STATE_WARNING : state;
 }
 
-static void write_worst(struct jsonw *w, const char *key, const struct view *view, uint32_t count,
-                        write_one_fn *write_one, api_state_fn *state_of, uint32_t rows)
+struct list {
+    const char *key;
+    uint32_t count;
+    write_one_fn *write;
+    is_about_fn *is_about;
+    api_state_fn *state_of;
+};
+
+/* The brief status passes through a list once for each state, the worst first. */
+static const enum state passes[] = {STATE_CRITICAL, STATE_UNKNOWN, STATE_WARNING, STATE_OK};
+enum { PASSES = sizeof(passes) / sizeof(passes[0]) };
+
+static void write_next(const struct view *view, const struct list *list, const struct about *about,
+                       struct api_cursor *at)
 {
-    static const enum state order[] = {STATE_CRITICAL, STATE_UNKNOWN, STATE_WARNING, STATE_OK};
-    uint32_t left = rows;
-    jsonw_array(w, key);
-    for (size_t k = 0; k < sizeof(order) / sizeof(order[0]); k++) {
-        left = order[k] == STATE_OK ? rows : left;
-        for (int32_t i = 0; i < (int32_t)count && left > 0; i++) {
-            if (state_of(view, i) != order[k])
-                continue;
-            write_one(w, view, i);
-            left--;
-        }
-    }
-    jsonw_array_end(w);
+    int32_t i = (int32_t)(at->next % list->count);
+    enum state state = passes[at->next++ / list->count];
+    if (i == 0 && (state == STATE_CRITICAL || state == STATE_OK))
+        at->written = 0;
+    if (at->rows > 0 ? at->written == at->rows || list->state_of(view, i) != state
+                     : about->name != NULL && !list->is_about(view->core, about, i))
+        return;
+    list->write(&at->w, view, i);
+    at->written++;
 }
 
-void api_status_brief(const struct view *view, uint32_t rows, struct buf *out)
+bool api_status_continue(const struct view *view, struct api_cursor *at, int64_t end_ms,
+                         struct buf *out)
 {
-    static const struct about all = {.name = NULL};
-    struct jsonw w;
-    jsonw_init(&w, out);
-    jsonw_object(&w, NULL);
-    write_head(&w, view);
-    uint32_t services = view->core == NULL ? 0 : view->core->shape.services;
-    uint32_t nodes = view->core == NULL ? 0 : view->core->shape.nodes;
-    write_worst(&w, "services", view, services, write_service, view_service_state, rows);
-    write_worst(&w, "nodes", view, nodes, write_node, urgency_of_node, rows);
-    jsonw_array(&w, "checks");
-    jsonw_array_end(&w);
-    write_rest(&w, view, &all);
-    jsonw_object_end(&w);
+    static const struct core_shape nothing = {0};
+    const struct core_shape *shape = view->core == NULL ? &nothing : &view->core->shape;
+    const struct list lists[] = {
+        {"services", shape->services, write_service, is_service_about, view_service_state},
+        {"nodes", shape->nodes, write_node, is_node_about, urgency_of_node},
+        {"checks", at->rows > 0 ? 0 : shape->checks, write_check, is_check_about, NULL}};
+    const struct about about = about_name(view->core, at->rows > 0 ? NULL : at->about);
+    if (at->w.out == NULL) {
+        jsonw_init(&at->w, out);
+        jsonw_object(&at->w, NULL);
+        write_head(&at->w, view);
+    }
+    for (; at->list < sizeof(lists) / sizeof(lists[0]); at->list++, at->next = 0) {
+        const struct list *list = &lists[at->list];
+        if (at->next == 0)
+            jsonw_array(&at->w, list->key);
+        while (at->next < list->count * (at->rows > 0 ? PASSES : 1)) {
+            write_next(view, list, &about, at);
+            if (at->next % 32 == 0 && now_mono_ms() >= end_ms)
+                return false;
+        }
+        jsonw_array_end(&at->w);
+    }
+    write_rest(&at->w, view, &about);
+    jsonw_object_end(&at->w);
     buf_text(out, "\n");
+    return true;
 }
 
 void api_status(const struct view *view, const char *name, struct buf *out)
 {
-    static const struct core_shape nothing = {0};
-    const struct core_shape *shape = view->core == NULL ? &nothing : &view->core->shape;
-    const struct about about = about_name(view->core, name);
-    struct jsonw w;
-    jsonw_init(&w, out);
-    jsonw_object(&w, NULL);
-    write_head(&w, view);
-    write_all(&w, "services", view, shape->services, write_service, &about, is_service_about);
-    write_all(&w, "nodes", view, shape->nodes, write_node, &about, is_node_about);
-    write_all(&w, "checks", view, shape->checks, write_check, &about, is_check_about);
-    write_rest(&w, view, &about);
-    jsonw_object_end(&w);
-    buf_text(out, "\n");
+    api_status_continue(view, &(struct api_cursor){.about = name}, INT64_MAX, out);
+}
+
+void api_status_brief(const struct view *view, uint32_t rows, struct buf *out)
+{
+    api_status_continue(view, &(struct api_cursor){.rows = rows}, INT64_MAX, out);
 }
 
 static void write_one(const struct view *view, int32_t i, struct buf *out,

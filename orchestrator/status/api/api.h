@@ -14,6 +14,17 @@ void api_status(const struct view *view, const char *about, struct buf *out);
  * and so many that are; no checks. */
 void api_status_brief(const struct view *view, uint32_t rows, struct buf *out);
 
+/* Either of them in slices, each until the monotonic clock reaches end_ms. Returns true when the
+ * answer is complete. */
+struct api_cursor {
+    const char *about;
+    uint32_t rows;  /* 0: the whole status */
+    struct jsonw w; /* this and the rest begin zeroed */
+    uint32_t list, next, written;
+};
+bool api_status_continue(const struct view *view, struct api_cursor *cursor, int64_t end_ms,
+                         struct buf *out);
+
 /* How many are in which state, and services that are not ok by cause. */
 void api_write_diagnosis(struct jsonw *w, const struct diagnosis *diagnosis);
 

@@ -44,7 +44,8 @@ static int32_t service_of(const struct view *view, const char *name)
 void api_was_wish(const struct view *view, const char *name, struct line_wish *wish)
 {
     int32_t service = view->core == NULL ? NONE : core_find_service(view->core, name);
-    *wish = (struct line_wish){.fits = concerns};
+    static const char *const events[] = {"leader", "freeze", "operator", NULL};
+    *wish = (struct line_wish){.fits = concerns, .needs_clue = name[0] != '\0', .events = events};
     line_wish_add(wish, name);
     for (int32_t i = service == NONE ? NONE : core_service(view->core, service)->vips; i != NONE;
          i = core_vip(view->core, i)->next)

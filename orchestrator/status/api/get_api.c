@@ -7,24 +7,43 @@
 #include "orchestrator/status/simulate.h"
 #include "orchestrator/status/view/archived_lines.h"
 #include "orchestrator/status/view/incidents.h"
+#include "orchestrator/status/view/slices.h"
 
 #include <string.h>
 
-enum { JOURNAL_DEFAULT = 100, ROWS_MAX = 1000 };
+enum { JOURNAL_DEFAULT = 100, ROWS_MAX = 1000, ROWS_AT_ONCE = 100 };
 
-void get_status(struct context *c)
+/* 0: all; -1: the parameter is invalid. */
+static int64_t read_rows(const struct context *c)
 {
     const char *text = http_query(c->request, "rows");
     int64_t rows = 0;
-    if (text != NULL && !text_parse_int(text, 1, ROWS_MAX, &rows)) {
+    return text == NULL || text_parse_int(text, 1, ROWS_MAX, &rows) ? rows : -1;
+}
+
+static bool write_status(struct context *c, void *state, int64_t end_ms)
+{
+    struct api_cursor *cursor = state;
+    cursor->about = http_query(c->request, "about");
+    cursor->rows = (uint32_t)read_rows(c);
+    if (!api_status_continue(&c->view, cursor, end_ms, &c->body))
+        return false;
+    reply_give(&c->routes->counts, c->handler, c->request, 200, TYPE_JSON, &c->body);
+    return true;
+}
+
+void get_status(struct context *c)
+{
+    static const struct sliced_answer status = {sizeof(struct api_cursor), write_status, NULL};
+    int64_t rows = read_rows(c);
+    if (rows < 0) {
         context_error(c, 400, "bad_request", "'rows' has to be a number from 1 to 1000");
-        return;
-    }
-    if (rows > 0)
+    } else if (rows == 0 || rows > ROWS_AT_ONCE) {
+        slices_start(c, &status);
+    } else { /* an operator does not wait behind the long answers of programs */
         api_status_brief(&c->view, (uint32_t)rows, &c->body);
-    else
-        api_status(&c->view, http_query(c->request, "about"), &c->body);
-    context_send(c, 200, TYPE_JSON);
+        context_send(c, 200, TYPE_JSON);
+    }
 }
 
 /* One object of the status, by its name. */
@@ -112,21 +131,16 @@ void get_why(struct context *c)
 /* A forecast costs a copy of the state and some time: not for strangers. */
 void get_simulate(struct context *c)
 {
-    struct errbuf e;
     uid_t uid;
     gid_t gid;
     pid_t pid;
     if (!http_peer(c->request, &uid, &gid, &pid) &&
         !access_is_given(c->routes, c->request, c->handler, TOKEN_READ, NULL))
         return;
-    int err = feed_leader(c->routes->feed) == NULL
-                  ? err_set(&e, ERR_AGAIN, "there is no leader, so Ephor would take no action")
-                  : simulate_answer(&c->view, c->request, &c->body, &e);
-    if (err == ERR_OK)
-        context_send(c, 200, TYPE_JSON);
+    if (feed_leader(c->routes->feed) == NULL)
+        context_error(c, 503, "unavailable", "there is no leader, so Ephor would take no action");
     else
-        context_error(c, err == ERR_INVALID ? 400 : 503,
-                      err == ERR_INVALID ? "bad_request" : "unavailable", e.text);
+        simulate_start(c);
 }
 
 void get_cluster(struct context *c)
@@ -195,10 +209,8 @@ void get_journal(struct context *c)
         return;
     }
     ask.count = (uint32_t)count;
-    if (object != NULL) {
-        ask.wish.fits = line_is_about_words;
-        line_wish_add(&ask.wish, object);
-    }
+    if (object != NULL)
+        line_wish_about(&ask.wish, object);
     archived_lines_fetch(c, &ask);
 }
 

@@ -63,6 +63,23 @@ void reply_send(struct http_counts *counts, enum handler handler, struct http_re
                                       .size = body->size});
 }
 
+void reply_give(struct http_counts *counts, enum handler handler, struct http_request *request,
+                uint32_t status, const char *type, struct buf *body)
+{
+    if (body->failed) {
+        reply_send(counts, handler, request, status, type, false, body);
+        return;
+    }
+    reply_count(counts, handler, status);
+    http_answer(request, &(struct http_answer){.status = status,
+                                               .type = type,
+                                               .headers = reply_headers,
+                                               .body = body->data,
+                                               .size = body->size,
+                                               .is_given = true});
+    buf_init(body, body->size_max);
+}
+
 static void write_error(const char *code, const char *message, struct buf *out)
 {
     struct jsonw w;

@@ -15,6 +15,10 @@ void reply_count(struct http_counts *counts, enum handler handler, uint32_t stat
 void reply_send(struct http_counts *counts, enum handler handler, struct http_request *request,
                 uint32_t status, const char *type, bool is_lasting, const struct buf *body);
 
+/* The same without a copy, which takes long for megabytes. The body is empty afterwards. */
+void reply_give(struct http_counts *counts, enum handler handler, struct http_request *request,
+                uint32_t status, const char *type, struct buf *body);
+
 /* {"error":{"code","message"}} */
 void reply_error(struct http_counts *counts, enum handler handler, struct http_request *request,
                  uint32_t status, const char *code, const char *message);

@@ -2,8 +2,11 @@
  * ends in '/' is a prefix, but for "/" itself), how it is asked, and the function that answers.
  * GET: for everybody who reaches a socket. SHOW: likewise, and it shows the state of the cluster,
  * so that ?consistent=1 has a meaning. PAGE: likewise, and the path may end in a format (".json").
- * QUICK: as GET, and asked thousands of times a second: of its view only the core is there. POST:
- * it changes something, and says itself who may. */
+ * PLAIN: as GET, but of its view only the feed and the core are there. QUICK: likewise, and asked
+ * thousands of times a second. POST: it changes something, and says itself who may.
+ *
+ * No request may hold the loop for more than 50 ms, which tests/ctl/test_loop_time.py measures for
+ * each route. Longer work belongs in view/slices.h or on a worker. */
 #ifndef STATUS_API_ROUTE_LIST_H
 #define STATUS_API_ROUTE_LIST_H
 
@@ -31,8 +34,8 @@
     X(POLICY, "policy", "/config", PAGE, get_page)                                      \
     X(SILENCE, "silence", "/silence/", PAGE, get_page)                                  \
     X(BULK, "bulk_acknowledge", "/acknowledge", PAGE, get_page)                         \
-    X(STYLE, "style", "/style.css", GET, get_style)                                     \
-    X(SCRIPT, "script", "/app.js", GET, get_script)                                     \
+    X(STYLE, "style", "/style.css", PLAIN, get_style)                                   \
+    X(SCRIPT, "script", "/app.js", PLAIN, get_script)                                   \
     X(STATUS, "status", "/api/v1/status", SHOW, get_status)                             \
     X(ONE_SERVICE, "one_service", "/api/v1/services/", SHOW, get_one_service)           \
     X(ONE_NODE, "one_node", "/api/v1/nodes/", SHOW, get_one_node)                       \
@@ -40,9 +43,9 @@
     X(WHY, "why", "/api/v1/why", SHOW, get_why)                                         \
     X(SIMULATE, "simulate", "/api/v1/simulate", SHOW, get_simulate)                     \
     X(JOURNAL, "journal", "/api/v1/journal", SHOW, get_journal)                         \
-    X(HISTORY, "history", "/api/v1/history", GET, get_history)                          \
-    X(SERIES, "series", "/api/v1/series", GET, get_series)                              \
-    X(AVAILABILITY, "availability", "/api/v1/availability", GET, get_availability)      \
+    X(HISTORY, "history", "/api/v1/history", PLAIN, get_history)                        \
+    X(SERIES, "series", "/api/v1/series", PLAIN, get_series)                            \
+    X(AVAILABILITY, "availability", "/api/v1/availability", PLAIN, get_availability)    \
     X(ANNOUNCEMENTS, "announcements", "/api/v1/announcements", SHOW, get_announcements) \
     X(INCIDENTS, "incidents", "/api/v1/incidents", SHOW, get_incidents)                 \
     X(CLUSTER, "cluster", "/api/v1/cluster", SHOW, get_cluster)                         \
@@ -50,15 +53,15 @@
     X(CONFIG_POLICY, "config_policy", "/api/v1/config/policy", SHOW, get_policy)        \
     X(CONFIG_STATE, "config_state", "/api/v1/config/state", SHOW, get_state)            \
     X(ROLL, "roll", "/api/v1/roll", SHOW, get_roll)                                     \
-    X(INTERNALS, "internals", "/api/v1/internals", GET, get_internals)                  \
+    X(INTERNALS, "internals", "/api/v1/internals", PLAIN, get_internals)                \
     X(METRICS, "metrics", "/metrics", GET, get_metrics)                                 \
     X(PROMETHEUS_SD, "prometheus_sd", "/api/v1/prometheus/sd", SHOW, get_prometheus_sd) \
     X(LEADER, "leader", "/leader", QUICK, get_leader)                                   \
     X(SERVICE_HEALTH, "service_health", "/service/", QUICK, get_service_health)         \
     X(BADGE, "badge", "/badge/service/", QUICK, get_badge)                              \
-    X(OPENAPI, "openapi", "/api/v1/openapi.yaml", GET, get_openapi)                     \
-    X(HEALTH, "healthz", "/healthz", GET, get_health)                                   \
-    X(READY, "readyz", "/readyz", GET, get_ready)                                       \
+    X(OPENAPI, "openapi", "/api/v1/openapi.yaml", PLAIN, get_openapi)                   \
+    X(HEALTH, "healthz", "/healthz", PLAIN, get_health)                                 \
+    X(READY, "readyz", "/readyz", PLAIN, get_ready)                                     \
     X(FORM, "form", "/act", POST, post_form)                                            \
     X(PASSIVE, "passive", "/api/v1/passive", POST, post_passive)                        \
     X(FAILOVER, "failover", "/api/v1/failover", POST, post_action)                      \

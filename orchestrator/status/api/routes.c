@@ -13,11 +13,11 @@
 #include <inttypes.h>
 #include <string.h>
 
-enum { PAGE_LIMIT = 32 << 20, QUICK_LIMIT = 64 << 10 };
+enum { PAGE_LIMIT = 32 << 20 };
 
 #define API_PREFIX "/api/v1/"
 
-enum way { WAY_GET, WAY_SHOW, WAY_PAGE, WAY_QUICK, WAY_POST };
+enum way { WAY_GET, WAY_PLAIN, WAY_SHOW, WAY_PAGE, WAY_QUICK, WAY_POST };
 
 static const struct route {
     const char *path;
@@ -87,7 +87,7 @@ static void answer_quickly(struct context *c)
 {
     const struct feed *feed = c->routes->feed;
     c->view = (struct view){.feed = feed, .core = feed->machine.core, .now_wall_ms = now_wall_ms()};
-    buf_init(&c->body, QUICK_LIMIT);
+    buf_init(&c->body, PAGE_LIMIT);
     table[c->handler].answer(c);
     buf_close(&c->body);
 }
@@ -127,7 +127,9 @@ static bool answer_as_before(struct context *c)
 /* Of what is asked for by programs only the whole status tells problems. */
 static bool tells_problems(enum handler handler)
 {
-    return handler == HANDLER_STATUS || (!is_tagged(handler) && handler != HANDLER_ROLL);
+    return handler == HANDLER_STATUS ||
+           (!is_tagged(handler) && handler != HANDLER_ROLL && handler != HANDLER_SIMULATE &&
+            handler != HANDLER_CONFIG_POLICY && handler != HANDLER_CONFIG_STATE);
 }
 
 static void answer_from_view(struct context *c, const char *refusal)
@@ -158,10 +160,16 @@ static void answer_get(struct context *c, const char *refusal)
     struct locale_scope scope;
     if (refusal == NULL && c->older == NULL && answer_as_before(c))
         return;
+    if (refusal == NULL && c->handler != HANDLER_OTHER && table[c->handler].way == WAY_PLAIN) {
+        answer_quickly(c);
+        return;
+    }
+    bool is_page = c->handler != HANDLER_OTHER && table[c->handler].way == WAY_PAGE;
+    if (refusal == NULL && is_page && !c->has_forecast && context_await_forecast(c))
+        return;
     if (refusal == NULL && c->graphs == NULL && series_delay_page(c))
         return;
-    bool is_localized = c->handler != HANDLER_OTHER && table[c->handler].way == WAY_PAGE &&
-                        page_request_locale(c->request, &locale);
+    bool is_localized = is_page && page_request_locale(c->request, &locale);
     if (is_localized)
         locale_begin(&scope, &locale);
     answer_from_view(c, refusal);
@@ -184,10 +192,18 @@ void routes_answer_older(struct routes *routes, struct http_request *request,
     answer_get(&c, NULL);
 }
 
+void routes_answer_forecast(struct routes *routes, struct http_request *request)
+{
+    struct context c = {.routes = routes, .request = request, .has_forecast = true};
+    c.handler = find_route(http_path(request), &c.rest);
+    answer_get(&c, NULL);
+}
+
 void routes_answer_graphs(struct routes *routes, struct http_request *request,
                           const struct series_answer *graphs)
 {
-    struct context c = {.routes = routes, .request = request, .graphs = graphs};
+    struct context c = {
+        .routes = routes, .request = request, .graphs = graphs, .has_forecast = true};
     c.handler = find_route(http_path(request), &c.rest);
     answer_get(&c, NULL);
 }

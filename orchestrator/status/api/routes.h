@@ -22,6 +22,8 @@ struct routes {
     struct consistent *consistent;
     struct long_poll *long_poll;
     struct sse *sse;
+    struct slices *slices;
+    struct simulator *simulator; /* not that of the pages, behind which operators would wait */
     struct notifier *notifier;
     struct http_counts counts;
     struct access access;
@@ -52,6 +54,9 @@ void routes_answer_confirmed(void *data, struct http_request *request, const cha
 /* The answer of what asked for older lines. */
 void routes_answer_older(struct routes *routes, struct http_request *request,
                          const struct older *older);
+
+/* The answer of a page that waited for its forecast. */
+void routes_answer_forecast(struct routes *routes, struct http_request *request);
 
 /* The answer of a page that waited for its graphs. */
 void routes_answer_graphs(struct routes *routes, struct http_request *request,

@@ -3,6 +3,7 @@
 #include "orchestrator/status/archive/archive_file.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/archive/archive_blocks.h"
 #include "orchestrator/sys/now.h"
 
 #include <dirent.h>
@@ -139,6 +140,8 @@ static int open_it(struct archive_file *file, struct errbuf *e)
     int err = rc == SQLITE_OK ? set_up(file, e) : archive_file_error(file, "open", e);
     if (err == ERR_OK)
         err = migrate(file, e);
+    if (err == ERR_OK)
+        err = archive_file_run(file, ARCHIVE_BLOCKS_TABLE, "prepare", e);
     if (err != ERR_OK)
         archive_file_close(file);
     return err;

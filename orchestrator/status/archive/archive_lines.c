@@ -1,6 +1,7 @@
 /* The journal in the archive's file: the newest lines that somebody wants, or all from one entry
  * on. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/archive/archive_blocks.h"
 #include "orchestrator/status/archive/archive_query.h"
 
 #include <string.h>
@@ -44,29 +45,75 @@ static int64_t begin_of(struct query *q)
     return wall_ms;
 }
 
+struct search {
+    struct query *q;
+    sqlite3_stmt *lines;
+    struct buf *found, *texts;
+    size_t wanted; /* the size of `found` with all lines */
+    uint32_t skip;
+};
+
+static void read_lines(struct search *s, int64_t from_ms, int64_t to_ms)
+{
+    const struct line_wish *wish = &s->q->ask->wish;
+    struct line line;
+    sqlite3_reset(s->lines);
+    sqlite3_bind_int64(s->lines, 1, from_ms);
+    sqlite3_bind_int64(s->lines, 2, to_ms);
+    while (from_ms < to_ms && s->found->size < s->wanted && query_next(s->q, s->lines)) {
+        read_line(s->lines, &line);
+        if (wish->fits != NULL && !wish->fits(wish, &line))
+            continue;
+        if (s->skip > 0)
+            s->skip--;
+        else
+            line_record(s->found, s->texts, &line);
+    }
+}
+
+/* Reads backwards, around the blocks that have no clue. Returns the end of the time that is left.
+ */
+static int64_t read_around_blocks(struct search *s)
+{
+    const struct archive_ask *ask = s->q->ask;
+    int64_t to_ms = ask->to_ms;
+    sqlite3_stmt *blocks = query_prepare(s->q, "SELECT first_ms, last_ms, words FROM journal_blocks"
+                                               " WHERE last_ms >= ?1 ORDER BY last_ms DESC");
+    sqlite3_bind_int64(blocks, 1, ask->from_ms);
+    while (s->found->size < s->wanted && query_next(s->q, blocks)) {
+        int64_t first_ms = sqlite3_column_int64(blocks, 0),
+                last_ms = sqlite3_column_int64(blocks, 1);
+        const uint8_t *words = sqlite3_column_blob(blocks, 2);
+        if (first_ms >= to_ms ||
+            archive_block_may_fit(words, (size_t)sqlite3_column_bytes(blocks, 2), &ask->wish))
+            continue;
+        if (last_ms < to_ms)
+            read_lines(s, last_ms + 1, to_ms);
+        to_ms = first_ms;
+    }
+    sqlite3_finalize(blocks);
+    return to_ms;
+}
+
 void query_lines(struct query *q, struct buf *found, struct buf *texts)
 {
     const struct archive_ask *ask = q->ask;
-    struct line line;
-    uint32_t skip = ask->skip;
-    size_t from = found->size, wanted = from + ask->count * sizeof(struct line_record);
-    sqlite3_stmt *s = query_prepare(
-        q, ask->index > 0 ? "SELECT * FROM journal WHERE wall_ms >= ?1 AND wall_ms < ?2"
-                            " ORDER BY wall_ms, idx, line"
-                          : "SELECT * FROM journal WHERE wall_ms >= ?1 AND wall_ms < ?2"
-                            " ORDER BY wall_ms DESC, idx DESC, line DESC");
-    sqlite3_bind_int64(s, 1, ask->index > 0 ? begin_of(q) : ask->from_ms);
-    sqlite3_bind_int64(s, 2, ask->to_ms);
-    while (found->size < wanted && query_next(q, s)) {
-        read_line(s, &line);
-        if (ask->wish.fits != NULL && !ask->wish.fits(&ask->wish, &line))
-            continue;
-        if (skip > 0)
-            skip--;
-        else
-            line_record(found, texts, &line);
-    }
-    sqlite3_finalize(s);
+    size_t from = found->size;
+    struct search s = {.q = q,
+                       .found = found,
+                       .texts = texts,
+                       .wanted = from + ask->count * sizeof(struct line_record),
+                       .skip = ask->skip};
+    s.lines = query_prepare(q, ask->index > 0
+                                   ? "SELECT * FROM journal WHERE wall_ms >= ?1 AND wall_ms < ?2"
+                                     " ORDER BY wall_ms, idx, line"
+                                   : "SELECT * FROM journal WHERE wall_ms >= ?1 AND wall_ms < ?2"
+                                     " ORDER BY wall_ms DESC, idx DESC, line DESC");
+    if (ask->index > 0)
+        read_lines(&s, begin_of(q), ask->to_ms);
+    else
+        read_lines(&s, ask->from_ms, ask->wish.needs_clue ? read_around_blocks(&s) : ask->to_ms);
+    sqlite3_finalize(s.lines);
     if (ask->index == 0)
         turn_round(found, from);
 }

@@ -1,6 +1,7 @@
 /* Writing a batch, and letting go of what is old. Rows are written so that to write them again
  * changes nothing: after trouble all that is known is written anew. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/archive/archive_blocks.h"
 #include "orchestrator/status/archive/archive_file.h"
 
 #include <string.h>
@@ -95,6 +96,7 @@ static void write_changes(struct writer *w, const struct batch *batch)
 
 static void write_lines(struct writer *w, const struct batch *batch)
 {
+    int64_t newest_ms = 0;
     begin(w, "INSERT OR IGNORE INTO journal VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)");
     EACH(line_record, record, &batch->lines)
     {
@@ -108,8 +110,11 @@ static void write_lines(struct writer *w, const struct batch *batch)
         text(w, 7, line.object);
         text(w, 8, line.text);
         row(w);
+        newest_ms = line.wall_ms;
     }
     end(w);
+    if (w->err == ERR_OK && newest_ms > 0)
+        w->err = archive_blocks_add(w->file, newest_ms, w->e);
 }
 
 /* A time that was counted in two parts, for ephord began anew, is put together. */
@@ -296,6 +301,7 @@ static int trim_changes(struct archive_file *file, int64_t until_ms, struct errb
 {
     static const char *const statements[] = {
         "DELETE FROM journal WHERE wall_ms < ?1",
+        "DELETE FROM journal_blocks WHERE last_ms < ?1",
         ("DELETE FROM changes WHERE at_ms < ?1 AND EXISTS (SELECT 1 FROM changes AS later WHERE"
          " later.object = changes.object AND later.at_ms > changes.at_ms AND later.at_ms <= ?1)"),
         "DELETE FROM changes WHERE at_ms < ?1 AND state = 4", /* PAST_GONE */

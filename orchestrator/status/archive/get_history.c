@@ -69,10 +69,8 @@ void get_history(struct context *c)
     ask.count = (uint32_t)count;
     if (!read_ask(c, "object", &ask))
         return;
-    if (ask.object[0] != '\0') {
-        ask.wish.fits = line_is_about_words;
-        line_wish_add(&ask.wish, ask.object);
-    }
+    if (ask.object[0] != '\0')
+        line_wish_about(&ask.wish, ask.object);
     start(c, &ask);
 }
 

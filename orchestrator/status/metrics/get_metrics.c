@@ -1,6 +1,7 @@
 /* The page of metrics. */
 #include "orchestrator/status/accept.h"
 #include "orchestrator/status/context.h"
+#include "orchestrator/status/view/slices.h"
 #include "orchestrator/sys/gzip.h"
 #include "orchestrator/sys/now.h"
 
@@ -10,21 +11,19 @@ enum { PACKED_FROM = 16 * 1024, PACKING_MAX = 4 };
 
 /* ---------------------------------------------------------------- the page */
 
-static void write_metrics(struct routes *routes, const struct view *view,
-                          enum metrics_format format, struct buf *out)
+static struct metrics collect(struct routes *routes, const struct view *view,
+                              struct push_count pushes[PUSH_TARGETS_MAX])
 {
-    struct push_count pushes[PUSH_TARGETS_MAX];
     routes->counts.refused = 0;
     for (uint32_t i = 0; i < routes->server_count; i++)
         routes->counts.refused += http_server_refused(routes->servers[i]);
     routes->counts.streams = sse_count(routes->sse);
-    metrics_write(&(struct metrics){.view = view,
-                                    .http = &routes->counts,
-                                    .pushes = pushes,
-                                    .push_count = push_counts(routes->push, pushes),
-                                    .perfdata_series_max = routes->perfdata_series_max,
-                                    .has_thresholds = routes->perfdata_thresholds},
-                  format, out);
+    return (struct metrics){.view = view,
+                            .http = &routes->counts,
+                            .pushes = pushes,
+                            .push_count = push_counts(routes->push, pushes),
+                            .perfdata_series_max = routes->perfdata_series_max,
+                            .has_thresholds = routes->perfdata_thresholds};
 }
 
 void routes_write_metrics(void *data, struct buf *out)
@@ -39,7 +38,9 @@ void routes_write_metrics(void *data, struct buf *out)
         out->failed = true;
         return;
     }
-    write_metrics(routes, &view, METRICS_TEXT, out);
+    struct push_count pushes[PUSH_TARGETS_MAX];
+    const struct metrics metrics = collect(routes, &view, pushes);
+    metrics_write(&metrics, METRICS_TEXT, out);
     view_close(&view);
 }
 
@@ -104,11 +105,27 @@ static bool start_packing(struct context *c, const char *type)
     return true;
 }
 
-void get_metrics(struct context *c)
+static bool write_slice(struct context *c, void *cursor, int64_t end_ms)
 {
     enum metrics_format format = metrics_choose(http_header(c->request, "Accept"));
     const char *type = format == METRICS_OPEN ? METRICS_OPEN_TYPE : METRICS_TEXT_TYPE;
-    write_metrics(c->routes, &c->view, format, &c->body);
+    struct push_count pushes[PUSH_TARGETS_MAX];
+    const struct metrics metrics = collect(c->routes, &c->view, pushes);
+    if (!metrics_continue(&metrics, format, cursor, end_ms, &c->body))
+        return false;
     if (!start_packing(c, type))
-        context_send(c, 200, type);
+        reply_give(&c->routes->counts, c->handler, c->request, 200, type, &c->body);
+    return true;
+}
+
+static void close_cursor(void *cursor)
+{
+    metrics_cursor_close(cursor);
+}
+
+void get_metrics(struct context *c)
+{
+    static const struct sliced_answer page = {sizeof(struct metrics_cursor), write_slice,
+                                              close_cursor};
+    slices_start(c, &page);
 }

@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/accept.h"
+#include "orchestrator/sys/now.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -197,33 +198,63 @@ static void write_head(const struct family *family, enum metrics_format format, 
     buf_format(out, "# HELP %.*s %s\n", size, family->name, family->help);
 }
 
+static void write_family(struct page *page, size_t i, enum metrics_format format)
+{
+    const struct family *family = &families[i];
+    struct buf *out = page->out;
+    if (family->write == NULL || (family->needs == NEEDS_CORE && page->view->core == NULL))
+        return;
+    page->name = family->name;
+    page->name_size = strlen(family->name);
+    size_t before = out->size;
+    write_head(family, format, out);
+    family->write(page);
+    size_t room = i + 1 == FAMILY_COUNT ? 0 : LAST_SIZE; /* the last one says what is missing */
+    if (!out->failed && out->size + room <= out->size_max)
+        return;
+    buf_cut(out, before); /* it has no room; smaller ones may */
+    page->left_out++;
+}
+
+bool metrics_continue(const struct metrics *metrics, enum metrics_format format,
+                      struct metrics_cursor *cursor, int64_t end_ms, struct buf *out)
+{
+    bool is_first = cursor->page == NULL;
+    if (is_first && (cursor->page = calloc(1, sizeof(*cursor->page))) == NULL) {
+        out->failed = true;
+        return true;
+    }
+    struct page *page = cursor->page;
+    page->from = metrics;
+    page->view = metrics->view;
+    page->out = out;
+    for (int i = 0; is_first && i < PERFDATA_FAMILIES; i++)
+        buf_init(&page->perfdata[i], METRICS_LIMIT);
+    if (is_first && metrics->view->core != NULL)
+        metrics_read_results(page);
+    do
+        write_family(page, cursor->family++, format);
+    while (cursor->family < FAMILY_COUNT && now_mono_ms() < end_ms);
+    if (cursor->family == FAMILY_COUNT && format == METRICS_OPEN)
+        buf_text(out, "# EOF\n");
+    return cursor->family == FAMILY_COUNT;
+}
+
+void metrics_cursor_close(struct metrics_cursor *cursor)
+{
+    if (cursor->page == NULL)
+        return;
+    for (int i = 0; i < PERFDATA_FAMILIES; i++)
+        buf_close(&cursor->page->perfdata[i]);
+    free(cursor->page->figures);
+    free(cursor->page);
+}
+
 void metrics_write(const struct metrics *metrics, enum metrics_format format, struct buf *out)
 {
-    struct page page = {.from = metrics, .view = metrics->view, .out = out};
-    for (int i = 0; i < PERFDATA_FAMILIES; i++)
-        buf_init(&page.perfdata[i], METRICS_LIMIT);
-    if (metrics->view->core != NULL)
-        metrics_read_results(&page);
-    for (size_t i = 0; i < FAMILY_COUNT; i++) {
-        const struct family *family = &families[i];
-        if (family->write == NULL || (family->needs == NEEDS_CORE && metrics->view->core == NULL))
-            continue;
-        page.name = family->name;
-        page.name_size = strlen(family->name);
-        size_t before = out->size;
-        write_head(family, format, out);
-        family->write(&page);
-        size_t room = i + 1 == FAMILY_COUNT ? 0 : LAST_SIZE; /* the last one says what is missing */
-        if (!out->failed && out->size + room <= out->size_max)
-            continue;
-        buf_cut(out, before); /* it has no room; smaller ones may */
-        page.left_out++;
-    }
-    if (format == METRICS_OPEN)
-        buf_text(out, "# EOF\n");
-    for (int i = 0; i < PERFDATA_FAMILIES; i++)
-        buf_close(&page.perfdata[i]);
-    free(page.figures);
+    struct metrics_cursor cursor = {.page = NULL};
+    metrics_continue(metrics, format, &cursor, INT64_MAX, out);
+    metrics_cursor_close(&cursor);
 }
 
 void metrics_document(struct buf *out)

@@ -46,6 +46,16 @@ struct metrics { /* what a page is written from; all borrowed */
 
 void metrics_write(const struct metrics *metrics, enum metrics_format format, struct buf *out);
 
+/* The same in slices, each until the monotonic clock reaches end_ms. The cursor begins zeroed and
+ * has to be closed. Returns true when the page is complete. */
+struct metrics_cursor {
+    struct page *page;
+    size_t family;
+};
+bool metrics_continue(const struct metrics *metrics, enum metrics_format format,
+                      struct metrics_cursor *cursor, int64_t end_ms, struct buf *out);
+void metrics_cursor_close(struct metrics_cursor *cursor);
+
 /* What a client wants that sends this header Accept (NULL: none). */
 enum metrics_format metrics_choose(const char *accept);
 

@@ -4,7 +4,9 @@
 #include "orchestrator/status/context.h"
 #include "orchestrator/status/pages/page_request.h"
 #include "orchestrator/status/view/archived_lines.h"
+#include "orchestrator/status/view/forecasts.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <xxhash.h>
 
@@ -17,6 +19,36 @@ void context_tag_assets(struct routes *routes)
 {
     make_tag(routes->style_tag, asset_css);
     make_tag(routes->script_tag, asset_js);
+}
+
+struct reader {
+    struct routes *routes;
+    struct http_request *request;
+};
+
+static void on_forecast(void *data)
+{
+    struct reader *r = data;
+    routes_answer_forecast(r->routes, r->request);
+    free(r);
+}
+
+bool context_await_forecast(struct context *c)
+{
+    const struct feed *feed = c->routes->feed;
+    struct page_request page;
+    struct failure failure;
+    if (!page_request_read(&page, c->request, http_path(c->request)) ||
+        !page_shows_forecast(feed->machine.core, &page, &failure))
+        return false;
+    struct reader *r = malloc(sizeof(*r));
+    if (r == NULL)
+        return false;
+    *r = (struct reader){c->routes, c->request};
+    if (forecasts_await(feed->forecasts, failure, on_forecast, r))
+        return true;
+    free(r);
+    return false;
 }
 
 void get_page(struct context *c)

@@ -77,4 +77,9 @@ void page_error(const struct view *view, const struct page_request *request,
 /* Cut the ending that names a format off a path: ".json", ".csv", ".txt". False: it has none. */
 bool page_take_ending(char *path, enum page_format *format);
 
+/* Does the page show what would happen after a failure? Writes which one. */
+struct failure;
+bool page_shows_forecast(const struct core *core, const struct page_request *request,
+                         struct failure *failure);
+
 #endif

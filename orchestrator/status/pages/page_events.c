@@ -65,7 +65,8 @@ static bool is_asked_for(const struct line_wish *wish, const struct line *line)
 
 static void make_wish(const struct page_request *request, struct line_wish *wish)
 {
-    *wish = (struct line_wish){.fits = is_asked_for};
+    bool is_name = request->service[0] != '\0' && strpbrk(request->service, "!*,") == NULL;
+    *wish = (struct line_wish){.fits = is_asked_for, .needs_clue = is_name};
     line_wish_add(wish, request->state);
     line_wish_add(wish, request->service);
 }

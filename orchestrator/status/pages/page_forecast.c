@@ -19,10 +19,27 @@ static int32_t serving_member(const struct core *core, int32_t service)
     return NONE;
 }
 
-static bool has_external_quorum(const struct feed *feed)
+static bool is_inline(const struct core *core)
 {
-    return feed->state != NULL && feed->state->engine[0] != '\0' &&
-           strcmp(feed->state->engine, "raft") != 0;
+    return core->shape.members <= INLINE_MEMBERS_MAX && core->shape.checks <= INLINE_CHECKS_MAX;
+}
+
+bool page_shows_forecast(const struct core *core, const struct page_request *request,
+                         struct failure *failure)
+{
+    bool is_page = text_starts_with(request->path, "/forecast/");
+    const char *path = request->path + (is_page ? strlen("/forecast") : 0);
+    if (core == NULL || (!is_page && (!is_inline(core) || request->format == PAGE_CSV)))
+        return false;
+    *failure = (struct failure){FAILURE_NODE, NONE};
+    if (text_starts_with(path, "/nodes/"))
+        failure->index = core_find_node(core, path + strlen("/nodes/"));
+    int32_t service = text_starts_with(path, "/services/")
+                          ? core_find_service(core, path + strlen("/services/"))
+                          : NONE;
+    if (service != NONE)
+        *failure = (struct failure){FAILURE_MEMBER, serving_member(core, service)};
+    return failure->index != NONE;
 }
 
 static void put_outcome(struct page *p, const struct failure_outcome *o)
@@ -119,10 +136,9 @@ static void write_result(struct page *p, const struct forecast_result *result, u
 
 static void write_forecast(struct page *p, struct failure failure, uint32_t rows_max)
 {
-    const struct feed *feed = p->view->feed;
     const struct forecast_result *result = NULL;
     if (failure.index != NONE && !p->view->loss.is_lost)
-        result = forecasts_get(feed->forecasts, &feed->machine, failure, has_external_quorum(feed));
+        result = forecasts_get(p->view->feed->forecasts, failure);
     if (result != NULL && result->is_complete) {
         write_result(p, result, rows_max);
         return;
@@ -132,6 +148,8 @@ static void write_forecast(struct page *p, struct failure failure, uint32_t rows
         put(p, "Without a leader, Ephor restarts and moves nothing.");
     else if (failure.index == NONE)
         put(p, "The service has no active member that could fail.");
+    else if (result == NULL)
+        put(p, "The simulation has not finished yet.");
     else
         put(p, "The simulation did not come to an end.");
     page_paragraph_end(p);
@@ -140,8 +158,7 @@ static void write_forecast(struct page *p, struct failure failure, uint32_t rows
 static void write_section(struct page *p, const char *name, struct failure failure, bool is_page)
 {
     const struct core *core = p->view->core;
-    bool is_shown = is_page || (core->shape.members <= INLINE_MEMBERS_MAX &&
-                                core->shape.checks <= INLINE_CHECKS_MAX);
+    bool is_shown = is_page || is_inline(core);
     char title[LINE_SIZE];
     if (failure.kind == FAILURE_MEMBER && failure.index != NONE)
         text_format(title, sizeof(title), _("If %s fails on %s now"), name,

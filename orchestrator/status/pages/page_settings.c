@@ -1,6 +1,7 @@
 /* The settings in force, in the words of ephor.conf(5). Everybody who may read the page sees them:
  * of texts, in which people may have written a secret, only those that cannot hold one. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/machine/policy_parts.h"
 #include "orchestrator/machine/policy_settings.h"
 #include "orchestrator/status/pages/pages.h"
 
@@ -159,7 +160,9 @@ void piece_settings(struct page *p)
 {
     static const struct column columns[] = {
         {"object", N_("Object")}, {"settings", N_("Settings")}, {NULL, NULL}};
-    Ephor__Policy *policy = machine_policy(&p->view->feed->machine);
+    const ProtobufCBinaryData bytes = machine_policy_bytes(&p->view->feed->machine);
+    struct arena arena = {.blocks = NULL};
+    Ephor__Policy *policy = p->view->core == NULL ? NULL : policy_unpack(&bytes, &arena);
     struct shown s = {.count = 0};
     policy_settings_init(&s.settings);
     page_section(p, "settings", "Active settings");
@@ -173,6 +176,5 @@ void piece_settings(struct page *p)
     page_section_end(p);
     policy_objects_close(&s.objects);
     policy_settings_close(&s.settings);
-    if (policy != NULL)
-        ephor__policy__free_unpacked(policy, NULL);
+    arena_close(&arena);
 }

@@ -150,7 +150,8 @@ static void refuse(struct http_request *request, uint32_t status, const char *te
     static const char *const headers[] = {
         "Cache-Control", "no-store", "X-Content-Type-Options", "nosniff", "Allow",
         "GET, HEAD",     NULL};
-    http_answer(request, &(struct http_answer){status, TYPE_TEXT, headers, text, strlen(text)});
+    http_answer(request,
+                &(struct http_answer){status, TYPE_TEXT, headers, text, strlen(text), false});
 }
 
 /* Credentials, cookies and the query are never read. */
@@ -178,8 +179,8 @@ static void answer_public(void *data, struct http_request *request)
     else if (page_of(site) == NULL || (bytes = render(site, file)) == NULL)
         refuse(request, 503, "The status is not available at the moment\n");
     else
-        http_answer(request,
-                    &(struct http_answer){200, file->type, headers, bytes->data, bytes->size});
+        http_answer(request, &(struct http_answer){200, file->type, headers, bytes->data,
+                                                   bytes->size, false});
 }
 
 void get_public(struct context *c)

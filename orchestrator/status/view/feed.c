@@ -17,7 +17,7 @@ int feed_init(struct feed *feed)
     machine_init(&feed->machine);
     feed->effects = calloc(1, sizeof(*feed->effects));
     feed->lines = lines_new(LINES_MAX);
-    feed->forecasts = forecasts_new();
+    feed->forecasts = forecasts_new(feed);
     return feed->effects == NULL || feed->lines == NULL || feed->forecasts == NULL ? ERR_NOMEM
                                                                                    : ERR_OK;
 }
@@ -42,8 +42,15 @@ void feed_close(struct feed *feed)
     *feed = (struct feed){0};
 }
 
+static void announce_change(const struct feed *feed, bool keeps_policy)
+{
+    if (feed->before_change != NULL)
+        feed->before_change(feed->change_data, keeps_policy);
+}
+
 void feed_begin(struct feed *feed)
 {
+    announce_change(feed, false);
     machine_close(&feed->machine);
     lines_clear(feed->lines);
     memset(feed->replies, 0, sizeof(feed->replies));
@@ -66,6 +73,7 @@ static void take_snapshot(struct feed *feed, const Ephor__FeedSnapshot *m,
                           struct shared_bytes *policy)
 {
     struct errbuf e = {.text = ""};
+    announce_change(feed, false);
     feed->is_fed = true;
     feed->changes++;
     machine_close(&feed->machine);
@@ -123,6 +131,7 @@ static void take_fact(struct feed *feed, const Ephor__FeedFact *m, struct shared
         return;
     Ephor__Fact *fact = ephor__fact__unpack(NULL, m->fact.len, m->fact.data);
     feed->has_missed |= is_lost(fact, policy);
+    announce_change(feed, fact == NULL || fact->body_case != EPHOR__FACT__BODY_POLICY);
     feed->machine.at_hand = policy;
     machine_take(&feed->machine, m->index, m->term, fact, feed->effects, &adopted);
     feed->machine.at_hand = NULL;

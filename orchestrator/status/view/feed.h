@@ -105,6 +105,10 @@ struct feed {
 
     struct reply replies[REPLIES_MAX];
     uint32_t reply_next;
+
+    /* Called before the machine changes, for readers that still need it as it is. May be NULL. */
+    void (*before_change)(void *data, bool keeps_policy);
+    void *change_data;
 };
 
 int feed_init(struct feed *feed);

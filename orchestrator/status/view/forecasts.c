@@ -1,34 +1,45 @@
 #include "orchestrator/status/view/forecasts.h"
 
 #include "orchestrator/base/translate.h"
+#include "orchestrator/status/view/simulator.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { CACHED = 32 };
+enum { CACHED = 256 };
+
+struct waiter { /* their number is limited by that of the connections */
+    struct waiter *next;
+    uint64_t index; /* of the log, which the result has to include */
+    forecasts_cb *cb;
+    void *data;
+};
 
 struct cached {
-    uint64_t index; /* of the log */
+    struct forecasts *forecasts;
+    uint64_t policy_index; /* 0: the place is free */
     struct failure failure;
-    struct forecast_result *result; /* NULL: the place is free */
+    struct forecast_result *result; /* NULL: there is none yet */
+    uint64_t index;                 /* of the log, which the result includes */
+    struct waiter *waiters;
+
+    bool is_ordered;
+    struct simulator_job job;
+    bool has_external_quorum;
+    struct forecast_result *next_result;
+    uint64_t next_index;
 };
 
 struct forecasts {
+    const struct feed *feed;
+    struct simulator *simulator;
+    forecasts_cb *on_result;
+    void *data;
     struct cached list[CACHED];
     uint32_t next;
 };
 
-struct forecasts *forecasts_new(void)
-{
-    return calloc(1, sizeof(struct forecasts));
-}
-
-void forecasts_free(struct forecasts *forecasts)
-{
-    for (size_t i = 0; forecasts != NULL && i < CACHED; i++)
-        free(forecasts->list[i].result);
-    free(forecasts);
-}
+/* ---------------------------------------------------------------- on the worker */
 
 static struct forecast_result *collect(const struct core *core, struct failure failure,
                                        const struct failure_outcome *outcomes)
@@ -49,48 +60,167 @@ static struct forecast_result *collect(const struct core *core, struct failure f
             if (i != own && result->row_count < room)
                 result->rows[result->row_count++] = (struct forecast_row){i, outcomes[i]};
         }
-    return result;
+    struct forecast_result *smaller =
+        realloc(result, sizeof(*result) + result->row_count * sizeof(result->rows[0]));
+    return smaller == NULL ? result : smaller;
 }
 
-static struct forecast_result *play(const struct core *core, struct failure failure,
-                                    bool has_external_quorum)
+static void play(void *data, struct core *copy, struct effects *scratch)
 {
+    struct cached *c = data;
     const struct failure_scenario scenario = {
-        .failures = {failure}, .count = 1, .has_external_quorum = has_external_quorum};
-    size_t size = core_size(&core->shape);
-    struct core *copy = malloc(size);
-    struct effects *effects = malloc(sizeof(*effects));
-    struct failure_outcome *outcomes = calloc(core->shape.services + 1, sizeof(*outcomes));
-    struct forecast_result *result = NULL;
-    if (copy != NULL && effects != NULL && outcomes != NULL) {
-        memcpy(copy, core, size);
-        /* Readers of all languages share the result. */
-        const struct catalogue *catalogue = text_select_catalogue(NULL);
-        bool is_complete = failure_play(copy, &scenario, effects, outcomes).is_complete;
-        text_select_catalogue(catalogue);
-        if ((result = collect(core, failure, outcomes)) != NULL)
-            result->is_complete = is_complete;
-    }
-    free(copy);
-    free(effects);
+        .failures = {c->failure}, .count = 1, .has_external_quorum = c->has_external_quorum};
+    struct failure_outcome *outcomes = calloc(copy->shape.services + 1, sizeof(*outcomes));
+    if (outcomes == NULL)
+        return;
+    /* Readers of all languages share the result. */
+    const struct catalogue *catalogue = text_select_catalogue(NULL);
+    bool is_complete = failure_play(copy, &scenario, scratch, outcomes).is_complete;
+    text_select_catalogue(catalogue);
+    if ((c->next_result = collect(copy, c->failure, outcomes)) != NULL)
+        c->next_result->is_complete = is_complete;
     free(outcomes);
-    return result;
 }
 
-const struct forecast_result *forecasts_get(struct forecasts *forecasts,
-                                            const struct machine *machine, struct failure failure,
-                                            bool has_external_quorum)
+/* ---------------------------------------------------------------- on the loop */
+
+static bool begin(void *data, const struct machine *machine)
 {
-    struct cached *c = forecasts->list;
-    while (c < forecasts->list + CACHED && (c->result == NULL || c->failure.kind != failure.kind ||
-                                            c->failure.index != failure.index))
-        c++;
-    if (c == forecasts->list + CACHED)
-        c = &forecasts->list[forecasts->next++ % CACHED];
-    else if (c->index == machine->index)
-        return c->result;
-    free(c->result);
-    *c =
-        (struct cached){machine->index, failure, play(machine->core, failure, has_external_quorum)};
-    return c->result;
+    struct cached *c = data;
+    const Ephor__FeedState *state = c->forecasts->feed->state;
+    c->next_index = machine->index;
+    c->has_external_quorum =
+        state != NULL && state->engine[0] != '\0' && strcmp(state->engine, "raft") != 0;
+    return c->policy_index == machine->policy_index;
+}
+
+/* The entry counts as ordered meanwhile, so that a callback cannot reuse its place. */
+static void wake_waiters(struct cached *c, uint64_t index)
+{
+    for (struct waiter **link = &c->waiters; *link != NULL;) {
+        struct waiter w = **link;
+        if (w.index > index) {
+            link = &(*link)->next;
+            continue;
+        }
+        free(*link);
+        *link = w.next;
+        w.cb(w.data);
+    }
+}
+
+static void on_done(void *data, const char *trouble)
+{
+    struct cached *c = data;
+    struct forecasts *forecasts = c->forecasts;
+    bool is_new = trouble == NULL && c->next_result != NULL;
+    if (is_new) {
+        free(c->result);
+        c->result = c->next_result;
+        c->index = c->next_index;
+    } else {
+        free(c->next_result);
+    }
+    c->next_result = NULL;
+    /* A log that began again has lower indexes than those for which requests wait. */
+    bool is_newest = !is_new || c->index == forecasts->feed->machine.index;
+    wake_waiters(c, is_newest ? UINT64_MAX : c->index);
+    c->is_ordered = c->waiters != NULL;
+    if (c->is_ordered)
+        simulator_add(forecasts->simulator, &c->job);
+    if (is_new && forecasts->on_result != NULL)
+        forecasts->on_result(forecasts->data);
+}
+
+/* Returns NULL if all places have a simulation pending. */
+static struct cached *find_place(struct forecasts *forecasts, struct failure failure)
+{
+    uint64_t policy_index = forecasts->feed->machine.policy_index;
+    for (struct cached *c = forecasts->list; c < forecasts->list + CACHED; c++)
+        if (c->policy_index == policy_index && c->failure.kind == failure.kind &&
+            c->failure.index == failure.index)
+            return c;
+    for (uint32_t n = 0; n < CACHED; n++) {
+        struct cached *c = &forecasts->list[forecasts->next++ % CACHED];
+        if (c->is_ordered)
+            continue;
+        free(c->result);
+        *c = (struct cached){.forecasts = forecasts,
+                             .policy_index = policy_index,
+                             .failure = failure,
+                             .job = {.begin = begin, .play = play, .done = on_done, .data = c}};
+        return c;
+    }
+    return NULL;
+}
+
+static bool is_current(const struct cached *c)
+{
+    return c->result != NULL && c->index == c->forecasts->feed->machine.index;
+}
+
+static struct cached *order(struct forecasts *forecasts, struct failure failure)
+{
+    struct cached *c = find_place(forecasts, failure);
+    if (c != NULL && !c->is_ordered && !is_current(c)) {
+        c->is_ordered = true;
+        simulator_add(forecasts->simulator, &c->job);
+    }
+    return c;
+}
+
+const struct forecast_result *forecasts_get(struct forecasts *forecasts, struct failure failure)
+{
+    const struct cached *c = order(forecasts, failure);
+    return c == NULL ? NULL : c->result;
+}
+
+bool forecasts_await(struct forecasts *forecasts, struct failure failure, forecasts_cb *cb,
+                     void *data)
+{
+    struct cached *c = order(forecasts, failure);
+    struct waiter *w = c == NULL || !c->is_ordered || is_current(c) ? NULL : malloc(sizeof(*w));
+    if (w == NULL)
+        return false;
+    *w = (struct waiter){c->waiters, forecasts->feed->machine.index, cb, data};
+    c->waiters = w;
+    return true;
+}
+
+/* ---------------------------------------------------------------- life */
+
+struct forecasts *forecasts_new(const struct feed *feed)
+{
+    struct forecasts *forecasts = calloc(1, sizeof(*forecasts));
+    if (forecasts == NULL || (forecasts->simulator = simulator_new(NULL, &feed->machine)) == NULL) {
+        free(forecasts);
+        return NULL;
+    }
+    forecasts->feed = feed;
+    return forecasts;
+}
+
+int forecasts_start(struct forecasts *forecasts, struct loop *loop, forecasts_cb *on_result,
+                    void *data)
+{
+    simulator_free(forecasts->simulator);
+    forecasts->simulator = simulator_new(loop, &forecasts->feed->machine);
+    forecasts->on_result = on_result;
+    forecasts->data = data;
+    return forecasts->simulator == NULL ? ERR_NOMEM : ERR_OK;
+}
+
+void forecasts_stop(struct forecasts *forecasts)
+{
+    simulator_stop(forecasts->simulator);
+}
+
+void forecasts_free(struct forecasts *forecasts)
+{
+    if (forecasts == NULL)
+        return;
+    for (size_t i = 0; i < CACHED; i++)
+        free(forecasts->list[i].result);
+    simulator_free(forecasts->simulator);
+    free(forecasts);
 }

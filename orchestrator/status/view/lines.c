@@ -218,10 +218,16 @@ const char *line_wish_next(const struct line_wish *wish, const char *word)
     return word < wish->words + wish->used ? word : NULL;
 }
 
-bool line_is_about_words(const struct line_wish *wish, const struct line *line)
+static bool is_about_words(const struct line_wish *wish, const struct line *line)
 {
     for (const char *word = NULL; (word = line_wish_next(wish, word)) != NULL;)
         if (line_is_about(line, word))
             return true;
     return false;
+}
+
+void line_wish_about(struct line_wish *wish, const char *object)
+{
+    *wish = (struct line_wish){.fits = is_about_words, .needs_clue = object[0] != '\0'};
+    line_wish_add(wish, object);
 }

@@ -70,14 +70,18 @@ struct line_wish {
     bool (*fits)(const struct line_wish *wish, const struct line *line);
     char words[WORDS_SIZE]; /* for fits, each ended by a NUL */
     size_t used;
+    /* A line can fit only if its object or text has one of the words, or if it is of one of these
+     * events. The archive then skips what has none of these clues. */
+    bool needs_clue;
+    const char *const *events; /* static, ended by NULL; may be NULL */
 };
 void line_wish_add(struct line_wish *wish, const char *word); /* left out where there is no room */
 
 /* The next word, from NULL on; NULL: there is none. */
 const char *line_wish_next(const struct line_wish *wish, const char *word);
 
-/* About any of the words. */
-bool line_is_about_words(const struct line_wish *wish, const struct line *line);
+/* The lines that line_is_about finds. */
+void line_wish_about(struct line_wish *wish, const char *object);
 
 /* What the archive found where the newest lines do not suffice. */
 struct older {
