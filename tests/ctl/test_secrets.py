@@ -17,6 +17,10 @@ import urllib.parse
 import urllib.request
 from typing import Callable
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from outcome import exit_status, in_time  # noqa: E402
+
 NODE, SERVICE, SENDER = "webserver-prod-01", "shop-frontend-prod", "alerts@example.org"
 MARK = "Zq7xK"  # at both ends of every secret, so that a part of one is noticed, too
 PASSWORD = f'{MARK}pass"w/rd {MARK}'
@@ -66,7 +70,7 @@ class MailServer(socketserver.StreamRequestHandler):
 def wait_for(what: str, is_so: Callable[[], bool]) -> None:
     end = time.monotonic() + 30
     while not is_so():
-        assert time.monotonic() < end, f"not within 30 s: {what}"
+        in_time(time.monotonic() < end, f"not within 30 s: {what}")
         time.sleep(0.1)
 
 
@@ -202,7 +206,7 @@ def no_secret_is_shown_or_stored(d: Daemon) -> None:
 
 
 def main() -> int:
-    failed = False
+    errors = []
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Server)
     mail = socketserver.TCPServer(("127.0.0.1", 0), MailServer)
     for each in (server, mail):
@@ -219,15 +223,15 @@ def main() -> int:
                 try:
                     test(d)
                     print(f"ok: {test.__name__}", flush=True)
-                except AssertionError:
-                    failed = True
+                except AssertionError as error:
+                    errors.append(error)
                     print(f"FAILED: {test.__name__}\n{traceback.format_exc()}", flush=True)
-            if failed:
+            if errors:
                 print(d.log(), d.ctl("journal"), d.ctl("checks"), sep="\n")
         finally:
             d.process.terminate()
-            failed |= d.process.wait(30) != 0
-    return int(failed)
+            status = d.process.wait(30)
+    return exit_status(*errors) if status == 0 else 1
 
 
 if __name__ == "__main__":

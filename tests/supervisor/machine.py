@@ -10,11 +10,15 @@ import traceback
 from collections.abc import Callable
 from typing import Any
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from outcome import exit_status, in_time  # noqa: E402
+
 
 def wait_for(what: str, condition: Callable[[], object], seconds: float = 30) -> None:
     deadline = time.monotonic() + seconds
     while not condition():
-        assert time.monotonic() < deadline, f"timed out: {what}"
+        in_time(time.monotonic() < deadline, f"timed out: {what}")
         time.sleep(0.05)
 
 
@@ -76,7 +80,7 @@ class Machine:
 
 def run_tests(names: dict[str, Any]) -> None:
     """Gives each function test_* a new machine."""
-    failures = 0
+    errors = []
     for name, test in names.items():
         if not name.startswith("test_"):
             continue
@@ -84,9 +88,9 @@ def run_tests(names: dict[str, Any]) -> None:
         try:
             test(machine)
             print(f"ok {name}")
-        except AssertionError:
-            failures += 1
+        except AssertionError as error:
+            errors.append(error)
             print(f"FAILED {name}\n{traceback.format_exc()}{machine.log() if machine.process else ''}")
         finally:
             machine.close()
-    sys.exit(1 if failures else 0)
+    sys.exit(exit_status(*errors))
