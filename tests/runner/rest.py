@@ -35,8 +35,8 @@ def list_contracts(build: str) -> list[Job]:
                    ["env", "-C", build, "CK_EXCLUDE_TAGS=none", tags, f"./{program}", *arguments],
                    seconds, limit=1800, prepare=make(build, program), prepare_seconds=10)
     only_long = "CK_INCLUDE_TAGS=long"  # make check runs their other cases
-    return [contract("raft", 60, tags=only_long), contract("memory", 60, tags=only_long), contract("etcd", 300),
-            contract("zookeeper", 300), contract("disk", 150, "1"), contract("disk", 150, "3")]
+    return [contract("raft", 10, tags=only_long), contract("memory", 40, tags=only_long), contract("etcd", 120),
+            contract("zookeeper", 170), contract("disk", 80, "1"), contract("disk", 100, "3")]
 
 
 def list_parts(build: str) -> dict[str, list[Job]]:
@@ -46,7 +46,7 @@ def list_parts(build: str) -> dict[str, list[Job]]:
                      "check_PROGRAMS=", "check_LIBRARIES=")
     return {**{part: list_scenarios(build, runner) for part, runner in LABS.items()},
             "contracts": list_contracts(build),
-            "archive": [Job("distcheck", distcheck, 150, limit=1800, alone=True)]}
+            "archive": [Job("distcheck", distcheck, 170, limit=1800, alone=True)]}
 
 
 def system_test(build: str, seed: int) -> Job:
