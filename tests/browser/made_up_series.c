@@ -1,11 +1,13 @@
 /* Writes an invented year of values into DIR/series.db, for the shop of the stage and a disk of
- * web2 that fills by 2 % a day. */
+ * web2 that fills by 2 % a day. With "wide", it writes six hours of as many series as one request
+ * can return, for the other services on web1. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/series/series_file.h"
 #include "orchestrator/sys/now.h"
 
 #include <math.h>
 #include <stdio.h>
+#include <string.h>
 
 enum { HOUR_S = 3600, DAY_S = SERIES_DAY_S };
 
@@ -58,6 +60,19 @@ static void add_results(struct moment *m)
     add(m, "node/web2/disk", text, 0);
 }
 
+static void add_wide_results(struct moment *m)
+{
+    char check[ID_SIZE], text[256];
+    for (int i = 0; i < 7 * SERIES_CHECKS_MAX / 2; i++) {
+        if (i % 7 != 0 && i % 7 != 6)
+            continue;
+        text_format(check, sizeof(check), "customer-%05d/web1/tcp", i + 1);
+        text_format(text, sizeof(text), "a=%f b=%f c=%f d=%f", noise(m), noise(m), noise(m),
+                    noise(m));
+        add(m, check, text, 0);
+    }
+}
+
 /* Only as many values as the finest tier of that age has buckets. */
 static int64_t step_at(int64_t age_s)
 {
@@ -72,11 +87,13 @@ int main(int argc, char **argv)
     const struct series_limits limits = {1000, 64 << 20, 400};
     int64_t now_s = now_wall_ms() / 60000 * 60;
     struct series_move move = {(now_s - 2000) * 1000, "database", "db1", "db2"};
+    bool is_wide = argc == 3 && strcmp(argv[2], "wide") == 0;
     struct collector collector;
-    struct moment m = {.collector = &collector, .at_s = now_s - 300 * DAY_S};
+    struct moment m = {.collector = &collector,
+                       .at_s = now_s - (is_wide ? 6 * HOUR_S : 300 * DAY_S)};
     struct series_file file;
-    struct errbuf e = {.text = "usage: made_up_series DIR"};
-    int err = argc == 2 ? series_file_open(&file, argv[1], &limits, &e) : ERR_NOT_FOUND;
+    struct errbuf e = {.text = "usage: made_up_series DIR [wide]"};
+    int err = argc == 2 || is_wide ? series_file_open(&file, argv[1], &limits, &e) : ERR_NOT_FOUND;
     collector_init(&collector, NULL, 0, m.at_s);
     collector.slots_max = limits.series_max;
     while (err == ERR_OK && m.at_s < now_s) {
@@ -84,7 +101,7 @@ int main(int argc, char **argv)
         m.age_s = now_s - m.at_s;
         int64_t next_s = m.at_s + step_at(m.age_s);
         for (int run = 0; run < 3; run++, m.at_s += 20)
-            add_results(&m);
+            (is_wide ? add_wide_results : add_results)(&m);
         collector_take(&collector, m.at_s = next_s, &batch);
         if (next_s >= now_s)
             buf_append(&batch.moves, &move, sizeof(move));

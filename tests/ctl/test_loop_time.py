@@ -27,7 +27,7 @@ ENDINGS = {
     "overview": ["", "?view=wall", "?lang=de"],
     "services": ["", "?sort=state", "?service=*9", "?label=os%3Dlinux"],
     "service": [SERVICE, "web"],
-    "node": [NODE, "switch1"],
+    "node": [f"{NODE}?range=6h", NODE + "?range=6h&graph={graph}", "switch1"],
     "vip": ["web-ip1"],
     "checks": ["", "?sort=since", "?state=critical&node=web*"],
     "check": [CHECK],
@@ -47,7 +47,7 @@ ENDINGS = {
     "simulate": [f"?down={NODE}", "?maintenance=web3", f"?fail={SERVICE}@{NODE}"],
     "journal": ["?count=2000", f"?object={SERVICE}"],
     "history": ["?count=2000", f"?object={SERVICE}"],
-    "series": [f"?node={NODE}", f"?service={SERVICE}"],
+    "series": [f"?node={NODE}&range=6h", f"?node={NODE}&range=6h&format=csv", f"?service={SERVICE}"],
     "service_health": [SERVICE, f"{SERVICE}/member/{NODE}"],
     "badge": [f"{SERVICE}.svg"],
     "roll_action": ["start"],
@@ -77,6 +77,7 @@ class Stage:
         with open(os.path.join(folder, "turns"), "w+b") as file:
             file.truncate(8)
             self.longest = mmap.mmap(file.fileno(), 8)
+        subprocess.run(["./made_up_series", folder, "wide"], check=True)
         env = dict(os.environ, EPHOR_STAGE_LARGE="1", EPHOR_STAGE_TURNS=file.name, EPHOR_STAGE_HISTORY=folder)
         self.process = subprocess.Popen(["./stage", self.socket, str(SERVICES)], text=True, bufsize=1, env=env,
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
@@ -142,10 +143,11 @@ def walk(stage, incident, names):
     routes = re.findall(r'X\(\w+,\s*"(\w+)",\s*"([^"]+)",\s*(\w+),', text)
     claim(len(routes) == text.count(" X(") > 0, "not all routes of the list were understood")
     number = stage.get("/api/v1/incidents")["incidents"][0]["number"]
+    graph = stage.get(f"/api/v1/series?node={NODE}&range=1h")["series"][0]["graph"]
     slow = []
     for route in (route for route in routes if route[0] in names or not names):
         for path, body, accept in requests_of(*route):
-            path = path.format(incident=number)
+            path = path.format(incident=number, graph=graph)
             # The turn may have included periodic work. A new fact keeps a cache from answering the next try.
             for _ in range(TRIES):
                 if (spent_ms := stage.measure(path, body, accept)) <= TURN_MAX_MS:
@@ -184,6 +186,8 @@ def run(stage):
     change_downtimes(stage, {"for_ms": 3600000})
     stage.play("reach web2 0 connection refused", "opinion mail/mail1/smtp 2 refused")
     claim(len(stage.get("/api/v1/status?rows=1")["silences"]) == SILENCES_MAX, "downtimes are missing")
+    lines = stage.get(f"/api/v1/series?node={NODE}&range=6h")["series"]
+    claim(sum(len(line["points"]) for line in lines) > 100000, "values for graphs are missing")
     page = stage.ask(f"/forecast/nodes/{NODE}")[1].decode()
     claim(f"{len(range(0, SERVICES, 7))} services stay down" in page, re.findall(r'class="answer">[^<]*', page))
     slow = walk(stage, "no standby", sys.argv[1:])

@@ -319,6 +319,20 @@ END_TEST
 
 #define COUNT(array) (int)(sizeof(array) / sizeof((array)[0]))
 
+START_TEST(numbers_are_written_as_printf_would)
+{
+    static const double digits[] = {0, 1, 1.5, 1.2125, 1.23456, 2.00049, 9.9994, 9.9996};
+    char text[CHART_TEXT_SIZE], wanted[CHART_TEXT_SIZE];
+    for (int exponent = -7; exponent <= 16; exponent++)
+        for (size_t i = 0; i < 2 * COUNT(digits); i++) {
+            double value = (i % 2 == 0 ? 1 : -1) * digits[i / 2] * pow(10, exponent) * (1 + 1e-9);
+            bool is_whole = fabs(value) >= 1000 && fabs(value) < 1e15;
+            text_format(wanted, sizeof(wanted), is_whole ? "%.0f" : "%.4g", value == 0 ? 0 : value);
+            ck_assert_str_eq(chart_number(text, value), wanted);
+        }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("series");
@@ -342,6 +356,7 @@ int main(void)
     tcase_add_test(tc, a_clock_that_was_ahead_neither_frees_nor_blocks_a_slot);
     tcase_add_test(tc, slow_checks_are_connected_and_outages_are_gaps);
     tcase_add_loop_test(tc, the_value_axis_is_round, 0, COUNT(axes));
+    tcase_add_test(tc, numbers_are_written_as_printf_would);
     tcase_add_test(tc, days_begin_at_the_midnight_of_the_reader);
     suite_add_tcase(suite, tc);
     SRunner *runner = srunner_create(suite);

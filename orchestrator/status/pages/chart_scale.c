@@ -44,12 +44,32 @@ struct chart_unit chart_unit_for(const struct series_chart *chart, double magnit
     return unit;
 }
 
+/* A page has up to 170,000 numbers, for which printf would take most of 100 ms. */
 const char *chart_number(char text[CHART_TEXT_SIZE], double value)
 {
-    if (fabs(value) >= 1000 && fabs(value) < 1e15)
-        text_format(text, CHART_TEXT_SIZE, "%.0f", value);
-    else
-        text_format(text, CHART_TEXT_SIZE, "%.4g", value == 0 ? 0 : value); /* not "-0" */
+    char reversed[24], *at = text;
+    double magnitude = fabs(value), scale = 1;
+    int decimals = 0, size = 0;
+    if (value != 0 && !(magnitude >= 1e-4 && magnitude < 1e15)) {
+        text_format(text, CHART_TEXT_SIZE, "%.4g", value);
+        return text;
+    }
+    bool is_whole = magnitude == (double)(int64_t)magnitude;
+    for (; !is_whole && magnitude * scale < 1000; decimals++)
+        scale *= 10;
+    uint64_t digits = (uint64_t)llrint(magnitude * scale);
+    for (; decimals > 0 && digits % 10 == 0; decimals--)
+        digits /= 10;
+    for (; digits > 0 || size <= decimals; digits /= 10)
+        reversed[size++] = (char)('0' + digits % 10);
+    if (value < 0)
+        *at++ = '-';
+    while (size > 0) {
+        if (size == decimals)
+            *at++ = '.';
+        *at++ = reversed[--size];
+    }
+    *at = '\0';
     return text;
 }
 

@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 
 #include <math.h>
+#include <string.h>
 
 enum { HEIGHT = 500, MARKS = 5 }; /* units of the stretched part; symbols on each line */
 
@@ -119,18 +120,35 @@ static uint32_t end_of_run(const struct plot *plot, const struct series_point *p
     return last;
 }
 
+static void write_number(const struct plot *plot, char separator, double value)
+{
+    char text[1 + CHART_TEXT_SIZE];
+    text[0] = separator;
+    chart_number(text + 1, value);
+    buf_text(plot->out, text);
+}
+
 /* Point i is at x = 2i + 1, the middle of its bucket. */
+static void trace_point(const struct plot *plot, uint32_t i, double value)
+{
+    char text[2 * CHART_TEXT_SIZE + 1];
+    size_t size = strlen(chart_number(text, 2 * i + 1));
+    text[size++] = ' ';
+    size += strlen(chart_number(text + size, (double)y_units(plot, value)));
+    text[size++] = ' ';
+    buf_append(plot->out, text, size);
+}
+
 static void trace_run(const struct plot *plot, const struct series_point *points, uint32_t first,
                       uint32_t last, bool is_spread)
 {
     buf_text(plot->out, "M");
     for (uint32_t i = first; i <= last; i++)
         if (points[i].minutes > 0)
-            buf_format(plot->out, "%u %ld ", 2 * i + 1,
-                       y_units(plot, is_spread ? points[i].max : points[i].avg));
+            trace_point(plot, i, is_spread ? points[i].max : points[i].avg);
     for (uint32_t i = last + 1; is_spread && i-- > first;)
         if (points[i].minutes > 0)
-            buf_format(plot->out, "%u %ld ", 2 * i + 1, y_units(plot, points[i].min));
+            trace_point(plot, i, points[i].min);
     buf_text(plot->out, is_spread ? "z" : first == last ? "h.01" : "");
 }
 
@@ -202,8 +220,8 @@ static void write_values(const struct plot *plot, const struct series_line *line
             buf_text(plot->out, chart_number(text, point->avg / unit.size));
         if (point->minutes == 0 || point->min == point->max)
             continue;
-        buf_format(plot->out, ",%s", chart_number(text, point->min / unit.size));
-        buf_format(plot->out, ",%s", chart_number(text, point->max / unit.size));
+        write_number(plot, ',', point->min / unit.size);
+        write_number(plot, ',', point->max / unit.size);
     }
     buf_text(plot->out, "\"");
 }

@@ -6,7 +6,12 @@
 
 #include <string.h>
 
-enum { CHARTS_DRAWN_MAX = 12, MOVES_LISTED_MAX = 5, TITLE_SIZE = 256 };
+enum {
+    CHARTS_DRAWN_MAX = 12,
+    TABLES_MAX = 4, /* charts with their values, which take much longer */
+    MOVES_LISTED_MAX = 5,
+    TITLE_SIZE = 256
+};
 
 /* "service" and "web" for /services/web; NULL for other pages. */
 static const char *split_path(const char *path, const char **name)
@@ -41,7 +46,7 @@ struct series_query *page_charts_query(const struct feed *feed, const struct pag
         return NULL;
     query->grid = series_choose_grid(range_of(request)->span_s, page_until(request), now_ms);
     query->chart = series_parse_key(request->graph);
-    query->charts_max = CHARTS_DRAWN_MAX;
+    query->charts_max = query->chart == 0 ? CHARTS_DRAWN_MAX : TABLES_MAX;
     return query;
 }
 
@@ -194,7 +199,7 @@ static void write_more(struct page *p, const struct series_answer *answer)
         }
         page_paragraph_end(p);
     }
-    if (answer->is_cut || (answer->query->chart != 0 && answer->chart_count > CHARTS_DRAWN_MAX)) {
+    if (answer->is_cut || (answer->query->chart != 0 && answer->chart_count > TABLES_MAX)) {
         page_paragraph(p, "rest");
         put(p, "Not all graphs fit on this page. The page of each check has its own.");
         page_paragraph_end(p);

@@ -99,10 +99,12 @@ static void write_line(struct jsonw *w, const struct series_chart *chart,
     jsonw_object_end(w);
 }
 
-static void write_json(struct buf *out, const struct series_answer *answer)
+static void write_json(struct series_answer *answer)
 {
+    struct buf *out = &answer->text;
     const struct series_grid *grid = &answer->query->grid;
     struct jsonw w;
+    buf_init(out, BODY_MAX);
     jsonw_init(&w, out);
     jsonw_object(&w, NULL);
     write_time(&w, "from", grid->from_s * 1000);
@@ -146,8 +148,10 @@ static void write_csv_line(struct buf *out, const struct series_chart *chart,
     }
 }
 
-static void write_csv(struct buf *out, const struct series_answer *answer)
+static void write_csv(struct series_answer *answer)
 {
+    struct buf *out = &answer->text;
+    buf_init(out, BODY_MAX);
     buf_text(out, "at,check,label,unit,min,avg,max\r\n");
     for (uint32_t i = 0; i < answer->chart_count; i++)
         for (uint32_t l = 0; l < answer->charts[i].line_count; l++)
@@ -158,17 +162,13 @@ static void write_csv(struct buf *out, const struct series_answer *answer)
 static void on_api_answer(void *data, const struct series_answer *answer)
 {
     struct waiting *w = data;
-    struct buf body;
-    buf_init(&body, BODY_MAX);
     if (answer->trouble != NULL) {
         reply_error(&w->routes->counts, HANDLER_SERIES, w->request, 503, "unavailable",
                     answer->trouble);
     } else {
-        (w->wants_csv ? write_csv : write_json)(&body, answer);
         reply_send(&w->routes->counts, HANDLER_SERIES, w->request, 200,
-                   w->wants_csv ? "text/csv; charset=utf-8" : TYPE_JSON, false, &body);
+                   w->wants_csv ? "text/csv; charset=utf-8" : TYPE_JSON, false, &answer->text);
     }
-    buf_close(&body);
     free(w);
 }
 
@@ -223,5 +223,6 @@ void get_series(struct context *c)
     }
     query->grid = series_choose_grid(range->span_s, until_ms, c->view.now_wall_ms);
     query->chart = series_parse_key(graph);
-    start_fetch(c, query, strcmp(format, "csv") == 0, on_api_answer);
+    query->write = strcmp(format, "csv") == 0 ? write_csv : write_json;
+    start_fetch(c, query, query->write == write_csv, on_api_answer);
 }

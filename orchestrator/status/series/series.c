@@ -146,6 +146,7 @@ void series_answer_close(struct series_answer *answer)
             free(answer->charts[i].lines[line].points);
     free(answer->charts);
     free(answer->moves);
+    buf_close(&answer->text);
     *answer = (struct series_answer){.query = NULL};
 }
 

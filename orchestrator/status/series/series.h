@@ -6,6 +6,7 @@
 
 #include "checks/perfdata.h"
 #include "checks/range.h"
+#include "orchestrator/base/buf.h"
 #include "orchestrator/core/core.h"
 
 enum {
@@ -57,7 +58,11 @@ static inline int64_t series_grid_time(const struct series_grid *grid, uint32_t 
     return grid->from_s + (int64_t)point * grid->step_s;
 }
 
+struct series_answer;
+
 struct series_query {
+    /* Formats the answer into its text on the worker, since that takes long. May be NULL. */
+    void (*write)(struct series_answer *answer);
     struct series_grid grid;
     uint32_t chart;          /* only the charts with this key; 0: all */
     uint32_t charts_max;     /* further charts are listed without points */
@@ -111,6 +116,7 @@ struct series_answer {
     uint32_t chart_count, move_count;
     struct series_chart *charts;
     struct series_move *moves; /* the latest ones in the grid, newest first */
+    struct buf text;           /* see series_query.write */
 };
 
 void series_answer_close(struct series_answer *answer);

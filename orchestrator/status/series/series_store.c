@@ -90,6 +90,8 @@ static void work(void *data)
                                     : series_file_open(&job->file, job->dir, &job->limits, &job->e);
     if (job->err == ERR_OK)
         job->err = do_job(job);
+    if (job->err == ERR_OK && job->query != NULL && job->query->write != NULL)
+        job->query->write(&job->answer);
     if (job->err == ERR_CORRUPT)
         series_file_replace(&job->file, &job->damage, &job->e);
     if (job->file.db != NULL)
