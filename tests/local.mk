@@ -184,6 +184,7 @@ include tests/bench/local.mk
 include tests/fuzz/local.mk
 include tests/raft/explorer.mk
 include tests/sim/local.mk
+include tests/system/local.mk
 
 PLANTED = $(EXPLORER_PLANTED) $(RAFT_PLANTED) $(RAFT_SIM_PLANTED) $(WHOLE_PLANTED)
 if !SANITIZE # what is found as shipped is found

@@ -11,6 +11,7 @@ PACKAGES = {
     "arping": "iputils-arping",
     "busybox": "busybox-static",
     "curl": "curl",
+    "debootstrap": "debootstrap",
     "dnsmasq": "dnsmasq-base",
     "fence_ipmilan": "fence-agents",
     "fish": "fish",

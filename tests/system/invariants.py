@@ -1,0 +1,270 @@
+"""Compares what Ephor does and reports with what the clients saw. The invariants are those of ARCHITECTURE.md."""
+import collections
+import dataclasses
+import math
+import re
+import time
+
+from clients import RETRY_S, query_locally, repeat
+from expected import EXPECTED
+from lab import Failed
+from outside import SECRETS
+
+SETTLE_S = 90  # until all clients are served again, and until the status agrees
+REPORT_S = 10  # until the status follows a change that clients notice
+NOTIFY_S = 40
+
+Report = collections.namedtuple("Report", "at controller states")
+
+
+@dataclasses.dataclass
+class Excuse:
+    """While it lasts, the clients of these services on these machines may be interrupted."""
+    machines: set
+    services: tuple
+    begin: float
+    end: float = math.inf
+    violation: str = ""  # the interruption is explained, but should not happen
+
+    def close(self):
+        self.end = time.monotonic()
+
+    def covers(self, client, outage):
+        return (client.service in self.services and self.begin - RETRY_S <= outage.begin <= self.end and
+                bool(self.machines & client.holders(outage.begin - RETRY_S, outage.begin + RETRY_S)))
+
+
+class Judge:
+    def __init__(self, site):
+        self.site = site
+        self.faults = {}  # by name of the step, until they are repaired
+        self.away = set()  # machines without power or cable
+        self.excuses = []
+        self.reports = []
+        self.occurred = collections.Counter()  # expected violations
+        self.judged = set()
+        self.pending = []  # checks of steps, which run when the site has settled
+        self.is_watching = False
+
+    def violate(self, name, text):
+        if name not in EXPECTED:
+            raise Failed(f"{name}: {text}")
+        self.site.timeline.add(f"expected failure {name}: {text}")
+        self.occurred[name] += 1
+
+    def violate_once(self, key, name, text):
+        if key not in self.judged:
+            self.judged.add(key)
+            self.violate(name, text)
+
+    def eventually(self, name, complaint, seconds=SETTLE_S):
+        """Wait until complaint() returns nothing. Safety is checked meanwhile, so that its violations come first."""
+        end = time.monotonic() + seconds
+        while text := complaint():
+            self.check_safety()
+            if time.monotonic() > end:
+                self.violate(name, f"after {seconds} s: {text}")
+                return
+            time.sleep(0.25)
+
+    def excuse(self, machines, services=("shop", "web", "db"), violation=""):
+        self.excuses.append(Excuse({m.name for m in machines}, services, time.monotonic(), violation=violation))
+        return self.excuses[-1]
+
+    # ---------------------------------------------------------------- what Ephor reports
+
+    def present(self):
+        return [machine for machine in self.site.machines if machine not in self.away and machine.is_on()]
+
+    def status(self, machines=None):
+        """That of a controller which has a leader, or None."""
+        for machine in machines or self.present():
+            status = self.site.ask(machine, "status")
+            if status and status["cluster"]["leader"]:
+                return status | {"controller": machine.name}
+        return None
+
+    def start_watching(self):
+        def sample():
+            present = self.present()
+            at, status = time.monotonic(), self.status(present[len(self.reports) % 3:] + present)
+            if status:
+                self.reports.append(Report(at, status["controller"], {s["name"]: s for s in status["services"]}))
+        self.is_watching = True
+        self.since = time.monotonic()
+        repeat(sample, 1)
+
+    # ---------------------------------------------------------------- at all times
+
+    def check_safety(self):
+        for client in self.site.clients:
+            if client.overlaps:
+                self.violate("ONE-HOLDER", f"two machines had {client.address}")
+        for promoted, other in self.site.roles.double_promotions:
+            self.violate("ONE-PRIMARY", f"{promoted.name} was promoted while {other.name} was a primary")
+        for at, machine in self.site.outside.switched_off:
+            if not any(machine.name in e.machines and e.begin <= at <= e.end and not e.violation for e in self.excuses):
+                self.violate_once(at, "QUORUM-ACTS", f"{machine.name} was switched off without a fault")
+
+    def check_no_harm(self):
+        for client in self.site.clients:
+            for outage in [outage for outage in client.outages if outage.begin >= self.since]:
+                names = {excuse.violation for excuse in self.excuses if excuse.covers(client, outage)}
+                if "" not in names and not self.is_rebalancing(client, outage):
+                    self.violate_once(id(outage), min(names, default="NO-HARM"),
+                                      f"{client.name} was interrupted although its machine worked: {outage.error}")
+
+    def is_rebalancing(self, client, outage):
+        """A machine that has returned gets its share of the addresses back, which may cost one request."""
+        arrivals = [(name, at) for name, at, _ in client.holdings if outage.begin - 1 <= at <= outage.begin + 1]
+        return client.service == "shop" and min(outage.end, time.monotonic()) - outage.begin < 2 and any(
+            not any(name in other.holders(at - 1, at - 1) for other in self.site.clients if other.service == "shop")
+            for name, at in arrivals)
+
+    def check_reports(self):
+        """A service is critical if, and only if, its clients have failed for some time."""
+        while self.reports:
+            report = self.reports.pop(0)
+            begin = report.at - REPORT_S
+            for name, service in report.states.items():
+                clients = [client for client in self.site.clients if client.service == name]
+                text = f"{report.controller} reported {name} as {service['state']} ({service['reason']})"
+                outage = next((o for c in clients for o in c.outages if o.begin <= begin and o.end > report.at), None)
+                if outage and service["state"] != "critical":
+                    self.violate_once((id(outage), "state"), self.name_with_faults("TRUTHFUL/outage-is-not-critical"),
+                                      f"{text} while its clients failed: {outage.error}")
+                if service["state"] == "critical" and all(c.was_served(begin, report.at + RETRY_S) for c in clients):
+                    self.violate_once((name, service["since"]["unix_ms"]), "TRUTHFUL/working-service-is-critical",
+                                      f"{text} while its clients were served")
+
+    def name_with_faults(self, name):
+        return f"{name}-without-ssh" if "no-ssh" in self.faults else name
+
+    def check_crashes(self):
+        for machine in self.site.machines:
+            log = machine.log("--unit=ephor")
+            found = re.search(r".*(starting it again in|did not respond for|Main process exited|Failed with result|"
+                              r"Watchdog timeout).*", log)
+            if found:
+                self.violate("NO-CRASH", found[0])
+            self.check_secrets(f"the log of {machine.name}", log)
+
+    def check_secrets(self, where, text):
+        for name, secret in SECRETS.items():
+            if secret in text:
+                self.violate("SECRETS", f"{where} contains the secret of {name}")
+
+    # ---------------------------------------------------------------- when the site has settled
+
+    def unsettled(self):
+        """What still has to happen before the next step, given the faults that last."""
+        site, now = self.site, time.monotonic()
+        down = {service for fault in self.faults.values() for service in fault.stops}
+        for client in site.clients:
+            if client.service not in down and (client.last_success < now - 1 or not client.was_served(now - 1, now)):
+                return f"{client.name} is not served"
+        status = self.status()
+        if status is None:
+            return "no controller has a leader"
+        if status["cluster"]["quorum"]["reached"] < len(self.present()):
+            return "a controller is missing"
+        for service in status["services"]:
+            if service["name"] in down:
+                continue
+            if service["phase"] != "steady":
+                return f"{service['name']} is {service['phase']}"
+            for member in service["members"]:
+                is_fit = (member["fit"] or member["active"]) and not member["unready_reason"]
+                if self.should_be_fit(member["node"]) and not (is_fit and member["step"] == "idle"):
+                    return f"{service['name']} on {member['node']} cannot take over: {member}"
+        return "" if "db" in down else self.unsettled_database()
+
+    def should_be_fit(self, name):
+        return not any(fault.machine and fault.machine.name == name for fault in self.faults.values())
+
+    def unsettled_database(self):
+        present = self.present()
+        primaries = [machine for machine in self.site.roles.primaries() if machine in present]
+        if len(primaries) != 1:
+            return f"{len(primaries)} servers are primaries"
+        streaming = query_locally(primaries[0], "SELECT application_name FROM pg_stat_replication "
+                                                "WHERE state = 'streaming'") or []
+        missing = [m.name for m in present if m not in primaries and m.name not in streaming]
+        return missing and f"{missing[0]} does not replicate"
+
+    def check_data(self):
+        acknowledged = set(self.site.writer.acknowledged)
+        for machine in set(self.site.roles.primaries()) & set(self.present()):
+            lost = acknowledged - set(map(int, query_locally(machine, "SELECT id FROM orders") or ()))
+            if lost:
+                self.violate("DATA-FIRST", f"{machine.name} lacks {len(lost)} acknowledged rows, first {min(lost)}")
+
+    def check_journal(self):
+        """The journal names each machine that has had an address."""
+        def complaint():
+            for client in self.site.clients:
+                answer = self.site.ask(self.present()[0], f"journal?count=2000&object={client.vip}") or {"lines": []}
+                text = " ".join(line["text"] for line in answer["lines"] if line["event"] == "vip")
+                for name in client.holders(0, math.inf):
+                    if name not in text:
+                        return f"no line says that {name} had {client.address}"
+            return ""
+        self.eventually("JOURNALED", complaint)
+
+    def false_problems(self, machine):
+        """Without faults, each controller reports the old warning and the true holders, and nothing else."""
+        status = self.status([machine])
+        if status is None:
+            return f"{machine.name} has no status"
+        others = [problem for problem in status["problems"] if "expires in" not in problem["text"]]
+        if others:
+            return f"{machine.name} reports {others[0]['object']}: {others[0]['text']}"
+        if not status["problems"]:
+            return f"{machine.name} does not report the certificate that expires"
+        holders = {vip["address"]: vip["holder"] for service in status["services"] for vip in service["vips"]}
+        true_holders = {client.address: client.holder() for client in self.site.clients}
+        return holders != true_holders and f"{machine.name} reports the holders {holders} instead of {true_holders}"
+
+    def settle(self):
+        self.eventually("LIVENESS", self.unsettled)
+        while self.pending:
+            self.pending.pop(0)()
+        if not any(fault.is_problem for fault in self.faults.values()):
+            for machine in self.site.machines:
+                self.eventually("TRUTHFUL/false-problem", lambda: self.false_problems(machine))
+        if not self.is_watching:
+            self.start_watching()
+        self.check_safety()
+        self.check_no_harm()
+        self.check_reports()
+        self.check_data()
+        self.check_journal()
+        self.check_crashes()
+        for message in self.site.outside.messages:
+            self.check_secrets(f"the message '{message.title}'", message.text)
+
+    # ---------------------------------------------------------------- for single steps
+
+    def expect_problem(self, name, since, suffix=""):
+        """The object has a critical row of its own, and the pager has been notified of it."""
+        def without_row():
+            rows = [p for p in (self.status() or {"problems": []})["problems"] if p["object"] == name]
+            if not any(row["state"] == "critical" and not row["cause"] and not row["handled"] for row in rows):
+                return f"{name} has no critical row of its own: {rows}"
+            return ""
+
+        def without_message():
+            items = [item for message in self.site.outside.received("pager", since) for item in message.items]
+            return not any(i["object"] == name and i["state"] == "critical" for i in items) and f"no page about {name}"
+        self.eventually(f"TRUTHFUL/no-row{suffix}", without_row, NOTIFY_S)
+        self.eventually(f"TRUTHFUL/not-notified{suffix}", without_message, NOTIFY_S)
+
+    def expect_forecast(self, forecast, machine):
+        """Which replica has the newest data cannot be known beforehand, and shop has no single active member."""
+        for service in forecast["services"]:
+            holders = {client.holder() for client in self.site.clients if client.service == service["name"]}
+            is_right = (holders == {service["active"]} if service["name"] == "web" else
+                        service["active"] not in (None, machine.name) and not holders & {None, machine.name})
+            if not is_right:
+                self.violate("PREDICTED", f"{service['name']} was to be active on {service['active']}, "
+                                          f"but its addresses are on {holders}")

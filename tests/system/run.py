@@ -1,0 +1,215 @@
+#!/usr/bin/env python3
+"""The system test: three machines with systemd, installed from the packages, go through operations and faults.
+
+A seed chooses the steps. Prints "ok SEED" or "not ok SEED: why" with a timeline, and at the end "N passed, N failed".
+Nothing is tried again. CONTRIBUTING.md describes the installation and the invariants.
+"""
+import argparse
+import collections
+import concurrent.futures
+import fcntl
+import glob
+import json
+import os
+import random
+import shutil
+import signal
+import subprocess
+import sys
+import time
+import traceback
+
+sys.dont_write_bytecode = True
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.join(HERE, "..", "lab"))
+import steps  # noqa: E402
+from expected import EXPECTED  # noqa: E402
+from installation import TRAITS, Site, Timeline  # noqa: E402
+from invariants import Judge  # noqa: E402
+from lab import EXIT_SKIP, TOP, Failed, needs  # noqa: E402
+
+LIMIT_S = 3600
+TIMELINE_LINES = 80
+ENDING = ["final-failover", "repair:final-failover"]
+
+
+def plan_of(args):
+    chance = random.Random(args.first)
+    traits = [trait for trait in TRAITS if chance.random() < 0.5]
+    plan = steps.make_plan(chance, args.length)
+    return (traits if args.traits is None else args.traits.split(),
+            (plan if args.steps is None else args.steps.split()) + ENDING)
+
+
+# ---------------------------------------------------------------- one seed, inside contained.sh
+
+def keep_logs(site, folder):
+    for machine in site.machines:
+        with open(f"{folder}/{machine.name}.log", "w", encoding="utf-8") as f:
+            f.write(machine.log())
+        with open(f"{folder}/{machine.name}.txt", "w", encoding="utf-8") as f:
+            f.write(machine.attempt("sh", "-c", "exec 2>&1; ephorctl status -o wide; ephorctl why db; ephorctl why web;"
+                                    "ephorctl journal -n 2000; tail -n 100 /var/log/postgresql/*").stdout)
+
+
+def run_inside(args):
+    traits, plan = plan_of(args)
+    timeline = Timeline()
+    site = Site(args, traits, timeline)
+    judge = Judge(site)
+    problem = ""
+    try:
+        site.install()
+        operator = steps.Operator(site, judge, random.Random(args.first))
+        if args.start_with != args.packages:
+            steps.upgrade(operator)
+        for client in site.clients:
+            client.start()
+        judge.settle()
+        for word in plan:
+            operator.carry_out(word)
+    except Failed as e:
+        problem = str(e)
+    except Exception:
+        problem = traceback.format_exc()
+    with open(f"{args.inside}/timeline", "w", encoding="utf-8") as f:
+        f.write(timeline.text())
+    if problem:
+        keep_logs(site, args.inside)
+    with open(f"{args.inside}/result", "w", encoding="utf-8") as f:
+        json.dump({"problem": problem, "expected": judge.occurred}, f)
+    if problem and args.hold:
+        print(f"{problem}\nThe machines still run; their first processes are the children of systemd-nspawn.",
+              flush=True)
+        signal.pause()
+
+
+# ---------------------------------------------------------------- all seeds
+
+def contained(*command, **options):
+    return subprocess.run([f"{TOP}/tests/lab/contained.sh", str(os.getpid()), *command], stdin=subprocess.DEVNULL,
+                          check=False, **options)
+
+
+def in_cgroups(script, name):
+    return contained("sh", "-c", f"mount -t cgroup2 cgroup2 /sys/fs/cgroup && cd /sys/fs/cgroup && {script}", name,
+                     capture_output=True, text=True)
+
+
+def run_seed(label, args, *options):
+    """Prints the result, and returns whether it has passed and which expected failures occurred."""
+    folder, cgroup = f"{args.build}/system/runs/{label}", f"ephor-system-{os.getpid()}-{label}"
+    shutil.rmtree(folder, ignore_errors=True)
+    os.makedirs(folder)
+    begin = time.monotonic()
+    in_cgroups('mkdir "$0"', cgroup)
+    try:
+        contained(sys.executable, __file__, *sys.argv[1:], *options, "--inside", folder, "--cgroup", cgroup,
+                  timeout=LIMIT_S)
+        with open(f"{folder}/result", encoding="utf-8") as f:
+            result = json.load(f)
+        with open(f"{folder}/timeline", encoding="utf-8") as f:
+            timeline = f.readlines()
+    except (subprocess.TimeoutExpired, FileNotFoundError):
+        result, timeline = {"problem": "the test itself hung or crashed", "expected": {}}, []
+    finally:
+        in_cgroups('find "$0" -depth -type d -delete', cgroup)
+    traits, plan = plan_of(parse([*sys.argv[1:], *options]))
+    text = f"{label}: {' '.join(plan)} [{' '.join(traits)}] ({time.monotonic() - begin:.0f} s)"
+    if result["problem"]:
+        print(f"not ok {text}\n  {result['problem']}\n{''.join('    ' + line for line in timeline[-TIMELINE_LINES:])}"
+              f"  Logs are in {folder}. To repeat it: tests/system/run.py {' '.join(options)}", flush=True)
+    else:
+        print(f"ok {text}", flush=True)
+    return not result["problem"], result["expected"]
+
+
+def run_expected(name, args):
+    """An entry that no longer occurs would hide the return of its violation."""
+    has_passed, occurred = run_seed(name.replace("/", "-"), args, "--first", str(args.first), "--steps",
+                                    EXPECTED[name].steps)
+    if has_passed and name not in occurred:
+        print(f"not ok {name}: it did not occur; if it is fixed, remove it from expected.py", flush=True)
+    return has_passed and name in occurred, occurred
+
+
+def why_impossible():
+    if os.getuid() != 0:
+        return "the system test needs root"
+    done = in_cgroups('mkdir "$0" && ls "$0/cgroup.kill"; status=$?; rmdir "$0"; exit $status',
+                      f"ephor-system-{os.getpid()}")
+    if done.returncode != 0:
+        return f"the system test needs namespaces and the cgroups of Linux 5.14: {done.stderr.strip()}"
+    return needs.missing("debootstrap", "nft", "openssl", "/usr/lib/python3/dist-packages/aiosmtpd")
+
+
+def packages_are_current(folder):
+    packages = glob.glob(f"{folder}/ephor_*.deb")
+    sources = [os.path.join(place, name) for top in ("actions", "checks", "debian", "etc", "orchestrator")
+               for place, _, names in os.walk(f"{TOP}/{top}") for name in names]
+    return packages and os.path.getmtime(packages[0]) > max(map(os.path.getmtime, sources))
+
+
+def prepare(args):
+    commands = [["make", "-C", args.build, "tests/tools/vipwatch"]]
+    os.makedirs(f"{args.build}/system", exist_ok=True)
+    with open(f"{args.build}/system/prepare.log", "a", encoding="utf-8") as log:
+        fcntl.flock(log, fcntl.LOCK_EX)
+        if args.packages == f"{TOP}/build/deb" and not packages_are_current(args.packages):
+            print("building the packages", flush=True)
+            commands.append([f"{TOP}/quickstart", "package"])
+        commands.append(["sh", "-c", '"$0" "$1" "$2"/ephor_*.deb "$3"/ephor_*.deb', f"{HERE}/image.sh", args.image,
+                         args.packages, args.start_with])
+        for command in commands:
+            if subprocess.run(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, check=False).returncode:
+                sys.exit(f"not ok: {' '.join(command)} failed; see {log.name}\n0 passed, 1 failed")
+
+
+def parse(words):
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--build", type=os.path.abspath, default=f"{TOP}/build", help="the build folder")
+    parser.add_argument("--first", type=int, default=random.randrange(10 ** 9), metavar="SEED")
+    parser.add_argument("--seeds", type=int, default=1, metavar="N")
+    parser.add_argument("--jobs", type=int, default=1, help="installations side by side")
+    parser.add_argument("--length", type=int, default=10, help="steps of a plan (10)")
+    parser.add_argument("--hosts", type=int, default=20, help="monitored hosts (20, at most 160)")
+    parser.add_argument("--steps", metavar="WORDS", help="this plan, such as 'cable+ reload repair:cable'; the steps "
+                        f"are {', '.join(steps.STEPS)}")
+    parser.add_argument("--traits", metavar="WORDS", help=f"of the installation: {', '.join(TRAITS)}")
+    parser.add_argument("--expected", action="store_true", help="show that each expected failure still occurs")
+    parser.add_argument("--packages", type=os.path.abspath, default=f"{TOP}/build/deb", metavar="DIR",
+                        help="test these instead of building packages of this checkout")
+    parser.add_argument("--start-with", type=os.path.abspath, metavar="DIR",
+                        help="install these earlier packages first, and upgrade from them")
+    parser.add_argument("--hold", action="store_true", help="leave the machines running after a failure")
+    parser.add_argument("--inside", help=argparse.SUPPRESS)
+    parser.add_argument("--cgroup", help=argparse.SUPPRESS)
+    args = parser.parse_args(words)
+    args.start_with = args.start_with or args.packages
+    args.image = f"{args.build}/system/image"
+    return args
+
+
+def main():
+    args = parse(sys.argv[1:])
+    if args.inside:
+        run_inside(args)
+        os._exit(0)  # the clients never end
+    if reason := why_impossible():
+        print(f"skipped: {reason}")
+        return EXIT_SKIP
+    prepare(args)
+    with concurrent.futures.ThreadPoolExecutor(args.jobs) as pool:
+        results = list(pool.map(lambda name: run_expected(name, args), EXPECTED) if args.expected else
+                       pool.map(lambda seed: run_seed(str(seed), args, "--first", str(seed)),
+                                range(args.first, args.first + args.seeds)))
+    for name, count in sorted(sum((collections.Counter(occurred) for _, occurred in results),
+                                  collections.Counter()).items()):
+        print(f"expected failure {name}: {count} times")
+    passed = sum(has_passed for has_passed, _ in results)
+    print(f"{passed} passed, {len(results) - passed} failed")
+    return 0 if passed == len(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

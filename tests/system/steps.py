@@ -1,0 +1,373 @@
+"""The operations and faults of the system test, and the plans that seeds make of them.
+
+An operation is a function. A fault is a generator: it yields a Fault once it has begun, and continues when the plan
+repairs it. Targets are chosen when the step runs, mostly among the machines that matter at that moment.
+"""
+import contextlib
+import dataclasses
+import html
+import inspect
+import json
+import re
+import time
+import urllib.parse
+
+from lab import LocalConnection, claim, wait_for
+from machines import Machine
+
+STEPS = {}
+
+
+@dataclasses.dataclass
+class Fault:
+    machine: Machine = None  # which cannot run services
+    stops: tuple = ()  # services that no machine can run
+    is_problem: bool = True
+
+
+def step(weight, needs_all_machines=False):
+    """Steps that need all machines exclude each other: with two machines out, nothing is promised."""
+    def add(function):
+        function.weight, function.needs_all_machines = weight, needs_all_machines
+        STEPS[function.__name__.rstrip("_").replace("_", "-")] = function
+        return function
+    return add
+
+
+def make_plan(random, length):
+    """Words: the name of a step, or "repair:NAME". After a "+", the next step follows before the site has settled."""
+    plan, lasting = [], []
+    while len(plan) + len(lasting) < length:
+        if lasting and random.random() < 0.35:
+            plan.append(f"repair:{lasting.pop(random.randrange(len(lasting)))}")
+            continue
+        is_whole = not any(STEPS[name].needs_all_machines for name in lasting)
+        names = [name for name, s in STEPS.items() if name not in lasting and (is_whole or not s.needs_all_machines)]
+        plan += random.choices(names, [STEPS[name].weight for name in names])
+        if inspect.isgeneratorfunction(STEPS[plan[-1]]):
+            lasting.append(plan[-1])
+    plan += [f"repair:{name}" for name in lasting]
+    for i, following in enumerate(plan[1:]):
+        if following in STEPS and not STEPS[following].needs_all_machines and random.random() < 0.3:
+            plan[i] += "+"
+    return plan
+
+
+class Operator:
+    """Carries out a plan."""
+
+    def __init__(self, site, judge, random):
+        self.site, self.judge, self.random = site, judge, random
+        self.repairs = {}
+
+    def carry_out(self, word):
+        self.site.timeline.add(f"======== {word}")
+        name = word.rstrip("+").removeprefix("repair:")
+        if word.startswith("repair:"):
+            del self.judge.faults[name]
+            next(self.repairs.pop(name), None)
+        elif (repair := STEPS[name](self)) is not None:
+            self.judge.faults[name] = next(repair)
+            self.repairs[name] = repair
+        if not word.endswith("+"):
+            self.judge.settle()
+
+    def note(self, text):
+        self.site.timeline.add(f"> {text}")
+
+    def any_machine(self):
+        return self.random.choice(self.judge.present())
+
+    def important_machine(self):
+        role = self.random.choice(("db", "web", "leader", "any"))
+        name = (self.judge.status()["cluster"]["leader"] if role == "leader" else
+                next((client.holder() for client in self.site.clients if client.service == role), None))
+        return next((m for m in self.site.machines if m.name == name), self.any_machine())
+
+    def run(self, machine, *command):
+        self.note(f"{machine.name}: {' '.join(command)}")
+        return machine.run(*command)
+
+    def ctl(self, *words, machine=None, user="root"):
+        """An operator waits for a leader, and for nothing else."""
+        machine = machine or self.any_machine()
+        self.site.wait_until_linked(machine)
+        return self.run(machine, *(("runuser", "-u", user, "--") if user != "root" else ()), "ephorctl", *words)
+
+    def afterwards(self, function):
+        self.judge.pending.append(function)
+
+    def predict(self, option, machine):
+        forecast = json.loads(self.ctl("simulate", option, machine.name, "--json"))
+        self.afterwards(lambda: machine.name in self.out_of_service() and self.judge.expect_forecast(forecast, machine))
+
+    def out_of_service(self):
+        return [fault.machine.name for fault in self.judge.faults.values() if fault.machine]
+
+    @contextlib.contextmanager
+    def excused(self, machines, *args, **options):
+        """From now until the site has settled after the block."""
+        excuse = self.judge.excuse(machines, *args, **options)
+        yield
+        self.afterwards(excuse.close)
+
+    @contextlib.contextmanager
+    def restarting(self, machine):
+        """The manual says to continue when the controller is linked to the others again."""
+        others = [other for other in self.site.machines if other is not machine]
+        is_last = not all(other in self.judge.present() and self.site.ask(other, "cluster?consistent=1")
+                          for other in others)
+        with self.excused(self.site.machines if is_last else (), violation="NO-HARM/quorum-is-lost"):
+            yield
+            self.site.wait_until_linked(machine)
+
+    @contextlib.contextmanager
+    def losing(self, machine):
+        """Afterwards the operator switches the machine on, in case it was fenced."""
+        with self.excused([machine]):
+            self.judge.away.add(machine)
+            yield
+            machine.power_on()
+            self.judge.away.remove(machine)
+            machine.wait_until_booted()
+            self.site.wait_until_linked(machine)
+
+
+# ---------------------------------------------------------------- Ephor itself
+
+@step(4)
+def reload(op):
+    op.run(op.any_machine(), "systemctl", "reload", "ephor")
+
+
+@step(1)
+def reload_typo(op):
+    """A file that the daemon rejects fails the reload, and changes nothing."""
+    machine = op.any_machine()
+    typo = op.random.choice(('nodse : { };', 'http : { listen = [ "127.0.0.1:7999" ]; };'))
+    machine.write("/etc/ephor/ephor.conf", f"{typo}\n", append=True)
+    op.note(f"{machine.name}: reload with {typo}")
+    claim(machine.attempt("systemctl", "reload", "ephor").returncode != 0, "the reload of a rejected file succeeded")
+    op.site.write_configuration([machine])
+    op.run(machine, "systemctl", "reload", "ephor")
+
+
+@step(3)
+def restart(op):
+    machine = op.any_machine()
+    with op.restarting(machine):
+        op.run(machine, "systemctl", "restart", "ephor")
+
+
+@step(2)
+def upgrade(op):
+    for machine in op.random.sample(op.judge.present(), len(op.judge.present())):
+        with op.restarting(machine):
+            op.note(f"{machine.name}: apt-get install")
+            op.site.install_package(machine, op.site.args.packages)
+
+
+@step(3)
+def apply(op):
+    op.site.revisions.append(max(op.site.revisions) + 1)
+    op.site.write_configuration(op.site.machines)
+    op.ctl("config", "apply", "--yes")
+
+
+@step(2)
+def rollback(op):
+    apply(op)
+    op.ctl("config", "rollback", "--yes")
+    op.site.revisions.pop()
+    op.site.write_configuration(op.site.machines)
+
+
+@step(1)
+def wrong_login(op):
+    """A login that does not work is refused before it replaces the one that does."""
+    machine = op.any_machine()
+    op.site.wait_until_linked(machine)
+    text = re.sub(r"^ssh : .*", "", op.site.configuration(), flags=re.MULTILINE)
+    machine.write("/etc/ephor/ephor.conf", text + 'ssh : { user = "deploy"; };\n')
+    op.note(f"{machine.name}: config apply with a user that does not exist")
+    done = machine.attempt("ephorctl", "config", "apply", "--yes")
+    claim(done.returncode != 0 and "deploy" in done.stderr, f"it was not refused with its cause: {done}")
+    op.site.write_configuration([machine])
+
+
+@step(2)
+def renew(op):
+    key = op.site.machines[0].read("/etc/ephor/cluster/ca.key")
+    for machine in op.judge.present():
+        op.note(f"{machine.name}: ephorctl cluster renew")
+        machine.run("ephorctl", "cluster", "renew", "--ca-key", "-", text=key)
+        op.run(machine, "systemctl", "reload", "ephor")
+
+
+@step(3)
+def pages(op):
+    """Follows the links of the status page; of links that differ only in their query, it follows one."""
+    machine = op.any_machine()
+    waiting = ["/", "/metrics", "/api/v1/status"]
+    seen = set(waiting)
+    while waiting:
+        path = waiting.pop()
+        connection = LocalConnection(machine.live_path("/run/ephor/ctl.sock"))
+        connection.request("GET", path, headers={"Accept": "text/html, */*"})
+        answer = connection.getresponse()
+        text = answer.read().decode()
+        connection.close()
+        claim(answer.status == 200, f"{machine.name}: {path}: status {answer.status}: {text[:200]}")
+        op.judge.check_secrets(path, text)
+        for link in re.findall(r'(?:href|src)="([^"#]+)', text):
+            url = urllib.parse.urlsplit(urllib.parse.urljoin(path, html.unescape(link)))
+            if not url.scheme and url.path not in seen:
+                seen.add(url.path)
+                waiting.append(url.geturl())
+    op.note(f"{machine.name}: opened {len(seen)} pages")
+    claim(len(seen) > len(op.site.hosts), f"only {seen} are linked")
+
+
+@step(2)
+def acknowledgement(op):
+    op.ctl("ack", "--all", "--state", "warning", "--reason", "it is renewed on Monday", user="oncall")
+    yield Fault(is_problem=False)
+    op.ctl("ack", "--all", "--off", user="oncall")
+
+
+@step(2)
+def downtime(op):
+    host = op.random.choice(op.site.hosts)
+    op.ctl("downtime", host.name, "--for", "1h")
+    yield Fault(is_problem=False)
+    op.ctl("downtime", host.name, "--off")
+
+
+# ---------------------------------------------------------------- planned work on machines
+
+@step(2)
+def sshd(op):
+    op.run(op.any_machine(), "systemctl", "restart", "ssh")
+
+
+@step(2, needs_all_machines=True)
+def drain(op):
+    machine = op.important_machine()
+    op.predict("--drain", machine)
+    with op.excused([machine]):
+        op.ctl("drain", machine.name, "--yes")
+    yield Fault(machine)
+    op.ctl("maintenance", machine.name, "--off")
+
+
+@step(2, needs_all_machines=True)
+def reboot(op):
+    machine = op.important_machine()
+    boots = machine.boots
+    with op.losing(machine):
+        op.note(f"{machine.name}: reboot")
+        machine.attempt("reboot")
+        wait_for(f"{machine.name} has shut down", lambda: machine.boots > boots or not machine.is_on(), 150)
+
+
+@step(1, needs_all_machines=True)
+def roll(op):
+    boots = [machine.boots for machine in op.site.machines]
+
+    def unfinished():
+        state = (op.judge.status() or {}).get("roll") or {"state": "unknown"}
+        claim(state["state"] != "stopped", f"the roll has stopped: {state.get('problem')}")
+        return state["state"] != "finished" and f"the roll is {state}"
+    with op.excused(op.site.machines):
+        op.ctl("roll", "--reboot", "--run", "reboot", "--settle", "3s", "--yes", "role=server")
+        for machine in op.site.machines:
+            op.site.wait_until_linked(machine)  # so that no controller still shows an earlier roll
+        op.judge.eventually("LIVENESS", unfinished, 300)
+    claim([machine.boots - 1 for machine in op.site.machines] == boots, "not each machine has rebooted once")
+
+
+# ---------------------------------------------------------------- accidents
+
+def lose_machine(op, machine, cut, repair=None):
+    op.predict("--down", machine)
+    begin = time.monotonic()
+    with op.losing(machine):
+        cut()
+        op.afterwards(lambda: op.judge.expect_problem(machine.name, begin, "-of-machine"))
+        yield Fault(machine)
+        if repair:
+            repair()
+
+
+@step(3, needs_all_machines=True)
+def power(op, machine=None):
+    machine = machine or op.important_machine()
+    op.note(f"{machine.name} loses power")
+    yield from lose_machine(op, machine, machine.power_off)
+
+
+@step(3, needs_all_machines=True)
+def cable(op):
+    machine = op.important_machine()
+    op.note(f"{machine.name} loses its cable")
+    yield from lose_machine(op, machine, lambda: machine.plug(False), lambda: machine.plug(True))
+
+
+@step(3)
+def switch(op):
+    device = op.random.choice(op.site.switches)
+    op.note(f"{device.name} fails")
+    begin = time.monotonic()
+    device.plug(False)
+    op.afterwards(lambda: op.judge.expect_problem(device.name, begin, "-of-switch"))
+    yield Fault()
+    device.plug(True)
+
+
+@step(2, needs_all_machines=True)
+def crash(op):
+    """systemd does not restart nginx, so Ephor has to."""
+    machine = op.important_machine()
+    with op.excused([machine], ("web", "shop")):
+        op.run(machine, "systemctl", "kill", "--signal=KILL", "nginx")
+    op.afterwards(lambda: op.judge.eventually("LIVENESS", lambda: machine.attempt(
+        "systemctl", "--quiet", "is-active", "nginx").returncode and f"nginx does not run on {machine.name}"))
+
+
+@step(1, needs_all_machines=True)
+def bad_release(op):
+    """A service that fails on all machines."""
+    begin = time.monotonic()
+    with op.excused(op.site.machines, ("web", "shop")):
+        for machine in op.site.machines:
+            machine.write("/srv/broken", "")
+        op.afterwards(lambda: op.judge.expect_problem("web", begin, "-of-service"))
+        yield Fault(stops=("web",))
+        for machine in op.site.machines:
+            machine.run("rm", "/srv/broken")
+
+
+@step(1, needs_all_machines=True)
+def no_ssh(op):
+    """A firewall rule that was rolled out to all machines. The services themselves still work."""
+    with op.excused(op.site.machines, violation="NO-HARM/ssh-is-lost"):
+        for machine in op.site.machines:
+            machine.run("nft", "add table inet site; add chain inet site input { type filter hook input priority 0; };"
+                               "add rule inet site input tcp dport 22 reject with tcp reset")
+        begin = time.monotonic()
+        op.afterwards(lambda: op.judge.expect_problem("web", begin, "-without-ssh"))
+        yield Fault(stops=("shop", "web", "db"))
+        for machine in op.site.machines:
+            machine.run("nft", "delete table inet site")
+
+
+@step(0, needs_all_machines=True)
+def final_failover(op):
+    """The primary loses power, after the other services have been moved to it."""
+    machine = op.site.roles.primaries()[0]
+    web = next(client for client in op.site.clients if client.service == "web")
+    if web.holder() != machine.name:
+        with op.excused(op.site.machines, ("web",)):
+            op.ctl("switchover", "web", "--to", machine.name, "--yes")
+        op.judge.settle()
+    yield from power(op, machine)
