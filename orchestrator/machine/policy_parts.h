@@ -20,6 +20,7 @@ enum {
 };
 enum { PART_NAME = 1, PART_LIKE = 100 }; /* of services and checks; a check's is its identity */
 enum { MEMBER_SERVICE = 1, MEMBER_NODE = 2, CHECK_KIND = 3, CHECK_TARGET = 5 };
+enum { SERVICE_AVAILABILITY_TARGET = 110 };
 
 /* A walk over the fields of any message. */
 struct field_walk {

@@ -1,6 +1,7 @@
 /* Availability as a report: all services in one period; one service with its months and outages. */
 #include "orchestrator/base/availability.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/machine/policy_parts.h"
 #include "orchestrator/status/archive/tallies.h"
 #include "orchestrator/status/pages/pages.h"
 
@@ -16,13 +17,26 @@ struct figures { /* of one service in one period */
     uint32_t target_ppm; /* 0: none */
 };
 
+/* Of all services, from the packed policy. The caller frees them. NULL: out of memory. */
+static uint32_t *read_targets(const struct view *view)
+{
+    const ProtobufCBinaryData policy = machine_policy_bytes(&view->feed->machine);
+    struct part_walk walk = part_walk(&policy, POLICY_SERVICES);
+    struct policy_part part;
+    uint32_t *targets = calloc(view->core->shape.services + 1, sizeof(*targets));
+    for (uint32_t i = 0;
+         targets != NULL && i < view->core->shape.services && part_next(&walk, &part); i++) {
+        uint64_t ppm = field_value(&part.whole, SERVICE_AVAILABILITY_TARGET);
+        targets[i] = ppm <= AVAILABILITY_FULL_PPM ? (uint32_t)ppm : 0;
+    }
+    return targets;
+}
+
 static uint32_t read_target(const struct view *view, int32_t service)
 {
-    Ephor__Service *s = machine_service(&view->feed->machine, service);
-    uint32_t ppm = s == NULL ? 0 : s->availability_target_ppm;
-    if (s != NULL)
-        ephor__service__free_unpacked(s, NULL);
-    return ppm <= AVAILABILITY_FULL_PPM ? ppm : 0;
+    uint32_t *targets = read_targets(view), ppm = targets == NULL ? 0 : targets[service];
+    free(targets);
+    return ppm;
 }
 
 static struct figures figures_of(const struct tallies *all, uint32_t row, uint32_t period,
@@ -263,8 +277,10 @@ static void service_table(struct page *p, const struct figures *rows, uint32_t c
 static void report_all(struct page *p, const struct tallies *all)
 {
     struct figures *rows = calloc(all->row_count + 1, sizeof(*rows));
-    uint32_t count = 0;
-    if (rows == NULL) {
+    uint32_t *targets = read_targets(p->view), count = 0;
+    if (rows == NULL || targets == NULL) {
+        free(rows);
+        free(targets);
         p->out->failed = true;
         return;
     }
@@ -273,13 +289,14 @@ static void report_all(struct page *p, const struct tallies *all)
         int32_t service = core_find_service(p->view->core, name);
         if (!list_fits(p->request->service, name))
             continue;
-        rows[count] = figures_of(all, i, 0, service == NONE ? 0 : read_target(p->view, service));
+        rows[count] = figures_of(all, i, 0, service == NONE ? 0 : targets[service]);
         count += service != NONE || uptime_of(&rows[count]) >= 0; /* also removed services */
     }
     qsort(rows, count, sizeof(*rows), worst_first);
     summarize(p, rows, count);
     service_table(p, rows, count);
     free(rows);
+    free(targets);
 }
 
 bool page_availability(struct page *p, const char *name)
