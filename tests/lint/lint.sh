@@ -196,8 +196,15 @@ if command -v clang-tidy-19 >/dev/null; then
         grep -E '^[A-Z0-9_]+_CFLAGS = ' "$build/Makefile" | grep -oE -- '-I/[^ ]+' | sed 's/^-I/-isystem/'
         grep -oE -- "-D[A-Z_]+='\"" "$build/Makefile" | sed 's/=.*/="text"/'
     } | sort -u)
-    tell_all < <(tidied "$src" | xargs -P "$(nproc)" -I FILE clang-tidy-19 --quiet --config-file="$here/clang-tidy.yml" \
-        FILE -- -std=c11 -D_GNU_SOURCE -I. -I"$build" "${flags[@]}" "${depth[@]}" 2>/dev/null | grep -E 'warning:|error:')
+    tidy() { # [OPTION]: the files on the standard input
+        xargs -P "$(nproc)" -I FILE clang-tidy-19 --quiet --config="$(cat "$here/clang-tidy.yml" && echo "${1:-}")" \
+            FILE -- -std=c11 -D_GNU_SOURCE -I. -I"$build" "${flags[@]}" "${depth[@]}" 2>/dev/null |
+            grep -E 'warning:|error:'
+    }
+    tell_all < <(tidied "$src" | grep -v '^tests/' | tidy)
+    # Each assertion of libcheck expands to several branches, which the reader of a test does not see.
+    tell_all < <(tidied "$src" | grep '^tests/' |
+        tidy '  - {key: readability-function-cognitive-complexity.IgnoreMacros, value: true}')
     tell_all < <(grep -v '^#' "$here/untidy.txt" | grep -vxFf <(sources "$src") |
         sed 's|.*|tests/lint/untidy.txt:1: list: & does not exist; remove its line|')
 fi
