@@ -208,7 +208,8 @@ static bool has_run_out(struct silence *silence, int64_t at_ms, int64_t wall_ms)
 static const char *why_over(struct silence *silence, const struct core *core, int64_t at_ms,
                             int64_t wall_ms, bool is_stale)
 {
-    if (has_run_out(silence, at_ms, wall_ms))
+    if (core->rules >= RULES_TWO_CLOCKS ? has_run_out(silence, at_ms, wall_ms)
+                                        : silence_has_expired(silence, wall_ms))
         return "its time has ended";
     if (is_stale && !object_find(core, silence->object, &silence->about))
         return "it is no longer in the policy";

@@ -1,12 +1,12 @@
 """Scenarios of several vantage points: who sees what, what is agreed, and who doubts itself."""
 import os
 import random
-import re
 import signal
 import time
 
-from lab import TOP, claim, wait_for
+from lab import claim, wait_for
 from scenario import HASTY, scenario
+from upgrade import newest_rules
 
 
 def controllers(cluster):
@@ -175,11 +175,9 @@ def an_upgrade_one_by_one(lab):
             all_see(cluster)
             lab.lab("kill-service", 1)
             told(cluster, "works again after the restart", begin)
-    with open(os.path.join(TOP, "orchestrator/core/rules.c"), encoding="utf-8") as source:
-        newest_rules = int(re.search(r"define CORE_RULES_MAX (\d+)", source.read())[1])
-    told(cluster, f"supports decision rules {newest_rules}: they apply from now on", begin)
+    told(cluster, f"supports decision rules {newest_rules()}: they apply from now on", begin)
     cluster.agree()
-    wait_for("all follow them", lambda: {rules_of(c) for c in cluster.all} == {newest_rules})
+    wait_for("all follow them", lambda: {rules_of(c) for c in cluster.all} == {newest_rules()})
     claim(not lines(cluster, "has to be released by", begin), "the address moved")
     cluster.service_is("n1")
 

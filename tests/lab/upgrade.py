@@ -7,7 +7,7 @@ import time
 from typing import Any, Callable
 
 from cluster import Controller
-from lab import Lab, claim, in_time, wait_for
+from lab import TOP, Lab, claim, in_time, wait_for
 from scenario import scenario
 
 # Checks that n1 counts. Each controller runs each of them once in ten seconds.
@@ -83,6 +83,11 @@ def rules_of(controller: Controller) -> int:
     return int(controller.json("status").get("cluster", {}).get("rules", 0))
 
 
+def newest_rules() -> int:
+    with open(os.path.join(TOP, "orchestrator/core/rules.c"), encoding="utf-8") as source:
+        return int(re.findall(r"define CORE_RULES_MAX (\d+)", source.read())[0])
+
+
 def upgrade_one_by_one(lab: Lab, upgrade: Callable[[Any], None]) -> None:
     """No address moves, no request fails, no state is lost, and checks keep their pace."""
     cluster: Any = lab.cluster
@@ -103,7 +108,7 @@ def upgrade_one_by_one(lab: Lab, upgrade: Callable[[Any], None]) -> None:
             wait_for("the service works again on n2", lambda: any(
                 "works again after the restart" in line["text"]
                 for line in cluster.leader().journal()), 40)
-    wait_for("all follow the newest rules", lambda: min(rules_of(c) for c in cluster.all) > 14)
+    wait_for("all follow the newest rules", lambda: {rules_of(c) for c in cluster.all} == {newest_rules()})
     await_round(lab, cluster.all)
     cluster.service_is("n1")
 

@@ -12,6 +12,7 @@ static struct play play;
 static void setup(void)
 {
     play_open_well(&play);
+    play.feed.machine.core->rules = core_rules_max;
 }
 
 static void teardown(void)
@@ -178,6 +179,17 @@ START_TEST(a_clock_that_is_ahead_deletes_no_silence)
 }
 END_TEST
 
+/* Controllers of an earlier version apply the same entries, and must come to the same state. */
+START_TEST(earlier_rules_believe_the_clock_at_once)
+{
+    play.feed.machine.core->rules = RULES_SAFE;
+    plan("web", 2 * DAY_MS, 10 * MINUTE_MS);
+    play.ahead_ms = 365 * DAY_MS;
+    play_reach(&play, "n3", true, "");
+    ck_assert_uint_eq(attention()->silence_count, 0);
+}
+END_TEST
+
 /* Core time stands still while the cluster is off. */
 START_TEST(a_clock_that_stays_ahead_is_believed)
 {
@@ -285,6 +297,7 @@ int main(void)
     tcase_add_test(t, it_ends_at_its_time_or_when_it_is_said);
     tcase_add_test(t, a_downtime_may_be_planned);
     tcase_add_test(t, a_clock_that_is_ahead_deletes_no_silence);
+    tcase_add_test(t, earlier_rules_believe_the_clock_at_once);
     tcase_add_test(t, a_clock_that_stays_ahead_is_believed);
     tcase_add_test(t, a_downtime_of_a_node_covers_what_runs_there);
     tcase_add_test(t, maintenance_silences_as_well);

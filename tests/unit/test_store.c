@@ -168,6 +168,7 @@ START_TEST(the_format_rises_with_the_decision_rules)
     ck_assert_int_eq(format_after(1), 1); /* the first release can still be installed */
     ck_assert_int_eq(format_after(2), 2);
     ck_assert_int_eq(format_after(1), 2); /* entries are applied again after a restart */
+    ck_assert_int_eq(format_after(3), 3);
     ck_assert_msg(1 + core_rules_max - core_rules_first == STORE_FORMAT,
                   "new rules need a new format");
 }
