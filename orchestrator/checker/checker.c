@@ -261,6 +261,7 @@ static void on_setup(void *data, const Ephor__Setup *setup)
     checker->reporter.controller = setup->controller;
     if (checker->canaries != NULL)
         canaries_set(checker->canaries, setup->canaries, setup->n_canaries);
+    jobs_repeat_failed(&checker->jobs);
     int err = jobs_set_share(&checker->jobs, setup->checker_index, setup->checker_count,
                              setup->checks_running_max);
     if (err != ERR_OK)

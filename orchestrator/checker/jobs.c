@@ -389,6 +389,18 @@ void jobs_close(struct jobs *jobs)
     *jobs = (struct jobs){.count = 0};
 }
 
+void jobs_repeat_failed(struct jobs *jobs)
+{
+    /* The delay lets the actor, which runs some of these checks, receive its own new secrets. */
+    enum { SLOW_MS = 60000, DELAY_MS = 1000 };
+    for (size_t i = 0; i < jobs->count; i++) {
+        struct job *job = jobs->list[i];
+        bool has_failed = job->is_known && job->opinion != STATE_OK;
+        if (has_failed && !job->is_dormant && job->check->interval_ms > SLOW_MS)
+            schedule_hasten(&jobs->schedule, &job->item, now_mono_ms() + DELAY_MS);
+    }
+}
+
 void jobs_report_all(struct jobs *jobs)
 {
     for (size_t i = 0; i < jobs->count; i++)

@@ -87,6 +87,10 @@ void jobs_take_trends(struct jobs *jobs, const Ephor__Forecasts *trends);
 /* A new table: write into it from now on (borrowed), what is known at once. */
 void jobs_set_results(struct jobs *jobs, struct results *results);
 
+/* A reload may have supplied what a failing check lacked, such as a secret. Those that would show
+ * it only after more than a minute run again soon. jobs_set_share must follow. */
+void jobs_repeat_failed(struct jobs *jobs);
+
 /* Hand every known opinion to the reporter. */
 void jobs_report_all(struct jobs *jobs);
 

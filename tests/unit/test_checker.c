@@ -64,6 +64,18 @@ START_TEST(opinions_follow_the_target)
 }
 END_TEST
 
+START_TEST(a_reload_repeats_a_slow_check_that_fails)
+{
+    struct made hourly = {"a", 3600000, NULL};
+    struct expected first = {0, EPHOR__STATE__STATE_CRITICAL};
+    adopt(POLICY_A, &hourly, 1);
+    ck_assert(wait_until(t.loop, is_seen, &first, 20000)); /* the first run may take 10 s */
+    touch("a");
+    send_setup(0, 1);
+    WAIT_OPINION(0, OK);
+}
+END_TEST
+
 static bool has_cause(void *data)
 {
     return t.seen[0].cause == *(Ephor__Cause *)data;
@@ -784,6 +796,7 @@ int main(void)
     tcase_add_checked_fixture(tests, set_up, tear_down);
     tcase_set_timeout(tests, 60);
     tcase_add_test(tests, opinions_follow_the_target);
+    tcase_add_test(tests, a_reload_repeats_a_slow_check_that_fails);
     tcase_add_test(tests, a_doubt_is_told_at_once_and_taken_back);
     tcase_add_test(tests, a_doubt_that_gets_worse_is_told_again);
     tcase_add_test(tests, a_doubt_does_not_outlive_those_who_share_it);
