@@ -6,6 +6,7 @@
 #include "orchestrator/sys/http_client.h"
 #include "orchestrator/sys/tls_trust.h"
 #include "tests/unit/checks_fixture.h"
+#include "tests/unit/deadline.h"
 
 #include <sys/wait.h>
 
@@ -79,9 +80,12 @@ static inline const struct observation *observe(struct observe *t, const Ephor__
 static inline void assert_observed(const struct observation *o, Ephor__State state,
                                    const char *reason, const char *text, int line)
 {
-    ck_assert_msg(
-        o->state == state && strcmp(o->reason, reason) == 0 && strstr(o->output, text) != NULL,
-        "line %d: state %d, reason '%s', output '%s'", line, o->state, o->reason, o->output);
+    /* A server on a busy machine may miss the timeout of the check. */
+    bool is_late = strcmp(o->reason, "hung") == 0 && strcmp(reason, "hung") != 0;
+    ck_assert_msg(o->state == state && strcmp(o->reason, reason) == 0 &&
+                      strstr(o->output, text) != NULL,
+                  "%sline %d: state %d, reason '%s', output '%s'", is_late ? MISSED_DEADLINE : "",
+                  line, o->state, o->reason, o->output);
 }
 
 #define ASSERT_OBSERVED(o, state_, reason_, text_) \
