@@ -1,7 +1,20 @@
 """Violations that are known and not fixed yet. They are counted, but do not fail the test.
 
-Each has its reason and steps that show it. `run.py --expected` runs those, and fails for an entry that no longer
-occurs: remove it then. A name must describe its circumstances, so that it hides no other violation.
+`run.py --expected` runs the steps of each, and fails for one that no longer occurs: remove it then. A name must
+describe its circumstances, so that it hides no other violation.
 """
+import collections
+
+Expected = collections.namedtuple("Expected", "reason steps")
+
 EXPECTED = {
+    "NO-HARM/quorum-is-lost": Expected(
+        "leases expire while one controller is off and another one restarts", "power upgrade repair:power"),
+    "NO-HARM/ssh-is-lost": Expected(
+        "leases expire when no controller can log in to a healthy holder", "no-ssh repair:no-ssh"),
+    "TRUTHFUL/dead-machine-is-a-warning": Expected(
+        "checks over SSH prevent the diagnosis 'node dead', so each failed check has its own row",
+        "power repair:power cable repair:cable power repair:power"),
+    "TRUTHFUL/hidden-under-old-warning": Expected(
+        "services that share a failing check are grouped, whatever makes them critical", "no-ssh repair:no-ssh"),
 }

@@ -153,7 +153,8 @@ class Site:
 
     def configuration(self):
         revision = self.revisions[-1]
-        nodes = [*(f'{m.name} : {{ use = [ "server" ]; address = "{m.address}"; fence = [ "pdu{n}" ]; }};'
+        nodes = [*(f'{m.name} : {{ use = [ "server" ]; address = "{m.address}"; fence = [ "pdu{n}" ];\n'
+                   f'  host_key = "{m.host_key()}"; }};'
                    for n, m in enumerate(self.machines)),
                  *(f'{s.name} : {{ use = [ "switch" ]; address = "{s.address}"; }};' for s in self.switches),
                  *(f'{h.name} : {{ use = [ "host" ]; address = "{h.address}"; parents = [ "{h.switch.name}" ]; }};'
@@ -173,8 +174,7 @@ class Site:
 
     def add_everything_else(self):
         first = self.machines[0]
-        host_keys = first.run("ssh-keyscan", "-T", "30", "-t", "ed25519",
-                              *(device.address for device in self.machines + self.hosts))
+        host_keys = first.run("ssh-keyscan", "-T", "30", "-t", "ed25519", *(host.address for host in self.hosts))
         for machine in self.machines:
             machine.write("/etc/ephor/known_hosts", host_keys, append=True)
             machine.write("/etc/ephor/site.crt", read(CERTIFICATE))
@@ -189,8 +189,8 @@ class Site:
         self.write_configuration(self.machines)
         first.run("ephorctl", "config", "apply", "--yes")
         for machine in self.machines[1:]:
-            machine.run("systemctl", "restart", "ephor")  # to read the secret files
             self.wait_until_linked(machine)
+            machine.run("systemctl", "reload", "ephor")  # to read the secret files
 
     def install(self):
         self.timeline.add("booting")

@@ -59,10 +59,13 @@ class Judge:
 
     def eventually(self, name, complaint, seconds=SETTLE_S):
         """Wait until complaint() returns nothing. Safety is checked meanwhile, so that its violations come first."""
-        end = time.monotonic() + seconds
+        begin, before = time.monotonic(), ""
         while text := complaint():
+            if text[:60] != before and time.monotonic() > begin + 5:
+                self.site.timeline.add(f"  waiting: {text[:160]}")
+                before = text[:60]
             self.check_safety()
-            if time.monotonic() > end:
+            if time.monotonic() > begin + seconds:
                 self.violate(name, f"after {seconds} s: {text}")
                 return
             time.sleep(0.25)
@@ -156,12 +159,13 @@ class Judge:
 
     # ---------------------------------------------------------------- when the site has settled
 
-    def unsettled(self):
-        """What still has to happen before the next step, given the faults that last."""
+    def unsettled(self, since):
+        """What still has to happen after a step that ended at that time, given the faults that last."""
         site, now = self.site, time.monotonic()
         down = {service for fault in self.faults.values() for service in fault.stops}
         for client in site.clients:
-            if client.service not in down and (client.last_success < now - 1 or not client.was_served(now - 1, now)):
+            is_served = client.last_success > max(since + 0.5, now - 1) and client.was_served(now - 1, now)
+            if client.service not in down and not is_served:
                 return f"{client.name} is not served"
         status = self.status()
         if status is None:
@@ -226,7 +230,8 @@ class Judge:
         return holders != true_holders and f"{machine.name} reports the holders {holders} instead of {true_holders}"
 
     def settle(self):
-        self.eventually("LIVENESS", self.unsettled)
+        since = time.monotonic()
+        self.eventually("LIVENESS", lambda: self.unsettled(since))
         while self.pending:
             self.pending.pop(0)()
         if not any(fault.is_problem for fault in self.faults.values()):
@@ -245,19 +250,27 @@ class Judge:
 
     # ---------------------------------------------------------------- for single steps
 
-    def expect_problem(self, name, since, suffix=""):
-        """The object has a critical row of its own, and the pager has been notified of it."""
-        def without_row():
-            rows = [p for p in (self.status() or {"problems": []})["problems"] if p["object"] == name]
-            if not any(row["state"] == "critical" and not row["cause"] and not row["handled"] for row in rows):
-                return f"{name} has no critical row of its own: {rows}"
-            return ""
+    def expect_problem(self, name, since):
+        """The node or service has a critical row of its own, and the pager has been notified of it."""
+        names, rows = (name, f"node/{name}/ping"), []
 
-        def without_message():
-            items = [item for message in self.site.outside.received("pager", since) for item in message.items]
-            return not any(i["object"] == name and i["state"] == "critical" for i in items) and f"no page about {name}"
-        self.eventually(f"TRUTHFUL/no-row{suffix}", without_row, NOTIFY_S)
-        self.eventually(f"TRUTHFUL/not-notified{suffix}", without_message, NOTIFY_S)
+        def critical_rows():
+            rows[:] = (self.status() or {"problems": rows})["problems"]
+            return [row for row in rows if row["object"] in names and row["state"] == "critical"]
+
+        def is_paged():
+            return any(item["object"] in names and item["state"] == "critical"
+                       for message in self.site.outside.received("pager", since) for item in message.items)
+        self.eventually("TRUTHFUL/not-reported", lambda: not critical_rows() and f"{name} is not critical", NOTIFY_S)
+        causes = {row["cause"] for row in critical_rows()}
+        if any(row["object"] in causes and "expires in" in row["text"] for row in rows):
+            self.violate("TRUTHFUL/hidden-under-old-warning", f"{name} is listed under {causes}")
+            return
+        self.eventually("TRUTHFUL/hidden", lambda: all(row["cause"] or row["handled"] for row in critical_rows()) and
+                        f"{name} has no row of its own: {critical_rows()}", NOTIFY_S)
+        self.eventually("TRUTHFUL/not-notified", lambda: not is_paged() and f"no page about {name}", NOTIFY_S)
+        if name in (machine.name for machine in self.away) and all(row["object"] != name for row in critical_rows()):
+            self.violate("TRUTHFUL/dead-machine-is-a-warning", f"only the checks of {name} are critical")
 
     def expect_forecast(self, forecast, machine):
         """Which replica has the newest data cannot be known beforehand, and shop has no single active member."""

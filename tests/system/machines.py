@@ -94,6 +94,9 @@ class Host(Device):
         with open(self.root + path, encoding="utf-8") as f:
             return f.read()
 
+    def host_key(self):
+        return " ".join(self.read("/etc/ssh/ssh_host_ed25519_key.pub").split()[:2])
+
     def is_on(self):
         return self.process is not None
 
