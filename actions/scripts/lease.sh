@@ -666,10 +666,11 @@ renice -n -19 -p $$ >/dev/null 2>&1
 # Lines pass through the sshd of this connection, also the first one of a new leader. Commands that it starts do
 # not inherit its priority.
 raise_sshd() {
-    read -r parent </proc/$PPID/comm
-    case $parent in sshd*) ;; *) return ;; esac
-    echo -19 >/proc/$PPID/autogroup
-    chrt -R -o -p 0 $PPID && renice -n -19 -p $PPID
+    above=$PPID
+    while read -r _ parent _ further _ </proc/$above/stat && [ "$parent" = "(sudo)" ]; do above=$further; done
+    case $parent in "(sshd"*) ;; *) return ;; esac
+    echo -19 >/proc/$above/autogroup
+    chrt -R -o -p 0 $above && renice -n -19 -p $above
 }
 raise_sshd >/dev/null 2>&1
 

@@ -623,6 +623,17 @@ def test_the_sshd_of_a_standing_shell_goes_first_as_well(shell):
     p.close()
 
 
+def test_the_sshd_above_sudo_goes_first_as_well(shell):
+    class BehindSudo(Program):
+        def command(self, shell, script):
+            parent = ["sh", "-c", 'printf "$0" >/proc/$$/comm; "$@"; exit']
+            return [*parent, "sshd", *parent, "sudo", *super().command(shell, script)]
+    p = BehindSudo(shell, "lease.sh")
+    nice = os.getpriority(os.PRIO_PROCESS, p.process.pid)
+    claim(nice == -19, f"with sudo, lines have to wait for others: nice {nice}")
+    p.close()
+
+
 def test_what_is_kept_stays_until_a_line_comes_without_it(shell):
     p = Program(shell, "lease.sh")
     p.send(hold(1, 1, "=10.9.0.100@eth0/keep =fd00::5@eth0/keep"))
