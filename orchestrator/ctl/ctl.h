@@ -50,6 +50,11 @@ enum ctl_exit { CTL_OK, CTL_FAILED, CTL_USAGE, CTL_NO_LEADER, CTL_REFUSED };
 enum output_format { FORMAT_TABLE, FORMAT_WIDE, FORMAT_CSV, FORMAT_TSV, FORMAT_JSON };
 enum diff_exit { DIFF_SAME, DIFF_DIFFERS, DIFF_ERROR }; /* of "config diff" and "replay" */
 
+struct directories { /* those of the configuration, once directories.c has needed them */
+    bool is_known;
+    char state[256], cluster[256];
+};
+
 struct ctl {
     const char *program;
     struct api_server server;
@@ -75,10 +80,11 @@ struct ctl {
     const char *probe;                 /* NULL = the service's own address */
     bool stays;                        /* where the drill brought it */
     const char *dir, *state_dir, *out; /* NULL = not given */
-    const char *kind;                  /* of a new controller */
-    const char *role;                  /* of a new token; NULL = read */
-    const char *ca_key;                /* NULL = the cluster directory's */
-    int64_t days;                      /* 0 = as many as usual */
+    struct directories *directories;
+    const char *kind;   /* of a new controller */
+    const char *role;   /* of a new token; NULL = read */
+    const char *ca_key; /* NULL = the cluster directory's */
+    int64_t days;       /* 0 = as many as usual */
     bool wants_new_ca, drops_old;
     struct wishes wishes;
     struct setup_options setup;

@@ -7,11 +7,6 @@
 
 enum { ASK_MS = 2000 };
 
-struct directories {
-    bool is_known;
-    char state[256], cluster[256];
-};
-
 /* Users who may not read the file get the defaults. */
 static void read_config(const char *path, struct directories *found)
 {
@@ -35,17 +30,17 @@ static void read_config(const char *path, struct directories *found)
 /* A running ephord knows which file is its configuration. */
 static const struct directories *configured(const struct ctl *ctl)
 {
-    static struct directories found = {false, EPHOR_STATEDIR, EPHOR_SYSCONFDIR "/cluster"};
+    struct directories *found = ctl->directories;
     struct errbuf e;
-    if (found.is_known)
-        return &found;
-    found.is_known = true;
+    if (found->is_known)
+        return found;
+    *found = (struct directories){true, EPHOR_STATEDIR, EPHOR_SYSCONFDIR "/cluster"};
     json_t *daemon =
         api_is_remote(ctl->server.address) ? NULL : ctl_ask(ctl, "/api/v1/config", ASK_MS, &e);
     const char *path = json_text(daemon, "path");
-    read_config(path[0] == '/' ? path : CONFIG_PATH, &found);
+    read_config(path[0] == '/' ? path : CONFIG_PATH, found);
     json_decref(daemon);
-    return &found;
+    return found;
 }
 
 const char *ctl_state_dir(const struct ctl *ctl)

@@ -305,9 +305,11 @@ static int run(struct ctl *ctl, int argc, char **argv, const bool given[OPTION_C
 int main(int argc, char **argv)
 {
     const char *no_colour = getenv("NO_COLOR"), *path = getenv("EPHOR_SOCKET");
+    struct directories directories = {.is_known = false};
     struct ctl ctl = {.server.address = path != NULL && path[0] != '\0' ? path : SOCKET_PATH,
                       .count = JOURNAL_LINES,
                       .kind = "voter",
+                      .directories = &directories,
                       .has_colour =
                           isatty(STDOUT_FILENO) && (no_colour == NULL || no_colour[0] == '\0')};
     bool given[OPTION_COUNT] = {false};
