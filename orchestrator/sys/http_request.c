@@ -145,7 +145,7 @@ void http_request_wake(struct http_request *r)
 
 void http_add_header(struct http_request *r, const char *name, const char *value)
 {
-    struct extra extra;
+    struct extra extra = {.name = ""};
     uint32_t i = 0;
     while (i < r->extra_count && strcmp(r->extras[i].name, name) != 0)
         i++;
