@@ -62,8 +62,10 @@ class Switch(Device):
 
 
 class Host(Device):
-    """A container with files of its own that runs only sshd."""
-    INIT = ("--as-pid2", "sh", "-c", "mkdir /run/sshd && exec /usr/sbin/sshd -D")
+    """A container with files of its own that runs only sshd; without PAM, which makes each login expensive."""
+    # Real hosts have processors of their own. These share one, and must not take it from the servers.
+    INIT = ("--drop-capability=CAP_SYS_NICE", f"--cpu-affinity={min(os.sched_getaffinity(0))}", "--as-pid2",
+            "sh", "-c", "mkdir /run/sshd && exec /usr/sbin/sshd -D -o UsePAM=no")
     INIT_NAME = "(sd-stubinit)"
 
     def __init__(self, name, number, args, switch=None):
