@@ -198,10 +198,14 @@ class Lab:
     def power_cycle(self, n):
         """Reboot a node with a new network namespace. Samplers are bound to the old one, and are replaced."""
         self.lab("power", n, "cycle")
-        for name, old in list(self.tools.items()):
-            if old.process.args[0].endswith("/vipwatch"):
-                self.tools[name] = Tool(old.process.args)
-                claim(old.end()[1]["both_ms"] == 0, f"{old.process.args[1]} was on two nodes")
+        for name, old in self.samplers():
+            self.tools[name] = Tool(old.process.args)
+            claim(old.end()[1]["both_ms"] == 0, f"{old.process.args[1]} was on two nodes")
+
+    def samplers(self):
+        """The tools that watch an address, with their names."""
+        return [(name, tool) for name, tool in self.tools.items()
+                if isinstance(tool, Tool) and tool.process.args[0].endswith("/vipwatch")]
 
     def down(self):
         for tool in self.tools.values():
@@ -417,8 +421,7 @@ class Lab:
             claim(found is None, f"in the log of {name}: {found and found.group(0)}")
             status = process and process.poll()
             claim(-(status or 0) not in CRASH_SIGNALS, f"{name} crashed with status {status}")
-        for name, tool in list(self.tools.items()):
-            if tool.process.args[0].endswith("/vipwatch"):
-                self.watched(name)
+        for name, _ in self.samplers():
+            self.watched(name)
         for check in self.invariants:
             check()

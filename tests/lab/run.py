@@ -9,6 +9,7 @@ Each scenario runs as a process of its own in contained.sh, with which all its p
 files end, also when it hangs or this program is killed. There is no clean-up code.
 """
 import argparse
+import contextlib
 import dataclasses
 import json
 import os
@@ -145,7 +146,9 @@ def run_inside(scenario, args):
         signal.alarm(GRACE_S // 2)
         status, problem = judge(lab, e)
         if status != EXIT_SKIP:
-            problem += f" (see {keep_logs(lab, args.keep, scenario.name)}){last_journal(lab)}\n     "
+            with contextlib.suppress(Failed):  # the alarm: slow logs must not replace the result
+                problem += f" (see {keep_logs(lab, args.keep, scenario.name)})"
+                problem += f"{last_journal(lab)}\n     "
         print(problem)
         return status
 
