@@ -1,3 +1,4 @@
+#include "tests/unit/deadline.h"
 #include "tests/unit/engine_world.h"
 
 #include "orchestrator/base/text.h"
@@ -615,7 +616,8 @@ static void switch_under_load(const char *name, uint32_t count)
         c = world_leader() != NULL ? world_leader() : c;
         world_propose(c, 1, &mine[proposed++]);
     }
-    ck_assert_msg(outcome.is_there && outcome.err == ERR_OK, "%s", outcome.text);
+    ck_assert_msg(outcome.is_there && outcome.err == ERR_OK, "%s%s",
+                  outcome.err == ERR_TIMEOUT ? MISSED_DEADLINE : "", outcome.text);
     for (size_t i = 0; i < proposed; i++) {
         AWAIT(mine[i].is_there);
         ck_assert(mine[i].err != ERR_OK || world_has(&mine[i]));
