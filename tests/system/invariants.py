@@ -44,7 +44,7 @@ class Judge:
         self.occurred = collections.Counter()  # expected violations
         self.judged = set()
         self.pending = []  # checks of steps, which run when the site has settled
-        self.is_watching = False
+        self.since = None  # when the installation had first settled
 
     def violate(self, name, text):
         if name not in EXPECTED:
@@ -89,11 +89,10 @@ class Judge:
 
     def start_watching(self):
         def sample():
-            present = self.present()
-            at, status = time.monotonic(), self.status(present[len(self.reports) % 3:] + present)
+            present, at = self.present(), time.monotonic()
+            status = self.status(present[int(at) % 3:] + present)
             if status:
                 self.reports.append(Report(at, status["controller"], {s["name"]: s for s in status["services"]}))
-        self.is_watching = True
         self.since = time.monotonic()
         repeat(sample, 1)
 
@@ -125,23 +124,21 @@ class Judge:
             for name, at in arrivals)
 
     def check_reports(self):
-        """A service is critical if, and only if, its clients have failed for some time."""
-        while self.reports:
+        """A service is critical if, and only if, its clients have failed for some time. They notice a change only with
+        their next request, so the newest reports have to wait."""
+        while self.reports and self.reports[0].at < time.monotonic() - 2 * RETRY_S:
             report = self.reports.pop(0)
-            begin = report.at - REPORT_S
+            begin, end = report.at - REPORT_S, report.at + RETRY_S
             for name, service in report.states.items():
                 clients = [client for client in self.site.clients if client.service == name]
                 text = f"{report.controller} reported {name} as {service['state']} ({service['reason']})"
-                outage = next((o for c in clients for o in c.outages if o.begin <= begin and o.end > report.at), None)
+                outage = next((o for c in clients for o in c.outages if o.begin <= begin and o.end > end), None)
                 if outage and service["state"] != "critical":
-                    self.violate_once((id(outage), "state"), self.name_with_faults("TRUTHFUL/outage-is-not-critical"),
+                    self.violate_once((id(outage), "state"), "TRUTHFUL/outage-is-not-critical",
                                       f"{text} while its clients failed: {outage.error}")
-                if service["state"] == "critical" and all(c.was_served(begin, report.at + RETRY_S) for c in clients):
+                if service["state"] == "critical" and all(c.was_served(begin, end) for c in clients):
                     self.violate_once((name, service["since"]["unix_ms"]), "TRUTHFUL/working-service-is-critical",
                                       f"{text} while its clients were served")
-
-    def name_with_faults(self, name):
-        return f"{name}-without-ssh" if "no-ssh" in self.faults else name
 
     def check_crashes(self):
         for machine in self.site.machines:
@@ -237,7 +234,7 @@ class Judge:
         if not any(fault.is_problem for fault in self.faults.values()):
             for machine in self.site.machines:
                 self.eventually("TRUTHFUL/false-problem", lambda: self.false_problems(machine))
-        if not self.is_watching:
+        if self.since is None:
             self.start_watching()
         self.check_safety()
         self.check_no_harm()
