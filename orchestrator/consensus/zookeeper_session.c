@@ -97,6 +97,20 @@ static void add_addresses(struct buf *hosts, const char *endpoint, struct errbuf
     freeaddrinfo(list);
 }
 
+/* The library advances by two addresses after a failure. With an even number it would try only half
+ * of them, and might never reach the end of the list, which is where it pauses. */
+static void make_count_odd(struct buf *hosts)
+{
+    char first[HOST_SIZE];
+    const char *list = buf_string(hosts);
+    bool is_even = false;
+    for (const char *at = list; *at != '\0'; at++)
+        is_even ^= *at == ',';
+    text_format(first, sizeof(first), "%.*s", (int)strcspn(list, ","), list);
+    if (is_even)
+        buf_format(hosts, ",%s", first);
+}
+
 static void on_event(zhandle_t *handle, int type, int state, const char *path, void *data)
 {
     (void)handle, (void)type, (void)state, (void)path, (void)data; /* calls tell all that matters */
@@ -117,6 +131,7 @@ static zhandle_t *connect_to(const struct zookeeper_session *session, struct err
     for (uint32_t i = 0; i < session->endpoint_count; i++)
         add_addresses(&hosts, session->endpoints[i], e);
     if (hosts.size > 0) {
+        make_count_odd(&hosts);
         handle = zookeeper_init2(buf_string(&hosts), on_event, (int)session->session_ms, NULL, NULL,
                                  0, on_log);
         err_set(e, ERR_IO, "start a session: %s", strerror(errno));

@@ -13,6 +13,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import time
 from collections.abc import Callable
 from typing import Any
 sys.dont_write_bytecode = True
@@ -20,7 +21,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import run  # noqa: E402
 from bad_input import fill  # noqa: E402
 from lab import Failed, Lab, Skipped, claim, need, no_lapse, stays, wait_for  # noqa: E402
-from leading import everything_of, send  # noqa: E402
+from leading import children, everything_of, send  # noqa: E402
 from many_eyes import cut_off, join  # noqa: E402
 from scenario import HASTY, SCENARIOS, scenario  # noqa: E402
 
@@ -160,6 +161,12 @@ def trouble_of(controller: Any) -> str:
     return " ".join(p["text"] for p in controller.json("status").get("problems", []) if p["object"] == "engine")
 
 
+def processor_seconds(controller: Any) -> float:
+    """Of its quorum process, with all threads."""
+    with open(f"/proc/{children(controller)['quorum']}/stat", encoding="ascii") as f:
+        return sum(map(int, f.read().split()[13:15])) / os.sysconf("SC_CLK_TCK")
+
+
 @with_each(ENGINES)
 def a_killed_leader_costs_no_address(lab: Any, cluster: Any, engine: Engine) -> None:
     for _ in range(2):
@@ -292,6 +299,7 @@ def a_leader_that_reaches_only_the_engine_gives_way(lab: Any, cluster: Any, engi
 
 @with_each(EXTERNAL)
 def an_unreachable_engine_is_named_and_leases_end(lab: Any, cluster: Any, engine: Engine) -> None:
+    begin, used = time.monotonic(), sum(map(processor_seconds, cluster.all))
     engine.kill()
     for controller in cluster.all:
         wait_for("it says why", lambda c=controller: f"engine {engine.name} is unreachable: " in trouble_of(c))
@@ -301,6 +309,8 @@ def an_unreachable_engine_is_named_and_leases_end(lab: Any, cluster: Any, engine
     claim(refused.returncode != 0, "a move was accepted")
     wait_for("the lease has ended", lambda: not lab.has_address(1))
     claim("controllers, but" not in cluster["c1"].ctl("status", check=False).stdout, "controllers are blamed")
+    share = (sum(map(processor_seconds, cluster.all)) - used) / (time.monotonic() - begin)
+    claim(share < 0.25, f"the attempts to connect use {share:.0%} of a processor")
     engine.start()
     cluster.leader(60)
     wait_for("the address is back", lambda: lab.has_address(1) and not any(map(trouble_of, cluster.all)), 30)
