@@ -503,14 +503,12 @@ START_TEST(steps_down_and_returns)
     run_until(&world.leading, 2);
     ck_assert_int_eq(world.storage_err, 0);
     ck_assert_uint_eq(world.repaired, 1);
-    ck_assert_uint_ge(world.term, 2);
-    ASSERT_IN_TIME(world.term == 2); /* a vote that is written too late costs another term */
+    ck_assert_msg(world.term == 2, "%sterm", world.term > 2 ? MISSED_DEADLINE : ""); /* late vote */
     propose("after");
     run_until(&world.entries, 2);
     close_all();
     open_leading(0);
-    ck_assert_ptr_eq(strstr(world.trace, "entry2=kept entry4=after lead"), world.trace);
-    ASSERT_IN_TIME(strcmp(world.trace, "entry2=kept entry4=after lead3 ") == 0);
+    expect_trace("entry2=kept entry4=after lead3 ");
     close_all();
 }
 END_TEST
