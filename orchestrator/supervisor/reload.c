@@ -34,7 +34,7 @@ void reload_note(struct supervisor *s, bool ok, const char *text)
 static const char *needs_restart(const struct supervisor *s, const struct conf *conf)
 {
     const struct conf_local *old = conf_local(s->conf), *fresh = conf_local(conf);
-    if (children_need_root(s, conf)) /* nobody would prolong leases while the actor starts anew */
+    if (children_need_root(s, conf)) /* leases would expire while the actor restarts */
         return "transport of the first node that is this machine";
     if (strcmp(old->state_dir, fresh->state_dir) != 0)
         return "local.state_dir";
@@ -151,7 +151,7 @@ static void reload_cluster(struct supervisor *s)
               err != ERR_OK ? e.text : s->cluster_trouble);
 }
 
-/* A configuration that is wrong keeps nobody from renewing a certificate. */
+/* Certificates can be renewed even while the configuration has errors. */
 static void reload_certificates(struct supervisor *s)
 {
     reload_cluster(s);
