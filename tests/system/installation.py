@@ -161,7 +161,8 @@ class Site:
                    for h in self.hosts)]
         fences = [f'pdu{n} : {{ agent = "/usr/local/sbin/fence_pdu"; options = [ "ip={GATEWAY}:8000" ]; '
                   f'secret = "/etc/ephor/pdu{n}.secret"; }};' for n in range(len(self.machines))]
-        more = f'ssh{revision} : {{ type = "tcp"; port = 22; scope = "node"; apply = [ "role=server" ]; }};'
+        more = (f'ssh{revision} : {{ type = "tcp"; port = 22; scope = "node"; apply = [ "role=server" ]; '
+                'failover = false; };')
         words = {"NODES": "\n".join(nodes), "FENCES": "\n".join(fences), "DISK_INTERVAL": str(20 + revision),
                  "MORE_CHECKS": more if revision else "",
                  "SSH": 'ssh : { user = "admin"; sudo = true; };' if "sudo" in self.traits else "",

@@ -248,24 +248,31 @@ class Judge:
     # ---------------------------------------------------------------- for single steps
 
     def expect_problem(self, name, since):
-        """The node or service has a critical row of its own, and the pager has been notified of it."""
-        names, rows = (name, f"node/{name}/ping"), []
+        """The node or service has a critical row, of its own or under a machine, and the pager is notified of it."""
+        names, rows = {name, f"node/{name}/ping"}, []
+        machines = {machine.name for machine in self.site.machines}
 
         def critical_rows():
             rows[:] = (self.status() or {"problems": rows})["problems"]
             return [row for row in rows if row["object"] in names and row["state"] == "critical"]
 
-        def is_paged():
-            return any(item["object"] in names and item["state"] == "critical"
-                       for message in self.site.outside.received("pager", since) for item in message.items)
+        def hidden():
+            is_shown = any(not row["handled"] and (not row["cause"] or row["cause"] in machines)
+                           for row in critical_rows())
+            return not is_shown and f"{name} has no row of its own: {critical_rows()}"
+
+        def not_paged():
+            objects = names | {row["cause"] for row in critical_rows()}
+            is_paged = any(item["object"] in objects and item["state"] == "critical"
+                           for message in self.site.outside.received("pager", since) for item in message.items)
+            return not is_paged and f"no page about {name}"
         self.eventually("TRUTHFUL/not-reported", lambda: not critical_rows() and f"{name} is not critical", NOTIFY_S)
         causes = {row["cause"] for row in critical_rows()}
         if any(row["object"] in causes and "expires in" in row["text"] for row in rows):
             self.violate("TRUTHFUL/hidden-under-old-warning", f"{name} is listed under {causes}")
             return
-        self.eventually("TRUTHFUL/hidden", lambda: all(row["cause"] or row["handled"] for row in critical_rows()) and
-                        f"{name} has no row of its own: {critical_rows()}", NOTIFY_S)
-        self.eventually("TRUTHFUL/not-notified", lambda: not is_paged() and f"no page about {name}", NOTIFY_S)
+        self.eventually("TRUTHFUL/hidden", hidden, NOTIFY_S)
+        self.eventually("TRUTHFUL/not-notified", not_paged, NOTIFY_S)
         if name in (machine.name for machine in self.away) and all(row["object"] != name for row in critical_rows()):
             self.violate("TRUTHFUL/dead-machine-is-a-warning", f"only the checks of {name} are critical")
 
