@@ -111,8 +111,9 @@ class MakeCheck(Case):
 class Scenarios(Case):
     def judge(self, error, log="", status=None, both_ms=0, pause_ms=0):
         fake = lab.Lab.__new__(lab.Lab)
-        sampler = types.SimpleNamespace(process=types.SimpleNamespace(args=["tools/vipwatch"]),
-                                        end=lambda: ([], {"both_ms": both_ms, "longest_pause_ms": pause_ms}))
+        sampler = lab.Tool.__new__(lab.Tool)
+        vars(sampler).update(process=types.SimpleNamespace(args=["tools/vipwatch"]),
+                             end=lambda: ([], {"both_ms": both_ms, "longest_pause_ms": pause_ms}))
         vars(fake).update(log_path=self.write("log", log), ephord=types.SimpleNamespace(poll=lambda: status),
                           cluster=None, tools={"watch": sampler}, invariants=[], longest_pause_ms=0)
         return run.judge(fake, error)[0]
