@@ -74,6 +74,7 @@ EXTRA_DIST += tests/needs.py tests/needs.sh \
 	tests/lab/operate.py tests/lab/outages.py tests/lab/partitions.py tests/lab/policy.py tests/lab/quorum.py tests/lab/replay.py tests/lab/run.py \
 	tests/lab/rolling.py tests/lab/routed.py tests/lab/scenario.py tests/lab/told.py \
 	tests/lab/replicated.py \
+	tests/lab/database_rounds.py \
 	tests/browser/modules.sh tests/lint/eslint.config.js tests/lint/javascript.sh \
 	tests/lint/clang-tidy.yml tests/lint/lint.sh tests/lint/unannotated.txt tests/lint/untidy.txt \
 	tests/lint/coverage.py .clang-format .ci/run

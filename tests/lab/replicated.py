@@ -1,7 +1,7 @@
 """Promotion by data: with a custom position command, and (make check-databases) with real servers.
 
-EPHOR_FAILOVERS is the number of random failovers of each PostgreSQL scenario. EPHOR_MYSQL names the directory with
-the programs of MySQL, which Debian does not have."""
+EPHOR_FAILOVERS is the number of random failovers of each PostgreSQL scenario. EPHOR_MYSQL, EPHOR_POSTGRES18 and
+EPHOR_VALKEY name the directories with the programs of servers that Debian 12 does not have."""
 import os
 import pwd
 import random
@@ -15,6 +15,8 @@ from scenario import HASTY, scenario
 
 FAILOVERS = int(os.environ.get("EPHOR_FAILOVERS", "3"))
 MYSQL = os.environ.get("EPHOR_MYSQL", "/usr/local/mysql/bin")
+POSTGRES18 = os.environ.get("EPHOR_POSTGRES18", "/usr/local/pgsql/bin")
+VALKEY = os.environ.get("EPHOR_VALKEY", "/usr/local/bin")
 NODES = (1, 2, 3)
 PATIENCE = 90
 

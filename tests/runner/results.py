@@ -1,6 +1,7 @@
 """The results of tests. All parts of one run append theirs to the file $EPHOR_RESULTS, from which the total is made."""
 import dataclasses
 import enum
+import fnmatch
 import json
 import os
 import platform
@@ -29,12 +30,13 @@ def status_of(exit_status: int) -> Status:
 
 
 def expected_skips() -> dict[str, str]:
-    """The only tests that CI may skip on this machine, with the reasons."""
+    """Patterns of the only tests that CI may skip on this machine, with the reasons."""
     expected = {}
     if platform.freedesktop_os_release().get("VERSION_CODENAME") != "bookworm":
         expected["an_upgrade_from_2adab6d"] = "that release compiles on Debian 12 only"
     if not shutil.which("micromamba"):
-        expected["real_database_mysql_promotes_the_newest"] = "Debian has no MySQL, and micromamba is not installed"
+        for server in ("mysql", "postgres18", "valkey"):
+            expected[f"real_database_{server}_*"] = "its server needs micromamba, which is not installed"
     return expected
 
 
@@ -82,10 +84,12 @@ class Total:
                    [result for result in results if result.status == Status.LATE and result is not last[result.name]])
 
     def fail_skips_except(self, expected: dict[str, str]) -> None:
+        reasons = {result.name: reason for result in self.skipped for pattern, reason in expected.items()
+                   if fnmatch.fnmatchcase(result.name, pattern)}
         self.failed += [dataclasses.replace(result, text=f"CI does not expect this skip: {result.text}")
-                        for result in self.skipped if result.name not in expected]
-        self.skipped = [dataclasses.replace(result, text=f"as expected: {expected[result.name]}")
-                        for result in self.skipped if result.name in expected]
+                        for result in self.skipped if result.name not in reasons]
+        self.skipped = [dataclasses.replace(result, text=f"as expected: {reasons[result.name]}")
+                        for result in self.skipped if result.name in reasons]
 
     def print_names(self) -> None:
         for word, results in (("retried", self.retried), ("skipped", self.skipped), ("failed", self.failed)):
