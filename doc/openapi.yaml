@@ -278,7 +278,7 @@ paths:
       tags: [act]
       summary: Resume automatic actions
       security: *needed
-      requestBody: {content: {application/json: {schema: {type: object, properties: {object: {type: string}, reason: {type: string}}, additionalProperties: false}}}}
+      requestBody: {content: {application/json: {schema: {type: object, properties: {object: {type: string}, accept_loss: {type: boolean}, reason: {type: string}}, additionalProperties: false}}}}
       responses: *done
   /api/v1/maintenance:
     post:

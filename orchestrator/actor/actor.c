@@ -93,8 +93,10 @@ static void on_lead(struct actor *actor, const Ephor__Lead *lead)
         actor->term = lead->term;
     if (is_over)
         nodes_follow(actor);
-    if (lead->rules > actor->rules && actor->rules > 0)
-        nodes_report(actor); /* older rules did not keep all of it */
+    if (lead->rules > actor->rules && actor->rules > 0) { /* older rules did not keep all of it */
+        nodes_report(actor);
+        readiness_restart(actor);
+    }
     actor->rules = lead->rules;
     actor->longest_fresh_ms = lead->longest_fresh_ms;
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)

@@ -36,6 +36,8 @@ libactor_a_SOURCES = \
 	orchestrator/actor/providers.h \
 	orchestrator/actor/positions.c \
 	orchestrator/actor/positions.h \
+	orchestrator/actor/verify.c \
+	orchestrator/actor/verify.h \
 	orchestrator/actor/readiness.c \
 	orchestrator/actor/readiness.h \
 	orchestrator/actor/remote_check.h \

@@ -15,11 +15,12 @@ struct remote_check;
 
 struct inquiry { /* of questions to one node, whether its members are ready */
     struct channel *channel;
-    size_t member;   /* of the policy: who is asked about */
-    int64_t due_ms;  /* the next one; in an open one, the answer; 0: not decided yet */
-    bool is_open;    /* it goes on, with or without a channel */
-    bool is_amiss;   /* some member was not ready */
-    bool is_refused; /* the node's gate is too old for it, and that was said */
+    struct verify *verify; /* of the member, after the node has found it ready; NULL: none runs */
+    size_t member;         /* of the policy: who is asked about */
+    int64_t due_ms;        /* the next one; in an open one, the answer; 0: not decided yet */
+    bool is_open;          /* it goes on, with or without a channel */
+    bool is_amiss;         /* some member was not ready */
+    bool is_refused;       /* the node's gate is too old for it, and that was said */
 };
 
 struct remote_checks { /* checks on one node */

@@ -20,7 +20,7 @@
 
 enum {
     REFRESH_MS = 60000, /* of the log, if nothing of importance changes */
-    LAG_MS = 5000,      /* between two reports that only differ in who is within max_lag */
+    LAG_MS = 5000,      /* between two reports that only differ in how the standbys lag */
     AGAIN_MS = 200,     /* between the rounds for a move */
 };
 
@@ -33,9 +33,9 @@ struct source { /* one member */
     struct position_reader *reader;
     const char *node;
     struct sample answer;
-    char problem[TEXT_SIZE]; /* why there is no answer */
-    struct position position;
-    struct sample written[2]; /* its last answer not as a standby: now, and a round ago */
+    char problem[TEXT_SIZE];           /* why there is no answer */
+    struct position position, earlier; /* now, and a round ago */
+    struct sample written[2];          /* its last answer not as a standby: now, and a round ago */
 };
 
 struct position_reader { /* of one service */
@@ -50,6 +50,7 @@ struct position_reader { /* of one service */
     int64_t begun_ms, ended_ms;
     uint64_t roles, lags, term; /* digests and term of the last regular report; 0: none counts */
     int64_t reported_ms;
+    bool repeats; /* the next round is reported, too: the core compares consecutive reports */
 };
 
 /* ---------------------------------------------------------------- reports */
@@ -61,15 +62,26 @@ static const struct sample *written_of(const struct source *source)
     return &source->written[source->reader->order == 0];
 }
 
+static uint32_t count_required(const struct position_reader *reader, const struct position *p)
+{
+    return p->has_synchronous ? p->synchronous : reader->settings->synchronous;
+}
+
 static uint64_t digest_roles(const struct position_reader *reader)
 {
     uint64_t digest = 1;
     for (const struct source *s = reader->sources; s < reader->sources + reader->count; s++) {
         const struct position *p = &s->position;
-        uint64_t words[] = {p->is_known, p->role, p->synchronous, written_of(s)->text[0] != '\0',
-                            0};
+        uint64_t branches = 0;
         for (int i = 0; i < p->count; i++)
-            words[4] += p->parts[i].stream ^ p->parts[i].branch;
+            branches += p->parts[i].stream ^ p->parts[i].branch;
+        const uint64_t words[] = {p->is_known,
+                                  p->role,
+                                  p->synchronous,
+                                  written_of(s)->text[0] != '\0',
+                                  branches,
+                                  p->has_confirming && p->confirming < count_required(reader, p),
+                                  s->earlier.is_known && position_missing(p, &s->earlier) > 0};
         digest = XXH3_64bits_withSeed(words, sizeof(words), digest);
     }
     return digest;
@@ -87,6 +99,28 @@ static uint64_t digest_lag(const struct position_reader *reader, const struct po
     return digest;
 }
 
+/* The target of a planned move is chosen before the primary is stopped, so the log must show which
+ * standby is the closest, has stalled, applies late, or has writes of its own. */
+static uint64_t digest_standbys(const struct position_reader *reader, const struct source *primary,
+                                const struct position *written, uint64_t digest)
+{
+    uint64_t lags[REPLICAS_MAX];
+    for (size_t i = 0; i < reader->count; i++)
+        lags[i] = position_missing(&reader->sources[i].position, written);
+    for (size_t i = 0; i < reader->count; i++) {
+        const struct source *s = &reader->sources[i];
+        uint64_t rank = 0;
+        for (size_t other = 0; other < reader->count; other++)
+            rank += lags[other] < lags[i];
+        const uint64_t words[] = {rank,
+                                  lags[i] > 0 && position_missing(&s->earlier, &s->position) == 0,
+                                  s->position.unapplied > reader->settings->max_lag,
+                                  position_missing(&primary->position, &s->earlier) > 0};
+        digest = XXH3_64bits_withSeed(words, sizeof(words), digest);
+    }
+    return digest;
+}
+
 /* Without a primary, what matters is which member is the newest. */
 static uint64_t digest_lags(const struct position_reader *reader)
 {
@@ -96,7 +130,10 @@ static uint64_t digest_lags(const struct position_reader *reader)
         struct position written;
         position_parse(written_of(s)->text, &written);
         digest = digest_lag(reader, &written, digest);
-        has_primary |= s->position.is_known && s->position.role != POSITION_STANDBY;
+        if (!s->position.is_known || s->position.role == POSITION_STANDBY)
+            continue;
+        digest = digest_standbys(reader, s, &written, digest);
+        has_primary = true;
     }
     for (size_t i = 0; i < reader->count && !has_primary; i++)
         digest = digest_lag(reader, &reader->sources[i].position, digest);
@@ -133,13 +170,15 @@ static void end_round(struct position_reader *reader)
     uint64_t roles = digest_roles(reader), lags = digest_lags(reader);
     reader->ended_ms = now_mono_ms();
     int64_t quiet_ms = reader->ended_ms - reader->reported_ms;
-    bool is_news = reader->order != 0 || reader->term != actor->term || roles != reader->roles ||
-                   quiet_ms >= (lags != reader->lags ? LAG_MS : REFRESH_MS);
-    if (!is_news || !actor_may_act(actor))
+    bool has_changed = reader->order != 0 || reader->term != actor->term ||
+                       roles != reader->roles || (lags != reader->lags && quiet_ms >= LAG_MS);
+    if (!(has_changed || reader->repeats || quiet_ms >= REFRESH_MS) || !actor_may_act(actor))
         return;
     send_report(reader);
+    reader->repeats = has_changed;
     reader->roles = roles;
-    reader->lags = lags;
+    if (has_changed) /* otherwise a change stays pending, so that it is reported twice */
+        reader->lags = lags;
     reader->term = reader->order == 0 ? actor->term : 0;
     reader->reported_ms = reader->ended_ms;
 }
@@ -159,6 +198,22 @@ static bool copy_line(char *to, size_t size, const char *text)
     return length < size;
 }
 
+/* Only the known words of the second line go into the log: the rest could be anything. */
+static void add_second_line(char text[POSITION_TEXT_SIZE], const char *output)
+{
+    struct position p;
+    char confirming[20] = "", line[64];
+    size_t used = strlen(text);
+    if (position_parse(output, &p) != NULL || (!p.has_confirming && p.unapplied == 0))
+        return;
+    if (p.has_confirming)
+        text_format(confirming, sizeof(confirming), "confirming=%u ", p.confirming);
+    text_format(line, sizeof(line), "\n%sunapplied=%llu", confirming,
+                (unsigned long long)p.unapplied);
+    if (used + strlen(line) < POSITION_TEXT_SIZE)
+        text_copy(text + used, POSITION_TEXT_SIZE - used, line);
+}
+
 static void read_answer(struct source *source, const Ephor__RemoteCheckDone *done)
 {
     char said[TEXT_SIZE];
@@ -174,6 +229,8 @@ static void read_answer(struct source *source, const Ephor__RemoteCheckDone *don
                     said[0] == '\0' ? "" : ": ", said);
     else if (!copy_line(source->answer.text, POSITION_TEXT_SIZE, text_of(&done->out)))
         text_copy(source->problem, TEXT_SIZE, "its output is too long");
+    else
+        add_second_line(source->answer.text, text_of(&done->out));
     if (source->problem[0] != '\0')
         source->answer.text[0] = '\0';
 }
@@ -183,6 +240,7 @@ static void on_answer(void *data, const Ephor__RemoteCheckDone *done)
     struct source *source = data;
     read_answer(source, done);
     source->answer.asked_ms = source->reader->begun_ms;
+    source->earlier = source->position;
     position_parse(source->answer.text, &source->position);
     if (!source->position.is_known) /* it is only shown */
         mask_text(source->answer.text);

@@ -9,6 +9,7 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
+#include "orchestrator/actor/verify.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/mask.h"
@@ -68,6 +69,7 @@ static void report_findings(struct actor_node *node)
         ephor__service__free_unpacked(service, NULL);
         if (finding->text != NULL)
             member->text = finding->text;
+        member->of_setup = finding->is_of_setup;
         finding->is_new = false;
         if (++ready.n_members == READY_MAX)
             send_findings(node, &ready);
@@ -82,6 +84,8 @@ static void end_inquiry(struct actor_node *node)
     int64_t wait_ms = node->inquiry.is_amiss ? MENDING_MS : AGAIN_MS;
     channel_close(node->inquiry.channel);
     node->inquiry.channel = NULL;
+    verify_end(node->inquiry.verify);
+    node->inquiry.verify = NULL;
     node->inquiry.is_open = false;
     node->inquiry.due_ms = now_mono_ms() + node_splay(node, wait_ms);
     report_findings(node);
@@ -164,14 +168,15 @@ static void go_on(struct actor_node *node, size_t member)
     node->inquiry.due_ms = now_mono_ms() + ANSWER_MS;
 }
 
-static void note(struct finding *finding, const char *why)
+static void note(struct finding *finding, const char *why, bool is_of_setup)
 {
-    char text[TEXT_SIZE];
-    mask_sanitize(text, sizeof(text), why, strlen(why));
+    char text[LINE_SIZE];
+    mask_sanitize(text, is_of_setup ? LINE_SIZE : TEXT_SIZE, why, strlen(why));
     bool is_other = strcmp(finding->text == NULL ? "" : finding->text, text) != 0;
     finding->is_new |= !finding->is_known || is_other;
     finding->is_known = true;
-    finding->is_declined &= text[0] != '\0';
+    finding->is_of_setup = is_of_setup;
+    finding->is_declined &= text[0] != '\0' && !is_of_setup;
     if (is_other) {
         free(finding->text);
         finding->text = text[0] == '\0' ? NULL : strdup(text);
@@ -180,16 +185,23 @@ static void note(struct finding *finding, const char *why)
 
 static void take_answer(struct actor_node *node, const char *why)
 {
-    note(&node->actor->findings[node->inquiry.member], why);
+    bool is_of_setup = node->inquiry.verify != NULL && why[0] != '\0';
+    note(&node->actor->findings[node->inquiry.member], why, is_of_setup);
     node->inquiry.is_amiss |= why[0] != '\0';
+    verify_end(node->inquiry.verify);
+    node->inquiry.verify = NULL;
     go_on(node, next_member(node, node->inquiry.member + 1));
 }
 
 static void on_line(void *data, const char *line)
 {
     struct actor_node *node = data;
+    if (node->inquiry.verify != NULL) /* no question is open on the channel */
+        return;
     if (strcmp(line, "ready") == 0) {
-        take_answer(node, "");
+        node->inquiry.verify = verify_begin(node, node->inquiry.member);
+        if (node->inquiry.verify == NULL)
+            take_answer(node, "");
     } else if (text_starts_with(line, "unready ")) {
         take_answer(node, line + strlen("unready "));
     } else if (text_starts_with(line, "refused ")) { /* by a gate that does not know the program */
@@ -226,6 +238,7 @@ static void give_up(struct actor_node *node)
 void readiness_cancel(struct actor_node *node)
 {
     channel_close(node->inquiry.channel);
+    verify_end(node->inquiry.verify);
     node->inquiry = (struct inquiry){.due_ms = 0};
 }
 
@@ -247,7 +260,7 @@ void readiness_decline(struct actor *actor, const struct pending_order *start, c
     for (size_t i = next_member(node, 0); i < actor->member_count; i = next_member(node, i + 1)) {
         Ephor__Service *service = actor_service_of(actor, i);
         if (strcmp(service->name, start->service) == 0) {
-            note(&actor->findings[i], why);
+            note(&actor->findings[i], why, false);
             actor->findings[i].is_declined = true;
         }
         ephor__service__free_unpacked(service, NULL);
@@ -304,6 +317,11 @@ static void run_node(struct actor_node *node)
 {
     struct inquiry *inquiry = &node->inquiry;
     int64_t now_ms = now_mono_ms();
+    if (inquiry->verify != NULL) { /* it has a timeout of its own */
+        if (verify_result(inquiry->verify) != NULL)
+            take_answer(node, verify_result(inquiry->verify));
+        return;
+    }
     if (inquiry->due_ms == 0)
         inquiry->due_ms = now_ms + node_splay(node, FIRST_MS);
     if (now_ms < inquiry->due_ms)

@@ -13,6 +13,7 @@ struct finding {      /* could this member take its service over? */
     bool is_known : 1;
     bool is_new : 1;      /* not told yet */
     bool is_declined : 1; /* by its resource agent, which is asked whether that has changed */
+    bool is_of_setup : 1; /* the text is what replication.verify has found */
     bool has_led : 1;     /* its resource agent has said so since it is the active member */
 };
 

@@ -32,6 +32,7 @@ void conf_rules_replication(struct conf_issues *issues, struct conf_doc *doc,
     int64_t count = members == NULL || members->is_bad ? 0 : (int64_t)members->count;
     check_command(issues, group, "position");
     check_command(issues, group, "rejoin");
+    check_command(issues, group, "verify");
     for (size_t i = 0; i < 2 && !conf_setting_bool(&scope, "promotable"); i++)
         if (conf_value_child(service, roles[i]) == NULL)
             conf_issue(issues, service, roles[i],
@@ -60,6 +61,8 @@ static Ephor__Replication *build_replication(struct conf *conf, const struct con
     r->members = conf_value_child(service, "members")->count;
     r->position = conf_build_action(conf, PREFIX ".position", conf_value_child(group, "position"));
     r->rejoin = conf_build_action(conf, PREFIX ".rejoin", conf_value_child(group, "rejoin"));
+    if (conf_value_child(group, "verify") != NULL) /* other policies keep their digest */
+        r->verify = conf_build_action(conf, PREFIX ".verify", conf_value_child(group, "verify"));
     r->max_lag = (uint64_t)conf_setting_number(&scope, "max_lag");
     r->synchronous = conf_setting_u32(&scope, "synchronous");
     r->interval_ms = conf_setting_u32(&scope, "interval");

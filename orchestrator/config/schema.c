@@ -398,6 +398,13 @@ const struct conf_row conf_rows[] = {
             .help = "Program, as an absolute path, and its arguments."),
     DURATION("services.*.replication.rejoin.timeout", SECOND, HOUR, .fallback = "\"10m\"",
              .help = "Time after which the command is terminated."),
+    ACTION("services.*.replication.verify",
+           .help = "Command that checks the settings of a member's server. It receives the value "
+                   "of synchronous as one more argument."),
+    COMMAND("services.*.replication.verify.command", .flags = CONF_REQUIRED,
+            .help = "Program, as an absolute path, and its arguments."),
+    DURATION("services.*.replication.verify.timeout", SECOND, MINUTE, .fallback = "\"10s\"",
+             .help = "Time after which the member is not ready."),
     ACTION("services.*.agent",
            .help = "OCF resource agent on the nodes, [ \"ocf:heartbeat:nginx\", \"name=value\" "
                    "]. It performs every action that has no command of its own, and monitors the "

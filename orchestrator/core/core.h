@@ -306,6 +306,7 @@ struct controller_state {
  * the first ones that were ever released. */
 extern const uint32_t core_rules_first, core_rules_max;
 enum { RULES_SAFE = 15, RULES_TWO_CLOCKS = 16 };
+enum { RULES_DATA = 16 };
 
 struct left_node { /* that services left because something failed there: rule 29 */
     int32_t node;  /* NONE ends the list */

@@ -259,7 +259,8 @@ static int32_t again_here(const struct core *core, int32_t service, enum rule ru
     const struct service *s = core_service(core, service);
     bool has_start = (s->run == RUN_ACTIVE && !s->can_restart) || s->can_promote;
     bool is_possible = rule == RULE_MOVE && has_start &&
-                       core_member(core, s->active)->state == STATE_CRITICAL &&
+                       (core_member(core, s->active)->state == STATE_CRITICAL ||
+                        replication_is_read_only(core, service)) &&
                        fit_is_again(core, s->active);
     return is_possible ? s->active : NONE;
 }
@@ -276,7 +277,8 @@ static void decide_failover(const struct core *core, int32_t service, enum rule 
                     why, service_name(core_service(core, head)));
         return;
     }
-    int32_t best = fit_best(core, service, s->active);
+    bool stays = rule == RULE_MOVE && promotion_can_stay(core, service);
+    int32_t best = stays ? s->active : fit_best(core, service, s->active);
     int32_t node = core_member(core, s->active)->node;
     bool is_gone = core->rules >= RULES_SAFE && rule == RULE_OUT_OF_REACH;
     if (best == NONE)
@@ -514,6 +516,11 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
         return;
     }
     if (active->state != STATE_CRITICAL) {
+        if (replication_is_read_only(core, service)) {
+            if (decide_is_automatic(core, service, trace, d))
+                decide_failover(core, service, RULE_MOVE, _("the primary is read-only"), trace, d);
+            return;
+        }
         if (!decide_for_followers(core, service, trace, d) &&
             !decide_part(core, service, trace, d) &&
             !decide_denied(core, service, service, trace, d))

@@ -67,6 +67,7 @@ struct census_change { /* of what all observers say about one check; see struct 
 struct member_ready { /* of the member of this service on one node, as that node says */
     const char *service;
     const char *text; /* why it could not take over; "": it could */
+    bool is_of_setup; /* the text is what replication.verify has found */
 };
 
 struct member_position { /* what the position command of one member printed: position.h */
@@ -109,7 +110,7 @@ struct fact {
             const char *node, *author, *reason;
             int64_t for_ms; /* PAUSE, PAUSE_OBJECT, MAINTENANCE_ON: until it ends by itself; 0: it
                                does not */
-            bool accepts_loss; /* FAILOVER: rule 34 */
+            bool accepts_loss; /* FAILOVER, RESUME_OBJECT: rule 34 */
         } request;
         struct {
             uint32_t controller;

@@ -187,12 +187,15 @@ bool core_is_ready(const struct core *core, int32_t member, char reason[TEXT_SIZ
 {
     const struct member *m = core_member(core, member);
     char wait[32];
+    const struct replication *r = replication_of(core, m->service);
     text_copy(reason, TEXT_SIZE, core_member_more(core, m)->unready);
     if (reason[0] == '\0' && flaps_until_ms(core, member) > 0)
         text_format(reason, TEXT_SIZE, _("it flaps: down %u times; excluded for another %s"),
                     budget_used(&core_member_more(core, m)->falls, core->at_ms,
                                 service_settings(core_service(core, m->service))->flaps_window_ms),
                     rule_time_left(core, flaps_until_ms(core, member), wait));
+    if (reason[0] == '\0' && r != NULL)
+        text_copy_words(reason, TEXT_SIZE, replication_replica(core, r, member)->setup);
     return reason[0] == '\0' && !replication_is_behind(core, member, reason);
 }
 
@@ -252,6 +255,31 @@ int64_t fit_again_ms(const struct core *core, int32_t service)
 
 /* ---------------------------------------------------------------- what the nodes say */
 
+/* A flawed setup is stored with the replica, because it does not keep the member from starting.
+ * Returns whether the report was about such a flaw. */
+static bool apply_setup(struct core *core, int32_t member, const struct member_ready *report,
+                        struct effects *effects)
+{
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
+    char object[ID_SIZE], text[LINE_SIZE];
+    if (r == NULL || core->rules < RULES_DATA)
+        return false;
+    char *setup = replication_replica(core, r, member)->setup;
+    text_copy(text, sizeof(text), report->is_of_setup ? report->text : "");
+    if (strcmp(setup, text) == 0)
+        return report->is_of_setup;
+    memset(setup, 0, LINE_SIZE);
+    text_copy(setup, LINE_SIZE, text);
+    stale_service(core, r->service);
+    if (report->is_of_setup)
+        journal_add(effects, SEVERITY_WARNING, EVENT_READY, journal_member(core, member, object),
+                    "fails replication.verify: %s", text);
+    else if (report->text[0] == '\0')
+        journal_add(effects, SEVERITY_INFO, EVENT_READY, journal_member(core, member, object),
+                    "no longer fails replication.verify");
+    return report->is_of_setup;
+}
+
 /* What the actor of an earlier leader found out comes too late: who leads now asks anew. */
 void fit_apply_ready(struct core *core, const struct fact *f, struct effects *effects)
 {
@@ -262,9 +290,11 @@ void fit_apply_ready(struct core *core, const struct fact *f, struct effects *ef
         char object[ID_SIZE], text[TEXT_SIZE];
         int32_t service = core_find_service(core, f->ready.members[i].service);
         int32_t member = service == NONE ? NONE : dependency_member_on(core, service, node);
-        text_copy(text, sizeof(text), f->ready.members[i].text);
-        if (member == NONE ||
-            strcmp(core_member_more(core, core_member(core, member))->unready, text) == 0)
+        if (member == NONE)
+            continue;
+        bool is_of_setup = apply_setup(core, member, &f->ready.members[i], effects);
+        text_copy(text, sizeof(text), is_of_setup ? "" : f->ready.members[i].text);
+        if (strcmp(core_member_more(core, core_member(core, member))->unready, text) == 0)
             continue;
         text_copy(core_change_member(core, core_member(core, member))->unready, TEXT_SIZE, text);
         stale_service(core, service);

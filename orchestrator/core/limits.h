@@ -43,9 +43,9 @@
 #define WAITS_MAX 100 /* services that wait one for the other: more is a mistake, too */
 #endif
 #ifndef POSITION_PARTS_MAX
-#define POSITION_PARTS_MAX 16 /* timelines, or servers that ever wrote, in one position */
+#define POSITION_PARTS_MAX 48 /* timelines, or servers that ever wrote, in one position */
 #endif
-#define POSITION_TEXT_SIZE 1280 /* as many UUIDs with their numbers fit */
+#define POSITION_TEXT_SIZE 2816 /* as many UUIDs with their numbers fit */
 #define REPLICAS_MAX 16         /* members of a replicated service: their positions are one fact */
 #ifndef EFFECTS_MAX
 #define EFFECTS_MAX 128 /* journal lines of one fact; 64 opinions each with its consequence fit */
@@ -143,6 +143,16 @@
 #define REJOIN_DOUBLINGS_MAX 7
 /* For this long after a promotion, a rejoin is a part of the move. */
 #define REJOIN_OF_MOVE_MS 120000
+/* For this long after a promotion, a primary that waits for its first rejoin is no problem. */
+#define REJOIN_EXPECTED_MS 20000
+/* A primary that takes no writes is critical if the next reading, which gets this long to reach the
+ * log, has not withdrawn that. */
+#define NO_WRITES_SLACK_MS 3000
+/* A standby's position can end inside a record, which its promotion discards. No record is assumed
+ * to be longer than a WAL segment of PostgreSQL. */
+#define RECORD_BYTES_MAX (16 << 20)
+/* A planned move waits this long for its expected target before another member may be promoted. */
+#define CATCH_UP_TARGET_MS 1000
 /* What requires a service that moves has this long to stop, beyond its own timeout. */
 #define CLEAR_SLACK_MS 5000
 /* A pause or maintenance that ends by itself does so within a year. */

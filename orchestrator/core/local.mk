@@ -41,6 +41,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/promotion.c orchestrator/core/promotion.h \
 	orchestrator/core/rejoin.c orchestrator/core/rejoin.h \
 	orchestrator/core/replication.c orchestrator/core/replication.h \
+	orchestrator/core/replication_health.c \
 	orchestrator/core/simulation_positions.c orchestrator/core/simulation_positions.h \
 	orchestrator/core/move_state.c orchestrator/core/move_state.h \
 	orchestrator/core/names.c orchestrator/core/names.h \

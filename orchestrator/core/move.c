@@ -220,7 +220,10 @@ void move_begin(struct core *core, int32_t service, int32_t target, enum rule ca
     look_around(core, target);
     if (target == s->from)
         journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(s),
-                    "%sstart it again, because no other member is fit: %s (rule %d, %s)", would,
+                    "%s%s: %s (rule %d, %s)", would,
+                    replication_is_read_only(core, service)
+                        ? "promote it again"
+                        : "start it again, because no other member is fit",
                     why, cause, rule_name(cause));
     else if (target == NONE)
         journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(s),

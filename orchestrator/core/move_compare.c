@@ -19,7 +19,9 @@ void move_compare_prepare(struct core *core, int32_t service, const struct fact 
     const struct service *s = core_service(core, service);
     r->primary = replication_primary(core, r) + 1;
     r->is_planned = promotion_is_planned(core, s);
-    r->is_pinned = r->is_planned || (request != NULL && request->request.node[0] != '\0');
+    r->is_pinned = request != NULL ? request->request.node[0] != '\0'
+                                   : r->is_planned && s->rule == RULE_FAILBACK;
+    r->is_pinned |= r->is_planned && core->rules < RULES_DATA;
     r->accepts_loss = request != NULL && request->request.accepts_loss;
 }
 
@@ -95,12 +97,37 @@ static int32_t way_back(const struct core *core, const struct replication *r)
     return back.member;
 }
 
+/* Why the known loss was allowed. */
+static const char *excuse_of(const struct core *core, const struct replication *r, uint64_t loss)
+{
+    bool is_second_limit = core->rules >= RULES_DATA && r->max_lag > 0;
+    if (loss == 0)
+        return "";
+    if (r->synchronous == 0 || r->primary == 0 || (is_second_limit && loss > r->max_lag))
+        return r->accepts_loss ? ", which an operator accepted" : ", within max_lag";
+    return core->rules < RULES_DATA ? ", none of them acknowledged"
+                                    : ", none of them acknowledged by a synchronous commit";
+}
+
+/* Without synchronous replication, no position shows the last writes of a primary that is gone. */
+static void write_unknown_loss(const struct core *core, const struct replication *r,
+                               char text[LINE_SIZE])
+{
+    char age[32];
+    text[0] = '\0';
+    if (core->rules >= RULES_DATA && r->synchronous == 0 && r->primary != 0 &&
+        !promotion_has_final(core, r))
+        text_format(text, LINE_SIZE, "; what %s wrote after its last reading, %s ago, may be lost",
+                    node_of(core, r->primary - 1)->name,
+                    text_from_age(age, sizeof(age), core->at_ms - r->seen_ms));
+}
+
 static void report_choice(const struct core *core, const struct replication *r,
                           const struct promotion *best, struct effects *effects)
 {
     const struct service *s = core_service(core, r->service);
     const char *to = s->target == NONE ? "" : node_of(core, s->target)->name;
-    char amount[POSITION_AMOUNT_SIZE] = "an unknown amount";
+    char amount[POSITION_AMOUNT_SIZE] = "an unknown amount", unknown[LINE_SIZE];
     if (best->member == NONE) {
         journal_add(effects, SEVERITY_ERROR, EVENT_HOLD, service_name(s), "%s%s (rule %d, %s): %s",
                     to, s->target == NONE ? "no member is promoted" : " stays the primary",
@@ -109,14 +136,12 @@ static void report_choice(const struct core *core, const struct replication *r,
     }
     if (best->loss != POSITION_UNKNOWN)
         position_amount(replication_replica(core, r, s->target)->position.unit, best->loss, amount);
-    journal_add(effects, best->loss == 0 ? SEVERITY_INFO : SEVERITY_WARNING, EVENT_DECISION,
-                service_name(s), "chose %s by its position (rule %d, %s): it lacks %s%s", to,
-                RULE_NEWEST_DATA, rule_name(RULE_NEWEST_DATA),
-                best->loss == 0 ? "no known write" : amount,
-                best->loss == 0                         ? ""
-                : r->synchronous > 0 && r->primary != 0 ? ", none of them acknowledged"
-                : r->accepts_loss                       ? ", which an operator accepted"
-                                                        : ", within max_lag");
+    write_unknown_loss(core, r, unknown);
+    journal_add(effects, best->loss == 0 && unknown[0] == '\0' ? SEVERITY_INFO : SEVERITY_WARNING,
+                EVENT_DECISION, service_name(s),
+                "chose %s by its position (rule %d, %s): it lacks %s%s%s", to, RULE_NEWEST_DATA,
+                rule_name(RULE_NEWEST_DATA), best->loss == 0 ? "no known write" : amount,
+                excuse_of(core, r, best->loss), unknown);
 }
 
 static void set_target(struct core *core, int32_t service, int32_t target)
@@ -126,6 +151,30 @@ static void set_target(struct core *core, int32_t service, int32_t target)
     s->target = target;
     if (target != NONE)
         stale_shared(core, core_member(core, target)->node, service);
+}
+
+/* A planned move keeps its expected target if that catches up soon, since the preview and the hook
+ * have named it. A primary that was only read-only stays if it lacks nothing. */
+static void choose_member(const struct core *core, const struct replication *r,
+                          struct promotion *best)
+{
+    const struct service *s = core_service(core, r->service);
+    bool stays = core->rules >= RULES_DATA && s->target == s->from &&
+                 core_member(core, s->from)->state != STATE_CRITICAL;
+    struct promotion_terms terms = {.pinned = s->target,
+                                    .except = stays ? NONE : s->from,
+                                    .is_planned = r->is_planned,
+                                    .accepts_loss = r->accepts_loss};
+    if (r->is_pinned || r->is_planned || stays) {
+        bool waits = r->is_planned && is_source_there(core, s) &&
+                     core->at_ms - s->since_ms < CATCH_UP_TARGET_MS;
+        promotion_choose(core, r, &terms, best);
+        if (r->is_pinned || waits || (best->member != NONE && best->loss == 0))
+            return;
+    }
+    terms.pinned = NONE;
+    terms.except = s->from;
+    promotion_choose(core, r, &terms, best);
 }
 
 bool move_compare_end(struct core *core, int32_t service, struct effects *effects)
@@ -142,11 +191,7 @@ bool move_compare_end(struct core *core, int32_t service, struct effects *effect
     r->is_answered = false;
     if (s->from != NONE)
         r->is_outdated = is_outdated(core, r, s);
-    struct promotion_terms terms = {.pinned = r->is_pinned ? s->target : NONE,
-                                    .except = s->from,
-                                    .is_planned = r->is_planned,
-                                    .accepts_loss = r->accepts_loss};
-    promotion_choose(core, r, &terms, &best);
+    choose_member(core, r, &best);
     if (can_improve(core, r, &best))
         return false;
     if (best.member == NONE && r->is_planned)

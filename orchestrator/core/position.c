@@ -48,7 +48,7 @@ static bool parse_number(struct word word, uint64_t max, uint64_t *number)
     return word.size > 0;
 }
 
-static const char *parse_part(struct word word, struct position *p)
+static const char *parse_part(struct word word, int parts_max, struct position *p)
 {
     struct word branch = cut_head(&word, ':');
     struct word stream = cut_head(&branch, '/');
@@ -58,14 +58,14 @@ static const char *parse_part(struct word word, struct position *p)
     for (int i = 0; i < p->count; i++)
         if (p->parts[i].stream == part.stream && p->parts[i].branch == part.branch)
             return "it names a branch twice";
-    if (p->count == POSITION_PARTS_MAX)
+    if (p->count == parts_max)
         return "it has too many parts";
     p->parts[p->count++] = part;
     p->is_known = true;
     return NULL;
 }
 
-static const char *parse_word(struct word word, struct position *p)
+static const char *parse_word(struct word word, int parts_max, struct position *p)
 {
     struct word value = word;
     uint64_t number;
@@ -81,28 +81,59 @@ static const char *parse_word(struct word word, struct position *p)
         p->has_synchronous = true;
         p->synchronous = (uint8_t)number;
     } else {
-        return parse_part(word, p);
+        return parse_part(word, parts_max, p);
     }
     return NULL;
 }
 
-const char *position_parse(const char *text, struct position *p)
+/* Returns false at the end of the line. */
+static bool next_word(const char **text, struct word *word)
+{
+    word->at = *text + strspn(*text, " \t\r");
+    word->size = strcspn(word->at, " \t\r\n");
+    *text = word->at + word->size;
+    return word->size > 0;
+}
+
+static const char *parse_first_line(const char *text, int parts_max, struct position *p)
 {
     const char *problem = NULL;
     memset(p, 0, sizeof(*p));
-    while (problem == NULL) {
-        text += strspn(text, " \t\r");
-        struct word word = {text, strcspn(text, " \t\r\n")};
-        if (word.size == 0)
-            break;
-        problem = parse_word(word, p);
-        text += word.size;
-    }
+    for (struct word word; problem == NULL && next_word(&text, &word);)
+        problem = parse_word(word, parts_max, p);
     if (problem == NULL && !p->is_known)
         problem = "it has no number";
     if (problem != NULL)
         memset(p, 0, sizeof(*p));
     return problem;
+}
+
+static void parse_second_line(const char *text, struct position *p)
+{
+    for (struct word value; next_word(&text, &value);) {
+        struct word key = cut_head(&value, '=');
+        uint64_t number;
+        if (is_word(key, "confirming") && parse_number(value, UINT8_MAX, &number)) {
+            p->has_confirming = true;
+            p->confirming = (uint8_t)number;
+        } else if (is_word(key, "unapplied") && parse_number(value, INT64_MAX, &number)) {
+            p->unapplied = number;
+        }
+    }
+}
+
+const char *position_parse(const char *text, struct position *p)
+{
+    const char *problem = parse_first_line(text, POSITION_PARTS_MAX, p);
+    const char *line_end = strchr(text, '\n');
+    if (problem == NULL && line_end != NULL)
+        parse_second_line(line_end + 1, p);
+    return problem;
+}
+
+const char *position_parse_rules_15(const char *text, struct position *p)
+{
+    return parse_first_line(text, POSITION_PARTS_MAX < 16 ? POSITION_PARTS_MAX : 16, p);
 }
 
 /* ---------------------------------------------------------------- comparing */
@@ -169,6 +200,67 @@ uint64_t position_missing(const struct position *have, const struct position *wa
 bool position_has_diverged(const struct position *a, const struct position *b)
 {
     return a->is_known && b->is_known && position_missing(a, b) > 0 && position_missing(b, a) > 0;
+}
+
+/* ---------------------------------------------------------------- cutting */
+
+/* Ends a part at this point, or removes it if nothing of it is left. */
+static void cut_part(struct position *p, int part, uint64_t end)
+{
+    if (end > 0) {
+        p->parts[part].end = end;
+        return;
+    }
+    p->count--;
+    memmove(&p->parts[part], &p->parts[part + 1], (size_t)(p->count - part) * sizeof(p->parts[0]));
+    memset(&p->parts[p->count], 0, sizeof(p->parts[0]));
+}
+
+static uint64_t common_end(const struct position *a, const struct position *b, uint64_t stream)
+{
+    uint64_t common = 0;
+    find_common(a, b, stream, &common);
+    return common;
+}
+
+void position_keep_common(struct position *p, const struct position *other)
+{
+    if (position_missing(other, p) == POSITION_UNKNOWN)
+        memset(p, 0, sizeof(*p));
+    for (int i = p->count; i-- > 0;) {
+        uint64_t common = common_end(p, other, p->parts[i].stream);
+        if (p->parts[i].end > common)
+            cut_part(p, i, common);
+    }
+}
+
+void position_find_surplus(const struct position *p, const struct position *primary,
+                           struct position *surplus)
+{
+    memset(surplus, 0, sizeof(*surplus));
+    for (const struct position_part *x = p->parts; x < p->parts + p->count; x++) {
+        uint64_t common = common_end(p, primary, x->stream);
+        if (x->end > common)
+            surplus->parts[surplus->count++] = (struct position_part){x->stream, x->branch, common};
+    }
+}
+
+bool position_drop_surplus(struct position *p, const struct position *surplus,
+                           const struct position *primary)
+{
+    bool has_surplus = false;
+    for (const struct position_part *x = surplus->parts; x < surplus->parts + surplus->count; x++) {
+        if (common_end(primary, primary, x->stream) > x->end)
+            continue;
+        for (int i = p->count; i-- > 0;) {
+            const struct position_part *own = &p->parts[i];
+            if (own->stream == x->stream && own->branch == x->branch && own->end > x->end) {
+                cut_part(p, i, x->end);
+                has_surplus = true;
+            }
+        }
+    }
+    return has_surplus;
 }
 
 const char *position_amount(enum position_unit unit, uint64_t amount,

@@ -1,6 +1,7 @@
 /* Replication positions, as a position command prints them (doc/databases.md):
  *
  *   [primary|standby] [unit=bytes|transactions] [synchronous=N] [[STREAM/]BRANCH:]NUMBER... | empty
+ *   [confirming=N] [unapplied=N]
  *
  * A stream is a sequence of writes that is counted on its own: PostgreSQL and Redis have one,
  * MariaDB has one for each domain, MySQL one for each source. A branch is a stretch of a stream
@@ -31,18 +32,38 @@ struct position {
     uint8_t role, unit;
     bool has_synchronous;
     uint8_t synchronous; /* standbys that must confirm a write, as the server is configured */
+    bool has_confirming;
+    uint8_t confirming; /* standbys that are able to confirm a write now */
     uint8_t count;
+    uint64_t unapplied; /* how much of it a standby has received but not applied */
     struct position_part parts[POSITION_PARTS_MAX];
 };
 
-/* Reads the first line. Returns NULL, or what is wrong with it; the position is then unknown. */
+/* Returns NULL, or what is wrong with the first line; the position is then unknown. Words of the
+ * second line that are not understood are ignored. */
 const char *position_parse(const char *text, struct position *position);
+
+/* The same up to rules 15, which know neither the second line nor more than 16 parts. */
+const char *position_parse_rules_15(const char *text, struct position *position);
 
 /* How much of `want` is not in `have`. */
 uint64_t position_missing(const struct position *have, const struct position *want);
 
 /* Does each of them lack writes of the other? */
 bool position_has_diverged(const struct position *a, const struct position *b);
+
+/* Removes from `p` what is not in `other`. It becomes unknown if they have no common history. */
+void position_keep_common(struct position *p, const struct position *other);
+
+/* The branches on which `p` has writes that the primary lacks, each with the point up to which the
+ * two agree on its stream. */
+void position_find_surplus(const struct position *p, const struct position *primary,
+                           struct position *surplus);
+
+/* Removes those writes from `p`, and returns whether it had any. Streams that the primary has
+ * continued since are left alone: they are either its own, or `p` has diverged on them. */
+bool position_drop_surplus(struct position *p, const struct position *surplus,
+                           const struct position *primary);
 
 /* "4096 bytes", "1 transaction", "17". */
 enum { POSITION_AMOUNT_SIZE = 40 };

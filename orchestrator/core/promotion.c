@@ -55,9 +55,10 @@ static bool reject(struct finding *f, bool is_acceptable, const char *fmt, ...)
  * no evidence of that. */
 static bool is_witness(const struct judge *j, int32_t member)
 {
-    const struct position *p = position_of(j, member);
-    return p->is_known && !position_has_diverged(p, &j->r->seen) &&
-           (!j->r->seen.is_known || position_missing(p, &j->r->seen) != POSITION_UNKNOWN);
+    struct position p;
+    replication_drop_errant(j->core, j->r, member, &p);
+    return p.is_known && !position_has_diverged(&p, &j->r->seen) &&
+           (!j->r->seen.is_known || position_missing(&p, &j->r->seen) != POSITION_UNKNOWN);
 }
 
 bool promotion_has_final(const struct core *core, const struct replication *r)
@@ -74,9 +75,11 @@ static uint64_t lack_of_others(const struct judge *j, int32_t candidate, int32_t
 {
     uint64_t most = 0;
     for (int32_t i = j->first; i < j->end && !j->is_live; i++) {
+        struct position other;
         if (i == candidate || i == except || !is_witness(j, i))
             continue;
-        uint64_t missing = position_missing(position_of(j, candidate), position_of(j, i));
+        replication_drop_errant(j->core, j->r, i, &other);
+        uint64_t missing = position_missing(position_of(j, candidate), &other);
         most = missing > most ? missing : most;
     }
     return most;
@@ -102,18 +105,37 @@ static bool reject_loss(const struct judge *j, int32_t candidate, struct finding
 
 /* ---------------------------------------------------------------- one candidate */
 
+static int32_t count_copies(const struct replication *r)
+{
+    uint32_t copies = r->has_led                ? r->copies
+                      : r->seen.has_synchronous ? r->seen.synchronous
+                                                : r->synchronous;
+    return (int32_t)(copies < r->synchronous ? copies : r->synchronous);
+}
+
+/* Does the old primary still have all that it wrote? A power cut can shorten its log. A standby
+ * that is ahead proves that it did, and a server that may do so reports synchronous=0. */
+static bool is_final_whole(const struct judge *j)
+{
+    const struct node *node = core_node(j->core, core_member(j->core, j->primary)->node);
+    bool was_away = node->reach_since_ms > j->r->seen_ms;
+    if (j->core->rules < RULES_DATA || j->terms->is_planned)
+        return true;
+    return lack_of_others(j, j->primary, NONE) == 0 && (count_copies(j->r) > 0 || !was_away);
+}
+
 /* Each acknowledged write is on k of the n standbys, so any n - k + 1 of them include one that has
  * it. Which ones confirmed it does not matter: that holds for ANY k as for FIRST k. */
 static bool has_acknowledged(const struct judge *j, int32_t candidate, struct finding *f)
 {
     const struct replication *r = j->r;
-    bool is_fewer = r->seen.has_synchronous && r->seen.synchronous < r->synchronous;
-    int32_t copies = (int32_t)(is_fewer ? r->seen.synchronous : r->synchronous);
+    int32_t copies = count_copies(r);
     int32_t needed = j->end - j->first - copies, witnesses = 0;
-    if (j->has_final && (j->is_live || f->loss == 0))
-        return true;
     for (int32_t i = j->first; i < j->end; i++)
         witnesses += i != j->primary && is_witness(j, i);
+    bool is_unanimous = witnesses == j->end - j->first - 1;
+    if (j->has_final && (j->is_live || (f->loss == 0 && (is_unanimous || is_final_whole(j)))))
+        return true;
     if (copies == 0)
         return reject(f, false,
                       _("may lack acknowledged writes: the primary waited for no standby"));
@@ -129,12 +151,17 @@ static bool has_acknowledged(const struct judge *j, int32_t candidate, struct fi
     return true;
 }
 
-static bool is_within_max_lag(const struct judge *j, int32_t candidate, struct finding *f)
+static bool is_known_loss_allowed(const struct judge *j, int32_t candidate, struct finding *f)
 {
     char limit[64];
     text_format(limit, sizeof(limit), _("max_lag is %llu"), (unsigned long long)j->r->max_lag);
-    if (f->loss > j->r->max_lag)
-        return reject_loss(j, candidate, f, true, limit);
+    return f->loss <= j->r->max_lag || reject_loss(j, candidate, f, true, limit);
+}
+
+static bool is_within_max_lag(const struct judge *j, int32_t candidate, struct finding *f)
+{
+    if (!is_known_loss_allowed(j, candidate, f))
+        return false;
     if (j->has_final || (j->r->seen.is_known && !j->r->is_outdated))
         return true;
     return reject(f, true, _("lacks an unknown amount: the last position of %s is not known"),
@@ -147,6 +174,10 @@ static bool has_everything(const struct judge *j, int32_t candidate, struct find
     if (!j->has_final)
         return reject(f, true, _("cannot be compared: the position of %s is unknown"),
                       node_name(j->core, j->primary));
+    if (replication_drop_errant(j->core, j->r, candidate, NULL))
+        return reject(f, true, _("has writes that the primary never had"));
+    if (j->is_live && replication_replica(j->core, j->r, candidate)->is_stalled)
+        return reject_loss(j, candidate, f, true, _("it has stopped replicating"));
     if (j->is_live)
         return is_within_max_lag(j, candidate, f);
     return f->loss == 0 || reject_loss(j, candidate, f, true, _("a planned move loses nothing"));
@@ -196,18 +227,38 @@ static bool may_promote(const struct judge *j, int32_t candidate, struct finding
         return is_first_primary(j, candidate, f);
     if (j->terms->is_planned)
         return has_everything(j, candidate, f);
-    return is_synchronous || is_within_max_lag(j, candidate, f);
+    if (!is_synchronous)
+        return is_within_max_lag(j, candidate, f);
+    /* A session can opt out of synchronous commits, so max_lag is a second limit if it is set. */
+    return j->core->rules < RULES_DATA || j->r->max_lag == 0 ||
+           is_known_loss_allowed(j, candidate, f);
 }
 
 /* ---------------------------------------------------------------- the best */
 
-static bool is_better(const struct core *core, int32_t member, uint64_t loss,
+/* While the primary writes, every standby has a little to apply, which must not override priority.
+ */
+static uint64_t backlog_of(const struct judge *j, int32_t member)
+{
+    uint64_t unapplied = position_of(j, member)->unapplied;
+    return j->is_live && unapplied <= j->r->max_lag ? 0 : unapplied;
+}
+
+static bool is_better(const struct judge *j, int32_t member, uint64_t loss,
                       const struct promotion *best)
 {
-    if (best->member == NONE || loss != best->loss)
-        return best->member == NONE || loss < best->loss;
+    const struct core *core = j->core;
+    if (best->member == NONE)
+        return true;
+    bool is_errant = replication_drop_errant(core, j->r, member, NULL);
+    if (is_errant != replication_drop_errant(core, j->r, best->member, NULL))
+        return !is_errant;
+    if (loss != best->loss)
+        return loss < best->loss;
     if (fit_is_ready(core, member) != fit_is_ready(core, best->member))
         return fit_is_ready(core, member);
+    if (backlog_of(j, member) != backlog_of(j, best->member))
+        return backlog_of(j, member) < backlog_of(j, best->member);
     return core_member(core, member)->priority > core_member(core, best->member)->priority;
 }
 
@@ -248,8 +299,8 @@ void promotion_choose(const struct core *core, const struct replication *r,
                       .has_final = promotion_has_final(core, r)};
     struct promotion acceptable = {.member = NONE};
     char reasons[LINE_SIZE] = "";
-    j.is_live =
-        s->phase == PHASE_STEADY && s->active != NONE && position_of(&j, s->active)->is_known;
+    j.is_live = s->phase == PHASE_STEADY && s->active != NONE &&
+                position_of(&j, s->active)->is_known && !replication_is_read_only(core, r->service);
     *promotion = (struct promotion){.member = NONE};
     for (int32_t i = j.first; i < j.end; i++) {
         struct finding f = {.is_acceptable = false};
@@ -257,7 +308,7 @@ void promotion_choose(const struct core *core, const struct replication *r,
             continue;
         bool may = may_promote(&j, i, &f) || (f.is_acceptable && terms->accepts_loss);
         struct promotion *best = may ? promotion : &acceptable;
-        if ((may || f.is_acceptable) && is_better(core, i, f.loss, best)) {
+        if ((may || f.is_acceptable) && is_better(&j, i, f.loss, best)) {
             best->member = i;
             best->loss = f.loss;
         }
@@ -278,7 +329,20 @@ bool promotion_is_planned(const struct core *core, const struct service *s)
         return false;
     const struct member *m = core_member(core, s->active);
     const struct node *node = core_node(core, m->node);
-    return m->state != STATE_CRITICAL && node->reach == REACH_UP && node->fence != FENCE_DONE;
+    return m->state != STATE_CRITICAL && node->reach == REACH_UP && node->fence != FENCE_DONE &&
+           !replication_is_read_only(core, m->service);
+}
+
+bool promotion_can_stay(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    struct promotion_terms terms = {.pinned = s->active, .except = NONE};
+    struct promotion promotion;
+    if (!replication_is_read_only(core, service) ||
+        core_member(core, s->active)->state == STATE_CRITICAL)
+        return false;
+    promotion_choose(core, replication_of(core, service), &terms, &promotion);
+    return promotion.member != NONE && promotion.loss == 0;
 }
 
 bool promotion_allows(const struct core *core, int32_t service, enum rule cause, int32_t *target,

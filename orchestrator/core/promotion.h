@@ -28,6 +28,9 @@ bool promotion_has_final(const struct core *core, const struct replication *r);
 /* Does the active member work, so that a move away from it is a planned one? */
 bool promotion_is_planned(const struct core *core, const struct service *s);
 
+/* Is the active member read-only, and so complete that it is best promoted again? */
+bool promotion_can_stay(const struct core *core, int32_t service);
+
 /* For an automatic move: may replace *target by a member with better data. False: rule 34 has
  * settled the decision. */
 bool promotion_allows(const struct core *core, int32_t service, enum rule cause, int32_t *target,

@@ -30,6 +30,8 @@ static bool is_allowed(const struct core *core, const struct replication *r, int
     struct decision d = {.wake_ms = NEVER_MS};
     bool is_of_move = replication_replica(core, r, member)->rejoin_tries == 0 &&
                       core->at_ms < r->promoted_ms + REJOIN_OF_MOVE_MS;
+    if (r->lost.is_known) /* the member may have the only copy of that data */
+        return false;
     if (!is_reachable(node) || core_member_more(core, m)->unconfirmed_stop_ms != 0 ||
         decide_is_held(core, m->node, m->service, NULL, &d))
         return false;
@@ -48,6 +50,12 @@ bool rejoin_begin(struct core *core, int32_t member, int64_t *wake_ms, struct ef
     struct replica *replica = replication_replica(core, r, member);
     if (replica->rejoin_ms == 0 || !has_primary(core, s) || !is_allowed(core, r, member))
         return false;
+    /* The next reading shows whether the new primary has applied what it had received. */
+    int64_t read_ms = s->since_ms + r->interval_ms + r->position_timeout_ms;
+    if (replication_is_unproven(core, r) && core->at_ms < read_ms) {
+        *wake_ms = read_ms < *wake_ms ? read_ms : *wake_ms;
+        return false;
+    }
     if (replica->rejoin_ms <= core->at_ms && !command_limit_has_room(core, m->node, NULL, &d))
         replica->rejoin_ms = core->at_ms + REJOIN_AGAIN_MS;
     if (replica->rejoin_ms > core->at_ms) {

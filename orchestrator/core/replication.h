@@ -10,6 +10,9 @@ struct replica { /* the data of one member */
     char problem[TEXT_SIZE]; /* why the position is unknown */
     int64_t rejoin_ms;       /* when it has to follow the primary; 0: it need not */
     uint32_t rejoin_tries;   /* that failed in a row */
+    bool is_stalled;         /* it lags, and has not advanced since the previous report */
+    struct position errant;  /* where it has writes of its own: position_find_surplus */
+    char setup[LINE_SIZE];   /* what replication.verify has found; "": nothing */
 };
 
 struct replication { /* of one service; ordered by service */
@@ -25,7 +28,11 @@ struct replication { /* of one service; ordered by service */
     struct position seen;  /* its last known position; it may have written more */
     int64_t seen_ms;       /* when it had that */
     bool is_outdated;      /* that was long before it failed */
-    struct position floor; /* its position when it was promoted */
+    struct position floor; /* it was promoted there, or began to wait for more standbys */
+    bool has_led;          /* it was read as the primary since its promotion */
+    uint8_t copies;        /* with has_led: the standbys that it waited for at the last reading */
+    struct position lost;  /* if known: a primary went back from there; an operator clears it */
+    int64_t no_writes_ms;  /* since when it is known to take no writes; 0: it takes them */
     int64_t promoted_ms;
     int64_t retry_ms; /* a planned move failed: there is no automatic one before this time */
     /* of the open move */
@@ -59,15 +66,40 @@ void replication_forget_positions(struct core *core, struct replication *r);
 /* The target of the move is the primary from now on, and the others have to follow it. */
 void replication_note_promotion(struct core *core, int32_t service);
 
+/* An operator has given up what the primary of this service had lost, if there is anything. */
+void replication_accept_loss(struct core *core, const struct fact *f, struct effects *effects);
+
+/* May the new primary lack writes that it once had, so that it must be read before a rejoin? */
+bool replication_is_unproven(const struct core *core, const struct replication *r);
+
+/* The position of a member without its errant writes: those that were made on it while it was a
+ * standby, and never reached the primary. Returns whether it has any; `position` may be NULL. */
+bool replication_drop_errant(const struct core *core, const struct replication *r, int32_t member,
+                             struct position *position);
+
 /* What a standby lacks of the primary's last known position: 0 for the primary itself,
  * POSITION_UNKNOWN also if the service is not replicated. */
 uint64_t replication_lag(const struct core *core, int32_t member);
+
+/* ---- replication_health.c */
 
 /* Does the data of this member speak against promoting it? Writes the reason if so. */
 bool replication_is_behind(const struct core *core, int32_t member, char reason[TEXT_SIZE]);
 
 /* What is wrong with the replication of a steady service as a whole; NULL: nothing. */
 const char *replication_problem(const struct core *core, int32_t service, char text[LINE_SIZE]);
+
+/* Notes whether the primary takes writes. Returns when time alone changes the answers below. */
+int64_t replication_watch(struct core *core, int32_t service);
+
+/* Has the active member been a standby, or unable to commit, for longer than a move explains? */
+bool replication_takes_no_writes(const struct core *core, int32_t service);
+
+/* The first of those two cases. */
+bool replication_is_read_only(const struct core *core, int32_t service);
+
+/* Is its problem one that neither maintenance nor the state of a member explains? */
+bool replication_is_urgent(const struct core *core, int32_t service);
 
 /* One line for each member. */
 void replication_explain(const struct core *core, int32_t service, struct rule_trace *trace);

@@ -12,7 +12,11 @@
 
 #include <string.h>
 
-enum { VERSION_FIRST = 8, VERSION_SAFE = 9 }; /* by the rules that are followed */
+enum {
+    VERSION_FIRST = 8,
+    VERSION_SAFE = 9,
+    VERSION_DATA = 10
+}; /* by the rules that are followed */
 
 enum visit_mode { VISIT_COUNT, VISIT_WRITE, VISIT_READ };
 
@@ -446,6 +450,11 @@ static void visit_position(struct visit *v, struct position *p)
     visit_u8(v, &p->unit, POSITION_TRANSACTIONS + 1);
     visit_bool(v, &p->has_synchronous);
     visit_bytes(v, &p->synchronous, 1);
+    if (v->version >= VERSION_DATA) {
+        visit_bool(v, &p->has_confirming);
+        visit_bytes(v, &p->confirming, 1);
+        visit_u64(v, &p->unapplied);
+    }
     visit_u8(v, &p->count, POSITION_PARTS_MAX + 1);
     for (int i = 0; i < p->count && !v->failed; i++) {
         visit_u64(v, &p->parts[i].stream);
@@ -469,6 +478,12 @@ static void visit_replication(struct visit *v, struct core *core, struct replica
     visit_time(v, &r->seen_ms);
     visit_time(v, &r->promoted_ms);
     visit_time(v, &r->retry_ms);
+    if (v->version >= VERSION_DATA) {
+        visit_bool(v, &r->has_led);
+        visit_bytes(v, &r->copies, 1);
+        visit_position(v, &r->lost);
+        visit_time(v, &r->no_writes_ms);
+    }
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         struct replica *replica = replication_replica(core, r, i);
         visit_position(v, &replica->position);
@@ -476,6 +491,11 @@ static void visit_replication(struct visit *v, struct core *core, struct replica
         visit_time(v, &replica->rejoin_ms);
         visit_u32(v, &replica->rejoin_tries);
         v->failed |= replica->rejoin_tries > REJOIN_DOUBLINGS_MAX;
+        if (v->version < VERSION_DATA)
+            continue;
+        visit_bool(v, &replica->is_stalled);
+        visit_position(v, &replica->errant);
+        visit_text(v, replica->setup, sizeof(replica->setup));
     }
 }
 
@@ -483,7 +503,7 @@ static void visit_shape(struct visit *v, struct core_shape *shape)
 {
     uint8_t head[4] = {'E', 'P', 'H', v->version};
     visit_bytes(v, head, sizeof(head));
-    if (memcmp(head, "EPH", 3) != 0 || head[3] < VERSION_FIRST || head[3] > VERSION_SAFE)
+    if (memcmp(head, "EPH", 3) != 0 || head[3] < VERSION_FIRST || head[3] > VERSION_DATA)
         v->failed = true;
     v->version = head[3];
     visit_u32(v, &shape->nodes);
@@ -524,6 +544,8 @@ static struct core *unconst(const struct core *core)
 
 static uint8_t version_of(const struct core *core)
 {
+    if (core->rules >= RULES_DATA)
+        return VERSION_DATA;
     return core->rules >= RULES_SAFE ? VERSION_SAFE : VERSION_FIRST;
 }
 

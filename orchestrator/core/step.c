@@ -188,6 +188,8 @@ static void apply_request(struct core *core, const struct fact *f, struct effect
     case VERB_PAUSE_OBJECT:
     case VERB_RESUME_OBJECT:
         pause_set_object(core, f, effects);
+        if (f->request.verb == VERB_RESUME_OBJECT && f->request.accepts_loss)
+            replication_accept_loss(core, f, effects);
         break;
     case VERB_MAINTENANCE_ON:
     case VERB_MAINTENANCE_OFF:

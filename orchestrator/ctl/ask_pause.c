@@ -10,6 +10,8 @@ static json_t *make_body(const struct ctl *ctl)
     json_t *body = json_object();
     if (ctl->operand_count > 0)
         json_object_set_new(body, "object", json_string(ctl->operands[0]));
+    if (ctl->accepts_loss)
+        json_object_set_new(body, "accept_loss", json_true());
     if (ctl->reason != NULL)
         json_object_set_new(body, "reason", json_string(ctl->reason));
     return body;
@@ -80,6 +82,10 @@ int ask_pause(const struct ctl *ctl)
 
 int ask_resume(const struct ctl *ctl)
 {
+    if (ctl->accepts_loss && ctl->operand_count == 0) {
+        out_error("--accept-loss needs the service: ephorctl resume SERVICE --accept-loss");
+        return CTL_USAGE;
+    }
     int code = ask_before(ctl, ask_whether_to_resume);
     if (code != CTL_OK)
         return code;

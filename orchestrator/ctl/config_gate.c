@@ -129,7 +129,7 @@ static void add_rolls(json_t *lines, const Ephor__Policy *policy)
     buf_close(&line);
 }
 
-/* The position is read like a check; a rejoin names any other member as the primary. */
+/* position and verify run like checks; a rejoin names any other member as the primary. */
 static void add_replication(json_t *lines, const Ephor__Policy *policy, const Ephor__Member *own)
 {
     const Ephor__Replication *r = policy_replication_of(policy, own->service);
@@ -139,6 +139,11 @@ static void add_replication(json_t *lines, const Ephor__Policy *policy, const Ep
     buf_init(&line, LINE_MAX_BYTES);
     add_words(&line, "check", r->position);
     add_line(lines, &line);
+    if (r->verify != NULL) {
+        add_words(&line, "check", r->verify);
+        buf_format(&line, " %u", r->synchronous);
+        add_line(lines, &line);
+    }
     for (size_t i = 0; i < policy->n_members && r->rejoin != NULL && r->rejoin->n_argv > 0; i++) {
         const Ephor__Member *other = policy->members[i];
         if (other == own || other->service != own->service)

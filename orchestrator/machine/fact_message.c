@@ -121,7 +121,8 @@ static bool ready_from_message(const Ephor__Readiness *m, struct fact *fact,
     if (m->n_members > READY_MAX)
         return false;
     for (size_t i = 0; i < m->n_members; i++)
-        members[i] = (struct member_ready){m->members[i]->service, m->members[i]->text};
+        members[i] = (struct member_ready){m->members[i]->service, m->members[i]->text,
+                                           m->members[i]->of_setup};
     fact->kind = FACT_READY;
     fact->ready.controller = m->controller;
     fact->ready.node = m->node;

@@ -288,6 +288,7 @@ static void add_replication(struct policy_settings *s, const Ephor__Replication 
         return;
     add_action(s, "replication.position.command", "replication.position.timeout", r->position);
     add_action(s, "replication.rejoin.command", "replication.rejoin.timeout", r->rejoin);
+    add_action(s, "replication.verify.command", "replication.verify.timeout", r->verify);
     buf_format(setting_begin(s, "replication.max_lag"), "%llu", (unsigned long long)r->max_lag);
     setting_number(s, "replication.synchronous", r->synchronous);
     setting_duration(s, "replication.interval", r->interval_ms);

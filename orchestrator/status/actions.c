@@ -144,6 +144,8 @@ static void choose_fields(enum handler handler, struct body *body, struct field 
         fields[1] = TEXT_FIELD("object", false, ID_SIZE, &body->service);
         if (handler == HANDLER_PAUSE)
             fields[2] = (struct field){.name = "for_ms", .number = &body->for_ms};
+        else
+            fields[2] = FLAG_FIELD("accept_loss", false, &body->accepts_loss);
     } else if (is_of_attention(handler)) {
         fields[1] = TEXT_FIELD("object", true, ID_SIZE, &body->object);
         fields[2] = FLAG_FIELD("on", false, &body->on);

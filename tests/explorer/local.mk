@@ -23,7 +23,7 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/activity.c orchestrator/core/controller_facts.c orchestrator/core/active_members.c \
 	orchestrator/core/records.c orchestrator/core/tally.c \
 	orchestrator/core/move_compare.c orchestrator/core/position.c orchestrator/core/promotion.c \
-	orchestrator/core/rejoin.c orchestrator/core/replication.c \
+	orchestrator/core/rejoin.c orchestrator/core/replication.c orchestrator/core/replication_health.c \
 	orchestrator/core/move.c orchestrator/core/move_state.c \
 	orchestrator/core/names.c orchestrator/core/orders.c orchestrator/core/recovery.c \
 	orchestrator/core/lease_times.c orchestrator/core/vips.c \

@@ -78,6 +78,8 @@ void replicas_form(struct core *core, int64_t now_ms)
     int64_t shift_ms = WORLD_START_MS - now_ms;
     r->seen_ms = WORLD_START_MS;
     r->promoted_ms = 0;
+    if (r->no_writes_ms != 0)
+        r->no_writes_ms = replication_takes_no_writes(core, 0) ? 1 : r->no_writes_ms + shift_ms;
     r->retry_ms = r->retry_ms > now_ms ? WORLD_START_MS + PLANNED_AGAIN_MS : 0;
     if (core_service(core, 0)->phase == PHASE_STEADY)
         r->is_planned = r->is_pinned = r->is_confirmed = false;

@@ -118,9 +118,13 @@ CUSTOM = """#!/bin/sh
 shift 2
 case $1 in
 position) cat /run/node/position; echo >>/run/node/readings ;;
+verify) [ ! -e /run/node/flaws ] || { sed "s/@/$2/" /run/node/flaws; exit 1; } ;;
 *) echo "$*" >>/run/node/orders ;;
 esac
 """
+
+
+VERIFY = 'verify = [ "/run/node/db", "-f", "/run/node/db.conf", "verify" ];'
 
 
 def set_positions(lab, *positions):
@@ -157,6 +161,36 @@ def the_newest_member_is_promoted_and_an_operator_accepts_more_loss(lab):
     set_positions(lab, "", "standby 150", "")
     lab.ctl("failover", "web", "--to", "n2", "--accept-loss", "--yes", "--wait")
     lab.in_journal("chose n2 by its position .*lacks 50, which an operator accepted")
+
+
+@replicated(80, f'interval = "200ms"; max_lag = 10; synchronous = 1; {VERIFY}', seconds=20)
+def flaws_of_the_setup_the_standbys_and_the_primary_are_reported(lab):
+    """Through gates. Each change has to reach the log long before the minute after which all positions do."""
+    def is_shown(text):
+        wait_for(f"why shows '{text}'", lambda: text in lab.ctl("why", "web").stdout, 30)
+
+    for n in NODES:
+        write(lab, n, "db", CUSTOM, 0o755)
+        gate(lab, n)
+    write(lab, 1, "flaws", "set standbys = @\nset fsync = on\n")
+    set_positions(lab, "primary a/:100\nconfirming=2", "standby a/:100", "standby a/:100")
+    lab.start()
+    is_shown("the primary fails replication.verify: set standbys = 1 (and 1 more")
+    os.remove(lab.path("n1", "flaws"))
+
+    set_positions(lab, "primary a/:101\nconfirming=0", "standby a/:100", "standby a/:100 c/:1")
+    is_shown("the primary cannot commit: 0 of 1")
+    claim(lab.service()["state"] == "critical", lab.problems())
+    claim("n2 lacks 1 (it has stopped replicating)" in lab.ctl("failover", "web", "--yes", check=False).stderr,
+          "a stalled standby was accepted as a target")
+    set_positions(lab, "primary a/:101\nconfirming=1", "standby a/:101", "standby a/:101 c/:1")
+    is_shown("n3: it has diverged: it has writes that the primary never had")
+
+    set_positions(lab, "primary a/:7\nconfirming=1", "standby a/:101", "standby a/:7")
+    is_shown("it has lost data, which n2 still has")
+    set_positions(lab, "primary a/:7\nconfirming=1", "standby a/:7", "standby a/:7")
+    lab.ctl("resume", "web", "--accept-loss")
+    wait_until_whole(lab, 1)
 
 
 @replicated(80, 'interval = "300ms"; max_lag = 10;', controllers=3)

@@ -20,7 +20,7 @@ WHOLE_PRODUCT = \
 	orchestrator/actor/pending_orders.c orchestrator/actor/state.c \
 	orchestrator/actor/positions.c orchestrator/actor/identity.c orchestrator/actor/login_test.c \
 	orchestrator/actor/providers.c \
-	orchestrator/actor/readiness.c orchestrator/actor/roll_commands.c \
+	orchestrator/actor/readiness.c orchestrator/actor/verify.c orchestrator/actor/roll_commands.c \
 	orchestrator/quorum/message_permissions.c orchestrator/quorum/clock_health.c orchestrator/quorum/policy_proposals.c orchestrator/quorum/peers.c \
 	orchestrator/quorum/peers_feeds.c orchestrator/quorum/peers_orders.c orchestrator/quorum/forwarded_policy.c \
 	orchestrator/quorum/leader_change.c orchestrator/quorum/connectivity_report.c \

@@ -286,7 +286,7 @@ static inline void bench_guard(struct bench *b, const char *node, enum guard gua
 static inline void bench_ready_from(struct bench *b, uint32_t controller, const char *service,
                                     const char *node, const char *text)
 {
-    struct member_ready member = {service, text};
+    struct member_ready member = {.service = service, .text = text};
     bench_take(b, (struct fact){.kind = FACT_READY, .ready = {controller, node, &member, 1}});
 }
 

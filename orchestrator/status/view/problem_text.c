@@ -182,6 +182,8 @@ static void write_service(const struct view *view, const struct finding *f, stru
     } else if (core_member(view->core, s->active)->state != STATE_OK) {
         set_text(problem, "%s on %s: %s", _(state_name(f->state)), node,
                  write_member(view, s->active, f->check, text));
+        if (replication_is_urgent(view->core, i))
+            append(problem, replication_problem(view->core, i, text));
     } else if (replication_problem(view->core, i, text) != NULL) {
         set_text(problem, "runs on %s; %s", node, text);
     } else if (fit_best(view->core, i, s->active) == NONE) {
