@@ -336,7 +336,8 @@ static void check_move(struct system before, struct system now, int32_t service,
     bool is_move = core_service(before.core, service)->phase == PHASE_STEADY &&
                    s->order == now.core->index && s->target != NONE;
     int32_t node = s->from == NONE ? NONE : core_member(now.core, s->from)->node;
-    if (is_move && s->cause == RULE_MOVE && !is_set_critical(now.core, node))
+    if (is_move && s->cause == RULE_MOVE && !is_set_critical(now.core, node) &&
+        !replicas_has_reported_standby(now.core, s->from))
         violate(violation, "QUORUM-ACTS", "moved from n%d without an agreed verdict", node + 1);
     if (is_move && s->cause == RULE_OUT_OF_REACH && core_node(now.core, node)->reach != REACH_DOWN)
         violate(violation, "QUORUM-ACTS", "moved from n%d, which is in reach", node + 1);

@@ -69,6 +69,12 @@ void replicas_fill_report(struct system sys, struct fact *fact, struct replicas_
     fact->positions.count = (uint32_t)s->member_count;
 }
 
+bool replicas_has_reported_standby(const struct core *core, int32_t member)
+{
+    const struct replication *r = replication_of(core, 0);
+    return r != NULL && replication_replica(core, r, member)->position.role == POSITION_STANDBY;
+}
+
 /* How old the primary's position is does not matter here: tests/unit/test_core_promotion.c. */
 void replicas_form(struct core *core, int64_t now_ms)
 {

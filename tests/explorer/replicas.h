@@ -23,6 +23,9 @@ void replicas_promote(struct world *world, int32_t node);
 /* What the actor reads now: for the move that asks, else as a regular check. */
 void replicas_fill_report(struct system sys, struct fact *fact, struct replicas_report *report);
 
+/* QUORUM-ACTS: an active member that reports this about itself needs no verdict of the checks. */
+bool replicas_has_reported_standby(const struct core *core, int32_t member);
+
 /* Its part of the normal form. */
 void replicas_form(struct core *core, int64_t now_ms);
 
