@@ -74,7 +74,7 @@ EXTRA_DIST += tests/needs.py tests/needs.sh \
 	tests/lab/operate.py tests/lab/outages.py tests/lab/partitions.py tests/lab/policy.py tests/lab/quorum.py tests/lab/replay.py tests/lab/run.py \
 	tests/lab/rolling.py tests/lab/routed.py tests/lab/scenario.py tests/lab/told.py \
 	tests/lab/replicated.py \
-	tests/lab/database_rounds.py \
+	tests/lab/database_rounds.py tests/lab/postgres_rounds.py tests/lab/postgres_script.py \
 	tests/browser/modules.sh tests/lint/eslint.config.js tests/lint/javascript.sh \
 	tests/lint/clang-tidy.yml tests/lint/lint.sh tests/lint/unannotated.txt tests/lint/untidy.txt \
 	tests/lint/coverage.py .clang-format .ci/run
@@ -150,11 +150,11 @@ check-upgrade: all
 	python3 $(srcdir)/tests/runner rest --build $(builddir) --prepare an_upgrade_from
 	python3 $(srcdir)/tests/lab/run.py --build $(builddir) --keep $(builddir)/lab-failures upgrade
 
-# Failovers of real PostgreSQL, MariaDB, MySQL and Redis servers; N=failovers.
+# Real database servers. N=rounds of the randomised test for each of them, SEED=its seed, DATABASE=postgres18 only one.
 .PHONY: check-databases
 check-databases: all
-	EPHOR_FAILOVERS=$${N:-100} python3 $(srcdir)/tests/lab/run.py --build $(builddir) \
-	  --keep $(builddir)/lab-failures --limit $$(( $${N:-100} * 30 + 600 )) real_database
+	EPHOR_ROUNDS=$${N:-all} python3 $(srcdir)/tests/lab/run.py --build $(builddir) $${SEED:+--seed $$SEED} \
+	  --keep $(builddir)/lab-failures --limit $$(( $${N:-200} * 60 + 600 )) real_database_$${DATABASE:+$${DATABASE}_}
 
 # Some minutes of kill -9 with a history at the end; STORM=seconds.
 .PHONY: check-storm

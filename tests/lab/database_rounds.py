@@ -1,7 +1,7 @@
 """The randomised test of replicated databases (make check-databases), for any server.
 
 Clients write numbered rows through the service's address. In each round a lagging standby, careless administration, a
-planned operation and a fault overlap; then everything is repaired, and Ephor has to restore a primary with two standbys.
+planned operation and a fault overlap. After the repair, Ephor has to restore a primary with two standbys.
 
     ONE-PRIMARY  no two members accept writes. Only an old primary that the test itself starts may do so, until Ephor
                  demotes it
@@ -19,6 +19,7 @@ import os
 import random
 import re
 import socket
+import subprocess
 import threading
 import time
 
@@ -45,6 +46,7 @@ class Server:
     modes = (0, 1)  # the values of replication.synchronous
     max_lag = 0
     row_size = 1  # a row advances the position by at least so much
+    can_go_back = True  # may a primary lose data when it restarts?
     replication = ""  # further settings of the group replication
 
     def __init__(self, lab, synchronous=0):
@@ -79,7 +81,11 @@ class Server:
         operator, such as rebuilding a member that has diverged."""
 
     def start(self, n):
-        self.lab.lab("on", n, "/run/node/server", "start", check=False)
+        self.administer(n, "/run/node/server", "start")
+
+    def administer(self, n, *command):
+        """Runs it on the node, unless one of Ephor's commands is at work there."""
+        self.lab.lab("on", n, "flock", "--nonblock", "--close", "/run/node/lock", *command, check=False)
 
     def kill(self, n):
         kill(self.lab, n, *self.processes)
@@ -251,8 +257,13 @@ def lag(rounds, primary, standby):
 
 
 def switchover(rounds, _, standby):
-    rounds.ctl("failover", "web", *random.choice(([], ["--to", f"n{standby}"])), "--yes")
-    yield
+    command = [os.path.join(rounds.lab.build, "ephorctl"), "--socket", rounds.lab.path("ctl.sock"), "switchover", "web",
+               *random.choice(([], ["--to", f"n{standby}"])), "--yes"]
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as waiting:
+        try:
+            yield
+        finally:
+            waiting.kill()
 
 
 def drain(rounds, primary, standby):
@@ -278,6 +289,11 @@ def crash(rounds, n):
     yield
 
 
+def restart(rounds, n):
+    rounds.server.administer(n, "/run/node/patch")
+    yield
+
+
 def power_loss(rounds, n):
     rounds.strip.switch_off(n)
     yield
@@ -295,7 +311,8 @@ def cut_cable(rounds, n):
 RECORDER = """#!/bin/sh
 read -r began _ </proc/uptime
 [ "$3" != promote ] || echo "$began promote" >>/run/node/events
-[ "$3" = position ] || exec /run/node/db "$@"
+[ "$3" != verify ] || exec /run/node/db "$@"
+[ "$3" = position ] || exec flock --close /run/node/lock /run/node/db "$@"
 answer=$(/run/node/db "$@") || exit
 echo "$answer"
 case $answer in primary*) echo "$began position" >>/run/node/events ;; esac
@@ -334,6 +351,7 @@ class Rounds:
         with contextlib.ExitStack() as stack:
             for client in self.clients:
                 stack.enter_context(client.lock)
+                client.session = None  # a new session has the new settings
             yield
 
     def wait_for_readings(self, primary):
@@ -392,7 +410,7 @@ class Rounds:
         has_fault = not events or random.random() < 0.6
         if has_fault:
             victim = self.primary if random.random() < 0.7 else random.choice(standbys)
-            events.append((random.choice((crash, crash, power_loss, cut_cable)), (victim,)))
+            events.append((random.choice((crash, crash, restart, power_loss, cut_cable)), (victim,)))
         random.shuffle(events)
         # Careless acts come first, because they need members that work.
         return conditions[::-1] + events, has_fault
@@ -417,6 +435,8 @@ class Rounds:
         def look():
             self.watch.check()
             self.start_all()
+            if "went back" in self.lab.problems():
+                self.ctl("resume", "web", "--accept-loss", "--yes")
             service = self.lab.service()
             if service["phase"] != "steady" or not service["active"]:
                 return None
@@ -446,6 +466,7 @@ class Rounds:
     def reported_loss(self, journal):
         """In the unit of the positions."""
         text = "\n".join(line["text"] for line in journal)
+        claim(self.server.can_go_back or "went back" not in text, "the journal reports that a position went back")
         if re.search("it lacks an unknown amount|went back", text):
             return float("inf")
         return sum(map(int, re.findall(r"^chose .*: it lacks (\d+)", text, re.MULTILINE)))

@@ -236,7 +236,6 @@ shared_buffers = 2MB
 max_connections = 20
 dynamic_shared_memory_type = mmap
 autovacuum = off
-fsync = off
 wal_log_hints = on
 wal_keep_size = 16MB
 min_wal_size = 2MB
@@ -260,21 +259,45 @@ def sql(lab, n, text):
     return done.stdout.split() if done.returncode == 0 else None
 
 
-def start_postgres(lab, more=""):
-    def run(n, program, *words):
-        lab.lab("on", n, "setpriv", "--reuid", "postgres", "--regid", "postgres", "--clear-groups", "sh", "-c",
-                '"$@" >>/run/node/data/setup.log 2>&1', "sh", f"{pg_bin()}/{program}", "-D", PG_DATA, *words)
+PG_SERVER = """#!/bin/sh
+. /run/node/db.conf
+cd /
+run() {
+    program=$1
+    shift
+    setpriv --reuid postgres --regid postgres --clear-groups "$bindir/$program" -D "$data" "$@" >>"$data.out" 2>&1
+}
+case $1 in
+start) run pg_ctl status || run pg_ctl -l "$data.log" start ;;
+stop) ! run pg_ctl status || run pg_ctl stop ;;
+create) run initdb --no-sync --wal-segsize=1 --auth=trust --no-locale ;;
+clone) # PRIMARY NAME
+    run pg_ctl -m immediate stop
+    rm -rf "$data" "$data.rewind"
+    run pg_basebackup -R --no-sync -c fast -d "host=10.77.0.1$2 application_name=$3"
+    ;;
+esac
+"""
+
+
+def set_up_postgres(lab, more="", bindir=None):
     add_user(lab, "postgres")
-    install(lab, "postgres", f"data={PG_DATA} socket=/run/node/data patience=30\n")
-    run(1, "initdb", "--no-sync", "--wal-segsize=1", "--auth=trust", "--no-locale")
+    install(lab, "postgres", f"data={PG_DATA} socket=/run/node/data bindir={bindir or pg_bin()} patience=30\n")
+    for n in NODES:
+        write(lab, n, "server", PG_SERVER, 0o755)
+    lab.lab("on", 1, "/run/node/server", "create")
     for name, text in (("postgresql.conf", PG_CONF + more),
                        ("pg_hba.conf", "host all,replication all 10.77.0.0/24 trust\n")):
         with open(lab.path("n1", "data", "pg", name), "a", encoding="utf-8") as f:
             f.write(text)
     for n in NODES:
         if n > 1:
-            run(n, "pg_basebackup", "-R", "--no-sync", "-c", "fast", "-d", f"host=10.77.0.11 application_name=n{n}")
-        run(n, "pg_ctl", "-l", f"{PG_DATA}.log", "start")
+            lab.lab("on", n, "/run/node/server", "clone", 1, f"n{n}")
+        lab.lab("on", n, "/run/node/server", "start")
+
+
+def start_postgres(lab, more=""):
+    set_up_postgres(lab, more)
     sql(lab, 1, "CREATE TABLE t (id bigint PRIMARY KEY)")
     lab.start()
 

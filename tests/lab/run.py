@@ -45,6 +45,8 @@ import outages  # noqa: E402,F401
 import partitions  # noqa: E402,F401
 import passive  # noqa: E402,F401
 import policy  # noqa: E402,F401
+import postgres_rounds  # noqa: E402,F401
+import postgres_script  # noqa: E402,F401
 import predictions  # noqa: E402,F401
 import quorum  # noqa: E402,F401
 import recipes  # noqa: E402,F401
@@ -89,7 +91,8 @@ def keep_logs(lab, keep, name):
     for controller in lab.cluster.all + lab.cluster.observers if lab.cluster is not None else ():
         if os.path.exists(controller.log_path):
             shutil.copy(controller.log_path, folder)
-    for path in ("ephord.log", "ephor.conf", "n1/sshd.log", "n2/sshd.log"):
+    for path in ("ephord.log", "ephor.conf", "n1/sshd.log", "n2/sshd.log",
+                 *(f"n{n}/{log}" for n in (1, 2, 3) for log in ("server.log", "data/pg.log"))):
         if os.path.exists(lab.path(path)):
             shutil.copy(lab.path(path), os.path.join(folder, path.replace("/", "-")))
     with open(os.path.join(folder, "views.txt"), "w", encoding="utf-8") as f:
