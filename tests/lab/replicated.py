@@ -188,6 +188,11 @@ def flaws_of_the_setup_the_standbys_and_the_primary_are_reported(lab):
 
     set_positions(lab, "primary a/:7\nconfirming=1", "standby a/:101", "standby a/:7")
     is_shown("it has lost data, which n2 still has")
+    lab.lab("stop-service", 3)
+    wait_for("n3 is down", lambda: lab.service()["members"][2]["state"] == "critical")
+    claim([p["cause"] for p in lab.status()["problems"] if "lost data" in p["text"]] == [None],
+          f"the loss is listed under another problem: {lab.problems()}")
+    lab.lab("start-service", 3)
     set_positions(lab, "primary a/:7\nconfirming=1", "standby a/:7", "standby a/:7")
     lab.ctl("resume", "web", "--accept-loss")
     wait_until_whole(lab, 1)

@@ -14,6 +14,7 @@
  *   a certificate that several checks report alike            the first of them
  *   "many at once"                                            the largest group */
 #include "orchestrator/core/fit.h"
+#include "orchestrator/core/replication.h"
 #include "orchestrator/core/survey.h"
 #include "orchestrator/status/view/findings.h"
 
@@ -152,7 +153,7 @@ static void link_service(const struct links *l, int32_t i)
     if (f->kind == FINDING_UNREADY) {
         int32_t best = fit_best(l->core, f->about.service, s->active);
         link_to(l, i, l->reach[core_member(l->core, best)->node]);
-    } else if (s->rule == RULE_NEWEST_DATA) {
+    } else if (s->rule == RULE_NEWEST_DATA || replication_is_urgent(l->core, f->about.service)) {
         return;                        /* a loss of data needs an operator, whatever the cause */
     } else if (s->state != STATE_OK) { /* else it flaps */
         bool is_advisory = f->check != NONE && !core_check(l->core, f->check)->failover;
