@@ -111,14 +111,14 @@ bool replication_is_unproven(const struct core *core, const struct replication *
     return lacks_known_writes || r->seen.unapplied > record_max(&r->seen);
 }
 
-/* Until the first reading after a promotion, `seen` is what the member had received as a standby.
- */
+/* Until the first reading after a promotion, `seen` is what the member had received as a standby,
+ * unless it was the primary before. */
 static void drop_last_record(const struct core *core, struct replication *r,
                              const struct position *first, struct effects *effects)
 {
     char amount[POSITION_AMOUNT_SIZE];
     uint64_t missing = position_missing(first, &r->seen);
-    if (missing == 0 || missing > record_max(first))
+    if (r->seen.role == POSITION_PRIMARY || missing == 0 || missing > record_max(first))
         return;
     journal_add(effects, first->unit == POSITION_BYTES ? SEVERITY_INFO : SEVERITY_WARNING,
                 EVENT_SERVICE, service_name(core_service(core, r->service)),
@@ -168,7 +168,14 @@ static void store_seen(const struct core *core, struct replication *r,
 {
     int64_t read_ms = core->at_ms - report->written_age_ms;
     struct position written;
-    if (position_parse(report->written, &written) != NULL || read_ms < r->seen_ms)
+    if (position_parse(report->written, &written) != NULL)
+        return;
+    /* Core time stands still from the last entry of one leader to the election of the next, so what
+     * that one has read in between seems older than it is. Only the data shows the order then. */
+    if (read_ms < r->seen_ms && r->has_led && r->seen_ms <= core->leads_ms &&
+        position_missing(&written, &r->seen) == 0 && position_missing(&r->seen, &written) > 0)
+        read_ms = r->seen_ms;
+    if (read_ms < r->seen_ms)
         return;
     note_reading(core, r, &written, read_ms, effects);
     if (!r->seen.is_known || position_missing(&written, &r->seen) == 0)

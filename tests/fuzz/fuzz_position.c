@@ -22,6 +22,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         (!b.is_known && position_missing(&a, &b) != POSITION_UNKNOWN) ||
         position_has_diverged(&a, &b) != position_has_diverged(&b, &a))
         abort();
+    struct position surplus, cut = a;
+    position_find_surplus(&a, &b, &surplus);
+    position_drop_surplus(&cut, &surplus, &b);
+    position_keep_common(&cut, &b);
+    if (cut.count > a.count || (cut.is_known && position_missing(&a, &cut) != 0))
+        abort();
     free(text);
     return 0;
 }

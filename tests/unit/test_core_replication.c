@@ -280,14 +280,14 @@ END_TEST
 
 START_TEST(test_promoting_the_same_primary_again_does_not_hide_its_loss)
 {
-    begin(0, "primary unit=transactions 100", "standby 100", "standby 100");
+    begin(0, "primary unit=bytes 100", "standby 100", "standby 100");
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
     bench_done(&b, ORDER_DEMOTE, "n1");
     bench_wait(&b, 5000);
-    confirm("standby unit=transactions 40", "standby 100", "standby 100");
+    confirm("standby unit=bytes 40", "standby 100", "standby 100");
     bench_done(&b, ORDER_PROMOTE, "n1");
     ck_assert_uint_eq(bench_order(&b, ORDER_REJOIN, "n2"), 0);
-    report("primary unit=transactions 40", "standby 100", "standby 100");
+    report("primary unit=bytes 40", "standby 100", "standby 100");
     ck_assert_has(problem(), "it has lost data, which n2 still has");
 }
 END_TEST
@@ -317,6 +317,20 @@ START_TEST(test_a_reading_from_before_the_election_is_no_loss)
     bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
                                  .positions = {b.core->leader, "web", 0, 1000, &older, 1}});
     ck_assert_str_eq(problem(), "");
+}
+END_TEST
+
+/* Core time stood still without a leader, so the reading seems older than the one in the log. */
+START_TEST(test_a_new_leader_adds_the_writes_that_only_it_has_read)
+{
+    const struct member_position members[] = {{"n1", "", "exit 1", "primary 900", 3000},
+                                              {"n2", "standby 100", "", "", 0}};
+    begin(0, "primary 100", "standby 100", "standby 100");
+    bench_leader(&b, 1);
+    bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
+                                 .positions = {b.core->leader, "web", 0, 0, members, 2}});
+    bench_say(&b, 1, 0, STATE_CRITICAL);
+    ck_assert_why("n2 lacks 800");
 }
 END_TEST
 
@@ -494,6 +508,7 @@ int main(void)
     tcase_add_test(tcase, test_promoting_the_same_primary_again_does_not_hide_its_loss);
     tcase_add_test(tcase, test_an_incomplete_last_record_is_no_loss);
     tcase_add_test(tcase, test_a_reading_from_before_the_election_is_no_loss);
+    tcase_add_test(tcase, test_a_new_leader_adds_the_writes_that_only_it_has_read);
     tcase_add_loop_test(tcase, test_a_read_only_primary_is_critical_and_promoted_again, 0, 2);
     tcase_add_loop_test(tcase, test_a_read_only_primary_that_lacks_writes_is_replaced, 0, 2);
     tcase_add_loop_test(tcase, test_a_primary_that_cannot_commit_is_critical_and_stays, 0, 2);
