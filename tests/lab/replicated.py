@@ -413,6 +413,9 @@ def real_database_postgres_waits_for_the_synchronous_standby(lab):
 def real_database_postgres_rejoins_after_a_crash_before_its_first_checkpoint(lab):
     start_postgres(lab, "checkpoint_timeout = 1h\nbgwriter_lru_maxpages = 0\nshared_buffers = 16MB\n"
                         "max_wal_size = 1GB\n")
+    # The checkpoint after a promotion writes ten pages a second.
+    sql(lab, 1, "CREATE TABLE pages WITH (fillfactor = 10) AS SELECT repeat('x', 900) FROM generate_series(1, 1200)")
+    wait_for("n2 has them", lambda: sql(lab, 2, "SELECT count(*) FROM pages") == ["1200"], PATIENCE)
     wait_until_whole(lab, 1)
     lab.ctl("switchover", "web", "--to", "n2", "--yes")
     wait_until_whole(lab, 2)
@@ -441,10 +444,14 @@ def real_database_postgres_switches_over_without_loss(lab):
         writer.stop()
         claim(lab.active() == f"n{target}" and not writer.missing_on(target), "rows are missing")
     wait_until_whole(lab, 1)
+    # A standby that has stalled before the request would be refused, so n2 stalls while demote waits.
+    with open(lab.path("n1", "db.conf"), "a", encoding="utf-8") as f:
+        f.write('until [ "$1" != demote ] || [ -e /run/node/go-on ]; do sleep 0.05; done\n')
+    lab.ctl("failover", "web", "--to", "n2", "--yes")
     hold_back(lab, 2, 1)
     writer.start()
     writer.wait(20)
-    lab.ctl("failover", "web", "--to", "n2", "--yes")
+    write(lab, 1, "go-on", "")
     lab.in_journal("n1 stays the primary .*n2 lacks [0-9]+ bytes", PATIENCE)
     wait_for("n1 is the primary again", lambda: lab.is_settled("n1"), PATIENCE)
     writer.stop()
