@@ -91,6 +91,7 @@ paths:
         - {name: stuck, in: query, schema: {type: string}, description: Nodes that respond but carry out no command}
         - {name: maintenance, in: query, schema: {type: string}, description: Nodes that are put into maintenance}
         - {name: failover, in: query, schema: {type: string}, description: 'Services that are moved, as SERVICE or SERVICE@NODE'}
+        - {name: stopped, in: query, schema: {type: string, enum: ['0', '1'], default: '1'}, description: 'As in the request /api/v1/failover'}
         - {name: restart_helps, in: query, schema: {type: string, enum: ['0', '1']}}
       responses:
         '200': {description: The predicted journal, content: {application/json: {schema: {$ref: '#/components/schemas/Forecast'}}}}
@@ -259,7 +260,7 @@ paths:
       tags: [act]
       summary: Move a service
       security: &needed [{token: []}]
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [service], properties: {service: {type: string}, node: {type: string, description: 'By default the best fit member'}, accept_loss: {type: boolean, description: 'Promote a member of a replicated service although it lacks more than max_lag'}, reason: {type: string}}, additionalProperties: false}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [service], properties: {service: {type: string}, node: {type: string, description: 'By default the best fit member'}, stopped: {type: boolean, default: true, description: 'A person declares that the service was stopped on the node in its field unconfirmed_stop, so that Ephor skips the stop. Automation must send false'}, accept_loss: {type: boolean, description: 'Promote a member of a replicated service although it lacks more than max_lag'}, reason: {type: string}}, additionalProperties: false}}}}
       responses: &done
         '200': {description: 'The request was recorded and is being carried out', content: {application/json: {schema: {$ref: '#/components/schemas/Accepted'}}}}
         '401': {description: 'The token is missing or wrong', content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
@@ -588,6 +589,7 @@ components:
         rule: {type: integer, description: 'The number of the rule that decides; see ephord(8)'}
         rule_name: {type: string}
         reason: {type: string}
+        unconfirmed_stop: {type: [string, 'null'], description: 'The node on which Ephor cannot confirm a stop; a failover with stopped skips it'}
         diagnosis: {$ref: '#/components/schemas/Diagnosis'}
         acknowledged: {type: boolean, description: No notifications until the problem is over}
         downtime: {type: boolean}

@@ -307,6 +307,7 @@ struct controller_state {
 extern const uint32_t core_rules_first, core_rules_max;
 enum { RULES_SAFE = 15, RULES_TWO_CLOCKS = 16 };
 enum { RULES_DATA = 16 };
+enum { RULES_DECLARED_STOP = 16, RULES_SAFE_MAINTENANCE = 16, RULES_RESTRAINT = 16 };
 
 struct left_node { /* that services left because something failed there: rule 29 */
     int32_t node;  /* NONE ends the list */

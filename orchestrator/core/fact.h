@@ -111,6 +111,8 @@ struct fact {
             int64_t for_ms; /* PAUSE, PAUSE_OBJECT, MAINTENANCE_ON: until it ends by itself; 0: it
                                does not */
             bool accepts_loss; /* FAILOVER, RESUME_OBJECT: rule 34 */
+            bool is_stopped; /* FAILOVER: a person declares that (rule 16); automation never does */
+            bool allows_outage; /* MAINTENANCE_ON: also of a needed synchronous standby */
         } request;
         struct {
             uint32_t controller;

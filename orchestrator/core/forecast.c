@@ -20,13 +20,15 @@ static void ask(struct simulation *p, enum verb verb, int32_t service, int32_t n
 {
     const char *name = service == NONE ? "" : service_name(core_service(p->core, service));
     const char *node_name = node == NONE ? "" : core_node(p->core, node)->name;
-    simulation_take(
-        p,
-        (struct fact){
-            .kind = FACT_REQUEST,
-            .at_ms = p->start_ms,
-            .request = {
-                .verb = verb, .service = name, .node = node_name, .author = "you", .reason = ""}});
+    simulation_take(p, (struct fact){.kind = FACT_REQUEST,
+                                     .at_ms = p->start_ms,
+                                     .request = {.verb = verb,
+                                                 .service = name,
+                                                 .node = node_name,
+                                                 .author = "you",
+                                                 .reason = "",
+                                                 .is_stopped = !p->forecast->is_planned,
+                                                 .allows_outage = p->forecast->allows_outage}});
 }
 
 /* In the order of their times: what operators ask for, what fails, what falls silent. */

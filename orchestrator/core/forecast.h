@@ -25,6 +25,8 @@ struct forecast {
     struct forecast_wish wishes[FORECAST_WISHES_MAX];
     uint32_t count;
     bool restart_helps; /* what was restarted works again */
+    bool is_planned;    /* its failovers do not declare a service stopped */
+    bool allows_outage; /* its maintenance may take a needed synchronous standby */
 };
 
 /* after_ms: since the beginning. line is borrowed. */

@@ -147,7 +147,7 @@ static void stop_assumed(struct core *core, int32_t service, struct effects *eff
     stop_done(core, service, effects);
 }
 
-/* Rule 16 asked the operator to stop it by hand: a failover says that this was done. */
+/* A requested move keeps is_stop_failed only if a person has declared the service stopped. */
 static void begin_stop(struct core *core, int32_t service, struct effects *effects)
 {
     struct service *s = core_service(core, service);

@@ -21,6 +21,7 @@
 #include "orchestrator/core/recovery.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/survey.h"
+#include "orchestrator/core/unconfirmed_stop.h"
 #include "orchestrator/core/verdict.h"
 
 #include <string.h>
@@ -123,6 +124,37 @@ static int32_t failover_target(const struct core *core, int32_t service, const c
     return NONE;
 }
 
+/* ONE-PRIMARY: only a person's declaration replaces the stop. Without one, a stop that has failed
+ * is tried again, and a move that cannot even try it is refused. */
+static bool lacks_declaration(const struct core *core, int32_t service, const struct fact *f,
+                              char reply[LINE_SIZE])
+{
+    const char *node = unconfirmed_stop_skippable(core, service);
+    const char *name = service_name(core_service(core, service));
+    if (core->rules < RULES_DECLARED_STOP || f->request.is_stopped || node == NULL ||
+        !decide_is_stuck(core, service))
+        return false;
+    text_format(reply, LINE_SIZE,
+                "%s may still run on %s, which is unreachable: stop it there, then run 'ephorctl "
+                "failover %s --stopped'",
+                name, node, name);
+    return true;
+}
+
+static void apply_declaration(struct core *core, int32_t service, const struct fact *f,
+                              struct effects *effects)
+{
+    struct service *s = core_service(core, service);
+    const char *node = unconfirmed_stop_skippable(core, service);
+    if (core->rules < RULES_DECLARED_STOP || node == NULL)
+        return;
+    if (f->request.is_stopped)
+        journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
+                    "the stop on %s is skipped: declared stopped by %s", node, f->request.author);
+    else
+        s->is_stop_failed = false;
+}
+
 static void request_failover(struct core *core, const struct fact *f, struct effects *effects)
 {
     char reply[LINE_SIZE];
@@ -150,7 +182,7 @@ static void request_failover(struct core *core, const struct fact *f, struct eff
     }
     int32_t target = failover_target(core, i, f->request.node, reply);
     target = promotion_for_request(core, i, target, f, reply);
-    if (target == NONE) {
+    if (target == NONE || lacks_declaration(core, i, f, reply)) {
         journal_add(effects, SEVERITY_INFO, EVENT_REFUSED, service_name(s),
                     "failover requested by %s: %s", f->request.author, reply);
         journal_reply(effects, false, "%s", reply);
@@ -169,6 +201,7 @@ static void request_failover(struct core *core, const struct fact *f, struct eff
                 f->request.accepts_loss ? ", accepting a loss of data" : "",
                 f->request.reason[0] ? ": " : "", f->request.reason);
     text_format(reply, sizeof(reply), "to %s: requested by %s", to, f->request.author);
+    apply_declaration(core, i, f, effects);
     move_compare_prepare(core, i, f);
     move_begin(core, i, target, RULE_OPERATOR, reply, effects);
     stale_service(core, i);

@@ -7,6 +7,10 @@
 
 #include "orchestrator/core/core.h"
 
+/* The node on which a failover would skip the stop if a person declared the service stopped: the
+ * stop has failed there, or the node can neither be reached nor be switched off. NULL: none. */
+const char *unconfirmed_stop_skippable(const struct core *core, int32_t service);
+
 /* The service left this member without its node's word. */
 void unconfirmed_stop_note(struct core *core, int32_t member);
 

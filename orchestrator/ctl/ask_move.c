@@ -2,6 +2,7 @@
  * it. Each shows what will happen, from the rules themselves, asks, and most stay until it is over.
  */
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/words.h"
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/sys/now.h"
 
@@ -14,9 +15,27 @@ enum { WAIT_MAX_MS = 180000, LOOK_US = 50000, WORD_SIZE = 128 };
 struct move {
     const char *service, *to; /* to NULL: the daemon chooses */
     char before[64];          /* where it is active now */
+    bool is_stopped;          /* the operator declares that it was stopped there */
 };
 
+enum move_kind { MOVE_FAILOVER, MOVE_SWITCHOVER, MOVE_FAILBACK };
+
 /* ---------------------------------------------------------------- of one service */
+
+/* The declaration has a question of its own: a wrong answer can corrupt data. */
+static bool ask_is_stopped(const struct ctl *ctl, const json_t *service, const struct move *move)
+{
+    char question[3 * WORD_SIZE];
+    if (!move->is_stopped)
+        return true;
+    if (!ctl->is_json && json_text(service, "unconfirmed_stop")[0] != '\0')
+        printf("Ephor cannot confirm the stop on %s, and will skip it. If %s still runs there, it "
+               "will be active on two nodes.\n",
+               move->before, move->service);
+    text_format(question, sizeof(question), "Have you made sure that %s is stopped on %s?",
+                move->service, move->before);
+    return ask_yes(ctl, question);
+}
 
 /* What will happen, and whether it is wanted. */
 static int ask(const struct ctl *ctl, const json_t *service, const struct move *move)
@@ -29,13 +48,13 @@ static int ask(const struct ctl *ctl, const json_t *service, const struct move *
                move->before);
         text_format(word, sizeof(word), "%s%s%s", move->service, move->to == NULL ? "" : "@",
                     move->to == NULL ? "" : move->to);
-        text_format(query, sizeof(query), "failover=%s",
-                    ctl_encode(encoded, sizeof(encoded), word));
+        text_format(query, sizeof(query), "failover=%s&stopped=%d",
+                    ctl_encode(encoded, sizeof(encoded), word), move->is_stopped);
         int code = print_forecast(ctl, query);
         if (code != CTL_OK && !(code == CTL_REFUSED && ctl->says_yes))
             return code; /* nobody is asked for what would be refused */
     }
-    return ask_yes(ctl, "Move it?") ? CTL_OK : CTL_FAILED;
+    return ask_is_stopped(ctl, service, move) && ask_yes(ctl, "Move it?") ? CTL_OK : CTL_FAILED;
 }
 
 /* The figures, instead of a forecast that would only repeat the refusal. */
@@ -52,8 +71,10 @@ static int ask_for_loss(const struct ctl *ctl, const json_t *service, const stru
         out_text(reason[0] != '\0' ? reason : "it is not known to be behind the primary");
         putchar('\n');
     }
-    return ask_yes(ctl, "Move it, and lose the writes that the new primary lacks?") ? CTL_OK
-                                                                                    : CTL_FAILED;
+    return ask_is_stopped(ctl, service, move) &&
+                   ask_yes(ctl, "Move it, and lose the writes that the new primary lacks?")
+               ? CTL_OK
+               : CTL_FAILED;
 }
 
 /* Stay until the service is steady again. */
@@ -89,16 +110,33 @@ static int wait_for_end(const struct ctl *ctl, const struct move *move)
     return CTL_FAILED;
 }
 
-static json_t *make_body(const struct ctl *ctl, const struct move *move)
+/* An earlier ephord lacks the field "unconfirmed_stop", and rejects the field "stopped". */
+static json_t *make_move(const json_t *service, const char *to, const char *reason, bool is_stopped)
 {
-    json_t *body = json_pack("{s:s}", "service", move->service);
-    if (move->to != NULL)
-        json_object_set_new(body, "node", json_string(move->to));
-    if (ctl->accepts_loss)
-        json_object_set_new(body, "accept_loss", json_true());
-    if (ctl->reason != NULL)
-        json_object_set_new(body, "reason", json_string(ctl->reason));
+    json_t *body = json_pack("{s:s}", "service", json_text(service, "name"));
+    if (to != NULL)
+        json_object_set_new(body, "node", json_string(to));
+    if (reason != NULL)
+        json_object_set_new(body, "reason", json_string(reason));
+    if (json_object_get(service, "unconfirmed_stop") != NULL)
+        json_object_set_new(body, "stopped", json_boolean(is_stopped));
     return body;
+}
+
+json_t *make_planned_move(const json_t *status, const char *name, const char *to,
+                          const char *reason)
+{
+    const json_t *service = json_find(json_object_get(status, "services"), "name", name);
+    const char *active = json_text(service, "active");
+    const json_t *node = json_find(json_object_get(status, "nodes"), "name", active);
+    bool may_be_skipped = json_number(service, "rule") == RULE_STOP_FAILED ||
+                          json_is_false(json_object_get(node, "reachable"));
+    if (json_object_get(service, "unconfirmed_stop") != NULL || !may_be_skipped)
+        return make_move(service, to, reason, false);
+    out_error("%s may still run on %s, and this version of ephord would skip the stop: stop it "
+              "there, then run 'ephorctl failover %s'",
+              name, active, name);
+    return NULL;
 }
 
 /* The best fit member by priority, if that is another one than the active; else it is said why not.
@@ -121,10 +159,28 @@ static const char *home_of(const json_t *service)
     return NULL;
 }
 
-static int move_service(const struct ctl *ctl, bool goes_home, bool waits)
+static int request_move(const struct ctl *ctl, const json_t *status, const json_t *service,
+                        struct move *move, enum move_kind kind)
+{
+    move->is_stopped = kind == MOVE_FAILOVER && move->before[0] != '\0' &&
+                       (ctl->is_stopped || json_text(service, "unconfirmed_stop")[0] != '\0');
+    json_t *body = kind == MOVE_FAILOVER
+                       ? make_move(service, move->to, ctl->reason, move->is_stopped)
+                       : make_planned_move(status, move->service, move->to, ctl->reason);
+    if (body == NULL)
+        return CTL_REFUSED;
+    if (ctl->accepts_loss)
+        json_object_set_new(body, "accept_loss", json_true());
+    int code = ctl->accepts_loss ? ask_for_loss(ctl, service, move) : ask(ctl, service, move);
+    if (code == CTL_OK)
+        code = ctl_post(ctl, "/api/v1/failover", json_incref(body), NULL);
+    json_decref(body);
+    return code;
+}
+
+static int move_service(const struct ctl *ctl, enum move_kind kind)
 {
     struct move move = {.service = ctl->operands[0], .to = ctl->to};
-    char to[64];
     json_t *status;
     int code = ctl_get_about(ctl, move.service, &status);
     if (code != CTL_OK)
@@ -134,33 +190,31 @@ static int move_service(const struct ctl *ctl, bool goes_home, bool waits)
     if (service == NULL) {
         out_error("there is no service '%s'", move.service);
         code = CTL_FAILED;
-    } else if (goes_home) {
-        const char *home = home_of(service);
-        text_copy(to, sizeof(to), home == NULL ? "" : home);
-        move.to = to;
-        code = home == NULL ? CTL_FAILED : CTL_OK;
+    } else if (kind == MOVE_FAILBACK) {
+        move.to = home_of(service);
+        code = move.to == NULL ? CTL_FAILED : CTL_OK;
     }
     if (code == CTL_OK)
-        code = ctl->accepts_loss ? ask_for_loss(ctl, service, &move) : ask(ctl, service, &move);
+        code = request_move(ctl, status, service, &move, kind);
+    if (code == CTL_OK && (kind != MOVE_FAILOVER || ctl->waits))
+        code = wait_for_end(ctl, &move);
     json_decref(status);
-    if (code == CTL_OK)
-        code = ctl_post(ctl, "/api/v1/failover", make_body(ctl, &move), NULL);
-    return code == CTL_OK && waits ? wait_for_end(ctl, &move) : code;
+    return code;
 }
 
 int ask_failover(const struct ctl *ctl)
 {
-    return move_service(ctl, false, ctl->waits);
+    return move_service(ctl, MOVE_FAILOVER);
 }
 
 int ask_switchover(const struct ctl *ctl)
 {
-    return move_service(ctl, false, true);
+    return move_service(ctl, MOVE_SWITCHOVER);
 }
 
 int ask_failback(const struct ctl *ctl)
 {
-    return move_service(ctl, true, true);
+    return move_service(ctl, MOVE_FAILBACK);
 }
 
 /* ---------------------------------------------------------------- of a whole node */

@@ -71,7 +71,7 @@ struct ctl {
     bool wants_problems, wants_all;
     const char *label; /* a selector; NULL = not given */
     bool wants_internals;
-    bool accepts_loss, forces;
+    bool accepts_loss, is_stopped, forces;
     bool wants_exit_code, follows, waits, says_yes, is_off, is_done;
     bool is_consistent; /* what is read may not be old */
     bool wants_program, wants_debug;
@@ -212,6 +212,12 @@ int print_forecast(const struct ctl *ctl, const char *query);
 
 /* Take a node into maintenance, or out of it, as the options say. */
 int set_maintenance(const struct ctl *ctl);
+
+/* The body of a request to move `service` of `status` that does not declare it stopped; `to` and
+ * `reason` may be NULL. Returns NULL, with the error printed, if an earlier ephord would take the
+ * request for that declaration. */
+json_t *make_planned_move(const json_t *status, const char *service, const char *to,
+                          const char *reason);
 
 /* Show what becomes of the services on a node in maintenance, and ask. */
 int ask_to_empty(const struct ctl *ctl);

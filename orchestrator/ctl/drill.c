@@ -139,7 +139,7 @@ static int ask(const struct drill *d, const Ephor__Policy *policy)
     ctl_encode(there, sizeof(there), word);
     text_format(word, sizeof(word), "%s@%s", d->service, d->home);
     ctl_encode(back, sizeof(back), word);
-    text_format(query, sizeof(query), "failover=%s%s%s", there,
+    text_format(query, sizeof(query), "stopped=0&failover=%s%s%s", there,
                 ctl->stays ? "" : "&then=", ctl->stays ? "" : back);
     if (!ctl->is_json) {
         printf("%s is ", d->service);
@@ -179,10 +179,13 @@ static void ask_for_move(const struct drill *d, const struct way *way)
     const char *more = d->ctl->reason;
     text_format(reason, sizeof(reason), "drill%s%s", more == NULL ? "" : ": ",
                 more == NULL ? "" : more);
-    json_t *answer, *body = json_pack("{s:s, s:s, s:s}", "service", d->service, "node", way->to,
-                                      "reason", reason);
-    ctl_send(&d->plain, "/api/v1/failover", body, &answer); /* the state tells what comes of it */
+    json_t *status, *answer = NULL, *body = NULL;
+    if (ctl_get_about(&d->plain, d->service, &status) == CTL_OK)
+        body = make_planned_move(status, d->service, way->to, reason);
+    if (body != NULL) /* The state shows what comes of it. */
+        ctl_send(&d->plain, "/api/v1/failover", body, &answer);
     json_decref(answer);
+    json_decref(status);
 }
 
 struct service_view { /* of the service, since when */

@@ -26,6 +26,7 @@
     X(OBJECT, "object", 0, TEXT, object, 0)                        \
     X(TO, "to", 0, TEXT, to, 0)                                    \
     X(ACCEPT_LOSS, "accept-loss", 0, FLAG, accepts_loss, 0)        \
+    X(STOPPED, "stopped", 0, FLAG, is_stopped, 0)                  \
     X(WAIT, "wait", 0, FLAG, waits, 0)                             \
     X(YES, "yes", 'y', FLAG, says_yes, 0)                          \
     X(FORCE, "force", 0, FLAG, forces, 0)                          \

@@ -183,6 +183,8 @@ static bool request_from_message(const Ephor__Request *m, struct fact *fact)
     fact->request.author = m->author;
     fact->request.reason = m->reason;
     fact->request.accepts_loss = m->accept_loss;
+    fact->request.is_stopped = m->stopped;
+    fact->request.allows_outage = m->allow_outage;
     fact->request.for_ms = m->for_ms < 0 || m->for_ms > SWITCH_MAX_MS ? SWITCH_MAX_MS : m->for_ms;
     return true;
 }

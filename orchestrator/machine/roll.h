@@ -88,6 +88,10 @@ bool roll_plan_is_invalid(const Ephor__RollPlan *plan, char why[LINE_SIZE]);
 bool roll_refuses_plan(const struct roll_view *view, const Ephor__RollRequest *request,
                        char why[LINE_SIZE]);
 
+/* Earlier rules accept requests that can lead to a second primary, and every controller has to
+ * apply them alike. So these are refused before they are proposed. */
+bool roll_needs_newer_rules(const struct core *core, Ephor__RollVerb verb, char why[LINE_SIZE]);
+
 /* The roll that a request to start would make, for ephor__roll__free_unpacked. NULL: see why. */
 Ephor__Roll *roll_new(const struct roll_view *view, const Ephor__RollRequest *request,
                       char why[LINE_SIZE]);
@@ -98,6 +102,9 @@ void roll_decide(const struct roll_view *view, struct roll_decision *decision);
 /* Of one node that is in progress. */
 void roll_decide_node(const struct roll_view *view, Ephor__RollNode *node,
                       struct roll_decision *decision);
+
+/* Earlier rules would skip a stop in this step, so the leader does not propose it. */
+bool roll_step_is_withheld(const struct roll_view *view, const struct roll_decision *decision);
 
 /* Is an order pending for this node? `order` borrows its name. */
 bool roll_order_of(const struct roll_view *view, const Ephor__RollNode *node,

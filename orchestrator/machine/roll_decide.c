@@ -5,6 +5,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/decide.h"
 #include "orchestrator/core/dependencies.h"
+#include "orchestrator/core/unconfirmed_stop.h"
 
 #include <string.h>
 
@@ -240,6 +241,15 @@ static void decide_health(const struct roll_view *view, int32_t node, struct rol
 
 enum way_back { WAY_THERE, WAY_MOVING, WAY_CLOSED, WAY_OPEN, WAY_FAILED };
 
+/* The way back is not worth switching a node off, nor the risk that fencing = "none" accepts. */
+static bool is_beyond_stop(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    return s->active != NONE &&
+           core_node(core, core_member(core, s->active)->node)->reach == REACH_DOWN &&
+           (service_has_stop(s) || decide_is_stuck(core, service));
+}
+
 static enum way_back way_back_of(const struct roll_view *view, const Ephor__RollNode *entry,
                                  int32_t member, char why[LINE_SIZE])
 {
@@ -267,6 +277,9 @@ static enum way_back way_back_of(const struct roll_view *view, const Ephor__Roll
                      service_name(core_service(core, dependency_head(core, service))));
     else if (!core_is_fit(core, member, reason))
         roll_because(why, "%s cannot return to %s: %s", name, entry->name, reason);
+    else if (core->rules >= RULES_DECLARED_STOP && is_beyond_stop(core, service))
+        roll_because(why, "%s cannot be stopped on %s, which is unreachable", name,
+                     core_node(core, core_member(core, s->active)->node)->name);
     else if (!is_held(view, service, why))
         return WAY_OPEN;
     return WAY_CLOSED;
@@ -408,6 +421,12 @@ void roll_decide(const struct roll_view *view, struct roll_decision *d)
         decide_next(view, in_progress, d);
     else if (in_progress == 0 && !ROLL_IS(roll, STOPPED))
         d->action = ROLL_FINISH;
+}
+
+bool roll_step_is_withheld(const struct roll_view *view, const struct roll_decision *d)
+{
+    return view->core->rules < RULES_DECLARED_STOP && d->action == ROLL_RETURN &&
+           unconfirmed_stop_skippable(view->core, d->service) != NULL;
 }
 
 const char *roll_next_leader(const struct roll_view *view)

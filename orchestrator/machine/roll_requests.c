@@ -4,6 +4,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/unconfirmed_stop.h"
 #include "orchestrator/machine/hours.h"
 #include "orchestrator/proto/message_copy.h"
 
@@ -73,6 +74,25 @@ bool roll_refuses_plan(const struct roll_view *view, const Ephor__RollRequest *r
                                                            : roll_state_name(view->roll->state));
     return view->cluster == NULL &&
            roll_because(why, "the leader or the policy has just changed; try again in a moment");
+}
+
+bool roll_needs_newer_rules(const struct core *core, Ephor__RollVerb verb, char why[LINE_SIZE])
+{
+    bool continues = verb == ROLL_VERB(RESUME) || verb == ROLL_VERB(RETRY);
+    for (int32_t i = 0; core->rules < RULES_DECLARED_STOP && i < core_service_count(core); i++) {
+        const struct service *s = core_service(core, i);
+        const char *node = unconfirmed_stop_skippable(core, i);
+        if (verb == ROLL_VERB(START) && service_has_stop(s) && s->member_count > 1)
+            return roll_because(
+                why,
+                "with earlier controllers, a roll could start %s on two nodes: "
+                "upgrade them first; 'ephorctl cluster status' shows their versions",
+                service_name(s));
+        if (continues && node != NULL)
+            return roll_because(why, "%s may still run on %s: see 'ephorctl why %s'",
+                                service_name(s), node, service_name(s));
+    }
+    return false;
 }
 
 static void add_node(Ephor__Roll *roll, const char *name)

@@ -197,6 +197,6 @@ void roll_work_run(struct quorum *q)
     fact.roll_step = &tick;
     if (decision.action == ROLL_WAIT)
         hand_over(q, next_leader);
-    else if (!q->roll.is_proposed)
+    else if (!q->roll.is_proposed && !roll_step_is_withheld(&view, &decision))
         propose(q, &fact);
 }

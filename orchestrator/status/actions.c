@@ -4,6 +4,8 @@
 #include "orchestrator/status/actions.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/dependencies.h"
+#include "orchestrator/core/unconfirmed_stop.h"
 #include "orchestrator/status/api/acknowledge.h"
 #include "orchestrator/status/api/form.h"
 #include "orchestrator/status/context.h"
@@ -39,7 +41,7 @@ struct body { /* all strings belong to json */
     const char *name, *address, *fingerprint, *kind; /* of a controller */
     const char *digest, *replaces;                   /* of policies */
     int64_t number, for_ms, from_ms;
-    bool on, trial, force, accepts_loss;
+    bool on, trial, force, accepts_loss, is_stopped;
 };
 
 struct field { /* with one of the three to be filled in */
@@ -133,6 +135,7 @@ static void choose_fields(enum handler handler, struct body *body, struct field 
         fields[1] = TEXT_FIELD("service", true, NAME_SIZE, &body->service);
         fields[2] = TEXT_FIELD("node", false, NAME_SIZE, &body->node);
         fields[3] = FLAG_FIELD("accept_loss", false, &body->accepts_loss);
+        fields[4] = FLAG_FIELD("stopped", false, &body->is_stopped);
     } else if (handler == HANDLER_MAINTENANCE) {
         fields[1] = TEXT_FIELD("node", true, NAME_SIZE, &body->node);
         fields[2] = FLAG_FIELD("on", true, &body->on);
@@ -329,11 +332,41 @@ static void start_attention(struct routes *routes, struct http_request *request,
     requests_start_attention(routes->requests, request, handler, &m);
 }
 
+/* Clients from before the field "stopped" declare it with every failover, as the route has always
+ * promised. The drill of an earlier ephorctl, which acts unattended, is known by its reason. */
+static bool declares_stopped(const struct body *body)
+{
+    if (json_object_get(body->json, "stopped") != NULL)
+        return body->is_stopped;
+    return strcmp(body->reason, "drill") != 0 && !text_starts_with(body->reason, "drill: ");
+}
+
+/* Earlier rules ignore the field, and take every request for the declaration. */
+static bool would_skip_stop(const struct core *core, const char *name, char why[LINE_SIZE])
+{
+    int32_t service = core == NULL ? NONE : core_find_service(core, name);
+    if (service == NONE || core->rules >= RULES_DECLARED_STOP)
+        return false;
+    const char *node = unconfirmed_stop_skippable(core, dependency_head(core, service));
+    if (node != NULL)
+        text_format(why, LINE_SIZE,
+                    "%s may still run on %s: stop it there, then run 'ephorctl failover %s "
+                    "--stopped'",
+                    name, node, name);
+    return node != NULL;
+}
+
 static void start_request(struct routes *routes, struct http_request *request, enum handler handler,
                           const struct body *body, char *author)
 {
     Ephor__Request m = EPHOR__REQUEST__INIT;
-    char reason[TEXT_SIZE];
+    char reason[TEXT_SIZE], why[LINE_SIZE];
+    m.stopped = handler == HANDLER_FAILOVER && declares_stopped(body);
+    if (handler == HANDLER_FAILOVER && !m.stopped &&
+        would_skip_stop(routes->feed->machine.core, body->service, why)) {
+        context_refuse(routes, request, handler, 409, "refused", why);
+        return;
+    }
     m.verb = verb_of(handler, body);
     m.service = (char *)(uintptr_t)body->service;
     m.node = (char *)(uintptr_t)body->node;

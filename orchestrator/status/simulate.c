@@ -107,6 +107,12 @@ static int add_wishes(const struct core *core, const char *list, enum forecast_k
     return ERR_OK;
 }
 
+static bool has_value(const struct http_request *request, const char *name, const char *value)
+{
+    const char *given = http_query(request, name);
+    return given != NULL && strcmp(given, value) == 0;
+}
+
 static int read_wishes(const struct core *core, const struct http_request *request,
                        struct forecast *forecast, struct errbuf *e)
 {
@@ -118,8 +124,8 @@ static int read_wishes(const struct core *core, const struct http_request *reque
                  {"stuck", FORECAST_STUCK},
                  {"maintenance", FORECAST_MAINTENANCE},
                  {"failover", FORECAST_FAILOVER}};
-    const char *helps = http_query(request, "restart_helps");
-    *forecast = (struct forecast){.restart_helps = helps != NULL && strcmp(helps, "1") == 0};
+    *forecast = (struct forecast){.restart_helps = has_value(request, "restart_helps", "1"),
+                                  .is_planned = has_value(request, "stopped", "0")};
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
         if (add_wishes(core, http_query(request, lists[i].name), lists[i].kind, forecast, e) !=
             ERR_OK)
@@ -209,6 +215,7 @@ static bool begin(void *data, const struct machine *machine)
 {
     struct job *j = data;
     j->err = read_wishes(machine->core, j->request, &j->plan.first, &j->e);
+    j->plan.then.is_planned = j->plan.first.is_planned;
     if (j->err == ERR_OK)
         j->err = add_wishes(machine->core, http_query(j->request, "then"), FORECAST_FAILOVER,
                             &j->plan.then, &j->e);

@@ -5,7 +5,6 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/decide.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -144,8 +143,7 @@ void act_freeze(struct system sys, int32_t i, bool is_frozen, struct effects *ef
     feed(sys, &fact, effects);
 }
 
-void act_request(struct system sys, enum verb verb, int32_t service, int32_t node,
-                 struct effects *effects)
+static struct fact request_of(struct system sys, enum verb verb, int32_t service, int32_t node)
 {
     struct fact fact = fact_of(sys, FACT_REQUEST);
     fact.request.verb = verb;
@@ -153,6 +151,13 @@ void act_request(struct system sys, enum verb verb, int32_t service, int32_t nod
     fact.request.node = core_node(sys.core, node)->name;
     fact.request.author = "ann";
     fact.request.reason = "";
+    return fact;
+}
+
+void act_request(struct system sys, enum verb verb, int32_t service, int32_t node,
+                 struct effects *effects)
+{
+    struct fact fact = request_of(sys, verb, service, node);
     feed(sys, &fact, effects);
 }
 
@@ -339,12 +344,14 @@ static void do_order(struct system sys, struct action action)
     }
 }
 
-/* Does a failover of this service say that it was stopped by hand? */
-static bool is_to_be_stopped(const struct core *core, int32_t service)
+/* Rule 16: an operator who declares a service stopped has stopped it. */
+static void request_move(struct system sys, struct action action, struct effects *effects)
 {
-    const struct service *s = core_service(core, service);
-    return s->phase == PHASE_STEADY && s->active != NONE &&
-           (s->is_stop_failed || decide_is_stuck(core, service));
+    struct fact fact = request_of(sys, VERB_FAILOVER, action.b, action.a);
+    fact.request.is_stopped = action.c;
+    if (fact.request.is_stopped)
+        memset(sys.world->runs[action.b], 0, sizeof(sys.world->runs[0]));
+    feed(sys, &fact, effects);
 }
 
 void act_do(struct system sys, const struct plan *plan, struct action action,
@@ -386,9 +393,7 @@ void act_do(struct system sys, const struct plan *plan, struct action action,
                     0, action.a, effects);
         break;
     case ACT_FAILOVER:
-        if (is_to_be_stopped(core, action.b)) /* rule 16: the operator has stopped it */
-            memset(sys.world->runs[action.b], 0, sizeof(sys.world->runs[0]));
-        act_request(sys, VERB_FAILOVER, action.b, action.a, effects);
+        request_move(sys, action, effects);
         break;
     case ACT_POWER:
         if (sys.world->is_off[action.a])
@@ -521,6 +526,8 @@ void act_tell(struct system sys, struct action action, char *text, size_t size)
         text_format(text, size, "%s: v%d on n%d", what, action.b + 1, action.a + 1);
     else if (action.act == ACT_FREEZE && action.a == core_node_count(sys.core))
         text_format(text, size, "%s the leader", what);
+    else if (action.act == ACT_FAILOVER && action.c)
+        text_format(text, size, "%s n%d, having stopped the service", what, action.a + 1);
     else if (action.act == ACT_READY)
         text_format(text, size, "%s %d", what, action.a + 1);
     else if (action.act == ACT_REACH || action.act == ACT_FREEZE || action.act == ACT_CUT ||

@@ -49,7 +49,7 @@ explorer_LDADD = libexplorer.a libbase.a
 EXPLORER_PLANTED = planted_grant planted_unreachable planted_budget planted_older planted_settle \
 	planted_stale planted_unknown planted_unheard planted_again planted_off planted_unfenced \
 	planted_apart planted_observed planted_standby planted_full planted_left planted_frozen \
-	planted_witness
+	planted_witness planted_declared
 EXTRA_DIST += tests/explorer/plant.sh
 plant = $(MKDIR_P) tests/explorer && \
 	sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/orchestrator/core $@
@@ -233,5 +233,15 @@ planted_witness_CFLAGS = $(EXPLORER_CFLAGS)
 planted_witness_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_witness.c: orchestrator/core/promotion.c tests/explorer/plant.sh
 	$(AM_V_GEN)$(plant) promotion.c 's/if (witnesses < needed)/if (witnesses + 1 < needed)/'
+
+# Every requested move counts as the declaration that the service was stopped by hand.
+planted_declared_SOURCES = tests/explorer/explorer.c
+nodist_planted_declared_SOURCES = tests/explorer/planted_declared.c
+planted_declared_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"ONE-RUNNER"' \
+	-DEXPLORER_ONLY='"roles, no devices"'
+planted_declared_CFLAGS = $(EXPLORER_CFLAGS)
+planted_declared_LDADD = libexplorer.a libbase.a
+tests/explorer/planted_declared.c: orchestrator/core/step.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(plant) step.c 's/f->request.is_stopped/f->index > 0/'
 
 CLEANFILES += tests/explorer/planted_*.c

@@ -6,6 +6,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/stale.h"
+#include "orchestrator/core/unconfirmed_stop.h"
 
 #include <string.h>
 
@@ -277,8 +278,11 @@ static void add_facts(struct menu *menu, struct system sys, const struct plan *p
             add_toggle(menu, sys.world->is_unable[i], ACT_DENY, i);
         if (plan->may & MAY_MAINTAIN)
             add_toggle(menu, core_node(core, i)->in_maintenance, ACT_MAINTAIN, i);
-        for (int32_t s = 0; s < world_services(plan) && (plan->may & MAY_FAILOVER); s++)
+        for (int32_t s = 0; s < world_services(plan) && (plan->may & MAY_FAILOVER); s++) {
             add_accident(menu, ACT_FAILOVER, i, s, 0);
+            if (unconfirmed_stop_skippable(core, s) != NULL)
+                add_accident(menu, ACT_FAILOVER, i, s, 1);
+        }
     }
     for (int32_t i = 0; i <= plan->nodes && (plan->may & MAY_FREEZE); i++)
         if (i == plan->nodes || !world_is_silent(sys.world, i))

@@ -121,7 +121,7 @@ enum act {
     ACT_CUT,       /* a: node; toggles */
     ACT_PAUSE,     /* toggles */
     ACT_MAINTAIN,  /* a: node; toggles */
-    ACT_FAILOVER,  /* a: node */
+    ACT_FAILOVER,  /* a: node, b: service, c: it was stopped by hand, and is declared so */
     ACT_LEAD,      /* a new leader */
     ACT_LAG,       /* toggles */
     ACT_CARRY,     /* a: pending order; c: reported result; carried out */

@@ -5,7 +5,9 @@ import subprocess
 import threading
 
 from gate import write
-from lab import VIP, Tool, ask, claim, in_time, wait_for
+from lab import VIP, LocalConnection, Tool, ask, claim, in_time, wait_for
+from recovery import ONCE, start_once
+from recovery import runs as nginx_runs
 from scenario import HASTY, scenario
 
 # Odd nodes return at once and go down a moment later; even ones go down in the middle of the command.
@@ -125,6 +127,45 @@ def a_roll_survives_a_lost_session_and_stops_at_a_failure(lab):
     claim(len(runs(lab, 2)) == 2 and runs(lab, 2)[1] != boot_id(lab, 2), "n2 did not reboot once")
     claim(not lab.node("n2")["maintenance"], "n2 is still in maintenance")
     lab.in_journal("operator root via ephorctl: roll command: /run/node/reboot")
+
+
+def post_failover(lab, **fields):
+    """The HTTP status and the body of the answer."""
+    connection = LocalConnection(os.path.join(lab.dir, "ctl.sock"))
+    try:
+        connection.request("POST", "/api/v1/failover", json.dumps({"service": "web", **fields}))
+        answer = connection.getresponse()
+        return answer.status, answer.read().decode()
+    finally:
+        connection.close()
+
+
+@scenario(settings=HASTY, edits=[ALLOW, ONCE], settle=False, patient=True, seconds=15)
+def only_a_person_declares_a_service_stopped(lab):
+    """The node that took over is lost during the command, and goes on running the service."""
+    write(lab, 1, "upgrade", UPGRADE, 0o755)
+    start_once(lab)
+    lab.ctl("roll", "--run", "/run/node/upgrade", "--settle", "0s", "--yes", "n1")
+    wait_for("the command runs on n1", lambda: runs(lab, 1))
+    lab.lab("cut", 2)
+    wait_for("n2 is unreachable", lambda: lab.service()["unconfirmed_stop"] == "n2")
+    write(lab, 1, "go-on", "")
+    wait_for("the roll waits", lambda: "web cannot be stopped on n2" in lab.ctl("roll", "status").stdout)
+    for command in ("switchover", "failback"):
+        refused = lab.ctl(command, "web", "--yes", check=False)
+        claim(refused.returncode == 4 and "web may still run on n2" in refused.stderr, f"{refused}")
+    for fields in ({"stopped": False}, {"reason": "drill"}):
+        status, text = post_failover(lab, **fields)
+        claim(status == 409 and "web may still run on n2" in text, text)
+    preview = lab.ctl("failover", "web", check=False).stdout
+    claim("the stop on n2 is skipped" in preview and "it will be active on two nodes" in preview, preview)
+    claim(nginx_runs(lab, 2) and not nginx_runs(lab, 1), "it was started although it still runs")
+
+    lab.lab("stop-service", 2)
+    claim(post_failover(lab)[0] == 200, "without the field, the request no longer declares it stopped")
+    lab.in_journal("the stop on n2 is skipped: declared stopped by root")
+    wait_for("the roll ends", lambda: roll_of(lab.dir)["state"] == "finished", 30)
+    claim(lab.is_settled("n1") and nginx_runs(lab, 1), "web is not back")
 
 
 # ---------------------------------------------------------------- ten nodes

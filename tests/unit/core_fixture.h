@@ -354,6 +354,14 @@ static inline void bench_ask(struct bench *b, enum verb verb, const char *servic
                                 .request = {verb, service, node, "ann", "because", 0}});
 }
 
+/* A failover with the declaration that the service was stopped by hand. */
+static inline void bench_declare(struct bench *b, const char *service, const char *node)
+{
+    bench_take(b, (struct fact){.kind = FACT_REQUEST,
+                                .request = {VERB_FAILOVER, service, node, "ann", "because",
+                                            .is_stopped = true}});
+}
+
 /* A pause, or maintenance of a node, that ends by itself. */
 static inline void bench_ask_for(struct bench *b, enum verb verb, const char *node, int64_t for_ms)
 {

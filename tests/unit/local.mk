@@ -138,10 +138,17 @@ test_machine_scale_LDADD = libmachine.a libproto.a $(UNIT_CORE_LIBS) $(PROTOBUF_
 
 check_PROGRAMS += test_roll
 TESTS += test_roll
-test_roll_SOURCES = tests/unit/test_roll.c tests/unit/roll_fixture.h
+test_roll_SOURCES = tests/unit/test_roll.c tests/unit/roll_fixture.h tests/unit/roll_steps.h
 test_roll_CPPFLAGS = $(UNIT_CPPFLAGS) $(PROTOBUF_C_CFLAGS)
 test_roll_CFLAGS = $(AM_CFLAGS) -Wno-write-strings
 test_roll_LDADD = libmachine.a libproto.a $(UNIT_CORE_LIBS) $(PROTOBUF_C_LIBS)
+
+check_PROGRAMS += test_roll_replicated
+TESTS += test_roll_replicated
+test_roll_replicated_SOURCES = tests/unit/test_roll_replicated.c
+test_roll_replicated_CPPFLAGS = $(test_roll_CPPFLAGS)
+test_roll_replicated_CFLAGS = $(test_roll_CFLAGS)
+test_roll_replicated_LDADD = $(test_roll_LDADD)
 
 check_PROGRAMS += test_replay
 TESTS += test_replay

@@ -1,5 +1,6 @@
 /* A world for rolls: the real state machine, with nodes, an actor and a leader that are played.
  * Service sI has a VIP and members on nI (preferred) and the next node. Controller cI runs on nI.
+ * The service db, if a test asks for it, is replicated from n3 (preferred) on.
  */
 #ifndef TESTS_ROLL_FIXTURE_H
 #define TESTS_ROLL_FIXTURE_H
@@ -12,11 +13,22 @@
 #include <string.h>
 
 enum { NODES = 6, CONTROLLERS = 3, BEAT_MS = 500, RUN_MS = 3000, BOOT_MS = 8000 };
+enum { DB_FIRST = 3, DB_MAX_LAG = 5, REJOIN_MS = 4000 };
 #define MONDAY_MS INT64_C(1797811200000) /* 2026-12-21 00:00 UTC */
 
 enum behaviour { SUCCEEDS, FAILS, HANGS, REBOOTS_LATER, REBOOTS_AT_ONCE, SHUTS_DOWN, REFUSES };
 
+struct played_replica {
+    bool is_primary, fails_to_demote;
+    bool is_stalled, stalls; /* it receives nothing; from the command on */
+    uint32_t source, rows;
+    uint64_t rejoin_order;
+    int64_t rejoin_end_ms;
+};
+
 struct played_node {
+    struct played_replica db;
+    bool is_cut; /* only SSH fails */
     enum behaviour behaviour;
     bool is_broken, breaks; /* its members are down; from the command on */
     bool is_off, fails_to_hold;
@@ -40,6 +52,8 @@ static struct world {
     bool has_lone_service; /* with one member, on n0 */
     char order[NODES + 1]; /* in which commands ran: "1203" */
     Ephor__RollPlan plan;
+    uint32_t db_members, synchronous;
+    uint32_t blocked_beats; /* in which a command ran while db could not commit */
 } w;
 
 static char *const names[] = {"n0", "n1", "n2", "n3", "n4", "n5"};
@@ -72,9 +86,11 @@ static inline void apply(Ephor__Fact *fact)
 struct drawn_policy {
     Ephor__Policy policy;
     Ephor__Node node[NODES], *nodes[NODES];
-    Ephor__Service service[NODES + 1], *services[NODES + 1];
-    Ephor__Member member[2 * NODES + 1], *members[2 * NODES + 1];
-    Ephor__Check check[2 * NODES + 1], *checks[2 * NODES + 1];
+    Ephor__Service service[NODES + 2], *services[NODES + 2];
+    Ephor__Member member[3 * NODES], *members[3 * NODES];
+    Ephor__Check check[3 * NODES], *checks[3 * NODES];
+    Ephor__Replication replication, *replications;
+    Ephor__Action action;
     Ephor__Vip vip[NODES], *vips[NODES];
     char texts[5 * NODES][24];
     size_t text_count;
@@ -106,6 +122,32 @@ static inline void add_service(struct drawn_policy *p, char *name)
     p->service[i].moves_window_ms = 1000;
 }
 
+static inline void add_database(struct drawn_policy *p)
+{
+    static char *argv[] = {"/bin/db"};
+    Ephor__Service *db = &p->service[p->policy.n_services];
+    add_service(p, "db");
+    for (uint32_t i = 0; i < w.db_members; i++)
+        add_member(p, DB_FIRST + i, 100 - i);
+    ephor__action__init(&p->action);
+    p->action.argv = argv;
+    p->action.n_argv = 1;
+    p->action.timeout_ms = 10000;
+    db->promote = db->demote = &p->action;
+    db->failback_auto = true;
+    db->failback_after_ms = db->hold_down_ms = 3600000;
+    ephor__replication__init(p->replications = &p->replication);
+    p->replication.service = (uint32_t)(db - p->service);
+    p->replication.members = w.db_members;
+    p->replication.position = p->replication.rejoin = &p->action;
+    p->replication.max_lag = DB_MAX_LAG;
+    p->replication.synchronous = w.synchronous;
+    p->replication.interval_ms = BEAT_MS;
+    p->replication.catch_up_ms = 5000;
+    p->policy.replications = &p->replications;
+    p->policy.n_replications = 1;
+}
+
 static inline void adopt(void)
 {
     static char *const services[] = {"s0", "s1", "s2", "s3", "s4", "s5"};
@@ -127,6 +169,8 @@ static inline void adopt(void)
         add_service(&p, "lone");
         add_member(&p, 0, 100);
     }
+    if (w.db_members > 0)
+        add_database(&p);
     p.policy.version = 1;
     p.policy.name = "demo";
     p.policy.n_nodes = p.policy.n_vips = w.node_count;
@@ -206,7 +250,7 @@ static inline void lead(void)
     struct roll_view view = view_now();
     const char *next = roll_next_leader(&view);
     roll_decide(&view, &d);
-    if (d.action != ROLL_WAIT)
+    if (d.action != ROLL_WAIT && !roll_step_is_withheld(&view, &d))
         APPLY(ROLL_STEP, roll_step, &tick);
     else if (next != NULL)
         elect((uint32_t)(next[1] - '0'));
@@ -223,6 +267,11 @@ static inline void power_off(uint32_t i, int64_t for_ms)
     n->order = 0;
 }
 
+static inline bool is_lost(uint32_t i)
+{
+    return w.nodes[i].is_off || w.nodes[i].is_cut;
+}
+
 static inline void report_node(uint32_t i)
 {
     struct played_node *n = &w.nodes[i];
@@ -232,11 +281,11 @@ static inline void report_node(uint32_t i)
     int state = n->is_off || n->is_broken ? STATE_CRITICAL : STATE_OK;
     reach.node = names[i];
     reach.controller = 1;
-    reach.reachable = !n->is_off;
+    reach.reachable = !is_lost(i);
     reach.boot = boot_of(i, boot);
-    if (n->told_boots != (n->is_off ? 0 : n->boots))
+    if (n->told_boots != (is_lost(i) ? 0 : n->boots))
         APPLY(REACH, reach, &reach);
-    n->told_boots = n->is_off ? 0 : n->boots;
+    n->told_boots = is_lost(i) ? 0 : n->boots;
     for (int32_t m = 0; state != n->told_state && m < core_member_count(core); m++) {
         Ephor__Opinions opinions = EPHOR__OPINIONS__INIT;
         Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT, *changes = &change;
@@ -252,6 +301,95 @@ static inline void report_node(uint32_t i)
     }
     n->told_state = state;
 }
+
+/* ---------------------------------------------------------------- the database */
+
+/* The command stops it. */
+static inline bool db_runs(uint32_t i)
+{
+    return !w.nodes[i].is_off && !w.nodes[i].is_broken && w.nodes[i].end_ms == 0;
+}
+
+/* NONE while there is no primary. There must never be two. */
+static inline int32_t db_primary(void)
+{
+    int32_t primary = NONE;
+    for (uint32_t i = DB_FIRST; i < DB_FIRST + w.db_members; i++) {
+        PRE(!w.nodes[i].db.is_primary || primary == NONE);
+        primary = w.nodes[i].db.is_primary ? (int32_t)i : primary;
+    }
+    return primary;
+}
+
+static inline void db_replicate(void)
+{
+    int32_t primary = db_primary();
+    uint32_t confirming = 0;
+    bool has_command = false;
+    if (primary != NONE && db_runs((uint32_t)primary))
+        w.nodes[primary].db.rows++;
+    for (uint32_t i = DB_FIRST; i < DB_FIRST + w.db_members; i++) {
+        struct played_replica *db = &w.nodes[i].db;
+        has_command |= w.nodes[i].end_ms != 0;
+        if (db->is_primary || db->is_stalled || !db_runs(i) || (int32_t)db->source != primary)
+            continue;
+        db->rows = w.nodes[primary].db.rows;
+        confirming++;
+    }
+    w.blocked_beats += has_command && confirming < w.synchronous;
+}
+
+static inline void db_report(uint64_t order)
+{
+    Ephor__Positions positions = EPHOR__POSITIONS__INIT;
+    Ephor__MemberPosition all[NODES], *members[NODES];
+    char texts[NODES][32];
+    for (uint32_t i = DB_FIRST; i < DB_FIRST + w.db_members; i++) {
+        const struct played_replica *db = &w.nodes[i].db;
+        ephor__member_position__init(members[positions.n_members++] = &all[i]);
+        text_format(texts[i], 32, "%s %u", db->is_primary ? "primary" : "standby", db->rows);
+        all[i].node = names[i];
+        if (!db_runs(i) || is_lost(i))
+            all[i].problem = "no answer";
+        else
+            all[i].position = texts[i];
+        if (db->is_primary)
+            all[i].written = all[i].position;
+    }
+    positions.controller = 1;
+    positions.service = "db";
+    positions.order = order;
+    positions.members = members;
+    APPLY(POSITIONS, positions, &positions);
+}
+
+/* Returns whether the order has ended. */
+static inline bool db_carry_out(const struct order *order, Ephor__Outcome *outcome)
+{
+    struct played_replica *db = &w.nodes[order->node].db;
+    outcome->object = "db";
+    if (order->kind == ORDER_POSITIONS) {
+        db_report(order->id);
+        return false;
+    }
+    if (is_lost((uint32_t)order->node))
+        return true;
+    if (order->kind == ORDER_DEMOTE && db->fails_to_demote) {
+        outcome->result = EPHOR__RESULT__RESULT_FAILED;
+    } else if (order->kind != ORDER_REJOIN) {
+        db->is_primary = order->kind == ORDER_PROMOTE;
+    } else {
+        if (db->rejoin_order != order->id)
+            db->rejoin_end_ms = w.now_ms + REJOIN_MS;
+        db->rejoin_order = order->id;
+        if (w.now_ms < db->rejoin_end_ms)
+            return false;
+        db->source = (uint32_t)db_primary();
+    }
+    return true;
+}
+
+/* ---------------------------------------------------------------- orders */
 
 struct listed_orders {
     struct order all[8 * NODES];
@@ -278,7 +416,9 @@ static inline void answer_orders(void)
         outcome.order = order->id;
         outcome.node = names[order->node];
         outcome.object = order->vip == NONE ? "" : core_vip(core, order->vip)->name;
-        if (n->is_off)
+        if (order->vip == NONE && order->service != NONE && !db_carry_out(order, &outcome))
+            continue;
+        if (is_lost((uint32_t)order->node))
             outcome.result = order->kind == ORDER_RELEASE ? EPHOR__RESULT__RESULT_ENDED
                                                           : EPHOR__RESULT__RESULT_UNREACHABLE;
         else if (n->fails_to_hold && order->kind == ORDER_HOLD)
@@ -324,6 +464,7 @@ static inline void start_command(uint32_t i, const Ephor__RollOrder *order)
     if (n->runs++ == 0)
         w.order[strlen(w.order)] = (char)('0' + i);
     n->is_broken |= n->breaks;
+    n->db.is_stalled |= n->db.stalls;
     n->end_ms = w.now_ms + RUN_MS;
 }
 
@@ -381,6 +522,10 @@ static inline void beat(void)
     }
     if (w.controller_count > 0 && w.nodes[w.leader].is_off)
         elect((w.leader + 1) % w.controller_count);
+    if (w.db_members > 0) {
+        db_replicate();
+        db_report(0);
+    }
     answer_orders();
     lead();
     for (size_t i = 0; roll_is_open(roll()) && i < roll()->n_nodes; i++)

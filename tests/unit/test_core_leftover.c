@@ -31,7 +31,7 @@ static void setup(void)
     bench_reach(&b, "n1", false);
     bench_say(&b, 1, 0, STATE_CRITICAL);
     ck_assert_uint_eq(bench_order(&b, ORDER_START, "n2"), 0);
-    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    bench_declare(&b, "web", "n2");
     bench_end(&b, ORDER_RELEASE, "n1", RESULT_ENDED);
     has_arrived("n2", 1);
 }

@@ -306,11 +306,11 @@ static const struct {
     struct forecast forecast;
     const char *active;
 } forecasts[] = {
-    {{{{FORECAST_FAIL, 0, 0}}, 1, false}, "n3"},
-    {{{{FORECAST_MAINTENANCE, NONE, 0}}, 1, false}, "n3"},
-    {{{{FORECAST_FAIL, 0, 0}, {FORECAST_STUCK, NONE, 1}}, 2, false}, "n3"},
-    {{{{FORECAST_FAIL, 0, 0}, {FORECAST_DOWN, NONE, 2}}, 2, false}, NULL},
-    {{{{FORECAST_FAIL, 0, 0}, {FORECAST_STUCK, NONE, 2}}, 2, false}, NULL},
+    {{{{FORECAST_FAIL, 0, 0}}, .count = 1}, "n3"},
+    {{{{FORECAST_MAINTENANCE, NONE, 0}}, .count = 1}, "n3"},
+    {{{{FORECAST_FAIL, 0, 0}, {FORECAST_STUCK, NONE, 1}}, .count = 2}, "n3"},
+    {{{{FORECAST_FAIL, 0, 0}, {FORECAST_DOWN, NONE, 2}}, .count = 2}, NULL},
+    {{{{FORECAST_FAIL, 0, 0}, {FORECAST_STUCK, NONE, 2}}, .count = 2}, NULL},
 };
 
 START_TEST(test_a_forecast_follows_the_data_and_ends)

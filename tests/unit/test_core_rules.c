@@ -488,10 +488,48 @@ START_TEST(test_rule_16_an_operator_who_stopped_it_by_hand_is_believed)
     ck_assert_int_eq(bench_rule(&b), RULE_STOP_FAILED);
     bench_wait(&b, 3600000);
     ck_assert_int_eq(bench_rule(&b), RULE_STOP_FAILED);
-    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    bench_declare(&b, "web", "n2");
+    ck_assert(bench_told(&b, EVENT_SERVICE, "the stop on n1 is skipped: declared stopped by ann"));
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
     bench_end(&b, ORDER_RELEASE, "n1", RESULT_ENDED);
     ck_assert_uint_ne(bench_order(&b, ORDER_START, "n2"), 0);
+}
+END_TEST
+
+START_TEST(test_rule_16_a_move_without_the_declaration_is_refused)
+{
+    draft.run = RUN_ACTIVE;
+    open_settled();
+    bench_reach(&b, "n1", false);
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    ck_assert(!b.effects.is_accepted);
+    ck_assert(bench_told(&b, EVENT_REFUSED, "web may still run on n1, which is unreachable"));
+    ck_assert_int_eq(web()->phase, PHASE_STEADY);
+    b.core->rules = RULES_SAFE; /* in earlier logs, every request is the declaration */
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    ck_assert_int_eq(web()->phase, PHASE_RELEASING);
+}
+END_TEST
+
+START_TEST(test_rule_16_only_the_declaration_replaces_a_failed_stop)
+{
+    draft.run = RUN_ACTIVE;
+    open_settled();
+    bench_say(&b, 1, 0, STATE_CRITICAL);
+    bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
+    bench_declare(&b, "web", "n2");
+    ck_assert_int_eq(web()->phase, PHASE_RELEASING);
+}
+END_TEST
+
+START_TEST(test_rule_16_the_declaration_skips_no_stop_that_can_be_tried)
+{
+    draft.run = RUN_ACTIVE;
+    open_settled();
+    bench_declare(&b, "web", "n2");
+    ck_assert_int_eq(web()->phase, PHASE_STOPPING);
 }
 END_TEST
 
@@ -502,7 +540,7 @@ START_TEST(test_rule_16_a_node_that_comes_back_is_asked_to_stop_it)
     open_settled();
     bench_reach(&b, "n1", false);
     bench_say(&b, 1, 0, STATE_CRITICAL);
-    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    bench_declare(&b, "web", "n2");
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
     b.at_ms += 1000;
     bench_reach(&b, "n1", true);
@@ -687,6 +725,9 @@ int main(void)
     tcase_add_test(t, test_rule_16_stop_failed);
     tcase_add_loop_test(t, test_rule_16_not_before_it_was_tried, 0, 2);
     tcase_add_test(t, test_rule_16_an_operator_who_stopped_it_by_hand_is_believed);
+    tcase_add_test(t, test_rule_16_a_move_without_the_declaration_is_refused);
+    tcase_add_test(t, test_rule_16_only_the_declaration_replaces_a_failed_stop);
+    tcase_add_test(t, test_rule_16_the_declaration_skips_no_stop_that_can_be_tried);
     tcase_add_test(t, test_rule_16_a_node_that_comes_back_is_asked_to_stop_it);
     tcase_add_test(t, test_rule_16_a_drain_whose_stop_fails_is_not_repeated_in_a_loop);
     tcase_add_test(t, test_rule_16_what_may_have_started_is_stopped_before_another_start);

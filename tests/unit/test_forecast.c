@@ -57,7 +57,7 @@ static void teardown(void)
 START_TEST(test_a_service_that_fails_moves)
 {
     uint64_t index = b.core->index;
-    ck_assert(play((struct forecast){{{FORECAST_FAIL, 0, 0}}, 1, false}));
+    ck_assert(play((struct forecast){{{FORECAST_FAIL, 0, 0}}, .count = 1}));
     ck_assert_str_eq(active(), "n2");
     ck_assert(tells("0 decision web: move from n1 to n2"));
     ck_assert(tells("is held by n2"));
@@ -72,13 +72,14 @@ START_TEST(test_a_restart_that_helps_or_not)
     draft.can_restart = true;
     bench_open(&b, &draft);
     bench_settle(&b);
-    ck_assert(play((struct forecast){{{FORECAST_FAIL, 0, 0}}, 1, true}));
+    ck_assert(play((struct forecast){{{FORECAST_FAIL, 0, 0}}, .count = 1, .restart_helps = true}));
     ck_assert_str_eq(active(), "n1");
     ck_assert(tells("works again after the restart"));
-    ck_assert(play((struct forecast){{{FORECAST_FAIL, 0, 0}}, 1, false}));
+    ck_assert(play((struct forecast){{{FORECAST_FAIL, 0, 0}}, .count = 1}));
     ck_assert_str_eq(active(), "n2");
     ck_assert(tells("the restart did not help"));
-    ck_assert(play((struct forecast){{{FORECAST_FAIL, 0, 0}, {FORECAST_STUCK, NONE, 0}}, 2, true}));
+    ck_assert(play((struct forecast){
+        {{FORECAST_FAIL, 0, 0}, {FORECAST_STUCK, NONE, 0}}, .count = 2, .restart_helps = true}));
     ck_assert_str_eq(active(), "n2");
     ck_assert(tells("exit 1"));
 }
@@ -86,7 +87,7 @@ END_TEST
 
 START_TEST(test_a_silent_node_keeps_its_address_for_as_long_as_its_lease)
 {
-    ck_assert(play((struct forecast){{{FORECAST_DOWN, NONE, 0}}, 1, false}));
+    ck_assert(play((struct forecast){{{FORECAST_DOWN, NONE, 0}}, .count = 1}));
     ck_assert_str_eq(active(), "n2");
     ck_assert(tells("500 reach n1: unreachable over SSH"));
     ck_assert(tells("4905 vip front: 10.0.0.1 is free: n1 had it until its lease expired"));
@@ -95,20 +96,20 @@ END_TEST
 
 START_TEST(test_with_nobody_to_move_to_it_says_so)
 {
-    ck_assert(play((struct forecast){{{FORECAST_FAIL, 0, 0}, {FORECAST_FAIL, 0, 1}}, 2, false}));
+    ck_assert(play((struct forecast){{{FORECAST_FAIL, 0, 0}, {FORECAST_FAIL, 0, 1}}, .count = 2}));
     ck_assert(tells("nothing is done (rule 5, no-candidate)"));
     ck_assert(
-        play((struct forecast){{{FORECAST_DOWN, NONE, 0}, {FORECAST_DOWN, NONE, 1}}, 2, false}));
+        play((struct forecast){{{FORECAST_DOWN, NONE, 0}, {FORECAST_DOWN, NONE, 1}}, .count = 2}));
     ck_assert(tells("nothing is done (rule 5, no-candidate)"));
 }
 END_TEST
 
 START_TEST(test_operators_plans)
 {
-    ck_assert(play((struct forecast){{{FORECAST_MAINTENANCE, NONE, 0}}, 1, false}));
+    ck_assert(play((struct forecast){{{FORECAST_MAINTENANCE, NONE, 0}}, .count = 1}));
     ck_assert_str_eq(active(), "n2");
     ck_assert(tells("(rule 6, drain)"));
-    ck_assert(play((struct forecast){{{FORECAST_FAILOVER, 0, NONE}}, 1, false}));
+    ck_assert(play((struct forecast){{{FORECAST_FAILOVER, 0, NONE}}, .count = 1}));
     ck_assert_str_eq(active(), "n2");
     ck_assert(tells("(rule 17, operator)"));
 }
@@ -130,7 +131,7 @@ START_TEST(test_services_that_start_together_all_work)
     bench_reach(&b, "n2", true);
     bench_done(&b, ORDER_START, "n1");
     bench_done(&b, ORDER_START, "n1");
-    ck_assert(play((struct forecast){{{FORECAST_MAINTENANCE, NONE, 0}}, 1, false}));
+    ck_assert(play((struct forecast){{{FORECAST_MAINTENANCE, NONE, 0}}, .count = 1}));
     ck_assert_str_eq(active(), "n2");
     ck_assert(tells("member web on n2: is ok"));
     ck_assert(tells("member db on n2: is ok"));
@@ -140,7 +141,7 @@ END_TEST
 START_TEST(test_a_pause_holds_in_a_forecast_too)
 {
     bench_ask(&b, VERB_PAUSE, "", "");
-    ck_assert(play((struct forecast){{{FORECAST_FAIL, 0, 0}}, 1, false}));
+    ck_assert(play((struct forecast){{{FORECAST_FAIL, 0, 0}}, .count = 1}));
     ck_assert_str_eq(active(), "n1");
     ck_assert(tells("(rule 3, paused)"));
 }

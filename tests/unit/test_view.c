@@ -225,8 +225,9 @@ START_TEST(the_status_has_exactly_these_keys)
         {"cluster", "name leader term leading quorum rules policy_index policy_digest paused "
                     "pauses profile calm "
                     "calm_reason storage_ok storage_text at"},
-        {"services", "name state since phase mode active rule rule_name reason diagnosis "
-                     "acknowledged downtime attention vips members"},
+        {"services",
+         "name state since phase mode active rule rule_name reason unconfirmed_stop diagnosis "
+         "acknowledged downtime attention vips members"},
         {"nodes",
          "name address state transport reachable channel rtt_us fence fence_text fenceable "
          "maintenance maintenance_author "

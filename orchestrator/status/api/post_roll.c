@@ -56,6 +56,8 @@ static void answer(struct context *c, const struct action *action, Ephor__RollRe
                     view.cluster == NULL && action->verb == ROLL_VERB(START);
     if (is_early)
         context_error(c, 503, "unavailable", "the leader is not ready yet; try again in a moment");
+    else if (roll_needs_newer_rules(view.core, action->verb, why))
+        context_error(c, 409, "refused", why);
     else if (action->is_preview)
         preview(c, view, request);
     else if (view.core->rules < RULES_SAFE && roll_refuses_plan(&view, request, why))
