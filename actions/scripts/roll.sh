@@ -71,7 +71,10 @@ start() {
     fi
     detach='nohup'
     ! command -v setsid >/dev/null 2>&1 || detach=setsid
-    ($detach /bin/sh "$run/runner" </dev/null >/dev/null 2>&1 &)
+    # With KillUserProcesses, logind ends everything in the scope of the SSH session, detached or not.
+    scope='systemd-run --quiet --collect --no-ask-password --scope'
+    $scope true </dev/null >/dev/null 2>&1 || scope=
+    ($detach $scope /bin/sh "$run/runner" </dev/null >/dev/null 2>&1 &)
 }
 
 report() { # WORD...

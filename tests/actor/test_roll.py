@@ -66,6 +66,17 @@ def test_the_end_is_reported_as_it_is(shell):
     claim(answer(send(shell, "true", number=2)) == ["exit 0 shutdown"], "a pending reboot")
 
 
+def test_a_command_leaves_the_scope_of_its_session_if_it_may(shell):
+    gate.there("sh", "-c", "mount -t tmpfs tmpfs /usr/local/bin")
+    gate.write("/usr/local/bin/systemd-run", """#!/bin/sh
+while [ "${1#--}" != "$1" ]; do [ "$1" != --scope ] || export SCOPE=own; shift; done
+exec "$@"
+""", "755")
+    claim(answer(send(shell, "echo ${SCOPE:-session}")) == ["| own", "exit 0"], "it stayed in the session")
+    gate.write("/usr/local/bin/systemd-run", "#!/bin/sh\nexit 1\n", "755")
+    claim(answer(send(shell, "echo ${SCOPE:-session}", number=2)) == ["| session", "exit 0"], "without the privilege")
+
+
 def test_the_gate_needs_a_line_for_rolls(shell):
     gate.install(shell, "command *", "check *")
     claim(answer(send(shell, COUNT, program=gate.Gated)) ==
