@@ -92,6 +92,7 @@ paths:
         - {name: maintenance, in: query, schema: {type: string}, description: Nodes that are put into maintenance}
         - {name: failover, in: query, schema: {type: string}, description: 'Services that are moved, as SERVICE or SERVICE@NODE'}
         - {name: stopped, in: query, schema: {type: string, enum: ['0', '1'], default: '1'}, description: 'As in the request /api/v1/failover'}
+        - {name: allow_outage, in: query, schema: {type: string, enum: ['0', '1']}, description: 'As in the request /api/v1/maintenance'}
         - {name: restart_helps, in: query, schema: {type: string, enum: ['0', '1']}}
       responses:
         '200': {description: The predicted journal, content: {application/json: {schema: {$ref: '#/components/schemas/Forecast'}}}}
@@ -286,7 +287,7 @@ paths:
       tags: [act]
       summary: Start or end the maintenance of a node
       security: *needed
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [node, 'on'], properties: {node: {type: string}, 'on': {type: boolean}, for_ms: {$ref: '#/components/schemas/Span'}, reason: {type: string}}, additionalProperties: false}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [node, 'on'], properties: {node: {type: string}, 'on': {type: boolean}, for_ms: {$ref: '#/components/schemas/Span'}, allow_outage: {type: boolean, description: 'Also if a service needs the node as a synchronous standby'}, reason: {type: string}}, additionalProperties: false}}}}
       responses: *done
   /api/v1/roll:
     get:
@@ -709,6 +710,7 @@ components:
               waits_for: {type: string, description: Why it could not begin now}
               moves: {type: array, items: {type: string}, description: Services that move away}
               outages: {type: array, items: {type: string}, description: Services that cannot}
+              blocked_commits: {type: array, items: {type: string}, description: Services that have too few synchronous standbys without it}
     Why:
       type: object
       required: [rules, services]

@@ -62,11 +62,6 @@ static const struct sample *written_of(const struct source *source)
     return &source->written[source->reader->order == 0];
 }
 
-static uint32_t count_required(const struct position_reader *reader, const struct position *p)
-{
-    return p->has_synchronous ? p->synchronous : reader->settings->synchronous;
-}
-
 static uint64_t digest_roles(const struct position_reader *reader)
 {
     uint64_t digest = 1;
@@ -80,7 +75,7 @@ static uint64_t digest_roles(const struct position_reader *reader)
                                   p->synchronous,
                                   written_of(s)->text[0] != '\0',
                                   branches,
-                                  p->has_confirming && p->confirming < count_required(reader, p),
+                                  p->has_confirming ? p->confirming : UINT64_MAX,
                                   s->earlier.is_known && position_missing(p, &s->earlier) > 0};
         digest = XXH3_64bits_withSeed(words, sizeof(words), digest);
     }

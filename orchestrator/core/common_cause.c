@@ -100,7 +100,8 @@ static int64_t newest_fall_ms(const struct core *core, int32_t node)
     return newest_ms;
 }
 
-/* What can fail: nodes with members, and parents in place of all that they hide. */
+/* What can fail: nodes with members, and parents in place of all that they hide. On a node in
+ * maintenance, services are stopped on purpose. */
 static void note_failures(struct core *core)
 {
     for (int32_t i = 0; i < core_node_count(core); i++) {
@@ -113,7 +114,7 @@ static void note_failures(struct core *core)
     }
     for (int32_t i = 0; i < core_node_count(core); i++) {
         const struct node *own = core_node(core, i);
-        if (own->members == NONE)
+        if (own->members == NONE || (own->in_maintenance && core->rules >= RULES_SAFE_MAINTENANCE))
             continue;
         struct node *node = core_node(core, common_cause_node(core, i));
         node->may_fail = true;

@@ -128,6 +128,7 @@ struct node {
     char fence_author[NAME_SIZE]; /* who asked for it; "": nobody did, or it is over */
     char fence_text[TEXT_SIZE];   /* how it ended last */
     bool in_maintenance;
+    uint8_t roll; /* enum node_roll */
     int64_t maintenance_since_ms;
     int64_t maintenance_until_ms; /* when it ends by itself; 0: it does not */
     char maintenance_author[NAME_SIZE];
@@ -161,6 +162,7 @@ struct member {
     uint8_t step;                 /* enum step */
     uint8_t rule;                 /* what was last decided about it: enum rule */
     bool has_more;                /* scratch: see core_member_more */
+    bool was_down;                /* it is UNKNOWN, and was CRITICAL before */
     int32_t checks, next_on_node; /* scratch */
     int64_t since_ms;             /* of the state */
     int64_t wake_ms;              /* when to look at it again; of an open step, its deadline */
@@ -169,6 +171,7 @@ struct member {
 struct member_more { /* state of those with a history */
     struct budget restarts;
     uint32_t tries;              /* restarts in this incident */
+    uint8_t failed_stops;        /* in a row, up to FAILED_STOPS_MAX */
     uint64_t order;              /* of the newest restart, or of the stop of a leftover */
     struct budget falls;         /* when it went down: does it flap? */
     int64_t avoid_until_ms;      /* it failed to take over: not a candidate until then */

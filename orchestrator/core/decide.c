@@ -227,7 +227,7 @@ static void decide_place(const struct core *core, int32_t service, struct rule_t
             const struct member *m = core_member(core, i);
             const struct node *node = core_node(core, m->node);
             bool is_pending =
-                !m->is_known || (verdict_needs_reach(s) && node->reach == REACH_UNKNOWN);
+                !m->is_known || (verdict_needs_reach(core, s) && node->reach == REACH_UNKNOWN);
             if (is_pending && (best == NONE || m->priority > core_member(core, best)->priority)) {
                 rule_wake(d, end_ms);
                 rule_decide(d, trace, RULE_WAITING, "waiting for the first results from %s",
@@ -389,10 +389,10 @@ static bool is_stop_failed_still(const struct core *core, int32_t service, struc
         return false;
     const struct member *active = core_member(core, s->active);
     const struct node *node = core_node(core, active->node);
+    uint32_t hold_ms = service_settings(s)->hold_down_ms;
     int64_t again_ms =
-        core_service_more(core, s)->moved_ms + (service_settings(s)->hold_down_ms > STOP_AGAIN_MS
-                                                    ? service_settings(s)->hold_down_ms
-                                                    : STOP_AGAIN_MS);
+        core_service_more(core, s)->moved_ms +
+        unconfirmed_stop_delay_ms(core, active, hold_ms > STOP_AGAIN_MS ? hold_ms : STOP_AGAIN_MS);
     bool works = active->state == STATE_OK || active->state == STATE_WARNING;
     bool belongs = !node->in_maintenance &&
                    (core_service_more(core, s)->better == NONE || !s->failback_auto) &&

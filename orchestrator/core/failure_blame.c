@@ -65,7 +65,7 @@ static enum failure_setting obstacle_of(const struct core *core, int32_t member)
         return BLAME_PAUSE;
     if (node->in_maintenance)
         return BLAME_MAINTENANCE;
-    if (node->state == STATE_CRITICAL || (verdict_needs_reach(s) && node->reach != REACH_UP))
+    if (node->state == STATE_CRITICAL || (verdict_needs_reach(core, s) && node->reach != REACH_UP))
         return BLAME_STANDBY;
     if (core_member_more(core, m)->unready[0] != '\0')
         return BLAME_READINESS;
@@ -95,7 +95,7 @@ static bool blame_unreachable(const struct failure_world *w, const struct servic
         if (node->reach != REACH_DOWN)
             return false;
     }
-    if (node == NULL || !service_has_start(s) || verdict_needs_reach(s))
+    if (node == NULL || !service_has_start(s) || verdict_needs_reach(core, s))
         return false;
     blame(o, RULE_NO_CANDIDATE, BLAME_STANDBY, "");
     text_format(o->reason, sizeof(o->reason), _("%s is unreachable over SSH: %s"), node->name,

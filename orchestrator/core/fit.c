@@ -86,7 +86,7 @@ static bool can_begin(const struct core *core, int32_t member, char *reason)
                       node->name);
     if (node->state == STATE_CRITICAL)
         return refuse(reason, "%s is down", node->name);
-    if (verdict_needs_reach(core_service(core, m->service)) && node->reach != REACH_UP)
+    if (verdict_needs_reach(core, core_service(core, m->service)) && node->reach != REACH_UP)
         return refuse(reason, "%s is unreachable over SSH: %s", node->name,
                       node->reach == REACH_DOWN ? node->reach_text : _("not reached yet"));
     if (avoided_ms > 0)

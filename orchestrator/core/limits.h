@@ -123,6 +123,11 @@
 #define STOP_AGAIN_MS 10000
 /* ... and where a service may run that left long ago, as often as this. */
 #define LEFTOVER_AGAIN_MS 60000
+/* Each of so many failures in a row, but the first, doubles these times, up to a limit. */
+#ifndef FAILED_STOPS_MAX
+#define FAILED_STOPS_MAX 5
+#endif
+#define STOP_AGAIN_MAX_MS 900000
 /* A node that could not be switched off is tried again after this long, then twice as long ... */
 #define FENCE_AGAIN_MS 10000
 /* ... but at least this often. */

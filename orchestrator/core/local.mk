@@ -59,6 +59,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/snapshot_whole.c \
 	orchestrator/core/spread.c orchestrator/core/spread.h \
 	orchestrator/core/stale.c orchestrator/core/stale.h \
+	orchestrator/core/standbys.c orchestrator/core/standbys.h \
 	orchestrator/core/step.c \
 	orchestrator/core/survey.c orchestrator/core/survey.h \
 	orchestrator/core/pause.c orchestrator/core/pause.h \

@@ -290,6 +290,7 @@ static void stop_failed(struct core *core, int32_t service, const char *why,
 {
     struct service *s = core_service(core, service);
     s->is_stop_failed = true;
+    unconfirmed_stop_count_failure(core, core_member(core, s->from));
     core->moves++;
     move_date(core, s); /* the next try has to wait */
     look_around(core, s->target);

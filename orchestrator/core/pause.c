@@ -5,6 +5,7 @@
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/stale.h"
+#include "orchestrator/core/standbys.h"
 
 #include <string.h>
 
@@ -191,6 +192,27 @@ static void end_pauses(struct core *core, struct effects *effects)
 
 /* ---------------------------------------------------------------- the use of a node */
 
+/* Maintenance is the step before a member is stopped, and commits would hang from then on. */
+static bool refuses_maintenance(const struct core *core, int32_t i, const struct fact *f,
+                                struct effects *effects)
+{
+    const struct node *node = core_node(core, i);
+    char why[LINE_SIZE];
+    if (core->rules < RULES_SAFE_MAINTENANCE || f->request.allows_outage || node->in_maintenance)
+        return false;
+    for (int32_t m = node->members; m != NONE; m = core_member(core, m)->next_on_node) {
+        if (core_member(core, m)->state == STATE_CRITICAL || node->fence == FENCE_DONE ||
+            !standbys_are_too_few(core, m, standbys_needed(core, m), why))
+            continue;
+        journal_add(effects, SEVERITY_INFO, EVENT_REFUSED, node->name,
+                    "maintenance without --allow-outage, requested by %s: %s", f->request.author,
+                    why);
+        journal_reply(effects, false, "refused without --allow-outage: %s", why);
+        return true;
+    }
+    return false;
+}
+
 void pause_set_maintenance(struct core *core, const struct fact *f, struct effects *effects)
 {
     bool on = f->request.verb == VERB_MAINTENANCE_ON;
@@ -200,9 +222,12 @@ void pause_set_maintenance(struct core *core, const struct fact *f, struct effec
         journal_reply(effects, false, "there is no node '%s'", f->request.node);
         return;
     }
+    if (on && refuses_maintenance(core, i, f, effects))
+        return;
     struct node *node = core_node(core, i);
     if (node->in_maintenance || on) {
         node->in_maintenance = on;
+        core->is_many_stale = true;
         stale_node(core, i);
         node->maintenance_since_ms = core->at_ms;
         node->maintenance_until_ms = on ? until_ms(core, f) : 0;
@@ -240,6 +265,7 @@ void pause_end_expired(struct core *core, struct effects *effects)
             core->at_ms < node->maintenance_until_ms)
             continue;
         node->in_maintenance = false;
+        core->is_many_stale = true;
         node->maintenance_until_ms = 0;
         stale_node(core, i);
         journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, node->maintenance_author,

@@ -22,7 +22,8 @@ static bool has_primary(const struct core *core, const struct service *s)
 }
 
 /* The first try belongs to the move, also if that was a drain or was requested during a pause:
- * synchronous replication needs its standbys. */
+ * synchronous replication needs its standbys. A rejoin starts and stops the server, so it must not
+ * run next to the command of a roll, which waits for it afterwards. */
 static bool is_allowed(const struct core *core, const struct replication *r, int32_t member)
 {
     const struct member *m = core_member(core, member);
@@ -35,7 +36,10 @@ static bool is_allowed(const struct core *core, const struct replication *r, int
     if (!is_reachable(node) || core_member_more(core, m)->unconfirmed_stop_ms != 0 ||
         decide_is_held(core, m->node, m->service, NULL, &d))
         return false;
-    return is_of_move || (!node->in_maintenance && decide_is_allowed(core, m->service, NULL, &d));
+    if (node->roll == NODE_ROLL_COMMAND)
+        return false;
+    bool is_left_alone = node->in_maintenance && node->roll != NODE_ROLL_WAITS;
+    return is_of_move || (!is_left_alone && decide_is_allowed(core, m->service, NULL, &d));
 }
 
 bool rejoin_begin(struct core *core, int32_t member, int64_t *wake_ms, struct effects *effects)

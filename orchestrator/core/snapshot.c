@@ -277,6 +277,8 @@ static void visit_node(struct visit *v, struct node *node)
         visit_time(v, &node->asked_ms);
         visit_u64(v, &node->boot);
     }
+    if (v->version >= VERSION_DATA)
+        visit_u8(v, &node->roll, NODE_ROLL_COMMAND + 1);
 }
 
 /* What earlier versions kept here, and others work out. */
@@ -311,9 +313,13 @@ static void visit_member(struct visit *v, struct core *core, struct member *m)
     visit_text(v, more.unready, sizeof(more.unready));
     if (v->version >= VERSION_SAFE)
         visit_time(v, &more.unconfirmed_stop_ms);
+    if (v->version >= VERSION_DATA) {
+        visit_bool(v, &m->was_down);
+        visit_u8(v, &more.failed_stops, FAILED_STOPS_MAX + 1);
+    }
     bool has_more = more.unconfirmed_stop_ms != 0 || more.restarts.count > 0 || more.order != 0 ||
                     more.tries > 0 || more.falls.count > 0 || more.avoid_until_ms != 0 ||
-                    more.unready[0] != '\0';
+                    more.unready[0] != '\0' || more.failed_stops > 0;
     if (v->mode == VISIT_READ && has_more)
         *core_change_member(core, m) = more;
 }

@@ -21,10 +21,35 @@ static void set_due(struct core *core, struct member *m, int64_t due_ms)
         core_change_member(core, m)->unconfirmed_stop_ms = due_ms;
 }
 
+void unconfirmed_stop_count_failure(struct core *core, struct member *m)
+{
+    if (core->rules >= RULES_RESTRAINT &&
+        core_member_more(core, m)->failed_stops < FAILED_STOPS_MAX)
+        core_change_member(core, m)->failed_stops++;
+}
+
+void unconfirmed_stop_forget_failures(struct core *core, struct member *m)
+{
+    if (core_member_more(core, m)->failed_stops > 0)
+        core_change_member(core, m)->failed_stops = 0;
+}
+
+int64_t unconfirmed_stop_delay_ms(const struct core *core, const struct member *m, int64_t first_ms)
+{
+    uint8_t failures = core_member_more(core, m)->failed_stops;
+    if (failures < 2 || first_ms >= STOP_AGAIN_MAX_MS)
+        return first_ms;
+    int64_t delay_ms = first_ms << (failures - 1);
+    return delay_ms < STOP_AGAIN_MAX_MS ? delay_ms : STOP_AGAIN_MAX_MS;
+}
+
 /* Once it is back, or, as it did not do so a moment ago, in a while. */
 static void ask_again(struct core *core, struct member *m)
 {
-    set_due(core, m, core->at_ms + (can_be_asked(core, m) ? LEFTOVER_AGAIN_MS : 0));
+    set_due(core, m,
+            core->at_ms + (can_be_asked(core, m)
+                               ? unconfirmed_stop_delay_ms(core, m, LEFTOVER_AGAIN_MS)
+                               : 0));
 }
 
 const char *unconfirmed_stop_skippable(const struct core *core, int32_t service)
@@ -44,6 +69,7 @@ void unconfirmed_stop_note(struct core *core, int32_t member)
 void unconfirmed_stop_forget(struct core *core, int32_t member)
 {
     set_due(core, core_member(core, member), 0);
+    unconfirmed_stop_forget_failures(core, core_member(core, member));
 }
 
 /* What an open move begins and ends is for that to stop. */
@@ -63,7 +89,8 @@ static bool is_due(const struct core *core, int32_t member, int64_t *wake_ms)
     struct decision d = {.wake_ms = NEVER_MS};
     int64_t due_ms = core_member_more(core, m)->unconfirmed_stop_ms;
     bool is_asked = s->phase != PHASE_STEADY && s->cause == RULE_OPERATOR;
-    if (!may_run(core, s, member) || !can_be_asked(core, m) || node_of(core, m)->in_maintenance ||
+    bool is_spared = core->rules < RULES_SAFE_MAINTENANCE && node_of(core, m)->in_maintenance;
+    if (!may_run(core, s, member) || !can_be_asked(core, m) || is_spared ||
         decide_is_held(core, m->node, m->service, NULL, &d) ||
         (!is_asked && !decide_is_allowed(core, m->service, NULL, &d)))
         return false;
@@ -78,6 +105,8 @@ bool unconfirmed_stop_begin(struct core *core, int32_t member, int64_t *wake_ms,
 {
     struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
+    if (!can_be_asked(core, m)) /* It may come back repaired. */
+        unconfirmed_stop_forget_failures(core, m);
     if (core_member_more(core, m)->unconfirmed_stop_ms > core->at_ms && !can_be_asked(core, m))
         ask_again(core, m);
     if (!is_due(core, member, wake_ms))
@@ -101,6 +130,7 @@ static void stop_failed(struct core *core, struct member *m, const char *why,
                         struct effects *effects)
 {
     end_stop(m);
+    unconfirmed_stop_count_failure(core, m);
     ask_again(core, m);
     journal_add(effects, SEVERITY_ERROR, EVENT_SERVICE,
                 service_name(core_service(core, m->service)),
@@ -132,7 +162,7 @@ void unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fa
         return;
     }
     end_stop(m);
-    set_due(core, m, 0);
+    unconfirmed_stop_forget(core, member);
     journal_add(effects, SEVERITY_INFO, EVENT_OUTCOME, service_name(core_service(core, m->service)),
                 "%s on %s: %s", order_kind_name(f->outcome.kind), f->outcome.node,
                 result_name(f->outcome.result));

@@ -11,6 +11,13 @@
  * stop has failed there, or the node can neither be reached nor be switched off. NULL: none. */
 const char *unconfirmed_stop_skippable(const struct core *core, int32_t service);
 
+/* Each try can interrupt a service that half stops, so the delay before the next one grows with
+ * the failures of this member, from first_ms. */
+void unconfirmed_stop_count_failure(struct core *core, struct member *m);
+void unconfirmed_stop_forget_failures(struct core *core, struct member *m);
+int64_t unconfirmed_stop_delay_ms(const struct core *core, const struct member *m,
+                                  int64_t first_ms);
+
 /* The service left this member without its node's word. */
 void unconfirmed_stop_note(struct core *core, int32_t member);
 

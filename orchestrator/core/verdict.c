@@ -268,12 +268,17 @@ static bool refresh_node(struct core *core, int32_t i, struct effects *effects)
     return is_changed;
 }
 
-/* Where it should work, and nobody is moving it. */
-static void note_fall(struct core *core, int32_t i)
+/* A failure counts where the member should work, and is neither moved nor in maintenance. A verdict
+ * that was UNKNOWN for a while, as when a controller is paused, is still the same failure. */
+static void note_fall(struct core *core, int32_t i, enum state before)
 {
     struct member *member = core_member(core, i);
     const struct service *s = core_service(core, member->service);
     bool is_needed = s->run == RUN_EVERYWHERE || s->active == i;
+    if (core->rules >= RULES_RESTRAINT) {
+        is_needed &= !member->was_down && !core_node(core, member->node)->in_maintenance;
+        member->was_down = before == STATE_CRITICAL && member->state == STATE_UNKNOWN;
+    }
     if (member->state == STATE_CRITICAL && is_needed && s->phase == PHASE_STEADY &&
         member->step == STEP_IDLE)
         budget_spend(&core_change_member(core, member)->falls, core->at_ms);
@@ -306,10 +311,11 @@ static void refresh_member(struct core *core, int32_t i, struct effects *effects
     member->is_known = tally.is_known;
     if (state != member->state) {
         int64_t fall_ms = common_cause_fall_ms(core, i);
+        enum state before = (enum state)member->state;
         member->state = (uint8_t)state;
         member->since_ms = core->at_ms;
         common_cause_changed(core, i, fall_ms);
-        note_fall(core, i);
+        note_fall(core, i, before);
     }
     if (tally.is_known && state != member->told) {
         struct diagnosis d;
@@ -444,7 +450,8 @@ uint32_t verdict_flaps(const struct core *core, const struct service *s, int64_t
     return count < service_settings(s)->flaps_max || is_settled ? 0 : count;
 }
 
-bool verdict_needs_reach(const struct service *service)
+bool verdict_needs_reach(const struct core *core, const struct service *service)
 {
-    return service->run == RUN_ACTIVE || service->vips != NONE;
+    return service->run == RUN_ACTIVE || service->vips != NONE ||
+           (core->rules >= RULES_RESTRAINT && service->can_promote);
 }

@@ -30,6 +30,6 @@ void verdict_ask(const struct core *core, int32_t first, struct effects *effects
 uint32_t verdict_flaps(const struct core *core, const struct service *service, int64_t at_ms);
 
 /* Does anything about this service have to be worked by the actor (addresses, commands)? */
-bool verdict_needs_reach(const struct service *service);
+bool verdict_needs_reach(const struct core *core, const struct service *service);
 
 #endif

@@ -77,6 +77,9 @@ enum run_mode { RUN_EVERYWHERE, RUN_ACTIVE };
 enum reach { REACH_UNKNOWN, REACH_UP, REACH_DOWN };
 enum guard { GUARD_UNTOLD, GUARD_NONE, GUARD_NFT };
 
+/* What a roll does on a node: nothing, it waits for the members to work, or it runs its command. */
+enum node_roll { NODE_ROLL_NONE, NODE_ROLL_WAITS, NODE_ROLL_COMMAND };
+
 /* Whether a service whose end on its old node is not confirmed may begin on another one. */
 enum fencing { FENCING_AUTO, FENCING_REQUIRED, FENCING_NONE };
 

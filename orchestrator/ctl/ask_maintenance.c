@@ -11,6 +11,8 @@ int set_maintenance(const struct ctl *ctl)
     json_t *body = json_pack("{s:s,s:b}", "node", ctl->operands[0], "on", !ctl->is_off);
     if (!ctl->is_off)
         ctl_add_span(ctl, body, MAINTENANCE_MS);
+    if (ctl->roll.allows_outage)
+        json_object_set_new(body, "allow_outage", json_true());
     if (ctl->reason != NULL)
         json_object_set_new(body, "reason", json_string(ctl->reason));
     return ctl_post(ctl, "/api/v1/maintenance", body, NULL);
@@ -36,7 +38,7 @@ static int find_services(const struct ctl *ctl, bool *is_used)
 int ask_to_empty(const struct ctl *ctl)
 {
     char encoded[QUERY_SIZE], query[QUERY_SIZE];
-    text_format(query, sizeof(query), "maintenance=%s",
+    text_format(query, sizeof(query), "allow_outage=%d&maintenance=%s", ctl->roll.allows_outage,
                 ctl_encode(encoded, sizeof(encoded), ctl->operands[0]));
     if (!ctl->is_json)
         puts("What will happen:");

@@ -70,9 +70,9 @@ static const struct subcommand subcommands[] = {
     {"failback", "failback SERVICE [--yes] [--reason TEXT]",
      "move a service back to its best fit member", 1, 1, TAKES(HAS(YES), HAS(REASON)),
      ask_failback},
-    {"drain", "drain NODE [--for TIME] [--yes] [--reason TEXT]",
+    {"drain", "drain NODE [--for TIME] [--allow-outage] [--yes] [--reason TEXT]",
      "start maintenance of a node and wait until no service is active on it", 1, 1,
-     TAKES(HAS(FOR), HAS(YES), HAS(REASON)), ask_drain},
+     TAKES(HAS(FOR), HAS(OUTAGE), HAS(YES), HAS(REASON)), ask_drain},
     {"drill",
      "drill SERVICE [--to NODE] [--probe HOST:PORT|URL|none] [--stay] [--yes]\n"
      "        [--reason TEXT]",
@@ -83,9 +83,10 @@ static const struct subcommand subcommands[] = {
      TAKES(HAS(YES), HAS(REASON), HAS(FOR)), ask_pause},
     {"resume", "resume [OBJECT] [--accept-loss] [--yes] [--reason TEXT]",
      "resume automatic actions", 0, 1, TAKES(HAS(ACCEPT_LOSS), HAS(YES), HAS(REASON)), ask_resume},
-    {"maintenance", "maintenance NODE [--off] [--for TIME] [--yes] [--reason TEXT]",
+    {"maintenance",
+     "maintenance NODE [--off] [--for TIME] [--allow-outage] [--yes] [--reason TEXT]",
      "move all services away from a node (for 4h by default), or end that", 1, 1,
-     TAKES(HAS(REASON), HAS(OFF), HAS(FOR), HAS(YES)), ask_maintenance},
+     TAKES(HAS(REASON), HAS(OFF), HAS(FOR), HAS(OUTAGE), HAS(YES)), ask_maintenance},
     {"roll",
      "roll [status|pause|resume|retry|skip|cancel|NODE]... [--run COMMAND] [--reboot]\n"
      "       [--parallel N|auto] [--except NODE]... [--hours HOURS]... [--timeout TIME]\n"

@@ -76,6 +76,7 @@ static void print_turn(const json_t *node, bool stays)
     puts(json_text(node, "name"));
     print_names("    moves away: ", json_object_get(node, "moves"), stays ? "" : " (and back)");
     print_names("    cannot move away: ", json_object_get(node, "outages"), "");
+    print_names("    cannot commit meanwhile: ", json_object_get(node, "blocked_commits"), "");
     print_names("    runs controller ", json_object_get(node, "controllers"),
                 json_flag(node, "leader") ? ": the leader hands over first" : "");
     if (json_flag(node, "maintenance"))

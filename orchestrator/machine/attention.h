@@ -140,7 +140,11 @@ enum quiet { QUIET_NOT, QUIET_ACKNOWLEDGED, QUIET_DOWNTIME, QUIET_MAINTENANCE };
 enum quiet attention_quiet(const struct attention *attention, const struct core *core,
                            const char *name, int64_t wall_ms, const struct silence **silence);
 
-/* The two parts of that: downtime or maintenance; the newest acknowledgement, or NULL. */
+/* A service with a second primary is reported whatever operators have planned or acknowledged. */
+bool object_cannot_be_silenced(const struct core *core, const struct object *object);
+
+/* Otherwise the two parts of attention_quiet: downtime or maintenance; the newest acknowledgement,
+ * or NULL. */
 enum quiet attention_planned(const struct attention *attention, const struct core *core,
                              const struct object *object, int64_t wall_ms,
                              const struct silence **silence);

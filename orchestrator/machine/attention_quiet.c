@@ -4,7 +4,10 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/diagnose.h"
 #include "orchestrator/core/fit.h"
+#include "orchestrator/core/replication.h"
+#include "orchestrator/core/standbys.h"
 #include "orchestrator/core/survey.h"
+#include "orchestrator/core/unconfirmed_stop.h"
 #include "orchestrator/core/verdict.h"
 
 #include <string.h>
@@ -253,6 +256,16 @@ static enum quiet quiet_node(const struct attention *attention, const struct cor
     return *silence == NULL ? QUIET_NOT : QUIET_DOWNTIME;
 }
 
+/* Has it a problem where it is active, which the absence of another member does not excuse? */
+static bool has_own_problem(const struct core *core, int32_t i)
+{
+    const struct service *s = core_service(core, i);
+    char text[LINE_SIZE];
+    return s->phase == PHASE_STEADY && s->active != NONE &&
+           (s->state == STATE_CRITICAL || replication_problem(core, i, text) != NULL ||
+            unconfirmed_stop_find(core, s) != NONE);
+}
+
 /* Is all of its trouble on nodes of which nothing is to be heard? Maintenance alone, where the
  * member works, explains no more than that nobody could take over. */
 static enum quiet quiet_service(const struct attention *attention, const struct core *core,
@@ -260,6 +273,9 @@ static enum quiet quiet_service(const struct attention *attention, const struct 
 {
     const struct service *s = core_service(core, i);
     enum quiet quiet = QUIET_NOT;
+    if (has_own_problem(core, i) && quiet_node(attention, core, core_member(core, s->active)->node,
+                                               wall_ms, silence) == QUIET_NOT)
+        return QUIET_NOT;
     for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++) {
         const struct member *member = core_member(core, m);
         bool is_away = core_node(core, member->node)->in_maintenance && s->state == STATE_WARNING;
@@ -270,6 +286,12 @@ static enum quiet quiet_service(const struct attention *attention, const struct 
             return QUIET_NOT;
     }
     return quiet;
+}
+
+bool object_cannot_be_silenced(const struct core *core, const struct object *object)
+{
+    return object->service != NONE && object->member == NONE && object->vip == NONE &&
+           standbys_include_primary(core, object->service);
 }
 
 enum quiet attention_planned(const struct attention *attention, const struct core *core,
@@ -300,6 +322,9 @@ enum quiet attention_quiet(const struct attention *attention, const struct core 
     if (silence == NULL)
         silence = &unused;
     object_find(core, name, &object);
+    *silence = NULL;
+    if (object_cannot_be_silenced(core, &object))
+        return QUIET_NOT;
     enum quiet quiet = attention_planned(attention, core, &object, wall_ms, silence);
     if (quiet != QUIET_NOT)
         return quiet;

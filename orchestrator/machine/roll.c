@@ -4,6 +4,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/stale.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/proto/message_copy.h"
 
@@ -99,6 +100,7 @@ static void request(struct fact *step, enum verb verb, const char *service,
     step->request.node = entry->name;
     step->request.author = ROLL_AUTHOR;
     step->request.reason = roll->reason;
+    step->request.allows_outage = true; /* roll_obstacles.c has judged that */
 }
 
 static void begin_node(Ephor__Roll *roll, Ephor__RollNode *entry, const struct core *core,
@@ -193,6 +195,31 @@ static void act(Ephor__Roll *roll, const struct roll_decision *d, const struct c
         roll->state = EPHOR__ROLL_STATE__ROLL_STOPPED;
 }
 
+/* An operator's own maintenance, and a node with a problem, are left to the operator. */
+static enum node_roll work_on(const Ephor__RollNode *entry)
+{
+    if (entry->phase == ROLL_PHASE(COMMAND) || entry->phase == ROLL_PHASE(REBOOTING))
+        return NODE_ROLL_COMMAND;
+    return roll_node_is_in_progress(entry) && entry->owns_maintenance && entry->problem[0] == '\0'
+               ? NODE_ROLL_WAITS
+               : NODE_ROLL_NONE;
+}
+
+/* The core needs to know when it may run a rejoin. */
+static void mark_nodes(const Ephor__Roll *roll, struct core *core)
+{
+    bool is_open = roll_is_open(roll);
+    for (size_t i = 0; roll != NULL && core->rules >= RULES_SAFE_MAINTENANCE && i < roll->n_nodes;
+         i++) {
+        int32_t node = core_find_node(core, roll->nodes[i]->name);
+        enum node_roll work = is_open ? work_on(roll->nodes[i]) : NODE_ROLL_NONE;
+        if (node == NONE || core_node(core, node)->roll == work)
+            continue;
+        core_node(core, node)->roll = (uint8_t)work;
+        stale_node(core, node);
+    }
+}
+
 static void journal_step(const Ephor__Roll *roll, const struct roll_decision *d,
                          struct effects *effects)
 {
@@ -250,6 +277,7 @@ void rolling_apply(struct rolling *rolling, struct core *core, const Ephor__Poli
         roll_decide(&view, &d);
     if (d.action != ROLL_WAIT)
         act(rolling->roll, &d, core, &step);
+    mark_nodes(rolling->roll, core);
     core_step(core, &step, effects); /* once for each entry, whose index names its orders */
     effects->has_reply = false;
     if (d.action != ROLL_WAIT)
@@ -261,6 +289,8 @@ void rolling_apply(struct rolling *rolling, struct core *core, const Ephor__Poli
     else if (fact->body_case == EPHOR__FACT__BODY_ROLL_CLUSTER &&
              is_cluster_valid(fact->roll_cluster))
         set_cluster(rolling, fact->roll_cluster);
+    if (fact->body_case == EPHOR__FACT__BODY_ROLL_REQUEST)
+        mark_nodes(rolling->roll, core);
 }
 
 static bool is_time(int64_t ms)

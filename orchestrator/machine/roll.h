@@ -117,6 +117,9 @@ const char *roll_next_leader(const struct roll_view *view);
 /* A roll with this node is not started. */
 bool roll_refuses_node(const struct roll_view *view, int32_t node, char why[LINE_SIZE]);
 
+/* Has its service too few members to commit without this one? It gives no reason. */
+bool roll_member_blocks_commits(const struct core *core, int32_t member);
+
 /* Its turn cannot begin now. */
 bool roll_cannot_begin(const struct roll_view *view, int32_t node, char why[LINE_SIZE]);
 

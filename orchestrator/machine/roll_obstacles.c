@@ -6,6 +6,9 @@
 #include "orchestrator/core/decide.h"
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/fit.h"
+#include "orchestrator/core/replication.h"
+#include "orchestrator/core/standbys.h"
+#include "orchestrator/core/unconfirmed_stop.h"
 
 #include <string.h>
 
@@ -80,6 +83,61 @@ bool roll_costs_quorum(const struct roll_view *view, int32_t node, char why[LINE
     return costs_quorum(view, node, false, why);
 }
 
+/* ---------------------------------------------------------------- replication */
+
+static bool knows_replication(const struct core *core)
+{
+    return core->rules >= RULES_SAFE_MAINTENANCE;
+}
+
+bool roll_member_blocks_commits(const struct core *core, int32_t member)
+{
+    uint32_t needed = knows_replication(core) ? standbys_needed(core, member) : 0;
+    return needed > 0 && (uint32_t)service_of(core, member)->member_count <= needed + 1;
+}
+
+/* A member that was down before `since_ms` confirms nothing anyway. If --allow-outage has accepted
+ * that there are too few members, all the others must work. */
+static bool lacks_standbys(const struct core *core, int32_t member, int64_t since_ms,
+                           char why[LINE_SIZE])
+{
+    const struct member *m = core_member(core, member);
+    uint32_t needed = standbys_needed(core, member) - roll_member_blocks_commits(core, member);
+    return knows_replication(core) && (m->state != STATE_CRITICAL || m->since_ms >= since_ms) &&
+           standbys_are_too_few(core, member, needed, why);
+}
+
+/* Does Ephor itself work on this member, or is it about to? */
+static bool is_worked_on(const struct core *core, int32_t member, char why[LINE_SIZE])
+{
+    const struct member *m = core_member(core, member);
+    const struct node *node = core_node(core, m->node);
+    const struct service *s = service_of(core, member);
+    if (!knows_replication(core))
+        return false;
+    if (m->step != STEP_IDLE)
+        return roll_because(why, "%s on %s is %s", service_name(s), node->name,
+                            step_name((enum step)m->step));
+    if (unconfirmed_stop_find(core, s) == member)
+        return roll_because(why, "%s may still run on %s: see 'ephorctl why %s'", service_name(s),
+                            node->name, service_name(s));
+    return node->roll == NODE_ROLL_WAITS && standbys_must_rejoin(core, member) &&
+           roll_because(why, "%s on %s has not rejoined the primary: see 'ephorctl journal'",
+                        service_name(s), node->name);
+}
+
+static bool is_behind(const struct core *core, int32_t member, char why[LINE_SIZE])
+{
+    const struct service *s = service_of(core, member);
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
+    char reason[TEXT_SIZE] = "it has stopped replicating";
+    return knows_replication(core) && r != NULL && s->active != member &&
+           (replication_is_behind(core, member, reason) ||
+            replication_replica(core, r, member)->is_stalled) &&
+           roll_because(why, "%s on %s is not ready to take over: %s", service_name(s),
+                        core_node(core, core_member(core, member)->node)->name, reason);
+}
+
 /* ---------------------------------------------------------------- before its turn */
 
 static bool causes_outage(const struct core *core, int32_t node, char why[LINE_SIZE])
@@ -95,6 +153,9 @@ static bool causes_outage(const struct core *core, int32_t node, char why[LINE_S
                                 : s->is_spread       ? "because active_min needs all members"
                                                      : "because mode observe does not move it",
                                 hint);
+        if (roll_member_blocks_commits(core, m))
+            return roll_because(why, "%s could not commit without %s (synchronous is %u): %s",
+                                service_name(s), name, standbys_needed(core, m), hint);
     }
     for (int32_t i = 0; core_node(core, node)->is_parent && i < core_node_count(core); i++)
         if (i != node && core_node(core, i)->members != NONE && roll_is_behind(core, i, node))
@@ -139,7 +200,7 @@ static bool cannot_spare(const struct core *core, int32_t member, char why[LINE_
     const struct service *s = service_of(core, member);
     uint32_t others = 0, needed = s->is_spread ? dependency_count_needed(s) : 1;
     char reason[TEXT_SIZE], example[LINE_SIZE] = "";
-    if (is_moving(core, member, why))
+    if (is_moving(core, member, why) || lacks_standbys(core, member, NEVER_MS, why))
         return true;
     if (roll_member_is_essential(core, member) ||
         (!roll_member_serves(core, member) && !core_is_fit(core, member, NULL)))
@@ -182,6 +243,17 @@ bool roll_cannot_begin(const struct roll_view *view, int32_t node, char why[LINE
 
 /* ---------------------------------------------------------------- the drain */
 
+/* Where the active member works, a move does not help a primary that lacks standbys, and checks of
+ * the addresses may still show the gap of the last move. */
+static bool may_recover(const struct roll_view *view, int32_t member)
+{
+    const struct core *core = view->core;
+    const struct service *s = service_of(core, member);
+    return core->rules >= RULES_SAFE_MAINTENANCE && s->active != NONE &&
+           !is_bad(core_member(core, s->active)->state) &&
+           (standbys_needed(core, member) > 0 || view->at_ms < s->since_ms + ANNOUNCED_MS);
+}
+
 bool roll_is_undrained(const struct roll_view *view, const Ephor__RollNode *entry, int32_t node,
                        char why[LINE_SIZE])
 {
@@ -191,7 +263,8 @@ bool roll_is_undrained(const struct roll_view *view, const Ephor__RollNode *entr
     {
         int32_t service = core_member(core, m)->service;
         const struct service *s = core_service(core, service);
-        if (is_moving(core, m, why))
+        if (is_moving(core, m, why) || is_worked_on(core, m, why) ||
+            lacks_standbys(core, m, entry->has_run ? NEVER_MS : entry->began_ms, why))
             return true;
         if (roll_member_is_essential(core, m) && view->roll->plan->allows_outage)
             continue;
@@ -204,6 +277,10 @@ bool roll_is_undrained(const struct roll_view *view, const Ephor__RollNode *entr
                                 entry->name,
                                 s->active == NONE ? "it has no active member"
                                                   : core_member_text(core, s->active, text));
+        if (s->state == STATE_CRITICAL && s->state_since_ms >= entry->began_ms && !entry->has_run &&
+            may_recover(view, m))
+            return roll_because(why, "%s has become critical during the drain of %s",
+                                service_name(s), entry->name);
     }
     return false;
 }
@@ -217,9 +294,9 @@ bool roll_is_needed(const struct roll_view *view, const Ephor__RollNode *entry, 
         const struct member *member = core_member(core, m);
         const struct service *s = service_of(core, m);
         bool could_serve = s->active != m && (s->run == RUN_ACTIVE || !is_bad(member->state));
-        if (entry->owns_maintenance && could_serve && s->phase == PHASE_STEADY &&
-            s->state == STATE_CRITICAL && s->state_since_ms >= entry->began_ms &&
-            !roll_member_is_essential(core, m) &&
+        if (entry->owns_maintenance && could_serve && !may_recover(view, m) &&
+            s->phase == PHASE_STEADY && s->state == STATE_CRITICAL &&
+            s->state_since_ms >= entry->began_ms && !roll_member_is_essential(core, m) &&
             (s->is_spread || fit_best(core, member->service, s->active) == NONE))
             return roll_because(why, "%s is down, and only %s can take it over", service_name(s),
                                 entry->name);
@@ -284,6 +361,8 @@ bool roll_is_unhealthy(const struct roll_view *view, const Ephor__RollNode *entr
         if (unready[0] != '\0')
             return roll_because(why, "%s on %s is not ready to take over: %s",
                                 service_name(service_of(core, m)), n->name, unready);
+        if (is_worked_on(core, m, why) || is_behind(core, m, why))
+            return true;
     }
     for (size_t i = 0; i < view->cluster->n_controllers; i++) {
         const Ephor__RollController *c = view->cluster->controllers[i];
@@ -301,7 +380,7 @@ static bool has_failed(const struct core *core, int32_t node, char why[LINE_SIZE
         return roll_because(why, "%s is down", n->name);
     ROLL_EACH_MEMBER(m, core, node)
     {
-        if (is_member_down(core, m, why))
+        if (is_member_down(core, m, why) || is_behind(core, m, why))
             return true;
     }
     return is_unreachable(n, why);

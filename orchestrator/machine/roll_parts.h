@@ -40,7 +40,7 @@ bool roll_is_unhealthy(const struct roll_view *view, const Ephor__RollNode *entr
 bool roll_is_needed(const struct roll_view *view, const Ephor__RollNode *entry, int32_t node,
                     char why[LINE_SIZE]);
 
-/* Rule 21 would take so many reboots at once for a common cause, and hold all failovers. */
+/* More than half of all nodes would be in progress. */
 bool roll_is_too_wide(const struct roll_view *view, uint32_t count, char why[LINE_SIZE]);
 
 /* A node that is done has failed since. */

@@ -41,7 +41,7 @@ struct body { /* all strings belong to json */
     const char *name, *address, *fingerprint, *kind; /* of a controller */
     const char *digest, *replaces;                   /* of policies */
     int64_t number, for_ms, from_ms;
-    bool on, trial, force, accepts_loss, is_stopped;
+    bool on, trial, force, accepts_loss, is_stopped, allows_outage;
 };
 
 struct field { /* with one of the three to be filled in */
@@ -140,6 +140,7 @@ static void choose_fields(enum handler handler, struct body *body, struct field 
         fields[1] = TEXT_FIELD("node", true, NAME_SIZE, &body->node);
         fields[2] = FLAG_FIELD("on", true, &body->on);
         fields[3] = (struct field){.name = "for_ms", .number = &body->for_ms};
+        fields[4] = FLAG_FIELD("allow_outage", false, &body->allows_outage);
     } else if (handler == HANDLER_FENCE) {
         fields[1] = TEXT_FIELD("node", true, NAME_SIZE, &body->node);
         fields[2] = FLAG_FIELD("done", true, &body->on);
@@ -374,6 +375,7 @@ static void start_request(struct routes *routes, struct http_request *request, e
     m.reason = (char *)(uintptr_t)clean_reason(body, reason);
     m.for_ms = body->for_ms;
     m.accept_loss = body->accepts_loss;
+    m.allow_outage = body->allows_outage;
     requests_start(routes->requests, request, handler, &m);
 }
 

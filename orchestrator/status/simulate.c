@@ -125,7 +125,8 @@ static int read_wishes(const struct core *core, const struct http_request *reque
                  {"maintenance", FORECAST_MAINTENANCE},
                  {"failover", FORECAST_FAILOVER}};
     *forecast = (struct forecast){.restart_helps = has_value(request, "restart_helps", "1"),
-                                  .is_planned = has_value(request, "stopped", "0")};
+                                  .is_planned = has_value(request, "stopped", "0"),
+                                  .allows_outage = has_value(request, "allow_outage", "1")};
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
         if (add_wishes(core, http_query(request, lists[i].name), lists[i].kind, forecast, e) !=
             ERR_OK)

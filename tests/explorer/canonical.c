@@ -79,7 +79,8 @@ static void more_form(struct service_more *more, const struct service *s, int64_
                       struct names *names)
 {
     const struct service_settings *settings = service_settings(s);
-    more->moved_ms = more->moved_ms == 0 ? 0 : past(more->moved_ms, now_ms, STOP_AGAIN_MS, 0);
+    int64_t span_ms = s->is_stop_failed ? STOP_AGAIN_MS << (FAILED_STOPS_MAX - 1) : STOP_AGAIN_MS;
+    more->moved_ms = more->moved_ms == 0 ? 0 : past(more->moved_ms, now_ms, span_ms, 0);
     budget_form(&more->moves, now_ms, settings->moves_window_ms);
     more->after_order = rename_order(names, more->after_order);
     more->after_ms = more->after_order == 0 ? 0 : future(more->after_ms, now_ms);
@@ -128,6 +129,7 @@ static void member_form(struct core *core, struct member *m, const struct servic
 {
     m->since_ms = since_form(core, m, s, now_ms);
     m->told = STATE_OK;
+    m->was_down &= service_settings(s)->flaps_max > 0;
     m->wake_ms = future(m->wake_ms, now_ms);
     m->rule = RULE_NONE;
     if (m->has_more) {

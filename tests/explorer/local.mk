@@ -1,7 +1,7 @@
 # The explorer: every state that a small cluster can reach, checked for what must never happen. The
 # core is compiled anew with small texts, so that states are small.
 EXPLORER_CPPFLAGS = $(AM_CPPFLAGS) -DNAME_SIZE=8 -DID_SIZE=24 -DTEXT_SIZE=8 -DADDRESS_SIZE=8 \
-	-DINTERFACE_SIZE=8 -DCONTROLLERS_MAX=3 -DBUDGET_MAX=3 -DEFFECTS_MAX=16 \
+	-DINTERFACE_SIZE=8 -DCONTROLLERS_MAX=3 -DBUDGET_MAX=3 -DEFFECTS_MAX=16 -DFAILED_STOPS_MAX=2 \
 	-DSTRETCH_MS=10000 -DPAUSES_MAX=1 -DPOSITION_PARTS_MAX=3
 EXPLORER_CFLAGS = $(AM_CFLAGS) -O2
 
@@ -35,7 +35,7 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/spread.c orchestrator/core/stale.c orchestrator/core/step.c \
 	orchestrator/core/survey.c orchestrator/core/pause.c orchestrator/core/dependencies.c \
 	orchestrator/core/distribution.c orchestrator/core/vantage.c orchestrator/core/verdict.c \
-	orchestrator/core/words.c
+	orchestrator/core/standbys.c orchestrator/core/words.c
 
 check_PROGRAMS += explorer
 explorer_SOURCES = tests/explorer/explorer.c

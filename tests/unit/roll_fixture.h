@@ -52,8 +52,10 @@ static struct world {
     bool has_lone_service; /* with one member, on n0 */
     char order[NODES + 1]; /* in which commands ran: "1203" */
     Ephor__RollPlan plan;
+    bool has_vip_check; /* of s3, as the last check */
     uint32_t db_members, synchronous;
-    uint32_t blocked_beats; /* in which a command ran while db could not commit */
+    const char *second_line; /* of the primary's position; NULL: none */
+    uint32_t blocked_beats;  /* in which a command ran while db could not commit */
 } w;
 
 static char *const names[] = {"n0", "n1", "n2", "n3", "n4", "n5"};
@@ -122,6 +124,15 @@ static inline void add_service(struct drawn_policy *p, char *name)
     p->service[i].moves_window_ms = 1000;
 }
 
+static inline void add_vip_check(struct drawn_policy *p)
+{
+    size_t i = p->policy.n_checks++;
+    *(p->checks[i] = &p->check[i]) = p->check[0];
+    p->check[i].id = "vip/s3/up";
+    p->check[i].scope = (Ephor__Scope)SCOPE_VIP;
+    p->check[i].target = 3;
+}
+
 static inline void add_database(struct drawn_policy *p)
 {
     static char *argv[] = {"/bin/db"};
@@ -171,6 +182,8 @@ static inline void adopt(void)
     }
     if (w.db_members > 0)
         add_database(&p);
+    if (w.has_vip_check)
+        add_vip_check(&p);
     p.policy.version = 1;
     p.policy.name = "demo";
     p.policy.n_nodes = p.policy.n_vips = w.node_count;
@@ -272,6 +285,20 @@ static inline bool is_lost(uint32_t i)
     return w.nodes[i].is_off || w.nodes[i].is_cut;
 }
 
+static inline void report_check(int32_t check, int state)
+{
+    Ephor__Opinions opinions = EPHOR__OPINIONS__INIT;
+    Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT, *changes = &change;
+    opinions.controller = 1;
+    opinions.policy_index = w.machine.policy_index;
+    opinions.changes = &changes;
+    opinions.n_changes = 1;
+    change.check = (uint32_t)check;
+    change.state = (Ephor__State)state;
+    change.text = state == STATE_OK ? "" : "connection refused";
+    APPLY(OPINIONS, opinions, &opinions);
+}
+
 static inline void report_node(uint32_t i)
 {
     struct played_node *n = &w.nodes[i];
@@ -286,19 +313,9 @@ static inline void report_node(uint32_t i)
     if (n->told_boots != (is_lost(i) ? 0 : n->boots))
         APPLY(REACH, reach, &reach);
     n->told_boots = is_lost(i) ? 0 : n->boots;
-    for (int32_t m = 0; state != n->told_state && m < core_member_count(core); m++) {
-        Ephor__Opinions opinions = EPHOR__OPINIONS__INIT;
-        Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT, *changes = &change;
-        opinions.controller = 1;
-        opinions.policy_index = w.machine.policy_index;
-        opinions.changes = &changes;
-        opinions.n_changes = 1;
-        change.check = (uint32_t)m;
-        change.state = (Ephor__State)state;
-        change.text = state == STATE_OK ? "" : "connection refused";
+    for (int32_t m = 0; state != n->told_state && m < core_member_count(core); m++)
         if (core_member(core, m)->node == (int32_t)i)
-            APPLY(OPINIONS, opinions, &opinions);
-    }
+            report_check(m, state);
     n->told_state = state;
 }
 
@@ -331,6 +348,7 @@ static inline void db_replicate(void)
     for (uint32_t i = DB_FIRST; i < DB_FIRST + w.db_members; i++) {
         struct played_replica *db = &w.nodes[i].db;
         has_command |= w.nodes[i].end_ms != 0;
+        PRE(w.nodes[i].end_ms == 0 || w.now_ms >= db->rejoin_end_ms || w.rules == RULES_SAFE);
         if (db->is_primary || db->is_stalled || !db_runs(i) || (int32_t)db->source != primary)
             continue;
         db->rows = w.nodes[primary].db.rows;
@@ -347,7 +365,8 @@ static inline void db_report(uint64_t order)
     for (uint32_t i = DB_FIRST; i < DB_FIRST + w.db_members; i++) {
         const struct played_replica *db = &w.nodes[i].db;
         ephor__member_position__init(members[positions.n_members++] = &all[i]);
-        text_format(texts[i], 32, "%s %u", db->is_primary ? "primary" : "standby", db->rows);
+        text_format(texts[i], 32, "%s %u\n%s", db->is_primary ? "primary" : "standby", db->rows,
+                    db->is_primary && w.second_line != NULL ? w.second_line : "");
         all[i].node = names[i];
         if (!db_runs(i) || is_lost(i))
             all[i].problem = "no answer";

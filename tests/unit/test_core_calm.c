@@ -57,6 +57,20 @@ START_TEST(test_rule_21_not_so_many_or_not_at_once)
 }
 END_TEST
 
+START_TEST(test_rule_21_nodes_in_maintenance_have_not_failed)
+{
+    for (uint32_t rules = RULES_SAFE; rules <= RULES_SAFE_MAINTENANCE; rules++) {
+        open_four();
+        b.core->rules = rules;
+        bench_ask(&b, VERB_MAINTENANCE_ON, "", "n2");
+        bench_ask(&b, VERB_MAINTENANCE_ON, "", "n3");
+        for (uint32_t check = 0; check < 3; check++)
+            bench_say(&b, 1, 2 - check, STATE_CRITICAL);
+        ck_assert_int_eq(bench_rule(&b) == RULE_MANY_AT_ONCE, rules == RULES_SAFE);
+    }
+}
+END_TEST
+
 START_TEST(test_rule_21_an_operator_may)
 {
     open_four();
@@ -390,6 +404,7 @@ int main(void)
         test_rule_21_many_at_once,
         test_rule_21_not_so_many_or_not_at_once,
         test_rule_21_an_operator_may,
+        test_rule_21_nodes_in_maintenance_have_not_failed,
         test_rule_21_counts_only_what_can_fail,
         test_rule_31_a_node_behind_a_dead_switch_is_not_switched_off,
         test_rule_31_also_when_the_parent_is_judged_later,

@@ -688,6 +688,43 @@ static void flaps(struct core *core)
 }
 
 /* Better than nobody, but not worth a move of what works. */
+static uint32_t falls_of_n2(void)
+{
+    return core_member_more(b.core, core_member(b.core, 1))->falls.count;
+}
+
+START_TEST(test_one_failure_counts_once_although_its_controller_pauses)
+{
+    draft = draft_pair();
+    draft.adjust = flaps;
+    bench_open(&b, &draft);
+    bench_settle(&b);
+    for (int i = 0; i < 3; i++) {
+        bench_say(&b, 1, 1, STATE_CRITICAL);
+        bench_sight(&b, 1, false);
+        ck_assert_int_eq(core_member(b.core, 1)->state, STATE_UNKNOWN);
+        bench_sight(&b, 1, true);
+    }
+    ck_assert_uint_eq(falls_of_n2(), 1);
+    bench_say(&b, 1, 1, STATE_OK);
+    bench_say(&b, 1, 1, STATE_UNKNOWN);
+    bench_say(&b, 1, 1, STATE_CRITICAL);
+    ck_assert_uint_eq(falls_of_n2(), 2);
+}
+END_TEST
+
+START_TEST(test_a_member_does_not_flap_in_maintenance)
+{
+    draft = draft_pair();
+    draft.adjust = flaps;
+    bench_open(&b, &draft);
+    bench_settle(&b);
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n2");
+    bench_say(&b, 1, 1, STATE_CRITICAL);
+    ck_assert_uint_eq(falls_of_n2(), 0);
+}
+END_TEST
+
 START_TEST(test_a_member_that_flaps_comes_last)
 {
     char reason[TEXT_SIZE];
@@ -798,6 +835,8 @@ int main(void)
         test_a_hook_that_gives_no_answer_does_not_hold_a_failover,
         test_rule_28_observe_tells_and_does_nothing,
         test_a_member_that_flaps_comes_last,
+        test_one_failure_counts_once_although_its_controller_pauses,
+        test_a_member_does_not_flap_in_maintenance,
         test_rule_12_what_has_no_other_place_is_started_again,
         test_rule_05_who_could_not_take_over_is_soon_tried_again_if_alone,
         test_rule_29_no_more_nodes_are_left_than_allowed,

@@ -90,8 +90,36 @@ START_TEST(test_a_stop_that_fails_is_told_and_tried_again)
 }
 END_TEST
 
-START_TEST(test_a_node_in_maintenance_is_left_alone)
+START_TEST(test_it_is_also_stopped_on_a_node_in_maintenance)
 {
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
+    bench_reach(&b, "n1", true);
+    ck_assert_uint_ne(bench_order(&b, ORDER_STOP, "n1"), 0);
+}
+END_TEST
+
+START_TEST(test_a_stop_that_keeps_failing_backs_off)
+{
+    static const int64_t delays_s[] = {60, 120, 240, 480, 900, 900};
+    bench_reach(&b, "n1", true);
+    for (size_t i = 0; i < sizeof(delays_s) / sizeof(delays_s[0]); i++) {
+        bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
+        bench_wait(&b, delays_s[i] * 1000 - 1);
+        ck_assert_uint_eq(bench_order(&b, ORDER_STOP, "n1"), 0);
+        bench_wait(&b, 1);
+    }
+    bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
+    bench_reach(&b, "n1", false);
+    bench_reach(&b, "n1", true); /* A reboot starts the count again. */
+    bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
+    bench_wait(&b, LEFTOVER_AGAIN_MS);
+    ck_assert_uint_ne(bench_order(&b, ORDER_STOP, "n1"), 0);
+}
+END_TEST
+
+START_TEST(test_earlier_rules_leave_a_node_in_maintenance_alone)
+{
+    b.core->rules = RULES_SAFE;
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
     bench_reach(&b, "n1", true);
     ck_assert_uint_eq(bench_order(&b, ORDER_STOP, "n1"), 0);
@@ -130,8 +158,10 @@ int main(void)
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, test_a_node_that_is_back_is_told_to_stop_what_was_left_there);
     tcase_add_test(t, test_it_starts_nowhere_else_meanwhile);
+    tcase_add_test(t, test_it_is_also_stopped_on_a_node_in_maintenance);
+    tcase_add_test(t, test_a_stop_that_keeps_failing_backs_off);
     tcase_add_test(t, test_a_stop_that_fails_is_told_and_tried_again);
-    tcase_add_test(t, test_a_node_in_maintenance_is_left_alone);
+    tcase_add_test(t, test_earlier_rules_leave_a_node_in_maintenance_alone);
     tcase_add_test(t, test_nothing_is_stopped_where_it_is_active_again);
     tcase_add_test(t, test_a_new_policy_does_not_forget_it);
     suite_add_tcase(s, t);

@@ -187,6 +187,30 @@ START_TEST(test_a_new_policy_forgets_nothing)
 }
 END_TEST
 
+static void give_roles(struct core *core)
+{
+    core_service(core, 0)->can_promote = true;
+}
+
+START_TEST(test_an_unreachable_member_is_not_promoted)
+{
+    struct draft roles = draft_pair();
+    roles.vips = 0;
+    roles.adjust = give_roles;
+    bench_close(&b);
+    bench_open(&b, &roles);
+    bench_reach(&b, "n1", true);
+    bench_reach(&b, "n2", false);
+    bench_say(&b, 1, 0, STATE_OK);
+    bench_say(&b, 1, 1, STATE_OK);
+    bench_done(&b, ORDER_PROMOTE, "n1");
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
+    ck_assert_int_eq(bench_rule(&b), RULE_NO_CANDIDATE);
+    bench_reach(&b, "n2", true);
+    ck_assert_uint_ne(bench_order(&b, ORDER_PROMOTE, "n2"), 0);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -200,6 +224,7 @@ int main(void)
         test_rule_25_no_address_goes_back_to_one_that_is_not_ready,
         test_rule_26_who_would_come_along_has_to_be_ready_too,
         test_a_new_policy_forgets_nothing,
+        test_an_unreachable_member_is_not_promoted,
     };
     TCase *tcase = tcase_create("ready");
     tcase_add_checked_fixture(tcase, setup, teardown);

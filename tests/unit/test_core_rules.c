@@ -460,6 +460,31 @@ START_TEST(test_rule_16_stop_failed)
 }
 END_TEST
 
+static void fail_the_stop_of_a_drain(int64_t delay_ms)
+{
+    bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
+    bench_wait(&b, delay_ms - 1);
+    ck_assert_int_eq(web()->phase, PHASE_STEADY);
+    bench_wait(&b, 1);
+    ck_assert_int_eq(web()->phase, PHASE_STOPPING);
+}
+
+START_TEST(test_rule_16_a_stop_that_keeps_failing_backs_off)
+{
+    draft.run = RUN_ACTIVE;
+    open_settled();
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
+    for (int i = 0; i < FAILED_STOPS_MAX; i++)
+        fail_the_stop_of_a_drain(STOP_AGAIN_MS << i);
+    bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
+    bench_ask(&b, VERB_MAINTENANCE_OFF, "", "n1"); /* The incident is over. */
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
+    fail_the_stop_of_a_drain(STOP_AGAIN_MS);
+    b.core->rules = RULES_SAFE;
+    fail_the_stop_of_a_drain(STOP_AGAIN_MS);
+}
+END_TEST
+
 /* As after a change of the leader, whose way to the node is open in a moment. */
 START_TEST(test_rule_16_not_before_it_was_tried)
 {
@@ -723,6 +748,7 @@ int main(void)
     tcase_add_test(t, test_rule_15_regrant);
     tcase_add_test(t, test_rule_15_what_ended_is_put_back_at_once);
     tcase_add_test(t, test_rule_16_stop_failed);
+    tcase_add_test(t, test_rule_16_a_stop_that_keeps_failing_backs_off);
     tcase_add_loop_test(t, test_rule_16_not_before_it_was_tried, 0, 2);
     tcase_add_test(t, test_rule_16_an_operator_who_stopped_it_by_hand_is_believed);
     tcase_add_test(t, test_rule_16_a_move_without_the_declaration_is_refused);

@@ -220,6 +220,25 @@ START_TEST(a_node_that_fails_after_its_turn_stops_the_roll)
 }
 END_TEST
 
+START_TEST(an_address_has_time_to_answer_again_after_its_move)
+{
+    w.has_vip_check = true;
+    adopt();
+    pass(5000);
+    ck_assert(request(ROLL_VERB(START), "n3"));
+    run_until(0, ROLL_PHASE(DRAINING));
+    report_check(2 * NODES, STATE_CRITICAL);
+    pass(ANNOUNCED_MS / 2);
+    ck_assert_str_eq(w.order, "");
+    if (_i == 0) {
+        assert_stops("s3 is down, and only n3 can take it over");
+        return;
+    }
+    report_check(2 * NODES, STATE_OK);
+    assert_finishes("3");
+}
+END_TEST
+
 START_TEST(a_service_that_needs_the_node_cuts_its_settling_short)
 {
     w.plan.settle_ms = 3600000;
@@ -493,6 +512,7 @@ int main(void)
     tcase_add_test(cases, a_node_that_is_not_ready_gets_no_services);
     tcase_add_test(cases, a_service_that_cannot_return_stops_the_roll);
     tcase_add_test(cases, a_node_that_fails_after_its_turn_stops_the_roll);
+    tcase_add_loop_test(cases, an_address_has_time_to_answer_again_after_its_move, 0, 2);
     tcase_add_test(cases, a_service_that_needs_the_node_cuts_its_settling_short);
     tcase_add_test(cases, pause_and_cancel_finish_a_started_node_and_undo_a_drain);
     tcase_add_test(cases, commands_start_only_within_the_hours);

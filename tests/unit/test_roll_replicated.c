@@ -72,6 +72,201 @@ START_TEST(earlier_rules_get_no_request_that_could_skip_a_stop)
 }
 END_TEST
 
+/* ---------------------------------------------------------------- standbys */
+
+START_TEST(synchronous_standbys_are_rolled_one_at_a_time)
+{
+    open_database(core_rules_max, 3, 1);
+    w.plan.parallel = ROLL_NODES_MAX;
+    start();
+    assert_finishes(NULL);
+    ck_assert_uint_eq(w.blocked_beats, 0);
+    ck_assert_int_eq(db_primary(), 3);
+}
+END_TEST
+
+START_TEST(a_synchronous_pair_needs_consent)
+{
+    open_database(core_rules_max, 2, 1);
+    assert_refused("n4", "db could not commit without n4 (synchronous is 1)");
+    assert_refused("n3", "--allow-outage");
+    w.plan.allows_outage = true;
+    start();
+    assert_finishes("123450");
+    ck_assert_int_eq(db_primary(), 3);
+}
+END_TEST
+
+START_TEST(the_last_standby_that_confirms_is_not_taken)
+{
+    open_database(core_rules_max, 3, 1);
+    w.nodes[5].db.is_stalled = true;
+    pass(10000);
+    ck_assert(request(ROLL_VERB(START), "n4"));
+    assert_stops("db could not commit without n4 (synchronous is 1): n5: it is");
+    ck_assert_str_eq(w.order, "");
+}
+END_TEST
+
+START_TEST(the_primary_knows_best_how_many_standbys_confirm)
+{
+    open_database(core_rules_max, 3, 1);
+    w.second_line = "confirming=1";
+    beat();
+    ck_assert(request(ROLL_VERB(START), "n4"));
+    assert_stops("the primary reports that only 1 can confirm a write");
+    w.second_line = "confirming=2";
+    ck_assert(request(ROLL_VERB(RESUME), NULL));
+    assert_finishes("4");
+}
+END_TEST
+
+START_TEST(the_command_waits_until_the_other_standby_follows_the_new_primary)
+{
+    open_database(core_rules_max, 3, 1);
+    ck_assert(request(ROLL_VERB(START), "n3"));
+    run_until(0, ROLL_PHASE(DRAINING));
+    w.nodes[5].is_cut = true;
+    pass(30000);
+    ck_assert_str_eq(w.order, "");
+    w.nodes[5].is_cut = false;
+    assert_finishes("3");
+    ck_assert_uint_eq(w.blocked_beats, 0);
+}
+END_TEST
+
+START_TEST(a_standby_that_no_longer_replicates_stops_the_roll)
+{
+    open_database(core_rules_max, 3, 0);
+    w.nodes[4].db.stalls = true;
+    start();
+    assert_stops("db on n4 is not ready to take over: it is");
+    ck_assert_str_eq(w.order, "1234");
+    ck_assert(is_in_maintenance(4));
+}
+END_TEST
+
+START_TEST(a_standby_that_falls_behind_after_its_turn_stops_the_roll)
+{
+    open_database(core_rules_max, 3, 0);
+    start();
+    run_until(5, ROLL_PHASE(COMMAND));
+    w.nodes[4].db.is_stalled = true;
+    assert_stops("n4 has failed since its turn: db on n4 is not ready");
+}
+END_TEST
+
+/* ---------------------------------------------------------------- rejoin */
+
+START_TEST(the_command_waits_for_the_rejoin_of_the_old_primary)
+{
+    open_database(core_rules_max, 3, 0);
+    begin_with_the_primary();
+    ck_assert_uint_eq(w.nodes[3].db.source, 4);
+}
+END_TEST
+
+START_TEST(a_failover_during_the_command_is_followed_afterwards)
+{
+    open_database(core_rules_max, 3, 0);
+    w.plan.timeout_ms = 3600000;
+    w.plan.stays = true;
+    w.nodes[5].behaviour = HANGS;
+    ck_assert(request(ROLL_VERB(START), "n5"));
+    run_until(0, ROLL_PHASE(COMMAND));
+    w.nodes[3].is_broken = true;
+    pass(10000);
+    ck_assert_int_eq(db_primary(), 4);
+    w.nodes[3].is_broken = false;
+    pass(REJOIN_OF_MOVE_MS);
+    compare_and_restore_twin();
+    ck_assert_uint_eq(w.nodes[5].db.rejoin_order, 0);
+    w.nodes[5].behaviour = SUCCEEDS;
+    run_until(0, ROLL_PHASE(SETTLING));
+    ck_assert_uint_eq(w.nodes[5].db.source, 4);
+    compare_and_restore_twin();
+}
+END_TEST
+
+/* ---------------------------------------------------------------- an operator's maintenance */
+
+static bool ask_for_maintenance(char *node, bool allows_outage)
+{
+    Ephor__Request message = EPHOR__REQUEST__INIT;
+    message.verb = EPHOR__VERB__MAINTENANCE_ON;
+    message.node = node;
+    message.allow_outage = allows_outage;
+    APPLY(REQUEST, request, &message);
+    return w.effects.is_accepted;
+}
+
+static enum quiet quiet_of_db(void)
+{
+    return attention_quiet(&w.machine.attention, w.machine.core, "db", MONDAY_MS + w.now_ms, NULL);
+}
+
+START_TEST(maintenance_of_a_needed_standby_needs_consent)
+{
+    open_database(core_rules_max, 3, 1);
+    ck_assert(ask_for_maintenance("n4", false));
+    ck_assert(!ask_for_maintenance("n5", false));
+    assert_has(w.effects.reply, "without n5 (synchronous is 1): n4: it is in maintenance");
+    ck_assert(!ask_for_maintenance("n3", false));
+    ck_assert(ask_for_maintenance("n5", true));
+    ck_assert(ask_for_maintenance("n5", false)); /* It is only extended. */
+}
+END_TEST
+
+START_TEST(maintenance_of_a_dead_standby_needs_no_consent)
+{
+    open_database(core_rules_max, 2, 1);
+    ck_assert(!ask_for_maintenance("n4", false));
+    w.nodes[4].is_broken = true;
+    beat();
+    ck_assert(ask_for_maintenance("n4", false));
+}
+END_TEST
+
+START_TEST(earlier_rules_accept_every_maintenance)
+{
+    open_database(RULES_SAFE, 2, 1);
+    ck_assert(ask_for_maintenance("n4", false));
+}
+END_TEST
+
+START_TEST(a_second_primary_is_never_silenced)
+{
+    Ephor__Attention silence = EPHOR__ATTENTION__INIT;
+    open_database(core_rules_max, 3, 0);
+    ask_for_maintenance("n5", false);
+    w.nodes[5].is_broken = true;
+    beat();
+    ck_assert_int_eq(quiet_of_db(), QUIET_MAINTENANCE);
+    silence.object = "db";
+    silence.for_ms = 3600000;
+    silence.kind = EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT;
+    APPLY(ATTENTION, attention, &silence);
+    silence.kind = EPHOR__SILENCE_KIND__DOWNTIME;
+    APPLY(ATTENTION, attention, &silence);
+    ck_assert_uint_eq(w.machine.attention.silence_count, 2);
+    w.nodes[5].is_broken = false;
+    w.nodes[5].db.is_primary = true;
+    db_report(0);
+    ck_assert_int_eq(quiet_of_db(), QUIET_NOT);
+}
+END_TEST
+
+START_TEST(maintenance_of_a_standby_does_not_silence_the_primary)
+{
+    open_database(core_rules_max, 3, 0);
+    ask_for_maintenance("n5", false);
+    w.nodes[3].db.is_primary = false;
+    pass(BEAT_MS);
+    ck_assert_int_ne(core_service(w.machine.core, NODES)->state, STATE_OK);
+    ck_assert_int_eq(quiet_of_db(), QUIET_NOT);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("roll_replicated");
@@ -81,6 +276,20 @@ int main(void)
     tcase_add_loop_test(cases, the_way_back_waits_for_a_primary_that_is_unreachable, 0, 2);
     tcase_add_test(cases, resume_tries_a_failed_stop_again);
     tcase_add_test(cases, earlier_rules_get_no_request_that_could_skip_a_stop);
+    tcase_add_test(cases, synchronous_standbys_are_rolled_one_at_a_time);
+    tcase_add_test(cases, a_synchronous_pair_needs_consent);
+    tcase_add_test(cases, the_last_standby_that_confirms_is_not_taken);
+    tcase_add_test(cases, the_primary_knows_best_how_many_standbys_confirm);
+    tcase_add_test(cases, the_command_waits_until_the_other_standby_follows_the_new_primary);
+    tcase_add_test(cases, a_standby_that_no_longer_replicates_stops_the_roll);
+    tcase_add_test(cases, a_standby_that_falls_behind_after_its_turn_stops_the_roll);
+    tcase_add_test(cases, the_command_waits_for_the_rejoin_of_the_old_primary);
+    tcase_add_test(cases, a_failover_during_the_command_is_followed_afterwards);
+    tcase_add_test(cases, maintenance_of_a_needed_standby_needs_consent);
+    tcase_add_test(cases, maintenance_of_a_dead_standby_needs_no_consent);
+    tcase_add_test(cases, earlier_rules_accept_every_maintenance);
+    tcase_add_test(cases, a_second_primary_is_never_silenced);
+    tcase_add_test(cases, maintenance_of_a_standby_does_not_silence_the_primary);
     suite_add_tcase(suite, cases);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

@@ -98,14 +98,18 @@ void get_roll(struct context *c)
 
 /* ---------------------------------------------------------------- the preview */
 
+static bool moves_away(const struct core *core, int32_t member)
+{
+    return !roll_member_is_essential(core, member) && roll_member_serves(core, member);
+}
+
 static void write_services(struct jsonw *w, const char *key, const struct core *core, int32_t node,
-                           bool are_essential)
+                           bool (*is_listed)(const struct core *core, int32_t member))
 {
     jsonw_array(w, key);
     for (int32_t m = core_node(core, node)->members; m != NONE;
          m = core_member(core, m)->next_on_node)
-        if (roll_member_is_essential(core, m) == are_essential &&
-            (are_essential || roll_member_serves(core, m)))
+        if (is_listed(core, m))
             jsonw_text(w, NULL, service_name(core_service(core, core_member(core, m)->service)));
     jsonw_array_end(w);
 }
@@ -125,8 +129,9 @@ static void write_turn(struct jsonw *w, const struct roll_view *view, int32_t no
         if (roll_is_hosted(view, view->cluster->controllers[i], node))
             jsonw_text(w, NULL, view->cluster->controllers[i]->name);
     jsonw_array_end(w);
-    write_services(w, "moves", view->core, node, false);
-    write_services(w, "outages", view->core, node, true);
+    write_services(w, "moves", view->core, node, moves_away);
+    write_services(w, "outages", view->core, node, roll_member_is_essential);
+    write_services(w, "blocked_commits", view->core, node, roll_member_blocks_commits);
     jsonw_object_end(w);
 }
 

@@ -75,6 +75,8 @@ static void judge_all(struct view *view)
         own[i] = attention_acknowledged(attention, &view->findings[i].about, view->now_wall_ms);
     for (int32_t i = 0; own != NULL && i < (int32_t)view->problem_total; i++) {
         struct finding *f = &view->findings[i];
+        if (object_cannot_be_silenced(view->core, &f->about))
+            continue;
         f->quiet =
             attention_planned(attention, view->core, &f->about, view->now_wall_ms, &f->silence);
         if (f->quiet != QUIET_NOT || (f->silence = find_ack(view, own, i)) == NULL)
