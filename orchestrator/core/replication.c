@@ -281,7 +281,7 @@ void replication_apply(struct core *core, const struct fact *f, struct effects *
     const struct service *s = core_service(core, service);
     if (f->positions.order != (s->phase == PHASE_COMPARING ? s->order : 0))
         return;
-    struct position before[REPLICAS_MAX];
+    struct position before[REPLICAS_MAX] = {{.is_known = false}};
     for (int32_t i = 0; i < s->member_count; i++)
         before[i] = replication_replica(core, r, s->member_first + i)->position;
     replication_forget_positions(core, r);
