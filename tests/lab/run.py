@@ -54,6 +54,8 @@ import recovery  # noqa: E402,F401
 import replay  # noqa: E402,F401
 import rolling  # noqa: E402,F401
 import replicated  # noqa: E402,F401
+import replicated_mysql  # noqa: E402,F401
+import replicated_redis  # noqa: E402,F401
 import routed  # noqa: E402,F401
 import told  # noqa: E402,F401
 import upgrade  # noqa: E402,F401
