@@ -45,6 +45,7 @@ class Redis(ScriptedServer):
     modes = (0,)
     max_lag = 1048576
     row_size = 31
+    can_go_back = True  # a standby that is promoted right after its restart begins a new history
 
     def configure(self, n, primary):
         write(self.lab, n, "redis.conf", CONFIGURATION + (f"replicaof 10.77.0.1{primary} 6379\n" * (n != primary)))
@@ -143,9 +144,12 @@ def crash_with_an_old_snapshot(db, primary, rows):
     db.ask(primary, "SAVE")
     db.add_rows(primary, rows)
     db.wait_for_rows(rows)
+    branch = db.script(primary, "position").split()[-1].split(":")[0]
     db.crash(primary)
     db.start(primary)
     claim(not db.is_writable(primary), f"n{primary} is a primary again, with its old snapshot")
+    position = db.script(primary, "position")
+    claim(position.startswith("standby") and branch not in position, f"n{primary} would be promoted: {position}")
 
 
 def a_primary_restarts_as_a_replica_of_nothing(db):
