@@ -2,7 +2,9 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/sys/base64.h"
 #include "orchestrator/sys/http_client.h"
+#include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +14,9 @@ enum {
     TOKEN_SIZE = 3072, /* a JWT fits */
     BODY_MAX = 2 * ETCD_RECORDS_MAX * ETCD_RECORD_MAX,
     LOGIN = ETCD_SLOTS,
+    LOGIN_MAX_MS = 10000,
+    RENEW_MIN_MS = 500,
+    RENEW_MAX_MS = 60000, /* a fifth of the lifetime of tokens by etcd's default */
 };
 
 struct slot {
@@ -19,6 +24,8 @@ struct slot {
     struct etcd_call call; /* cb NULL: it is free */
     struct http_call *http;
     uint32_t endpoint;
+    uint64_t login;      /* whose token it carries */
+    bool is_waiting;     /* for a login */
     struct timer *timer; /* tells of `err` */
     int err;
     struct errbuf text;
@@ -32,6 +39,10 @@ struct etcd_client {
     uint32_t endpoint;
     bool is_logged_in;
     char token[TOKEN_SIZE]; /* "": none */
+    uint64_t logins;        /* that succeeded */
+    int64_t login_ms;       /* time limit of the next one */
+    int64_t retry_ms;       /* after a renewal that failed */
+    struct timer *renewal;
 };
 
 static void finish(struct slot *slot, int err, const json_t *reply, const char *text)
@@ -43,6 +54,7 @@ static void finish(struct slot *slot, int err, const json_t *reply, const char *
     slot->call = (struct etcd_call){.cb = NULL};
     slot->http = NULL;
     slot->err = ERR_OK;
+    slot->is_waiting = false;
     cb(number == LOGIN ? client : client->data, number, err, reply, text);
 }
 
@@ -76,11 +88,13 @@ static void on_answer(void *data, const struct http_answer *answer)
     struct errbuf e = {""};
     json_t *reply;
     int err = open_answer(answer, &reply, &e);
-    if (err == ERR_STALE || err == ERR_DENIED) /* the next call logs in, maybe as another user */
-        client->is_logged_in = false;
+    bool is_login = slot == &client->slots[LOGIN], is_renewal = is_login && client->is_logged_in;
+    if ((err == ERR_STALE || err == ERR_DENIED) && !is_login && slot->login == client->logins)
+        client->is_logged_in = false; /* the next call logs in, maybe as another user */
     if (err == ERR_STALE) {
         err = settings->user[0] == '\0' ? ERR_DENIED : ERR_IO;
-    } else if (err != ERR_OK && err != ERR_UNSUPPORTED && slot->endpoint == client->endpoint) {
+    } else if (err != ERR_OK && err != ERR_UNSUPPORTED && !is_renewal &&
+               slot->endpoint == client->endpoint) {
         client->endpoint = (client->endpoint + 1) % settings->endpoint_count;
     }
     err_wrap(&e, "%s", settings->endpoints[slot->endpoint]);
@@ -95,7 +109,8 @@ static int start_http(struct slot *slot, struct http_client *http, http_answer_c
     const struct backend_settings *settings = client->settings;
     const char *endpoint = settings->endpoints[client->endpoint];
     char url[URL_SIZE], headers[TOKEN_SIZE + 64];
-    bool has_token = client->is_logged_in && client->token[0] != '\0';
+    bool has_token =
+        client->is_logged_in && client->token[0] != '\0' && slot != &client->slots[LOGIN];
     char *body = json_dumps(slot->call.body, JSON_COMPACT);
     if (body == NULL)
         return err_set(&slot->text, ERR_NOMEM, "out of memory");
@@ -115,6 +130,7 @@ static int start_http(struct slot *slot, struct http_client *http, http_answer_c
                                    .timeout_ms = slot->call.timeout_ms,
                                    .body_max = BODY_MAX};
     slot->endpoint = client->endpoint;
+    slot->login = client->logins;
     int err = http_start(&slot->http, http, &request, cb, data, &slot->text);
     explicit_bzero(body, request.body_size);
     free(body);
@@ -131,23 +147,73 @@ static void start(struct slot *slot)
 static bool keep_token(struct etcd_client *client, const json_t *reply)
 {
     const char *token = json_string_value(json_object_get(reply, "token"));
-    return token != NULL && strpbrk(token, "\r\n") == NULL &&
+    return token != NULL && strpbrk(token, "\r\n") == NULL && strlen(token) < TOKEN_SIZE &&
            text_copy(client->token, sizeof(client->token), token);
 }
 
-/* A user may be configured before authentication is enabled. */
+/* The claim "exp" of a JWT (RFC 7519, 4.1.4) in seconds; 0 for a token of another kind. */
+static double expiry_of(const char *token)
+{
+    char text[TOKEN_SIZE + 4];
+    struct buf bytes;
+    size_t size = 0;
+    for (const char *at = strchr(token, '.'); at != NULL && *++at != '.' && *at != '\0';)
+        text[size++] = (char)(*at == '-' ? '+' : *at == '_' ? '/' : *at);
+    while (size % 4 != 0)
+        text[size++] = '=';
+    buf_init(&bytes, TOKEN_SIZE);
+    json_t *claims = size > 0 && base64_decode(&bytes, text, size)
+                         ? json_loadb(buf_string(&bytes), bytes.size, 0, NULL)
+                         : NULL;
+    double expiry_s = json_number_value(json_object_get(claims, "exp"));
+    json_decref(claims);
+    buf_close(&bytes);
+    return expiry_s;
+}
+
+/* A token is renewed in the background, since all calls would wait for a login after its expiry.
+ * One that seems to have expired already shows only that the clocks differ. */
+static int64_t renew_after_ms(const char *token)
+{
+    double third_ms = (expiry_of(token) * 1000 - (double)now_wall_ms()) / 3;
+    if (third_ms <= 0 || third_ms > RENEW_MAX_MS)
+        return RENEW_MAX_MS;
+    return third_ms < RENEW_MIN_MS ? RENEW_MIN_MS : (int64_t)third_ms;
+}
+
+static int64_t doubled(int64_t ms)
+{
+    return 2 * ms < LOGIN_MAX_MS ? 2 * ms : LOGIN_MAX_MS;
+}
+
+/* A user may be configured before authentication is enabled. After a renewal that failed, the old
+ * token stays in use. */
 static void on_login(void *data, int login, int err, const json_t *reply, const char *text)
 {
     struct etcd_client *client = data;
-    client->token[0] = '\0';
     if (err == ERR_OK && !keep_token(client, reply)) {
         err = ERR_PROTOCOL;
         text = "the login returned no usable token";
     }
-    client->is_logged_in = err == ERR_OK || err == ERR_UNSUPPORTED;
+    if (err == ERR_UNSUPPORTED)
+        client->token[0] = '\0';
+    if (err == ERR_OK || err == ERR_UNSUPPORTED) {
+        client->is_logged_in = true;
+        client->logins++;
+        client->login_ms = client->settings->session_ms / 2;
+        client->retry_ms = RENEW_MIN_MS;
+        timer_start(client->renewal, renew_after_ms(client->token), 0);
+    } else if (client->is_logged_in) {
+        timer_start(client->renewal, client->retry_ms, 0);
+        client->retry_ms = doubled(client->retry_ms);
+    } else if (err == ERR_TIMEOUT) {
+        client->login_ms = doubled(client->login_ms);
+    }
     for (struct slot *slot = client->slots; slot < client->slots + login; slot++) {
-        if (slot->call.cb == NULL || slot->http != NULL || slot->err != ERR_OK)
+        if (!slot->is_waiting)
             continue;
+        slot->is_waiting = false;
+        timer_stop(slot->timer);
         if (client->is_logged_in)
             start(slot);
         else
@@ -155,16 +221,23 @@ static void on_login(void *data, int login, int err, const json_t *reply, const 
     }
 }
 
+/* etcd checks passwords with bcrypt, which is slow on purpose. A first login has little time, so
+ * that a member that hangs is soon passed over; each one that times out doubles it. */
 static void log_in(struct etcd_client *client)
 {
     const struct backend_settings *settings = client->settings;
     struct slot *slot = &client->slots[LOGIN];
-    if (slot->call.cb != NULL)
+    if (slot->http != NULL && slot->endpoint != client->endpoint) { /* that member has failed */
+        http_drop(slot->http);
+        slot->http = NULL;
+        json_decref(slot->call.body);
+    } else if (slot->call.cb != NULL) {
         return;
+    }
     slot->call = (struct etcd_call){
         .path = "auth/authenticate",
         .body = json_pack("{s:s, s:s}", "name", settings->user, "password", settings->password),
-        .timeout_ms = settings->session_ms / 2,
+        .timeout_ms = client->is_logged_in ? LOGIN_MAX_MS : client->login_ms,
         .cb = on_login};
     if (slot->call.body == NULL)
         fail_soon(slot, ERR_DENIED, "the password in quorum.secret_file is not UTF-8");
@@ -172,15 +245,28 @@ static void log_in(struct etcd_client *client)
         start(slot);
 }
 
+static void on_renewal(void *data)
+{
+    struct etcd_client *client = data;
+    if (client->is_logged_in && client->settings->user[0] != '\0')
+        log_in(client);
+}
+
 void etcd_client_call(struct etcd_client *client, int number, const struct etcd_call *call)
 {
     struct slot *slot = &client->slots[number];
     PRE(slot->call.cb == NULL);
     slot->call = *call;
-    if (client->is_logged_in || client->settings->user[0] == '\0')
+    if (client->is_logged_in || client->settings->user[0] == '\0') {
         start(slot);
-    else
-        log_in(client);
+        return;
+    }
+    /* The login may take longer than this call is allowed to, and then serves a later one. */
+    slot->is_waiting = true;
+    slot->err = err_set(&slot->text, ERR_TIMEOUT, "%s: the login is not answered yet",
+                        client->settings->endpoints[client->endpoint]);
+    timer_start(slot->timer, call->timeout_ms, 0);
+    log_in(client);
 }
 
 bool etcd_client_is_busy(const struct etcd_client *client, int slot)
@@ -198,6 +284,8 @@ void etcd_client_refuse(struct etcd_client *client, int number, int err, etcd_re
 
 static void drop_calls(struct etcd_client *client)
 {
+    timer_free(client->renewal);
+    client->renewal = NULL;
     for (struct slot *slot = client->slots; slot <= client->slots + LOGIN; slot++) {
         if (slot->http != NULL)
             http_drop(slot->http);
@@ -237,7 +325,9 @@ struct etcd_client *etcd_client_new(struct loop *loop, const struct backend_sett
     client->settings = settings;
     client->data = data;
     client->http = http_client_new(loop);
-    bool is_whole = client->http != NULL;
+    client->renewal = timer_new(loop, on_renewal, client);
+    client->login_ms = settings->session_ms / 2;
+    bool is_whole = client->http != NULL && client->renewal != NULL;
     for (struct slot *slot = client->slots; slot <= client->slots + LOGIN; slot++) {
         slot->client = client;
         slot->timer = timer_new(loop, on_timer, slot);

@@ -1,5 +1,5 @@
 /* Calls to the JSON gateway of etcd. It stays with one endpoint until a call fails there, and logs
- * in when that is needed. A failed call is not repeated. */
+ * in when that is needed and before its token expires. A failed call is not repeated. */
 #ifndef CONSENSUS_ETCD_CLIENT_H
 #define CONSENSUS_ETCD_CLIENT_H
 

@@ -20,6 +20,7 @@ static struct member {
 static uint32_t member_count;
 static char *endpoints[MEMBERS_MAX];
 static bool has_tls;
+static const char *bcrypt_cost = "4", *token_kind = "simple";
 static unsigned generation; /* of the data directories */
 static struct backend_settings admin_settings;
 static struct etcd_client *admin;
@@ -95,7 +96,8 @@ static void start_member(uint32_t i)
         "--listen-client-urls", members[i].url, "--advertise-client-urls", members[i].url,
         "--listen-peer-urls", members[i].peer, "--initial-advertise-peer-urls", members[i].peer,
         "--heartbeat-interval", world_is_measured() ? "100" : "20",
-        "--election-timeout", world_is_measured() ? "1000" : "200", "--bcrypt-cost", "4",
+        "--election-timeout", world_is_measured() ? "1000" : "200",
+        "--bcrypt-cost", bcrypt_cost, "--auth-token", token_kind,
         has_tls ? "--client-cert-auth" : NULL, "--trusted-ca-file", cert, "--cert-file", cert,
         "--key-file", path_of("key.pem", pem), NULL});
     /* clang-format on */
@@ -241,6 +243,62 @@ START_TEST(a_login_is_needed_and_can_be_mended_by_a_reload)
 }
 END_TEST
 
+/* The operator's client becomes that of the user root, with this session. */
+static void require_login(uint32_t session_ms)
+{
+    start_cluster(1);
+    add_user("root", "/", "0");
+    ask("auth/enable", json_object());
+    etcd_client_free(admin);
+    admin_settings.user = "root";
+    admin_settings.password = "right";
+    admin_settings.session_ms = session_ms;
+    admin = etcd_client_new(world.loop, &admin_settings, NULL);
+}
+
+START_TEST(a_token_is_renewed_before_it_expires)
+{
+    char kind[2 * PATH_SIZE], path[PATH_SIZE];
+    FILE *file = fopen(path_of("jwt.key", path), "w");
+    fputs("the key of this test\n", file);
+    fclose(file);
+    text_format(kind, sizeof(kind), "jwt,priv-key=%s,sign-method=HS256,ttl=4s", path);
+    token_kind = kind;
+    require_login(5000);
+    for (int64_t end_ms = now_mono_ms() + 7000; now_mono_ms() < end_ms;) {
+        ask_once("kv/range", all_keys());
+        ck_assert_ptr_nonnull(asked.reply);
+        int64_t next_ms = now_mono_ms() + 50;
+        AWAIT(now_mono_ms() >= next_ms);
+    }
+}
+END_TEST
+
+/* It takes far longer than half of this session on any machine. */
+START_TEST(a_slow_login_gets_more_time)
+{
+    bcrypt_cost = "11";
+    require_login(40);
+    int attempts = 0;
+    do
+        ask_once("kv/range", all_keys());
+    while (asked.reply == NULL && ++attempts < 10);
+    ck_assert_ptr_nonnull(asked.reply);
+}
+END_TEST
+
+START_TEST(a_call_does_not_wait_for_a_login_beyond_its_own_limit)
+{
+    require_login(4 * WORLD_DEADLINE_MS);
+    kill(members[0].pid, SIGSTOP);
+    json_decref(asked.reply);
+    asked = (struct asked){.is_there = false};
+    etcd_client_call(admin, 0, &(struct etcd_call){"kv/range", all_keys(), 100, on_reply});
+    AWAIT(asked.is_there);
+    ck_assert_ptr_null(asked.reply);
+}
+END_TEST
+
 static void read_file(const char *path, char content[PEM_SIZE])
 {
     FILE *file = fopen(path, "r");
@@ -356,6 +414,9 @@ END_TEST
 static void add_tests(TCase *tc)
 {
     tcase_add_test(tc, a_login_is_needed_and_can_be_mended_by_a_reload);
+    tcase_add_test(tc, a_token_is_renewed_before_it_expires);
+    tcase_add_test(tc, a_slow_login_gets_more_time);
+    tcase_add_test(tc, a_call_does_not_wait_for_a_login_beyond_its_own_limit);
     tcase_add_test(tc, both_sides_show_certificates);
     tcase_add_loop_test(tc, any_one_member_may_hang_or_die, 0, 2);
     tcase_add_test(tc, a_member_without_a_quorum_confirms_nothing);
