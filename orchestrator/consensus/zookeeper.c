@@ -35,6 +35,8 @@ struct zookeeper {
     bool is_free;    /* for this controller, by the last read */
     int epoch;       /* of its hold; 0: it has none */
     bool has_held;
+    int64_t acls_due_ms; /* when they are read next */
+    struct errbuf warning;
 };
 
 /* A hold does not outlive its session. */
@@ -82,6 +84,16 @@ static void note_answer(struct zookeeper *z, struct zookeeper_job *job)
         drop_session(z);
 }
 
+static void note_acls(struct zookeeper *z, const struct zookeeper_job *job)
+{
+    z->warning.text[0] = '\0';
+    if (job->open_node[0] != '\0')
+        err_set(&z->warning, ERR_DENIED,
+                "any client of ZooKeeper may change %s, and so stop or control the cluster: give "
+                "it and the nodes below it an ACL for quorum.user only",
+                job->open_node);
+}
+
 static void run(void *data)
 {
     struct request *request = data;
@@ -100,6 +112,9 @@ static void on_done(void *data)
         z->requests[job->request] = NULL;
         if (request->refusal == ERR_OK)
             note_answer(z, job);
+        if (request->refusal == ERR_OK && job->checks_acls)
+            note_acls(z, job);
+        job->answer.warning = z->warning.text;
         job->answer.text = job->text.text;
         z->params.on_answer(z->params.data, job->request, &job->answer);
     }
@@ -138,6 +153,10 @@ static void start(struct zookeeper *z, enum backend_request kind, uint64_t numbe
     } else if (kind != BACKEND_READ && z->epoch == 0) {
         request->refusal = ERR_STALE;
     }
+    job->checks_acls = settings->user[0] != '\0' && now_mono_ms() >= z->acls_due_ms &&
+                       (kind == BACKEND_READ || kind == BACKEND_CONFIRM);
+    if (job->checks_acls)
+        z->acls_due_ms = now_mono_ms() + 2 * (int64_t)settings->session_ms;
     request->zookeeper = z;
     z->requests[kind] = request;
     if (loop_thread(z->loop, run, on_done, request) == ERR_OK)

@@ -173,9 +173,16 @@ static int read_log(zhandle_t *handle, struct zookeeper_job *job)
 
 /* ---------------------------------------------------------------- writing */
 
+static const char *const own_nodes[] = {"log", "first", "last", "epoch"};
+enum { OWN_NODES = sizeof(own_nodes) / sizeof(own_nodes[0]) };
+
+/* Since ZooKeeper 3.8.4, `exists` is refused for a node that this user may not read
+ * (ZOOKEEPER-2590). */
 static int create(zhandle_t *handle, const char *path, const struct ACL_vector *acl)
 {
     int code = zoo_exists(handle, path, 0, NULL); /* it may be where this user creates nothing */
+    if (code == ZNOAUTH)
+        return ZOK;
     if (code == ZNONODE)
         code = zoo_create(handle, path, "", 0, acl, 0, NULL, 0);
     return code == ZNODEEXISTS ? ZOK : code;
@@ -184,7 +191,6 @@ static int create(zhandle_t *handle, const char *path, const struct ACL_vector *
 /* The nodes above the prefix are open, since other clusters may need them. */
 static int create_nodes(zhandle_t *handle, const struct zookeeper_job *job)
 {
-    static const char *const names[] = {"log", "first", "last", "epoch"};
     const struct ACL_vector *acl = zookeeper_session_acl(job->session);
     char path[ZOOKEEPER_PATH_SIZE];
     int code = ZOK;
@@ -195,8 +201,8 @@ static int create_nodes(zhandle_t *handle, const struct zookeeper_job *job)
     }
     if (code == ZOK)
         code = create(handle, job->prefix, acl);
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && code == ZOK; i++)
-        code = create(handle, path_of(job->prefix, names[i], path), acl);
+    for (size_t i = 0; i < OWN_NODES && code == ZOK; i++)
+        code = create(handle, path_of(job->prefix, own_nodes[i], path), acl);
     return code;
 }
 
@@ -278,6 +284,32 @@ static int execute(zhandle_t *handle, struct zookeeper_job *job)
     return commit_held(handle, &multi);
 }
 
+static int check_acl(zhandle_t *handle, struct zookeeper_job *job, const char *path)
+{
+    struct ACL_vector acl = {0, NULL};
+    struct Stat stat;
+    int code = zoo_get_acl(handle, path, &acl, &stat);
+    if (code != ZOK)
+        return code;
+    for (int32_t i = 0; i < acl.count && job->open_node[0] == '\0'; i++)
+        if (strcmp(acl.data[i].id.scheme, "world") == 0 &&
+            (acl.data[i].perms & ~ZOO_PERM_READ) != 0)
+            text_copy(job->open_node, sizeof(job->open_node), path);
+    deallocate_ACL_vector(&acl);
+    return ZOK;
+}
+
+/* Nodes that existed before keep their ACLs, and the right to delete a node is that of its parent.
+ */
+static int check_acls(zhandle_t *handle, struct zookeeper_job *job)
+{
+    char path[ZOOKEEPER_PATH_SIZE];
+    int code = check_acl(handle, job, job->prefix);
+    for (size_t i = 0; i < OWN_NODES && code == ZOK; i++)
+        code = check_acl(handle, job, path_of(job->prefix, own_nodes[i], path));
+    return code;
+}
+
 static int explain(int code, const char *prefix, struct errbuf *e)
 {
     switch (code) {
@@ -296,8 +328,11 @@ static int explain(int code, const char *prefix, struct errbuf *e)
                        prefix);
     case ZNOAUTH:
     case ZAUTHFAILED:
-        return err_set(e, ERR_DENIED, "%s: %s; check quorum.user and quorum.secret_file", prefix,
-                       zerror(code));
+        return err_set(
+            e, ERR_DENIED,
+            "%s: %s; check quorum.user and quorum.secret_file, and the ACLs of that node and "
+            "its parent",
+            prefix, zerror(code));
     default:
         return err_set(e, ERR_UNREACHABLE, "%s", zerror(code));
     }
@@ -308,8 +343,11 @@ void zookeeper_job_run(struct zookeeper_job *job)
     zhandle_t *handle = zookeeper_session_handle(job->session, &job->text);
     if (handle == NULL) {
         job->answer.err = ERR_UNREACHABLE;
+        job->checks_acls = false;
         return;
     }
     job->answer.err = explain(execute(handle, job), job->prefix, &job->text);
+    job->checks_acls =
+        job->checks_acls && job->answer.err == ERR_OK && check_acls(handle, job) == ZOK;
     job->has_expired = is_unrecoverable(handle) != ZOK;
 }

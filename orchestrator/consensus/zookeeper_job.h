@@ -43,7 +43,9 @@ struct zookeeper_job {
     struct backend_answer answer; /* without `holder` */
     struct backend_record records[ZOOKEEPER_RECORDS_MAX];
     struct errbuf text;
-    bool has_expired; /* the session */
+    bool checks_acls;                    /* afterwards; false if they could not be read */
+    char open_node[ZOOKEEPER_PATH_SIZE]; /* the first that any client may change; "": none */
+    bool has_expired;                    /* the session */
 };
 
 void zookeeper_job_run(struct zookeeper_job *job);

@@ -167,6 +167,48 @@ START_TEST(the_nodes_of_a_user_are_closed_to_others)
 }
 END_TEST
 
+static const char *warning(void)
+{
+    struct engine_status status;
+    engine_status(first->engine, &status);
+    return status.warning;
+}
+
+START_TEST(a_prefix_that_any_client_may_change_is_reported)
+{
+    ck_assert_int_eq(zoo_create(handle(), "/ephor", "", 0, &ZOO_OPEN_ACL_UNSAFE, 0, NULL, 0), ZOK);
+    ck_assert_int_eq(zoo_create(handle(), "/ephor/t", "", 0, &ZOO_OPEN_ACL_UNSAFE, 0, NULL, 0),
+                     ZOK);
+    world.setup.user = text("ephor");
+    world.setup.password = text("right");
+    world_start(1);
+    world_commit(1, 1);
+    AWAIT(strstr(warning(), "any client of ZooKeeper may change /ephor/t,") != NULL);
+    zoo_add_auth(handle(), "digest", "ephor:right", (int)strlen("ephor:right"), NULL, NULL);
+    ck_assert_int_eq(zoo_set_acl(handle(), "/ephor/t", -1, &ZOO_CREATOR_ALL_ACL), ZOK);
+    AWAIT(warning()[0] == '\0');
+}
+END_TEST
+
+/* Replaces the library's function: since ZooKeeper 3.8.4 it needs the right to read, as `get`
+ * always did, but Debian 12 has 3.8.0. */
+int zoo_exists(zhandle_t *zh, const char *path, int watch, struct Stat *stat)
+{
+    char byte;
+    return zoo_get(zh, path, watch, &byte, &(int){1}, stat);
+}
+
+START_TEST(the_parent_of_the_prefix_need_not_be_readable)
+{
+    struct ACL create_only = {ZOO_PERM_CREATE, ZOO_ANYONE_ID_UNSAFE};
+    const struct ACL_vector acl = {1, &create_only};
+    ck_assert_int_eq(zoo_create(handle(), "/ephor", "", 0, &acl, 0, NULL, 0), ZOK);
+    world_start(1);
+    AWAIT(first->is_leading || first->storage_err == ERR_DENIED);
+    ck_assert_msg(first->is_leading, "%s", first->storage_text);
+}
+END_TEST
+
 /* Until then, the failure of another one would leave no majority. */
 static void await_server(uint32_t i)
 {
@@ -253,6 +295,8 @@ const char *__lsan_default_suppressions(void)
 static void add_tests(TCase *tc)
 {
     tcase_add_test(tc, the_nodes_of_a_user_are_closed_to_others);
+    tcase_add_test(tc, a_prefix_that_any_client_may_change_is_reported);
+    tcase_add_test(tc, the_parent_of_the_prefix_need_not_be_readable);
     tcase_add_loop_test(tc, any_one_server_may_hang_or_die, 0, 2);
     tcase_add_loop_test(tc, a_server_without_a_quorum_confirms_nothing, 0, 3);
     tcase_add_test(tc, an_endpoint_without_an_address_is_passed_over);
