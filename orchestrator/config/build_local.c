@@ -243,6 +243,8 @@ void conf_build_local(struct conf_issues *issues, struct conf *conf)
     local->labels = conf_labels_text(&conf->doc);
     conf_build_engine(issues, &conf->doc, &local->engine);
     conf_timing(&conf->doc, &local->election_ms, &local->heartbeat_ms);
+    local->shortest_lease_ms = conf_shortest_lease_ms(local->election_ms, local->heartbeat_ms,
+                                                      conf_engine_delay_ms(&conf->doc));
     local->has_fast_profile = conf_profile_is_fast(&conf->doc);
     local->has_fast_elections = conf_profile_may_hasten(&conf->doc);
 }

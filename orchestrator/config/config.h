@@ -68,7 +68,7 @@ struct conf_local {
     char cluster_dir[256];
     char modules_dir[256];    /* shared objects with kinds of checks */
     char controller_name[48]; /* when it is alone */
-    uint32_t election_ms, heartbeat_ms;
+    uint32_t election_ms, heartbeat_ms, shortest_lease_ms;
     bool has_fast_profile, has_fast_elections; /* the second: if that is selected */
     struct conf_engine engine;
     char ctl_socket[108];                   /* path of the local API socket */

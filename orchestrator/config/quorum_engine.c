@@ -169,6 +169,14 @@ uint32_t conf_engine_delay_ms(const struct conf_doc *doc)
     return engine == NULL ? 0 : session_ms_of(&quorum, engine) + engine->late_ms;
 }
 
+/* The next leader must have taken over before the leases that the last one gave run out: a fifth of
+ * one may be over, an election takes up to twice its timeout, and then comes the first line. An
+ * external engine has to give up the last leader before. */
+uint32_t conf_shortest_lease_ms(uint32_t election_ms, uint32_t heartbeat_ms, uint32_t engine_ms)
+{
+    return 3 * election_ms + 2 * heartbeat_ms + engine_ms + engine_ms / 4;
+}
+
 static void copy_path(struct conf_issues *issues, const struct conf_scope *quorum, const char *name,
                       char to[CONF_ENGINE_PATH_SIZE])
 {

@@ -148,14 +148,11 @@ static void check_timing(struct rules *rules)
     }
 }
 
-/* The next leader must have taken over before the leases that the last one gave run out: a fifth of
- * one may be over, an election takes up to twice its timeout, and then comes the first line. An
- * external engine has to give up the last leader before. */
 static void check_lease(struct rules *rules, struct conf_value *at, int64_t lease_ms)
 {
-    int64_t needed_ms = 3 * (int64_t)rules->election_ms + 2 * (int64_t)rules->heartbeat_ms;
+    int64_t needed_ms =
+        conf_shortest_lease_ms(rules->election_ms, rules->heartbeat_ms, rules->engine_ms);
     char needed[32], lease[32];
-    needed_ms += rules->engine_ms + rules->engine_ms / 4;
     if (lease_ms >= needed_ms)
         return;
     needed_ms = (needed_ms + 99) / 100 * 100;

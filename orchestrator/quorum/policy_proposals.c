@@ -289,6 +289,35 @@ void policy_proposals_read(struct quorum *q, const Ephor__PolicyOffer *offer, in
 
 /* ---------------------------------------------------------------- back to an earlier one */
 
+/* A file is checked against its own engine and timing, which may have changed since. Short leases
+ * of the fast profile fit if it may shorten elections too. */
+static bool has_short_lease(const struct quorum *q, const struct past_policy *past,
+                            char text[LINE_SIZE])
+{
+    struct arena arena = {.blocks = NULL};
+    const ProtobufCBinaryData bytes = {.len = past->size, .data = past->bytes};
+    const Ephor__Policy *policy = policy_unpack(&bytes, &arena);
+    uint32_t needed_ms = q->offers.shortest_lease_ms;
+    char lease[32], needed[32];
+    text[0] = '\0';
+    for (size_t i = 0; policy != NULL && i < policy->n_vips && text[0] == '\0'; i++) {
+        const Ephor__Vip *vip = policy->vips[i];
+        uint32_t lease_ms = vip->guarded_lease_ms > 0 ? vip->guarded_lease_ms : vip->lease_ms;
+        if (vip->short_lease_ms > 0 && !q->fast.may_hasten)
+            lease_ms = vip->short_lease_ms;
+        if (!vip->keep && lease_ms < needed_ms)
+            text_format(text, LINE_SIZE,
+                        "policy %llu gives %s a lease of %s, which expires before another "
+                        "controller can become the leader: apply a file with that policy and a "
+                        "lease of at least %s",
+                        (unsigned long long)past->index, vip->name,
+                        text_from_duration(lease, sizeof(lease), lease_ms),
+                        text_from_duration(needed, sizeof(needed), (needed_ms + 99) / 100 * 100LL));
+    }
+    arena_close(&arena);
+    return text[0] != '\0';
+}
+
 /* NULL: it cannot be, and text says why. */
 static const struct past_policy *find_past(const struct quorum *q, uint64_t number,
                                            char text[LINE_SIZE])
@@ -312,7 +341,7 @@ static const struct past_policy *find_past(const struct quorum *q, uint64_t numb
             text, LINE_SIZE,
             "policy %llu is too old: its text is no longer stored; apply a file that contains it",
             (unsigned long long)past->index);
-    else
+    else if (!has_short_lease(q, past, text))
         return past;
     return NULL;
 }

@@ -20,10 +20,11 @@ struct policy_proposals {
     Ephor__PolicyAdopted *tested;  /* waits for its login tests; NULL: none does */
     bool is_trial;                 /* of that one */
     bool is_under_way;
-    bool is_kept;            /* what waits is under way, and is proposed again if that fails */
-    bool is_rollback;        /* the one on its way is not the file's */
-    uint64_t sequence;       /* of who waits for it */
-    char refusal[LINE_SIZE]; /* the leader's */
+    bool is_kept;               /* what waits is under way, and is proposed again if that fails */
+    bool is_rollback;           /* the one on its way is not the file's */
+    uint64_t sequence;          /* of who waits for it */
+    char refusal[LINE_SIZE];    /* the leader's */
+    uint32_t shortest_lease_ms; /* by this controller's engine and timing */
 };
 
 /* What the supervisor read, with its policy in a file (fd, taken) or, with fd < 0, in the message;
