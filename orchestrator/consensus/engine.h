@@ -142,6 +142,8 @@ struct engine_status {
     const char *external;  /* the name of the engine; NULL: our own Raft */
     uint64_t external_log; /* the id of its log */
     const char *warning;   /* of an external engine that still works; NULL or "": none */
+    bool is_unanswered;    /* leads with an external engine, and no other controller answers */
+    bool has_standby;      /* another voter reaches that engine, as far as the engine can tell */
     const char *unused;    /* the engine of `setup` while the cluster runs Raft; else NULL */
 };
 void engine_status(const struct engine *engine, struct engine_status *status);

@@ -394,6 +394,15 @@ static uint32_t external_leader(const void *self)
     return x->told_err == ERR_OK ? x->holder : 0;
 }
 
+static bool is_unanswered(const struct external *x)
+{
+    int64_t since_ms = now_mono_ms() - 2 * (int64_t)x->params.election_ms;
+    for (size_t i = 0; i < RAFT_MEMBERS_MAX; i++)
+        if (x->peers[i].id != 0 && x->peers[i].known.answered_ms > since_ms)
+            return false;
+    return leads(x) && roster_voters(x->log.members) > 1;
+}
+
 static void external_status(const void *self, struct engine_status *status)
 {
     const struct external *x = self;
@@ -413,6 +422,8 @@ static void external_status(const void *self, struct engine_status *status)
                                      .is_working = leads(x),
                                      .external = x->ops->name,
                                      .warning = x->warning,
+                                     .is_unanswered = is_unanswered(x),
+                                     .has_standby = x->standby != 0,
                                      .external_log = x->log.records.log};
 }
 

@@ -24,6 +24,28 @@ const char *controllers_name(const struct core *core, uint32_t seat, char text[N
     return text;
 }
 
+int32_t controllers_node(const struct core *core, uint32_t seat)
+{
+    const struct controller_state *c = &core->controllers[seat - 1];
+    if (!c->is_member)
+        return NONE;
+    return c->node > 0 ? c->node - 1 : core_find_node(core, c->name);
+}
+
+bool controllers_is_leader_isolated(const struct core *core)
+{
+    uint32_t others = 0;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct controller_state *c = &core->controllers[seat - 1];
+        if (seat == core->leader || !c->is_member)
+            continue;
+        if (c->presence != PRESENCE_ABSENT)
+            return false;
+        others++;
+    }
+    return others > 0 && core->leader != 0 && core->controllers[core->leader - 1].is_blind;
+}
+
 uint32_t core_longest_fresh_ms(const struct core *core)
 {
     uint32_t longest_ms = 0;

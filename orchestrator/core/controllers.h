@@ -19,6 +19,14 @@ void controllers_apply_reach(struct core *core, const struct fact *fact, struct 
 /* Is it one of CONTROLLERS_MAX? Says so if not. */
 bool controllers_have_seat(uint32_t controller, struct effects *effects);
 
+/* The node on which a controller runs, or NONE. The log has only its name: a copy for a simulation
+ * also gets what its address and its boot id reveal (machine/controller_hosts.h). */
+int32_t controllers_node(const struct core *core, uint32_t seat);
+
+/* Has the leader lost its network and all other controllers? Only an external engine keeps such a
+ * controller in the lead. */
+bool controllers_is_leader_isolated(const struct core *core);
+
 /* The name of a seat, for the journal: into text if it is not known. */
 const char *controllers_name(const struct core *core, uint32_t seat, char text[NAME_SIZE]);
 

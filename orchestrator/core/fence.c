@@ -5,6 +5,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/budget.h"
 #include "orchestrator/core/common_cause.h"
+#include "orchestrator/core/controllers.h"
 #include "orchestrator/core/decide.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/stale.h"
@@ -273,6 +274,14 @@ static bool is_held_back(const struct core *core, int32_t i, const struct fence_
         decide_is_held(core, i, wish->service, trace, d) ||
         is_left_to_others(core, core_node(core, i), trace, d))
         return true;
+    if (core->rules >= RULES_ISOLATED_LEADER && controllers_is_leader_isolated(core)) {
+        const char *name = core_node(core, i)->name;
+        rule_decide(d, trace, RULE_FENCE,
+                    "%s may be healthy, because the leader %s may be disconnected itself; to go "
+                    "on, run 'ephorctl fence %s'",
+                    name, core->leader_name, name);
+        return true;
+    }
     if (wish->is_spared) {
         settle_hidden(core, i, wish->why, trace, d);
         return true;

@@ -20,3 +20,19 @@ bool isolation_can_see(const struct outward *o, char reason[TEXT_SIZE])
                     o->silent_nodes, o->nodes);
     return reason[0] == '\0';
 }
+
+bool isolation_can_lead(const struct outward *o, const struct lone_leader *leader,
+                        char reason[TEXT_SIZE])
+{
+    reason[0] = '\0';
+    if (leader->nodes_lost == 0 || leader->nodes_up > 0 || o->canaries_up > 0)
+        return true;
+    if (o->canaries > 0)
+        text_copy(reason, TEXT_SIZE,
+                  "it is disconnected: it reaches no other node, no controller and no canary");
+    else if (leader->has_standby)
+        text_copy(reason, TEXT_SIZE,
+                  "it has lost a controller that still runs, and no canary shows which of them is "
+                  "disconnected");
+    return reason[0] == '\0';
+}

@@ -17,11 +17,23 @@ struct outward {           /* what a controller can tell of its own eyes */
     uint32_t peers_up;
 };
 
+/* What a leader knows to which no other controller answers, and which an external engine keeps in
+ * the lead. */
+struct lone_leader {
+    uint32_t nodes_up, nodes_lost; /* by SSH and by checks, without the node on which it runs */
+    bool has_standby;              /* another controller still reaches the engine */
+};
+
 /* Can it believe what it sees? Writes why not. It cannot if
  * - half of its nodes are silent, and no canary answers any more; or
  * - more than half of them are, and at least two, and nothing vouches for it: there are no
  * canaries, and it is not linked to most of its peers. Canaries that are silent alone prove
  * nothing: a gateway may die while all nodes are in reach. */
 bool isolation_can_see(const struct outward *outward, char reason[TEXT_SIZE]);
+
+/* The same for a lone leader. It cannot if it reaches no other node and no canary, unless it never
+ * had a canary and the other controllers have left the engine too: then they are dead. */
+bool isolation_can_lead(const struct outward *outward, const struct lone_leader *leader,
+                        char reason[TEXT_SIZE]);
 
 #endif

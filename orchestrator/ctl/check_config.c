@@ -3,6 +3,7 @@
 #include "orchestrator/config/profile.h"
 #include "orchestrator/ctl/failures/failures.h"
 #include "orchestrator/status/notify/delivery.h"
+#include "orchestrator/sys/ping.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -75,6 +76,23 @@ static void check_receivers(const struct conf *conf, struct conf_report *report)
     }
 }
 
+/* Only the daemon can ping, and its status warns of canaries that do not answer. */
+static void check_canaries(const struct conf *conf, struct conf_report *report)
+{
+    const struct conf_local *local = conf_local(conf);
+    char gateway[64];
+    if (strcmp(local->engine.place.name, "disk") != 0)
+        return;
+    for (uint32_t i = 0; i < local->canary_count; i++)
+        if (strcmp(local->canaries[i], "gateway") != 0 || ping_gateway(gateway, sizeof(gateway)))
+            return;
+    buf_format(&report->warnings,
+               "warning: local.canaries: %s; with shared disks, a controller that runs on a node "
+               "needs a canary to notice that it has lost the network\n",
+               local->canary_count == 0 ? "is empty" : "this machine has no gateway");
+    report->warning_count++;
+}
+
 static int check_failures(const struct ctl *ctl, const char *path, const struct conf *conf,
                           const struct conf_report *report)
 {
@@ -96,8 +114,10 @@ int check_config(const struct ctl *ctl)
     struct conf *conf = NULL;
     conf_report_init(&report);
     conf_load(path, &conf, &report);
-    if (conf != NULL)
+    if (conf != NULL) {
         check_receivers(conf, &report);
+        check_canaries(conf, &report);
+    }
     bool analyses = conf != NULL && ctl->wants_failures;
     if (!analyses || !ctl->is_json)
         report_config(ctl, path, conf, &report);

@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/dependencies.h"
+#include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/hours.h"
 
@@ -180,8 +181,7 @@ static bool runs_on(const struct roll_view *view, const Ephor__RollController *c
                     uint64_t boot, int32_t node, bool is_rolled)
 {
     const struct node *n = core_node(view->core, node);
-    if (strcmp(controller->name, n->name) == 0 || strcmp(controller->host, n->address) == 0 ||
-        (boot != 0 && boot == n->boot))
+    if (controller_hosts_match(controller, n) != HOST_OTHER)
         return true;
     const Ephor__RollNode *entry =
         is_rolled && !controller->is_up ? roll_find_node(view->roll, n->name) : NULL;

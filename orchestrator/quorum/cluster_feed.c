@@ -2,6 +2,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/quorum/cluster.h"
+#include "orchestrator/quorum/connectivity_report.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
 
@@ -75,6 +76,19 @@ static void feed_counts(const struct quorum *q, Ephor__FeedState *feed)
     add_count(feed, "too_many", counts.too_many);
 }
 
+#define NO_CANARY                                                                           \
+    "no canary answers, so this controller cannot distinguish the loss of its own network " \
+    "from that of another node, and services do not leave a disconnected node: set "        \
+    "local.canaries"
+
+/* With other engines, and for a controller that is no node, losing the network has other signs. */
+static bool lacks_canary(const struct quorum *q, const struct engine_status *status)
+{
+    return status->external != NULL && strcmp(status->external, "disk") == 0 &&
+           connectivity_lacks_canary(&q->connectivity) && !cluster_is_alone(q) &&
+           q->machine.core != NULL && connectivity_report_find_own_node(q) != NONE;
+}
+
 void cluster_feed(const struct quorum *q, Ephor__FeedState *feed)
 {
     const Ephor__Membership *members = engine_members(q->engine);
@@ -89,11 +103,14 @@ void cluster_feed(const struct quorum *q, Ephor__FeedState *feed)
     feed->lost_index = status.lost_index;
     if (status.external != NULL)
         feed->engine = (char *)(uintptr_t)status.external;
-    if (status.warning != NULL)
+    if (status.warning != NULL && status.warning[0] != '\0')
         feed->engine_warning = (char *)(uintptr_t)status.warning;
+    else if (lacks_canary(q, &status))
+        feed->engine_warning = (char *)(uintptr_t)NO_CANARY;
     if (status.unused != NULL)
         feed->unused_engine = (char *)(uintptr_t)status.unused;
     feed->members = (Ephor__Membership *)(uintptr_t)members;
+    feed->hosts = roll_work_describe_cluster(q);
     int64_t since_ms = engine_fresh_since(q->engine);
     feed->fresh_ms = since_ms > 0 ? now_mono_ms() - since_ms : -1;
     feed->peers = calloc(members->n_members + 1, sizeof(feed->peers[0]));
@@ -120,6 +137,8 @@ void cluster_feed_free(Ephor__FeedState *feed)
     for (size_t i = 0; i < feed->n_refused; i++)
         free(feed->refused[i]);
     observers_feed_free(feed);
+    if (feed->hosts != NULL)
+        ephor__roll_cluster__free_unpacked(feed->hosts, NULL);
     free(feed->certificate);
     free(feed->peers);
     free(feed->refused);

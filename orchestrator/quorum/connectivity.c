@@ -1,10 +1,11 @@
 #include "orchestrator/quorum/connectivity.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/isolation.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+enum { CANARY_REPORTS = 3 }; /* one comes each second */
 
 enum answer { ANSWER_NONE, ANSWER_ALIVE, ANSWER_SILENT };
 
@@ -92,6 +93,22 @@ void connectivity_on_checker(struct connectivity *connectivity, const Ephor__Che
         connectivity->canaries++;
         connectivity->canaries_up += state->canaries[i]->up ? 1 : 0;
     }
+    if (connectivity->canaries_up > 0)
+        connectivity->canary_reports = 0;
+    else if (connectivity->canary_reports < CANARY_REPORTS)
+        connectivity->canary_reports++;
+}
+
+bool connectivity_lacks_canary(const struct connectivity *connectivity)
+{
+    return connectivity->canary_reports == CANARY_REPORTS;
+}
+
+bool connectivity_is_silent(const struct connectivity *connectivity, uint32_t node)
+{
+    const struct connectivity_node *n =
+        node < connectivity->node_count ? &connectivity->nodes[node] : NULL;
+    return n != NULL && n->was_alive && n->answered > 0 && n->silent == n->answered;
 }
 
 /* ---------------------------------------------------------------- the judgement */
@@ -104,10 +121,8 @@ static struct outward look_outward(const struct connectivity *connectivity,
                               .peers = around->peers,
                               .peers_up = around->peers_up};
     for (uint32_t i = 0; i < connectivity->node_count; i++) {
-        const struct connectivity_node *node = &connectivity->nodes[i];
-        outward.nodes += node->was_alive;
-        outward.silent_nodes +=
-            node->was_alive && node->answered > 0 && node->silent == node->answered;
+        outward.nodes += connectivity->nodes[i].was_alive;
+        outward.silent_nodes += connectivity_is_silent(connectivity, i);
     }
     return outward;
 }
@@ -123,7 +138,9 @@ bool connectivity_judge(struct connectivity *connectivity, const struct connecti
         return false;
     }
     struct outward outward = look_outward(connectivity, around);
-    return isolation_can_see(&outward, reason);
+    return isolation_can_see(&outward, reason) &&
+           (around->lone_leader == NULL ||
+            isolation_can_lead(&outward, around->lone_leader, reason));
 }
 
 void connectivity_close(struct connectivity *connectivity)

@@ -3,7 +3,7 @@
 #ifndef QUORUM_CONNECTIVITY_H
 #define QUORUM_CONNECTIVITY_H
 
-#include "orchestrator/core/limits.h"
+#include "orchestrator/core/isolation.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 
 #include <stdbool.h>
@@ -16,7 +16,9 @@ struct connectivity {
     struct connectivity_node *nodes;
     uint32_t node_count;
     uint32_t canaries, canaries_up;
-    bool had_checkers; /* all of them were there once */
+    uint32_t canary_reports; /* since the last one in which a canary answered */
+    bool had_checkers;       /* all of them were there once */
+    int64_t standby_ms;      /* when a lone leader last saw another voter in the engine; 0: never */
 };
 
 struct connectivity_view { /* of the policy in force */
@@ -34,9 +36,16 @@ void connectivity_on_opinions(struct connectivity *connectivity,
 void connectivity_on_checker(struct connectivity *connectivity, const Ephor__CheckerState *state);
 
 struct connectivity_around {
-    bool has_checkers;        /* all of them are there */
-    uint32_t peers, peers_up; /* other controllers, and the links to them */
+    bool has_checkers;                     /* all of them are there */
+    uint32_t peers, peers_up;              /* other controllers, and the links to them */
+    const struct lone_leader *lone_leader; /* NULL: it is none */
 };
+
+/* Do the checks of this node say that it has stopped answering? */
+bool connectivity_is_silent(const struct connectivity *connectivity, uint32_t node);
+
+/* Has no canary answered for some seconds? */
+bool connectivity_lacks_canary(const struct connectivity *connectivity);
 
 /* Writes why not. At the beginning it can, until all checkers have come once. */
 bool connectivity_judge(struct connectivity *connectivity, const struct connectivity_around *around,

@@ -1,6 +1,7 @@
 #include "orchestrator/quorum/leader_handover.h"
 
 #include "orchestrator/base/log.h"
+#include "orchestrator/quorum/connectivity_report.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
 
@@ -36,6 +37,19 @@ static uint32_t find_responsive_leader(const struct quorum *q)
     return 0;
 }
 
+/* A move that is under way counts where it began. */
+static bool has_most_services_elsewhere(const struct core *core, int32_t own)
+{
+    int32_t balance = 0;
+    for (int32_t i = 0; i < core_member_count(core); i++) {
+        const struct member *m = core_member(core, i);
+        const struct service *s = core_service(core, m->service);
+        if (s->phase == PHASE_STEADY ? core_is_active(core, i) : s->from == i)
+            balance += m->node == own ? -1 : 1;
+    }
+    return balance > 0;
+}
+
 /* Shared disks keep confirming a leader that has lost the network. It reaches no other voter, and
  * has lost its canaries or all nodes. */
 static bool is_cut_off(const struct quorum *q)
@@ -51,7 +65,15 @@ static bool is_cut_off(const struct quorum *q)
         reached += core_node(core, i)->reach_by[q->seat - 1] == REACH_UP;
         lost += core_node(core, i)->reach_by[q->seat - 1] == REACH_DOWN;
     }
-    return core->controllers[q->seat - 1].is_blind || (reached == 0 && lost > 0);
+    if (reached == 0 && lost > 0)
+        return true;
+    if (!core->controllers[q->seat - 1].is_blind)
+        return false;
+    /* Without a canary, both machines of a pair see the same. The one that has the services leads,
+     * so that none is taken from a healthy node. */
+    int32_t own = connectivity_report_find_own_node(q);
+    bool is_undecidable = q->connectivity.canaries == 0 && own != NONE && reached + lost <= 2;
+    return !is_undecidable || has_most_services_elsewhere(core, own);
 }
 
 static void hand_over_if_cut_off(struct quorum *q, int64_t now_ms)
@@ -59,10 +81,14 @@ static void hand_over_if_cut_off(struct quorum *q, int64_t now_ms)
     struct leader_handover *h = &q->handover;
     struct engine_status status;
     engine_status(q->engine, &status);
-    if (status.external == NULL ||
-        (h->cut_off_ms != 0 && now_ms - h->cut_off_ms < CUT_OFF_AGAIN_MS) || !is_cut_off(q) ||
-        engine_transfer(q->engine, 0) != ERR_OK)
+    /* If no other controller took over, this one needs time to wait out leases and move services.
+     */
+    bool was_in_vain = q->term == h->cut_off_term + 1 && !status.has_standby;
+    int64_t again_ms = was_in_vain ? HAND_OVER_AGAIN_MS : CUT_OFF_AGAIN_MS;
+    if (status.external == NULL || (h->cut_off_ms != 0 && now_ms - h->cut_off_ms < again_ms) ||
+        !is_cut_off(q) || engine_transfer(q->engine, 0) != ERR_OK)
         return;
+    h->cut_off_term = q->term;
     h->cut_off_ms = now_ms;
     log_warning("leader", "this controller has lost the network: another one becomes the leader");
 }

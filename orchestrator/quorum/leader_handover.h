@@ -11,6 +11,7 @@ struct leader_handover {
     int64_t handed_over_ms;  /* when that was tried last */
     int64_t actor_failed_ms; /* when it was handed over because our actor did not answer */
     int64_t cut_off_ms;      /* and because this controller had lost the network */
+    uint64_t cut_off_term;   /* in which that was */
 };
 
 /* To a controller that reaches more nodes, or that runs on time while this one does not. With each

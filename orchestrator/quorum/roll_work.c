@@ -3,6 +3,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/quorum.h"
 
 #include <fcntl.h>
@@ -101,6 +102,13 @@ static void fill_report(const struct quorum *q, struct cluster_report *report)
     cluster->term = q->term;
     cluster->quorum = status.external != NULL ? 1 : votes / 2 + 1;
     cluster->offset_ms = now_offset_ms(now_wall_ms());
+}
+
+Ephor__RollCluster *roll_work_describe_cluster(const struct quorum *q)
+{
+    struct cluster_report report;
+    fill_report(q, &report);
+    return message_copy(&report.cluster);
 }
 
 static bool is_same(const Ephor__RollCluster *a, const Ephor__RollCluster *b)

@@ -3,6 +3,8 @@
 #ifndef QUORUM_ROLL_WORK_H
 #define QUORUM_ROLL_WORK_H
 
+#include "orchestrator/proto/ephor.pb-c.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -19,5 +21,8 @@ void roll_work_init(struct roll_work *work);
 
 /* With each beat. */
 void roll_work_run(struct quorum *quorum);
+
+/* The controllers and their machines. Free it with ephor__roll_cluster__free_unpacked. */
+Ephor__RollCluster *roll_work_describe_cluster(const struct quorum *q);
 
 #endif

@@ -20,6 +20,8 @@ class Controller:
         self.name = name
         self.home = lab.dir if name == "c1" else lab.path(name)
         self.port = lab.port if name == "c1" else free_port()
+        self.address = f"10.77.0.{name[1:]}"
+        self.env = {}
         self.process = None
         self.log_path = os.path.join(lab.dir, f"ephord-{name}.log")
 
@@ -27,8 +29,16 @@ class Controller:
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
                 [os.path.join(TOP, "etc/lab/lab.sh"), "daemon", str(self.port), self.name],
-                stdout=log, stderr=log, stdin=subprocess.DEVNULL, env=dict(self.lab.env, **env),
+                stdout=log, stderr=log, stdin=subprocess.DEVNULL, env={**self.lab.env, **self.env, **env},
                 start_new_session=True)
+
+    def move_to_node(self, n):
+        """Before the cluster is formed: it has the network and the address of that node, but not its name."""
+        self.address = f"10.77.0.1{n}"
+        self.env["EPHORD"] = self.lab.path(f"ephord-on-n{n}")
+        with open(self.env["EPHORD"], "w", encoding="utf-8") as f:
+            f.write(f'#!/bin/sh\nexec nsenter --net=/run/netns/{self.lab.ns(f"n{n}")} {self.lab.env["EPHORD"]} "$@"\n')
+        os.chmod(f.name, 0o755)
 
     def start_on_bad_disk(self, trigger):
         """Start it so that it can neither write nor sync its log while the file `trigger` is."""
@@ -141,7 +151,7 @@ class Cluster:
         return done
 
     def found(self):
-        self.offline("cluster", "init", "c1", "10.77.0.1", "--dir", self.lab.path("cluster"))
+        self.offline("cluster", "init", "c1", self["c1"].address, "--dir", self.lab.path("cluster"))
 
     def add(self, name, *options, via=None):
         """Ask for a bundle and unpack it; the controller is not started."""
@@ -149,7 +159,7 @@ class Cluster:
         bundle = self.lab.path(f"{name}.bundle")
         if os.path.exists(bundle):
             os.unlink(bundle)
-        (via or self.leader()).ctl("cluster", "add", name, f"10.77.0.{name[1:]}", "--dir",
+        (via or self.leader()).ctl("cluster", "add", name, controller.address, "--dir",
                                    self.lab.path("cluster"), "--out", bundle, *options)
         os.makedirs(controller.home, exist_ok=True)
         self.offline("cluster", "join", bundle, "--dir", os.path.join(controller.home, "cluster"),

@@ -53,6 +53,35 @@ static void lose_n1(void)
     bench_say(&b, 1, 0, STATE_CRITICAL);
 }
 
+static const struct {
+    const char *board; /* the second controller is absent */
+    uint32_t rules;
+    bool fences;
+} blind_leaders[] = {{"VV", RULES_ISOLATED_LEADER, false},
+                     {"VV", RULES_SAFE, true},
+                     {"V", RULES_ISOLATED_LEADER, true},
+                     {"VVW", RULES_ISOLATED_LEADER, true}};
+
+START_TEST(test_rule_23_a_blind_leader_that_lost_all_controllers_fences_nothing)
+{
+    open_settled();
+    bench_board(&b, blind_leaders[_i].board);
+    bench_presence(&b, 1, true, 1);
+    bench_presence(&b, 2, false, 0);
+    b.core->rules = blind_leaders[_i].rules;
+    bench_reach_from(&b, 1, "n2", true);
+    bench_reach_from(&b, 1, "n1", false);
+    bench_say(&b, 1, 1, STATE_OK);
+    bench_say(&b, 1, 0, STATE_CRITICAL);
+    ck_assert_int_eq(web()->phase, PHASE_FENCING);
+    bench_sight(&b, 1, false);
+    bench_wait(&b, 5000);
+    ck_assert_int_eq(bench_order(&b, ORDER_FENCE, "n1") != 0, blind_leaders[_i].fences);
+    bench_sight(&b, 1, true);
+    ck_assert_uint_ne(bench_order(&b, ORDER_FENCE, "n1"), 0);
+}
+END_TEST
+
 START_TEST(test_rule_23_a_silent_node_is_off_before_the_service_starts)
 {
     open_settled();
@@ -851,6 +880,8 @@ int main(void)
     tcase_add_test(tcase, test_rule_23_not_left_for_ever_to_who_will_not_lead);
     tcase_add_test(tcase, test_rule_10_holds_for_targets_that_do_not_work);
     tcase_add_loop_test(tcase, test_a_move_may_wait_for_the_hook_after_it, 0, 3);
+    tcase_add_loop_test(tcase, test_rule_23_a_blind_leader_that_lost_all_controllers_fences_nothing,
+                        0, sizeof(blind_leaders) / sizeof(blind_leaders[0]));
     Suite *suite = suite_create("core_fence");
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);

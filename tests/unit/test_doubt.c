@@ -35,11 +35,36 @@ START_TEST(test_doubt)
 }
 END_TEST
 
+START_TEST(test_a_lone_leader)
+{
+    static const struct {
+        const char *what;
+        struct outward outward;
+        struct lone_leader leader;
+        bool sees;
+    } rows[] = {
+        {"the canary is lost too", {.canaries = 1}, {0, 1, true}, false},
+        {"whatever the engine says", {.canaries = 1}, {0, 1, false}, false},
+        {"the canary answers", {.canaries = 1, .canaries_up = 1}, {0, 1, true}, true},
+        {"another node answers", {.canaries = 1}, {1, 1, true}, true},
+        {"no node is lost", {.canaries = 1}, {0, 0, true}, true},
+        {"no canary, and the other controller runs", {.canaries = 0}, {0, 1, true}, false},
+        {"no canary, and the other controller is dead", {.canaries = 0}, {0, 1, false}, true},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        char reason[TEXT_SIZE];
+        ck_assert_msg(isolation_can_lead(&rows[i].outward, &rows[i].leader, reason) == rows[i].sees,
+                      "%s: %s", rows[i].what, reason);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("doubt");
     TCase *t = tcase_create("doubt");
     tcase_add_test(t, test_doubt);
+    tcase_add_test(t, test_a_lone_leader);
     suite_add_tcase(suite, t);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
