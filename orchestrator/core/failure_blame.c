@@ -219,6 +219,25 @@ static bool has_lease(const struct core *core, const struct service *s)
     return false;
 }
 
+/* Returns false unless the service is down for want of standbys that confirm its commits. */
+static bool blame_standbys(const struct failure_world *w, int32_t service, uint32_t survivors,
+                           struct failure_outcome *o)
+{
+    const struct core *core = w->simulation.core;
+    const struct service *s = core_service(core, service);
+    uint32_t needed = failure_world_count_needed(w, service);
+    bool has_primary = s->active != NONE && !failure_world_is_hit(w, s->active) &&
+                       core_member(core, s->active)->state != STATE_CRITICAL;
+    if (survivors > needed && !(has_primary && failure_world_lacks_standbys(w, s->active)))
+        return false;
+    blame(o, RULE_NONE, survivors > needed ? BLAME_STANDBY : BLAME_SYNCHRONOUS, "");
+    text_format(o->reason, sizeof(o->reason),
+                _("commits hang, because too few standbys are left to confirm them (%u needed)"),
+                needed);
+    o->is_unavoidable = survivors <= needed && w->happened + (o->track.unstartable != NONE) > 1;
+    return true;
+}
+
 void failure_blame(const struct failure_world *w, int32_t service, struct failure_outcome *o)
 {
     const struct service *s = core_service(w->simulation.core, service);
@@ -238,7 +257,7 @@ void failure_blame(const struct failure_world *w, int32_t service, struct failur
                   ? _("no quorum is left: leases expire, and nothing is restarted or moved")
                   : _("no quorum is left: nothing is restarted or moved"));
         o->is_unavoidable = w->quorum_lost_by > 1;
-    } else {
+    } else if (!blame_standbys(w, service, survivors, o)) {
         blame_rules(w, service, o);
     }
 }

@@ -30,10 +30,7 @@ static void begin(const struct failure_world *w)
     const struct core *core = w->simulation.core;
     for (int32_t i = 0; i < core_service_count(core); i++) {
         struct failure_outcome *o = &w->outcomes[i];
-        const struct service *s = core_service(core, i);
-        *o = (struct failure_outcome){
-            .node = NONE,
-            .track = {.origin = s->active, .unstartable = NONE, .place = place_of(core, s)}};
+        o->track.place = place_of(core, core_service(core, i));
         if (failure_world_is_up(w, i))
             continue;
         o->result = OUTCOME_ALREADY_DOWN;
@@ -106,7 +103,7 @@ static bool play(struct failure_world *w)
     for (int round = 0; round < ROUNDS_MAX && !core->is_abandoned; round++) {
         int64_t now_ms = core->at_ms;
         if (now_ms >= failure_ms) {
-            failure_world_fail(w, now_ms);
+            failure_world_fail(w, &w->scenario->failures[w->happened], 1, now_ms);
             failure_ms = w->happened < w->scenario->count ? now_ms + FAILURE_GAP_MS : NEVER_MS;
         }
         struct prospect prospect = track_all(w, now_ms, end_ms);
@@ -179,6 +176,7 @@ struct failure_summary failure_play(struct core *copy, const struct failure_scen
                                     struct effects *scratch, struct failure_outcome *outcomes)
 {
     struct failure_world world;
+    copy->is_muted = true;
     failure_world_open(&world, copy, scenario, scratch, outcomes);
     begin(&world);
     bool is_complete = play(&world);

@@ -17,7 +17,7 @@ enum {
 };
 
 enum failure_kind {
-    FAILURE_NODE,       /* with the nodes behind it, and controllers that have their names */
+    FAILURE_NODE,       /* with the nodes behind it, and the controllers on them */
     FAILURE_CONTROLLER, /* index: its seat */
     FAILURE_MEMBER,     /* a service on one node */
 };
@@ -65,6 +65,7 @@ struct failure {
     X(FENCE, "nodes.*.fence", "give the node a fence device, or a second one")                    \
     X(PARENTS, "nodes.*.parents", "set fencing = \"required\", or give the node a second parent") \
     X(REPLICATION, "services.*.replication", "add a standby, or reduce the lag of the standbys")  \
+    X(SYNCHRONOUS, "services.*.replication.synchronous", "add a standby")                         \
     X(FENCES_MAX, "recovery.fences_max", "raise fences_max")                                      \
     X(FENCE_AFTER, "recovery.fence_after", "shorten fence_after")                                 \
     X(FAILED_NODES_MAX, "recovery.failed_nodes_max", "raise failed_nodes_max")                    \

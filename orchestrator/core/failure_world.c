@@ -1,7 +1,10 @@
 #include "orchestrator/core/failure_world.h"
 
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/controllers.h"
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/distribution.h"
+#include "orchestrator/core/replication.h"
 
 enum { PARENT_DEPTH_MAX = 16 };
 
@@ -10,7 +13,7 @@ enum { PARENT_DEPTH_MAX = 16 };
 static bool has_failed(const struct failure_world *w, enum failure_kind kind, int32_t index)
 {
     for (uint32_t i = 0; i < w->happened; i++) {
-        const struct failure *f = &w->scenario->failures[i];
+        const struct failure *f = &w->failures[i];
         if (f->kind == kind && f->index == index && !w->is_cured[i])
             return true;
     }
@@ -67,6 +70,31 @@ static bool has_addresses(const struct failure_world *w, int32_t service)
     return true;
 }
 
+/* The server's own setting counts, if it reports one. */
+uint32_t failure_world_count_needed(const struct failure_world *w, int32_t service)
+{
+    const struct replication *r = replication_of(w->simulation.core, service);
+    if (r == NULL)
+        return 0;
+    return r->seen.has_synchronous ? r->seen.synchronous : r->synchronous;
+}
+
+bool failure_world_lacks_standbys(const struct failure_world *w, int32_t member)
+{
+    int32_t service = core_member(w->simulation.core, member)->service;
+    const struct service *s = core_service(w->simulation.core, service);
+    uint32_t needed = failure_world_count_needed(w, service), standbys = 0;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && standbys < needed;
+         i++)
+        standbys += i != member && works(w, i);
+    return standbys < needed;
+}
+
+static bool serves(const struct failure_world *w, int32_t member)
+{
+    return works(w, member) && !failure_world_lacks_standbys(w, member);
+}
+
 bool failure_world_is_up(const struct failure_world *w, int32_t service)
 {
     const struct service *s = core_service(w->simulation.core, service);
@@ -78,10 +106,10 @@ bool failure_world_is_up(const struct failure_world *w, int32_t service)
                (s->is_observed || has_addresses(w, service));
     }
     if (s->is_observed) /* the core only pretends to move it */
-        return works(w, w->outcomes[service].track.origin);
+        return serves(w, w->outcomes[service].track.origin);
     bool is_in_place = s->phase == PHASE_STEADY || s->phase == PHASE_PREPARING ||
                        s->phase == PHASE_CLEARING || s->phase == PHASE_VERIFYING;
-    return is_in_place && works(w, s->active) && has_addresses(w, service);
+    return is_in_place && serves(w, s->active) && has_addresses(w, service);
 }
 
 /* ---------------------------------------------------------------- how orders end */
@@ -96,7 +124,7 @@ static bool fails_if(struct failure_world *w, enum failure_commands commands)
 static void cure(struct failure_world *w, int32_t member)
 {
     for (uint32_t i = 0; i < w->happened; i++) {
-        const struct failure *f = &w->scenario->failures[i];
+        const struct failure *f = &w->failures[i];
         if (f->kind == FAILURE_MEMBER && f->index == member && fails_if(w, COMMANDS_RESTART_HELPS))
             w->is_cured[i] = true;
     }
@@ -105,11 +133,13 @@ static void cure(struct failure_world *w, int32_t member)
 static enum order_result start_result(struct failure_world *w, const struct simulated_order *o,
                                       int32_t member)
 {
-    int32_t *unstartable = &w->outcomes[o->service].track.unstartable;
-    if (w->happened > 0 && fails_if(w, COMMANDS_START_FAILS) && *unstartable == NONE)
-        *unstartable = member;
-    if (*unstartable == member)
-        return RESULT_FAILED;
+    if (w->happened > 0 && fails_if(w, COMMANDS_START_FAILS)) {
+        int32_t *unstartable = &w->outcomes[o->service].track.unstartable;
+        if (*unstartable == NONE)
+            *unstartable = member;
+        if (*unstartable == member)
+            return RESULT_FAILED;
+    }
     if (o->kind == ORDER_START)
         cure(w, member);
     return RESULT_DONE;
@@ -158,13 +188,15 @@ void failure_world_open(struct failure_world *w, struct core *core,
                         const struct failure_scenario *scenario, struct effects *scratch,
                         struct failure_outcome *outcomes)
 {
-    core->is_muted = true;
+    for (int32_t i = 0; outcomes != NULL && i < core_service_count(core); i++)
+        outcomes[i] = (struct failure_outcome){
+            .node = NONE, .track = {.origin = core_service(core, i)->active, .unstartable = NONE}};
     *w = (struct failure_world){
         .simulation = {.core = core,
                        .forecast = &w->forecast,
                        .effects = scratch,
                        .result_of = result_of,
-                       .data = w,
+                       .result_data = w,
                        .start_ms = core->at_ms},
         .forecast = {.restart_helps = scenario->commands == COMMANDS_RESTART_HELPS},
         .scenario = scenario,
@@ -226,6 +258,22 @@ static void report_presence(struct failure_world *w, uint32_t seat, bool is_ther
                                                                .text = ""}});
 }
 
+/* The core cannot report this, since it gets no further facts. */
+static void report_lost_quorum(const struct failure_world *w, uint32_t seats)
+{
+    const struct simulation *simulation = &w->simulation;
+    struct journal_line line = {.severity = SEVERITY_ERROR, .event = EVENT_CONTROLLER};
+    char name[NAME_SIZE];
+    text_copy(line.text, sizeof(line.text), "fails with its node: no quorum is left");
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX && simulation->on_line != NULL; seat++) {
+        if ((seats >> seat & 1) == 0)
+            continue;
+        text_copy(line.object, sizeof(line.object), controllers_name(simulation->core, seat, name));
+        simulation->on_line(simulation->data, simulation->core->at_ms - simulation->start_ms,
+                            &line);
+    }
+}
+
 static void fail_controllers(struct failure_world *w, uint32_t seats)
 {
     struct core *core = w->simulation.core;
@@ -235,6 +283,7 @@ static void fail_controllers(struct failure_world *w, uint32_t seats)
     uint32_t leader = elect(w), running = 0;
     if (leader == 0) {
         w->quorum_lost_by = w->happened > 0 ? w->happened : 1;
+        report_lost_quorum(w, seats);
         return;
     }
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
@@ -256,14 +305,12 @@ static void fail_controllers(struct failure_world *w, uint32_t seats)
     }
 }
 
-/* A controller that has the name of a node runs on it. */
 static uint32_t seats_on_lost_nodes(const struct failure_world *w)
 {
     const struct core *core = w->simulation.core;
     uint32_t seats = 0;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
-        int32_t node =
-            is_running(w, seat) ? core_find_node(core, core->controllers[seat - 1].name) : NONE;
+        int32_t node = is_running(w, seat) ? controllers_node(core, seat) : NONE;
         if (node != NONE && is_node_lost(w, node))
             seats |= 1U << seat;
     }
@@ -272,44 +319,52 @@ static uint32_t seats_on_lost_nodes(const struct failure_world *w)
 
 /* ---------------------------------------------------------------- failures */
 
-static void fail_nodes(struct failure_world *w, int64_t at_ms)
+static void silence_nodes(struct failure_world *w, int64_t at_ms)
 {
     const struct core *core = w->simulation.core;
-    fail_controllers(w, seats_on_lost_nodes(w));
-    for (int32_t i = 0; i < core_node_count(core) && w->quorum_lost_by == 0; i++)
+    for (int32_t i = 0; i < core_node_count(core); i++)
         if (is_cut_off(w, i, 0))
             simulation_lose_node(&w->simulation, i, at_ms + SIMULATED_REACH_LOST_MS);
-    for (int32_t i = 0; i < core_node_count(core) && w->quorum_lost_by == 0; i++)
+    for (int32_t i = 0; i < core_node_count(core); i++)
         if (is_cut_off(w, i, 0))
             simulation_silence_node(&w->simulation, i, at_ms + SIMULATED_SILENT_MS);
 }
 
-/* Leases on a node of the forecast end relative to the newest failure: keep only members. */
-static void assume(struct failure_world *w, struct forecast_wish wish)
+static void add_failure(struct failure_world *w, const struct failure *f)
 {
     struct forecast *forecast = &w->forecast;
-    if (forecast->count > 0 && forecast->wishes[forecast->count - 1].kind == FORECAST_DOWN)
-        forecast->count--;
-    forecast->wishes[forecast->count++] = wish;
+    w->failures[w->happened++] = *f;
+    if (f->kind == FAILURE_NODE) {
+        forecast->wishes[forecast->count++] = (struct forecast_wish){FORECAST_DOWN, NONE, f->index};
+    } else if (f->kind == FAILURE_MEMBER) {
+        const struct member *m = core_member(w->simulation.core, f->index);
+        forecast->wishes[forecast->count++] =
+            (struct forecast_wish){FORECAST_FAIL, m->service, m->node};
+    }
 }
 
-void failure_world_fail(struct failure_world *w, int64_t at_ms)
+void failure_world_fail(struct failure_world *w, const struct failure *failures, uint32_t count,
+                        int64_t at_ms)
 {
-    const struct failure *f = &w->scenario->failures[w->happened++];
+    uint32_t seats = 0;
+    bool has_node = false;
+    for (const struct failure *f = failures; f < failures + count; f++) {
+        add_failure(w, f);
+        seats |= f->kind == FAILURE_CONTROLLER ? 1U << f->index : 0;
+        has_node |= f->kind == FAILURE_NODE;
+    }
     if (w->quorum_lost_by > 0)
         return; /* nothing is committed */
     w->simulation.start_ms = at_ms;
-    if (f->kind == FAILURE_CONTROLLER) {
-        fail_controllers(w, 1U << f->index);
-    } else if (f->kind == FAILURE_NODE) {
-        assume(w, (struct forecast_wish){FORECAST_DOWN, NONE, f->index});
-        fail_nodes(w, at_ms);
-    } else {
-        const struct member *m = core_member(w->simulation.core, f->index);
-        assume(w, (struct forecast_wish){FORECAST_FAIL, m->service, m->node});
-        if (!is_node_lost(w, m->node))
+    fail_controllers(w, seats | (has_node ? seats_on_lost_nodes(w) : 0));
+    for (const struct failure *f = failures; f < failures + count && w->quorum_lost_by == 0; f++) {
+        const struct member *m =
+            f->kind == FAILURE_MEMBER ? core_member(w->simulation.core, f->index) : NULL;
+        if (m != NULL && !is_node_lost(w, m->node))
             simulation_report_member(&w->simulation, m->service, m->node, STATE_CRITICAL, at_ms);
     }
+    if (has_node && w->quorum_lost_by == 0)
+        silence_nodes(w, at_ms);
 }
 
 void failure_world_advance(struct failure_world *w, int64_t at_ms)
@@ -317,7 +372,7 @@ void failure_world_advance(struct failure_world *w, int64_t at_ms)
     struct simulation *simulation = &w->simulation;
     if (simulation_next_ms(simulation) > at_ms)
         simulation_take(simulation, (struct fact){.kind = FACT_TICK, .at_ms = at_ms});
-    while (simulation_next_ms(simulation) <= at_ms) {
+    while (simulation_next_ms(simulation) <= at_ms && w->quorum_lost_by == 0) {
         simulation_next(simulation);
         if (w->fenced == NONE)
             continue;

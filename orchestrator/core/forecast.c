@@ -1,20 +1,15 @@
-/* The future is a list of inputs with their times: what was wished for, outcomes of the orders that
- * the state owes (simulation.c), and ticks when it asks for them. */
+/* The future is a list of inputs with their times: requests, failures (failure_world.c), outcomes
+ * of pending orders (simulation.c), and ticks when the state asks for them. */
 #include "orchestrator/core/forecast.h"
 
-#include "orchestrator/core/simulation.h"
+#include "orchestrator/core/dependencies.h"
+#include "orchestrator/core/failure_world.h"
 #include "orchestrator/core/stale.h"
 
 enum {
     STEPS_MAX = 200000, /* more than COMMANDS_MAX commands at a time need until the horizon */
     HORIZON_MS = 15 * 60 * 1000,
 };
-
-static void silence(struct simulation *p, int32_t node)
-{
-    simulation_lose_node(p, node, p->start_ms + SIMULATED_REACH_LOST_MS);
-    simulation_silence_node(p, node, p->start_ms + SIMULATED_SILENT_MS);
-}
 
 static void ask(struct simulation *p, enum verb verb, int32_t service, int32_t node)
 {
@@ -31,37 +26,43 @@ static void ask(struct simulation *p, enum verb verb, int32_t service, int32_t n
                                                  .allows_outage = p->forecast->allows_outage}});
 }
 
-/* In the order of their times: what operators ask for, what fails, what falls silent. */
-static void begin(struct simulation *p)
+/* What operators ask for comes before what fails. */
+static void begin(struct failure_world *w, const struct forecast *f)
 {
-    const struct forecast *f = p->forecast;
-    for (uint32_t i = 0; i < f->count; i++)
-        if (f->wishes[i].kind == FORECAST_MAINTENANCE)
-            ask(p, VERB_MAINTENANCE_ON, NONE, f->wishes[i].node);
-        else if (f->wishes[i].kind == FORECAST_FAILOVER)
-            ask(p, VERB_FAILOVER, f->wishes[i].service, f->wishes[i].node);
-    for (uint32_t i = 0; i < f->count; i++)
-        if (f->wishes[i].kind == FORECAST_FAIL && f->wishes[i].node != NONE)
-            simulation_report_member(p, f->wishes[i].service, f->wishes[i].node, STATE_CRITICAL,
-                                     p->start_ms);
-    for (uint32_t i = 0; i < f->count; i++)
-        if (f->wishes[i].kind == FORECAST_DOWN)
-            silence(p, f->wishes[i].node);
+    struct simulation *p = &w->simulation;
+    struct failure failures[FORECAST_WISHES_MAX];
+    uint32_t count = 0;
+    p->forecast = f; /* while its requests are made; the world's has only what lasts */
+    for (const struct forecast_wish *wish = f->wishes; wish < f->wishes + f->count; wish++) {
+        if (wish->kind == FORECAST_STUCK)
+            w->forecast.wishes[w->forecast.count++] = *wish;
+        else if (wish->kind == FORECAST_DOWN)
+            failures[count++] = (struct failure){FAILURE_NODE, wish->node};
+        else if (wish->kind == FORECAST_FAIL && wish->node != NONE)
+            failures[count++] = (struct failure){
+                FAILURE_MEMBER, dependency_member_on(p->core, wish->service, wish->node)};
+        else if (wish->kind == FORECAST_MAINTENANCE && w->quorum_lost_by == 0)
+            ask(p, VERB_MAINTENANCE_ON, NONE, wish->node);
+        else if (wish->kind == FORECAST_FAILOVER && w->quorum_lost_by == 0)
+            ask(p, VERB_FAILOVER, wish->service, wish->node);
+    }
+    p->forecast = &w->forecast;
+    failure_world_fail(w, failures, count, p->start_ms);
 }
 
-/* One input. False: none comes any more. */
-static bool advance(struct simulation *p)
+/* The inputs of one moment. False: none comes any more. */
+static bool advance(struct failure_world *w)
 {
+    struct simulation *p = &w->simulation;
+    if (w->quorum_lost_by > 0)
+        return false;
     core_orders(p->core, simulation_order, p);
     int64_t order_ms = simulation_next_ms(p);
     int64_t tick_ms = core_next_deadline(p->core);
     int64_t next_ms = tick_ms < order_ms ? tick_ms : order_ms;
     if (next_ms > p->start_ms + HORIZON_MS)
         return false;
-    if (next_ms == order_ms)
-        simulation_next(p);
-    else
-        simulation_take(p, (struct fact){.kind = FACT_TICK, .at_ms = next_ms});
+    failure_world_advance(w, next_ms);
     return true;
 }
 
@@ -81,21 +82,30 @@ static void end_running_orders(struct simulation *p)
     stale_services(p->core);
 }
 
-bool forecast_run(struct core *copy, const struct forecast *forecast, struct effects *effects,
-                  forecast_line_fn *on_line, void *data)
+bool forecast_play(struct failure_world *w, const struct forecast *forecast,
+                   forecast_line_fn *on_line, void *data)
 {
-    struct simulation p = {.core = copy,
-                           .forecast = forecast,
-                           .effects = effects,
-                           .on_line = on_line,
-                           .data = data,
-                           .start_ms = copy->at_ms};
-    begin(&p);
-    for (int step = 0; step < STEPS_MAX && !copy->is_abandoned; step++) {
-        if (advance(&p))
+    struct simulation *p = &w->simulation;
+    p->on_line = on_line;
+    p->data = data;
+    p->start_ms = p->core->at_ms;
+    begin(w, forecast);
+    for (int step = 0; step < STEPS_MAX && !p->core->is_abandoned; step++) {
+        if (advance(w))
             continue;
-        end_running_orders(&p);
+        if (w->quorum_lost_by == 0)
+            end_running_orders(p);
         return true;
     }
     return false;
+}
+
+bool forecast_run(struct core *copy, const struct forecast *forecast, struct effects *effects,
+                  forecast_line_fn *on_line, void *data)
+{
+    const struct failure_scenario scenario = {
+        .commands = forecast->restart_helps ? COMMANDS_RESTART_HELPS : COMMANDS_SUCCEED};
+    struct failure_world world;
+    failure_world_open(&world, copy, &scenario, effects, NULL);
+    return forecast_play(&world, forecast, on_line, data);
 }

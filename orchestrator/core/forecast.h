@@ -32,8 +32,15 @@ struct forecast {
 /* after_ms: since the beginning. line is borrowed. */
 typedef void forecast_line_fn(void *data, int64_t after_ms, const struct journal_line *line);
 
-/* Play until nothing happens any more, or a quarter of an hour is over. effects is scratch. False:
- * it did not come to an end. */
+struct failure_world;
+
+/* Play until nothing happens any more, or a quarter of an hour is over. False: it did not come to
+ * an end. The world's scenario says whether restarts help. Further forecasts in the same world may
+ * only contain requests. */
+bool forecast_play(struct failure_world *world, const struct forecast *forecast,
+                   forecast_line_fn *on_line, void *data);
+
+/* The same in a new world with Raft, for callers that need only the state. effects is scratch. */
 bool forecast_run(struct core *copy, const struct forecast *forecast, struct effects *effects,
                   forecast_line_fn *on_line, void *data);
 

@@ -125,12 +125,13 @@ static bool is_of_leader(enum order_kind kind)
     return kind == ORDER_FENCE || kind == ORDER_BEFORE || kind == ORDER_AFTER;
 }
 
-/* A lease on a silent node ends by itself. */
+/* A lease on a silent node ends by itself. One that has just failed was noticed a moment later. */
 static int64_t lease_end_ms(const struct simulation *p, const struct order *order)
 {
-    int64_t since_ms = is_assumed(p, FORECAST_DOWN, NONE, order->node)
-                           ? p->start_ms
-                           : core_node(p->core, order->node)->reach_since_ms;
+    const struct node *node = core_node(p->core, order->node);
+    bool is_new = is_assumed(p, FORECAST_DOWN, NONE, order->node) &&
+                  (node->reach != REACH_DOWN || node->reach_since_ms > p->start_ms);
+    int64_t since_ms = is_new ? p->start_ms : node->reach_since_ms;
     return since_ms + core_vip(p->core, order->vip)->wait_ms;
 }
 
@@ -238,7 +239,7 @@ static void end_order(struct simulation *p, struct simulated_order *o)
 {
     enum order_result result = result_of(p, o);
     if (result == RESULT_DONE && p->result_of != NULL)
-        result = p->result_of(p->data, o);
+        result = p->result_of(p->result_data, o);
     const char *node = core_node(p->core, o->node)->name;
     const char *object = o->vip != NONE       ? core_vip(p->core, o->vip)->name
                          : o->service != NONE ? service_name(core_service(p->core, o->service))

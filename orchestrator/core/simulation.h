@@ -36,8 +36,9 @@ struct simulation {
     const struct forecast *forecast; /* what is assumed */
     struct effects *effects;         /* scratch: of the last fact */
     forecast_line_fn *on_line;       /* may be NULL */
+    void *data;                      /* for on_line */
     simulation_result_fn *result_of; /* NULL: it succeeds */
-    void *data;
+    void *result_data;
     int64_t start_ms;
     struct simulated_order orders[PLAY_ORDERS_MAX];
     uint32_t count;

@@ -38,11 +38,12 @@ static void print_services(const struct ctl *ctl, const json_t *services)
     json_array_foreach(services, i, service)
     {
         const char *active = json_text(service, "active");
+        long long rule = json_integer_value(json_object_get(service, "rule"));
         printf("%s would be ", json_text(service, "name"));
         out_state(ctl, json_text(service, "state"));
-        printf(" and active %s%s (rule %lld, %s: ", active[0] != '\0' ? "on " : "nowhere", active,
-               (long long)json_integer_value(json_object_get(service, "rule")),
-               json_text(service, "rule_name"));
+        printf(" and active %s%s (", active[0] != '\0' ? "on " : "nowhere", active);
+        if (rule != 0)
+            printf("rule %lld, %s: ", rule, json_text(service, "rule_name"));
         out_text(json_text(service, "reason"));
         puts(").");
         if (active[0] != '\0' && !json_flag(service, "has_spare"))

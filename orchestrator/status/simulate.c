@@ -5,6 +5,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/decide.h"
 #include "orchestrator/core/dependencies.h"
+#include "orchestrator/core/failure_blame.h"
 #include "orchestrator/core/fit.h"
 #include "orchestrator/core/forecast.h"
 #include "orchestrator/status/view/simulator.h"
@@ -91,8 +92,6 @@ static int add_wishes(const struct core *core, const char *list, enum forecast_k
 {
     char copy[LIST_SIZE];
     char *save = NULL;
-    if (list == NULL)
-        return ERR_OK;
     if (!text_copy(copy, sizeof(copy), list))
         return err_set(e, ERR_INVALID, "that is too long");
     for (char *word = strtok_r(copy, ",", &save); word != NULL; word = strtok_r(NULL, ",", &save)) {
@@ -113,6 +112,18 @@ static bool has_value(const struct http_request *request, const char *name, cons
     return given != NULL && strcmp(given, value) == 0;
 }
 
+/* The parameter may be repeated. */
+static int add_parameter(const struct core *core, const struct http_request *request,
+                         const char *name, enum forecast_kind kind, struct forecast *forecast,
+                         struct errbuf *e)
+{
+    const char *list;
+    for (size_t i = 0; (list = http_query_at(request, name, i)) != NULL; i++)
+        if (add_wishes(core, list, kind, forecast, e) != ERR_OK)
+            return ERR_INVALID;
+    return ERR_OK;
+}
+
 static int read_wishes(const struct core *core, const struct http_request *request,
                        struct forecast *forecast, struct errbuf *e)
 {
@@ -128,8 +139,7 @@ static int read_wishes(const struct core *core, const struct http_request *reque
                                   .is_planned = has_value(request, "stopped", "0"),
                                   .allows_outage = has_value(request, "allow_outage", "1")};
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
-        if (add_wishes(core, http_query(request, lists[i].name), lists[i].kind, forecast, e) !=
-            ERR_OK)
+        if (add_parameter(core, request, lists[i].name, lists[i].kind, forecast, e) != ERR_OK)
             return ERR_INVALID;
     return forecast->count > 0
                ? ERR_OK
@@ -139,63 +149,84 @@ static int read_wishes(const struct core *core, const struct http_request *reque
 
 /* ---------------------------------------------------------------- the answer */
 
-/* Changes with the state of a service and with its active nodes. */
-static uint64_t digest_service(const struct core *core, int32_t service)
+/* Changes with the state of a service, with its active nodes, and with what clients get. */
+static uint64_t digest_service(const struct failure_world *world, int32_t service)
 {
+    const struct core *core = world->simulation.core;
     char nodes[LINE_SIZE] = "";
     core_active_nodes(core, service, nodes);
-    return XXH3_64bits_withSeed(nodes, strlen(nodes), core_service(core, service)->state);
+    return XXH3_64bits_withSeed(nodes, strlen(nodes),
+                                2U * core_service(core, service)->state +
+                                    failure_world_is_up(world, service));
+}
+
+/* The core does not know of every outage: without a quorum, for example, it learns nothing. */
+static void write_service(struct jsonw *w, const struct failure_world *world, int32_t i)
+{
+    const struct core *core = world->simulation.core;
+    const struct service *s = core_service(core, i);
+    struct failure_outcome *outcome = &world->outcomes[i];
+    struct explanation list[EXPLANATIONS_MAX];
+    char nodes[LINE_SIZE] = "";
+    bool has_quorum = world->quorum_lost_by == 0;
+    bool is_unnoticed =
+        !failure_world_is_up(world, i) && (s->state != STATE_CRITICAL || !has_quorum);
+    uint32_t count = core_explain(core, i, list);
+    enum rule rule = count == 0 ? RULE_NONE : list[count - 1].rule;
+    const char *reason = count == 0 ? "" : list[count - 1].text;
+    if (is_unnoticed) {
+        failure_blame(world, i, outcome);
+        rule = outcome->rule;
+        reason = outcome->reason;
+    }
+    bool is_nowhere = is_unnoticed && (!has_quorum || s->is_observed);
+    jsonw_object(w, NULL);
+    jsonw_text(w, "name", service_name(s));
+    jsonw_text(w, "state", state_name(is_unnoticed ? STATE_CRITICAL : (enum state)s->state));
+    jsonw_text(w, "active", is_nowhere ? NULL : core_active_nodes(core, i, nodes));
+    jsonw_text(w, "phase", core_service_phase(core, i));
+    jsonw_bool(w, "has_spare", has_quorum && fit_best(core, i, s->active) != NONE);
+    jsonw_int(w, "rule", rule);
+    jsonw_text(w, "rule_name", rule == RULE_NONE ? "" : rule_name(rule));
+    jsonw_text(w, "reason", reason);
+    jsonw_object_end(w);
 }
 
 /* Services that would not be as they are. */
-static void write_services(struct jsonw *w, const uint64_t *digests, const struct core *then,
-                           const struct forecast *forecast)
+static void write_services(struct jsonw *w, const uint64_t *digests,
+                           const struct failure_world *world, const struct forecast *forecast)
 {
     jsonw_array(w, "services");
-    for (int32_t i = 0; i < core_service_count(then); i++) {
-        const struct service *s = core_service(then, i);
-        struct explanation list[EXPLANATIONS_MAX];
-        char after[LINE_SIZE] = "";
-        const char *nodes = core_active_nodes(then, i, after);
+    for (int32_t i = 0; i < core_service_count(world->simulation.core); i++) {
         bool is_named = false;
         for (uint32_t k = 0; k < forecast->count; k++)
             is_named = is_named || forecast->wishes[k].service == i;
-        if (!is_named && digest_service(then, i) == digests[i])
-            continue;
-        uint32_t count = core_explain(then, i, list);
-        jsonw_object(w, NULL);
-        jsonw_text(w, "name", service_name(s));
-        jsonw_text(w, "state", state_name((enum state)s->state));
-        jsonw_text(w, "active", nodes);
-        jsonw_text(w, "phase", core_service_phase(then, i));
-        jsonw_bool(w, "has_spare", fit_best(then, i, s->active) != NONE);
-        jsonw_int(w, "rule", count == 0 ? 0 : list[count - 1].rule);
-        jsonw_text(w, "rule_name", count == 0 ? "" : rule_name(list[count - 1].rule));
-        jsonw_text(w, "reason", count == 0 ? "" : list[count - 1].text);
-        jsonw_object_end(w);
+        if (is_named || digest_service(world, i) != digests[i])
+            write_service(w, world, i);
     }
     jsonw_array_end(w);
 }
 
-static void write_answer(const uint64_t *digests, struct core *copy, const struct plan *plan,
-                         struct effects *effects, struct buf *out)
+static void write_answer(const uint64_t *digests, struct failure_world *world,
+                         const struct plan *plan, struct buf *out)
 {
+    const struct core *copy = world->simulation.core;
     int64_t start_ms = copy->at_ms;
     struct told h = {.count = 0};
     jsonw_init(&h.w, out);
     jsonw_object(&h.w, NULL);
     jsonw_array(&h.w, "lines");
-    bool is_over = forecast_run(copy, &plan->first, effects, on_line, &h);
+    bool is_over = forecast_play(world, &plan->first, on_line, &h);
     jsonw_array_end(&h.w);
     if (plan->then.count > 0) {
         jsonw_array(&h.w, "then");
-        is_over = forecast_run(copy, &plan->then, effects, on_line, &h) && is_over;
+        is_over = forecast_play(world, &plan->then, on_line, &h) && is_over;
         jsonw_array_end(&h.w);
     }
     jsonw_bool(&h.w, "is_cut", h.is_cut);
     jsonw_bool(&h.w, "ends", is_over);
     jsonw_int(&h.w, "lasts_ms", copy->at_ms - start_ms);
-    write_services(&h.w, digests, copy, &plan->first);
+    write_services(&h.w, digests, world, &plan->first);
     jsonw_object_end(&h.w);
     buf_text(out, "\n");
 }
@@ -218,23 +249,30 @@ static bool begin(void *data, const struct machine *machine)
     j->err = read_wishes(machine->core, j->request, &j->plan.first, &j->e);
     j->plan.then.is_planned = j->plan.first.is_planned;
     if (j->err == ERR_OK)
-        j->err = add_wishes(machine->core, http_query(j->request, "then"), FORECAST_FAILOVER,
-                            &j->plan.then, &j->e);
+        j->err = add_parameter(machine->core, j->request, "then", FORECAST_FAILOVER, &j->plan.then,
+                               &j->e);
     return j->err == ERR_OK;
 }
 
 static void play(void *data, struct core *copy, struct effects *scratch)
 {
     struct job *j = data;
+    const struct failure_scenario scenario = {
+        .commands = j->plan.first.restart_helps ? COMMANDS_RESTART_HELPS : COMMANDS_SUCCEED,
+        .has_external_quorum = j->job.has_external_quorum};
+    struct failure_world world;
     uint64_t *digests = calloc(copy->shape.services + 1, sizeof(*digests));
-    if (digests == NULL) {
+    struct failure_outcome *outcomes = calloc(copy->shape.services + 1, sizeof(*outcomes));
+    if (digests == NULL || outcomes == NULL) {
         j->err = err_set(&j->e, ERR_NOMEM, "out of memory");
-        return;
+    } else {
+        failure_world_open(&world, copy, &scenario, scratch, outcomes);
+        for (int32_t i = 0; i < core_service_count(copy); i++)
+            digests[i] = digest_service(&world, i);
+        write_answer(digests, &world, &j->plan, &j->body);
     }
-    for (int32_t i = 0; i < core_service_count(copy); i++)
-        digests[i] = digest_service(copy, i);
-    write_answer(digests, copy, &j->plan, scratch, &j->body);
     free(digests);
+    free(outcomes);
 }
 
 static void on_done(void *data, const char *trouble)

@@ -296,7 +296,7 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
     s->routes.sse = sse_new(s->loop, &s->feed);
     s->routes.loop = s->loop;
     s->routes.slices = slices_new(&s->routes);
-    s->routes.simulator = simulator_new(s->loop, &s->feed.machine);
+    s->routes.simulator = simulator_new(s->loop, &s->feed);
     s->routes.push = push_new(s->loop, routes_write_metrics, &s->routes);
     s->routes.public_site = public_site_new(&s->feed);
     s->feed.archive = archive_new();

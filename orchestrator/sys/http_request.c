@@ -8,6 +8,7 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 
 enum { STREAM_BLOCK = 32 * 1024, STREAM_TRIM = 256 * 1024 };
@@ -29,12 +30,32 @@ const char *http_path(const struct http_request *r)
     return r->path;
 }
 
+struct query_search {
+    const char *key, *value;
+    size_t skip;
+};
+
+static enum MHD_Result search_query(void *data, enum MHD_ValueKind kind, const char *key,
+                                    const char *value)
+{
+    struct query_search *search = data;
+    (void)kind;
+    if (strcasecmp(key, search->key) != 0 || search->skip-- > 0)
+        return MHD_YES;
+    search->value = value == NULL ? "" : value;
+    return MHD_NO;
+}
+
+const char *http_query_at(const struct http_request *r, const char *key, size_t n)
+{
+    struct query_search search = {.key = key, .skip = n};
+    MHD_get_connection_values(r->mhd, MHD_GET_ARGUMENT_KIND, search_query, &search);
+    return search.value;
+}
+
 const char *http_query(const struct http_request *r, const char *key)
 {
-    const char *value = NULL;
-    bool is_there = MHD_lookup_connection_value_n(r->mhd, MHD_GET_ARGUMENT_KIND, key, strlen(key),
-                                                  &value, NULL) == MHD_YES;
-    return is_there && value == NULL ? "" : value;
+    return http_query_at(r, key, 0);
 }
 
 const char *http_header(const struct http_request *r, const char *name)

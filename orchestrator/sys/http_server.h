@@ -64,6 +64,8 @@ enum http_method http_method(const struct http_request *request);
 const char *http_path(const struct http_request *request); /* decoded, without the query */
 /* NULL: none; "": the key stands there without a value. */
 const char *http_query(const struct http_request *request, const char *key);
+/* The same of a key that is repeated, counted from 0. */
+const char *http_query_at(const struct http_request *request, const char *key, size_t n);
 const char *http_header(const struct http_request *request, const char *name); /* NULL: none */
 const char *http_cookie(const struct http_request *request, const char *name); /* likewise */
 const char *http_body(const struct http_request *request, size_t *size);

@@ -6,6 +6,7 @@ from typing import Any
 
 from lab import Lab, claim, stays, wait_for
 from recovery import RESTART, START_STOP, THREE
+from rolling import start_on
 from scenario import scenario
 
 Edit = tuple[str, str]
@@ -90,3 +91,34 @@ def planted_problems_are_reported_before_they_are_applied(lab: Lab) -> None:
     lab.lab("cut", 1)
     lab.in_journal("service web: n2 did not take over", 30)
     stays("the service is down, as predicted", lambda: not lab.has_address(2), 1)
+
+
+@scenario(tier="slow", controllers=2, settle=False, seconds=15)
+def a_controller_fails_with_the_node_that_has_its_address(lab: Any) -> None:
+    """By simulate, the failure analysis and the page, and then in fact."""
+    cluster = lab.cluster
+    for n, controller in enumerate(cluster.all, 1):
+        controller.move_to_node(n)
+    cluster.form()
+    cluster.service_is("n1")
+    for node in ("n1", "n2"):
+        said = cluster["c2"].ctl("simulate", "--down", node).stdout
+        claim(f"c{node[1]}: fails with its node" in said and "critical and active nowhere (no quorum is left" in said,
+              said)
+        claim("Stays down: no quorum is left" in lab.page(f"/forecast/nodes/{node}")[1], f"the page of {node}")
+    findings = findings_of(lab, "check", "--failures", lab.path("ephor.conf"))
+    claim(any(f["setting"] == "controllers" and "node n1 fails" in json.dumps(f) for f in findings), f"{findings}")
+    cluster["c2"].kill()
+    lab.lab("power", 2, "off")
+    wait_for("the address is gone, as predicted", lambda: not lab.has_address(1))
+
+
+@scenario(tier="slow", controllers=2, settle=False, seconds=10)
+def a_single_controller_is_recognised_by_the_boot_id_of_its_node(lab: Any) -> None:
+    controller = lab.cluster["c1"]
+    start_on(controller, 2)
+    lab.cluster.service_is("n1")
+    wait_for("all members are well", lab.all_ok)
+    states = {node: [(s["state"], s["active"]) for s in controller.json("simulate", "--down", node)["services"]]
+              for node in ("n1", "n2")}
+    claim(states == {"n1": [("warning", "n2")], "n2": [("critical", None)]}, f"{states}")

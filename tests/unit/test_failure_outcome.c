@@ -2,6 +2,8 @@
 #include "tests/unit/core_fixture.h"
 
 #include "orchestrator/core/failure_outcome.h"
+#include "orchestrator/core/forecast.h"
+#include "orchestrator/core/replication.h"
 
 static struct bench b;
 static struct draft draft;
@@ -211,6 +213,60 @@ START_TEST(test_failback_to_a_member_that_cannot_start_repeats)
 }
 END_TEST
 
+static void replicate_synchronously(struct core *core)
+{
+    add_fence_devices(core);
+    core_service(core, 0)->can_promote = core_service(core, 0)->can_demote = true;
+    *replication_at(core, 0) = (struct replication){
+        .synchronous = 1, .interval_ms = 2000, .position_timeout_ms = 1000, .catch_up_ms = 5000};
+}
+
+static void open_database(int32_t members)
+{
+    draft.nodes = members;
+    draft.members[0][2] = members == 3 ? 3 : 0;
+    draft.is_replicated = true;
+    draft.adjust = replicate_synchronously;
+    bench_open(&b, &draft);
+    for (int32_t i = 0; i < members; i++)
+        bench_reach(&b, draft.node_names[i], true);
+    for (int32_t i = members; i-- > 0;)
+        bench_say(&b, 1, (uint32_t)i, STATE_OK);
+    ck_assert(forecast_run(b.core, &(struct forecast){.count = 0}, &b.effects, NULL, NULL));
+    b.index = b.core->index;
+    b.at_ms = b.core->at_ms;
+    ck_assert_str_eq(bench_active(&b), "n1");
+}
+
+START_TEST(test_a_synchronous_pair_survives_no_failure)
+{
+    const struct failure failures[] = {n1, n2, web_on_n1, web_on_n2};
+    open_database(2);
+    play(failures[_i], COMMANDS_SUCCEED);
+    assert_down(RULE_NONE, BLAME_SYNCHRONOUS);
+    ck_assert(!web->is_unavoidable);
+    replication_at(b.core, 0)->seen.has_synchronous = true; /* the server waits for none */
+    play(n2, COMMANDS_SUCCEED);
+    ck_assert_int_eq(web->result, OUTCOME_UNAFFECTED);
+}
+END_TEST
+
+START_TEST(test_a_synchronous_primary_needs_one_of_two_standbys)
+{
+    open_database(3);
+    play(n1, COMMANDS_SUCCEED);
+    ck_assert_int_eq(web->result, OUTCOME_MOVED);
+    play(n2, COMMANDS_SUCCEED);
+    ck_assert_int_eq(web->result, OUTCOME_UNAFFECTED);
+    play_pair(n2, (struct failure){FAILURE_NODE, 2});
+    assert_down(RULE_NONE, BLAME_SYNCHRONOUS);
+    ck_assert(web->is_unavoidable);
+    bench_say(&b, 1, 2, STATE_CRITICAL);
+    play(n2, COMMANDS_SUCCEED);
+    assert_down(RULE_NONE, BLAME_STANDBY);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("failure_outcome");
@@ -226,6 +282,8 @@ int main(void)
     tcase_add_test(t, test_a_kept_address_has_no_lease_to_expire);
     tcase_add_test(t, test_a_new_leader_acts_and_leases_need_a_quorum);
     tcase_add_test(t, test_failback_to_a_member_that_cannot_start_repeats);
+    tcase_add_loop_test(t, test_a_synchronous_pair_survives_no_failure, 0, 4);
+    tcase_add_test(t, test_a_synchronous_primary_needs_one_of_two_standbys);
     suite_add_tcase(suite, t);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

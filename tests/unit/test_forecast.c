@@ -147,6 +147,39 @@ START_TEST(test_a_pause_holds_in_a_forecast_too)
 }
 END_TEST
 
+static void seat_controller_on_n1(const char *board)
+{
+    bench_board(&b, board);
+    for (uint32_t seat = 1; seat <= strlen(board); seat++) {
+        bench_presence(&b, seat, true, seat);
+        for (uint32_t i = 0; i < 2; i++) {
+            bench_say(&b, seat, i, STATE_OK);
+            bench_reach_from(&b, seat, draft.node_names[i], true);
+        }
+    }
+    b.core->controllers[0].node = 1;
+}
+
+START_TEST(test_a_controller_fails_with_its_node)
+{
+    seat_controller_on_n1("VV");
+    ck_assert(play((struct forecast){{{FORECAST_DOWN, NONE, 0}}, 1, false}));
+    ck_assert_str_eq(history, "0 controller c1: fails with its node: no quorum is left\n");
+    seat_controller_on_n1("VVV");
+    ck_assert(play((struct forecast){{{FORECAST_DOWN, NONE, 0}}, 1, false}));
+    ck_assert(tells("leader c2: leads"));
+    ck_assert_str_eq(active(), "n2");
+}
+END_TEST
+
+START_TEST(test_a_node_fails_with_its_only_parent)
+{
+    core_node(b.core, 0)->parents[0] = 1;
+    ck_assert(play((struct forecast){{{FORECAST_DOWN, NONE, 1}}, 1, false}));
+    ck_assert(tells("reach n1: unreachable over SSH"));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("forecast");
@@ -159,6 +192,8 @@ int main(void)
     tcase_add_test(t, test_operators_plans);
     tcase_add_test(t, test_services_that_start_together_all_work);
     tcase_add_test(t, test_a_pause_holds_in_a_forecast_too);
+    tcase_add_test(t, test_a_controller_fails_with_its_node);
+    tcase_add_test(t, test_a_node_fails_with_its_only_parent);
     suite_add_tcase(suite, t);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -1,5 +1,6 @@
 #include "orchestrator/ctl/failures/slice.h"
 
+#include "orchestrator/core/controllers.h"
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/replication.h"
 #include "orchestrator/core/stale.h"
@@ -85,9 +86,8 @@ void slice_add_service(struct slice *slice, int32_t service)
 
 void slice_add_controllers(struct slice *slice)
 {
-    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++) {
-        const struct controller_state *c = &slice->whole->controllers[i];
-        int32_t node = c->is_member ? core_find_node(slice->whole, c->name) : NONE;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        int32_t node = controllers_node(slice->whole, seat);
         if (node != NONE)
             slice_add_node(slice, node);
     }
@@ -375,6 +375,8 @@ static void copy_cluster(const struct slice *slice)
     core->leads_ms = whole->leads_ms;
     memcpy(core->leader_name, whole->leader_name, sizeof(core->leader_name));
     memcpy(core->controllers, whole->controllers, sizeof(core->controllers));
+    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++)
+        core->controllers[i].node = local_of(&slice->nodes, whole->controllers[i].node - 1) + 1;
     core->is_paused = whole->is_paused;
     core->paused_until_ms = whole->paused_until_ms;
     memcpy(core->paused_author, whole->paused_author, sizeof(core->paused_author));

@@ -3,6 +3,7 @@
 #include "orchestrator/ctl/failures/slice.h"
 
 #include "orchestrator/core/budget.h"
+#include "orchestrator/core/controllers.h"
 #include "orchestrator/core/replication.h"
 
 #include <string.h>
@@ -38,13 +39,10 @@ static int64_t unless_older(const struct core *core, int64_t at_ms, int64_t age_
     return at_ms + age_ms > core->at_ms ? at_ms : 0;
 }
 
-static void add_node(struct slice_key *key, const struct core *core, const struct node *from)
+static void add_node(struct slice_key *key, const struct node *from)
 {
     struct node node;
-    uint32_t seats = 0;
     memcpy(&node, from, sizeof(node));
-    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++)
-        seats |= (uint32_t)(strcmp(core->controllers[i].name, node.name) == 0) << i;
     CLEAR(node.name), CLEAR(node.address), CLEAR(node.port), CLEAR(node.boot);
     CLEAR(node.reach_text), CLEAR(node.fence_text), CLEAR(node.hearings);
     CLEAR(node.maintenance_author), CLEAR(node.maintenance_reason);
@@ -56,7 +54,6 @@ static void add_node(struct slice_key *key, const struct core *core, const struc
     if (node.reach == REACH_UP)
         node.reach_since_ms = 0;
     add(key, &node, sizeof(node));
-    add(key, &seats, sizeof(seats));
 }
 
 static void add_service(struct slice_key *key, const struct core *core, const struct service *from)
@@ -148,8 +145,12 @@ struct slice_key slice_key(const struct core *core)
     add(&key, counts, sizeof(counts));
     add(&key, core->left, sizeof(core->left));
     add(&key, core->pauses, core->pause_count * sizeof(core->pauses[0]));
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        int32_t node = controllers_node(core, seat);
+        add(&key, &node, sizeof(node));
+    }
     for (int32_t i = 0; i < core_node_count(core); i++)
-        add_node(&key, core, core_node(core, i));
+        add_node(&key, core_node(core, i));
     for (int32_t i = 0; i < core_service_count(core); i++)
         add_service(&key, core, core_service(core, i));
     for (int32_t i = 0; i < core_member_count(core); i++)

@@ -4,6 +4,7 @@
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/simulation.h"
 #include "orchestrator/core/stale.h"
+#include "orchestrator/machine/controller_hosts.h"
 
 #include <stdlib.h>
 
@@ -181,6 +182,7 @@ int start_state_make(struct machine *machine, const ProtobufCBinaryData *policy,
         reach_new_nodes(&simulation);
         answer_new_checks(&simulation);
         settle(&simulation);
+        controller_hosts_locate(machine->core, machine->rolling.cluster);
     }
     free(scratch);
     return err;

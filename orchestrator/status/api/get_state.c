@@ -5,11 +5,13 @@
 
 #include <stdlib.h>
 
-static bool write_state(const struct machine *machine, struct buf *out)
+static bool write_state(const struct feed *feed, struct buf *out)
 {
+    const struct machine *machine = &feed->machine;
     Ephor__Snapshot snapshot = EPHOR__SNAPSHOT__INIT;
     snapshot.policy_index = machine->policy_index;
     snapshot.policy_digest = (char *)(uintptr_t)machine->policy_digest;
+    snapshot.roll_cluster = feed->state == NULL ? NULL : feed->state->hosts;
     snapshot.core.len = snapshot_size(machine->core);
     snapshot.core.data = malloc(snapshot.core.len);
     if (snapshot.core.data == NULL)
@@ -29,7 +31,7 @@ void get_state(struct context *c)
         return;
     if (machine->core == NULL)
         context_error(c, 503, "unavailable", "there is no policy yet");
-    else if (!write_state(machine, &c->body))
+    else if (!write_state(c->routes->feed, &c->body))
         context_error(c, 503, "unavailable", "the state is too large to be sent");
     else
         context_send(c, 200, "application/x-protobuf");

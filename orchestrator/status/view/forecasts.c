@@ -4,7 +4,6 @@
 #include "orchestrator/status/view/simulator.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { CACHED = 256 };
 
@@ -25,7 +24,6 @@ struct cached {
 
     bool is_ordered;
     struct simulator_job job;
-    bool has_external_quorum;
     struct forecast_result *next_result;
     uint64_t next_index;
 };
@@ -69,7 +67,7 @@ static void play(void *data, struct core *copy, struct effects *scratch)
 {
     struct cached *c = data;
     const struct failure_scenario scenario = {
-        .failures = {c->failure}, .count = 1, .has_external_quorum = c->has_external_quorum};
+        .failures = {c->failure}, .count = 1, .has_external_quorum = c->job.has_external_quorum};
     struct failure_outcome *outcomes = calloc(copy->shape.services + 1, sizeof(*outcomes));
     if (outcomes == NULL)
         return;
@@ -87,10 +85,7 @@ static void play(void *data, struct core *copy, struct effects *scratch)
 static bool begin(void *data, const struct machine *machine)
 {
     struct cached *c = data;
-    const Ephor__FeedState *state = c->forecasts->feed->state;
     c->next_index = machine->index;
-    c->has_external_quorum =
-        state != NULL && state->engine[0] != '\0' && strcmp(state->engine, "raft") != 0;
     return c->policy_index == machine->policy_index;
 }
 
@@ -192,7 +187,7 @@ bool forecasts_await(struct forecasts *forecasts, struct failure failure, foreca
 struct forecasts *forecasts_new(const struct feed *feed)
 {
     struct forecasts *forecasts = calloc(1, sizeof(*forecasts));
-    if (forecasts == NULL || (forecasts->simulator = simulator_new(NULL, &feed->machine)) == NULL) {
+    if (forecasts == NULL || (forecasts->simulator = simulator_new(NULL, feed)) == NULL) {
         free(forecasts);
         return NULL;
     }
@@ -204,7 +199,7 @@ int forecasts_start(struct forecasts *forecasts, struct loop *loop, forecasts_cb
                     void *data)
 {
     simulator_free(forecasts->simulator);
-    forecasts->simulator = simulator_new(loop, &forecasts->feed->machine);
+    forecasts->simulator = simulator_new(loop, forecasts->feed);
     forecasts->on_result = on_result;
     forecasts->data = data;
     return forecasts->simulator == NULL ? ERR_NOMEM : ERR_OK;

@@ -1,5 +1,6 @@
 #include "orchestrator/status/view/simulator.h"
 
+#include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/sys/worker.h"
 
 #include <stdlib.h>
@@ -10,7 +11,7 @@ enum { PLAY_MAX_MS = 20000 };
 #define STOPPED "ephord is shutting down"
 
 struct simulator {
-    const struct machine *machine;
+    const struct feed *feed;
     struct worker *worker;
     struct timer *limit;
     struct simulator_job *jobs; /* the first one is running if there is a copy */
@@ -38,12 +39,13 @@ static void end_job(struct simulator *s, const char *trouble)
 
 static void start_job(struct simulator *s)
 {
-    const struct core *core = s->machine->core;
+    const struct core *core = s->feed->machine.core;
+    const Ephor__FeedState *state = s->feed->state;
     if (s->is_stopped || core == NULL) {
         end_job(s, s->is_stopped ? STOPPED : "there is no policy yet");
         return;
     }
-    if (!s->jobs->begin(s->jobs->data, s->machine)) {
+    if (!s->jobs->begin(s->jobs->data, &s->feed->machine)) {
         end_job(s, NULL);
         return;
     }
@@ -54,6 +56,9 @@ static void start_job(struct simulator *s)
         return;
     }
     memcpy(s->copy, core, core_size(&core->shape));
+    controller_hosts_locate(s->copy, state == NULL ? NULL : state->hosts);
+    s->jobs->has_external_quorum =
+        state != NULL && state->engine[0] != '\0' && strcmp(state->engine, "raft") != 0;
     if (s->worker == NULL) {
         play(s);
         end_job(s, NULL);
@@ -89,12 +94,12 @@ static void abandon(void *data)
     s->copy->is_abandoned = true;
 }
 
-struct simulator *simulator_new(struct loop *loop, const struct machine *machine)
+struct simulator *simulator_new(struct loop *loop, const struct feed *feed)
 {
     struct simulator *s = calloc(1, sizeof(*s));
     if (s == NULL)
         return NULL;
-    s->machine = machine;
+    s->feed = feed;
     if (loop == NULL)
         return s;
     s->worker = worker_new(loop, play, on_played, s);

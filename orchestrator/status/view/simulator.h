@@ -3,7 +3,7 @@
 #ifndef STATUS_VIEW_SIMULATOR_H
 #define STATUS_VIEW_SIMULATOR_H
 
-#include "orchestrator/machine/machine.h"
+#include "orchestrator/status/view/feed.h"
 #include "orchestrator/sys/loop.h"
 
 struct simulator_job {
@@ -15,13 +15,14 @@ struct simulator_job {
      */
     void (*done)(void *data, const char *trouble);
     void *data;
+    bool has_external_quorum; /* set before `play` */
     struct simulator_job *next;
 };
 
 struct simulator;
 
 /* Without a loop, jobs run at once on the calling thread. Returns NULL when out of memory. */
-struct simulator *simulator_new(struct loop *loop, const struct machine *machine);
+struct simulator *simulator_new(struct loop *loop, const struct feed *feed);
 
 /* The job is borrowed until its `done` is called, which may happen before this returns. */
 void simulator_add(struct simulator *simulator, struct simulator_job *job);
