@@ -21,7 +21,7 @@ struct wishes { /* of simulate; NULL = not given */
     bool restart_helps;
 };
 
-enum { TEXTS_MAX = 16 };
+enum { TEXTS_MAX = 16, JOINED_SIZE = 8192 };
 struct texts { /* of an option that can be repeated */
     const char *items[TEXTS_MAX];
     int count;
@@ -87,6 +87,8 @@ struct ctl {
     int64_t days;       /* 0 = as many as usual */
     bool wants_new_ca, drops_old;
     struct wishes wishes;
+    char joined[JOINED_SIZE]; /* the values of repeated options */
+    size_t joined_size;
     struct setup_options setup;
     struct roll_options roll;
     struct texts fingerprints; /* of host keys that the operator has verified */

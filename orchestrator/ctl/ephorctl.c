@@ -48,7 +48,7 @@ static const struct subcommand subcommands[] = {
     {"simulate",
      "simulate [--fail SERVICE[@NODE]] [--down NODE] [--stuck NODE] [--drain NODE]\n"
      "           [--failover SERVICE[@NODE]] [--restart-helps]",
-     "show what Ephor would do in these cases; separate several with commas", 0, 0,
+     "show what Ephor would do in these cases; repeat an option, or use commas", 0, 0,
      TAKES(HAS(FAIL), HAS(DOWN), HAS(STUCK), HAS(DRAIN), HAS(FAILOVER), HAS(RESTARTS),
            HAS(CONSISTENT)),
      simulate},

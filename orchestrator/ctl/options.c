@@ -15,6 +15,8 @@ enum option_type {
     TYPE_CLEAR,
     TYPE_TEXT,
     TYPE_TEXTS,
+    TYPE_LIST,
+    TYPE_TERMS,
     TYPE_NUMBER,
     TYPE_REPEAT,
     TYPE_SPAN,
@@ -86,6 +88,31 @@ static bool add_text(struct texts *texts, const char *option, const char *text)
     return true;
 }
 
+/* "!ok" negates a whole list, so it cannot be a part of one. */
+static bool join_text(struct ctl *ctl, const struct option_row *row, const char **list,
+                      const char *text)
+{
+    char *joined = ctl->joined + ctl->joined_size;
+    if (*list == NULL || strcmp(*list, text) == 0) {
+        *list = text;
+        return true;
+    }
+    if (row->type == TYPE_LIST && ((*list)[0] == '!' || text[0] == '!')) {
+        out_error("--%s cannot be repeated with '!': write one list, such as '!ok,warning'",
+                  row->name);
+        return false;
+    }
+    size_t size = strlen(*list) + strlen(text) + 2;
+    if (size > sizeof(ctl->joined) - ctl->joined_size) {
+        out_error("--%s is given too often", row->name);
+        return false;
+    }
+    text_format(joined, size, "%s%c%s", *list, row->type == TYPE_LIST ? ',' : ' ', text);
+    ctl->joined_size += size;
+    *list = joined;
+    return true;
+}
+
 static bool set_option(struct ctl *ctl, const struct option_row *row, const char *argument)
 {
     void *field = (char *)ctl + row->offset;
@@ -102,6 +129,9 @@ static bool set_option(struct ctl *ctl, const struct option_row *row, const char
         return true;
     case TYPE_TEXTS:
         return add_text(field, row->name, argument);
+    case TYPE_LIST:
+    case TYPE_TERMS:
+        return join_text(ctl, row, field, argument);
     case TYPE_FORMAT:
         return read_format(ctl, argument);
     case TYPE_SPAN:
@@ -124,10 +154,41 @@ static int find_row(int value)
     return i;
 }
 
+/* An alias or a script may set where to connect, where files are and how to print, and the user
+ * overrides that. */
+static bool may_be_overridden(enum option_id id)
+{
+    return options_is_general(id) ||
+           TAKES(HAS(OUTPUT), HAS(WATCH), HAS(LINES), HAS(CONFIG), HAS(DIR), HAS(STATE_DIR))[id];
+}
+
+/* `values` has the value of each option so far. Returns false if this one would replace any. */
+static bool note_value(const char *values[OPTION_COUNT], int id, const char *argument)
+{
+    const struct option_row *row = &rows[id];
+    const char *value = row->type == TYPE_IS ? row->name : argument;
+    if (value == NULL || row->type == TYPE_TEXTS || row->type == TYPE_LIST ||
+        row->type == TYPE_TERMS || may_be_overridden((enum option_id)id))
+        return true;
+    for (int i = 0; i < OPTION_COUNT; i++) {
+        if (values[i] == NULL || rows[i].offset != row->offset || strcmp(values[i], value) == 0)
+            continue;
+        if (i == id)
+            out_error("--%s takes one value, but is given as '%s' and as '%s'", row->name,
+                      values[i], value);
+        else
+            out_error("--%s and --%s exclude each other", rows[i].name, row->name);
+        return false;
+    }
+    values[id] = value;
+    return true;
+}
+
 bool options_read(struct ctl *ctl, int argc, char **argv, bool given[OPTION_COUNT])
 {
     struct option options[OPTION_COUNT + 1] = {{.name = NULL}};
     char letters[LETTERS_MAX] = "";
+    const char *values[OPTION_COUNT] = {NULL};
     size_t used = 0;
     int value;
     for (int i = 0; i < OPTION_COUNT; i++) {
@@ -139,7 +200,7 @@ bool options_read(struct ctl *ctl, int argc, char **argv, bool given[OPTION_COUN
     }
     while ((value = getopt_long(argc, argv, letters, options, NULL)) != -1) {
         int i = value == '?' ? -1 : find_row(value);
-        if (i < 0 || !set_option(ctl, &rows[i], optarg))
+        if (i < 0 || !note_value(values, i, optarg) || !set_option(ctl, &rows[i], optarg))
             return false;
         given[i] = true;
     }

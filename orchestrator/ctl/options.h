@@ -7,7 +7,8 @@
 
 /* FLAG sets a bool, CLEAR unsets one; TEXT takes any, TEXTS several; NUMBER one from 1 to `max`;
  * REPEAT likewise, and 2 if it is not said; SPAN a time such as "2h", or "forever"; IS sets a text
- * to the option's name; FORMAT takes the name of an output format. */
+ * to the option's name; FORMAT takes the name of an output format. The values of a repeated LIST
+ * are joined by commas, those of TERMS by blanks. */
 #define OPTION_LIST(X)                                             \
     X(JSON, "json", 0, FLAG, is_json, 0)                           \
     X(OUTPUT, "output", 'o', FORMAT, format, 0)                    \
@@ -18,7 +19,7 @@
     X(INSECURE_HTTP, "insecure-http", 0, FLAG, allows_http, 0)     \
     X(NO_COLOR, "no-color", 0, CLEAR, has_colour, 0)               \
     X(WATCH, "watch", 'w', REPEAT, watch_s, 3600)                  \
-    X(STATES, "state", 0, TEXT, states, 0)                         \
+    X(STATES, "state", 0, LIST, states, 0)                         \
     X(PROBLEMS, "problems", 0, FLAG, wants_problems, 0)            \
     X(EXIT_CODE, "exit-code", 0, FLAG, wants_exit_code, 0)         \
     X(FOLLOW, "follow", 'f', FLAG, follows, 0)                     \
@@ -32,7 +33,7 @@
     X(FORCE, "force", 0, FLAG, forces, 0)                          \
     X(REASON, "reason", 0, TEXT, reason, 0)                        \
     X(ALL, "all", 0, FLAG, wants_all, 0)                           \
-    X(LABEL, "label", 0, TEXT, label, 0)                           \
+    X(LABEL, "label", 0, TERMS, label, 0)                          \
     X(OFF, "off", 0, FLAG, is_off, 0)                              \
     X(CONSISTENT, "consistent", 0, FLAG, is_consistent, 0)         \
     X(DIR, "dir", 0, TEXT, dir, 0)                                 \
@@ -47,11 +48,11 @@
     X(NEW_CA, "new-ca", 0, FLAG, wants_new_ca, 0)                  \
     X(DROP_OLD, "drop-old", 0, FLAG, drops_old, 0)                 \
     X(FOR, "for", 0, SPAN, span_ms, 0)                             \
-    X(FAIL, "fail", 0, TEXT, wishes.fail, 0)                       \
-    X(DOWN, "down", 0, TEXT, wishes.down, 0)                       \
-    X(STUCK, "stuck", 0, TEXT, wishes.stuck, 0)                    \
-    X(DRAIN, "drain", 0, TEXT, wishes.drain, 0)                    \
-    X(FAILOVER, "failover", 0, TEXT, wishes.failover, 0)           \
+    X(FAIL, "fail", 0, LIST, wishes.fail, 0)                       \
+    X(DOWN, "down", 0, LIST, wishes.down, 0)                       \
+    X(STUCK, "stuck", 0, LIST, wishes.stuck, 0)                    \
+    X(DRAIN, "drain", 0, LIST, wishes.drain, 0)                    \
+    X(FAILOVER, "failover", 0, LIST, wishes.failover, 0)           \
     X(RESTARTS, "restart-helps", 0, FLAG, wishes.restart_helps, 0) \
     X(AT, "at", 0, TEXT, at, 0)                                    \
     X(DONE, "done", 0, FLAG, is_done, 0)                           \
@@ -76,7 +77,7 @@
     X(OUTAGE, "allow-outage", 0, FLAG, roll.allows_outage, 0)      \
     X(INTERNALS, "internals", 0, FLAG, wants_internals, 0)         \
     X(DEBUG, "debug", 0, FLAG, wants_debug, 0)                     \
-    X(SERVICE, "service", 0, TEXT, setup.service, 0)               \
+    X(SERVICE, "service", 0, LIST, setup.service, 0)               \
     X(NODE, "node", 0, TEXTS, setup.nodes, 0)                      \
     X(USER, "user", 0, TEXT, setup.user, 0)                        \
     X(VIP, "vip", 0, TEXT, setup.vip, 0)                           \
