@@ -219,10 +219,18 @@ def commands_of(text: str) -> list[str]:
     return found
 
 
+def check_device_rules() -> list[str]:
+    """systemd resolves a path when the unit starts, so a device that appears later would stay forbidden."""
+    with open(f"{TOP}/doc/ephor.conf.5", encoding="utf-8") as file:
+        rules = re.findall(r"DeviceAllow=(\S+)", file.read())
+    assert rules, "the rules for devices are not found"
+    return [f"doc/ephor.conf.5: DeviceAllow={rule} names no group" for rule in rules if not rule.startswith("block-")]
+
+
 def main() -> int:
     needs.require("ssh-keygen", "curl")
     folder = tempfile.mkdtemp(prefix="ephor-docs-")
-    wrong, counts = [], {"configurations": 0, "commands": 0}
+    wrong, counts = check_device_rules(), {"configurations": 0, "commands": 0}
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", f"{folder}/key"], check=True)
     with open(f"{folder}/key.pub", encoding="ascii") as key:
         known = f"* {key.read()}"

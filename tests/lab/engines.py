@@ -9,6 +9,7 @@ import glob
 import itertools
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -20,7 +21,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import run  # noqa: E402
 from bad_input import fill  # noqa: E402
-from lab import Failed, Lab, Skipped, claim, need, no_lapse, stays, wait_for  # noqa: E402
+from lab import TOP, Failed, Lab, Skipped, claim, need, no_lapse, stays, wait_for  # noqa: E402
 from leading import children, everything_of, send  # noqa: E402
 from many_eyes import cut_off, join  # noqa: E402
 from scenario import HASTY, SCENARIOS, scenario  # noqa: E402
@@ -110,6 +111,43 @@ class SmallZooKeeper(ZooKeeper):
         super().__init__(lab)
         os.mkdir(lab.path("engine"))
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "tmpfs", lab.path("engine")], check=True)
+
+
+def documented_lease_s(engine: str) -> int:
+    with open(os.path.join(TOP, "doc/quorums.md"), encoding="utf-8") as f:
+        found = re.search(f'engine = "{engine}";.*?lease = "(\\d+)s";', f.read(), re.DOTALL)
+    assert found is not None
+    return int(found.group(1))
+
+
+class Ensemble(ZooKeeper):
+    """Three servers with the timing of zoo_sample.cfg, and the lease that the manual recommends."""
+    lease_s = documented_lease_s("zookeeper")
+    settings = "endpoints = [ " + ", ".join(f'"{SERVER}:{n}2181"' for n in (1, 2, 3)) + " ];"
+
+    def start(self) -> None:
+        super().command()  # skips the scenario if ZooKeeper is missing
+        self.servers = {n: self.start_server(n) for n in (1, 2, 3)}
+        wait_for("all servers serve", lambda: all(map(self.mode_of, self.servers)), 120, 0.5)
+
+    def start_server(self, n: int) -> subprocess.Popen[bytes]:
+        folder = self.lab.path(f"zookeeper{n}")
+        os.mkdir(folder)
+        with open(f"{folder}/myid", "w", encoding="ascii") as f:
+            f.write(f"{n}\n")
+        with open(f"{folder}/zoo.cfg", "w", encoding="ascii") as f:
+            f.write(f"tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir={folder}\nclientPort={n}2181\n"
+                    "admin.enableServer=false\npreAllocSize=1024\n")
+            f.writelines(f"server.{i}={SERVER}:{i}2888:{i}3888\n" for i in (1, 2, 3))
+        with open(self.lab.path("engine.log"), "ab") as log:
+            return subprocess.Popen(["ip", "netns", "exec", self.lab.ns("cli"), *self.java,
+                                     "org.apache.zookeeper.server.quorum.QuorumPeerMain", f.name],
+                                    stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def mode_of(self, n: int) -> str:
+        said = self.lab.lab("in", "cli", "timeout", "2", "bash", "-c",
+                            f"exec 3<>/dev/tcp/{SERVER}/{n}2181; echo srvr >&3; cat <&3", check=False)
+        return "".join(re.findall(r"Mode: (\w+)", said))
 
 
 ENGINES: list[type[Engine]] = [Engine, Etcd, ZooKeeper]
@@ -314,6 +352,43 @@ def an_unreachable_engine_is_named_and_leases_end(lab: Any, cluster: Any, engine
     engine.start()
     cluster.leader(60)
     wait_for("the address is back", lambda: lab.has_address(1) and not any(map(trouble_of, cluster.all)), 30)
+
+
+@with_each([Ensemble])
+def the_documented_lease_outlasts_a_hanging_server(lab: Any, cluster: Any, engine: Any) -> None:
+    """The other servers notice the silence of their leader only after tickTime * syncLimit."""
+    term = cluster.leader().cluster()["log"]["term"]
+    engine.servers[next(n for n in engine.servers if engine.mode_of(n) == "leader")].send_signal(signal.SIGSTOP)
+    wait_for("a controller leads again", lambda: any(c.leads() and c.cluster()["log"]["term"] > term
+                                                     for c in cluster.all), 60)
+    stays("the address is on n1", lambda: lab.has_address(1), engine.lease_s / 2, no_lapse)
+    never_left(lab)
+
+
+@with_each([Etcd], begins_with_raft=True)
+def a_rollback_to_leases_that_are_too_short_is_refused(lab: Any, cluster: Any, engine: Engine) -> None:
+    def apply_lease(old: str, new: str) -> int:
+        lab.edit_all((f'lease = "{old}";', f'lease = "{new}";'))
+        cluster["c1"].ctl("config", "apply", "--yes", "--no-failures")
+        return int(cluster["c1"].json("config", "history", "--consistent")["number"])
+
+    sufficient = apply_lease("5s", "6s")
+    apply_lease("6s", "4s")
+    active = apply_lease("4s", "5s")
+    engine.configure()
+    for controller in cluster.all:
+        controller.stop()
+        controller.start()
+        wait_for("it is back", lambda c=controller: c.leads() or cluster.is_voter(c.name))
+    wait_for("it is switched", lambda: "runs on etcd now" in
+             cluster.follower().ctl("cluster", "engine", "etcd", "--yes", check=False).stdout, 60)
+    wait_for("all run etcd", lambda: all(c.cluster().get("leader") and c.cluster()["log"]["engine"] == "etcd"
+                                         for c in cluster.all))
+    for controller, options in ((cluster.leader(), []), (cluster.follower(), ["--force"])):
+        done = controller.ctl("config", "rollback", "--yes", *options, check=False)
+        claim(done.returncode != 0 and re.search("a lease of 4s, .* at least 4200ms", done.stderr), f"{done}")
+    claim(cluster.leader().json("config", "history")["number"] == active, "the policy has changed")
+    cluster.leader().ctl("config", "rollback", str(sufficient), "--yes")
 
 
 @with_each([SmallZooKeeper])

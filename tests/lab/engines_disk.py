@@ -17,7 +17,7 @@ import engines  # noqa: E402
 import run  # noqa: E402
 from engines import NAME, SERVER, Engine, another_leads, fails_over, never_left, trouble_of, with_each  # noqa: E402
 from lab import HERE, Skipped, claim, no_lapse, stays, wait_for  # noqa: E402
-from many_eyes import cut_off, join  # noqa: E402
+from many_eyes import CANARY, cut_off, join, lines, newest  # noqa: E402
 from scenario import SCENARIOS  # noqa: E402
 
 SIZE = 32 << 20
@@ -95,6 +95,49 @@ class Loop512(Disk):
 
 class Loop4096(Loop512):
     sector = 4096
+
+
+class Pair(Loop512):
+    """Two machines that are controllers and nodes, with a check over SSH, and fence devices that need no network."""
+    canaries = f'[ "{CANARY}" ]'
+
+    def configure(self) -> None:
+        super().configure()
+        agent = self.lab.path("fence")
+        with open(agent, "w", encoding="utf-8") as f:
+            f.write(f'#!/bin/sh\n. /dev/stdin\nif [ -e {agent}-$node-is-off ]; then [ $action = off ] || exit 2\n'
+                    "else [ $action = status ]; fi\n")
+        os.chmod(agent, 0o755)
+        devices = "".join(f'pdu{n} : {{ agent = "{agent}"; options = [ "node=n{n}" ]; }};' for n in (1, 2))
+        self.lab.edit_all(
+            ("local : {", f"local : {{ canaries = {self.canaries};"),
+            ('type = "http"; url = "http://$ADDRESS$/";', 'type = "process"; process = "nginx";'),
+            ('vips = [ "web" ];', 'vips = [ "web" ]; fencing = "required";'),
+            ("services : {", f"fences : {{ {devices} }}; recovery : {{ fences_max = 4; }};\nservices : {{"),
+            *((f'"10.77.0.1{n}";', f'"10.77.0.1{n}"; fence = [ "pdu{n}" ];') for n in (1, 2)))
+        for n, controller in enumerate(self.lab.cluster.all, 1):
+            controller.move_to_node(n)
+
+    def arrange(self, leader: str, node: str) -> int:
+        """Returns the newest line of the journal."""
+        cluster = self.lab.cluster
+        wait_for("all is well", lambda: all(
+            c.json("status").get("services", [{}])[0].get("state") == "ok" and all(
+                m.get("connected", True) for m in c.cluster()["members"]) for c in cluster.all), 60)
+        wait_for(f"web is on {node}", lambda: cluster.held_by() == node or cluster.leader().ctl(
+            "switchover", "web", "--to", node, "--yes", check=False) is None, 60, 0.5)
+        wait_for(f"{leader} leads", lambda: cluster[leader].leads() or cluster.leader().ctl(
+            "cluster", "transfer", leader, check=False) is None, 30, 0.5)
+        return int(newest(cluster))
+
+    def switch_off(self, n: int) -> None:
+        self.lab.cluster[f"c{n}"].kill()
+        self.lab.lab("power", n, "off")
+        os.mknod(self.lab.path(f"fence-n{n}-is-off"))
+
+
+class PairWithoutCanary(Pair):
+    canaries = '[ "gateway" ]'  # the lab has none
 
 
 SCENARIOS.clear()
@@ -202,6 +245,48 @@ def a_disk_is_replaced_and_a_slot_is_freed(lab: Any, cluster: Any, engine: Disk)
         controller.start()
     cluster.service_is("n2")
     cluster.agree()
+
+
+def the_unplugged_leader_gives_way(lab: Any, cluster: Any, engine: Pair) -> int:
+    begin = engine.arrange("c1", "n2")
+    lab.lab("cut", 1)
+    wait_for("c2 leads", cluster["c2"].leads, 30)
+    lab.client_reaches("n2", 30)
+    stays("it stays so, for longer than fence_after", lambda: cluster["c2"].leads() and lab.has_address(2),
+          engine.lease_s + 6, no_lapse)
+    claim(not lines(cluster, "switch n2 off", begin), "the healthy node was to be switched off")
+    return begin
+
+
+@with_each([Pair])
+def the_machine_without_a_cable_loses(lab: Any, cluster: Any, engine: Pair) -> None:
+    claim(not any(map(trouble_of, cluster.all)), "a canary answers, but there is a warning")
+    the_unplugged_leader_gives_way(lab, cluster, engine)
+    lab.lab("heal", 1)
+    begin = engine.arrange("c2", "n2")
+    lab.lab("cut", 2)
+    wait_for("c1 leads", cluster["c1"].leads, 30)
+    wait_for("it fences the disconnected holder", lambda: lines(cluster, "switch n2 off", begin), 40)
+    claim(not lines(cluster, "switch n1 off", begin), "the healthy node was to be switched off")
+    engine.switch_off(2)
+    lab.client_reaches("n1", 60)
+
+
+@with_each([PairWithoutCanary])
+def without_a_canary_only_a_dead_machine_is_fenced(lab: Any, cluster: Any, engine: Pair) -> None:
+    for controller in cluster.all:
+        wait_for("its status warns", lambda c=controller: "no canary answers" in trouble_of(c))
+    checked = lab.lab("in", "n1", os.path.join(lab.build, "ephorctl"), "--json", "config", "check",
+                      lab.path("ephor.conf"))
+    claim("local.canaries: this machine has no gateway" in checked, checked)
+    begin = the_unplugged_leader_gives_way(lab, cluster, engine)
+    claim(not lines(cluster, "switch n1 off", begin), "a node was to be switched off")
+    lab.lab("heal", 1)
+    engine.arrange("c1", "n2")
+    predicted = cluster["c1"].json("simulate", "--down", "n2")["services"]
+    claim([service["active"] for service in predicted] == ["n1"], f"one controller is a quorum, but {predicted}")
+    engine.switch_off(2)
+    lab.client_reaches("n1", 60)
 
 
 if __name__ == "__main__":
