@@ -7,6 +7,7 @@
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/fence.h"
 #include "orchestrator/core/pause.h"
+#include "orchestrator/core/replication.h"
 #include "orchestrator/core/verdict.h"
 #include "orchestrator/core/vips.h"
 
@@ -190,6 +191,7 @@ static void blame_rules(const struct failure_world *w, int32_t service, struct f
     /* Failed attempts use up the budget of moves, which is then not the cause. */
     bool is_retried =
         d.rule == RULE_MOVE_BUDGET || d.rule == RULE_HOLD_DOWN || d.rule == RULE_RECOVERY_OPEN;
+    char problem[LINE_SIZE];
     if (is_unnoticed(w, s))
         blame(o, d.rule, BLAME_CHECKS, _("no check reports the failure"));
     else if (d.rule == RULE_FENCE)
@@ -201,6 +203,9 @@ static void blame_rules(const struct failure_world *w, int32_t service, struct f
               _("it may still run, and its node cannot be fenced"));
     else if (setting_of(d.rule) != BLAME_NONE)
         blame(o, d.rule, setting_of(d.rule), d.text);
+    else if (replication_takes_no_writes(core, service) &&
+             replication_problem(core, service, problem) != NULL)
+        blame(o, RULE_NONE, BLAME_STANDBY, problem);
     else if (blame_unreachable(w, s, o) || blame_survivor(w, s, &d, o))
         return;
     else if (s->active != NONE && core_member(core, s->active)->step != STEP_IDLE)

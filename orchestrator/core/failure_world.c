@@ -70,13 +70,10 @@ static bool has_addresses(const struct failure_world *w, int32_t service)
     return true;
 }
 
-/* The server's own setting counts, if it reports one. */
 uint32_t failure_world_count_needed(const struct failure_world *w, int32_t service)
 {
     const struct replication *r = replication_of(w->simulation.core, service);
-    if (r == NULL)
-        return 0;
-    return r->seen.has_synchronous ? r->seen.synchronous : r->synchronous;
+    return r == NULL ? 0 : replication_count_required(r, &r->seen);
 }
 
 bool failure_world_lacks_standbys(const struct failure_world *w, int32_t member)
@@ -92,7 +89,9 @@ bool failure_world_lacks_standbys(const struct failure_world *w, int32_t member)
 
 static bool serves(const struct failure_world *w, int32_t member)
 {
-    return works(w, member) && !failure_world_lacks_standbys(w, member);
+    const struct core *core = w->simulation.core;
+    return works(w, member) && !failure_world_lacks_standbys(w, member) &&
+           !replication_takes_no_writes(core, core_member(core, member)->service);
 }
 
 bool failure_world_is_up(const struct failure_world *w, int32_t service)

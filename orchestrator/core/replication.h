@@ -89,6 +89,10 @@ bool replication_is_behind(const struct core *core, int32_t member, char reason[
 /* What is wrong with the replication of a steady service as a whole; NULL: nothing. */
 const char *replication_problem(const struct core *core, int32_t service, char text[LINE_SIZE]);
 
+/* How many standbys have to confirm each commit of a primary with this position. The server's own
+ * setting counts, if it reports one. */
+uint32_t replication_count_required(const struct replication *r, const struct position *primary);
+
 /* Notes whether the primary takes writes. Returns when time alone changes the answers below. */
 int64_t replication_watch(struct core *core, int32_t service);
 

@@ -17,7 +17,7 @@ static const struct position *position_of(const struct core *core, const struct 
 
 /* ---------------------------------------------------------------- a primary without writes */
 
-static uint32_t count_required(const struct replication *r, const struct position *primary)
+uint32_t replication_count_required(const struct replication *r, const struct position *primary)
 {
     return primary->has_synchronous ? primary->synchronous : r->synchronous;
 }
@@ -61,7 +61,7 @@ static bool shows_no_writes(const struct core *core, const struct replication *r
     const struct position *own = position_of(core, r, s->active);
     if (own->role == POSITION_STANDBY)
         return !s->is_observed;
-    return own->is_known && count_confirming(core, r) < count_required(r, own);
+    return own->is_known && count_confirming(core, r) < replication_count_required(r, own);
 }
 
 int64_t replication_watch(struct core *core, int32_t service)
@@ -156,7 +156,7 @@ static bool write_no_writes(const struct core *core, const struct replication *r
     else if (replication_takes_no_writes(core, r->service))
         text_format(text, LINE_SIZE,
                     _("the primary cannot commit: %u of %u required standbys can confirm a write"),
-                    count_confirming(core, r), count_required(r, own));
+                    count_confirming(core, r), replication_count_required(r, own));
     else
         return false;
     return true;
@@ -185,7 +185,7 @@ static bool write_primary_flaw(const struct core *core, const struct replication
     bool has_setting = r->has_led || core->rules < RULES_DATA;
     if (!own->position.is_known)
         text_format(text, LINE_SIZE, _("the position of the primary is unknown: %s"), own->problem);
-    else if (has_setting && count_required(r, &own->position) < r->synchronous)
+    else if (has_setting && replication_count_required(r, &own->position) < r->synchronous)
         text_format(text, LINE_SIZE,
                     _("the primary waits for %u standbys, but replication.synchronous is %u"),
                     own->position.synchronous, r->synchronous);

@@ -267,6 +267,22 @@ START_TEST(test_a_synchronous_primary_needs_one_of_two_standbys)
 }
 END_TEST
 
+START_TEST(test_a_primary_that_cannot_commit_is_already_down)
+{
+    static const char stuck[] = "primary synchronous=1 5\nconfirming=0";
+    const struct member_position members[] = {{"n1", stuck, "", stuck, 0},
+                                              {"n2", "standby 5", "", "", 0},
+                                              {"n3", "standby 5", "", "", 0}};
+    open_database(3);
+    bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
+                                 .positions = {b.core->leader, "web", 0, 0, members, 3}});
+    bench_wait(&b, 60000);
+    play(n2, COMMANDS_SUCCEED);
+    ck_assert_int_eq(web->result, OUTCOME_ALREADY_DOWN);
+    ck_assert_int_eq(web->setting, BLAME_STANDBY);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("failure_outcome");
@@ -284,6 +300,7 @@ int main(void)
     tcase_add_test(t, test_failback_to_a_member_that_cannot_start_repeats);
     tcase_add_loop_test(t, test_a_synchronous_pair_survives_no_failure, 0, 4);
     tcase_add_test(t, test_a_synchronous_primary_needs_one_of_two_standbys);
+    tcase_add_test(t, test_a_primary_that_cannot_commit_is_already_down);
     suite_add_tcase(suite, t);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
