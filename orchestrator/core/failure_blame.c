@@ -83,27 +83,6 @@ static enum failure_setting obstacle_of(const struct core *core, int32_t member)
     return dependency_next_follower(core, m->service, NONE) != NONE ? BLAME_TOGETHER : BLAME_OTHER;
 }
 
-/* The rules try to promote a member repeatedly, although SSH to its node fails. */
-static bool blame_unreachable(const struct failure_world *w, const struct service *s,
-                              struct failure_outcome *o)
-{
-    const struct core *core = w->simulation.core;
-    const struct node *node = NULL;
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        if (failure_world_is_hit(w, i))
-            continue;
-        node = core_node(core, core_member(core, i)->node);
-        if (node->reach != REACH_DOWN)
-            return false;
-    }
-    if (node == NULL || !service_has_start(s) || verdict_needs_reach(core, s))
-        return false;
-    blame(o, RULE_NO_CANDIDATE, BLAME_STANDBY, "");
-    text_format(o->reason, sizeof(o->reason), _("%s is unreachable over SSH: %s"), node->name,
-                node->reach_text);
-    return true;
-}
-
 /* The first surviving member that cannot take over. False: there is none. */
 static bool blame_survivor(const struct failure_world *w, const struct service *s,
                            const struct decision *d, struct failure_outcome *o)
@@ -206,7 +185,7 @@ static void blame_rules(const struct failure_world *w, int32_t service, struct f
     else if (replication_takes_no_writes(core, service) &&
              replication_problem(core, service, problem) != NULL)
         blame(o, RULE_NONE, BLAME_STANDBY, problem);
-    else if (blame_unreachable(w, s, o) || blame_survivor(w, s, &d, o))
+    else if (blame_survivor(w, s, &d, o))
         return;
     else if (s->active != NONE && core_member(core, s->active)->step != STEP_IDLE)
         blame(o, RULE_RESTART_FIRST, BLAME_RESTART_GRACE, _("it is still being restarted"));

@@ -11,7 +11,8 @@ enum {
     HORIZON_MS = 15 * 60 * 1000,
 };
 
-static void ask(struct simulation *p, enum verb verb, int32_t service, int32_t node)
+static void ask(struct simulation *p, const struct forecast *f, enum verb verb, int32_t service,
+                int32_t node)
 {
     const char *name = service == NONE ? "" : service_name(core_service(p->core, service));
     const char *node_name = node == NONE ? "" : core_node(p->core, node)->name;
@@ -22,8 +23,8 @@ static void ask(struct simulation *p, enum verb verb, int32_t service, int32_t n
                                                  .node = node_name,
                                                  .author = "you",
                                                  .reason = "",
-                                                 .is_stopped = !p->forecast->is_planned,
-                                                 .allows_outage = p->forecast->allows_outage}});
+                                                 .is_stopped = !f->is_planned,
+                                                 .allows_outage = f->allows_outage}});
 }
 
 /* What operators ask for comes before what fails. */
@@ -32,7 +33,6 @@ static void begin(struct failure_world *w, const struct forecast *f)
     struct simulation *p = &w->simulation;
     struct failure failures[FORECAST_WISHES_MAX];
     uint32_t count = 0;
-    p->forecast = f; /* while its requests are made; the world's has only what lasts */
     for (const struct forecast_wish *wish = f->wishes; wish < f->wishes + f->count; wish++) {
         if (wish->kind == FORECAST_STUCK)
             w->forecast.wishes[w->forecast.count++] = *wish;
@@ -42,11 +42,10 @@ static void begin(struct failure_world *w, const struct forecast *f)
             failures[count++] = (struct failure){
                 FAILURE_MEMBER, dependency_member_on(p->core, wish->service, wish->node)};
         else if (wish->kind == FORECAST_MAINTENANCE && w->quorum_lost_by == 0)
-            ask(p, VERB_MAINTENANCE_ON, NONE, wish->node);
+            ask(p, f, VERB_MAINTENANCE_ON, NONE, wish->node);
         else if (wish->kind == FORECAST_FAILOVER && w->quorum_lost_by == 0)
-            ask(p, VERB_FAILOVER, wish->service, wish->node);
+            ask(p, f, VERB_FAILOVER, wish->service, wish->node);
     }
-    p->forecast = &w->forecast;
     failure_world_fail(w, failures, count, p->start_ms);
 }
 

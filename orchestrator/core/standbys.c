@@ -6,7 +6,11 @@
 uint32_t standbys_needed(const struct core *core, int32_t member)
 {
     const struct replication *r = replication_of(core, core_member(core, member)->service);
-    return r == NULL ? 0 : r->synchronous;
+    if (r == NULL)
+        return 0;
+    /* A server that waits for fewer than the policy says may be corrected at any time. */
+    uint32_t required = replication_count_required(r, &r->seen);
+    return required > r->synchronous ? required : r->synchronous;
 }
 
 bool standbys_must_rejoin(const struct core *core, int32_t member)

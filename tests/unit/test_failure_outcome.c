@@ -4,6 +4,7 @@
 #include "orchestrator/core/failure_outcome.h"
 #include "orchestrator/core/forecast.h"
 #include "orchestrator/core/replication.h"
+#include "orchestrator/core/standbys.h"
 
 static struct bench b;
 static struct draft draft;
@@ -283,6 +284,17 @@ START_TEST(test_a_primary_that_cannot_commit_is_already_down)
 }
 END_TEST
 
+START_TEST(test_maintenance_counts_the_standbys_that_the_server_waits_for)
+{
+    open_database(3);
+    replication_at(b.core, 0)->seen.has_synchronous = true;
+    replication_at(b.core, 0)->seen.synchronous = 2;
+    play(n2, COMMANDS_SUCCEED);
+    assert_down(RULE_NONE, BLAME_SYNCHRONOUS);
+    ck_assert_uint_eq(standbys_needed(b.core, 1), 2);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("failure_outcome");
@@ -301,6 +313,7 @@ int main(void)
     tcase_add_loop_test(t, test_a_synchronous_pair_survives_no_failure, 0, 4);
     tcase_add_test(t, test_a_synchronous_primary_needs_one_of_two_standbys);
     tcase_add_test(t, test_a_primary_that_cannot_commit_is_already_down);
+    tcase_add_test(t, test_maintenance_counts_the_standbys_that_the_server_waits_for);
     suite_add_tcase(suite, t);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -163,10 +163,10 @@ static void seat_controller_on_n1(const char *board)
 START_TEST(test_a_controller_fails_with_its_node)
 {
     seat_controller_on_n1("VV");
-    ck_assert(play((struct forecast){{{FORECAST_DOWN, NONE, 0}}, 1, false}));
+    ck_assert(play((struct forecast){{{FORECAST_DOWN, NONE, 0}}, .count = 1}));
     ck_assert_str_eq(history, "0 controller c1: fails with its node: no quorum is left\n");
     seat_controller_on_n1("VVV");
-    ck_assert(play((struct forecast){{{FORECAST_DOWN, NONE, 0}}, 1, false}));
+    ck_assert(play((struct forecast){{{FORECAST_DOWN, NONE, 0}}, .count = 1}));
     ck_assert(tells("leader c2: leads"));
     ck_assert_str_eq(active(), "n2");
 }
@@ -175,7 +175,7 @@ END_TEST
 START_TEST(test_a_node_fails_with_its_only_parent)
 {
     core_node(b.core, 0)->parents[0] = 1;
-    ck_assert(play((struct forecast){{{FORECAST_DOWN, NONE, 1}}, 1, false}));
+    ck_assert(play((struct forecast){{{FORECAST_DOWN, NONE, 1}}, .count = 1}));
     ck_assert(tells("reach n1: unreachable over SSH"));
 }
 END_TEST

@@ -264,10 +264,10 @@ static void start_get(struct context *c)
 static const char *find_conflict(const struct http_request *request)
 {
     static const char *const keys[] = {
-        "about",   "after",  "at",    "check", "consistent",    "count",  "format",
-        "from",    "graph",  "host",  "index", "node",          "number", "object",
-        "page",    "period", "port",  "range", "restart_helps", "role",   "rows",
-        "service", "to",     "topic", "until", "wait"};
+        "about",  "after",   "allow_outage", "at",   "check", "consistent",    "count",
+        "format", "from",    "graph",        "host", "index", "node",          "number",
+        "object", "page",    "period",       "port", "range", "restart_helps", "role",
+        "rows",   "service", "stopped",      "to",   "topic", "until",         "wait"};
     enum { REPEATS_MAX = 16 };
     if (!text_starts_with(http_path(request), API_PREFIX))
         return NULL;
