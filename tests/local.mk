@@ -75,7 +75,7 @@ EXTRA_DIST += tests/needs.py tests/needs.sh \
 	tests/lab/replicated_mysql.py tests/lab/replicated_redis.py tests/lab/scripted_server.py \
 	tests/lab/rolling.py tests/lab/routed.py tests/lab/scenario.py tests/lab/told.py \
 	tests/lab/replicated.py \
-	tests/lab/database_rounds.py tests/lab/postgres_rounds.py tests/lab/postgres_script.py \
+	tests/lab/database_rounds.py tests/lab/postgres_moves.py tests/lab/postgres_rounds.py tests/lab/postgres_script.py \
 	tests/browser/modules.sh tests/lint/eslint.config.js tests/lint/javascript.sh \
 	tests/lint/clang-tidy.yml tests/lint/lint.sh tests/lint/unannotated.txt tests/lint/untidy.txt \
 	tests/lint/coverage.py .clang-format .ci/run

@@ -28,7 +28,7 @@ from replicated import NODES, PATIENCE, edits, hold_back, is_whole, kill, let_th
 from scenario import HASTY, scenario
 
 ROUNDS = os.environ.get("EPHOR_ROUNDS", "6")
-ROUND_S = 10  # about how long one takes
+ROUND_S = 15  # about how long one takes
 REACTION_S = 10  # if Ephor has neither recovered nor given up by then, the repair overlaps with its work
 CLONE_NEWNET = 0x40000000
 
@@ -250,10 +250,14 @@ class PowerStrip(Loop):
 # ---------------------------------------------------------------- acts for all servers
 
 def lag(rounds, primary, standby):
-    hold_back(rounds.lab, standby, primary)
+    """Only if both standbys lag, a failover has rows to lose."""
+    lagging = random.choice(([standby], [n for n in NODES if n != primary]))
+    for n in lagging:
+        hold_back(rounds.lab, n, primary)
     yield
-    with contextlib.suppress(Exception):  # a node that was switched off has lost the rule
-        let_through(rounds.lab, standby)
+    for n in lagging:
+        with contextlib.suppress(subprocess.CalledProcessError):  # a node that was switched off has lost the rule
+            let_through(rounds.lab, n)
 
 
 def switchover(rounds, _, standby):

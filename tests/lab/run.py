@@ -45,6 +45,7 @@ import outages  # noqa: E402,F401
 import partitions  # noqa: E402,F401
 import passive  # noqa: E402,F401
 import policy  # noqa: E402,F401
+import postgres_moves  # noqa: E402,F401
 import postgres_rounds  # noqa: E402,F401
 import postgres_script  # noqa: E402,F401
 import predictions  # noqa: E402,F401
