@@ -255,6 +255,12 @@ def sshd(op):
 @step(2, needs_all_machines=True)
 def drain(op):
     machine = op.important_machine()
+
+    def refusal():
+        """A standby that has just returned needs a moment before it confirms writes."""
+        forecast = op.site.ask(machine, f"simulate?maintenance={machine.name}") or {"lines": []}
+        return next((line["text"] for line in forecast["lines"] if line["event"] == "refused"), "")
+    op.judge.eventually("LIVENESS", refusal)
     op.predict("--drain", machine)
     with op.excused([machine]):
         op.ctl("drain", machine.name, "--yes")
