@@ -108,8 +108,8 @@ static void closed(struct ephor_talk *talk, const char *bytes, size_t size)
                   "(MaxStartups), or it penalises this controller (PerSourcePenaltyExemptList, "
                   "see sshd_config(5))");
     else if (ssh->said[0] != '\0')
-        ephor_end(talk, EPHOR_CRITICAL, "wrong", "it sent '%s' and closed the connection",
-                  ssh->said);
+        ephor_end(talk, EPHOR_CRITICAL, ssh->has_version ? "closed" : "wrong",
+                  "it sent '%s' and closed the connection", ssh->said);
 }
 
 const struct ephor_kind kind_ssh = {

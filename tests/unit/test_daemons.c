@@ -101,6 +101,8 @@ START_TEST(sshd_is_in_trouble)
         observe_said(&t, &check, NULL, "* For us only *\r\nSSH-2.0-x\r\nHTTP/1.1\r\n", false),
         CRITICAL, "protocol", "does not exchange keys"); /* a banner is allowed */
     ASSERT_OBSERVED(observe_said(&t, &check, NULL, "", false), CRITICAL, "closed", "closed");
+    ASSERT_OBSERVED(observe_said(&t, &check, "SSH-2.0-", "SSH-2.0-x\r\n", false), CRITICAL,
+                    "closed", "it sent 'SSH-2.0-x' and closed");
     check.timeout_ms = 200;
     ASSERT_OBSERVED(observe_said(&t, &check, NULL, "SSH-2.0-x\r\n", true), CRITICAL, "hung",
                     "no answer within 200ms");
