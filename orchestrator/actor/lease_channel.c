@@ -17,6 +17,8 @@ enum {
     SLOW_MAX = 2,              /* doublings of the time that a node gets */
 };
 
+static const char no_answer[] = "the lease channel does not answer";
+
 static void on_line(void *data, const char *line)
 {
     lease_reply_parse(data, line);
@@ -46,16 +48,32 @@ bool lease_channel_open(struct actor_node *node)
     return lease_sender_introduce(node);
 }
 
+static int64_t longest_patience_ms(const struct actor_node *node)
+{
+    return node->is_local ? LOCAL_PATIENCE_MS : node->connect_timeout_ms;
+}
+
+/* The login has just succeeded, so the node is busy rather than cut off. Another login would only
+ * add to its load, and discard what it has done so far. */
+static void check_start(struct actor_node *node, int64_t now_ms)
+{
+    int64_t waited_ms = now_ms - node->sent_ms;
+    if (waited_ms > longest_patience_ms(node) << SLOW_MAX)
+        node_lost(node, no_answer);
+    else if (waited_ms > longest_patience_ms(node) && node->told != REACH_TOLD_DOWN)
+        node_report_reach(node, false, no_answer);
+}
+
+/* A new leader's session may have been dead for a while, so it is replaced soon. */
 static void check_patience(struct actor_node *node, int64_t now_ms)
 {
     if (now_ms - node->sent_ms <= node->patience_ms)
         return;
-    int64_t longest_ms = node->is_local ? LOCAL_PATIENCE_MS : node->connect_timeout_ms;
-    node->patience_ms *= 2; /* soon again, since a session is cheap; a slow node gets its time */
-    if (node->patience_ms > longest_ms)
-        node->patience_ms = longest_ms;
+    node->patience_ms *= 2;
+    if (node->patience_ms > longest_patience_ms(node))
+        node->patience_ms = longest_patience_ms(node);
     node->back_off_ms = 0;
-    node_lost(node, "the lease channel does not answer");
+    node_lost(node, no_answer);
 }
 
 int64_t leases_report_ended(struct actor *actor)
@@ -98,7 +116,9 @@ void lease_channel_check(struct actor *actor)
             if (node->slow < SLOW_MAX)
                 node->slow++;
         }
-        if (node->phase == NODE_OPENING || node->phase == NODE_ASKING)
+        if (node->phase == NODE_OPENING)
+            check_start(node, now_ms);
+        else if (node->phase == NODE_ASKING)
             check_patience(node, now_ms);
     }
 }

@@ -586,6 +586,32 @@ START_TEST(test_this_machine_gets_more_time_to_answer_each_time)
 }
 END_TEST
 
+/* Each new login would make a busy node slower, so that none of them would ever succeed. */
+START_TEST(test_a_slow_start_of_the_channel_keeps_the_session)
+{
+    static const struct {
+        int64_t waited_ms;
+        int told, phase;
+    } steps[] = {{1000, REACH_UNTOLD, NODE_OPENING},
+                 {3100, REACH_TOLD_DOWN, NODE_OPENING},
+                 {12100, REACH_TOLD_DOWN, NODE_WAITING}};
+    open_lease();
+    node.retry = timer_new(actor.loop, on_beat, NULL);
+    node.phase = NODE_OPENING;
+    node.told = REACH_UNTOLD;
+    node.patience_ms = NODE_PATIENCE_MS;
+    node.connect_timeout_ms = 3000;
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        node.sent_ms = now_mono_ms() - steps[i].waited_ms;
+        lease_channel_check(&actor);
+        ck_assert_int_eq(node.phase, steps[i].phase);
+        ck_assert_int_eq(node.told, steps[i].told);
+    }
+    timer_free(node.retry);
+    timer_free(node.beat);
+}
+END_TEST
+
 START_TEST(test_time_in_which_it_slept_is_not_the_nodes_silence)
 {
     node.sent_ms = now_mono_ms() - LONG_AGO_MS;
@@ -711,6 +737,7 @@ int main(void)
     tcase_add_test(all, test_a_policy_changes_what_ends_a_release);
     tcase_add_test(all, test_who_does_not_know_waits_from_its_own_start);
     tcase_add_test(all, test_this_machine_gets_more_time_to_answer_each_time);
+    tcase_add_test(all, test_a_slow_start_of_the_channel_keeps_the_session);
     tcase_add_test(all, test_a_node_of_another_cluster_is_not_switched_off);
     tcase_add_test(all, test_a_node_that_was_booted_is_told_again);
     tcase_add_test(all, test_time_in_which_it_slept_is_not_the_nodes_silence);
