@@ -2,7 +2,8 @@
 # Installs the system from which all machines of the system test boot: image.sh DIR PACKAGE...
 #
 # It is this machine's release of Debian with the servers, and with what the PACKAGE files depend on, so that
-# apt can install them there without a network. DIR is kept until these lists change.
+# apt can install them there without a network. DIR is kept until these lists change. The monitored hosts boot
+# from a copy, DIR-hosts.
 set -euo pipefail
 top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=tests/platforms/roots.sh
@@ -13,7 +14,7 @@ wanted=(systemd systemd-sysv systemd-container libpam-systemd dbus openssh-serve
 for package in "${@:2}"; do
     wanted+=("$(dpkg-deb --field "$package" Depends)")
 done
-[ "$(cat "$root/installed" 2>/dev/null)" != "${wanted[*]}" ] || exit 0
+[ "$(cat "$root-hosts/installed" 2>/dev/null)" != "${wanted[*]}" ] || exit 0
 
 if [ ! -e "$root/installed" ]; then
     rm -rf --one-file-system "$root"
@@ -33,3 +34,6 @@ rm -f "$root"/etc/systemd/system/timers.target.wants/*
 : >"$root/etc/machine-id"
 : >"$root/etc/resolv.conf"
 echo "${wanted[*]}" >"$root/installed"
+rm -rf --one-file-system "$root-hosts" "$root-copy"
+cp -a "$root" "$root-copy"
+mv "$root-copy" "$root-hosts"

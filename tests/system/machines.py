@@ -67,10 +67,13 @@ class Host(Device):
     INIT = ("--drop-capability=CAP_SYS_NICE", f"--cpu-affinity={min(os.sched_getaffinity(0))}", "--as-pid2",
             "sh", "-c", "mkdir /run/sshd && exec /usr/sbin/sshd -D -o UsePAM=no")
     INIT_NAME = "(sd-stubinit)"
+    # The kernel locks a library whenever a process maps it. With the same files, a host that waits for the
+    # processor would keep the servers from starting programs.
+    IMAGE_SUFFIX = "-hosts"
 
     def __init__(self, name, number, args, switch=None):
         super().__init__(name, number, switch)
-        self.image = args.image
+        self.image = args.image + self.IMAGE_SUFFIX
         self.cgroup = f"/sys/fs/cgroup/{args.cgroup}"
         self.root, upper, work = (f"{FOLDER}/{name}{part}" for part in ("", ".upper", ".work"))
         self.lock = threading.RLock()  # the fence device and a reboot act from other threads
@@ -194,6 +197,7 @@ class Machine(Host):
     """A container that boots systemd."""
     INIT = ("--boot",)
     INIT_NAME = "systemd"
+    IMAGE_SUFFIX = ""
 
     def wait_until_booted(self):
         wait_for(f"{self.name} has booted",
