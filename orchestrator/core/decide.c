@@ -251,6 +251,14 @@ bool decide_is_stuck(const struct core *core, int32_t service)
            !fence_can(core, core_member(core, core_service(core, service)->active)->node);
 }
 
+const char *decide_skippable_stop(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    bool is_skippable = s->phase == PHASE_STEADY && s->active != NONE && service_has_stop(s) &&
+                        !s->is_observed && (s->is_stop_failed || decide_is_stuck(core, service));
+    return is_skippable ? core_node(core, core_member(core, s->active)->node)->name : NULL;
+}
+
 /* If there is no other place, what is started and stopped, and has no command to restart it, is
  * started again where it is, and what leads is promoted again: its node may have come back as a
  * standby, which no restart changes. */

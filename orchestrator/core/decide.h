@@ -17,6 +17,10 @@ void decide_service(const struct core *core, int32_t service, struct rule_trace 
 /* May its active member's node neither be asked nor be switched off, so that it has to stay? */
 bool decide_is_stuck(const struct core *core, int32_t service);
 
+/* The node on which a failover would skip the stop if a person declared the service stopped: the
+ * stop has failed there, or the node can neither be reached nor be switched off. NULL: none. */
+const char *decide_skippable_stop(const struct core *core, int32_t service);
+
 /* May anything be done automatically now, with this service (or NONE)? Otherwise settles the
  * decision by rule 2, 3, 20 or 22. */
 bool decide_is_allowed(const struct core *core, int32_t service, struct rule_trace *trace,

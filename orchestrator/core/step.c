@@ -21,7 +21,6 @@
 #include "orchestrator/core/recovery.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/survey.h"
-#include "orchestrator/core/unconfirmed_stop.h"
 #include "orchestrator/core/verdict.h"
 
 #include <string.h>
@@ -129,7 +128,7 @@ static int32_t failover_target(const struct core *core, int32_t service, const c
 static bool lacks_declaration(const struct core *core, int32_t service, const struct fact *f,
                               char reply[LINE_SIZE])
 {
-    const char *node = unconfirmed_stop_skippable(core, service);
+    const char *node = decide_skippable_stop(core, service);
     const char *name = service_name(core_service(core, service));
     if (core->rules < RULES_DECLARED_STOP || f->request.is_stopped || node == NULL ||
         !decide_is_stuck(core, service))
@@ -145,7 +144,7 @@ static void apply_declaration(struct core *core, int32_t service, const struct f
                               struct effects *effects)
 {
     struct service *s = core_service(core, service);
-    const char *node = unconfirmed_stop_skippable(core, service);
+    const char *node = decide_skippable_stop(core, service);
     if (core->rules < RULES_DECLARED_STOP || node == NULL)
         return;
     if (f->request.is_stopped)

@@ -52,14 +52,6 @@ static void ask_again(struct core *core, struct member *m)
                                : 0));
 }
 
-const char *unconfirmed_stop_skippable(const struct core *core, int32_t service)
-{
-    const struct service *s = core_service(core, service);
-    bool is_skippable = s->phase == PHASE_STEADY && s->active != NONE && service_has_stop(s) &&
-                        !s->is_observed && (s->is_stop_failed || decide_is_stuck(core, service));
-    return is_skippable ? node_of(core, core_member(core, s->active))->name : NULL;
-}
-
 void unconfirmed_stop_note(struct core *core, int32_t member)
 {
     if (core->rules >= RULES_SAFE)

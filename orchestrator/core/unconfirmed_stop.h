@@ -7,10 +7,6 @@
 
 #include "orchestrator/core/core.h"
 
-/* The node on which a failover would skip the stop if a person declared the service stopped: the
- * stop has failed there, or the node can neither be reached nor be switched off. NULL: none. */
-const char *unconfirmed_stop_skippable(const struct core *core, int32_t service);
-
 /* Each try can interrupt a service that half stops, so the delay before the next one grows with
  * the failures of this member, from first_ms. */
 void unconfirmed_stop_count_failure(struct core *core, struct member *m);

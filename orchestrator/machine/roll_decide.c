@@ -5,7 +5,6 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/decide.h"
 #include "orchestrator/core/dependencies.h"
-#include "orchestrator/core/unconfirmed_stop.h"
 
 #include <string.h>
 
@@ -426,7 +425,7 @@ void roll_decide(const struct roll_view *view, struct roll_decision *d)
 bool roll_step_is_withheld(const struct roll_view *view, const struct roll_decision *d)
 {
     return view->core->rules < RULES_DECLARED_STOP && d->action == ROLL_RETURN &&
-           unconfirmed_stop_skippable(view->core, d->service) != NULL;
+           decide_skippable_stop(view->core, d->service) != NULL;
 }
 
 const char *roll_next_leader(const struct roll_view *view)

@@ -4,8 +4,8 @@
 #include "orchestrator/status/actions.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/decide.h"
 #include "orchestrator/core/dependencies.h"
-#include "orchestrator/core/unconfirmed_stop.h"
 #include "orchestrator/status/api/acknowledge.h"
 #include "orchestrator/status/api/form.h"
 #include "orchestrator/status/context.h"
@@ -348,7 +348,7 @@ static bool would_skip_stop(const struct core *core, const char *name, char why[
     int32_t service = core == NULL ? NONE : core_find_service(core, name);
     if (service == NONE || core->rules >= RULES_DECLARED_STOP)
         return false;
-    const char *node = unconfirmed_stop_skippable(core, dependency_head(core, service));
+    const char *node = decide_skippable_stop(core, dependency_head(core, service));
     if (node != NULL)
         text_format(why, LINE_SIZE,
                     "%s may still run on %s: stop it there, then run 'ephorctl failover %s "

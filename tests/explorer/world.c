@@ -5,8 +5,8 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/decide.h"
 #include "orchestrator/core/stale.h"
-#include "orchestrator/core/unconfirmed_stop.h"
 
 #include <string.h>
 
@@ -280,7 +280,7 @@ static void add_facts(struct menu *menu, struct system sys, const struct plan *p
             add_toggle(menu, core_node(core, i)->in_maintenance, ACT_MAINTAIN, i);
         for (int32_t s = 0; s < world_services(plan) && (plan->may & MAY_FAILOVER); s++) {
             add_accident(menu, ACT_FAILOVER, i, s, 0);
-            if (unconfirmed_stop_skippable(core, s) != NULL)
+            if (decide_skippable_stop(core, s) != NULL)
                 add_accident(menu, ACT_FAILOVER, i, s, 1);
         }
     }

@@ -2,10 +2,10 @@
 #include "orchestrator/status/api/api.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/decide.h"
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/profile.h"
 #include "orchestrator/core/replication.h"
-#include "orchestrator/core/unconfirmed_stop.h"
 #include "orchestrator/core/vips.h"
 #include "orchestrator/status/api/api_roll.h"
 #include "orchestrator/status/notify/attention_note.h"
@@ -228,7 +228,7 @@ static void write_service(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_text(w, "rule_name", rule_name(rule));
     jsonw_text(w, "reason", why);
     jsonw_text(w, "unconfirmed_stop",
-               unconfirmed_stop_skippable(view->core, dependency_head(view->core, i)));
+               decide_skippable_stop(view->core, dependency_head(view->core, i)));
     view_diagnose_service(view, i, &diagnosis);
     api_write_diagnosis(w, &diagnosis);
     attention_write(w, view, service_name(s));
