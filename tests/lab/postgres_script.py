@@ -180,6 +180,7 @@ def two_promotions_from_one_place_are_told_apart(m):
 
     m.configure(2, "SET primary_conninfo = 'host=10.77.0.13'")
     m.wait_for_position(2, "cannot replay the WAL that it has received")
+    m.set(2, "patience=1")
     m.fails(2, to(3), "rebuild")
 
 
