@@ -256,8 +256,7 @@ def lag(rounds, primary, standby):
         hold_back(rounds.lab, n, primary)
     yield
     for n in lagging:
-        with contextlib.suppress(subprocess.CalledProcessError):  # a node that was switched off has lost the rule
-            let_through(rounds.lab, n)
+        let_through(rounds.lab, n)
 
 
 def switchover(rounds, _, standby):

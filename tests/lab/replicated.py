@@ -78,7 +78,8 @@ def hold_back(lab, standby, primary):
 
 
 def let_through(lab, standby):
-    nft(lab, standby, "delete table ip lag")
+    """Also if the node has lost the rule together with its power."""
+    nft(lab, standby, "add table ip lag; delete table ip lag")
 
 
 def kill(lab, n, *names):
