@@ -206,8 +206,8 @@ static bool is_only_primary(const struct judge *j, int32_t candidate, struct fin
         bool is_old = i == j->primary;
         if (i != candidate && position_of(j, i)->role == POSITION_PRIMARY &&
             (is_old ? !j->is_live : is_witness(j, i)))
-            return reject(f, !is_old, _("would be a second primary next to %s"),
-                          node_name(j->core, i));
+            return reject(f, !is_old && j->core->rules < RULES_DATA,
+                          _("would be a second primary next to %s"), node_name(j->core, i));
     }
     return true;
 }

@@ -251,6 +251,17 @@ START_TEST(test_rule_34_the_first_primary_is_the_existing_one)
 }
 END_TEST
 
+START_TEST(test_rule_34_accepting_a_loss_makes_no_second_primary)
+{
+    open_cluster();
+    confirm("primary 5", "primary 5", "standby 5");
+    ck_assert_why("n3 would be a second primary next to n1");
+    ck_assert_ptr_null(strstr(why(), "--accept-loss"));
+    accept_loss("n3");
+    ck_assert_int_eq(web()->phase, PHASE_STEADY);
+}
+END_TEST
+
 START_TEST(test_the_others_rejoin_after_the_promotion_or_when_they_are_back)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
@@ -348,6 +359,7 @@ int main(void)
     tcase_add_test(tcase, test_rule_34_a_drain_whose_target_stalls_is_undone_and_not_repeated);
     tcase_add_loop_test(tcase, test_rule_34_the_first_primary_is_the_existing_one, 0,
                         COUNT(placements));
+    tcase_add_test(tcase, test_rule_34_accepting_a_loss_makes_no_second_primary);
     tcase_add_test(tcase, test_the_others_rejoin_after_the_promotion_or_when_they_are_back);
     tcase_add_test(tcase, test_positions_survive_a_snapshot_and_a_new_policy);
     tcase_add_test(tcase, test_replication_waits_until_all_controllers_know_it);
