@@ -2,8 +2,8 @@
  * accidents (sim_world.h), and says which invariant (sim_check.h) the first bad ones break.
  *
  *   sim [--seeds N] [--first S] [--servers 3|5] [--seconds V] [--jobs J]
- *       [--keep-going]
- *   sim --seed S [--servers 3|5] [--seconds V] [--trace]
+ *       [--keep-going] [--scenario NAME]
+ *   sim --seed S [--servers 3|5] [--seconds V] [--trace] [--scenario NAME]
  *
  * Seeds run in a child, so that a core that aborts costs one seed and not the rest. Built with
  * SIM_EXPECTS it runs a core, or a driver, with a planted mistake, and succeeds if one of those
@@ -23,6 +23,9 @@
 #ifndef SIM_SERVERS
 #define SIM_SERVERS 3
 #endif
+#ifndef SIM_SCENARIO
+#define SIM_SCENARIO NULL
+#endif
 #ifndef SIM_CONSEQUENCES
 #define SIM_CONSEQUENCES 0
 #endif
@@ -34,6 +37,7 @@ int main(int argc, char **argv)
                                                .first = SIM_FIRST,
                                                .within = SIM_WITHIN,
                                                .servers = SIM_SERVERS,
+                                               .scenario = SIM_SCENARIO,
                                                .looks_at_consequences = SIM_CONSEQUENCES};
     return sim_run(&sim_suite, &planted, argc, argv);
 }

@@ -44,8 +44,10 @@ static void report(const struct options *options, struct job *job, const char *w
         printf("the planted mistake is found: seed %lu breaks %s: %s\n", job->seed, what, detail);
         return;
     }
-    printf("seed %lu breaks %s: %s\n  replay: %s --servers %u --seconds %ld --seed %lu --trace\n",
-           job->seed, what, detail, options->suite->name, options->servers, options->seconds,
+    printf("seed %lu breaks %s: %s\n  replay: %s", job->seed, what, detail, options->suite->name);
+    if (options->suite->scenario != NULL)
+        printf(" --scenario %s", options->suite->scenario);
+    printf(" --servers %u --seconds %ld --seed %lu --trace\n", options->servers, options->seconds,
            job->seed);
     fflush(stdout);
 }
@@ -143,6 +145,7 @@ static int print_totals(const struct options *options, const struct job *jobs)
 {
     bool is_own =
         options->suite->total_count == 0; /* what stands on the log does not do all of this */
+    bool has_faults = !options->suite->is_scripted;
     const struct sim_total table[] = {
         TOTAL(seeds, true),
         TOTAL(events, true),
@@ -152,9 +155,9 @@ static int print_totals(const struct options *options, const struct job *jobs)
         TOTAL(reads, is_own),
         TOTAL(snapshots_taken, true),
         TOTAL(snapshots_installed, is_own),
-        TOTAL(crashes, true),
-        TOTAL(stops, true),
-        TOTAL(storage_failures, true),
+        TOTAL(crashes, has_faults),
+        TOTAL(stops, has_faults),
+        TOTAL(storage_failures, has_faults),
         TOTAL(damages, is_own),
         TOTAL(reverts, is_own),
         TOTAL(changes, is_own),
@@ -206,19 +209,25 @@ static uint64_t number(const char *text)
     return value;
 }
 
+static const struct sim_suite *find_scenario(const struct sim_suite *first, const char *name)
+{
+    for (const struct sim_suite *suite = first; suite != NULL; suite = suite->next)
+        if (name == NULL || (suite->scenario != NULL && strcmp(suite->scenario, name) == 0))
+            return suite;
+    fprintf(stderr, "%s: there is no scenario '%s'\n", first->name, name);
+    exit(2);
+}
+
 static void parse(int argc, char **argv, struct options *options)
 {
     static const struct option names[] = {
-        {"seeds", required_argument, NULL, 'n'},
-        {"first", required_argument, NULL, 'f'},
-        {"seed", required_argument, NULL, 's'},
-        {"servers", required_argument, NULL, 'v'},
-        {"seconds", required_argument, NULL, 'd'},
-        {"jobs", required_argument, NULL, 'j'},
-        {"trace", no_argument, NULL, 't'},
-        {"keep-going", no_argument, NULL, 'k'},
-        {0},
+        {"seeds", required_argument, NULL, 'n'},    {"first", required_argument, NULL, 'f'},
+        {"seed", required_argument, NULL, 's'},     {"servers", required_argument, NULL, 'v'},
+        {"seconds", required_argument, NULL, 'd'},  {"jobs", required_argument, NULL, 'j'},
+        {"trace", no_argument, NULL, 't'},          {"keep-going", no_argument, NULL, 'k'},
+        {"scenario", required_argument, NULL, 'c'}, {0},
     };
+    const char *scenario = options->planted->scenario;
     int c;
     while ((c = getopt_long(argc, argv, "", names, NULL)) != -1) {
         switch (c) {
@@ -248,10 +257,14 @@ static void parse(int argc, char **argv, struct options *options)
         case 't':
             options->has_trace = true;
             break;
+        case 'c':
+            scenario = optarg;
+            break;
         default:
             exit(2);
         }
     }
+    options->suite = find_scenario(options->suite, scenario);
 }
 
 int sim_run(const struct sim_suite *suite, const struct sim_planted *planted, int argc, char **argv)

@@ -22,6 +22,9 @@ struct sim_suite {
     void (*close)(struct sim_world *world); /* before the world goes; NULL: nothing to do */
     const struct sim_total *totals;         /* of its own bytes */
     size_t total_count;
+    bool is_scripted;             /* servers have no random faults */
+    const char *scenario;         /* what --scenario calls it; NULL: there are no others */
+    const struct sim_suite *next; /* another scenario */
 };
 
 extern const struct sim_suite sim_suite;
@@ -31,6 +34,7 @@ struct sim_planted {
     const char *expects; /* names of invariants, one of which it breaks; "": there is no mistake */
     uint64_t first, within; /* the first seed, and how many */
     uint32_t servers;
+    const char *scenario;       /* NULL: the first one */
     bool looks_at_consequences; /* see struct sim_world */
 };
 

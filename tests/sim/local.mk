@@ -2,7 +2,10 @@
 # consensus core, with nodes, services and paths. See whole.h.
 WHOLE_WORLD = \
 	tests/sim/whole.h tests/sim/whole_accidents.c tests/sim/whole_channel.c tests/sim/whole_check.c tests/sim/whole_check.h \
-	tests/sim/whole_checker.c tests/sim/whole_cluster.c tests/sim/whole_controller.c \
+	tests/sim/whole_checker.c tests/sim/whole_cluster.c tests/sim/whole_command.c \
+	tests/sim/whole_controller.c tests/sim/whole_data_check.c tests/sim/whole_database.c \
+	tests/sim/whole_database.h tests/sim/whole_drills.c tests/sim/whole_machines.c \
+	tests/sim/whole_operator.c tests/sim/whole_roll.c tests/sim/whole_scenario.c \
 	tests/sim/whole_engine.c tests/sim/whole_faults.c tests/sim/whole_node.c \
 	tests/sim/whole_policy.c tests/sim/whole_programs.c \
 	tests/sim/whole_provider.c tests/sim/whole_step.c tests/sim/whole_step.h tests/sim/whole_sys.c \
@@ -26,7 +29,7 @@ WHOLE_PRODUCT = \
 	orchestrator/quorum/leader_change.c orchestrator/quorum/connectivity_report.c \
 	orchestrator/quorum/leader_handover.c orchestrator/quorum/presence.c orchestrator/quorum/proposals.c \
 	orchestrator/quorum/passive.c orchestrator/quorum/quorum.c orchestrator/quorum/linearizable_reads.c orchestrator/quorum/retired.c \
-	orchestrator/quorum/connectivity.c orchestrator/quorum/login_tests.c \
+	orchestrator/quorum/connectivity.c orchestrator/quorum/login_tests.c orchestrator/quorum/roll_work.c \
 	orchestrator/checker/job_trends.c \
 	orchestrator/checker/job_hours.c orchestrator/checker/job_results.c \
 	orchestrator/checker/job_duty.c orchestrator/checker/job_relay.c orchestrator/quorum/relay.c \
@@ -53,16 +56,17 @@ whole_LDADD = libwhole.a $(WHOLE_LIBS)
 VIRTUAL_TESTS += tests/sim/whole-1.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
 EXTRA_DIST += tests/sim/whole.sh tests/sim/whole-1.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
 
-# SEEDS=n of them, of one, three and five controllers; FIRST=s begins elsewhere.
+# SEEDS=n of each scenario, with one, three and five controllers. FIRST=s begins elsewhere, and
+# SCENARIOS="rolls drills" runs only those.
 .PHONY: check-whole
 check-whole: whole
-	@for n in 1 3 5; do \
+	@for s in $${SCENARIOS:-general rolls databases drills}; do for n in 1 3 5; do \
 	  began=$$(date +%s); \
-	  ./whole --servers $$n --seeds $${SEEDS:-20000} --first $${FIRST:-1} \
+	  ./whole --scenario $$s --servers $$n --seeds $${SEEDS:-20000} --first $${FIRST:-1} \
 	    --jobs $${JOBS:-$$(nproc)} || exit 1; \
 	  took=$$(($$(date +%s) - began + 1)); \
-	  echo "$$n controllers: $$(($${SEEDS:-20000} * 60 / took)) seeds a minute"; \
-	done
+	  echo "$$s, $$n controllers: $$(($${SEEDS:-20000} * 60 / took)) seeds a minute"; \
+	done; done
 
 # Checks on 20 machines: 50,000 of them in `make check`, CHECKS=n (1,000,000) here, which needs 1 GB.
 check_PROGRAMS += distribution_sim

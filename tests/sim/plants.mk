@@ -11,7 +11,11 @@ WHOLE_PLANTED = \
 	whole_planted_two_leaders whole_planted_observed whole_planted_untold \
 	whole_planted_timing whole_planted_paused whole_planted_slowed whole_planted_booted \
 	whole_planted_rival whole_planted_inside whole_planted_leftover whole_planted_copied \
-	whole_planted_claimed whole_planted_clock whole_planted_fallback
+	whole_planted_claimed whole_planted_clock whole_planted_fallback \
+	whole_planted_unprepared whole_planted_switchover whole_planted_roll_declares whole_planted_spared \
+	whole_planted_max_lag whole_planted_floor whole_planted_errant whole_planted_went_back \
+	whole_planted_standbys whole_planted_rejoining whole_planted_drained whole_planted_unplugged \
+	whole_planted_hosts whole_planted_commits
 whole_plant = $(MKDIR_P) tests/sim && sh $(srcdir)/tests/explorer/plant.sh
 
 # A lease ends when its last line is dated, and nobody waits it out.
@@ -215,7 +219,7 @@ tests/sim/whole_planted_journal.c: orchestrator/quorum/quorum.c tests/explorer/p
 	  's/^        engine_journal(q->engine, \&row);/        if (line->event != EVENT_VIP) engine_journal(q->engine, \&row);/'
 
 # The node does as anybody says.
-whole_planted_epoch_SOURCES = tests/raft/sim.c tests/sim/whole_node.c
+whole_planted_epoch_SOURCES = tests/raft/sim.c tests/sim/whole_command.c tests/sim/whole_node.c
 whole_planted_epoch_CPPFLAGS = $(WHOLE_CPPFLAGS) -DWHOLE_NODE_IGNORES_EPOCH=1 \
 	-DSIM_EXPECTS='"NO-RESURRECTION"' -DSIM_WITHIN=3000
 whole_planted_epoch_CFLAGS = $(WHOLE_CFLAGS)
@@ -282,7 +286,7 @@ whole_planted_inside_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_inside_LDADD = libwhole.a $(WHOLE_LIBS)
 
 # The node does what it is asked once more.
-whole_planted_twice_SOURCES = tests/raft/sim.c tests/sim/whole_node.c
+whole_planted_twice_SOURCES = tests/raft/sim.c tests/sim/whole_command.c
 whole_planted_twice_CPPFLAGS = $(WHOLE_CPPFLAGS) -DWHOLE_NODE_FORGETS_ORDERS=1 \
 	-DSIM_EXPECTS='"RESUME"' -DSIM_WITHIN=3000
 whole_planted_twice_CFLAGS = $(WHOLE_CFLAGS)
@@ -316,7 +320,7 @@ tests/sim/whole_planted_two_programs.c: orchestrator/actor/providers.c tests/exp
 whole_planted_two_leaders_SOURCES = tests/raft/sim.c
 nodist_whole_planted_two_leaders_SOURCES = tests/sim/whole_planted_two_leaders.c
 whole_planted_two_leaders_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"ONE-RUNNER"' -DSIM_WITHIN=1000
+	-DSIM_EXPECTS='"ONE-PRIMARY"' -DSIM_WITHIN=1000
 whole_planted_two_leaders_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_two_leaders_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_two_leaders.c: orchestrator/core/move.c tests/explorer/plant.sh
@@ -327,7 +331,7 @@ tests/sim/whole_planted_two_leaders.c: orchestrator/core/move.c tests/explorer/p
 whole_planted_leftover_SOURCES = tests/raft/sim.c
 nodist_whole_planted_leftover_SOURCES = tests/sim/whole_planted_leftover.c
 whole_planted_leftover_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"LIVENESS"' -DSIM_WITHIN=3000
+	-DSIM_EXPECTS='"LIVENESS"' -DSIM_FIRST=1792 -DSIM_WITHIN=3000
 whole_planted_leftover_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_leftover_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_leftover.c: orchestrator/core/unconfirmed_stop.c tests/explorer/plant.sh
@@ -355,3 +359,156 @@ whole_planted_untold_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_untold.c: orchestrator/core/move.c tests/explorer/plant.sh
 	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ move.c \
 	  's/s->is_observed ? "would " : ""/s->is_observed ? "" : ""/'
+
+# The next holder opens its guard while the address is still configured from an earlier lease.
+whole_planted_unprepared_SOURCES = tests/raft/sim.c tests/sim/whole_node.c
+whole_planted_unprepared_CPPFLAGS = $(WHOLE_CPPFLAGS) -DWHOLE_NODE_OPENS_OVER_ADDRESS=1 \
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' -DSIM_FIRST=153 -DSIM_WITHIN=3000
+whole_planted_unprepared_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_unprepared_LDADD = libwhole.a $(WHOLE_LIBS)
+
+# Every failover counts as the declaration that the service is stopped.
+whole_planted_switchover_SOURCES = tests/raft/sim.c
+nodist_whole_planted_switchover_SOURCES = tests/sim/whole_planted_switchover.c
+whole_planted_switchover_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
+	-DSIM_EXPECTS='"ONE-PRIMARY"' -DSIM_FIRST=9 -DSIM_WITHIN=2000
+whole_planted_switchover_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_switchover_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_switchover.c: orchestrator/machine/fact_message.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/machine $@ fact_message.c \
+	  's/is_stopped = m->stopped;/is_stopped = true;/'
+
+# A roll declares a service stopped to move it back from an unreachable node.
+whole_planted_roll_declares_SOURCES = tests/raft/sim.c
+nodist_whole_planted_roll_declares_SOURCES = tests/sim/whole_planted_roll_declares.c tests/sim/whole_planted_roll_declares_too.c
+whole_planted_roll_declares_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
+	-DSIM_EXPECTS='"ONE-PRIMARY"' -DSIM_FIRST=9 -DSIM_WITHIN=2000
+whole_planted_roll_declares_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_roll_declares_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_roll_declares.c: orchestrator/machine/roll.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/machine $@ roll.c \
+	  's/^    step->request.author = ROLL_AUTHOR;/& step->request.is_stopped = true;/'
+tests/sim/whole_planted_roll_declares_too.c: orchestrator/machine/roll_decide.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/machine $@ roll_decide.c \
+	  's/&& is_beyond_stop(core, service)/& \&\& service < 0/'
+
+# An old primary that returns during maintenance is not demoted.
+whole_planted_spared_SOURCES = tests/raft/sim.c
+nodist_whole_planted_spared_SOURCES = tests/sim/whole_planted_spared.c
+whole_planted_spared_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
+	-DSIM_EXPECTS='"ONE-PRIMARY"' -DSIM_FIRST=11 -DSIM_WITHIN=2000
+whole_planted_spared_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_spared_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_spared.c: orchestrator/core/unconfirmed_stop.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ unconfirmed_stop.c \
+	  's/core->rules < RULES_SAFE_MAINTENANCE && //'
+
+# A failover accepts any known loss.
+whole_planted_max_lag_SOURCES = tests/raft/sim.c
+nodist_whole_planted_max_lag_SOURCES = tests/sim/whole_planted_max_lag.c
+whole_planted_max_lag_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
+	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_FIRST=4 -DSIM_WITHIN=2000
+whole_planted_max_lag_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_max_lag_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_max_lag.c: orchestrator/core/promotion.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ promotion.c \
+	  's/return f->loss <= j->r->max_lag ||/return f->loss != POSITION_UNKNOWN ||/'
+
+# Synchronous replication that is on again is taken to cover earlier writes.
+whole_planted_floor_SOURCES = tests/raft/sim.c
+nodist_whole_planted_floor_SOURCES = tests/sim/whole_planted_floor.c
+whole_planted_floor_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
+	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_FIRST=12 -DSIM_WITHIN=2000
+whole_planted_floor_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_floor_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_floor.c: orchestrator/core/replication.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ replication.c \
+	  's/r->has_led && copies > r->copies/r->has_led \&\& copies > r->copies + 9/'
+
+# A local write makes a standby the newest.
+whole_planted_errant_SOURCES = tests/raft/sim.c
+nodist_whole_planted_errant_SOURCES = tests/sim/whole_planted_errant.c
+whole_planted_errant_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
+	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_FIRST=13 -DSIM_WITHIN=2000
+whole_planted_errant_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_errant_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_errant.c: orchestrator/core/replication.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ replication.c \
+	  's/else if (before->is_known && !may_be_ahead)/else if (before->is_known \&\& !may_be_ahead \&\& member < 0)/'
+
+# A rejoin discards what only the standbys have, after the primary went back.
+whole_planted_went_back_SOURCES = tests/raft/sim.c
+nodist_whole_planted_went_back_SOURCES = tests/sim/whole_planted_went_back.c
+whole_planted_went_back_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
+	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_FIRST=14 -DSIM_WITHIN=2000
+whole_planted_went_back_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_went_back_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_went_back.c: orchestrator/core/rejoin.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ rejoin.c \
+	  's/if (r->lost.is_known)/if (r->lost.is_known \&\& member < 0)/'
+
+# A roll does not count synchronous standbys.
+whole_planted_standbys_SOURCES = tests/raft/sim.c
+nodist_whole_planted_standbys_SOURCES = tests/sim/whole_planted_standbys.c
+whole_planted_standbys_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
+	-DSIM_EXPECTS='"NO-HARM"' -DSIM_FIRST=69 -DSIM_WITHIN=2000
+whole_planted_standbys_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_standbys_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_standbys.c: orchestrator/core/standbys.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ standbys.c \
+	  's/return required > r->synchronous ? .*/return 0 * required;/'
+
+# The command of a roll does not wait for a rejoin on its node.
+whole_planted_rejoining_SOURCES = tests/raft/sim.c
+nodist_whole_planted_rejoining_SOURCES = tests/sim/whole_planted_rejoining.c
+whole_planted_rejoining_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
+	-DSIM_EXPECTS='"ONE-RECOVERY"' -DSIM_FIRST=5 -DSIM_WITHIN=2000
+whole_planted_rejoining_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_rejoining_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_rejoining.c: orchestrator/machine/roll_obstacles.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/machine $@ roll_obstacles.c \
+	  's/is_moving(core, m, why) || is_worked_on(core, m, why) ||/is_moving(core, m, why) ||/'
+
+# Drained nodes count as failed.
+whole_planted_drained_SOURCES = tests/raft/sim.c
+nodist_whole_planted_drained_SOURCES = tests/sim/whole_planted_drained.c
+whole_planted_drained_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
+	-DSIM_EXPECTS='"LIVENESS"' -DSIM_FIRST=8 -DSIM_WITHIN=2000
+whole_planted_drained_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_drained_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_drained.c: orchestrator/core/common_cause.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ common_cause.c \
+	  's/own->in_maintenance && core->rules >= RULES_SAFE_MAINTENANCE/own->in_maintenance \&\& i < 0/'
+
+# A leader that only the shared disk confirms does not doubt its own network.
+whole_planted_unplugged_SOURCES = tests/raft/sim.c
+nodist_whole_planted_unplugged_SOURCES = tests/sim/whole_planted_unplugged.c
+whole_planted_unplugged_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
+	-DSIM_EXPECTS='"QUORUM-ACTS LIVENESS"' -DSIM_FIRST=15 -DSIM_WITHIN=2000
+whole_planted_unplugged_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_unplugged_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_unplugged.c: orchestrator/quorum/connectivity_report.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ connectivity_report.c \
+	  's/if (!status.is_unanswered)/if (!status.is_unanswered || q != NULL)/'
+
+# The failure analysis recognizes a controller on a node only by its name.
+whole_planted_hosts_SOURCES = tests/raft/sim.c
+nodist_whole_planted_hosts_SOURCES = tests/sim/whole_planted_hosts.c
+whole_planted_hosts_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
+	-DSIM_EXPECTS='"PREDICTED"' -DSIM_FIRST=48 -DSIM_WITHIN=2000
+whole_planted_hosts_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_hosts_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_hosts.c: orchestrator/core/controllers.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ controllers.c \
+	  's/return c->node > 0 ?/return c->node < 0 ?/'
+
+# The failure analysis does not know that commits need standbys.
+whole_planted_commits_SOURCES = tests/raft/sim.c
+nodist_whole_planted_commits_SOURCES = tests/sim/whole_planted_commits.c
+whole_planted_commits_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
+	-DSIM_EXPECTS='"PREDICTED"' -DSIM_SERVERS=1 -DSIM_FIRST=48 -DSIM_WITHIN=2000
+whole_planted_commits_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_commits_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_commits.c: orchestrator/core/failure_world.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ failure_world.c \
+	  's/return standbys < needed;/return standbys > needed;/'

@@ -19,7 +19,7 @@ static void choose_fast(struct whole *whole)
 {
     struct whole_profile *p = &whole->profile;
     struct sim_profile *net = &whole->world->profile;
-    p->is_fast = whole->world->seed % FAST_SEEDS == 0;
+    p->is_fast = p->scenario == WHOLE_GENERAL && whole->world->seed % FAST_SEEDS == 0;
     if (!p->is_fast)
         return;
     net->fast_election_ms = FAST_ELECTION_MS;
@@ -43,8 +43,9 @@ void whole_accidents_choose(struct whole *whole)
     p->has_slow_agents = kind == 4;
     p->has_set_clocks = kind == 6;
     p->has_lag = kind == 6 && whole->controllers_count > 1;
-    p->has_copy = kind == 0 && whole->controllers_count > 1 && !p->has_providers;
-    p->has_rival = kind == 7;
+    p->has_copy = kind == 0 && p->scenario == WHOLE_GENERAL && whole->controllers_count > 1 &&
+                  !p->has_providers;
+    p->has_rival = kind == 7 && p->scenario == WHOLE_GENERAL;
     p->is_rival_lasting = p->has_rival && !p->is_fencing_required &&
                           whole->world->seed / 256 % 2 == 0 && p->nodes > 2 && p->tie == 0 &&
                           p->capacity == 0 && !p->is_kept && !p->is_active_only[0] &&
@@ -214,9 +215,26 @@ static void set_clock(struct whole *whole)
     whole_trace(whole, "%u: its time is set, and is %ld ms off", c->id, c->set_ms);
 }
 
+static void on_plug(struct whole_call *call)
+{
+    whole_machine_set_unplugged(call->data, false);
+}
+
+static void pull_cable(struct whole *whole)
+{
+    struct whole_node *node = whole_some_controller(whole)->host;
+    whole_machine_set_unplugged(node, true);
+    whole_call_in(whole, sim_between(&whole->world->random, RACK_MIN_US, RACK_MAX_US), NULL, NULL,
+                  on_plug, node);
+}
+
 bool whole_accident_strikes(struct whole *whole)
 {
     struct sim_random *random = &whole->world->random;
+    if (whole->profile.is_hosted && sim_percent(random, 15)) {
+        pull_cable(whole);
+        return true;
+    }
     if (whole->profile.has_set_clocks && sim_percent(random, 20)) {
         set_clock(whole);
         return true;

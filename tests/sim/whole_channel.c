@@ -6,6 +6,7 @@
 
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
+#include "tests/sim/whole_database.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,14 +15,14 @@ enum {
     AGAIN_MIN_US = 200000, /* retransmission */
     AGAIN_MAX_US = 3000000,
     PATIENCE_US = 15000000,
-    CHANNELS_MAX = 32, /* of one session, closed ones included */
+    CHANNELS_MAX = 32, /* of one session */
 };
 
 const char channel_lease_program[] = "lease";
 const char channel_order_program[] = "order";
 const char channel_ready_program[] = "ready";
 const char channel_roll_program[] = "roll";
-const char channel_check_program[] = "check"; /* nobody asks for it here */
+const char channel_check_program[] = "check"; /* only for positions */
 
 enum item_kind { ITEM_BEGIN, ITEM_LINE, ITEM_END };
 
@@ -55,13 +56,15 @@ struct ssh {
 
 struct channel {
     struct ssh *ssh;
-    bool is_lease;
+    const char *program;
     const struct channel_ops *ops;
     void *data;
     bool is_open;  /* the actor has it */
     bool is_alive; /* its program runs */
     struct whole_command *command;
     struct whole_shell *shell;
+    struct whole_roll *roll;
+    struct whole_positions *positions;
     struct pipe up, down;
 };
 
@@ -72,9 +75,7 @@ static struct whole *whole_of(const struct ssh *ssh)
 
 static bool is_cut(const struct ssh *ssh, bool is_up)
 {
-    const struct whole *whole = whole_of(ssh);
-    uint32_t id = ssh->process->controller->id;
-    return is_up ? whole->cut_to[id][ssh->node->index] : whole->cut_from[id][ssh->node->index];
+    return whole_path_is_cut(ssh->process->controller, ssh->node, is_up);
 }
 
 static int64_t path_us(const struct ssh *ssh)
@@ -145,24 +146,36 @@ static void put(struct pipe *pipe, enum item_kind kind, const char *text)
         move_in(pipe, item->due_us - whole->world->now_us);
 }
 
-static void take_up(struct channel *channel, const struct item *item)
+static void begin_program(struct channel *channel)
 {
     struct whole_node *node = channel->ssh->node;
-    if (item->kind == ITEM_BEGIN) {
-        channel->is_alive = true;
-        if (channel->is_lease)
-            channel->shell = whole_lease_begin(node, channel);
-        else
-            channel->command = whole_command_begin(node, channel);
-    } else if (!channel->is_alive) {
+    channel->is_alive = true;
+    if (channel->program == channel_lease_program)
+        channel->shell = whole_lease_begin(node, channel);
+    else if (channel->program == channel_roll_program)
+        channel->roll = whole_roll_begin(node, channel);
+    else if (channel->program == channel_check_program)
+        channel->positions = whole_positions_begin(node, channel);
+    else
+        channel->command = whole_command_begin(node, channel);
+}
+
+static void take_up(struct channel *channel, const struct item *item)
+{
+    if (item->kind == ITEM_BEGIN)
+        begin_program(channel);
+    else if (!channel->is_alive)
         return;
-    } else if (item->kind == ITEM_END) {
+    else if (item->kind == ITEM_END)
         channel->is_alive = false;
-    } else if (channel->is_lease) {
+    else if (channel->shell != NULL)
         whole_lease_line(channel->shell, item->text);
-    } else {
+    else if (channel->roll != NULL)
+        whole_roll_line(channel->roll, item->text);
+    else if (channel->positions != NULL)
+        whole_positions_line(channel->positions, item->text);
+    else
         whole_command_line(channel->command, item->text);
-    }
 }
 
 static void take_down(struct channel *channel, const struct item *item)
@@ -280,6 +293,17 @@ void ssh_free(struct ssh *ssh)
     ssh->is_open = false;
 }
 
+/* A new place, or that of a closed channel; NULL: all are in use. */
+static struct channel **free_place(struct ssh *ssh)
+{
+    if (ssh->channel_count < CHANNELS_MAX)
+        return &ssh->channels[ssh->channel_count++];
+    for (uint32_t i = 0; i < CHANNELS_MAX; i++)
+        if (!ssh->channels[i]->is_open)
+            return &ssh->channels[i];
+    return NULL;
+}
+
 struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *name,
                              const char *program, const struct channel_ops *ops, void *data)
 {
@@ -287,17 +311,18 @@ struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *nam
     (void)name;
     if (program == channel_ready_program) /* not played: who is chosen is the explorer's business */
         return NULL;
-    if (ssh == NULL || !ssh->is_ready || !ssh->is_open || ssh->channel_count == CHANNELS_MAX)
+    struct channel **place = ssh != NULL && ssh->is_ready && ssh->is_open ? free_place(ssh) : NULL;
+    if (place == NULL)
         return NULL;
     struct channel *channel = whole_alloc(whole_of(ssh), sizeof(*channel));
     channel->ssh = ssh;
-    channel->is_lease = program == channel_lease_program;
+    channel->program = program;
     channel->ops = ops;
     channel->data = data;
     channel->is_open = true;
     channel->up = (struct pipe){.channel = channel, .is_up = true};
     channel->down = (struct pipe){.channel = channel};
-    ssh->channels[ssh->channel_count++] = channel;
+    *place = channel;
     put(&channel->up, ITEM_BEGIN, "");
     return channel;
 }
@@ -314,7 +339,9 @@ bool channel_send(struct channel *channel, const char *line)
         return true;
     whole_trace(process->whole, "%u > %s %s", process->controller->id, channel->ssh->node->name,
                 line);
-    whole_check_composed(process->controller, channel->ssh->node, channel->is_lease, line);
+    if (channel->program != channel_check_program) /* every controller may read positions */
+        whole_check_composed(process->controller, channel->ssh->node,
+                             channel->program == channel_lease_program, line);
     put(&channel->up, ITEM_LINE, line);
     return true;
 }

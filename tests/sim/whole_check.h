@@ -9,7 +9,11 @@
  *   ONE-RECOVERY     two recoveries of one object are open
  *   RESUME           an open recovery without an order or a deadline; an order with a second effect
  *   QUORUM-ACTS      an automatic action that the controllers' own answers do not agree to
- *   ONE-RUNNER       a service is started, or leads, on two nodes
+ *   ONE-PRIMARY      a service is started, or leads, on two nodes
+ *   DATA-FIRST       a promotion or a rejoin loses more than the policy allows, or denies a loss
+ *   PREDICTED        a single fault has another outcome than the failure analysis said
+ *   NO-HARM          a roll or a drain interrupts clients for longer than a move takes
+ *   TRUTHFUL         a primary that went back is reported as OK, or another one as gone back
  *   OBSERVE          something is done about a service that is to be observed only
  *   BUDGET           more automatic moves or restarts than the policy allows
  *   JOURNALED        something is done to a node that no journal tells
@@ -55,6 +59,7 @@ void whole_check_set(struct whole_node *node, int32_t vip, uint64_t epoch, bool 
 void whole_check_dropped(struct whole_node *node, int32_t vip); /* is about to be, as told */
 void whole_check_command(struct whole_node *node, int32_t service, uint64_t order, const char *verb,
                          uint64_t epoch);
+void whole_check_upgrade(struct whole_node *node); /* the command of a roll begins */
 /* A fence device is told to switch it off, or a hook is run for a move to it. */
 void whole_check_program(struct whole *whole, const struct whole_node *node,
                          const struct pending_order *pending);
@@ -62,6 +67,11 @@ void whole_check_program(struct whole *whole, const struct whole_node *node,
 /* ---- checkers: the newest answer that one got */
 
 void whole_check_observed(struct whole_controller *controller, uint32_t check, uint8_t state);
+
+/* ---- clients */
+
+struct whole_node *whole_server_of(struct whole *whole, int32_t vip); /* NULL: none answers */
+bool whole_is_served(struct whole *whole, int32_t service);           /* at all of its addresses */
 
 /* ---- after every event, and at the end */
 

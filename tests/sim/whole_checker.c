@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-struct checker { /* as orchestrator/checker/checker.c has it, without canaries */
+struct checker { /* as orchestrator/checker/checker.c has it */
     struct process *process;
     struct reporter reporter;
     struct jobs jobs;
@@ -53,7 +53,7 @@ static void on_answer(struct whole_call *call)
 
 static bool is_reached(const struct whole_controller *c, const struct whole_node *node)
 {
-    return !c->whole->cut_to[c->id][node->index] && !c->whole->cut_from[c->id][node->index] &&
+    return !whole_path_is_cut(c, node, true) && !whole_path_is_cut(c, node, false) &&
            !node->is_down && !node->is_paused;
 }
 
@@ -62,6 +62,7 @@ static bool plays_its_part(const struct whole *whole, const struct whole_node *n
                            int32_t service)
 {
     return !whole->profile.has_roles[service] || node->leads[service] ||
+           (whole->profile.is_replicated && !whole->profile.checks_role) ||
            whole->profile.is_observed[service] || !whole_check_is_active(whole, service, node);
 }
 
@@ -75,7 +76,10 @@ static void look(struct run *run, const char *id, int64_t timeout_ms, int64_t *d
     enum whole_service_state state = is_node ? WHOLE_RUNS : node->services[id[1] - '1'];
     *delay_us = 2 * whole->profile.path_us + sim_between(&whole->world->random, 0, 2000);
     o->state = EPHOR__STATE__STATE_CRITICAL;
-    if (!is_reached(run->controller, node) || state == WHOLE_HUNG) {
+    if (!is_reached(run->controller, node) && whole->profile.has_remote_checks) {
+        o->state = EPHOR__STATE__STATE_UNKNOWN;
+        text_copy(o->reason, sizeof(o->reason), "unasked");
+    } else if (!is_reached(run->controller, node) || state == WHOLE_HUNG) {
         text_copy(o->reason, sizeof(o->reason), state == WHOLE_HUNG ? "hung" : "timeout");
         *delay_us = timeout_ms * 1000;
     } else if (state == WHOLE_DEAD) {
@@ -136,6 +140,14 @@ static void report_state(struct checker *checker, int64_t late_ms)
 {
     Ephor__CheckerState state = EPHOR__CHECKER_STATE__INIT;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
+    Ephor__Canary canary = EPHOR__CANARY__INIT, *canaries = &canary;
+    char name[] = "gateway";
+    canary.name = name;
+    canary.proven = true;
+    canary.up = !whole_controller_is_unplugged(checker->process->controller);
+    state.has_canaries = checker->process->whole->profile.has_canary;
+    state.canaries = &canaries;
+    state.n_canaries = checker->process->whole->profile.has_canary;
     state.late_ms = late_ms;
     m.body_case = EPHOR__MESSAGE__BODY_CHECKER_STATE;
     m.checker_state = &state;

@@ -6,6 +6,7 @@
 #include "orchestrator/quorum/relay.h"
 #include "tests/sim/whole.h"
 
+#include <stdio.h>
 #include <string.h>
 
 enum { MEND_MIN_US = 20000, MEND_MAX_US = 400000 };
@@ -28,7 +29,8 @@ static struct whole_controller *controller_at(struct whole *whole, uint32_t id)
 static bool is_cut(const struct whole_controller *c, uint32_t to)
 {
     const struct sim_world *world = c->whole->world;
-    return world->cut[c->id][to] || world->cut[to][c->id] || whole_controller_is_refused(c);
+    return world->cut[c->id][to] || world->cut[to][c->id] || whole_controller_is_refused(c) ||
+           whole_cable_separates(c, c->whole->controllers[to].host);
 }
 
 /* ---- links */
@@ -143,7 +145,10 @@ int cluster_open(struct quorum *quorum, const Ephor__Setup *setup, struct errbuf
 {
     (void)setup;
     (void)e;
+    const struct whole_node *host = controller_of(quorum)->host;
     quorum->seat = quorum->controller;
+    if (host != NULL)
+        snprintf(quorum->address, sizeof(quorum->address), "%s", host->controller_address);
     return ERR_OK;
 }
 
@@ -242,6 +247,12 @@ int mesh_send(struct mesh *mesh, uint32_t id, enum mesh_channel channel, const v
     (void)bytes;
     (void)size;
     return ERR_AGAIN;
+}
+
+const char *mesh_boot(const struct mesh *mesh, uint32_t id)
+{
+    (void)mesh, (void)id;
+    return "";
 }
 
 size_t mesh_backlog(const struct mesh *mesh, uint32_t id, enum mesh_channel channel)

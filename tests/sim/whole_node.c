@@ -1,9 +1,11 @@
-/* A node: its kernel's addresses with their lifetimes, its services, and what the two programs of
- * actions/scripts/ do on it, rule by rule. The mistakes that WHOLE_NODE_* plant are of these rules.
+/* A node: its kernel's addresses with their lifetimes, its services, and what the lease program of
+ * actions/scripts/ does on it, rule by rule. The mistakes that WHOLE_NODE_* plant are of these
+ * rules.
  */
 #include "orchestrator/base/text.h"
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
+#include "tests/sim/whole_database.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,8 +29,8 @@
 #ifndef WHOLE_NODE_ANSWERS_ITSELF
 #define WHOLE_NODE_ANSWERS_ITSELF 0
 #endif
-#ifndef WHOLE_NODE_FORGETS_ORDERS
-#define WHOLE_NODE_FORGETS_ORDERS 0
+#ifndef WHOLE_NODE_OPENS_OVER_ADDRESS
+#define WHOLE_NODE_OPENS_OVER_ADDRESS 0
 #endif
 
 enum { WORDS_MAX = 16, SCRIPT_MAX_US = 300000, KERNEL_LATE_US = 1050000, LATE_DIVISOR = 8 };
@@ -40,7 +42,6 @@ enum { GUARDED_LIFE_US = 3000000 };
 /* How long it asks its link whether somebody else has an address. */
 enum { ASK_US = 1200000, TAKEN_PERCENT = 5 };
 enum { FOREIGN_MAX_US = 20000000 };
-#define NEVER_US INT64_C(1000000000000) /* no history is that long */
 
 /* ---- its clock */
 
@@ -50,7 +51,7 @@ int64_t whole_node_uptime_us(const struct whole_node *node)
     return (now_us - node->boot_us) * (1000000 + node->ppm) / 1000000;
 }
 
-static int64_t uptime_cs(const struct whole_node *node)
+int64_t whole_node_uptime_cs(const struct whole_node *node)
 {
     return whole_node_uptime_us(node) / 10000;
 }
@@ -62,7 +63,7 @@ static int64_t until_us(const struct whole_node *node, int64_t uptime_us)
     return left_us <= 0 ? 0 : left_us * 1000000 / (1000000 + node->ppm) + 1;
 }
 
-static void boot_id(const struct whole_node *node, char text[16])
+void whole_node_boot_id(const struct whole_node *node, char text[16])
 {
     snprintf(text, 16, "b%d-%u", node->index, node->life);
 }
@@ -80,6 +81,8 @@ enum whole_service_state whole_node_own(const struct whole_node *node, int32_t s
 
 void whole_node_boot(struct whole_node *node)
 {
+    if (node->is_destroyed)
+        return;
     node->life++;
     node->is_down = node->is_paused = false;
     node->has_guard = sim_percent(&node->whole->world->random, node->whole->profile.guard);
@@ -96,7 +99,10 @@ void whole_node_boot(struct whole_node *node)
     memset(node->addresses, 0, sizeof(node->addresses));
     memset(node->done, 0, sizeof(node->done));
     for (int32_t i = 0; i < node->whole->profile.services; i++)
-        node->services[i] = whole_node_own(node, i);
+        node->services[i] = node->is_broken[i] ? WHOLE_DEAD : whole_node_own(node, i);
+    node->upgrade = (struct whole_upgrade){.id = 0};
+    whole_database_boot(node);
+    whole_machine_changed(node);
 }
 
 void whole_node_crash(struct whole_node *node)
@@ -109,6 +115,8 @@ void whole_node_crash(struct whole_node *node)
     memset(node->leads, 0, sizeof(node->leads));
     for (int32_t i = 0; i < WHOLE_SERVICES; i++)
         node->services[i] = WHOLE_DEAD;
+    node->upgrade = (struct whole_upgrade){.id = 0};
+    whole_machine_changed(node);
 }
 
 /* A virtual machine: its clock stands still, too. */
@@ -119,7 +127,8 @@ void whole_node_pause(struct whole_node *node)
     whole_trace(node->whole, "%s is paused", node->name);
     node->paused_us = node->whole->world->now_us;
     node->is_paused = true;
-    node->pause_uptime_cs = uptime_cs(node);
+    node->pause_uptime_cs = whole_node_uptime_cs(node);
+    whole_machine_changed(node);
 }
 
 void whole_node_continue(struct whole_node *node)
@@ -130,6 +139,7 @@ void whole_node_continue(struct whole_node *node)
     node->boot_us += node->whole->world->now_us - node->paused_us;
     node->is_paused = false;
     whole_wake(node->whole, &node->wait);
+    whole_machine_changed(node);
 }
 
 /* ---- addresses */
@@ -137,8 +147,11 @@ void whole_node_continue(struct whole_node *node)
 bool whole_node_holds(const struct whole_node *node, int32_t vip)
 {
     const struct whole_address *address = &node->addresses[vip];
-    return !node->is_down && !node->is_paused &&
-           (address->is_there || whole_node_uptime_us(node) < address->inside_us);
+    if (node->is_down || node->is_paused)
+        return false;
+    int64_t now_us = whole_node_uptime_us(node);
+    return address->is_there || now_us < address->inside_us ||
+           (now_us < address->behind_us && now_us < address->opened_us);
 }
 
 /* What was dated before a pause of the machine is beyond what leases can do (safety, limit 10). */
@@ -150,7 +163,7 @@ bool whole_node_is_excused(const struct whole_node *node, int32_t vip)
 static void drop(struct whole_node *node, int32_t vip, const char *why)
 {
     node->addresses[vip].is_there = false;
-    node->addresses[vip].inside_us = 0;
+    node->addresses[vip].inside_us = node->addresses[vip].behind_us = 0;
     whole_trace(node->whole, "%s drops v%d: %s", node->name, vip + 1, why);
 }
 
@@ -213,9 +226,10 @@ static void on_expiry(struct whole_call *call)
     int64_t left_us = until_us(node, address->ends_us);
     if (left_us > 0) /* it was extended, or the machine was paused */
         return;
-    int64_t inside_us = address->inside_us;
+    int64_t inside_us = address->inside_us, behind_us = address->behind_us;
     drop(node, vip, "its lifetime is over");
     address->inside_us = inside_us;
+    address->behind_us = behind_us;
 }
 
 /* `ip addr replace`: left seconds from now, and the kernel is late. */
@@ -250,8 +264,16 @@ struct hold { /* a line, while it is carried out */
     int64_t until_cs, cap_cs;
     uint32_t count;
     char words[WORDS_MAX][WHOLE_WORD + 1];
-    bool leaves[WHOLE_VIPS]; /* named as what is to be gone */
+    bool leaves[WHOLE_VIPS];      /* named as what is to be gone */
+    int64_t opens_cs[WHOLE_VIPS]; /* until when to open the guard for the next holder; 0: not */
 };
+
+static int64_t date_of(const char *word)
+{
+    const char *date = strrchr(word, '/');
+    int64_t date_cs = 0;
+    return date != NULL && text_parse_int(date + 1, 0, INT64_MAX, &date_cs) ? date_cs : 0;
+}
 
 static bool parse_hold(const struct whole *whole, const char *line, struct hold *hold)
 {
@@ -275,11 +297,14 @@ static bool parse_hold(const struct whole *whole, const char *line, struct hold 
     text_copy(hold->boot, sizeof(hold->boot), words[2]);
     hold->count = 0;
     memset(hold->leaves, 0, sizeof(hold->leaves));
+    memset(hold->opens_cs, 0, sizeof(hold->opens_cs));
     for (const char *word = strtok_r(NULL, " ", &save); word != NULL && hold->count < WORDS_MAX;
          word = strtok_r(NULL, " ", &save))
         if (word[0] == '-')
             hold->leaves[whole_vip_of(whole, word + 1)] = true;
-        else if (word[0] != '!') /* nothing is to be done ahead here */
+        else if (word[0] == '!')
+            hold->opens_cs[whole_vip_of(whole, word + 1)] = date_of(word);
+        else
             text_copy(hold->words[hold->count++], WHOLE_WORD + 1, word);
     return true;
 }
@@ -299,6 +324,11 @@ static bool is_anothers(const struct whole_node *node, enum whole_cluster cluste
 {
     return !WHOLE_NODE_OBEYS_ALL && cluster != WHOLE_NOBODY && node->cluster != WHOLE_NOBODY &&
            node->cluster != cluster && node->heir != cluster;
+}
+
+bool whole_node_is_claimed(const struct whole_node *node)
+{
+    return is_anothers(node, WHOLE_OURS);
 }
 
 static void look_for_claim(struct whole_shell *shell)
@@ -376,13 +406,6 @@ static bool is_kept(const char *word)
     return strstr(word, "/keep") != NULL;
 }
 
-static int64_t date_of(const char *word)
-{
-    const char *date = strrchr(word, '/');
-    int64_t date_cs = 0;
-    return date != NULL && text_parse_int(date + 1, 0, INT64_MAX, &date_cs) ? date_cs : 0;
-}
-
 static const char *refusal_of(const struct hold *hold, int64_t uptime)
 {
     if (WHOLE_NODE_IGNORES_UNTIL)
@@ -413,10 +436,10 @@ static bool is_named(const struct whole *whole, const struct hold *hold, int32_t
 static void tell_held(struct whole_node *node, struct channel *channel, uint64_t seq)
 {
     char line[512], boot[16];
-    boot_id(node, boot);
-    size_t used =
-        (size_t)snprintf(line, sizeof(line), "held %llu %lld %s %llu", (unsigned long long)seq,
-                         (long long)uptime_cs(node), boot, (unsigned long long)node->epoch);
+    whole_node_boot_id(node, boot);
+    size_t used = (size_t)snprintf(line, sizeof(line), "held %llu %lld %s %llu",
+                                   (unsigned long long)seq, (long long)whole_node_uptime_cs(node),
+                                   boot, (unsigned long long)node->epoch);
     for (int32_t v = 0; v < node->whole->profile.vips; v++)
         if (node->addresses[v].is_there)
             used += (size_t)snprintf(line + used, sizeof(line) - used, " 10.0.0.%d@eth0", v + 1);
@@ -430,6 +453,8 @@ static void set_guard(struct whole_node *node, int32_t vip, int64_t date_cs)
     address->is_there = true;
     address->set++;
     address->ends_us = date_cs * 10000 + sim_between(&node->whole->world->random, 0, GUARD_LATE_US);
+    address->behind_us = date_cs * 10000 + GUARDED_LIFE_US;
+    address->opened_us = 0;
     if (WHOLE_NODE_ANSWERS_ITSELF)
         address->inside_us = whole_node_uptime_us(node) + GUARDED_LIFE_US;
 }
@@ -447,7 +472,7 @@ static bool take_kept(struct whole_node *node, const struct hold *hold, const ch
         whole_check_set(node, vip, hold->epoch, address->is_there, true, INT64_MAX, hold->boot);
         address->is_there = true;
         address->set++;
-        address->ends_us = NEVER_US;
+        address->ends_us = WHOLE_NEVER_US;
         address->until_cs = address->dated_cs = INT64_MAX;
     }
     return true;
@@ -470,8 +495,8 @@ static void take(struct whole_node *node, const struct hold *hold, const char *w
     int64_t until_cs = guarded ? date_of(word) : hold->until_cs;
     int64_t lease_cs = hold->cap_cs - 10;
     if (WHOLE_NODE_IGNORES_UNTIL)
-        until_cs = (guarded ? uptime_cs(node) : started_cs) + lease_cs;
-    int64_t left_cs = until_cs - (guarded ? uptime_cs(node) : started_cs);
+        until_cs = (guarded ? whole_node_uptime_cs(node) : started_cs) + lease_cs;
+    int64_t left_cs = until_cs - (guarded ? whole_node_uptime_cs(node) : started_cs);
     if (!may_take(node, word, was_there, guarded ? left_cs : left_cs / 100)) {
         if ((guarded || word[0] == '+') && was_there) /* its time is over, or nothing guards it */
             drop(node, vip, "it cannot be as it should");
@@ -592,6 +617,23 @@ static void look_for_leaving(struct whole_node *node, struct channel *channel,
     }
 }
 
+/* The next holder opens its guard ahead of the grant. That is safe only without the address, which
+ * may still be configured from an earlier lease. */
+static void prepare(struct whole_node *node, const struct hold *hold)
+{
+    for (int32_t v = 0; v < node->whole->profile.vips; v++) {
+        struct whole_address *address = &node->addresses[v];
+        int64_t left_cs = hold->opens_cs[v] - whole_node_uptime_cs(node);
+        if (!address->is_there && !WHOLE_NODE_OPENS_OVER_ADDRESS)
+            address->behind_us = 0;
+        if (!node->has_guard || address->is_there || left_cs <= 0 || left_cs > hold->cap_cs)
+            continue;
+        address->opened_us = hold->opens_cs[v] * 10000;
+        node->whole->totals->prepared++;
+        whole_trace(node->whole, "%s is prepared for v%d", node->name, v + 1);
+    }
+}
+
 struct lease_line { /* under way in a shell */
     struct whole_shell *shell;
     int64_t takes_us;
@@ -604,7 +646,7 @@ static const char *answer_to(struct whole_shell *shell, const struct hold *hold,
 {
     struct whole_node *node = shell->node;
     char boot[16];
-    boot_id(node, boot);
+    whole_node_boot_id(node, boot);
     const char *why = strcmp(hold->boot, boot) != 0 ? "the node was restarted" : NULL;
     if (why == NULL) {
         const char *outranked = take_word(node, shell, hold->epoch);
@@ -650,6 +692,7 @@ static void do_hold(struct whole_shell *shell, const struct lease_line *line)
     for (uint32_t i = 0; i < hold.count; i++)
         if (!take_kept(node, &hold, hold.words[i]))
             take(node, &hold, hold.words[i], started_cs);
+    prepare(node, &hold);
     tell_guardless(node, shell->channel, &hold);
     tell_held(node, shell->channel, hold.seq);
 }
@@ -658,13 +701,11 @@ static void tell_clock(struct whole_node *node, struct channel *channel, const c
 {
     char line[96], boot[16];
     const char *guard = strcmp(word, "ready") != 0 ? "" : node->has_guard ? " nft" : " - no nft";
-    bool is_order = strcmp(word, "order") == 0;
     /* What is remembered of the cluster before counts no more. */
-    uint64_t epoch = !is_order && node->heir == WHOLE_OURS ? 0 : node->epoch;
-    boot_id(node, boot);
-    snprintf(line, sizeof(line), "%s %lld %s %llu%s", is_order ? "ready" : word,
-             (long long)uptime_cs(node), boot, (unsigned long long)epoch,
-             is_order ? " cluster" : guard);
+    uint64_t epoch = node->heir == WHOLE_OURS ? 0 : node->epoch;
+    whole_node_boot_id(node, boot);
+    snprintf(line, sizeof(line), "%s %lld %s %llu%s", word, (long long)whole_node_uptime_cs(node),
+             boot, (unsigned long long)epoch, guard);
     whole_channel_tell(channel, line);
 }
 
@@ -742,149 +783,4 @@ struct whole_shell *whole_lease_begin(struct whole_node *node, struct channel *c
     shell->node = node;
     shell->channel = channel;
     return shell;
-}
-
-/* ---- the order program */
-
-struct whole_command {
-    struct whole_node *node;
-    struct channel *channel;
-    uint32_t lines;
-    uint64_t epoch, order;
-    char boot[BOOT_SIZE];
-    char verb[16];
-    int32_t service;
-    int64_t until_cs;
-    int64_t argc;
-};
-
-struct whole_command *whole_command_begin(struct whole_node *node, struct channel *channel)
-{
-    struct whole_command *command = whole_alloc(node->whole, sizeof(*command));
-    command->node = node;
-    command->channel = channel;
-    tell_clock(node, channel, "order");
-    return command;
-}
-
-static int32_t service_of(const char *key)
-{
-    return key[0] == 's' ? key[1] - '1' : 0;
-}
-
-/* EPOCH BOOT UNTIL ORDER KEY TIMEOUT ARGC */
-static bool parse_command(struct whole_command *command, const char *line)
-{
-    char copy[CHANNEL_LINE_MAX + 1];
-    char *save = NULL;
-    const char *words[7];
-    int64_t epoch, order;
-    text_copy(copy, sizeof(copy), line);
-    for (int i = 0; i < 7; i++) {
-        words[i] = strtok_r(i == 0 ? copy : NULL, " ", &save);
-        if (words[i] == NULL)
-            return false;
-    }
-    if (!text_parse_int(words[0], 0, INT64_MAX, &epoch) ||
-        !text_parse_int(words[2], 0, INT64_MAX, &command->until_cs) ||
-        !text_parse_int(words[3], 0, INT64_MAX, &order) ||
-        !text_parse_int(words[6], 0, 8, &command->argc))
-        return false;
-    command->epoch = (uint64_t)epoch;
-    command->order = (uint64_t)order;
-    text_copy(command->boot, sizeof(command->boot), words[1]);
-    command->service = service_of(words[4]);
-    return true;
-}
-
-static void report_end(struct whole_command *command, const char *line)
-{
-    whole_channel_tell(command->channel, line);
-    whole_channel_end(command->channel);
-}
-
-/* False: it fails. Who leads goes on to do so through a restart. */
-static bool do_verb(struct whole_node *node, int32_t service, const char *verb)
-{
-    bool is_promotion = strcmp(verb, "promote") == 0;
-    if (is_promotion && node->services[service] != WHOLE_RUNS)
-        return false;
-    if (is_promotion || strcmp(verb, "demote") == 0)
-        node->leads[service] = is_promotion;
-    else
-        node->services[service] = strcmp(verb, "stop") == 0 ? WHOLE_DEAD : WHOLE_RUNS;
-    whole_trace(node->whole, "%s: %s of s%d", node->name, verb, service + 1);
-    return true;
-}
-
-static void on_command_end(struct whole_call *call)
-{
-    struct whole_command *command = call->data;
-    struct whole_node *node = command->node;
-    struct whole_done *done = &node->done[command->service];
-    int status =
-        sim_percent(&call->whole->world->random, call->whole->is_responsive ? 0 : 8) ? 1 : 0;
-    char line[32];
-    if (status == 0 && !do_verb(node, command->service, command->verb))
-        status = 1;
-    if (done->order == command->order)
-        done->status = status;
-    snprintf(line, sizeof(line), "exit %d", status);
-    report_end(command, line);
-}
-
-static void carry_out(struct whole_command *command);
-
-static void on_lock(struct whole_call *call)
-{
-    carry_out(call->data);
-}
-
-/* One order at a time for each key. */
-static void carry_out(struct whole_command *command)
-{
-    struct whole_node *node = command->node;
-    struct whole *whole = node->whole;
-    struct whole_done *done = &node->done[command->service];
-    int64_t *busy_us = &node->busy_us[command->service];
-    char text[64], boot[16];
-    boot_id(node, boot);
-    if (*busy_us > whole->world->now_us) {
-        whole_call_in(whole, *busy_us - whole->world->now_us, NULL, node, on_lock, command);
-    } else if (is_anothers(node, WHOLE_OURS)) {
-        report_end(command, "refused it belongs to another cluster");
-    } else if (strcmp(command->boot, boot) != 0) {
-        report_end(command, "refused the node was restarted");
-    } else if (command->epoch < node->epoch && !WHOLE_NODE_IGNORES_EPOCH) {
-        snprintf(text, sizeof(text), "outranked %llu the epoch is old",
-                 (unsigned long long)node->epoch);
-        report_end(command, text);
-    } else if (done->order > command->order) {
-        report_end(command, "refused a newer order was carried out");
-    } else if (done->order == command->order && !WHOLE_NODE_FORGETS_ORDERS) {
-        snprintf(text, sizeof(text), "exit %d", done->status);
-        report_end(command, done->status < 0 ? "unknown" : text);
-    } else if (uptime_cs(node) >= command->until_cs) {
-        whole->totals->late++;
-        report_end(command, "late");
-    } else {
-        *done = (struct whole_done){command->order, -1};
-        whole->totals->commands++;
-        whole_check_command(node, command->service, command->order, command->verb, command->epoch);
-        *busy_us = whole->world->now_us + sim_between(&whole->world->random, 1000, 400000);
-        whole_call_in(whole, *busy_us - whole->world->now_us, NULL, node, on_command_end, command);
-    }
-}
-
-void whole_command_line(struct whole_command *command, const char *line)
-{
-    if (command->lines++ == 0) {
-        if (!parse_command(command, line))
-            report_end(command, "refused malformed numbers");
-        return;
-    }
-    if (command->lines == 2)
-        text_copy(command->verb, sizeof(command->verb), line);
-    if (command->lines == command->argc + 1)
-        carry_out(command);
 }

@@ -22,18 +22,23 @@ struct whole_truth { /* the state after the newest entry that anybody has applie
     uint64_t index;
     uint64_t policy_index;
     bool has_core, is_paused;
+    struct whole_request request; /* of a person, in the entry that is applied; else all false */
     struct whole_vip_truth vips[WHOLE_VIPS];
     struct {
         uint8_t phase;
         uint64_t order;
         int32_t active;      /* its node, while steady; NONE */
+        int32_t member;      /* that is active, in any phase; NONE */
         bool is_stop_failed; /* or its node could not be asked: an operator has to see to it */
+        bool accepts_loss;   /* a person did, for the last move */
         struct whole_spent moves;
     } services[WHOLE_SERVICES];
     struct {
         uint8_t step;
         uint64_t order;
-        bool is_leftover; /* it may run there, and Ephor knows it */
+        /* Its node was switched off, or a person said that it is stopped there, and Ephor still has
+         * to stop it. Nothing else excuses a second active member. */
+        bool is_leftover;
         struct whole_spent restarts;
     } members[WHOLE_MEMBERS];
     struct {

@@ -1,7 +1,6 @@
 /* What is below the product's processes: clocks, timers, links, the life of a process, the log. */
 #include "orchestrator/base/log.h"
 #include "orchestrator/quorum/freeze.h"
-#include "orchestrator/quorum/roll_work.h"
 #include "orchestrator/sys/now.h"
 #include "tests/sim/whole.h"
 
@@ -590,17 +589,6 @@ void freeze_init(struct freeze *freeze, const char *state_dir)
 }
 
 void freeze_work(struct quorum *quorum)
-{
-    (void)quorum;
-}
-
-/* No policy here allows a roll; tests/unit/test_roll.c simulates those. */
-void roll_work_init(struct roll_work *work)
-{
-    (void)work;
-}
-
-void roll_work_run(struct quorum *quorum)
 {
     (void)quorum;
 }

@@ -3,6 +3,7 @@
 #include "tests/raft/sim_suite.h"
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
+#include "tests/sim/whole_database.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,6 +44,8 @@ static void clear(struct whole *whole)
     whole_check_reset(whole->check);
     whole_clear_arena(whole);
     whole->fds = 0;
+    whole->database = NULL;
+    memset(whole->controllers, 0, sizeof(whole->controllers));
     whole->is_responsive = false;
     memset(whole->cut_to, 0, sizeof(whole->cut_to));
     memset(whole->cut_from, 0, sizeof(whole->cut_from));
@@ -79,6 +82,8 @@ static void found_nodes(struct whole *whole)
         struct whole_node *node = &whole->nodes[n];
         *node = (struct whole_node){.whole = whole, .index = n};
         snprintf(node->name, sizeof(node->name), "n%d", n + 1);
+        snprintf(node->controller_address, sizeof(node->controller_address), "10.1.0.%d:7400",
+                 n + 1);
         node->ppm = (int32_t)sim_between(random, -skew, skew);
         if (sim_percent(random, 40))
             node->ppm = (int32_t)(sim_percent(random, 50) ? skew : -skew);
@@ -109,9 +114,14 @@ static void tell_profile(const struct whole *whole)
                 p->confirm ? "confirm, " : "", p->has_providers ? "providers, " : "", p->path_us,
                 p->fault_us, p->down_us, p->weight_path, p->weight_service, p->weight_reboot,
                 p->weight_pause, p->weight_remove, p->weight_actor);
+    whole_trace(whole, "hosted %d, external engine %d, canary %d, remote checks %d, upgrade %d",
+                p->is_hosted, p->is_external, p->has_canary, p->has_remote_checks, p->upgrade);
+    if (p->is_replicated)
+        whole_trace(whole, "timelines %d, role is checked %d, synchronous %u, max_lag %u",
+                    p->has_timelines, p->checks_role, p->synchronous, p->max_lag);
 }
 
-static void get_well(struct whole *whole)
+void whole_get_well(struct whole *whole)
 {
     struct sim_world *world = whole->world;
     int64_t began_us = world->now_us, until_us = began_us + WELL_WITHIN_S * INT64_C(1000000);
@@ -134,47 +144,84 @@ static void get_well(struct whole *whole)
     whole->totals->live_ms += (uint64_t)(world->now_us - began_us) / 1000;
 }
 
-static bool run(struct sim_world *world, uint64_t seed, uint32_t servers, int64_t seconds,
-                void *totals)
+static void run_accidents(struct whole *whole, int64_t seconds)
 {
-    struct whole *whole = whole_in(world, totals);
+    sim_fault_next(whole->world);
+    whole_fault_next(whole);
+    whole_accidents_begin(whole);
+    whole_operator_next(whole);
+    sim_world_run_until(whole->world, seconds * 1000000);
+}
+
+static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed, uint32_t servers,
+                int64_t seconds)
+{
+    struct sim_world *world = whole->world;
     clear(whole);
     sim_world_begin(world, seed, servers);
     whole->controllers_count = (int32_t)servers;
+    whole->profile.scenario = scenario;
     sim_profile_draw(world);
     whole_profile_draw(whole);
     sim_trace_profile(world);
     tell_profile(whole);
     whole_policies_make(whole);
     found_nodes(whole);
+    whole_database_begin(whole);
     for (uint32_t id = 1; id <= servers; id++)
         whole_controller_init(whole, id);
+    whole_machines_assign(whole);
     sim_world_found(world, servers);
-    sim_fault_next(world);
-    whole_fault_next(whole);
-    whole_accidents_begin(whole);
-    whole_operator_next(whole);
-    sim_world_run_until(world, seconds * 1000000);
+    if (scenario == WHOLE_DRILLS)
+        whole_drill_run(whole);
+    else
+        run_accidents(whole, seconds);
     if (world->violated == NULL) {
         sim_world_calm(world);
         whole_fault_end_all(whole);
-        get_well(whole);
+        whole_get_well(whole);
     }
     world->totals->seeds++;
     return world->violated == NULL;
 }
 
+/* ---- the scenarios, and what has to happen in each */
+
 #define TOTAL(field, certain) {#field, offsetof(struct whole_totals, field), certain}
-static const struct sim_total totals[] = {
+static const struct sim_total general_totals[] = {
     TOTAL(grants, true),   TOTAL(releases, true), TOTAL(moves, true),   TOTAL(restarts, true),
     TOTAL(commands, true), TOTAL(lines, true),    TOTAL(refused, true), TOTAL(late, false),
     TOTAL(reboots, true),  TOTAL(pauses, true),   TOTAL(cuts, true),    TOTAL(actor_stops, true),
     TOTAL(opinions, true), TOTAL(fences, true),   TOTAL(hooks, true),   TOTAL(told, true),
-    TOTAL(copies, false),  TOTAL(live_ms, true)};
+    TOTAL(copies, false),  TOTAL(prepared, true), TOTAL(live_ms, true)};
+static const struct sim_total rolls_totals[] = {
+    TOTAL(moves, true),       TOTAL(fences, true),        TOTAL(upgrades, true),
+    TOTAL(switchovers, true), TOTAL(declarations, false), TOTAL(unplugged, true),
+    TOTAL(live_ms, true)};
+static const struct sim_total databases_totals[] = {
+    TOTAL(writes, true),      TOTAL(promotions, true),    TOTAL(rejoins, true),
+    TOTAL(lost_writes, true), TOTAL(fences, true),        TOTAL(upgrades, true),
+    TOTAL(switchovers, true), TOTAL(declarations, false), TOTAL(live_ms, true)};
+static const struct sim_total drills_totals[] = {TOTAL(predictions, true), TOTAL(upgrades, true),
+                                                 TOTAL(promotions, true),  TOTAL(fences, true),
+                                                 TOTAL(unplugged, true),   TOTAL(live_ms, true)};
 
-const struct sim_suite sim_suite = {.name = "whole",
-                                    .run = run,
-                                    .close = close_world,
-                                    .servers_max = WHOLE_CONTROLLERS,
-                                    .totals = totals,
-                                    .total_count = sizeof(totals) / sizeof(totals[0])};
+#define SCENARIO(word, kind)                                                         \
+    static bool run_##word(struct sim_world *world, uint64_t seed, uint32_t servers, \
+                           int64_t seconds, void *totals)                            \
+    {                                                                                \
+        return run(whole_in(world, totals), kind, seed, servers, seconds);           \
+    }
+SCENARIO(general, WHOLE_GENERAL)
+SCENARIO(rolls, WHOLE_ROLLS)
+SCENARIO(databases, WHOLE_DATABASES)
+SCENARIO(drills, WHOLE_DRILLS)
+
+#define SUITE(word)                                                              \
+    .name = "whole", .scenario = #word, .run = run_##word, .close = close_world, \
+    .servers_max = WHOLE_CONTROLLERS, .totals = word##_totals,                   \
+    .total_count = sizeof(word##_totals) / sizeof(word##_totals[0])
+static const struct sim_suite drills = {SUITE(drills), .is_scripted = true};
+static const struct sim_suite databases = {SUITE(databases), .next = &drills};
+static const struct sim_suite rolls = {SUITE(rolls), .next = &databases};
+const struct sim_suite sim_suite = {SUITE(general), .next = &rolls};

@@ -1,0 +1,177 @@
+/* The order program of actions/scripts/ on a node, and the commands that it runs. */
+#include "orchestrator/base/text.h"
+#include "tests/sim/whole.h"
+#include "tests/sim/whole_check.h"
+#include "tests/sim/whole_database.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Planted mistakes. */
+#ifndef WHOLE_NODE_IGNORES_EPOCH
+#define WHOLE_NODE_IGNORES_EPOCH 0
+#endif
+#ifndef WHOLE_NODE_FORGETS_ORDERS
+#define WHOLE_NODE_FORGETS_ORDERS 0
+#endif
+
+enum { COMMAND_MAX_US = 400000, REJOIN_MAX_US = 1500000 };
+
+struct whole_command {
+    struct whole_node *node;
+    struct channel *channel;
+    uint32_t lines;
+    uint64_t epoch, order;
+    char boot[BOOT_SIZE];
+    char verb[16];
+    struct whole_node *primary; /* of a rejoin */
+    int32_t service;
+    int64_t until_cs;
+    int64_t argc;
+};
+
+struct whole_command *whole_command_begin(struct whole_node *node, struct channel *channel)
+{
+    struct whole_command *command = whole_alloc(node->whole, sizeof(*command));
+    char line[96], boot[16];
+    command->node = node;
+    command->channel = channel;
+    whole_node_boot_id(node, boot);
+    snprintf(line, sizeof(line), "ready %lld %s %llu cluster",
+             (long long)whole_node_uptime_cs(node), boot, (unsigned long long)node->epoch);
+    whole_channel_tell(channel, line);
+    return command;
+}
+
+static int32_t service_of(const char *key)
+{
+    return key[0] == 's' ? key[1] - '1' : 0;
+}
+
+/* EPOCH BOOT UNTIL ORDER KEY TIMEOUT ARGC */
+static bool parse_command(struct whole_command *command, const char *line)
+{
+    char copy[CHANNEL_LINE_MAX + 1];
+    char *save = NULL;
+    const char *words[7];
+    int64_t epoch, order;
+    text_copy(copy, sizeof(copy), line);
+    for (int i = 0; i < 7; i++) {
+        words[i] = strtok_r(i == 0 ? copy : NULL, " ", &save);
+        if (words[i] == NULL)
+            return false;
+    }
+    if (!text_parse_int(words[0], 0, INT64_MAX, &epoch) ||
+        !text_parse_int(words[2], 0, INT64_MAX, &command->until_cs) ||
+        !text_parse_int(words[3], 0, INT64_MAX, &order) ||
+        !text_parse_int(words[6], 0, 8, &command->argc))
+        return false;
+    command->epoch = (uint64_t)epoch;
+    command->order = (uint64_t)order;
+    text_copy(command->boot, sizeof(command->boot), words[1]);
+    command->service = service_of(words[4]);
+    return true;
+}
+
+static void report_end(struct whole_command *command, const char *line)
+{
+    whole_channel_tell(command->channel, line);
+    whole_channel_end(command->channel);
+}
+
+/* False: it fails. A member that leads goes on to do so through a restart. */
+static bool do_verb(const struct whole_command *command)
+{
+    struct whole_node *node = command->node;
+    int32_t service = command->service;
+    const char *verb = command->verb;
+    bool is_promotion = strcmp(verb, "promote") == 0;
+    if (is_promotion && node->services[service] != WHOLE_RUNS)
+        return false;
+    if (command->primary != NULL)
+        return whole_database_rejoin(node, command->primary);
+    whole_trace(node->whole, "%s: %s of s%d", node->name, verb, service + 1);
+    if (is_promotion || strcmp(verb, "demote") == 0) {
+        node->leads[service] = is_promotion;
+        whole_database_set_role(node, is_promotion);
+    } else {
+        bool runs = strcmp(verb, "stop") != 0 && !node->is_broken[service];
+        node->services[service] = runs ? WHOLE_RUNS : WHOLE_DEAD;
+    }
+    return true;
+}
+
+static void on_command_end(struct whole_call *call)
+{
+    struct whole_command *command = call->data;
+    struct whole_node *node = command->node;
+    struct whole_done *done = &node->done[command->service];
+    int status =
+        sim_percent(&call->whole->world->random, call->whole->is_responsive ? 0 : 8) ? 1 : 0;
+    char line[32];
+    if (status == 0 && !do_verb(command))
+        status = 1;
+    if (done->order == command->order)
+        done->status = status;
+    snprintf(line, sizeof(line), "exit %d", status);
+    report_end(command, line);
+}
+
+static void carry_out(struct whole_command *command);
+
+static void on_lock(struct whole_call *call)
+{
+    carry_out(call->data);
+}
+
+/* One order at a time for each key. */
+static void carry_out(struct whole_command *command)
+{
+    struct whole_node *node = command->node;
+    struct whole *whole = node->whole;
+    struct whole_done *done = &node->done[command->service];
+    int64_t *busy_us = &node->busy_us[command->service];
+    char text[64], boot[16];
+    whole_node_boot_id(node, boot);
+    if (*busy_us > whole->world->now_us) {
+        whole_call_in(whole, *busy_us - whole->world->now_us, NULL, node, on_lock, command);
+    } else if (whole_node_is_claimed(node)) {
+        report_end(command, "refused it belongs to another cluster");
+    } else if (strcmp(command->boot, boot) != 0) {
+        report_end(command, "refused the node was restarted");
+    } else if (command->epoch < node->epoch && !WHOLE_NODE_IGNORES_EPOCH) {
+        snprintf(text, sizeof(text), "outranked %llu the epoch is old",
+                 (unsigned long long)node->epoch);
+        report_end(command, text);
+    } else if (done->order > command->order) {
+        report_end(command, "refused a newer order was carried out");
+    } else if (done->order == command->order && !WHOLE_NODE_FORGETS_ORDERS) {
+        snprintf(text, sizeof(text), "exit %d", done->status);
+        report_end(command, done->status < 0 ? "unknown" : text);
+    } else if (whole_node_uptime_cs(node) >= command->until_cs) {
+        whole->totals->late++;
+        report_end(command, "late");
+    } else {
+        *done = (struct whole_done){command->order, -1};
+        whole->totals->commands++;
+        whole_check_command(node, command->service, command->order, command->verb, command->epoch);
+        int64_t most_us = command->primary != NULL ? REJOIN_MAX_US : COMMAND_MAX_US;
+        *busy_us = whole->world->now_us + sim_between(&whole->world->random, 1000, most_us);
+        whole_call_in(whole, *busy_us - whole->world->now_us, NULL, node, on_command_end, command);
+    }
+}
+
+void whole_command_line(struct whole_command *command, const char *line)
+{
+    if (command->lines++ == 0) {
+        if (!parse_command(command, line))
+            report_end(command, "refused malformed numbers");
+        return;
+    }
+    if (command->lines == 2)
+        text_copy(command->verb, sizeof(command->verb), line);
+    if (command->lines == 3)
+        command->primary = whole_node_of(command->node->whole, line);
+    if (command->lines == command->argc + 1)
+        carry_out(command);
+}

@@ -1,0 +1,61 @@
+/* The scenarios. A seed means a different history in each.
+ *
+ *   general     random faults of controllers, nodes, services and paths
+ *   rolls       the same during rolls, drains and switchovers; the controllers may run on the
+ * nodes, and use an external engine databases   the same with a replicated service drills      one
+ * fault or operation in a quiet cluster, judged by what clients see */
+#include "tests/sim/whole.h"
+
+#include <string.h>
+
+void whole_scenario_draw_database(struct whole *whole, int32_t nodes_min)
+{
+    static const uint32_t lags[] = {0, 3, 20, 1000};
+    struct sim_random *random = &whole->world->random;
+    struct whole_profile *p = &whole->profile;
+    p->nodes = (int32_t)sim_between(random, nodes_min, 4);
+    p->services = 1;
+    p->is_replicated = p->has_roles[0] = true;
+    p->is_active_only[0] = p->is_spread[0] = p->is_observed[0] = false;
+    p->tie = DEPENDENCY_NONE;
+    p->has_timelines = sim_percent(random, 60);
+    p->checks_role = sim_percent(random, 50);
+    p->synchronous = sim_percent(random, 50) ? 0 : 1;
+    if (p->synchronous > 0 && p->nodes > 2 && sim_percent(random, 25))
+        p->synchronous = 2;
+    p->max_lag = lags[sim_below(random, 4)];
+    p->catch_up_ms = 3000;
+    p->has_fences = sim_percent(random, 70);
+    p->is_fencing_required &= p->has_fences;
+}
+
+static void draw_operations(struct whole *whole)
+{
+    struct sim_random *random = &whole->world->random;
+    struct whole_profile *p = &whole->profile;
+    p->has_rolls = p->scenario == WHOLE_ROLLS || sim_percent(random, 50);
+    p->upgrade = (enum whole_upgrade_kind)sim_below(random, p->is_replicated ? 4 : 3);
+    p->upgrade_us = sim_between(random, 500000, 5000000);
+    p->operator_us = sim_between(random, 1000000, 4000000);
+    p->is_hosted = sim_percent(random, 35);
+    p->is_external = p->is_hosted && sim_percent(random, 50);
+    p->has_canary = sim_percent(random, 50);
+    if (p->fault_us > 0 && p->fault_us < 1500000) /* no roll would get anywhere */
+        p->fault_us *= 4;
+}
+
+void whole_scenario_choose(struct whole *whole)
+{
+    struct whole_profile *p = &whole->profile;
+    if (p->scenario == WHOLE_DRILLS) {
+        whole_drill_choose(whole);
+        return;
+    }
+    if (p->scenario == WHOLE_DATABASES)
+        whole_scenario_draw_database(whole, 2);
+    if (p->scenario == WHOLE_ROLLS) /* a roll would be refused */
+        memset(p->is_observed, 0, sizeof(p->is_observed));
+    if (p->scenario != WHOLE_GENERAL)
+        draw_operations(whole);
+    whole_accidents_choose(whole);
+}
