@@ -157,7 +157,10 @@ static double expiry_of(const char *token)
     char text[TOKEN_SIZE + 4];
     struct buf bytes;
     size_t size = 0;
-    for (const char *at = strchr(token, '.'); at != NULL && *++at != '.' && *at != '\0';)
+    const char *dot = strchr(token, '.');
+    if (dot == NULL)
+        return 0;
+    for (const char *at = dot + 1; *at != '.' && *at != '\0'; at++)
         text[size++] = (char)(*at == '-' ? '+' : *at == '_' ? '/' : *at);
     while (size % 4 != 0)
         text[size++] = '=';
