@@ -52,7 +52,8 @@ TESTS += test_actor
 test_actor_SOURCES = tests/unit/test_actor.c tests/unit/actor_fixture.h
 test_actor_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
 test_actor_LDADD = libactor.a libactions.a libsys.a libmachine.a libproto.a libcore.a libbase.a \
-	$(UV_LIBS) $(SSH2_LIBS) $(SSL_LIBS) $(PROTOBUF_C_LIBS) $(CAPNG_LIBS) $(CHECK_LIBS) -lm -lpthread
+	$(UV_LIBS) $(SSH2_LIBS) $(SSL_LIBS) $(PROTOBUF_C_LIBS) $(CAPNG_LIBS) $(XXHASH_LIBS) $(CHECK_LIBS) \
+	-lm -lpthread
 
 check_PROGRAMS += test_node_login
 TESTS += test_node_login

@@ -1,6 +1,7 @@
 /* Whom the leader gives up: who was there and is not heard, not who has only just come. The log,
  * the clock and what the others answered are played. */
 #include "orchestrator/quorum/cluster.h"
+#include "orchestrator/quorum/connectivity_report.h"
 #include "orchestrator/quorum/peers.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
@@ -53,6 +54,12 @@ int engine_transfer(struct engine *engine, uint32_t to)
     transfers++;
     transferred_to = to;
     return ERR_OK;
+}
+
+int32_t connectivity_report_find_own_node(const struct quorum *quorum)
+{
+    (void)quorum;
+    return NONE;
 }
 
 void peers_send_policy(struct quorum *quorum)
