@@ -276,7 +276,8 @@ START_TEST(errors_that_concern_one_user)
          "Access denied"},
     };
     struct question q;
-    pid_t pid = start_with_user(&q, data, "--plugin-load-add=auth_pam");
+    /* With auth_pam, MariaDB 10.11 may kill itself if it cannot start that plugin's helper. */
+    pid_t pid = start_with_user(&q, data, "--plugin-load-add=auth_pam_v1");
     for (size_t i = 0; i < sizeof(accounts) / sizeof(accounts[0]); i++) {
         tell(&q, accounts[i].change);
         QUESTION(&q, "mysql", port_of(&q), "user=ephor");
