@@ -5,7 +5,7 @@ import re
 from database_rounds import PrimaryWatch
 from lab import claim, stays, wait_for
 from postgres_rounds import Postgres
-from replicated import (NODES, PATIENCE, edits, hold_back, let_through, moved_from, nft, power_off, sql,
+from replicated import (NODES, PATIENCE, edits, hold_back, is_whole, let_through, moved_from, nft, power_off, sql,
                         wait_until_whole, write)
 from rolling import roll_of
 from scenario import HASTY, scenario
@@ -163,4 +163,5 @@ def real_database_postgres_has_one_primary_during_maintenance(lab, server, watch
     stays("the service is not moved home", lambda: server.ask(primary, "SELECT pg_is_in_recovery()") == ["t"], 8)
     lab.ctl("roll", "cancel")
     let_through(lab, deputy)
-    wait_until_whole(lab, deputy)
+    # If SSH is back before the check, the deputy is demoted in order and the service moves.
+    wait_for("a primary has two standbys", lambda: is_whole(lab, deputy) or is_whole(lab, primary), PATIENCE, 0.1)
