@@ -52,11 +52,16 @@ static bool reject(struct finding *f, bool is_acceptable, const char *fmt, ...)
 /* ---------------------------------------------------------------- what there is to lose */
 
 /* Is its data a part, or a continuation, of what the primary wrote? An emptied or diverged copy is
- * no evidence of that. */
+ * no evidence of that. Writes that the last promotion gave up look like a continuation of `seen`
+ * until that includes a write of the new primary, so its final position has to agree as well:
+ * otherwise each would lack something of the other, and no operator can accept a synchronous loss. */
 static bool is_witness(const struct judge *j, int32_t member)
 {
     struct position p;
     replication_drop_errant(j->core, j->r, member, &p);
+    if (j->core->rules >= RULES_DATA && j->r->synchronous > 0 && j->has_final &&
+        position_has_diverged(&p, position_of(j, j->primary)))
+        return false;
     return p.is_known && !position_has_diverged(&p, &j->r->seen) &&
            (!j->r->seen.is_known || position_missing(&p, &j->r->seen) != POSITION_UNKNOWN);
 }

@@ -162,6 +162,19 @@ static void set_seen(struct replication *r, const struct position *p, int64_t re
     r->is_outdated = false;
 }
 
+/* Core time stands still from the last entry of one leader to the election of the next, so what
+ * that one has read in between seems older than it is. Only the data shows the order then. Just
+ * after a promotion the reading may also be from the member's previous time as the primary, with
+ * writes that it has given up since; unless it shows that, they count. */
+static bool is_newer_than_it_seems(const struct core *core, const struct replication *r,
+                                   const struct position *written)
+{
+    const struct position *now = &replication_replica(core, r, r->primary - 1)->position;
+    bool is_given_up = !r->has_led && now->is_known && position_missing(now, written) > 0;
+    return r->seen_ms <= core->leads_ms && !is_given_up &&
+           position_missing(written, &r->seen) == 0 && position_missing(&r->seen, written) > 0;
+}
+
 /* It only advances: a primary that has lost its data must not lower the bar unnoticed. */
 static void store_seen(const struct core *core, struct replication *r,
                        const struct member_position *report, struct effects *effects)
@@ -170,10 +183,7 @@ static void store_seen(const struct core *core, struct replication *r,
     struct position written;
     if (position_parse(report->written, &written) != NULL)
         return;
-    /* Core time stands still from the last entry of one leader to the election of the next, so what
-     * that one has read in between seems older than it is. Only the data shows the order then. */
-    if (read_ms < r->seen_ms && r->has_led && r->seen_ms <= core->leads_ms &&
-        position_missing(&written, &r->seen) == 0 && position_missing(&r->seen, &written) > 0)
+    if (read_ms < r->seen_ms && is_newer_than_it_seems(core, r, &written))
         read_ms = r->seen_ms;
     if (read_ms < r->seen_ms)
         return;

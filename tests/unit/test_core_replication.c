@@ -334,6 +334,43 @@ START_TEST(test_a_new_leader_adds_the_writes_that_only_it_has_read)
 }
 END_TEST
 
+/* In the second case n2 shows that the reading is from its previous time as the primary. */
+START_TEST(test_a_new_leader_adds_the_first_writes_after_a_promotion)
+{
+    const struct member_position members[] = {
+        {"n3", "standby 100", "", "", 0},
+        {"n2", "", "exit 1", "primary 900", 3000},
+        {"n3", "standby 100", "", "", 0},
+        {"n2", "primary 100", "", "primary 900", 3000},
+    };
+    begin(0, "primary 100", "standby 100", "standby 100");
+    crash();
+    confirm("", "standby 100", "standby 100");
+    bench_done(&b, ORDER_PROMOTE, "n2");
+    bench_leader(&b, 1);
+    bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
+                                 .positions = {b.core->leader, "web", 0, 0, &members[2 * _i], 2}});
+    ck_assert_uint_eq(replication_lag(b.core, 2), _i == 0 ? 800 : 0);
+    ck_assert(!replication_of(b.core, 0)->lost.is_known);
+}
+END_TEST
+
+START_TEST(test_writes_that_were_given_up_do_not_block_the_next_promotion)
+{
+    max_lag = 0;
+    begin(2, "primary a:2", "standby a:2", "standby a:2");
+    crash();
+    confirm("", "standby a:2", "standby a:2");
+    bench_done(&b, ORDER_PROMOTE, "n2");
+    bench_say(&b, 1, 0, STATE_OK);
+    bench_wait(&b, 700000);
+    bench_say(&b, 1, 1, STATE_CRITICAL);
+    bench_done(&b, ORDER_DEMOTE, "n2");
+    confirm("standby a:19", "standby a:2 b:3", "standby a:2 b:3");
+    ck_assert_str_eq(promoted(), "n3");
+}
+END_TEST
+
 /* ---------------------------------------------------------------- a primary without writes */
 
 START_TEST(test_a_read_only_primary_is_critical_and_promoted_again)
@@ -509,6 +546,8 @@ int main(void)
     tcase_add_test(tcase, test_an_incomplete_last_record_is_no_loss);
     tcase_add_test(tcase, test_a_reading_from_before_the_election_is_no_loss);
     tcase_add_test(tcase, test_a_new_leader_adds_the_writes_that_only_it_has_read);
+    tcase_add_loop_test(tcase, test_a_new_leader_adds_the_first_writes_after_a_promotion, 0, 2);
+    tcase_add_test(tcase, test_writes_that_were_given_up_do_not_block_the_next_promotion);
     tcase_add_loop_test(tcase, test_a_read_only_primary_is_critical_and_promoted_again, 0, 2);
     tcase_add_loop_test(tcase, test_a_read_only_primary_that_lacks_writes_is_replaced, 0, 2);
     tcase_add_loop_test(tcase, test_a_primary_that_cannot_commit_is_critical_and_stays, 0, 2);
