@@ -46,7 +46,7 @@ class Server:
     modes = (0, 1)  # the values of replication.synchronous
     max_lag = 0
     row_size = 1  # a row advances the position by at least so much
-    can_go_back = True  # may a primary lose data when it restarts?
+    can_go_back = False  # may Ephor report that a position went back? That excuses no lost row
     replication = ""  # further settings of the group replication
 
     def __init__(self, lab, synchronous=0):
@@ -470,7 +470,7 @@ class Rounds:
         """In the unit of the positions."""
         text = "\n".join(line["text"] for line in journal)
         claim(self.server.can_go_back or "went back" not in text, "the journal reports that a position went back")
-        if re.search("it lacks an unknown amount|went back", text):
+        if "it lacks an unknown amount" in text:
             return float("inf")
         return sum(map(int, re.findall(r"^chose .*: it lacks (\d+)", text, re.MULTILINE)))
 

@@ -47,7 +47,6 @@ class Postgres(Server):
     rounds = 200
     max_lag = 20000
     row_size = 160  # the records for the table, its index and the commit
-    can_go_back = False
     replication = 'verify = [ "/run/node/db", "-f", "/run/node/db.conf", "verify" ];'
     # Clients that give up a hanging commit leave their sessions behind.
     settings = "max_connections = 100\nwal_sender_timeout = 5s\nwal_receiver_timeout = 5s\nwal_keep_size = 64MB\n"

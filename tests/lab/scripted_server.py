@@ -26,7 +26,6 @@ esac
 
 class ScriptedServer(Server):
     replication = VERIFY
-    can_go_back = False
 
     def start_with_ephor(self):
         self.set_up()
