@@ -75,6 +75,7 @@ static uint64_t digest_roles(const struct position_reader *reader)
                                   p->synchronous,
                                   written_of(s)->text[0] != '\0',
                                   branches,
+                                  p->refuses_writes,
                                   p->has_confirming ? p->confirming : UINT64_MAX,
                                   s->earlier.is_known && position_missing(p, &s->earlier) > 0};
         digest = XXH3_64bits_withSeed(words, sizeof(words), digest);
@@ -199,12 +200,13 @@ static void add_second_line(char text[POSITION_TEXT_SIZE], const char *output)
     struct position p;
     char confirming[20] = "", line[64];
     size_t used = strlen(text);
-    if (position_parse(output, &p) != NULL || (!p.has_confirming && p.unapplied == 0))
+    if (position_parse(output, &p) != NULL ||
+        (!p.has_confirming && !p.refuses_writes && p.unapplied == 0))
         return;
     if (p.has_confirming)
         text_format(confirming, sizeof(confirming), "confirming=%u ", p.confirming);
-    text_format(line, sizeof(line), "\n%sunapplied=%llu", confirming,
-                (unsigned long long)p.unapplied);
+    text_format(line, sizeof(line), "\n%s%sunapplied=%llu", confirming,
+                p.refuses_writes ? "writable=0 " : "", (unsigned long long)p.unapplied);
     if (used + strlen(line) < POSITION_TEXT_SIZE)
         text_copy(text + used, POSITION_TEXT_SIZE - used, line);
 }

@@ -118,6 +118,8 @@ static void parse_second_line(const char *text, struct position *p)
             p->confirming = (uint8_t)number;
         } else if (is_word(key, "unapplied") && parse_number(value, INT64_MAX, &number)) {
             p->unapplied = number;
+        } else if (is_word(key, "writable")) {
+            p->refuses_writes = is_word(value, "0");
         }
     }
 }

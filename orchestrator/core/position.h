@@ -1,7 +1,7 @@
 /* Replication positions, as a position command prints them (doc/databases.md):
  *
  *   [primary|standby] [unit=bytes|transactions] [synchronous=N] [[STREAM/]BRANCH:]NUMBER... | empty
- *   [confirming=N] [unapplied=N]
+ *   [confirming=N] [unapplied=N] [writable=0]
  *
  * A stream is a sequence of writes that is counted on its own: PostgreSQL and Redis have one,
  * MariaDB has one for each domain, MySQL one for each source. A branch is a stretch of a stream
@@ -34,6 +34,7 @@ struct position {
     uint8_t synchronous; /* standbys that must confirm a write, as the server is configured */
     bool has_confirming;
     uint8_t confirming; /* standbys that are able to confirm a write now */
+    bool refuses_writes;
     uint8_t count;
     uint64_t unapplied; /* how much of it a standby has received but not applied */
     struct position_part parts[POSITION_PARTS_MAX];

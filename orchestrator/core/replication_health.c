@@ -61,7 +61,8 @@ static bool shows_no_writes(const struct core *core, const struct replication *r
     const struct position *own = position_of(core, r, s->active);
     if (own->role == POSITION_STANDBY)
         return !s->is_observed;
-    return own->is_known && count_confirming(core, r) < replication_count_required(r, own);
+    return own->refuses_writes ||
+           (own->is_known && count_confirming(core, r) < replication_count_required(r, own));
 }
 
 int64_t replication_watch(struct core *core, int32_t service)
@@ -153,12 +154,14 @@ static bool write_no_writes(const struct core *core, const struct replication *r
     if (own->role == POSITION_STANDBY)
         text_format(text, LINE_SIZE, _("%s is active but reports that it is a standby"),
                     node_name(core, active));
-    else if (replication_takes_no_writes(core, r->service))
+    else if (!replication_takes_no_writes(core, r->service))
+        return false;
+    else if (own->refuses_writes)
+        text_copy(text, LINE_SIZE, _("the primary refuses writes"));
+    else
         text_format(text, LINE_SIZE,
                     _("the primary cannot commit: %u of %u required standbys can confirm a write"),
                     count_confirming(core, r), replication_count_required(r, own));
-    else
-        return false;
     return true;
 }
 

@@ -460,6 +460,7 @@ static void visit_position(struct visit *v, struct position *p)
         visit_bool(v, &p->has_confirming);
         visit_bytes(v, &p->confirming, 1);
         visit_u64(v, &p->unapplied);
+        visit_bool(v, &p->refuses_writes);
     }
     visit_u8(v, &p->count, POSITION_PARTS_MAX + 1);
     for (int i = 0; i < p->count && !v->failed; i++) {

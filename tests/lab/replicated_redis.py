@@ -140,6 +140,25 @@ def verify_names_settings(db):
     db.refuses(2, "a Sentinel could promote a second primary", "verify")
 
 
+def a_primary_that_refuses_writes_says_so(db):
+    def is_reported():
+        return db.script(1, "position").endswith("\nwritable=0")
+    claim(not is_reported() and db.ask(1, "DBSIZE") == "0", "the test of a write fails, or leaves a key")
+    for name, value, default in (("min-replicas-to-write", 3, 0), ("maxmemory", 1, 0)):
+        db.ask(1, f"CONFIG SET {name} {value}")
+        claim(is_reported(), f"{name} is ignored")
+        db.refuses(1, name, "verify")
+        db.ask(1, f"CONFIG SET {name} {default}")
+    snapshot = db.lab.path("n1", "dump.rdb")
+    os.makedirs(snapshot)
+    db.ask(1, "BGSAVE")
+    wait_for("the snapshot fails", is_reported, PATIENCE, 0.1)
+    db.refuses(1, "it cannot save its data", "verify")
+    os.rmdir(snapshot)
+    db.ask(1, "SAVE")
+    claim(not is_reported(), "it still refuses writes")
+
+
 def crash_with_an_old_snapshot(db, primary, rows):
     db.ask(primary, "SAVE")
     db.add_rows(primary, rows)
@@ -199,7 +218,7 @@ def only_a_server_that_does_not_run_needs_no_demotion(db):
     db.script(1, "demote")
 
 
-STEPS = (verify_names_settings, a_primary_restarts_as_a_replica_of_nothing,
+STEPS = (verify_names_settings, a_primary_that_refuses_writes_says_so, a_primary_restarts_as_a_replica_of_nothing,
          demote_and_rejoin_end_writes_on_a_writable_replica, only_a_server_that_does_not_run_needs_no_demotion)
 VALKEY_STEPS = (*STEPS[:-1], a_replica_that_was_emptied_for_a_resynchronization_has_no_position, STEPS[-1])
 
@@ -220,6 +239,12 @@ def real_database_valkey_script(lab):
 def real_database_redis_promotes_the_newest_and_no_empty_replica(lab):
     db = Redis(lab)
     db.start_with_ephor()
+    db.ask(1, "CONFIG SET min-replicas-to-write 3")
+    db.wait_for_problem("the primary refuses writes")
+    claim(lab.service()["state"] == "critical", "the service is not critical")
+    db.ask(1, "CONFIG SET min-replicas-to-write 0")
+    wait_until_whole(lab, 1)
+
     hold_back(lab, 2, 1)
     db.add_rows(1, [1])
     db.wait_for_rows([1], 3)

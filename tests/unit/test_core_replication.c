@@ -425,6 +425,19 @@ START_TEST(test_a_primary_that_cannot_commit_is_critical_and_stays)
 }
 END_TEST
 
+START_TEST(test_a_primary_that_refuses_writes_is_critical_and_stays)
+{
+    begin(0, "primary 100\nwritable=0", "standby 100\nwritable=0", "standby 100");
+    restore_snapshot();
+    bench_wait(&b, GRACE_MS);
+    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_str_eq(problem(), "the primary refuses writes");
+    ck_assert_uint_eq(bench_orders(&b).count, 0);
+    report("primary 100\nwritable=1", "standby 100\nwritable=0", "standby 100");
+    ck_assert_int_eq(web()->state, STATE_OK);
+}
+END_TEST
+
 START_TEST(test_the_wait_for_the_first_rejoin_is_no_alarm)
 {
     begin(1, "primary 100", "standby 100", "standby 100");
@@ -551,6 +564,7 @@ int main(void)
     tcase_add_loop_test(tcase, test_a_read_only_primary_is_critical_and_promoted_again, 0, 2);
     tcase_add_loop_test(tcase, test_a_read_only_primary_that_lacks_writes_is_replaced, 0, 2);
     tcase_add_loop_test(tcase, test_a_primary_that_cannot_commit_is_critical_and_stays, 0, 2);
+    tcase_add_test(tcase, test_a_primary_that_refuses_writes_is_critical_and_stays);
     tcase_add_test(tcase, test_the_wait_for_the_first_rejoin_is_no_alarm);
     tcase_add_loop_test(tcase, test_any_complete_member_wins_unless_the_target_was_named, 0,
                         COUNT(planned_moves));
