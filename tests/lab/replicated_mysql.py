@@ -170,7 +170,8 @@ class MysqlFamily(ScriptedServer):
 
     def begin_long_statement(self, n):
         session = self.connect(f"n{n}", timeout_s=PATIENCE)
-        session.begin(f"INSERT INTO d.other SELECT {next(self.numbers)} + SLEEP(600)")
+        # An interrupted SLEEP returns 1, which must not turn this number into the next one.
+        session.begin(f"INSERT INTO d.other SELECT {next(self.numbers)} + 0 * SLEEP(600)")
         wait_for("the statement runs", lambda: self.sessions(n, "state = 'User sleep'"), PATIENCE)
         return session
 
