@@ -54,7 +54,7 @@ static bool reject(struct finding *f, bool is_acceptable, const char *fmt, ...)
 /* Is its data a part, or a continuation, of what the primary wrote? An emptied or diverged copy is
  * no evidence of that. Writes that the last promotion gave up look like a continuation of `seen`
  * until that includes a write of the new primary, so its final position has to agree as well:
- * otherwise each would lack something of the other, and no operator can accept a synchronous loss. */
+ * otherwise each lacks something of the other, and nobody can accept a synchronous loss. */
 static bool is_witness(const struct judge *j, int32_t member)
 {
     struct position p;
