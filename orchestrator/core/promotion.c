@@ -54,7 +54,7 @@ static bool reject(struct finding *f, bool is_acceptable, const char *fmt, ...)
 /* Is its data a part, or a continuation, of what the primary wrote? An emptied or diverged copy is
  * no evidence of that. Writes that the last promotion gave up look like a continuation of `seen`
  * until that includes a write of the new primary, so its final position has to agree as well:
- * otherwise each lacks something of the other, and nobody can accept a synchronous loss. */
+ * otherwise each lacks something of the other, and a synchronous loss cannot be accepted. */
 static bool is_witness(const struct judge *j, int32_t member)
 {
     struct position p;
@@ -129,6 +129,16 @@ static bool is_final_whole(const struct judge *j)
     return lack_of_others(j, j->primary, NONE) == 0 && (count_copies(j->r) > 0 || !was_away);
 }
 
+/* Has it shown whether it is ahead of the primary's final position? One that has branched off
+ * earlier is not. An emptied one may have been. */
+static bool has_answered(const struct judge *j, int32_t member)
+{
+    return is_witness(j, member) ||
+           (j->core->rules >= RULES_DATA &&
+            position_missing(position_of(j, member), position_of(j, j->primary)) !=
+                POSITION_UNKNOWN);
+}
+
 /* Each acknowledged write is on k of the n standbys, so any n - k + 1 of them include one that has
  * it. Which ones confirmed it does not matter: that holds for ANY k as for FIRST k. */
 static bool has_acknowledged(const struct judge *j, int32_t candidate, struct finding *f)
@@ -136,9 +146,11 @@ static bool has_acknowledged(const struct judge *j, int32_t candidate, struct fi
     const struct replication *r = j->r;
     int32_t copies = count_copies(r);
     int32_t needed = j->end - j->first - copies, witnesses = 0;
-    for (int32_t i = j->first; i < j->end; i++)
+    bool is_unanimous = true;
+    for (int32_t i = j->first; i < j->end; i++) {
         witnesses += i != j->primary && is_witness(j, i);
-    bool is_unanimous = witnesses == j->end - j->first - 1;
+        is_unanimous &= i == j->primary || has_answered(j, i);
+    }
     if (j->has_final && (j->is_live || (f->loss == 0 && (is_unanimous || is_final_whole(j)))))
         return true;
     if (copies == 0)

@@ -175,6 +175,22 @@ START_TEST(test_a_log_that_may_have_been_shortened_is_not_final)
 }
 END_TEST
 
+START_TEST(test_a_diverged_standby_confirms_a_final_position)
+{
+    const char *n3 = _i == 0 ? "standby a:10" : "standby c:0";
+    begin(1, "primary synchronous=0 a:2 b:20", "standby a:2 b:20", n3);
+    bench_wait(&b, 100);
+    bench_reach(&b, "n1", false);
+    bench_reach(&b, "n1", true);
+    report("standby a:2 b:20", "standby a:2 b:20", n3);
+    crash();
+    bench_wait(&b, 5000);
+    if (web()->phase == PHASE_COMPARING)
+        confirm("standby a:2 b:20", "standby a:2 b:20", n3);
+    ck_assert_str_eq(promoted(), _i == 0 ? "n2" : "");
+}
+END_TEST
+
 START_TEST(test_less_unapplied_wins_between_equals)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
@@ -548,6 +564,7 @@ int main(void)
     tcase_add_loop_test(tcase, test_writes_after_the_last_reading_are_reported_as_a_possible_loss,
                         0, 2);
     tcase_add_loop_test(tcase, test_a_log_that_may_have_been_shortened_is_not_final, 0, 2);
+    tcase_add_loop_test(tcase, test_a_diverged_standby_confirms_a_final_position, 0, 2);
     tcase_add_loop_test(tcase, test_less_unapplied_wins_between_equals, 0, 2);
     tcase_add_loop_test(tcase, test_errant_writes_are_divergence_and_not_progress, 0,
                         COUNT(errant_cases));
