@@ -40,6 +40,21 @@ static void follow_rules(struct core *core, struct effects *effects)
 
 /* ---------------------------------------------------------------- facts */
 
+static void forget_reach(struct core *core, uint32_t seat)
+{
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        core_node(core, i)->reach_by[seat - 1] = REACH_UNKNOWN;
+}
+
+/* It reports everything again when it learns of this. Its SSH sessions may be gone, and as the
+ * leader it would let leases expire while it logs in. */
+static void forget_reports(struct core *core, uint32_t seat)
+{
+    verdict_forget(core, seat);
+    if (core->rules >= RULES_FRESH_REACH)
+        forget_reach(core, seat);
+}
+
 void controllers_apply(struct core *core, const struct fact *f, struct effects *effects)
 {
     core->is_board_known = core->is_stale = true;
@@ -55,8 +70,7 @@ void controllers_apply(struct core *core, const struct fact *f, struct effects *
                             "is no longer a controller");
             *c = (struct controller_state){.is_member = seat->is_taken};
             verdict_forget(core, i + 1);
-            for (int32_t n = 0; n < core_node_count(core); n++)
-                core_node(core, n)->reach_by[i] = REACH_UNKNOWN;
+            forget_reach(core, i + 1);
         }
         if (!seat->is_taken)
             continue;
@@ -83,7 +97,7 @@ void controllers_apply_presence(struct core *core, const struct fact *f, struct 
     effects->board_changed |= (c->presence == PRESENCE_ABSENT) == f->presence.is_there;
     if (!f->presence.is_there) {
         c->presence = PRESENCE_ABSENT;
-        verdict_forget(core, f->presence.controller);
+        forget_reports(core, f->presence.controller);
         if (!c->is_missed)
             journal_add(effects, SEVERITY_WARNING, EVENT_CONTROLLER, name, "is absent%s%s",
                         f->presence.text[0] ? ": " : "", f->presence.text);
@@ -91,7 +105,7 @@ void controllers_apply_presence(struct core *core, const struct fact *f, struct 
         return;
     }
     if (c->run != f->presence.run) {
-        verdict_forget(core, f->presence.controller); /* it began anew: it has to look again */
+        forget_reports(core, f->presence.controller); /* it began anew: it has to look again */
         c->is_blind = c->is_lagging = false;
     }
     if (c->is_missed)

@@ -113,7 +113,7 @@ bool core_file_differs(const struct core *core, uint32_t seat)
     return c->is_member && c->file != 0 && c->file != core->policy_file;
 }
 
-static uint32_t nodes_reached(const struct core *core, uint32_t seat)
+uint32_t controllers_nodes_reached(const struct core *core, uint32_t seat)
 {
     uint32_t count = 0;
     for (int32_t i = 0; i < core_node_count(core); i++)
@@ -135,15 +135,32 @@ uint32_t core_better_leader(const struct core *core)
 {
     if (core->leader == 0)
         return 0;
-    uint32_t best = 0, most = nodes_reached(core, core->leader);
+    uint32_t best = 0, most = controllers_nodes_reached(core, core->leader);
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         if (seat == core->leader || !core->controllers[seat - 1].votes || !core_sees(core, seat))
             continue;
-        uint32_t count = nodes_reached(core, seat);
+        uint32_t count = controllers_nodes_reached(core, seat);
         if (count > most && core_reaches_all_of(core, seat, core->leader)) {
             best = seat;
             most = count;
         }
     }
     return best;
+}
+
+uint32_t controllers_successor(const struct core *core)
+{
+    uint32_t best = 0, most = 0, least = UINT32_MAX;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        if (seat == core->leader || !core->controllers[seat - 1].votes)
+            continue;
+        uint32_t count = core_sees(core, seat) ? controllers_nodes_reached(core, seat) : 0;
+        if (count < least)
+            least = count;
+        if (count > most) {
+            best = seat;
+            most = count;
+        }
+    }
+    return most > least ? best : 0;
 }

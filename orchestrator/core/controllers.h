@@ -27,6 +27,12 @@ int32_t controllers_node(const struct core *core, uint32_t seat);
  * controller in the lead. */
 bool controllers_is_leader_isolated(const struct core *core);
 
+/* On how many nodes can this controller's actor work? */
+uint32_t controllers_nodes_reached(const struct core *core, uint32_t seat);
+
+/* The voter that reaches most nodes, apart from the leader. 0: one is as good as another. */
+uint32_t controllers_successor(const struct core *core);
+
 /* The name of a seat, for the journal: into text if it is not known. */
 const char *controllers_name(const struct core *core, uint32_t seat, char text[NAME_SIZE]);
 

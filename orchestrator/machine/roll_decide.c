@@ -3,6 +3,7 @@
 #include "orchestrator/machine/roll_parts.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/controllers.h"
 #include "orchestrator/core/decide.h"
 #include "orchestrator/core/dependencies.h"
 
@@ -428,6 +429,15 @@ bool roll_step_is_withheld(const struct roll_view *view, const struct roll_decis
            decide_skippable_stop(view->core, d->service) != NULL;
 }
 
+static uint32_t nodes_reached_by(const struct core *core, const char *controller)
+{
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
+        if (strcmp(core->controllers[seat - 1].name, controller) == 0)
+            return controllers_nodes_reached(core, seat);
+    return 0;
+}
+
+/* A controller that the roll has just rebooted may still be logging in to the nodes. */
 const char *roll_next_leader(const struct roll_view *view)
 {
     const char *best = NULL;
@@ -441,9 +451,11 @@ const char *roll_next_leader(const struct roll_view *view)
         int32_t node = is_exposed ? core_find_node(view->core, entry->name) : NONE;
         is_due = node != NONE && roll_hosts_leader(view, node);
     }
-    for (size_t i = 0; is_due && best == NULL && i < view->cluster->n_controllers; i++) {
+    for (size_t i = 0; is_due && i < view->cluster->n_controllers; i++) {
         const Ephor__RollController *c = view->cluster->controllers[i];
-        if (c->can_lead && c->is_up && !roll_is_at_risk(view, c, NONE))
+        if (c->can_lead && c->is_up && !roll_is_at_risk(view, c, NONE) &&
+            (best == NULL ||
+             nodes_reached_by(view->core, c->name) > nodes_reached_by(view->core, best)))
             best = c->name;
     }
     return best;

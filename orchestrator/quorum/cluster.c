@@ -398,11 +398,13 @@ static void transfer(struct quorum *q, uint32_t from, const Ephor__ClusterReques
     const Ephor__ClusterMember *member =
         r->name[0] == '\0' ? NULL : roster_find_name(engine_members(q->engine), r->name);
     int err = ERR_NOT_FOUND;
-    if (r->name[0] == '\0' || member != NULL)
-        err = engine_transfer(q->engine, member == NULL ? 0 : member->id);
+    if (r->name[0] == '\0')
+        err = leader_handover_to_any(q);
+    else if (member != NULL)
+        err = engine_transfer(q->engine, member->id);
     if (err == ERR_OK)
         text_format(text, sizeof(text), "transferring leadership to %s",
-                    member == NULL ? "the most up-to-date voter" : member->name);
+                    member == NULL ? "the best prepared voter" : member->name);
     else
         text_copy(text, sizeof(text),
                   err == ERR_NOT_FOUND ? "there is no voter of that name to transfer leadership to"

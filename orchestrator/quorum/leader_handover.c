@@ -1,6 +1,7 @@
 #include "orchestrator/quorum/leader_handover.h"
 
 #include "orchestrator/base/log.h"
+#include "orchestrator/core/controllers.h"
 #include "orchestrator/quorum/connectivity_report.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
@@ -21,6 +22,16 @@ static uint32_t id_of_seat(const struct quorum *q, uint32_t seat)
         if (m->members[i]->seat == seat)
             return m->members[i]->id;
     return 0;
+}
+
+/* The engine knows whose log is complete, but not who has just started and is still logging in. */
+int leader_handover_to_any(struct quorum *q)
+{
+    if (!q->is_leading)
+        return ERR_AGAIN;
+    uint32_t seat = q->machine.core == NULL ? 0 : controllers_successor(q->machine.core);
+    int err = seat == 0 ? ERR_NOT_FOUND : engine_transfer(q->engine, id_of_seat(q, seat));
+    return err == ERR_NOT_FOUND ? engine_transfer(q->engine, 0) : err;
 }
 
 /* A leader that lags decides nothing, so another voter should lead that does not lag and can do as
@@ -128,6 +139,6 @@ void leader_handover_check_actor(struct quorum *q)
         (h->actor_failed_ms != 0 && now_ms - h->actor_failed_ms < ACTOR_AGAIN_MS))
         return;
     h->actor_failed_ms = now_ms;
-    if (engine_transfer(q->engine, 0) == ERR_OK)
+    if (leader_handover_to_any(q) == ERR_OK)
         log_warning("leader", "the actor does not answer: another controller becomes the leader");
 }

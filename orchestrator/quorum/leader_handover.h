@@ -14,6 +14,9 @@ struct leader_handover {
     uint64_t cut_off_term;   /* in which that was */
 };
 
+/* Now, to the voter that is best prepared. Returns what engine_transfer does. */
+int leader_handover_to_any(struct quorum *quorum);
+
 /* To a controller that reaches more nodes, or that runs on time while this one does not. With each
  * beat. */
 void leader_handover_check(struct quorum *quorum);

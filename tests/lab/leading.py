@@ -226,6 +226,34 @@ def cut_from_nodes(lab, controller):
 
 
 @scenario(controllers=3, seconds=20)
+def a_controller_that_has_just_started_does_not_get_to_lead(lab):
+    """It has not logged in to the nodes yet. Neither what it reached before its restart counts, nor
+    its luck in an election when the leader stops."""
+    cluster = lab.cluster
+    old = cluster.leader()
+    cold, warm = (c for c in cluster.running() if c is not old)
+    wait_for("all reach the nodes", lambda: len(lease_shells(lab)) == 3, 10)
+    index = old.journal()[-1]["index"]
+    cold.stop()
+    cut_from_nodes(lab, cold)
+    lab.lab("cut", 2)
+    wait_for("n2 is unreachable", lambda: any(
+        line["event"] == "reach" and line["object"] == "n2" and "unreachable" in line["text"]
+        for line in old.journal() if line["index"] > index), 10)
+    cold.start()
+    cluster.agree()
+    stays("the same one leads", old.leads, 1.5, no_lapse)
+    old.stop()
+    old.in_log("transferring leadership: this controller stops")
+    wait_for(f"{warm.name} leads", warm.leads, 10)
+    leaders = [line["object"] for line in warm.journal() if line["index"] > index and line["event"] == "leader"]
+    no_lapse(leaders == [warm.name], f"the leaders were {leaders}")
+    cluster.service_is("n1")
+    changes, totals = lab.watched()
+    claim_kept(totals, f"the address: {totals} {changes}")
+
+
+@scenario(controllers=3, seconds=20)
 def who_reaches_the_nodes_gets_to_lead(lab):
     """The leader's way to the nodes is cut, those between controllers are whole: leadership moves,
     and nothing else does."""

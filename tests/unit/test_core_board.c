@@ -2,6 +2,8 @@
  * answers of all together do, and who looks from where. */
 #include "tests/unit/core_fixture.h"
 
+#include "orchestrator/core/controllers.h"
+
 static struct bench b;
 
 static void setup(void)
@@ -436,6 +438,55 @@ START_TEST(test_another_would_lead_better)
 }
 END_TEST
 
+/* Until it has logged in again, it could renew no lease. */
+START_TEST(test_a_controller_that_comes_back_reaches_nothing_yet)
+{
+    bool was_missed = _i == 1;
+    gather("VVV");
+    reach(1, "n1", true);
+    reach(1, "n2", false);
+    reach(2, "n1", true);
+    reach(2, "n2", true);
+    if (was_missed)
+        bench_presence(&b, 2, false, 0);
+    bench_presence(&b, 2, true, 22);
+    ck_assert_uint_eq(core_better_leader(b.core), 0);
+    reach(2, "n2", true);
+    ck_assert_uint_eq(core_better_leader(b.core), 0);
+    reach(2, "n1", true);
+    ck_assert_uint_eq(core_better_leader(b.core), 2);
+}
+END_TEST
+
+START_TEST(test_a_new_leader_does_not_find_what_it_reached_before_its_absence)
+{
+    gather("VVV");
+    reach(1, "n2", false);
+    reach(2, "n2", true);
+    bench_presence(&b, 2, false, 0);
+    bench_leader(&b, 2);
+    ck_assert_int_eq(core_node(b.core, 1)->reach, REACH_DOWN);
+}
+END_TEST
+
+START_TEST(test_the_successor_is_the_voter_that_reaches_most)
+{
+    gather("VVVv");
+    ck_assert_uint_eq(controllers_successor(b.core), 0);
+    reach(1, "n1", true);
+    reach(4, "n1", true); /* has no vote */
+    ck_assert_uint_eq(controllers_successor(b.core), 0);
+    reach(3, "n1", true);
+    ck_assert_uint_eq(controllers_successor(b.core), 3);
+    reach(2, "n1", true);
+    ck_assert_uint_eq(controllers_successor(b.core), 0);
+    reach(2, "n2", true);
+    ck_assert_uint_eq(controllers_successor(b.core), 2);
+    bench_sight(&b, 2, false);
+    ck_assert_uint_eq(controllers_successor(b.core), 3);
+}
+END_TEST
+
 static void knows(uint32_t controller, uint32_t rules)
 {
     bench_take(&b, (struct fact){.kind = FACT_PRESENCE,
@@ -506,6 +557,9 @@ int main(void)
     tcase_add_test(t, test_named_controllers_look);
     tcase_add_test(t, test_the_leaders_reach_is_what_counts);
     tcase_add_test(t, test_another_would_lead_better);
+    tcase_add_loop_test(t, test_a_controller_that_comes_back_reaches_nothing_yet, 0, 2);
+    tcase_add_test(t, test_a_new_leader_does_not_find_what_it_reached_before_its_absence);
+    tcase_add_test(t, test_the_successor_is_the_voter_that_reaches_most);
     tcase_add_test(t, test_new_rules_wait_for_the_last_controller);
     tcase_add_test(t, test_rule_22_what_is_gone_holds_nobody);
     suite_add_tcase(suite, t);

@@ -25,6 +25,16 @@ START_TEST(nodes_go_one_by_one_and_the_leader_last)
 }
 END_TEST
 
+START_TEST(the_controller_that_reaches_most_nodes_leads_next)
+{
+    start();
+    text_copy(w.machine.core->controllers[2].name, NAME_SIZE, "c2");
+    core_node(w.machine.core, 1)->reach_by[2] = REACH_UP;
+    assert_finishes("123450");
+    ck_assert_uint_eq(w.leader, 2);
+}
+END_TEST
+
 START_TEST(as_many_go_at_once_as_can_be_spared)
 {
     w.plan.parallel = ROLL_NODES_MAX;
@@ -496,6 +506,7 @@ int main(void)
     tcase_add_checked_fixture(cases, world_open, world_close);
     tcase_set_timeout(cases, 600);
     tcase_add_test(cases, nodes_go_one_by_one_and_the_leader_last);
+    tcase_add_test(cases, the_controller_that_reaches_most_nodes_leads_next);
     tcase_add_test(cases, as_many_go_at_once_as_can_be_spared);
     tcase_add_test(cases, services_may_stay_where_they_went);
     tcase_add_test(cases, the_remaining_time_follows_the_nodes_that_are_done);

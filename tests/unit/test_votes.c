@@ -83,6 +83,12 @@ int engine_transfer(struct engine *engine, uint32_t to)
     return ERR_OK;
 }
 
+int leader_handover_to_any(struct quorum *quorum)
+{
+    (void)quorum;
+    return ERR_OK;
+}
+
 int cluster_talk(struct quorum *quorum, uint32_t to, const Ephor__Talk *talk)
 {
     (void)quorum, (void)to, (void)talk;
