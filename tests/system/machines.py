@@ -199,10 +199,11 @@ class Machine(Host):
     INIT_NAME = "systemd"
     IMAGE_SUFFIX = ""
 
+    def has_booted(self):
+        return self.attempt("systemctl", "is-system-running").stdout.strip() in ("running", "degraded")
+
     def wait_until_booted(self):
-        wait_for(f"{self.name} has booted",
-                 lambda: self.attempt("systemctl", "is-system-running").stdout.strip() in ("running", "degraded"),
-                 120, 0.25)
+        wait_for(f"{self.name} has booted", self.has_booted, 120, 0.25)
 
     def log(self, *options):
         """Its system log of all boots, also while it is off."""

@@ -123,14 +123,19 @@ class Operator:
 
     @contextlib.contextmanager
     def losing(self, machine):
-        """Afterwards the operator switches the machine on, in case it was fenced."""
+        """Afterwards the operator switches the machine on, in case it was fenced. A fence that began while it was
+        away can also take effect after it has booted."""
+        def is_back():
+            machine.power_on()
+            status = machine.has_booted() and self.site.ask(machine, "status?consistent=1")
+            return status and all(node["fence"] != "running" for node in status["nodes"]
+                                  if node["name"] == machine.name)
         with self.excused([machine]):
             self.judge.away.add(machine)
             yield
             machine.power_on()
             self.judge.away.remove(machine)
-            machine.wait_until_booted()
-            self.site.wait_until_linked(machine)
+            wait_for(f"{machine.name} has booted and follows a leader", is_back, 180, 0.25)
 
 
 # ---------------------------------------------------------------- Ephor itself
