@@ -473,7 +473,7 @@ START_TEST(dead_resolver_does_not_block_the_loop)
     ck_assert_str_eq(o->reason, "resolve");
     ASSERT_IN_TIME(o->duration_us < 1000000);
     ASSERT_OBSERVED(ask("/"), OK, "", "HTTP 200");
-    ck_assert_int_lt(loop_late_max_ms(t.context.loop), 500);
+    ASSERT_IN_TIME(loop_late_max_ms(t.context.loop) < 500);
     ck_assert(wait_until(t.context.loop, has_fds, &fds, 10000)); /* the resolver's thread ended */
     close(fd);
 }

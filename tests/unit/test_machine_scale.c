@@ -3,6 +3,7 @@
 #include "orchestrator/machine/policy_pack.h"
 
 #include "tests/unit/big_policy.h"
+#include "tests/unit/deadline.h"
 
 #include <check.h>
 #include <signal.h>
@@ -113,8 +114,8 @@ START_TEST(test_a_large_policy_is_adopted_in_no_time)
     ck_assert_str_eq(core_check_more(machine.core, core_check(machine.core, found))->text,
                      "evidence 7");
     ck_assert_int_eq(core_check(machine.core, found)->state, STATE_WARNING);
-    ck_assert_int_lt(same_ms, ADOPTION_MAX_MS);
-    ck_assert_int_lt(turned_ms, ADOPTION_MAX_MS);
+    ASSERT_IN_TIME(same_ms < ADOPTION_MAX_MS);
+    ASSERT_IN_TIME(turned_ms < ADOPTION_MAX_MS);
 }
 END_TEST
 
