@@ -28,6 +28,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/quorum_engine.c orchestrator/config/quorum_engine.h \
 	orchestrator/config/public_page.c \
 	orchestrator/config/receivers.c \
+	orchestrator/config/resource_checks.c \
 	orchestrator/config/row.c \
 	orchestrator/config/rules.c orchestrator/config/rules.h \
 	orchestrator/config/rules_check.c \

@@ -12,6 +12,14 @@ void conf_rules(struct conf_issues *issues, struct conf_doc *doc, unsigned flags
 /* Those of the checks alone (conf_rules_check.c). */
 void conf_rules_checks(struct conf_issues *issues, struct conf_doc *doc, unsigned flags);
 
+/* Warns about disk, load and memory checks that can fail over by default (resource_checks.c). The
+ * document must be free of errors. */
+void conf_warn_resource_checks(struct conf_issues *issues, struct conf_doc *doc);
+
+/* Returns what a plugin's command line reports, such as "a full disk", or NULL if it is not a
+ * well-known check of disks, load or memory. */
+const char *conf_resource_condition(const char *command);
+
 /* Of an http or https URL (conf_rules_check.c). */
 void conf_rules_url(struct conf_issues *issues, struct conf_value *url);
 

@@ -8,16 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-static void add_lines(json_t *to, const struct buf *lines)
-{
-    const char *line = buf_string(lines);
-    while (*line != '\0') {
-        size_t size = strcspn(line, "\n");
-        json_array_append_new(to, json_stringn(line, size));
-        line += size + (line[size] == '\n');
-    }
-}
-
 static const char *requirements_of(const struct conf *conf)
 {
     return conf != NULL && conf_policy(conf)->fast ? conf_profile_requirements : "";
@@ -27,9 +17,7 @@ static const char *requirements_of(const struct conf *conf)
 static void print_json(const char *path, const struct conf *conf, const struct conf_report *report,
                        json_t *failures)
 {
-    json_t *errors = json_array(), *warnings = json_array();
-    add_lines(errors, &report->errors);
-    add_lines(warnings, &report->warnings);
+    json_t *errors = json_of_lines(&report->errors), *warnings = json_of_lines(&report->warnings);
     json_t *json = json_pack("{s:s,s:b,s:o,s:o}", "path", path, "ok", conf != NULL, "errors",
                              errors, "warnings", warnings);
     if (failures != NULL)

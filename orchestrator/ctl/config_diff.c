@@ -96,6 +96,7 @@ struct sides {
     const char *path;
     bool is_daemons; /* the file is the one that ephord reads */
     struct conf *conf;
+    struct conf_report report;
     char file_digest[DIGEST_SIZE];
     Ephor__Policy *policy; /* in force */
     char digest[DIGEST_SIZE];
@@ -103,14 +104,11 @@ struct sides {
 
 static int load_file(const struct ctl *ctl, struct sides *sides)
 {
-    struct conf_report report;
-    conf_report_init(&report);
-    conf_load(sides->path, &sides->conf, &report);
-    if (sides->conf == NULL)
-        report_config(ctl, sides->path, NULL, &report);
-    conf_report_close(&report);
-    if (sides->conf == NULL)
+    conf_load(sides->path, &sides->conf, &sides->report);
+    if (sides->conf == NULL) {
+        report_config(ctl, sides->path, NULL, &sides->report);
         return CTL_FAILED;
+    }
     policy_digest(conf_packed(sides->conf), sides->file_digest);
     return CTL_OK;
 }
@@ -119,6 +117,7 @@ static int load_file(const struct ctl *ctl, struct sides *sides)
 static int open_sides(const struct ctl *ctl, struct sides *sides)
 {
     *sides = (struct sides){.conf = NULL};
+    conf_report_init(&sides->report);
     int code = ctl_get(ctl, "/api/v1/config", &sides->config);
     if (code != CTL_OK)
         return code;
@@ -139,6 +138,7 @@ static void close_sides(struct sides *sides)
     if (sides->policy != NULL)
         ephor__policy__free_unpacked(sides->policy, NULL);
     conf_free(sides->conf);
+    conf_report_close(&sides->report);
     json_decref(sides->config);
 }
 
@@ -156,6 +156,15 @@ static bool is_refused(const struct ctl *ctl, const struct sides *sides, char te
     json_t *body = make_body(ctl, sides);
     json_object_set_new(body, "trial", json_true());
     return ctl_try(ctl, "/api/v1/config/apply", body, text, ERR_TEXT_SIZE) == 409;
+}
+
+/* They follow the changes, which can be many, and never change the exit status. */
+static void print_warnings(const struct ctl *ctl, const struct sides *sides)
+{
+    if (ctl->is_json || ctl->is_quiet)
+        return;
+    fflush(stdout);
+    fputs(buf_string(&sides->report.warnings), stderr);
 }
 
 /* What failures would do under the file's policy; it is printed unless JSON is wanted. It never
@@ -177,6 +186,7 @@ static int print_diff(const struct ctl *ctl, const struct sides *sides)
     char refusal[ERR_TEXT_SIZE] = "";
     json_t *changes = ctl->is_json ? json_array() : NULL;
     int64_t count = report_changes(ctl, sides->policy, conf_policy(sides->conf), changes);
+    print_warnings(ctl, sides);
     bool would_be_refused = count > 0 && sides->is_daemons && is_refused(ctl, sides, refusal);
     json_t *failures = count > 0 && !would_be_refused ? analyse_failures(ctl, sides) : NULL;
     if (ctl->is_json) {
@@ -186,6 +196,7 @@ static int print_diff(const struct ctl *ctl, const struct sides *sides)
                       "file_digest", sides->file_digest, "differs", count != 0, "changes", changes);
         json_object_set_new(json, "refusal", would_be_refused ? json_string(refusal) : json_null());
         json_object_set(json, "failures", failures != NULL ? failures : json_null());
+        json_object_set_new(json, "warnings", json_of_lines(&sides->report.warnings));
         out_json(json);
         json_decref(json);
     } else if (count == 0) {
@@ -231,6 +242,7 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
     bool differs = strcmp(sides->digest, sides->file_digest) != 0;
     if (differs && !ctl->is_json)
         report_changes(ctl, sides->policy, conf_policy(sides->conf), NULL);
+    print_warnings(ctl, sides);
     if (differs && is_refused(ctl, sides, refusal)) {
         out_error("%s", refusal);
         return CTL_REFUSED;
@@ -243,6 +255,7 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
                    : ctl_send(ctl, "/api/v1/config/apply", make_body(ctl, sides), &answer);
     if (code == CTL_OK) {
         json_object_set(answer, "failures", failures != NULL ? failures : json_null());
+        json_object_set_new(answer, "warnings", json_of_lines(&sides->report.warnings));
         report_in_force(ctl, answer);
     }
     json_decref(failures);

@@ -192,6 +192,9 @@ const char *json_text(const json_t *object, const char *key);
 bool json_flag(const json_t *object, const char *key);
 long long json_number(const json_t *object, const char *key); /* 0 when it is missing */
 
+/* Returns a new array with a string for each line. */
+json_t *json_of_lines(const struct buf *lines);
+
 /* The element of an array whose `key` is value; NULL if there is none. */
 json_t *json_find(const json_t *array, const char *key, const char *value);
 

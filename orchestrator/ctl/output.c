@@ -149,6 +149,17 @@ long long json_number(const json_t *object, const char *key)
     return (long long)json_integer_value(json_object_get(object, key));
 }
 
+json_t *json_of_lines(const struct buf *lines)
+{
+    json_t *array = json_array();
+    for (const char *line = buf_string(lines); *line != '\0';) {
+        size_t size = strcspn(line, "\n");
+        json_array_append_new(array, json_stringn(line, size));
+        line += size + (line[size] == '\n');
+    }
+    return array;
+}
+
 json_t *json_find(const json_t *array, const char *key, const char *value)
 {
     size_t i;

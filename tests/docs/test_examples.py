@@ -137,7 +137,7 @@ def check_configuration(example: Example, folder: str) -> str:
             scope = 'scope = "node"; ' if group == "checks" and missing.group(1) else ""
             stubs.setdefault(group, []).append(f"{missing.group(3)} : {{ {scope}{body.format(number)}\n}};")
         else:
-            return "" if done.returncode == 0 else said
+            return "" if done.returncode == 0 and "set failover = false" not in said else said
     return "too much is missing"
 
 

@@ -684,7 +684,8 @@ START_TEST(dump_says_of_a_check_what_holds_for_it)
         &t,
         "name = \"t\"; nodes : { a : { address = \"10.0.0.1\"; }; };\n"
         "defaults : { check : { observers = \"all\"; resident = true; }; };\n"
-        "checks : { load : { type = \"load\"; }; port : { type = \"tcp\"; port = 1; };\n"
+        "checks : { load : { type = \"load\"; failover = true; };\n"
+        "  port : { type = \"tcp\"; port = 1; };\n"
         "  here : { command = [ \"/x\" ]; }; there : { command = [ \"/x\" ]; via = \"ssh\"; };\n"
         "  same : { type = \"compare\"; of = \"port\"; lag_max = 5000000000L; }; };\n"
         "services : { s : { members = ( { node = \"a\"; } );\n"

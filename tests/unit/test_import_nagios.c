@@ -471,6 +471,21 @@ START_TEST(sudo_gets_new_privileges)
 }
 END_TEST
 
+START_TEST(resource_checks_cannot_fail_over)
+{
+    read_text("define command {\n command_name c\n command_line /x/check_nrpe -c $ARG1$\n}\n"
+              "define host {\n host_name a\n check_command c!check_load\n}\n"
+              "define host {\n host_name b\n check_command c!alive\n}\n"
+              "define service {\n host_name a\n service_description s\n"
+              " check_command c!check_disk\n}\n");
+    nagios_write(&nagios, &text);
+    ASSERT_HAS("\"check_load\" ]; failover = false;\n");
+    ASSERT_HAS("\"alive\" ];\n");
+    ASSERT_HAS("\"check_disk\" ];\n");
+    ASSERT_HAS("a-s : { mode = \"observe\";");
+}
+END_TEST
+
 START_TEST(only_some_commands_need_a_shell)
 {
     ASSERT_COMMAND(
@@ -769,6 +784,7 @@ int main(void)
     tcase_add_test(tests, unknown_macros_stay);
     tcase_add_test(tests, a_shell_knows_the_time);
     tcase_add_test(tests, sudo_gets_new_privileges);
+    tcase_add_test(tests, resource_checks_cannot_fail_over);
     tcase_add_test(tests, only_some_commands_need_a_shell);
     tcase_add_test(tests, a_configuration_comes_out);
     tcase_add_test(tests, any_text_is_an_address);

@@ -1,6 +1,7 @@
 /* Commands of Nagios' configuration: macros are replaced in the text, as Nagios does it, and what
  * comes out is split into words, or left to a shell where it needs one. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/config/rules.h"
 #include "orchestrator/ctl/nagios/import.h"
 
 #include <string.h>
@@ -415,6 +416,12 @@ static void put_command(struct command *c, const char *text, struct buf *out)
                     c->args[0]);
     }
     buf_format(out, "command = [ %s ];", buf_string(&words));
+    if (c->service == NULL && conf_resource_condition(buf_string(&words)) != NULL) {
+        buf_text(out, " failover = false;");
+        nagios_hint(c->nagios, place_of(c),
+                    "'%.60s' measures disks, load or memory: it does not mark its node as down",
+                    c->args[0]);
+    }
     buf_close(&line);
     buf_close(&words);
 }

@@ -200,6 +200,7 @@ static int activate(const struct ctl *ctl, const struct addition *add)
         return CTL_OK;
     }
     applying.operand_count = 1;
+    applying.is_quiet = true; /* The file would warn that nothing uses the new node yet. */
     int code = apply_config(&applying);
     return code == CTL_OK ? await_logins(ctl, add->login.node) : code;
 }
