@@ -44,8 +44,8 @@ static int ask(const struct ctl *ctl, const json_t *service, const struct move *
     if (!ctl->is_json) {
         printf("%s is ", move->service);
         out_state(ctl, json_text(service, "state"));
-        printf(" and active %s%s. What will happen:\n", move->before[0] != '\0' ? "on " : "nowhere",
-               move->before);
+        printf(" and %s%s. What will happen:\n",
+               move->before[0] != '\0' ? "active on " : "has no active member", move->before);
         text_format(word, sizeof(word), "%s%s%s", move->service, move->to == NULL ? "" : "@",
                     move->to == NULL ? "" : move->to);
         text_format(query, sizeof(query), "failover=%s&stopped=%d",

@@ -2,6 +2,7 @@
 #include "orchestrator/ctl/columns.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/ctl/problems.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,7 +48,7 @@ static void cell_active(struct cell *cell)
     const char *active = json_text(cell->row, "active");
     cell->value = is_member(cell->row)                ? part_of(cell->row)
                   : active[0] != '\0' || cell->is_raw ? active
-                                                      : "nowhere";
+                                                      : "none";
 }
 
 /* Who holds an address is only told where that is not as it should be. */
@@ -211,19 +212,38 @@ const struct column check_columns[] = {
     {0},
 };
 
-/* With whether somebody takes care of it already. */
+/* ---------------------------------------------------------------- problems */
+
+/* A consequence is indented, and a cause has the number of its consequences. */
+static void cell_problem_name(struct cell *cell)
+{
+    const char *object = json_text(cell->row, "object");
+    long long count = json_number(cell->row, "consequences");
+    if (count > 0)
+        text_format(cell->text, CELL_SIZE, "%s (+%lld)", object, count);
+    else
+        text_format(cell->text, CELL_SIZE, "%s%s", problem_is_consequence(cell->row) ? "  " : "",
+                    object);
+}
+
+static void cell_problem_state(struct cell *cell)
+{
+    if (json_number(cell->row, "consequences") > 0)
+        cell->key = "group_state";
+    cell_state(cell);
+}
+
+/* The note comes first, because the end of the text may be cut off. */
 static void cell_problem(struct cell *cell)
 {
-    text_format(cell->text, CELL_SIZE, "%s%s",
-                json_flag(cell->row, "downtime")       ? "(in downtime) "
-                : json_flag(cell->row, "acknowledged") ? "(acknowledged) "
-                                                       : "",
-                json_text(cell->row, "text"));
+    const char *note = problem_handled_note(cell->row);
+    text_format(cell->text, CELL_SIZE, "%s%s%s", note + strspn(note, " "),
+                note[0] != '\0' ? " " : "", json_text(cell->row, "text"));
 }
 
 const struct column problem_columns[] = {
-    {"PROBLEM", "object", cell_text, 0},
-    {"STATE", "state", cell_state, 0},
+    {"PROBLEM", "", cell_problem_name, 0},
+    {"STATE", "state", cell_problem_state, 0},
     {"TEXT", "", cell_problem, COLUMN_CUT},
     {0},
 };

@@ -39,7 +39,7 @@ Ephor__Policy *fetch_policy(const struct ctl *ctl, int64_t number, char digest[D
     buf_close(&bytes);
     if (policy != NULL)
         return policy;
-    out_error("the policy that ephord gave: %s", e.text);
+    out_error("cannot read the policy that ephord sent: %s", e.text);
     *code = CTL_FAILED;
     return NULL;
 }

@@ -198,17 +198,14 @@ json_t *json_of_lines(const struct buf *lines);
 /* The element of an array whose `key` is value; NULL if there is none. */
 json_t *json_find(const json_t *array, const char *key, const char *value);
 
-/* Print how the cluster is, in a few lines: the beginning of a status. */
-void print_status_head(const struct ctl *ctl, const json_t *status);
+/* Prints the state of the cluster in a few lines. A brief head counts pauses beyond the first. */
+void print_status_head(const struct ctl *ctl, const json_t *status, bool is_brief);
 
 /* Print the gates of the rules, in the order in which they were looked at. */
 void print_rules(const json_t *rules);
 
 /* Acknowledgements and downtimes; who is told of an object's problem, if it has one. */
 void print_silences(const json_t *status, size_t max);
-
-/* The problems of a status, by cause, and the next step. is_brief: in at most 16 lines. */
-void print_problems(const struct ctl *ctl, const json_t *status, bool is_brief);
 void print_recipients(const json_t *status, const char *name);
 
 /* Print what would happen if: the query of /api/v1/simulate. CTL_REFUSED: an operator would be

@@ -92,13 +92,14 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/show_observers.c \
 	orchestrator/ctl/show_internals.c \
 	orchestrator/ctl/show_list.c \
-	orchestrator/ctl/show_problems.c \
+	orchestrator/ctl/show_problems.c orchestrator/ctl/problems.h \
 	orchestrator/ctl/show_status.c \
 	orchestrator/ctl/show_why.c \
 	orchestrator/ctl/show_why_at.c \
 	orchestrator/ctl/simulate.c \
 	orchestrator/ctl/suggest.c \
 	orchestrator/ctl/table.c orchestrator/ctl/table.h \
+	orchestrator/ctl/terminal.c orchestrator/ctl/terminal.h \
 	orchestrator/ctl/top.c orchestrator/ctl/top_feed.c orchestrator/ctl/top_feed.h \
 	orchestrator/ctl/token.c
 ephorctl_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS) $(SMARTCOLS_CFLAGS) $(PROTOBUF_C_CFLAGS)
@@ -151,6 +152,7 @@ CTL_TESTS = \
 	tests/ctl/test_history.sh \
 	tests/ctl/test_import.sh \
 	tests/ctl/test_problems.py \
+	tests/ctl/test_screen.py \
 	tests/ctl/test_secrets.py \
 	tests/ctl/test_narrow.py \
 	tests/ctl/test_walk.py

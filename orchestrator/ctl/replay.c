@@ -220,9 +220,9 @@ static void print_end(const struct run *run)
     json_array_foreach(services, i, service)
     {
         const char *would_be = json_text(service, "would_be"), *was = json_text(service, "was");
-        printf("%s would be active %s%s, and is active %s%s\n", json_text(service, "name"),
-               would_be[0] == '\0' ? "nowhere" : "on ", would_be,
-               was[0] == '\0' ? "nowhere" : "on ", was);
+        printf("%s would %s%s, and %s%s\n", json_text(service, "name"),
+               would_be[0] == '\0' ? "have no active member" : "be active on ", would_be,
+               was[0] == '\0' ? "has no active member" : "is active on ", was);
     }
     json_decref(services);
     if (run->strange_index > 0)

@@ -1,12 +1,12 @@
 /* The alternate screen, by the escape sequences that every terminal of today knows. */
 #include "orchestrator/ctl/screen.h"
 
+#include "orchestrator/ctl/terminal.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
-#include <wchar.h>
 
 enum { PICTURE_MAX = 1 << 20 };
 
@@ -52,11 +52,10 @@ void screen_close(struct screen *s)
 
 void screen_begin(struct screen *s)
 {
-    struct winsize size = {0};
-    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0 || size.ws_col == 0)
-        size = (struct winsize){.ws_row = 24, .ws_col = 80};
-    s->rows = size.ws_row;
-    s->columns = size.ws_col;
+    struct terminal_size size;
+    terminal_get_size(STDOUT_FILENO, &size);
+    s->rows = size.rows;
+    s->columns = size.columns;
     s->row = 0;
     buf_clear(&s->out);
     buf_text(&s->out, "\033[H");
@@ -67,29 +66,11 @@ size_t screen_left(const struct screen *s)
     return s->rows - s->row;
 }
 
-/* The length of a sequence that sets colours, at an escape character; 0 if it is another one. */
-static size_t colour_size(const char *text)
-{
-    size_t digits = text[1] == '[' ? strspn(text + 2, "0123456789;") : 0;
-    return text[1] == '[' && text[2 + digits] == 'm' ? digits + 3 : 0;
-}
-
-/* Its bytes; the width is negative if it cannot be printed. */
-static size_t read_character(const char *text, size_t size_max, int *width)
-{
-    wchar_t c = 0;
-    mbstate_t state = {0};
-    size_t size = mbrtowc(&c, text, size_max, &state);
-    bool is_whole = size > 0 && size <= size_max;
-    *width = is_whole ? wcwidth(c) : -1;
-    return is_whole ? size : 1;
-}
-
 /* One character, if there is room; returns its bytes, and adds the place it takes to *columns. */
 static size_t put_character(struct screen *s, const char *text, size_t size_max, size_t *columns)
 {
     int width;
-    size_t size = read_character(text, size_max, &width);
+    size_t size = terminal_read_character(text, size_max, &width);
     size_t needed = width < 0 ? 1 : (size_t)width;
     if (*columns + needed <= s->columns && width < 0)
         buf_text(&s->out, (unsigned char)*text < 0x20 ? " " : "?");
@@ -104,14 +85,14 @@ static size_t visible_size(const struct screen *s, const char *text, size_t size
 {
     size_t columns = 0, words = 0, letters = 0;
     for (size_t i = 0; i < size;) {
-        size_t colour = text[i] == '\033' ? colour_size(text + i) : 0;
+        size_t colour = terminal_colour_size(text + i);
         int width = 0;
         if (columns < s->columns)
             letters = i;
         if (columns < s->columns && i > 0 && text[i - 1] == ' ')
             words = i;
         bool is_space = text[i] == ' ';
-        i += colour > 0 ? colour : read_character(text + i, size - i, &width);
+        i += colour > 0 ? colour : terminal_read_character(text + i, size - i, &width);
         columns += width < 0 ? 1 : (size_t)width;
         if (columns > s->columns && colour == 0 && !is_space)
             return words > 0 ? words : letters;
@@ -130,7 +111,7 @@ static void put_line(struct screen *s, const char *text, size_t size, bool is_ch
     buf_text(&s->out, "\033[K"); /* at first: behind a full line it would take the last character */
     buf_text(&s->out, is_chosen ? "\033[7m" : "");
     for (size_t i = 0; i < visible;) {
-        size_t colour = text[i] == '\033' ? colour_size(text + i) : 0;
+        size_t colour = terminal_colour_size(text + i);
         if (colour > 0) {
             buf_append(&s->out, text + i, colour);
             buf_text(&s->out, is_chosen ? "\033[7m" : ""); /* which it may have ended */
@@ -158,26 +139,17 @@ void screen_lines(struct screen *s, const char *text)
     }
 }
 
-/* How much of a line goes into one of the screen: whole words, if there are any. */
-static size_t fitting(const struct screen *s, const char *text, size_t size)
-{
-    size_t end = s->columns;
-    if (size <= s->columns)
-        return size;
-    while (end > 0 && text[end] != ' ')
-        end--;
-    return end > 0 ? end : s->columns;
-}
-
 size_t screen_wrap(struct screen *s, const char *text, size_t skip, size_t left_below)
 {
+    char *wrapped = terminal_wrap(text, s->columns);
     size_t count = 0;
-    while (*text != '\0') {
-        size_t size = strcspn(text, "\n"), fits = fitting(s, text, size);
+    for (const char *line = wrapped != NULL ? wrapped : text; *line != '\0';) {
+        size_t size = strcspn(line, "\n");
         if (count++ >= skip && screen_left(s) > left_below)
-            put_line(s, text, fits, false);
-        text += fits + (fits == size ? text[size] == '\n' : text[fits] == ' ');
+            put_line(s, line, size, false);
+        line += size + (line[size] == '\n');
     }
+    free(wrapped);
     return count;
 }
 

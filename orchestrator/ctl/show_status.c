@@ -1,7 +1,9 @@
 /* ephorctl status: what is the case, at a glance. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/columns.h"
+#include "orchestrator/ctl/problems.h"
 #include "orchestrator/ctl/roll.h"
+#include "orchestrator/ctl/terminal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +11,10 @@
 
 enum {
     LATE_MS = 1000,
-    SHORT_MAX = 20 /* lines of a kind; with more problems, only a summary that fits on a screen */
+    SHORT_MAX = 20,  /* lines of a kind; with more problems, only their causes are listed */
+    PIPE_CAUSES = 7, /* that are listed then if there is no terminal */
+    CAUSES_MIN = 3,  /* that matter more than the next step and the counts */
+    PROMPT_ROWS = 2, /* of the terminal, which stay free for the shell */
 };
 
 /* ---------------------------------------------------------------- the head */
@@ -60,16 +65,19 @@ static void print_pause(const json_t *pause)
            object[0] != '\0' ? "there " : "", object[0] != '\0' ? " " : "", object);
 }
 
-static void print_pauses(const json_t *cluster)
+static void print_pauses(const json_t *cluster, bool is_brief)
 {
-    size_t i;
-    const json_t *pause;
+    const json_t *pauses = json_object_get(cluster, "pauses");
+    size_t count = json_array_size(pauses), shown = is_brief && count > 2 ? 1 : count;
     print_pause(json_object_get(cluster, "paused"));
-    json_array_foreach(json_object_get(cluster, "pauses"), i, pause) print_pause(pause);
+    for (size_t i = 0; i < shown; i++)
+        print_pause(json_array_get(pauses, i));
+    if (shown < count)
+        printf("%zu more objects are PAUSED\n", count - shown);
 }
 
-/* Who leads, who is there, and whether all have the same policy. */
-static void print_controllers(const json_t *status)
+/* The leader, how many controllers are connected, and whether their files agree. */
+static void print_controllers(const json_t *status, bool is_wide)
 {
     const json_t *cluster = json_object_get(status, "cluster"), *controller;
     const char *leader = json_text(cluster, "leader"), *stray = "";
@@ -81,15 +89,18 @@ static void print_controllers(const json_t *status)
         if (json_flag(controller, "file_differs"))
             stray = json_text(controller, "name");
     }
-    printf("leader %s (term %lld)", leader[0] != '\0' ? leader : "none",
-           json_number(cluster, "term"));
+    printf("leader %s", leader[0] != '\0' ? leader : "none");
+    if (is_wide)
+        printf(" (term %lld)", json_number(cluster, "term"));
     if (leader[0] == '\0' && json_number(quorum, "voters") > 1)
         printf("  controllers %lld/%lld, %lld needed", json_number(quorum, "reached"),
                json_number(quorum, "voters"), json_number(quorum, "needed"));
     else if (count > 0)
         printf("  controllers %zu/%zu", there, count);
-    printf("  policy %.8s", json_text(cluster, "policy_digest"));
-    printf(stray[0] != '\0' ? ", the file of %s differs" : " in sync", stray);
+    fputs("  configuration", stdout);
+    if (is_wide)
+        printf(" %.8s", json_text(cluster, "policy_digest"));
+    printf(stray[0] != '\0' ? " differs on %s" : " in sync", stray);
 }
 
 /* Each controller's version while they differ, as during an upgrade. */
@@ -118,7 +129,7 @@ static void print_versions(const json_t *controllers)
     putchar('\n');
 }
 
-void print_status_head(const struct ctl *ctl, const json_t *status)
+void print_status_head(const struct ctl *ctl, const json_t *status, bool is_brief)
 {
     const json_t *cluster = json_object_get(status, "cluster");
     if (json_is_object(json_object_get(status, "observer"))) {
@@ -128,13 +139,16 @@ void print_status_head(const struct ctl *ctl, const json_t *status)
                json_text(status, "headline"));
         return;
     }
+    fputs("cluster ", stdout); /* A service often has the same name. */
     out_text(json_text(cluster, "name"));
-    fputs("  ", stdout);
+    fputs(": ", stdout);
     out_state(ctl, json_text(status, "state"));
-    printf("  %s\n", json_text(status, "headline"));
-    print_controllers(status);
+    fputs(". ", stdout);
+    out_text(json_text(status, "headline"));
+    putchar('\n');
+    print_controllers(status, ctl->format == FORMAT_WIDE);
     print_versions(json_object_get(status, "controllers"));
-    print_pauses(cluster);
+    print_pauses(cluster, is_brief);
     print_roll_line(json_object_get(status, "roll"));
     print_lateness(status);
     putchar('\n');
@@ -155,7 +169,7 @@ static size_t count_rows(const json_t *status, const char *key)
 
 /* The worst first; only some, unless all are wanted. */
 static void print_rows(const struct ctl *ctl, const json_t *status, const char *key,
-                       const struct column *columns)
+                       const struct column *columns, bool has_members)
 {
     const json_t *array = json_object_get(status, key), *member;
     const json_t **rows = worst_first(array);
@@ -168,8 +182,8 @@ static void print_rows(const struct ctl *ctl, const json_t *status, const char *
             continue;
         shown++;
         struct libscols_line *line = table_add(table, NULL, rows[i]);
-        json_array_foreach(json_object_get(rows[i], "members"), m, member)
-            table_add(table, line, member);
+        const json_t *members = has_members ? json_object_get(rows[i], "members") : NULL;
+        json_array_foreach(members, m, member) table_add(table, line, member);
     }
     table_print(table);
     free(rows);
@@ -190,25 +204,119 @@ static void print_counts(const json_t *status, const char *key)
         printf("%s%lld %s", separator, json_number(counts, states[i]), states[i]);
         separator = ", ";
     }
-    printf("%s (ephorctl %s --problems)\n", separator[0] == '\0' ? "none" : "", key);
+    bool is_well = (size_t)json_number(counts, "ok") == count_rows(status, key);
+    printf("%s (ephorctl %s%s)\n", separator[0] == '\0' ? "none" : "", key,
+           is_well ? "" : " --problems");
+}
+
+/* ---------------------------------------------------------------- as much as fits */
+
+/* Each level omits what the one before it omits, and more. */
+enum detail {
+    DETAIL_ALL,
+    DETAIL_TABLES,   /* Consequences have no lines of their own. */
+    DETAIL_SERVICES, /* Nodes are only counted; members and silences are omitted. */
+    DETAIL_COUNTS,   /* Services are only counted, too. */
+};
+
+struct layout {
+    enum detail detail;
+    struct cause_layout causes;
+};
+
+static void print_layout(const struct ctl *ctl, const json_t *status, const struct layout *layout)
+{
+    struct capture capture;
+    enum detail detail = layout->detail;
+    terminal_begin_wrapping(&capture);
+    print_status_head(ctl, status, detail >= DETAIL_SERVICES);
+    if (detail == DETAIL_ALL)
+        print_problems(ctl, status);
+    else
+        print_causes(ctl, status, &layout->causes);
+    terminal_end_wrapping(&capture);
+    if (layout->causes.is_bare)
+        return;
+    if (detail == DETAIL_COUNTS) {
+        print_counts(status, "services");
+    } else {
+        print_rows(ctl, status, "services", service_columns, detail < DETAIL_SERVICES);
+        putchar('\n');
+    }
+    if (detail >= DETAIL_SERVICES) {
+        print_counts(status, "nodes");
+    } else {
+        print_rows(ctl, status, "nodes", node_columns, false);
+        print_silences(status, ctl->format == FORMAT_WIDE ? SIZE_MAX : SHORT_MAX);
+        putchar('\n');
+    }
+    if (detail == DETAIL_ALL)
+        puts("What happened before: ephorctl report");
+}
+
+/* Omits the least important part that is left. Returns false if nothing more can be omitted. */
+static bool reduce_layout(struct layout *layout)
+{
+    if (layout->detail < DETAIL_COUNTS)
+        layout->detail++;
+    else if (layout->causes.complete > 0)
+        layout->causes.complete--;
+    else if (layout->causes.count <= CAUSES_MIN && !layout->causes.is_bare)
+        layout->causes.is_bare = true;
+    else if (layout->causes.count > 1)
+        layout->causes.count--;
+    else
+        return false;
+    return true;
+}
+
+/* On a tiny terminal even the shortest layout loses its end, so that its first line is visible. */
+static void print_first_lines(const char *text, size_t count)
+{
+    for (; count > 0 && *text != '\0'; count--) {
+        size_t size = strcspn(text, "\n");
+        printf("%.*s\n", (int)size, text);
+        text += size + (text[size] == '\n');
+    }
+}
+
+/* Returns false without memory. */
+static bool print_fitted(const struct ctl *ctl, const json_t *status, bool has_many,
+                         struct terminal_size size)
+{
+    size_t rows = size.rows > PROMPT_ROWS ? size.rows - PROMPT_ROWS : 1;
+    size_t problems = json_array_size(json_object_get(status, "problems"));
+    size_t causes = problems < rows ? problems : rows;
+    struct layout layout = {has_many ? DETAIL_TABLES : DETAIL_ALL,
+                            {.count = causes, .complete = causes, .columns = size.columns}};
+    for (bool is_done = false; !is_done;) {
+        struct capture capture;
+        if (!capture_begin(&capture))
+            return false;
+        print_layout(ctl, status, &layout);
+        if (layout.detail != DETAIL_ALL)
+            puts("All details: ephorctl status -o wide");
+        char *text = capture_end_wrapped(&capture, size.columns);
+        if (text == NULL)
+            return false;
+        is_done = terminal_count_lines(text) <= rows || !reduce_layout(&layout);
+        if (is_done)
+            print_first_lines(text, rows);
+        free(text);
+    }
+    return true;
 }
 
 static void print_all(const struct ctl *ctl, const json_t *status)
 {
-    bool is_brief = ctl->format != FORMAT_WIDE &&
-                    json_number(json_object_get(status, "summary"), "problems") > SHORT_MAX;
-    print_status_head(ctl, status);
-    print_problems(ctl, status, is_brief);
-    if (is_brief) {
-        print_counts(status, "services");
-        print_counts(status, "nodes");
-        return;
-    }
-    print_rows(ctl, status, "services", service_columns);
-    putchar('\n');
-    print_rows(ctl, status, "nodes", node_columns);
-    print_silences(status, ctl->format == FORMAT_WIDE ? SIZE_MAX : SHORT_MAX);
-    puts("\nWhat happened before: ephorctl report");
+    struct terminal_size size;
+    bool is_wide = ctl->format == FORMAT_WIDE;
+    bool has_many = json_number(json_object_get(status, "summary"), "problems") > SHORT_MAX;
+    bool is_terminal = terminal_get_size(fileno(stdout), &size);
+    const struct layout layout = {has_many && !is_wide ? DETAIL_COUNTS : DETAIL_ALL,
+                                  {.count = PIPE_CAUSES, .columns = size.columns}};
+    if (is_wide || !is_terminal || !print_fitted(ctl, status, has_many, size))
+        print_layout(ctl, status, &layout);
 }
 
 /* ---------------------------------------------------------------- the subcommand */

@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/columns.h"
 #include "orchestrator/ctl/ctl.h"
+#include "orchestrator/ctl/terminal.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -212,8 +213,9 @@ static void why_controller(const json_t *controller)
 {
     const char *trouble = json_text(controller, "trouble");
     printf("%s: controller, %s, %s", json_text(controller, "name"),
-           json_flag(controller, "there") ? "there" : "not there",
-           json_flag(controller, "sees") ? "its opinions count" : "its opinions do not count");
+           json_flag(controller, "there") ? "connected" : "not connected",
+           json_flag(controller, "sees") ? "its check results count"
+                                         : "its check results do not count");
     if (trouble[0] != '\0')
         printf(": ");
     print_text(trouble);
@@ -228,7 +230,7 @@ static void print_leaderless(const json_t *status)
     const json_t *since = json_object_get(quorum, "leaderless_since");
     char clock[32];
     if (json_is_string(since))
-        printf("There is no leader since %s, so no verdict is reached. Checks and SSH show what "
+        printf("There is no leader since %s, so Ephor decides nothing. Checks and SSH show what "
                "this controller sees.\n",
                out_clock(since, clock));
 }
@@ -323,13 +325,11 @@ static int why_other(const struct ctl *ctl, const json_t *status, const char *na
     return CTL_OK;
 }
 
-int show_why(const struct ctl *ctl)
+static int show_why_now(const struct ctl *ctl)
 {
     const char *name = ctl->operands[0];
     const json_t *service = NULL;
     json_t *status;
-    if (ctl->at != NULL)
-        return show_why_at(ctl);
     int code = ctl_get_about(ctl, name, &status);
     if (code != CTL_OK)
         return code;
@@ -352,5 +352,15 @@ int show_why(const struct ctl *ctl)
     if (!ctl->is_json && code == CTL_OK)
         print_recipients(status, name);
     json_decref(status);
+    return code;
+}
+
+int show_why(const struct ctl *ctl)
+{
+    struct capture capture = {.stream = NULL};
+    if (!ctl->is_json)
+        terminal_begin_wrapping(&capture);
+    int code = ctl->at != NULL ? show_why_at(ctl) : show_why_now(ctl);
+    terminal_end_wrapping(&capture);
     return code;
 }

@@ -41,7 +41,7 @@ static void print_services(const struct ctl *ctl, const json_t *services)
         long long rule = json_integer_value(json_object_get(service, "rule"));
         printf("%s would be ", json_text(service, "name"));
         out_state(ctl, json_text(service, "state"));
-        printf(" and active %s%s (", active[0] != '\0' ? "on " : "nowhere", active);
+        printf(" and %s%s (", active[0] != '\0' ? "active on " : "have no active member", active);
         if (rule != 0)
             printf("rule %lld, %s: ", rule, json_text(service, "rule_name"));
         out_text(json_text(service, "reason"));

@@ -3,13 +3,13 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/shorten.h"
+#include "orchestrator/ctl/terminal.h"
 
 #include <ctype.h>
 #include <libsmartcols.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 enum { COLUMNS_MAX = 32, BRANCH_WIDTH = 2 };
@@ -336,9 +336,9 @@ void table_print(struct table *table)
     if (table == NULL)
         return;
     if (table->lines != NULL && scols_table_get_nlines(table->lines) > 0) {
-        struct winsize size;
-        if (table->ctl->format != FORMAT_WIDE && ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0)
-            fit_table(table, size.ws_col > 0 ? size.ws_col : 80);
+        struct terminal_size size;
+        if (table->ctl->format != FORMAT_WIDE && terminal_get_size(STDOUT_FILENO, &size))
+            fit_table(table, size.columns);
         scols_print_table(table->lines);
     }
     free_table(table);

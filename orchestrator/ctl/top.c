@@ -1,6 +1,7 @@
 /* ephorctl top: problems, services and the newest events on one screen, as they are now. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/columns.h"
+#include "orchestrator/ctl/problems.h"
 #include "orchestrator/ctl/screen.h"
 #include "orchestrator/ctl/top_feed.h"
 #include "orchestrator/sys/now.h"
@@ -17,6 +18,7 @@ enum {
     OBJECT_SIZE = 256,
     TEXT_LINE_SIZE = 1024,
     EVENTS_MAX = 8,   /* that are shown */
+    EVENTS_MIN = 2,   /* if problems need the room */
     EVENTS_ROWS = 14, /* a screen of fewer has none */
     STALE_MS = 4000,
 };
@@ -30,7 +32,7 @@ struct top {
     int signal_fd;
     struct picture picture;
     enum view view;
-    bool is_ended, wants_problems, is_typing;
+    bool is_ended, wants_problems, wants_consequences, is_typing;
     char filter[FILTER_SIZE];
     char name[OBJECT_SIZE];   /* of the chosen one */
     char object[OBJECT_SIZE]; /* that is explained */
@@ -44,7 +46,8 @@ struct top {
 static const char help_text[] =
     "Keys\n\n  up, down, k, j   select; also page up and down, home, end\n  Enter            "
     "explain the selected object and show the next step\n  p                problems only, or "
-    "everything\n  /                filter by text; Escape shows all\n  q                back, or "
+    "everything\n  c                show or hide the consequences of each cause\n  /               "
+    " filter by text; Escape shows all\n  q                back, or "
     "quit\n  ?                this help\n\nThis view changes nothing. To act, use another "
     "terminal:\nephorctl switchover, drain, pause, and others in ephorctl(8).\n";
 
@@ -61,10 +64,23 @@ static bool is_wanted(const struct top *t, const json_t *item)
            strcasestr(json_text(item, "text"), t->filter) != NULL;
 }
 
-static void add_items(struct top *t, const json_t *array)
+/* They stay in the daemon's order, with handled problems last. A filter also finds consequences. */
+static void add_problems(struct top *t, const json_t *problems)
 {
-    const json_t **sorted = worst_first(array);
-    for (size_t i = 0; sorted != NULL && i < json_array_size(array); i++) {
+    const json_t *problem;
+    size_t i;
+    json_array_foreach(problems, i, problem)
+    {
+        if (is_wanted(t, problem) &&
+            (!problem_is_consequence(problem) || t->wants_consequences || t->filter[0] != '\0'))
+            t->items[t->item_count++] = problem;
+    }
+}
+
+static void add_services(struct top *t, const json_t *services)
+{
+    const json_t **sorted = worst_first(services);
+    for (size_t i = 0; sorted != NULL && i < json_array_size(services); i++) {
         if (is_wanted(t, sorted[i]))
             t->items[t->item_count++] = sorted[i];
     }
@@ -77,7 +93,8 @@ static void choose(struct top *t, size_t i)
     text_copy(t->name, sizeof(t->name), t->item_count > 0 ? name_of(t->items[t->chosen]) : "");
 }
 
-/* The chosen one stays chosen, wherever it went. */
+/* The selection follows its object. At the top of the list it stays there instead, because it would
+ * otherwise scroll new problems off the screen. */
 static void gather(struct top *t)
 {
     const json_t *problems = json_object_get(t->picture.status, "problems");
@@ -89,12 +106,13 @@ static void gather(struct top *t)
     t->problem_count = t->item_count = 0;
     if (t->items == NULL)
         return;
-    add_items(t, problems);
+    add_problems(t, problems);
     t->problem_count = t->item_count;
     if (!t->wants_problems)
-        add_items(t, services);
-    size_t i = was_problem ? 0 : t->problem_count;
-    while (i < t->item_count && strcmp(name_of(t->items[i]), t->name) != 0)
+        add_services(t, services);
+    bool follows = t->chosen > 0 || t->view == VIEW_WHY;
+    size_t i = was_problem || !follows ? 0 : t->problem_count;
+    while (follows && i < t->item_count && strcmp(name_of(t->items[i]), t->name) != 0)
         i++;
     choose(t, i < t->item_count ? i : t->chosen);
 }
@@ -127,10 +145,16 @@ static size_t scroll(struct top *t)
     return t->first + t->page < t->item_count ? t->first + t->page : t->item_count;
 }
 
+/* Two tables have two headings and an empty line between them. */
+static size_t count_headings(const struct top *t)
+{
+    return t->problem_count > 0 && t->item_count > t->problem_count ? 3 : 1;
+}
+
 static void draw_items(struct top *t, size_t left_below)
 {
     size_t left = screen_left(&t->screen);
-    size_t headings = t->problem_count > 0 && !t->wants_problems ? 3 : 1;
+    size_t headings = count_headings(t);
     t->page = left > left_below + headings ? left - left_below - headings : 1;
     size_t last = scroll(t);
     size_t problems_last = last < t->problem_count ? last : t->problem_count;
@@ -165,6 +189,9 @@ static void draw_list(struct top *t)
     bool has_events = t->screen.rows >= EVENTS_ROWS;
     if (t->picture.head != NULL)
         screen_lines(&t->screen, t->picture.head);
+    size_t needed = t->problem_count + count_headings(t) + 2; /* with "EVENTS" and the keys */
+    while (events > EVENTS_MIN && needed + events > screen_left(&t->screen))
+        events--;
     draw_items(t, has_events ? events + 2 : 1);
     if (has_events)
         draw_events(t);
@@ -192,7 +219,7 @@ static void draw_why(struct top *t)
         screen_wrap(&t->screen, text, 0, 1);
         screen_line(&t->screen, "", false);
     }
-    draw_text(t, is_known ? t->picture.why : "Asking ...\n");
+    draw_text(t, is_known ? t->picture.why : "Loading ...\n");
 }
 
 /* What can be pressed, what is typed, or that nothing new is heard. */
@@ -210,7 +237,8 @@ static void draw_foot(struct top *t)
     else if (t->view != VIEW_LIST)
         text_copy(text, sizeof(text), "q back  up, down");
     else
-        text_format(text, sizeof(text), "q quit  Enter why  p %s  / filter%s%s  ? help",
+        text_format(text, sizeof(text), "q quit  Enter why  c %s  p %s  / filter%s%s  ? help",
+                    t->wants_consequences ? "causes" : "consequences",
                     t->wants_problems ? "everything" : "problems only",
                     t->filter[0] != '\0' ? ": " : "", t->filter);
     screen_line(&t->screen, text, is_old && !t->is_typing);
@@ -222,7 +250,7 @@ static void draw(struct top *t)
     if (t->view == VIEW_HELP)
         draw_text(t, help_text);
     else if (t->picture.status == NULL)
-        draw_text(t, t->picture.error[0] != '\0' ? t->picture.error : "Asking ...");
+        draw_text(t, t->picture.error[0] != '\0' ? t->picture.error : "Loading ...");
     else if (t->view == VIEW_WHY)
         draw_why(t);
     else
@@ -299,6 +327,8 @@ static void press_in_list(struct top *t, int key)
         t->filter[0] = '\0';
     else if (key == 'p')
         t->wants_problems = !t->wants_problems;
+    else if (key == 'c')
+        t->wants_consequences = !t->wants_consequences;
     gather(t);
 }
 

@@ -2,6 +2,7 @@
 #include "orchestrator/ctl/top_feed.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/ctl/terminal.h"
 #include "orchestrator/sys/now.h"
 
 #include <poll.h>
@@ -35,43 +36,22 @@ void picture_close(struct picture *picture)
 
 /* ---------------------------------------------------------------- in the thread */
 
-struct words { /* what is printed is kept instead */
-    FILE *out, *err, *stream;
-    char *text;
-    size_t size;
-};
-
-static bool begin_words(struct words *w)
-{
-    *w = (struct words){.out = stdout, .err = stderr};
-    w->stream = open_memstream(&w->text, &w->size);
-    if (w->stream == NULL)
-        return false;
-    stdout = stderr = w->stream;
-    return true;
-}
-
-static char *end_words(struct words *w)
-{
-    fclose(w->stream);
-    stdout = w->out;
-    stderr = w->err;
-    return w->text;
-}
-
 static void explain(const struct ctl *ctl, const char *object, struct picture *picture)
 {
-    struct words words;
+    struct capture capture;
+    FILE *errors = stderr;
     char *operand = strdup(object);
     struct ctl one = *ctl;
     one.operand_count = 1;
     one.operands = &operand;
-    if (operand == NULL || !begin_words(&words)) {
+    if (operand == NULL || !capture_begin(&capture)) {
         free(operand);
         return;
     }
+    stderr = stdout;
     int code = show_why(&one);
-    picture->why = end_words(&words);
+    stderr = errors;
+    picture->why = capture_end(&capture);
     picture->object = operand;
     if (code == CTL_FAILED && picture->why != NULL) /* "storage", for example: no more is known */
         picture->why[0] = '\0';
@@ -79,16 +59,16 @@ static void explain(const struct ctl *ctl, const char *object, struct picture *p
 
 static void fetch_picture(const struct ctl *ctl, const char *object, struct picture *picture)
 {
-    struct words words;
+    struct capture capture;
     struct errbuf e = {.text = ""};
     *picture = (struct picture){.at_ms = now_mono_ms()};
     picture->status = ctl_ask(ctl, "/api/v1/status", ASK_MS, &e);
     if (picture->status != NULL)
         picture->journal = ctl_ask(ctl, "/api/v1/journal?count=100", ASK_MS, &e);
     text_copy(picture->error, sizeof(picture->error), e.text);
-    if (picture->status != NULL && begin_words(&words)) {
-        print_status_head(ctl, picture->status);
-        picture->head = end_words(&words);
+    if (picture->status != NULL && capture_begin(&capture)) {
+        print_status_head(ctl, picture->status, true);
+        picture->head = capture_end(&capture);
     }
     if (picture->status != NULL && object[0] != '\0')
         explain(ctl, object, picture);

@@ -429,7 +429,7 @@ if [ $? -ne 3 ] || ! grep -q 'is it running? (systemctl status ephor)' "$work/ou
     cat "$work/out"
     failed=$((failed + 1))
 fi
-run 0 'stage' status
+run 0 'cluster stage: ' status
 EPHOR_SOCKET=$work/ctl.sock ./ephorctl status >/dev/null || failed=$((failed + 1))
 
 # Following: what comes later is printed too.
@@ -471,7 +471,8 @@ until ./ephorctl --socket "$work/ctl.sock" why web | grep -q 'lost by' || [ $tri
     sleep 0.1
 done
 run 2 'No quorum: 1 of 2 services is down' status --exit-code
-run 0 'leader none (term 1)  controllers 1/3, 2 needed' status
+run 0 'leader none  controllers 1/3, 2 needed' status
+run 0 'leader none (term 1)  controllers 1/3, 2 needed' status -o wide
 run 0 'missing: ctl2 (connection refused), ctl3 (connection refused)' status
 run 0 'What to do: start ephord on the missing controllers' status
 run 0 'Diagnosis: no quorum' why web

@@ -293,14 +293,14 @@ TESTS = [a_full_disk_is_named_in_the_first_line, a_second_check_is_reported_even
          problems_are_acknowledged_by_name_filter_and_label, forms_are_offered_only_with_tokens]
 
 
-def main():
+def main(tests):
     errors = []
     with tempfile.TemporaryDirectory() as folder:
         shop = Shop(folder)
         try:
             wait_for("the daemon", lambda: "s0" in shop.ctl("services", code=None) or shop.daemon.poll())
             claim(shop.daemon.poll() is None, subprocess.getoutput(f"cat {folder}/log"))
-            for test in TESTS:
+            for test in tests:
                 shop.repair()
                 try:
                     test(shop)
@@ -316,4 +316,5 @@ def main():
     return exit_status(*errors)
 
 
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(main(TESTS))

@@ -185,7 +185,7 @@ def in_a_crowd(work):
         stage.play("opinions 2 connection refused")
         person = Person(stage)
         person.types_until("ephorctl status", "more than half failed")
-        person.reads("406  wrong (it answered, but not as expected): ", " more problems; ",
+        person.reads("406  it answered, but not as expected: ", " more problems; ",
                      "ephorctl services --problems")
         claim(person.screen.count("\n") <= LINES_MAX, f"too much to read:\n{person.screen}")
     finally:

@@ -103,8 +103,8 @@ def a_controller_fails_with_the_node_that_has_its_address(lab: Any) -> None:
     cluster.service_is("n1")
     for node in ("n1", "n2"):
         said = cluster["c2"].ctl("simulate", "--down", node).stdout
-        claim(f"c{node[1]}: fails with its node" in said and "critical and active nowhere (no quorum is left" in said,
-              said)
+        claim(f"c{node[1]}: fails with its node" in said and
+              "critical and have no active member (no quorum is left" in said, said)
         claim("Stays down: no quorum is left" in lab.page(f"/forecast/nodes/{node}")[1], f"the page of {node}")
     findings = findings_of(lab, "check", "--failures", lab.path("ephor.conf"))
     claim(any(f["setting"] == "controllers" and "node n1 fails" in json.dumps(f) for f in findings), f"{findings}")
