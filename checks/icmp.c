@@ -76,9 +76,11 @@ static void judge(struct icmp_run *icmp)
                          answered < icmp->count ? "loss" : NULL,
                          "%u of %u pings answered, in %s on average", answered, icmp->count,
                          duration);
-    text_format(o->perfdata, sizeof(o->perfdata), "loss=%.0f%%;%s;%s;0;100 time=%.6fs;;;0;%.3f",
-                loss, icmp->warning, icmp->critical, (double)mean_us / 1e6,
-                (double)icmp->timeout_ms / 1e3);
+    char time[32] = "U"; /* unknown */
+    if (answered > 0)
+        text_format(time, sizeof(time), "%.6fs", (double)mean_us / 1e6);
+    text_format(o->perfdata, sizeof(o->perfdata), "loss=%.0f%%;%s;%s;0;100 time=%s;;;0;%.3f", loss,
+                icmp->warning, icmp->critical, time, (double)icmp->timeout_ms / 1e3);
 }
 
 static void on_ping(void *data, int err)

@@ -332,6 +332,7 @@ START_TEST(pings)
     check.host = nobody;
     check.timeout_ms = 300;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "unreachable", "there is no route to it");
+    ck_assert_ptr_nonnull(strstr(t.seen.o.perfdata, " time=U;"));
     char zone[] = "fe80::1%lo"; /* without it, the address means nothing */
     const char *const add[] = {"ip", "addr", "add", "fe80::1/64", "dev", "lo", NULL};
     ck_assert_int_gt(waitpid(server_start(add, log_path), NULL, 0), 0);

@@ -131,6 +131,26 @@ START_TEST(the_duration_stands_in_for_a_missing_response_time)
 }
 END_TEST
 
+START_TEST(lost_pings_leave_a_gap)
+{
+    static const char *const results[][2] = {
+        {"time=0.25s loss=50%", "loss=100%;;;0;100 time=U;;;0;3"},
+        {"rta=250ms pl=0% time=0.25s", "rta=0.000ms;200;500;0; pl=100%;40;80;;"}};
+    for (size_t i = 0; i < 2; i++) {
+        recording_add(&r, CHECK, results[_i][i], 3000000);
+        recording_advance(&r, 60);
+    }
+    summary(CHECK, HOUR);
+    for (const struct series_chart *c = r.answer.charts; c < r.answer.charts + r.answer.chart_count;
+         c++) {
+        struct series_point all = chart_summary(&c->lines[0], r.query->grid.count);
+        ck_assert(c->kind == PERFDATA_RATIO ? all.max == 100
+                                            : all.min == 0.25F && all.max == 0.25F);
+    }
+    ck_assert_uint_ge(r.answer.chart_count, 2);
+}
+END_TEST
+
 START_TEST(the_response_time_is_first_except_for_nodes)
 {
     recording_add(&r, CHECK, "size=1", 1000);
@@ -344,6 +364,7 @@ int main(void)
     tcase_add_test(tc, another_prefix_continues_a_series_and_another_unit_does_not);
     tcase_add_test(tc, a_counter_becomes_a_rate_and_its_reset_a_gap);
     tcase_add_test(tc, the_duration_stands_in_for_a_missing_response_time);
+    tcase_add_loop_test(tc, lost_pings_leave_a_gap, 0, 2);
     tcase_add_test(tc, the_response_time_is_first_except_for_nodes);
     tcase_add_test(tc, each_tier_is_bounded);
     tcase_add_loop_test(tc, a_wrong_clock_deletes_nothing, 0, SERIES_RANGES);

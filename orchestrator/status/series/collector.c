@@ -182,19 +182,32 @@ static bool has_limit(const struct perfdata_item *item)
            (item->has_max || item->kind == PERFDATA_RATIO || item->critical[0] != '\0');
 }
 
+/* Pings that all failed have no round-trip time, but plugins print 0 or their threshold for it. */
+static bool has_lost_all(const char *perfdata)
+{
+    struct perfdata_item item;
+    if (strstr(perfdata, "=100") == NULL)
+        return false;
+    while (perfdata_next(&perfdata, &item))
+        if (item.kind == PERFDATA_RATIO && item.has_value && item.value >= 100 &&
+            (strcmp(item.label, "loss") == 0 || strcmp(item.label, "pl") == 0))
+            return true;
+    return false;
+}
+
 bool collector_add(struct collector *c, const struct collector_result *result, uint8_t *added)
 {
     struct perfdata_item item;
-    bool has_time = false, is_complete = true;
+    bool is_lost = has_lost_all(result->perfdata), has_time = false, is_complete = true;
     for (const char *cursor = result->perfdata; perfdata_next(&cursor, &item);) {
-        if (!item.has_value)
+        if (!item.has_value || (is_lost && item.kind == PERFDATA_SECONDS))
             continue;
         bool is_time = item.kind == PERFDATA_SECONDS && strcmp(item.label, SERIES_TIME) == 0;
         has_time |= is_time;
         if (!add_item(c, result, &item, true, added) && !is_time && has_limit(&item))
             is_complete = false;
     }
-    if (has_time || result->duration_us <= 0)
+    if (has_time || is_lost || result->duration_us <= 0)
         return is_complete;
     item = (struct perfdata_item){.label = SERIES_TIME,
                                   .kind = PERFDATA_SECONDS,
