@@ -10,7 +10,6 @@ enum {
     MAP_BOXES_MAX = 128, /* whatever the size of the policy */
     MAP_LINKS_MAX = 384,
     MAP_SLOTS_MAX = 1024,
-    MAP_SAMPLES = 12,    /* objects of a box that are named */
     MAP_LABEL_MAX = 28,  /* characters */
     MAP_BOX_HEIGHT = 44, /* pixels */
 };
@@ -45,12 +44,14 @@ struct map_object {
     bool is_hub;      /* another selected object of its kind depends on it */
     uint64_t signature;
     int32_t box;
+    uint32_t row; /* in the table */
 };
 
 struct map_box { /* one object, or several similar ones */
-    int32_t samples[MAP_SAMPLES];
+    int32_t first;
     uint32_t count;
     int32_t column;
+    int32_t group;       /* of nodes: the first box with the same parents; NONE without parents */
     int32_t x, y, width; /* y: of its middle */
     char label[MAP_LABEL_MAX + 8];
 };
@@ -88,7 +89,8 @@ struct map {
 struct map *map_new(const struct view *view, const struct page_request *request);
 void map_free(struct map *map);
 
-/* Combine as few objects as necessary for a readable drawing, and lay it out. */
+/* Combine as few objects as necessary for a readable drawing, lay it out, and number the rows of
+ * the table. */
 void map_arrange(struct map *map);
 
 /* Assign positions to the boxes and links. False: they need too many slots. */
@@ -101,11 +103,11 @@ void map_draw(struct page *p, const struct map *map);
 
 /* Words, for the drawing and for its table. */
 void put_map_relation(struct page *p, enum map_relation relation);
-void put_map_kind(struct page *p, const struct map *map, const struct map_box *box);
+void put_map_kind(struct page *p, enum map_kind kind, uint32_t count);
 
 static inline const struct map_object *map_first(const struct map *map, const struct map_box *box)
 {
-    return &map->objects[box->samples[0]];
+    return &map->objects[box->first];
 }
 
 #endif

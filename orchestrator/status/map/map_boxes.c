@@ -107,14 +107,11 @@ static bool fill_boxes(struct map *map, enum level level)
         if (table[at] == 0) {
             if (map->box_count == readable[level].boxes)
                 return false;
-            map->boxes[map->box_count++] = (struct map_box){.count = 0};
+            map->boxes[map->box_count++] = (struct map_box){.first = map->order[i]};
             table[at] = (uint8_t)map->box_count;
         }
         object->box = table[at] - 1;
-        struct map_box *box = &map->boxes[object->box];
-        if (box->count < MAP_SAMPLES)
-            box->samples[box->count] = map->order[i];
-        box->count++;
+        map->boxes[object->box].count++;
     }
     return true;
 }
@@ -176,12 +173,30 @@ static void label_boxes(struct map *map)
     }
 }
 
+/* The objects of a box have adjacent rows. */
+static void number_rows(struct map *map)
+{
+    static const enum map_kind kinds[] = {MAP_SERVICE, MAP_NODE, MAP_VIP};
+    uint32_t next[MAP_BOXES_MAX] = {0}, row = 0;
+    for (size_t k = 0; k < sizeof(kinds) / sizeof(kinds[0]); k++)
+        for (uint32_t i = 0; i < map->box_count; i++)
+            if (map_first(map, &map->boxes[i])->kind == kinds[k]) {
+                next[i] = row;
+                row += map->boxes[i].count;
+            }
+    for (uint32_t i = 0; i < map->selected_count; i++) {
+        struct map_object *object = &map->objects[map->order[i]];
+        object->row = next[object->box]++;
+    }
+}
+
 void map_arrange(struct map *map)
 {
     for (enum level level = LEVEL_ALL; level < LEVELS; level++) {
         if (!fill_boxes(map, level) || !fill_links(map, level))
             continue;
         label_boxes(map);
+        number_rows(map);
         if (map_lay_out(map))
             return;
     }

@@ -62,6 +62,29 @@ static void assign_columns(struct map *map)
         map->boxes[i].column = used[map->boxes[i].column - first];
 }
 
+/* The parents of a box of nodes, whatever their order; 0: there are none. */
+static uint64_t sign_parents(const struct map *map, int32_t box)
+{
+    uint64_t sum = 0;
+    for (const struct map_link *link = map->links; link < map->links + map->link_count; link++) {
+        uint64_t hash = (uint64_t)(link->to + 1) * UINT64_C(0x9e3779b97f4a7c15);
+        sum += link->from == box && link->relation == MAP_BEHIND ? hash ^ hash >> 29 : 0;
+    }
+    return sum;
+}
+
+static void assign_groups(struct map *map)
+{
+    uint64_t parents[MAP_BOXES_MAX];
+    for (int32_t i = 0; i < (int32_t)map->box_count; i++) {
+        int32_t first = 0;
+        parents[i] = sign_parents(map, i);
+        while (parents[first] != parents[i] || map->boxes[first].column != map->boxes[i].column)
+            first++;
+        map->boxes[i].group = parents[i] == 0 ? NONE : first;
+    }
+}
+
 static void place_columns(struct map *map)
 {
     int32_t x = MARGIN;
@@ -142,8 +165,9 @@ uint32_t map_count_crossings(const struct map *map)
 
 struct wish {
     int32_t slot;
-    int32_t y;      /* the mean of its neighbours */
-    int32_t before; /* its present y, which breaks ties */
+    int32_t y;              /* the mean of its neighbours */
+    int32_t before;         /* its present y, which breaks ties */
+    int32_t group, group_y; /* slots of a group stay together, at the mean of their wishes */
 };
 
 enum { LEFT = 1, RIGHT = 2 };
@@ -154,6 +178,14 @@ static int by_wish(const void *left, const void *right)
     return a->y != b->y             ? a->y - b->y
            : a->before != b->before ? a->before - b->before
                                     : a->slot - b->slot;
+}
+
+static int by_group(const void *left, const void *right)
+{
+    const struct wish *a = left, *b = right;
+    return a->group_y != b->group_y ? a->group_y - b->group_y
+           : a->group != b->group   ? a->group - b->group
+                                    : by_wish(left, right);
 }
 
 static int by_position(const void *left, const void *right)
@@ -190,6 +222,20 @@ static void pack(struct map *map, const struct wish *wishes, uint32_t count)
             map->slots[wishes[i].slot].y = blocks[b].sum / blocks[b].count + offsets[i];
 }
 
+static void join_groups(const struct map *map, struct wish *wishes, uint32_t count)
+{
+    int32_t sums[MAP_BOXES_MAX] = {0}, counts[MAP_BOXES_MAX] = {0};
+    for (struct wish *w = wishes; w < wishes + count; w++) {
+        w->group = w->slot < (int32_t)map->box_count ? map->boxes[w->slot].group : NONE;
+        if (w->group != NONE) {
+            sums[w->group] += w->y;
+            counts[w->group]++;
+        }
+    }
+    for (struct wish *w = wishes; w < wishes + count; w++)
+        w->group_y = w->group == NONE ? w->y : sums[w->group] / counts[w->group];
+}
+
 static void arrange_column(struct map *map, int32_t column, int sides, bool may_reorder)
 {
     struct segment segments[SEGMENTS_MAX];
@@ -206,9 +252,11 @@ static void arrange_column(struct map *map, int32_t column, int sides, bool may_
     for (int32_t i = 0; i < (int32_t)map->slot_count; i++) {
         int32_t y = map->slots[i].y;
         if (map->slots[i].column == column)
-            wishes[count++] = (struct wish){i, counts[i] == 0 ? y : sums[i] / counts[i], y};
+            wishes[count++] = (struct wish){
+                .slot = i, .y = counts[i] == 0 ? y : sums[i] / counts[i], .before = y};
     }
-    qsort(wishes, count, sizeof(wishes[0]), may_reorder ? by_wish : by_position);
+    join_groups(map, wishes, count);
+    qsort(wishes, count, sizeof(wishes[0]), may_reorder ? by_group : by_position);
     pack(map, wishes, count);
 }
 
@@ -257,7 +305,7 @@ static void close_gaps(struct map *map)
     struct wish rows[MAP_SLOTS_MAX] = {{0}};
     int32_t bottom = MARGIN - BOX_GAP / 2, shift = 0;
     for (int32_t i = 0; i < (int32_t)map->slot_count; i++)
-        rows[i] = (struct wish){i, map->slots[i].y - half_height(map, i), 0};
+        rows[i] = (struct wish){.slot = i, .y = map->slots[i].y - half_height(map, i)};
     qsort(rows, map->slot_count, sizeof(rows[0]), by_wish);
     for (uint32_t i = 0; i < map->slot_count; i++) {
         struct map_slot *slot = &map->slots[rows[i].slot];
@@ -273,6 +321,7 @@ static void close_gaps(struct map *map)
 bool map_lay_out(struct map *map)
 {
     assign_columns(map);
+    assign_groups(map);
     if (!assign_slots(map))
         return false;
     place_columns(map);

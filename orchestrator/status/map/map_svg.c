@@ -2,7 +2,18 @@
  * repeats them. */
 #include "orchestrator/status/map/map.h"
 
-enum { ARROW = 7, NAMED_TIES_MAX = 24, PORT_GAP = 7, NARROW_MAX = 1000, SHRINKING_MAX = 1600 };
+#include <stdlib.h>
+
+enum {
+    ARROW = 7,
+    NAMED_TIES_MAX = 24,
+    LABEL_HEIGHT = 20,
+    NAMED_RISE_MAX = 240, /* steeper lines run in bundles */
+    PORT_GAP = 7,
+    NARROW_MAX = 1000,
+    SHRINKING_MAX = 1600,
+    CROWDED_LINKS = 48
+};
 
 static const char *const classes[MAP_RELATIONS] = {"requires",  "after",     "together",
                                                    "apart",     "inhibited", "address",
@@ -30,15 +41,14 @@ void put_map_relation(struct page *p, enum map_relation relation)
         put(p, "reached through");
 }
 
-void put_map_kind(struct page *p, const struct map *map, const struct map_box *box)
+void put_map_kind(struct page *p, enum map_kind kind, uint32_t count)
 {
-    enum map_kind kind = (enum map_kind)map_first(map, box)->kind;
-    if (box->count > 1 && kind == MAP_VIP)
-        put(p, "%u addresses", box->count);
-    else if (box->count > 1 && kind == MAP_SERVICE)
-        put(p, "%u services", box->count);
-    else if (box->count > 1)
-        put(p, "%u nodes", box->count);
+    if (count > 1 && kind == MAP_VIP)
+        put(p, "%u addresses", count);
+    else if (count > 1 && kind == MAP_SERVICE)
+        put(p, "%u services", count);
+    else if (count > 1)
+        put(p, "%u nodes", count);
     else if (kind == MAP_VIP)
         put(p, "address");
     else if (kind == MAP_SERVICE)
@@ -87,35 +97,73 @@ static void draw_link(struct page *p, const struct map *map, const struct map_li
                    ARROW);
 }
 
-static void name_link(struct page *p, const struct map *map, const struct map_link *link)
+struct label {
+    int32_t x, y;
+};
+
+/* A name is omitted if it would cover another one or several lines; the pattern of its line still
+ * identifies the relation. */
+static void name_links(struct page *p, const struct map *map)
 {
-    const struct map_box *from = &map->boxes[link->from];
-    const struct map_slot *slot = &map->slots[link->first_slot];
-    buf_format(p->out, "<text class=\"relation\" x=\"%d\" y=\"%d\">",
-               (from->x + from->width + map->column_x[slot->column]) / 2,
-               (from->y + slot->y) / 2 + offset_of(map, link) - 4);
-    put_map_relation(p, (enum map_relation)link->relation);
-    buf_text(p->out, "</text>");
+    struct label labels[NAMED_TIES_MAX];
+    uint32_t count = 0;
+    for (const struct map_link *link = map->links; link < map->links + map->link_count; link++) {
+        if (!is_tie(link) || link->first_slot == NONE || count == NAMED_TIES_MAX)
+            continue;
+        const struct map_box *from = &map->boxes[link->from];
+        const struct map_slot *slot = &map->slots[link->first_slot];
+        struct label label = {(from->x + from->width + map->column_x[slot->column]) / 2,
+                              (from->y + slot->y) / 2 + offset_of(map, link) - 4};
+        bool is_free = abs(from->y - slot->y) <= NAMED_RISE_MAX;
+        for (uint32_t i = 0; i < count; i++)
+            is_free &= labels[i].x != label.x || abs(labels[i].y - label.y) >= LABEL_HEIGHT;
+        if (!is_free)
+            continue;
+        labels[count++] = label;
+        buf_format(p->out, "<text class=\"relation\" x=\"%d\" y=\"%d\">", label.x, label.y);
+        put_map_relation(p, (enum map_relation)link->relation);
+        buf_text(p->out, "</text>");
+    }
 }
 
 /* ---------------------------------------------------------------- boxes */
 
-/* A box leads to the map of its object, and there to the object's page; a box of several to the
- * row that lists them. */
+static void begin_row_anchor(struct page *p, const struct map *map, int32_t object)
+{
+    const struct page_request *r = p->request;
+    const char *const filters[][2] = {
+        {"service", r->service}, {"node", r->node}, {"state", r->state}};
+    uint32_t row = map->objects[object].row;
+    if (row >= r->from && row - r->from < PAGE_ROWS_MAX) {
+        html_format(p->out, "<a href=\"#object-%d\">", object);
+        return;
+    }
+    html_format(p->out, "<a href=\"/map?from=%u", row - row % PAGE_ROWS_MAX);
+    for (size_t i = 0; i < sizeof(filters) / sizeof(filters[0]); i++)
+        if (filters[i][1][0] != '\0') {
+            html_format(p->out, "&amp;%s=", filters[i][0]);
+            html_path(p->out, filters[i][1]);
+        }
+    page_keep_choices(p, true);
+    html_format(p->out, "#object-%d\">", object);
+}
+
+/* A box leads to the map of its object, and there to the object's page; a box of several to their
+ * rows. */
 static void begin_anchor(struct page *p, const struct map *map, int32_t i)
 {
     static const char *const folders[] = {"/vips/", "/services/", "/nodes/"};
     const struct map_object *object = map_first(map, &map->boxes[i]);
     if (map->boxes[i].count > 1) {
-        html_format(p->out, "<a href=\"#box-%d\">", i);
+        begin_row_anchor(p, map, map->boxes[i].first);
         return;
     }
     html_format(p->out, "<a href=\"%s",
-                map->boxes[i].samples[0] == map->focus ? folders[object->kind]
-                : object->kind == MAP_NODE             ? "/map?node="
-                                                       : "/map?service=");
+                map->boxes[i].first == map->focus ? folders[object->kind]
+                : object->kind == MAP_NODE        ? "/map?node="
+                                                  : "/map?service=");
     html_path(p->out, object->name);
-    page_keep_choices(p, map->boxes[i].samples[0] != map->focus);
+    page_keep_choices(p, map->boxes[i].first != map->focus);
     html_format(p->out, "\"><title>%s</title>", object->name);
 }
 
@@ -135,21 +183,57 @@ static void draw_box(struct page *p, const struct map *map, int32_t i)
                 x, top + 19, box->label, x, top + 35, html_state_shape((enum state)object->state));
     put_text(p, _(state_name((enum state)object->state)));
     buf_text(p->out, "</tspan> \xc2\xb7 ");
-    put_map_kind(p, map, box);
+    put_map_kind(p, (enum map_kind)object->kind, box->count);
     buf_text(p->out, "</text></a>");
 }
 
 /* A box with its links, which the style highlights together. */
-static void draw_group(struct page *p, const struct map *map, int32_t i)
+static void draw_group(struct page *p, const struct map *map, int32_t i, bool is_start)
 {
-    html_format(p->out, "<g class=\"%s%s\">",
+    html_format(p->out, "<g class=\"%s%s%s\">",
                 state_name((enum state)map_first(map, &map->boxes[i])->state),
-                map->boxes[i].samples[0] == map->focus ? " focus" : "");
+                map->boxes[i].first == map->focus ? " focus" : "", is_start ? " start" : "");
     for (const struct map_link *link = map->links; link < map->links + map->link_count; link++)
         if (link->from == i && link->first_slot != NONE)
             draw_link(p, map, link);
     draw_box(p, map, i);
     buf_text(p->out, "</g>\n");
+}
+
+/* A band behind the nodes that have the same parents. */
+static void draw_racks(struct page *p, const struct map *map)
+{
+    enum { BORDER = 8 };
+    for (int32_t i = 0; i < (int32_t)map->box_count; i++) {
+        const struct map_box *first = &map->boxes[i];
+        int32_t top = first->y, bottom = first->y;
+        if (first->group != i)
+            continue;
+        for (const struct map_box *box = first; box < map->boxes + map->box_count; box++) {
+            top = box->group == i && box->y < top ? box->y : top;
+            bottom = box->group == i && box->y > bottom ? box->y : bottom;
+        }
+        if (top < bottom)
+            buf_format(
+                p->out,
+                "<rect class=\"rack\" x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\" rx=\"6\"/>",
+                first->x - BORDER, top - MAP_BOX_HEIGHT / 2 - BORDER / 2, first->width + 2 * BORDER,
+                bottom - top + MAP_BOX_HEIGHT + BORDER);
+    }
+}
+
+/* The top left corner is often empty, so the script scrolls a narrow screen to this box: one of
+ * the column that has the most boxes on the first screen. */
+static int32_t find_start(const struct map *map)
+{
+    enum { SCREEN_HEIGHT = 400 };
+    uint32_t counts[MAP_BOXES_MAX] = {0};
+    int32_t start = 0;
+    for (int32_t i = 0; i < (int32_t)map->box_count; i++) {
+        counts[map->boxes[i].column] += map->boxes[i].y < SCREEN_HEIGHT;
+        start = counts[map->boxes[i].column] > counts[map->boxes[start].column] ? i : start;
+    }
+    return start;
 }
 
 static void draw_legend(struct page *p, const struct map *map)
@@ -173,25 +257,23 @@ static void draw_legend(struct page *p, const struct map *map)
 
 void map_draw(struct page *p, const struct map *map)
 {
-    uint32_t ties = 0;
+    int32_t start = find_start(map);
     draw_legend(p, map);
     html_format(p->out,
-                "<div class=\"map%s\"><svg width=\"%d\" height=\"%d\" viewBox=\"0 0 %d %d\" "
+                "<div class=\"map%s%s\"><svg width=\"%d\" height=\"%d\" viewBox=\"0 0 %d %d\" "
                 "role=\"group\" aria-label=\"",
                 map->width <= NARROW_MAX      ? " narrow"
                 : map->width <= SHRINKING_MAX ? " shrinks"
                                               : "",
-                map->width, map->height, map->width, map->height);
+                map->link_count > CROWDED_LINKS ? " crowded" : "", map->width, map->height,
+                map->width, map->height);
     put(p, "Map of dependencies; the table below has the same content");
     buf_text(p->out, "\">\n");
+    draw_racks(p, map);
     for (int32_t column = 0; column < MAP_BOXES_MAX; column++)
         for (int32_t i = 0; i < (int32_t)map->box_count; i++)
             if (map->boxes[i].column == column)
-                draw_group(p, map, i);
-    for (uint32_t i = 0; i < map->link_count; i++)
-        ties += is_tie(&map->links[i]);
-    for (uint32_t i = 0; ties <= NAMED_TIES_MAX && i < map->link_count; i++)
-        if (is_tie(&map->links[i]) && map->links[i].first_slot != NONE)
-            name_link(p, map, &map->links[i]);
+                draw_group(p, map, i, i == start);
+    name_links(p, map);
     buf_text(p->out, "</svg></div>\n");
 }

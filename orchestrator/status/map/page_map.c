@@ -53,74 +53,68 @@ static void put_map_object(struct page *p, const struct map_object *object)
         put_node(p, object->index);
 }
 
-static void put_box(struct page *p, const struct map *map, const struct map_box *box,
-                    uint32_t names_max)
+static void put_dependencies(struct page *p, const struct map *map, const struct map_object *object)
 {
-    uint32_t named = box->count < names_max ? box->count : names_max;
-    for (uint32_t i = 0; i < named; i++) {
-        put_text(p, i == 0 ? "" : ", ");
-        put_map_object(p, &map->objects[box->samples[i]]);
-    }
-    if (named < box->count) {
-        put_text(p, " ");
-        put_dim(p, "and %u more", box->count - named);
-    }
-}
-
-static void put_dependencies(struct page *p, const struct map *map, int32_t box)
-{
+    const struct map_edge *edges = &map->edges[object->first_edge];
     const char *separator = "";
     for (enum map_relation r = 0; r < MAP_RELATIONS; r++) {
         uint32_t count = 0;
-        for (const struct map_link *l = map->links; l < map->links + map->link_count; l++) {
-            if (l->from != box || l->relation != r)
+        for (const struct map_edge *e = edges; e < edges + object->edge_count; e++) {
+            if (e->relation != r)
                 continue;
             if (count++ == 0) {
                 put_text(p, separator);
                 put_map_relation(p, r);
             }
             put_text(p, count == 1 ? ": " : ", ");
-            put_box(p, map, &map->boxes[l->to], 1);
+            put_map_object(p, &map->objects[e->to]);
             separator = "; ";
         }
     }
 }
 
-static void box_row(struct page *p, const struct map *map, int32_t i)
+static void object_row(struct page *p, const struct map *map, int32_t i)
 {
-    const struct map_box *box = &map->boxes[i];
-    enum state state = (enum state)map_first(map, box)->state;
-    page_row(p, "box", i, state_name(state));
+    const struct map_object *object = &map->objects[i];
+    page_row(p, "object", i, state_name((enum state)object->state));
     page_cell(p);
-    put_box(p, map, box, MAP_SAMPLES);
+    put_map_object(p, object);
     page_cell_end(p);
     page_cell(p);
-    put_state(p, state);
+    put_state(p, (enum state)object->state);
     page_cell_end(p);
     page_cell(p);
-    put_map_kind(p, map, box);
+    put_map_kind(p, (enum map_kind)object->kind, 1);
     page_cell_end(p);
     page_cell(p);
-    put_dependencies(p, map, i);
+    put_dependencies(p, map, object);
     page_cell_end(p);
     page_row_end(p);
 }
 
+/* A row for each object: the links of shared boxes do not say which object depends on which. */
 static void write_table(struct page *p, const struct map *map)
 {
-    static const struct column columns[] = {{"objects", N_("Objects")},
+    static const struct column columns[] = {{"objects", N_("Object")},
                                             {"state", N_("State")},
                                             {"kind", N_("Kind")},
                                             {"dependencies", N_("Dependencies")},
                                             {NULL, NULL}};
-    static const enum map_kind kinds[] = {MAP_SERVICE, MAP_NODE, MAP_VIP};
+    struct list list = {.count = map->selected_count, .total = map->selected_count};
+    int32_t rows[PAGE_ROWS_MAX] = {0};
+    list.from = p->request->from < list.count ? p->request->from : 0;
+    list.until = list.count - list.from > PAGE_ROWS_MAX ? list.from + PAGE_ROWS_MAX : list.count;
+    for (uint32_t i = 0; i < map->selected_count; i++) {
+        uint32_t row = map->objects[map->order[i]].row;
+        if (row >= list.from && row < list.until)
+            rows[row - list.from] = map->order[i];
+    }
     page_section(p, "dependencies", map->box_count == 0 ? NULL : N_("Dependencies"));
-    page_table(p, "dependencies", "The boxes of the map and their dependencies", columns);
-    for (size_t k = 0; k < sizeof(kinds) / sizeof(kinds[0]); k++)
-        for (int32_t i = 0; i < (int32_t)map->box_count; i++)
-            if (map_first(map, &map->boxes[i])->kind == kinds[k])
-                box_row(p, map, i);
+    page_table(p, "dependencies", "The objects of the map and their dependencies", columns);
+    for (uint32_t i = 0; i < list.until - list.from; i++)
+        object_row(p, map, rows[i]);
     page_table_end(p);
+    list_report_rest(p, &list, N_("objects"));
     page_section_end(p);
 }
 
