@@ -137,7 +137,7 @@ def figures_are_those_of_ephorctl(d: Daemon) -> None:
 def announcements_appear(d: Daemon) -> None:
     assert "incident 1 (investigating)" in d.ctl("public", "incident", HOSTILE, HOSTILE, "--service", "secret-mail")
     d.wait_for_states("operational", "disrupted")
-    d.ctl("public", "update", "1", "Found it.", "--state", "identified")
+    d.ctl("public", "update", "1", "Found it: https://example.org/why.", "--state", "identified")
     d.ctl("public", "maintenance", "Later", "Tomorrow.", "--at", "1d", "--for", "1h", "--service", "secret-web")
     d.set_check("secret-web", 2)
     d.wait_for_states("outage", "disrupted")
@@ -145,6 +145,7 @@ def announcements_appear(d: Daemon) -> None:
     d.wait_for_states("maintenance", "disrupted")
     page = request(d.public, "/")[2]
     assert "<script>alert" not in page and "<b>" not in page and "&lt;script&gt;alert" in page
+    assert 'Found it: <a href="https://example.org/why" rel="noreferrer">https://example.org/why</a>.' in page
     assert re.search("Current incidents.*Maintenance in progress.*>Now<.*Scheduled maintenance.*>Later<", page, re.S)
     entries = xml.etree.ElementTree.fromstring(request(d.public, "/feed.atom")[2]).findall(ATOM + "entry")
     assert len({entry.findtext(ATOM + "id") for entry in entries}) == 4
@@ -194,7 +195,8 @@ def export_is_complete(d: Daemon) -> None:
         assert reader.read() == old, "the page was overwritten in place"
     page = read(f"{out}/index.html")
     assert sorted(os.listdir(out)) == FILES and "Fixed." in page and ">Later<" not in page
-    assert set(re.findall(r'(?:href|src)="([^"]*)"', page)) == {"data:,", *FILES} - {"index.html"}
+    assert set(re.findall(r'(?:href|src)="([^"]*)"', page)) == {
+        "data:,", "https://example.org/why", *FILES} - {"index.html"}
     assert re.search(r"Last updated: <time [^>]*>[-0-9]+ [0-9:]+ UTC<", page)
     assert not any(INTERNAL.search(read(f"{out}/{name}")) for name in FILES)
 

@@ -39,18 +39,91 @@ static void append_clean(struct buf *out, const char *text)
     }
 }
 
-void html_text(struct buf *out, const char *text)
+static void append_text(struct buf *out, const char *text, const char *end)
 {
     char clean[3 * CHUNK + 4]; /* each bad byte becomes three */
-    while (*text != '\0') {
-        size_t take = strnlen(text, CHUNK);
-        if (text[take] != '\0')
+    while (text < end) {
+        size_t take = end - text < CHUNK ? (size_t)(end - text) : CHUNK;
+        if (text + take < end)
             for (size_t back = 0; back < 3 && ((unsigned char)text[take] & 0xc0) == 0x80; back++)
                 take--;
         text_sanitize(clean, sizeof(clean), text, take);
         append_clean(out, clean);
         text += take;
     }
+}
+
+void html_text(struct buf *out, const char *text)
+{
+    append_text(out, text, text + strlen(text));
+}
+
+/* Returns `text` unless a web address begins there. An address has only ASCII, so that its link
+ * shows where it leads, and the punctuation of the sentence is not part of it. */
+static const char *end_of_url(const char *text)
+{
+    if (!text_starts_with(text, "https://") && !text_starts_with(text, "http://"))
+        return text;
+    const char *host = strchr(text, '/') + 2, *end = host;
+    if (!isalnum((unsigned char)*host))
+        return text;
+    for (int depth = 0; *end > ' ' && *end < 0x7f && strchr("<>\"\\`", *end) == NULL; end++) {
+        depth += (*end == '(' || *end == '[') - (*end == ')' || *end == ']');
+        if (depth < 0)
+            break;
+    }
+    while (strchr(".,;:!?'", end[-1]) != NULL)
+        end--;
+    return end;
+}
+
+void html_linked_text(struct buf *out, const char *text)
+{
+    for (const char *url = text; (url = strstr(url, "http")) != NULL;) {
+        const char *end = url > text && isalnum((unsigned char)url[-1]) ? url : end_of_url(url);
+        if (end == url) {
+            url++;
+            continue;
+        }
+        append_text(out, text, url);
+        buf_text(out, "<a href=\"");
+        append_text(out, url, end);
+        buf_text(out, "\" rel=\"noreferrer\">");
+        append_text(out, url, end);
+        buf_text(out, "</a>");
+        text = url = end;
+    }
+    html_text(out, text);
+}
+
+/* Browsers break lines after hyphens, so the style keeps the words in spans together. */
+static void append_command(struct buf *out, const char *word, const char *end)
+{
+    buf_text(out, "<code class=\"command\">");
+    while (word < end) {
+        size_t size = strcspn(word, " '");
+        bool has_hyphen = memchr(word, '-', size) != NULL;
+        buf_text(out, has_hyphen ? "<span>" : "");
+        append_text(out, word, word + size);
+        buf_text(out, has_hyphen ? "</span>" : "");
+        buf_text(out, word + size < end ? " " : "");
+        word += size + 1;
+    }
+    buf_text(out, "</code>");
+}
+
+void html_advice(struct buf *out, const char *text)
+{
+    for (const char *quote = text; (quote = strchr(quote, '\'')) != NULL; quote++) {
+        const char *end = strchr(quote + 1, '\'');
+        if (end == NULL || (quote > text && isalnum((unsigned char)quote[-1]))) /* an apostrophe */
+            continue;
+        append_text(out, text, quote);
+        append_command(out, quote + 1, end);
+        quote = end;
+        text = end + 1;
+    }
+    html_text(out, text);
 }
 
 void html_format(struct buf *out, const char *fmt, ...)

@@ -9,6 +9,12 @@
 /* Any bytes as text or as a quoted attribute's value. */
 void html_text(struct buf *out, const char *text);
 
+/* Text in which http and https addresses become links. */
+void html_linked_text(struct buf *out, const char *text);
+
+/* Text in which 'quoted commands' become code. */
+void html_advice(struct buf *out, const char *text);
+
 /* The format is markup; each %s is escaped. Knows %s %d %u %lld %llu %% without flags. */
 void html_format(struct buf *out, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 

@@ -63,7 +63,9 @@ static void write_announcement(const struct public_status *status,
     for (size_t i = a->update_count; i-- > 0;) {
         html_format(out, "<li><strong>%s</strong> ", public_phase_title(a, a->updates[i]->phase));
         write_time(out, a->updates[i]->wall_ms);
-        html_format(out, "<p>%s</p></li>\n", a->updates[i]->text);
+        buf_text(out, "<p>");
+        html_linked_text(out, a->updates[i]->text);
+        buf_text(out, "</p></li>\n");
     }
     buf_text(out, "</ol></article>\n");
 }
