@@ -302,6 +302,12 @@ test_map_SOURCES = tests/unit/test_map.c tests/unit/view_fixture.h $(STATUS_FIXT
 test_map_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 test_map_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 
+check_PROGRAMS += test_pages
+TESTS += test_pages
+test_pages_SOURCES = tests/unit/test_pages.c tests/unit/view_fixture.h $(STATUS_FIXTURES) tests/ctl/stage_shop.c
+test_pages_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
+test_pages_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
+
 check_PROGRAMS += test_archive test_archive_file test_archive_keeper
 TESTS += test_archive test_archive_file test_archive_keeper
 test_archive_keeper_SOURCES = tests/unit/test_archive_keeper.c

@@ -31,6 +31,8 @@ async function showsValues(page, url) {
   assert.deepEqual(runs, [1, 1, 2], "three members, of which the last has a gap");
   assert.equal(await chart.locator(".band").count(), 2);
   assert.match(await chart.locator(".thresholds").innerText(), /warning above 150 ms\s*critical above 250 ms/);
+  assert.deepEqual(await page.locator(".chart figcaption b").allInnerTexts(), ["Response time", "size"]);
+  assert.deepEqual(await page.locator("#graphs .more a").allInnerTexts(), ["http: time_tls", "http: status"]);
   await chart.getByRole("slider").hover({ position: { x: 20, y: 50 } });
   assert.match(await readout.innerText(), /web3\s+[\d.]+ ms/);
   await page.mouse.move(0, 0);
@@ -54,6 +56,7 @@ async function reloadsUnlessPaused(page, url) {
   await page.goto(`${url}/services/database?range=1h`);
   assert.match(await page.locator("#graphs .moves").innerText(), /database moved from db1 to db2/);
   assert.equal(await page.locator(".chart", { hasText: "queries <all>" }).locator(".move").count(), 1);
+  assert.match(await page.locator(".chart", { hasText: "queries <all>" }).locator(".thresholds").innerText(), /failover/);
   await audit(page);
   let reloads = 0;
   page.on("request", (request) => { if (request.resourceType() === "fetch") reloads++; });

@@ -40,7 +40,8 @@ static void add_results(struct moment *m)
         if (i == 3 && m->age_s > 2 * HOUR_S && m->age_s < 3 * HOUR_S)
             continue;
         text_format(check, sizeof(check), "web/web%d/http", i);
-        text_format(text, sizeof(text), "time=%fs;0.15;0.25;0 size=%.0fB;;;0",
+        text_format(text, sizeof(text),
+                    "time=%fs;0.15;0.25;0 size=%.0fB;;;0 time_tls=0s;;;0 status=200",
                     (ms + (i == 2 ? 190 * incident : 0)) / 1000, 18000 + 900 * i + 400 * noise(m));
         add(m, check, text, 0);
         text_format(check, sizeof(check), "node/web%d/ping", i);

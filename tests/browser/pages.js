@@ -85,8 +85,9 @@ async function changesArrive(browser, stage) {
   });
   claim(isHeard, "a key right after the keys were closed is lost");
   await page.locator("tr a:focus").waitFor();
+  for (let rows = await page.locator("#problems tbody tr").count(); rows > 0; rows--) await page.keyboard.press("j");
   await page.keyboard.press("Enter");
-  await page.waitForURL("**/nodes/web1");
+  await page.waitForURL("**/checks/web/web2/http");
   await page.goto(stage.url + "/services");
   await page.keyboard.press("/");
   await page.keyboard.type("ATAB");
@@ -111,7 +112,7 @@ async function newestStays(browser, stage) {
   await page.clock.runFor(1000);
   await page.waitForSelector("#live.on");
   await page.locator("#checks tbody tr").first().hover();
-  await page.evaluate(() => {
+  await page.evaluate(async () => {
     const say = (part, ...words) => {
       const copy = part.cloneNode(true), time = document.createElement("time");
       time.title = "now";
@@ -121,6 +122,7 @@ async function newestStays(browser, stage) {
     };
     say(document.querySelector("#checks"), "older");
     say(document.querySelector("#checks tbody tr"), "newer");
+    await new Promise(requestAnimationFrame);
   });
   const cell = page.locator("#checks td").first();
   claim(/newer$/.test(await cell.innerText()), "a row waits for the pointer");
@@ -148,15 +150,17 @@ async function choicesStay(browser, stage) {
     };
   });
   await page.goto(stage.url + "/services/web");
-  const kept = await page.evaluate(() => {
+  const kept = await page.evaluate(async () => {
     const send = (text) => window.events.dispatchEvent(new MessageEvent("patch", { data: JSON.stringify({ id: "why",
       html: `<section id="why">${text}<details><summary>more</summary></details><input type="checkbox" name="o" value="a">
         <input type="checkbox" name="o" value="b"><button>go</button></section>` }) }));
     const part = (selector) => document.querySelector("#why " + selector);
     send("first");
+    await new Promise(requestAnimationFrame);
     part("details").open = part("[value=b]").checked = true;
     part("button").focus();
     send("second");
+    await new Promise(requestAnimationFrame);
     return [part("").firstChild.data, part("details").open, part(":checked")?.value, document.activeElement.tagName].join();
   });
   claim(kept === "second,true,b,BUTTON", "an update undoes what the reader did: " + kept);

@@ -1,6 +1,7 @@
 #!/bin/sh
 # The status page in a browser: pages.js. Run from the build directory. With "pictures" behind it,
-# pictures of all pages instead (PATH... for some of them).
+# pictures of all pages instead (PATH... for some of them); with "cost", the processor time
+# of the live overview.
 set -u
 here=$(dirname "$0")
 modules=$PWD/npm-modules
@@ -19,6 +20,9 @@ if [ "${1:-}" = overviews ]; then
     shift
     exec node "$here/overviews.js" "$@"
 fi
+if [ "${1:-}" = cost ]; then
+    exec node "$here/racks.js" cost
+fi
 if [ "${1:-}" = pictures ]; then
     shift
     exec node "$here/pictures.js" "$@"
@@ -33,5 +37,6 @@ run() { # SECONDS SCRIPT
 }
 
 run 90 graphs.js
+run 90 racks.js
 run 120 overviews.js
 run 170 pages.js

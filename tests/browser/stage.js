@@ -31,6 +31,32 @@ class Stage {
     return stage;
   }
 
+  // The shop with 30 nodes, in which a certificate and a disk have a warning.
+  static async openRacks(program = "./stage") {
+    process.env.EPHOR_STAGE_RACKS = "1";
+    const stage = await Stage.open(program, 0, true);
+    await stage.do("rules now");
+    await stage.fill();
+    stage.nodes = (await (await fetch(stage.url + "/nodes.json")).json()).nodes.map((row) => row.node)
+      .filter((node) => !node.startsWith("switch"));
+    await stage.do(...stage.nodes.flatMap((node) => [`reach ${node} 1 `, `channel ${node} 1 `]), "settle",
+      ...["opinion", "result"].flatMap((verb) => [`${verb} node/app04/disk 1 /srv is 91% full, 18 GiB free`,
+        `${verb} web/web2/certificate 1 the certificate of shop.example.org expires in 5 days`]));
+    return stage;
+  }
+
+  // In that shop: switch2, and with it the databases and every second of the further nodes.
+  async failSwitch() {
+    const nodes = this.nodes.filter((node) => /^db|^app.[02468]$/.test(node)), checks = [];
+    for (const node of ["switch2", ...nodes]) {
+      const page = await (await fetch(`${this.url}/nodes/${node}.json`)).json();
+      checks.push(...page.checks.map((row) => row.check.split(" ")[0]).filter((id) => !id.endsWith("/disk")));
+    }
+    await this.do("work off", ...checks.filter((id) => id.endsWith("/ping")).map((id) => `timeout ${id} 2 no answer within 3s`),
+      ...nodes.map((node) => `reach ${node} 0 no connection within 5s`),
+      ...checks.filter((id) => !id.endsWith("/ping")).map((id) => `timeout ${id} 2 no connection within 5s`));
+  }
+
   line() {
     return new Promise((resolve) => {
       if (this.lines.length) resolve(this.lines.shift()); else this.readers.push(resolve);

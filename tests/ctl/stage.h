@@ -11,9 +11,11 @@
  * of 127.0.0.1 (written to ready_fd as "PORT PID\n" when it serves), and carry out commands, one a
  * line, each answered on ready_fd by "done\n":
  *   opinion CHECK STATE TEXT   the verdict of a check (by id; 0-3)
+ *   timeout CHECK STATE TEXT   verdict and observation, for lack of an answer
  *   census CHECK STATE         200 observers say so of it
  *   result CHECK STATE TEXT    its latest observation in the results table
  *   reach NODE 0|1 TEXT        channel NODE 0|1 TEXT
+ *   rtt NODE 0-3               its channel is up, and answers so many milliseconds later
  *   adopt                      the policy is adopted (see stage_withhold_policy)
  *   rules now                  all controllers know the newest rules
  *   work on|off                orders are carried out at once, or not at all
@@ -50,6 +52,10 @@ const Ephor__Policy *stage_shop(uint32_t more);
 
 /* The same with two switches, dependencies, targets and a public page. */
 const Ephor__Policy *stage_shop_complete(uint32_t more);
+
+/* The complete one with 30 nodes and 40 services, and `more` further ones of both. Switches have a
+ * ping check, and the further nodes a disk. */
+const Ephor__Policy *stage_shop_racks(uint32_t more);
 
 /* The complete one, in which the other services have passive checks and are promoted by a command.
  * Every seventh has an address. */

@@ -40,8 +40,8 @@ static uint32_t find_check(const char *id)
     return i;
 }
 
-static void give_opinion_of(struct stage *s, uint32_t seat, uint32_t check, int state,
-                            const char *text)
+static void give_cause(struct stage *s, uint32_t seat, uint32_t check, int state,
+                       Ephor__Cause cause, const char *text)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
     Ephor__Opinions opinions = EPHOR__OPINIONS__INIT;
@@ -49,7 +49,7 @@ static void give_opinion_of(struct stage *s, uint32_t seat, uint32_t check, int 
     change.check = check;
     change.state = (Ephor__State)state;
     change.text = (char *)(uintptr_t)text;
-    change.cause = state == 0 ? EPHOR__CAUSE__CAUSE_NONE : EPHOR__CAUSE__CAUSE_WRONG;
+    change.cause = state == 0 ? EPHOR__CAUSE__CAUSE_NONE : cause;
     opinions.controller = seat;
     opinions.policy_index = s->machine.policy_index;
     opinions.changes = changes;
@@ -57,6 +57,12 @@ static void give_opinion_of(struct stage *s, uint32_t seat, uint32_t check, int 
     fact.body_case = EPHOR__FACT__BODY_OPINIONS;
     fact.opinions = &opinions;
     stage_apply(s, &fact);
+}
+
+static void give_opinion_of(struct stage *s, uint32_t seat, uint32_t check, int state,
+                            const char *text)
+{
+    give_cause(s, seat, check, state, EPHOR__CAUSE__CAUSE_WRONG, text);
 }
 
 /* All controllers say so. */
@@ -128,6 +134,13 @@ static void give_result(struct stage *s, uint32_t check, int state, const char *
     checker->lateness_sum_us += 4000;
 }
 
+static void give_timeout(struct stage *s, uint32_t check, int state, const char *text)
+{
+    give_result(s, check, state, text);
+    for (uint32_t seat = 1; seat <= s->seats; seat++)
+        give_cause(s, seat, check, state, EPHOR__CAUSE__CAUSE_SILENT, text);
+}
+
 static void give_all(struct stage *s, int state, const char *text)
 {
     for (uint32_t i = 0; i < stage_policy()->n_checks; i++) {
@@ -150,7 +163,7 @@ static void give_reach(struct stage *s, const char *node, int up, const char *te
     stage_apply(s, &fact);
 }
 
-static void give_channel(struct stage *s, const char *node, int up, const char *text)
+static void give_channel(struct stage *s, const char *node, int up, const char *text, int late_ms)
 {
     static char *holding[] = {(char *)(uintptr_t)"192.0.2.100"};
     Ephor__NodeChannel channel = EPHOR__NODE_CHANNEL__INIT;
@@ -158,7 +171,7 @@ static void give_channel(struct stage *s, const char *node, int up, const char *
     channel.node = (char *)(uintptr_t)node;
     channel.up = up;
     channel.text = (char *)(uintptr_t)text;
-    channel.rtt_us = 1234;
+    channel.rtt_us = 1234 + 1000 * late_ms;
     channel.holding = holding;
     channel.n_holding = strcmp(text, "holds") == 0;
     m.body_case = EPHOR__MESSAGE__BODY_NODE_CHANNEL;
@@ -262,7 +275,11 @@ void stage_carry_out(struct stage *s, const char *verb, const char *a, const cha
     else if (strcmp(verb, "reach") == 0)
         give_reach(s, a, read_number(b), text);
     else if (strcmp(verb, "channel") == 0)
-        give_channel(s, a, read_number(b), text);
+        give_channel(s, a, read_number(b), text, 0);
+    else if (strcmp(verb, "rtt") == 0)
+        give_channel(s, a, true, "", read_number(b));
+    else if (strcmp(verb, "timeout") == 0)
+        give_timeout(s, find_check(a), read_number(b), text);
     else if (strcmp(verb, "observe") == 0)
         stage_observe(s, a, read_number(b), text);
     else if (strcmp(verb, "push") == 0)

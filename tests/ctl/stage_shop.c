@@ -133,8 +133,9 @@ static void fill_service(Ephor__Policy *p, const struct scene *scene, const char
         member->node = (uint32_t)scene->nodes[i];
         member->priority = (int32_t)(100 - 10 * i) > 0 ? (uint32_t)(100 - 10 * i) : 1;
         for (size_t c = 0; c < 3 && scene->checks[c] != NULL; c++)
-            fill_check(p, EPHOR__SCOPE__MEMBER, (uint32_t)p->n_members - 1,
-                       write_text("%s/%s/%s", name, node_names[scene->nodes[i]], scene->checks[c]));
+            fill_check(
+                p, EPHOR__SCOPE__MEMBER, (uint32_t)p->n_members - 1,
+                write_text("%s/%s/%s", name, p->nodes[member->node]->name, scene->checks[c]));
     }
 }
 
@@ -225,6 +226,48 @@ const Ephor__Policy *stage_shop_complete(uint32_t more)
     fill_tie(p->services[MAIL], EPHOR__TIE_KIND__TIE_AFTER, DATABASE);
     fill_tie(p->services[REPORTS], EPHOR__TIE_KIND__TIE_REQUIRES, DATABASE);
     fill_public_page(p);
+    return p;
+}
+
+static void fill_rack_node(Ephor__Policy *p, uint32_t number)
+{
+    static uint32_t switches[] = {NODES, NODES + 1};
+    Ephor__Node *node = add_node(p);
+    uint32_t index = (uint32_t)p->n_nodes - 1;
+    node->name = write_text("app%02u", number + 1);
+    node->address = write_text("10.1.%u.%u", number / 200, 1 + number % 200);
+    node->parents = &switches[number % 2];
+    node->n_parents = 1;
+    fill_check(p, EPHOR__SCOPE__NODE, index, write_text("node/%s/ping", node->name));
+    fill_check(p, EPHOR__SCOPE__NODE, index, write_text("node/%s/disk", node->name));
+    p->checks[p->n_checks - 1]->failover = false;
+}
+
+const Ephor__Policy *stage_shop_racks(uint32_t more)
+{
+    enum { FIRST = NODES + 2, DATABASE = 1, CACHE = 3, TEAMS = 9 };
+    static const char *const teams[TEAMS] = {"cart", "blog",  "wiki",   "billing", "login",
+                                             "chat", "stock", "images", "help"};
+    static const char *const parts[] = {"web", "api", "db", "queue"};
+    Ephor__Policy *p = (Ephor__Policy *)(uintptr_t)stage_shop_complete(0);
+    uint32_t nodes = 22 + more;
+    for (uint32_t i = NODES; i < FIRST; i++) {
+        p->nodes[i]->transport = EPHOR__TRANSPORT__TRANSPORT_NONE;
+        fill_check(p, EPHOR__SCOPE__NODE, i, write_text("node/%s/ping", p->nodes[i]->name));
+    }
+    for (uint32_t i = 0; i < nodes; i++)
+        fill_rack_node(p, i);
+    for (uint32_t i = 0; i < 34 + more; i++) {
+        struct scene scene = {
+            .nodes = {(int)(FIRST + i % nodes), (int)(FIRST + (i + 1 + i % 3 / 2) % nodes), -1},
+            .checks = {"http"}};
+        fill_service(p, &scene,
+                     write_text("%s-%s%.0u", teams[i / 4 % TEAMS], parts[i % 4], i / (4 * TEAMS)));
+        if (i >= 12 || i % 4 != 1)
+            continue;
+        fill_tie(p->services[p->n_services - 1], EPHOR__TIE_KIND__TIE_INHIBITED_BY, DATABASE);
+        fill_tie(p->services[p->n_services - 1], EPHOR__TIE_KIND__TIE_INHIBITED_BY, CACHE);
+    }
     return p;
 }
 

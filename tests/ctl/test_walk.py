@@ -158,7 +158,7 @@ def on_the_page(stage):
     reader.open("/")
     reader.reads("What to do", "read the log of the service", "acknowledged by ", "until it is ok: mine")
     reader.follow("/services/web", 'id="problems"')
-    reader.reads("Next: it answers", "Notifications", "acknowledged by ")
+    reader.reads("What to do", "it answers", "Notifications", "acknowledged by ")
     reader.follow("/silence/web")
     reader.reads("until it is ok: mine")
     reader.send("End it")

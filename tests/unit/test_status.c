@@ -704,12 +704,13 @@ static bool on_event(void *data, const char *id, const char *event, const char *
     f->hellos += strcmp(event, "hello") == 0;
     f->patches += strcmp(event, "patch") == 0;
     f->lines += strcmp(event, "journal") == 0;
-    if (f->steps == 0 && strstr(text, "\"journal\"") != NULL) { /* the last part: all is there */
-        f->steps = 1;
+    /* The first change moves the check to the top of its table; the second one is in its row. */
+    if (f->steps < 2 && strstr(text, "\"journal\"") != NULL) { /* the last part: all is there */
         f->patches = 0;
-        show_do(f->show, "opinion web/n2/http 2 went <away>");
+        show_do(f->show, f->steps++ == 0 ? "opinion web/n2/http 2 failed"
+                                         : "result web/n2/http 2 went <away>");
     }
-    return !(f->steps == 1 && strstr(text, "went &lt;away&gt;") != NULL &&
+    return !(f->steps == 2 && strstr(text, "went &lt;away&gt;") != NULL &&
              strstr(text, "\"check-1\"") != NULL);
 }
 

@@ -135,6 +135,11 @@ static uint64_t digest_part(const struct parts *parts, uint32_t place, const str
         digest = XXH3_64bits_withSeed(inner->id, strlen(inner->id), digest);
         from = inner->end;
     }
+    if (part->drift_end > 0) {
+        digest = XXH3_64bits_withSeed(page->data + from, part->drift_begin - from,
+                                      (uint64_t)part->drift_minute);
+        from = part->drift_end;
+    }
     return XXH3_64bits_withSeed(page->data + from, part->end - from, digest);
 }
 

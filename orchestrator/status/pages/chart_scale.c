@@ -82,6 +82,25 @@ const char *chart_value(char text[CHART_TEXT_SIZE], const struct series_chart *c
     return text;
 }
 
+const char *chart_range(char text[LINE_SIZE], const struct series_chart *chart,
+                        const struct range *r)
+{
+    char start[CHART_TEXT_SIZE], end[CHART_TEXT_SIZE];
+    chart_value(start, chart, r->start);
+    chart_value(end, chart, r->end);
+    if (isinf(r->start) && isinf(r->end))
+        text[0] = '\0';
+    else if (r->is_inverted ? isinf(r->end)
+                            : isinf(r->start) || (r->start == 0 && isfinite(r->end)))
+        text_format(text, LINE_SIZE, _("above %s"), r->is_inverted ? start : end);
+    else if (isinf(r->is_inverted ? r->start : r->end))
+        text_format(text, LINE_SIZE, _("below %s"), r->is_inverted ? end : start);
+    else
+        text_format(text, LINE_SIZE, r->is_inverted ? _("from %s to %s") : _("outside %s to %s"),
+                    start, end);
+    return text;
+}
+
 struct series_point chart_summary(const struct series_line *line, uint32_t count)
 {
     struct series_point all = {.min = INFINITY, .max = -INFINITY};

@@ -21,6 +21,10 @@ const char *chart_number(char text[CHART_TEXT_SIZE], double value);
 /* "12.35 ms", "1.5 GiB". */
 const char *chart_value(char text[CHART_TEXT_SIZE], const struct series_chart *chart, double value);
 
+/* The values that a threshold alerts on: "above 150 ms"; "" if there are none. */
+const char *chart_range(char text[LINE_SIZE], const struct series_chart *chart,
+                        const struct range *range);
+
 /* Minimum, average and maximum of all points; minutes is 0 if there are none. */
 struct series_point chart_summary(const struct series_line *line, uint32_t count);
 

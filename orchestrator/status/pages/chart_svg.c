@@ -262,22 +262,10 @@ static void write_key(const struct plot *plot, uint32_t number)
 static void write_threshold(const struct plot *plot, enum state state)
 {
     const struct range *r = chart_threshold(plot->chart, state);
-    const char *name = _(state_name(state));
-    char start[CHART_TEXT_SIZE], end[CHART_TEXT_SIZE];
-    if (r == NULL || (isinf(r->start) && isinf(r->end)))
-        return;
-    chart_value(start, plot->chart, r->start);
-    chart_value(end, plot->chart, r->end);
-    html_format(plot->out, "<span class=\"%s\">", state_name(state));
-    if (r->is_inverted ? isinf(r->end) : isinf(r->start) || (r->start == 0 && isfinite(r->end)))
-        put(plot->page, "%s above %s", name, r->is_inverted ? start : end);
-    else if (isinf(r->is_inverted ? r->start : r->end))
-        put(plot->page, "%s below %s", name, r->is_inverted ? end : start);
-    else if (r->is_inverted)
-        put(plot->page, "%s from %s to %s", name, start, end);
-    else
-        put(plot->page, "%s outside %s to %s", name, start, end);
-    buf_text(plot->out, "</span> ");
+    char text[LINE_SIZE];
+    if (r != NULL && chart_range(text, plot->chart, r)[0] != '\0')
+        html_format(plot->out, "<span class=\"%s\">%s %s</span> ", state_name(state),
+                    _(state_name(state)), text);
 }
 
 void chart_draw(struct page *p, const struct series_chart *chart, const struct time_axis *times,
@@ -297,5 +285,8 @@ void chart_draw(struct page *p, const struct series_chart *chart, const struct t
     buf_text(p->out, "</ul><p class=\"thresholds\">");
     write_threshold(&plot, STATE_WARNING);
     write_threshold(&plot, STATE_CRITICAL);
+    if (p->view->graphs->move_count > 0)
+        html_format(p->out, "<span class=\"failover\">%s</span>",
+                    C_("mark in a graph", "failover"));
     buf_text(p->out, "</p>");
 }

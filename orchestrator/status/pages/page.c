@@ -171,6 +171,8 @@ static void write_head(struct page *p, const struct page_assets *assets, const s
     html_format(p->out, "<!doctype html>\n<html lang=\"%s\"", language_tag(r->locale.language));
     if (!r->has_zone && open != NULL) /* the script may choose another */
         html_format(p->out, " data-zone=\"%s\"", r->locale.zone);
+    if (r->is_wall) /* :has() would make the browser restyle the page after each update */
+        html_format(p->out, " data-view=\"%s\"", open == entries ? "wall" : "large");
     if (r->theme[0] != '\0')
         html_format(p->out, " data-theme=\"%s\"", r->theme);
     buf_text(p->out, "><head><meta charset=\"utf-8\"><meta name=\"viewport\" "
@@ -272,7 +274,7 @@ static void write_json_head(struct page *p)
 static bool write_content(struct page *p, const struct entry *entry, const char *name)
 {
     if (entry->write != page_overview)
-        piece_banner(p, false);
+        piece_banner(p, name == p->request->path ? BANNER_LINE : BANNER_COUNT);
     if (p->view->core != NULL || entry->write == page_overview)
         return entry->write(p, name);
     page_paragraph(p, "");

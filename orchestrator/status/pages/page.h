@@ -49,6 +49,10 @@ struct part { /* one element of a page, with that id */
     char id[PART_ID_SIZE];
     size_t begin, end; /* in the page */
     uint32_t outer;    /* the part around it: its place, plus 1; 0: none */
+    /* Of a row: text that changes with time alone, and the minute that stands in for it when rows
+     * are compared. 0: there is none. */
+    size_t drift_begin, drift_end;
+    int64_t drift_minute;
 };
 
 struct parts {

@@ -17,7 +17,7 @@
 
   const by = (id) => document.getElementById(id);
   const waiting = new Map();
-  let source = null, paused = false, last = Date.now(), opened = 0;
+  let source = null, paused = false, last = Date.now(), opened = 0, ticks = 0;
 
   const age = (ms) => {
     const s = Math.max(0, Math.floor(ms / 1000));
@@ -56,7 +56,9 @@
   };
   const replace = (old, fresh) => {
     const focused = document.activeElement, twins = controls(fresh), before = controls(old);
+    const left = old.querySelector(".map")?.scrollLeft;
     old.replaceWith(fresh);
+    if (left) fresh.querySelector(".map")?.scrollTo(left, 0);
     before.forEach((was, key) => {
       const is = twins.get(key);
       if (!is) return;
@@ -67,10 +69,13 @@
     });
   };
 
+  /* Reading the selection makes the browser lay out the page, so that is not done for each update. */
+  let hasSelection = false;
+  document.addEventListener("selectionchange", () => { hasSelection = !getSelection().isCollapsed; });
   const isBusy = (old) => !by("wall-head") && isInUse(old);
   const isInUse = (old) => paused || old.querySelector("input:not([type=checkbox]):focus, select:focus, textarea:focus") ||
     (old.tagName !== "TR" && old.matches(":hover") && old.querySelector("tr")) ||
-    (!getSelection().isCollapsed && getSelection().containsNode(old, true));
+    (hasSelection && getSelection().containsNode(old, true));
   const patch = (id, html) => {
     const old = by(id);
     if (!old) return;
@@ -98,6 +103,18 @@
     if (waiting.size) waiting.set(id, html);
     patch(id, html);
   };
+  /* All updates that arrive before a frame are applied together, and of each part only the newest. */
+  const arrived = new Map();
+  const receive = (id, html) => {
+    if (!arrived.size) requestAnimationFrame(() => {
+      const all = [...arrived];
+      arrived.clear();
+      tellAges(by("main"));
+      all.forEach(([part, text]) => take(part, text));
+    });
+    arrived.delete(id);
+    arrived.set(id, html);
+  };
   const flush = () => {
     const oldest = waiting.size ? by(waiting.keys().next().value) : null;
     if (oldest && isBusy(oldest)) return;
@@ -115,7 +132,7 @@
     source = new EventSource("/events?" + words);
     const on = (name, f) => source.addEventListener(name, (e) => { last = Date.now(); f(e.data); });
     on("hello", (data) => { if (JSON.parse(data).version !== document.body.dataset.version) location.reload(); tick(); });
-    on("patch", (data) => { const p = JSON.parse(data); take(p.id, p.html); });
+    on("patch", (data) => { const p = JSON.parse(data); receive(p.id, p.html); });
     on("gone", () => location.reload());
     on("ping", () => {});
   };
@@ -129,7 +146,7 @@
     else if (silent > 20) say("old", silent);
     else if (source && source.readyState === 1) say("live");
     else say("connecting");
-    tellAges(by("main"));
+    if (++ticks % 5 === 0) tellAges(by("main")); /* each change costs a layout and a frame */
   };
 
   const turnTheme = () => {
@@ -177,6 +194,8 @@
     document.addEventListener("keydown", onKey);
     const tab = document.querySelector("header nav [aria-current]");
     if (tab) tab.parentNode.scrollLeft = tab.offsetLeft - (tab.parentNode.clientWidth - tab.clientWidth) / 2;
+    const map = document.querySelector(".map"), start = map?.querySelector(".start a").getBoundingClientRect();
+    if (map) map.scrollLeft = start.left - map.getBoundingClientRect().left - (map.clientWidth - start.width) / 2;
     if ("still" in document.body.dataset) { say("still"); setInterval(() => tellAges(by("main")), 1000); return; }
     if (!by("banner")) { say("none"); return; }
     document.addEventListener("visibilitychange", () => { if (document.hidden) close(); else open(); });

@@ -38,9 +38,14 @@ static void say_sentence(void *data, const char *sentence)
 static bool write_recipients(struct page *p, const char *name)
 {
     const struct view *view = p->view;
+    struct object object;
     uint32_t i = 0;
     while (i < view->problem_count && !is_of(view->problems[i].object, name))
         i++;
+    if (i == view->problem_count && object_find(view->core, name, &object)) /* one of its parts */
+        for (i = 0; i < view->problem_count &&
+                    !page_finding_concerns(view, view->problems[i].finding, &object);)
+            i++;
     if (i < view->problem_count)
         attention_each_recipient(view, i, say_sentence, p);
     return i < view->problem_count;
@@ -202,9 +207,9 @@ bool page_silence(struct page *p, const char *name)
         return false;
     bool has_problem = object_has_problem(p->view->core, &object);
     char command[2 * ID_SIZE];
+    piece_head(p, &object, state_of(p, name, &object), name);
     page_section(p, "silences", "");
-    page_title(p, state_of(p, name, &object), name);
-    page_paragraph(p, "lead");
+    page_paragraph(p, "recipients");
     if (!write_recipients(p, name))
         put(p, "It has no problem that requires a notification. ");
     put(p, "More: ");

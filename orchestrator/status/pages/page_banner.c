@@ -60,7 +60,6 @@ static void say_facts(struct page *p)
     const struct core *core = p->view->core;
     const struct core_shape *shape = &core->shape;
     const char *leader = feed_leader(p->view->feed);
-    char digest[16];
     page_paragraph(p, "");
     if (leader == NULL)
         put(p, "There is no leader");
@@ -73,9 +72,6 @@ static void say_facts(struct page *p)
     put(p, P_(" and %u address", " and %u addresses", shape->vips), shape->vips);
     put(p, P_(" on %u node", " on %u nodes", shape->nodes), shape->nodes);
     put(p, P_(", %u check", ", %u checks", shape->checks), shape->checks);
-    put(p, ". Policy ");
-    text_format(digest, sizeof(digest), "%.8s", p->view->feed->machine.policy_digest);
-    put_link(p, "/config", "", digest);
     put(p, ".");
     page_paragraph_end(p);
 }
@@ -98,14 +94,31 @@ static void say_paused(struct page *p)
     page_paragraph_end(p);
 }
 
-static void banner_begin(struct page *p, bool is_full)
+/* Data that is not current is reported in full on every page. */
+static const char *banner_text(const struct view *view, enum banner kind, char text[LINE_SIZE])
+{
+    char why[ERR_TEXT_SIZE];
+    if (kind != BANNER_COUNT || view->new_count == 0 || view->core == NULL || view->loss.is_lost ||
+        !view_is_ready(view->feed, why))
+        return view->headline;
+    text_format(text, LINE_SIZE,
+                P_("%u new problem in the whole cluster", "%u new problems in the whole cluster",
+                   view->new_count),
+                view->new_count);
+    return text;
+}
+
+static void banner_begin(struct page *p, bool is_full, const char *text)
 {
     const struct view *view = p->view;
     const char *name = view->core == NULL ? "Ephor" : view->core->name;
     page_part(p, "banner");
     html_format(p->out,
                 "<section id=\"banner\" class=\"banner%s %s\" aria-label=\"%s\" data-title=\"",
-                is_full ? "" : " small", state_name(page_tone(view)), _("State"));
+                is_full                  ? ""
+                : text == view->headline ? " small"
+                                         : " small count",
+                state_name(page_tone(view)), _("State"));
     if (view->new_count > 0)
         html_format(p->out, "(%u!) ", view->new_count);
     html_format(p->out, "%s\" data-icon=\"", name);
@@ -115,18 +128,21 @@ static void banner_begin(struct page *p, bool is_full)
         page_keep_choices(p, false);
         buf_text(p->out, "\">");
     }
-    html_format(p->out, "<i aria-hidden=\"true\">%s</i> %s", banner_mark(view), view->headline);
+    html_format(p->out, "<i aria-hidden=\"true\">%s</i> %s", banner_mark(view), text);
     buf_text(p->out, is_full ? "</h1>\n" : "</a>\n");
     p->has_heading = is_full;
 }
 
-void piece_banner(struct page *p, bool is_full)
+void piece_banner(struct page *p, enum banner kind)
 {
+    char count[LINE_SIZE];
+    const char *text = banner_text(p->view, kind, count);
+    bool is_full = kind == BANNER_FULL;
     if (page_is_html(p)) {
-        banner_begin(p, is_full);
+        banner_begin(p, is_full, text);
     } else if (p->request->format == PAGE_TEXT) {
         page_paragraph(p, "");
-        put(p, "%s %s", banner_mark(p->view), p->view->headline);
+        put(p, "%s %s", banner_mark(p->view), text);
         page_paragraph_end(p);
     }
     if (is_full && view_is_observer(p->view->feed)) {

@@ -47,6 +47,7 @@ struct series_query *page_charts_query(const struct feed *feed, const struct pag
     query->grid = series_choose_grid(range_of(request)->span_s, page_until(request), now_ms);
     query->chart = series_parse_key(request->graph);
     query->charts_max = query->chart == 0 ? CHARTS_DRAWN_MAX : TABLES_MAX;
+    query->omits_details = query->chart == 0;
     return query;
 }
 
@@ -186,11 +187,14 @@ static void write_more(struct page *p, const struct series_answer *answer)
 {
     char title[TITLE_SIZE];
     struct selection s = selection_of(p);
-    if (answer->chart_count > CHARTS_DRAWN_MAX && s.chart == 0) {
+    uint32_t first = 0;
+    while (first < answer->chart_count && answer->charts[first].lines[0].points != NULL)
+        first++;
+    if (first < answer->chart_count && s.chart == 0) {
         page_paragraph(p, "rest more");
         put(p, "More graphs:");
-        for (uint32_t i = CHARTS_DRAWN_MAX; i < answer->chart_count; i++) {
-            if (answer->charts[i].key == s.chart)
+        for (uint32_t i = first; i < answer->chart_count; i++) {
+            if (answer->charts[i].lines[0].points != NULL || answer->charts[i].key == s.chart)
                 continue;
             s.chart = answer->charts[i].key;
             buf_text(p->out, " ");

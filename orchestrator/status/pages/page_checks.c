@@ -1,6 +1,7 @@
 /* Checks: as rows, who sees what of them, and one of them in full. */
 #include "checks/perfdata.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/pages/chart_scale.h"
 #include "orchestrator/status/pages/page_charts.h"
 #include "orchestrator/status/pages/page_graph.h"
 #include "orchestrator/status/pages/pages.h"
@@ -45,7 +46,9 @@ static void put_answer(struct page *p, int32_t i)
             put(p, result.attempt > 1 ? " %u times in a row: " : N_(" once: "), result.attempt);
         }
         if (result.reason[0] != '\0') {
-            put_chip(p, core_is_elsewhere(p->view->core, i) ? "calm" : "bad", result.reason, "");
+            put_label(
+                p, core_is_elsewhere(p->view->core, i) ? STATE_UNKNOWN : (enum state)result.state,
+                result.reason, "");
             put(p, " ");
         }
         put_output(p, &result);
@@ -110,13 +113,29 @@ void table_checks(struct page *p, const int32_t *checks, uint32_t count)
     list_close(&list);
 }
 
+/* The checks of a service that is stopped on purpose fail as expected. */
+static enum state urgency_of(const struct core *core, int32_t i)
+{
+    const struct check *check = core_check(core, i);
+    bool is_idle = check->scope == SCOPE_MEMBER && core_is_idle(core, check->target);
+    return is_idle ? STATE_OK : (enum state)check->state;
+}
+
 void checks_add_list(struct checks *checks, const struct core *core, int32_t first)
 {
     for (int32_t i = first; i != NONE; i = core_check(core, i)->next) {
+        uint32_t place = checks->count;
         if (checks->count < CHECKS_SHOWN_MAX)
-            checks->list[checks->count++] = i;
+            checks->count++;
         else
             checks->left_out++;
+        for (; place > 0 &&
+               view_is_worse(urgency_of(core, i), urgency_of(core, checks->list[place - 1]));
+             place--)
+            if (place < CHECKS_SHOWN_MAX)
+                checks->list[place] = checks->list[place - 1];
+        if (place < CHECKS_SHOWN_MAX)
+            checks->list[place] = i;
     }
 }
 
@@ -169,7 +188,7 @@ static void sights_row(struct page *p, int32_t i, bool is_observed)
     }
     core_diagnose_check(p->view->core, i, &diagnosis);
     page_cell(p);
-    put_diagnosis(p, &diagnosis);
+    put_diagnosis(p, view_check_state(p->view, i), &diagnosis);
     page_cell_end(p);
     page_row_end(p);
 }
@@ -281,17 +300,33 @@ static void check_facts(struct page *p, int32_t i, const struct observed *result
     page_facts_end(p);
 }
 
-/* "12.3 ms" and "80 %" read better than what plugins write. */
-static void put_value(struct page *p, const struct perfdata_item *item)
+/* In the units of the graphs, except that a counter is shown as it is, not as a rate. */
+static void figure_cells(struct page *p, const struct perfdata_item *item)
 {
-    if (!item->has_value)
-        put_dim(p, "not known");
-    else if (item->kind == PERFDATA_SECONDS && item->value * item->scale < 1)
-        put(p, "%.3g ms", item->value * item->scale * 1000);
-    else if (item->kind == PERFDATA_SECONDS)
-        put(p, "%.4g s", item->value * item->scale);
+    const char *const thresholds[] = {item->warning, item->critical};
+    struct series_chart like = {.kind =
+                                    item->kind == PERFDATA_COUNTER ? PERFDATA_PLAIN : item->kind};
+    double scale = item->kind == PERFDATA_RATIO ? 1 : item->scale;
+    char text[LINE_SIZE];
+    text_copy(like.unit, sizeof(like.unit), item->kind == PERFDATA_PLAIN ? item->unit : "");
+    page_cell(p);
+    if (item->has_value)
+        put_text(p, chart_value(text, &like, item->value * scale));
     else
-        put(p, "%.6g %s", item->value, item->unit);
+        put_dim(p, "not known");
+    page_cell_end(p);
+    for (size_t i = 0; i < 2; i++) {
+        struct range range;
+        page_cell(p);
+        if (thresholds[i][0] != '\0' && range_parse(thresholds[i], &range)) {
+            range.start *= scale;
+            range.end *= scale;
+            put_text(p, chart_range(text, &like, &range));
+        } else {
+            put_text(p, thresholds[i]);
+        }
+        page_cell_end(p);
+    }
 }
 
 static void check_figures(struct page *p, const char *perfdata)
@@ -310,21 +345,13 @@ static void check_figures(struct page *p, const char *perfdata)
         page_cell(p);
         put_text(p, item.label);
         page_cell_end(p);
-        page_cell(p);
-        put_value(p, &item);
-        page_cell_end(p);
-        page_cell(p);
-        put_text(p, item.warning);
-        page_cell_end(p);
-        page_cell(p);
-        put_text(p, item.critical);
-        page_cell_end(p);
+        figure_cells(p, &item);
         page_row_end(p);
     }
     page_table_end(p);
 }
 
-static void check_answer(struct page *p, int32_t i, const struct observed *result)
+static void check_answer(struct page *p, int32_t i, const struct observed *result, bool has_problem)
 {
     struct diagnosis diagnosis;
     page_section(p, "answer", "Last answer");
@@ -332,10 +359,12 @@ static void check_answer(struct page *p, int32_t i, const struct observed *resul
     put_answer(p, i);
     page_paragraph_end(p);
     core_diagnose_check(p->view->core, i, &diagnosis);
-    if (diagnosis.kind != DIAGNOSIS_NONE) {
+    if (diagnosis.kind != DIAGNOSIS_NONE && !has_problem) { /* its row has the diagnosis */
         page_paragraph(p, "next");
-        put_diagnosed(p, &diagnosis, diagnosis.evidence);
-        put(p, ". Next: %s.", diagnosis.next);
+        put_diagnosed(p, view_check_state(p->view, i), &diagnosis, diagnosis.evidence);
+        put(p, ". Next: ");
+        put_advice(p, diagnosis.next);
+        put_text(p, ".");
         page_paragraph_end(p);
     }
     check_figures(p, result == NULL ? "" : result->perfdata);
@@ -348,13 +377,18 @@ bool page_check(struct page *p, const char *id)
     struct observed result;
     if (i == NONE)
         return false;
+    struct object object = OBJECT_NONE;
+    object.check = i;
     bool has_result = view_result(p->view, i, &result);
     page_section(p, "head", "");
     check_head(p, i);
+    page_section_end(p);
+    bool has_problem = piece_object_problems(p, &object) > 0;
+    check_answer(p, i, has_result ? &result : NULL, has_problem);
+    page_section(p, "facts", "");
     check_facts(p, i, has_result ? &result : NULL);
     graph_durations(p, i);
     page_section_end(p);
-    check_answer(p, i, has_result ? &result : NULL);
     piece_charts(p);
     page_section(p, "sights", "Results by controller");
     table_sights(p, &i, 1);

@@ -67,7 +67,7 @@ static void put_trouble(struct page *p, const struct seen *c)
         return;
     core_controller_is_well(p->view->core, c->seat, trouble);
     view_diagnose_controller(p->view, c->seat, &diagnosis);
-    put_diagnosis(p, &diagnosis);
+    put_diagnosis(p, STATE_WARNING, &diagnosis);
     put(p, " %s", trouble);
     if (core_file_differs(p->view->core, c->seat)) {
         put(p, " ");

@@ -182,7 +182,10 @@ void graph_states(struct page *p, enum archive_kind kind, int32_t object)
 void graph_day(struct page *p, enum archive_kind kind, int32_t object)
 {
     graph_states(p, kind, object);
+    size_t begin = p->out->size;
     put_uptime(p, kind, object, ARCHIVE_DAY);
+    if (archive_uptime(p->view->feed->archive, kind, object, ARCHIVE_DAY) < 1)
+        page_row_drifts(p, begin);
 }
 
 /* ---------------------------------------------------------------- holders */

@@ -117,3 +117,51 @@ void put_turn(struct page *p, const char *key, const char *value, const char *te
     add_query(p, choices, CHOICES, key);
     html_format(p->out, "%s=%s\">%s</a>", key, value, _(text));
 }
+
+/* ---------------------------------------------------------------- links to objects */
+
+void put_service(struct page *p, int32_t service)
+{
+    const char *name = service_name(core_service(p->view->core, service));
+    put_link(p, "/services/", name, name);
+}
+
+void put_node(struct page *p, int32_t node)
+{
+    const char *name = view_node_name(p->view, node);
+    if (name == NULL)
+        put_dim(p, "none");
+    else
+        put_link(p, "/nodes/", name, name);
+}
+
+void put_vip(struct page *p, int32_t vip, const char *text)
+{
+    put_link(p, "/vips/", core_vip(p->view->core, vip)->name, text);
+}
+
+void put_check(struct page *p, int32_t check)
+{
+    const char *id = core_check_id(p->view->core, core_check(p->view->core, check));
+    put_link(p, "/checks/", id, id);
+}
+
+void put_object(struct page *p, const char *name)
+{
+    const struct core *core = p->view->core;
+    char first[ID_SIZE];
+    text_copy(first, sizeof(first), name);
+    first[strcspn(first, " ")] = '\0'; /* "web on n1" */
+    if (core == NULL)
+        put_strong(p, name);
+    else if (core_find_service(core, first) != NONE)
+        put_link(p, "/services/", first, name);
+    else if (core_find_node(core, name) != NONE)
+        put_link(p, "/nodes/", name, name);
+    else if (core_find_check(core, name) != NONE)
+        put_link(p, "/checks/", name, name);
+    else if (core_find_vip(core, name) != NONE)
+        put_link(p, "/vips/", name, name);
+    else
+        put_strong(p, name);
+}

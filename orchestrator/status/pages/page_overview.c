@@ -9,7 +9,7 @@ bool page_overview(struct page *p, const char *name)
 {
     if (p->request->is_wall && page_is_html(p))
         return page_wall(p, name);
-    piece_banner(p, true);
+    piece_banner(p, BANNER_FULL);
     piece_problems(p);
     if (p->view->core == NULL) {
         piece_processes(p);

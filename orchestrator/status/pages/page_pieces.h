@@ -6,8 +6,14 @@
 #include "orchestrator/status/pages/page_list.h"
 #include "orchestrator/status/pages/page_writer.h"
 
-/* The state of everything in plain words: of the overview in full, of other pages in a line. */
-void piece_banner(struct page *p, bool is_full);
+enum banner {
+    BANNER_FULL,
+    BANNER_LINE,
+    BANNER_COUNT, /* above one object, where the text of another problem would pass for its own */
+};
+
+/* The state of everything in plain words. */
+void piece_banner(struct page *p, enum banner kind);
 
 /* The state that colours the page: of the problems that are not handled; grey if all are. */
 enum state page_tone(const struct view *view);
@@ -17,6 +23,16 @@ void page_icon(const struct view *view, struct buf *out);
 
 /* What is wrong, the worst first, and what to do about it. */
 void piece_problems(struct page *p);
+
+/* The same for one object and its parts. Returns the number of rows. */
+uint32_t piece_object_problems(struct page *p, const struct object *object);
+
+/* Two sections: the name and state of an object, and its problems. */
+void piece_head(struct page *p, const struct object *object, enum state state, const char *name);
+
+/* Is the finding about the object or one of its parts, or does it name a check of them? */
+bool page_finding_concerns(const struct view *view, const struct finding *finding,
+                           const struct object *object);
 
 /* The progress of a roll, while there is one. */
 void piece_roll(struct page *p);
@@ -36,6 +52,9 @@ void put_silence(struct page *p, const char *name, const char *text);
 void table_services(struct page *p, uint32_t rows_max);
 void table_nodes(struct page *p, uint32_t rows_max);
 void table_vips(struct page *p, uint32_t rows_max);
+
+/* A section: the nodes that have this parent, the worst first. */
+void piece_nodes_behind(struct page *p, int32_t parent);
 
 /* The given checks; NULL: those that the address asks for. */
 void table_checks(struct page *p, const int32_t *checks, uint32_t count);
@@ -81,12 +100,13 @@ void put_vips(struct page *p, int32_t service, uint32_t max);
 /* Where a service is active. */
 void put_active(struct page *p, int32_t service);
 
-void put_reach(struct page *p, int32_t node); /* can commands be run there? */
+/* Can commands be run there? Live lists omit the round-trip time, which changes constantly. */
+void put_reach(struct page *p, int32_t node, bool has_time);
 void put_maintenance(struct page *p, int32_t node);
 
 enum { CHECKS_SHOWN_MAX = 100 };
 
-/* Append a check once; false: there is no more room. */
+/* The checks of a page, the worst first; the others are only counted. */
 struct checks {
     int32_t list[CHECKS_SHOWN_MAX];
     uint32_t count;
@@ -94,7 +114,8 @@ struct checks {
 };
 void checks_add_list(struct checks *checks, const struct core *core, int32_t first);
 
-/* Two sections: what they say, and who sees what. */
+/* A section each: their results, and those of each controller. */
 void piece_checks(struct page *p, const struct checks *checks);
+void piece_sights(struct page *p, const struct checks *checks);
 
 #endif

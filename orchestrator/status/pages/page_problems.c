@@ -1,4 +1,5 @@
-/* The list of problems, a row for each cause; and the page that acknowledges several at once. */
+/* The list of problems, a row for each cause: of all objects or of one. Also the page that
+ * acknowledges several at once. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/status/notify/attention_note.h"
@@ -8,7 +9,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { NAMES_MAX = 5 }; /* of consequences, where they cannot be folded */
+enum {
+    NAMES_MAX = 5,        /* of consequences, where they cannot be folded */
+    OBJECT_ROWS_MAX = 20, /* on the page of an object */
+    OBJECT_FOLDED_MAX = 20
+};
+
+static const struct column problem_columns[] = {{"object", N_("What")},     {"state", N_("State")},
+                                                {"problem", N_("Problem")}, {"since", N_("Since")},
+                                                {"next", N_("What to do")}, {NULL, NULL}};
 
 /* ---------------------------------------------------------------- one problem */
 
@@ -20,7 +29,7 @@ static void put_problem(struct page *p, const struct problem *problem)
     if (is_plain)
         put_text(p, problem->text);
     else
-        put_diagnosed(p, diagnosis, problem->text);
+        put_diagnosed(p, problem->state, diagnosis, problem->text);
     if (!is_plain && strstr(problem->text, diagnosis->evidence) == NULL) {
         put_text(p, ". ");
         put_dim(p, "%s", diagnosis->evidence);
@@ -31,30 +40,37 @@ static void put_problem(struct page *p, const struct problem *problem)
     }
 }
 
-/* They follow their cause in the view's problems, as far as those have room. */
-static void put_consequences(struct page *p, const struct problem *cause, uint32_t kept)
+static void put_folded_count(struct page *p, const struct problem *first, uint32_t total)
 {
-    uint32_t total = cause->finding->consequences;
+    if (first->finding->cause == NONE)
+        put(p, P_("%u consequence", "%u consequences", total), total);
+    else
+        put(p, P_("%u more with this cause", "%u more with this cause", total), total);
+}
+
+/* Of the `total` further problems of a row, `kept` follow the first one in its array. */
+static void put_folded(struct page *p, const struct problem *first, uint32_t kept, uint32_t total)
+{
     if (total == 0)
         return;
     if (!page_is_html(p)) {
         put_text(p, ". ");
-        put(p, P_("%u consequence", "%u consequences", total), total);
+        put_folded_count(p, first, total);
         for (uint32_t i = 1; i <= kept && i <= NAMES_MAX; i++)
-            put(p, "%s%s", i == 1 ? ": " : ", ", cause[i].object);
+            put(p, "%s%s", i == 1 ? ": " : ", ", first[i].object);
         put_text(p, kept > 0 && total > NAMES_MAX ? ", ..." : "");
         return;
     }
     html_format(p->out, "<details class=\"consequences\" data-name=\"%s\"><summary>",
-                cause->object);
-    put(p, P_("%u consequence", "%u consequences", total), total);
+                first->object);
+    put_folded_count(p, first, total);
     buf_text(p->out, "</summary><ul>");
     for (uint32_t i = 1; i <= kept; i++) {
         buf_text(p->out, "<li>");
-        put_state(p, cause[i].state);
+        put_state(p, first[i].state);
         put_text(p, " ");
-        put_object(p, cause[i].object);
-        put(p, ": %s", cause[i].text);
+        put_object(p, first[i].object);
+        put(p, ": %s", first[i].text);
         buf_text(p->out, "</li>");
     }
     if (kept < total) {
@@ -80,6 +96,23 @@ static void cell_since(struct page *p, const struct problem *problem)
     page_cell_end(p);
 }
 
+static void cell_next(struct page *p, const struct problem *cause, const char *acknowledge)
+{
+    const struct finding *f = cause->finding;
+    const char *path = p->request->path;
+    bool is_its_form = text_starts_with(path, "/silence/") &&
+                       strcmp(path + strlen("/silence/"), cause->object) == 0;
+    page_cell(p);
+    if (page_is_html(p) && !is_its_form &&
+        (f->silence != NULL || finding_can_be_acknowledged(p->view, f))) {
+        put_silence(p, cause->object,
+                    f->silence != NULL && f->is_group_handled ? _("Change") : acknowledge);
+        put_text(p, " ");
+    }
+    put_advice(p, cause->diagnosis.next);
+    page_cell_end(p);
+}
+
 /* ---------------------------------------------------------------- on the overview */
 
 static void write_group(struct page *p, const struct problem *cause, uint32_t kept)
@@ -92,30 +125,20 @@ static void write_group(struct page *p, const struct problem *cause, uint32_t ke
     cell_state(p, f->group_state);
     page_cell(p);
     put_problem(p, cause);
-    put_consequences(p, cause, kept);
+    put_folded(p, cause, kept, f->consequences);
     page_cell_end(p);
     cell_since(p, cause);
-    page_cell(p);
-    if (page_is_html(p) && (f->silence != NULL || finding_can_be_acknowledged(p->view, f))) {
-        put_silence(p, cause->object,
-                    f->silence != NULL && f->is_group_handled ? _("Change") : _("Acknowledge"));
-        put_text(p, " ");
-    }
-    put_text(p, cause->diagnosis.next);
-    page_cell_end(p);
+    cell_next(p, cause, _("Acknowledge"));
     page_row_end(p);
 }
 
 void piece_problems(struct page *p)
 {
-    static const struct column columns[] = {{"object", N_("What")},     {"state", N_("State")},
-                                            {"problem", N_("Problem")}, {"since", N_("Since")},
-                                            {"next", N_("What to do")}, {NULL, NULL}};
     const struct view *view = p->view;
     uint32_t groups = view->new_count + view->acknowledged_count + view->planned_count, rows = 0;
     page_section(p, "problems", groups == 0 ? NULL : N_("Problems"));
     if (groups > 0 || p->request->format == PAGE_JSON) {
-        page_table(p, "problems", "Problems, worst first", columns);
+        page_table(p, "problems", "Problems, worst first", problem_columns);
         for (uint32_t i = 0, kept; i < view->problem_count; i += kept + 1, rows++) {
             for (kept = 0; i + kept + 1 < view->problem_count &&
                            view->problems[i + kept + 1].finding->cause != NONE;)
@@ -135,6 +158,139 @@ void piece_problems(struct page *p)
         page_paragraph_end(p);
     }
     page_section_end(p);
+}
+
+/* ---------------------------------------------------------------- of one object */
+
+static bool is_part_of(const struct object *part, const struct object *whole)
+{
+    if (whole->seat > 0)
+        return part->seat == whole->seat;
+    return whole->check != NONE     ? part->check == whole->check
+           : whole->vip != NONE     ? part->vip == whole->vip
+           : whole->member != NONE  ? part->member == whole->member
+           : whole->service != NONE ? part->service == whole->service
+                                    : part->node == whole->node;
+}
+
+bool page_finding_concerns(const struct view *view, const struct finding *finding,
+                           const struct object *object)
+{
+    struct object named = OBJECT_NONE;
+    named.check = finding->check;
+    object_complete(view->core, &named);
+    return is_part_of(&finding->about, object) || is_part_of(&named, object);
+}
+
+/* The row of an object whose problem is a consequence. Only its cause can be repaired. */
+static void write_consequence(struct page *p, const struct problem *own, uint32_t kept,
+                              uint32_t total)
+{
+    struct problem cause;
+    finding_describe(p->view, &p->view->findings[own->finding->root], &cause);
+    page_row(p, "", 0, finding_is_handled(own->finding) ? "handled" : state_name(own->state));
+    page_cell(p);
+    put_object(p, own->object);
+    page_cell_end(p);
+    cell_state(p, own->state);
+    page_cell(p);
+    put_text(p, own->text);
+    if (page_is_html(p))
+        buf_text(p->out, "<p class=\"cause\">");
+    else
+        put_text(p, ". ");
+    put_strong(p, _("Cause:"));
+    put_text(p, " ");
+    put_object(p, cause.object);
+    put_text(p, " ");
+    put_problem(p, &cause);
+    if (page_is_html(p))
+        buf_text(p->out, "</p>");
+    put_folded(p, own, kept, total);
+    page_cell_end(p);
+    cell_since(p, own);
+    cell_next(p, &cause, _("Acknowledge the cause"));
+    page_row_end(p);
+}
+
+/* How far a finding is from the root of its group. */
+static uint32_t count_causes(const struct view *view, const struct finding *f)
+{
+    uint32_t count = 0;
+    for (; f->cause != NONE; f = &view->findings[f->cause])
+        count++;
+    return count;
+}
+
+/* The finding that stands for the object in a group: the root, else the worst one, and of these
+ * the nearest to the root. NULL: the group does not concern the object. */
+static const struct finding *find_own(const struct view *view, const int32_t *group, uint32_t size,
+                                      const struct object *object)
+{
+    const struct finding *own = NULL;
+    for (uint32_t i = 0; i < size && (own == NULL || own->cause != NONE); i++) {
+        const struct finding *f = &view->findings[group[i]];
+        if (page_finding_concerns(view, f, object) &&
+            (own == NULL || view_is_worse(f->state, own->state) ||
+             (f->state == own->state && count_causes(view, f) < count_causes(view, own))))
+            own = f;
+    }
+    return own;
+}
+
+/* A root folds all its consequences; any other finding only those that concern the object. */
+static void write_own(struct page *p, const int32_t *group, uint32_t size,
+                      const struct object *object, const struct finding *own)
+{
+    struct problem list[1 + OBJECT_FOLDED_MAX];
+    uint32_t kept = 0, total = 0;
+    finding_describe(p->view, own, &list[0]);
+    for (uint32_t i = 1; i < size; i++) {
+        const struct finding *f = &p->view->findings[group[i]];
+        if (f != own && (own->cause == NONE || page_finding_concerns(p->view, f, object)) &&
+            total++ < OBJECT_FOLDED_MAX)
+            finding_describe(p->view, f, &list[++kept]);
+    }
+    if (own->cause == NONE)
+        write_group(p, list, kept);
+    else
+        write_consequence(p, list, kept, total);
+}
+
+/* Counts the groups that concern the object, and writes the first rows_max of them. */
+static uint32_t write_object_rows(struct page *p, const struct object *object, uint32_t rows_max)
+{
+    const struct view *view = p->view;
+    uint32_t rows = 0;
+    for (uint32_t i = 0, size; i < view->problem_total; i += size) {
+        const int32_t *group = &view->order[i];
+        for (size = 1; i + size < view->problem_total && view->findings[group[size]].cause != NONE;)
+            size++;
+        const struct finding *own = find_own(view, group, size, object);
+        if (own != NULL && rows++ < rows_max)
+            write_own(p, group, size, object, own);
+    }
+    return rows;
+}
+
+uint32_t piece_object_problems(struct page *p, const struct object *object)
+{
+    uint32_t rows = write_object_rows(p, object, 0);
+    if (p->request->format == PAGE_CSV) /* its only table is another one */
+        return rows;
+    page_section(p, "problems", rows == 0 ? NULL : "");
+    if (rows > 0 || p->request->format == PAGE_JSON) {
+        page_table(p, "problems", "Problems, worst first", problem_columns);
+        write_object_rows(p, object, OBJECT_ROWS_MAX);
+        page_table_end(p);
+    }
+    if (rows > OBJECT_ROWS_MAX) {
+        page_paragraph(p, "rest");
+        put(p, "And %u more.", rows - OBJECT_ROWS_MAX);
+        page_paragraph_end(p);
+    }
+    page_section_end(p);
+    return rows;
 }
 
 /* ---------------------------------------------------------------- several at once */

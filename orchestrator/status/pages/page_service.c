@@ -45,15 +45,12 @@ static void service_facts(struct page *p, int32_t service)
     page_facts_end(p);
 }
 
-/* What is wrong, who sees that, and what to do. */
-static void say_next(struct page *p, const struct diagnosis *diagnosis)
+void piece_head(struct page *p, const struct object *object, enum state state, const char *name)
 {
-    if (diagnosis->kind == DIAGNOSIS_NONE)
-        return;
-    page_paragraph(p, "next");
-    put_diagnosed(p, diagnosis, diagnosis->evidence);
-    put(p, ". Next: %s.", diagnosis->next);
-    page_paragraph_end(p);
+    page_section(p, "head", "");
+    page_title(p, state, name);
+    page_section_end(p);
+    piece_object_problems(p, object);
 }
 
 void piece_day(struct page *p, enum archive_kind kind, int32_t object)
@@ -69,13 +66,12 @@ void piece_day(struct page *p, enum archive_kind kind, int32_t object)
 
 static void service_head(struct page *p, int32_t service)
 {
-    const struct service *s = core_service(p->view->core, service);
-    struct diagnosis diagnosis;
-    page_section(p, "head", "");
-    page_title(p, view_service_state(p->view, service), service_name(s));
+    struct object object = OBJECT_NONE;
+    object.service = service;
+    piece_head(p, &object, view_service_state(p->view, service),
+               service_name(core_service(p->view->core, service)));
+    page_section(p, "facts", "");
     service_facts(p, service);
-    view_diagnose_service(p->view, service, &diagnosis);
-    say_next(p, &diagnosis);
     piece_day(p, ARCHIVE_SERVICE, service);
     page_section_end(p);
 }
@@ -123,7 +119,7 @@ static void member_now(struct page *p, int32_t i)
         put(p, " ");
     }
     core_diagnose_member(p->view->core, i, &diagnosis);
-    put_diagnosed(p, &diagnosis, "");
+    put_diagnosed(p, view_member_state(p->view, i), &diagnosis, "");
     if (!view_is_fit(p->view, i, reason) && !is_active)
         put(p, "not fit: %s", reason);
     else if (core_member_text(p->view->core, i, text)[0] != '\0')
@@ -200,15 +196,19 @@ void piece_checks(struct page *p, const struct checks *checks)
         page_paragraph_end(p);
     }
     page_section_end(p);
+}
+
+void piece_sights(struct page *p, const struct checks *checks)
+{
+    bool are_there = checks->count > 0;
     page_section(p, "sights", are_there ? "Results by controller" : NULL);
     if (are_there)
         table_sights(p, checks->list, checks->count);
     page_section_end(p);
 }
 
-static void service_checks(struct page *p, int32_t service)
+static struct checks service_checks(const struct core *core, int32_t service)
 {
-    const struct core *core = p->view->core;
     const struct service *s = core_service(core, service);
     struct checks checks = {.count = 0};
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
@@ -217,7 +217,7 @@ static void service_checks(struct page *p, int32_t service)
         checks_add_list(&checks, core, core_vip(core, i)->checks);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         checks_add_list(&checks, core, core_node(core, core_member(core, i)->node)->checks);
-    piece_checks(p, &checks);
+    return checks;
 }
 
 void piece_journal(struct page *p, const char *const *names)
@@ -252,13 +252,16 @@ bool page_service(struct page *p, const char *name)
     int32_t service = core_find_service(p->view->core, name);
     if (service == NONE)
         return false;
+    struct checks checks = service_checks(p->view->core, service);
     service_head(p, service);
-    piece_attention(p, name);
+    if (p->request->format != PAGE_CSV) /* its only table is that of the members */
+        piece_checks(p, &checks);
     service_members(p, service);
+    piece_attention(p, name);
+    piece_charts(p);
     piece_service_forecast(p, service);
     service_why(p, service);
-    piece_charts(p);
-    service_checks(p, service);
+    piece_sights(p, &checks);
     graph_history(p, ARCHIVE_SERVICE, service);
     piece_incidents(p, service);
     service_journal(p, service);
@@ -267,18 +270,30 @@ bool page_service(struct page *p, const char *name)
 
 /* ---------------------------------------------------------------- a node */
 
+static void fact_parents(struct page *p, const struct node *node)
+{
+    if (node->parents[0] == NONE)
+        return;
+    page_fact(p, "parents", "Behind");
+    for (size_t k = 0; k < PARENTS_MAX && node->parents[k] != NONE; k++) {
+        put_text(p, k == 0 ? "" : ", ");
+        put_node(p, node->parents[k]);
+    }
+    page_fact_end(p);
+}
+
 static void node_facts(struct page *p, int32_t i)
 {
     const struct node *node = core_node(p->view->core, i);
     const struct channel *channel = feed_channel(p->view->feed, i);
-    struct diagnosis diagnosis;
     page_facts(p, "node");
     page_fact(p, "address", "Address");
     put_text(p, node->is_local ? _("this machine") : node->address);
     page_fact_end(p);
     page_fact(p, "reach", "Reach");
-    put_reach(p, i);
+    put_reach(p, i, true);
     page_fact_end(p);
+    fact_parents(p, node);
     page_fact(p, "holds", "Holds");
     for (uint32_t h = 0; channel != NULL && h < channel->holding_count; h++) {
         put_text(p, h == 0 ? "" : ", ");
@@ -295,8 +310,6 @@ static void node_facts(struct page *p, int32_t i)
     page_fact_end(p);
     graph_uptimes(p, ARCHIVE_NODE, i);
     page_facts_end(p);
-    view_diagnose_node(p->view, i, &diagnosis);
-    say_next(p, &diagnosis);
 }
 
 static void node_members(struct page *p, int32_t node)
@@ -310,7 +323,8 @@ static void node_members(struct page *p, int32_t node)
                                             {NULL, NULL}};
     const struct core *core = p->view->core;
     uint32_t count = 0;
-    page_section(p, "members", "Services that can run there");
+    bool is_empty = core_node(core, node)->members == NONE;
+    page_section(p, "members", is_empty ? NULL : N_("Services that can run there"));
     page_table(p, "members", "Services that can run there", columns);
     for (int32_t i = core_node(core, node)->members; i != NONE;
          i = core_member(core, i)->next_on_node)
@@ -335,20 +349,26 @@ bool page_node(struct page *p, const char *name)
     struct checks checks = {.count = 0};
     if (node == NONE)
         return false;
-    page_section(p, "head", "");
-    page_title(p, view_node_state(p->view, node), name);
-    node_facts(p, node);
-    piece_day(p, ARCHIVE_NODE, node);
-    page_section_end(p);
-    piece_attention(p, name);
-    node_members(p, node);
-    piece_node_forecast(p, node);
-    piece_charts(p);
+    struct object object = OBJECT_NONE;
+    object.node = node;
     checks_add_list(&checks, core, core_node(core, node)->checks);
     for (int32_t i = core_node(core, node)->members; i != NONE;
          i = core_member(core, i)->next_on_node)
         checks_add_list(&checks, core, core_member(core, i)->checks);
-    piece_checks(p, &checks);
+    piece_head(p, &object, view_node_state(p->view, node), name);
+    page_section(p, "facts", "");
+    node_facts(p, node);
+    piece_day(p, ARCHIVE_NODE, node);
+    page_section_end(p);
+    if (p->request->format != PAGE_CSV) { /* its only table is that of the members */
+        piece_checks(p, &checks);
+        piece_nodes_behind(p, node);
+    }
+    node_members(p, node);
+    piece_attention(p, name);
+    piece_charts(p);
+    piece_node_forecast(p, node);
+    piece_sights(p, &checks);
     piece_journal(p, (const char *const[]){name, NULL});
     return true;
 }

@@ -140,7 +140,7 @@ void table_services(struct page *p, uint32_t rows_max)
 
 /* ---------------------------------------------------------------- nodes */
 
-void put_reach(struct page *p, int32_t i)
+void put_reach(struct page *p, int32_t i, bool has_time)
 {
     const struct node *node = core_node(p->view->core, i);
     const struct channel *channel = feed_channel(p->view->feed, i);
@@ -158,7 +158,7 @@ void put_reach(struct page *p, int32_t i)
         put(p, "not reached yet");
     } else if (channel != NULL && !channel->is_up) {
         put_text(p, channel->text);
-    } else if (channel != NULL && channel->rtt_us > 0) {
+    } else if (has_time && channel != NULL && channel->rtt_us > 0) {
         put(p, "%lld.%d ms", (long long)(channel->rtt_us / 1000),
             (int)(channel->rtt_us % 1000 / 100));
     } else {
@@ -216,7 +216,7 @@ static void node_row(struct page *p, int32_t i)
     put_text(p, node->is_local ? _("this machine") : node->address);
     page_cell_end(p);
     page_cell(p);
-    put_reach(p, i);
+    put_reach(p, i, !page_is_html(p));
     page_cell_end(p);
     page_cell(p);
     put_services(p, i);
@@ -228,23 +228,60 @@ static void node_row(struct page *p, int32_t i)
     page_row_end(p);
 }
 
+static const struct column node_columns[] = {{"node", N_("Node")},
+                                             {"state", N_("State")},
+                                             {"address", N_("Address")},
+                                             {"reach", N_("Reach")},
+                                             {"active", N_("Active services")},
+                                             {"maintenance", N_("Maintenance")},
+                                             {NULL, NULL}};
+
 void table_nodes(struct page *p, uint32_t rows_max)
 {
-    static const struct column columns[] = {{"node", N_("Node")},
-                                            {"state", N_("State")},
-                                            {"address", N_("Address")},
-                                            {"reach", N_("Reach")},
-                                            {"active", N_("Active services")},
-                                            {"maintenance", N_("Maintenance")},
-                                            {NULL, NULL}};
     struct list list;
     list_open(&list, p, LIST_NODES, rows_max);
-    page_table(p, "nodes", "Nodes", columns);
+    page_table(p, "nodes", "Nodes", node_columns);
     for (uint32_t i = list.from; i < list.until; i++)
         node_row(p, list.items[i].index);
     page_table_end(p);
     list_report_rest(p, &list, N_("nodes"));
     list_close(&list);
+}
+
+static bool has_parent(const struct node *node, int32_t parent)
+{
+    for (size_t k = 0; k < PARENTS_MAX && node->parents[k] != NONE; k++)
+        if (node->parents[k] == parent)
+            return true;
+    return false;
+}
+
+void piece_nodes_behind(struct page *p, int32_t parent)
+{
+    static const enum state worst_first[] = {STATE_CRITICAL, STATE_UNKNOWN, STATE_WARNING,
+                                             STATE_OK};
+    const struct core *core = p->view->core;
+    uint32_t count = 0, rows = 0;
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        count += has_parent(core_node(core, i), parent);
+    page_section(p, "behind", count == 0 ? NULL : N_("Nodes behind it"));
+    if (count > 0) {
+        page_table(p, "behind", "Nodes behind it", node_columns);
+        for (size_t k = 0; k < 4; k++)
+            for (int32_t i = 0; i < core_node_count(core) && rows < PAGE_ROWS_MAX; i++)
+                if (has_parent(core_node(core, i), parent) &&
+                    view_node_state(p->view, i) == worst_first[k]) {
+                    node_row(p, i);
+                    rows++;
+                }
+        page_table_end(p);
+    }
+    if (count > rows) {
+        page_paragraph(p, "rest");
+        put(p, "And %u more.", count - rows);
+        page_paragraph_end(p);
+    }
+    page_section_end(p);
 }
 
 /* ---------------------------------------------------------------- addresses */

@@ -2,6 +2,7 @@
 #include "orchestrator/core/vips.h"
 #include "orchestrator/status/pages/page_graph.h"
 #include "orchestrator/status/pages/pages.h"
+#include "orchestrator/status/view/findings.h"
 
 static void vip_facts(struct page *p, int32_t i)
 {
@@ -35,6 +36,17 @@ static void vip_facts(struct page *p, int32_t i)
     page_facts_end(p);
 }
 
+static enum state vip_state(const struct view *view, int32_t i)
+{
+    const struct vip *vip = core_vip(view->core, i);
+    bool is_well = view_vip_phase(view, vip) == VIP_HELD && !vip_is_down(view->core, vip);
+    enum state state = is_well ? STATE_OK : STATE_WARNING;
+    for (uint32_t k = 0; k < view->problem_total; k++)
+        if (view->findings[k].about.vip == i && view_is_worse(view->findings[k].state, state))
+            state = view->findings[k].state;
+    return state;
+}
+
 bool page_vip(struct page *p, const char *name)
 {
     const struct core *core = p->view->core;
@@ -43,15 +55,17 @@ bool page_vip(struct page *p, const char *name)
     if (i == NONE)
         return false;
     const struct vip *vip = core_vip(core, i);
-    bool is_well = view_vip_phase(p->view, vip) == VIP_HELD && !vip_is_down(core, vip);
-    page_section(p, "head", "");
-    page_title(p, is_well ? STATE_OK : STATE_WARNING, vip->name);
+    struct object object = OBJECT_NONE;
+    object.vip = i;
+    piece_head(p, &object, vip_state(p->view, i), vip->name);
+    page_section(p, "facts", "");
     vip_facts(p, i);
     piece_day(p, ARCHIVE_VIP, i);
     page_section_end(p);
-    piece_attention(p, name);
     checks_add_list(&checks, core, vip->checks);
     piece_checks(p, &checks);
+    piece_attention(p, name);
+    piece_sights(p, &checks);
     graph_history(p, ARCHIVE_VIP, i);
     piece_journal(p, (const char *const[]){vip->name, vip->address, NULL});
     return true;

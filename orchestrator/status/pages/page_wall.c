@@ -5,7 +5,13 @@
 #include "orchestrator/status/pages/pages.h"
 #include "orchestrator/status/view/findings.h"
 
-enum { WALL_PROBLEMS = 6, WALL_SERVICES = 48, WALL_SERVICES_WITH_PROBLEMS = 18 };
+enum {
+    WALL_PROBLEMS = 6,
+    WALL_SERVICES = 48,
+    FEW_TILES = 9,
+    TILES_BELOW_PROBLEMS = 18,
+    TILES_ALONE = 42
+};
 
 static const enum state worst_first[] = {STATE_CRITICAL, STATE_UNKNOWN, STATE_WARNING, STATE_OK};
 
@@ -52,7 +58,7 @@ static void write_group(struct page *p, const struct problem *cause)
     put_state(p, f->group_state);
     html_format(p->out, " <strong>%s</strong> <span class=\"what\">%s</span>", cause->object,
                 cause->text);
-    buf_text(p->out, " <span class=\"dim what\">");
+    buf_text(p->out, f->is_group_handled ? " <span class=\"dim what\">" : " <span class=\"dim\">");
     if (f->is_group_handled)
         put_text(p, attention_note_problem(p->view, cause, note));
     else if (f->consequences > 0)
@@ -101,11 +107,15 @@ static void write_counts(struct page *p, const struct list *list)
 static void write_services(struct page *p)
 {
     struct list list;
-    list_open(&list, p, LIST_SERVICES,
-              p->view->problem_total > 2 ? WALL_SERVICES_WITH_PROBLEMS : WALL_SERVICES);
+    list_open(&list, p, LIST_SERVICES, WALL_SERVICES);
+    uint32_t tiles = list.until - list.from;
+    uint32_t room = p->view->problem_total > 0 ? TILES_BELOW_PROBLEMS : TILES_ALONE;
     page_section(p, "services", "Services");
     write_counts(p, &list);
-    html_format(p->out, "<ul class=\"tiles%s\">\n", list.until - list.from <= 9 ? " few" : "");
+    html_format(p->out, "<ul class=\"tiles%s\">\n",
+                tiles <= FEW_TILES ? " few"
+                : tiles > room     ? " dense"
+                                   : "");
     for (uint32_t i = list.from; i < list.until; i++) {
         html_format(p->out, "<li class=\"%s\"><strong>%s</strong> ",
                     state_name(list.items[i].state), list.items[i].name);
@@ -127,7 +137,7 @@ bool page_wall(struct page *p, const char *name)
     (void)name;
     write_clock(p);
     write_frozen(p);
-    piece_banner(p, true);
+    piece_banner(p, BANNER_FULL);
     write_problems(p);
     if (p->view->core != NULL)
         write_services(p);

@@ -34,9 +34,8 @@ static uint32_t begin_part(struct page *p, const char *id, uint32_t outer)
     if (p->parts == NULL || p->parts->count == PARTS_MAX)
         return 0;
     struct part *part = &p->parts->list[p->parts->count++];
+    *part = (struct part){.begin = p->out->size, .end = p->out->size, .outer = outer};
     text_copy(part->id, sizeof(part->id), id);
-    part->begin = part->end = p->out->size;
-    part->outer = outer;
     return p->parts->count;
 }
 
@@ -195,6 +194,16 @@ void page_row_end(struct page *p)
         return;
     buf_text(p->out, "</tr>\n");
     end_part(p, &p->row);
+}
+
+void page_row_drifts(struct page *p, size_t begin)
+{
+    if (p->row == 0)
+        return;
+    struct part *row = &p->parts->list[p->row - 1];
+    row->drift_begin = begin;
+    row->drift_end = p->out->size;
+    row->drift_minute = p->view->now_wall_ms / 60000;
 }
 
 void page_cell(struct page *p)
@@ -451,62 +460,34 @@ void put_chip(struct page *p, const char *tone, const char *text, const char *he
     put_element(p, ">", text, "</span>");
 }
 
-void put_service(struct page *p, int32_t service)
+void put_label(struct page *p, enum state state, const char *text, const char *help)
 {
-    const char *name = service_name(core_service(p->view->core, service));
-    put_link(p, "/services/", name, name);
+    put_chip(p,
+             state == STATE_CRITICAL  ? "bad"
+             : state == STATE_UNKNOWN ? "calm"
+                                      : "busy",
+             text, help);
 }
 
-void put_node(struct page *p, int32_t node)
-{
-    const char *name = view_node_name(p->view, node);
-    if (name == NULL)
-        put_dim(p, "none");
-    else
-        put_link(p, "/nodes/", name, name);
-}
-
-void put_vip(struct page *p, int32_t vip, const char *text)
-{
-    put_link(p, "/vips/", core_vip(p->view->core, vip)->name, text);
-}
-
-void put_check(struct page *p, int32_t check)
-{
-    const char *id = core_check_id(p->view->core, core_check(p->view->core, check));
-    put_link(p, "/checks/", id, id);
-}
-
-void put_object(struct page *p, const char *name)
-{
-    const struct core *core = p->view->core;
-    char first[ID_SIZE];
-    text_copy(first, sizeof(first), name);
-    first[strcspn(first, " ")] = '\0'; /* "web on n1" */
-    if (core == NULL)
-        put_strong(p, name);
-    else if (core_find_service(core, first) != NONE)
-        put_link(p, "/services/", first, name);
-    else if (core_find_node(core, name) != NONE)
-        put_link(p, "/nodes/", name, name);
-    else if (core_find_check(core, name) != NONE)
-        put_link(p, "/checks/", name, name);
-    else if (core_find_vip(core, name) != NONE)
-        put_link(p, "/vips/", name, name);
-    else
-        put_strong(p, name);
-}
-
-void put_diagnosis(struct page *p, const struct diagnosis *diagnosis)
+void put_diagnosis(struct page *p, enum state state, const struct diagnosis *diagnosis)
 {
     if (diagnosis->kind != DIAGNOSIS_NONE)
-        put_chip(p, "bad", _(diagnosis_name(diagnosis->kind)), diagnosis_help(diagnosis->kind));
+        put_label(p, state, _(diagnosis_name(diagnosis->kind)), diagnosis_help(diagnosis->kind));
 }
 
-void put_diagnosed(struct page *p, const struct diagnosis *diagnosis, const char *text)
+void put_diagnosed(struct page *p, enum state state, const struct diagnosis *diagnosis,
+                   const char *text)
 {
-    put_diagnosis(p, diagnosis);
+    put_diagnosis(p, state, diagnosis);
     if (diagnosis->kind != DIAGNOSIS_NONE)
         put_text(p, page_is_html(p) ? " " : ": ");
     put_text(p, text);
+}
+
+void put_advice(struct page *p, const char *text)
+{
+    if (page_is_html(p))
+        html_advice(p->out, text);
+    else
+        put_text(p, text);
 }

@@ -65,6 +65,11 @@ void page_table_end(struct page *p);
 /* id and number name the part: "service-3"; id "": it does not live by itself. */
 void page_row(struct page *p, const char *id, int64_t number, const char *classes);
 void page_row_end(struct page *p);
+
+/* What the open row has from this offset of the page up to here changes with time alone, so it
+ * causes only one live update a minute. */
+void page_row_drifts(struct page *p, size_t begin);
+
 void page_cell(struct page *p);
 void page_cell_end(struct page *p);
 
@@ -111,8 +116,15 @@ void put_node(struct page *p, int32_t node); /* NONE: "nobody" */
 void put_vip(struct page *p, int32_t vip, const char *text);
 void put_check(struct page *p, int32_t check);
 void put_object(struct page *p, const char *name); /* any of these, or a text about one */
-void put_diagnosis(struct page *p, const struct diagnosis *diagnosis);
-void put_diagnosed(struct page *p, const struct diagnosis *diagnosis, const char *text);
+
+/* A label in the colour of the state that it explains. */
+void put_label(struct page *p, enum state state, const char *text, const char *help);
+void put_diagnosis(struct page *p, enum state state, const struct diagnosis *diagnosis);
+void put_diagnosed(struct page *p, enum state state, const struct diagnosis *diagnosis,
+                   const char *text);
+
+/* The next step of a diagnosis. In HTML its 'quoted commands' are set as code. */
+void put_advice(struct page *p, const char *text);
 
 /* ---- text of 80 columns (page_text.c) */
 

@@ -69,6 +69,7 @@ struct series_query {
     char service[NAME_SIZE]; /* whose moves are wanted; "": none */
     char node[NAME_SIZE];    /* likewise, from or to it */
     bool is_cut;             /* the object has more checks */
+    bool omits_details;      /* the phases and the status of HTTP are listed without points */
     uint32_t count;
     struct series_source {
         char check[ID_SIZE];

@@ -103,6 +103,21 @@ static int read_lines(sqlite3 *db, struct series_answer *answer)
     return rc;
 }
 
+/* A value with a threshold matters to the person who set it, so it is never a detail. */
+static bool is_detail(const struct series_chart *chart)
+{
+    static const char *const labels[] = {"time_resolve",  "time_connect",   "time_tls",
+                                         "time_ssl",      "time_firstbyte", "time_headers",
+                                         "time_transfer", "status"};
+    for (uint32_t l = 0; l < chart->line_count; l++)
+        if (chart->lines[l].has_warning || chart->lines[l].has_critical)
+            return false;
+    for (size_t i = 0; i < sizeof(labels) / sizeof(labels[0]); i++)
+        if (strcmp(chart->label, labels[i]) == 0)
+            return true;
+    return false;
+}
+
 /* Time is the outer loop: the rows of one bucket are adjacent in the file. */
 static int read_points(sqlite3 *db, struct series_answer *answer)
 {
@@ -111,13 +126,18 @@ static int read_points(sqlite3 *db, struct series_answer *answer)
     struct series_point row[SERIES_BLOCK];
     size_t count = 0;
     int64_t row_key = -1;
-    for (uint32_t i = 0; i < answer->chart_count && i < answer->query->charts_max; i++)
+    for (uint32_t i = 0, read = 0; i < answer->chart_count && read < answer->query->charts_max;
+         i++) {
+        if (answer->query->omits_details && is_detail(&answer->charts[i]))
+            continue;
+        read++;
         for (uint32_t l = 0; l < answer->charts[i].line_count; l++) {
             struct series_line *line = lines[count++] = &answer->charts[i].lines[l];
             line->points = calloc(grid->count, sizeof(*line->points));
             if (line->points == NULL)
                 return SQLITE_NOMEM;
         }
+    }
     sqlite3_stmt *s = NULL;
     int rc = sqlite3_prepare_v2(db, SERIES_SELECT_ROW, -1, &s, NULL);
     for (uint32_t i = 0; i < grid->count; i++)
