@@ -1,14 +1,18 @@
 /* The common part of all checks: the table of kinds, the run and its end. */
 #include "checks/check_ops.h"
 
+#include "checks/range.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
 
+#include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+enum { VALUE_TEXT_SIZE = 48 };
 
 static const struct check_ops *ops_of(const struct check_context *context,
                                       const Ephor__Check *check)
@@ -163,5 +167,49 @@ const char *check_format_us(char *dst, size_t dst_size, int64_t us)
         text_format(dst, dst_size, "%.0f ms", (double)us / 1e3);
     else
         text_format(dst, dst_size, "%.1f s", (double)us / 1e6);
+    return dst;
+}
+
+static const char *format_value(char dst[VALUE_TEXT_SIZE], double value, const char *unit)
+{
+    static const char *const sizes[] = {" bytes", " KiB", " MiB", " GiB", " TiB"};
+    if (strcmp(unit, "B") == 0) {
+        size_t i = 0;
+        for (; fabs(value) >= 1024 && i + 1 < sizeof(sizes) / sizeof(sizes[0]); i++)
+            value /= 1024;
+        unit = sizes[i];
+    } else if (strcmp(unit, "s") == 0) {
+        bool is_short = value != 0 && fabs(value) < 1;
+        value *= is_short ? 1000 : 1;
+        unit = is_short ? " ms" : " s";
+    } else if (strcmp(unit, "c") == 0) { /* a counter */
+        unit = "";
+    }
+    text_format(dst, VALUE_TEXT_SIZE,
+                fabs(value) >= 1e4 && fabs(value) < 1e18 ? "%.0f%s" : "%.5g%s", value, unit);
+    return dst;
+}
+
+const char *check_format_violation(char *dst, size_t dst_size, const char *label, double value,
+                                   const char *unit, const char *range)
+{
+    char found[VALUE_TEXT_SIZE], start[VALUE_TEXT_SIZE], end[VALUE_TEXT_SIZE];
+    struct range limits;
+    range_parse(range, &limits);
+    format_value(found, value, unit);
+    format_value(start, limits.start, unit);
+    format_value(end, limits.end, unit);
+    if (!limits.is_inverted)
+        text_format(dst, dst_size, "%s is %s, wanted %s %s", label, found,
+                    value < limits.start ? "at least" : "at most",
+                    value < limits.start ? start : end);
+    else if (strcmp(start, end) == 0)
+        text_format(dst, dst_size, "%s is %s, wanted any other value", label, found);
+    else if (isinf(limits.start) || isinf(limits.end))
+        text_format(dst, dst_size, "%s is %s, wanted %s %s", label, found,
+                    isinf(limits.end) ? "less than" : "more than", isinf(limits.end) ? start : end);
+    else
+        text_format(dst, dst_size, "%s is %s, wanted less than %s or more than %s", label, found,
+                    start, end);
     return dst;
 }

@@ -123,4 +123,9 @@ int check_finish_later(struct check_run *run);
 /* A duration as people read it: "0.4 ms", "37 ms", "2.5 s". */
 const char *check_format_us(char *dst, size_t dst_size, int64_t us);
 
+/* "lag is 1.5 ms, wanted at most 1 ms". The value violates `range`, a valid threshold (range.h);
+ * `unit` is that of the performance data. */
+const char *check_format_violation(char *dst, size_t dst_size, const char *label, double value,
+                                   const char *unit, const char *range);
+
 #endif

@@ -101,30 +101,39 @@ void failure_add_said(struct check_run *run, const char *bytes, size_t size, con
                      is_wrong ? expect : "", is_wrong ? "'" : "");
 }
 
-void failure_judge_certificate(struct check_run *run, int64_t end_ms, int64_t warning_days,
-                               int64_t critical_days)
+static const char *describe_expiry(char *text, size_t size, int64_t left_ms)
+{
+    if (left_ms <= 0)
+        return "has expired";
+    if (left_ms < DAY_MS)
+        return "expires in less than a day";
+    text_format(text, size, "expires in %lld day%s", (long long)(left_ms / DAY_MS),
+                left_ms / DAY_MS == 1 ? "" : "s");
+    return text;
+}
+
+/* Problems show only the first line. Its time, to the second, identifies the certificate among the
+ * outputs of several checks. */
+void failure_judge_certificate(struct check_run *run, const struct server_certificate *certificate,
+                               int64_t warning_days, int64_t critical_days)
 {
     struct observation *o = &run->observation;
-    int64_t left_ms = end_ms - now_wall_ms();
+    int64_t left_ms = certificate->end_ms - now_wall_ms();
     Ephor__State state = EPHOR__STATE__STATE_WARNING;
     if (left_ms < critical_days * DAY_MS || left_ms <= 0)
         state = EPHOR__STATE__STATE_CRITICAL;
     else if (left_ms >= warning_days * DAY_MS)
         return;
-    if (end_ms == 0 || o->state != EPHOR__STATE__STATE_OK)
+    if (certificate->end_ms == 0 || o->state != EPHOR__STATE__STATE_OK)
         return;
-    char said[RESULTS_OUTPUT_SIZE], end[40]; /* to the second, it identifies the certificate */
-    text_from_wall(end, sizeof(end), end_ms);
-    text_copy(said, sizeof(said), o->output);
-    said[strcspn(said, "\n")] = '\0';
-    if (left_ms <= 0)
-        check_set_result(run, state, "certificate",
-                         "%s, but the certificate has expired, on %.19sZ", said, end);
-    else
-        check_set_result(
-            run, state, "certificate",
-            "%s, but the certificate expires in %lld days, on %.19sZ (warning below %lld, critical "
-            "below %lld)",
-            said, (long long)(left_ms / DAY_MS), end, (long long)warning_days,
-            (long long)critical_days);
+    char answer[RESULTS_OUTPUT_SIZE], expiry[48], end[40];
+    text_copy(answer, sizeof(answer), o->output);
+    answer[strcspn(answer, "\n")] = '\0';
+    check_set_result(
+        run, state, "certificate",
+        "the certificate%s%s %s, on %.19sZ\n%s; warning below %lld days, critical below %lld",
+        certificate->subject[0] == '\0' ? "" : " of ", certificate->subject,
+        describe_expiry(expiry, sizeof(expiry), left_ms),
+        text_from_wall(end, sizeof(end), certificate->end_ms), answer, (long long)warning_days,
+        (long long)critical_days);
 }

@@ -18,9 +18,9 @@ const char *failure_of_http(char *text, size_t size, const struct http_answer *a
  * something else than that is not hung. */
 void failure_add_said(struct check_run *run, const char *bytes, size_t size, const char *expect);
 
-/* A good answer from a server whose certificate ends at end_ms (wall clock; 0: it showed none) is
- * as bad as that is soon. Days; 0: do not look. */
-void failure_judge_certificate(struct check_run *run, int64_t end_ms, int64_t warning_days,
-                               int64_t critical_days);
+/* Turns an OK result into WARNING or CRITICAL if the certificate expires in fewer days than the
+ * threshold. A threshold of 0 is not used. */
+void failure_judge_certificate(struct check_run *run, const struct server_certificate *certificate,
+                               int64_t warning_days, int64_t critical_days);
 
 #endif

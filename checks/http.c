@@ -111,7 +111,7 @@ static void say_answer(struct http_run *http, const struct http_answer *answer)
 static void judge_json(struct http_run *http, const struct http_answer *answer)
 {
     const struct json_wish *wish = http->json;
-    char value[VALUE_SIZE], shown[VALUE_SIZE], *end;
+    char value[VALUE_SIZE], shown[VALUE_SIZE], text[RESULTS_OUTPUT_SIZE], *end;
     if (wish == NULL || http->run->observation.state != EPHOR__STATE__STATE_OK)
         return;
     bool is_found =
@@ -131,11 +131,13 @@ static void judge_json(struct http_run *http, const struct http_answer *answer)
                          "%s is '%.200s', wanted %s", wish->path, shown,
                          has_ranges ? "a number" : wish->expect);
     else if (range_breaks(wish->critical, number))
-        check_set_result(http->run, EPHOR__STATE__STATE_CRITICAL, "threshold",
-                         "%s is %s, wanted %s", wish->path, shown, wish->critical);
+        check_set_result(
+            http->run, EPHOR__STATE__STATE_CRITICAL, "threshold", "%s",
+            check_format_violation(text, sizeof(text), wish->path, number, "", wish->critical));
     else if (range_breaks(wish->warning, number))
-        check_set_result(http->run, EPHOR__STATE__STATE_WARNING, "threshold", "%s is %s, wanted %s",
-                         wish->path, shown, wish->warning);
+        check_set_result(
+            http->run, EPHOR__STATE__STATE_WARNING, "threshold", "%s",
+            check_format_violation(text, sizeof(text), wish->path, number, "", wish->warning));
     else
         check_set_result(http->run, EPHOR__STATE__STATE_OK, NULL, "HTTP %d, %s is %.200s",
                          answer->status, wish->path, shown);
@@ -180,9 +182,9 @@ static void add_figures(struct http_run *http, const struct http_answer *answer)
     text_format(out + used, size - used, " size=%zuB;;;0 status=%d", answer->body_size,
                 answer->status);
     used = strlen(out);
-    if (answer->certificate_end_ms != 0)
+    if (answer->certificate.end_ms != 0)
         text_format(out + used, size - used, " certificate=%.2fd;%lld:;%lld:",
-                    (double)(answer->certificate_end_ms - now_wall_ms()) / (double)DAY_MS,
+                    (double)(answer->certificate.end_ms - now_wall_ms()) / (double)DAY_MS,
                     (long long)http->warning_days, (long long)http->critical_days);
     used = strlen(out);
     text_format(out + used, size - used, "%s", http->figure);
@@ -206,7 +208,7 @@ static void on_answer(void *data, const struct http_answer *answer)
         say_answer(http, &unpacked);
         judge_json(http, &unpacked);
         buf_close(&page);
-        failure_judge_certificate(run, answer->certificate_end_ms, http->warning_days,
+        failure_judge_certificate(run, &answer->certificate, http->warning_days,
                                   http->critical_days);
         add_figures(http, answer);
     }

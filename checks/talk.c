@@ -91,7 +91,7 @@ static void add_time(struct observation *o, const char *step, int64_t us)
 static void fill_perfdata(struct talk_run *t)
 {
     struct observation *o = &t->run->observation;
-    int64_t end_ms = t->certificate_end_ms;
+    int64_t end_ms = t->certificate.end_ms;
     size_t size = sizeof(o->perfdata);
     text_format(o->perfdata, size, "time=%.6fs;;;0;%.3f",
                 (double)(now_mono_us() - t->run->started_us) / 1e6, (double)t->timeout_ms / 1e3);
@@ -113,13 +113,13 @@ void talk_finish(struct talk_run *t)
 {
     struct check_run *run = t->run;
     if (t->stream != NULL) {
-        t->certificate_end_ms = stream_certificate_end_ms(t->stream);
+        t->certificate = *stream_certificate(t->stream);
         t->times = *stream_times(t->stream);
     }
     fill_perfdata(t);
-    mask_text_with(run->observation.output, on_setting(&t->talk, "password"));
     if (!t->kind->is_witness)
-        failure_judge_certificate(run, t->certificate_end_ms, t->warning_days, t->critical_days);
+        failure_judge_certificate(run, &t->certificate, t->warning_days, t->critical_days);
+    mask_text_with(run->observation.output, on_setting(&t->talk, "password"));
     talk_free(t);
     check_finish(run);
 }
@@ -250,8 +250,8 @@ static void on_measure(struct ephor_talk *talk, const char *label, double value,
     if (t->worst == EPHOR__STATE__STATE_CRITICAL)
         return;
     t->worst = is_critical ? EPHOR__STATE__STATE_CRITICAL : EPHOR__STATE__STATE_WARNING;
-    text_format(t->broken, sizeof(t->broken), "%s is %.15g%s, wanted %s", label, value,
-                strcmp(unit, "c") == 0 ? "" : unit, is_critical ? critical : warning);
+    check_format_violation(t->broken, sizeof(t->broken), label, value, unit,
+                           is_critical ? critical : warning);
 }
 
 /* ---------------------------------------------------------------- streams and datagrams */

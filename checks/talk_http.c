@@ -23,7 +23,7 @@ static void on_answer(void *data, const struct http_answer *answer)
         return;
     }
     t->talk.status = answer->status;
-    t->certificate_end_ms = answer->certificate_end_ms;
+    t->certificate = answer->certificate;
     t->kind->take(&t->talk, answer->body, answer->body_size);
     if (!t->has_ended && !t->has_asked)
         check_set_result(t->run, EPHOR__STATE__STATE_UNKNOWN, "unsupported",

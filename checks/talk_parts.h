@@ -39,7 +39,7 @@ struct talk_run {
     Ephor__State worst;              /* of the figures */
     char broken[PERFDATA_ITEM_SIZE]; /* the figure that says so */
     struct stream_times times;
-    int64_t certificate_end_ms; /* of the server, 0: no TLS */
+    struct server_certificate certificate;
     char port[PORT_SIZE];
     char figures[RESULTS_PERFDATA_SIZE / 2];
     max_align_t own[]; /* the kind's */

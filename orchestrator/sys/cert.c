@@ -122,17 +122,11 @@ int cert_fingerprint_of_ca(STACK_OF(X509) * chain, uint8_t fingerprint[CERT_FING
     return count < 2 ? ERR_INVALID : cert_fingerprint(sk_X509_value(chain, count - 1), fingerprint);
 }
 
-void cert_name(X509 *cert, char name[CERT_NAME_SIZE])
+static void write_printable(const ASN1_STRING *string, char name[CERT_NAME_SIZE])
 {
     char clean[4 * CERT_NAME_SIZE]; /* text_sanitize may make three bytes of one */
     unsigned char *utf8 = NULL;
-    const X509_NAME *subject = X509_get_subject_name(cert);
-    int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-    name[0] = '\0';
-    if (at < 0)
-        return;
-    int size =
-        ASN1_STRING_to_UTF8(&utf8, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+    int size = ASN1_STRING_to_UTF8(&utf8, string);
     if (size < 0) {
         ERR_clear_error();
         return;
@@ -144,6 +138,39 @@ void cert_name(X509 *cert, char name[CERT_NAME_SIZE])
             *c = ' ';
     text_copy(name, CERT_NAME_SIZE, clean);
     OPENSSL_free(utf8);
+}
+
+void cert_name(X509 *cert, char name[CERT_NAME_SIZE])
+{
+    const X509_NAME *subject = X509_get_subject_name(cert);
+    int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    name[0] = '\0';
+    if (at >= 0)
+        write_printable(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)), name);
+}
+
+static void write_first_dns_name(X509 *cert, char name[CERT_NAME_SIZE])
+{
+    GENERAL_NAMES *names = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
+    for (int i = 0; i < sk_GENERAL_NAME_num(names) && name[0] == '\0'; i++)
+        if (sk_GENERAL_NAME_value(names, i)->type == GEN_DNS)
+            write_printable(sk_GENERAL_NAME_value(names, i)->d.dNSName, name);
+    GENERAL_NAMES_free(names);
+    ERR_clear_error();
+}
+
+struct server_certificate cert_describe(X509 *cert)
+{
+    struct server_certificate described = {.end_ms = 0};
+    char name[CERT_NAME_SIZE];
+    if (cert == NULL)
+        return described;
+    described.end_ms = cert_expires_wall_s(cert) * 1000;
+    cert_name(cert, name);
+    if (name[0] == '\0')
+        write_first_dns_name(cert, name);
+    text_copy_words(described.subject, sizeof(described.subject), name);
+    return described;
 }
 
 static int64_t wall_s(const ASN1_TIME *time)

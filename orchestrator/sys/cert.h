@@ -4,6 +4,7 @@
 #define SYS_CERT_H
 
 #include "orchestrator/base/err.h"
+#include "orchestrator/sys/server_certificate.h"
 
 #include <openssl/x509.h>
 #include <stdbool.h>
@@ -36,6 +37,9 @@ int cert_fingerprint_of_ca(STACK_OF(X509) * chain, uint8_t fingerprint[CERT_FING
 
 /* The common name made printable, cut to fit; "" if there is none. */
 void cert_name(X509 *cert, char name[CERT_NAME_SIZE]);
+
+/* Subject and expiry of a server's certificate, which may be NULL. */
+struct server_certificate cert_describe(X509 *cert);
 
 /* Seconds since the epoch of the first and the last moment of its validity; 0 if unreadable. */
 int64_t cert_starts_wall_s(const X509 *cert);

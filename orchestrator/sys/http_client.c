@@ -169,7 +169,8 @@ static void finish(struct http_call *call, CURLcode code)
     answer.phase = call->phases.phase;
     fill_times(call, &answer);
     answer.is_connected = http_phases_connected(&call->phases);
-    answer.certificate_end_ms = call->wants_certificate ? call->phases.certificate_end_ms : 0;
+    if (call->wants_certificate)
+        answer.certificate = call->phases.certificate;
     curl_multi_remove_handle(call->client->multi, call->easy);
     call->cb(call->data, &answer);
     call_free(call);

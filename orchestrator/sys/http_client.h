@@ -7,6 +7,7 @@
 #include "orchestrator/base/err.h"
 #include "orchestrator/sys/client_phase.h"
 #include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/server_certificate.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -28,7 +29,7 @@ struct http_request { /* all borrowed during http_start */
                                  address; may have a port; NULL or "" = the URL's */
     const char *ca_path;      /* CA bundle, NULL or "" = the system's */
     bool tls_verify;
-    bool wants_certificate; /* fill in certificate_end_ms */
+    bool wants_certificate; /* fill in the answer's certificate */
     const char *cert, *key; /* PEM, to show to a server that asks; NULL or "": none */
     uint32_t keepalive_s;   /* reuse a connection that is no older, and leave it open; 0: neither */
     const char *method;     /* NULL or "": GET, or POST if there is a body */
@@ -59,7 +60,7 @@ struct http_answer {
     bool is_stranger;  /* it speaks something else than HTTP: err is ERR_PROTOCOL, body what came */
     bool is_connected; /* somebody accepted the connection, made for this call */
     int64_t resolve_us, connect_us, tls_us, first_byte_us, total_us; /* each step by itself */
-    int64_t certificate_end_ms;                                      /* wall clock; 0 = unknown */
+    struct server_certificate certificate;
 };
 
 /* Exactly once, never from inside http_start. The answer is borrowed. */

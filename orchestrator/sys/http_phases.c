@@ -71,16 +71,16 @@ static CURLcode on_tls_context(CURL *easy, void *context, void *data)
 }
 
 /* Of a kept connection, too: CURLINFO_CERTINFO has only what came in this call. */
-static int64_t certificate_end_ms(CURL *easy)
+static struct server_certificate read_certificate(CURL *easy)
 {
     struct curl_tlssessioninfo *info = NULL;
     if (curl_easy_getinfo(easy, CURLINFO_TLS_SSL_PTR, &info) != CURLE_OK || info == NULL ||
         info->backend != CURLSSLBACKEND_OPENSSL || info->internals == NULL)
-        return 0;
+        return cert_describe(NULL);
     X509 *cert = SSL_get1_peer_certificate(info->internals);
-    int64_t end_ms = cert == NULL ? 0 : cert_expires_wall_s(cert) * 1000;
+    struct server_certificate certificate = cert_describe(cert);
     X509_free(cert);
-    return end_ms;
+    return certificate;
 }
 
 /* The connection is ready, the request follows. */
@@ -89,7 +89,7 @@ static int on_ready(void *data, char *peer, char *own, int peer_port, int own_po
     struct http_phases *phases = data;
     (void)peer, (void)own, (void)peer_port, (void)own_port;
     http_phases_enter(phases, phases->is_new ? CLIENT_WAITING : CLIENT_ASKING);
-    phases->certificate_end_ms = certificate_end_ms(phases->easy);
+    phases->certificate = read_certificate(phases->easy);
     return CURL_PREREQFUNC_OK;
 }
 

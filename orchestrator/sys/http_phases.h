@@ -4,6 +4,7 @@
 #define SYS_HTTP_PHASES_H
 
 #include "orchestrator/sys/client_phase.h"
+#include "orchestrator/sys/server_certificate.h"
 
 #include <curl/curl.h>
 #include <openssl/ssl.h>
@@ -16,10 +17,10 @@ struct http_phases {
     bool is_new;        /* a connection was started for this call */
     int64_t entered_us; /* 0: still in the first phase */
     int64_t spent_us[CLIENT_PHASES];
-    X509_STORE *cas;            /* for new connections, owned; NULL: those of libcurl */
-    SSL_CTX *tls;               /* of the newest connection, NULL: none yet */
-    int alert;                  /* by which the server ended TLS; 0: it did not */
-    int64_t certificate_end_ms; /* the server's, wall clock; 0: unknown */
+    X509_STORE *cas; /* for new connections, owned; NULL: those of libcurl */
+    SSL_CTX *tls;    /* of the newest connection, NULL: none yet */
+    int alert;       /* by which the server ended TLS; 0: it did not */
+    struct server_certificate certificate;
 };
 
 /* Sets curl's callbacks. phases is borrowed until http_phases_close. */

@@ -10,7 +10,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/cluster_renew.c \
 	orchestrator/sys/exec.c orchestrator/sys/exec.h \
 	orchestrator/sys/http_certificate.c orchestrator/sys/http_certificate.h \
-	orchestrator/sys/client_phase.h \
+	orchestrator/sys/client_phase.h orchestrator/sys/server_certificate.h \
 	orchestrator/sys/http_client.c orchestrator/sys/http_client.h \
 	orchestrator/sys/http_phases.c orchestrator/sys/http_phases.h \
 	orchestrator/sys/http_names.c orchestrator/sys/http_names.h \

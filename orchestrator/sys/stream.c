@@ -48,7 +48,7 @@ struct stream {
     struct buf in, out;
     int64_t step_us; /* when the present step began */
     struct stream_times times;
-    int64_t certificate_end_ms;
+    struct server_certificate certificate;
     char *ca_path, *name, *cert, *key; /* NULL: none */
     const char *alert;                 /* by which the server ended TLS: OpenSSL's words */
     char host[STREAM_HOST_SIZE];
@@ -227,7 +227,7 @@ static void shake_hands(struct stream *s)
         return;
     }
     X509 *cert = SSL_get1_peer_certificate(s->ssl);
-    s->certificate_end_ms = cert == NULL ? 0 : cert_expires_wall_s(cert) * 1000;
+    s->certificate = cert_describe(cert);
     X509_free(cert);
     s->times.tls_us = end_step(s);
     step(s, "%s, %s in %.1f ms", SSL_get_version(s->ssl), SSL_get_cipher_name(s->ssl),
@@ -559,7 +559,7 @@ enum client_phase stream_phase(const struct stream *stream)
     return stream->phase == CONNECTING ? CLIENT_CONNECTING : CLIENT_SECURING;
 }
 
-int64_t stream_certificate_end_ms(const struct stream *stream)
+const struct server_certificate *stream_certificate(const struct stream *stream)
 {
-    return stream->certificate_end_ms;
+    return &stream->certificate;
 }

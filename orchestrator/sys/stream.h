@@ -6,6 +6,7 @@
 #include "orchestrator/base/err.h"
 #include "orchestrator/sys/client_phase.h"
 #include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/server_certificate.h"
 #include "orchestrator/sys/tls_trust.h"
 
 #include <stdbool.h>
@@ -66,7 +67,7 @@ struct stream_times { /* how long each step took; 0: it did not happen */
 const struct stream_times *stream_times(const struct stream *stream);
 bool stream_is_connected(const struct stream *stream); /* somebody accepted it */
 enum client_phase stream_phase(const struct stream *stream);
-int64_t stream_certificate_end_ms(const struct stream *stream); /* wall clock; 0: no TLS */
+const struct server_certificate *stream_certificate(const struct stream *stream);
 
 void stream_free(struct stream *stream); /* NULL is fine */
 

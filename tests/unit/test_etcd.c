@@ -164,7 +164,7 @@ START_TEST(certificates_are_judged)
     ASSERT_OBSERVED(observe_until_ok(&t, &check), OK, "", "it is healthy");
     ck_assert_ptr_nonnull(strstr(t.seen.o.perfdata, " certificate=36"));
     check.tls_critical_days = 3000;
-    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "the certificate expires in 36");
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", " expires in 36");
     check.tls_verify = true;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
     server_stop(pid);

@@ -179,10 +179,10 @@ START_TEST(values_in_json)
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "body", "is 'leader', wanted follower");
     snprintf(place, sizeof(place), "json=lag");
     snprintf(other, sizeof(other), "warning=5");
-    ASSERT_OBSERVED(observe(&t, &check), WARNING, "threshold", "lag is 7, wanted 5");
+    ASSERT_OBSERVED(observe(&t, &check), WARNING, "threshold", "lag is 7, wanted at most 5");
     ck_assert_double_eq(perfdata_value(&t.seen.o, "value"), 7);
     snprintf(other, sizeof(other), "critical=6");
-    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "threshold", "lag is 7, wanted 6");
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "threshold", "lag is 7, wanted at most 6");
     snprintf(place, sizeof(place), "json=nodes.2");
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "body", "there is no 'nodes.2'");
     check = check_of("http", port, "/");

@@ -134,7 +134,8 @@ START_TEST(a_user_asks)
     QUESTION(&q, "mysql", port_of(&q), "user=ephor", "query=SELECT 6 * 7", "expect=4");
     ASSERT_OBSERVED(ask_with(&t, &q, "hush"), CRITICAL, "wrong", "it answers 42, wanted 4");
     QUESTION(&q, "mysql", port_of(&q), "user=ephor", "query=SELECT 6 * 7", "warning=40");
-    ASSERT_OBSERVED(ask_with(&t, &q, "hush"), WARNING, "threshold", "value is 42, wanted 40");
+    ASSERT_OBSERVED(ask_with(&t, &q, "hush"), WARNING, "threshold",
+                    "value is 42, wanted at most 40");
     QUESTION(&q, "mysql", port_of(&q), "user=ephor", "query=SELEKT 1");
     ASSERT_OBSERVED(ask_with(&t, &q, "hush"), UNKNOWN, "refusal", "it refuses the question");
     QUESTION(&q, "mysql", port_of(&q), "user=root", "query=SELECT seq FROM seq_1_to_9999999",

@@ -113,7 +113,8 @@ START_TEST(a_user_asks)
     QUESTION(&q, "postgres", port_of(&q), "user=ephor", "query=SELECT 6 * 7", "expect=4");
     ASSERT_OBSERVED(ask_with(&t, &q, "hush"), CRITICAL, "wrong", "it answers 42, wanted 4");
     QUESTION(&q, "postgres", port_of(&q), "user=ephor", "query=SELECT 6 * 7", "warning=40");
-    ASSERT_OBSERVED(ask_with(&t, &q, "hush"), WARNING, "threshold", "value is 42, wanted 40");
+    ASSERT_OBSERVED(ask_with(&t, &q, "hush"), WARNING, "threshold",
+                    "value is 42, wanted at most 40");
     QUESTION(&q, "postgres", port_of(&q), "user=ephor", "query=SELECT 'x'", "warning=40");
     ASSERT_OBSERVED(ask_with(&t, &q, "hush"), UNKNOWN, "unsupported", "x, which is no number");
     QUESTION(&q, "postgres", port_of(&q), "user=ephor", "query=SELECT * FROM orders");

@@ -66,13 +66,13 @@ static void judge_values(Ephor__Check check)
     ASSERT_OBSERVED(ask(&check, "vector(7) + 0.5", "", "unknown"), OK, "", "the value is 7.5");
     ASSERT_OBSERVED(ask(&check, "vector(7)", "0:7", "unknown"), OK, "", "the value is 7");
     ASSERT_OBSERVED(ask(&check, "7", "0:6", "unknown"), CRITICAL, "threshold",
-                    "value is 7, wanted 0:6");
+                    "value is 7, wanted at most 6");
     ck_assert_ptr_nonnull(strstr(t.seen.o.perfdata, " value=7;;0:6"));
     ASSERT_OBSERVED(ask(&check, "vector(1)/0", "0:6", "unknown"), CRITICAL, "threshold",
                     "value is inf");
     ASSERT_OBSERVED(
         ask(&check, SERIES("web1:80", "3") " or " SERIES("web 2", "8"), "0:6", "unknown"), CRITICAL,
-        "threshold", "2 series have values; web_2 is 8, wanted 0:6");
+        "threshold", "2 series have values; web_2 is 8, wanted at most 6");
     ck_assert_ptr_nonnull(strstr(t.seen.o.perfdata, " web1:80=3;;0:6 web_2=8;;0:6"));
 }
 

@@ -1,5 +1,6 @@
 /* Checks over TCP that say something, and over TLS: certificates that are not trusted, of another
  * name, about to end; and servers that speak no TLS. */
+#include "orchestrator/core/limits.h"
 #include "tests/unit/server_fixture.h"
 
 static struct observe t;
@@ -15,6 +16,15 @@ static void run(const char *const *argv)
     ck_assert_int_eq(status, 0);
 }
 
+static void make_certificate(const char *subject, const char *names)
+{
+    const char *const argv[] = {
+        "openssl", "req",   "-x509", "-newkey", "ec",    "-pkeyopt", "ec_paramgen_curve:P-256",
+        "-nodes",  "-days", "10",    "-subj",   subject, "-addext",  names,
+        "-keyout", key,     "-out",  cert,      NULL};
+    run(argv);
+}
+
 static void set_up(void)
 {
     observe_init(&t);
@@ -22,26 +32,7 @@ static void set_up(void)
     snprintf(log_path, sizeof(log_path), "%s/log", folder);
     snprintf(cert, sizeof(cert), "%s/cert.pem", folder);
     snprintf(key, sizeof(key), "%s/key.pem", folder);
-    const char *const argv[] = {"openssl",
-                                "req",
-                                "-x509",
-                                "-newkey",
-                                "ec",
-                                "-pkeyopt",
-                                "ec_paramgen_curve:P-256",
-                                "-nodes",
-                                "-days",
-                                "10",
-                                "-subj",
-                                "/CN=x",
-                                "-addext",
-                                "subjectAltName=DNS:www.example",
-                                "-keyout",
-                                key,
-                                "-out",
-                                cert,
-                                NULL};
-    run(argv);
+    make_certificate("/CN=x", "subjectAltName=DNS:www.example");
 }
 
 static void tear_down(void)
@@ -82,7 +73,7 @@ START_TEST(certificates)
     ck_assert_ptr_nonnull(strstr(t.seen.o.perfdata, " certificate="));
     check.tls_warning_days = 14;
     ASSERT_OBSERVED(observe(&t, &check), WARNING, "certificate",
-                    "the certificate expires in 9 days");
+                    "the certificate of x expires in 9 days, on 20");
     check.tls_critical_days = 11;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "critical below 11");
     params[0] = other;
@@ -96,6 +87,51 @@ START_TEST(certificates)
     check.tls_ca = key;
     ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "unsupported", "no CA certificates in");
     server_stop(pid);
+}
+END_TEST
+
+START_TEST(the_stored_line_has_the_name_and_the_whole_date)
+{
+    char type[] = "tls", port[8];
+    Ephor__Check check = check_of(type, NULL, 0);
+    make_certificate("/O=no common name", "subjectAltName=IP:127.0.0.1,DNS:a-very-long-name.in-a-"
+                                          "long-zone.of-a-large-company.example");
+    check.port = free_port();
+    snprintf(port, sizeof(port), "%u", check.port);
+    const char *const argv[] = {"openssl", "s_server", "-accept", port,   "-cert",
+                                cert,      "-key",     key,       "-www", NULL};
+    pid_t pid = server_start(argv, log_path);
+    ASSERT_OBSERVED(observe_until_ok(&t, &check), OK, "", "connected to port");
+    check.tls_warning_days = 14;
+    const struct observation *o = observe(&t, &check);
+    server_stop(pid);
+    ASSERT_OBSERVED(o, WARNING, "certificate", "the certificate of a-very-long-name.in-");
+    size_t size = strcspn(o->output, "\n");
+    ck_assert_uint_lt(size, TEXT_SIZE);
+    ck_assert_int_eq(o->output[size - 1], 'Z');
+}
+END_TEST
+
+START_TEST(thresholds_are_explained_with_units)
+{
+    static const struct {
+        double value;
+        const char *unit, *range, *text;
+    } cases[] = {
+        {15728640, "B", "16777216:", "x is 15 MiB, wanted at least 16 MiB"},
+        {-0.0488, "s", "-0.01:0.8", "x is -48.8 ms, wanted at least -10 ms"},
+        {90, "s", "30", "x is 90 s, wanted at most 30 s"},
+        {100.0 / 3, "%", "~:30", "x is 33.333%, wanted at most 30%"},
+        {15728640, "c", "@1000000:", "x is 15728640, wanted less than 1000000"},
+        {1, "", "@~:2", "x is 1, wanted more than 2"},
+        {3, "", "@2:4", "x is 3, wanted less than 2 or more than 4"},
+        {0, "", "@0", "x is 0, wanted any other value"},
+    };
+    char text[100];
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+        ck_assert_str_eq(check_format_violation(text, sizeof(text), "x", cases[i].value,
+                                                cases[i].unit, cases[i].range),
+                         cases[i].text);
 }
 END_TEST
 
@@ -193,6 +229,8 @@ int main(void)
     tcase_add_checked_fixture(tests, set_up, tear_down);
     tcase_set_timeout(tests, 120);
     tcase_add_test(tests, certificates);
+    tcase_add_test(tests, the_stored_line_has_the_name_and_the_whole_date);
+    tcase_add_test(tests, thresholds_are_explained_with_units);
     tcase_add_test(tests, it_speaks_tls_both_ways);
     tcase_add_test(tests, a_server_wants_a_certificate);
     tcase_add_test(tests, what_a_server_says);

@@ -110,7 +110,7 @@ START_TEST(a_server_answers)
     check.params = params;
     check.n_params = 1;
     ASSERT_OBSERVED(observe(&t, &check), WARNING, "threshold",
-                    "it serves, mode standalone; outstanding is 0, wanted @0");
+                    "it serves, mode standalone; outstanding is 0, wanted any other value");
     check.timeout_ms = 200;
     server_pause(m.pid);
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "hung", "connected, but no answer within 200ms");
@@ -148,7 +148,8 @@ START_TEST(an_ensemble_has_a_quorum)
     ck_assert_ptr_nonnull(strstr(t.seen.o.perfdata, " synced_followers=1;;"));
     of[2].params = params;
     of[2].n_params = 1;
-    ASSERT_OBSERVED(observe(&t, &of[2]), WARNING, "threshold", "synced_followers is 1, wanted 2:");
+    ASSERT_OBSERVED(observe(&t, &of[2]), WARNING, "threshold",
+                    "synced_followers is 1, wanted at least 2");
     server_stop(m[2].pid);
     server_stop(m[0].pid);
 }
