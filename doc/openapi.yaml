@@ -542,7 +542,7 @@ components:
     Diagnosis:
       type: [object, 'null']
       required: [kind, help, evidence, next]
-      properties: {kind: {type: string}, help: {type: string}, evidence: {type: string}, next: {type: string, description: What to do}}
+      properties: {kind: {type: string}, help: {type: string}, evidence: {type: string, description: Which controller sees what; may be empty}, next: {type: string, description: What to do}}
     Line:
       type: object
       required: [index, line, at, severity, event, object, text, term]

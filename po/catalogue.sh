@@ -10,7 +10,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 # Functions that translate an argument themselves, and its position.
-formats=(put:2 put_dim:2 rule_pass:3 rule_decide:4 refuse:2 diagnose_add:2 view_add_note:4 set_text:2)
+formats=(put:2 put_dim:2 rule_pass:3 rule_decide:4 refuse:2 diagnose_add:2 diagnose_add_clause:2 view_add_note:4 set_text:2)
 titles=(page_section:3 page_table:3 page_fact:3 put_turn:4)
 
 extract() {
@@ -20,8 +20,9 @@ extract() {
     local name
     for name in "${formats[@]}"; do options+=("--keyword=$name" "--flag=$name:c-format"); done
     for name in "${titles[@]}"; do options+=("--keyword=$name"); done
-    # The vocabulary of the core, without the names of rules, which the manual refers to.
-    sed -E 's/X\([0-9]+, [A-Z_]+, "[^"]*"/X(/; s/"[^"]+"/N_(&)/g; /^#include/d' orchestrator/core/words.h >"$work/words.h"
+    # The vocabulary of the core, without the names of rules, which the manual refers to, and names that have a label.
+    sed -E '/define (CAUSE|DIAGNOSIS)_LIST/,/^$/ s/X\([A-Z_]+, "[^"]*"/X(/
+        s/X\([0-9]+, [A-Z_]+, "[^"]*"/X(/; s/"[^"]+"/N_(&)/g; /^#include/d' orchestrator/core/words.h >"$work/words.h"
     sed -nE '/define FAILURE_SETTING_LIST/,/^$/ { s/X\([A-Z_]+, "[^"]*",/N_(/; s/^#.*|\\$//; p }' \
         orchestrator/core/failure_outcome.h >>"$work/words.h"
     find "$work/words.h" orchestrator/core orchestrator/machine orchestrator/status -name '*.[ch]' | sort |

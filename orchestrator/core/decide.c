@@ -19,7 +19,7 @@
 #include "orchestrator/core/verdict.h"
 #include "orchestrator/core/vips.h"
 
-#include <stdio.h>
+#include <string.h>
 
 static const char *member_node(const struct core *core, int32_t member)
 {
@@ -32,17 +32,17 @@ static void settle_no_candidate(const struct core *core, int32_t service, int32_
 {
     const struct service *s = core_service(core, service);
     char text[LINE_SIZE] = "";
-    size_t used = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         char reason[TEXT_SIZE];
         if (i == except || core_is_fit(core, i, reason))
             continue;
-        if (used < sizeof(text))
-            used += (size_t)snprintf(text + used, sizeof(text) - used, "%s%s: %s",
-                                     used > 0 ? "; " : "", member_node(core, i), reason);
+        size_t used = strlen(text);
+        text_format(text + used, sizeof(text) - used, "%s%s", used > 0 ? _(", and ") : "", reason);
     }
-    rule_decide(d, trace, RULE_NO_CANDIDATE, "no other member is fit%s%s", used > 0 ? ": " : "",
-                text);
+    if (text[0] == '\0')
+        rule_decide(d, trace, RULE_NO_CANDIDATE, "no other member is fit");
+    else
+        rule_decide(d, trace, RULE_NO_CANDIDATE, "no other member is fit, because %s", text);
 }
 
 static void settle_move(const struct core *core, struct rule_trace *trace, struct decision *d,
@@ -161,8 +161,9 @@ static bool decide_follow(const struct core *core, int32_t service, struct rule_
         return true;
     text_copy(reason, sizeof(reason), _("it has no member there"));
     if (there == NONE || !core_is_fit(core, there, reason)) {
-        rule_decide(d, trace, RULE_NO_CANDIDATE, "%s is on %s, where this service is not fit: %s",
-                    service_name(h), member_node(core, h->active), reason);
+        rule_decide(d, trace, RULE_NO_CANDIDATE,
+                    "%s is on %s, where this service is not fit, because %s", service_name(h),
+                    member_node(core, h->active), reason);
         return true;
     }
     text_format(text, sizeof(text), _("%s is there"), service_name(h));
@@ -488,8 +489,10 @@ static bool decide_for_followers(const struct core *core, int32_t head, struct r
             continue;
         if (is_out && !may_replace(core, head, trace, d))
             return true;
-        text_format(why, sizeof(why), _("%s, which belongs with it, is down: %s"), service_name(s),
-                    core_member_text(core, s->active, text));
+        text_format(why, sizeof(why), _("%s, which belongs with it, is down, because %s"),
+                    service_name(s),
+                    is_out ? _("its addresses expired with their leases")
+                           : verdict_explain_member(core, s->active, text));
         decide_failover(core, head, is_out ? RULE_OUT_OF_REACH : RULE_MOVE, why, trace, d);
         return true;
     }
@@ -519,8 +522,7 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
         return;
     }
     if (active->state == STATE_UNKNOWN) {
-        rule_decide(d, trace, RULE_UNKNOWN, "%s is unknown: %s", node->name,
-                    core_member_text(core, s->active, text));
+        rule_decide(d, trace, RULE_UNKNOWN, "%s", verdict_explain_member(core, s->active, text));
         return;
     }
     if (active->state != STATE_CRITICAL) {
@@ -535,8 +537,7 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
             decide_failback(core, service, trace, d);
         return;
     }
-    core_member_text(core, s->active, text);
-    rule_pass(trace, RULE_UNKNOWN, "%s is critical: %s", node->name, text);
+    rule_pass(trace, RULE_UNKNOWN, "%s", verdict_explain_member(core, s->active, text));
     struct decision restart;
     decide_member(core, s->active, trace, &restart);
     rule_wake(d, restart.wake_ms);
@@ -578,8 +579,8 @@ void decide_service(const struct core *core, int32_t service, struct rule_trace 
         return;
     }
     if (s->active != NONE && core_member(core, s->active)->step != STEP_IDLE) {
-        rule_decide(d, trace, RULE_RECOVERY_OPEN, "%s: %s", member_node(core, s->active),
-                    _(step_name(core_member(core, s->active)->step)));
+        rule_decide(d, trace, RULE_RECOVERY_OPEN, "on %s, %s", member_node(core, s->active),
+                    step_help(core_member(core, s->active)->step));
         return;
     }
     if (decide_order(core, service, trace, d) || decide_follow(core, service, trace, d))

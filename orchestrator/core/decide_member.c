@@ -9,6 +9,7 @@
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/fit.h"
 #include "orchestrator/core/pause.h"
+#include "orchestrator/core/verdict.h"
 
 static const char *member_node(const struct core *core, int32_t member)
 {
@@ -142,8 +143,8 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
     char text[LINE_SIZE], evidence[TEXT_SIZE];
     *d = (struct decision){.target = NONE, .wake_ms = NEVER_MS};
     if (m->step != STEP_IDLE) {
-        rule_decide(d, trace, RULE_RECOVERY_OPEN, "%s: %s", member_node(core, member),
-                    _(step_name(m->step)));
+        rule_decide(d, trace, RULE_RECOVERY_OPEN, "on %s, %s", member_node(core, member),
+                    step_help(m->step));
         return;
     }
     if (m->state != STATE_CRITICAL) {
@@ -152,8 +153,8 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
         if (trace !=
             NULL) /* else nobody reads it, and it is so for nearly all at nearly any time */
             rule_decide(d, trace, d->rule, "%s is %s%s%s", member_node(core, member),
-                        _(state_name(m->state)), is_unknown ? ": " : "",
-                        is_unknown ? core_member_text(core, member, evidence) : "");
+                        _(state_name(m->state)), is_unknown ? _(", because ") : "",
+                        is_unknown ? verdict_explain_member(core, member, evidence) : "");
         return;
     }
     if (!decide_is_automatic(core, m->service, trace, d) || is_outdated(core, m, trace, d))
@@ -168,8 +169,8 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
     }
     if (!command_limit_has_room(core, m->node, trace, d))
         return;
-    rule_decide(d, trace, RULE_RESTART_FIRST, "%s is critical and can be restarted: %s",
-                member_node(core, member), core_member_text(core, member, evidence));
+    rule_decide(d, trace, RULE_RESTART_FIRST, "it can be restarted, and %s",
+                verdict_explain_member(core, member, evidence));
     d->acts = true;
     d->target = member;
 }

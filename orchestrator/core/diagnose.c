@@ -52,17 +52,18 @@ static void write_controller(const struct core *core, uint32_t seat, enum cause 
     line[0] = '\0';
     if (c->presence == PRESENCE_ABSENT)
         diagnose_add(
-            line, "%s does not reach leader %s: it is disconnected or stopped, or its disk fails",
+            line, "%s does not reach leader %s; it is disconnected or stopped, or its disk fails",
             who, core->leader_name);
     else if (c->is_blind)
-        diagnose_add(line, "%s reports that it cannot check: %s", who, c->blind_reason);
+        diagnose_add(line, "%s reports that it cannot check (%s)", who, c->blind_reason);
     else if (c->is_lagging)
-        diagnose_add(line, "%s is late: %s", who, c->reason);
+        diagnose_add(line, "%s is lagging (%s)", who, c->reason);
     else if (cause == CAUSE_SILENT)
         diagnose_add(line, "%s gets no answer to %d of its %d checks; others do", who, d->lost,
                      d->asked);
     else if (cause == CAUSE_NAME)
-        diagnose_add(line, "DNS: on %s the name of %s does not resolve; on others it does", who,
+        diagnose_add(line,
+                     "DNS on %s does not resolve the name in %s; on other controllers it does", who,
                      example);
     else
         diagnose_add(line, "%s cannot run %s; others can", who, example);
@@ -156,21 +157,8 @@ static enum diagnosis_kind kind_of_lost(const struct core *core, int32_t node)
 
 static void write_ground(const struct core *core, const struct ground *g, char line[DIAGNOSIS_SIZE])
 {
-    struct check_views sight = {.good = g->hear & ~g->part};
-    line[0] = '\0';
-    sight.by_cause[CAUSE_SILENT] = g->lose;
-    diagnose_write_views(core, &sight, line);
-    if (g->part != 0) {
-        diagnose_add(line, "%s", line[0] != '\0' ? "; " : "");
-        diagnose_add_seats(core, g->part, line);
-        diagnose_add(line, ": in part");
-    }
-    if (g->ssh_up != 0) {
-        diagnose_add(line, "; SSH works from ");
-        diagnose_add_seats(core, g->ssh_up, line);
-    } else if (g->ssh_down != 0) {
-        diagnose_add(line, "; no SSH");
-    }
+    diagnose_write_answers(core, g->lose, g->part, g->hear & ~g->part, line);
+    diagnose_add_ssh(core, g->ssh_up, g->ssh_down, line);
 }
 
 static uint32_t cut_off_seats(const struct core *core)
@@ -338,8 +326,7 @@ static void diagnose_without_bad(const struct core *core, int32_t number,
     bool is_seen =
         (sight->good | sight->waiting) != 0 || core_check_more(core, check)->census.seers > 0;
     diagnosis->kind = !is_seen && sight->unable != 0 ? DIAGNOSIS_CUT_OFF : DIAGNOSIS_UNKNOWN;
-    diagnose_write_views(core, sight, diagnosis->evidence);
-    diagnose_add_census(&core_check_more(core, check)->census, diagnosis->evidence);
+    diagnose_write_views(core, sight, &core_check_more(core, check)->census, diagnosis->evidence);
     if (diagnosis->evidence[0] == '\0')
         text_copy(diagnosis->evidence, DIAGNOSIS_SIZE, _("there is no result yet"));
     diagnose_write_next(core, diagnosis->kind, &concern, diagnosis->next);
@@ -355,8 +342,7 @@ void core_diagnose_check(const struct core *core, int32_t i, struct diagnosis *d
         diagnose_without_bad(core, i, &sight, diagnosis);
         return;
     }
-    diagnose_write_views(core, &sight, diagnosis->evidence);
-    diagnose_add_census(&core_check_more(core, check)->census, diagnosis->evidence);
+    diagnose_write_views(core, &sight, &core_check_more(core, check)->census, diagnosis->evidence);
     uint32_t odd = set_odd_aside(core, &sight);
     if (sight.bad == 0 && odd != 0) {
         concern.seat = odd;
@@ -372,7 +358,7 @@ void core_diagnose_check(const struct core *core, int32_t i, struct diagnosis *d
             diagnosis->kind = DIAGNOSIS_LIMIT;
     }
     if (check->scope == SCOPE_VIP && concern.node == NONE && diagnosis->kind == DIAGNOSIS_UNKNOWN)
-        diagnose_add(diagnosis->evidence, "; no node holds the address");
+        diagnose_add_clause(diagnosis->evidence, "no node holds the address");
     diagnose_write_next(core, diagnosis->kind, &concern, diagnosis->next);
 }
 
@@ -490,11 +476,11 @@ static void write_journal(const struct diagnosis *d, uint8_t *told, const char *
                           struct effects *effects)
 {
     if (d->kind == DIAGNOSIS_NONE && *told != DIAGNOSIS_NONE)
-        journal_add(effects, SEVERITY_INFO, EVENT_DIAGNOSIS, object, "%s: over",
-                    diagnosis_name((enum diagnosis_kind) * told));
+        journal_add(effects, SEVERITY_INFO, EVENT_DIAGNOSIS, object, "'%s' no longer applies",
+                    diagnosis_label((enum diagnosis_kind) * told));
     else if (d->kind != *told)
         journal_add(effects, SEVERITY_WARNING, EVENT_DIAGNOSIS, object, "%s: %s",
-                    diagnosis_name(d->kind), d->evidence);
+                    diagnosis_label(d->kind), d->evidence);
     *told = (uint8_t)d->kind;
 }
 

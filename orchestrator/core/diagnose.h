@@ -43,7 +43,7 @@ enum { DIAGNOSIS_SIZE = 2 * LINE_SIZE }; /* advice is never cut */
 
 struct diagnosis {
     enum diagnosis_kind kind;
-    char evidence[DIAGNOSIS_SIZE]; /* who sees what: "c1 and c2: refused; c3: ok" */
+    char evidence[DIAGNOSIS_SIZE]; /* which controller sees what; "" if that adds nothing */
     char next[DIAGNOSIS_SIZE];     /* what to do, one sentence; "" if nothing is wrong */
 };
 

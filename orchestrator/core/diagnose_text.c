@@ -62,35 +62,114 @@ void diagnose_add_seats(const struct core *core, uint32_t seats, char line[DIAGN
     }
 }
 
-static void add_group(const struct core *core, uint32_t seats, const char *what,
-                      char line[DIAGNOSIS_SIZE])
+void diagnose_add_clause(char line[DIAGNOSIS_SIZE], const char *fmt, ...)
 {
-    if (seats == 0)
-        return;
     if (line[0] != '\0')
         diagnose_add(line, "; ");
-    diagnose_add_seats(core, seats, line);
-    diagnose_add(line, ": %s", what);
+    size_t used = strlen(line);
+    va_list ap;
+    va_start(ap, fmt);
+    text_vformat_words(line + used, DIAGNOSIS_SIZE - used, _(fmt), ap);
+    va_end(ap);
+}
+
+/* The controllers are never the subject of a clause, so that it fits one as well as several. */
+static void add_cause(char line[DIAGNOSIS_SIZE], enum cause cause, const char *who)
+{
+    switch (cause) {
+    case CAUSE_WRONG:
+        diagnose_add_clause(line, "checks from %s get an unexpected result", who);
+        break;
+    case CAUSE_REFUSED:
+        diagnose_add_clause(line, "connections from %s are refused", who);
+        break;
+    case CAUSE_HUNG:
+        diagnose_add_clause(line, "connections from %s are accepted but not answered", who);
+        break;
+    case CAUSE_SILENT:
+        diagnose_add_clause(line, "checks from %s get no answer", who);
+        break;
+    case CAUSE_UNREACHABLE:
+        diagnose_add_clause(line, "there is no route from %s", who);
+        break;
+    case CAUSE_BROKEN:
+        diagnose_add_clause(line, "connections from %s are interrupted", who);
+        break;
+    case CAUSE_SLOW:
+        diagnose_add_clause(line, "checks from %s get slow answers", who);
+        break;
+    case CAUSE_NAME:
+        diagnose_add_clause(line, "the name does not resolve on %s", who);
+        break;
+    case CAUSE_CERTIFICATE:
+        diagnose_add_clause(line, "checks from %s find a problem with the certificate", who);
+        break;
+    case CAUSE_LOCAL:
+        diagnose_add_clause(line, "the check cannot be run on %s", who);
+        break;
+    case CAUSE_LOSS:
+        diagnose_add_clause(line, "some packets from %s are lost", who);
+        break;
+    case CAUSE_NONE:
+    case CAUSE_COUNT:
+        diagnose_add_clause(line, "checks from %s do not succeed", who);
+        break;
+    }
+}
+
+static const char *write_seats(const struct core *core, uint32_t seats, char who[DIAGNOSIS_SIZE])
+{
+    who[0] = '\0';
+    diagnose_add_seats(core, seats, who);
+    return who;
 }
 
 void diagnose_write_views(const struct core *core, const struct check_views *sight,
-                          char line[DIAGNOSIS_SIZE])
+                          const struct census *census, char line[DIAGNOSIS_SIZE])
 {
+    char who[DIAGNOSIS_SIZE], observers[LINE_SIZE];
+    core_census_text(census, observers);
     line[0] = '\0';
+    if (survey_count(sight->bad) == 1 && (sight->good | sight->waiting | sight->unable) == 0 &&
+        observers[0] == '\0')
+        return;
     for (enum cause cause = CAUSE_NONE; cause < CAUSE_COUNT; cause++)
-        add_group(core, sight->by_cause[cause],
-                  cause == CAUSE_NONE ? _("bad") : _(cause_name(cause)), line);
-    add_group(core, sight->good, _("ok"), line);
-    add_group(core, sight->waiting, _("no result yet"), line);
-    add_group(core, sight->unable, _("cannot see"), line);
+        if (sight->by_cause[cause] != 0)
+            add_cause(line, cause, write_seats(core, sight->by_cause[cause], who));
+    if (sight->good != 0)
+        diagnose_add_clause(line, "checks from %s succeed", write_seats(core, sight->good, who));
+    if (sight->waiting != 0)
+        diagnose_add_clause(line, "there is no result from %s yet",
+                            write_seats(core, sight->waiting, who));
+    if (sight->unable != 0)
+        diagnose_add_clause(line, "no checks are possible from %s",
+                            write_seats(core, sight->unable, who));
+    if (observers[0] != '\0')
+        diagnose_add_clause(line, "among the observers, %s", observers);
 }
 
-void diagnose_add_census(const struct census *census, char line[DIAGNOSIS_SIZE])
+void diagnose_write_answers(const struct core *core, uint32_t none, uint32_t some, uint32_t all,
+                            char line[DIAGNOSIS_SIZE])
 {
-    char text[LINE_SIZE];
-    core_census_text(census, text);
-    if (text[0] != '\0')
-        diagnose_add(line, "%sobservers: %s", line[0] == '\0' ? "" : "; ", text);
+    char who[DIAGNOSIS_SIZE];
+    line[0] = '\0';
+    if (none != 0)
+        add_cause(line, CAUSE_SILENT, write_seats(core, none, who));
+    if (some != 0)
+        diagnose_add_clause(line, "only some checks from %s get an answer",
+                            write_seats(core, some, who));
+    if (all != 0)
+        diagnose_add_clause(line, "checks from %s get answers", write_seats(core, all, who));
+}
+
+void diagnose_add_ssh(const struct core *core, uint32_t up, uint32_t down,
+                      char line[DIAGNOSIS_SIZE])
+{
+    char who[DIAGNOSIS_SIZE];
+    if (up != 0)
+        diagnose_add_clause(line, "SSH works from %s", write_seats(core, up, who));
+    else if (down != 0)
+        diagnose_add_clause(line, "SSH does not work");
 }
 
 /* ---------------------------------------------------------------- the next step */
@@ -130,19 +209,18 @@ static void next_for_wrong(const struct core *core, const struct concern *concer
 {
     const struct check *check = concern->check == NONE ? NULL : core_check(core, concern->check);
     if (concern->cause == CAUSE_REFUSED)
-        diagnose_add(next,
-                     "nothing listens on the port: on %s, check whether the service runs ('ss "
-                     "-ltn'), and read its log",
-                     where);
+        diagnose_add(
+            next, "on %s, check whether the service runs and listens ('ss -ltn'), and read its log",
+            where);
     else if (concern->cause == CAUSE_BROKEN)
-        diagnose_add(next, "connections are interrupted: on %s, read the log of the service",
+        diagnose_add(next, "on %s, read the log of the service to see why it closes connections",
                      where);
     else if (check != NULL && (check->scope == SCOPE_NODE || !check->failover))
         diagnose_add(next,
                      "on %s, fix what the check reports; 'ephorctl why %s' shows its whole output",
                      where, core_check_id(core, check));
     else
-        diagnose_add(next, "it answers, so the network works: on %s, read the log of the service",
+        diagnose_add(next, "on %s, read the log of the service; it answers, so the network works",
                      where);
 }
 
@@ -192,6 +270,25 @@ static bool is_not_acquired(const struct core *core, const struct concern *conce
            core_vip(core, check->target)->phase != VIP_HELD;
 }
 
+/* Commands for the node are of no use unless a login is known to work. */
+static void next_for_network(const struct core *core, int32_t i, const char *where,
+                             const char *address, char next[DIAGNOSIS_SIZE])
+{
+    bool can_log_in = false;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX && i != NONE; seat++)
+        can_log_in |=
+            survey_counts(core, seat) && core_node(core, i)->reach_by[seat - 1] == REACH_UP;
+    if (can_log_in)
+        diagnose_add(
+            next, "on %s, check 'ip -s link' and 'nft list ruleset', then the firewalls in between",
+            where);
+    else
+        diagnose_add(next,
+                     "check the switches and firewalls on the way to %s; on a controller, 'mtr %s' "
+                     "shows where packets are lost",
+                     where, address);
+}
+
 /* What needs the policy to be told. False: it is not one of these. */
 static bool next_of_policy(const struct core *core, enum diagnosis_kind kind,
                            const struct concern *concern, char next[DIAGNOSIS_SIZE])
@@ -226,10 +323,6 @@ static bool next_on_node(enum diagnosis_kind kind, const char *where, char next[
         diagnose_add(next,
                      "check the console and power of %s; if it runs, check its network interface",
                      where);
-    else if (kind == DIAGNOSIS_NETWORK)
-        diagnose_add(
-            next, "on %s, check 'ip -s link' and 'nft list ruleset', then the firewalls in between",
-            where);
     else
         return false;
     return true;
@@ -256,8 +349,10 @@ void diagnose_write_next(const struct core *core, enum diagnosis_kind kind,
     case DIAGNOSIS_HUNG:
     case DIAGNOSIS_SLOW:
     case DIAGNOSIS_DEAD:
-    case DIAGNOSIS_NETWORK:
     case DIAGNOSIS_COUNT:
+        break;
+    case DIAGNOSIS_NETWORK:
+        next_for_network(core, concern->node, where, address, next);
         break;
     case DIAGNOSIS_UNKNOWN:
         diagnose_add(
@@ -273,7 +368,7 @@ void diagnose_write_next(const struct core *core, enum diagnosis_kind kind,
             next_for_output(core_check_more(core, core_check(core, concern->check))->text));
         break;
     case DIAGNOSIS_PATH:
-        diagnose_add(next, "%s is healthy: on %s, try 'ip route get %s' and 'mtr %s'", where, who,
+        diagnose_add(next, "%s is healthy; on %s, try 'ip route get %s' and 'mtr %s'", where, who,
                      address, address);
         break;
     case DIAGNOSIS_SSH:
@@ -284,8 +379,8 @@ void diagnose_write_next(const struct core *core, enum diagnosis_kind kind,
         break;
     case DIAGNOSIS_CUT_OFF:
         diagnose_add(next,
-                     "on %s, check 'ip -s link', 'systemctl status ephor' and 'ephorctl status'; "
-                     "the other controllers continue without it",
+                     "check the power and network of %s, and 'systemctl status ephor' if you can "
+                     "log in; the other controllers continue without it",
                      who);
         break;
     case DIAGNOSIS_ILL:
@@ -296,9 +391,8 @@ void diagnose_write_next(const struct core *core, enum diagnosis_kind kind,
                            "the name in the configuration");
         break;
     case DIAGNOSIS_CERTIFICATE:
-        diagnose_add(next,
-                     "renew the certificate on %s; 'openssl s_client -connect %s:443' shows it",
-                     where, address);
+        diagnose_add(next, "renew the certificate on %s, and reload the service that uses it",
+                     where);
         break;
     case DIAGNOSIS_MANY:
         diagnose_add(next,

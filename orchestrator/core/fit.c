@@ -90,12 +90,14 @@ static bool can_begin(const struct core *core, int32_t member, char *reason)
         return refuse(reason, "%s is unreachable over SSH: %s", node->name,
                       node->reach == REACH_DOWN ? node->reach_text : _("not reached yet"));
     if (avoided_ms > 0)
-        return refuse(reason, "it could not take over; Ephor tries again in %s%s%s",
+        return refuse(reason, "%s could not take over and is tried again in %s%s%s", node->name,
                       rule_time_left(core, avoided_ms, wait), unready[0] == '\0' ? "" : ": ",
                       unready);
     return m->step == STEP_IDLE ||
            refuse(reason,
-                  m->step == STEP_REJOINING ? N_("it is rejoining") : N_("it is being restarted"));
+                  m->step == STEP_REJOINING ? N_("it is rejoining on %s")
+                                            : N_("it is being restarted on %s"),
+                  node->name);
 }
 
 static bool stands_alone(const struct core *core, int32_t member, char *reason)
@@ -107,10 +109,7 @@ static bool stands_alone(const struct core *core, int32_t member, char *reason)
         return false;
     if (!is_everywhere || (m->state != STATE_CRITICAL && m->state != STATE_UNKNOWN))
         return true;
-    return reason != NULL &&
-           refuse(reason, "%s: %s",
-                  m->state == STATE_CRITICAL ? _("it is critical") : _("its state is unknown"),
-                  core_member_text(core, member, text));
+    return reason != NULL && refuse(reason, "%s", verdict_explain_member(core, member, text));
 }
 
 /* ---------------------------------------------------------------- its node, and the others */
@@ -136,8 +135,8 @@ static bool has_room(const struct core *core, int32_t member, char *reason)
         if (other == m->service || !dependency_is_on(core, other, m->node))
             continue;
         if (dependency_is_apart(core, m->service, other))
-            return refuse(reason, "%s is active there, and both must be apart",
-                          name_of(core, other));
+            return refuse(reason, "it must be apart from %s, which is active on %s",
+                          name_of(core, other), node->name);
         others += dependency_head(core, other) != head;
     }
     if (node->capacity == 0 || others + size_of_set(core, head) <= node->capacity)
@@ -154,7 +153,8 @@ static bool can_come_along(const struct core *core, int32_t head_member, char *r
         text_copy(why, sizeof(why), _("it has no member there"));
         if (own != NONE && stands_alone(core, own, why) && has_room(core, own, why))
             continue;
-        return refuse(reason, "%s could not move with it: %s", name_of(core, i), why);
+        return refuse(reason, "%s could not move with it to %s, since %s", name_of(core, i),
+                      core_node(core, m->node)->name, why);
     }
     return true;
 }

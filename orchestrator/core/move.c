@@ -483,12 +483,12 @@ static bool advance_verifying(struct core *core, int32_t service, struct effects
     if (m->state == STATE_CRITICAL && fit_best(core, service, s->target) != NONE &&
         move_may_try_another(core, s)) {
         budget_spend(&core_change_service(core, s)->moves, core->at_ms);
-        move_give_up(core, service, core_member_text(core, s->target, text), effects);
+        move_give_up(core, service, verdict_explain_member(core, s->target, text), effects);
         return true;
     }
     journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
-                "its checks have not confirmed yet that it works on %s: %s",
-                node_of(core, s->target)->name, core_member_text(core, s->target, text));
+                "its checks have not confirmed yet that it works on %s; %s",
+                node_of(core, s->target)->name, verdict_explain_member(core, s->target, text));
     end_move(core, service, effects);
     return true;
 }

@@ -37,8 +37,8 @@ static void begin_restart(struct core *core, int32_t member, struct effects *eff
         step_set(core, m, STEP_RESTARTING,
                  (int64_t)service_settings(s)->restart_timeout_ms + ORDER_SLACK_MS);
     journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, journal_member(core, member, name),
-                "%srestart it (rule %d, try %u%s): %s", s->is_observed ? "would " : "",
-                RULE_RESTART_FIRST, more->tries, of, core_member_text(core, member, text));
+                "%srestart it (rule %d, try %u%s), because %s", s->is_observed ? "would " : "",
+                RULE_RESTART_FIRST, more->tries, of, verdict_explain_member(core, member, text));
 }
 
 static void end_restart(struct core *core, int32_t member, enum severity severity, const char *text,

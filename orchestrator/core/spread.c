@@ -10,6 +10,7 @@
 #include "orchestrator/core/fit.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/move.h"
+#include "orchestrator/core/verdict.h"
 #include "orchestrator/core/vips.h"
 
 /* ---------------------------------------------------------------- how many work */
@@ -118,7 +119,7 @@ static enum rule reason_to_leave(const struct core *core, const struct vip *vip,
     struct decision restart;
     decide_member(core, member, NULL, &restart);
     rule_wake(d, restart.wake_ms);
-    core_member_text(core, member, why);
+    verdict_explain_member(core, member, why);
     return m->step != STEP_IDLE || restart.acts ? RULE_NONE : RULE_MOVE;
 }
 

@@ -114,7 +114,7 @@ static int32_t failover_target(const struct core *core, int32_t service, const c
         if (i == s->active)
             text_format(reply, LINE_SIZE, "%s is already active on %s", service_name(s), node_name);
         else if (!core_is_fit(core, i, reason))
-            text_format(reply, LINE_SIZE, "%s is not fit: %s", node_name, reason);
+            text_format(reply, LINE_SIZE, "%s is not fit, because %s", node_name, reason);
         else
             return i;
         return NONE;

@@ -187,13 +187,13 @@ static void forget_replaced(struct core *core, int32_t i)
             *core_change_opinion(core, core_check(core, i), seat) = (struct opinion){0};
 }
 
-/* ": node dead" behind a verdict that is not OK. */
+/* " (node down)" at the end of a verdict that is not OK. */
 static const char *word_of(enum state state, const struct diagnosis *diagnosis,
                            char word[NAME_SIZE])
 {
     word[0] = '\0';
     if (state != STATE_OK && diagnosis->kind > DIAGNOSIS_UNKNOWN)
-        text_format(word, NAME_SIZE, ": %s", diagnosis_name(diagnosis->kind));
+        text_format(word, NAME_SIZE, " (%s)", diagnosis_label(diagnosis->kind));
     return word;
 }
 
@@ -241,7 +241,7 @@ static void report_check(struct core *core, int32_t i, const char *answer, struc
     core_diagnose_check(core, i, &d);
     journal_add(effects, severity_of(state), EVENT_CHECK, core_check_id(core, check),
                 "%s (was %s)%s%s%s", state_name(state), state_name((enum state)check->told),
-                word_of(state, &d, word), text[0] ? ": " : "", text);
+                text[0] ? ": " : "", text, word_of(state, &d, word));
     check->told = (uint8_t)state;
 }
 
@@ -284,20 +284,64 @@ static void note_fall(struct core *core, int32_t i, enum state before)
         budget_spend(&core_change_member(core, member)->falls, core->at_ms);
 }
 
+/* The check that explains the state of a member. NULL: its node does, or nothing is wrong. */
+static const struct check *find_deciding_check(const struct core *core, const struct member *member)
+{
+    struct tally tally = tally_checks(core, member->checks);
+    bool is_node_down = core_node(core, member->node)->state == STATE_CRITICAL;
+    if (tally.worst == NONE || (is_node_down && tally.state != STATE_CRITICAL))
+        return NULL;
+    return core_check(core, tally.worst);
+}
+
 const char *core_member_text(const struct core *core, int32_t i, char text[TEXT_SIZE])
 {
-    const struct member *member = core_member(core, i);
-    const struct node *node = core_node(core, member->node);
-    struct tally tally = tally_checks(core, member->checks);
+    const struct node *node = core_node(core, core_member(core, i)->node);
+    const struct check *check = find_deciding_check(core, core_member(core, i));
     text[0] = '\0';
-    if (node->state == STATE_CRITICAL && tally.state != STATE_CRITICAL) {
+    if (check != NULL)
+        text_format(text, TEXT_SIZE, "%s: %s", core_check_name(core, check),
+                    check->is_known ? core_check_more(core, check)->text : _("not checked yet"));
+    else if (node->state == STATE_CRITICAL)
         text_format(text, TEXT_SIZE, _("node %s is down"), node->name);
-    } else if (tally.worst != NONE) {
-        const struct check *worst = core_check(core, tally.worst);
-        text_format(text, TEXT_SIZE, "%s: %s", core_check_name(core, worst),
-                    worst->is_known ? core_check_more(core, worst)->text : _("not checked yet"));
-    }
     return text;
+}
+
+const char *verdict_explain_member(const struct core *core, int32_t i, char text[TEXT_SIZE])
+{
+    const struct member *member = core_member(core, i);
+    const char *node = core_node(core, member->node)->name;
+    const struct check *check = find_deciding_check(core, member);
+    if (check == NULL) {
+        if (core_member_text(core, i, text)[0] == '\0')
+            text_format(text, TEXT_SIZE, _("its state on %s is %s"), node,
+                        _(state_name((enum state)member->state)));
+        return text;
+    }
+    const char *output = core_check_more(core, check)->text;
+    if (check->is_known)
+        text_format_words(text, TEXT_SIZE, _("check %s is %s on %s%s%s"),
+                          core_check_name(core, check), _(state_name((enum state)check->state)),
+                          node, output[0] == '\0' ? "" : ": ", output);
+    else
+        text_format_words(text, TEXT_SIZE, _("check %s has no result on %s yet"),
+                          core_check_name(core, check), node);
+    return text;
+}
+
+static void report_member(const struct core *core, int32_t i, struct effects *effects)
+{
+    const struct member *member = core_member(core, i);
+    enum state state = (enum state)member->state;
+    struct diagnosis d;
+    char name[ID_SIZE], word[NAME_SIZE], text[TEXT_SIZE];
+    const char *link = core_member_text(core, i, text)[0] == '\0'  ? ""
+                       : find_deciding_check(core, member) == NULL ? " because "
+                                                                   : " according to check ";
+    core_diagnose_member(core, i, &d);
+    journal_add(effects, severity_of(state), EVENT_MEMBER, journal_member(core, i, name),
+                "is %s (was %s)%s%s%s", state_name(state), state_name(member->told), link, text,
+                word_of(state, &d, word));
 }
 
 static void refresh_member(struct core *core, int32_t i, struct effects *effects)
@@ -318,13 +362,7 @@ static void refresh_member(struct core *core, int32_t i, struct effects *effects
         note_fall(core, i, before);
     }
     if (tally.is_known && state != member->told) {
-        struct diagnosis d;
-        char name[ID_SIZE], word[NAME_SIZE], text[TEXT_SIZE];
-        core_diagnose_member(core, i, &d);
-        core_member_text(core, i, text);
-        journal_add(effects, severity_of(state), EVENT_MEMBER, journal_member(core, i, name),
-                    "is %s (was %s)%s%s%s", state_name(state), state_name(member->told),
-                    word_of(state, &d, word), text[0] ? ": " : "", text);
+        report_member(core, i, effects);
         member->told = (uint8_t)state;
     }
 }

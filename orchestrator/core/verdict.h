@@ -32,4 +32,8 @@ uint32_t verdict_flaps(const struct core *core, const struct service *service, i
 /* Does anything about this service have to be worked by the actor (addresses, commands)? */
 bool verdict_needs_reach(const struct core *core, const struct service *service);
 
+/* core_member_text as a clause that can follow "because": "check http is critical on n1: timeout".
+ */
+const char *verdict_explain_member(const struct core *core, int32_t member, char text[TEXT_SIZE]);
+
 #endif

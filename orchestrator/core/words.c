@@ -1,19 +1,22 @@
-/* Names and help of the vocabulary. A help is in the language of the page that is being rendered;
- * a name never is. */
+/* Names, labels and help of the vocabulary. Labels and help are in the language of the page that is
+ * being rendered; a name never is. */
 #include "orchestrator/core/words.h"
 
 #include "orchestrator/base/translate.h"
 
 #include <stddef.h>
+#include <string.h>
 
 #define WORD_NAME(id, text, ...) text,
 #define WORD_HELP(id, text, help) help,
+#define LABELLED_LABEL(id, text, label, help) label,
+#define LABELLED_HELP(id, text, label, help) help,
 #define LOOK_UP(table, i) \
     ((size_t)(i) < sizeof(table) / sizeof((table)[0]) ? (table)[(size_t)(i)] : "unknown")
 
 const char *state_name(enum state state)
 {
-    static const char *const names[] = {"ok", "warning", "critical", "unknown"};
+    static const char *const names[] = {N_("ok"), N_("warning"), N_("critical"), N_("unknown")};
     return LOOK_UP(names, state);
 }
 
@@ -39,6 +42,12 @@ const char *step_name(enum step step)
 {
     static const char *const names[] = {STEP_LIST(WORD_NAME)};
     return LOOK_UP(names, step);
+}
+
+const char *step_help(enum step step)
+{
+    static const char *const helps[] = {STEP_LIST(WORD_HELP)};
+    return _(LOOK_UP(helps, step));
 }
 
 const char *fence_name(enum fence fence)
@@ -104,9 +113,23 @@ const char *cause_name(enum cause cause)
     return LOOK_UP(names, cause);
 }
 
+const char *cause_label(enum cause cause)
+{
+    static const char *const labels[] = {CAUSE_LIST(LABELLED_LABEL)};
+    return _(LOOK_UP(labels, cause));
+}
+
+const char *cause_label_of(const char *name)
+{
+    for (enum cause cause = CAUSE_NONE; cause < CAUSE_COUNT; cause++)
+        if (strcmp(name, cause_name(cause)) == 0)
+            return cause_label(cause);
+    return name;
+}
+
 const char *cause_help(enum cause cause)
 {
-    static const char *const helps[] = {CAUSE_LIST(WORD_HELP)};
+    static const char *const helps[] = {CAUSE_LIST(LABELLED_HELP)};
     return _(LOOK_UP(helps, cause));
 }
 
@@ -116,9 +139,23 @@ const char *diagnosis_name(enum diagnosis_kind kind)
     return LOOK_UP(names, kind);
 }
 
+const char *diagnosis_label(enum diagnosis_kind kind)
+{
+    static const char *const labels[] = {DIAGNOSIS_LIST(LABELLED_LABEL)};
+    return _(LOOK_UP(labels, kind));
+}
+
+const char *diagnosis_label_of(const char *name)
+{
+    for (enum diagnosis_kind kind = DIAGNOSIS_NONE; kind < DIAGNOSIS_COUNT; kind++)
+        if (strcmp(name, diagnosis_name(kind)) == 0)
+            return diagnosis_label(kind);
+    return name;
+}
+
 const char *diagnosis_help(enum diagnosis_kind kind)
 {
-    static const char *const helps[] = {DIAGNOSIS_LIST(WORD_HELP)};
+    static const char *const helps[] = {DIAGNOSIS_LIST(LABELLED_HELP)};
     return _(LOOK_UP(helps, kind));
 }
 

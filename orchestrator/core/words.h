@@ -8,44 +8,54 @@
 /* Nagios codes; the verdict about a check, member, node or service. */
 enum state { STATE_OK, STATE_WARNING, STATE_CRITICAL, STATE_UNKNOWN };
 
-/* What an answer to a check was like, beyond its state.
- * X(NAME, "name", "what it means") */
-#define CAUSE_LIST(X)                                                                 \
-    X(NONE, "none", "no cause is known")                                              \
-    X(WRONG, "wrong", "it answered, but not as expected")                             \
-    X(REFUSED, "refused", "the connection was refused: nothing listens on the port")  \
-    X(HUNG, "hung", "it accepted the connection but did not answer in time")          \
-    X(SILENT, "silent", "the connection timed out without any answer")                \
-    X(UNREACHABLE, "unreachable", "there is no route to it")                          \
-    X(BROKEN, "broken", "the connection was interrupted")                             \
-    X(SLOW, "slow", "the answer was correct but late")                                \
-    X(NAME, "name", "its name does not resolve")                                      \
-    X(CERTIFICATE, "certificate", "its certificate is not valid or expires soon")     \
-    X(LOCAL, "local", "the controller could not run the check: a problem of its own") \
-    X(LOSS, "loss", "some packets were lost")
+/* What an answer to a check was like, beyond its state. Programs rely on the name; people read the
+ * label. X(NAME, "name", "label", "what it means") */
+#define CAUSE_LIST(X)                                                                             \
+    X(NONE, "none", "no known cause", "no cause is known")                                        \
+    X(WRONG, "wrong", "unexpected result", "it answered, but not as expected")                    \
+    X(REFUSED, "refused", "connection refused", "nothing listens on the port")                    \
+    X(HUNG, "hung", "no response", "it accepted the connection but did not answer in time")       \
+    X(SILENT, "silent", "timed out", "the connection timed out without any answer")               \
+    X(UNREACHABLE, "unreachable", "no route", "there is no route to it")                          \
+    X(BROKEN, "broken", "connection lost", "the connection was interrupted")                      \
+    X(SLOW, "slow", "slow response", "the answer was correct but late")                           \
+    X(NAME, "name", "DNS failure", "its name does not resolve")                                   \
+    X(CERTIFICATE, "certificate", "certificate problem",                                          \
+      "its certificate is not valid or expires soon")                                             \
+    X(LOCAL, "local", "check not run", "a problem on the controller kept the check from running") \
+    X(LOSS, "loss", "packet loss", "some packets were lost")
 
-/* What is wrong, as far as what all controllers see tells it (core/diagnose.h has the rules).
- * X(NAME, "name for people", "what it means") */
-#define DIAGNOSIS_LIST(X)                                                                          \
-    X(NONE, "none", "nothing is wrong")                                                            \
-    X(UNKNOWN, "unknown", "the observations do not point to a cause")                              \
-    X(WRONG, "service wrong", "the node answers, but the service does not answer as expected")     \
-    X(HUNG, "service hung", "the service accepts connections but does not answer")                 \
-    X(SLOW, "service slow", "the service answers correctly but too late")                          \
-    X(DEAD, "node dead", "nothing on the node answers any controller, not even SSH")               \
-    X(NETWORK, "node's network",                                                                   \
-      "the node is reachable only in part or only from some controllers")                          \
-    X(PATH, "path from one controller", "one controller cannot reach it; the others can")          \
-    X(CUT_OFF, "controller cut off", "a controller is disconnected or stopped")                    \
-    X(ILL, "controller ill", "a controller has a problem of its own: load, disk, DNS or programs") \
-    X(NAME, "name resolution", "no controller can resolve the name")                               \
-    X(CERTIFICATE, "certificate", "the certificate is not valid or expires soon")                  \
-    X(PARENT, "parent failed", "all nodes through which it is reached are down")                   \
-    X(MANY, "many at once", "more than half failed within seconds: probably one common cause")     \
-    X(TAKEN, "address taken", "another machine answers for the address")                           \
-    X(QUORUM, "no quorum", "too few controllers are connected to elect a leader")                  \
-    X(SSH, "no SSH", "the checks of the node get answers, but a controller cannot log in")         \
-    X(LIMIT, "over limit", "a measured value, such as disk space, is beyond its threshold")
+/* What is wrong, according to the results of all controllers (core/diagnose.h has the rules).
+ * Programs rely on the name; people read the label. X(NAME, "name", "label", "what it means") */
+#define DIAGNOSIS_LIST(X)                                                                         \
+    X(NONE, "none", "no problem", "nothing is wrong")                                             \
+    X(UNKNOWN, "unknown", "cause unknown", "the observations do not point to a cause")            \
+    X(WRONG, "service wrong", "service problem",                                                  \
+      "the node answers, but the service does not answer as expected")                            \
+    X(HUNG, "service hung", "service not responding",                                             \
+      "the service accepts connections but does not answer")                                      \
+    X(SLOW, "service slow", "slow service", "the service answers correctly but too late")         \
+    X(DEAD, "node dead", "node down", "nothing on the node answers any controller, not even SSH") \
+    X(NETWORK, "node's network", "network problem",                                               \
+      "the node is only partly reachable, or only from some controllers")                         \
+    X(PATH, "path from one controller", "unreachable from one controller",                        \
+      "one controller cannot reach it; the others can")                                           \
+    X(CUT_OFF, "controller cut off", "controller disconnected",                                   \
+      "a controller is disconnected or stopped")                                                  \
+    X(ILL, "controller ill", "controller problem",                                                \
+      "a controller has a problem with its load, disk, DNS or programs")                          \
+    X(NAME, "name resolution", "DNS failure", "no controller can resolve the name")               \
+    X(CERTIFICATE, "certificate", "certificate problem",                                          \
+      "the certificate is not valid or expires soon")                                             \
+    X(PARENT, "parent failed", "parent failed", "all nodes through which it is reached are down") \
+    X(MANY, "many at once", "widespread failure",                                                 \
+      "more than half failed within seconds, probably from one common cause")                     \
+    X(TAKEN, "address taken", "address conflict", "another machine answers for the address")      \
+    X(QUORUM, "no quorum", "no quorum", "too few controllers are connected to elect a leader")    \
+    X(SSH, "no SSH", "SSH login failed",                                                          \
+      "the checks of the node get answers, but a controller cannot log in")                       \
+    X(LIMIT, "over limit", "threshold exceeded",                                                  \
+      "a measured value, such as disk space, is beyond its threshold")
 
 /* How many of the controllers able to see a check must agree that it is down. */
 enum agree { AGREE_MAJORITY, AGREE_ALL, AGREE_ANY, AGREE_NUMBER };
@@ -121,7 +131,7 @@ enum dependency_kind {
 /* The restart of one member. */
 #define STEP_LIST(X)                                                                              \
     X(IDLE, "idle", "no action is in progress")                                                   \
-    X(RESTARTING, "restarting", "the restart command is running on the node")                     \
+    X(RESTARTING, "restarting", "the restart command is running")                                 \
     X(CONFIRMING, "confirming", "the restart has finished; waiting for the checks to confirm it") \
     X(STOPPING, "stopping",                                                                       \
       "it may run here although it is active elsewhere, and is being stopped")                    \
@@ -313,6 +323,7 @@ bool state_is_worse(enum state a, enum state b); /* CRITICAL, then UNKNOWN, WARN
 const char *phase_name(enum phase phase);
 const char *phase_help(enum phase phase);
 const char *step_name(enum step step);
+const char *step_help(enum step step);
 const char *fence_name(enum fence fence);
 const char *fence_help(enum fence fence);
 const char *vip_phase_name(enum vip_phase phase);
@@ -323,9 +334,15 @@ const char *rule_name(enum rule rule);
 const char *rule_help(enum rule rule);
 const char *event_name(enum event event);
 const char *cause_name(enum cause cause);
+const char *cause_label(enum cause cause);
 const char *cause_help(enum cause cause);
 const char *diagnosis_name(enum diagnosis_kind kind);
+const char *diagnosis_label(enum diagnosis_kind kind);
 const char *diagnosis_help(enum diagnosis_kind kind);
 const char *severity_name(enum severity severity); /* "error" "warning" "info" */
+
+/* The label for a name in an answer of the API. An unknown name is returned as it is. */
+const char *cause_label_of(const char *name);
+const char *diagnosis_label_of(const char *name);
 
 #endif

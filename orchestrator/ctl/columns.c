@@ -2,6 +2,7 @@
 #include "orchestrator/ctl/columns.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/words.h"
 #include "orchestrator/ctl/problems.h"
 
 #include <stdio.h>
@@ -199,6 +200,8 @@ const struct column vip_columns[] = {
 static void cell_diagnosis(struct cell *cell)
 {
     cell->value = json_text(json_object_get(cell->row, "diagnosis"), "kind");
+    if (!cell->is_raw)
+        cell->value = diagnosis_label_of(cell->value);
 }
 
 const struct column check_columns[] = {

@@ -90,7 +90,7 @@ static void look_at_target(struct obstacles *o)
     if (o->count > before)
         return; /* so that it is not said twice */
     if (!json_flag(target, "fit"))
-        add(o, "%s is not fit: %s", o->to, json_text(target, "unfit_reason"));
+        add(o, "%s is not fit, because %s", o->to, json_text(target, "unfit_reason"));
     else if (json_text(target, "unready_reason")[0] != '\0')
         add(o, "%s is not ready: %s", o->to, json_text(target, "unready_reason"));
     else if (strcmp(json_text(target, "state"), "warning") == 0)

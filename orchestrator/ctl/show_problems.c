@@ -1,5 +1,6 @@
 /* The problems in ephorctl status: each cause with its consequences, and what to do first. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/words.h"
 #include "orchestrator/ctl/problems.h"
 
 #include <stdio.h>
@@ -51,7 +52,7 @@ static void print_whole(const struct ctl *ctl, const json_t *problem)
     if (json_is_string(json_object_get(problem, "since")))
         printf(", since %s", out_clock(json_object_get(problem, "since"), clock));
     if (kind[0] != '\0')
-        printf(" [%s]", kind);
+        printf(" [%s]", diagnosis_label_of(kind));
     puts(problem_handled_note(problem));
 }
 

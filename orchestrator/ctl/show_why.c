@@ -1,6 +1,7 @@
 /* ephorctl why: the rules as they were looked at for a service; what is known about a node, an
  * address, a check or a controller; what is wrong with it, who sees that, and what to do. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/words.h"
 #include "orchestrator/ctl/columns.h"
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/ctl/terminal.h"
@@ -21,9 +22,12 @@ static void print_diagnosis(const json_t *thing, const char *indent)
     if (!json_is_object(diagnosis))
         return;
     printf("%sDiagnosis: ", indent);
-    out_text(json_text(diagnosis, "kind"));
-    printf(" (%s)\n%s  ", json_text(diagnosis, "help"), indent);
-    print_text(json_text(diagnosis, "evidence"));
+    out_text(diagnosis_label_of(json_text(diagnosis, "kind")));
+    printf(" (%s)\n", json_text(diagnosis, "help"));
+    if (json_text(diagnosis, "evidence")[0] != '\0') {
+        printf("%s  ", indent);
+        print_text(json_text(diagnosis, "evidence"));
+    }
     if (json_text(diagnosis, "next")[0] == '\0')
         return;
     printf("%s  Next: ", indent);
@@ -203,7 +207,7 @@ static void why_check(const struct ctl *ctl, const json_t *check)
         if (suspect[0] != '\0')
             printf(", now %s", suspect);
         if (strcmp(cause, "none") != 0)
-            printf(" (%s)", cause);
+            printf(" (%s)", cause_label_of(cause));
         puts(json_flag(opinion, "counts") ? "" : ", does not count");
     }
     print_census(check, "   observers: ");

@@ -276,7 +276,7 @@ static enum way_back way_back_of(const struct roll_view *view, const Ephor__Roll
         roll_because(why, "%s follows %s", name,
                      service_name(core_service(core, dependency_head(core, service))));
     else if (!core_is_fit(core, member, reason))
-        roll_because(why, "%s cannot return to %s: %s", name, entry->name, reason);
+        roll_because(why, "%s cannot return to %s, because %s", name, entry->name, reason);
     else if (core->rules >= RULES_DECLARED_STOP && is_beyond_stop(core, service))
         roll_because(why, "%s cannot be stopped on %s, which is unreachable", name,
                      core_node(core, core_member(core, s->active)->node)->name);

@@ -9,6 +9,7 @@
 #include "orchestrator/core/replication.h"
 #include "orchestrator/core/standbys.h"
 #include "orchestrator/core/unconfirmed_stop.h"
+#include "orchestrator/core/verdict.h"
 
 #include <string.h>
 
@@ -273,10 +274,10 @@ bool roll_is_undrained(const struct roll_view *view, const Ephor__RollNode *entr
                                 service_name(s), entry->name, s->rule,
                                 rule_name((enum rule)s->rule), service_name(s));
         if (roll_find_service(entry, s) != NULL && !dependency_is_up(core, service))
-            return roll_because(why, "%s does not work since it left %s: %s", service_name(s),
-                                entry->name,
+            return roll_because(why, "%s does not work since it left %s, because %s",
+                                service_name(s), entry->name,
                                 s->active == NONE ? "it has no active member"
-                                                  : core_member_text(core, s->active, text));
+                                                  : verdict_explain_member(core, s->active, text));
         if (s->state == STATE_CRITICAL && s->state_since_ms >= entry->began_ms && !entry->has_run &&
             may_recover(view, m))
             return roll_because(why, "%s has become critical during the drain of %s",
@@ -335,9 +336,9 @@ static bool is_member_down(const struct core *core, int32_t member, char why[LIN
     const struct member *m = core_member(core, member);
     char text[TEXT_SIZE];
     return should_run(core, member) && is_bad(m->state) &&
-           roll_because(why, "%s on %s is %s: %s", service_name(service_of(core, member)),
+           roll_because(why, "%s on %s is %s, because %s", service_name(service_of(core, member)),
                         core_node(core, m->node)->name, state_name((enum state)m->state),
-                        core_member_text(core, member, text));
+                        verdict_explain_member(core, member, text));
 }
 
 bool roll_is_unhealthy(const struct roll_view *view, const Ephor__RollNode *entry, int32_t node,

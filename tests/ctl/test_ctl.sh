@@ -188,7 +188,7 @@ play 'opinion node/n1/ping 1 slow'
 run 4 "no drill of web now: n1 is warning; see 'ephorctl why n1'" drill web --probe none --yes
 play 'opinion node/n1/ping 0 fine'
 play 'opinion web/n2/http 3 nobody looked'
-run 4 'n2 is not fit: its state is unknown: ' drill web --probe none --yes
+run 4 'n2 is not fit, because check http ' drill web --probe none --yes
 play 'opinion web/n2/http 0 fine'
 ./ephorctl --socket "$work/ctl.sock" pause >/dev/null
 run 4 "paused by root via ephorctl and would not act if the drill failed; run 'ephorctl resume' first" drill web --probe none --yes
@@ -246,9 +246,9 @@ run 2 "there is no 'notify all'" notify all ops
 # Text of plugins does not drive the terminal.
 play "opinion web/n2/http 1 $(printf 'red \033[31m and \302\23331m')"
 run 0 'red  [31m' why web
-run 0 'Diagnosis: service wrong (the node answers' why web
-run 0 'Next: it answers, so the network works: on n2' why web
-run 0 'Diagnosis: service wrong' why web/n2/http
+run 0 'Diagnosis: service problem (the node answers' why web
+run 0 'Next: on n2, read the log of the service' why web
+run 0 'Diagnosis: service problem' why web/n2/http
 run 0 '"kind": "service wrong"' why web/n2/http --json
 if ./ephorctl --socket "$work/ctl.sock" status | grep -q "$(printf '\033\|\302\233')"; then
     echo 'FAILED: an escape sequence got through'
@@ -385,9 +385,9 @@ mkdir "$work/state"
 cp "$here/replay.db" "$work/state/log.db"
 run 0 '-> rule  7  healthy             n1 is ok' \
     why web --at 2026-12-17T15:59:28Z --state-dir "$work/state"
-run 0 '-> rule  1  recovery-open       n1: restarting' \
+run 0 '-> rule  1  recovery-open       on n1, the restart command is running' \
     why web --at 2026-12-17T15:59:29Z --state-dir "$work/state"
-run 0 '"text": "n1: restarting"' --json why web --at 2026-12-17T15:59:29Z --state-dir "$work/state"
+run 0 '"text": "on n1, the restart command is running"' --json why web --at 2026-12-17T15:59:29Z --state-dir "$work/state"
 run 0 'is unknown: there was no policy yet' why web --at 2026-12-17T15:59:10Z --state-dir "$work/state"
 run 0 'is unknown: there is no' why web --at 10m --state-dir "$work/none"
 
@@ -459,7 +459,7 @@ wait "$follower" 2>/dev/null
 play 'census web/n2/http 2'
 run 0 'observers: 200 of 200 report critical' why web/n2/http
 run 0 '"critical": 200' why web/n2/http --json
-run 0 'observers: 200 of 200 report critical' why web
+run 0 'among the observers, 200 of 200 report critical' why web
 
 # Without a quorum, once an election would be over and the lease of the address has ended.
 play board

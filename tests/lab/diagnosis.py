@@ -141,23 +141,24 @@ class Faults:
         """Nothing is diagnosed any more."""
         wait_for("nothing is wrong any more", lambda: not self.of_all(), 25)
 
-    def shown_everywhere(self, service, word, evidence):
+    def shown_everywhere(self, service, word, label, evidence):
         """In ephorctl, on the page, in metrics and in the journal of the last controller."""
         last = self.cluster["c3"]
         wait_for(f"why tells '{evidence}'", lambda: all(  # who was just asking sees it break off first
             text in last.ctl("why", service).stdout
-            for text in (f"Diagnosis: {word}", evidence, "Next: ")))
+            for text in (f"Diagnosis: {label}", evidence, "Next: ")))
 
         def page(path):
             request = urllib.request.Request(f"http://127.0.0.1:{last.port}{path}",
                                              headers={"Accept": "text/html"})
             with urllib.request.urlopen(request, timeout=5) as answer:
                 return answer.read().decode()
-        claim(f">{word}</span>" in page("/") and evidence in page("/"), "not on the page")
+        claim(f">{label}</span>" in page("/") and evidence in page("/"), "not on the page")
         claim("Results by controller" in page(f"/services/{service}"), "no matrix on the service's page")
         claim(f'ephor_diagnosis{{object="{service}",kind="{word}"}} 1' in page("/metrics"),
               "not in metrics")
-        claim(any(f"critical (was ok): {word}: " in line["text"] for line in last.journal()),
+        claim(any(line["text"].startswith("critical (was ok)") and line["text"].endswith(f"({label})")
+                  for line in last.journal()),
               "not in the journal")
 
     def named_rightly(self, fault, word, group, name, evidence="", via="c1", seconds=20):
@@ -181,13 +182,13 @@ def faults_of_the_service(f):
     app, tls, named = "app/n1/app", "tls/n1/tls", "named/n1/named"
     f.stop_server()
     f.named_rightly("a service that was stopped", "service wrong", "checks", app, "refused")
-    f.shown_everywhere("app", "service wrong", "c1, c2 and c3: refused")
+    f.shown_everywhere("app", "service wrong", "service problem", "connections from c1, c2 and c3 are refused")
     f.start_server()
     f.calm()
     f.answer("500")
     f.certificate(-1)
     f.names("c1", "c2", "c3", known=False)
-    f.named_rightly("HTTP 500", "service wrong", "checks", app, "c1, c2 and c3: wrong")
+    f.named_rightly("HTTP 500", "service wrong", "checks", app, "checks from c1, c2 and c3 get an unexpected result")
     f.named_rightly("a certificate that has expired", "certificate", "checks", tls)
     f.named_rightly("a name that does not resolve", "name resolution", "checks", named)
     f.answer("body")
@@ -198,15 +199,15 @@ def faults_of_the_service(f):
     f.answer("fine")
     f.calm()
     f.answer("body")
-    f.named_rightly("a wrong body", "service wrong", "checks", app, "wrong")
+    f.named_rightly("a wrong body", "service wrong", "checks", app, "unexpected result")
     f.answer("closed")
-    f.named_rightly("connections that are broken off", "service wrong", "checks", app, "broken")
+    f.named_rightly("connections that are broken off", "service wrong", "checks", app, "interrupted")
     f.answer("slow")
-    f.named_rightly("slow answers", "service slow", "checks", app, "c1, c2 and c3: slow")
+    f.named_rightly("slow answers", "service slow", "checks", app, "checks from c1, c2 and c3 get slow answers")
     f.answer("fine")
     f.calm()
     os.kill(f.server.pid, signal.SIGSTOP)
-    f.named_rightly("a service that was stopped by SIGSTOP", "service hung", "checks", app, "hung")
+    f.named_rightly("a service that was stopped by SIGSTOP", "service hung", "checks", app, "not answered")
     os.kill(f.server.pid, signal.SIGCONT)
     f.calm()
 
@@ -215,22 +216,22 @@ def faults_of_the_way(f):
     app = "app/n1/app"
     f.filter("n1", "tcp dport 8080")
     f.named_rightly("a port that is filtered", "node's network", "checks", app,
-                    "c1, c2 and c3: silent")
+                    "checks from c1, c2 and c3 get no answer")
     f.unfilter("n1")
     f.filter("n1", "ip saddr 10.77.0.3 tcp dport 8080")
     f.named_rightly("a port that is filtered for one", "path from one controller", "checks", app,
-                    "c3: silent; c1 and c2: ok")
+                    "checks from c3 get no answer; checks from c1 and c2 succeed")
     f.unfilter("n1")
     f.calm()
     f.lose("n1", 5)
-    f.named_rightly("half of the packets lost", "node's network", "checks", "node/n1/loss", "loss")
+    f.named_rightly("half of the packets lost", "node's network", "checks", "node/n1/loss", "are lost")
     f.unfilter("n1")
     f.calm()
     f.filter("n1", "iif eth0 tcp dport != 22")
     f.filter("n2", "ip saddr 10.77.0.2")
     f.named_rightly("all but SSH filtered", "node's network", "nodes", "n1", "SSH works")
     f.named_rightly("a node that one controller does not reach", "path from one controller",
-                    "nodes", "n2", "c2: silent; c1 and c3: ok")
+                    "nodes", "n2", "checks from c2 get no answer; checks from c1 and c3 get answers")
     f.unfilter("n1")
     f.unfilter("n2")
     f.calm()
@@ -252,7 +253,7 @@ def faults_of_controllers(f, lab):
     f.named_rightly("a controller that was stopped by SIGSTOP", "controller cut off", "controllers",
                     "c3")
     f.signal(cluster["c3"], signal.SIGCONT)
-    told(cluster, "diagnosis c3: controller ill: c3 is late", before)
+    told(cluster, "diagnosis c3: controller problem: c3 is lagging", before)
     f.named.append("a controller that goes on after SIGSTOP")
     f.calm()
     trigger = os.path.join(cluster["c3"].home, "io-errors")
@@ -270,7 +271,7 @@ def faults_of_nodes(f, lab):
     f.named_rightly("a node that hears nothing", "node dead", "nodes", "n1")
     f.named_rightly("a service on it", "node dead", "checks", "app/n1/app")
     lab.lab("undrop", 1)
-    told(f.cluster, "diagnosis n1: node dead: over", before)
+    told(f.cluster, "diagnosis n1: 'node down' no longer applies", before)
     f.calm()
     for name in ("cli", "n2"):
         subprocess.run(["ip", "-n", lab.ns("sw"), "link", "set", name, "down"], check=True)
@@ -279,7 +280,7 @@ def faults_of_nodes(f, lab):
     lab.lab("cut", 1)
     wait_for("many at once", lambda: ("many at once", "lab") in f.of_all())
     f.named.append("everything at once")
-    told(f.cluster, "diagnosis lab: many at once", before)
+    told(f.cluster, "diagnosis lab: widespread failure", before)
     lab.lab("heal", 1)
     for name in ("cli", "n2"):
         subprocess.run(["ip", "-n", lab.ns("sw"), "link", "set", name, "up"], check=True)

@@ -16,7 +16,7 @@ def with_check(name: str, text: str) -> list[tuple[str, str]]:
 @scenario(settings=HASTY, edits=with_check("script", SCRIPT), seconds=30)
 def a_vrrp_script_that_ends_with_1_is_a_failure(lab: Lab) -> None:
     lab.lab("on", 1, "touch", "/run/unwell")
-    lab.in_journal("decision web: move from n1 to n2: script: exit status 1", 40)
+    lab.in_journal("decision web: move from n1 to n2: check script is critical on n1: exit status 1", 40)
     lab.client_reaches("n2")
 
 
@@ -30,5 +30,5 @@ def a_service_leaves_a_node_whose_cable_is_unplugged(lab: Lab) -> None:
     lab.start()
     lab.settled()
     lab.lab("on", 1, "ip", "link", "set", "front1", "down")
-    lab.in_journal("decision web: move from n1 to n2: link: exit status 1", 40)
+    lab.in_journal("decision web: move from n1 to n2: check link is critical on n1: exit status 1", 40)
     lab.client_reaches("n2")

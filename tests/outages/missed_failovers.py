@@ -26,7 +26,7 @@ def gocardless_2017_three_settings_block_the_promotion(lab: Lab) -> None:
     wait_for("both are placed", lambda: active_nodes(lab) == {"web": "n1", "backup": "n2"}, 40)
     claim("services.*.apart" in predicted_causes(lab), f"the analysis reports {predicted_causes(lab)}")
     lab.lab("power", 1, "off")
-    lab.in_journal("hold web: .*n2: backup is active there, and both must be apart", 30)
+    lab.in_journal("hold web: .*apart from backup, which is active on n2", 30)
     stays("it stays down", lambda: not lab.has_address(2), 3)
     lab.ctl("failover", "backup", "--yes")
     lab.client_reaches("n2", 40)

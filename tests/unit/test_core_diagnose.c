@@ -115,10 +115,12 @@ END_TEST
 START_TEST(service_wrong)
 {
     static const enum cause causes[] = {CAUSE_WRONG, CAUSE_REFUSED, CAUSE_BROKEN};
+    static const char *const evidence[] = {"checks from c1, c2 and c3 get an unexpected result",
+                                           "connections from c1, c2 and c3 are refused",
+                                           "connections from c1, c2 and c3 are interrupted"};
     for (size_t i = 0; i < 3; i++) {
         all_see(0, STATE_CRITICAL, causes[i]);
-        ASSERT_CHECK(0, WRONG, "c1, c2 and c3: ");
-        ck_assert_ptr_nonnull(strstr(d.evidence, cause_name(causes[i])));
+        ASSERT_CHECK(0, WRONG, evidence[i]);
         ck_assert_ptr_nonnull(strstr(d.next, "on n1"));
         ASSERT_MEMBER(0, WRONG, "");
     }
@@ -126,18 +128,21 @@ START_TEST(service_wrong)
     ASSERT_NODE(0, NONE, "");
     nothing_else_is_wrong(0);
     bench_see(&b, 1, 1, STATE_CRITICAL, CAUSE_WRONG); /* an answer, although only one got it */
-    ASSERT_CHECK(1, WRONG, "c1: wrong; c2 and c3: ok");
+    ASSERT_CHECK(1, WRONG,
+                 "checks from c1 get an unexpected result; checks from c2 and c3 succeed");
 }
 END_TEST
 
 START_TEST(service_hung)
 {
     all_see(0, STATE_CRITICAL, CAUSE_HUNG);
-    ASSERT_CHECK(0, HUNG, "c1, c2 and c3: hung");
+    ASSERT_CHECK(0, HUNG, "connections from c1, c2 and c3 are accepted but not answered");
     ASSERT_MEMBER(0, HUNG, "");
     nothing_else_is_wrong(0);
     bench_see(&b, 3, 0, STATE_CRITICAL, CAUSE_SILENT);
-    ASSERT_CHECK(0, HUNG, "c1 and c2: hung; c3: silent"); /* most of them */
+    ASSERT_CHECK(0, HUNG,
+                 "connections from c1 and c2 are accepted but not answered; checks from c3 get no "
+                 "answer"); /* most of them */
 }
 END_TEST
 
@@ -145,7 +150,7 @@ START_TEST(the_newest_answer_counts)
 {
     all_see(0, STATE_CRITICAL, CAUSE_REFUSED);
     bench_doubt(&b, 1, 0, STATE_CRITICAL, STATE_OK, 1);
-    ASSERT_CHECK(0, WRONG, "c2 and c3: refused; c1: ok");
+    ASSERT_CHECK(0, WRONG, "connections from c2 and c3 are refused; checks from c1 succeed");
 }
 END_TEST
 
@@ -188,7 +193,7 @@ END_TEST
 START_TEST(name_resolution)
 {
     all_see(0, STATE_UNKNOWN, CAUSE_NAME);
-    ASSERT_CHECK(0, NAME, "c1, c2 and c3: name");
+    ASSERT_CHECK(0, NAME, "the name does not resolve on c1, c2 and c3");
     nothing_else_is_wrong(0);
 }
 END_TEST
@@ -196,7 +201,7 @@ END_TEST
 START_TEST(what_is_not_told_is_unknown)
 {
     all_see(0, STATE_CRITICAL, CAUSE_NONE);
-    ASSERT_CHECK(0, UNKNOWN, "c1, c2 and c3: bad");
+    ASSERT_CHECK(0, UNKNOWN, "checks from c1, c2 and c3 do not succeed");
 }
 END_TEST
 
@@ -205,16 +210,17 @@ END_TEST
 START_TEST(node_dead)
 {
     all_lose(0);
-    ck_assert(bench_told(&b, EVENT_DIAGNOSIS, "node dead: c1, c2 and c3: silent; no SSH"));
-    ASSERT_NODE(0, DEAD, "no SSH");
-    ASSERT_CHECK(0, DEAD, "c1, c2 and c3: silent");
-    ASSERT_CHECK(4, DEAD, "unreachable");
+    ck_assert(bench_told(&b, EVENT_DIAGNOSIS,
+                         "node down: checks from c1, c2 and c3 get no answer; SSH does not work"));
+    ASSERT_NODE(0, DEAD, "SSH does not work");
+    ASSERT_CHECK(0, DEAD, "checks from c1, c2 and c3 get no answer");
+    ASSERT_CHECK(4, DEAD, "there is no route from c1, c2 and c3");
     ASSERT_MEMBER(0, DEAD, "");
     nothing_else_is_wrong(0);
     all_see(0, STATE_OK, CAUSE_NONE);
-    ck_assert(bench_told(&b, EVENT_DIAGNOSIS, "node dead: over") ||
+    ck_assert(bench_told(&b, EVENT_DIAGNOSIS, "'node down' no longer applies") ||
               b.core->controllers[0].diagnosis == DIAGNOSIS_NONE);
-    ASSERT_NODE(0, NETWORK, "in part");
+    ASSERT_NODE(0, NETWORK, "only some checks");
 }
 END_TEST
 
@@ -230,8 +236,8 @@ END_TEST
 START_TEST(a_port_that_is_filtered_is_the_nodes_network)
 {
     all_see(0, STATE_CRITICAL, CAUSE_SILENT);
-    ASSERT_CHECK(0, NETWORK, "c1, c2 and c3: silent");
-    ASSERT_NODE(0, NETWORK, "c1, c2 and c3: in part");
+    ASSERT_CHECK(0, NETWORK, "checks from c1, c2 and c3 get no answer");
+    ASSERT_NODE(0, NETWORK, "only some checks from c1, c2 and c3 get an answer");
     for (uint32_t seat = 1; seat <= SEATS; seat++)
         bench_reach_from(&b, seat, "n1", false);
     ASSERT_CHECK(0, NETWORK, ""); /* db is still heard */
@@ -242,7 +248,7 @@ END_TEST
 START_TEST(partial_loss_is_the_nodes_network)
 {
     all_see(0, STATE_WARNING, CAUSE_LOSS);
-    ASSERT_CHECK(0, NETWORK, "loss");
+    ASSERT_CHECK(0, NETWORK, "some packets from c1, c2 and c3 are lost");
     nothing_else_is_wrong(0);
 }
 END_TEST
@@ -251,8 +257,8 @@ START_TEST(two_that_do_not_get_there_are_no_path_from_one)
 {
     loses(1, 0);
     loses(2, 0);
-    ASSERT_CHECK(0, NETWORK, "c1 and c2: silent; c3: ok");
-    ASSERT_NODE(0, NETWORK, "c1 and c2: silent; c3: ok");
+    ASSERT_CHECK(0, NETWORK, "checks from c1 and c2 get no answer; checks from c3 succeed");
+    ASSERT_NODE(0, NETWORK, "checks from c1 and c2 get no answer; checks from c3 get answers");
     nothing_else_is_wrong(0);
 }
 END_TEST
@@ -261,7 +267,7 @@ START_TEST(only_ssh_is_missing)
 {
     for (uint32_t seat = 1; seat <= SEATS; seat++)
         bench_reach_from(&b, seat, "n1", false);
-    ASSERT_NODE(0, SSH, "no SSH");
+    ASSERT_NODE(0, SSH, "SSH does not work");
     ck_assert_ptr_nonnull(strstr(d.next, "node add n1"));
     bench_reach_from(&b, 1, "n1", true);
     bench_reach_from(&b, 2, "n1", true);
@@ -283,7 +289,7 @@ START_TEST(parent_failed)
     all_lose(1);
     ASSERT_NODE(1, DEAD, ""); /* one of two parents is left */
     all_lose(2);
-    ASSERT_NODE(1, PARENT, "silent");
+    ASSERT_NODE(1, PARENT, "get no answer");
     ASSERT_CHECK(1, PARENT, "");
     ASSERT_MEMBER(1, PARENT, "");
     ck_assert_ptr_nonnull(strstr(d.next, "check n1 and n3 first; n2 is reached through"));
@@ -299,12 +305,12 @@ END_TEST
 START_TEST(path_from_one_controller)
 {
     loses(1, 0);
-    ASSERT_CHECK(0, PATH, "c1: silent; c2 and c3: ok");
+    ASSERT_CHECK(0, PATH, "checks from c1 get no answer; checks from c2 and c3 succeed");
     ck_assert_ptr_nonnull(strstr(d.next, "on c1, try 'ip route get 10.9.0.1'"));
-    ASSERT_NODE(0, PATH, "c1: silent; c2 and c3: ok");
+    ASSERT_NODE(0, PATH, "checks from c1 get no answer; checks from c2 and c3 get answers");
     nothing_else_is_wrong(0);
     bench_see(&b, 1, 1, STATE_CRITICAL, CAUSE_REFUSED); /* a firewall may refuse, too */
-    ASSERT_CHECK(1, PATH, "c1: refused");
+    ASSERT_CHECK(1, PATH, "connections from c1 are refused");
 }
 END_TEST
 
@@ -325,7 +331,7 @@ START_TEST(losing_the_only_node_is_no_being_cut_off)
         bench_see(&b, seat, 1, seat == 3 ? STATE_CRITICAL : STATE_OK, CAUSE_SILENT);
     }
     ASSERT_CONTROLLER(3, NONE, "");
-    ASSERT_NODE(0, PATH, "c3: silent; c1 and c2: ok");
+    ASSERT_NODE(0, PATH, "checks from c3 get no answer; checks from c1 and c2 get answers");
 }
 END_TEST
 
@@ -333,8 +339,8 @@ START_TEST(two_controllers_each_with_one_path_lost)
 {
     loses(1, 0);
     loses(2, 1);
-    ASSERT_NODE(0, PATH, "c1: silent");
-    ASSERT_NODE(1, PATH, "c2: silent");
+    ASSERT_NODE(0, PATH, "checks from c1 get no answer");
+    ASSERT_NODE(1, PATH, "checks from c2 get no answer");
     for (uint32_t seat = 1; seat <= SEATS; seat++)
         ASSERT_CONTROLLER(seat, NONE, "");
 }
@@ -352,16 +358,16 @@ START_TEST(controller_cut_off_from_the_nodes)
 {
     for (uint32_t node = 0; node < 3; node++)
         loses(3, node);
-    ck_assert(bench_told(&b, EVENT_DIAGNOSIS, "controller cut off: c3 gets no answer") ||
+    ck_assert(bench_told(&b, EVENT_DIAGNOSIS, "controller disconnected: c3 gets no answer") ||
               b.core->controllers[2].diagnosis == DIAGNOSIS_CUT_OFF);
     ASSERT_CONTROLLER(3, CUT_OFF, "c3 gets no answer to 6 of its 8 checks; others do");
-    ASSERT_CHECK(0, CUT_OFF, "c3: silent; c1 and c2: ok");
+    ASSERT_CHECK(0, CUT_OFF, "checks from c3 get no answer; checks from c1 and c2 succeed");
     ASSERT_CONTROLLER(1, NONE, "");
     for (int32_t n = 0; n < 4; n++)
         ASSERT_NODE(n, NONE, "");
     all_see(0, STATE_CRITICAL, CAUSE_REFUSED); /* beside it, something else is seen */
     bench_see(&b, 3, 0, STATE_CRITICAL, CAUSE_SILENT);
-    ASSERT_CHECK(0, WRONG, "c1 and c2: refused; c3: silent");
+    ASSERT_CHECK(0, WRONG, "connections from c1 and c2 are refused; checks from c3 get no answer");
 }
 END_TEST
 
@@ -377,20 +383,21 @@ END_TEST
 START_TEST(controller_that_is_absent_or_blind_is_cut_off)
 {
     bench_presence(&b, 3, false, 0);
-    ck_assert(bench_told(&b, EVENT_DIAGNOSIS, "controller cut off: c3 does not reach leader c1"));
+    ck_assert(
+        bench_told(&b, EVENT_DIAGNOSIS, "controller disconnected: c3 does not reach leader c1"));
     ASSERT_CONTROLLER(3, CUT_OFF, "c3 does not reach leader c1");
     bench_presence(&b, 3, true, 3);
-    ck_assert(bench_told(&b, EVENT_DIAGNOSIS, "controller cut off: over"));
+    ck_assert(bench_told(&b, EVENT_DIAGNOSIS, "'controller disconnected' no longer applies"));
     ASSERT_CONTROLLER(3, NONE, "");
     bench_sight(&b, 2, false);
-    ASSERT_CONTROLLER(2, CUT_OFF, "c2 reports that it cannot check: no uplink");
+    ASSERT_CONTROLLER(2, CUT_OFF, "c2 reports that it cannot check (no uplink)");
 }
 END_TEST
 
 START_TEST(controller_that_lags_is_ill)
 {
     bench_calm(&b, 2, false);
-    ASSERT_CONTROLLER(2, ILL, "c2 is late: slow timer");
+    ASSERT_CONTROLLER(2, ILL, "c2 is lagging (slow timer)");
     ck_assert_ptr_nonnull(strstr(d.next, "vmstat"));
 }
 END_TEST
@@ -398,8 +405,8 @@ END_TEST
 START_TEST(controller_without_dns_is_ill)
 {
     bench_see(&b, 2, 0, STATE_UNKNOWN, CAUSE_NAME);
-    ASSERT_CONTROLLER(2, ILL, "DNS: on c2 the name of web/n1/http does not resolve");
-    ASSERT_CHECK(0, ILL, "c2: name; c1 and c3: ok");
+    ASSERT_CONTROLLER(2, ILL, "DNS on c2 does not resolve the name in web/n1/http");
+    ASSERT_CHECK(0, ILL, "the name does not resolve on c2; checks from c1 and c3 succeed");
     ck_assert_ptr_nonnull(strstr(d.next, "on c2, check /etc/resolv.conf"));
 }
 END_TEST
@@ -408,9 +415,9 @@ START_TEST(controller_that_cannot_ask_is_ill)
 {
     bench_see(&b, 2, 0, STATE_UNKNOWN, CAUSE_LOCAL);
     ASSERT_CONTROLLER(2, ILL, "c2 cannot run web/n1/http; others can");
-    ASSERT_CHECK(0, ILL, "c2: local");
+    ASSERT_CHECK(0, ILL, "the check cannot be run on c2");
     all_see(0, STATE_UNKNOWN, CAUSE_LOCAL); /* a program that is missing everywhere */
-    ASSERT_CHECK(0, ILL, "c1, c2 and c3: local");
+    ASSERT_CHECK(0, ILL, "the check cannot be run on c1, c2 and c3");
     ASSERT_CONTROLLER(2, NONE, "");
 }
 END_TEST
@@ -419,7 +426,7 @@ START_TEST(when_all_are_blind_nobody_sees)
 {
     for (uint32_t seat = 1; seat <= SEATS; seat++)
         bench_sight(&b, seat, false);
-    ASSERT_CHECK(0, CUT_OFF, "c1, c2 and c3: cannot see");
+    ASSERT_CHECK(0, CUT_OFF, "no checks are possible from c1, c2 and c3");
     ASSERT_NODE(0, NONE, "");
 }
 END_TEST
@@ -430,10 +437,11 @@ START_TEST(who_is_alone_in_silence_knows_nothing)
     bench_presence(&b, 3, false, 0);
     for (uint32_t node = 0; node < 4; node++)
         loses(1, node);
-    ASSERT_CHECK(0, UNKNOWN, "c1: silent");
-    ASSERT_NODE(0, UNKNOWN, "c1: silent; no SSH");
+    ASSERT_CHECK(0, UNKNOWN, "checks from c1 get no answer");
+    ASSERT_NODE(0, UNKNOWN, "checks from c1 get no answer; SSH does not work");
     bench_see(&b, 1, 3, STATE_OK, CAUSE_NONE);
-    ASSERT_NODE(0, DEAD, "c1: silent; no SSH"); /* it hears of another one */
+    ASSERT_NODE(0, DEAD,
+                "checks from c1 get no answer; SSH does not work"); /* it hears of another one */
 }
 END_TEST
 
@@ -446,7 +454,7 @@ START_TEST(before_anybody_looked_nothing_is_known)
     ASSERT_NODE(0, NONE, "");
     bench_board(&b, "VVV");
     bench_presence(&b, 1, true, 1);
-    ASSERT_CHECK(0, UNKNOWN, "c1, c2 and c3: no result yet");
+    ASSERT_CHECK(0, UNKNOWN, "there is no result from c1, c2 and c3 yet");
     core_diagnose_all(b.core, &d);
     ASSERT_DIAGNOSIS(NONE, "");
 }
@@ -490,9 +498,9 @@ START_TEST(a_member_suffers_from_its_node)
 {
     look_at_nodes();
     all_see(4, STATE_CRITICAL, CAUSE_WRONG); /* its load, perhaps */
-    ASSERT_NODE(0, WRONG, "c1, c2 and c3: wrong");
+    ASSERT_NODE(0, WRONG, "checks from c1, c2 and c3 get an unexpected result");
     ck_assert_int_eq(core_member(b.core, 0)->state, STATE_CRITICAL);
-    ASSERT_MEMBER(0, WRONG, "c1, c2 and c3: wrong");
+    ASSERT_MEMBER(0, WRONG, "checks from c1, c2 and c3 get an unexpected result");
 }
 END_TEST
 
@@ -520,18 +528,98 @@ START_TEST(what_one_controller_sees_well_is_not_many_at_once)
 }
 END_TEST
 
+/* ---------------------------------------------------------------- wording */
+
+START_TEST(a_single_controller_adds_no_evidence)
+{
+    bench_board(&b, "V");
+    bench_see(&b, 1, 0, STATE_CRITICAL, CAUSE_WRONG);
+    ASSERT_CHECK(0, WRONG, "");
+    ck_assert_str_eq(d.evidence, "");
+}
+END_TEST
+
+START_TEST(commands_for_a_node_are_advised_only_if_a_login_works)
+{
+    all_see(0, STATE_CRITICAL, CAUSE_SILENT);
+    ASSERT_CHECK(0, NETWORK, "");
+    ck_assert_ptr_nonnull(strstr(d.next, "on n1, check 'ip -s link'"));
+    for (uint32_t seat = 1; seat <= SEATS; seat++)
+        bench_reach_from(&b, seat, "n1", false);
+    ASSERT_CHECK(0, NETWORK, "");
+    ck_assert_ptr_null(strstr(d.next, "on n1"));
+    ck_assert_ptr_nonnull(strstr(d.next, "on a controller, 'mtr 10.9.0.1'"));
+}
+END_TEST
+
+/* `colons` is the number that the text may contain. */
+static void assert_plain(const char *text, int colons)
+{
+    static const char *const internal[] = {
+        "wrong",          "bad",       "ill",        "silent",  "hung",        "broken",
+        "local",          "dead",      "seat",       "in part", "cut off",     "over limit",
+        "node's network", "path from", "cannot see", "no SSH",  "many at once"};
+    for (size_t i = 0; i < sizeof(internal) / sizeof(internal[0]); i++)
+        ck_assert_msg(!text_has_word(text, internal[i]), "'%s' in '%s'", internal[i], text);
+    for (const char *at = text; (at = strstr(at, ": ")) != NULL; at++)
+        ck_assert_msg(colons-- > 0, "too many colons in '%s'", text);
+}
+
+static void assert_diagnoses_are_plain(void)
+{
+    struct diagnosis all[5];
+    core_diagnose_check(b.core, 0, &all[0]);
+    core_diagnose_member(b.core, 0, &all[1]);
+    core_diagnose_node(b.core, 0, &all[2]);
+    core_diagnose_controller(b.core, 1, &all[3]);
+    core_diagnose_all(b.core, &all[4]);
+    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+        assert_plain(all[i].evidence, 0);
+        assert_plain(all[i].next, 1);
+    }
+    for (uint32_t i = 0; i < b.effects.count; i++) /* a decision is followed by its reason */
+        assert_plain(b.effects.lines[i].text, b.effects.lines[i].event == EVENT_DECISION ? 2 : 1);
+}
+
+START_TEST(no_internal_word_reaches_people)
+{
+    for (enum diagnosis_kind kind = DIAGNOSIS_UNKNOWN; kind < DIAGNOSIS_COUNT; kind++) {
+        assert_plain(diagnosis_label_of(diagnosis_name(kind)), 0);
+        assert_plain(diagnosis_help(kind), 0);
+    }
+    for (enum cause cause = CAUSE_NONE; cause < CAUSE_COUNT; cause++) {
+        assert_plain(cause_label_of(cause_name(cause)), 0);
+        assert_plain(cause_help(cause), 0);
+        for (uint32_t i = 0; i < SEATS * CHECKS; i++) { /* ever more checks fail */
+            struct opinion_change change = {
+                .check = i / SEATS, .state = STATE_CRITICAL, .text = "output", .cause = cause};
+            bench_take(
+                &b, (struct fact){.kind = FACT_OPINIONS,
+                                  .opinions = {i % SEATS + 1, b.core->policy_index, &change, 1}});
+            assert_diagnoses_are_plain();
+        }
+        gather("VVV");
+    }
+    bench_presence(&b, 3, false, 0);
+    ASSERT_CONTROLLER(3, CUT_OFF, "");
+    assert_plain(d.evidence, 0);
+}
+END_TEST
+
 /* ---------------------------------------------------------------- the journal, the snapshot */
 
 START_TEST(verdicts_are_told_with_their_word)
 {
     bench_see(&b, 1, 0, STATE_CRITICAL, CAUSE_REFUSED);
     bench_see(&b, 2, 0, STATE_CRITICAL, CAUSE_REFUSED);
-    ck_assert(bench_told(&b, EVENT_CHECK, "critical (was ok): service wrong: refused"));
-    ck_assert(bench_told(&b, EVENT_MEMBER, "is critical (was ok): service wrong: http: refused"));
+    ck_assert(bench_told(&b, EVENT_CHECK, "critical (was ok): refused (service problem)"));
+    ck_assert(
+        bench_told(&b, EVENT_MEMBER,
+                   "is critical (was ok) according to check http: refused (service problem)"));
     all_see(0, STATE_OK, CAUSE_NONE);
     bench_see(&b, 1, 0, STATE_CRITICAL, CAUSE_HUNG);
     bench_see(&b, 2, 0, STATE_CRITICAL, CAUSE_HUNG);
-    ck_assert(bench_told(&b, EVENT_CHECK, "critical (was ok): service hung: hung"));
+    ck_assert(bench_told(&b, EVENT_CHECK, "critical (was ok): hung (service not responding)"));
     bench_see(&b, 1, 0, STATE_OK, CAUSE_NONE);
     ck_assert(bench_told(&b, EVENT_CHECK, "ok (was critical): none"));
 }
@@ -641,7 +729,7 @@ START_TEST(a_vip_that_nobody_holds)
     core_vip(b.core, 0)->holder = NONE;
     stale_link(b.core);
     all_see(1, STATE_CRITICAL, CAUSE_SILENT);
-    ASSERT_CHECK(1, UNKNOWN, "c1, c2 and c3: silent; no node holds the address");
+    ASSERT_CHECK(1, UNKNOWN, "checks from c1, c2 and c3 get no answer; no node holds the address");
 }
 END_TEST
 
@@ -683,6 +771,9 @@ int main(void)
     tcase_add_test(tcase, a_member_suffers_from_its_node);
     tcase_add_test(tcase, one_after_the_other_is_not_many_at_once);
     tcase_add_test(tcase, what_one_controller_sees_well_is_not_many_at_once);
+    tcase_add_test(tcase, a_single_controller_adds_no_evidence);
+    tcase_add_test(tcase, commands_for_a_node_are_advised_only_if_a_login_works);
+    tcase_add_test(tcase, no_internal_word_reaches_people);
     tcase_add_test(tcase, verdicts_are_told_with_their_word);
     tcase_add_test(tcase, a_new_leader_tells_nothing_again);
     tcase_add_test(tcase, a_snapshot_brings_the_same_diagnoses);

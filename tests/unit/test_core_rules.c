@@ -121,7 +121,8 @@ START_TEST(test_rule_05_no_candidate)
     bench_say(&b, 1, 1, STATE_CRITICAL);
     bench_say(&b, 1, 0, STATE_CRITICAL);
     ck_assert_int_eq(bench_rule(&b), RULE_NO_CANDIDATE);
-    ck_assert(bench_told(&b, EVENT_HOLD, "n2: it is critical"));
+    ck_assert(
+        bench_told(&b, EVENT_HOLD, "no other member is fit, because check http is critical on n2"));
     ck_assert_uint_ne(bench_order(&b, ORDER_HOLD, "n1"), 0); /* it stays where it is */
     bench_say(&b, 1, 1, STATE_OK);
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
@@ -350,7 +351,9 @@ START_TEST(test_rule_12_move)
 {
     open_settled();
     bench_say(&b, 1, 0, STATE_CRITICAL);
-    ck_assert(bench_told(&b, EVENT_DECISION, "move from n1 to n2: http: refused (rule 12, move)"));
+    ck_assert(
+        bench_told(&b, EVENT_DECISION,
+                   "move from n1 to n2: check http is critical on n1: refused (rule 12, move)"));
     ck_assert_uint_eq(bench_order(&b, ORDER_HOLD, "n2"), 0); /* not before the release */
     move_over("n1", "n2");
     ck_assert_uint_eq(bench_order(&b, ORDER_HOLD, "n1"), 0);

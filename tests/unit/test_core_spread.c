@@ -94,7 +94,9 @@ START_TEST(test_rule_24_only_what_has_to_move_does)
 {
     open_settled();
     bench_say(&b, 1, 0, STATE_CRITICAL);
-    ck_assert(bench_told(&b, EVENT_DECISION, "10.0.0.1 leaves n1: http: refused (rule 12, move)"));
+    ck_assert(
+        bench_told(&b, EVENT_DECISION,
+                   "10.0.0.1 leaves n1: check http is critical on n1: refused (rule 12, move)"));
     carry_out();
     ck_assert_str_eq(places(), "2233");
     ck_assert_int_eq(web()->state, STATE_WARNING);

@@ -168,7 +168,7 @@ START_TEST(test_requests_and_their_replies)
         {VERB_MAINTENANCE_ON, "", "n2", true,
          "in maintenance: its services move away when another member is fit, and no new ones move "
          "to it"},
-        {VERB_FAILOVER, "web", "n2", false, "n2 is not fit: n2 is in maintenance"},
+        {VERB_FAILOVER, "web", "n2", false, "n2 is not fit, because n2 is in maintenance"},
         {VERB_FAILOVER, "web", "", false,
          "no other member of web is fit; 'ephorctl why web' shows the reasons"},
         {VERB_MAINTENANCE_OFF, "", "n2", true, "maintenance has ended"},
@@ -253,14 +253,16 @@ START_TEST(test_a_whole_failover_as_its_journal)
     trace_add();
     bench_done(&b, ORDER_HOLD, "n2");
     trace_add();
-    ck_assert_str_eq(trace, "check web/n1/http: critical (was ok): refused\n"
-                            "member web on n1: is critical (was ok): http: refused\n"
-                            "decision web: move from n1 to n2: http: refused (rule 12, move)\n"
-                            "vip front: 10.0.0.1 has to be released by n1\n"
-                            "vip front: 10.0.0.1 is free: n1 released it\n"
-                            "vip front: 10.0.0.1 granted to n2\n"
-                            "vip front: 10.0.0.1 is held by n2\n"
-                            "service web: is active on n2\n");
+    ck_assert_str_eq(
+        trace,
+        "check web/n1/http: critical (was ok): refused\n"
+        "member web on n1: is critical (was ok) according to check http: refused\n"
+        "decision web: move from n1 to n2: check http is critical on n1: refused (rule 12, move)\n"
+        "vip front: 10.0.0.1 has to be released by n1\n"
+        "vip front: 10.0.0.1 is free: n1 released it\n"
+        "vip front: 10.0.0.1 granted to n2\n"
+        "vip front: 10.0.0.1 is held by n2\n"
+        "service web: is active on n2\n");
 }
 END_TEST
 

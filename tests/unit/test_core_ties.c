@@ -287,7 +287,8 @@ START_TEST(test_apart_never_on_one_node)
     carry_out();
     ck_assert_str_eq(place(WEB), "n3");
     bench_ask(&b, VERB_FAILOVER, "db", "n3");
-    ck_assert_str_eq(b.effects.reply, "n3 is not fit: web is active there, and both must be apart");
+    ck_assert_str_eq(b.effects.reply,
+                     "n3 is not fit, because it must be apart from web, which is active on n3");
 }
 END_TEST
 

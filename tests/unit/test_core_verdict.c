@@ -188,7 +188,7 @@ START_TEST(test_one_on_the_link_tells_who_answers)
     ck_assert_int_eq(diagnosis.kind, DIAGNOSIS_NONE);
     bench_see(&b, 2, 3, STATE_CRITICAL, CAUSE_WRONG);
     ck_assert_int_eq(check->state, STATE_CRITICAL);
-    ck_assert(bench_told(&b, EVENT_CHECK, "address taken"));
+    ck_assert(bench_told(&b, EVENT_CHECK, "(address conflict)"));
     core_diagnose_check(b.core, 3, &diagnosis);
     ck_assert_ptr_nonnull(strstr(diagnosis.next, "ip addr show to 10.0.0.1"));
     bench_see(&b, 2, 3, STATE_CRITICAL, CAUSE_SILENT);

@@ -187,7 +187,7 @@ START_TEST(an_unhealthy_node_gets_no_services)
 {
     w.nodes[1].breaks = true;
     start();
-    assert_stops("on n1 is critical: up: connection refused");
+    assert_stops("on n1 is critical, because check up is critical on n1: connection refused");
     ck_assert(is_in_maintenance(1));
     ck_assert_str_eq(w.order, "1");
 }

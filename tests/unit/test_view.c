@@ -476,11 +476,12 @@ END_TEST
 static void check_words_on_pages(const struct play *play)
 {
     ck_assert(page_says(play, "/services/web", "id=\"sights\""));
-    ck_assert(page_says(play, "/services/web", ">service wrong</span>"));
+    ck_assert(page_says(play, "/services/web", ">service problem</span>"));
     ck_assert(page_says(play, "/services/web", "cannot see"));
-    ck_assert(page_says(play, "/", ">service wrong</span>"));
-    ck_assert(page_says(play, "/", "c1: wrong; c2: no result yet"));
-    ck_assert(page_says(play, "/", ">controller cut off</span>"));
+    ck_assert(page_says(play, "/", ">service problem</span>"));
+    ck_assert(page_says(play, "/",
+                        "checks from c1 get an unexpected result; there is no result from c2 yet"));
+    ck_assert(page_says(play, "/", ">controller disconnected</span>"));
 }
 
 START_TEST(the_word_is_in_every_view)
@@ -495,7 +496,8 @@ START_TEST(the_word_is_in_every_view)
     json = status_of(&play);
     ck_assert_str_eq(kind_at(json, "checks", 0, "kind"), "service wrong");
     ck_assert_str_eq(kind_at(json, "checks", 0, "evidence"),
-                     "c1: wrong; c2: no result yet; c3: cannot see");
+                     "checks from c1 get an unexpected result; there is no result from c2 yet; no "
+                     "checks are possible from c3");
     ck_assert_ptr_nonnull(strstr(kind_at(json, "checks", 0, "next"), "on n1"));
     ck_assert_str_eq(kind_at(json, "controllers", 2, "kind"), "controller cut off");
     json_decref(json);

@@ -94,8 +94,8 @@ static void answer_attempt(struct notifier *n, struct attempt *attempt, int err,
         reply_error(n->counts, attempt->handler, http, 500, "not_delivered", message);
         return;
     }
-    text_format(message, sizeof(message), "%s has it%s%.900s", attempt->receiver,
-                is_partial ? ", but " : "", is_partial ? text : "");
+    text_format(message, sizeof(message), "the test notification was delivered to %s%s%.900s",
+                attempt->receiver, is_partial ? ", but " : "", is_partial ? text : "");
     buf_init(&body, 16384);
     jsonw_init(&json, &body);
     jsonw_object(&json, NULL);

@@ -156,7 +156,7 @@ static void sight_cell(struct page *p, int32_t i, uint32_t seat)
     } else {
         put_state(p, state);
         if (state != STATE_OK)
-            put(p, " %s", _(cause_name((enum cause)o->cause)));
+            put(p, " %s", cause_label((enum cause)o->cause));
         if (!core_sees(core, seat))
             put_dim(p, " (does not count)");
     }
@@ -250,7 +250,7 @@ static void fact_cause(struct page *p, int32_t i)
             (o->state == STATE_OK && (o->attempts == 0 || o->suspect == STATE_OK)))
             continue;
         page_fact(p, "cause", "Result");
-        put(p, "%s: %s", _(cause_name((enum cause)o->cause)), cause_help((enum cause)o->cause));
+        put(p, "%s: %s", cause_label((enum cause)o->cause), cause_help((enum cause)o->cause));
         page_fact_end(p);
         return;
     }
@@ -361,7 +361,9 @@ static void check_answer(struct page *p, int32_t i, const struct observed *resul
     core_diagnose_check(p->view->core, i, &diagnosis);
     if (diagnosis.kind != DIAGNOSIS_NONE && !has_problem) { /* its row has the diagnosis */
         page_paragraph(p, "next");
-        put_diagnosed(p, view_check_state(p->view, i), &diagnosis, diagnosis.evidence);
+        put_diagnosed(p, view_check_state(p->view, i), &diagnosis,
+                      diagnosis.evidence[0] != '\0' ? diagnosis.evidence
+                                                    : diagnosis_help(diagnosis.kind));
         put(p, ". Next: ");
         put_advice(p, diagnosis.next);
         put_text(p, ".");

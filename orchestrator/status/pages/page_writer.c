@@ -472,7 +472,7 @@ void put_label(struct page *p, enum state state, const char *text, const char *h
 void put_diagnosis(struct page *p, enum state state, const struct diagnosis *diagnosis)
 {
     if (diagnosis->kind != DIAGNOSIS_NONE)
-        put_label(p, state, _(diagnosis_name(diagnosis->kind)), diagnosis_help(diagnosis->kind));
+        put_label(p, state, diagnosis_label(diagnosis->kind), diagnosis_help(diagnosis->kind));
 }
 
 void put_diagnosed(struct page *p, enum state state, const struct diagnosis *diagnosis,
