@@ -31,7 +31,8 @@ static void begin(const struct failure_world *w)
     for (int32_t i = 0; i < core_service_count(core); i++) {
         struct failure_outcome *o = &w->outcomes[i];
         o->track.place = place_of(core, core_service(core, i));
-        if (failure_world_is_up(w, i))
+        o->track.was_up = failure_world_is_up(w, i);
+        if (o->track.was_up)
             continue;
         o->result = OUTCOME_ALREADY_DOWN;
         failure_blame(w, i, o);
@@ -59,6 +60,7 @@ static int64_t track(struct failure_world *w, int32_t service, int64_t now_ms)
         w->recovered_ms = now_ms;
     }
     o->track.is_down = is_down;
+    o->track.was_up = !is_down;
     if (!is_down)
         return NEVER_MS;
     if (s->phase != PHASE_STEADY && s->cause != RULE_PLACE && o->rule != RULE_FAILBACK)

@@ -115,7 +115,7 @@ struct failure_outcome { /* of one service */
         int64_t down_ms, waited_ms;
         int32_t origin, unstartable; /* members */
         uint32_t place;
-        bool is_down, has_stop_failed, has_hook_failed;
+        bool is_down, was_up, has_stop_failed, has_hook_failed;
     } track;
 };
 

@@ -60,7 +60,10 @@ static bool has_addresses(const struct failure_world *w, int32_t service)
     const struct core *core = w->simulation.core;
     for (int32_t i = core_service(core, service)->vips; i != NONE; i = core_vip(core, i)->next) {
         const struct vip *vip = core_vip(core, i);
-        if (vip->phase != VIP_HELD || !works(w, dependency_member_on(core, service, vip->holder)))
+        /* A holder keeps its address while it is granted again with a different lease. */
+        bool is_held = vip->phase == VIP_HELD ||
+                       (vip->phase == VIP_GRANTED && w->outcomes[service].track.was_up);
+        if (!is_held || !works(w, dependency_member_on(core, service, vip->holder)))
             return false;
         bool is_renewed =
             w->quorum_lost_by == 0 && core_node(core, vip->holder)->reach != REACH_DOWN;

@@ -70,9 +70,9 @@ static void forecast_row(struct page *p, const struct forecast_row *row)
 {
     const struct failure_outcome *o = &row->outcome;
     page_row(p, "", 0,
-             o->result == OUTCOME_DOWN       ? "critical"
-             : o->result == OUTCOME_REPEATED ? "warning"
-                                             : "");
+             o->result == OUTCOME_DOWN || o->result == OUTCOME_ALREADY_DOWN ? "critical"
+             : o->result == OUTCOME_REPEATED                                ? "warning"
+                                                                            : "");
     page_cell(p);
     put_service(p, row->service);
     page_cell_end(p);
@@ -93,7 +93,7 @@ static void forecast_row(struct page *p, const struct forecast_row *row)
 static uint32_t put_counts(struct page *p, const struct forecast_result *result)
 {
     uint32_t affected = 0;
-    for (enum failure_result r = OUTCOME_DOWN; r >= OUTCOME_RESTARTED; r--) {
+    for (enum failure_result r = OUTCOME_DOWN; r >= OUTCOME_ALREADY_DOWN; r--) {
         uint32_t n = result->counts[r];
         if (n == 0)
             continue;
@@ -103,6 +103,8 @@ static uint32_t put_counts(struct page *p, const struct forecast_result *result)
             put(p, P_("%u service moves repeatedly.", "%u services move repeatedly.", n), n);
         else if (r == OUTCOME_MOVED)
             put(p, P_("%u service moves.", "%u services move.", n), n);
+        else if (r == OUTCOME_ALREADY_DOWN)
+            put(p, P_("%u service is already down.", "%u services are already down.", n), n);
         else
             put(p, P_("%u service recovers in place.", "%u services recover in place.", n), n);
         put_text(p, " ");

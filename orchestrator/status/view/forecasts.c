@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-enum { CACHED = 256 };
+enum { CACHED = 256, PARENT_DEPTH_MAX = 16 };
 
 struct waiter { /* their number is limited by that of the connections */
     struct waiter *next;
@@ -39,6 +39,27 @@ struct forecasts {
 
 /* ---------------------------------------------------------------- on the worker */
 
+static bool is_at_or_behind(const struct core *core, int32_t node, int32_t parent, int depth)
+{
+    const int32_t *parents = core_node(core, node)->parents;
+    for (int i = 0; i < PARENTS_MAX && parents[i] != NONE && depth < PARENT_DEPTH_MAX; i++)
+        if (is_at_or_behind(core, parents[i], parent, depth + 1))
+            return true;
+    return node == parent;
+}
+
+/* A service that is already down concerns a node only if it has a member there or behind it. */
+static bool is_concerned(const struct core *core, struct failure failure, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (failure.kind == FAILURE_MEMBER
+                ? i == failure.index
+                : is_at_or_behind(core, core_member(core, i)->node, failure.index, 0))
+            return true;
+    return false;
+}
+
 static struct forecast_result *collect(const struct core *core, struct failure failure,
                                        const struct failure_outcome *outcomes)
 {
@@ -50,9 +71,10 @@ static struct forecast_result *collect(const struct core *core, struct failure f
         return NULL;
     if (own != NONE)
         result->rows[result->row_count++] = (struct forecast_row){own, outcomes[own]};
-    for (enum failure_result r = FAILURE_RESULT_COUNT - 1; r >= OUTCOME_RESTARTED; r--)
+    for (enum failure_result r = FAILURE_RESULT_COUNT - 1; r >= OUTCOME_ALREADY_DOWN; r--)
         for (int32_t i = 0; i < core_service_count(core); i++) {
-            if (outcomes[i].result != r)
+            if (outcomes[i].result != r ||
+                (r == OUTCOME_ALREADY_DOWN && !is_concerned(core, failure, i)))
                 continue;
             result->counts[r]++;
             if (i != own && result->row_count < room)

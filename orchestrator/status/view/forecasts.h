@@ -16,7 +16,7 @@ struct forecast_row {
 };
 
 struct forecast_result {
-    uint32_t counts[FAILURE_RESULT_COUNT]; /* of all services */
+    uint32_t counts[FAILURE_RESULT_COUNT]; /* of all services that the failure concerns */
     bool is_complete;
     uint32_t row_count;
     struct forecast_row rows[]; /* the failing service, then the affected ones, worst first */
