@@ -307,6 +307,18 @@ const char *core_member_text(const struct core *core, int32_t i, char text[TEXT_
     return text;
 }
 
+/* The failure of a standby does not affect clients, so it is no error and begins no incident. */
+static enum severity severity_of_member(const struct core *core, int32_t i)
+{
+    const struct member *member = core_member(core, i);
+    const struct service *s = core_service(core, member->service);
+    bool is_standby =
+        (s->is_spread ? s->vips != NONE : s->active != NONE) && !core_is_active(core, i);
+    return core->rules >= RULES_STANDBY_WARNING && is_standby && member->state == STATE_CRITICAL
+               ? SEVERITY_WARNING
+               : severity_of((enum state)member->state);
+}
+
 const char *verdict_explain_member(const struct core *core, int32_t i, char text[TEXT_SIZE])
 {
     const struct member *member = core_member(core, i);
@@ -339,7 +351,7 @@ static void report_member(const struct core *core, int32_t i, struct effects *ef
                        : find_deciding_check(core, member) == NULL ? " because "
                                                                    : " according to check ";
     core_diagnose_member(core, i, &d);
-    journal_add(effects, severity_of(state), EVENT_MEMBER, journal_member(core, i, name),
+    journal_add(effects, severity_of_member(core, i), EVENT_MEMBER, journal_member(core, i, name),
                 "is %s (was %s)%s%s%s", state_name(state), state_name(member->told), link, text,
                 word_of(state, &d, word));
 }

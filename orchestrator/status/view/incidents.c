@@ -47,24 +47,34 @@ bool incidents_has(const struct view *view, const struct incident *incident,
            (service_of(view->core, line) == incident->service || is_common(line));
 }
 
+static bool is_member(const char *object)
+{
+    return strstr(object, " on ") != NULL;
+}
+
+/* A standby's failure is only a warning, and restarting it does not concern clients either. */
 static bool begins(const struct line *line)
 {
-    return (is_of(line, EVENT_MEMBER) && says(line, "is critical")) ||
-           (is_of(line, EVENT_DECISION) && !says(line, "(rule 4,") && !says(line, "(rule 17,")) ||
+    if (is_member(line->object))
+        return is_of(line, EVENT_MEMBER) && line->severity == SEVERITY_ERROR &&
+               text_starts_with(line->text, "is critical");
+    return (is_of(line, EVENT_DECISION) && !says(line, "(rule 4,") && !says(line, "(rule 17,")) ||
            (is_of(line, EVENT_OUTCOME) && line->severity != SEVERITY_INFO);
 }
 
-static const char *end_of(const struct incident *incident, const struct line *line)
+static const char *end_of(const struct core *core, const struct incident *incident,
+                          const struct line *line)
 {
+    const struct service *s = core_service(core, incident->service);
+    bool is_decided = incident->decided_wall_ms != 0 && !s->is_observed;
     if (is_of(line, EVENT_SERVICE) && text_starts_with(line->text, "is active on"))
         return line->text;
     if (is_of(line, EVENT_MEMBER) && says(line, "works again after the restart"))
         return "works again after the restart";
-    if (incident->decided_wall_ms != 0)
-        return NULL;
-    if (is_of(line, EVENT_VIP) && says(line, "is held by"))
+    if (is_of(line, EVENT_VIP) && says(line, "is held by") && (!is_decided || s->is_spread))
         return line->text;
-    if (is_of(line, EVENT_MEMBER) && says(line, "is ok (was critical)"))
+    if (is_of(line, EVENT_MEMBER) && !is_decided &&
+        (text_starts_with(line->text, "is ok") || text_starts_with(line->text, "is warning")))
         return "works again without an action";
     return NULL;
 }
@@ -98,6 +108,7 @@ static struct incident *add(struct incidents *all, int32_t service, const struct
     *incident = (struct incident){.service = service,
                                   .number = line->index,
                                   .seen_wall_ms = line->wall_ms,
+                                  .object = line->object,
                                   .cause = line->text};
     return incident;
 }
@@ -112,11 +123,13 @@ void incidents_find(struct incidents *all, const struct view *view)
         struct incident *open = service == NONE ? NULL : find_open(all, service);
         if (open == NULL && service != NONE && begins(line))
             open = add(all, service, line);
-        if (open == NULL)
+        if (open != NULL && !is_member(open->object) && begins(line))
+            open->object = line->object;
+        if (open == NULL || (is_member(line->object) && strcmp(line->object, open->object) != 0))
             continue;
         if (is_of(line, EVENT_DECISION) && open->decided_wall_ms == 0)
             open->decided_wall_ms = line->wall_ms;
-        open->end = end_of(open, line);
+        open->end = end_of(view->core, open, line);
         if (open->end != NULL)
             open->over_wall_ms = line->wall_ms;
     }

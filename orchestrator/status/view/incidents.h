@@ -1,8 +1,9 @@
 /* Incidents of services, found in the lines of a view.
  *
  * One begins with the first line that says that a service fails, or that something is done about
- * it, and ends when it is active again, works again after a restart, or is well by itself. Its
- * number is that of its first entry in the log; several services may fall with the same one. */
+ * it, and ends when it is active again, works again after a restart, or is well by itself. What
+ * happens to a standby neither begins nor ends one. Its number is that of its first entry in the
+ * log; several services may fall with the same one. */
 #ifndef STATUS_VIEW_INCIDENTS_H
 #define STATUS_VIEW_INCIDENTS_H
 
@@ -14,7 +15,7 @@ struct incident {
     int32_t service;
     uint64_t number;
     int64_t seen_wall_ms, decided_wall_ms, over_wall_ms; /* 0: not (yet) */
-    const char *cause, *end;                             /* borrowed from the lines */
+    const char *object, *cause, *end;                    /* borrowed from the lines */
 };
 
 struct incidents { /* the newest, oldest first */
