@@ -1,5 +1,6 @@
 /* A failover is counted when it ends: "ok" on another member than before, "failed" otherwise. It
- * may begin and end within one fact, so its beginning is seen by its date, not by the phase. */
+ * may begin and end within one fact, so its beginning is also seen by its date, which the core sets
+ * only for some causes. */
 #include "orchestrator/status/view/counts.h"
 
 #include "orchestrator/base/text.h"
@@ -84,7 +85,8 @@ void counts_adopt(struct counts *counts, const struct core *core)
         if (move == NULL)
             continue;
         move->is_open = is_open;
-        move->moved_ms = move->began_ms = core_service_more(core, s)->moved_ms;
+        move->moved_ms = core_service_more(core, s)->moved_ms;
+        move->began_ms = move->moved_ms > 0 && s->cause == RULE_MOVE ? move->moved_ms : s->since_ms;
         move->from = s->from;
         counts->open_moves += is_open;
         if (move->ended_wall_ms == 0 && !is_open)
@@ -108,7 +110,7 @@ static void begin_move(struct counts *counts, const struct core *core, int32_t s
     if (move == NULL)
         return;
     if (!move->is_open)
-        move->began_ms = core_service_more(core, s)->moved_ms;
+        move->began_ms = core->at_ms;
     counts->open_moves += !move->is_open;
     move->moved_ms = core_service_more(core, s)->moved_ms;
     move->from = s->from;
@@ -133,11 +135,19 @@ static void end_move(struct counts *counts, struct move_count *move, const struc
         move->failed++;
 }
 
+static bool has_begun(const struct counts *counts, const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    const struct move_count *move = counts_move(counts, service);
+    bool is_moving =
+        s->phase != PHASE_STEADY && s->from != NONE && s->target != NONE && s->target != s->from;
+    return core_service_more(core, s)->moved_ms != move->moved_ms || (is_moving && !move->is_open);
+}
+
 static void count_moves(struct counts *counts, const struct core *core, bool is_new)
 {
     for (int32_t i = 0; counts->moves_seen != core->moves && i < core_service_count(core); i++)
-        if (core_service_more(core, core_service(core, i))->moved_ms !=
-            counts_move(counts, i)->moved_ms)
+        if (has_begun(counts, core, i))
             begin_move(counts, core, i);
     counts->moves_seen = core->moves;
     for (uint32_t i = 0; i < counts->move_count; i++)
