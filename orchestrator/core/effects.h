@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { MOVED_MAX = 256 };
+enum { MOVED_MAX = 256, SETTLED_MAX = 256 };
 
 struct journal_line {
     enum severity severity;
@@ -31,10 +31,13 @@ struct effects {
     uint32_t touched_count;
     struct moved moved[MOVED_MAX];
     uint32_t moved_count; /* further ones are left out */
-    bool touched_all;     /* more than fit: any may have been */
-    bool board_changed;   /* who looks at what may be otherwise now */
-    bool is_muted;        /* no lines are written: see core.is_muted */
-    bool has_reply;       /* to the request in this fact */
+    /* Services that may have changed. If there are more than fit, any service may have. */
+    int32_t settled[SETTLED_MAX];
+    uint32_t settled_count;
+    bool touched_all;   /* more than fit: any may have been */
+    bool board_changed; /* who looks at what may be otherwise now */
+    bool is_muted;      /* no lines are written: see core.is_muted */
+    bool has_reply;     /* to the request in this fact */
     bool is_accepted;
     char reply[LINE_SIZE];
 };

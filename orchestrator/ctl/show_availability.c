@@ -123,12 +123,12 @@ static void print_html(const json_t *availability)
         "border-bottom:1px solid #ccc}th:first-child,td:first-child,th:nth-child(2),"
         "td:nth-child(2){text-align:left}.down td:nth-child(3){color:#b00020;font-weight:bold}"
         "</style>\n<h1>Availability</h1>\n<p>From %.10s to %.10s (UTC).</p>\n<table>\n"
-        "<tr><th>Name<th>Kind<th>Uptime<th>Outages<th>Longest<th>Down<th>In maintenance"
+        "<tr><th>Name<th>Kind<th>Uptime<th>Outages<th>Longest<th>Down<th>Planned"
         "<th>Not known\n",
         json_text(availability, "from"), json_text(availability, "to"));
     json_array_foreach(json_object_get(availability, "objects"), i, object) print_html_row(object);
     puts("</table>\n<p>Uptime is the share of the known time in which the service worked. "
-         "Maintenance is listed separately and does not count as an outage. \"Not known\" is time "
+         "Planned time is listed separately and does not count as an outage. \"Not known\" is time "
          "without monitoring or without a clear result.</p>\n</html>");
 }
 

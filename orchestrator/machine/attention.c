@@ -411,6 +411,17 @@ static const Ephor__Receiver *find_receiver(const Ephor__Policy *policy, const c
     return NULL;
 }
 
+void attention_keep_moves(struct attention *attention, const Ephor__Policy *policy,
+                          uint64_t policy_index)
+{
+    for (size_t i = 0; i < policy->n_receivers; i++) {
+        struct notified_receiver *receiver =
+            policy->receivers[i]->moves ? receiver_of(attention, policy->receivers[i]->name) : NULL;
+        if (receiver != NULL && receiver->moves_index == 0)
+            receiver->moves_index = policy_index;
+    }
+}
+
 void attention_adopt(struct attention *attention, const Ephor__Policy *policy)
 {
     uint32_t kept = 0;

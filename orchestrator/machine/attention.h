@@ -99,6 +99,11 @@ void attention_settle(struct attention *attention, const struct core *core, int6
 /* Another policy: forget receivers that it does not have. */
 void attention_adopt(struct attention *attention, const Ephor__Policy *policy);
 
+/* Runs before a policy is replaced. A receiver that has never been notified of a move gets those
+ * since the adoption of the active policy, so that index has to be stored for it. */
+void attention_keep_moves(struct attention *attention, const Ephor__Policy *policy,
+                          uint64_t policy_index);
+
 /* Fills the buckets. Whatever changes the silences or their objects calls it. */
 void attention_index(struct attention *attention);
 

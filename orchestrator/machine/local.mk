@@ -11,6 +11,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/history.c orchestrator/machine/history.h \
 	orchestrator/machine/hours.c orchestrator/machine/hours.h \
 	orchestrator/machine/machine.c orchestrator/machine/machine.h \
+	orchestrator/machine/moves.c orchestrator/machine/moves.h \
 	orchestrator/machine/policy_diff.c orchestrator/machine/policy_diff.h \
 	orchestrator/machine/policy_digest.c \
 	orchestrator/machine/policy_fill.c \
@@ -27,6 +28,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/roll.c orchestrator/machine/roll.h orchestrator/machine/roll_decide.c \
 	orchestrator/machine/roll_obstacles.c orchestrator/machine/roll_parts.h \
 	orchestrator/machine/roll_requests.c orchestrator/machine/roll_state.c \
+	orchestrator/machine/timeline.c orchestrator/machine/timeline.h \
 	orchestrator/machine/replay.c orchestrator/machine/replay.h \
 	orchestrator/machine/replay_policy.c orchestrator/machine/replay_policy.h
 libmachine_a_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) -Wno-conversion

@@ -31,6 +31,8 @@ void machine_close(struct machine *machine)
     rolling_close(&machine->rolling);
     announcements_close(&machine->announcements);
     attention_close(&machine->attention);
+    timeline_close(&machine->timeline);
+    moves_close(&machine->moves);
     machine_init(machine);
 }
 
@@ -217,6 +219,10 @@ static bool adopt(struct machine *machine, const Ephor__Fact *fact, struct effec
     if (!core_adopt(fresh, machine->core, machine->index, fact->at_ms, fact->wall_ms, effects,
                     refusal))
         goto refuse;
+    timeline_adopt(machine, fresh);
+    if (moves_newest_index(&machine->moves) > machine->policy_index &&
+        fresh->rules >= RULES_TIMELINE)
+        attention_keep_moves(&machine->attention, machine->policy, machine->policy_index);
     bool has_begun = become(machine, fresh, &policy, adopted->digest, &old);
     PRE(has_begun);
     remember(machine, adopted, fact->wall_ms, old);
@@ -312,6 +318,7 @@ void machine_take(struct machine *machine, uint64_t index, uint64_t term,
     effects_clear(effects);
     if (adopted != NULL)
         *adopted = false;
+    timeline_begin_entry(machine, index, term, message);
     machine->index = index;
     machine->term = term;
     machine->last.id = 0;
@@ -350,6 +357,8 @@ void machine_take(struct machine *machine, uint64_t index, uint64_t term,
         attention_settle(&machine->attention, machine->core,
                          fact_has_times(message) ? message->at_ms : machine->core->at_ms,
                          machine->wall_ms, effects);
+    timeline_end_entry(machine, message, effects);
+    moves_note(&machine->moves, machine->core, effects, index, machine->timeline.wall_ms);
 }
 
 void machine_apply(struct machine *machine, uint64_t index, uint64_t term, const void *bytes,
@@ -397,6 +406,15 @@ static void add_observers(const struct machine *machine, struct messages *messag
     snapshot->next_observer = machine->registry.next_id;
 }
 
+/* Returns false if there is no memory. */
+static bool add_recent_past(const struct machine *machine, Ephor__Snapshot *snapshot)
+{
+    if (machine->core->rules < RULES_TIMELINE)
+        return true;
+    snapshot->timeline = timeline_to_message(&machine->timeline);
+    return snapshot->timeline != NULL && moves_to_snapshot(&machine->moves, snapshot);
+}
+
 static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBinaryData *policy,
                               size_t *size)
 {
@@ -416,7 +434,8 @@ static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBina
         snapshot.roll = machine->rolling.roll;
         snapshot.roll_cluster = machine->rolling.cluster;
         announcements_to_snapshot(&machine->announcements, &snapshot);
-        is_whole = attention_to_snapshot(&machine->attention, &snapshot);
+        is_whole = attention_to_snapshot(&machine->attention, &snapshot) &&
+                   add_recent_past(machine, &snapshot);
         snapshot.history = messages->past_pointers;
         snapshot.n_history =
             history_to_messages(&machine->history, messages->past, messages->past_pointers);
@@ -426,6 +445,8 @@ static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBina
     if (out != NULL)
         ephor__snapshot__pack(&snapshot, out);
     attention_free_snapshot(&snapshot);
+    free(snapshot.timeline);
+    free(snapshot.moves);
     free(snapshot.core.data);
     free(messages);
     return out;
@@ -509,6 +530,8 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
         machine->attention = attention;
         rolling_restore(&machine->rolling, snapshot);
         announcements_restore(&machine->announcements, snapshot);
+        timeline_restore(machine, snapshot->timeline);
+        moves_restore(&machine->moves, snapshot);
         registry_restore(&machine->registry, snapshot->observers, snapshot->n_observers,
                          snapshot->next_observer);
         return ERR_OK;

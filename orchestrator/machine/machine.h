@@ -9,8 +9,10 @@
 #include "orchestrator/machine/announcements.h"
 #include "orchestrator/machine/attention.h"
 #include "orchestrator/machine/history.h"
+#include "orchestrator/machine/moves.h"
 #include "orchestrator/machine/registry.h"
 #include "orchestrator/machine/roll.h"
+#include "orchestrator/machine/timeline.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/proto/shared_bytes.h"
 
@@ -41,6 +43,8 @@ struct machine {
     uint64_t index, term;       /* of the last entry applied */
     int64_t wall_ms;            /* when it was proposed; 0: not known */
     struct announcements announcements;
+    struct timeline timeline;
+    struct moves moves;
     struct author authors[AUTHORS_MAX];
     struct author last; /* of the last entry applied; id 0: none */
 };

@@ -112,6 +112,7 @@ static void report_own(struct quorum *q)
     presence.rules = core_rules_max;
     presence.file = file;
     presence.fresh_ms = (uint32_t)q->fresh_ms;
+    presence.led_until_wall_ms = q->presence.led_until_wall_ms;
     presence.text = (char *)(uintptr_t)(file != 0 && file != q->machine.core->policy_file
                                             ? "its file differs from the active policy"
                                             : "");

@@ -37,7 +37,6 @@ libstatus_a_SOURCES = \
 	orchestrator/status/view/simulator.c orchestrator/status/view/simulator.h \
 	orchestrator/status/view/slices.c orchestrator/status/view/slices.h \
 	orchestrator/status/view/forecasts.c orchestrator/status/view/forecasts.h \
-	orchestrator/status/view/moves.c orchestrator/status/view/moves.h \
 	orchestrator/status/view/ssh_errors.c orchestrator/status/view/ssh_errors.h \
 	orchestrator/status/notify/notify_moves.c orchestrator/status/notify/notify_moves.h \
 	orchestrator/status/api/form.c orchestrator/status/api/form.h \
@@ -88,6 +87,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/archive/archive_salvage.c \
 	orchestrator/status/archive/archive_save.c \
 	orchestrator/status/archive/archive_shares.c \
+	orchestrator/status/archive/archive_timeline.c \
 	orchestrator/status/archive/archive_write.c \
 	orchestrator/status/archive/get_history.c \
 	orchestrator/status/archive/past.c orchestrator/status/archive/past.h \
@@ -298,6 +298,11 @@ TESTS += test_announcements test_map
 test_announcements_SOURCES = tests/unit/test_announcements.c $(STATUS_FIXTURES) tests/ctl/stage_shop.c
 test_announcements_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 test_announcements_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
+check_PROGRAMS += test_timeline
+TESTS += test_timeline
+test_timeline_SOURCES = tests/unit/test_timeline.c tests/unit/view_fixture.h $(STATUS_FIXTURES)
+test_timeline_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(SQLITE_CFLAGS)
+test_timeline_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 test_map_SOURCES = tests/unit/test_map.c tests/unit/view_fixture.h $(STATUS_FIXTURES) tests/ctl/stage_shop.c
 test_map_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 test_map_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm

@@ -267,7 +267,7 @@ static void on_setup(void *data, const Ephor__Setup *setup)
 static void on_look(void *data)
 {
     struct status *s = data;
-    archive_look(s->feed.archive, feed_is_fresh(&s->feed) ? s->feed.machine.core : NULL,
+    archive_look(s->feed.archive, feed_is_fresh(&s->feed) ? &s->feed.machine : NULL,
                  s->feed.results, now_wall_ms());
     series_store_tick(s->feed.series, &s->feed, now_wall_ms());
     trend_alerts_tick(s->trend_alerts, s->quorum);

@@ -64,9 +64,9 @@ play 'opinion node/n1/ping 0 fine'
 run 'node      n1: ■ critical, for ' history n1
 run 'n1   node' availability n1
 run '"outages": 1' availability n1 --json
-run 'web,service,1.0000000,0.000,' availability -o csv
-run "$(printf 'web\tservice\t1.0000000\t0.000\t')" availability -o tsv
-run '<td>web<td>service<td>100.000%' availability --html --period 1d
+run 'batch,service,1.0000000,0.000,' availability -o csv
+run "$(printf 'batch\tservice\t1.0000000\t0.000\t')" availability -o tsv
+run '<td>batch<td>service<td>100.000%' availability --html --period 1d
 run 'There is no data about nobody' history nobody
 run "'period' has to be" availability --period soon
 run "is no output: there are" availability -o xml

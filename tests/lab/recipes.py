@@ -4,11 +4,13 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
+import time
 from typing import Any
 
 from cluster import Controller
-from lab import Lab, claim, no_lapse, wait_for
+from lab import Lab, ask, claim, no_lapse, stays, wait_for
 from leading import another_leads
 from scenario import scenario
 
@@ -170,7 +172,8 @@ checks : {"""
 
 @scenario(controllers=3, seconds=20)
 def each_move_is_notified_once(lab: Lab) -> None:
-    """The leader fails after a move and before its notification is due; the next one sends it."""
+    """The leader fails after a move and before its notification is due, and the status processes of the others
+    restart. The next leader sends it."""
     cluster: Any = lab.cluster
     path = lab.path("chat")
     write(path, "")
@@ -187,11 +190,41 @@ def each_move_is_notified_once(lab: Lab) -> None:
         line["text"] == "was notified of moves" for line in first.journal()))
     first.ctl("switchover", "web", "--yes")
     cluster.agree()
+    for pid in [c.pid_of("status") for c in cluster.all if c is not first]:
+        claim(pid > 0, "a controller names no status process")
+        os.kill(pid, signal.SIGKILL)
     first.kill()
     another_leads(cluster, first)
     wait_for("the second move is notified", lambda: len(titles()) > 1)
     claim(titles() == ["[MOVED] web moved from n1 to n2 (lab)", "[MOVED] web moved from n2 to n1 (lab)"], f"{titles()}")
     claim(json.loads(read(path).split("\n")[1])["count"] == 1, "the first move was sent again")
+
+
+def availability_of(controller: Controller, from_ms: int, to_ms: int) -> Any:
+    answer = ask(os.path.join(controller.home, "ctl.sock"), f"availability?service=web&from={from_ms}&to={to_ms}")
+    return next((o for o in (answer or {}).get("objects", []) if o["kind"] == "service"), {})
+
+
+@scenario(tier="slow", controllers=3, seconds=30)
+def all_controllers_count_an_outage_that_one_saw(lab: Lab) -> None:
+    """Two controllers are off, so the address expires. Their absence is longer than the archive bridges."""
+    cluster: Any = lab.cluster
+    survivor = cluster.follower()
+    others = [c for c in cluster.all if c is not survivor]
+    from_ms = int(time.time() * 1000)
+    for controller in others:
+        controller.kill()
+    wait_for("the address expires", lambda: not lab.has_address(1))
+    stays("the address is down", lambda: not lab.has_address(1), 13)
+    others[0].start()
+    lab.settled()
+    to_ms = int(time.time() * 1000)
+    others[1].start()
+    for controller in cluster.all:
+        wait_for(f"{controller.name} knows all of that time",
+                 lambda: availability_of(controller, from_ms, to_ms).get("not_watched_ms") == 0)
+    figures = [availability_of(controller, from_ms, to_ms) for controller in cluster.all]
+    claim(figures[0]["critical_ms"] > 10000 and figures[0] == figures[1] == figures[2], f"{figures}")
 
 
 @scenario(tier="slow", controllers=3, seconds=15)

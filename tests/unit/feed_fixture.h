@@ -17,7 +17,9 @@ struct play {
     struct feed feed;
     uint64_t index;
     int64_t at_ms;
-    int64_t ahead_ms; /* the clock of whoever tells the next fact */
+    int64_t ahead_ms;    /* the clock of whoever tells the next fact */
+    uint64_t elections;  /* after the first one */
+    uint32_t controller; /* whose opinions are played; 0: the first one */
 };
 
 static inline void play_message(struct play *play, Ephor__Message__BodyCase body,
@@ -35,7 +37,7 @@ static inline void play_fact(struct play *play, Ephor__Fact *fact)
     fact->at_ms = play->at_ms;
     fact->wall_ms = NOW_WALL_MS + play->at_ms + play->ahead_ms;
     feed.index = ++play->index;
-    feed.term = 1;
+    feed.term = 1 + play->elections;
     feed.fact.len = ephor__fact__get_packed_size(fact);
     feed.fact.data = malloc(feed.fact.len + 1);
     ephor__fact__pack(fact, feed.fact.data);
@@ -152,7 +154,7 @@ static inline void play_opinion_of(struct play *play, uint32_t check, int state,
     change.state = (Ephor__State)state;
     change.text = (char *)(uintptr_t)text;
     change.cause = cause;
-    opinions.controller = 1;
+    opinions.controller = play->controller == 0 ? 1 : play->controller;
     opinions.policy_index = play->feed.machine.policy_index;
     opinions.changes = changes;
     opinions.n_changes = 1;

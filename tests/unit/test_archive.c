@@ -183,7 +183,7 @@ static int64_t wall_ms;
 static void look(const struct results *results)
 {
     wall_ms += 1000;
-    archive_look(archive, play.feed.machine.core, results, wall_ms);
+    archive_look(archive, &play.feed.machine, results, wall_ms);
 }
 
 static void pass(int64_t ms)
@@ -210,7 +210,7 @@ static void tear_down(void)
 static void tell(uint32_t check, enum state state)
 {
     play_opinion(&play, check, (int)state, "so");
-    archive_take_fact(archive, play.feed.machine.core, play.feed.effects, wall_ms, wall_ms);
+    archive_take_fact(archive, &play.feed.machine, play.feed.effects, wall_ms, wall_ms);
 }
 
 START_TEST(an_outage_is_seen_at_once)
@@ -243,8 +243,7 @@ START_TEST(what_is_caught_up_with_was_not_seen)
     for (int state = STATE_CRITICAL; state >= STATE_OK; state -= STATE_CRITICAL) {
         play_opinion(&play, 4, state, "an hour ago");
         wall_ms += 1000;
-        archive_take_fact(archive, play.feed.machine.core, play.feed.effects, wall_ms - HOUR,
-                          wall_ms);
+        archive_take_fact(archive, &play.feed.machine, play.feed.effects, wall_ms - HOUR, wall_ms);
     }
     pass(5000);
     ck_assert_uint_eq(archive_spans(archive, ARCHIVE_CHECK, 4, spans), 1);
@@ -440,7 +439,7 @@ START_TEST(objects_keep_their_past_in_a_new_policy)
     tell(4, STATE_CRITICAL);
     pass(5000);
     play_other_policy(&play);
-    archive_take_fact(archive, play.feed.machine.core, play.feed.effects, wall_ms, wall_ms);
+    archive_take_fact(archive, &play.feed.machine, play.feed.effects, wall_ms, wall_ms);
     write_result(table, 0, STATE_OK, 8);
     look(table);
     ck_assert_uint_eq(archive_spans(archive, ARCHIVE_CHECK, 0, spans), 2);
@@ -461,11 +460,10 @@ START_TEST(clocks_of_controllers_may_differ)
     for (int i = 0; i < 5; i++) {
         play.ahead_ms = 0;
         play_opinion(&play, 0, STATE_OK, i % 2 == 0 ? "so" : "and so");
-        archive_take_fact(archive, play.feed.machine.core, play.feed.effects, wall_ms, wall_ms);
+        archive_take_fact(archive, &play.feed.machine, play.feed.effects, wall_ms, wall_ms);
         play.ahead_ms = -15000;
         play_opinion(&play, 4, STATE_CRITICAL, i % 2 == 0 ? "so" : "and so");
-        archive_take_fact(archive, play.feed.machine.core, play.feed.effects, wall_ms - 15000,
-                          wall_ms);
+        archive_take_fact(archive, &play.feed.machine, play.feed.effects, wall_ms - 15000, wall_ms);
         look(NULL);
     }
     ck_assert_uint_eq(archive_spans(archive, ARCHIVE_CHECK, 4, spans), 2);
@@ -484,11 +482,11 @@ START_TEST(an_old_state_costs_no_past)
     pass(5000);
     tell(4, STATE_CRITICAL);
     pass(5000);
-    archive_take_fact(archive, old.feed.machine.core, NULL, wall_ms - DAY, wall_ms);
+    archive_take_fact(archive, &old.feed.machine, NULL, wall_ms - DAY, wall_ms);
     wall_ms += 1000;
-    archive_look(archive, old.feed.machine.core, NULL, wall_ms); /* more is on its way */
+    archive_look(archive, &old.feed.machine, NULL, wall_ms); /* more is on its way */
     ck_assert_uint_eq(archive_spans(archive, ARCHIVE_CHECK, 0, spans), 0);
-    archive_take_fact(archive, play.feed.machine.core, NULL, wall_ms - HOUR, wall_ms);
+    archive_take_fact(archive, &play.feed.machine, NULL, wall_ms - HOUR, wall_ms);
     pass(2000);
     ck_assert_uint_eq(archive_spans(archive, ARCHIVE_CHECK, 0, spans), 1);
     ck_assert_int_le(spans[0].from_wall_ms, START + 2000);

@@ -609,15 +609,14 @@ START_TEST(the_past_survives_a_restart)
     struct past_span before[PAST_SPANS], after[PAST_SPANS];
     int64_t wall_ms = START;
     play_open_well(&play);
-    const struct core *core = play.feed.machine.core;
     struct archive *archive = archive_new();
     archive->batch = batch_new();
-    archive_take_fact(archive, core, NULL, wall_ms, wall_ms);
+    archive_take_fact(archive, &play.feed.machine, NULL, wall_ms, wall_ms);
     play_opinion(&play, 4, STATE_CRITICAL, "so");
     wall_ms += 5000;
-    archive_take_fact(archive, core, play.feed.effects, wall_ms, wall_ms);
-    archive_look(archive, core, NULL, wall_ms += 5000);
-    archive_look(archive, core, NULL, wall_ms += 5000);
+    archive_take_fact(archive, &play.feed.machine, play.feed.effects, wall_ms, wall_ms);
+    archive_look(archive, &play.feed.machine, NULL, wall_ms += 5000);
+    archive_look(archive, &play.feed.machine, NULL, wall_ms += 5000);
     uint32_t count = archive_spans(archive, ARCHIVE_VIP, 0, before);
     save_times(archive);
     WELL(archive_file_write(&file, archive->batch, &e));
@@ -630,7 +629,7 @@ START_TEST(the_past_survives_a_restart)
     archive_restore(archive, loaded);
     archive_free(loaded);
     archive->batch = batch_new();
-    archive_take_fact(archive, core, NULL, wall_ms + HOUR, wall_ms + HOUR);
+    archive_take_fact(archive, &play.feed.machine, NULL, wall_ms + HOUR, wall_ms + HOUR);
     ck_assert_uint_eq(archive->batch->objects.size + archive->batch->changes.size, 0);
     ck_assert_uint_eq(archive_spans(archive, ARCHIVE_CHECK, 4, after), 3);
     ck_assert_int_eq(after[1].from_wall_ms, START + 5000);

@@ -310,8 +310,8 @@ END_TEST
 
 START_TEST(a_move_is_stored_once)
 {
-    play.feed.moves = (struct moves){malloc(sizeof(struct move)), 1};
-    play.feed.moves.list[0] =
+    play.feed.machine.moves = (struct moves){malloc(sizeof(struct move)), 1};
+    play.feed.machine.moves.list[0] =
         (struct move){.index = 9, .wall_ms = clock_ms, .service = "web", .from = "n1", .to = "n2"};
     record_minute("x=1");
     stop();

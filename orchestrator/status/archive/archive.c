@@ -4,6 +4,7 @@
 #include "orchestrator/status/archive/archive.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/machine/machine.h"
 #include "orchestrator/status/archive/archive_parts.h"
 
 #include <stdlib.h>
@@ -64,37 +65,6 @@ const char *archive_name(const struct core *core, enum archive_kind kind, int32_
     return text;
 }
 
-static bool node_is_planned(const struct core *core, int32_t node)
-{
-    return node != NONE && core_node(core, node)->in_maintenance;
-}
-
-/* Down because of maintenance: that of its active node, or of all on which it could be. */
-static bool service_is_planned(const struct core *core, int32_t service)
-{
-    const struct service *s = core_service(core, service);
-    if (s->active != NONE)
-        return node_is_planned(core, core_member(core, s->active)->node);
-    for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++)
-        if (!node_is_planned(core, core_member(core, m)->node))
-            return false;
-    return s->member_count > 0;
-}
-
-static bool vip_is_planned(const struct core *core, int32_t vip)
-{
-    int32_t service = core_vip(core, vip)->service;
-    return service != NONE && service_is_planned(core, service);
-}
-
-static bool check_is_planned(const struct core *core, const struct check *check)
-{
-    if (check->scope == SCOPE_VIP)
-        return vip_is_planned(core, check->target);
-    return node_is_planned(
-        core, check->scope == SCOPE_NODE ? check->target : core_member(core, check->target)->node);
-}
-
 uint32_t archive_holder(struct archive *archive, const char *name)
 {
     struct ids *holders = &archive->holders;
@@ -123,69 +93,76 @@ static struct change look_at_vip(struct archive *archive, const struct core *cor
         return (struct change){.state = PAST_GONE};
     if (vip->phase == VIP_HELD)
         return (struct change){.holder = holder_of(archive, core, vip->holder)};
-    if (core_service(core, vip->service)->is_observed)
-        return (struct change){.state = STATE_UNKNOWN};
-    return (struct change){.state = STATE_CRITICAL, .is_planned = vip_is_planned(core, i)};
+    return (struct change){.state = core_service(core, vip->service)->is_observed ? STATE_UNKNOWN
+                                                                                  : STATE_CRITICAL};
 }
 
 /* What an object is now. */
-static struct change look_at(struct archive *archive, const struct core *core,
+static struct change look_at(struct archive *archive, const struct machine *machine,
                              enum archive_kind kind, int32_t i)
 {
+    const struct core *core = machine->core;
+    struct object object = OBJECT_NONE;
     struct change c = {0};
-    if (kind == ARCHIVE_VIP)
-        return look_at_vip(archive, core, i);
-    if (kind == ARCHIVE_SERVICE) {
-        const struct service *s = core_service(core, i);
+    if (kind == ARCHIVE_VIP) {
+        c = look_at_vip(archive, core, object.vip = i);
+    } else if (kind == ARCHIVE_SERVICE) {
+        const struct service *s = core_service(core, object.service = i);
         c.state = s->state;
         c.holder =
             s->active == NONE ? 0 : holder_of(archive, core, core_member(core, s->active)->node);
-        c.is_planned = c.state == STATE_CRITICAL && service_is_planned(core, i);
     } else if (kind == ARCHIVE_NODE) {
-        c.state = core_node(core, i)->state;
-        c.is_planned = c.state == STATE_CRITICAL && node_is_planned(core, i);
+        c.state = core_node(core, object.node = i)->state;
     } else if (kind == ARCHIVE_CHECK) {
-        const struct check *check = core_check(core, i);
-        c.state = check->state;
-        c.is_planned = c.state == STATE_CRITICAL && check_is_planned(core, check);
+        c.state = core_check(core, object.check = i)->state;
     } else {
-        const struct member *member = core_member(core, i);
-        c.state = member->state;
-        c.is_planned = c.state == STATE_CRITICAL && node_is_planned(core, member->node);
+        c.state = core_member(core, object.member = i)->state;
     }
+    c.is_planned =
+        c.state == STATE_CRITICAL && timeline_is_planned(machine, object, archive->wall_ms);
     return c;
 }
 
-static void see(struct archive *archive, const struct core *core, enum archive_kind kind, int32_t i)
+void archive_add_change(struct archive *archive, enum archive_kind kind, int32_t i,
+                        const struct change *change)
 {
     struct objects *objects = &archive->kinds[kind];
-    if (i < 0 || (uint32_t)i >= objects->ids.count)
-        return;
-    struct change change = look_at(archive, core, kind, i);
-    change.wall_ms = archive->wall_ms;
-    if (past_add(&objects->pasts[i], &change, &archive->known) && archive->batch != NULL &&
-        past_newest(&objects->pasts[i], &change))
-        save_change(archive, objects->ids.list[i], &change);
+    struct change added;
+    if ((uint32_t)i < objects->ids.count &&
+        past_add(&objects->pasts[i], change, archive_known(archive, kind)) &&
+        archive->batch != NULL && past_newest(&objects->pasts[i], &added))
+        save_change(archive, objects->ids.list[i], &added);
 }
 
-static void see_all(struct archive *archive, const struct core *core)
+void archive_see(struct archive *archive, const struct machine *machine, enum archive_kind kind,
+                 int32_t i, int64_t wall_ms)
+{
+    if (i < 0 || (uint32_t)i >= archive->kinds[kind].ids.count)
+        return;
+    struct change change = look_at(archive, machine, kind, i);
+    change.wall_ms = wall_ms;
+    archive_add_change(archive, kind, i, &change);
+}
+
+static void see_all(struct archive *archive, const struct machine *machine, int64_t wall_ms)
 {
     for (enum archive_kind kind = 0; kind < ARCHIVE_KINDS; kind++)
-        for (uint32_t i = 0; i < archive_count(core, kind); i++)
-            see(archive, core, kind, (int32_t)i);
-    archive->seen_index = core->index;
+        for (uint32_t i = 0; i < archive_count(machine->core, kind); i++)
+            archive_see(archive, machine, kind, (int32_t)i, wall_ms);
+    archive->seen_index = machine->index;
 }
 
 /* A check and what it speaks for. */
-static void see_check(struct archive *archive, const struct core *core, int32_t i)
+static void see_check(struct archive *archive, const struct machine *machine, int32_t i)
 {
-    const struct check *check = core_check(core, i);
-    see(archive, core, ARCHIVE_CHECK, i);
+    const struct check *check = core_check(machine->core, i);
+    archive_see(archive, machine, ARCHIVE_CHECK, i, archive->wall_ms);
     if (check->scope == SCOPE_NODE) {
-        see(archive, core, ARCHIVE_NODE, check->target);
+        archive_see(archive, machine, ARCHIVE_NODE, check->target, archive->wall_ms);
     } else if (check->scope == SCOPE_MEMBER) {
-        see(archive, core, ARCHIVE_MEMBER, check->target);
-        see(archive, core, ARCHIVE_SERVICE, core_member(core, check->target)->service);
+        archive_see(archive, machine, ARCHIVE_MEMBER, check->target, archive->wall_ms);
+        archive_see(archive, machine, ARCHIVE_SERVICE,
+                    core_member(machine->core, check->target)->service, archive->wall_ms);
     }
 }
 
@@ -224,6 +201,9 @@ struct past *objects_add(struct objects *objects, uint64_t id)
 static void end_objects(struct archive *archive, struct objects *objects)
 {
     struct change newest, gone = {.wall_ms = archive->wall_ms, .state = PAST_GONE};
+    int64_t end_ms = known_end_ms(&archive->service_known);
+    if (objects == &archive->kinds[ARCHIVE_SERVICE] && gone.wall_ms - end_ms > GAP_MS)
+        gone.wall_ms = end_ms; /* The gap is filled only for services that still exist. */
     for (uint32_t i = 0; archive->batch != NULL && i < objects->ids.count; i++)
         if (past_newest(&objects->pasts[i], &newest) && newest.state != PAST_GONE)
             save_change(archive, objects->ids.list[i], &gone);
@@ -292,6 +272,7 @@ static void cut(struct archive *archive, int64_t wall_ms, int64_t loss_max_ms)
 {
     if (!known_cut(&archive->known, wall_ms, loss_max_ms))
         return;
+    known_cut(&archive->service_known, wall_ms, INT64_MAX);
     archive->loaded_ms = archive->loaded_ms < wall_ms ? archive->loaded_ms : wall_ms;
     for (enum archive_kind kind = 0; kind < ARCHIVE_KINDS; kind++)
         for (uint32_t i = 0; i < archive->kinds[kind].ids.count; i++)
@@ -339,14 +320,17 @@ static void mind_clock(struct archive *archive, int64_t wall_ms)
     }
 }
 
-static void begin_look(struct archive *archive, const struct core *core, int64_t wall_ms)
+static void begin_look(struct archive *archive, const struct machine *machine, int64_t wall_ms)
 {
+    const struct core *core = machine->core;
     archive->wall_ms = wall_ms;
     archive->state_at_ms = core->at_ms;
     mind_clock(archive, wall_ms);
     known_extend(&archive->known, wall_ms, GAP_MS);
     if (!is_same_policy(archive, core))
         adopt(archive, core);
+    archive_copy_timeline(archive, machine);
+    known_extend(&archive->service_known, wall_ms, GAP_MS);
 }
 
 /* This state was not seen when it was that of now. Its policy is not taken up: what is in later
@@ -357,25 +341,26 @@ static void pass_over(struct archive *archive, const struct core *core)
         archive->policy_index = 0;
 }
 
-void archive_take_fact(struct archive *archive, const struct core *core,
+void archive_take_fact(struct archive *archive, const struct machine *machine,
                        const struct effects *effects, int64_t fact_wall_ms, int64_t wall_ms)
 {
+    const struct core *core = machine == NULL ? NULL : machine->core;
     if (archive != NULL && archive->keeper != NULL)
         keeper_take_lines(archive->keeper);
     if (archive == NULL || core == NULL || archive->is_loading)
         return;
-    if (wall_ms - fact_wall_ms > GAP_MS) {
+    if (wall_ms - fact_wall_ms > GAP_MS || !archive_may_resume(archive, machine, wall_ms)) {
         pass_over(archive, core);
         return;
     }
-    begin_look(archive, core, wall_ms);
+    begin_look(archive, machine, wall_ms);
     if (effects == NULL || effects->touched_all || archive->seen_index == 0) {
-        see_all(archive, core);
+        see_all(archive, machine, wall_ms);
         return;
     }
     for (uint32_t i = 0; i < effects->touched_count; i++)
         if (effects->touched[i] < core->shape.checks)
-            see_check(archive, core, (int32_t)effects->touched[i]);
+            see_check(archive, machine, (int32_t)effects->touched[i]);
 }
 
 /* Since the last look the state went through more than happens meanwhile: it is catching up. */
@@ -386,20 +371,30 @@ static bool is_caught_up(struct archive *archive, const struct core *core)
     return llabs(passed_ms) <= GAP_MS;
 }
 
-void archive_look(struct archive *archive, const struct core *core, const struct results *results,
-                  int64_t wall_ms)
+void archive_look(struct archive *archive, const struct machine *machine,
+                  const struct results *results, int64_t wall_ms)
 {
+    const struct core *core = machine == NULL ? NULL : machine->core;
     if (archive == NULL)
         return;
     archive->wall_ms = wall_ms;
-    if (core != NULL && !is_caught_up(archive, core)) {
+    if (core == NULL)
+        archive->resuming_ms = 0;
+    if (core != NULL &&
+        (!is_caught_up(archive, core) ||
+         (!archive->is_loading && !archive_may_resume(archive, machine, wall_ms)))) {
         pass_over(archive, core);
         core = NULL;
     }
     if (core != NULL && !archive->is_loading) {
-        begin_look(archive, core, wall_ms);
-        if (archive->seen_index != core->index)
-            see_all(archive, core);
+        begin_look(archive, machine, wall_ms);
+        /* A downtime begins and ends without an entry in the log. */
+        int64_t downtime_ms = timeline_next_downtime_ms(&machine->attention, archive->looked_ms);
+        if (downtime_ms <= wall_ms && wall_ms - downtime_ms <= GAP_MS)
+            see_all(archive, machine, downtime_ms);
+        else if (downtime_ms <= wall_ms || archive->seen_index != machine->index)
+            see_all(archive, machine, wall_ms);
+        archive->looked_ms = wall_ms;
         if (results != NULL)
             rings_look(&archive->rings, results, archive->policy_index);
     }
@@ -412,8 +407,8 @@ void archive_restore(struct archive *archive, struct archive *from)
     memcpy(archive->kinds, from->kinds, sizeof(archive->kinds));
     archive->rings = from->rings;
     archive->known = from->known;
-    archive->loaded_ms =
-        from->known.count == 0 ? 0 : from->known.list[from->known.count - 1].until_ms;
+    archive->service_known = from->service_known;
+    archive->loaded_ms = known_end_ms(&from->known);
     archive->holders = from->holders;
     archive->holder_names = from->holder_names;
     *from = (struct archive){0};
@@ -436,8 +431,9 @@ uint32_t archive_spans(const struct archive *archive, enum archive_kind kind, in
     struct numbered_span spans[PAST_SPANS];
     if (past == NULL || archive->known.count == 0)
         return 0;
-    int64_t seen_ms = archive->known.list[archive->known.count - 1].until_ms;
-    uint32_t count = past_spans(past, &archive->known, archive->wall_ms - seen_ms <= GAP_MS, spans);
+    const struct known *known = archive_known(archive, kind);
+    uint32_t count =
+        past_spans(past, known, archive->wall_ms - known_end_ms(known) <= GAP_MS, spans);
     for (uint32_t i = 0; i < count; i++) {
         dst[i] = (struct past_span){.from_wall_ms = spans[i].from_ms,
                                     .until_wall_ms = spans[i].until_ms,
@@ -456,7 +452,7 @@ double archive_uptime(const struct archive *archive, enum archive_kind kind, int
     struct shares shares;
     if (past == NULL)
         return -1;
-    past_share(past, &archive->known, archive->wall_ms - days[period] * 24 * 3600 * 1000,
-               archive->wall_ms, &shares);
+    past_share(past, archive_known(archive, kind),
+               archive->wall_ms - days[period] * 24 * 3600 * 1000, archive->wall_ms, &shares);
     return shares_uptime(&shares);
 }

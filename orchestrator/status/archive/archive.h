@@ -1,6 +1,6 @@
 /* What was the case: results of checks, states of everything, holders of addresses. What pages show
- * at once is in memory; the rest is asked for. Kept by each controller for itself, of what it saw.
- */
+ * at once is in memory; the rest is asked for. Each controller keeps what it saw, and completes
+ * the history of services from machine/timeline.h. */
 #ifndef STATUS_ARCHIVE_H
 #define STATUS_ARCHIVE_H
 
@@ -30,6 +30,7 @@ struct archive;
 struct buf;
 struct effects;
 struct loop;
+struct machine;
 struct results;
 
 struct past_result { /* of one run here; of several that were too quick to tell apart, the worst */
@@ -119,13 +120,13 @@ void archive_start(struct archive *archive, const struct archive_ask *ask, archi
 
 /* One fact of that moment was applied, or a state was read (effects NULL: all may have changed).
  * What comes late, because this controller catches up or began anew, was not seen; fact_wall_ms is
- * 0 if it is known already. core may be NULL. */
-void archive_take_fact(struct archive *archive, const struct core *core,
+ * 0 if it is known already. machine may be NULL. */
+void archive_take_fact(struct archive *archive, const struct machine *machine,
                        const struct effects *effects, int64_t fact_wall_ms, int64_t wall_ms);
 
-/* To be called every second. core: as it is now; NULL: that is not known. results may be NULL. */
-void archive_look(struct archive *archive, const struct core *core, const struct results *results,
-                  int64_t wall_ms);
+/* To be called every second. machine is NULL if it may be outdated. results may be NULL. */
+void archive_look(struct archive *archive, const struct machine *machine,
+                  const struct results *results, int64_t wall_ms);
 
 /* The newest results of a check, the oldest first; how many. archive may be NULL: nothing is known.
  */

@@ -58,6 +58,25 @@ const char *query_kind_name(int kind)
     return names[kind < 0 || kind >= ARCHIVE_KINDS ? 0 : kind];
 }
 
+static void read_service_times(struct query *q)
+{
+    struct known_time last = {0, 0};
+    sqlite3_stmt *s = query_prepare(q, "SELECT * FROM " ARCHIVE_SERVICE_TIMES
+                                       " WHERE until_ms > ?1 AND from_ms < ?2 ORDER BY from_ms");
+    sqlite3_bind_int64(s, 1, q->ask->from_ms);
+    sqlite3_bind_int64(s, 2, q->ask->to_ms);
+    while (query_next(q, s)) {
+        struct known_time time = {sqlite3_column_int64(s, 0), sqlite3_column_int64(s, 1)};
+        time.from_ms = time.from_ms > last.until_ms ? time.from_ms : last.until_ms;
+        if (time.until_ms <= time.from_ms)
+            continue;
+        buf_append(&q->service_times, &time, sizeof(time));
+        last = time;
+    }
+    q->is_cut = q->is_cut || q->service_times.failed;
+    sqlite3_finalize(s);
+}
+
 static void read_times(struct query *q)
 {
     int64_t last_ms = 0;
@@ -74,12 +93,14 @@ static void read_times(struct query *q)
     }
     q->is_cut = q->is_cut || q->times.failed;
     sqlite3_finalize(s);
+    read_service_times(q);
 }
 
-int64_t query_watched(const struct query *q, int64_t from_ms, int64_t until_ms)
+int64_t query_watched(const struct query *q, int kind, int64_t from_ms, int64_t until_ms)
 {
-    return times_within((const void *)q->times.data, q->times.size / sizeof(struct known_time),
-                        from_ms, until_ms);
+    const struct buf *times = kind == ARCHIVE_SERVICE ? &q->service_times : &q->times;
+    return times_within((const void *)times->data, times->size / sizeof(struct known_time), from_ms,
+                        until_ms);
 }
 
 /* ---------------------------------------------------------------- what changed */
@@ -191,7 +212,7 @@ static void write_json(struct query *q, struct buf *out)
     query_write_time(&q->w, "from", ask->from_ms);
     query_write_time(&q->w, "to", ask->to_ms);
     read_times(q);
-    jsonw_int(&q->w, "watched_ms", query_watched(q, ask->from_ms, ask->to_ms));
+    jsonw_int(&q->w, "watched_ms", query_watched(q, ARCHIVE_CHECK, ask->from_ms, ask->to_ms));
     if (ask->question == ARCHIVE_SHARES) {
         query_write_shares(q);
     } else {
@@ -209,6 +230,7 @@ int archive_file_ask(struct archive_file *file, const struct archive_ask *ask, s
 {
     struct query q = {.file = file, .ask = ask, .e = e, .deadline_ms = now_mono_ms() + ASK_MS};
     buf_init(&q.times, TIMES_SIZE);
+    buf_init(&q.service_times, TIMES_SIZE);
     if (ask->question == ARCHIVE_TALLIES) {
         read_times(&q);
         query_answer_tallies(&q, out);
@@ -217,5 +239,6 @@ int archive_file_ask(struct archive_file *file, const struct archive_ask *ask, s
     else
         write_json(&q, out);
     buf_close(&q.times);
+    buf_close(&q.service_times);
     return q.err;
 }

@@ -4,12 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { PARTS = 7 };
+enum { PARTS = 8 };
 
 static void parts_of(struct batch *batch, struct buf *parts[PARTS])
 {
-    struct buf *all[PARTS] = {&batch->objects, &batch->names, &batch->changes, &batch->runs,
-                              &batch->rings,   &batch->lines, &batch->times};
+    struct buf *all[PARTS] = {&batch->objects, &batch->names,        &batch->changes,
+                              &batch->runs,    &batch->rings,        &batch->lines,
+                              &batch->times,   &batch->service_times};
     memcpy(parts, all, sizeof(all));
 }
 
@@ -45,7 +46,7 @@ bool batch_failed(const struct batch *batch)
 bool batch_is_empty(const struct batch *batch)
 {
     return batch->objects.size + batch->changes.size + batch->runs.size + batch->rings.size +
-               batch->lines.size ==
+               batch->lines.size + batch->service_times.size ==
            0;
 }
 
@@ -62,5 +63,6 @@ void batch_cut(struct batch *batch, int64_t wall_ms)
     for (size_t i = 0; i < batch->changes.size / sizeof(*change); i++)
         if (change[i].wall_ms > wall_ms)
             change[i].wall_ms = wall_ms;
+    buf_clear(&batch->service_times);
     batch->cut_ms = wall_ms;
 }

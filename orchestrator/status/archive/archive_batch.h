@@ -37,10 +37,11 @@ struct batch_ring { /* the newest results of one check, packed; `count` of them 
 
 struct batch {
     struct buf objects, names, changes, runs, rings;
-    struct buf lines;    /* of the journal: struct line_record; their texts are in `names` */
-    struct buf times;    /* in which somebody looked: struct known_time */
-    int64_t runs_from_s; /* the beginning of the time of `runs` */
-    int64_t cut_ms;      /* before all this, what is later goes from the file; 0: nothing does */
+    struct buf lines;         /* of the journal: struct line_record; their texts are in `names` */
+    struct buf times;         /* in which somebody looked: struct known_time */
+    struct buf service_times; /* likewise, in which the states of services are known */
+    int64_t runs_from_s;      /* the beginning of the time of `runs` */
+    int64_t cut_ms; /* before all this, what is later goes from the file; 0: nothing does */
 };
 
 struct batch *batch_new(void);                  /* NULL: out of memory */

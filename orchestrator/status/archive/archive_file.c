@@ -47,6 +47,11 @@ static const char *const formats[] = {
 };
 enum { FORMAT = sizeof(formats) / sizeof(formats[0]) };
 
+/* Earlier versions ignore this table, so it needs no format of its own. */
+#define SERVICE_KNOWN_TABLE                                                  \
+    "CREATE TABLE IF NOT EXISTS service_known (from_ms INTEGER PRIMARY KEY," \
+    " until_ms INTEGER NOT NULL);"
+
 static const char *const tables[] = {"objects", "known", "changes", "journal",
                                      "minutes", "hours", "newest"};
 enum { TABLES = sizeof(tables) / sizeof(tables[0]) };
@@ -141,7 +146,7 @@ static int open_it(struct archive_file *file, struct errbuf *e)
     if (err == ERR_OK)
         err = migrate(file, e);
     if (err == ERR_OK)
-        err = archive_file_run(file, ARCHIVE_BLOCKS_TABLE, "prepare", e);
+        err = archive_file_run(file, SERVICE_KNOWN_TABLE ARCHIVE_BLOCKS_TABLE, "prepare", e);
     if (err != ERR_OK)
         archive_file_close(file);
     return err;

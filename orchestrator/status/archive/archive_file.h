@@ -12,6 +12,9 @@
 /* KiB that stay in memory between two batches. */
 #define ARCHIVE_CACHE "PRAGMA cache_size = -512"
 
+/* The times in which the states of services are known: those of both tables, which may overlap. */
+#define ARCHIVE_SERVICE_TIMES "(SELECT * FROM known UNION ALL SELECT * FROM service_known)"
+
 struct archive_file {
     sqlite3 *db; /* NULL: closed */
     char path[PATH_MAX];

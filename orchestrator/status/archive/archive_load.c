@@ -39,11 +39,15 @@ static void read_known(struct reader *r)
     while (next(r, s))
         known_add(&r->to->known, sqlite3_column_int64(s, 0), sqlite3_column_int64(s, 1));
     sqlite3_finalize(s);
+    s = prepare(r, "SELECT * FROM " ARCHIVE_SERVICE_TIMES " ORDER BY from_ms");
+    while (next(r, s))
+        known_join(&r->to->service_known, sqlite3_column_int64(s, 0), sqlite3_column_int64(s, 1));
+    sqlite3_finalize(s);
 }
 
 /* The changes of one object since `from`, and the one before. */
 static void read_changes(struct reader *r, sqlite3_stmt *s, int64_t object, int64_t from_ms,
-                         struct past *past)
+                         struct past *past, const struct known *known)
 {
     sqlite3_bind_int64(s, 1, object);
     sqlite3_bind_int64(s, 2, from_ms);
@@ -56,7 +60,7 @@ static void read_changes(struct reader *r, sqlite3_stmt *s, int64_t object, int6
         const char *name = (const char *)sqlite3_column_text(s, 3);
         if (name != NULL)
             change.holder = archive_holder(r->to, name);
-        past_add(past, &change, &r->to->known);
+        past_add(past, &change, known);
     }
     sqlite3_reset(s);
 }
@@ -70,12 +74,14 @@ static void read_objects(struct reader *r, int64_t wall_ms)
            " WHERE object = ?1 AND at_ms <= ?2), 0) ORDER BY at_ms");
     while (next(r, objects)) {
         int kind = sqlite3_column_int(objects, 2);
-        struct objects *all = &r->to->kinds[kind < 0 || kind >= ARCHIVE_KINDS ? 0 : kind];
+        kind = kind < 0 || kind >= ARCHIVE_KINDS ? 0 : kind;
+        struct objects *all = &r->to->kinds[kind];
         struct past *past = objects_add(all, (uint64_t)sqlite3_column_int64(objects, 1));
         if (past == NULL)
             r->err = err_set(r->e, ERR_NOMEM, "read %s: out of memory", r->file->path);
         else
-            read_changes(r, changes, sqlite3_column_int64(objects, 0), wall_ms - MONTH_MS, past);
+            read_changes(r, changes, sqlite3_column_int64(objects, 0), wall_ms - MONTH_MS, past,
+                         archive_known(r->to, (enum archive_kind)kind));
     }
     sqlite3_finalize(objects);
     sqlite3_finalize(changes);

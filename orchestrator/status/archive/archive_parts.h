@@ -31,7 +31,11 @@ struct archive {
     struct objects kinds[ARCHIVE_KINDS];
     struct rings rings;
     struct known known;
-    int64_t wall_ms;     /* of the last look, whether anything could be seen or not */
+    struct known service_known; /* `known`, and the gaps that were filled from the timeline */
+    uint64_t copied_index;      /* up to this entry, the timeline was copied */
+    int64_t resuming_ms;        /* since when a gap waits for the log to catch up; 0: none does */
+    int64_t wall_ms;            /* of the last look, whether anything could be seen or not */
+    int64_t looked_ms;          /* of the last periodic one that saw something */
     int64_t state_at_ms; /* of the newest fact then: one clock for all, unlike the facts' own */
     int64_t loaded_ms;   /* until when the file knew of this time */
     int64_t behind_ms;   /* since when the clock is behind what is known; 0: it is not */
@@ -58,9 +62,31 @@ const char *archive_name(const struct core *core, enum archive_kind kind, int32_
 /* Take over what was read from the file (left empty), before anything was looked at. */
 void archive_restore(struct archive *archive, struct archive *from);
 
+/* Records a change of an object of the active policy, or its present state as of wall_ms. */
+void archive_add_change(struct archive *archive, enum archive_kind kind, int32_t i,
+                        const struct change *change);
+void archive_see(struct archive *archive, const struct machine *machine, enum archive_kind kind,
+                 int32_t i, int64_t wall_ms);
+
+static inline const struct known *archive_known(const struct archive *archive,
+                                                enum archive_kind kind)
+{
+    return kind == ARCHIVE_SERVICE ? &archive->service_known : &archive->known;
+}
+
+/* ---- archive_timeline.c */
+
+/* After a gap, recording resumes only when the timeline has caught up, because a gap is filled only
+ * once. */
+bool archive_may_resume(struct archive *archive, const struct machine *machine, int64_t wall_ms);
+
+/* Copies the new changes of services, and fills the gap that ends at archive->wall_ms. */
+void archive_copy_timeline(struct archive *archive, const struct machine *machine);
+
 /* ---- archive_save.c: into archive->batch, if there is one */
 void save_change(struct archive *archive, uint64_t object, const struct change *change);
 void save_times(struct archive *archive);
+void save_service_times(struct archive *archive);
 
 /* Everything that is known, for a file that may lack some of it. */
 void save_all(struct archive *archive, const struct core *core);

@@ -10,7 +10,8 @@
 struct query {
     struct archive_file *file;
     const struct archive_ask *ask;
-    struct buf times; /* of the period, in which somebody looked: struct known_time */
+    struct buf times;         /* of the period, in which somebody looked: struct known_time */
+    struct buf service_times; /* likewise, in which the states of services are known */
     struct jsonw w;
     struct errbuf *e;
     int err;
@@ -27,8 +28,8 @@ bool query_next(struct query *q, sqlite3_stmt *statement);
 /* The same for what would be wrong in part: however long it takes. */
 bool query_next_of_all(struct query *q, sqlite3_stmt *statement);
 
-/* For how long somebody looked. */
-int64_t query_watched(const struct query *q, int64_t from_ms, int64_t until_ms);
+/* For how long the states of that kind of object are known. */
+int64_t query_watched(const struct query *q, int kind, int64_t from_ms, int64_t until_ms);
 
 const char *query_text(sqlite3_stmt *statement, int column);
 uint8_t query_state(sqlite3_stmt *statement, int column);

@@ -16,6 +16,9 @@ static const struct table {
      "INSERT OR IGNORE INTO objects SELECT * FROM old.objects WHERE id >= ?1 AND id < ?2"},
     {"SELECT max(from_ms) FROM old.known", (int64_t)DAY_S * 1000,
      "INSERT OR IGNORE INTO known SELECT * FROM old.known WHERE from_ms >= ?1 AND from_ms < ?2"},
+    {"SELECT max(from_ms) FROM old.service_known", (int64_t)DAY_S * 1000,
+     "INSERT OR IGNORE INTO service_known SELECT * FROM old.service_known WHERE from_ms >= ?1 AND"
+     " from_ms < ?2"},
     {"SELECT max(id) FROM objects", IDS,
      "INSERT OR IGNORE INTO changes SELECT * FROM old.changes WHERE object >= ?1 AND object < ?2"},
     {"SELECT max(wall_ms) FROM old.journal", (int64_t)DAY_S * 1000,

@@ -22,6 +22,15 @@ void save_times(struct archive *archive)
     }
 }
 
+void save_service_times(struct archive *archive)
+{
+    const struct known *known = &archive->service_known;
+    if (archive->batch == NULL)
+        return;
+    buf_clear(&archive->batch->service_times);
+    buf_append(&archive->batch->service_times, known->list, known->count * sizeof(known->list[0]));
+}
+
 void save_all(struct archive *archive, const struct core *core)
 {
     char text[ID_SIZE];
@@ -40,4 +49,5 @@ void save_all(struct archive *archive, const struct core *core)
     buf_clear(&archive->batch->times);
     buf_append(&archive->batch->times, archive->known.list,
                archive->known.count * sizeof(archive->known.list[0]));
+    save_service_times(archive);
 }

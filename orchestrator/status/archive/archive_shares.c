@@ -10,6 +10,7 @@ struct counter { /* walks through the changes of one object */
     struct query *q;
     struct tally *tally;
     struct tallies *list; /* that outages are added to; NULL: they are only counted */
+    int kind;
     uint8_t state;
     bool is_planned;
     int64_t at_ms;     /* up to which it has counted */
@@ -26,7 +27,7 @@ static void list_outage(const struct counter *c, bool is_new, int64_t until_ms)
 static void count_until(struct counter *c, int64_t until_ms)
 {
     struct tally *t = c->tally;
-    int64_t lasted_ms = query_watched(c->q, c->at_ms, until_ms);
+    int64_t lasted_ms = query_watched(c->q, c->kind, c->at_ms, until_ms);
     t->shares.state_ms[c->state] += lasted_ms;
     if (c->state != STATE_CRITICAL) {
         c->outage_ms = lasted_ms > 0 ? 0 : c->outage_ms;
@@ -51,12 +52,16 @@ static sqlite3_stmt *prepare_changes(struct query *q)
            " at_ms <= ?2), 0) ORDER BY at_ms");
 }
 
-static struct tally tally_object(struct query *q, sqlite3_stmt *changes, int64_t object,
+static struct tally tally_object(struct query *q, sqlite3_stmt *changes, int kind, int64_t object,
                                  struct known_time period, struct tallies *list)
 {
     struct tally tally = {.outages = 0};
-    struct counter c = {
-        .q = q, .tally = &tally, .list = list, .state = PAST_GONE, .at_ms = period.from_ms};
+    struct counter c = {.q = q,
+                        .tally = &tally,
+                        .list = list,
+                        .kind = kind,
+                        .state = PAST_GONE,
+                        .at_ms = period.from_ms};
     sqlite3_bind_int64(changes, 1, object);
     sqlite3_bind_int64(changes, 2, period.from_ms);
     sqlite3_bind_int64(changes, 3, period.until_ms);
@@ -113,11 +118,12 @@ void query_write_shares(struct query *q)
     sqlite3_bind_text(objects, 1, is_one ? q->ask->object : q->ask->after, -1, SQLITE_STATIC);
     jsonw_array(&q->w, "objects");
     while (!q->is_cut && query_next_of_all(q, objects)) {
+        int kind = sqlite3_column_int(objects, 1);
         struct tally tally =
-            tally_object(q, changes, sqlite3_column_int64(objects, 0), period, NULL);
+            tally_object(q, changes, kind, sqlite3_column_int64(objects, 0), period, NULL);
         const int64_t *ms = tally.shares.state_ms;
         if (ms[STATE_OK] + ms[STATE_WARNING] + ms[STATE_CRITICAL] + ms[STATE_UNKNOWN] > 0)
-            write_shares(q, sqlite3_column_int(objects, 1), query_text(objects, 2), &tally);
+            write_shares(q, kind, query_text(objects, 2), &tally);
         text_copy(last, sizeof(last), query_text(objects, 2));
         q->is_cut = !is_one && (--left == 0 || now_mono_ms() > q->deadline_ms);
     }
@@ -138,8 +144,8 @@ static void add_row(struct query *q, sqlite3_stmt *changes, int64_t object, cons
     buf_append(out, padded, sizeof(padded));
     for (uint32_t i = 0; i < ask->period_count; i++) {
         const struct known_time period = {ask->periods[i].from_ms, ask->periods[i].to_ms};
-        struct tally tally =
-            tally_object(q, changes, object, period, i == 0 && ask->wants_outages ? head : NULL);
+        struct tally tally = tally_object(q, changes, ARCHIVE_SERVICE, object, period,
+                                          i == 0 && ask->wants_outages ? head : NULL);
         buf_append(out, &tally, sizeof(tally));
     }
     head->row_count++;

@@ -181,12 +181,27 @@ static void write_times(struct writer *w, const struct batch *batch)
     }
 }
 
+static void write_service_times(struct writer *w, const struct batch *batch)
+{
+    begin(w, "INSERT INTO service_known VALUES (?1, ?2)"
+             " ON CONFLICT (from_ms) DO UPDATE SET until_ms = max(until_ms, ?2)");
+    EACH(known_time, time, &batch->service_times)
+    {
+        number(w, 1, time->from_ms);
+        number(w, 2, time->until_ms);
+        row(w);
+    }
+    end(w);
+}
+
 /* What is later than this moment. What an object was last it is since then. */
 static void cut(struct writer *w, int64_t wall_ms)
 {
     static const char *const statements[] = {
         "DELETE FROM known WHERE from_ms > ?1",
         "UPDATE known SET until_ms = ?1 WHERE until_ms > ?1",
+        "DELETE FROM service_known WHERE from_ms > ?1",
+        "UPDATE service_known SET until_ms = ?1 WHERE until_ms > ?1",
         ("DELETE FROM changes WHERE at_ms > ?1 AND EXISTS (SELECT 1 FROM changes AS later WHERE"
          " later.object = changes.object AND later.at_ms > changes.at_ms)"),
         "UPDATE OR REPLACE changes SET at_ms = ?1 WHERE at_ms > ?1",
@@ -216,6 +231,7 @@ int archive_file_write(struct archive_file *file, const struct batch *batch, str
     write_runs(&w, batch);
     write_rings(&w, batch);
     write_times(&w, batch);
+    write_service_times(&w, batch);
     if (w.err == ERR_OK)
         w.err = archive_file_run(file, "COMMIT", "write", e);
     if (w.err != ERR_OK)
@@ -307,9 +323,13 @@ static int trim_changes(struct archive_file *file, int64_t until_ms, struct errb
         "DELETE FROM changes WHERE at_ms < ?1 AND state = 4", /* PAST_GONE */
         "DELETE FROM known WHERE until_ms <= ?1",
         "UPDATE OR REPLACE known SET from_ms = ?1 WHERE from_ms < ?1",
+        ("INSERT OR REPLACE INTO service_known SELECT ?1, max(until_ms) FROM service_known"
+         " WHERE from_ms <= ?1 AND until_ms > ?1 GROUP BY from_ms <= ?1"),
+        "DELETE FROM service_known WHERE from_ms < ?1",
     };
     int64_t oldest_ms;
-    int err = archive_file_number(file, "SELECT min(from_ms) FROM known", until_ms, &oldest_ms, e);
+    int err = archive_file_number(file, "SELECT min(from_ms) FROM " ARCHIVE_SERVICE_TIMES, until_ms,
+                                  &oldest_ms, e);
     if (err != ERR_OK || oldest_ms >= until_ms)
         return err;
     until_ms = oldest_ms + DAY_MS < until_ms ? oldest_ms + DAY_MS : until_ms;

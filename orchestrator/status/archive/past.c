@@ -62,6 +62,19 @@ void known_add(struct known *known, int64_t from_ms, int64_t until_ms)
         known->list[known->count++] = (struct known_time){from_ms, until_ms};
 }
 
+void known_join(struct known *known, int64_t from_ms, int64_t until_ms)
+{
+    if (from_ms < 0 || until_ms < from_ms || until_ms > WALL_MAX_MS)
+        return;
+    known_extend(known, from_ms, 0);
+    known_extend(known, until_ms, WALL_MAX_MS);
+}
+
+int64_t known_end_ms(const struct known *known)
+{
+    return known->count == 0 ? 0 : known->list[known->count - 1].until_ms;
+}
+
 static int64_t overlap(int64_t a_from, int64_t a_until, int64_t b_from, int64_t b_until)
 {
     int64_t from = a_from > b_from ? a_from : b_from;

@@ -17,7 +17,7 @@ enum {
 struct change {
     int64_t wall_ms;
     uint8_t state;   /* enum state or PAST_GONE */
-    bool is_planned; /* down, in maintenance */
+    bool is_planned; /* down, in maintenance or in a downtime */
     uint32_t holder; /* a number that the caller has given a node; 0: none */
 };
 
@@ -58,6 +58,13 @@ bool known_cut(struct known *known, int64_t wall_ms, int64_t loss_max_ms);
 
 /* A time behind the others, as a file tells it; one that cannot be is left out. */
 void known_add(struct known *known, int64_t from_ms, int64_t until_ms);
+
+/* The same for a time that may touch or overlap the last one. If the list is full, its oldest time
+ * is dropped. */
+void known_join(struct known *known, int64_t from_ms, int64_t until_ms);
+
+/* Returns 0 if no time is known. */
+int64_t known_end_ms(const struct known *known);
 
 /* How much of a period was looked at; of a list, oldest first, as well. */
 int64_t times_within(const struct known_time *list, size_t count, int64_t from_ms,

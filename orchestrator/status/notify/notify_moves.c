@@ -36,8 +36,8 @@ uint64_t notify_moves_next(const struct view *view, const Ephor__Receiver *recei
     uint64_t newest = 0;
     notice->item_count = notice->item_total = 0;
     *next_wall_ms = INT64_MAX;
-    for (uint32_t i = 0; receiver->moves && i < feed->moves.count; i++) {
-        const struct move *move = &feed->moves.list[i];
+    for (uint32_t i = 0; receiver->moves && i < feed->machine.moves.count; i++) {
+        const struct move *move = &feed->machine.moves.list[i];
         if (move->index <= sent || !is_wanted(view, receiver, move))
             continue;
         newest = move->index;

@@ -222,7 +222,7 @@ static void end_report(struct page *p, const struct tallies *all)
     }
     page_paragraph(p, "rest");
     put(p, "Uptime is the share of the known time in which a service was not critical. Planned "
-           "downtime, during maintenance of its node, lowers the uptime but is not an outage. "
+           "time, in a downtime or during maintenance, lowers the uptime but is not an outage. "
            "The budget is the further downtime that the target allows for the known time.");
     page_paragraph_end(p);
     page_section_end(p);

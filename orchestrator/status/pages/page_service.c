@@ -33,7 +33,7 @@ static void service_facts(struct page *p, int32_t service)
                                           : phase_help((enum phase)s->phase));
     page_fact_end(p);
     page_fact(p, "moved", "Last move");
-    put_time(p, view_wall_ms(p->view, core_service_more(p->view->core, s)->moved_ms));
+    put_time(p, moves_last_wall_ms(&p->view->feed->machine.moves, p->view->core, service));
     page_fact_end(p);
     if (s->is_observed) {
         page_fact(p, "mode", "Mode");

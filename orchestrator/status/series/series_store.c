@@ -327,7 +327,7 @@ static void collect(struct series_store *s, const struct feed *feed, int64_t wal
 
 void series_store_tick(struct series_store *s, const struct feed *feed, int64_t wall_ms)
 {
-    s->moves = &feed->moves;
+    s->moves = &feed->machine.moves;
     if (s->is_loaded && s->limits.series_max > 0) {
         collect(s, feed, wall_ms);
         if (wall_ms / 60000 * 60 != s->collector.at_s)

@@ -28,7 +28,6 @@ void feed_close(struct feed *feed)
         ephor__feed_state__free_unpacked(feed->state, NULL);
     machine_close(&feed->machine);
     counts_close(&feed->counts);
-    moves_close(&feed->moves);
     forecasts_free(feed->forecasts);
     labels_close(&feed->labels);
     failed_actions_close(&feed->failed_actions);
@@ -86,7 +85,7 @@ static void take_snapshot(struct feed *feed, const Ephor__FeedSnapshot *m,
     feed->machine.at_hand = NULL;
     if (err == ERR_OK) {
         counts_adopt(&feed->counts, feed->machine.core);
-        archive_take_fact(feed->archive, feed->machine.core, NULL,
+        archive_take_fact(feed->archive, &feed->machine, NULL,
                           m->index < feed->seen_index ? 0 : feed->machine.core->wall_ms,
                           now_wall_ms());
         return;
@@ -144,10 +143,10 @@ static void take_fact(struct feed *feed, const Ephor__FeedFact *m, struct shared
     note_lines(feed, lines_after(feed->lines, m->index - 1, UINT32_MAX));
     if (feed->effects->has_reply)
         keep_reply(feed, m->index);
-    archive_take_fact(feed->archive, core, feed->effects, is_new ? wall_ms : 0, now_wall_ms());
+    archive_take_fact(feed->archive, &feed->machine, feed->effects, is_new ? wall_ms : 0,
+                      now_wall_ms());
     if (adopted)
         counts_adopt(&feed->counts, core);
-    moves_note(&feed->moves, core, feed->effects, m->index, wall_ms);
     if (fact != NULL && fact->body_case == EPHOR__FACT__BODY_REACH)
         ssh_errors_note(&feed->ssh_errors, fact->reach);
     if (fact != NULL) {

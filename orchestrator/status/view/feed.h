@@ -9,7 +9,6 @@
 #include "orchestrator/status/view/failed_actions.h"
 #include "orchestrator/status/view/labels.h"
 #include "orchestrator/status/view/lines.h"
-#include "orchestrator/status/view/moves.h"
 #include "orchestrator/status/view/observed.h"
 #include "orchestrator/status/view/ssh_errors.h"
 
@@ -62,7 +61,6 @@ struct feed {
     struct effects *effects;
     struct lines *lines;
     struct counts counts;
-    struct moves moves;
     struct ssh_errors ssh_errors;
     struct failed_actions failed_actions;
     struct label_index labels;

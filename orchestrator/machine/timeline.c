@@ -1,0 +1,324 @@
+#include "orchestrator/machine/timeline.h"
+
+#include "orchestrator/base/contract.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/vips.h"
+#include "orchestrator/machine/fact_message.h"
+#include "orchestrator/machine/machine.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { GROWTH = 64 }; /* events */
+
+void timeline_close(struct timeline *timeline)
+{
+    free(timeline->events);
+    free(timeline->statuses);
+    *timeline = (struct timeline){.events = NULL};
+}
+
+/* ---------------------------------------------------------------- planned time */
+
+static bool is_covered(const struct machine *machine, struct object object, int64_t wall_ms)
+{
+    const struct silence *silence;
+    object_complete(machine->core, &object);
+    return attention_planned(&machine->attention, machine->core, &object, wall_ms, &silence) !=
+           QUIET_NOT;
+}
+
+/* What is planned for a standby does not excuse the active member. */
+static bool service_is_planned(const struct machine *machine, int32_t service, int64_t wall_ms)
+{
+    const struct service *s = core_service(machine->core, service);
+    struct object member = OBJECT_NONE;
+    bool is_planned = false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        member.member = i;
+        if (s->active != NONE && s->active != i)
+            continue;
+        if (is_covered(machine, member, wall_ms))
+            is_planned = true;
+        else if (!s->is_spread || core_member(machine->core, i)->state == STATE_CRITICAL)
+            return false;
+    }
+    return is_planned;
+}
+
+bool timeline_is_planned(const struct machine *machine, struct object object, int64_t wall_ms)
+{
+    object_complete(machine->core, &object);
+    if (object.member != NONE || object.service == NONE)
+        return is_covered(machine, object, wall_ms);
+    return service_is_planned(machine, object.service, wall_ms) ||
+           (object.vip != NONE && is_covered(machine, object, wall_ms));
+}
+
+int64_t timeline_next_downtime_ms(const struct attention *attention, int64_t wall_ms)
+{
+    int64_t next_ms = NEVER_MS;
+    for (uint32_t i = 0; i < attention->silence_count; i++) {
+        const struct silence *s = &attention->silences[i];
+        int64_t at_ms = s->from_wall_ms > wall_ms ? s->from_wall_ms : s->until_wall_ms;
+        if (s->kind == SILENCE_DOWNTIME && at_ms > wall_ms && at_ms < next_ms)
+            next_ms = at_ms;
+    }
+    return next_ms;
+}
+
+int64_t timeline_lease_ms(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    int64_t shortest_ms = 0;
+    for (int32_t i = s->vips; i != NONE && !s->is_observed; i = core_vip(core, i)->next) {
+        int64_t lease_ms = vip_lease_ms(core_vip(core, i));
+        if (lease_ms > 0 && (shortest_ms == 0 || lease_ms < shortest_ms))
+            shortest_ms = lease_ms;
+    }
+    return shortest_ms;
+}
+
+/* ---------------------------------------------------------------- changes of services */
+
+static struct timeline_event *append(struct timeline *t)
+{
+    if (t->count == TIMELINE_MAX) {
+        t->complete_from_wall_ms = t->events[TIMELINE_MAX / 4].wall_ms;
+        t->count -= TIMELINE_MAX / 4;
+        memmove(t->events, t->events + TIMELINE_MAX / 4, t->count * sizeof(t->events[0]));
+    }
+    if (t->count % GROWTH == 0) {
+        /* A controller that skipped an event would differ from the others. */
+        struct timeline_event *events = realloc(t->events, (t->count + GROWTH) * sizeof(*events));
+        PRE(events != NULL);
+        t->events = events;
+    }
+    return memset(&t->events[t->count++], 0, sizeof(t->events[0]));
+}
+
+static struct service_status status_of(const struct machine *machine, int32_t service,
+                                       int64_t wall_ms)
+{
+    const struct core *core = machine->core;
+    const struct service *s = core_service(core, service);
+    bool matters = s->state == STATE_CRITICAL || timeline_lease_ms(core, service) > 0;
+    return (struct service_status){
+        .node = s->active == NONE ? NONE : core_member(core, s->active)->node,
+        .state = s->state,
+        .is_planned = matters && service_is_planned(machine, service, wall_ms)};
+}
+
+static void note_service(struct machine *machine, uint64_t index, int32_t service, int64_t wall_ms)
+{
+    struct service_status *last = &machine->timeline.statuses[service];
+    struct service_status now = status_of(machine, service, wall_ms);
+    if (now.node == last->node && now.state == last->state && now.is_planned == last->is_planned)
+        return;
+    *last = now;
+    struct timeline_event *event = append(&machine->timeline);
+    event->index = index;
+    event->wall_ms = wall_ms;
+    event->state = now.state;
+    event->is_planned = now.is_planned;
+    text_copy(event->service, NAME_SIZE, service_name(core_service(machine->core, service)));
+    if (now.node != NONE)
+        text_copy(event->node, NAME_SIZE, core_node(machine->core, now.node)->name);
+}
+
+static void note_services(struct machine *machine, uint64_t index, int64_t wall_ms)
+{
+    for (int32_t i = 0; i < core_service_count(machine->core); i++)
+        note_service(machine, index, i, wall_ms);
+}
+
+/* Downtimes begin and end without an entry. The clocks of authors may also run backwards. */
+static void pass_time(struct machine *machine, uint64_t index, int64_t wall_ms)
+{
+    const struct attention *attention = &machine->attention;
+    for (int64_t at_ms = timeline_next_downtime_ms(attention, machine->timeline.wall_ms);
+         at_ms <= wall_ms; at_ms = timeline_next_downtime_ms(attention, at_ms))
+        note_services(machine, index, at_ms);
+    if (timeline_next_downtime_ms(attention, wall_ms) <= machine->timeline.wall_ms)
+        note_services(machine, index, wall_ms);
+}
+
+static struct service_status *new_statuses(const struct core *core)
+{
+    struct service_status *statuses = calloc((size_t)core->shape.services + 1, sizeof(*statuses));
+    PRE(statuses != NULL);
+    return statuses;
+}
+
+void timeline_adopt(struct machine *machine, const struct core *fresh)
+{
+    struct timeline *t = &machine->timeline;
+    const struct core *old = machine->core;
+    struct service_status *statuses = new_statuses(fresh);
+    for (int32_t i = 0; i < core_service_count(fresh); i++) {
+        const char *name = service_name(core_service(fresh, i));
+        int32_t was = old == NULL ? NONE : core_find_service(old, name);
+        statuses[i] = (struct service_status){.node = NONE, .state = STATE_UNKNOWN};
+        if (was != NONE)
+            statuses[i] = t->statuses[was];
+        if (was != NONE && statuses[i].node != NONE)
+            statuses[i].node = core_find_node(fresh, core_node(old, statuses[i].node)->name);
+    }
+    free(t->statuses);
+    t->statuses = statuses;
+    if (old == NULL)
+        t->complete_from_wall_ms = t->wall_ms;
+}
+
+/* ---------------------------------------------------------------- elections */
+
+static struct timeline_event *last_election(const struct timeline *t)
+{
+    for (uint32_t i = t->count; i-- > 0;)
+        if (t->events[i].service[0] == '\0')
+            return &t->events[i];
+    return NULL;
+}
+
+static void begin_election(struct machine *machine, uint64_t index)
+{
+    struct timeline_event *election = last_election(&machine->timeline);
+    if (election != NULL && election->wall_ms == 0)
+        return;
+    election = append(&machine->timeline);
+    election->index = index;
+    election->last_entry_wall_ms = election->led_until_wall_ms = machine->timeline.wall_ms;
+    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++) {
+        const struct controller_state *c = &machine->core->controllers[i];
+        election->witnesses |= (uint32_t)(c->is_member && c->presence != PRESENCE_ABSENT) << i;
+    }
+}
+
+/* An idle leader writes no entries, so only the controllers know when it was lost. One that was
+ * already absent had lost it earlier than the cluster, and one that was paused noticed it late. */
+static void note_report(struct timeline_event *election, const Ephor__Presence *presence)
+{
+    uint32_t seat = presence->controller;
+    int64_t until_ms = presence->led_until_wall_ms;
+    if (until_ms <= 0 || seat < 1 || seat > CONTROLLERS_MAX ||
+        (election->witnesses >> (seat - 1) & 1) == 0)
+        return;
+    if (until_ms < election->last_entry_wall_ms)
+        until_ms = election->last_entry_wall_ms;
+    if (!election->is_reported || until_ms < election->led_until_wall_ms)
+        election->led_until_wall_ms = until_ms;
+    election->is_reported = true;
+}
+
+static void note_election(struct timeline *t, const Ephor__Fact *fact)
+{
+    struct timeline_event *election = last_election(t);
+    if (election != NULL && fact->body_case == EPHOR__FACT__BODY_PRESENCE)
+        note_report(election, fact->presence);
+    else if (election != NULL && election->wall_ms == 0)
+        election->wall_ms = t->wall_ms;
+}
+
+bool timeline_has_all_reports(const struct machine *machine)
+{
+    const struct timeline_event *election = last_election(&machine->timeline);
+    uint32_t awaited;
+    core_is_gathered(machine->core, NULL, &awaited);
+    return awaited == 0 && (election == NULL || election->wall_ms != 0);
+}
+
+/* ---------------------------------------------------------------- entries */
+
+void timeline_begin_entry(struct machine *machine, uint64_t index, uint64_t term,
+                          const Ephor__Fact *fact)
+{
+    if (machine->core != NULL && term != machine->term)
+        begin_election(machine, index);
+    if (fact == NULL || !fact_has_times(fact))
+        return;
+    if (machine->core != NULL)
+        pass_time(machine, index, fact->wall_ms);
+    machine->timeline.wall_ms = fact->wall_ms;
+}
+
+void timeline_end_entry(struct machine *machine, const Ephor__Fact *fact,
+                        const struct effects *effects)
+{
+    Ephor__Fact__BodyCase body = fact->body_case;
+    int64_t wall_ms = machine->timeline.wall_ms;
+    if (machine->core == NULL)
+        return;
+    if (body == EPHOR__FACT__BODY_LEADER || body == EPHOR__FACT__BODY_PRESENCE)
+        note_election(&machine->timeline, fact);
+    if (body == EPHOR__FACT__BODY_POLICY || body == EPHOR__FACT__BODY_ATTENTION ||
+        body == EPHOR__FACT__BODY_REQUEST || rolling_takes(fact) ||
+        effects->settled_count > SETTLED_MAX) {
+        note_services(machine, machine->index, wall_ms);
+        return;
+    }
+    for (uint32_t i = 0; i < effects->settled_count; i++)
+        note_service(machine, machine->index, effects->settled[i], wall_ms);
+}
+
+/* ---------------------------------------------------------------- snapshots */
+
+Ephor__Timeline *timeline_to_message(const struct timeline *t)
+{
+    Ephor__Timeline *message =
+        malloc(sizeof(*message) + t->count * (sizeof(Ephor__TimelineEvent) + sizeof(void *)));
+    if (message == NULL)
+        return NULL;
+    Ephor__TimelineEvent *events = (void *)(message + 1);
+    ephor__timeline__init(message);
+    message->events = (void *)(events + t->count);
+    message->n_events = t->count;
+    message->complete_from_wall_ms = t->complete_from_wall_ms;
+    message->wall_ms = t->wall_ms;
+    for (uint32_t i = 0; i < t->count; i++) {
+        struct timeline_event *from = &t->events[i];
+        Ephor__TimelineEvent *to = message->events[i] = &events[i];
+        ephor__timeline_event__init(to);
+        to->index = from->index;
+        to->wall_ms = from->wall_ms;
+        to->service = from->service;
+        to->node = from->node;
+        to->state = (Ephor__State)from->state;
+        to->planned = from->is_planned;
+        to->reported = from->is_reported;
+        to->witnesses = from->witnesses;
+        to->last_entry_wall_ms = from->last_entry_wall_ms;
+        to->led_until_wall_ms = from->led_until_wall_ms;
+    }
+    return message;
+}
+
+static bool read_event(const Ephor__TimelineEvent *from, struct timeline_event *to)
+{
+    to->index = from->index;
+    to->wall_ms = from->wall_ms;
+    to->state = (uint8_t)from->state;
+    to->is_planned = from->planned;
+    to->is_reported = from->reported;
+    to->witnesses = from->witnesses;
+    to->last_entry_wall_ms = from->last_entry_wall_ms;
+    to->led_until_wall_ms = from->led_until_wall_ms;
+    return (unsigned)from->state <= STATE_UNKNOWN &&
+           text_copy(to->service, NAME_SIZE, from->service) &&
+           text_copy(to->node, NAME_SIZE, from->node);
+}
+
+void timeline_restore(struct machine *machine, const Ephor__Timeline *message)
+{
+    struct timeline *t = &machine->timeline;
+    bool is_valid = message != NULL && message->n_events <= TIMELINE_MAX;
+    timeline_close(t);
+    for (size_t i = 0; is_valid && i < message->n_events; i++)
+        is_valid = read_event(message->events[i], append(t));
+    if (!is_valid)
+        timeline_close(t);
+    t->wall_ms = is_valid ? message->wall_ms : machine->core->wall_ms;
+    t->complete_from_wall_ms = is_valid ? message->complete_from_wall_ms : t->wall_ms;
+    t->statuses = new_statuses(machine->core);
+    for (int32_t i = 0; i < core_service_count(machine->core); i++)
+        t->statuses[i] = status_of(machine, i, t->wall_ms);
+}
