@@ -257,7 +257,7 @@ whole_planted_rival_LDADD = libwhole.a $(WHOLE_LIBS)
 whole_planted_claimed_SOURCES = tests/raft/sim.c
 nodist_whole_planted_claimed_SOURCES = tests/sim/whole_planted_claimed.c
 whole_planted_claimed_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"LIVENESS"' -DSIM_FIRST=5877 -DSIM_WITHIN=3000
+	-DSIM_EXPECTS='"LIVENESS"' -DSIM_WITHIN=3000
 whole_planted_claimed_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_claimed_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_claimed.c: orchestrator/actor/node_reach.c tests/explorer/plant.sh
@@ -331,7 +331,7 @@ tests/sim/whole_planted_two_leaders.c: orchestrator/core/move.c tests/explorer/p
 whole_planted_leftover_SOURCES = tests/raft/sim.c
 nodist_whole_planted_leftover_SOURCES = tests/sim/whole_planted_leftover.c
 whole_planted_leftover_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"LIVENESS"' -DSIM_FIRST=1792 -DSIM_WITHIN=3000
+	-DSIM_EXPECTS='"LIVENESS"' -DSIM_WITHIN=3000
 whole_planted_leftover_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_leftover_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_leftover.c: orchestrator/core/unconfirmed_stop.c tests/explorer/plant.sh

@@ -50,6 +50,7 @@ void whole_accidents_choose(struct whole *whole)
                           whole->world->seed / 256 % 2 == 0 && p->nodes > 2 && p->tie == 0 &&
                           p->capacity == 0 && !p->is_kept && !p->is_active_only[0] &&
                           !p->is_active_only[1] && !p->has_roles[0] && !p->has_roles[1];
+    p->has_declarations = p->has_rival && (p->is_active_only[0] || p->has_roles[0]);
     if (p->has_rival && whole->controllers_count > 1) /* and machines are set back to a copy */
         whole->world->profile.weight_revert = 10;
     whole->world->profile.slow_election_ms =
@@ -174,7 +175,7 @@ static void strike_rack(struct whole *whole)
 static void on_handover(struct whole_call *call)
 {
     struct whole_node *node = call->data;
-    if (node->cluster != WHOLE_RIVAL)
+    if (node->cluster != WHOLE_RIVAL || (call->whole->profile.is_rival_lasting && node->index == 0))
         return;
     whole_trace(call->whole, "%s is handed over to our cluster", node->name);
     node->heir = WHOLE_OURS;
@@ -197,6 +198,8 @@ static void strike_rival(struct whole *whole)
 {
     struct sim_random *random = &whole->world->random;
     struct whole_node *node = &whole->nodes[sim_below(random, (uint64_t)whole->profile.nodes)];
+    if (whole->profile.is_rival_lasting && whole->nodes[0].cluster != WHOLE_RIVAL)
+        node = &whole->nodes[0];
     if (sim_percent(random, 50)) {
         whole_node_obeys_rival(node);
     } else if (!node->is_down) {
@@ -204,6 +207,26 @@ static void strike_rival(struct whole *whole)
         whole_call_in(whole, sim_between(random, 100000, RACK_MIN_US), NULL, NULL, on_rival_first,
                       node);
     }
+}
+
+static void on_declaration(struct whole_call *call)
+{
+    struct whole_controller *leader = whole_leader(call->whole);
+    if (leader != NULL && !call->whole->is_responsive)
+        whole_ask(leader, (struct whole_request){.verb = VERB_FAILOVER, .is_stopped = true});
+}
+
+/* The active node is cut off, and an operator says that the service is stopped there. */
+static void strike_declaration(struct whole *whole)
+{
+    const struct whole_node *node = some_holder(whole);
+    if (!node->addresses[0].is_there || whole->cut_to[1][node->index])
+        return;
+    whole_trace(whole, "%s is cut off, and will be declared stopped", node->name);
+    for (int32_t c = 1; c <= whole->controllers_count; c++)
+        whole->cut_to[c][node->index] = whole->cut_from[c][node->index] = true;
+    whole_call_in(whole, RACK_MAX_US - RACK_MIN_US, NULL, NULL, on_declaration, NULL);
+    whole_call_in(whole, RACK_MAX_US, NULL, NULL, on_rack_heal, NULL);
 }
 
 static void set_clock(struct whole *whole)
@@ -241,6 +264,10 @@ bool whole_accident_strikes(struct whole *whole)
     }
     if (whole->profile.has_rival && sim_percent(random, 30)) {
         strike_rival(whole);
+        return true;
+    }
+    if (whole->profile.has_declarations && sim_percent(random, 40)) {
+        strike_declaration(whole);
         return true;
     }
     if (whole->profile.has_policies && sim_percent(random, 30)) {
