@@ -103,7 +103,7 @@ clean-coverage:
 .PHONY: check-shipped check-virtual
 check-shipped:
 	$(MAKE) $(AM_MAKEFLAGS) check TESTS="$(SHIPPED_TESTS)" \
-	  check_PROGRAMS="made_up_series perfitems resident_c stage" check_LIBRARIES=
+	  check_PROGRAMS="made_up_series perfitems resident_c stage test_machine_scale" check_LIBRARIES=
 check-virtual:
 	$(MAKE) $(AM_MAKEFLAGS) check TESTS="$(VIRTUAL_TESTS)" \
 	  check_PROGRAMS="explorer raft_explorer sim whole $(PLANTED)"

@@ -116,7 +116,8 @@ test_machine_CFLAGS = $(AM_CFLAGS) -Wno-write-strings
 test_machine_LDADD = libmachine.a libproto.a $(UNIT_CORE_LIBS) $(PROTOBUF_C_LIBS)
 
 check_PROGRAMS += test_machine_scale test_history test_registry test_shared_bytes test_policy_walk
-TESTS += test_machine_scale test_history test_registry test_shared_bytes test_policy_walk
+TESTS += test_history test_registry test_shared_bytes test_policy_walk
+SHIPPED_TESTS += test_machine_scale
 test_shared_bytes_SOURCES = tests/unit/test_shared_bytes.c
 test_shared_bytes_CPPFLAGS = $(UNIT_CPPFLAGS) $(PROTOBUF_C_CFLAGS)
 test_shared_bytes_LDADD = libmachine.a libproto.a $(UNIT_CORE_LIBS) $(PROTOBUF_C_LIBS)

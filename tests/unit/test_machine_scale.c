@@ -12,9 +12,14 @@
 #include <time.h>
 #include <unistd.h>
 
-/* About 40 ms each; a sanitized build on a busy machine takes some times that. What looks at all
- * names for each name takes many times more. */
-enum { SERVICES = 5000, ADOPTION_MAX_MS = 400 };
+/* About 40 ms each as shipped. What looks at all names for each name takes many times more. The
+ * sanitized build is not optimized, and takes eight times as long. */
+#ifdef __SANITIZE_ADDRESS__
+enum { SLOWDOWN = 8 };
+#else
+enum { SLOWDOWN = 1 };
+#endif
+enum { SERVICES = 5000, ADOPTION_MAX_MS = 400 * SLOWDOWN };
 
 static struct machine machine;
 static struct effects effects;
