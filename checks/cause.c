@@ -78,12 +78,25 @@ static Ephor__Cause cause_of_line(const char *line)
     return EPHOR__CAUSE__CAUSE_NONE;
 }
 
+/* Why a check could not run over SSH matters only if the node did not answer at all. */
+static Ephor__Cause cause_of_session(const char *text)
+{
+    if (strcasestr(text, "no route to host") != NULL || strstr(text, "is unreachable") != NULL)
+        return EPHOR__CAUSE__CAUSE_UNREACHABLE;
+    return strstr(text, "no connection in time") != NULL ||
+                   strstr(text, "no longer answers") != NULL ||
+                   strstr(text, "Connection timed out") != NULL
+               ? EPHOR__CAUSE__CAUSE_SILENT
+               : EPHOR__CAUSE__CAUSE_NONE;
+}
+
 Ephor__Cause cause_of(const struct observation *o)
 {
     char line[RESULTS_OUTPUT_SIZE];
-    if (o->state == EPHOR__STATE__STATE_OK || strcmp(o->reason, "elsewhere") == 0 ||
-        strcmp(o->reason, "unasked") == 0)
+    if (o->state == EPHOR__STATE__STATE_OK || strcmp(o->reason, "elsewhere") == 0)
         return EPHOR__CAUSE__CAUSE_NONE;
+    if (strcmp(o->reason, "unasked") == 0)
+        return cause_of_session(o->output);
     Ephor__Cause cause = cause_of_reason(o->reason);
     if (cause != EPHOR__CAUSE__CAUSE_NONE)
         return cause;

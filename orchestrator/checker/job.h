@@ -26,6 +26,7 @@ struct job {
     uint8_t duty : 3;                   /* enum duty */
     bool is_dormant : 1;                /* it stands by, and receives results */
     bool is_presumed_ok : 1; /* it was OK when it was taken over, and has not run since */
+    bool is_outdated : 1;    /* the cluster has asked for its next run, which counts at once */
     char id[];               /* of the check */
 };
 

@@ -51,6 +51,9 @@ static void apply_verdict(struct jobs *jobs, struct job *job, const Ephor__Verdi
     if (job_agrees(job)) {
         job_recall_text(jobs, job);
         job_report_opinion(jobs, job);
+    } else if (verdict->outdated && job->is_known && job->attempt == 0 && !job->is_dormant) {
+        job->is_outdated = true;
+        schedule_hasten(&jobs->schedule, &job->item, now_mono_ms());
     } else if (verdict->doubted && is_unsuspecting(job)) {
         schedule_hasten(&jobs->schedule, &job->item, now_mono_ms());
     }

@@ -153,12 +153,12 @@ static void report_doubt(struct jobs *jobs, struct job *job, const struct observ
               job->state, text_of(job));
 }
 
-/* It is as bad as before, but in another way, twice in a row. */
+/* It is as bad as before, but in another way, twice in a row or when the cluster asked. */
 static void report_cause(struct jobs *jobs, struct job *job, const struct observation *o,
                          uint8_t cause_before)
 {
     if (job->attempt > 0 || !job->is_known || job->cause == job->report.cause ||
-        job->cause != cause_before || job->report.attempts > 0)
+        (job->cause != cause_before && !job->is_outdated) || job->report.attempts > 0)
         return;
     keep_text(jobs, job, o);
     job->report.cause = job->cause;
@@ -227,6 +227,7 @@ void job_judge(struct jobs *jobs, struct job *job, const struct observation *o)
         report_cause(jobs, job, o, cause_before);
         report_holder(jobs, job, o);
     }
+    job->is_outdated = false;
 }
 
 void job_learn(struct jobs *jobs, struct job *job, const struct observation *o,

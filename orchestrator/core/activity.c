@@ -30,8 +30,10 @@ int64_t activity_next_ms(const struct core *core, const struct service *s)
 {
     const struct service_more *more = core_service_more(core, s);
     int64_t next_ms = s->phase == PHASE_STEADY ? s->wake_ms : s->deadline_ms;
-    bool keeps_addresses = core->rules >= RULES_SAFE && s->phase == PHASE_VERIFYING;
-    if (keeps_addresses && s->wake_ms < next_ms) /* one is to be put back */
+    /* During a move, an address may have to be put back, or may expire. */
+    bool watches_addresses =
+        core->rules >= RULES_TRUTHFUL || (core->rules >= RULES_SAFE && s->phase == PHASE_VERIFYING);
+    if (watches_addresses && s->wake_ms < next_ms)
         next_ms = s->wake_ms;
     return more->after_order != 0 && more->after_ms < next_ms ? more->after_ms : next_ms;
 }

@@ -205,6 +205,7 @@ static void carry_service(struct core *fresh, struct service *to, const struct c
     to->rule = from->rule;
     to->state = from->state;
     to->state_since_ms = from->state_since_ms;
+    to->back_ms = from->back_ms;
     to->since_ms = from->since_ms;
     int32_t from_member = find_member(fresh, old, from->from);
     int32_t target = find_member(fresh, old, from->target);

@@ -27,6 +27,12 @@ int32_t controllers_node(const struct core *core, uint32_t seat);
  * controller in the lead. */
 bool controllers_is_leader_isolated(const struct core *core);
 
+/* A voter whose actor can work on every node that the leader's can, and on more; 0: none. */
+uint32_t core_better_leader(const struct core *core);
+
+/* Does the controller on `seat` reach each node that the other one reaches? */
+bool core_reaches_all_of(const struct core *core, uint32_t seat, uint32_t other);
+
 /* On how many nodes can this controller's actor work? */
 uint32_t controllers_nodes_reached(const struct core *core, uint32_t seat);
 

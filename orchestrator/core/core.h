@@ -15,6 +15,7 @@
 #include "orchestrator/core/fact.h"
 #include "orchestrator/core/limits.h"
 #include "orchestrator/core/order.h"
+#include "orchestrator/core/outage.h"
 #include "orchestrator/core/vantage.h"
 #include "orchestrator/core/words.h"
 
@@ -141,6 +142,7 @@ struct node {
     bool is_parent;                           /* scratch: others are reached through it */
     int32_t checks, members;                  /* scratch: the first of each */
     struct hearing hearings[CONTROLLERS_MAX]; /* scratch, by seats that count */
+    struct node_outage outage;
     uint8_t diagnosis;   /* scratch of diagnose.c: what the journal tells as long as it lasts */
     bool is_to_diagnose; /* something was seen of it in this step */
 };
@@ -261,6 +263,7 @@ struct service {
     int64_t placing_ms;   /* when it was first seen without an active member */
     int64_t wake_ms;      /* when to decide again */
     int64_t state_since_ms;
+    int64_t back_ms; /* scratch: when it last ceased to be critical; 0: never */
 };
 
 struct service_more {
@@ -309,7 +312,7 @@ struct controller_state {
  * follows core.rules, which becomes core_rules_max once every controller knows that. It begins with
  * the first ones that were ever released. */
 extern const uint32_t core_rules_first, core_rules_max;
-enum { RULES_SAFE = 15, RULES_TWO_CLOCKS = 16 };
+enum { RULES_SAFE = 15, RULES_TWO_CLOCKS = 16, RULES_TRUTHFUL = 16 };
 enum { RULES_DATA = 16, RULES_ISOLATED_LEADER = 16, RULES_FRESH_REACH = 16 };
 enum { RULES_STANDBY_WARNING = 16 };
 enum { RULES_DECLARED_STOP = 16, RULES_SAFE_MAINTENANCE = 16, RULES_RESTRAINT = 16 };
@@ -530,12 +533,6 @@ bool core_file_differs(const struct core *core, uint32_t seat);
 
 /* How long any controller may act as the leader after a quorum confirmed it; 0: nobody said. */
 uint32_t core_longest_fresh_ms(const struct core *core);
-
-/* A voter whose actor can work on every node that the leader's can, and on more; 0: none. */
-uint32_t core_better_leader(const struct core *core);
-
-/* Does the controller on `seat` reach each node that the other one reaches? */
-bool core_reaches_all_of(const struct core *core, uint32_t seat, uint32_t other);
 
 /* What the observers say of a check by their newest answers: "3 of 200 say CRITICAL, 190 OK, 7
  * cannot tell"; "" if none look. */

@@ -81,43 +81,11 @@ void core_diagnose_controller(const struct core *core, uint32_t seat, struct dia
 
 /* ---------------------------------------------------------------- a node */
 
-struct ground {          /* of a node */
-    uint32_t hear, lose; /* seats: some of its checks are answered; all are lost */
-    uint32_t part;       /* of those that hear: some are lost */
-    uint32_t ssh_up, ssh_down;
-};
-
-static struct ground ground_of(const struct core *core, int32_t i)
-{
-    const struct node *node = core_node(core, i);
-    struct ground g = {.hear = 0};
-    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
-        if (!survey_counts(core, seat))
-            continue;
-        struct hearing r = node->hearings[seat - 1];
-        if (r.asked > 0 && r.lost == r.asked)
-            g.lose |= SEAT_BIT(seat);
-        else if (r.asked > 0)
-            g.hear |= SEAT_BIT(seat);
-        if (r.lost > 0 && r.lost < r.asked)
-            g.part |= SEAT_BIT(seat);
-        if (node->reach_by[seat - 1] == REACH_UP)
-            g.ssh_up |= SEAT_BIT(seat);
-        if (node->reach_by[seat - 1] == REACH_DOWN)
-            g.ssh_down |= SEAT_BIT(seat);
-    }
-    return g;
-}
-
-static bool is_dead(const struct ground *g)
-{
-    return g->lose != 0 && g->hear == 0 && g->ssh_up == 0;
-}
-
 static bool is_down(const struct core *core, int32_t node)
 {
-    struct ground g = ground_of(core, node);
-    return core_node(core, node)->state == STATE_CRITICAL || is_dead(&g);
+    struct ground g = survey_ground(core, node);
+    return core_node(core, node)->state == STATE_CRITICAL || survey_is_dead(&g) ||
+           outage_is_open(&core_node(core, node)->outage);
 }
 
 static bool is_behind_failed_parents(const struct core *core, int32_t node)
@@ -131,12 +99,19 @@ static bool is_behind_failed_parents(const struct core *core, int32_t node)
     return true;
 }
 
+/* Checks that have not failed yet are no sign of life of a node that is known to be down. */
+static bool is_behind_parents(const struct core *core, int32_t node, const struct ground *g)
+{
+    return (g->hear == 0 || (g->ssh_up == 0 && outage_find_lost_check(core, node) != NONE)) &&
+           is_behind_failed_parents(core, node);
+}
+
 /* Only one controller tells anything, and it hears from no node at all. */
 static bool is_alone_in_silence(const struct core *core, uint32_t seats)
 {
     uint32_t nodes = 0;
     for (int32_t i = 0; i < core_node_count(core); i++) {
-        struct ground g = ground_of(core, i);
+        struct ground g = survey_ground(core, i);
         if (g.hear != 0 || (g.lose & ~seats) != 0)
             return false;
         nodes += g.lose != 0;
@@ -147,12 +122,12 @@ static bool is_alone_in_silence(const struct core *core, uint32_t seats)
 /* Nothing comes back from something on the node. */
 static enum diagnosis_kind kind_of_lost(const struct core *core, int32_t node)
 {
-    struct ground g = ground_of(core, node);
-    if (g.hear == 0 && is_behind_failed_parents(core, node))
+    struct ground g = survey_ground(core, node);
+    if (is_behind_parents(core, node, &g))
         return DIAGNOSIS_PARENT;
     if (is_alone_in_silence(core, g.lose))
         return DIAGNOSIS_UNKNOWN;
-    return is_dead(&g) ? DIAGNOSIS_DEAD : DIAGNOSIS_NETWORK;
+    return survey_is_dead(&g) ? DIAGNOSIS_DEAD : DIAGNOSIS_NETWORK;
 }
 
 static void write_ground(const struct core *core, const struct ground *g, char line[DIAGNOSIS_SIZE])
@@ -177,7 +152,7 @@ static enum diagnosis_kind kind_of_ground(const struct core *core, int32_t node,
 {
     uint32_t off = cut_off_seats(core);
     *seat = 0;
-    if (g->lose != 0 && g->hear == 0)
+    if ((g->lose != 0 && g->hear == 0) || (g->part != 0 && is_behind_parents(core, node, g)))
         return kind_of_lost(core, node);
     uint32_t lose = g->lose & ~off, part = g->part & ~off;
     *seat = survey_only(lose | part);
@@ -199,7 +174,7 @@ static enum diagnosis_kind kind_of_ssh(const struct core *core, int32_t node,
 
 void core_diagnose_reach(const struct core *core, int32_t i, struct diagnosis *diagnosis)
 {
-    struct ground g = ground_of(core, i);
+    struct ground g = survey_ground(core, i);
     struct concern concern = {.check = NONE, .node = i, .cause = CAUSE_SILENT};
     *diagnosis = (struct diagnosis){.kind = kind_of_ground(core, i, &g, &concern.seat)};
     if (diagnosis->kind == DIAGNOSIS_NONE)
@@ -372,7 +347,10 @@ void core_diagnose_member(const struct core *core, int32_t i, struct diagnosis *
     if (member->state == STATE_OK || core_is_idle(core, i))
         return;
     core_diagnose_node(core, member->node, diagnosis);
-    if (diagnosis->kind != DIAGNOSIS_DEAD && diagnosis->kind != DIAGNOSIS_PARENT && worst != NONE)
+    bool is_of_node = diagnosis->kind == DIAGNOSIS_DEAD || diagnosis->kind == DIAGNOSIS_PARENT ||
+                      (core_node(core, member->node)->state == STATE_CRITICAL &&
+                       tally_checks(core, member->checks).state != STATE_CRITICAL);
+    if (!is_of_node && worst != NONE)
         core_diagnose_check(core, worst, diagnosis);
 }
 
@@ -487,10 +465,10 @@ static void write_journal(const struct diagnosis *d, uint8_t *told, const char *
 static void report_node(struct core *core, int32_t i, struct effects *effects)
 {
     struct diagnosis d = {.kind = DIAGNOSIS_NONE};
-    struct ground g = ground_of(core, i);
+    struct ground g = survey_ground(core, i);
     bool is_lost = g.lose != 0 && g.hear == 0;
     if (is_lost && (is_behind_failed_parents(core, i) ||
-                    (is_dead(&g) && survey_count(g.lose) > 1))) /* one alone may be wrong */
+                    (survey_is_dead(&g) && survey_count(g.lose) > 1))) /* one alone may be wrong */
         core_diagnose_node(core, i, &d);
     write_journal(&d, &core_node(core, i)->diagnosis, core_node(core, i)->name, effects);
     core_node(core, i)->is_to_diagnose = false;
@@ -500,8 +478,11 @@ static void report_node(struct core *core, int32_t i, struct effects *effects)
 static bool report_nodes(struct core *core, struct effects *effects)
 {
     bool is_any = false;
-    for (int32_t i = 0; i < core_node_count(core); i++)
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        if (core_node(core, i)->is_to_diagnose)
+            outage_track(core, i, effects);
         is_any = is_any || core_node(core, i)->is_to_diagnose;
+    }
     for (int32_t i = 0; i < core_node_count(core) && is_any; i++)
         if (core_node(core, i)->is_to_diagnose || core_node(core, i)->parents[0] != NONE)
             report_node(core, i, effects);

@@ -35,6 +35,7 @@ struct effects {
     int32_t settled[SETTLED_MAX];
     uint32_t settled_count;
     bool touched_all;   /* more than fit: any may have been */
+    bool has_rechecks;  /* see outage_list_rechecks */
     bool board_changed; /* who looks at what may be otherwise now */
     bool is_muted;      /* no lines are written: see core.is_muted */
     bool has_reply;     /* to the request in this fact */

@@ -9,6 +9,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/common_cause.c orchestrator/core/common_cause.h \
 	orchestrator/core/controllers.c orchestrator/core/controllers.h \
 	orchestrator/core/controller_facts.c \
+	orchestrator/core/outage.c orchestrator/core/outage.h \
 	orchestrator/core/budget.c orchestrator/core/budget.h \
 	orchestrator/core/command_limit.c orchestrator/core/command_limit.h \
 	orchestrator/core/core.c orchestrator/core/core.h \

@@ -28,7 +28,8 @@ enum state spread_state(const struct core *core, int32_t service)
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
         const struct vip *vip = core_vip(core, i);
         bool has_no_place = vip->phase == VIP_FREE && fit_best(core, service, NONE) == NONE;
-        if (vip_is_down(core, vip) || (has_no_place && !s->is_observed))
+        if (vip_is_down(core, vip) || vip_is_missing(core, vip) ||
+            (has_no_place && !s->is_observed))
             return STATE_CRITICAL;
         is_whole &= vip->phase == VIP_HELD || s->is_observed;
     }

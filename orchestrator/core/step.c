@@ -55,6 +55,16 @@ static void report_opinion(struct core *core, const struct opinion_change *chang
         memset(core_change_check(core, check)->text, 0, TEXT_SIZE);
 }
 
+/* The text of a warning must not describe a critical verdict, nor the other way round. */
+static bool is_outvoted(const struct core *core, const struct check *check,
+                        const struct opinion_change *change)
+{
+    enum state newest = change->attempts > 0 ? change->suspect : change->state;
+    return core->rules >= RULES_TRUTHFUL && newest != check->state &&
+           (check->state == STATE_WARNING || check->state == STATE_CRITICAL) &&
+           core_check_more(core, check)->text[0] != '\0' && core_is_gathered(core, NULL, NULL);
+}
+
 static void apply_opinions(struct core *core, const struct fact *f, struct effects *effects)
 {
     if (!controllers_have_seat(f->opinions.controller, effects))
@@ -82,9 +92,10 @@ static void apply_opinions(struct core *core, const struct fact *f, struct effec
             change->attempts > ATTEMPTS_MAX ? ATTEMPTS_MAX : (uint8_t)change->attempts;
         opinion->cause = (uint8_t)change->cause;
         opinion->holder = holder_of(core, change);
-        if (!survey_is_elsewhere(check, opinion) && (!is_well(change) || check->asks_holder))
-            text_copy(core_change_check(core, check)->text, TEXT_SIZE, change->text);
         verdict_on_opinion(core, (int32_t)change->check, effects);
+        if (!survey_is_elsewhere(check, opinion) &&
+            (check->asks_holder || (!is_well(change) && !is_outvoted(core, check, change))))
+            text_copy(core_change_check(core, check)->text, TEXT_SIZE, change->text);
     }
     for (uint32_t i = 0; i < f->opinions.count; i++)
         if (is_change_whole(core, &f->opinions.changes[i]))

@@ -108,7 +108,38 @@ struct check_views survey_views(const struct core *core, int32_t i)
     return sight;
 }
 
+static int32_t first_member_check(const struct core *core, int32_t member)
+{
+    while (member != NONE && core_member(core, member)->checks == NONE)
+        member = core_member(core, member)->next_on_node;
+    return member == NONE ? NONE : core_member(core, member)->checks;
+}
+
+int32_t survey_first_check(const struct core *core, int32_t i)
+{
+    const struct node *node = core_node(core, i);
+    return node->checks != NONE ? node->checks : first_member_check(core, node->members);
+}
+
+int32_t survey_next_check(const struct core *core, int32_t i)
+{
+    const struct check *check = core_check(core, i);
+    if (check->next != NONE)
+        return check->next;
+    return first_member_check(core, check->scope == SCOPE_NODE
+                                        ? core_node(core, check->target)->members
+                                        : core_member(core, check->target)->next_on_node);
+}
+
 /* ---------------------------------------------------------------- counting */
+
+/* A check over SSH that could not be run is no answer from the node, and no failure of its network
+ * either: only the SSH port may be blocked. */
+static bool was_not_run(const struct core *core, const struct opinion *o)
+{
+    return core->rules >= RULES_TRUTHFUL && o->state == STATE_UNKNOWN && o->attempts == 0 &&
+           (o->cause == CAUSE_NONE || survey_is_lost((enum cause)o->cause));
+}
 
 /* Of a seat that tells something; CAUSE_NONE: it sees it well. */
 static enum cause cause_of(const struct core *core, const struct check *check, uint32_t seat)
@@ -133,7 +164,8 @@ static struct answers answers_to(const struct core *core, const struct check *ch
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         uint16_t bit = (uint16_t)(counting & SEAT_BIT(seat));
         if (bit == 0 || !core_opinion(core, check, seat)->is_known ||
-            survey_is_elsewhere(check, core_opinion(core, check, seat)))
+            survey_is_elsewhere(check, core_opinion(core, check, seat)) ||
+            was_not_run(core, core_opinion(core, check, seat)))
             continue;
         enum cause cause = cause_of(core, check, seat);
         answers.known |= bit;
@@ -221,6 +253,39 @@ void survey_refresh(struct core *core)
 }
 
 /* ---------------------------------------------------------------- questions */
+
+/* Of a node that has only checks over SSH, their sessions are all that can be lost. */
+static bool has_lost_session(const struct core *core, int32_t node, uint32_t seat)
+{
+    for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i)) {
+        const struct opinion *o = core_opinion(core, core_check(core, i), seat);
+        if (o->is_known && was_not_run(core, o) && o->cause != CAUSE_NONE)
+            return true;
+    }
+    return false;
+}
+
+struct ground survey_ground(const struct core *core, int32_t i)
+{
+    const struct node *node = core_node(core, i);
+    struct ground g = {.hear = 0};
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        if (!survey_counts(core, seat))
+            continue;
+        struct hearing r = node->hearings[seat - 1];
+        if (r.asked > 0 ? r.lost == r.asked : has_lost_session(core, i, seat))
+            g.lose |= SEAT_BIT(seat);
+        else if (r.asked > 0)
+            g.hear |= SEAT_BIT(seat);
+        if (r.lost > 0 && r.lost < r.asked)
+            g.part |= SEAT_BIT(seat);
+        if (node->reach_by[seat - 1] == REACH_UP)
+            g.ssh_up |= SEAT_BIT(seat);
+        if (node->reach_by[seat - 1] == REACH_DOWN)
+            g.ssh_down |= SEAT_BIT(seat);
+    }
+    return g;
+}
 
 /* Who holds an address changes while a step goes on: not counted as a node. */
 bool survey_loses_several(const struct core *core, uint32_t seat)

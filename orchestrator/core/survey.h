@@ -48,4 +48,21 @@ int32_t survey_example(const struct core *core, uint32_t seat, enum cause cause)
 void survey_check(struct core *core, int32_t check);
 void survey_refresh(struct core *core);
 
+struct ground {          /* of a node */
+    uint32_t hear, lose; /* seats: some of its checks are answered; all are lost */
+    uint32_t part;       /* of those that hear: some are lost */
+    uint32_t ssh_up, ssh_down;
+};
+
+struct ground survey_ground(const struct core *core, int32_t node);
+
+static inline bool survey_is_dead(const struct ground *g)
+{
+    return g->lose != 0 && g->hear == 0 && g->ssh_up == 0;
+}
+
+/* The checks of a node, then those of its members. NONE ends them. */
+int32_t survey_first_check(const struct core *core, int32_t node);
+int32_t survey_next_check(const struct core *core, int32_t check);
+
 #endif

@@ -209,6 +209,32 @@ static bool work_out(struct core *core, int32_t i)
     return is_changed;
 }
 
+/* The checks of a member mostly fail and recover together. There is always room for the verdicts
+ * that change. */
+static void ask_siblings(const struct core *core, const struct check *check,
+                         struct effects *effects)
+{
+    int32_t i = check->scope == SCOPE_MEMBER ? core_member(core, check->target)->checks : NONE;
+    for (; i != NONE && effects->touched_count < EFFECTS_MAX / 2; i = core_check(core, i)->next)
+        verdict_touch(effects, (uint32_t)i);
+}
+
+bool verdict_is_outdated(const struct core *core, int32_t number)
+{
+    const struct check *check = core_check(core, number);
+    if (check->scope != SCOPE_MEMBER || check->since_ms == core->at_ms || !check->is_known)
+        return false;
+    for (int32_t i = core_member(core, check->target)->checks; i != NONE;
+         i = core_check(core, i)->next) {
+        const struct check *other = core_check(core, i);
+        if (other->since_ms == core->at_ms &&
+            (other->state == STATE_CRITICAL ? check->state != STATE_CRITICAL
+                                            : survey_has_bad_opinion(core, number)))
+            return true;
+    }
+    return false;
+}
+
 /* How many answers a doubt needs hangs on the verdict that it contradicts, so that a new one may
  * not be the last word: else it would come whenever somebody looks at it again. */
 static void refresh_check(struct core *core, int32_t i, struct effects *effects)
@@ -224,6 +250,8 @@ static void refresh_check(struct core *core, int32_t i, struct effects *effects)
     if (check->state != before) {
         verdict_touch(effects, (uint32_t)i);
         check->since_ms = core->at_ms;
+        if (before == STATE_CRITICAL || check->state == STATE_CRITICAL)
+            ask_siblings(core, check, effects);
     }
 }
 

@@ -195,6 +195,28 @@ bool vip_is_down(const struct core *core, const struct vip *vip)
     return false;
 }
 
+int64_t vip_expiry_ms(const struct core *core, const struct vip *vip)
+{
+    if (core->rules < RULES_TRUTHFUL || vip->holder == NONE || vip->granted_lease_ms == 0 ||
+        vip->service == NONE || core_service(core, vip->service)->is_observed)
+        return NEVER_MS;
+    const struct node *node = core_node(core, vip->holder);
+    int64_t patience_ms = vip_patience_ms(core, vip);
+    if (node->reach != REACH_DOWN || patience_ms == NEVER_MS)
+        return NEVER_MS;
+    return node->reach_since_ms +
+           (patience_ms > vip->granted_lease_ms ? patience_ms : vip->granted_lease_ms);
+}
+
+bool vip_is_missing(const struct core *core, const struct vip *vip)
+{
+    const struct service *s = core_service(core, vip->service);
+    if (core->rules < RULES_TRUTHFUL || s->is_observed)
+        return false;
+    return core->at_ms >= vip_expiry_ms(core, vip) || vip->phase == VIP_LOST ||
+           (vip->phase != VIP_HELD && s->state == STATE_CRITICAL);
+}
+
 bool vip_is_same_address(const struct core *core, const struct vip *a, const struct vip *b)
 {
     return strcmp(a->address, b->address) == 0 &&

@@ -280,6 +280,15 @@ const struct notified_problem *attention_notified(const struct notified_receiver
     return is_there ? &receiver->problems[place] : NULL;
 }
 
+const struct notified_problem *attention_find_notified(const struct attention *attention,
+                                                       const char *object)
+{
+    const struct notified_problem *found = NULL;
+    for (uint32_t i = 0; i < attention->receiver_count && found == NULL; i++)
+        found = attention_notified(&attention->receivers[i], object);
+    return found;
+}
+
 /* NULL: out of memory, or there are too many. */
 static struct notified_receiver *receiver_of(struct attention *attention, const char *name)
 {
@@ -304,7 +313,8 @@ static void forget(struct notified_receiver *receiver, uint32_t place)
             (--receiver->count - place) * sizeof(receiver->problems[0]));
 }
 
-static void learn(struct notified_receiver *receiver, uint32_t place, const char *object)
+static void learn(struct notified_receiver *receiver, uint32_t place, const char *object,
+                  uint64_t incident)
 {
     struct notified_problem *problems =
         grown(receiver->problems, receiver->count, sizeof(*problems));
@@ -313,8 +323,8 @@ static void learn(struct notified_receiver *receiver, uint32_t place, const char
     receiver->problems = problems;
     memmove(&problems[place + 1], &problems[place],
             (receiver->count++ - place) * sizeof(*problems));
-    problems[place] = (struct notified_problem){.incident = receiver->number,
-                                                .first_wall_ms = receiver->last_wall_ms};
+    problems[place] =
+        (struct notified_problem){.incident = incident, .first_wall_ms = receiver->last_wall_ms};
     text_copy(problems[place].object, sizeof(problems[place].object), object);
 }
 
@@ -324,7 +334,20 @@ static bool is_worse(enum state a, enum state b)
     return rank[a & 3] > rank[b & 3];
 }
 
-static void note(struct notified_receiver *receiver, const Ephor__ToldItem *item)
+static void note_details(struct notified_problem *told, const Ephor__ToldItem *item)
+{
+    const Ephor__ToldDetails *details = item->details;
+    if (details == NULL || !is_worse((enum state)item->state, told->state))
+        return;
+    if (told->times == 0) {
+        text_copy(told->name, sizeof(told->name), details->name);
+        told->since_wall_ms = details->since_wall_ms;
+    }
+    text_copy(told->text, sizeof(told->text), details->text);
+    told->is_consequence = details->consequence;
+}
+
+static void note(struct notified_receiver *receiver, const Ephor__ToldItem *item, uint64_t incident)
 {
     bool is_there;
     uint32_t place = place_of(receiver, item->object, &is_there);
@@ -334,10 +357,11 @@ static void note(struct notified_receiver *receiver, const Ephor__ToldItem *item
         return;
     }
     if (!is_there && receiver->count < TOLD_MAX && strlen(item->object) < ID_SIZE)
-        learn(receiver, place, item->object);
+        learn(receiver, place, item->object, incident);
     if (place >= receiver->count || strcmp(receiver->problems[place].object, item->object) != 0)
         return;
     struct notified_problem *told = &receiver->problems[place];
+    note_details(told, item);
     told->times++;
     told->last_wall_ms = receiver->last_wall_ms;
     if (is_worse((enum state)item->state, told->state))
@@ -394,7 +418,7 @@ void attention_report(struct attention *attention, const Ephor__Told *m, int64_t
     receiver->last_wall_ms = wall_ms;
     receiver->trouble[0] = receiver->sender[0] = '\0';
     for (size_t i = 0; i < m->n_items; i++)
-        note(receiver, m->items[i]);
+        note(receiver, m->items[i], m->incident != 0 ? m->incident : m->number);
     if (m->moves_index != 0) {
         receiver->moves_index = m->moves_index;
         journal_add(effects, SEVERITY_INFO, EVENT_NOTICE, receiver->name, "was notified of moves");

@@ -58,6 +58,10 @@ struct notified_problem { /* what a receiver knows of one problem */
     uint64_t incident; /* number of the first message that had it */
     uint32_t times;
     int64_t first_wall_ms, last_wall_ms;
+    char name[ID_SIZE];    /* under which it was reported; "": as `object` */
+    char text[TEXT_SIZE];  /* when it was worst; "": not recorded */
+    int64_t since_wall_ms; /* when it began; 0: not recorded */
+    bool is_consequence;
 };
 
 struct notified_receiver {
@@ -116,6 +120,10 @@ const struct notified_receiver *attention_receiver(const struct attention *atten
 /* NULL: it does not know of this problem. receiver may be NULL. */
 const struct notified_problem *attention_notified(const struct notified_receiver *receiver,
                                                   const char *object);
+
+/* The same of any receiver. */
+const struct notified_problem *attention_find_notified(const struct attention *attention,
+                                                       const char *object);
 
 /* By the name of a service, node, VIP or controller, by the identity of a check, or "web/n1" (also
  * "web on n1") for a member. False: there is none. */

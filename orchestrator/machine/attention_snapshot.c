@@ -63,6 +63,10 @@ static bool add_problems(const struct notified_receiver *receiver, Ephor__ToldRe
         to->times = from->times;
         to->first_wall_ms = from->first_wall_ms;
         to->last_wall_ms = from->last_wall_ms;
+        to->name = borrow(from->name);
+        to->text = borrow(from->text);
+        to->since_wall_ms = from->since_wall_ms;
+        to->consequence = from->is_consequence;
     }
     message->n_problems = count;
     return true;
@@ -131,8 +135,12 @@ static bool read_problem(const Ephor__ToldProblem *from, struct notified_problem
                                     .incident = from->incident,
                                     .times = from->times,
                                     .first_wall_ms = from->first_wall_ms,
-                                    .last_wall_ms = from->last_wall_ms};
-    return from->state != EPHOR__STATE__STATE_OK && (unsigned)from->state <= STATE_UNKNOWN &&
+                                    .last_wall_ms = from->last_wall_ms,
+                                    .since_wall_ms = from->since_wall_ms,
+                                    .is_consequence = from->consequence};
+    return text_copy(to->name, sizeof(to->name), from->name) &&
+           text_copy(to->text, sizeof(to->text), from->text) &&
+           from->state != EPHOR__STATE__STATE_OK && (unsigned)from->state <= STATE_UNKNOWN &&
            text_copy(to->object, sizeof(to->object), from->object);
 }
 

@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/core/distribution.h"
+#include "orchestrator/core/verdict.h"
 #include "orchestrator/quorum/cluster.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
@@ -175,39 +176,71 @@ void peers_send_outlook(struct quorum *q)
     outlooks_free(&outlooks);
 }
 
-/* What the last entry changed of the verdicts, and where somebody doubts one. What does not fit is
- * left out: the checkers then come to the same by their own answers, later. */
-void peers_send_verdicts(struct quorum *q)
+struct verdict_batch {
+    struct quorum *quorum;
+    Ephor__Verdicts message;
+    Ephor__CheckVerdict list[EFFECTS_MAX], *pointers[EFFECTS_MAX];
+};
+
+static void send_verdicts(struct verdict_batch *batch)
 {
-    Ephor__CheckVerdict list[EFFECTS_MAX];
-    Ephor__CheckVerdict *pointers[EFFECTS_MAX];
-    Ephor__Verdicts verdicts = EPHOR__VERDICTS__INIT;
+    struct quorum *q = batch->quorum;
+    Ephor__Verdicts *verdicts = &batch->message;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
-    const struct core *core = q->machine.core;
-    if (core == NULL || (q->effects->touched_count == 0 && !q->effects->touched_all))
+    if (verdicts->n_verdicts == 0 && !verdicts->forget)
         return;
-    for (uint32_t i = 0; i < q->effects->touched_count; i++) {
-        uint32_t check = q->effects->touched[i];
-        if (check >= core->shape.checks)
-            continue;
-        Ephor__CheckVerdict *v = &list[verdicts.n_verdicts];
-        ephor__check_verdict__init(v);
-        v->check = check;
-        v->state = (Ephor__State)core_check(core, (int32_t)check)->state;
-        v->doubted = core_is_doubted(core, (int32_t)check);
-        v->duty = distribution_duty(core, core_check(core, (int32_t)check), q->seat);
-        pointers[verdicts.n_verdicts++] = v;
-    }
-    verdicts.forget = q->effects->touched_all;
-    verdicts.policy_index = q->machine.policy_index;
-    verdicts.verdicts = pointers;
+    verdicts->policy_index = q->machine.policy_index;
+    verdicts->verdicts = batch->pointers;
     m.body_case = EPHOR__MESSAGE__BODY_VERDICTS;
-    m.verdicts = &verdicts;
-    verdicts.has_duties = true;
+    m.verdicts = verdicts;
+    verdicts->has_duties = true;
     for (uint32_t i = 0; i < QUORUM_CHECKERS_MAX; i++)
         link_send(q->checkers[i].link, &m, -1);
-    verdicts.has_duties = false;
-    observers_send_verdicts(q->observers, &verdicts);
+    verdicts->has_duties = false;
+    observers_send_verdicts(q->observers, verdicts);
+    ephor__verdicts__init(verdicts);
+}
+
+static void add_verdict(struct verdict_batch *batch, int32_t check, bool is_outdated)
+{
+    const struct core *core = batch->quorum->machine.core;
+    if (batch->message.n_verdicts == EFFECTS_MAX)
+        send_verdicts(batch);
+    Ephor__CheckVerdict *v = &batch->list[batch->message.n_verdicts];
+    ephor__check_verdict__init(v);
+    v->check = (uint32_t)check;
+    v->state = (Ephor__State)core_check(core, check)->state;
+    v->doubted = core_is_doubted(core, check);
+    v->outdated = is_outdated;
+    v->duty = distribution_duty(core, core_check(core, check), batch->quorum->seat);
+    batch->pointers[batch->message.n_verdicts++] = v;
+}
+
+static void add_recheck(void *data, int32_t check)
+{
+    add_verdict(data, check, true);
+}
+
+/* What the last entry changed of the verdicts, and which checks should run at once. Changes that
+ * did not fit into its effects are left out: the checkers then come to the same by their own
+ * answers. */
+void peers_send_verdicts(struct quorum *q)
+{
+    struct verdict_batch batch;
+    const struct core *core = q->machine.core;
+    if (core == NULL)
+        return;
+    batch.quorum = q;
+    ephor__verdicts__init(&batch.message);
+    batch.message.forget = q->effects->touched_all;
+    for (uint32_t i = 0; i < q->effects->touched_count; i++) {
+        int32_t check = (int32_t)q->effects->touched[i];
+        if (q->effects->touched[i] < core->shape.checks)
+            add_verdict(&batch, check, verdict_is_outdated(core, check));
+    }
+    if (q->effects->has_rechecks)
+        outage_list_rechecks(core, add_recheck, &batch);
+    send_verdicts(&batch);
 }
 
 void peers_send_policy(struct quorum *q)

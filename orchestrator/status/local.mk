@@ -28,7 +28,8 @@ libstatus_a_SOURCES = \
 	orchestrator/status/view/headline.c \
 	orchestrator/status/view/own_problems.c \
 	orchestrator/status/view/problem_attention.c \
-	orchestrator/status/view/problem_causes.c \
+	orchestrator/status/view/problem_causes.c orchestrator/status/view/problem_links.h \
+	orchestrator/status/view/problem_certificates.c orchestrator/status/view/problem_outages.c \
 	orchestrator/status/pages/problem_filter.c orchestrator/status/pages/problem_filter.h \
 	orchestrator/status/view/problem_text.c \
 	orchestrator/status/pages/page_problems.c \
@@ -128,6 +129,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/notify/notifier_counts.c \
 	orchestrator/status/notify/notifier_log.c orchestrator/status/notify/notifier_parts.h \
 	orchestrator/status/notify/notify_problems.c orchestrator/status/notify/notify_problems.h \
+	orchestrator/status/notify/notify_message.c orchestrator/status/notify/notify_message.h \
 	orchestrator/status/notify/notify_rules.c orchestrator/status/notify/notify_rules.h \
 	orchestrator/status/notify/receiver_secret.c orchestrator/status/notify/receiver_secret.h \
 	orchestrator/status/pages/chart_scale.c orchestrator/status/pages/chart_scale.h \

@@ -116,6 +116,9 @@ async function problemsComeFirst(page, stage) {
       all.map((section) => section.id + (section.getBoundingClientRect().top < 300 ? " at the top" : "")));
     claim(tops.join() === "problems at the top,checks,graphs", `${where} has ${tops.join()}`);
   }
+  await page.goto(stage.url);
+  const folded = await page.locator("#problems summary").first().innerText();
+  claim(/consequences \(7 services are down\)/.test(folded), "the row of the switch says only: " + folded);
   await page.goto(stage.url + "/checks/web/web1/http");
   const values = await page.locator("#answer tbody").innerText();
   claim(/12 ms\s+Warning\s*above 1 s|12 ms\s+above 1 s/.test(values), "thresholds have no unit: " + values);

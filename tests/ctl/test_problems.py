@@ -179,29 +179,36 @@ def a_second_check_is_reported_even_after_an_acknowledgement(shop):
     shop.ctl("ack", "n5")
     shop.headline("Nothing new; 1 acknowledged$")
     shop.report([("n5", "memory", 1, "91% of memory in use")])
-    shop.headline("1 new problem, 1 acknowledged. node/n5/memory: warning: 91% of memory")
+    shop.headline("1 new problem, 1 acknowledged. node/n5/memory: 91% of memory")
     claim("find what uses the memory" in shop.mail("91% of memory").get_content(), "no next step")
     shop.report([("n5", "disk", 0, "fine")])
     wait_for("only the memory", lambda: len(shop.status()["problems"]) == 1)
+    mail = shop.mail('the problem was "disk: / is 85% full"')
+    claim(re.match(r"\[OK\] n5: disk is ok again after \d\S* \(shop\)$", mail["Subject"]), mail["Subject"])
     shop.report([("n6", "disk", 2, FULL)])  # mails arrive in order
     wait_for("the next mail", lambda: any(FULL in mail.get_content() for mail in shop.smtp.mails))
-    claim(not any("n5" in mail.get_content() for mail in shop.smtp.mails), "n5 is not ok, and nothing is new")
+    claim(not any("n5" in mail.get_content() for mail in shop.smtp.mails), "the memory is nothing new")
     shop.repair()
-    shop.mail("node/n5/memory: is ok again")
+    shop.mail("node/n5/memory is ok again")
 
 
 def a_switch_is_one_row_and_is_acknowledged_once(shop):
     shop.report([("sw1", "ping", 2, SILENT)] + [(f"n{i}", "ping", 2, SILENT) for i in range(1, NODES + 1, 2)])
     wait_for("25 nodes and 100 services", lambda: shop.status()["problems"][:1] and
              shop.status()["problems"][0]["consequences"] >= 125)
-    status = shop.headline("1 new problem. sw1: ping")
+    status = shop.headline(r"1 new problem. sw1 is down \(ping")
     claim(all(p["cause"] == "sw1" for p in status["problems"][1:]), status["problems"])
     section = re.search(r'<section id="problems".*?</section>', shop.page("/"), re.S).group()
     claim(section.count('scope="row"') == 1 and "<details" in section and ">n49<" in section, section)
+    wait_for("its mail", lambda: any("sw1 is down" in mail.get_content() for mail in shop.smtp.mails))
     shop.ctl("ack", "sw1")
     shop.headline("Nothing new; 1 acknowledged$")
     shop.report([("n2", "ping", 2, SILENT)])  # behind the other switch
-    shop.headline("1 new problem, 1 acknowledged. n2: ping")
+    shop.headline("1 new problem, 1 acknowledged. n2: .*ping")
+    claim(" behind it" in shop.mail("sw1 is down").get_content(), "the consequences are missing")
+    shop.report([("n2", "ping", 0, "ok"), ("sw1", "ping", 0, "ok")])
+    status = shop.headline("Nothing new; 1 recovering$")
+    claim(all(p["cause"] == "sw1" and p["recovering"] for p in status["problems"][1:]), status["problems"])
 
 
 def the_wall_shows_each_cause_among_hundreds_of_consequences(shop):

@@ -67,8 +67,8 @@ def the_reader_chooses_the_language(stage: Stage) -> None:
 def problems_are_german(stage: Stage) -> None:
     reader = Reader(stage)
     reader.open("/?lang=de")
-    reader.reads("Dienst fehlerhaft", "kritisch: http: HTTP 503: no backend is available", "das Log des Dienstes lesen",
-                 "36 Dienste und 6 Adressen auf 8 Knoten")
+    reader.reads("Dienst fehlerhaft", "http schlägt fehl: HTTP 503: no backend is available",
+                 "das Log des Dienstes lesen", "36 Dienste und 6 Adressen auf 8 Knoten")
     claim(re.search(r"neue(s Problem| Probleme)", reader.page), "the headline is not German")
     claim(reader.page.count("aria-live") == 1, "a part that updates replace is a live region")
     reader.open("/services/database?lang=de")

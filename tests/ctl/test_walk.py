@@ -102,7 +102,8 @@ def on_the_terminal(stage):
     person.type("ephorctl why database")
     person.reads("in downtime by ")
     person.follow("history")  # why it moved, and who was told
-    person.reads("move from db1 to db2: login: connection refused", "oncall: was notified: database critical")
+    person.reads("move from db1 to db2: check login is critical on db1: connection refused",
+                 "oncall: was notified: database critical")
 
 
 def with_words_of_others(stage):
@@ -170,7 +171,7 @@ def on_the_page(stage):
     reader.follow("/services/database")
     reader.reads("in downtime by ")
     reader.follow(r"/reports/[0-9]+\?service=database")
-    reader.reads("move from db1 to db2: login: connection refused")
+    reader.reads("move from db1 to db2: check login is critical on db1: connection refused")
     reader.open("/nodes/mail1")
     reader.follow("/silence/mail1")
     tomorrow = time.strftime("%Y-%m-%dT%H:%M", time.gmtime(time.time() + 86400))

@@ -105,7 +105,9 @@ static void fill_notice(char **args, struct notice *notice, struct notice_item *
                                         .since_wall_ms = notice->wall_ms - 240000};
         text_format(items[i].object, sizeof(items[i].object), "web%u on n1", i + 1);
         text_copy(items[i].text, sizeof(items[i].text),
-                  value_of(args, "text", "refused: nothing listens on the port"));
+                  value_of(args, "text",
+                           kind == NOTICE_RECOVERY ? "is ok again after 4m"
+                                                   : "refused: nothing listens on the port"));
         text_copy(items[i].advice, sizeof(items[i].advice), "on n1: systemctl status web");
     }
 }

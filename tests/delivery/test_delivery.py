@@ -230,7 +230,7 @@ def test_mail_arrives_and_its_thread_holds():
     claim(box.mails[0][1].rcpt_tos == to, box.mails[0][1].rcpt_tos)
     claim(first["Subject"] == "[CRITICAL] web1 on n1: refused: nothing listens on the port (prod)",
           first["Subject"])
-    claim(over["Subject"].startswith("[OK] web1 on n1: is ok again"), over["Subject"])
+    claim(over["Subject"].startswith("[OK] web1 on n1 is ok again"), over["Subject"])
     claim(first["References"] == over["References"] and first["Message-ID"] != over["Message-ID"],
           "they are no thread")
     claim(first["Message-ID"] == odd["Message-ID"] == "<key-1.ephor@example.org>", first["Message-ID"])
@@ -450,7 +450,7 @@ mv {out}.tmp {out}; echo sent; echo more
     with open(out, encoding="utf-8") as file:
         words, rest = file.read().split("\n", 1)
     env, text = rest.split("\n\n{", 1)
-    claim(words == "PROBLEM|n1/web1 is CRITICAL|web1 on n1: a $HOME `id` 'x', and 1 more|$5|"
+    claim(words == "PROBLEM|n1/web1 is CRITICAL|web1 on n1: a $HOME `id` 'x' (and 1 more)|$5|"
           "a@example.org,b@example.org||192.0.2.7 3 HARD 4 WARNING time=0.3s;1;2 0d 0h 4m 0s|", words)
     claim("NAGIOS_HOSTNAME=n1\n" in env and "EPHOR_KIND=problem\n" in env, env)
     claim(json.loads("{" + text)["items"][1]["object"] == "web2 on n1", text)

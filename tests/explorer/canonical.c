@@ -96,7 +96,7 @@ static void service_form(struct core *core, struct service *s, int64_t now_ms, s
     s->since_ms = s->phase == PHASE_FENCING || s->phase == PHASE_COMPARING
                       ? past(s->since_ms, now_ms, FENCE_SPAN_MS, 1)
                       : 0;
-    s->state_since_ms = 0;
+    s->state_since_ms = s->back_ms = 0;
     s->state = STATE_OK;
     s->rule = RULE_NONE;
     s->cause = cause_form(s);
@@ -211,6 +211,7 @@ static void node_form(struct node *node, int64_t now_ms, struct names *names)
         node->fence_tries = FENCE_TRIES_MAX;
     memset(node->fence_text, 0, sizeof(node->fence_text));
     node->is_fallen_stale = true;
+    memset(&node->outage, 0, sizeof(node->outage));
 }
 
 static void vip_form(struct vip *vip, int64_t now_ms, uint32_t hold_down_ms, struct names *names)

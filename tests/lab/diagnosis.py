@@ -133,9 +133,10 @@ class Faults:
         return "?", "?"
 
     def of_all(self):
+        """After so many faults a service counts as flapping for minutes, which has advice but no known cause."""
         return [(p["diagnosis"]["kind"], p["object"])
                 for p in self.cluster["c1"].json("status").get("problems", [])
-                if p["diagnosis"] is not None]
+                if p["diagnosis"] is not None and not (p["diagnosis"]["kind"] == "unknown" and "it flaps" in p["text"])]
 
     def calm(self):
         """Nothing is diagnosed any more."""

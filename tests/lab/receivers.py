@@ -27,6 +27,9 @@ class Mailbox:
     async def handle_DATA(self, _server, _session, envelope):
         mail = email.message_from_bytes(envelope.original_content, policy=email.policy.default)
         items = {name: state.lower() for state, name in LINE.findall(mail.get_content())}
+        if not items:  # one problem has no list
+            state, name = re.match(r"\[(?:STILL )?(.+?)\] (.+?)(?::| is) ", mail["Subject"]).groups()
+            items = {name: state.lower()}
         write("mail", {"key": mail["Message-ID"], "items": items,
                        "kind": "recovery" if mail["Subject"].startswith("[OK]") else "problem"})
         return "250 taken"

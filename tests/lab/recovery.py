@@ -466,7 +466,7 @@ def a_standby_that_is_not_ready_is_told_and_chosen_last(lab):
     lab.in_journal("ready web on n2: not ready to take over: root may not run /run/node/again", 30)
     lab.in_journal("ready web on n3: not ready", 30)
     told = lab.ctl("status").stdout
-    claim("web: no standby is ready: n2: root may not run /run/node/again" in told, told)
+    claim("web: no standby is ready; on n2, root may not run /run/node/again" in told, told)
     lack(lab, 3, False)
     lab.in_journal("ready web on n3: ready to take over", 30)
     claim("no standby is ready" not in lab.ctl("status").stdout, lab.ctl("status").stdout)

@@ -12,9 +12,4 @@ EXPECTED = {
         "leases expire while one controller is off and another one restarts", "power upgrade repair:power"),
     "NO-HARM/ssh-is-lost": Expected(
         "leases expire when no controller can log in to a healthy holder", "no-ssh repair:no-ssh"),
-    "TRUTHFUL/dead-machine-is-a-warning": Expected(
-        "checks over SSH prevent the diagnosis 'node dead', so each failed check has its own row",
-        "power repair:power cable repair:cable power repair:power"),
-    "TRUTHFUL/hidden-under-old-warning": Expected(
-        "services that share a failing check are grouped, whatever makes them critical", "no-ssh repair:no-ssh"),
 }

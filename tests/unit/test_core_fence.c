@@ -2,6 +2,8 @@
  * checks' word at the end of a move. */
 #include "tests/unit/core_fixture.h"
 
+#include "orchestrator/core/controllers.h"
+
 #include "orchestrator/core/diagnose.h"
 #include "orchestrator/core/fence.h"
 #include "orchestrator/core/fit.h"
@@ -88,8 +90,11 @@ START_TEST(test_rule_23_a_silent_node_is_off_before_the_service_starts)
     lose_n1();
     ck_assert_int_eq(web()->phase, PHASE_FENCING);
     ck_assert_uint_eq(bench_order(&b, ORDER_FENCE, "n1"), 0); /* perhaps it is a moment only */
-    ck_assert_int_eq(core_next_deadline(b.core), b.at_ms + 5000);
-    bench_wait(&b, 5000);
+    int64_t fence_ms = b.at_ms + 5000;
+    bench_wait(&b, core_next_deadline(b.core) - b.at_ms); /* Its address expires first. */
+    ck_assert_uint_eq(bench_order(&b, ORDER_FENCE, "n1"), 0);
+    ck_assert_int_eq(core_next_deadline(b.core), fence_ms);
+    bench_wait(&b, fence_ms - b.at_ms);
     ck_assert(bench_told(&b, EVENT_DECISION, "switch n1 off: web may still run there (rule 23"));
     ck_assert_uint_eq(bench_order(&b, ORDER_START, "n2"), 0);
     bench_done(&b, ORDER_FENCE, "n1");

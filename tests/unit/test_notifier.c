@@ -368,7 +368,7 @@ START_TEST(what_inhibited_by_another_service_waits_for_it)
     ck_assert_uint_eq(sent_count, 1);
     ck_assert_str_eq(last()->object, "web");
     web->state = STATE_OK;
-    web->state_since_ms = core->at_ms = play.at_ms;
+    web->state_since_ms = web->back_ms = core->at_ms = play.at_ms;
     core->wall_ms = NOW_WALL_MS + play.at_ms;
     pass_and_deliver(60);
     ck_assert_uint_eq(sent_count, 2);
@@ -744,8 +744,7 @@ START_TEST(a_service_on_all_members_names_the_failing_check)
     ck_assert_int_eq(view_init(&view, &play.feed, now_wall_ms()), ERR_OK);
     const struct problem *web = &view.problems[strcmp(view.problems[0].object, "web") != 0];
     ck_assert_int_eq(web->state, STATE_CRITICAL);
-    ck_assert(text_starts_with(web->text, "2 of 2 members work"));
-    ck_assert_ptr_nonnull(strstr(web->text, "; n2: http: / is full"));
+    ck_assert(text_starts_with(web->text, "http fails on n2: / is full; 2 of 2 members work"));
     view_close(&view);
 }
 END_TEST

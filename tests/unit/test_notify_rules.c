@@ -56,10 +56,18 @@ static struct notify_problem *becomes(const char *object, enum state state)
     struct notify_problem *p = problem(object);
     if (p->since_wall_ms != 0 && p->state != STATE_OK && view_is_worse(state, p->state))
         p->worse_wall_ms = now_ms;
+    if (view_is_worse(p->state, state))
+        p->better_wall_ms = now_ms;
     if (p->since_wall_ms == 0 || (p->state == STATE_OK) != (state == STATE_OK))
         p->since_wall_ms = now_ms;
     p->state = state;
     return p;
+}
+
+static void follows(struct notify_problem *p, const char *cause, enum dependence dependence)
+{
+    p->cause = cause == NULL ? NULL : problem(cause);
+    p->dependence = dependence;
 }
 
 static bool ask(void)
@@ -76,10 +84,12 @@ static void tell(void)
     for (uint32_t i = 0; i < owed.count; i++) {
         ephor__told_item__init(pointers[i] = &list[i]);
         list[i].object = problems[items[i]].object;
-        list[i].state = (Ephor__State)problems[items[i]].state;
+        if (i < owed.count - owed.ended)
+            list[i].state = (Ephor__State)problems[items[i]].state;
     }
     told.receiver = ops.name;
     told.number = owed.number;
+    told.incident = owed.incident;
     told.items = pointers;
     told.n_items = owed.count;
     attention_report(&attention, &told, now_ms, NULL);
@@ -95,7 +105,7 @@ static const char *next(void)
     text_copy(text, sizeof(text), kinds[owed.kind]);
     for (uint32_t i = 0; i < owed.count; i++)
         text_format(text + strlen(text), sizeof(text) - strlen(text), "%s%s%s", i == 0 ? " " : ",",
-                    problems[items[i]].object, problems[items[i]].state == STATE_OK ? " ok" : "");
+                    problems[items[i]].object, i >= owed.count - owed.ended ? " ok" : "");
     tell();
     return text;
 }
@@ -400,15 +410,52 @@ END_TEST
 START_TEST(what_inhibited_by_a_parent_is_not_told)
 {
     becomes("switch", STATE_CRITICAL);
-    becomes("web", STATE_CRITICAL)->inhibited_by_parent = true;
+    follows(becomes("web", STATE_CRITICAL), "switch", DEPENDENCE_FULL);
     now_ms += 30 * SECOND;
     ck_assert_str_eq(next(), "problem switch");
     now_ms += HOUR;
     becomes("switch", STATE_OK);
-    problem("web")->inhibited_by_parent = false; /* the parent is back, and it is not */
+    follows(problem("web"), NULL, DEPENDENCE_NONE); /* the parent is back, and it is not */
     ck_assert_str_eq(next(), "problem web");
     now_ms += MINUTE;
     ck_assert_str_eq(next(), "recovery switch ok");
+}
+END_TEST
+
+START_TEST(a_consequence_joins_the_incident_of_its_cause)
+{
+    told("n1", STATE_CRITICAL);
+    now_ms += MINUTE;
+    follows(becomes("web", STATE_CRITICAL), "n1", DEPENDENCE_NONE);
+    follows(becomes("db on n1", STATE_WARNING), "n1", DEPENDENCE_MINOR);
+    quiet_for(30 * SECOND);
+    ck_assert_str_eq(next(), "problem web");
+    ck_assert_uint_eq(owed.incident, 1);
+    becomes("n1", STATE_OK);
+    problem("web")->is_recovering = problem("db on n1")->is_recovering = true;
+    now_ms += 5 * MINUTE;
+    quiet();
+    becomes("web", STATE_OK);
+    ck_assert_str_eq(next(), "recovery n1 ok,web ok");
+}
+END_TEST
+
+START_TEST(a_pager_counts_the_time_in_which_a_problem_is_critical)
+{
+    ops.severity = EPHOR__STATE__STATE_CRITICAL;
+    becomes("web", STATE_WARNING);
+    now_ms += HOUR;
+    becomes("web", STATE_CRITICAL);
+    quiet_for(30 * SECOND);
+    ck_assert_str_eq(next(), "problem web");
+    now_ms += MINUTE;
+    becomes("web", STATE_UNKNOWN); /* as while a controller restarts */
+    now_ms += 2 * MINUTE;
+    ck_assert_str_eq(next(), "");
+    becomes("web", STATE_WARNING);
+    quiet_for(30 * SECOND);
+    ck_assert_str_eq(next(), "recovery web ok");
+    quiet();
 }
 END_TEST
 
@@ -538,6 +585,11 @@ START_TEST(it_is_explained)
     now.wall_ms = now_ms + 5 * MINUTE;
     notify_explain(&ops, attention_receiver(&attention, "ops"), problem("web"), now, text);
     ck_assert_str_eq(text, "ops was notified 5m ago");
+    now_ms += 4 * HOUR;
+    ck_assert_str_eq(next(), "reminder web");
+    now.wall_ms = now_ms + 2 * MINUTE;
+    notify_explain(&ops, attention_receiver(&attention, "ops"), problem("web"), now, text);
+    ck_assert_str_eq(text, "ops was notified 2m ago");
 }
 END_TEST
 
@@ -570,6 +622,8 @@ int main(void)
     tcase_add_test(t, nobody_is_reminded_of_what_nobody_looks_at);
     tcase_add_test(t, only_what_is_bad_enough_and_selected_is_told);
     tcase_add_test(t, a_new_leader_says_nothing_twice);
+    tcase_add_test(t, a_consequence_joins_the_incident_of_its_cause);
+    tcase_add_test(t, a_pager_counts_the_time_in_which_a_problem_is_critical);
     tcase_add_test(t, it_is_explained);
     suite_add_tcase(suite, t);
     SRunner *runner = srunner_create(suite);

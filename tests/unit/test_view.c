@@ -528,7 +528,7 @@ START_TEST(a_standby_that_is_not_ready_is_in_every_view)
         json_string_value(json_object_get(json_array_get(members, 0), "unready_reason")), "");
     ck_assert_str_eq(text_at(json, "problems", 0, "object"), "web");
     ck_assert_str_eq(text_at(json, "problems", 0, "text"),
-                     "no standby is ready: n2: no <b>unit</b>");
+                     "no standby is ready; on n2, no <b>unit</b>");
     json_decref(json);
     check_pages(&play);
     ck_assert(page_says(&play, "/services/web", "not ready</span> no &lt;b&gt;unit"));

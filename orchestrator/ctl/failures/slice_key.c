@@ -45,7 +45,7 @@ static void add_node(struct slice_key *key, const struct node *from)
     memcpy(&node, from, sizeof(node));
     CLEAR(node.name), CLEAR(node.address), CLEAR(node.port), CLEAR(node.boot);
     CLEAR(node.reach_text), CLEAR(node.fence_text), CLEAR(node.hearings);
-    CLEAR(node.maintenance_author), CLEAR(node.maintenance_reason);
+    CLEAR(node.outage), CLEAR(node.maintenance_author), CLEAR(node.maintenance_reason);
     flatten_text(node.frozen);
     node.since_ms = node.answered_ms = node.asked_ms = node.maintenance_since_ms = 0;
     node.fallen_ms = node.failed_ms = 0;
@@ -64,7 +64,7 @@ static void add_service(struct slice_key *key, const struct core *core, const st
     memcpy(&s, from, sizeof(s));
     memcpy(&more, core_service_more(core, from), sizeof(more));
     s.name_at = s.settings_at = 0;
-    s.since_ms = s.state_since_ms = s.placing_ms = 0;
+    s.since_ms = s.state_since_ms = s.back_ms = s.placing_ms = 0;
     s.order = 0;
     s.has_more = false;
     if (s.phase == PHASE_STEADY && !s.is_stop_failed) {

@@ -88,6 +88,8 @@ const char *attention_note_problem(const struct view *view, const struct problem
     text[0] = '\0';
     if (finding_is_handled(problem->finding) && problem->finding->silence != NULL)
         attention_describe(view, problem->finding->silence, text);
+    else if (problem->finding->is_recovering && problem->finding->cause != NONE)
+        text_copy(text, LINE_SIZE, _("being checked again"));
     return text;
 }
 
@@ -99,6 +101,7 @@ void attention_write_problem(struct jsonw *w, const struct view *view,
     jsonw_bool(w, "handled", finding_is_handled(f));
     jsonw_bool(w, "acknowledged", finding_is_handled(f) && f->quiet == QUIET_ACKNOWLEDGED);
     jsonw_bool(w, "downtime", f->quiet == QUIET_DOWNTIME);
+    jsonw_bool(w, "recovering", f->is_recovering);
     jsonw_text(w, "attention", attention_note_problem(view, problem, text));
 }
 
@@ -107,15 +110,15 @@ void attention_each_recipient(const struct view *view, uint32_t i, attention_rec
 {
     const Ephor__Policy *policy = view->feed->machine.policy;
     struct notify_time now = notify_local_time(view->now_wall_ms);
-    struct notify_problem problem;
+    struct notify_problem chain[NOTIFY_CHAIN_MAX];
     char text[LINE_SIZE];
-    notify_problem_of(view, i, &problem);
-    if (problem.since_wall_ms == 0)
-        problem.since_wall_ms = view->now_wall_ms;
+    notify_problem_of(view, i, chain);
+    if (chain[0].since_wall_ms == 0)
+        chain[0].since_wall_ms = view->now_wall_ms;
     for (size_t r = 0; policy != NULL && r < policy->n_receivers; r++) {
         const Ephor__Receiver *receiver = policy->receivers[r];
-        notify_explain(receiver, attention_receiver(attention_of(view), receiver->name), &problem,
-                       now, text);
+        notify_explain(receiver, attention_receiver(attention_of(view), receiver->name), chain, now,
+                       text);
         cb(data, text);
     }
 }

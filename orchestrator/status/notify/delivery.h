@@ -48,7 +48,8 @@ struct notice { /* one message to one receiver */
     int64_t wall_ms;
     const struct notice_item *items; /* worst first, at most NOTICE_ITEMS_MAX */
     uint32_t item_count;
-    uint32_t item_total; /* with those left out */
+    uint32_t item_total;  /* with those left out */
+    uint32_t ended_total; /* of these: they are over, and come last */
     struct notice_past past;
 };
 

@@ -110,15 +110,37 @@ static void cut(char *to, size_t size, const char *text)
     text_copy(to + strlen(to), 4, "...");
 }
 
+/* Is it about the end of some problems of an incident, while others last? */
+static bool is_partial(const struct notice *notice)
+{
+    return notice->kind == NOTICE_REMINDER && notice->ended_total > 0;
+}
+
+/* What is new: of a partial recovery, the first problem that is over. */
+static const struct notice_item *news_of(const struct notice *notice)
+{
+    for (uint32_t i = 0; is_partial(notice) && i < notice->item_count; i++)
+        if (notice->items[i].state == STATE_OK)
+            return &notice->items[i];
+    return item_of(notice, NULL);
+}
+
 /* In at most text_max bytes of what is wrong: a title is short, the first line says it all. */
 static void summarize(const struct notice *notice, size_t text_max, char text[SUMMARY_SIZE])
 {
-    const struct notice_item *first = item_of(notice, NULL);
-    char more[40] = "", object[64], what[LINE_SIZE];
+    const struct notice_item *first = news_of(notice);
+    uint32_t count = is_partial(notice) ? notice->ended_total : notice->item_total;
+    uint32_t left = notice->item_total - count;
+    char more[80] = "", object[64], what[LINE_SIZE];
     cut(object, sizeof(object), first->object);
     cut(what, text_max, first->text);
-    if (notice->item_total > 1)
-        text_format(more, sizeof(more), ", and %u more", notice->item_total - 1);
+    if (first->state == STATE_OK && text_max <= TITLE_TEXT_SIZE)
+        what[strcspn(what, ";")] = '\0'; /* what the problem was does not fit */
+    if (count > 1)
+        text_format(more, sizeof(more), " (and %u more)", count - 1);
+    if (left > 0)
+        text_format(more + strlen(more), sizeof(more) - strlen(more), "; %u %s", left,
+                    left == 1 ? "problem remains" : "problems remain");
     if (notice->kind == NOTICE_TEST)
         text_format(text, SUMMARY_SIZE, "a test: notifications of %s reach you",
                     notice->controller);
@@ -127,9 +149,7 @@ static void summarize(const struct notice *notice, size_t text_max, char text[SU
                     notice->controller);
     else if (notice->kind == NOTICE_RECOVERY && notice->item_count == 0)
         text_format(text, SUMMARY_SIZE, "all problems are solved");
-    else if (notice->kind == NOTICE_RECOVERY)
-        text_format(text, SUMMARY_SIZE, "%s: is ok again%s", object, more);
-    else if (notice->kind == NOTICE_MOVE)
+    else if (notice->kind == NOTICE_MOVE || text_starts_with(what, "is "))
         text_format(text, SUMMARY_SIZE, "%s %s%s", object, what, more);
     else
         text_format(text, SUMMARY_SIZE, "%s: %s%s", object, what, more);
@@ -145,46 +165,62 @@ void notice_title(const struct notice *notice, char title[TITLE_SIZE])
         text_copy(state, sizeof(state), notice->kind == NOTICE_TEST ? "test" : "cut off");
     if (notice->kind == NOTICE_MOVE)
         text_copy(state, sizeof(state), "moved");
+    if (is_partial(notice))
+        text_copy(state, sizeof(state), "partly ok");
     loud(state);
     summarize(notice, TITLE_TEXT_SIZE, summary);
     text_format(title, TITLE_SIZE, "[%s%s] %s (%s)",
-                notice->kind == NOTICE_REMINDER ? "STILL " : "", state, summary, cluster);
+                notice->kind == NOTICE_REMINDER && !is_partial(notice) ? "STILL " : "", state,
+                summary, cluster);
     one_line(title);
+}
+
+static void add_since(struct buf *out, const struct notice *notice, const struct notice_item *item,
+                      const char *before, const char *after)
+{
+    char time[32], ago[32];
+    if (item->since_wall_ms <= 0 || item->since_wall_ms > notice->wall_ms)
+        return;
+    text_from_wall(time, sizeof(time), item->since_wall_ms);
+    text_from_age(ago, sizeof(ago), notice->wall_ms - item->since_wall_ms);
+    buf_format(out, "%s %.5s UTC, %s%s", before, time + 11, ago, after); /* hours and minutes */
 }
 
 /* said: the advice that was given last. */
 static void add_item(struct buf *out, const struct notice *notice, const struct notice_item *item,
                      const char *said)
 {
-    char state[24], time[32], ago[32];
+    char state[24];
     text_copy(state, sizeof(state), state_name(item->state));
     loud(state);
     buf_format(out, "%s %s: %s", state, item->object, item->text);
-    if (item->since_wall_ms > 0 && item->since_wall_ms <= notice->wall_ms) {
-        text_from_wall(time, sizeof(time), item->since_wall_ms);
-        text_from_age(ago, sizeof(ago), notice->wall_ms - item->since_wall_ms);
-        buf_format(out, " (since %.5s UTC, %s)", time + 11, ago); /* its hours and minutes */
-    }
+    add_since(out, notice, item, " (since", ")");
     buf_text(out, "\n");
     if (item->advice[0] != '\0' && strcmp(item->advice, said) != 0)
         buf_format(out, "  %s\n", item->advice);
 }
 
-/* For a phone: what is wrong, what to do, the list, the link. */
+/* For a phone: what is wrong, what to do, the list, the link. One problem needs no list. */
 static void write_details(const struct notice *notice, struct buf *out)
 {
-    const struct notice_item *first = item_of(notice, NULL);
+    const struct notice_item *first = news_of(notice);
+    bool has_list =
+        notice->item_count > 1 || notice->kind == NOTICE_MOVE || strlen(first->text) >= LINE_SIZE;
+    bool has_advice = first->advice[0] != '\0' && first->state != STATE_OK;
     char summary[SUMMARY_SIZE];
     summarize(notice, LINE_SIZE, summary);
     buf_format(out, "%s\n", summary);
-    if (first->advice[0] != '\0' && first->state != STATE_OK)
+    if (has_advice)
         buf_format(out, "What to do: %s\n", first->advice);
-    if (notice->item_count > 0)
+    if (!has_list && first->state != STATE_OK)
+        add_since(out, notice, first, "Since", " ago\n");
+    if (has_list && notice->item_count > 0)
         buf_text(out, "\n");
-    for (uint32_t i = 0; i < notice->item_count; i++)
+    for (uint32_t i = 0; has_list && i < notice->item_count; i++)
         add_item(out, notice, &notice->items[i],
-                 notice->kind == NOTICE_MOVE && i == 0 ? ""
-                                                       : notice->items[i > 0 ? i - 1 : 0].advice);
+                 i > 0        ? notice->items[i - 1].advice
+                 : has_advice ? first->advice
+                              : "");
     if (notice->item_total > notice->item_count && notice->item_count > 0)
         buf_format(out, "... and %u more\n", notice->item_total - notice->item_count);
     buf_format(out, "\nCluster %s, sent by controller %s\n", notice->cluster, notice->controller);

@@ -5,6 +5,7 @@
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/status/notify/notice_text.h"
 #include "orchestrator/status/notify/notifier_parts.h"
+#include "orchestrator/status/notify/notify_message.h"
 #include "orchestrator/status/notify/notify_moves.h"
 #include "orchestrator/sys/now.h"
 
@@ -240,32 +241,6 @@ static bool start(struct notifier *n, struct courier *courier, const Ephor__Rece
     return true;
 }
 
-/* What will be written down once it has arrived. NULL: out of memory. */
-static Ephor__Told *make_told(const char *receiver, const struct notify_due *due,
-                              const struct notify_problems *problems)
-{
-    Ephor__Told told = EPHOR__TOLD__INIT;
-    Ephor__ToldItem *items = calloc(due->count + 1, sizeof(*items));
-    Ephor__ToldItem **pointers = calloc(due->count + 1, sizeof(*pointers));
-    Ephor__Told *copy = NULL;
-    for (uint32_t i = 0; items != NULL && pointers != NULL && i < due->count; i++) {
-        struct notify_problem *problem = &problems->list[due->items[i]];
-        ephor__told_item__init(pointers[i] = &items[i]);
-        items[i].object = problem->object;
-        items[i].state = (Ephor__State)problem->state;
-    }
-    told.receiver = (char *)(uintptr_t)receiver;
-    told.number = due->number;
-    told.reminder = due->kind == NOTICE_REMINDER;
-    told.items = pointers;
-    told.n_items = due->count;
-    if (items != NULL && pointers != NULL)
-        copy = message_copy(&told);
-    free(items);
-    free(pointers);
-    return copy;
-}
-
 /* With its items behind it. NULL: out of memory. */
 static struct notice *copy_notice(const struct notice *notice)
 {
@@ -295,15 +270,12 @@ static void send_due(struct notifier *n, struct courier *courier, const Ephor__R
                      const struct notify_due *due)
 {
     struct notice notice = new_notice(n, due->kind);
-    notice.item_total = due->count;
-    notice.item_count = due->count < NOTICE_ITEMS_MAX ? due->count : NOTICE_ITEMS_MAX;
-    for (uint32_t i = 0; i < notice.item_count; i++)
-        notify_problem_item(view, &problems->list[due->items[i]], &n->items[i]);
-    notice.past = notify_problem_past(view, &problems->list[due->items[0]], receiver->name);
+    struct notify_message message = {view, problems, receiver, due};
+    notify_message_write(&message, &notice, n->items);
     notice_link(&notice);
     sign(&notice, hash_of(n, receiver->name, due->incident),
          hash_of(n, receiver->name, due->number));
-    announce(n, courier, make_told(receiver->name, due, problems), &notice);
+    announce(n, courier, notify_message_record(&message), &notice);
 }
 
 /* Returns when to ask again. */

@@ -22,8 +22,7 @@ static int32_t worst_check(const struct core *core, int32_t first)
     return worst == NONE ? first : worst;
 }
 
-/* The check that tells it; NONE. */
-static int32_t check_of(const struct core *core, const struct object *o)
+int32_t notify_check_of(const struct core *core, const struct object *o)
 {
     int32_t found = o->check;
     if (o->check != NONE || o->vip != NONE)
@@ -50,7 +49,7 @@ static int32_t cause_of(const struct view *view, int32_t service, int64_t since_
     const struct tie *ties = core_service_more(view->core, core_service(view->core, service))->ties;
     for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++) {
         const struct service *other = core_service(view->core, ties[t].other);
-        int64_t changed_ms = view_wall_ms(view, other->state_since_ms);
+        int64_t changed_ms = view_wall_ms(view, other->back_ms);
         bool is_over = newest == NULL || changed_ms <= since_wall_ms ||
                        (newest->started_wall_ms > changed_ms && newest->state != STATE_OK);
         if (ties[t].kind == DEPENDENCY_INHIBITED_BY && (other->state == STATE_CRITICAL || !is_over))
@@ -60,122 +59,71 @@ static int32_t cause_of(const struct view *view, int32_t service, int64_t since_
 }
 
 /* What is known of an object that the state has. */
-static void find_reasons(const struct view *view, const struct object *o,
+static void find_reasons(const struct view *view, const struct finding *f,
                          struct notify_problem *problem)
 {
     struct observed newest;
-    int32_t check = check_of(view->core, o);
-    bool is_seen = check != NONE && view_result(view, check, &newest);
-    problem->since_wall_ms = view_wall_ms(view, object_since_ms(view->core, o));
-    problem->rests = is_seen && view_rests(view, &newest);
-    if (o->service != NONE)
-        problem->inhibited_by =
-            cause_of(view, o->service, problem->since_wall_ms, is_seen ? &newest : NULL);
-}
-
-static bool is_notified(const struct view *view, const char *object)
-{
-    const struct attention *attention = &view->feed->machine.attention;
-    for (uint32_t i = 0; i < attention->receiver_count; i++)
-        if (attention_notified(&attention->receivers[i], object) != NULL)
-            return true;
-    return false;
-}
-
-/* A second failing check is a problem under its own name. It keeps that name when the first one
- * recovers and the view begins to list it under that of its target. */
-static const char *name_of(const struct view *view, const struct problem *problem)
-{
-    int32_t i = problem->finding->check;
-    const struct check *check = i == NONE ? NULL : core_check(view->core, i);
-    return check != NULL && !check->failover && problem->finding->cause == NONE &&
-                   is_notified(view, core_check_id(view->core, check))
-               ? core_check_id(view->core, check)
-               : problem->object;
-}
-
-void notify_problem_of(const struct view *view, uint32_t i, struct notify_problem *problem)
-{
-    const struct problem *from = &view->problems[i];
-    const struct finding *f = from->finding;
     char text[TEXT_SIZE];
-    *problem = (struct notify_problem){
-        .state = from->state, .source = i, .inhibited_by = NONE, .service = NONE, .node = NONE};
-    text_copy(problem->object, sizeof(problem->object),
-              f == NULL ? from->object : name_of(view, from));
-    if (f == NULL)
+    int32_t check = f->check != NONE ? f->check : notify_check_of(view->core, &f->about);
+    bool is_seen = check != NONE && view_result(view, check, &newest);
+    problem->since_wall_ms = view_wall_ms(view, finding_since_ms(view, f));
+    if (f->kind != FINDING_SERVICE || !view_flaps(view, f->about.service, text))
+        problem->state_wall_ms = problem->since_wall_ms;
+    problem->is_unconnected = f->check != NONE && view_cannot_connect(view, f->check);
+    problem->rests = is_seen && view_rests(view, &newest);
+    if (f->about.service == NONE)
         return;
-    problem->service = f->about.service;
-    problem->node = f->about.node;
-    problem->quiet = f->quiet;
-    problem->is_worse_than_known = f->is_new_since_ack;
-    problem->is_consequence = f->cause != NONE;
-    problem->inhibited_by_parent = from->diagnosis.kind == DIAGNOSIS_PARENT || f->is_implied;
+    /* No result of a check will ever confirm a problem such as an expired address. */
+    problem->inhibited_by = cause_of(view, f->about.service, problem->since_wall_ms,
+                                     is_seen && f->check != NONE ? &newest : NULL);
+    int32_t vip = f->kind == FINDING_SERVICE ? view_lost_vip(view->core, f->about.service) : NONE;
+    int32_t holder = vip == NONE ? NONE : core_vip(view->core, vip)->holder;
+    if (holder != NONE && core_node(view->core, holder)->reach == REACH_DOWN)
+        problem->lost_holder = core_node(view->core, holder)->name;
+}
+
+/* A receiver that selects a service hears of its checks, unless that of a member says it all. */
+static enum dependence dependence_of(const struct view *view, const struct finding *f)
+{
+    if (f->cause == NONE || f->link == LINK_ALIKE)
+        return DEPENDENCE_NONE;
+    if (f->link == LINK_IMPLIED)
+        return f->about.member == NONE ||
+                       core_member(view->core, f->about.member)->state == STATE_CRITICAL
+                   ? DEPENDENCE_MUTE
+                   : DEPENDENCE_FULL;
+    if (finding_is_behind_parent(view, f))
+        return DEPENDENCE_FULL;
+    return f->state == STATE_CRITICAL ? DEPENDENCE_NONE : DEPENDENCE_MINOR;
+}
+
+static void read_finding(const struct view *view, const struct finding *f, uint32_t source,
+                         struct notify_problem *problem)
+{
+    *problem = (struct notify_problem){.state = f->state,
+                                       .service = f->about.service,
+                                       .node = f->about.node,
+                                       .quiet = f->quiet,
+                                       .is_worse_than_known = f->is_new_since_ack,
+                                       .dependence = dependence_of(view, f),
+                                       .is_recovering = f->is_recovering,
+                                       .inhibited_by = NONE,
+                                       .source = source};
+    finding_key(view, f, problem->object);
     if (object_exists(&f->about))
-        find_reasons(view, &f->about, problem);
-    if (f->kind == FINDING_SERVICE && view_flaps(view, f->about.service, text))
-        problem->state = STATE_CRITICAL; /* at each moment: else it would get worse each time */
+        find_reasons(view, f, problem);
 }
 
-/* ---------------------------------------------------------------- what is said of it */
-
-void notify_problem_item(const struct view *view, const struct notify_problem *problem,
-                         struct notice_item *item)
+void notify_problem_of(const struct view *view, uint32_t i,
+                       struct notify_problem chain[NOTIFY_CHAIN_MAX])
 {
-    *item = (struct notice_item){.state = problem->state, .since_wall_ms = problem->since_wall_ms};
-    text_copy(item->object, sizeof(item->object), problem->object);
-    if (problem->service != NONE)
-        text_copy(item->service, sizeof(item->service),
-                  service_name(core_service(view->core, problem->service)));
-    if (problem->node != NONE)
-        text_copy(item->node, sizeof(item->node), core_node(view->core, problem->node)->name);
-    if (problem->state == STATE_OK) {
-        text_copy(item->text, sizeof(item->text), "is ok again");
-        return;
+    const struct finding *f = view->problems[i].finding;
+    read_finding(view, f, i, &chain[0]);
+    for (int k = 1; k < NOTIFY_CHAIN_MAX && f->cause != NONE; k++) {
+        f = &view->findings[f->cause];
+        read_finding(view, f, NOTIFY_NO_SOURCE, &chain[k]);
+        chain[k - 1].cause = &chain[k];
     }
-    if (problem->source == NOTIFY_NO_SOURCE) {
-        text_format(item->text, sizeof(item->text), "still %s", state_name(problem->state));
-        return;
-    }
-    text_copy_words(item->text, sizeof(item->text), view->problems[problem->source].text);
-    text_copy_words(item->advice, sizeof(item->advice),
-                    view->problems[problem->source].diagnosis.next);
-}
-
-/* The node that a script for Nagios wants to hear of; of a service that is nowhere, its first. */
-static int32_t place_of(const struct core *core, const struct notify_problem *problem)
-{
-    if (problem->node != NONE || problem->service == NONE)
-        return problem->node;
-    const struct service *s = core_service(core, problem->service);
-    int32_t member = s->active != NONE ? s->active : s->member_count > 0 ? s->member_first : NONE;
-    return member == NONE ? NONE : core_member(core, member)->node;
-}
-
-struct notice_past notify_problem_past(const struct view *view,
-                                       const struct notify_problem *problem, const char *receiver)
-{
-    const struct notified_problem *told = attention_notified(
-        attention_receiver(&view->feed->machine.attention, receiver), problem->object);
-    struct notice_past past = {.before = told == NULL ? STATE_OK : told->state,
-                               .times = told == NULL ? 1 : told->times + 1};
-    struct object object;
-    struct observed result;
-    int32_t check = NONE;
-    int32_t node = place_of(view->core, problem);
-    if (node != NONE) {
-        text_copy(past.node, sizeof(past.node), core_node(view->core, node)->name);
-        text_copy(past.address, sizeof(past.address), core_node(view->core, node)->address);
-    }
-    if (object_find(view->core, problem->object, &object))
-        check = check_of(view->core, &object);
-    if (check == NONE)
-        return past;
-    past.attempts = problem->state == STATE_OK ? core_check(view->core, check)->rise
-                                               : core_check(view->core, check)->fall;
-    if (view_result(view, check, &result))
-        text_copy(past.figures, sizeof(past.figures), result.perfdata);
-    return past;
 }
 
 /* ---------------------------------------------------------------- certificates */
@@ -222,6 +170,8 @@ static int by_object(const void *a, const void *b)
 {
     const struct notify_problem *x = a, *y = b;
     int order = strcmp(x->object, y->object);
+    if (order == 0)
+        order = notify_is_mute(x) - notify_is_mute(y);
     if (order != 0 || x->state == y->state)
         return order != 0 ? order : (x->source > y->source) - (x->source < y->source);
     return view_is_worse(x->state, y->state) ? -1 : 1;
@@ -250,23 +200,43 @@ static void merge(struct notify_problems *problems)
     uint32_t kept = 0;
     if (problems->count > 0)
         qsort(problems->list, problems->count, sizeof(problems->list[0]), by_object);
-    for (uint32_t i = 0; i < problems->count; i++) {
-        const struct notify_problem *problem = &problems->list[i];
-        struct notify_problem *last = kept == 0 ? NULL : &problems->list[kept - 1];
-        if (last == NULL || strcmp(last->object, problem->object) != 0) {
-            problems->list[kept++] = *problem;
-            continue;
-        }
-        last->inhibited_by_parent = last->inhibited_by_parent && problem->inhibited_by_parent;
-        if (problem->since_wall_ms > 0 &&
-            (last->since_wall_ms == 0 || problem->since_wall_ms < last->since_wall_ms))
-            last->since_wall_ms = problem->since_wall_ms;
-    }
+    for (uint32_t i = 0; i < problems->count; i++)
+        if (kept == 0 || strcmp(problems->list[kept - 1].object, problems->list[i].object) != 0)
+            problems->list[kept++] = problems->list[i];
     problems->count = kept;
 }
 
-/* What is no problem of its own any more may still not be well: a member that became the active
- * one, a check that its target's problem names, a target whose check has a problem of its own. */
+/* The nearest cause that is in the list. Problems that share a key must not make a cycle. */
+static void link_causes(struct notify_problems *problems, const struct view *view)
+{
+    for (struct notify_problem *p = problems->list; p < problems->list + problems->count; p++) {
+        const struct finding *f =
+            p->source == NOTIFY_NO_SOURCE ? NULL : view->problems[p->source].finding;
+        char key[ID_SIZE];
+        while (f != NULL && f->cause != NONE && p->cause == NULL) {
+            f = &view->findings[f->cause];
+            const struct notify_problem *cause =
+                find(problems, problems->count, finding_key(view, f, key));
+            if (cause != NULL && cause->state != STATE_OK && notify_root(cause) != p)
+                p->cause = cause;
+        }
+    }
+}
+
+/* Is a warning of this target all that its checks report under their own keys? A standby that
+ * became active has none, and is the problem of its service now. */
+static bool only_checks_warn(const struct view *view, const struct object *about)
+{
+    const struct core *core = view->core;
+    int32_t check = about->member == NONE
+                        ? NONE
+                        : view_main_check(core, core_member(core, about->member)->checks);
+    return check == NONE || !core_check(core, check)->failover ||
+           attention_find_notified(&view->feed->machine.attention,
+                                   core_check_id(core, core_check(core, check))) != NULL;
+}
+
+/* What is no problem of its own any more may still not be well, under another key. */
 static void judge_ended(const struct view *view, struct notify_problem *ended)
 {
     struct object about = {.service = NONE, .node = NONE};
@@ -277,9 +247,11 @@ static void judge_ended(const struct view *view, struct notify_problem *ended)
     ended->state = about.seat == 0 && (about.vip == NONE || about.check != NONE)
                        ? object_state(view->core, &about)
                        : STATE_OK;
+    if (about.check == NONE && ended->state == STATE_WARNING && only_checks_warn(view, &about))
+        ended->state = STATE_OK;
     if (about.check != NONE && about.member != NONE && core_is_idle(view->core, about.member))
         ended->state = STATE_OK; /* the service has moved, and is stopped there */
-    ended->inhibited_by_parent = ended->state != STATE_OK; /* no word of it alone */
+    ended->dependence = ended->state == STATE_OK ? DEPENDENCE_NONE : DEPENDENCE_MUTE;
 }
 
 /* Of which somebody was told, and which are no problems any more. */
@@ -303,6 +275,26 @@ static void add_ended(struct notify_problems *problems, const struct view *view,
     merge(problems);
 }
 
+static bool depends(const struct notify_problem *problem)
+{
+    return problem->dependence >= DEPENDENCE_FULL || problem->is_recovering;
+}
+
+/* A check that reports again what it did before the outage of its node has not become worse. */
+static void date_changes(struct notify_problem *problem, const struct notify_problem *last,
+                         int64_t now_wall_ms)
+{
+    bool is_worse = view_is_worse(problem->state, last->state) && !notify_is_mute(last) &&
+                    !notify_is_mute(problem);
+    bool is_better = view_is_worse(last->state, problem->state);
+    problem->worse_wall_ms = is_worse ? now_wall_ms : is_better ? 0 : last->worse_wall_ms;
+    problem->better_wall_ms = is_better ? now_wall_ms : last->better_wall_ms;
+    problem->alone_wall_ms =
+        depends(last) && (!depends(problem) || notify_is_mute(last) > notify_is_mute(problem))
+            ? now_wall_ms
+            : last->alone_wall_ms;
+}
+
 /* When what the state does not date was seen first; a state that got worse began with the better
  * one. */
 static void date(struct notify_problems *problems, const struct notify_problems *before,
@@ -318,8 +310,7 @@ static void date(struct notify_problems *problems, const struct notify_problems 
         if (problem->since_wall_ms == 0 || problem->since_wall_ms > now_wall_ms)
             problem->since_wall_ms = now_wall_ms;
         if (is_same)
-            problem->worse_wall_ms =
-                view_is_worse(problem->state, last->state) ? now_wall_ms : last->worse_wall_ms;
+            date_changes(problem, last, now_wall_ms);
     }
 }
 
@@ -330,6 +321,24 @@ static bool is_private(const struct view *view, const struct problem *problem)
     bool is_alone = state == NULL || state->members == NULL || state->members->n_members < 2;
     return problem->finding != NULL && problem->finding < view->findings + view->own_total &&
            (!is_alone || strcmp(problem->object, "certificate") == 0);
+}
+
+/* For receivers, a cause that was repaired is over. */
+static void add_problem(struct notify_problems *problems, const struct view *view, uint32_t i)
+{
+    const struct problem *from = &view->problems[i];
+    struct notify_problem *problem = &problems->list[problems->count];
+    if (is_private(view, from) ||
+        (from->finding != NULL && from->finding->kind == FINDING_REPAIRED))
+        return;
+    problems->count++;
+    if (from->finding != NULL) {
+        read_finding(view, from->finding, i, problem);
+        return;
+    }
+    *problem = (struct notify_problem){
+        .state = from->state, .source = i, .inhibited_by = NONE, .service = NONE, .node = NONE};
+    text_copy(problem->object, sizeof(problem->object), from->object);
 }
 
 static uint32_t count_told(const struct attention *attention)
@@ -350,11 +359,11 @@ bool notify_problems_init(struct notify_problems *problems, struct view *view,
     if (problems->list == NULL)
         return false;
     for (uint32_t i = 0; i < view->problem_count; i++)
-        if (!is_private(view, &view->problems[i]))
-            notify_problem_of(view, i, &problems->list[problems->count++]);
+        add_problem(problems, view, i);
     merge(problems);
     if (view->problem_count == view->problem_total) /* else what is missing may just not fit */
         add_ended(problems, view, room);
+    link_causes(problems, view);
     date(problems, before, view->now_wall_ms);
     return true;
 }

@@ -26,15 +26,13 @@ void notify_problems_close(struct notify_problems *problems);
 /* By the time zone of this machine. */
 struct notify_time notify_local_time(int64_t wall_ms);
 
-/* One problem of a view alone. */
-void notify_problem_of(const struct view *view, uint32_t i, struct notify_problem *problem);
+enum { NOTIFY_CHAIN_MAX = 8 };
 
-/* What a message says of a problem. */
-void notify_problem_item(const struct view *view, const struct notify_problem *problem,
-                         struct notice_item *item);
+/* One problem of a view alone, as chain[0], followed by its causes. */
+void notify_problem_of(const struct view *view, uint32_t i,
+                       struct notify_problem chain[NOTIFY_CHAIN_MAX]);
 
-/* And of the worst one beside it, to this receiver. */
-struct notice_past notify_problem_past(const struct view *view,
-                                       const struct notify_problem *problem, const char *receiver);
+/* The check that reports the problem of an object; NONE. */
+int32_t notify_check_of(const struct core *core, const struct object *object);
 
 #endif

@@ -10,7 +10,11 @@
 
 #define NEVER INT64_MAX
 
-enum { CLOCKS_DIFFER_MS = 60000 }; /* of controllers that led one after the other */
+enum {
+    CLOCKS_DIFFER_MS = 60000, /* of controllers that led one after the other */
+    ALONE_MS = 30000,         /* checks notice a repair one after the other */
+    UNKNOWN_MS = 300000,      /* what was critical may still be, while there are no results */
+};
 
 /* A moment that is to have been. One far ahead is from before the clock was set back: long ago. */
 static int64_t past(int64_t wall_ms, int64_t now_ms)
@@ -63,10 +67,36 @@ bool notify_is_selected(const Ephor__Receiver *r, const struct notify_problem *p
            is_among(r->nodes, r->n_nodes, problem->node);
 }
 
+static bool is_bad_enough(const Ephor__Receiver *receiver, enum state state)
+{
+    return state != STATE_OK && !view_is_worse((enum state)(receiver->severity & 3), state);
+}
+
+const struct notify_problem *notify_root(const struct notify_problem *problem)
+{
+    while (problem->cause != NULL)
+        problem = problem->cause;
+    return problem;
+}
+
+static bool adds_nothing(const Ephor__Receiver *r, const struct notify_problem *problem)
+{
+    if (notify_is_mute(problem))
+        return true;
+    if (problem->dependence == DEPENDENCE_NONE ||
+        (problem->dependence == DEPENDENCE_MINOR && r->kind == EPHOR__RECEIVER_KIND__ALERTMANAGER))
+        return false;
+    for (const struct notify_problem *cause = problem->cause; cause != NULL; cause = cause->cause)
+        if (notify_is_selected(r, cause) && is_bad_enough(r, cause->state) &&
+            !notify_is_mute(cause))
+            return true;
+    return false;
+}
+
 /* Whoever hears of what is down need not hear of what hangs on it. */
 static bool knows_cause(const Ephor__Receiver *r, const struct notify_problem *problem)
 {
-    return problem->inhibited_by_parent ||
+    return adds_nothing(r, problem) ||
            (problem->inhibited_by != NONE &&
             (r->n_select == 0 || is_among(r->services, r->n_services, problem->inhibited_by)));
 }
@@ -77,24 +107,57 @@ static bool is_unasked(const struct notify_problem *problem)
     return problem->rests && problem->state == STATE_UNKNOWN;
 }
 
-/* Rule 6. */
-static bool is_quiet(const Ephor__Receiver *receiver, const struct notify_problem *problem)
+bool notify_is_handled(const Ephor__Receiver *receiver, const struct notify_problem *problem)
 {
     bool is_covered = !problem->is_worse_than_known || receiver->ignores_worse;
     return problem->quiet != QUIET_NOT && (problem->quiet != QUIET_ACKNOWLEDGED || is_covered);
 }
 
-static bool is_bad_enough(const Ephor__Receiver *receiver, enum state state)
+static int64_t max_of(int64_t a, int64_t b)
 {
-    return state != STATE_OK && !view_is_worse((enum state)(receiver->severity & 3), state);
+    return a > b ? a : b;
 }
 
-enum news { /* what is to be said of a problem now */
+static int64_t min_of(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* Rule 9: from when on it is over for this receiver; NEVER: it is not. */
+static int64_t end_ms(const Ephor__Receiver *receiver, const struct notified_problem *told,
+                      const struct notify_problem *problem, int64_t now_ms)
+{
+    if (problem->state == STATE_OK)
+        return past(problem->since_wall_ms, now_ms);
+    if (is_bad_enough(receiver, problem->state) || !is_bad_enough(receiver, told->state) ||
+        notify_is_mute(problem) || problem->rests)
+        return NEVER;
+    return past(max_of(problem->since_wall_ms, problem->better_wall_ms), now_ms) +
+           (problem->state == STATE_UNKNOWN ? UNKNOWN_MS : min_of(receiver->after_ms, ALONE_MS));
+}
+
+int64_t notify_state_since_ms(const struct notify_problem *problem)
+{
+    return max_of(problem->since_wall_ms,
+                  problem->state_wall_ms != 0 ? problem->state_wall_ms : problem->worse_wall_ms);
+}
+
+/* Rule 1. */
+static int64_t begin_ms(const Ephor__Receiver *receiver, const struct notify_problem *problem,
+                        int64_t now_ms)
+{
+    int64_t since_ms = is_bad_enough(receiver, STATE_WARNING) && !problem->is_unconnected
+                           ? problem->since_wall_ms
+                           : notify_state_since_ms(problem);
+    return max_of(past(since_ms, now_ms) + receiver->after_ms,
+                  past(problem->alone_wall_ms, now_ms) + min_of(receiver->after_ms, ALONE_MS));
+}
+
+enum news { /* what is to be said of a problem that lasts */
             NEWS_NONE,
             NEWS_NEW,
             NEWS_WORSE,
             NEWS_REMINDER,
-            NEWS_OVER,
 };
 
 /* due: when, NEVER: not by time alone. */
@@ -102,20 +165,19 @@ static enum news judge(const Ephor__Receiver *receiver, const struct notified_pr
                        const struct notify_problem *problem, int64_t now_ms, int64_t *due_ms)
 {
     *due_ms = NEVER;
-    if (problem->state == STATE_OK) {
-        *due_ms = past(problem->since_wall_ms, now_ms);
-        return told == NULL ? NEWS_NONE : NEWS_OVER;
-    }
-    if (is_quiet(receiver, problem) || knows_cause(receiver, problem) || is_unasked(problem) ||
-        !is_bad_enough(receiver, problem->state) || !notify_is_selected(receiver, problem))
+    if (notify_is_handled(receiver, problem) || knows_cause(receiver, problem) ||
+        is_unasked(problem) || !is_bad_enough(receiver, problem->state) ||
+        !notify_is_selected(receiver, problem))
         return NEWS_NONE;
     if (told == NULL) {
-        *due_ms = past(problem->since_wall_ms, now_ms) + receiver->after_ms;
+        *due_ms = begin_ms(receiver, problem, now_ms);
         return NEWS_NEW;
     }
     if (view_is_worse(problem->state, told->state)) {
-        *due_ms = 0;
-        return NEWS_WORSE;
+        *due_ms = past(problem->alone_wall_ms, now_ms) + min_of(receiver->after_ms, ALONE_MS);
+        if (problem->is_unconnected)
+            *due_ms = max_of(*due_ms, past(problem->worse_wall_ms, now_ms) + receiver->after_ms);
+        return *due_ms > now_ms ? NEWS_NEW : NEWS_WORSE;
     }
     int64_t worse_ms = past(problem->worse_wall_ms, now_ms);
     if (problem->state == told->state && worse_ms > past(told->last_wall_ms, now_ms)) {
@@ -139,11 +201,6 @@ struct look { /* at all problems, for one receiver */
     int64_t now_ms;
     struct notify_due *due;
 };
-
-static int64_t min_of(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
 
 static const struct notified_problem *reported_to(const struct look *look, uint32_t i)
 {
@@ -189,30 +246,39 @@ static bool find_news(struct look *look)
     return false;
 }
 
-/* Which of its problems are over, and which last? */
-static uint32_t count_lasting(const struct look *look, uint64_t incident, int64_t *over_ms)
+/* NEVER also if this receiver does not know of it. */
+static int64_t end_of(const struct look *look, uint32_t i)
 {
-    uint32_t lasting = 0;
-    *over_ms = NEVER;
+    const struct notified_problem *told = reported_to(look, i);
+    return told == NULL ? NEVER : end_ms(look->receiver, told, &look->problems[i], look->now_ms);
+}
+
+static bool is_over(const struct look *look, uint32_t i)
+{
+    int64_t at_ms = end_of(look, i);
+    return at_ms != NEVER && (at_ms <= look->now_ms || look->problems[i].state == STATE_OK);
+}
+
+/* When its end, or that of a part of it, is due. A part waits for what is about to follow. */
+static int64_t gather_incident(struct look *look, uint64_t incident)
+{
+    int64_t over_ms = NEVER;
+    bool awaits_more = false;
     for (uint32_t i = 0; i < look->count; i++) {
         const struct notified_problem *told = reported_to(look, i);
         if (told == NULL || told->incident != incident)
             continue;
-        if (look->problems[i].state != STATE_OK)
-            lasting++;
-        else
-            *over_ms = min_of(*over_ms, past(look->problems[i].since_wall_ms, look->now_ms));
+        add(look, i);
+        if (is_over(look, i)) {
+            look->due->ended++;
+            over_ms = min_of(over_ms, end_of(look, i));
+        } else {
+            awaits_more |= look->problems[i].is_recovering;
+        }
     }
-    return lasting;
-}
-
-static void add_incident(struct look *look, uint64_t incident)
-{
-    for (uint32_t i = 0; i < look->count; i++) {
-        const struct notified_problem *told = reported_to(look, i);
-        if (told != NULL && told->incident == incident)
-            add(look, i);
-    }
+    return look->due->ended == look->due->count ? over_ms
+           : awaits_more                        ? NEVER
+                                                : over_ms + look->receiver->group_wait_ms;
 }
 
 /* Rule 9. */
@@ -220,22 +286,22 @@ static bool find_ends(struct look *look)
 {
     uint64_t seen = 0;
     for (uint32_t i = 0; i < look->count; i++) {
-        const struct notified_problem *told =
-            look->problems[i].state == STATE_OK ? reported_to(look, i) : NULL;
-        int64_t over_ms;
-        if (told == NULL || told->incident == seen)
-            continue;
-        seen = told->incident;
-        uint32_t lasting = count_lasting(look, seen, &over_ms);
-        int64_t at_ms = lasting == 0 ? over_ms : over_ms + look->receiver->group_wait_ms;
-        if (at_ms > look->now_ms) {
-            wait_until(look, at_ms);
+        if (!is_over(look, i)) {
+            wait_until(look, end_of(look, i));
             continue;
         }
-        add_incident(look, seen);
-        look->due->kind = lasting == 0 ? NOTICE_RECOVERY : NOTICE_REMINDER;
-        look->due->incident = seen;
-        return true;
+        if (reported_to(look, i)->incident == seen)
+            continue;
+        seen = reported_to(look, i)->incident;
+        int64_t at_ms = gather_incident(look, seen);
+        if (at_ms <= look->now_ms) {
+            look->due->kind =
+                look->due->ended == look->due->count ? NOTICE_RECOVERY : NOTICE_REMINDER;
+            look->due->incident = seen;
+            return true;
+        }
+        look->due->count = look->due->ended = 0;
+        wait_until(look, at_ms);
     }
     return false;
 }
@@ -261,43 +327,81 @@ static bool find_reminder(struct look *look)
     return false;
 }
 
-static int by_state(const void *a, const void *b, void *data)
+/* What lasts, before what is over; what is handled comes last of that. */
+static int rank_of(const struct look *look, uint32_t i)
 {
-    const struct notify_problem *problems = data;
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-    if (problems[x].state != problems[y].state)
-        return view_is_worse(problems[x].state, problems[y].state) ? -1 : 1;
-    if (problems[x].is_consequence != problems[y].is_consequence)
-        return problems[x].is_consequence ? 1 : -1;
-    return (x > y) - (x < y);
+    const struct notify_problem *problem = &look->problems[i];
+    return is_over(look, i) ? 2
+                            : notify_is_handled(look->receiver, problem) || notify_is_mute(problem);
+}
+
+/* The worst first, and causes before their consequences. */
+static int by_importance(const void *a, const void *b, void *data)
+{
+    const struct look *look = data;
+    uint32_t place[2] = {*(const uint32_t *)a, *(const uint32_t *)b};
+    int rank[2];
+    enum state state[2];
+    bool follows[2];
+    for (int i = 0; i < 2; i++) {
+        const struct notified_problem *told = reported_to(look, place[i]);
+        const struct notify_problem *problem = &look->problems[place[i]];
+        rank[i] = rank_of(look, place[i]);
+        state[i] = rank[i] == 2 ? told->state : problem->state;
+        follows[i] = rank[i] == 2 ? told->is_consequence : problem->cause != NULL;
+    }
+    if (rank[0] != rank[1])
+        return rank[0] - rank[1];
+    if (state[0] != state[1])
+        return view_is_worse(state[0], state[1]) ? -1 : 1;
+    if (follows[0] != follows[1])
+        return follows[0] ? 1 : -1;
+    return (place[0] > place[1]) - (place[0] < place[1]);
 }
 
 /* Alertmanager knows nothing but what it is sent. So what does not fit into this message is owed in
  * the next one, and what is over, which comes last, is to fit: else it fires on. */
-static void cut(struct notify_due *due, const struct notify_problem *problems)
+static void cut(struct notify_due *due)
 {
-    uint32_t ended = 0;
     if (due->count <= NOTICE_ITEMS_MAX)
         return;
-    while (ended < NOTICE_ITEMS_MAX &&
-           problems[due->items[due->count - 1 - ended]].state == STATE_OK)
-        ended++;
-    memmove(&due->items[NOTICE_ITEMS_MAX - ended], &due->items[due->count - ended],
-            ended * sizeof(due->items[0]));
+    due->ended = due->ended < NOTICE_ITEMS_MAX ? due->ended : NOTICE_ITEMS_MAX;
+    memmove(&due->items[NOTICE_ITEMS_MAX - due->ended], &due->items[due->count - due->ended],
+            due->ended * sizeof(due->items[0]));
     due->count = NOTICE_ITEMS_MAX;
 }
 
-/* The incident of a message that begins none. */
+/* Rule 10, for the worst problem of a message; 0: there is none. */
+static uint64_t find_incident(const struct look *look)
+{
+    const struct notify_problem *first = &look->problems[look->due->items[0]];
+    const struct notify_problem *root = notify_root(first);
+    const struct notified_problem *told = reported_to(look, look->due->items[0]);
+    if (told == NULL)
+        told = attention_notified(look->record, root->object);
+    if (told == NULL && first->lost_holder != NULL) /* only a warning, and so not its cause */
+        told = attention_notified(look->record, first->lost_holder);
+    for (uint32_t i = 0; i < look->count && told == NULL; i++)
+        if (!notify_is_mute(&look->problems[i]) && notify_root(&look->problems[i]) == root)
+            told = reported_to(look, i);
+    for (uint32_t i = 0; i < look->count && told == NULL && first->node != NONE; i++)
+        if (first->service != NONE && look->problems[i].service == first->service &&
+            look->problems[i].node == NONE && reported_to(look, i) != NULL &&
+            reported_to(look, i)->state == STATE_CRITICAL)
+            told = reported_to(look, i); /* the member that a failed service has left */
+    return told == NULL ? 0 : told->incident;
+}
+
+/* Anything new with another cause begins an incident, which then includes all that is new. */
 static uint64_t incident_of(const struct look *look)
 {
-    for (uint32_t i = 0; i < look->due->count; i++) {
-        const struct notified_problem *told = reported_to(look, look->due->items[i]);
-        if (told == NULL)
-            return look->due->number;
-        if (i + 1 == look->due->count)
-            return reported_to(look, look->due->items[0])->incident;
-    }
-    return look->due->number;
+    const struct notify_problem *root = notify_root(&look->problems[look->due->items[0]]);
+    uint64_t incident = find_incident(look);
+    for (uint32_t i = 0; i < look->due->count && incident != 0; i++)
+        if (reported_to(look, look->due->items[i]) == NULL &&
+            notify_root(&look->problems[look->due->items[i]]) != root)
+            incident = 0;
+    return incident != 0 ? incident : look->due->number;
 }
 
 bool notify_next(const Ephor__Receiver *receiver, const struct notified_receiver *record,
@@ -312,7 +416,7 @@ bool notify_next(const Ephor__Receiver *receiver, const struct notified_receiver
                         .due = due};
     due->kind = NOTICE_PROBLEM;
     due->number = record == NULL ? 1 : record->number + 1;
-    due->incident = due->count = 0;
+    due->incident = due->count = due->ended = 0;
     due->next_wall_ms = NEVER;
     bool is_due_now = find_news(&look) || find_ends(&look) || find_reminder(&look);
     if (!is_due_now)
@@ -322,9 +426,9 @@ bool notify_next(const Ephor__Receiver *receiver, const struct notified_receiver
         due->next_wall_ms = allowed_ms;
         return false;
     }
-    qsort_r(due->items, due->count, sizeof(due->items[0]), by_state, (void *)(uintptr_t)problems);
+    qsort_r(due->items, due->count, sizeof(due->items[0]), by_importance, &look);
     if (receiver->kind == EPHOR__RECEIVER_KIND__ALERTMANAGER)
-        cut(due, problems);
+        cut(due);
     if (due->incident == 0)
         due->incident = incident_of(&look);
     return true;
@@ -340,9 +444,10 @@ static const char *why_not(const Ephor__Receiver *receiver, const struct notify_
         return _("it receives notifications about other objects");
     if (!is_bad_enough(receiver, problem->state))
         return _("it receives critical problems only");
-    return problem->inhibited_by_parent     ? _("the cause is a parent that is down")
-           : is_quiet(receiver, problem)    ? _(quiet[problem->quiet])
-           : knows_cause(receiver, problem) ? _("it depends on another service that is down")
+    return problem->is_recovering                 ? _("it is being checked again after a repair")
+           : notify_is_handled(receiver, problem) ? _(quiet[problem->quiet])
+           : adds_nothing(receiver, problem)      ? _("it follows from another problem")
+           : knows_cause(receiver, problem)       ? _("it depends on another service that is down")
            : is_unasked(problem) ? _("the present time is outside of the hours of its check")
                                  : "";
 }
@@ -357,7 +462,7 @@ void notify_explain(const Ephor__Receiver *receiver, const struct notified_recei
     enum news news = judge(receiver, told, problem, now.wall_ms, &due_ms);
     if (told != NULL)
         text_format(text, LINE_SIZE, _("%s was notified %s ago%s"), receiver->name,
-                    text_from_age(age, sizeof(age), now.wall_ms - told->first_wall_ms),
+                    text_from_age(age, sizeof(age), now.wall_ms - told->last_wall_ms),
                     news == NEWS_NONE && problem->state != STATE_OK
                         ? _(", and receives no more at the moment")
                         : "");

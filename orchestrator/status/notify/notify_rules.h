@@ -3,21 +3,24 @@
  * last one did not tell.
  *
  * The rules. A problem is told to a receiver
- *   1  after it has lasted for `after`; one that ends before is never told
+ *   1  after it has been as bad as `severity` for `after`; one that ends before is never told
  *   2  with all that begin meanwhile, in one message: for these it waits, `group_wait` at most
  *   3  at most one message in each `group_wait`, however much happens
- *   4  at once when it gets worse than was told; that it gets better is no news; when it is as bad
+ *   4  at once when it gets worse than was told, but like one that begins if its check gets no
+ *      connection; that it gets better is no news; when it is as bad
  *      again after that, like one that begins
  *   5  again after each `repeat`, with all that lasts, as a reminder; not while nobody asks whether
  *      it does, outside of the hours of its check; nor is anybody told then of what is not known
- *   6  not while it is acknowledged, in downtime or in maintenance, or hangs on a parent that is
- *      down, or on a service that is and of which this receiver hears; if it still lasts when that
- *      ends, then. An acknowledgement covers consequences, but not that it becomes critical or that
- *      another check fails later, unless the receiver ignores that
+ *   6  not while it is acknowledged, in downtime or in maintenance, or is being checked again after
+ *      a repair, or adds nothing to a cause of which this receiver hears; if it still lasts when
+ *      that ends, then. An acknowledgement covers consequences, but not that it becomes critical or
+ *      that another check fails later, unless the receiver ignores that
  *   7  not outside of `hours`; if it still lasts when they begin, then
  *   8  only if it is as bad as `severity`, and about what is selected
- *   9  when it is over: whoever was told of it hears that, whatever was asked for since; at once
- *      when all is over that a message told, else what is over after `group_wait`
+ *   9  when it is over, or no longer as bad as `severity`: whoever was told of it hears that,
+ *      whatever was asked for since; at once when all of an incident is over, else what is over
+ *      after `group_wait`
+ *  10  in the incident of its cause, or of other consequences of that, if there is one
  * A receiver with a longer `after` is an escalation: it hears of what nobody has acknowledged. */
 #ifndef STATUS_NOTIFY_RULES_H
 #define STATUS_NOTIFY_RULES_H
@@ -25,20 +28,40 @@
 #include "orchestrator/machine/attention.h"
 #include "orchestrator/status/notify/delivery.h"
 
-struct notify_problem { /* one object that is not well; all that it suffers from is one problem */
-    char object[ID_SIZE];
+enum dependence { /* is a consequence news to a receiver that hears of one of its causes? */
+                  DEPENDENCE_NONE,  /* yes */
+                  DEPENDENCE_MINOR, /* only to Alertmanager, whose routes may lead them to different
+                                       people */
+                  DEPENDENCE_FULL,  /* no */
+                  DEPENDENCE_MUTE,  /* no, and to no other receiver either */
+};
+
+struct notify_problem {
+    char object[ID_SIZE];     /* finding_key; of several problems with one key, this is the worst */
     enum state state;         /* OK: it is over, and somebody may not know that */
     int64_t since_wall_ms;    /* when it began; OK: when it was over */
+    int64_t state_wall_ms;    /* when it reached its state, as far as that is dated; else 0 */
     int64_t worse_wall_ms;    /* when it was last seen to get worse; 0: it was not */
+    int64_t better_wall_ms;   /* likewise */
+    int64_t alone_wall_ms;    /* likewise, to cease to depend on a cause */
     int32_t service, node;    /* what it is about; NONE */
     enum quiet quiet;         /* why nobody is told */
     bool is_worse_than_known; /* QUIET_ACKNOWLEDGED: it began or became critical since */
-    bool inhibited_by_parent; /* likewise */
-    int32_t inhibited_by;     /* service that is down, or NONE */
-    bool is_consequence;      /* of another problem, which a message names first */
-    bool rests;               /* nobody asks now whether it lasts */
-    uint32_t source;          /* the caller's */
+    const struct notify_problem *cause; /* NULL: it has none */
+    enum dependence dependence;
+    bool is_recovering; /* its cause was repaired, and it has not been checked since */
+    bool
+        is_unconnected; /* its check gets no connection, which may be due to a cause not yet seen */
+    int32_t inhibited_by;    /* service that is down, or NONE */
+    const char *lost_holder; /* the node on which its address has expired; NULL: there is none */
+    bool rests;              /* nobody asks now whether it lasts */
+    uint32_t source;         /* the caller's */
 };
+
+static inline bool notify_is_mute(const struct notify_problem *problem)
+{
+    return problem->dependence == DEPENDENCE_MUTE || problem->is_recovering;
+}
 
 struct notify_time {
     int64_t wall_ms;
@@ -51,6 +74,7 @@ struct notify_due {
     uint64_t incident; /* number of the first message about it */
     uint32_t *items;   /* places of problems, worst first; room for all, given by the caller */
     uint32_t count;
+    uint32_t ended;       /* the last so many of them are over, for this receiver */
     int64_t next_wall_ms; /* nothing is owed before; INT64_MAX: not by time alone */
 };
 
@@ -62,6 +86,15 @@ bool notify_next(const Ephor__Receiver *receiver, const struct notified_receiver
 /* Rules 3 and 7: the earliest time for its next message. */
 int64_t notify_allowed_ms(const Ephor__Receiver *receiver, const struct notified_receiver *record,
                           struct notify_time now);
+
+/* Rule 6: is it acknowledged, in downtime or in maintenance, as far as this receiver goes? */
+bool notify_is_handled(const Ephor__Receiver *receiver, const struct notify_problem *problem);
+
+/* Since when it is in its state. */
+int64_t notify_state_since_ms(const struct notify_problem *problem);
+
+/* The end of its chain of causes; itself if it has none. */
+const struct notify_problem *notify_root(const struct notify_problem *problem);
 
 /* Rule 8, as far as `select` goes. */
 bool notify_is_selected(const Ephor__Receiver *receiver, const struct notify_problem *problem);

@@ -40,12 +40,25 @@ static void put_problem(struct page *p, const struct problem *problem)
     }
 }
 
+static uint32_t count_services_down(const struct view *view, const struct finding *root)
+{
+    uint32_t count = 0;
+    for (const struct finding *f = view->findings; f < view->findings + view->problem_total; f++)
+        count += f != root && &view->findings[f->root] == root && f->kind == FINDING_SERVICE &&
+                 f->state == STATE_CRITICAL;
+    return count;
+}
+
 static void put_folded_count(struct page *p, const struct problem *first, uint32_t total)
 {
-    if (first->finding->cause == NONE)
-        put(p, P_("%u consequence", "%u consequences", total), total);
-    else
+    if (first->finding->cause != NONE) {
         put(p, P_("%u more with this cause", "%u more with this cause", total), total);
+        return;
+    }
+    uint32_t down = count_services_down(p->view, first->finding);
+    put(p, P_("%u consequence", "%u consequences", total), total);
+    if (down > 0)
+        put(p, P_(" (%u service is down)", " (%u services are down)", down), down);
 }
 
 /* Of the `total` further problems of a row, `kept` follow the first one in its array. */
@@ -135,7 +148,7 @@ static void write_group(struct page *p, const struct problem *cause, uint32_t ke
 void piece_problems(struct page *p)
 {
     const struct view *view = p->view;
-    uint32_t groups = view->new_count + view->acknowledged_count + view->planned_count, rows = 0;
+    uint32_t groups = view->group_count, rows = 0;
     page_section(p, "problems", groups == 0 ? NULL : N_("Problems"));
     if (groups > 0 || p->request->format == PAGE_JSON) {
         page_table(p, "problems", "Problems, worst first", problem_columns);

@@ -70,7 +70,7 @@ static void write_group(struct page *p, const struct problem *cause)
 static void write_problems(struct page *p)
 {
     const struct view *view = p->view;
-    uint32_t groups = view->new_count + view->acknowledged_count + view->planned_count, shown = 0;
+    uint32_t groups = view->group_count, shown = 0;
     page_section(p, "problems", view->problem_total == 0 ? NULL : N_("Problems"));
     buf_text(p->out, "<ul>\n");
     for (uint32_t i = 0; i < view->problem_count && shown < WALL_PROBLEMS; i++) {

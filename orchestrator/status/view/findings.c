@@ -5,7 +5,9 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/fit.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/replication.h"
 #include "orchestrator/core/survey.h"
+#include "orchestrator/core/unconfirmed_stop.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -19,23 +21,37 @@ static void *grow(void *array, uint32_t count, size_t size)
     return (count & (count - 1)) != 0 ? array : realloc(array, (count == 0 ? 1 : 2 * count) * size);
 }
 
-/* NULL: out of memory. */
-static struct finding *add(struct view *view, enum finding_kind kind, enum state state,
-                           struct object about, int32_t check)
+int32_t findings_add(struct view *view, enum finding_kind kind, enum state state,
+                     struct object about, int32_t check)
 {
     struct finding *list = grow(view->findings, view->problem_total, sizeof(*list));
+    const struct check *named = check == NONE ? NULL : core_check(view->core, check);
     view->has_failed |= list == NULL;
     if (list == NULL)
-        return NULL;
+        return NONE;
     view->findings = list;
     if (kind != FINDING_NOTE)
         object_complete(view->core, &about);
-    if (check != NONE && view_is_worse((enum state)core_check(view->core, check)->state, state) &&
-        !core_check(view->core, check)->failover)
-        state = (enum state)core_check(view->core, check)->state; /* the core caps it at warning */
+    if (named != NULL && !named->failover && view_is_worse((enum state)named->state, state))
+        state = (enum state)named->state; /* the core caps it at warning */
     list[view->problem_total] = (struct finding){
-        .kind = kind, .state = state, .about = about, .check = check, .note = NONE, .cause = NONE};
-    return &list[view->problem_total++];
+        .kind = kind,
+        .state = state,
+        .about = about,
+        .check = check,
+        .note = NONE,
+        .is_of_check = named != NULL && (!named->failover || !view_cannot_connect(view, check)),
+        .cause = NONE};
+    return (int32_t)view->problem_total++;
+}
+
+/* For an outage, or trouble beyond what the check reports. */
+static void add_of_target(struct view *view, enum finding_kind kind, enum state state,
+                          struct object about, int32_t check)
+{
+    int32_t i = findings_add(view, kind, state, about, check);
+    if (i != NONE)
+        view->findings[i].is_of_check = false;
 }
 
 struct diagnosis *view_add_note(struct view *view, enum state state, const char *object,
@@ -48,12 +64,12 @@ struct diagnosis *view_add_note(struct view *view, enum state state, const char 
         object_find(view->core, object, &about);
     struct problem *notes = grow(view->notes, view->note_count, sizeof(*notes));
     view->notes = notes == NULL ? view->notes : notes;
-    struct finding *finding = notes == NULL ? NULL : add(view, FINDING_NOTE, state, about, NONE);
-    view->has_failed |= finding == NULL;
-    if (finding == NULL)
+    int32_t i = notes == NULL ? NONE : findings_add(view, FINDING_NOTE, state, about, NONE);
+    view->has_failed |= i == NONE;
+    if (i == NONE)
         return &view->unkept;
-    finding->note = (int32_t)view->note_count++;
-    struct problem *note = &notes[finding->note];
+    view->findings[i].note = (int32_t)view->note_count;
+    struct problem *note = &notes[view->note_count++];
     *note = (struct problem){.state = state};
     text_copy(note->object, sizeof(note->object), object);
     va_start(ap, fmt);
@@ -66,7 +82,7 @@ struct diagnosis *view_add_note(struct view *view, enum state state, const char 
 const char *finding_name(const struct view *view, const struct finding *f, char name[ID_SIZE])
 {
     const struct core *core = view->core;
-    if (f->kind == FINDING_MEMBER)
+    if (f->kind == FINDING_MEMBER || (f->kind == FINDING_REPAIRED && f->about.member != NONE))
         return journal_member(core, f->about.member, name);
     text_copy(name, ID_SIZE,
               f->kind == FINDING_NOTE    ? view->notes[f->note].object
@@ -77,16 +93,47 @@ const char *finding_name(const struct view *view, const struct finding *f, char 
     return name;
 }
 
+const char *finding_key(const struct view *view, const struct finding *f, char key[ID_SIZE])
+{
+    const struct attention *attention = &view->feed->machine.attention;
+    finding_name(view, f, key);
+    if (!f->is_of_check)
+        return key;
+    const struct check *check = core_check(view->core, f->check);
+    const char *id = core_check_id(view->core, check);
+    const struct notified_problem *of_target = attention_find_notified(attention, key);
+    /* Earlier versions recorded no beginning, and each problem under the name of its row. */
+    bool is_apart = check->failover ? of_target == NULL && check->state == STATE_WARNING
+                                    : of_target == NULL || of_target->since_wall_ms != 0;
+    if (is_apart || attention_find_notified(attention, id) != NULL)
+        text_copy(key, ID_SIZE, id);
+    return key;
+}
+
+int32_t finding_silent_check(const struct view *view, const struct finding *f)
+{
+    int32_t check = f->check != NONE ? f->check : survey_first_check(view->core, f->about.node);
+    while (f->check == NONE && check != NONE && !view_has_no_answer(view, check) &&
+           core_check(view->core, check)->answers.lost == 0)
+        check = survey_next_check(view->core, check);
+    return check;
+}
+
 int64_t finding_since_ms(const struct view *view, const struct finding *f)
 {
     const struct core *core = view->core;
+    if (f->kind == FINDING_REPAIRED)
+        return view_back_ms(core, &f->about);
     if (f->kind == FINDING_SERVICE && core_service(core, f->about.service)->state == STATE_CRITICAL)
         return core_service(core, f->about.service)->state_since_ms;
     if (f->check != NONE)
         return core_check(core, f->check)->since_ms;
+    if (f->kind == FINDING_NODE && view_is_down(core, f->about.node))
+        return core_node(core, f->about.node)->outage.down_ms;
     if (f->kind == FINDING_REACH && core_node(core, f->about.node)->reach == REACH_DOWN)
         return core_node(core, f->about.node)->reach_since_ms;
-    bool is_undated = f->kind == FINDING_NOTE || f->kind == FINDING_DISSENT;
+    bool is_undated =
+        f->kind == FINDING_NOTE || f->kind == FINDING_DISSENT || f->kind == FINDING_REACH;
     return is_undated ? 0 : object_since_ms(core, &f->about);
 }
 
@@ -99,17 +146,45 @@ static struct object about_service(int32_t service)
     return about;
 }
 
+/* Is more wrong with it than the checks of its members report? */
+static bool has_own_trouble(const struct view *view, int32_t i)
+{
+    const struct service *s = core_service(view->core, i);
+    char text[LINE_SIZE];
+    for (int32_t v = s->vips; v != NONE && !s->is_observed; v = core_vip(view->core, v)->next)
+        if (core_vip(view->core, v)->phase != VIP_HELD)
+            return true;
+    return s->phase != PHASE_STEADY || unconfirmed_stop_find(view->core, s) != NONE ||
+           replication_problem(view->core, i, text) != NULL || view_flaps(view, i, text);
+}
+
+/* The check that makes a member fail, and not one that only warns next to that; NONE. */
+static int32_t find_failing_check(const struct core *core, int32_t member)
+{
+    int32_t check = view_main_check(core, core_member(core, member)->checks);
+    const struct check *found = check == NONE ? NULL : core_check(core, check);
+    return found != NULL && found->failover && found->state != STATE_WARNING ? check : NONE;
+}
+
+/* What flaps is critical also while it is up, or it would be a new problem each time. */
 static void find_services(struct view *view)
 {
+    const struct core *core = view->core;
     char text[TEXT_SIZE];
-    for (int32_t i = 0; i < core_service_count(view->core); i++) {
-        enum state state = view_service_state(view, i);
-        if (state == STATE_OK && !view_flaps(view, i, text))
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        enum state state = view_flaps(view, i, text) ? STATE_CRITICAL : view_service_state(view, i);
+        if (state == STATE_OK)
             continue;
-        int32_t member = view->loss.is_lost ? NONE : view_failing_member(view->core, i);
-        add(view, FINDING_SERVICE, state == STATE_OK ? STATE_WARNING : state, about_service(i),
-            member == NONE ? NONE
-                           : view_main_check(view->core, core_member(view->core, member)->checks));
+        int32_t member = view->loss.is_lost ? NONE : view_failing_member(core, i);
+        int32_t check = member == NONE ? NONE : find_failing_check(core, member);
+        bool is_own = has_own_trouble(view, i);
+        if (member != NONE && core_member(core, member)->state == STATE_WARNING &&
+            state != STATE_CRITICAL && !is_own)
+            check = view_main_check(core, core_member(core, member)->checks);
+        if (is_own)
+            add_of_target(view, FINDING_SERVICE, state, about_service(i), check);
+        else
+            findings_add(view, FINDING_SERVICE, state, about_service(i), check);
     }
 }
 
@@ -121,7 +196,7 @@ static void find_unready(struct view *view)
         int32_t best = s->active == NONE ? NONE : fit_best(view->core, i, s->active);
         char reason[TEXT_SIZE];
         if (best != NONE && !core_is_ready(view->core, best, reason))
-            add(view, FINDING_UNREADY, STATE_WARNING, about_service(i), NONE);
+            findings_add(view, FINDING_UNREADY, STATE_WARNING, about_service(i), NONE);
     }
 }
 
@@ -136,8 +211,12 @@ static void find_members(struct view *view)
             (m->state == STATE_UNKNOWN && !m->is_known))
             continue;
         about.member = i;
-        add(view, FINDING_MEMBER, m->state == STATE_CRITICAL ? STATE_WARNING : (enum state)m->state,
-            about, view_main_check(view->core, m->checks));
+        if (m->state == STATE_CRITICAL)
+            findings_add(view, FINDING_MEMBER, STATE_WARNING, about,
+                         find_failing_check(view->core, i));
+        else
+            findings_add(view, FINDING_MEMBER, (enum state)m->state, about,
+                         view_main_check(view->core, m->checks));
     }
 }
 
@@ -157,9 +236,9 @@ static void find_vips(struct view *view)
                           node == NULL ? _("its old node") : node);
         else if (vip->phase != VIP_HELD && !view->loss.is_lost &&
                  !core_service(view->core, vip->service)->is_observed)
-            add(view, FINDING_VIP,
-                vip->denied_ms > 0 || vip->is_foreign ? STATE_CRITICAL : STATE_WARNING, about,
-                NONE);
+            findings_add(view, FINDING_VIP,
+                         vip->denied_ms > 0 || vip->is_foreign ? STATE_CRITICAL : STATE_WARNING,
+                         about, NONE);
         if (vip->service != NONE && view_vip_holders(view, vip, nodes) > 1)
             view_diagnose_vip(
                 view, i,
@@ -187,17 +266,34 @@ static void find_fences(struct view *view)
     }
 }
 
+/* A node without members needs SSH only for its checks. */
+static bool lacks_session(const struct core *core, int32_t node)
+{
+    if (core_node(core, node)->reach != REACH_DOWN)
+        return false;
+    for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i))
+        if (core_check(core, i)->is_known && core_check(core, i)->state == STATE_UNKNOWN)
+            return true;
+    return false;
+}
+
 static void find_nodes(struct view *view)
 {
-    for (int32_t i = 0; i < core_node_count(view->core); i++) {
-        const struct node *node = core_node(view->core, i);
+    const struct core *core = view->core;
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        const struct node *node = core_node(core, i);
         struct object about = OBJECT_NONE;
+        bool is_down = view_is_down(core, i);
         about.node = i;
-        if (node->state != STATE_OK)
-            add(view, FINDING_NODE, (enum state)node->state, about,
-                view_main_check(view->core, node->checks));
-        if (view_is_hard_to_reach(view->core, i))
-            add(view, FINDING_REACH, STATE_WARNING, about, NONE);
+        if (is_down && node->state != STATE_CRITICAL)
+            add_of_target(view, FINDING_NODE, STATE_CRITICAL, about,
+                          outage_find_lost_check(core, i));
+        else if (node->state != STATE_OK)
+            findings_add(view, FINDING_NODE, (enum state)node->state, about,
+                         view_main_check(core, node->checks));
+        if (is_down ? node->reach == REACH_DOWN && survey_has_member(core, i)
+                    : view_is_hard_to_reach(core, i) || lacks_session(core, i))
+            findings_add(view, FINDING_REACH, STATE_WARNING, about, NONE);
     }
 }
 
@@ -218,7 +314,8 @@ static bool has_dissent(const struct core *core, int32_t i)
 {
     const struct check *check = core_check(core, i);
     struct diagnosis d;
-    if (!survey_has_bad_opinion(core, i))
+    if (!survey_has_bad_opinion(core, i) ||
+        (check->scope == SCOPE_MEMBER && core_member(core, check->target)->state == STATE_CRITICAL))
         return false;
     core_diagnose_check(core, i, &d);
     if (d.kind == DIAGNOSIS_NONE || d.kind == DIAGNOSIS_CUT_OFF || d.kind == DIAGNOSIS_ILL)
@@ -242,7 +339,7 @@ static void find_checks(struct view *view)
         struct object about = OBJECT_NONE;
         about.check = i;
         if (check->state == STATE_OK && has_dissent(core, i))
-            add(view, FINDING_DISSENT, STATE_WARNING, about, NONE);
+            findings_add(view, FINDING_DISSENT, STATE_WARNING, about, NONE);
         if (check->state == STATE_OK || !check->is_known || is_named[i] ||
             is_expected_to_fail(core, check))
             continue;
@@ -250,8 +347,8 @@ static void find_checks(struct view *view)
             check->scope == SCOPE_MEMBER && check->failover && check->state == STATE_CRITICAL &&
             (!core_is_active(core, check->target) ||
              view_service_state(view, core_member(core, check->target)->service) != STATE_CRITICAL);
-        add(view, FINDING_CHECK, is_of_standby ? STATE_WARNING : (enum state)check->state, about,
-            i);
+        findings_add(view, FINDING_CHECK, is_of_standby ? STATE_WARNING : (enum state)check->state,
+                     about, i);
     }
     free(is_named);
 }
@@ -261,7 +358,8 @@ void findings_add_of_objects(struct view *view)
     struct diagnosis d;
     core_diagnose_all(view->core, &d);
     if (d.kind != DIAGNOSIS_NONE)
-        *view_add_note(view, STATE_CRITICAL, view->core->name, "%s", diagnosis_help(d.kind)) = d;
+        *view_add_note(view, STATE_CRITICAL, view->core->name, "in this cluster, %s",
+                       diagnosis_help(d.kind)) = d;
     find_services(view);
     find_vips(view);
     find_fences(view);

@@ -1,36 +1,49 @@
 /* Everything that is wrong, in a few bytes each, so that thousands of problems can be grouped,
  * counted and sorted; only those that are shown get a text (problem_text.c).
  *
- *   own_problems.c, findings.c → problem_causes.c → problem_attention.c → view.c sorts them */
+ *   own_problems.c, findings.c → problem_causes.c → problem_attention.c → view.c sorts them
+ *
+ * The result depends on the state, the latest results and the time alone. tests/problems/ checks
+ * its rules with random installations and faults. */
 #ifndef STATUS_VIEW_FINDINGS_H
 #define STATUS_VIEW_FINDINGS_H
 
 #include "orchestrator/status/view/view.h"
 
 enum finding_kind {
-    FINDING_NOTE,    /* rare, and described at once: view_add_note */
-    FINDING_SERVICE, /* it is not ok, or it flaps */
-    FINDING_VIP,     /* it is not held */
-    FINDING_NODE,    /* one of its checks fails */
-    FINDING_REACH,   /* a controller cannot log in to a node, or does not reach it */
-    FINDING_UNREADY, /* no standby of a service is ready */
-    FINDING_MEMBER,  /* a standby is not ok */
-    FINDING_CHECK,   /* it fails, and no other finding names it */
-    FINDING_DISSENT, /* a check is ok, but not from all controllers */
+    FINDING_NOTE,     /* rare, and described at once: view_add_note */
+    FINDING_SERVICE,  /* it is not ok, or it flaps */
+    FINDING_VIP,      /* it is not held */
+    FINDING_NODE,     /* one of its checks fails */
+    FINDING_REACH,    /* a controller cannot log in to a node, or does not reach it */
+    FINDING_UNREADY,  /* no standby of a service is ready */
+    FINDING_MEMBER,   /* a standby is not ok */
+    FINDING_CHECK,    /* it fails, and no other finding names it */
+    FINDING_DISSENT,  /* a check is ok, but not from all controllers */
+    FINDING_REPAIRED, /* a node, member or service works again; its consequences await their checks
+                       */
+};
+
+enum finding_link {
+    LINK_RESULT,  /* it results from its cause, and deserves a mention of its own */
+    LINK_PARENT,  /* its node is behind a parent that is down */
+    LINK_IMPLIED, /* it adds nothing to its cause, such as a check on a node that is down */
+    LINK_ALIKE,   /* it reports the same certificate as its cause */
 };
 
 struct finding {
     enum finding_kind kind;
     enum state state;
     struct object about;
-    int32_t check; /* the failing check that it names; NONE */
-    int32_t note;  /* in view.notes; NONE */
+    int32_t check;    /* the failing check that it names; NONE */
+    int32_t note;     /* in view.notes; NONE */
+    bool is_of_check; /* that check is all that is wrong, and it is no outage of its target */
     /* problem_causes.c */
-    int32_t cause;          /* the finding that it directly results from; NONE */
-    int32_t root;           /* the end of that chain; itself if it has no cause */
-    uint32_t consequences;  /* of a root */
-    bool is_implied;        /* a check that cannot answer because its node does not */
-    bool has_failed_parent; /* a node whose cause is its parent */
+    int32_t cause; /* the finding that it directly results from; NONE */
+    enum finding_link link;
+    int32_t root;          /* the end of that chain; itself if it has no cause */
+    uint32_t consequences; /* of a root */
+    bool is_recovering;    /* FINDING_REPAIRED, or a consequence of one */
     /* problem_attention.c */
     enum quiet quiet;
     const struct silence *silence; /* NULL: none, maintenance, or a summary of handled problems */
@@ -38,6 +51,10 @@ struct finding {
     enum state group_state;        /* of a root: the worst of its group */
     bool is_group_handled;
 };
+
+/* Returns its place, or NONE if memory is exhausted. Pointers to findings become invalid. */
+int32_t findings_add(struct view *view, enum finding_kind kind, enum state state,
+                     struct object about, int32_t check);
 
 /* Returns where the caller may put a diagnosis. */
 struct diagnosis *view_add_note(struct view *view, enum state state, const char *object,
@@ -53,8 +70,11 @@ void findings_judge_attention(struct view *view);
 
 static inline bool finding_is_handled(const struct finding *finding)
 {
-    return finding->quiet != QUIET_NOT && !finding->is_new_since_ack;
+    return finding->is_recovering || (finding->quiet != QUIET_NOT && !finding->is_new_since_ack);
 }
+
+/* Is it, or one of its causes, a node behind a parent that is down? */
+bool finding_is_behind_parent(const struct view *view, const struct finding *finding);
 
 /* Does the log accept an acknowledgement of it? Not of what only one controller knows. */
 bool finding_can_be_acknowledged(const struct view *view, const struct finding *finding);
@@ -62,6 +82,13 @@ bool finding_can_be_acknowledged(const struct view *view, const struct finding *
 /* "web", "web on n1", "node/n1/disk". */
 const char *finding_name(const struct view *view, const struct finding *finding,
                          char name[ID_SIZE]);
+
+/* Under which name receivers know it. An old warning and an outage of the same object are two
+ * problems, and the warning stays the same one while the outage takes its row. */
+const char *finding_key(const struct view *view, const struct finding *finding, char key[ID_SIZE]);
+
+/* Of a node that is down: the check that it names, or else any that gets no answer; NONE. */
+int32_t finding_silent_check(const struct view *view, const struct finding *finding);
 
 /* In core time; 0: the state does not date it. */
 int64_t finding_since_ms(const struct view *view, const struct finding *finding);

@@ -3,6 +3,8 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/status/view/findings.h"
 
+#include <string.h>
+
 enum { WORST_SIZE = 120 }; /* of the worst problem: three lines on a phone */
 
 static void write_looks_headline(struct view *view)
@@ -41,18 +43,20 @@ static void write_loss_headline(struct view *view)
                     what, down, total);
 }
 
+static void add_count(char text[TEXT_SIZE], uint32_t count, const char *words)
+{
+    size_t used = strlen(text);
+    if (count > 0)
+        text_format(text + used, TEXT_SIZE - used, "%s%u %s", used > 0 ? ", " : "", count, words);
+}
+
 /* "2 acknowledged, 1 in downtime or maintenance"; "". */
 static const char *write_handled(const struct view *view, char text[TEXT_SIZE])
 {
-    uint32_t acknowledged = view->acknowledged_count, planned = view->planned_count;
     text[0] = '\0';
-    if (acknowledged > 0 && planned > 0)
-        text_format(text, TEXT_SIZE, _("%u acknowledged, %u in downtime or maintenance"),
-                    acknowledged, planned);
-    else if (acknowledged > 0)
-        text_format(text, TEXT_SIZE, _("%u acknowledged"), acknowledged);
-    else if (planned > 0)
-        text_format(text, TEXT_SIZE, _("%u in downtime or maintenance"), planned);
+    add_count(text, view->acknowledged_count, _("acknowledged"));
+    add_count(text, view->planned_count, _("in downtime or maintenance"));
+    add_count(text, view->recovering_count, _("recovering"));
     return text;
 }
 
@@ -60,8 +64,9 @@ static void write_problem_headline(struct view *view)
 {
     char handled[TEXT_SIZE], worst[WORST_SIZE];
     const char *comma = write_handled(view, handled)[0] == '\0' ? "" : ", ";
-    text_format_words(worst, sizeof(worst), "%s: %s", view->problems[0].object,
-                      view->problems[0].text);
+    bool is_sentence = text_starts_with(view->problems[0].text, C_("begins a problem", "is "));
+    text_format_words(worst, sizeof(worst), is_sentence ? "%s %s" : "%s: %s",
+                      view->problems[0].object, view->problems[0].text);
     if (view->new_count == 0)
         text_format(view->headline, sizeof(view->headline), _("Nothing new; %s"), handled);
     else if (view->new_count == 1)

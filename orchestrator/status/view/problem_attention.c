@@ -1,6 +1,6 @@
-/* Which problems are handled: acknowledged, in downtime or in maintenance. An acknowledgement also
- * covers the consequences of its problem, but not what becomes critical later, nor another check
- * that begins to fail later. */
+/* Which problems are handled: acknowledged, in downtime or in maintenance. Each of these also
+ * covers the consequences of its problem; an acknowledgement not what becomes critical later, nor
+ * another check that begins to fail later. */
 #include "orchestrator/status/view/findings.h"
 
 #include <stdlib.h>
@@ -19,7 +19,7 @@ static enum known known_at(const struct view *view, const struct finding *f, int
     const struct attention *attention = &view->feed->machine.attention;
     enum known known = KNOWN_NOT;
     char name[ID_SIZE];
-    finding_name(view, f, name);
+    finding_key(view, f, name);
     for (uint32_t i = 0; i < attention->receiver_count; i++) {
         const struct notified_problem *told = attention_notified(&attention->receivers[i], name);
         if (told == NULL || told->first_wall_ms > wall_ms)
@@ -31,23 +31,17 @@ static enum known known_at(const struct view *view, const struct finding *f, int
     return known;
 }
 
-/* Nodes behind a failed parent stop answering one after the other, which is no news. */
-static bool is_behind_parent(const struct view *view, const struct finding *f)
-{
-    for (; f->about.service == NONE && f->cause != NONE; f = &view->findings[f->cause])
-        if (f->has_failed_parent)
-            return true;
-    return false;
-}
-
+/* is_inherited: it is the acknowledgement of a cause. */
 static bool is_new_since(const struct view *view, const struct finding *f,
-                         const struct silence *ack)
+                         const struct silence *ack, bool is_inherited)
 {
     char text[TEXT_SIZE];
     bool is_later = view_wall_ms(view, finding_since_ms(view, f)) > ack->since_wall_ms;
     if (f->kind == FINDING_SERVICE && view_flaps(view, f->about.service, text))
         return known_at(view, f, ack->since_wall_ms) == KNOWN_BELOW_CRITICAL;
-    if (!is_later || f->is_implied || is_behind_parent(view, f))
+    /* What is behind a failed parent stops answering bit by bit, which is no news. */
+    if (!is_later || (f->cause != NONE && f->link == LINK_IMPLIED) ||
+        (is_inherited && f->about.service == NONE && finding_is_behind_parent(view, f)))
         return false;
     if (f->state == STATE_CRITICAL)
         return known_at(view, f, ack->since_wall_ms) != KNOWN_AS_CRITICAL;
@@ -66,6 +60,18 @@ static const struct silence *find_ack(const struct view *view, const struct sile
     return newest;
 }
 
+/* The downtime or maintenance of it, or of one of its causes. */
+static enum quiet find_planned(const struct view *view, const struct finding *f,
+                               const struct silence **silence)
+{
+    for (;; f = &view->findings[f->cause]) {
+        enum quiet quiet = attention_planned(&view->feed->machine.attention, view->core, &f->about,
+                                             view->now_wall_ms, silence);
+        if (quiet != QUIET_NOT || f->cause == NONE || f->link == LINK_ALIKE)
+            return quiet;
+    }
+}
+
 static void judge_all(struct view *view)
 {
     const struct attention *attention = &view->feed->machine.attention;
@@ -77,12 +83,12 @@ static void judge_all(struct view *view)
         struct finding *f = &view->findings[i];
         if (object_cannot_be_silenced(view->core, &f->about))
             continue;
-        f->quiet =
-            attention_planned(attention, view->core, &f->about, view->now_wall_ms, &f->silence);
+        f->quiet = find_planned(view, f, &f->silence);
         if (f->quiet != QUIET_NOT || (f->silence = find_ack(view, own, i)) == NULL)
             continue;
         f->quiet = QUIET_ACKNOWLEDGED;
-        f->is_new_since_ack = is_new_since(view, f, f->silence);
+        f->is_new_since_ack =
+            is_new_since(view, f, f->silence, find_ack(view, own, f->cause) == f->silence);
     }
     free(own);
 }

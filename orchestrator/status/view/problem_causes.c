@@ -1,231 +1,283 @@
 /* Which problem results from which. The first matching rule decides:
  *
  *   any service, while there is no leader                     the missing quorum
- *   a node whose parents are all down                         its first parent
- *   anything else about a node that is down                   that node
- *   a member on a node that is down                           that node
- *   a check without an answer, on a node that has none        that node
- *   a service whose trouble has a single root                 that node or standby
+ *   what gets no answer from a node that is down              that node
+ *   the same behind parents that are all down                 the first parent
+ *   a check that cannot run, on a node without SSH            that node
+ *   a member on a node that is critical                       that node
+ *   a service whose failing members have a single root        that node or standby
  *   a service that requires or is inhibited by one that is
  *   down                                                      that service
- *   members, addresses and their checks, of a service that
- *   is down                                                   that service
- *   a further failover check of the same member               that member or service
+ *   failing members and addresses of a service that is down   that service
+ *   a further check that fails with its member                that member or service
  *   a certificate that several checks report alike            the first of them
- *   "many at once"                                            the largest group */
+ *   "many at once"                                            the largest group
+ *
+ * A cause that was repaired keeps its consequences for a while: problem_outages.c. */
 #include "orchestrator/core/fit.h"
 #include "orchestrator/core/replication.h"
-#include "orchestrator/core/survey.h"
-#include "orchestrator/status/view/findings.h"
+#include "orchestrator/status/view/problem_links.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { CERTIFICATES_MAX = 64, SAME_TIME_MS = 300000, MANY_MIN = 3 };
-
-struct links {
-    struct view *view;
-    const struct core *core;
-    /* The finding of each; NONE. */
-    int32_t *down, *reach; /* by node: it is down; it is hard to reach */
-    int32_t *service, *member;
-};
+enum { MANY_MIN = 3 };
 
 static int32_t root_of(const struct links *l, int32_t i)
 {
-    while (i != NONE && l->view->findings[i].cause != NONE)
-        i = l->view->findings[i].cause;
+    while (i != NONE && links_at(l, i)->cause != NONE)
+        i = links_at(l, i)->cause;
     return i;
 }
 
-/* Refuses cycles. */
-static bool link_to(const struct links *l, int32_t i, int32_t cause)
+bool links_add(const struct links *l, int32_t i, int32_t cause, enum finding_link link)
 {
-    if (cause == NONE || l->view->findings[i].cause != NONE || root_of(l, cause) == i)
+    struct finding *f = links_at(l, i);
+    if (cause == NONE || f->cause != NONE || root_of(l, cause) == i)
         return false;
-    l->view->findings[i].cause = cause;
+    int32_t c = f->state == STATE_CRITICAL ? cause : NONE;
+    for (; c != NONE && links_at(l, c)->kind == FINDING_REPAIRED; c = links_at(l, c)->cause)
+        links_at(l, c)->state = STATE_CRITICAL;
+    if (f->state == STATE_CRITICAL && links_at(l, cause)->state != STATE_CRITICAL)
+        return false;
+    f->cause = cause;
+    f->link = link;
     return true;
 }
 
-/* A node without checks of its own has no verdict, but may be dead all the same. */
-static bool is_down(const struct core *core, int32_t node)
+bool finding_is_behind_parent(const struct view *view, const struct finding *f)
 {
-    struct diagnosis d;
-    if (core_node(core, node)->state == STATE_CRITICAL)
-        return true;
-    core_diagnose_node(core, node, &d);
-    return d.kind == DIAGNOSIS_DEAD || d.kind == DIAGNOSIS_PARENT;
+    for (; f->cause != NONE; f = &view->findings[f->cause])
+        if (f->link == LINK_PARENT)
+            return true;
+    return false;
+}
+
+static struct symptom symptom_of(const struct links *l, int32_t i)
+{
+    return (struct symptom){links_at(l, i)->check, finding_since_ms(l->view, links_at(l, i))};
 }
 
 static void index_findings(const struct links *l)
 {
     for (int32_t i = 0; i < (int32_t)l->view->problem_total; i++) {
-        const struct finding *f = &l->view->findings[i];
-        bool is_of_node = f->kind == FINDING_NODE || f->kind == FINDING_REACH;
+        const struct finding *f = links_at(l, i);
         if (f->kind == FINDING_SERVICE)
             l->service[f->about.service] = i;
         if (f->kind == FINDING_MEMBER)
             l->member[f->about.member] = i;
         if (f->kind == FINDING_REACH)
             l->reach[f->about.node] = i;
-        if (is_of_node && l->down[f->about.node] == NONE && is_down(l->core, f->about.node))
-            l->down[f->about.node] = i;
+        if (f->kind == FINDING_NODE && (view_is_down(l->core, f->about.node) ||
+                                        core_node(l->core, f->about.node)->state == STATE_CRITICAL))
+            l->node[f->about.node] = i;
     }
 }
 
 /* ---------------------------------------------------------------- nodes */
 
-static int32_t failed_parent(const struct links *l, int32_t node)
+/* Why a check on this node fails, if the node is the reason; NONE. */
+static int32_t explain_check(const struct links *l, int32_t node, struct symptom symptom)
 {
-    const int32_t *parents = core_node(l->core, node)->parents;
-    for (int p = 0; p < PARENTS_MAX && parents[p] != NONE; p++)
-        if (l->down[parents[p]] == NONE)
-            return NONE;
-    return parents[0] == NONE ? NONE : l->down[parents[0]];
+    int32_t cause = links_explain_by_node(l, node, symptom);
+    bool was_not_run =
+        symptom.check != NONE && core_check(l->core, symptom.check)->state == STATE_UNKNOWN;
+    return cause == NONE && was_not_run ? l->reach[node] : cause;
 }
 
-static bool has_no_answer(const struct core *core, int32_t check)
+/* The cause is a parent if it is about another node. */
+static enum finding_link link_on(const struct links *l, int32_t node, int32_t cause)
 {
-    return check == NONE || core_check(core, check)->state == STATE_UNKNOWN ||
-           core_check(core, check)->answers.lost != 0;
+    return cause != NONE && node != NONE && links_at(l, cause)->about.service == NONE &&
+                   links_at(l, cause)->about.node != node
+               ? LINK_PARENT
+               : LINK_RESULT;
 }
 
-static void link_to_node(const struct links *l, int32_t i)
+static void link_node(const struct links *l, int32_t i)
 {
-    struct finding *f = &l->view->findings[i];
-    int32_t node = f->about.node;
-    if (node == NONE || f->about.vip != NONE ||
-        (f->kind == FINDING_NOTE && f->state != STATE_WARNING))
-        return; /* a fence that failed needs an operator, whatever the cause */
-    int32_t down = l->down[node];
-    if (down == i && has_no_answer(l->core, f->check))
-        f->has_failed_parent = link_to(l, i, failed_parent(l, node));
-    else if (down != NONE && f->kind == FINDING_CHECK)
-        f->is_implied = has_no_answer(l->core, f->check) && link_to(l, i, down);
-    else if (down != NONE)
-        link_to(l, i, down);
-    else if (f->check != NONE && core_check(l->core, f->check)->state == STATE_UNKNOWN)
-        f->is_implied = link_to(l, i, l->reach[node]) && f->kind == FINDING_CHECK;
+    const struct finding f = *links_at(l, i);
+    int32_t node = f.about.node;
+    bool is_other_note = f.kind == FINDING_NOTE &&
+                         (f.state != STATE_WARNING || core_node(l->core, node)->frozen[0] != '\0');
+    if (is_other_note) /* a fence that failed needs an operator, whatever the cause */
+        return;
+    struct symptom silence = {finding_silent_check(l->view, &f), finding_since_ms(l->view, &f)};
+    if (l->node[node] == i && view_is_down(l->core, node))
+        links_add(l, i, links_explain_by_parents(l, node, silence), LINK_PARENT);
+    else if (f.kind == FINDING_NOTE)
+        links_add(l, i, links_explain_by_node(l, node, symptom_of(l, i)), LINK_RESULT);
+    else
+        links_add(l, i, explain_check(l, node, symptom_of(l, i)), LINK_IMPLIED);
 }
 
 /* ---------------------------------------------------------------- services */
 
-static int32_t failed_dependency(const struct links *l, int32_t service)
+static int32_t explain_member(const struct links *l, int32_t member)
 {
-    const struct tie *ties = core_service_more(l->core, core_service(l->core, service))->ties;
-    for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++)
-        if (ties[t].kind != DEPENDENCY_AFTER && ties[t].kind != DEPENDENCY_APART &&
-            core_service(l->core, ties[t].other)->state == STATE_CRITICAL)
-            return l->service[ties[t].other];
-    return NONE;
+    const struct member *m = core_member(l->core, member);
+    int32_t check = view_main_check(l->core, m->checks);
+    if (core_node(l->core, m->node)->state == STATE_CRITICAL)
+        return l->node[m->node];
+    return explain_check(l, m->node,
+                         (struct symptom){check, check == NONE
+                                                     ? m->since_ms
+                                                     : core_check(l->core, check)->since_ms});
 }
 
-/* The one finding that explains all members that are not well; NONE if they have several, or if
- * the active member has a failure of its own. */
-static int32_t common_cause(const struct links *l, int32_t service)
+/* Where the service is stopped on purpose, its checks fail as expected. */
+static bool is_failing(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    if (s->run == RUN_ACTIVE && s->active != member)
+        return view_is_down(core, m->node);
+    return m->state == STATE_CRITICAL || m->state == STATE_UNKNOWN;
+}
+
+/* The finding that explains all members that fail, and in `node` where the first of them is. NONE
+ * if they have several roots, or one of them a failure of its own. */
+static int32_t explain_members(const struct links *l, int32_t service, int32_t *node)
 {
     const struct service *s = core_service(l->core, service);
     int32_t found = NONE;
-    bool has_critical = false; /* then members that only warn are not the reason */
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        has_critical |=
-            core_member(l->core, i)->state == STATE_CRITICAL && !core_is_idle(l->core, i);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        const struct member *m = core_member(l->core, i);
-        int32_t cause = l->down[m->node];
-        bool is_well = m->state == STATE_OK || core_is_idle(l->core, i) ||
-                       (has_critical && m->state == STATE_WARNING && !core_is_active(l->core, i));
-        if (cause == NONE && s->state != STATE_CRITICAL)
-            cause = is_well ? l->reach[m->node] : l->member[i];
-        if (cause == NONE && is_well)
+        if (!is_failing(l->core, i))
             continue;
-        if (cause == NONE || (found != NONE && root_of(l, found) != root_of(l, cause)))
+        int32_t cause = explain_member(l, i);
+        if (s->state != STATE_CRITICAL && (cause == NONE || found == NONE))
+            cause = l->member[i] != NONE ? l->member[i] : cause;
+        bool differs = found != NONE && root_of(l, found) != root_of(l, cause);
+        if (cause == NONE || (differs && s->state == STATE_CRITICAL))
             return NONE;
-        found = cause;
+        if (found == NONE) {
+            found = cause;
+            *node = core_member(l->core, i)->node;
+        }
     }
     return found;
 }
 
-static void link_service(const struct links *l, int32_t i)
+/* Its members work, but the node that holds an address, or that it leaves, does not. */
+static int32_t explain_address(const struct links *l, int32_t i, int32_t *node)
 {
-    const struct finding *f = &l->view->findings[i];
-    const struct service *s = core_service(l->core, f->about.service);
-    if (f->kind == FINDING_UNREADY) {
-        int32_t best = fit_best(l->core, f->about.service, s->active);
-        link_to(l, i, l->reach[core_member(l->core, best)->node]);
-    } else if (s->rule == RULE_NEWEST_DATA || replication_is_urgent(l->core, f->about.service)) {
-        return;                        /* a loss of data needs an operator, whatever the cause */
-    } else if (s->state != STATE_OK) { /* else it flaps */
-        bool is_advisory = f->check != NONE && !core_check(l->core, f->check)->failover;
-        if (!link_to(l, i, common_cause(l, f->about.service)) && !is_advisory)
-            link_to(l, i, failed_dependency(l, f->about.service));
+    int32_t service = links_at(l, i)->about.service, vip = view_lost_vip(l->core, service);
+    const struct service *s = core_service(l->core, service);
+    struct symptom symptom = {NONE, finding_since_ms(l->view, links_at(l, i))};
+    int32_t holder = vip == NONE ? NONE : core_vip(l->core, vip)->holder, cause = NONE;
+    if (s->phase != PHASE_STEADY && s->from != NONE) {
+        *node = core_member(l->core, s->from)->node;
+        cause = links_explain_by_node(l, *node, symptom);
     }
+    if (cause == NONE && holder != NONE) {
+        if (core_node(l->core, holder)->reach != REACH_DOWN)
+            symptom.check = view_main_check(l->core, core_vip(l->core, vip)->checks);
+        cause = links_explain_by_node(l, *node = holder, symptom);
+    }
+    /* After an outage, no member is fit until the leader has logged in again. */
+    for (int32_t m = 0; m < s->member_count && cause == NONE && holder == NONE; m++) {
+        int32_t of_member = core_member(l->core, s->member_first + m)->node;
+        if (s->active == NONE && core_node(l->core, of_member)->reach == REACH_DOWN)
+            cause = links_explain_by_node(l, *node = of_member, symptom);
+    }
+    return cause == NONE && *node != NONE ? l->reach[*node] : cause;
 }
 
+/* Flapping, and trouble with its data, need an operator whatever else is wrong. */
+static bool stands_alone(const struct links *l, int32_t service)
+{
+    char text[LINE_SIZE];
+    return core_service(l->core, service)->rule == RULE_NEWEST_DATA ||
+           replication_is_urgent(l->core, service) || view_flaps(l->view, service, text) ||
+           (replication_problem(l->core, service, text) != NULL &&
+            core_service(l->core, service)->state != STATE_CRITICAL);
+}
+
+static void link_service(const struct links *l, int32_t i)
+{
+    const struct finding f = *links_at(l, i);
+    const struct service *s = core_service(l->core, f.about.service);
+    int32_t member = view_failing_member(l->core, f.about.service), node = NONE, cause = NONE;
+    bool only_warns = member == NONE || core_member(l->core, member)->state == STATE_WARNING;
+    if (f.cause != NONE || stands_alone(l, f.about.service))
+        return;
+    if (only_warns && f.check != NONE) {
+        node = core_member(l->core, member)->node;
+        cause = explain_check(l, node, symptom_of(l, i));
+        if (cause == NONE)
+            cause = links_explain_by_restart(l, member, symptom_of(l, i));
+    } else if (!only_warns || s->state != STATE_CRITICAL) {
+        cause = explain_members(l, f.about.service, &node);
+    }
+    if (cause == NONE && only_warns && f.check == NONE)
+        cause = explain_address(l, i, &node);
+    bool may_depend = f.check != NONE ? core_check(l->core, f.check)->failover &&
+                                            core_check(l->core, f.check)->state != STATE_WARNING
+                                      : s->active == NONE || s->phase != PHASE_STEADY;
+    if (!links_add(l, i, cause, link_on(l, node, cause)) && may_depend)
+        links_add(l, i, links_explain_by_dependency(l, f.about.service, symptom_of(l, i)),
+                  LINK_RESULT);
+}
+
+static void link_unready(const struct links *l, int32_t i)
+{
+    int32_t service = links_at(l, i)->about.service;
+    int32_t best = fit_best(l->core, service, core_service(l->core, service)->active);
+    links_add(l, i, l->reach[core_member(l->core, best)->node], LINK_RESULT);
+}
+
+/* ---------------------------------------------------------------- parts of services */
+
+static void link_standby(const struct links *l, int32_t i)
+{
+    const struct finding f = *links_at(l, i);
+    int32_t cause = explain_member(l, f.about.member);
+    if (cause == NONE)
+        cause = links_explain_by_restart(l, f.about.member, symptom_of(l, i));
+    if (cause == NONE && core_member(l->core, f.about.member)->state == STATE_CRITICAL)
+        cause = links_explain_by_dependency(l, f.about.service, symptom_of(l, i));
+    if (cause != NONE && f.state == STATE_CRITICAL)
+        links_at(l, i)->state = STATE_WARNING; /* as if its other checks failed, too */
+    links_add(l, i, cause, link_on(l, f.about.node, cause));
+}
+
+/* The problem of its member, or of the service, already says that nothing works there. */
+static void link_member_check(const struct links *l, int32_t i)
+{
+    const struct finding f = *links_at(l, i);
+    const struct check *check = core_check(l->core, f.check);
+    struct symptom symptom = symptom_of(l, i);
+    bool is_member_down = core_member(l->core, f.about.member)->state == STATE_CRITICAL;
+    bool is_unconnected = check->state != STATE_WARNING && (view_cannot_connect(l->view, f.check) ||
+                                                            view_is_improving(l->view, f.check));
+    int32_t owner =
+        l->member[f.about.member] != NONE ? l->member[f.about.member] : l->service[f.about.service];
+    int32_t cause = explain_check(l, f.about.node, symptom);
+    if (cause == NONE && is_member_down &&
+        (is_unconnected || (check->failover && check->state == STATE_CRITICAL)))
+        cause = owner;
+    if (cause == NONE)
+        cause = links_explain_by_restart(l, f.about.member, symptom);
+    if (cause != NONE && check->state == STATE_CRITICAL &&
+        (owner == NONE || links_at(l, owner)->state != STATE_CRITICAL))
+        links_at(l, i)->state = STATE_WARNING;
+    if (!links_add(l, i, cause, is_unconnected ? LINK_IMPLIED : LINK_RESULT))
+        links_at(l, i)->state = f.state;
+}
+
+/* A second machine that answers for an address is a problem of its own. */
 static void link_to_service(const struct links *l, int32_t i)
 {
-    const struct finding *f = &l->view->findings[i];
+    const struct finding *f = links_at(l, i);
     const struct service *s = core_service(l->core, f->about.service);
-    const struct check *check = f->check == NONE ? NULL : core_check(l->core, f->check);
-    int32_t service = l->service[f->about.service];
-    if (f->about.vip != NONE) {
-        if ((s->state == STATE_CRITICAL || s->phase != PHASE_STEADY) &&
-            (check == NULL || !check->asks_holder))
-            link_to(l, i, service);
-    } else if (check == NULL || check->failover) {
-        if (f->kind == FINDING_CHECK && link_to(l, i, l->member[f->about.member]))
-            return;
-        if (f->kind == FINDING_CHECK || s->state == STATE_CRITICAL)
-            link_to(l, i, service);
-    }
+    bool is_taken = f->check != NONE && core_check(l->core, f->check)->asks_holder &&
+                    !view_has_no_answer(l->view, f->check);
+    if (f->about.vip != NONE ? (s->state == STATE_CRITICAL || s->phase != PHASE_STEADY) && !is_taken
+                             : s->state == STATE_CRITICAL && is_failing(l->core, f->about.member))
+        links_add(l, i, l->service[f->about.service], LINK_RESULT);
 }
 
 /* ---------------------------------------------------------------- the rest */
-
-static bool reports_certificate(const struct core *core, int32_t check)
-{
-    return check != NONE && survey_views(core, check).by_cause[CAUSE_CERTIFICATE] != 0;
-}
-
-/* The part of a check's output that is about the certificate: its end, if that is there. */
-static const char *certificate_text(const struct core *core, int32_t check, size_t *size)
-{
-    const char *output = core_check_more(core, core_check(core, check))->text;
-    const char *text = strcasestr(output, "certificate");
-    const char *end = text == NULL ? NULL : strstr(text, ", on ");
-    text = end != NULL ? end : text != NULL ? text : output;
-    *size = end != NULL ? strcspn(text, "Z") : strlen(text);
-    return text;
-}
-
-/* "certificate has expired" names none: it is the same one if both began at the same time. */
-static bool is_same_certificate(const struct core *core, int32_t a, int32_t b)
-{
-    size_t size, other_size;
-    const char *text = certificate_text(core, a, &size);
-    const char *other = certificate_text(core, b, &other_size);
-    return size == other_size && memcmp(text, other, size) == 0 &&
-           (strpbrk(text, "0123456789") != NULL ||
-            llabs(core_check(core, a)->since_ms - core_check(core, b)->since_ms) < SAME_TIME_MS);
-}
-
-static void link_certificates(const struct links *l)
-{
-    const struct finding *list = l->view->findings;
-    int32_t first[CERTIFICATES_MAX];
-    uint32_t count = 0;
-    for (int32_t i = 0; i < (int32_t)l->view->problem_total; i++) {
-        if (list[i].cause != NONE || !reports_certificate(l->core, list[i].check))
-            continue;
-        uint32_t k = 0;
-        while (k < count && !is_same_certificate(l->core, list[first[k]].check, list[i].check))
-            k++;
-        if (k < count)
-            link_to(l, i, first[k]);
-        else if (count < CERTIFICATES_MAX)
-            first[count++] = i;
-    }
-}
 
 /* The first note with this diagnosis, other than `except`; NONE. */
 static int32_t find_note(const struct view *view, enum diagnosis_kind kind, const char *evidence,
@@ -240,32 +292,54 @@ static int32_t find_note(const struct view *view, enum diagnosis_kind kind, cons
     return NONE;
 }
 
+static void link_note(const struct links *l, int32_t i)
+{
+    const struct diagnosis *d = &l->view->notes[links_at(l, i)->note].diagnosis;
+    if (links_at(l, i)->about.seat != 0 && d->kind == DIAGNOSIS_CERTIFICATE)
+        links_add(l, i, find_note(l->view, DIAGNOSIS_CERTIFICATE, d->evidence, i), LINK_RESULT);
+}
+
+/* Nodes come first and parts of services last, because each asks for the roots of those before. */
 static void link_all(const struct links *l)
 {
-    const struct view *view = l->view;
-    int32_t count = (int32_t)view->problem_total;
-    int32_t quorum = find_note(view, DIAGNOSIS_QUORUM, NULL, NONE);
+    int32_t count = (int32_t)l->view->problem_total;
+    int32_t quorum = find_note(l->view, DIAGNOSIS_QUORUM, NULL, NONE);
     index_findings(l);
     for (int32_t i = 0; i < count; i++) {
-        const struct finding *f = &view->findings[i];
-        if (f->kind == FINDING_SERVICE)
-            link_to(l, i, quorum);
-        if (f->about.seat != 0 && view->notes[f->note].diagnosis.kind == DIAGNOSIS_CERTIFICATE)
-            link_to(
-                l, i,
-                find_note(view, DIAGNOSIS_CERTIFICATE, view->notes[f->note].diagnosis.evidence, i));
-        link_to_node(l, i);
+        const struct finding f = *links_at(l, i);
+        if (f.kind == FINDING_NOTE)
+            link_note(l, i);
+        if (f.kind == FINDING_SERVICE)
+            links_add(l, i, quorum, LINK_RESULT);
+        else if (f.kind == FINDING_MEMBER)
+            link_standby(l, i);
+        else if (f.about.node != NONE && f.about.service == NONE && f.about.vip == NONE)
+            link_node(l, i);
     }
-    for (int32_t i = 0; i < count; i++)
-        if (view->findings[i].kind == FINDING_SERVICE || view->findings[i].kind == FINDING_UNREADY)
-            link_service(l, i);
     for (int32_t i = 0; i < count; i++) {
-        const struct finding *f = &view->findings[i];
-        if (f->about.service != NONE &&
-            (f->kind == FINDING_MEMBER || f->kind == FINDING_VIP || f->kind == FINDING_CHECK))
+        if (links_at(l, i)->kind == FINDING_SERVICE)
+            link_service(l, i);
+        else if (links_at(l, i)->kind == FINDING_UNREADY)
+            link_unready(l, i);
+    }
+    for (int32_t i = 0; i < count; i++) {
+        const struct finding f = *links_at(l, i);
+        if (f.kind == FINDING_CHECK && f.about.member != NONE)
+            link_member_check(l, i);
+        else if (f.about.service != NONE &&
+                 (f.kind == FINDING_MEMBER || f.kind == FINDING_VIP || f.kind == FINDING_CHECK))
             link_to_service(l, i);
     }
-    link_certificates(l);
+    links_group_certificates(l);
+}
+
+/* Old warnings elsewhere do not count. */
+static bool explains_most(const struct view *view, int32_t root)
+{
+    int32_t balance = 0;
+    for (const struct finding *f = view->findings; f < view->findings + view->problem_total; f++)
+        balance += f->root == root ? 1 : f->state == STATE_CRITICAL ? -1 : 0;
+    return view->findings[root].consequences + 1 >= MANY_MIN && balance > 0;
 }
 
 static void count_consequences(const struct links *l)
@@ -275,31 +349,60 @@ static void count_consequences(const struct links *l)
     for (int32_t i = 0; i < (int32_t)l->view->problem_total; i++) {
         int32_t root = list[i].root = root_of(l, i);
         list[root].consequences += root != i;
-        largest = list[root].consequences > list[largest].consequences ? root : largest;
+        if (list[root].state == STATE_CRITICAL &&
+            list[root].consequences > list[largest].consequences)
+            largest = root;
     }
-    if (many != NONE && 2 * list[largest].consequences >= l->view->problem_total &&
-        list[largest].consequences >= MANY_MIN && link_to(l, many, largest)) {
+    if (many != NONE && explains_most(l->view, largest) &&
+        links_add(l, many, largest, LINK_IMPLIED)) {
         list[many].root = largest;
         list[largest].consequences++;
     }
+    for (int32_t i = 0; i < (int32_t)l->view->problem_total; i++)
+        for (int32_t c = i; c != NONE && !list[i].is_recovering; c = list[c].cause)
+            list[i].is_recovering = list[c].kind == FINDING_REPAIRED;
+}
+
+/* A repaired cause may have been added for a problem that was then not linked to it. */
+static void drop_unused_repairs(struct view *view, int32_t first)
+{
+    struct finding *list = view->findings;
+    int32_t count = (int32_t)view->problem_total, kept = first;
+    for (int32_t i = 0; i < first; i++)
+        for (int32_t c = list[i].cause; c >= first; c = list[c].cause)
+            list[c].is_recovering = true;
+    for (int32_t i = first; i < count; i++)
+        list[i].root = list[i].is_recovering ? kept++ : NONE; /* for now, its new place */
+    for (int32_t i = 0; i < count; i++)
+        if (list[i].cause >= first)
+            list[i].cause = list[list[i].cause].root;
+    for (int32_t i = first; i < count; i++)
+        if (list[i].root != NONE)
+            list[list[i].root] = list[i];
+    view->problem_total = (uint32_t)kept;
 }
 
 void findings_link_causes(struct view *view)
 {
     struct links l = {.view = view, .core = view->core};
-    if (view->core != NULL && view->problem_total > 1) {
+    uint32_t found = view->problem_total;
+    if (view->core != NULL && found > 0) {
         const struct core_shape *shape = &view->core->shape;
-        size_t count = 2 * (size_t)shape->nodes + shape->services + shape->members + 1;
-        l.down = malloc(count * sizeof(int32_t));
-        view->has_failed |= l.down == NULL;
-        if (l.down != NULL) {
-            memset(l.down, 0xff, count * sizeof(int32_t)); /* NONE */
-            l.reach = l.down + shape->nodes;
-            l.service = l.reach + shape->nodes;
-            l.member = l.service + shape->services;
+        size_t count = 3 * (size_t)shape->nodes + 2 * (size_t)shape->services + shape->members + 1;
+        l.now_ms = view->core->at_ms + view->now_wall_ms - view->core->wall_ms;
+        l.node = malloc(count * sizeof(int32_t));
+        view->has_failed |= l.node == NULL;
+        if (l.node != NULL) {
+            memset(l.node, 0xff, count * sizeof(int32_t)); /* NONE */
+            l.reach = l.node + shape->nodes;
+            l.repaired_node = l.reach + shape->nodes;
+            l.service = l.repaired_node + shape->nodes;
+            l.repaired_service = l.service + shape->services;
+            l.member = l.repaired_service + shape->services;
             link_all(&l);
+            drop_unused_repairs(view, (int32_t)found);
         }
     }
     count_consequences(&l);
-    free(l.down);
+    free(l.node);
 }

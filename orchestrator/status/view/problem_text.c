@@ -6,6 +6,7 @@
 #include "orchestrator/core/fit.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/replication.h"
+#include "orchestrator/core/vips.h"
 #include "orchestrator/status/view/findings.h"
 
 #include <string.h>
@@ -54,16 +55,30 @@ static const char *write_check(const struct view *view, int32_t i, char text[LIN
     return text;
 }
 
-/* check: the one that the finding names; NONE. */
+/* "http fails on n1: status 500". check: the one that the finding names; NONE. node: NULL to leave
+ * it out. */
 static const char *write_member(const struct view *view, int32_t member, int32_t check,
-                                char text[LINE_SIZE])
+                                const char *node, char text[LINE_SIZE])
 {
-    char own[TEXT_SIZE];
-    bool is_node_down =
-        core_node(view->core, core_member(view->core, member)->node)->state == STATE_CRITICAL;
-    if (check != NONE && !is_node_down)
-        return write_check(view, check, text);
-    text_copy(text, LINE_SIZE, core_member_text(view->core, member, own));
+    const struct core *core = view->core;
+    const struct node *host = core_node(core, core_member(core, member)->node);
+    char output[LINE_SIZE], place[2 * NAME_SIZE] = "";
+    if (node != NULL)
+        text_format(place, sizeof(place), _(" on %s"), node);
+    if (host->state == STATE_CRITICAL && outage_is_open(&host->outage))
+        text_format(text, LINE_SIZE, _("its node %s is down"), host->name);
+    else if (host->state == STATE_CRITICAL)
+        text_format(text, LINE_SIZE, _("its node %s is critical"), host->name);
+    else if (check == NONE)
+        text_format(text, LINE_SIZE, _("its checks have no result yet%s"), place);
+    else
+        text_format_words(text, LINE_SIZE,
+                          core_check(core, check)->state == STATE_CRITICAL ? _("%s fails%s: %s")
+                          : core_check(core, check)->state == STATE_WARNING
+                              ? _("%s warns%s: %s")
+                              : _("%s has no result%s: %s"),
+                          core_check_name(core, core_check(core, check)), place,
+                          write_output(view, check, output));
     return text;
 }
 
@@ -71,8 +86,9 @@ static const char *write_member(const struct view *view, int32_t member, int32_t
 static void diagnose_named_check(const struct view *view, const struct finding *f,
                                  struct diagnosis *diagnosis)
 {
-    const struct check *check = f->check == NONE ? NULL : core_check(view->core, f->check);
-    if (check != NULL && !check->failover && check->state != STATE_UNKNOWN && f->cause == NONE)
+    const struct check *check = f->is_of_check ? core_check(view->core, f->check) : NULL;
+    if (check != NULL && !check->failover && check->state != STATE_UNKNOWN &&
+        (f->cause == NONE || f->link == LINK_ALIKE))
         core_diagnose_check(view->core, f->check, diagnosis);
 }
 
@@ -134,62 +150,103 @@ static void add_action(const struct view *view, const struct finding *f,
 
 /* ---------------------------------------------------------------- one function for each kind */
 
-/* "n1: http: connection refused" after the text so far. */
+/* Leaves out a member that only has a warning of its own. */
 static void append_failing_member(const struct view *view, const struct finding *f,
                                   struct problem *problem)
 {
-    int32_t member = view_failing_member(view->core, f->about.service);
-    char text[LINE_SIZE], line[LINE_SIZE];
-    if (member == NONE || write_member(view, member, f->check, text)[0] == '\0')
+    int32_t i = view_failing_member(view->core, f->about.service);
+    const struct member *member = i == NONE ? NULL : core_member(view->core, i);
+    char text[LINE_SIZE];
+    if (member != NULL && (f->check != NONE || member->state != STATE_WARNING))
+        append(problem, write_member(view, i, f->check, view_node_name(view, member->node), text));
+}
+
+static void append_lost_vip(const struct view *view, int32_t service, struct problem *problem)
+{
+    int32_t i = view_lost_vip(view->core, service);
+    const struct vip *vip = i == NONE ? NULL : core_vip(view->core, i);
+    char text[2 * LINE_SIZE], why[LINE_SIZE];
+    if (vip == NULL)
         return;
-    text_format_words(line, sizeof(line), "%s: %s",
-                      view_node_name(view, core_member(view->core, member)->node), text);
-    append(problem, line);
+    int32_t check = view_main_check(view->core, vip->checks);
+    if (view->core->at_ms >= vip_expiry_ms(view->core, vip))
+        text_format_words(text, sizeof(text),
+                          _("its address %s has expired, because %s is unreachable over SSH (%s)"),
+                          vip->address, view_node_name(view, vip->holder),
+                          core_node(view->core, vip->holder)->reach_text);
+    else if (vip->phase == VIP_HELD && check != NONE)
+        text_format_words(text, sizeof(text), _("%s fails for its address %s: %s"),
+                          core_check_name(view->core, core_check(view->core, check)), vip->address,
+                          write_output(view, check, why));
+    else
+        text_format_words(text, sizeof(text), _("its address %s is not in place: %s"), vip->address,
+                          core_vip_help(view->core, i, why));
+    append(problem, text);
 }
 
 static void write_spread(const struct view *view, const struct service *s, const char *why,
                          struct problem *problem)
 {
+    char text[LINE_SIZE];
     int32_t working = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         working += core_member(view->core, i)->state <= STATE_WARNING;
-    set_text(problem, "%d of %d members work", working, s->member_count);
-    if (text_starts_with(why, problem->text)) /* the rule says so, too */
-        set_text(problem, "%s", why);
-    else
-        set_text(problem, "%d of %d members work: %s", working, s->member_count, why);
+    text_format(text, sizeof(text), _("%d of %d members work"), working, s->member_count);
+    if (!text_starts_with(why, text)) /* else the rule says so, too */
+        append(problem, text);
+    append(problem, why);
 }
 
+/* What makes it fail comes first, then what Ephor does about it. */
 static void write_service(const struct view *view, const struct finding *f, struct problem *problem)
 {
-    int32_t i = f->about.service;
+    int32_t i = f->about.service, member = view_failing_member(view->core, i);
     const struct service *s = core_service(view->core, i);
-    char why[LINE_SIZE], nodes[LINE_SIZE], text[LINE_SIZE];
+    char why[LINE_SIZE], nodes[LINE_SIZE], text[2 * LINE_SIZE];
     const char *node = core_active_nodes(view->core, i, nodes);
     enum rule rule = view_service_rule(view, i, why);
-    if (s->is_spread || node == NULL || s->phase != PHASE_STEADY) {
-        if (s->is_spread)
-            write_spread(view, s, why, problem);
-        else if (node == NULL)
-            set_text(problem, "has no active member: %s", why);
-        else
-            set_text(problem, "is being moved: %s", why);
-        append_failing_member(view, f, problem);
-    } else if (rule == RULE_NEWEST_DATA) {
-        set_text(problem, "%s on %s, and no standby is promoted: %s", _(state_name(f->state)), node,
-                 why);
-        append_failing_member(view, f, problem);
-    } else if (core_member(view->core, s->active)->state != STATE_OK) {
-        set_text(problem, "%s on %s: %s", _(state_name(f->state)), node,
-                 write_member(view, s->active, f->check, text));
-        if (replication_is_urgent(view->core, i))
-            append(problem, replication_problem(view->core, i, text));
+    if (s->state == STATE_CRITICAL && (s->is_spread || s->active != NONE) &&
+        (member == NONE || core_member(view->core, member)->state != STATE_CRITICAL))
+        append_lost_vip(view, i, problem);
+    append_failing_member(view, f, problem);
+    if (s->is_spread) {
+        write_spread(view, s, why, problem);
+    } else if (node == NULL || s->phase != PHASE_STEADY || rule == RULE_NEWEST_DATA) {
+        text_format_words(text, sizeof(text),
+                          node == NULL               ? _("it has no active member (%s)")
+                          : s->phase != PHASE_STEADY ? _("it is being moved (%s)")
+                                                     : _("no standby is promoted (%s)"),
+                          why);
+        append(problem, text);
+    } else if (problem->text[0] != '\0') {
+        if (replication_problem(view->core, i, text) != NULL)
+            append(problem, text);
     } else if (replication_problem(view->core, i, text) != NULL) {
         set_text(problem, "runs on %s; %s", node, text);
     } else if (fit_best(view->core, i, s->active) == NONE) {
         set_text(problem, "runs on %s; no other member is fit to take over", node);
     } else {
         set_text(problem, "runs on %s; some of its members or addresses have a problem", node);
+    }
+}
+
+/* While it is up, only the journal knows which check keeps failing. */
+static void append_last_failure(const struct view *view, int32_t service, struct problem *problem)
+{
+    char prefix[ID_SIZE], text[2 * LINE_SIZE];
+    text_format(prefix, sizeof(prefix), "%s/", service_name(core_service(view->core, service)));
+    for (uint32_t i = lines_count(view->feed->lines); i > 0; i--) {
+        const struct line *line = lines_at(view->feed->lines, i - 1);
+        if (line->severity != SEVERITY_ERROR || strcmp(line->event, event_name(EVENT_CHECK)) != 0 ||
+            !text_starts_with(line->object, prefix))
+            continue;
+        text_format_words(text, sizeof(text), _("%s was last %s"), line->object, line->text);
+        append(problem, text);
+        text_format(problem->diagnosis.next, sizeof(problem->diagnosis.next),
+                    _("find out why it keeps failing; 'ephorctl journal %s' lists the failures"),
+                    line->object);
+        problem->diagnosis.kind = DIAGNOSIS_UNKNOWN;
+        return;
     }
 }
 
@@ -204,23 +261,25 @@ static void describe_service(const struct view *view, const struct finding *f,
         view_diagnose_service(view, i, &problem->diagnosis);
         return;
     }
-    if (view_service_state(view, i) != STATE_OK) {
+    bool is_flapping = view_flaps(view, i, flaps);
+    bool is_up = is_flapping && view_service_state(view, i) != STATE_CRITICAL;
+    if (!is_up) {
         write_service(view, f, problem);
         view_diagnose_service(view, i, &problem->diagnosis);
         diagnose_named_check(view, f, &problem->diagnosis);
         add_action(view, f, action_of_service(view, i), problem);
     }
-    if (view_flaps(view, i, flaps)) /* one problem until it has settled, also while it is up */
+    if (is_flapping)
         append(problem, flaps);
+    if (is_up)
+        append_last_failure(view, i, problem);
 }
 
 static void describe_member(const struct view *view, const struct finding *f,
                             struct problem *problem)
 {
-    enum state own = (enum state)core_member(view->core, f->about.member)->state;
     char text[LINE_SIZE];
-    set_text(problem, "%s: %s", _(state_name(view_is_worse(f->state, own) ? f->state : own)),
-             write_member(view, f->about.member, f->check, text));
+    set_text(problem, "%s", write_member(view, f->about.member, f->check, NULL, text));
     core_diagnose_member(view->core, f->about.member, &problem->diagnosis);
     diagnose_named_check(view, f, &problem->diagnosis);
     add_action(view, f, action_of_member(view, f->about.member), problem);
@@ -233,7 +292,7 @@ static void describe_unready(const struct view *view, const struct finding *f,
         fit_best(view->core, f->about.service, core_service(view->core, f->about.service)->active);
     char reason[TEXT_SIZE];
     core_is_ready(view->core, best, reason);
-    set_text(problem, "no standby is ready: %s: %s",
+    set_text(problem, "no standby is ready; on %s, %s",
              view_node_name(view, core_member(view->core, best)->node), reason);
 }
 
@@ -251,15 +310,46 @@ static void describe_vip(const struct view *view, const struct finding *f, struc
                problem);
 }
 
+/* What shows that a node is down: its own check, its session, or the check of a member. */
+static const char *write_silence(const struct view *view, const struct finding *f,
+                                 char text[LINE_SIZE])
+{
+    const struct core *core = view->core;
+    int32_t check = finding_silent_check(view, f);
+    if (f->check == NONE && core_node(core, f->about.node)->reach == REACH_DOWN)
+        text_format_words(text, LINE_SIZE, "SSH: %s", core_node(core, f->about.node)->reach_text);
+    else if (check != NONE)
+        write_check(view, check, text);
+    else
+        text_copy(text, LINE_SIZE, _("its checks have no result yet"));
+    return text;
+}
+
 static void describe_node(const struct view *view, const struct finding *f, struct problem *problem)
 {
     char text[LINE_SIZE];
-    if (f->check == NONE)
+    view_diagnose_node(view, f->about.node, &problem->diagnosis);
+    enum diagnosis_kind kind = problem->diagnosis.kind;
+    bool is_down = view_is_down(view->core, f->about.node);
+    if (is_down && f->cause != NONE)
+        set_text(problem, "is unreachable behind %s (%s)",
+                 view_node_name(view, view->findings[f->cause].about.node),
+                 write_silence(view, f, text));
+    else if (is_down && (f->check == NONE || kind == DIAGNOSIS_DEAD || kind == DIAGNOSIS_PARENT))
+        set_text(problem, "is down (%s)", write_silence(view, f, text));
+    else if (f->check == NONE)
         set_text(problem, "its checks have no result yet");
     else
         set_text(problem, "%s", write_check(view, f->check, text));
-    view_diagnose_node(view, f->about.node, &problem->diagnosis);
     diagnose_named_check(view, f, &problem->diagnosis);
+}
+
+static void describe_repaired(const struct view *view, const struct finding *f,
+                              struct problem *problem)
+{
+    (void)view;
+    (void)f;
+    set_text(problem, "works again; what failed with it is being checked again");
 }
 
 static void describe_reach(const struct view *view, const struct finding *f,
@@ -270,7 +360,7 @@ static void describe_reach(const struct view *view, const struct finding *f,
     view_diagnose_reach(view, f->about.node, d);
     if (d->kind == DIAGNOSIS_SSH)
         set_text(problem, "unreachable over SSH %s", d->evidence);
-    else if (node->reach == REACH_DOWN && node->members != NONE)
+    else if (node->reach == REACH_DOWN)
         set_text(problem, "unreachable over SSH: %s", node->reach_text);
     else
         set_text(problem, "%s", diagnosis_help(d->kind));
@@ -284,19 +374,18 @@ static void describe_check(const struct view *view, const struct finding *f,
     if (f->kind == FINDING_DISSENT)
         set_text(problem, "%s", diagnosis_help(problem->diagnosis.kind));
     else
-        set_text(problem, "%s: %s",
-                 _(state_name((enum state)core_check(view->core, f->check)->state)),
-                 write_output(view, f->check, output));
+        set_text(problem, "%s", write_output(view, f->check, output));
 }
 
 void finding_describe(const struct view *view, const struct finding *f, struct problem *problem)
 {
     static void (*const describe[])(const struct view *, const struct finding *,
                                     struct problem *) = {
-        [FINDING_SERVICE] = describe_service, [FINDING_VIP] = describe_vip,
-        [FINDING_NODE] = describe_node,       [FINDING_REACH] = describe_reach,
-        [FINDING_UNREADY] = describe_unready, [FINDING_MEMBER] = describe_member,
-        [FINDING_CHECK] = describe_check,     [FINDING_DISSENT] = describe_check};
+        [FINDING_SERVICE] = describe_service,  [FINDING_VIP] = describe_vip,
+        [FINDING_NODE] = describe_node,        [FINDING_REACH] = describe_reach,
+        [FINDING_UNREADY] = describe_unready,  [FINDING_MEMBER] = describe_member,
+        [FINDING_CHECK] = describe_check,      [FINDING_DISSENT] = describe_check,
+        [FINDING_REPAIRED] = describe_repaired};
     if (f->kind == FINDING_NOTE) {
         *problem = view->notes[f->note];
     } else {

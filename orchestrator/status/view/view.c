@@ -42,16 +42,22 @@ static void count_groups(struct view *view)
             view->new_state = f->state;
         if (f->cause != NONE)
             continue;
-        view->new_count += !f->is_group_handled;
-        view->acknowledged_count += f->is_group_handled && f->quiet == QUIET_ACKNOWLEDGED;
-        view->planned_count += f->is_group_handled && f->quiet != QUIET_ACKNOWLEDGED;
+        view->group_count++;
+        if (!f->is_group_handled)
+            view->new_count++;
+        else if (f->is_recovering)
+            view->recovering_count++;
+        else if (f->quiet == QUIET_ACKNOWLEDGED)
+            view->acknowledged_count++;
+        else
+            view->planned_count++;
     }
 }
 
 /* Causes get the room first; their consequences share the rest. */
 static void describe_worst(struct view *view)
 {
-    uint32_t roots = view->new_count + view->acknowledged_count + view->planned_count;
+    uint32_t roots = view->group_count;
     uint32_t spare = view->problems_max > roots ? view->problems_max - roots : 0;
     for (uint32_t i = 0; i < view->problem_total && view->problem_count < view->problems_max; i++) {
         const struct finding *f = &view->findings[view->order[i]];

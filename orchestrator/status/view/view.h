@@ -36,6 +36,7 @@ struct view {
     uint32_t problem_total;
     uint32_t problems_max;                                 /* of those kept */
     uint32_t new_count, acknowledged_count, planned_count; /* of groups */
+    uint32_t recovering_count, group_count;                /* likewise; all of them */
     enum state new_state;                                  /* the worst of what is not handled */
     struct finding *findings;                              /* problem_total of them, as found */
     int32_t *order;        /* of the findings, as that of the problems */
@@ -125,7 +126,25 @@ int32_t view_failing_member(const struct core *core, int32_t service);
 /* Does a controller fail to log in to a node, or to reach one whose checks are ok? */
 bool view_is_hard_to_reach(const struct core *core, int32_t node);
 
-/* The verdict of its checks, or a warning if it has another problem. */
+/* Does it not answer, or has a check failed that says whether it is up? */
+static inline bool view_is_down(const struct core *core, int32_t node)
+{
+    return outage_is_open(&core_node(core, node)->outage);
+}
+
+/* When a node, member or service began to work again, in core time. */
+int64_t view_back_ms(const struct core *core, const struct object *object);
+
+/* Of a failing check: does it get no answer; or no connection, which includes a refused one; is its
+ * latest result better than its verdict? */
+bool view_has_no_answer(const struct view *view, int32_t check);
+bool view_cannot_connect(const struct view *view, int32_t check);
+bool view_is_improving(const struct view *view, int32_t check);
+
+/* An address of the service that its clients have lost; NONE. */
+int32_t view_lost_vip(const struct core *core, int32_t service);
+
+/* The state of its worst problem. */
 enum state view_node_state(const struct view *view, int32_t node);
 
 /* Verdicts are frozen while no controller leads. A node or member that was ok is then unknown, a

@@ -2,6 +2,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/verdict.h"
+#include "orchestrator/core/vips.h"
 #include "orchestrator/machine/policy_message.h"
 #include "orchestrator/status/view/locale.h"
 #include "orchestrator/status/view/view.h"
@@ -87,13 +88,22 @@ int64_t view_service_since(const struct view *view, int32_t service)
                             s->state_since_ms);
 }
 
+static bool has_expired(const struct view *view, const struct vip *vip)
+{
+    return vip->phase == VIP_HELD && view->core->at_ms >= vip_expiry_ms(view->core, vip);
+}
+
 enum vip_phase view_vip_phase(const struct view *view, const struct vip *vip)
 {
-    return quorum_loss_ends(&view->loss, vip) ? VIP_LOST : (enum vip_phase)vip->phase;
+    return quorum_loss_ends(&view->loss, vip) || has_expired(view, vip)
+               ? VIP_LOST
+               : (enum vip_phase)vip->phase;
 }
 
 const char *view_vip_help(const struct view *view, int32_t vip, char text[LINE_SIZE])
 {
+    if (has_expired(view, core_vip(view->core, vip)) && !view->loss.is_lost)
+        return _("its lease has expired, because its holder is unreachable over SSH");
     return quorum_loss_ends(&view->loss, core_vip(view->core, vip))
                ? _("its lease has expired, because there is no leader")
                : core_vip_help(view->core, vip, text);
@@ -146,7 +156,8 @@ bool view_flaps(const struct view *view, int32_t service, char text[TEXT_SIZE])
     if (count == 0)
         return false;
     text_format(text, TEXT_SIZE,
-                _("it flaps: down %u times in %s; stable again after %s without a failure"), count,
+                _("it flaps: down %u times in %s; it counts as stable after %s without a failure"),
+                count,
                 text_from_duration(window, sizeof(window), service_settings(s)->flaps_window_ms),
                 text_from_duration(quiet, sizeof(quiet), service_settings(s)->flaps_window_ms / 2));
     return true;

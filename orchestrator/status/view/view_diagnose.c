@@ -3,6 +3,8 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/controllers.h"
 #include "orchestrator/core/diagnose_text.h"
+#include "orchestrator/core/tally.h"
+#include "orchestrator/core/vips.h"
 #include "orchestrator/status/view/engine_trouble.h"
 #include "orchestrator/status/view/view.h"
 #include "orchestrator/sys/pki.h"
@@ -196,16 +198,38 @@ void view_diagnose_vip(const struct view *view, int32_t i, struct diagnosis *dia
         vip->holder == NONE ? _("no node") : view_node_name(view, vip->holder), vip->address);
 }
 
+static void diagnose_lost_vip(const struct view *view, const struct vip *vip,
+                              struct diagnosis *diagnosis)
+{
+    if (vip->holder != NONE && core_node(view->core, vip->holder)->reach == REACH_DOWN)
+        view_diagnose_reach(view, vip->holder, diagnosis);
+    else if (vip_is_down(view->core, vip))
+        core_diagnose_check(view->core, tally_worst(view->core, vip->checks), diagnosis);
+}
+
 void view_diagnose_service(const struct view *view, int32_t service, struct diagnosis *diagnosis)
 {
     const struct service *s = core_service(view->core, service);
+    int32_t member = view_failing_member(view->core, service);
+    int32_t lost = view_lost_vip(view->core, service);
+    bool only_warns = member == NONE || core_member(view->core, member)->state == STATE_WARNING;
     quorum_loss_diagnose(view->feed, &view->loss, diagnosis);
+    if (diagnosis->kind == DIAGNOSIS_NONE && lost != NONE && only_warns &&
+        view->core->at_ms >= vip_expiry_ms(view->core, core_vip(view->core, lost)))
+        diagnose_lost_vip(view, core_vip(view->core, lost), diagnosis);
     for (int32_t i = s->vips; i != NONE && diagnosis->kind == DIAGNOSIS_NONE;
          i = core_vip(view->core, i)->next)
         view_diagnose_vip(view, i, diagnosis);
     if (diagnosis->kind != DIAGNOSIS_NONE)
         return;
-    if (s->active != NONE)
+    if (s->state == STATE_CRITICAL && only_warns) { /* a warning does not explain that */
+        if (lost != NONE)
+            diagnose_lost_vip(view, core_vip(view->core, lost), diagnosis);
+        return;
+    }
+    if (member != NONE)
+        core_diagnose_member(view->core, member, diagnosis);
+    else if (s->active != NONE)
         core_diagnose_member(view->core, s->active, diagnosis);
     for (int32_t m = s->member_first; s->active == NONE && m < s->member_first + s->member_count &&
                                       diagnosis->kind == DIAGNOSIS_NONE;

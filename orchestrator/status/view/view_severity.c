@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/survey.h"
+#include "orchestrator/core/vips.h"
 #include "orchestrator/status/view/locale.h"
 #include "orchestrator/status/view/view.h"
 
@@ -60,11 +61,68 @@ bool view_is_hard_to_reach(const struct core *core, int32_t i)
     return d.kind == DIAGNOSIS_SSH || (node->state == STATE_OK && d.kind != DIAGNOSIS_NONE);
 }
 
+int64_t view_back_ms(const struct core *core, const struct object *object)
+{
+    return object->member != NONE    ? core_member(core, object->member)->since_ms
+           : object->service != NONE ? core_service(core, object->service)->back_ms
+                                     : core_node(core, object->node)->outage.back_ms;
+}
+
+bool view_has_no_answer(const struct view *view, int32_t i)
+{
+    const struct check *check = core_check(view->core, i);
+    return check->state == STATE_UNKNOWN ||
+           (check->state == STATE_CRITICAL && check->answers.lost != 0);
+}
+
+bool view_cannot_connect(const struct view *view, int32_t i)
+{
+    if (core_check(view->core, i)->state != STATE_CRITICAL || view_has_no_answer(view, i))
+        return view_has_no_answer(view, i);
+    struct check_views views = survey_views(view->core, i);
+    return (views.by_cause[CAUSE_REFUSED] | views.by_cause[CAUSE_HUNG] |
+            views.by_cause[CAUSE_BROKEN]) != 0 ||
+           views.bad == 0;
+}
+
+bool view_is_improving(const struct view *view, int32_t i)
+{
+    const struct check *check = core_check(view->core, i);
+    enum state verdict = (enum state)check->state;
+    struct observed result;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct opinion *o = core_opinion(view->core, check, seat);
+        enum state newest = (enum state)(o->attempts > 0 ? o->suspect : o->state);
+        if (o->is_known && newest != STATE_UNKNOWN && view_is_worse(verdict, newest))
+            return true;
+    }
+    return view_result(view, i, &result) && result.state != STATE_UNKNOWN &&
+           view_is_worse(verdict, (enum state)result.state);
+}
+
+int32_t view_lost_vip(const struct core *core, int32_t service)
+{
+    for (int32_t i = core_service(core, service)->vips; i != NONE; i = core_vip(core, i)->next) {
+        const struct vip *vip = core_vip(core, i);
+        if (vip_is_missing(core, vip) || vip_is_down(core, vip) || vip->denied_ms > 0 ||
+            vip->is_foreign)
+            return i;
+    }
+    return NONE;
+}
+
 enum state view_node_state(const struct view *view, int32_t i)
 {
     const struct node *node = core_node(view->core, i);
-    if (node->state != STATE_OK)
-        return (enum state)node->state;
+    enum state state = view_is_down(view->core, i) ? STATE_CRITICAL : (enum state)node->state;
+    for (int32_t c = node->checks; c != NONE && state != STATE_OK;) {
+        const struct check *check = core_check(view->core, c);
+        if (is_bad(check) && view_is_worse((enum state)check->state, state))
+            state = (enum state)check->state;
+        c = check->next;
+    }
+    if (state != STATE_OK)
+        return state;
     if (view->loss.is_lost)
         return STATE_UNKNOWN;
     bool is_impaired = node->fence != FENCE_IDLE || node->frozen[0] != '\0' ||
@@ -78,12 +136,25 @@ enum state view_member_state(const struct view *view, int32_t i)
     return view->loss.is_lost && state == STATE_OK ? STATE_UNKNOWN : state;
 }
 
+/* Is its last good result from before its node went down? */
+static bool is_outdated(const struct view *view, int32_t i)
+{
+    const struct check *check = core_check(view->core, i);
+    struct observed result;
+    if (check->state != STATE_OK || check->scope == SCOPE_VIP)
+        return false;
+    const struct node *node = core_node(view->core, survey_node(view->core, check));
+    return outage_is_open(&node->outage) &&
+           (!view_result(view, i, &result) || result.state != STATE_OK ||
+            result.started_wall_ms < view_wall_ms(view, node->outage.down_ms));
+}
+
 enum state view_check_state(const struct view *view, int32_t i)
 {
     enum state state = (enum state)core_check(view->core, i)->state;
     struct observed result;
     if (!view->loss.is_lost)
-        return state;
+        return is_outdated(view, i) ? STATE_UNKNOWN : state;
     /* A result from before the loss, or one that another controller relayed, may be old. */
     if (view_result(view, i, &result) && result.state <= STATE_UNKNOWN &&
         result.started_wall_ms >= view->now_wall_ms - view->loss.for_ms)

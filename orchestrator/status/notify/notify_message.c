@@ -1,0 +1,244 @@
+#include "orchestrator/status/notify/notify_message.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/proto/message_copy.h"
+#include "orchestrator/status/view/findings.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { SERVICES_NAMED_MAX = 5 };
+
+static const struct notify_problem *problem_at(const struct notify_message *m, uint32_t i)
+{
+    return &m->problems->list[m->due->items[i]];
+}
+
+static bool is_over(const struct notify_message *m, uint32_t i)
+{
+    return i >= m->due->count - m->due->ended;
+}
+
+static const struct notified_problem *told_of(const struct notify_message *m,
+                                              const struct notify_problem *problem)
+{
+    return attention_notified(
+        attention_receiver(&m->view->feed->machine.attention, m->receiver->name), problem->object);
+}
+
+/* NULL: it has no row. */
+static const struct problem *row_of(const struct notify_message *m,
+                                    const struct notify_problem *problem)
+{
+    return problem->source == NOTIFY_NO_SOURCE ? NULL : &m->view->problems[problem->source];
+}
+
+/* A problem keeps the name of its first message, by which Alertmanager recognizes it. */
+static const char *name_of(const struct notify_message *m, const struct notify_problem *problem)
+{
+    const struct notified_problem *told = told_of(m, problem);
+    if (told != NULL && told->name[0] != '\0')
+        return told->name;
+    return row_of(m, problem) == NULL || (told != NULL && told->since_wall_ms != 0)
+               ? problem->object
+               : row_of(m, problem)->object;
+}
+
+/* ---------------------------------------------------------------- texts */
+
+__attribute__((format(printf, 2, 3))) static void add_text(struct notice_item *item,
+                                                           const char *fmt, ...)
+{
+    size_t used = strlen(item->text);
+    va_list ap;
+    va_start(ap, fmt);
+    text_vformat_words(item->text + used, sizeof(item->text) - used, fmt, ap);
+    va_end(ap);
+}
+
+/* Most consequences get no item of their own. */
+static void add_consequences(const struct view *view, const struct finding *root,
+                             struct notice_item *item)
+{
+    uint32_t nodes = 0, services = 0;
+    for (uint32_t i = 0; root->consequences > 0 && i < view->problem_total; i++) {
+        const struct finding *f = &view->findings[view->order[i]];
+        if (f == root || &view->findings[f->root] != root)
+            continue;
+        nodes += f->kind == FINDING_NODE && f->link == LINK_PARENT;
+        if (f->kind == FINDING_SERVICE && f->state == STATE_CRITICAL && f->link != LINK_ALIKE &&
+            services++ < SERVICES_NAMED_MAX)
+            add_text(item, "%s%s", services == 1 ? "; this takes down " : ", ",
+                     service_name(core_service(view->core, f->about.service)));
+    }
+    if (services > SERVICES_NAMED_MAX)
+        add_text(item, " and %u more", services - SERVICES_NAMED_MAX);
+    if (nodes > 0)
+        add_text(item, "; %u %s behind it", nodes, nodes == 1 ? "node is" : "nodes are");
+}
+
+/* A receiver may not hear of the cause, so a consequence names it, and has its advice. */
+static void write_lasting(const struct notify_message *m, const struct notify_problem *problem,
+                          struct notice_item *item)
+{
+    static const char *const handled[] = {"", "acknowledged", "in downtime", "in maintenance"};
+    const struct problem *row = row_of(m, problem), *root = row_of(m, notify_root(problem));
+    if (notify_is_handled(m->receiver, problem))
+        add_text(item, "(%s) ", handled[problem->quiet]);
+    if (row == NULL) {
+        add_text(item, "still %s", state_name(problem->state));
+        return;
+    }
+    if (root != row && row->finding->link != LINK_ALIKE && strstr(row->text, root->object) == NULL)
+        add_text(item, "caused by %s; ", root->object);
+    add_text(item, "%s", row->text);
+    if (root == row && row->finding != NULL)
+        add_consequences(m->view, row->finding, item);
+    text_copy_words(item->advice, sizeof(item->advice),
+                    (root->diagnosis.next[0] != '\0' ? root : row)->diagnosis.next);
+}
+
+static void write_ended(const struct notify_message *m, const struct notify_problem *problem,
+                        struct notice_item *item)
+{
+    const struct notified_problem *told = told_of(m, problem);
+    const char *check = told->name[0] == '\0' ? NULL : strrchr(problem->object, '/');
+    int64_t began_ms = told->since_wall_ms != 0 ? told->since_wall_ms : told->first_wall_ms;
+    char age[32];
+    if (problem->state != STATE_OK && problem->better_wall_ms != 0)
+        item->since_wall_ms = problem->better_wall_ms;
+    item->state = STATE_OK;
+    if (check != NULL)
+        add_text(item, "%s ", check + 1);
+    add_text(item, problem->state == STATE_OK ? "is ok again" : "is no longer critical");
+    if (item->since_wall_ms > began_ms)
+        add_text(item, " after %s",
+                 text_from_age(age, sizeof(age), item->since_wall_ms - began_ms));
+    if (problem->state != STATE_OK)
+        add_text(item, ", but %s", problem->state == STATE_WARNING ? "has a warning" : "unknown");
+    if (told->text[0] != '\0')
+        add_text(item, "; the problem was \"%s\"", told->text);
+}
+
+static void write_item(const struct notify_message *m, uint32_t i, struct notice_item *item)
+{
+    const struct core *core = m->view->core;
+    const struct notify_problem *problem = problem_at(m, i);
+    *item = (struct notice_item){.state = problem->state,
+                                 .since_wall_ms = notify_state_since_ms(problem)};
+    text_copy(item->object, sizeof(item->object), name_of(m, problem));
+    if (problem->service != NONE)
+        text_copy(item->service, sizeof(item->service),
+                  service_name(core_service(core, problem->service)));
+    if (problem->node != NONE && strcmp(item->object, item->service) != 0)
+        text_copy(item->node, sizeof(item->node), core_node(core, problem->node)->name);
+    if (is_over(m, i))
+        write_ended(m, problem, item);
+    else
+        write_lasting(m, problem, item);
+}
+
+/* The node that a script for Nagios wants to hear of; of a service that is nowhere, its first. */
+static int32_t place_of(const struct core *core, const struct notify_problem *problem)
+{
+    if (problem->node != NONE || problem->service == NONE)
+        return problem->node;
+    const struct service *s = core_service(core, problem->service);
+    int32_t member = s->active != NONE ? s->active : s->member_count > 0 ? s->member_first : NONE;
+    return member == NONE ? NONE : core_member(core, member)->node;
+}
+
+static struct notice_past write_past(const struct notify_message *m)
+{
+    const struct view *view = m->view;
+    const struct notify_problem *problem = problem_at(m, 0);
+    const struct notified_problem *told = told_of(m, problem);
+    struct notice_past past = {.before = told == NULL ? STATE_OK : told->state,
+                               .times = told == NULL ? 1 : told->times + 1};
+    struct object object;
+    struct observed result;
+    int32_t check = NONE;
+    int32_t node = place_of(view->core, problem);
+    if (node != NONE) {
+        text_copy(past.node, sizeof(past.node), core_node(view->core, node)->name);
+        text_copy(past.address, sizeof(past.address), core_node(view->core, node)->address);
+    }
+    if (object_find(view->core, problem->object, &object))
+        check = notify_check_of(view->core, &object);
+    if (check == NONE)
+        return past;
+    past.attempts =
+        is_over(m, 0) ? core_check(view->core, check)->rise : core_check(view->core, check)->fall;
+    if (view_result(view, check, &result))
+        text_copy(past.figures, sizeof(past.figures), result.perfdata);
+    return past;
+}
+
+/* What is over is the news of its message, and gets up to half of the room. */
+void notify_message_write(const struct notify_message *m, struct notice *notice,
+                          struct notice_item items[NOTICE_ITEMS_MAX])
+{
+    uint32_t lasting = m->due->count - m->due->ended;
+    uint32_t reserved = m->due->ended < NOTICE_ITEMS_MAX / 2 ? m->due->ended : NOTICE_ITEMS_MAX / 2;
+    notice->items = items;
+    notice->item_total = m->due->count;
+    notice->ended_total = m->due->ended;
+    notice->item_count = 0;
+    for (uint32_t i = 0; i < m->due->count && notice->item_count < NOTICE_ITEMS_MAX; i++)
+        if (i >= lasting || notice->item_count < NOTICE_ITEMS_MAX - reserved)
+            write_item(m, i, &items[notice->item_count++]);
+    notice->past = write_past(m);
+}
+
+/* ---------------------------------------------------------------- the record */
+
+struct record_item {
+    Ephor__ToldItem item;
+    Ephor__ToldDetails details;
+    char text[TEXT_SIZE];
+};
+
+/* Only what a message can list keeps its text, so that the entry stays small. */
+static void fill_record(const struct notify_message *m, uint32_t i, struct record_item *to)
+{
+    const struct notify_problem *problem = problem_at(m, i);
+    const char *name = name_of(m, problem);
+    ephor__told_item__init(&to->item);
+    to->item.object = (char *)(uintptr_t)problem->object;
+    to->item.state = is_over(m, i) ? EPHOR__STATE__STATE_OK : (Ephor__State)problem->state;
+    if (is_over(m, i) || m->view->core->rules < RULES_TRUTHFUL)
+        return;
+    ephor__told_details__init(to->item.details = &to->details);
+    if (strcmp(name, problem->object) != 0)
+        to->details.name = (char *)(uintptr_t)name;
+    if (i < NOTICE_ITEMS_MAX && row_of(m, problem) != NULL)
+        text_copy_words(to->text, sizeof(to->text), row_of(m, problem)->text);
+    to->details.text = to->text;
+    to->details.since_wall_ms = notify_state_since_ms(problem);
+    to->details.consequence = problem->cause != NULL;
+}
+
+/* What is handled is only mentioned: if it has become worse, that is still news later. */
+Ephor__Told *notify_message_record(const struct notify_message *m)
+{
+    Ephor__Told told = EPHOR__TOLD__INIT, *copy = NULL;
+    struct record_item *items = calloc(m->due->count + 1, sizeof(*items));
+    told.items = calloc(m->due->count + 1, sizeof(Ephor__ToldItem *));
+    for (uint32_t i = 0; items != NULL && told.items != NULL && i < m->due->count; i++) {
+        const struct notify_problem *problem = problem_at(m, i);
+        if (!is_over(m, i) && (notify_is_handled(m->receiver, problem) || notify_is_mute(problem)))
+            continue;
+        fill_record(m, i, &items[i]);
+        told.items[told.n_items++] = &items[i].item;
+    }
+    told.receiver = m->receiver->name;
+    told.number = m->due->number;
+    told.reminder = m->due->kind == NOTICE_REMINDER;
+    if (m->view->core->rules >= RULES_TRUTHFUL)
+        told.incident = m->due->incident;
+    if (items != NULL && told.items != NULL)
+        copy = message_copy(&told);
+    free(items);
+    free((void *)told.items);
+    return copy;
+}

@@ -1,0 +1,21 @@
+/* What a message that is due says, and what the log records of it. */
+#ifndef STATUS_NOTIFY_MESSAGE_H
+#define STATUS_NOTIFY_MESSAGE_H
+
+#include "orchestrator/status/notify/notify_problems.h"
+
+struct notify_message {
+    const struct view *view;
+    const struct notify_problems *problems;
+    const Ephor__Receiver *receiver;
+    const struct notify_due *due;
+};
+
+/* Fills in the items, their numbers and `past`; the rest of the notice is the caller's. */
+void notify_message_write(const struct notify_message *message, struct notice *notice,
+                          struct notice_item items[NOTICE_ITEMS_MAX]);
+
+/* What is recorded once it has arrived; the caller frees it. NULL: out of memory. */
+Ephor__Told *notify_message_record(const struct notify_message *message);
+
+#endif
