@@ -128,6 +128,8 @@ static void count_words(struct diff *diff, const Ephor__Check *old, const Ephor_
 static void compare_words(struct diff *diff)
 {
     const Ephor__Policy *p = diff->old.policy, *q = diff->fresh.policy;
+    policy_objects_sort_checks(&diff->old);
+    policy_objects_sort_checks(&diff->fresh);
     for (size_t i = 0, k = 0; i < p->n_checks && k < q->n_checks;) {
         const Ephor__Check *old = p->checks[diff->old.by_id[i]];
         const Ephor__Check *fresh = q->checks[diff->fresh.by_id[k]];

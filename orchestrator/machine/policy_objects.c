@@ -40,6 +40,16 @@ static size_t count_of(const Ephor__Policy *p, enum policy_noun noun)
     return counts[noun];
 }
 
+/* Thousands of targets mostly share a few checks, which need not be sorted for each of them. */
+static bool is_recent(const struct policy_object *list, size_t count, const char *name)
+{
+    enum { RECENT = 8 };
+    for (size_t i = count > RECENT ? count - RECENT : 0; i < count; i++)
+        if (strcmp(list[i].name, name) == 0)
+            return true;
+    return false;
+}
+
 /* Sorted, and of several with one name (checks of several targets) the first. Implied checks are a
  * setting of their VIP. */
 static int sort_noun(struct policy_objects *objects, enum policy_noun noun)
@@ -50,7 +60,8 @@ static int sort_noun(struct policy_objects *objects, enum policy_noun noun)
     if (sorted == NULL)
         return ERR_NOMEM;
     for (size_t i = 0; i < count; i++)
-        if (noun != POLICY_CHECK || !objects->policy->checks[i]->implied)
+        if (noun != POLICY_CHECK || (!objects->policy->checks[i]->implied &&
+                                     !is_recent(sorted, said, name_of(objects->policy, noun, i))))
             sorted[said++] = (struct policy_object){name_of(objects->policy, noun, i), (uint32_t)i};
     qsort(sorted, said, sizeof(sorted[0]), by_name);
     for (size_t i = 0; i < said; i++)
@@ -106,11 +117,16 @@ int policy_objects_init(struct policy_objects *objects, const Ephor__Policy *p)
     for (int noun = 0; noun < POLICY_NOUNS; noun++)
         if (sort_noun(objects, (enum policy_noun)noun) != ERR_OK)
             return ERR_NOMEM;
+    make_lists(objects);
+    return ERR_OK;
+}
+
+void policy_objects_sort_checks(struct policy_objects *objects)
+{
+    const Ephor__Policy *p = objects->policy;
     for (size_t i = 0; i < p->n_checks; i++)
         objects->by_id[i] = (uint32_t)i;
     qsort_r(objects->by_id, p->n_checks, sizeof(uint32_t), by_id, (void *)(uintptr_t)p);
-    make_lists(objects);
-    return ERR_OK;
 }
 
 void policy_objects_close(struct policy_objects *objects)

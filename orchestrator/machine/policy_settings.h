@@ -29,7 +29,7 @@ struct policy_objects {
     const Ephor__Policy *policy;
     struct policy_object *sorted[POLICY_NOUNS]; /* by name */
     size_t counts[POLICY_NOUNS];
-    uint32_t *by_id; /* numbers of checks, sorted by identity */
+    uint32_t *by_id; /* numbers of checks, sorted by identity: policy_objects_sort_checks */
     /* Lists of numbers + 1, 0 is the end: the checks of a service or node, the VIPs of a service,
      * in the order of the policy; and a service's first member. */
     uint32_t *service_checks, *node_checks, *next_check, *service_vips, *next_vip, *first_member;
@@ -37,6 +37,7 @@ struct policy_objects {
 
 /* policy is borrowed, and must be valid (policy_validate). 0 or ERR_NOMEM; close in both cases. */
 int policy_objects_init(struct policy_objects *objects, const Ephor__Policy *policy);
+void policy_objects_sort_checks(struct policy_objects *objects);
 void policy_objects_close(struct policy_objects *objects);
 
 enum {
