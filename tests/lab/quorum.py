@@ -573,7 +573,8 @@ def damage_is_repaired_from_the_others(lab):
         controller.stop()
     log = sqlite3.connect(os.path.join(victim.home, "state", "log.db"))
     log.execute("UPDATE log SET bytes = zeroblob(length(bytes)) "
-                "WHERE idx = (SELECT max(idx) - 3 FROM log)")
+                "WHERE idx = (SELECT max(idx) FROM log WHERE length(bytes) > 0 "  # a new leader's first is empty
+                "AND idx <= (SELECT max(idx) - 3 FROM log))")
     log.commit()
     log.close()
     victim.start()
