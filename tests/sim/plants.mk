@@ -79,7 +79,7 @@ tests/sim/whole_planted_fallback.c: orchestrator/actor/lease_sender.c tests/expl
 whole_planted_paused_SOURCES = tests/raft/sim.c
 nodist_whole_planted_paused_SOURCES = tests/sim/whole_planted_paused.c
 whole_planted_paused_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' -DSIM_FIRST=8779 -DSIM_WITHIN=3000
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' -DSIM_FIRST=35671 -DSIM_WITHIN=3000
 whole_planted_paused_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_paused_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_paused.c: orchestrator/actor/node_clocks.c tests/explorer/plant.sh
