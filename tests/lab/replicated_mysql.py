@@ -531,7 +531,7 @@ def errors_are_reported_without_the_password(db):
 
 
 def only_a_server_that_does_not_run_needs_no_demotion(db):
-    db.refuses(1, "Access denied", "demote", settings='client="$client -ustranger -pwrong"')
+    db.refuses(1, "Access denied", "demote", settings='client="$client -ureplication -pwrong"')
     db.refuses(1, "the server runs but does not answer", "demote", settings='client="$client -S /run/node/other"')
     db.crash(1)
     db.script(1, "demote")
