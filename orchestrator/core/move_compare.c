@@ -196,6 +196,8 @@ bool move_compare_end(struct core *core, int32_t service, struct effects *effect
         return false;
     if (best.member == NONE && r->is_planned)
         r->retry_ms = core->at_ms + PLANNED_AGAIN_MS;
+    if (best.member == NONE && core->rules >= RULES_DATA)
+        r->accepts_loss = false; /* It was accepted for the target, not for the way back. */
     set_target(core, service, best.member != NONE ? best.member : way_back(core, r));
     r->is_confirmed = true;
     report_choice(core, r, &best, effects);

@@ -233,6 +233,19 @@ START_TEST(test_rule_34_a_drain_whose_target_stalls_is_undone_and_not_repeated)
 }
 END_TEST
 
+START_TEST(test_rule_34_a_loss_accepted_for_a_failed_move_does_not_erase_what_is_known)
+{
+    begin(0, "primary 100", "standby 80", "standby 80");
+    accept_loss("n2");
+    bench_done(&b, ORDER_DEMOTE, "n1");
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n2");
+    bench_wait(&b, 5000);
+    confirm("", "standby 80", "standby 80");
+    ck_assert(bench_told(&b, EVENT_HOLD, "n1 stays the primary"));
+    ck_assert_uint_eq(replication_lag(b.core, 1), 20);
+}
+END_TEST
+
 /* ---------------------------------------------------------------- first placement, rejoin */
 
 static const char *const placements[][4] = {
@@ -357,6 +370,8 @@ int main(void)
     tcase_add_test(tcase, test_rule_34_writes_acknowledged_by_an_earlier_primary_count);
     tcase_add_test(tcase, test_rule_34_a_switchover_waits_for_the_last_write);
     tcase_add_test(tcase, test_rule_34_a_drain_whose_target_stalls_is_undone_and_not_repeated);
+    tcase_add_test(tcase,
+                   test_rule_34_a_loss_accepted_for_a_failed_move_does_not_erase_what_is_known);
     tcase_add_loop_test(tcase, test_rule_34_the_first_primary_is_the_existing_one, 0,
                         COUNT(placements));
     tcase_add_test(tcase, test_rule_34_accepting_a_loss_makes_no_second_primary);
