@@ -74,7 +74,7 @@ static void print_way(const struct drill *d, const struct way *way, const json_t
     putchar('\n');
     json_array_foreach(steps, i, line)
     {
-        printf("  %+8.3f s  %-10s", seconds(moment_of(line) - decided_ms(steps)),
+        printf("  %+8.3f s  %-9s ", seconds(moment_of(line) - decided_ms(steps)),
                json_text(line, "event"));
         out_text(json_text(line, "object"));
         fputs(": ", stdout);

@@ -23,7 +23,7 @@ static void print_lines(const json_t *lines)
         double after_s = (double)json_integer_value(json_object_get(line, "after_ms")) / 1000;
         if (strcmp(event, "diagnosis") == 0)
             continue;
-        printf("  %+8.2f s  %-10s", after_s, event);
+        printf("  %+8.2f s  %-9s ", after_s, event);
         out_text(json_text(line, "object"));
         fputs(": ", stdout);
         out_text(json_text(line, "text"));

@@ -101,9 +101,11 @@ def a_controller_fails_with_the_node_that_has_its_address(lab: Any) -> None:
         controller.move_to_node(n)
     cluster.form()
     cluster.service_is("n1")
+    index = cluster.leader().log_index()
+    wait_for("c2 has applied that, too", lambda: cluster["c2"].log_index() >= index)
     for node in ("n1", "n2"):
         said = cluster["c2"].ctl("simulate", "--down", node).stdout
-        claim(f"c{node[1]}: fails with its node" in said and
+        claim(f"controller c{node[1]}: fails with its node" in said and
               "critical and have no active member (no quorum is left" in said, said)
         claim("Stays down: no quorum is left" in lab.page(f"/forecast/nodes/{node}")[1], f"the page of {node}")
     findings = findings_of(lab, "check", "--failures", lab.path("ephor.conf"))
