@@ -309,12 +309,29 @@ static bool is_expected_to_fail(const struct core *core, const struct check *che
            (!core_is_active(core, check->target) || s->phase != PHASE_STEADY);
 }
 
-/* Most controllers see it well, some do not; unless a node or controller already explains that. */
-static bool has_dissent(const struct core *core, int32_t i)
+/* A check recovers when most controllers have seen the repair. The others follow with their next
+ * runs, and do not disagree until then. */
+static bool awaits_other_controllers(const struct view *view, const struct check *check)
 {
+    const struct core *core = view->core;
+    if (check->since_ms == 0 ||
+        view->now_wall_ms - view_wall_ms(view, check->since_ms) >= RECHECK_MAX_MS)
+        return false;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct opinion *o = core_opinion(core, check, seat);
+        if (o->is_known && o->state != STATE_OK && o->since_ms >= check->since_ms)
+            return false;
+    }
+    return true;
+}
+
+/* Most controllers see it well, some do not; unless a node or controller already explains that. */
+static bool has_dissent(const struct view *view, int32_t i)
+{
+    const struct core *core = view->core;
     const struct check *check = core_check(core, i);
     struct diagnosis d;
-    if (!survey_has_bad_opinion(core, i) ||
+    if (!survey_has_bad_opinion(core, i) || awaits_other_controllers(view, check) ||
         (check->scope == SCOPE_MEMBER && core_member(core, check->target)->state == STATE_CRITICAL))
         return false;
     core_diagnose_check(core, i, &d);
@@ -338,7 +355,7 @@ static void find_checks(struct view *view)
         const struct check *check = core_check(core, i);
         struct object about = OBJECT_NONE;
         about.check = i;
-        if (check->state == STATE_OK && has_dissent(core, i))
+        if (check->state == STATE_OK && has_dissent(view, i))
             findings_add(view, FINDING_DISSENT, STATE_WARNING, about, NONE);
         if (check->state == STATE_OK || !check->is_known || is_named[i] ||
             is_expected_to_fail(core, check))

@@ -10,6 +10,9 @@
 
 #include "orchestrator/status/view/view.h"
 
+/* After a repair, what failed with it has this long to be checked again. */
+enum { RECHECK_MAX_MS = 600000 };
+
 enum finding_kind {
     FINDING_NOTE,     /* rare, and described at once: view_add_note */
     FINDING_SERVICE,  /* it is not ok, or it flaps */

@@ -6,7 +6,6 @@
 enum {
     IN_FLIGHT_MS = 10000, /* a check that began before a repair may fail so long after it */
     SETTLE_MS = 30000,    /* until sessions are open again, and the services of a node run */
-    RECHECK_MAX_MS = 600000,
 };
 
 static bool is_outdated(const struct links *l, int32_t check, int64_t back_ms)
