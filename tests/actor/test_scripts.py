@@ -56,6 +56,10 @@ class Program:
         self.ready = None if script == "ready.sh" else self.line("ready")
 
     def command(self, shell, script):
+        if shell[0].endswith("/ephor-node"):  # test_node.py
+            if script == "lease.sh":
+                return [*shell, "ephor-lease"]
+            shell = ["/bin/sh"]
         text = ""
         for part in PARTS[script]:
             with open(os.path.join(TOP, "actions", "scripts", part), encoding="utf-8") as f:
@@ -1079,7 +1083,7 @@ def set_up():
     return holder
 
 
-def main(tests):
+def main(tests, shells=None):
     global MOUNTS
     needs.require("ip", "nft", "arping", "ps")
     if os.geteuid() != 0 or subprocess.run(["ip", "netns", "add", NS + "x"], check=False,
@@ -1088,9 +1092,7 @@ def main(tests):
         return needs.EXIT_SKIP
     subprocess.run(["ip", "netns", "del", NS + "x"], check=True)
     os.makedirs(STATE, exist_ok=True)  # it stays: tests that run beside this one mount over it, too
-    shells = [["/bin/sh"]]
-    if needs.have("busybox"):
-        shells.append(["busybox", "sh"])
+    shells = shells or [["/bin/sh"], *([["busybox", "sh"]] if needs.have("busybox") else [])]
     errors, passed = [], 0
     for shell in shells:
         for name, test in sorted(tests.items()):

@@ -1,0 +1,158 @@
+/* The addresses of the node, through rtnetlink. They get the same marks as from lease.sh. */
+#include "actions/node/system.h"
+
+#include "orchestrator/base/text.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <net/if.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include <linux/rtnetlink.h>
+
+enum { REQUEST_SIZE = 256, LIST_TRIES = 5 };
+
+static const uint32_t forever = UINT32_MAX;
+
+unsigned addresses_device_index(struct system *system, const char *name)
+{
+    if (strcmp(system->device.name, name) != 0) {
+        system->device.index = if_nametoindex(name);
+        text_copy(system->device.name, sizeof(system->device.name), name);
+    }
+    return system->device.index;
+}
+
+bool addresses_device_name(struct system *system, unsigned index, char name[INTERFACE_SIZE])
+{
+    if (system->device.name[0] == '\0' || system->device.index != index) {
+        system->device.index = index;
+        if (if_indextoname(index, system->device.name) == NULL)
+            system->device.name[0] = '\0';
+    }
+    return text_copy(name, INTERFACE_SIZE, system->device.name) && name[0] != '\0';
+}
+
+/* The longest of these that fits marks an IPv4 address. */
+static bool write_label(char label[IFNAMSIZ], const char *device)
+{
+    static const char *const ends[] = {"ephor", "eph", "e", ""};
+    for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++)
+        if (text_format(label, IFNAMSIZ, "%s:%s", device, ends[i]))
+            return true;
+    return false;
+}
+
+/* IPv6 has no labels: there the mark is a /128 with a lifetime and without duplicate detection. */
+static bool has_mark(const struct ifaddrmsg *header, const struct nlattr **attributes,
+                     const char *device)
+{
+    char label[IFNAMSIZ];
+    const struct nlattr *times = attributes[IFA_CACHEINFO];
+    if (header->ifa_family == AF_INET)
+        return attributes[IFA_LABEL] != NULL && write_label(label, device) &&
+               strcmp(mnl_attr_get_str(attributes[IFA_LABEL]), label) == 0;
+    return header->ifa_prefixlen == 128 && (header->ifa_flags & IFA_F_NODAD) != 0 && times != NULL &&
+           ((const struct ifa_cacheinfo *)mnl_attr_get_payload(times))->ifa_valid != forever;
+}
+
+static int on_address(const struct nlmsghdr *message, void *data)
+{
+    struct system *system = data;
+    const struct ifaddrmsg *header = mnl_nlmsg_get_payload(message);
+    const struct nlattr *attributes[IFA_CACHEINFO + 1];
+    struct node_address address = {.is_v6 = header->ifa_family == AF_INET6};
+    netlink_attributes(message, sizeof(*header), attributes, IFA_CACHEINFO);
+    const struct nlattr *own = attributes[attributes[IFA_LOCAL] != NULL ? IFA_LOCAL : IFA_ADDRESS];
+    if ((header->ifa_family != AF_INET && !address.is_v6) || own == NULL ||
+        !addresses_device_name(system, header->ifa_index, address.device))
+        return MNL_CB_OK;
+    memcpy(address.bytes, mnl_attr_get_payload(own), address.is_v6 ? 16 : 4);
+    holder_note_address(&system->holder, &address, has_mark(header, attributes, address.device));
+    return MNL_CB_OK;
+}
+
+/* A list that changed while it was read may lack an address, which would confirm its release. The
+ * attempts add up, since an address too many only causes its deletion. */
+void addresses_list(struct system *system)
+{
+    int error = EINTR;
+    for (int i = 0; i < LIST_TRIES && error == EINTR; i++) {
+        struct nlmsghdr *request = mnl_nlmsg_put_header(netlink_next(&system->routes, REQUEST_SIZE));
+        request->nlmsg_type = RTM_GETADDR;
+        request->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
+        mnl_nlmsg_put_extra_header(request, sizeof(struct ifaddrmsg));
+        error = netlink_list(&system->routes, on_address, system);
+    }
+    if (error != 0)
+        text_copy(system->holder.error, sizeof(system->holder.error), strerror(error));
+}
+
+/* ---------------------------------------------------------------- changes */
+
+static bool ignores_host_scope(const char *device)
+{
+    char path[TEXT_SIZE], value[8];
+    text_format(path, sizeof(path), "/proc/sys/net/ipv4/conf/%s/arp_ignore", device);
+    return memory_read_line(AT_FDCWD, path, value, sizeof(value)) == 0 && strcmp(value, "3") == 0;
+}
+
+/* The node's own connections must not begin at the address, or they would break when it leaves. IPv4
+ * chooses no source of the scope "host", and IPv6 none that is not preferred (RFC 6724, rule 3). */
+static void add_request(struct system *system, const struct lease *lease, uint8_t scope)
+{
+    const struct node_address *address = &lease->address;
+    bool is_set = lease->address_change == ADDRESS_SET;
+    size_t size = address->is_v6 ? 16 : 4;
+    char label[IFNAMSIZ];
+    struct nlmsghdr *request = mnl_nlmsg_put_header(netlink_next(&system->routes, REQUEST_SIZE));
+    struct ifaddrmsg *header = mnl_nlmsg_put_extra_header(request, sizeof(*header));
+    struct ifa_cacheinfo times = {.ifa_prefered = address->is_v6 ? 0 : lease->life_s,
+                                  .ifa_valid = lease->life_s};
+    /* An address that has appeared since the listing belongs to an operator. */
+    int how = lease->is_here ? NLM_F_REPLACE : NLM_F_EXCL;
+    request->nlmsg_type = is_set ? RTM_NEWADDR : RTM_DELADDR;
+    request->nlmsg_flags = (uint16_t)(NLM_F_REQUEST | (is_set ? NLM_F_CREATE | how : 0));
+    header->ifa_family = address->is_v6 ? AF_INET6 : AF_INET;
+    header->ifa_prefixlen = (uint8_t)(8 * size);
+    header->ifa_flags = address->is_v6 ? IFA_F_NODAD : 0;
+    header->ifa_scope = address->is_v6 ? RT_SCOPE_UNIVERSE : scope;
+    header->ifa_index = addresses_device_index(system, address->device);
+    mnl_attr_put(request, IFA_LOCAL, size, address->bytes);
+    mnl_attr_put(request, IFA_ADDRESS, size, address->bytes);
+    if (!address->is_v6 && write_label(label, address->device))
+        mnl_attr_put_strz(request, IFA_LABEL, label);
+    if (is_set)
+        mnl_attr_put(request, IFA_CACHEINFO, sizeof(times), &times);
+}
+
+static const char *change(struct system *system, const struct lease *lease, uint8_t scope)
+{
+    char label[IFNAMSIZ];
+    bool is_set = lease->address_change == ADDRESS_SET;
+    if (is_set && !lease->address.is_v6 && !write_label(label, lease->address.device))
+        return "the name of its device is too long for a label";
+    add_request(system, lease, scope);
+    int error = netlink_send(&system->routes);
+    if (error == 0 || (!is_set && (error == EADDRNOTAVAIL || error == ENODEV || error == ENXIO)))
+        return NULL;
+    return error == ENODEV ? "Cannot find device" : strerror(error);
+}
+
+void addresses_change(struct system *system)
+{
+    struct holder *holder = &system->holder;
+    const char *device = "";
+    uint8_t scope = RT_SCOPE_HOST;
+    for (struct lease *lease = holder->leases; lease < holder->leases + holder->count; lease++) {
+        if (lease->address_change == ADDRESS_STAYS)
+            continue;
+        if (lease->address_change == ADDRESS_SET && strcmp(device, lease->address.device) != 0) {
+            device = lease->address.device;
+            scope = ignores_host_scope("all") || ignores_host_scope(device) ? RT_SCOPE_UNIVERSE
+                                                                            : RT_SCOPE_HOST;
+        }
+        lease->error = change(system, lease, scope);
+    }
+}

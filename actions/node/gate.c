@@ -1,0 +1,81 @@
+/* The lines "address ADDRESS INTERFACE" of the gate's file; gate.sh has the syntax. */
+#include "actions/node/system.h"
+
+#include "orchestrator/base/text.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+enum { READ_EVERY_MS = 1000, WORDS = 3 };
+
+static int by_text(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+/* Returns the text behind the word; NULL: a quote is not closed, or the word is too long. */
+static const char *take_word(const char *at, char word[ADDRESS_SIZE])
+{
+    size_t size = 0;
+    for (char quote = '\0'; quote != '\0' || strchr(" \t\n", *at) == NULL; at++) {
+        if (*at == '\0' || size + 1 == ADDRESS_SIZE)
+            return NULL;
+        if (quote == '\0' && (*at == '"' || *at == '\''))
+            quote = *at;
+        else if (*at == quote)
+            quote = '\0';
+        else
+            word[size++] = *at;
+    }
+    word[size] = '\0';
+    return at;
+}
+
+static void read_line(struct system *system, const char *at)
+{
+    char words[WORDS][ADDRESS_SIZE], allowed[HOLDER_WORD_SIZE] = "";
+    for (int i = 0; i < WORDS && at != NULL; i++)
+        at = take_word(at + strspn(at, " \t"), words[i]);
+    if (at != NULL && strchr("#\n", at[strspn(at, " \t")]) != NULL &&
+        strcmp(words[0], "address") == 0 &&
+        text_format(allowed, sizeof(allowed), "%s@%s", words[1], words[2]))
+        buf_append(&system->gate.words, allowed, sizeof(allowed));
+}
+
+static const char *read_file(struct system *system)
+{
+    struct stat about;
+    char *line = NULL;
+    size_t size = 0;
+    FILE *file = fopen("/etc/ephor-gate.conf", "re");
+    if (file == NULL)
+        return "is missing; 'ephorctl config gate NODE' prints one";
+    bool is_safe = fstat(fileno(file), &about) == 0 && S_ISREG(about.st_mode) && about.st_uid == 0 &&
+                   (about.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+    while (is_safe && getline(&line, &size, file) >= 0)
+        read_line(system, line);
+    free(line);
+    fclose(file);
+    return is_safe ? "" : "must belong to root, and be writable by nobody else";
+}
+
+void gate_judge_leases(struct system *system)
+{
+    struct holder *holder = &system->holder;
+    struct buf *words = &system->gate.words;
+    if (!system->gate.is_used)
+        return;
+    if (system->gate.read_ms == 0 || holder->now_ms - system->gate.read_ms >= READ_EVERY_MS) {
+        system->gate.read_ms = holder->now_ms;
+        buf_clear(words);
+        text_copy(holder->gate_problem, sizeof(holder->gate_problem), read_file(system));
+        if (words->size > 0)
+            qsort(words->data, words->size / HOLDER_WORD_SIZE, HOLDER_WORD_SIZE, by_text);
+    }
+    for (struct lease *lease = holder->leases; lease < holder->leases + holder->count; lease++)
+        lease->is_forbidden =
+            words->size == 0 || bsearch(lease->word, words->data, words->size / HOLDER_WORD_SIZE,
+                                        HOLDER_WORD_SIZE, by_text) == NULL;
+}

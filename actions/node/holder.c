@@ -1,0 +1,321 @@
+/* The lines that a controller sends, and whether the node may carry them out. */
+#include "actions/node/holder_parts.h"
+
+#include "orchestrator/base/text.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+enum { LIST_EVERY_MS = 1000 }; /* while a line is repeated */
+
+static const int64_t date_max_cs = INT64_MAX / 64; /* Sums of dates do not overflow. */
+static const char name_letters[] =
+    "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz._-";
+
+/* Cuts the next word off the line; "": there is none. */
+static char *next_word(char **rest)
+{
+    char *word = *rest + strspn(*rest, " ");
+    char *end = word + strcspn(word, " ");
+    *rest = *end == '\0' ? end : end + 1;
+    *end = '\0';
+    return word;
+}
+
+static bool parse_number(const char *text, int64_t *number)
+{
+    return text_parse_int(text, 0, INT64_MAX, number);
+}
+
+static bool parse_date(const char *text, int64_t *ms)
+{
+    int64_t cs;
+    bool is_date = text_parse_int(text, 0, date_max_cs, &cs);
+    *ms = is_date ? cs * 10 : 0;
+    return is_date;
+}
+
+static bool copy_name(char name[NAME_SIZE], const char *text, const char *letters)
+{
+    return text[0] != '\0' && text[strspn(text, letters)] == '\0' &&
+           text_copy(name, NAME_SIZE, text);
+}
+
+/* ---------------------------------------------------------------- cluster, serve, clock */
+
+static enum holder_need read_cluster(struct holder *holder, char *rest)
+{
+    if (copy_name(holder->cluster, next_word(&rest), "0123456789abcdef"))
+        text_copy(holder->cluster_name, sizeof(holder->cluster_name), rest);
+    else
+        holder_say(holder, "error malformed line");
+    return NEED_NOTHING;
+}
+
+static enum holder_need say_ready(struct holder *holder)
+{
+    holder->can_guard = !holder_has_failed(holder);
+    holder_say(holder, "ready %" PRId64 " %s %" PRId64 " %s ephor-node%s%s", holder->now_ms / 10,
+               holder->boot, holder->epoch, holder->can_guard ? "nft" : "-",
+               holder->can_guard ? "" : " ", holder->error);
+    return NEED_NOTHING;
+}
+
+static enum holder_need probe_guard(struct holder *holder)
+{
+    return holder_await(holder, NEED_GUARD_PROBE, say_ready);
+}
+
+static enum holder_need begin_session(struct holder *holder)
+{
+    if (holder_has_failed(holder))
+        return holder_refuse(holder, holder->error);
+    if (holder->memory.freeze[0] == '\0') /* The controller may remember a freeze. */
+        holder_say(holder, "thawed");
+    holder_read_memory(holder);
+    return holder_await(holder, NEED_SESSION, probe_guard);
+}
+
+static enum holder_need read_serve(struct holder *holder, char *rest)
+{
+    holder->is_leader = false;
+    if (copy_name(holder->controller, next_word(&rest), name_letters) &&
+        parse_number(rest, &holder->session))
+        return holder_await(holder, NEED_LOCKED_MEMORY, begin_session);
+    holder_say(holder, "error malformed line");
+    holder->is_ended = true;
+    return NEED_NOTHING;
+}
+
+static enum holder_need say_clock(struct holder *holder)
+{
+    if (holder_has_failed(holder))
+        return holder_refuse(holder, holder->error);
+    holder_read_memory(holder);
+    holder_say(holder, "clock %" PRId64 " %s %" PRId64, holder->now_ms / 10, holder->boot,
+               holder->epoch);
+    return NEED_NOTHING;
+}
+
+static enum holder_need read_announce(struct holder *holder, char *rest)
+{
+    struct node_address address;
+    for (const char *word = next_word(&rest); word[0] != '\0'; word = next_word(&rest)) {
+        struct lease *lease = NULL;
+        if (holder_parse_address(word, &address))
+            lease = holder_find(holder, &address);
+        else
+            holder_say(holder, "error malformed address %s", word);
+        if (lease != NULL)
+            lease->awaits_announcement = true;
+    }
+    return NEED_NOTHING;
+}
+
+/* ---------------------------------------------------------------- hold: may it be carried out? */
+
+/* NO-RESURRECTION. A line that only releases is never too late. */
+static const char *judge_dates(const struct holder *holder)
+{
+    int64_t latest_ms = holder->line.until_ms;
+    bool names_any = false, names_bare = false;
+    FOR_EACH_LEASE (holder, lease) {
+        if (lease->kind == LEASE_UNNAMED || lease->kind == LEASE_LEAVING)
+            continue;
+        names_any = true;
+        names_bare |= lease->kind == LEASE_BARE;
+        latest_ms = lease->until_ms > latest_ms ? lease->until_ms : latest_ms;
+    }
+    if ((names_bare && holder->line.until_ms - holder->now_ms < 1000) ||
+        (names_any && latest_ms <= holder->now_ms))
+        return "too late";
+    return latest_ms - holder->now_ms > holder->line.cap_ms ? "dated too far ahead" : NULL;
+}
+
+static enum holder_need hold_listed(struct holder *holder)
+{
+    holder->listed_ms = holder_has_failed(holder) ? 0 : holder->now_ms;
+    if (holder_has_failed(holder))
+        return holder_refuse(holder, "the addresses cannot be listed");
+    return holder_hold(holder);
+}
+
+static enum holder_need hold_in_time(struct holder *holder)
+{
+    const char *refusal = judge_dates(holder);
+    if (refusal != NULL)
+        return holder_refuse(holder, refusal);
+    holder->line.begun_ms = holder->now_ms;
+    bool is_listed = holder->listed_ms > 0 && holder->now_ms - holder->listed_ms < LIST_EVERY_MS;
+    FOR_EACH_LEASE (holder, lease)
+        is_listed = is_listed && lease->kind != LEASE_BARE; /* To renew one would create it. */
+    return is_listed ? holder_hold(holder) : holder_list_addresses(holder, hold_listed);
+}
+
+/* Other sessions, also of earlier versions, may have changed everything since this one led. */
+static enum holder_need hold_as_new_leader(struct holder *holder)
+{
+    if (holder_has_failed(holder))
+        return holder_refuse(holder, holder->error);
+    holder->epoch = holder->line.epoch;
+    holder->is_leader = true;
+    holder->has_rules = false;
+    holder->listed_ms = 0;
+    FOR_EACH_LEASE (holder, lease)
+        lease->valid_until_ms = lease->owned_until_ms = lease->life_set_ms = lease->extra_ms = 0;
+    return hold_in_time(holder);
+}
+
+static enum holder_need hold_if_leading(struct holder *holder)
+{
+    char why[LINE_SIZE];
+    if (holder_has_failed(holder))
+        return holder_refuse(holder, holder->error);
+    holder_read_memory(holder);
+    enum standing standing = holder_standing(holder, why);
+    holder->is_leader = standing == STANDING_LEADS;
+    if (standing == STANDING_LEADS)
+        return hold_in_time(holder);
+    if (standing == STANDING_TAKES_OVER)
+        return holder_await(holder, NEED_LEADER, hold_as_new_leader);
+    holder_say(holder, "outranked %" PRId64 " %" PRId64 " %s", holder->line.seq, holder->epoch,
+               why);
+    return NEED_NOTHING;
+}
+
+/* ---------------------------------------------------------------- hold: its words */
+
+static enum lease_kind kind_of(char sign, const char *end, int64_t *until_ms)
+{
+    if (sign == '^' || sign == '~')
+        return end != NULL && parse_date(end, until_ms) ? LEASE_GUARDED : LEASE_UNNAMED;
+    if (sign == '+' || sign == '=')
+        return end == NULL ? LEASE_BARE : strcmp(end, "keep") == 0 ? LEASE_KEPT : LEASE_UNNAMED;
+    return sign == '-' && end == NULL ? LEASE_LEAVING : LEASE_UNNAMED;
+}
+
+/* Returns false if the table is full. */
+static bool read_word(struct holder *holder, char *word)
+{
+    struct node_address address;
+    int64_t until_ms = holder->line.until_ms;
+    bool probes_first = word[0] == '?';
+    char *sign = word + probes_first, *end = strchr(word, '/');
+    if (*sign == '!') /* Opening a guard takes too little time here to do it in advance. */
+        return true;
+    if (end != NULL)
+        *end++ = '\0';
+    enum lease_kind kind = kind_of(*sign, end, &until_ms);
+    if (kind == LEASE_UNNAMED || !holder_parse_address(sign + 1, &address)) {
+        holder_say(holder, "error malformed address %s", word);
+        return true;
+    }
+    struct lease *lease = holder_add(holder, &address);
+    if (lease == NULL)
+        return false;
+    /* The release of an old grant may be pending next to a new one. */
+    if (kind == LEASE_LEAVING && lease->kind != LEASE_UNNAMED)
+        return true;
+    lease->kind = kind;
+    lease->acquires = *sign == '^' || *sign == '+';
+    lease->probes_first = probes_first;
+    lease->until_ms = until_ms;
+    return true;
+}
+
+static const char *read_words(struct holder *holder, char *rest)
+{
+    if (!parse_date(next_word(&rest), &holder->line.until_ms) ||
+        !parse_date(next_word(&rest), &holder->line.cap_ms))
+        return "malformed number";
+    holder->listed_ms = 0;
+    FOR_EACH_LEASE (holder, lease)
+        lease->kind = LEASE_UNNAMED;
+    for (char *word = next_word(&rest); word[0] != '\0'; word = next_word(&rest))
+        if (!read_word(holder, word))
+            return "it names too many addresses";
+    holder->line.base_seq = holder->line.seq;
+    return NULL;
+}
+
+/* A repeated line only extends. */
+static const char *repeat_words(struct holder *holder, char *rest)
+{
+    int64_t base_seq, until_ms;
+    if (!parse_number(next_word(&rest), &base_seq) || !parse_date(rest, &until_ms))
+        return "malformed number";
+    if (base_seq == 0 || base_seq != holder->line.base_seq)
+        return "it repeats an unknown line";
+    FOR_EACH_LEASE (holder, lease) {
+        if (lease->kind != LEASE_UNNAMED)
+            lease->until_ms += until_ms - holder->line.until_ms;
+        lease->acquires = false;
+    }
+    holder->line.until_ms = until_ms;
+    return NULL;
+}
+
+static enum holder_need read_hold(struct holder *holder, char *rest, bool is_repeated)
+{
+    struct holder_line *line = &holder->line;
+    line->is_repeated = is_repeated;
+    line->base_seq = is_repeated ? line->base_seq : 0;
+    if (!parse_number(next_word(&rest), &line->seq)) {
+        holder_say(holder, "error malformed line");
+        return NEED_NOTHING;
+    }
+    if (!parse_number(next_word(&rest), &line->epoch))
+        return holder_refuse(holder, "malformed number");
+    if (holder->controller[0] == '\0')
+        return holder_refuse(holder, "the controller has not said its name");
+    if (strcmp(next_word(&rest), holder->boot) != 0)
+        return holder_refuse(holder, "the node was restarted");
+    if (!is_repeated)
+        holder_remove_unused(holder);
+    const char *refusal = is_repeated ? repeat_words(holder, rest) : read_words(holder, rest);
+    if (refusal != NULL)
+        return holder_refuse(holder, refusal);
+    return holder_await(holder, NEED_LOCKED_MEMORY, hold_if_leading);
+}
+
+/* ---------------------------------------------------------------- the steps */
+
+enum holder_need holder_read_line(struct holder *holder, char *line, int64_t now_ms)
+{
+    const char *verb = next_word(&line);
+    holder->now_ms = now_ms;
+    if (strcmp(verb, "hold") == 0 || strcmp(verb, "repeat") == 0)
+        return read_hold(holder, line, verb[0] == 'r');
+    if (strcmp(verb, "clock") == 0)
+        return holder_await(holder, NEED_MEMORY, say_clock);
+    if (strcmp(verb, "announce") == 0)
+        return read_announce(holder, line);
+    if (strcmp(verb, "cluster") == 0)
+        return read_cluster(holder, line);
+    if (strcmp(verb, "serve") == 0)
+        return read_serve(holder, line);
+    if (strcmp(verb, "resident") != 0) /* It prepares lease.sh for short leases. */
+        holder_say(holder, "error unknown line");
+    return NEED_NOTHING;
+}
+
+enum holder_need holder_step(struct holder *holder, int64_t now_ms)
+{
+    holder->now_ms = now_ms;
+    return holder->then(holder);
+}
+
+int64_t holder_next_ms(const struct holder *holder, bool has_channel)
+{
+    int64_t cleanup_ms = holder_next_cleanup_ms(holder);
+    int64_t packet_ms = has_channel ? holder_next_packet_ms(holder) : INT64_MAX;
+    return cleanup_ms < packet_ms ? cleanup_ms : packet_ms;
+}
+
+enum holder_need holder_wake(struct holder *holder, int64_t now_ms)
+{
+    holder->now_ms = now_ms;
+    if (holder_next_cleanup_ms(holder) <= now_ms)
+        return holder_clean_up(holder);
+    return holder_next_packet_ms(holder) <= now_ms ? holder_send_packets(holder) : NEED_NOTHING;
+}

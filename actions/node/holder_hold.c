@@ -1,0 +1,440 @@
+/* Carries out a valid "hold" line, in the order of what clients would lose:
+ *   1. Extend all guards, in one transaction.
+ *   2. Renew the lifetimes of bare addresses.
+ *   3. Delete what the line does not name, and what could not be extended.
+ *   4. Acquire: open the guard, add the address, announce it.
+ *   5. Answer.
+ * Steps 3 and 4 work in batches, and leave what takes too long to the next line. The leader sends
+ * that at once, so leases are extended in between, and the first clients do not wait for the last.
+ */
+#include "actions/node/holder_parts.h"
+
+#include "orchestrator/base/text.h"
+
+#include <string.h>
+
+enum {
+    WORK_MS = 20,       /* for deleting and acquiring, after one batch of each */
+    GUARD_LATE_MS = 50, /* The margin E has room for so much delay on the way to the kernel. */
+    BARE_LATE_MS = 500,
+    TRIES_MAX = 3,
+    MANY_LEASES = 64,
+    SMALL_GAIN = 10, /* The part of a lease that is not worth extending many guards for. */
+    CONTEST_AFTER_MS = 1000, /* The first second after a move belongs to the clients. */
+};
+
+/* No machine runs for so long. Without a lifetime an IPv6 address would have no mark. */
+static const uint32_t kept_s = 4000000000U;
+
+static holder_stage extend_guards, renew_bare, delete_batch, acquire_batch;
+
+static bool is_wanted(const struct lease *lease)
+{
+    return lease->kind != LEASE_UNNAMED && lease->kind != LEASE_LEAVING && !lease->is_forbidden;
+}
+
+static bool has_time(const struct holder *holder)
+{
+    return holder->now_ms - holder->line.begun_ms < WORK_MS;
+}
+
+static void clear_changes(struct holder *holder)
+{
+    FOR_EACH_LEASE (holder, lease) {
+        lease->address_change = ADDRESS_STAYS;
+        lease->guard_change = GUARD_STAYS;
+        lease->packet = PACKET_NONE;
+    }
+}
+
+/* A timeout starts when the kernel receives it. If that took longer than expected, the lease would
+ * end too late, and has to be set again with an allowance for the delay. */
+static bool was_in_time(struct holder *holder)
+{
+    int64_t took_ms = holder->now_ms - holder->asked_ms;
+    bool is_in_time = took_ms <= holder->slow_ms + GUARD_LATE_MS;
+    if (!is_in_time || took_ms <= GUARD_LATE_MS)
+        holder->slow_ms = is_in_time ? 0 : took_ms;
+    return is_in_time;
+}
+
+/* Returns false if the date of the lease has passed. */
+static bool date_guard(const struct holder *holder, struct lease *lease, enum guard_change change)
+{
+    lease->guard_ms = lease->until_ms - holder->now_ms - holder->slow_ms;
+    lease->guard_change = lease->guard_ms > 0 ? change : GUARD_STAYS;
+    lease->is_doomed |= lease->guard_ms <= 0;
+    return lease->guard_ms > 0;
+}
+
+/* Returns false if less than a second is left. */
+static bool date_lifetime(const struct holder *holder, struct lease *lease)
+{
+    int64_t left_s = (lease->until_ms - holder->now_ms) / 1000;
+    lease->life_s = left_s < 1 ? 0 : left_s < kept_s ? (uint32_t)left_s : kept_s;
+    return left_s >= 1;
+}
+
+/* ---------------------------------------------------------------- 5: the answer */
+
+static void report_foreign(struct holder *holder, struct lease *lease)
+{
+    /* An earlier lease must not block an address that an operator has added by hand. A late line
+     * opens no guard, though. */
+    bool may_pass = is_wanted(lease) && !lease->is_here && lease->until_ms > holder->now_ms;
+    if (may_pass && holder->can_guard && !lease->is_forgotten) {
+        lease->guard_change = GUARD_FORGET;
+        lease->is_forgotten = true;
+    }
+    holder_say_about(holder, "foreign", lease, "");
+}
+
+static void report_forbidden(struct holder *holder, const struct lease *lease)
+{
+    char why[LINE_SIZE];
+    int size = (int)strcspn(lease->word, "@");
+    if (holder->gate_problem[0] != '\0')
+        text_format(why, sizeof(why), "this node's /etc/ephor-gate.conf %s", holder->gate_problem);
+    else
+        text_format(why, sizeof(why),
+                    "this node's /etc/ephor-gate.conf has no line: address %.*s %s", size,
+                    lease->word, lease->address.device);
+    holder_say_about(holder, "forbidden", lease, why);
+}
+
+static enum holder_need say_held(struct holder *holder)
+{
+    clear_changes(holder);
+    holder_say_held(holder);
+    return holder_renew_lifetimes(holder);
+}
+
+static enum holder_need answer(struct holder *holder)
+{
+    bool forgets = false;
+    FOR_EACH_LEASE (holder, lease) {
+        lease->is_forgotten &= lease->is_foreign;
+        if (lease->kind == LEASE_UNNAMED)
+            continue;
+        if (lease->is_forbidden && lease->kind != LEASE_LEAVING)
+            report_forbidden(holder, lease);
+        else if (lease->is_foreign && !lease->is_here)
+            report_foreign(holder, lease);
+        forgets |= lease->guard_change != GUARD_STAYS;
+        if (!lease->is_here || !holder_probe_has_ended(holder, lease))
+            continue;
+        if (lease->probe.mac[0] != '\0')
+            holder_say(holder, "contested %s %s", lease->word, lease->probe.mac);
+        lease->probe = (struct probe){.due_ms = 0};
+    }
+    return forgets ? holder_await(holder, NEED_GUARD_CHANGES, say_held) : say_held(holder);
+}
+
+/* ---------------------------------------------------------------- 4: acquire */
+
+static bool is_doomed_here(const struct lease *lease)
+{
+    return lease->is_here && lease->is_doomed;
+}
+
+/* A grant that fails must not leave an older one, which might never end. */
+static enum holder_need end_batch(struct holder *holder)
+{
+    clear_changes(holder);
+    FOR_EACH_LEASE (holder, lease)
+        if (is_doomed_here(lease))
+            return delete_batch(holder);
+    return has_time(holder) ? acquire_batch(holder) : answer(holder);
+}
+
+static enum holder_need announce_batch(struct holder *holder)
+{
+    return holder_await(holder, NEED_PACKETS, end_batch);
+}
+
+static void note_acquired(struct holder *holder, struct lease *lease)
+{
+    if (!lease->is_here) {
+        lease->packet = holder->count > MANY_LEASES ? PACKET_FIRST_ANNOUNCEMENT : PACKET_ANNOUNCEMENT;
+        holder_begin_probe(lease, holder->now_ms + CONTEST_AFTER_MS);
+    }
+    lease->is_here = true;
+    lease->life_set_ms = holder->asked_ms;
+    lease->extra_ms = lease->kind == LEASE_GUARDED ? lease->extra_ms : 0;
+    lease->valid_until_ms = lease->kind == LEASE_KEPT ? INT64_MAX : lease->until_ms;
+    if (lease->kind == LEASE_BARE && holder->now_ms - holder->asked_ms > BARE_LATE_MS) {
+        holder_say(holder, "error %s: it takes too long", lease->word);
+        lease->is_doomed = true;
+        lease->packet = PACKET_NONE;
+    }
+}
+
+static enum holder_need end_adding(struct holder *holder)
+{
+    bool changes_guard = false;
+    FOR_EACH_LEASE (holder, lease) {
+        if (lease->address_change != ADDRESS_SET)
+            continue;
+        bool is_guarded = lease->kind == LEASE_GUARDED;
+        if (lease->error == NULL)
+            note_acquired(holder, lease);
+        else
+            holder_say_about(holder, "unable", lease, lease->error);
+        lease->is_doomed |= lease->error != NULL;
+        if (holder->can_guard && !is_guarded && !lease->is_doomed)
+            lease->guard_change = GUARD_FORGET;
+        changes_guard |= lease->guard_change != GUARD_STAYS;
+    }
+    return changes_guard ? holder_await(holder, NEED_GUARD_CHANGES, announce_batch)
+                         : announce_batch(holder);
+}
+
+static enum holder_need add_addresses(struct holder *holder)
+{
+    FOR_EACH_LEASE (holder, lease) {
+        if (lease->address_change != ADDRESS_SET)
+            continue;
+        if (lease->guard_change == GUARD_OPEN)
+            lease->owned_until_ms = holder->asked_ms + lease->owned_ms;
+        lease->guard_change = GUARD_STAYS;
+        if (lease->kind == LEASE_KEPT)
+            lease->life_s = kept_s;
+        lease->is_doomed |= lease->until_ms <= holder->now_ms ||
+                            (lease->kind == LEASE_BARE && !date_lifetime(holder, lease));
+        if (lease->is_doomed)
+            lease->address_change = ADDRESS_STAYS;
+    }
+    return holder_await(holder, NEED_ADDRESS_CHANGES, end_adding);
+}
+
+static holder_stage open_guards;
+
+static enum holder_need give_up_opening(struct holder *holder)
+{
+    FOR_EACH_LEASE (holder, lease)
+        lease->is_doomed |= lease->guard_change == GUARD_OPEN;
+    return add_addresses(holder);
+}
+
+static enum holder_need reopen_guards(struct holder *holder)
+{
+    holder->has_rules = holder->can_guard = !holder_has_failed(holder);
+    if (holder->has_rules)
+        return open_guards(holder);
+    holder_say(holder, "guardless %s", holder->error);
+    return give_up_opening(holder);
+}
+
+static enum holder_need end_opening(struct holder *holder)
+{
+    bool has_failed = holder_has_failed(holder);
+    holder->can_guard |= !has_failed;
+    if (!has_failed && was_in_time(holder))
+        return add_addresses(holder);
+    if (++holder->tries < TRIES_MAX)
+        return has_failed ? holder_await(holder, NEED_GUARD_RULES, reopen_guards)
+                          : open_guards(holder);
+    FOR_EACH_LEASE (holder, lease)
+        if (has_failed && lease->guard_change == GUARD_OPEN)
+            holder_say_about(holder, "unable", lease, holder->error);
+    return give_up_opening(holder);
+}
+
+static enum holder_need open_guards(struct holder *holder)
+{
+    int64_t extra_ms = holder_extra_life_ms(holder);
+    bool opens = false;
+    FOR_EACH_LEASE (holder, lease) {
+        if (lease->address_change != ADDRESS_SET || lease->kind != LEASE_GUARDED ||
+            !date_guard(holder, lease, GUARD_OPEN))
+            continue;
+        holder_choose_lifetimes(holder, lease, extra_ms);
+        opens = true;
+    }
+    if (opens && !holder->has_rules) /* Sets without rules would guard nothing. */
+        return holder_await(holder, NEED_GUARD_RULES, reopen_guards);
+    return opens ? holder_await(holder, NEED_GUARD_CHANGES, end_opening) : add_addresses(holder);
+}
+
+/* The probe runs between lines, and a later line finds its result. */
+static bool is_vacant(struct holder *holder, struct lease *lease)
+{
+    if (lease->probe.due_ms == 0)
+        holder_begin_probe(lease, holder->now_ms);
+    if (!holder_probe_has_ended(holder, lease))
+        return false;
+    if (lease->probe.mac[0] == '\0')
+        return true;
+    holder_say(holder, "taken %s %s", lease->word, lease->probe.mac);
+    lease->probe = (struct probe){.due_ms = 0};
+    return false;
+}
+
+static bool may_acquire(struct holder *holder, struct lease *lease)
+{
+    if (lease->is_here)
+        return true;
+    return !lease->is_foreign && !holder_has_twin(holder, lease) &&
+           (!lease->probes_first || is_vacant(holder, lease));
+}
+
+static enum holder_need acquire_batch(struct holder *holder)
+{
+    int count = 0;
+    FOR_EACH_LEASE (holder, lease) {
+        if (count == HOLDER_BATCH || !is_wanted(lease) || !lease->acquires || lease->is_done)
+            continue;
+        lease->is_done = true;
+        if (!may_acquire(holder, lease))
+            continue;
+        lease->address_change = ADDRESS_SET;
+        count++;
+    }
+    holder->tries = 0;
+    return count > 0 ? open_guards(holder) : answer(holder);
+}
+
+/* ---------------------------------------------------------------- 3: delete */
+
+static enum holder_need end_shutting(struct holder *holder)
+{
+    clear_changes(holder);
+    return has_time(holder) ? delete_batch(holder) : acquire_batch(holder);
+}
+
+static enum holder_need shut_guards(struct holder *holder)
+{
+    FOR_EACH_LEASE (holder, lease) {
+        if (lease->address_change != ADDRESS_DELETE)
+            continue;
+        if (lease->error != NULL) {
+            holder_say(holder, "error %s cannot be deleted: %s", lease->word, lease->error);
+            clear_changes(holder);
+            holder->listed_ms = 0;
+            return holder_refuse(holder, "an address cannot be deleted");
+        }
+        lease->is_here = lease->awaits_announcement = false;
+        lease->valid_until_ms = 0;
+        lease->probe = (struct probe){.due_ms = 0};
+        lease->guard_change = GUARD_SHUT;
+    }
+    return holder->can_guard ? holder_await(holder, NEED_GUARD_CHANGES, end_shutting)
+                             : end_shutting(holder);
+}
+
+/* What is doomed cannot wait for the next line, because "held" would confirm it. */
+static enum holder_need delete_batch(struct holder *holder)
+{
+    int count = 0;
+    FOR_EACH_LEASE (holder, lease) {
+        if (!is_doomed_here(lease) &&
+            (!lease->is_here || is_wanted(lease) || count >= HOLDER_BATCH))
+            continue;
+        lease->address_change = ADDRESS_DELETE;
+        count++;
+    }
+    return count > 0 ? holder_await(holder, NEED_ADDRESS_CHANGES, shut_guards)
+                     : acquire_batch(holder);
+}
+
+/* ---------------------------------------------------------------- 2: bare addresses */
+
+static enum holder_need end_renewing(struct holder *holder)
+{
+    bool is_late = holder->now_ms - holder->asked_ms > BARE_LATE_MS;
+    FOR_EACH_LEASE (holder, lease) {
+        if (lease->address_change != ADDRESS_SET)
+            continue;
+        if (lease->error != NULL)
+            holder_say(holder, "error %s: %s", lease->word, lease->error);
+        else if (!is_late)
+            lease->valid_until_ms = lease->until_ms;
+        /* The kernel counts from when it got the lifetime, so that is set again. */
+        lease->is_done = !is_late;
+        lease->is_doomed = is_late && (holder->tries + 1 >= TRIES_MAX ||
+                                       lease->until_ms - holder->now_ms < 1000);
+    }
+    holder->tries = is_late ? holder->tries + 1 : 0;
+    clear_changes(holder);
+    return renew_bare(holder);
+}
+
+static enum holder_need renew_bare(struct holder *holder)
+{
+    int count = 0;
+    FOR_EACH_LEASE (holder, lease) {
+        if (count == HOLDER_BATCH || lease->kind != LEASE_BARE || !is_wanted(lease) ||
+            lease->acquires || !lease->is_here || lease->is_done || lease->is_doomed ||
+            !date_lifetime(holder, lease))
+            continue;
+        lease->address_change = ADDRESS_SET;
+        count++;
+    }
+    if (count > 0)
+        return holder_await(holder, NEED_ADDRESS_CHANGES, end_renewing);
+    holder->line.begun_ms = holder->now_ms;
+    return delete_batch(holder);
+}
+
+/* ---------------------------------------------------------------- 1: guards */
+
+static enum holder_need leave_out_expired(struct holder *holder)
+{
+    FOR_EACH_LEASE (holder, lease)
+        lease->is_doomed |= lease->guard_change == GUARD_EXTEND && !lease->is_open;
+    clear_changes(holder);
+    return extend_guards(holder);
+}
+
+static enum holder_need end_extending(struct holder *holder)
+{
+    bool has_failed = holder_has_failed(holder), is_extended = !has_failed && was_in_time(holder);
+    bool gives_up = !is_extended && ++holder->tries >= TRIES_MAX;
+    FOR_EACH_LEASE (holder, lease) {
+        if (lease->guard_change != GUARD_EXTEND)
+            continue;
+        /* After a late transaction the real end is not known. */
+        lease->valid_until_ms = is_extended ? lease->until_ms : 0;
+        lease->is_doomed |= gives_up;
+        lease->is_open = false;
+    }
+    if (has_failed && !gives_up) /* One expired guard fails the whole transaction. */
+        return holder_await(holder, NEED_OPEN_GUARDS, leave_out_expired);
+    clear_changes(holder);
+    if (!is_extended && !gives_up)
+        return extend_guards(holder);
+    holder->tries = 0;
+    return renew_bare(holder);
+}
+
+/* While many addresses move, lines follow each other within milliseconds. */
+static bool gains_little(const struct holder *holder, const struct lease *lease)
+{
+    int64_t gain_ms = lease->until_ms - lease->valid_until_ms;
+    return holder->count > MANY_LEASES && gain_ms >= 0 &&
+           gain_ms < (lease->until_ms - holder->now_ms) / SMALL_GAIN;
+}
+
+static enum holder_need extend_guards(struct holder *holder)
+{
+    bool extends = false;
+    FOR_EACH_LEASE (holder, lease)
+        if (lease->kind == LEASE_GUARDED && is_wanted(lease) && !lease->acquires &&
+            lease->is_here && !lease->is_doomed && !gains_little(holder, lease))
+            extends |= date_guard(holder, lease, GUARD_EXTEND);
+    if (extends)
+        return holder_await(holder, NEED_GUARD_CHANGES, end_extending);
+    holder->tries = 0;
+    return renew_bare(holder);
+}
+
+enum holder_need holder_hold(struct holder *holder)
+{
+    holder->tries = 0;
+    FOR_EACH_LEASE (holder, lease)
+        lease->is_done = lease->is_doomed = false;
+    FOR_EACH_LEASE (holder, lease) /* A new leader has not set it, but may announce it. */
+        if (lease->kind == LEASE_KEPT && !lease->acquires)
+            lease->valid_until_ms = INT64_MAX;
+    return extend_guards(holder);
+}

@@ -1,0 +1,71 @@
+/* What the files of the holder share: holder.c (lines), holder_leader.c (which controller is
+ * obeyed), holder_leases.c (the table), holder_hold.c (carrying out "hold"), holder_lifetimes.c (the
+ * second layer behind the guard), holder_packets.c (announcements and probes). */
+#ifndef NODE_HOLDER_PARTS_H
+#define NODE_HOLDER_PARTS_H
+
+#include "actions/node/holder.h"
+
+enum { HOLDER_BATCH = 32 }; /* addresses that change between two readings of the clock */
+
+#define FOR_EACH_LEASE(holder, lease) \
+    for (struct lease *lease = (holder)->leases; lease < (holder)->leases + (holder)->count; lease++)
+
+static inline enum holder_need holder_await(struct holder *holder, enum holder_need need,
+                                            holder_stage *then)
+{
+    holder->then = then;
+    holder->asked_ms = holder->now_ms;
+    holder->error[0] = '\0';
+    return need;
+}
+
+static inline bool holder_has_failed(const struct holder *holder)
+{
+    return holder->error[0] != '\0';
+}
+
+/* ---- holder_answers.c */
+void holder_say(struct holder *holder, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void holder_say_about(struct holder *holder, const char *verb, const struct lease *lease,
+                      const char *why);
+enum holder_need holder_refuse(struct holder *holder, const char *why);
+void holder_say_held(struct holder *holder);
+
+/* ---- holder_leader.c */
+/* Reports a changed freeze or owner, and sets holder.epoch. */
+void holder_read_memory(struct holder *holder);
+
+enum standing { STANDING_LEADS, STANDING_TAKES_OVER, STANDING_OUTRANKED };
+
+/* May this session change the node in the epoch of the line? If not, `why` has the reason. */
+enum standing holder_standing(const struct holder *holder, char why[LINE_SIZE]);
+
+/* ---- holder_leases.c */
+bool holder_parse_address(const char *word, struct node_address *address);
+struct lease *holder_find(struct holder *holder, const struct node_address *address);
+struct lease *holder_add(struct holder *holder, const struct node_address *address); /* NULL: full */
+
+/* Is the same address here on another device? Both would share one element of the guard. */
+bool holder_has_twin(struct holder *holder, const struct lease *lease);
+enum holder_need holder_list_addresses(struct holder *holder, holder_stage *then);
+void holder_remove_unused(struct holder *holder);
+
+/* ---- holder_hold.c: after the line was found valid. */
+enum holder_need holder_hold(struct holder *holder);
+
+/* ---- holder_lifetimes.c */
+/* Sets life_s and owned_ms of a guarded lease. */
+void holder_choose_lifetimes(const struct holder *holder, struct lease *lease, int64_t extra_ms);
+int64_t holder_extra_life_ms(const struct holder *holder);
+enum holder_need holder_renew_lifetimes(struct holder *holder);
+int64_t holder_next_cleanup_ms(const struct holder *holder);
+enum holder_need holder_clean_up(struct holder *holder);
+
+/* ---- holder_packets.c */
+void holder_begin_probe(struct lease *lease, int64_t at_ms);
+bool holder_probe_has_ended(const struct holder *holder, struct lease *lease);
+int64_t holder_next_packet_ms(const struct holder *holder);
+enum holder_need holder_send_packets(struct holder *holder);
+
+#endif

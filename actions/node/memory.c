@@ -1,0 +1,221 @@
+/* What the node remembers until it boots; memory.sh describes the files. */
+#include "actions/node/system.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/sys/now.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define FOLDER "/run/ephor"
+
+enum { WAIT_MAX_MS = 2000, WAIT_STEP_MS = 2 };
+
+static const char locked_text[] = "another session holds the lock";
+
+static void fail(struct system *system, const char *text)
+{
+    text_copy(system->holder.error, sizeof(system->holder.error), text);
+}
+
+int memory_read_line(int folder_fd, const char *name, char *line, size_t size)
+{
+    char text[LINE_SIZE];
+    int fd = openat(folder_fd, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    ssize_t got = fd < 0 ? -1 : read(fd, text, sizeof(text) - 1);
+    int error = got < 0 ? errno : 0;
+    if (fd >= 0)
+        close(fd);
+    text[got < 0 ? 0 : got] = '\0';
+    size_t end = strcspn(text, "\n"), begin = strspn(text, " \t");
+    while (end > begin && strchr(" \t", text[end - 1]) != NULL)
+        end--;
+    text_sanitize(line, size, text + begin, end > begin ? end - begin : 0);
+    return error;
+}
+
+/* A file is overwritten in place, which needs no free space. Blanks cover what was there. */
+static bool remember(const struct system *system, const char *name, const char *text)
+{
+    char line[LINE_SIZE];
+    text_format(line, sizeof(line), "%-30s\n", text);
+    int fd = openat(system->folder_fd, name, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    bool is_written = fd >= 0 && write(fd, line, strlen(line)) == (ssize_t)strlen(line);
+    if (fd >= 0)
+        close(fd);
+    return is_written;
+}
+
+/* The folder and the lock are opened for each line, since an operator may have removed them. */
+bool memory_open(struct system *system)
+{
+    if (system->folder_fd >= 0)
+        close(system->folder_fd);
+    system->folder_fd = open(FOLDER, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (system->folder_fd < 0 && mkdir(FOLDER, 0700) == 0)
+        system->folder_fd = open(FOLDER, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return system->folder_fd >= 0;
+}
+
+static bool lock(struct system *system)
+{
+    int64_t until_ms = now_mono_ms() + WAIT_MAX_MS;
+    system->lock_fd = openat(system->folder_fd, "lock", O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    while (system->lock_fd >= 0 && now_mono_ms() < until_ms) {
+        if (flock(system->lock_fd, LOCK_EX | LOCK_NB) == 0)
+            return true;
+        poll(NULL, 0, WAIT_STEP_MS);
+    }
+    return false;
+}
+
+void memory_unlock(struct system *system)
+{
+    if (system->lock_fd >= 0)
+        close(system->lock_fd);
+    system->lock_fd = -1;
+}
+
+/* What cannot be read must not count as removed by an operator, which would release the node. */
+static void recall(struct system *system, const char *name, char text[TEXT_SIZE])
+{
+    int error = memory_read_line(system->folder_fd, name, text, TEXT_SIZE);
+    if (error != 0 && error != ENOENT)
+        text_format(system->holder.error, sizeof(system->holder.error),
+                    "cannot read " FOLDER "/%s: %s", name, strerror(error));
+}
+
+void memory_read(struct system *system, bool locks)
+{
+    struct holder_memory *memory = &system->holder.memory;
+    if (!memory_open(system)) {
+        fail(system, "cannot open " FOLDER);
+        return;
+    }
+    if (locks && !lock(system)) {
+        fail(system, system->lock_fd < 0 ? "cannot write " FOLDER : locked_text);
+        return;
+    }
+    recall(system, "cluster", memory->cluster);
+    recall(system, "handover", memory->handover);
+    recall(system, "epoch", memory->epoch);
+    recall(system, "word", memory->word);
+    if (memory_read_line(system->folder_fd, "freeze", memory->freeze, TEXT_SIZE) != ENOENT &&
+        memory->freeze[0] == '\0')
+        text_copy(memory->freeze, TEXT_SIZE, "it gives no reason");
+}
+
+/* ---------------------------------------------------------------- other sessions */
+
+typedef bool file_fn(struct system *system, const char *name, int64_t until_ms);
+
+static bool for_each_file(struct system *system, const char *prefix, file_fn *visit)
+{
+    int64_t until_ms = now_mono_ms() + WAIT_MAX_MS;
+    DIR *folder = opendir(FOLDER);
+    bool is_done = folder != NULL;
+    for (const struct dirent *file; is_done && (file = readdir(folder)) != NULL;)
+        is_done = !text_starts_with(file->d_name, prefix) || visit(system, file->d_name, until_ms);
+    if (folder != NULL)
+        closedir(folder);
+    return is_done;
+}
+
+static bool remove_file(struct system *system, const char *name, int64_t until_ms)
+{
+    (void)until_ms;
+    return unlinkat(system->folder_fd, name, 0) == 0;
+}
+
+/* lease.sh renews short leases without the lock; see renew.sh. */
+static bool await_renewal(struct system *system, const char *name, int64_t until_ms)
+{
+    char text[NAME_SIZE];
+    int64_t pid;
+    while (memory_read_line(system->folder_fd, name, text, sizeof(text)) == 0 &&
+           text_parse_int(text, 1, INT32_MAX, &pid) &&
+           (kill((pid_t)pid, 0) == 0 || errno == EPERM)) {
+        if (now_mono_ms() >= until_ms)
+            return false;
+        poll(NULL, 0, WAIT_STEP_MS);
+    }
+    if (text[0] != '\0') /* The number may be used again. */
+        remember(system, name, "");
+    return true;
+}
+
+static bool is_lease_program(int64_t pid)
+{
+    char path[NAME_SIZE], piece[4096];
+    const size_t overlap = strlen("ephor-lease");
+    size_t kept = 0;
+    bool is_found = false;
+    text_format(path, sizeof(path), "/proc/%" PRId64 "/cmdline", pid);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    for (ssize_t got; fd >= 0 && !is_found && (got = read(fd, piece + kept, sizeof(piece) - kept)) > 0;) {
+        size_t size = kept + (size_t)got;
+        is_found = memmem(piece, size, "ephor-lease", overlap) != NULL;
+        kept = size < overlap ? size : overlap;
+        memmove(piece, piece + size - kept, kept);
+    }
+    if (fd >= 0)
+        close(fd);
+    return is_found;
+}
+
+/* Each controller has one session; an earlier one has lost its connection. Another cluster may have
+ * a controller of the same name. */
+void memory_begin_session(struct system *system)
+{
+    const struct holder *holder = &system->holder;
+    char name[2 * NAME_SIZE], text[TEXT_SIZE];
+    int64_t pid;
+    for_each_file(system, "renewing.", await_renewal);
+    text_format(name, sizeof(name), "lease.%s", holder->controller);
+    memory_read_line(system->folder_fd, name, text, sizeof(text));
+    char *cluster = strchr(text, ' ');
+    if (cluster != NULL)
+        *cluster++ = '\0';
+    if ((cluster == NULL || strcmp(cluster, holder->cluster) == 0) &&
+        text_parse_int(text, 2, INT32_MAX, &pid) && pid != getpid() && is_lease_program(pid))
+        kill((pid_t)pid, SIGTERM);
+    text_format(text, sizeof(text), "%d %s", getpid(), holder->cluster);
+    remember(system, name, text);
+    /* These are created while there is room: a new leader needs them when there may be none. */
+    text_format(text, sizeof(text), "%" PRId64, holder->epoch);
+    if (holder->memory.word[0] == '\0')
+        remember(system, "word", text);
+    if (holder->memory.epoch[0] == '\0')
+        remember(system, "epoch", text);
+    if (holder->memory.cluster[0] == '\0')
+        remember(system, "cluster", "");
+}
+
+/* All that belongs to the previous cluster is forgotten before its name is. */
+void memory_record_leader(struct system *system)
+{
+    const struct holder *holder = &system->holder;
+    char epoch[NAME_SIZE], word[TEXT_SIZE], cluster[TEXT_SIZE];
+    text_format(epoch, sizeof(epoch), "%" PRId64, holder->line.epoch);
+    text_format(word, sizeof(word), "%s %s %" PRId64, epoch, holder->controller, holder->session);
+    text_format(cluster, sizeof(cluster), "%s %s", holder->cluster, holder->cluster_name);
+    bool is_recorded = (!holder->is_heir || for_each_file(system, "order.", remove_file)) &&
+                       remember(system, "epoch", epoch) && remember(system, "word", word) &&
+                       (holder->cluster[0] == '\0' || remember(system, "cluster", cluster) ||
+                        !holder->is_heir);
+    if (is_recorded && holder->is_heir)
+        unlinkat(system->folder_fd, "handover", 0);
+    if (!is_recorded)
+        fail(system, "cannot write " FOLDER ": is the disk full, or read-only?");
+    else if (!for_each_file(system, "renewing.", await_renewal))
+        fail(system, locked_text);
+}

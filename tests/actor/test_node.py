@@ -1,0 +1,209 @@
+#!/usr/bin/env python3
+"""ephor-node: the tests of the lease protocol in test_scripts.py, and those of what only it does. Run from the build
+directory."""
+import os
+import re
+import subprocess
+import sys
+import time
+
+sys.dont_write_bytecode = True
+import test_scripts as scripts  # noqa: E402
+from test_scripts import (BOOT, LONG, NS, Program, addresses, alive, claim, guarded, here, hold, lifetime,  # noqa: E402
+                          run_there, uptime, wait_for)
+
+SH = ["/bin/sh"]
+# These are about the programs that lease.sh starts, about its preparation for them, or about order.sh.
+OF_SHELL = re.compile("arping|reserved_names|is_announced|opened|grant_that_fails|confirmed_blindly|an_order|orders|"
+                      "arguments|umask|daemon|much_output")
+V4 = [f"10.10.{i // 250}.{i % 250 + 1}@eth0" for i in range(1000)]
+V6 = [f"fd00::1:{i + 1:x}@eth0" for i in range(120)]
+
+
+def words(sign, addresses_there):
+    return " ".join(sign + word for word in addresses_there)
+
+
+def repeat(seq, base, left=900):
+    return f"repeat {seq} 1 {BOOT} {base} {uptime() + left}"
+
+
+def acquire(p, wanted, **dates):
+    """As a leader does: what was confirmed is extended. Returns the number of the last line."""
+    held = set()
+    for seq in range(1, 200):
+        p.send(guarded(seq, 1, " ".join("~^"[word not in held] + word for word in wanted), **(dates or LONG)))
+        now = set(p.line(f"held {seq} ").split()[5:])
+        claim(now > held, f"line {seq} makes no progress: {len(held)}, then {len(now)}")
+        held = now
+        if held == set(wanted):
+            return seq
+    raise AssertionError("too many lines")
+
+
+def test_its_rules_are_those_of_the_shell(node):
+    def rules(shell):
+        here("nft", "flush", "ruleset")
+        p = Program(shell, "lease.sh")
+        p.send(guarded(1, 1, "^10.9.0.100@eth0 ^fe80::1@eth0", **LONG), hold(2, 1), "clock")
+        p.line("clock")
+        p.close()
+        return sorted(here("nft", "--terse", "list", "ruleset").stdout.split("table "))
+    ours, theirs = rules(node), rules(SH)
+    claim(ours == theirs and len(ours) == 4, f"{ours}\n{theirs}")
+
+
+def test_either_program_takes_over_without_a_gap(node):
+    wanted = ["10.9.0.100@eth0", "fd00::5@eth0", "fe80::1@eth0"]
+    programs = [Program(node, "lease.sh"), Program(SH, "lease.sh", "c2")]
+    acquire(programs[0], wanted)
+    for epoch in range(2, 6):
+        new, old = programs[(epoch + 1) % 2], programs[epoch % 2]
+        new.send(guarded(epoch, epoch, words("~", wanted), **LONG))
+        new.holds(epoch, *wanted)
+        old.send(hold(epoch, epoch - 1))
+        old.outranked(epoch, "is old")
+    successor = Program(node, "lease.sh", "c2")
+    claim(programs[1].any_line() is None, "the shell of its controller goes on")
+    Program(SH, "lease.sh", "c2").close()
+    claim(successor.any_line() is None, "a shell does not end it")
+    programs[0].close()
+
+
+def test_a_repeated_line_extends_and_never_creates(node):
+    p = Program(node, "lease.sh")
+    claim(p.ready.split()[4:] == ["nft", "ephor-node"], p.ready)
+    p.send(guarded(1, 1, "^10.9.0.100@eth0 ^10.9.0.101@eth0", left=300, cap=910), repeat(2, 1))
+    p.holds(1, "10.9.0.100@eth0", "10.9.0.101@eth0")
+    claim(re.fullmatch(rf"same 2 \d+ {BOOT} 1", p.any_line()), "the answer is not short")
+    claim(re.search(r"10\.9\.0\.101 timeout [89]s", alive()), alive())
+    here("nft", "delete element inet ephor1 alive4 { 10.9.0.101 }")
+    p.send(repeat(3, 1), repeat(4, 1))
+    p.holds(3, "10.9.0.100@eth0")
+    claim(p.any_line().startswith("same 4 ") and "10.9.0.101" not in addresses(), addresses())
+    for seq, line, why in ((5, repeat(5, 1, left=-1), "too late"), (6, repeat(6, 1, left=2000), "too far ahead"),
+                           (7, repeat(7, 2), "unknown line")):
+        p.send(line)
+        claim(why in p.line(f"refused {seq}"), line)
+    p.send(hold(8, 1, boot="another"), repeat(9, 8), repeat(10, 1))
+    claim(all("unknown line" in p.line(f"refused {seq}") for seq in (9, 10)), "a refused line is repeated")
+    p.close()
+
+
+def test_a_thousand_addresses_come_and_go(node):
+    p = Program(node, "lease.sh")
+    seq = acquire(p, V4)
+    claim(addresses().count("eth0:ephor") == alive().count("10.10.") == 1000, "some are missing")
+    held = V4
+    while len(held) > 1:
+        seq += 1
+        p.send(guarded(seq, 1, "~" + V4[0], **LONG))
+        before, held = len(held), p.line(f"held {seq} ").split()[5:]
+        claim(V4[0] in held and len(held) < before, f"{len(held)} of {before}")
+        claim(addresses().count("eth0:ephor") == len(held), "a release is confirmed too early")
+    claim(alive().count("10.10.") == 1, "guards stay open")
+    p.close()
+
+
+def test_many_ipv6_addresses_are_deleted_after_their_guards(node):
+    """Their lifetimes are longer, since Linux renews them slowly."""
+    p = Program(node, "lease.sh")
+    acquire(p, V6, left=100, cap=110)
+    claim(lifetime("fd00::1:1") > 3, addresses())
+    # The kernel would take far longer than the deadline of the test.
+    subprocess.run(["ip", "-n", NS, "addr", "change", "fd00::1:1/128", "dev", "eth0", "nodad", "valid_lft", "900",
+                    "preferred_lft", "0"], check=True)
+    p.process.stdin.close()
+    wait_for("they are gone", lambda: "fd00::1:" not in addresses(), 20)
+    claim(p.process.wait(10) == 0, "it failed")
+
+
+def test_the_addresses_of_a_new_leader_are_not_deleted(node):
+    old, new = Program(node, "lease.sh"), Program(node, "lease.sh", "c2")
+    acquire(old, V6, left=200, cap=210)
+    new.send(guarded(1, 2, words("~", V6), **LONG))
+    new.holds(1, *V6)
+    old.close()
+    claim(old.process.returncode == 0 and addresses().count("fd00::1:") == len(V6), addresses())
+    new.close()
+
+
+def test_a_grant_that_fails_leaves_no_older_one(node):
+    p = Program(node, "lease.sh")
+    p.send(hold(1, 1, "+10.9.0.100@eth0/keep"))
+    p.holds(1, "10.9.0.100@eth0")
+    here("nft", "add table inet ephor1; add set inet ephor1 alive4 { type ether_addr; }")
+    p.send(guarded(2, 1, "^10.9.0.100@eth0", **LONG) + " +10.9.0.101@eth9")
+    claim(p.any_line().startswith("guardless nftables does not work"), "it guards without its rules")
+    claim(p.any_line() == "unable 2 10.9.0.101@eth9 Cannot find device", "a missing device is not reported")
+    p.holds(2)
+    claim("10.9.0.100" not in addresses(), addresses())
+    p.close()
+
+
+def test_only_a_valid_lease_is_announced_and_at_a_limited_rate(node):
+    def announced():
+        return int(re.search(r"packets (\d+)", scripts.peer("nft", "list", "ruleset").stdout)[1])
+    scripts.make_peer()
+    try:
+        scripts.peer("nft", "table netdev t { chain c { type filter hook ingress device eth1 priority 0; "
+                     "arp operation reply counter; }; }")
+        p = Program(node, "lease.sh")
+        seq = acquire(p, V4[:201])
+        p.send(guarded(seq + 1, 1, words("~", V4[:200]), **LONG) + f" ~{V4[200]}/{uptime() + 30}")
+        p.holds(seq + 1, *V4[:201])
+        wait_for("one lease ends", lambda: V4[200].split("@")[0] + " " not in alive(), 5)
+        began = time.monotonic()
+        p.send(f"announce {V4[200]} {V4[999]}", "announce " + " ".join(V4[:200]))
+        wait_for("all are announced", lambda: announced() >= 200, 20)
+        claim(time.monotonic() - began > 0.35, "500 a second were exceeded")
+        p.close()
+        claim(announced() == 200, f"{announced()} were announced")
+    finally:
+        subprocess.run(["ip", "netns", "del", NS + "p"], check=True)
+
+
+def test_the_gate_limits_its_addresses(node):
+    run_there("mkdir /run/ephor/etc && cp /etc/ld.so.cache /run/ephor/etc && mount --bind /run/ephor/etc /etc")
+    p = Program([*node, "--gate"], "lease.sh")
+    p.send(hold(1, 1, "+10.9.0.100@eth0"))
+    claim("ephor-gate.conf is missing" in p.line("forbidden 1 10.9.0.100@eth0 "), "no reason")
+    p.close()
+    lines = ["address 10.9.0.100 eth0 # web", "\\taddress \"fd00::5\" eth0", "#address 10.9.0.101 eth0",
+             "address 10.9.0.102 eth0 more", "command 10.9.0.103 eth0", "address 10.9.0.104 eth1",
+             "address \"10.9.0.105 eth0"]
+    run_there("printf '" + "\\n".join(lines) + "' >/etc/ephor-gate.conf; chmod 644 /etc/ephor-gate.conf")
+    p = Program([*node, "--gate"], "lease.sh")
+    p.send(hold(1, 1, "+fd00::5@eth0 " + " ".join(f"+10.9.0.10{i}@eth0" for i in range(6)), **LONG))
+    claim(p.line("forbidden").endswith("has no line: address 10.9.0.101 eth0"), "no remedy")
+    p.holds(1, "10.9.0.100@eth0", "fd00::5@eth0")
+    run_there("chmod 666 /etc/ephor-gate.conf")
+    p.send(hold(2, 1, "=10.9.0.100@eth0", **LONG))
+    p.line("held 2")
+    wait_for("an unsafe file allows nothing", lambda: (p.send(hold(3, 1, "=10.9.0.100@eth0", **LONG)),
+                                                       len(p.line("held 3").split()) == 5)[1], 5)
+    p.close()
+
+
+def test_it_keeps_one_capability(node):
+    p = Program(node, "lease.sh")
+    with open(f"/proc/{p.process.pid}/status", encoding="ascii") as file:
+        status = dict(line.split(":\t") for line in file.read().splitlines() if ":\t" in line)
+    claim([int(status[key], 16) for key in ("CapPrm", "CapBnd", "NoNewPrivs")] == [1 << 12, 0, 1], status)
+    p.close()
+
+
+def test_a_controller_that_does_not_read_blocks_no_other(node):
+    deaf, other = Program(node, "lease.sh"), Program(node, "lease.sh", "c2")
+    seq = acquire(deaf, V4)
+    for _ in range(12):  # The answers are several times what a pipe holds.
+        deaf.send(guarded(seq + 1, 1, words("~", V4), **LONG))
+    other.send(guarded(1, 2, words("~", V4), **LONG))
+    other.holds(1, *V4)
+    other.close()
+    deaf.close()
+
+
+if __name__ == "__main__":
+    shared = {name: test for name, test in vars(scripts).items() if not OF_SHELL.search(name)}
+    sys.exit(scripts.main({**shared, **globals()}, [[os.path.abspath("ephor-node")]]))
