@@ -44,6 +44,7 @@ include orchestrator/machine/local.mk
 include orchestrator/sys/local.mk
 include checks/local.mk
 include actions/local.mk
+include actions/node/local.mk
 include orchestrator/consensus/local.mk
 include orchestrator/config/local.mk
 include orchestrator/supervisor/local.mk

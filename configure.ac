@@ -37,6 +37,7 @@ EPHOR_NEED([CAPNG], [libcap-ng >= 0.7], [libcap-ng-dev])
 EPHOR_NEED([ZLIB], [zlib], [zlib1g-dev])
 EPHOR_NEED([XXHASH], [libxxhash >= 0.8], [libxxhash-dev])
 EPHOR_NEED([LIBCONFIG], [libconfig >= 1.5], [libconfig-dev])
+EPHOR_NEED([NFTNL], [libnftnl >= 1.1 libmnl >= 1.0], [libnftnl-dev libmnl-dev])
 EPHOR_NEED([CHECK], [check >= 0.15], [check])
 
 dnl Client libraries of databases, for the shared objects in checks/modules/ alone.

@@ -17,6 +17,7 @@ struct channel {
     const char *name, *program; /* SSH */
     struct buf sent;            /* SSH: before the first answer, for a second try */
     bool has_answered, is_short;
+    size_t line_max;
     struct ssh_channel *ssh; /* one of the two */
     struct exec *exec;
     struct line {
@@ -199,7 +200,8 @@ struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *nam
         return NULL;
     channel->ops = ops;
     channel->data = data;
-    buf_init(&channel->lines[0].text, CHANNEL_LINE_MAX);
+    channel->line_max = program == channel_lease_program ? CHANNEL_LEASE_LINE_MAX : CHANNEL_LINE_MAX;
+    buf_init(&channel->lines[0].text, channel->line_max);
     buf_init(&channel->lines[1].text, CHANNEL_LINE_MAX);
     buf_init(&channel->sent, SSH_INPUT_MAX);
     channel->session = ssh;
@@ -222,13 +224,16 @@ bool channel_is_open(const struct channel *channel)
 
 bool channel_send(struct channel *channel, const char *line)
 {
-    char text[CHANNEL_LINE_MAX];
-    if (!text_format(text, sizeof(text), "%s\n", line))
-        return false;
-    if (channel->ssh != NULL && !channel->has_answered && !channel->is_short)
-        buf_text(&channel->sent, text);
-    return channel->ssh != NULL ? ssh_write(channel->ssh, text, strlen(text))
-                                : exec_write(channel->exec, text, strlen(text)) == ERR_OK;
+    struct buf text;
+    buf_init(&text, channel->line_max - 1);
+    bool is_sent = buf_format(&text, "%s\n", line) == ERR_OK;
+    if (is_sent && channel->ssh != NULL && !channel->has_answered && !channel->is_short)
+        buf_text(&channel->sent, text.data);
+    is_sent = is_sent && (channel->ssh != NULL
+                              ? ssh_write(channel->ssh, text.data, text.size)
+                              : exec_write(channel->exec, text.data, text.size) == ERR_OK);
+    buf_close(&text);
+    return is_sent;
 }
 
 void channel_close(struct channel *channel)

@@ -10,7 +10,10 @@
 #include <stdbool.h>
 #include <string.h>
 
-enum { CHANNEL_LINE_MAX = 4096 };
+enum {
+    CHANNEL_LINE_MAX = 4096,
+    CHANNEL_LEASE_LINE_MAX = 1 << 20, /* Such a line names all addresses of a node. */
+};
 
 struct channel;
 

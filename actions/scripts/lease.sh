@@ -42,6 +42,12 @@
 PATH=/usr/sbin:/usr/bin:/sbin:/bin; export PATH
 LC_ALL=C; export LC_ALL
 umask 077
+# Where ephor-node is installed and runs, it replaces this loop. It needs root.
+for program in /usr/libexec/ephor/ephor-node /usr/local/lib/ephor/ephor-node; do
+    if [ -O / ] && [ -x $program ] && $program --version >/dev/null 2>&1; then
+        exec $program ${gate_conf:+--gate} ephor-lease
+    fi
+done
 dir=/run/ephor
 label=ephor
 boot= ; read -r boot </proc/sys/kernel/random/boot_id

@@ -9,7 +9,7 @@
 #
 # LAB_PREFIX (default "ephor") begins the names of all namespaces, so that labs can run side by
 # side; /run/PREFIX-lab tells the folder and the processes of the lab that is up. LAB_PATIENCE is how
-# many seconds a node has to start (40).
+# many seconds a node has to start (40). LAB_NODE_PROGRAM names an ephor-node for the nodes.
 set -euo pipefail
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 export PATH LC_ALL=C
@@ -223,6 +223,7 @@ http {
     scgi_temp_path /run/node/tmp/scgi;
     server {
         listen 0.0.0.0:80;
+        listen [::]:80;
         default_type text/plain;
         location / {
             return 200 "this is n$1\n";
@@ -256,6 +257,7 @@ TEXT
     printf 'root:*:19000:0:99999:7:::\n' >"$dir/n$1/shadow"
     chmod 600 "$dir/n$1/shadow" "$dir/n$1/authorized_keys"
     install -m 755 "$here/nginx-ctl" "$here/node-init" "$dir/n$1/"
+    [ ! -x "${LAB_NODE_PROGRAM:-}" ] || install "$LAB_NODE_PROGRAM" "$dir/n$1/ephor-node"
     write_nginx "$1"
 }
 

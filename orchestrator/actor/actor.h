@@ -11,7 +11,7 @@
 #include "orchestrator/sys/link.h"
 #include "orchestrator/sys/process.h"
 
-enum { CHECKERS_MAX = 8 };
+enum { CHECKERS_MAX = 8, GRANT_BUCKETS = 1024 };
 
 struct actor;
 struct actor_node;
@@ -29,7 +29,7 @@ struct actor {
     struct checker_link checkers[CHECKERS_MAX];
     struct actor_node *nodes;
     struct pending_order *pending;
-    struct grant *grants;
+    struct grant *grants[GRANT_BUCKETS]; /* hashed by address */
     struct identity *identities;
     struct login_test *login_tests;
     Ephor__Secret **secrets; /* files that the policy names */
@@ -51,7 +51,7 @@ struct actor {
     struct remote_check *strays; /* that no policy here knows yet */
     struct remote_check *asked;  /* of fence devices */
     struct roll_command *roll_commands;
-    struct report *reports;
+    struct report *reports, *last_report; /* The latter is NULL if it is not known. */
     uint64_t sequence;
     struct timer *resend;
     struct timer *expiry; /* of the next lease that a release waits for */

@@ -37,6 +37,8 @@ bool lease_channel_open(struct actor_node *node)
     struct actor *actor = node->actor;
     node->seq = node->answered_seq = 0;
     node->chatter = 0;
+    node->base.seq = 0;
+    node->has_held = false;
     node->sent_ms = now_mono_ms();
     for (struct pending_order *pending = actor->pending; pending != NULL; pending = pending->next)
         if (strcmp(pending->node, node->name) == 0)

@@ -13,9 +13,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+static struct grant **bucket_of(struct actor *actor, const char *address)
+{
+    unsigned sum = 0;
+    for (; *address != '\0'; address++)
+        sum = sum * 31 + (unsigned char)*address;
+    return &actor->grants[sum % GRANT_BUCKETS];
+}
+
 static struct grant *grant_of(struct actor *actor, const char *node, const char *address)
 {
-    for (struct grant *grant = actor->grants; grant != NULL; grant = grant->next)
+    for (struct grant *grant = *bucket_of(actor, address); grant != NULL; grant = grant->next)
         if (strcmp(grant->node, node) == 0 && strcmp(grant->address, address) == 0)
             return grant;
     return NULL;
@@ -39,8 +47,8 @@ void leases_promise(struct actor_node *node, const struct pending_order *pending
         PRE(grant != NULL);
         text_copy(grant->node, sizeof(grant->node), node->name);
         text_copy(grant->address, sizeof(grant->address), pending->address);
-        grant->next = actor->grants;
-        actor->grants = grant;
+        grant->next = *bucket_of(actor, pending->address);
+        *bucket_of(actor, pending->address) = grant;
     }
     if (end_ms > grant->end_ms)
         grant->end_ms = end_ms;
@@ -76,9 +84,11 @@ int64_t leases_end_ms(const struct pending_order *pending)
 
 void leases_close(struct actor *actor)
 {
-    while (actor->grants != NULL) {
-        struct grant *grant = actor->grants;
-        actor->grants = grant->next;
-        free(grant);
+    for (size_t i = 0; i < GRANT_BUCKETS; i++) {
+        while (actor->grants[i] != NULL) {
+            struct grant *grant = actor->grants[i];
+            actor->grants[i] = grant->next;
+            free(grant);
+        }
     }
 }

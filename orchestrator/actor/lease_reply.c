@@ -24,13 +24,32 @@ enum {
     CHATTER_MAX = 3,      /* lines in the log for what a node says beside the protocol, a channel */
 };
 
+static int by_text(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
 static bool node_holds(const struct actor_node *node, const char *address)
 {
-    const char *at = node->held;
-    for (size_t i = 0; i < node->held_count; i++, at += strlen(at) + 1)
-        if (strcmp(at, address) == 0)
-            return true;
-    return false;
+    return node->held_count > 0 &&
+           bsearch(&address, node->held, node->held_count, sizeof(char *), by_text) != NULL;
+}
+
+static void keep_held(struct actor_node *node, const char *words)
+{
+    size_t room = 1, size = strlen(words) + 1;
+    char *save = NULL;
+    for (const char *at = words; (at = strchr(at, ' ')) != NULL; at++)
+        room++;
+    free(node->held);
+    node->held = malloc(room * sizeof(char *) + size);
+    PRE(node->held != NULL);
+    node->held_count = 0;
+    node->has_held = true;
+    char *copy = memcpy(node->held + room, words, size);
+    for (char *word = strtok_r(copy, " ", &save); word != NULL; word = strtok_r(NULL, " ", &save))
+        node->held[node->held_count++] = word;
+    qsort(node->held, node->held_count, sizeof(char *), by_text);
 }
 
 void lease_reply_done(struct pending_order *pending, Ephor__Result result)
@@ -115,8 +134,8 @@ static void refuse_holds(struct actor_node *node, const char *address, Ephor__Re
             outbox_outcome(actor, pending, result, text);
 }
 
-/* held SEQ UPTIME BOOT EPOCH ADDR@DEV ... */
-static bool read_held(struct actor_node *node, char *rest)
+/* held SEQ UPTIME BOOT EPOCH ADDR@DEV ...; "same" stands for the addresses of the previous one. */
+static bool read_held(struct actor_node *node, char *rest, bool is_same)
 {
     char *save = NULL;
     const char *words[4];
@@ -127,16 +146,8 @@ static bool read_held(struct actor_node *node, char *rest)
         !text_parse_int(words[1], 0, INT64_MAX / 16, &uptime_cs) || strlen(words[2]) >= BOOT_SIZE)
         return false;
     int64_t now_ms = now_mono_ms();
-    free(node->held);
-    char *at = node->held = strdup(save);
-    PRE(at != NULL);
-    node->held_count = 0;
-    for (const char *word = strtok_r(NULL, " ", &save); word != NULL;
-         word = strtok_r(NULL, " ", &save)) {
-        memcpy(at, word, strlen(word) + 1);
-        at += strlen(word) + 1;
-        node->held_count++;
-    }
+    if (!is_same)
+        keep_held(node, save);
     short_lease_note_answer(node, (uint64_t)seq >= node->seq);
     node_clock_compare(node, uptime_cs, words[2]);
     node->uptime_cs = uptime_cs;
@@ -158,9 +169,13 @@ static bool read_held(struct actor_node *node, char *rest)
     return true;
 }
 
-/* ... nft, or - and why not */
+/* nft|- [ephor-node] [WHY-NOT] */
 static void read_guard(struct actor_node *node, const char *guard, const char *why)
 {
+    static const char program[] = "ephor-node";
+    node->has_program = why != NULL && text_starts_with(why, program);
+    if (node->has_program)
+        why += strlen(program) + strspn(why + strlen(program), " ");
     bool can = strcmp(guard, "nft") == 0;
     node->guard = can ? EPHOR__GUARD__GUARD_NFT : EPHOR__GUARD__GUARD_NONE;
     text_copy(node->guard_text, sizeof(node->guard_text), why == NULL ? "" : why);
@@ -349,11 +364,13 @@ static void read_error(struct actor_node *node, const char *text)
 
 void lease_reply_parse(struct actor_node *node, const char *line)
 {
-    char copy[CHANNEL_LINE_MAX + 1];
-    text_copy(copy, sizeof(copy), line);
+    char *copy = strdup(line);
+    PRE(copy != NULL);
     bool is_good = true;
     if (text_starts_with(copy, "held "))
-        is_good = read_held(node, copy + 5);
+        is_good = read_held(node, copy + 5, false);
+    else if (text_starts_with(copy, "same "))
+        is_good = node->has_program && node->has_held && read_held(node, copy + 5, true);
     else if (text_starts_with(copy, "ready "))
         is_good = node->phase == NODE_OPENING && read_clock(node, copy + 6);
     else if (text_starts_with(copy, "clock "))
@@ -388,6 +405,7 @@ void lease_reply_parse(struct actor_node *node, const char *line)
         text_format(node->problem, sizeof(node->problem), "%.80s; " CHANNEL_SUDO_ADVICE, copy);
     else if (node->chatter++ < CHATTER_MAX)
         log_warning("lease", "%s sent an unexpected line: %.200s", node->name, copy);
+    free(copy);
     if (!is_good)
         node_lost(node, "its lease channel does not speak the protocol");
 }

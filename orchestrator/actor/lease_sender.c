@@ -11,6 +11,7 @@
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/pending_order.h"
+#include "orchestrator/base/buf.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
@@ -45,10 +46,11 @@ static bool is_hold_of(const struct pending_order *pending, const struct actor_n
     return pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD);
 }
 
-/* Does it come to this node as soon as another one has let go of it? */
+/* Should this node prepare its guard for it? ephor-node opens one too quickly to gain from that. */
 static bool is_coming_to(const struct pending_order *pending, const struct actor_node *node)
 {
-    return pending->kind == EPHOR__ORDER_KIND__RELEASE && strcmp(pending->heir, node->name) == 0;
+    return pending->kind == EPHOR__ORDER_KIND__RELEASE && !node->has_program &&
+           strcmp(pending->heir, node->name) == 0;
 }
 
 /* Does a line have to prolong it? */
@@ -166,22 +168,21 @@ void lease_sender_doubt(struct actor_node *node, bool is_doubted)
  * front it has to ask first whether somebody else has it; " !ADDRESS@DEV/UNTIL" opens the guard;
  * " -ADDRESS@DEV" is to be gone. */
 static void hold_word(const struct actor_node *node, const struct pending_order *pending,
-                      uint32_t lease_ms, char word[HOLD_WORD_SIZE])
+                      int64_t until_cs, char word[HOLD_WORD_SIZE])
 {
     if (pending_is_for_node(pending, node, EPHOR__ORDER_KIND__RELEASE)) {
         text_format(word, HOLD_WORD_SIZE, " -%s", pending->address);
         return;
     }
     if (is_coming_to(pending, node)) {
-        text_format(word, HOLD_WORD_SIZE, " !%s/%" PRId64, pending->address,
-                    lease_until_cs(node->uptime_cs, lease_ms));
+        text_format(word, HOLD_WORD_SIZE, " !%s/%" PRId64, pending->address, until_cs);
         return;
     }
     bool acquires = pending->acquire && !pending->is_held && node_boot_is_logged(node);
     const char *probe = acquires && pending->probe ? "?" : "";
     if (pending->guarded)
         text_format(word, HOLD_WORD_SIZE, " %s%c%s/%" PRId64, probe, acquires ? '^' : '~',
-                    pending->address, lease_until_cs(node->uptime_cs, lease_ms));
+                    pending->address, until_cs);
     else
         text_format(word, HOLD_WORD_SIZE, " %s%c%s%s", probe, acquires ? '+' : '=',
                     pending->address, pending->is_kept ? "/keep" : "");
@@ -202,27 +203,44 @@ static int turn_of(const struct pending_order *pending, const struct actor_node 
                                                                                    : TURNS;
 }
 
-/* As far as they fit; a newline has to, too. */
-static void add_words(struct actor_node *node, int turn, uint32_t bare_ms, bool is_short,
-                      char line[CHANNEL_LINE_MAX])
+/* The line behind its number, dated by `uptime_cs`. Marks the orders that it names. */
+static void compose_hold(const struct actor_node *node, int64_t uptime_cs, bool is_short,
+                         struct buf *line)
 {
-    size_t used = strlen(line);
+    uint32_t bare_ms, longest_ms;
     char word[HOLD_WORD_SIZE];
+    leases_of(node, &bare_ms, &longest_ms);
+    buf_clear(line);
+    buf_format(line, "%" PRIu64 " %s %" PRId64 " %" PRId64, node->actor->term, node->boot,
+               lease_until_cs(uptime_cs, bare_ms), (int64_t)longest_ms / 10 + CAP_SLACK_CS);
+    for (int turn = 0; turn < TURNS; turn++) {
+        for (struct pending_order *pending = node->actor->pending; pending != NULL;
+             pending = pending->next) {
+            pending->is_in_line &= turn > 0;
+            if (turn_of(pending, node) != turn)
+                continue;
+            hold_word(node, pending, lease_until_cs(uptime_cs, short_lease_of(pending, is_short)),
+                      word);
+            pending->is_in_line = buf_text(line, word) == ERR_OK;
+        }
+    }
+    if (line->failed)
+        log_error("hold", "%s has more addresses than fit into one line of the lease protocol",
+                  node->name);
+}
+
+/* Returns whether the line only extends. */
+static bool note_hold(struct actor_node *node, bool is_short)
+{
+    uint32_t bare_ms, longest_ms;
+    bool only_extends = true;
+    leases_of(node, &bare_ms, &longest_ms);
     for (struct pending_order *pending = node->actor->pending; pending != NULL;
          pending = pending->next) {
-        if (turn_of(pending, node) != turn)
+        if (!pending->is_in_line)
             continue;
         uint32_t lease_ms = short_lease_of(pending, is_short);
-        hold_word(node, pending, lease_ms, word);
-        if (used + strlen(word) + 2 > CHANNEL_LINE_MAX) {
-            log_error("hold",
-                      "%s has more addresses than fit into one line of the lease protocol: %s has "
-                      "to wait",
-                      node->name, pending->address);
-            return;
-        }
-        memcpy(line + used, word, strlen(word) + 1);
-        used += strlen(word);
+        only_extends &= turn_of(pending, node) == TURN_STAYS;
         if (is_coming_to(pending, node)) {
             pending->heir_seq = pending->heir_seq == 0 ? node->seq : pending->heir_seq;
             continue;
@@ -230,9 +248,10 @@ static void add_words(struct actor_node *node, int turn, uint32_t bare_ms, bool 
         pending->sent_lease_ms = lease_ms;
         if (pending->first_seq == 0)
             pending->first_seq = node->seq;
-        if (turn != TURN_LEAVES)
+        if (pending->kind == EPHOR__ORDER_KIND__HOLD)
             leases_promise(node, pending, pending->guarded ? lease_ms : bare_ms);
     }
+    return only_extends;
 }
 
 /* On each channel, before anything else that changes something. */
@@ -267,22 +286,47 @@ bool lease_sender_introduce(struct actor_node *node)
     return channel_send(node->lease, line);
 }
 
+/* Would the line be the same as an earlier one, apart from the node's time? */
+static bool can_repeat(const struct actor_node *node, bool is_short, struct buf *text)
+{
+    if (node->base.seq == 0)
+        return false;
+    compose_hold(node, node->base.uptime_cs, is_short, text);
+    return strcmp(buf_string(text), node->base.text) == 0;
+}
+
+static void keep_base(struct actor_node *node, const char *text)
+{
+    free(node->base.text);
+    node->base.text = text == NULL ? NULL : strdup(text);
+    node->base.seq = node->base.text == NULL ? 0 : node->seq;
+    node->base.uptime_cs = node->uptime_cs;
+}
+
 static void send_hold(struct actor_node *node, bool is_short)
 {
-    struct actor *actor = node->actor;
+    struct buf text, line;
     uint32_t bare_ms, longest_ms;
-    char line[CHANNEL_LINE_MAX];
+    buf_init(&text, CHANNEL_LEASE_LINE_MAX - HOLD_WORD_SIZE);
+    buf_init(&line, CHANNEL_LEASE_LINE_MAX);
     introduce_cluster(node);
-    leases_of(node, &bare_ms, &longest_ms);
     node->has_news = false;
     node->seq++;
-    text_format(line, sizeof(line), "hold %" PRIu64 " %" PRIu64 " %s %" PRId64 " %" PRId64,
-                node->seq, actor->term, node->boot, lease_until_cs(node->uptime_cs, bare_ms),
-                (int64_t)longest_ms / 10 + CAP_SLACK_CS);
-    for (int turn = 0; turn < TURNS; turn++)
-        add_words(node, turn, bare_ms, is_short, line);
-    send_line(node, line);
+    if (can_repeat(node, is_short, &text)) {
+        leases_of(node, &bare_ms, &longest_ms);
+        note_hold(node, is_short);
+        buf_format(&line, "repeat %" PRIu64 " %" PRIu64 " %s %" PRIu64 " %" PRId64, node->seq,
+                   node->actor->term, node->boot, node->base.seq,
+                   lease_until_cs(node->uptime_cs, bare_ms));
+    } else {
+        compose_hold(node, node->uptime_cs, is_short, &text);
+        keep_base(node, note_hold(node, is_short) && node->has_program ? buf_string(&text) : NULL);
+        buf_format(&line, "hold %" PRIu64 " %s", node->seq, buf_string(&text));
+    }
+    send_line(node, buf_string(&line));
     short_lease_note_line(node, is_short);
+    buf_close(&text);
+    buf_close(&line);
 }
 
 /* What was heard last is too old to date a lease, since this process slept or the way is slow. */
@@ -303,7 +347,7 @@ static int64_t heir_wait_ms(const struct actor_node *node)
             continue;
         const struct actor_node *heir = actor_find_node(node->actor, pending->heir);
         int64_t left_ms = pending->since_ms + HEIR_MS - now_mono_ms();
-        if (heir != NULL && heir->phase == NODE_OPEN && left_ms > 0 &&
+        if (heir != NULL && heir->phase == NODE_OPEN && !heir->has_program && left_ms > 0 &&
             (pending->heir_seq == 0 || heir->answered_seq < pending->heir_seq))
             return left_ms;
     }

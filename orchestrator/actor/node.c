@@ -100,6 +100,7 @@ static void free_node(struct actor_node *node)
     timer_free(node->retry);
     timer_free(node->beat);
     free(node->held);
+    free(node->base.text);
     free(node->host_key);
     free(node);
 }
@@ -201,7 +202,6 @@ void nodes_follow(struct actor *actor)
         if (node->phase <= NODE_WARM)
             continue;
         node->phase = NODE_WARM;
-        node->held_count = 0;
         lease_sender_arm(node);
         node_send_status(node);
     }

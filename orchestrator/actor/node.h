@@ -77,8 +77,15 @@ struct actor_node {
     bool has_news;                  /* orders changed while it was at a hold line */
     int64_t uptime_cs, received_ms; /* U and R: the node's clock, and when we heard it */
     char boot[BOOT_SIZE];
-    char *held; /* ADDRESS@INTERFACE, with a NUL behind each; NULL: nothing yet */
+    char **held; /* ADDRESS@INTERFACE, sorted, in one block with their texts; NULL: nothing yet */
     size_t held_count;
+    bool has_held;    /* They were reported on this channel. */
+    bool has_program; /* The channel leads to ephor-node, and not to the shell. */
+    struct {          /* The newest "hold", if "repeat" can refer to it. */
+        uint64_t seq; /* 0: there is none */
+        int64_t uptime_cs;
+        char *text; /* behind its number */
+    } base;
     int64_t rtt_us;
     bool is_stale;           /* U is too old to date a lease: the node was asked for the time */
     int64_t doubted_ms;      /* when U was heard, and this machine may have been paused before */

@@ -21,7 +21,6 @@ void node_send_status(struct actor_node *node)
 {
     Ephor__NodeChannel state = EPHOR__NODE_CHANNEL__INIT;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
-    char *holding[CHANNEL_LINE_MAX / 2], *at = node->held;
     char text[2 * TEXT_SIZE] = "connecting";
     const char *transport = node->is_local ? "local" : "ssh";
     if (node->told == REACH_TOLD_DOWN)
@@ -29,20 +28,19 @@ void node_send_status(struct actor_node *node)
     else if (node->claimed[0] != '\0')
         text_copy(text, sizeof(text), node->claimed);
     else if (node->phase == NODE_OPEN || node->phase == NODE_ASKING)
-        text_format(text, sizeof(text), "%s%s%s%s%s", transport,
+        text_format(text, sizeof(text), "%s%s%s%s%s%s", transport,
+                    node->has_program ? " with ephor-node" : "",
                     node->guard == EPHOR__GUARD__GUARD_NONE ? "; addresses are not guarded: " : "",
                     node->guard_text, node->has_old_gate ? "; " : "",
                     node->has_old_gate ? OLD_GATE : "");
     else if (node->phase == NODE_WARM)
         text_copy(text, sizeof(text), "standing by");
-    for (size_t i = 0; i < node->held_count; i++, at += strlen(at) + 1)
-        holding[i] = at;
     state.node = node->name;
     state.up = node->phase >= NODE_WARM && node->told != REACH_TOLD_DOWN;
     state.text = text;
     state.rtt_us = node->rtt_us;
-    state.holding = holding;
-    state.n_holding = node->held_count;
+    state.holding = node->held;
+    state.n_holding = node->phase > NODE_WARM ? node->held_count : 0;
     m.body_case = EPHOR__MESSAGE__BODY_NODE_CHANNEL;
     m.node_channel = &state;
     link_send(node->actor->status, &m, -1);

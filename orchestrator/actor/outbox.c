@@ -32,12 +32,12 @@ static void send_report(struct actor *actor, struct report *report)
 
 static void add_report(struct actor *actor, const Ephor__Fact *fact)
 {
-    struct report **end = &actor->reports;
+    struct report **end = actor->last_report == NULL ? &actor->reports : &actor->last_report->next;
     struct report *report = calloc(1, sizeof(*report));
     PRE(report != NULL);
     while (*end != NULL)
         end = &(*end)->next;
-    *end = report;
+    *end = actor->last_report = report;
     report->sequence = ++actor->sequence;
     report->fact = message_copy(fact);
     send_report(actor, report);
@@ -66,8 +66,10 @@ void outbox_outcome(struct actor *actor, struct pending_order *pending, Ephor__R
     add_report(actor, &fact);
 }
 
-static void free_report(struct report *report)
+static void free_report(struct actor *actor, struct report *report)
 {
+    if (actor->last_report == report)
+        actor->last_report = NULL;
     ephor__fact__free_unpacked(report->fact, NULL);
     free(report);
 }
@@ -83,7 +85,7 @@ static void drop_reach(struct actor *actor, const char *node)
             continue;
         }
         *at = report->next;
-        free_report(report);
+        free_report(actor, report);
     }
 }
 
@@ -132,7 +134,7 @@ void outbox_positions(struct actor *actor, Ephor__Positions *positions)
         if (report->fact->body_case == EPHOR__FACT__BODY_POSITIONS &&
             strcmp(report->fact->positions->service, positions->service) == 0) {
             *at = report->next;
-            free_report(report);
+            free_report(actor, report);
             break;
         }
     }
@@ -177,7 +179,7 @@ struct actor_node *outbox_on_proposed(struct actor *actor, const Ephor__Proposed
     }
     *at = report->next;
     struct actor_node *node = note_boot(actor, report->fact);
-    free_report(report);
+    free_report(actor, report);
     return node;
 }
 
@@ -193,6 +195,6 @@ void outbox_close(struct actor *actor)
     while (actor->reports != NULL) {
         struct report *report = actor->reports;
         actor->reports = report->next;
-        free_report(report);
+        free_report(actor, report);
     }
 }

@@ -35,6 +35,7 @@ struct pending_order { /* an order of the newest list, and what was done about i
     Ephor__Order *order;      /* a copy, of commands and programs; NULL: HOLD, RELEASE */
     int64_t since_ms;         /* when it came */
     bool is_listed;           /* scratch while a list is merged */
+    bool is_in_line;          /* scratch while a hold line is composed */
     bool is_reported;         /* the outcome went to the outbox */
     Ephor__Result told;       /* with is_reported: the newest outcome that was */
     bool is_held;             /* HOLD: a `held` has named it */

@@ -25,20 +25,44 @@ static void free_pending(struct pending_order *pending)
     free(pending);
 }
 
-static const char *object_of(const Ephor__Order *order)
+struct order_key { /* What makes an order of a new list the same as a pending one. */
+    Ephor__OrderKind kind;
+    uint64_t id;
+    const char *node, *object;
+    struct pending_order *pending;
+};
+
+static int by_key(const void *a, const void *b)
 {
-    return order->vip[0] != '\0' ? order->vip : order->service;
+    const struct order_key *x = a, *y = b;
+    if (x->id != y->id)
+        return x->id < y->id ? -1 : 1;
+    int order = x->kind != y->kind ? (int)x->kind - (int)y->kind : strcmp(x->object, y->object);
+    return order != 0 ? order : strcmp(x->node, y->node);
 }
 
-static struct pending_order *find_pending(const struct actor *actor, const Ephor__Order *order)
+/* Returns them sorted, for the caller to free. */
+static struct order_key *list_keys(const struct actor *actor, size_t *count)
 {
-    for (struct pending_order *pending = actor->pending; pending != NULL; pending = pending->next)
-        if (pending->kind == order->kind && pending->id == order->id &&
-            strcmp(pending->node, order->node) == 0 &&
-            strcmp(pending->vip[0] != '\0' ? pending->vip : pending->service, object_of(order)) ==
-                0)
-            return pending;
-    return NULL;
+    *count = 0;
+    for (const struct pending_order *p = actor->pending; p != NULL; p = p->next)
+        (*count)++;
+    struct order_key *keys = calloc(*count + 1, sizeof(*keys)), *key = keys;
+    PRE(keys != NULL);
+    for (struct pending_order *p = actor->pending; p != NULL; p = p->next)
+        *key++ = (struct order_key){p->kind, p->id, p->node,
+                                    p->vip[0] != '\0' ? p->vip : p->service, p};
+    qsort(keys, *count, sizeof(*keys), by_key);
+    return keys;
+}
+
+static struct pending_order *find_pending(const struct order_key *keys, size_t count,
+                                          const Ephor__Order *order)
+{
+    const struct order_key key = {order->kind, order->id, order->node,
+                                  order->vip[0] != '\0' ? order->vip : order->service, NULL};
+    const struct order_key *found = bsearch(&key, keys, count, sizeof(key), by_key);
+    return found == NULL ? NULL : found->pending;
 }
 
 /* What is said of an address. That its time has ended may not be enough any more. */
@@ -123,12 +147,14 @@ static void wait_for_next_answer(struct pending_order *pending)
 void pending_orders_take(struct actor *actor, const Ephor__Orders *orders)
 {
     bool is_new_term = actor->orders_term != orders->term;
+    size_t key_count;
+    struct order_key *keys = list_keys(actor, &key_count);
     actor->orders_term = orders->term;
     for (struct pending_order *pending = actor->pending; pending != NULL; pending = pending->next)
         pending->is_listed = false;
     for (size_t i = 0; i < orders->n_orders; i++) {
         const Ephor__Order *order = orders->orders[i];
-        struct pending_order *pending = find_pending(actor, order);
+        struct pending_order *pending = find_pending(keys, key_count, order);
         if (pending == NULL)
             pending = add_pending(actor, order);
         else if (is_new_term)
@@ -146,6 +172,7 @@ void pending_orders_take(struct actor *actor, const Ephor__Orders *orders)
         announce_missed(pending, order->missed);
         provider_take(pending, order->provider);
     }
+    free(keys);
     drop_unlisted(actor);
     lease_sender_beat_all(actor);
     commands_run(actor);

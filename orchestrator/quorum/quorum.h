@@ -67,7 +67,7 @@ struct quorum {
     int64_t base_at_ms, base_mono_ms; /* core time runs from here while leading */
     uint64_t reported_term;           /* the leader fact of this term is in the log */
     bool is_tick_proposed;
-    struct timer *tick;
+    struct timer *tick, *orders;
 
     bool is_storage_ok;
     char storage_text[ERR_TEXT_SIZE];

@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 enum {
-    SSH_INPUT_MAX = 256 << 10, /* bytes that may wait to be written on one channel */
+    SSH_INPUT_MAX = 4 << 20, /* bytes that may wait to be written on one channel */
     SSH_CHANNELS_MAX = 9,      /* below sshd's MaxSessions of 10 */
 };
 

@@ -7,8 +7,8 @@
  * or the end of standard input) one line of JSON: the longest time
  * between two attempts that succeeded with none in between that did, by when they were begun; and
  * when that began, in CLOCK_MONOTONIC. */
-#include <arpa/inet.h>
 #include <errno.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <signal.h>
@@ -48,17 +48,17 @@ static double now_ms(void)
     return (double)t.tv_sec * 1000.0 + (double)t.tv_nsec / 1e6;
 }
 
-static void begin(const struct sockaddr_in *address)
+static void begin(const struct addrinfo *address)
 {
     const struct linger at_once = {.l_onoff = 1};
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     tried++;
     if (fd < 0 || last - first == ATTEMPTS_MAX)
         exit(EXIT_FAILED);
     setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
     attempts[last % ATTEMPTS_MAX] = (struct attempt){.fd = fd, .begun_ms = now_ms()};
     good[last % ATTEMPTS_MAX] = -1;
-    if (connect(fd, (const struct sockaddr *)address, sizeof(*address)) != 0 &&
+    if (connect(fd, address->ai_addr, address->ai_addrlen) != 0 &&
         errno != EINPROGRESS) { /* no route, for example */
         close(fd);
         attempts[last % ATTEMPTS_MAX].fd = -1;
@@ -109,7 +109,8 @@ static void collect(double timeout_ms)
 
 int main(int argc, char **argv)
 {
-    struct sockaddr_in address = {.sin_family = AF_INET};
+    const struct addrinfo numeric = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV};
+    struct addrinfo *address = NULL;
     struct sigaction action = {.sa_handler = on_signal};
     struct timespec next;
     long interval_us = INTERVAL_US, timeout_ms = TIMEOUT_MS;
@@ -122,11 +123,10 @@ int main(int argc, char **argv)
     }
     if (optind + 2 != argc || interval_us < 500 || interval_us > 999999 || timeout_ms < 1 ||
         timeout_ms * 1000 / interval_us >= ATTEMPTS_MAX ||
-        inet_pton(AF_INET, argv[optind], &address.sin_addr) != 1) {
+        getaddrinfo(argv[optind], argv[optind + 1], &numeric, &address) != 0) {
         fputs("usage: vippoll [-i MICROSECONDS] [-t MILLISECONDS] ADDRESS PORT\n", stderr);
         return EXIT_FAILED;
     }
-    address.sin_port = htons((uint16_t)strtol(argv[optind + 1], NULL, 10));
     sigaction(SIGTERM, &action, NULL);
     sigaction(SIGINT, &action, NULL);
     puts("{\"started\":true}");
@@ -135,7 +135,7 @@ int main(int argc, char **argv)
     while (!is_ended) {
         struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
         char ignored[64];
-        begin(&address);
+        begin(address);
         collect((double)timeout_ms);
         if (poll(&input, 1, 0) > 0 && read(input.fd, ignored, sizeof(ignored)) <= 0)
             break;
@@ -146,6 +146,7 @@ int main(int argc, char **argv)
     }
     for (; first != last; usleep(1000)) /* those under way count, too */
         collect((double)timeout_ms);
+    freeaddrinfo(address);
     printf("{\"tried\":%llu,\"succeeded\":%llu,\"longest_outage_ms\":%.1f,\"silent_ms\":%.1f,"
            "\"outage_began_ms\":%.1f}\n",
            (unsigned long long)tried, (unsigned long long)succeeded, longest_ms,
