@@ -351,8 +351,9 @@ static enum holder_need end_renewing(struct holder *holder)
             lease->valid_until_ms = lease->until_ms;
         /* The kernel counts from when it got the lifetime, so that is set again. */
         lease->is_done = !is_late;
-        lease->is_doomed = is_late && (holder->tries + 1 >= TRIES_MAX ||
-                                       lease->until_ms - holder->now_ms < 1000);
+        lease->is_doomed = is_late ? holder->tries + 1 >= TRIES_MAX ||
+                                         lease->until_ms - holder->now_ms < 1000
+                                   : lease->error != NULL && holder->tries > 0;
     }
     holder->tries = is_late ? holder->tries + 1 : 0;
     clear_changes(holder);

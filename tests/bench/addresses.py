@@ -143,7 +143,7 @@ class Ephor(Contender):
                 start = file.read().split("nodes : {")[0]
                 file.seek(0)
                 file.truncate()
-                file.write(start + ('profile = "fast";\n' if is_fast else "") + """
+                file.write(start + ('recovery : { profile = "fast"; };\n' if is_fast else "") + """
 nodes : { n1 : { address = "10.77.0.11"; }; n2 : { address = "10.77.0.12"; }; };
 checks : { tcp : { type = "tcp"; port = 80; interval = "5s"; }; };
 vips : {\n""" + "".join(f'v{i} : {{ address = "{address}"; interface = "eth0"; }};\n'

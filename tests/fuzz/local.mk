@@ -9,6 +9,7 @@ FUZZ_TARGETS = \
 	fuzz_records \
 	fuzz_remote_check \
 	fuzz_hold \
+	fuzz_holder \
 	fuzz_kinds \
 	fuzz_locale \
 	fuzz_mask \
@@ -102,6 +103,11 @@ fuzz_hold_SOURCES = tests/fuzz/fuzz_hold.c $(FUZZ_MAIN) orchestrator/actor/lease
 fuzz_hold_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/hold"'
 fuzz_hold_LDFLAGS = $(FUZZ_LINK)
 fuzz_hold_LDADD = libmachine.a libproto.a libcore.a libbase.a $(PROTOBUF_C_LIBS) -lm
+
+fuzz_holder_SOURCES = tests/fuzz/fuzz_holder.c $(FUZZ_MAIN)
+fuzz_holder_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/holder"'
+fuzz_holder_LDFLAGS = $(FUZZ_LINK)
+fuzz_holder_LDADD = libholder.a libbase.a
 
 # So are programs, timers and runs.
 fuzz_resident_SOURCES = tests/fuzz/fuzz_resident.c $(FUZZ_MAIN) checks/resident.c checks/plugin.c \
