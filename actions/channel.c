@@ -200,7 +200,8 @@ struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *nam
         return NULL;
     channel->ops = ops;
     channel->data = data;
-    channel->line_max = program == channel_lease_program ? CHANNEL_LEASE_LINE_MAX : CHANNEL_LINE_MAX;
+    channel->line_max =
+        program == channel_lease_program ? CHANNEL_LEASE_LINE_MAX : CHANNEL_LINE_MAX;
     buf_init(&channel->lines[0].text, channel->line_max);
     buf_init(&channel->lines[1].text, CHANNEL_LINE_MAX);
     buf_init(&channel->sent, SSH_INPUT_MAX);
@@ -229,9 +230,9 @@ bool channel_send(struct channel *channel, const char *line)
     bool is_sent = buf_format(&text, "%s\n", line) == ERR_OK;
     if (is_sent && channel->ssh != NULL && !channel->has_answered && !channel->is_short)
         buf_text(&channel->sent, text.data);
-    is_sent = is_sent && (channel->ssh != NULL
-                              ? ssh_write(channel->ssh, text.data, text.size)
-                              : exec_write(channel->exec, text.data, text.size) == ERR_OK);
+    is_sent = is_sent &&
+              (channel->ssh != NULL ? ssh_write(channel->ssh, text.data, text.size)
+                                    : exec_write(channel->exec, text.data, text.size) == ERR_OK);
     buf_close(&text);
     return is_sent;
 }

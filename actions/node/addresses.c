@@ -53,7 +53,8 @@ static bool has_mark(const struct ifaddrmsg *header, const struct nlattr **attri
     if (header->ifa_family == AF_INET)
         return attributes[IFA_LABEL] != NULL && write_label(label, device) &&
                strcmp(mnl_attr_get_str(attributes[IFA_LABEL]), label) == 0;
-    return header->ifa_prefixlen == 128 && (header->ifa_flags & IFA_F_NODAD) != 0 && times != NULL &&
+    return header->ifa_prefixlen == 128 && (header->ifa_flags & IFA_F_NODAD) != 0 &&
+           times != NULL &&
            ((const struct ifa_cacheinfo *)mnl_attr_get_payload(times))->ifa_valid != forever;
 }
 
@@ -79,7 +80,8 @@ void addresses_list(struct system *system)
 {
     int error = EINTR;
     for (int i = 0; i < LIST_TRIES && error == EINTR; i++) {
-        struct nlmsghdr *request = mnl_nlmsg_put_header(netlink_next(&system->routes, REQUEST_SIZE));
+        struct nlmsghdr *request =
+            mnl_nlmsg_put_header(netlink_next(&system->routes, REQUEST_SIZE));
         request->nlmsg_type = RTM_GETADDR;
         request->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
         mnl_nlmsg_put_extra_header(request, sizeof(struct ifaddrmsg));
@@ -98,8 +100,9 @@ static bool ignores_host_scope(const char *device)
     return memory_read_line(AT_FDCWD, path, value, sizeof(value)) == 0 && strcmp(value, "3") == 0;
 }
 
-/* The node's own connections must not begin at the address, or they would break when it leaves. IPv4
- * chooses no source of the scope "host", and IPv6 none that is not preferred (RFC 6724, rule 3). */
+/* The node's own connections must not begin at the address, or they would break when it leaves.
+ * IPv4 chooses no source of the scope "host", and IPv6 none that is not preferred (RFC 6724, rule
+ * 3). */
 static void add_request(struct system *system, const struct lease *lease, uint8_t scope)
 {
     const struct node_address *address = &lease->address;

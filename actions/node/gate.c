@@ -52,8 +52,8 @@ static const char *read_file(struct system *system)
     FILE *file = fopen("/etc/ephor-gate.conf", "re");
     if (file == NULL)
         return "is missing; 'ephorctl config gate NODE' prints one";
-    bool is_safe = fstat(fileno(file), &about) == 0 && S_ISREG(about.st_mode) && about.st_uid == 0 &&
-                   (about.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+    bool is_safe = fstat(fileno(file), &about) == 0 && S_ISREG(about.st_mode) &&
+                   about.st_uid == 0 && (about.st_mode & (S_IWGRP | S_IWOTH)) == 0;
     while (is_safe && getline(&line, &size, file) >= 0)
         read_line(system, line);
     free(line);

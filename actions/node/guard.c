@@ -66,8 +66,9 @@ static enum key_kind kind_of(const struct node_address *address)
 static struct nlmsghdr *begin_request(struct system *system, uint16_t type, uint16_t family,
                                       uint16_t flags, const char *set, size_t elements)
 {
-    struct nlmsghdr *request = nftnl_nlmsg_build_hdr(
-        netlink_next(&system->filter, HEADER_SIZE + elements * ELEMENT_SIZE), type, family, flags, 0);
+    struct nlmsghdr *request =
+        nftnl_nlmsg_build_hdr(netlink_next(&system->filter, HEADER_SIZE + elements * ELEMENT_SIZE),
+                              type, family, flags, 0);
     mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, GUARD_TABLE);
     mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, set);
     return request;
@@ -101,7 +102,8 @@ static void add_operation(struct system *system, const struct sets *sets,
     struct nlmsghdr *request = NULL;
     struct nlattr *list = NULL;
     size_t count = 0, room = holder->count < ELEMENTS_MAX ? (size_t)holder->count : ELEMENTS_MAX;
-    for (const struct lease *lease = holder->leases; lease < holder->leases + holder->count; lease++) {
+    for (const struct lease *lease = holder->leases; lease < holder->leases + holder->count;
+         lease++) {
         if ((operation->changes >> lease->guard_change & 1) == 0 ||
             kind_of(&lease->address) != sets->kind)
             continue;
@@ -163,8 +165,8 @@ static int on_elements(const struct nlmsghdr *message, void *data)
     if (list == NULL)
         return MNL_CB_OK;
     const char *end = (const char *)mnl_attr_get_payload(list) + mnl_attr_get_payload_len(list);
-    for (element = mnl_attr_get_payload(list); mnl_attr_ok(element, (int)(end - (const char *)element));
-         element = mnl_attr_next(element))
+    for (element = mnl_attr_get_payload(list);
+         mnl_attr_ok(element, (int)(end - (const char *)element)); element = mnl_attr_next(element))
         note_element(data, element);
     return MNL_CB_OK;
 }

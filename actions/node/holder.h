@@ -20,11 +20,11 @@ enum {
 
 enum holder_need {
     NEED_NOTHING,
-    NEED_MEMORY,        /* Read holder.memory. */
-    NEED_LOCKED_MEMORY, /* The same, after taking the lock, which is kept until NEED_NOTHING. */
-    NEED_SESSION,       /* End the previous session of this controller, and record this one. */
-    NEED_LEADER,        /* Record this session as the leader of holder.line.epoch. */
-    NEED_ADDRESSES,     /* Call holder_note_address for each address; set lease.is_forbidden. */
+    NEED_MEMORY,          /* Read holder.memory. */
+    NEED_LOCKED_MEMORY,   /* The same, after taking the lock, which is kept until NEED_NOTHING. */
+    NEED_SESSION,         /* End the previous session of this controller, and record this one. */
+    NEED_LEADER,          /* Record this session as the leader of holder.line.epoch. */
+    NEED_ADDRESSES,       /* Call holder_note_address for each address; set lease.is_forbidden. */
     NEED_ADDRESS_CHANGES, /* Carry out each lease.address_change, and set lease.error. */
     NEED_GUARD_PROBE,     /* Find out whether the rules of the guard could be installed. */
     NEED_GUARD_RULES,     /* Install them, and keep what is in their sets. */
@@ -60,7 +60,7 @@ enum guard_change {
 
 enum packet { PACKET_NONE, PACKET_FIRST_ANNOUNCEMENT, PACKET_ANNOUNCEMENT, PACKET_PROBE };
 
-struct probe { /* Does another machine answer for an address? */
+struct probe {                 /* Does another machine answer for an address? */
     int64_t due_ms;            /* of the next packet, or of the result; 0: no probe is running */
     uint8_t sent;              /* packets */
     char mac[HOLDER_MAC_SIZE]; /* of that machine; "": none has answered */
@@ -84,8 +84,8 @@ struct lease { /* An address that the newest line names, or that Ephor has added
     /* What this session has set; 0: nothing. */
     int64_t valid_until_ms, owned_until_ms, life_set_ms;
     int64_t extra_ms; /* of its lifetime; see holder_lifetimes.c */
-    bool is_done;   /* for this line */
-    bool is_doomed; /* It cannot be held as the line says, so it has to go. */
+    bool is_done;     /* for this line */
+    bool is_doomed;   /* It cannot be held as the line says, so it has to go. */
     struct probe probe;
     bool awaits_announcement;
     /* What is needed now. */
@@ -97,7 +97,8 @@ struct lease { /* An address that the newest line names, or that Ephor has added
     const char *error; /* of address_change, a constant text; NULL: it succeeded */
 };
 
-struct holder_memory { /* The first lines of the files that all sessions share; "": there is none. */
+struct holder_memory { /* The first lines of the files that all sessions share; "": there is none.
+                        */
     char cluster[TEXT_SIZE];  /* ID NAME */
     char handover[TEXT_SIZE]; /* ID */
     char epoch[TEXT_SIZE];
@@ -125,12 +126,13 @@ struct holder {
     char boot[HOLDER_BOOT_SIZE];
     /* Results of needs. */
     struct holder_memory memory;
-    char error[TEXT_SIZE];        /* "": it succeeded */
-    char gate_problem[TEXT_SIZE]; /* why is_forbidden holds for all; "": the address is not listed */
+    char error[TEXT_SIZE]; /* "": it succeeded */
+    char
+        gate_problem[TEXT_SIZE]; /* why is_forbidden holds for all; "": the address is not listed */
     /* The session. */
     char cluster[NAME_SIZE], cluster_name[NAME_SIZE], controller[NAME_SIZE];
     int64_t session;
-    bool is_heir;  /* An operator has handed the node over to this cluster. */
+    bool is_heir;   /* An operator has handed the node over to this cluster. */
     bool is_leader; /* It was recorded as such, and no renewal of an earlier one is running. */
     bool can_guard, has_rules, has_link_local;
     char claimed[LINE_SIZE], frozen[TEXT_SIZE]; /* as they were reported */

@@ -19,7 +19,7 @@ enum {
     BARE_LATE_MS = 500,
     TRIES_MAX = 3,
     MANY_LEASES = 64,
-    SMALL_GAIN = 10, /* The part of a lease that is not worth extending many guards for. */
+    SMALL_GAIN = 10,         /* The part of a lease that is not worth extending many guards for. */
     CONTEST_AFTER_MS = 1000, /* The first second after a move belongs to the clients. */
 };
 
@@ -155,7 +155,8 @@ static enum holder_need announce_batch(struct holder *holder)
 static void note_acquired(struct holder *holder, struct lease *lease)
 {
     if (!lease->is_here) {
-        lease->packet = holder->count > MANY_LEASES ? PACKET_FIRST_ANNOUNCEMENT : PACKET_ANNOUNCEMENT;
+        lease->packet =
+            holder->count > MANY_LEASES ? PACKET_FIRST_ANNOUNCEMENT : PACKET_ANNOUNCEMENT;
         holder_begin_probe(lease, holder->now_ms + CONTEST_AFTER_MS);
     }
     lease->is_here = true;
@@ -351,9 +352,9 @@ static enum holder_need end_renewing(struct holder *holder)
             lease->valid_until_ms = lease->until_ms;
         /* The kernel counts from when it got the lifetime, so that is set again. */
         lease->is_done = !is_late;
-        lease->is_doomed = is_late ? holder->tries + 1 >= TRIES_MAX ||
-                                         lease->until_ms - holder->now_ms < 1000
-                                   : lease->error != NULL && holder->tries > 0;
+        lease->is_doomed =
+            is_late ? holder->tries + 1 >= TRIES_MAX || lease->until_ms - holder->now_ms < 1000
+                    : lease->error != NULL && holder->tries > 0;
     }
     holder->tries = is_late ? holder->tries + 1 : 0;
     clear_changes(holder);

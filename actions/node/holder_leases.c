@@ -39,7 +39,7 @@ static struct lease *next_with(struct holder *holder, const struct node_address 
     return i == END ? NULL : &holder->leases[i];
 }
 
-#define FOR_EACH_WITH(holder, address, it) \
+#define FOR_EACH_WITH(holder, address, it)                                \
     for (struct lease *it = next_with(holder, address, NULL); it != NULL; \
          it = next_with(holder, address, it))
 

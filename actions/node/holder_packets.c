@@ -1,5 +1,6 @@
-/* Announcements and probes between lines. Switches limit the rate of ARP and neighbour discovery, so
- * these are paced. Only the first announcement of an address is not, because clients wait for it. */
+/* Announcements and probes between lines. Switches limit the rate of ARP and neighbour discovery,
+ * so these are paced. Only the first announcement of an address is not, because clients wait for
+ * it. */
 #include "actions/node/holder_parts.h"
 
 enum {

@@ -1,6 +1,6 @@
 /* What the files of the holder share: holder.c (lines), holder_leader.c (which controller is
- * obeyed), holder_leases.c (the table), holder_hold.c (carrying out "hold"), holder_lifetimes.c (the
- * second layer behind the guard), holder_packets.c (announcements and probes). */
+ * obeyed), holder_leases.c (the table), holder_hold.c (carrying out "hold"), holder_lifetimes.c
+ * (the second layer behind the guard), holder_packets.c (announcements and probes). */
 #ifndef NODE_HOLDER_PARTS_H
 #define NODE_HOLDER_PARTS_H
 
@@ -8,8 +8,9 @@
 
 enum { HOLDER_BATCH = 32 }; /* addresses that change between two readings of the clock */
 
-#define FOR_EACH_LEASE(holder, lease) \
-    for (struct lease *lease = (holder)->leases; lease < (holder)->leases + (holder)->count; lease++)
+#define FOR_EACH_LEASE(holder, lease)                                                        \
+    for (struct lease *lease = (holder)->leases; lease < (holder)->leases + (holder)->count; \
+         lease++)
 
 static inline enum holder_need holder_await(struct holder *holder, enum holder_need need,
                                             holder_stage *then)
@@ -44,7 +45,8 @@ enum standing holder_standing(const struct holder *holder, char why[LINE_SIZE]);
 /* ---- holder_leases.c */
 bool holder_parse_address(const char *word, struct node_address *address);
 struct lease *holder_find(struct holder *holder, const struct node_address *address);
-struct lease *holder_add(struct holder *holder, const struct node_address *address); /* NULL: full */
+struct lease *holder_add(struct holder *holder,
+                         const struct node_address *address); /* NULL: full */
 
 /* Is the same address here on another device? Both would share one element of the guard. */
 bool holder_has_twin(struct holder *holder, const struct lease *lease);

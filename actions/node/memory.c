@@ -161,7 +161,8 @@ static bool is_lease_program(int64_t pid)
     bool is_found = false;
     text_format(path, sizeof(path), "/proc/%" PRId64 "/cmdline", pid);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    for (ssize_t got; fd >= 0 && !is_found && (got = read(fd, piece + kept, sizeof(piece) - kept)) > 0;) {
+    for (ssize_t got;
+         fd >= 0 && !is_found && (got = read(fd, piece + kept, sizeof(piece) - kept)) > 0;) {
         size_t size = kept + (size_t)got;
         is_found = memmem(piece, size, "ephor-lease", overlap) != NULL;
         kept = size < overlap ? size : overlap;
@@ -208,10 +209,10 @@ void memory_record_leader(struct system *system)
     text_format(epoch, sizeof(epoch), "%" PRId64, holder->line.epoch);
     text_format(word, sizeof(word), "%s %s %" PRId64, epoch, holder->controller, holder->session);
     text_format(cluster, sizeof(cluster), "%s %s", holder->cluster, holder->cluster_name);
-    bool is_recorded = (!holder->is_heir || for_each_file(system, "order.", remove_file)) &&
-                       remember(system, "epoch", epoch) && remember(system, "word", word) &&
-                       (holder->cluster[0] == '\0' || remember(system, "cluster", cluster) ||
-                        !holder->is_heir);
+    bool is_recorded =
+        (!holder->is_heir || for_each_file(system, "order.", remove_file)) &&
+        remember(system, "epoch", epoch) && remember(system, "word", word) &&
+        (holder->cluster[0] == '\0' || remember(system, "cluster", cluster) || !holder->is_heir);
     if (is_recorded && holder->is_heir)
         unlinkat(system->folder_fd, "handover", 0);
     if (!is_recorded)

@@ -162,14 +162,17 @@ static void send_arp(const struct system *system, const struct link_facts *link,
 static void send_discovery(const struct system *system, const struct link_facts *link,
                            const uint8_t *target, bool advertises)
 {
-    struct discovery packet = {.type = ND_NEIGHBOR_SOLICIT, .option = ND_OPT_SOURCE_LINKADDR,
-                               .option_size = 1};
+    struct discovery packet = {
+        .type = ND_NEIGHBOR_SOLICIT, .option = ND_OPT_SOURCE_LINKADDR, .option_size = 1};
     struct sockaddr_in6 group = {.sin6_family = AF_INET6, .sin6_scope_id = (uint32_t)link->index};
     struct in6_pktinfo from = {.ipi6_ifindex = (unsigned)link->index};
     _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(from))] = {0};
     struct iovec piece = {&packet, sizeof(packet)};
-    struct msghdr message = {.msg_name = &group, .msg_namelen = sizeof(group), .msg_iov = &piece,
-                             .msg_iovlen = 1, .msg_control = control,
+    struct msghdr message = {.msg_name = &group,
+                             .msg_namelen = sizeof(group),
+                             .msg_iov = &piece,
+                             .msg_iovlen = 1,
+                             .msg_control = control,
                              .msg_controllen = sizeof(control)};
     struct cmsghdr *header = (struct cmsghdr *)(void *)control;
     memcpy(packet.target, target, sizeof(packet.target));
@@ -183,8 +186,8 @@ static void send_discovery(const struct system *system, const struct link_facts 
     } else {
         memcpy(group.sin6_addr.s6_addr + 13, target + 13, 3);
     }
-    *header = (struct cmsghdr){.cmsg_len = CMSG_LEN(sizeof(from)), .cmsg_level = IPPROTO_IPV6,
-                               .cmsg_type = IPV6_PKTINFO};
+    *header = (struct cmsghdr){
+        .cmsg_len = CMSG_LEN(sizeof(from)), .cmsg_level = IPPROTO_IPV6, .cmsg_type = IPV6_PKTINFO};
     memcpy(CMSG_DATA(header), &from, sizeof(from));
     sendmsg(system->icmp6_fd, &message, 0);
 }
@@ -216,13 +219,15 @@ static void announce(const struct system *system, const struct link_facts *link,
 void neighbours_send(struct system *system)
 {
     const struct holder *holder = &system->holder;
-    for (const struct lease *lease = holder->leases; lease < holder->leases + holder->count; lease++) {
+    for (const struct lease *lease = holder->leases; lease < holder->leases + holder->count;
+         lease++) {
         struct link_facts *link =
             lease->packet == PACKET_NONE ? NULL : link_of(system, &lease->address);
         if (link == NULL || link->index == 0)
             continue;
         if (lease->packet != PACKET_PROBE) {
-            announce(system, link, lease->address.bytes, lease->packet == PACKET_FIRST_ANNOUNCEMENT);
+            announce(system, link, lease->address.bytes,
+                     lease->packet == PACKET_FIRST_ANNOUNCEMENT);
             continue;
         }
         if (link->has_default && link->asked_ms != holder->now_ms)
@@ -260,8 +265,10 @@ static bool receive_arp(struct system *system)
     struct sockaddr_ll from = {.sll_ifindex = 0};
     socklen_t from_size = sizeof(from);
     struct node_address address = {.is_v6 = false};
-    ssize_t size = recvfrom(system->arp_fd, &arp, sizeof(arp), 0, (struct sockaddr *)&from, &from_size);
-    if (size == sizeof(arp) && arp.arp_op == htons(ARPOP_REPLY) && from.sll_pkttype == PACKET_HOST) {
+    ssize_t size =
+        recvfrom(system->arp_fd, &arp, sizeof(arp), 0, (struct sockaddr *)&from, &from_size);
+    if (size == sizeof(arp) && arp.arp_op == htons(ARPOP_REPLY) &&
+        from.sll_pkttype == PACKET_HOST) {
         memcpy(address.bytes, arp.arp_spa, sizeof(arp.arp_spa));
         note_answer(system, (unsigned)from.sll_ifindex, &address, arp.arp_sha);
     }
@@ -274,7 +281,9 @@ static bool receive_advertisement(struct system *system)
     struct in6_pktinfo to = {.ipi6_ifindex = 0};
     _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(to))];
     struct iovec piece = {&packet, sizeof(packet)};
-    struct msghdr message = {.msg_iov = &piece, .msg_iovlen = 1, .msg_control = control,
+    struct msghdr message = {.msg_iov = &piece,
+                             .msg_iovlen = 1,
+                             .msg_control = control,
                              .msg_controllen = sizeof(control)};
     struct node_address address = {.is_v6 = true};
     ssize_t size = recvmsg(system->icmp6_fd, &message, 0);

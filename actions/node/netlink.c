@@ -53,12 +53,12 @@ char *netlink_next(struct netlink *netlink, size_t size)
 static int send_requests(struct netlink *netlink)
 {
     end_request(netlink);
-    int error = netlink->socket == NULL ? EPROTONOSUPPORT
-                : netlink->requests.size > 0 && mnl_socket_sendto(netlink->socket,
-                                                                  netlink->requests.data,
-                                                                  netlink->requests.size) < 0
-                    ? errno
-                    : 0;
+    int error =
+        netlink->socket == NULL ? EPROTONOSUPPORT
+        : netlink->requests.size > 0 && mnl_socket_sendto(netlink->socket, netlink->requests.data,
+                                                          netlink->requests.size) < 0
+            ? errno
+            : 0;
     buf_clear(&netlink->requests);
     return error;
 }
@@ -70,7 +70,8 @@ int netlink_send(struct netlink *netlink)
     if (first != 0)
         return first;
     for (;;) {
-        int size = (int)recv(mnl_socket_get_fd(netlink->socket), answer, sizeof(answer), MSG_DONTWAIT);
+        int size =
+            (int)recv(mnl_socket_get_fd(netlink->socket), answer, sizeof(answer), MSG_DONTWAIT);
         if (size < 0 && errno != ENOBUFS)
             return first != 0 || errno == EAGAIN ? first : errno;
         first = first == 0 && size < 0 ? ENOBUFS : first;

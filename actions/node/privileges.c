@@ -53,8 +53,8 @@ void privileges_raise_priority(void)
     }
 }
 
-/* Netlink checks CAP_NET_ADMIN for each request; the packet sockets are open already. The user stays,
- * because the files are root's. In a container, the bounding set may not be changed. */
+/* Netlink checks CAP_NET_ADMIN for each request; the packet sockets are open already. The user
+ * stays, because the files are root's. In a container, the bounding set may not be changed. */
 bool privileges_drop(const struct system *system)
 {
     struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};

@@ -26,7 +26,7 @@ struct system {
     struct holder holder;
     struct netlink routes, filter;
     int folder_fd, lock_fd; /* -1: not open */
-    int arp_fd, icmp6_fd; /* -1: not available */
+    int arp_fd, icmp6_fd;   /* -1: not available */
     struct link_facts links[LINKS_MAX];
     struct {
         char name[INTERFACE_SIZE];

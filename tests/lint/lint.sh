@@ -67,7 +67,7 @@ globals() { # OBJECTS...: no mutable state at file scope, but for the log's sink
         / O \.(data|bss)[ \t]/ && $NF !~ /^(.*\.)?(sink|secrets|_)/ {
             print object ":1: mutable state at file scope: " $NF }'
 }
-# Each of the two pure folders calls itself, a few words of base/, and what only looks at memory: a
+# Each pure part calls itself, a few words of base/, and what only looks at memory: a
 # list of what is allowed, so that nothing slips through (no I/O, no clock, no allocation, no
 # locale of the C library).
 purity() { # OBJECTS...
@@ -75,12 +75,12 @@ purity() { # OBJECTS...
     own=$(nm --defined-only "$@" | awk '$2 ~ /[TRDB]/ { print $3 }' | sort -u)
     for object in "$@"; do
         file=$(basename "$object" .o).c
-        file=orchestrator/$(basename "$(dirname "$object")")/${file#lib*_a-}
+        file=$(dirname "${object#"$build"/}")/${file#lib*_a-}
         while read -r symbol; do
             line=$(grep -nw "$symbol" "$src/$file" 2>/dev/null | head -n 1 | cut -d: -f1)
             echo "$file:${line:-1}: purity: the core uses $symbol"
         done < <(nm -u "$object" | awk '{ print $2 }' | grep -vxF "$own" |
-            grep -vxE '(__)?(bcmp|mem(set|cpy|move|cmp|chr)|str(n?len|n?cmp|r?chr|str|spn|cspn))(_chk)?' |
+            grep -vxE '(__)?(bcmp|mem(set|cpy|move|cmp|chr)|str(n?len|n?cmp|r?chr|str|spn|cspn))(_chk)?|inet_(pton|ntop)' |
             grep -vxE '(__)?vs?nprintf(_chk)?|(__)?snprintf(_chk)?|__stack_chk_fail|contract_broken|_GLOBAL_OFFSET_TABLE_' |
             grep -vE '^(text_|__asan_|__ubsan_)')
     done
@@ -173,11 +173,12 @@ tell_all < <(own_rules "$src")
 tell_all < <(purity "$build"/orchestrator/core/*.o)
 tell_all < <(purity "$build"/orchestrator/raft/*.o)
 tell_all < <(purity "$build"/orchestrator/paxos/*.o)
+tell_all < <(purity "$build"/actions/node/holder*.o)
 for folder in actor base core machine proto quorum; do
     mapfile -t objects < <(find "$build/orchestrator/$folder" -name '*.o' ! -name 'libexplorer*' ! -name '*planted*' ! -name 'test_*' ! -name 'libwhole*')
     tell_all < <(cycles "${objects[@]}")
 done
-tell_all < <(globals "$build"/orchestrator/core/*.o "$build"/orchestrator/*/*-*.o)
+tell_all < <(globals "$build"/orchestrator/core/*.o "$build"/orchestrator/*/*-*.o "$build"/actions/node/*.o)
 if command -v clang-format-19 >/dev/null; then
     tell_all < <(sources "$src" | xargs clang-format-19 --dry-run --ferror-limit=1 2>&1 | grep -E 'warning:|error:' | head -n 20)
 fi
@@ -186,7 +187,7 @@ if command -v cppcheck >/dev/null; then
         --suppress=missingIncludeSystem --suppress=unknownMacro --suppress=nullPointerOutOfMemory \
         --suppress=nullPointerArithmeticOutOfMemory --suppress=normalCheckLevelMaxBranches \
         -j "$(nproc)" -I "$src" --template='{file}:{line}: cppcheck: {id}: {message}' \
-        orchestrator checks 2>&1 | grep ': cppcheck: ')
+        orchestrator checks actions/node 2>&1 | grep ': cppcheck: ')
 fi
 if command -v clang-tidy-19 >/dev/null; then
     # One function at a time: a fifth of the time of "deep", which also follows calls.
