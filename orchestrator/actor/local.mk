@@ -68,6 +68,12 @@ test_holds_SOURCES = tests/unit/test_holds.c tests/unit/actor_fixture.h
 test_holds_CPPFLAGS = $(test_actor_CPPFLAGS)
 test_holds_LDADD = $(test_actor_LDADD)
 
+check_PROGRAMS += test_many_holds
+TESTS += test_many_holds
+test_many_holds_SOURCES = tests/unit/test_many_holds.c tests/unit/actor_fixture.h
+test_many_holds_CPPFLAGS = $(test_actor_CPPFLAGS)
+test_many_holds_LDADD = $(test_actor_LDADD)
+
 check_PROGRAMS += test_short_leases
 TESTS += test_short_leases
 test_short_leases_SOURCES = tests/unit/test_short_leases.c tests/unit/actor_fixture.h

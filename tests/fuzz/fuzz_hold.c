@@ -1,7 +1,8 @@
 /* Any lines as a node's words about addresses: an address counts as taken or given back only if the
  * newest line says so (ONE-HOLDER), and what is sent fits into a line and is sent by who may. The
  * channel, the outbox and what becomes of the node are played; the ends of leases are not. The
- * first byte says whether this controller leads, and how far the channel is. */
+ * first byte says whether this controller leads, how far the channel is, and whether it leads to
+ * ephor-node. */
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/lease.h"
 #include "orchestrator/actor/node.h"
@@ -25,6 +26,7 @@ static struct played { /* one input's world */
     struct actor_node node;
     struct pending_order pending[ORDERS];
     char line[CHANNEL_LINE_MAX + 1]; /* the newest of the node */
+    char held[CHANNEL_LINE_MAX + 1]; /* its newest "held" */
     int64_t now_ms;
     bool may_act;
 } world;
@@ -55,7 +57,9 @@ struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *nam
 bool channel_send(struct channel *channel, const char *line)
 {
     (void)channel;
-    if (strlen(line) >= CHANNEL_LINE_MAX || (text_starts_with(line, "hold ") && !world.may_act))
+    bool repeats = text_starts_with(line, "repeat ");
+    if (strlen(line) >= CHANNEL_LINE_MAX || (repeats && !world.node.has_program) ||
+        ((repeats || text_starts_with(line, "hold ")) && !world.may_act))
         abort();
     return true;
 }
@@ -126,11 +130,11 @@ bool provider_report(struct pending_order *pending, Ephor__Result result)
     return false;
 }
 
-/* Does the newest line name it as held? Looked at in another way than the actor does. */
+/* Does the newest "held" name it? Looked at in another way than the actor does. */
 static bool is_named(const char *word)
 {
     size_t size = strlen(word);
-    const char *at = world.line;
+    const char *at = world.held;
     for (int i = 0; i < 5 && at != NULL; i++) { /* held SEQ UPTIME BOOT EPOCH */
         at += strspn(at, " ");
         at = strchr(at, ' ');
@@ -147,9 +151,11 @@ void outbox_outcome(struct actor *actor, struct pending_order *pending, Ephor__R
                     const char *text)
 {
     bool is_release = pending->kind == EPHOR__ORDER_KIND__RELEASE;
+    bool is_answer = text_starts_with(world.line, "held ") ||
+                     (text_starts_with(world.line, "same ") && world.held[0] != '\0');
     (void)actor;
     if (result == EPHOR__RESULT__RESULT_DONE && text[0] == '\0' &&
-        (!text_starts_with(world.line, "held ") || is_named(pending->address) == is_release))
+        (!is_answer || is_named(pending->address) == is_release))
         abort();
     pending->is_reported = true;
     pending->told = result;
@@ -171,6 +177,7 @@ static void set_up(uint8_t how)
     world.actor.term = world.actor.orders_term = TERM;
     world.node.actor = &world.actor;
     world.node.phase = (how & 2) != 0 ? NODE_OPEN : NODE_OPENING;
+    world.node.has_program = (how & 4) != 0;
     world.node.patience_ms = LEASE_MS;
     world.node.received_ms = world.now_ms;
     text_copy(world.node.name, sizeof(world.node.name), "n1");
@@ -201,6 +208,8 @@ static void give_lines(const uint8_t *data, size_t size)
         size_t kept = piece < CHANNEL_LINE_MAX ? piece : CHANNEL_LINE_MAX;
         memcpy(world.line, data, kept);
         world.line[kept] = '\0';
+        if (text_starts_with(world.line, "held "))
+            text_copy(world.held, sizeof(world.held), world.line);
         if (strcmp(world.line, "t") == 0) {
             world.now_ms += 700;
             lease_sender_beat(&world.node);
@@ -223,5 +232,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     give_lines(data + 1, size - 1);
     leases_close(&world.actor);
     free(world.node.held);
+    free(world.node.base.text);
     return 0;
 }

@@ -117,7 +117,7 @@ whole_planted_remembers_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_remembers_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_remembers.c: orchestrator/actor/actor.c tests/explorer/plant.sh
 	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ actor.c \
-	  's/^    leases_close(actor);$$/    if (actor->grants == NULL) leases_close(actor);/'
+	  '0,/^    leases_close(actor);$$/s///'
 
 # Lines are sent and commands begun without leadership that is sure.
 whole_planted_fresh_SOURCES = tests/raft/sim.c
@@ -150,7 +150,7 @@ whole_planted_dated_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_dated_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_dated.c: orchestrator/actor/lease_sender.c tests/explorer/plant.sh
 	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ lease_sender.c \
-	  's/lease_until_cs(node->uptime_cs,/lease_until_cs(node->uptime_cs + (now_mono_ms() - node->received_ms) \/ 10,/'
+	  's/compose_hold(node, node->uptime_cs,/compose_hold(node, node->uptime_cs + (now_mono_ms() - node->received_ms) \/ 10,/'
 
 # Opinions of controllers that nobody hears count.
 whole_planted_absent_SOURCES = tests/raft/sim.c

@@ -61,6 +61,7 @@ static inline void set_up(void)
 static inline void tear_down(void)
 {
     free(node.held);
+    free(node.base.text);
     outbox_close(&actor);
 }
 
@@ -75,6 +76,15 @@ static inline int told(void)
     return (int)actor.reports->fact->outcome->result;
 }
 
+/* What the only address was promised; NULL: nothing. */
+static inline struct grant *promised(void)
+{
+    for (size_t i = 0; i < GRANT_BUCKETS; i++)
+        if (actor.grants[i] != NULL)
+            return actor.grants[i];
+    return NULL;
+}
+
 /* This order alone; NULL: none. */
 static inline void owe(Ephor__Order *order)
 {
@@ -87,9 +97,9 @@ static inline void owe(Ephor__Order *order)
 
 /* ---- the lease channel */
 
-enum { PATIENCE_MS = 10000, MORE = 300 };
+enum { PATIENCE_MS = 10000 };
 
-static char sent[8 * CHANNEL_LINE_MAX];
+static char sent[2 * CHANNEL_LEASE_LINE_MAX];
 
 static inline void on_echo(void *data, const char *line)
 {
@@ -102,7 +112,7 @@ static inline void on_echo(void *data, const char *line)
 static inline void on_late(void *data)
 {
     (void)data;
-    ck_abort_msg(MISSED_DEADLINE "only this was sent:\n%s", sent);
+    ck_abort_msg(MISSED_DEADLINE "only this was sent:\n%.2000s", sent);
 }
 
 /* Wait until a line with these words was sent since the last one that was waited for. */
@@ -128,7 +138,7 @@ static inline void open_lease(void)
     sent[0] = '\0';
     actor.loop = loop_new();
     ck_assert_ptr_nonnull(actor.loop);
-    node.lease = channel_open(actor.loop, NULL, "lease", "exec cat", &ops, NULL);
+    node.lease = channel_open(actor.loop, NULL, CHANNEL_LEASE, "exec cat", &ops, NULL);
     ck_assert_ptr_nonnull(node.lease);
     node.beat = timer_new(actor.loop, on_beat, NULL);
     node.phase = NODE_OPEN;

@@ -27,46 +27,25 @@ START_TEST(test_a_node_may_hold_as_many_as_a_line_names)
 }
 END_TEST
 
-/* What it has comes first: to leave it out would take it away. */
-START_TEST(test_what_does_not_fit_into_a_line_is_not_what_is_held)
-{
-    static struct pending_order more[MORE];
-    open_lease();
-    for (size_t i = 0; i < MORE; i++) {
-        more[i] = pending;
-        more[i].next = i + 1 < MORE ? &more[i + 1] : NULL;
-        text_format(more[i].address, sizeof(more[i].address), "10.0.%zu.100@eth0", i);
-    }
-    more[MORE - 1].is_held = true;
-    struct pending_order *only = actor.pending;
-    actor.pending = more;
-    lease_sender_beat(&node);
-    wait_sent(" =10.0.299.100@eth0");
-    ck_assert_int_eq(node.phase, NODE_OPEN);
-    actor.pending = only;
-    close_lease();
-}
-END_TEST
-
 /* A line may be lost, and the one before it not: WAIT-OUT counts from the lease that ends last. */
 START_TEST(test_a_shorter_lease_does_not_end_a_longer_one)
 {
     open_lease();
     int64_t end_ms = node.received_ms + lease_wait_ms(3000, false);
     lease_sender_beat(&node);
-    ck_assert_int_eq(actor.grants->end_ms, end_ms);
+    ck_assert_int_eq(promised()->end_ms, end_ms);
 
     pending.guarded = true;
     pending.lease_ms = 1000;
     node.received_ms = now_mono_ms();
     lease_sender_beat(&node);
-    ck_assert_int_eq(actor.grants->end_ms, end_ms);
+    ck_assert_int_eq(promised()->end_ms, end_ms);
 
     pending.kind = EPHOR__ORDER_KIND__RELEASE;
     pending.wait_ms = 0;
     lease_channel_check(&actor);
     ck_assert_int_eq(told(), -1);
-    actor.grants->end_ms = now_mono_ms();
+    promised()->end_ms = now_mono_ms();
     lease_channel_check(&actor);
     ck_assert_int_eq(told(), EPHOR__RESULT__RESULT_ENDED);
     close_lease();
@@ -86,7 +65,7 @@ START_TEST(test_what_another_leader_promised_counts_until_the_node_has_confirmed
     pending.is_reported = false;
     pending.kind = EPHOR__ORDER_KIND__RELEASE;
     pending.wait_ms = 60000;
-    actor.grants->end_ms = now_mono_ms();
+    promised()->end_ms = now_mono_ms();
     lease_channel_check(&actor);
     ck_assert_int_eq(told(), is_received ? EPHOR__RESULT__RESULT_ENDED : -1);
     close_lease();
@@ -226,7 +205,7 @@ START_TEST(test_a_guard_is_opened_for_what_another_node_lets_go_of)
     lease_sender_beat(&node);
     wait_sent(" 410 !10.0.0.1@eth0/1400\n"); /* within the longest that the line allows */
     ck_assert_uint_eq(pending.first_seq, 0); /* no word to its holder */
-    ck_assert_ptr_null(actor.grants);
+    ck_assert_ptr_null(promised());
     close_lease();
 }
 END_TEST
@@ -238,8 +217,8 @@ START_TEST(test_a_policy_changes_what_ends_a_release)
     Ephor__Order order = EPHOR__ORDER__INIT;
     order.kind = EPHOR__ORDER_KIND__RELEASE;
     order.id = pending.id;
-    order.node = (char *)(uintptr_t)"n9";
-    order.vip = (char *)(uintptr_t)"front";
+    order.node = (char *)(uintptr_t) "n9";
+    order.vip = (char *)(uintptr_t) "front";
     order.strict = true;
     actor.pending = NULL;
     owe(&order);
@@ -278,7 +257,7 @@ START_TEST(test_a_node_that_is_at_a_line_gets_all_news_with_the_next_one)
         order[i].node = node.name;
         order[i].vip = vips[i];
         order[i].address = addresses[i];
-        order[i].interface = (char *)(uintptr_t)"eth0";
+        order[i].interface = (char *)(uintptr_t) "eth0";
         order[i].lease_ms = 3000;
         order[i].acquire = true;
         list[i] = &order[i];
@@ -395,7 +374,7 @@ static const Ephor__Reach *newest_reach(void)
 START_TEST(test_a_node_of_another_cluster_is_left_alone)
 {
     Ephor__Policy policy = EPHOR__POLICY__INIT;
-    policy.name = (char *)(uintptr_t)"a name that is longer\nhold";
+    policy.name = (char *)(uintptr_t) "a name that is longer\nhold";
     actor.policy = &policy;
     open_lease();
     lease_sender_beat(&node);
@@ -545,12 +524,12 @@ START_TEST(test_what_was_kept_once_may_end_later)
     pending.is_kept = true;
     lease_sender_beat(&node);
     hear_held("10.0.0.1@eth0");
-    ck_assert_int_eq(actor.grants->end_ms, INT64_MAX);
+    ck_assert_int_eq(promised()->end_ms, INT64_MAX);
     pending.is_kept = pending.is_held = false;
     lease_sender_beat(&node);
-    ck_assert_int_eq(actor.grants->end_ms, INT64_MAX);
+    ck_assert_int_eq(promised()->end_ms, INT64_MAX);
     hear_held("10.0.0.1@eth0");
-    ck_assert_int_eq(actor.grants->end_ms, node.received_ms + lease_wait_ms(3000, false));
+    ck_assert_int_eq(promised()->end_ms, node.received_ms + lease_wait_ms(3000, false));
     close_lease();
 }
 END_TEST
@@ -714,7 +693,6 @@ int main(void)
     tcase_add_test(all, test_a_node_with_jitter_holds_up_no_other);
     tcase_add_test(all, test_a_node_whose_clock_is_behind_shows_nothing);
     tcase_add_test(all, test_nothing_is_known_of_a_clock_after_long_or_a_boot);
-    tcase_add_test(all, test_what_does_not_fit_into_a_line_is_not_what_is_held);
     tcase_add_test(all, test_a_shorter_lease_does_not_end_a_longer_one);
     tcase_add_loop_test(all, test_what_another_leader_promised_counts_until_the_node_has_confirmed,
                         0, 2);

@@ -33,7 +33,7 @@ START_TEST(test_it_waits_for_what_the_lines_gave)
 {
     send_hold();
     wait_sent("~10.0.0.1@eth0/5020");
-    ck_assert_int_eq(actor.grants->end_ms, node.received_ms + lease_wait_ms(FAST_LEASE_MS, true));
+    ck_assert_int_eq(promised()->end_ms, node.received_ms + lease_wait_ms(FAST_LEASE_MS, true));
     actor.short_until_ms = 0;
     send_hold();
     wait_sent("~10.0.0.1@eth0/5100");
@@ -42,7 +42,7 @@ START_TEST(test_it_waits_for_what_the_lines_gave)
     node.received_ms = end_ms - 1000;
     lease_sender_beat(&node);
     wait_sent("~10.0.0.1@eth0/5020");
-    ck_assert_int_eq(actor.grants->end_ms, end_ms);
+    ck_assert_int_eq(promised()->end_ms, end_ms);
 }
 END_TEST
 
