@@ -19,11 +19,15 @@ command -v timeout >/dev/null 2>&1 && limit="timeout 5"
 ip= # not the one that BusyBox' shell has in it
 for p in /usr/sbin/ip /sbin/ip /usr/bin/ip /bin/ip; do [ -n "$ip" ] || [ ! -x $p ] || ip=$p; done
 
+# One run of this program answers for all services of a node, which may be thousands. What holds for the
+# whole node is therefore looked up once.
+room='' devices=' ' foreign=''
+
 # An order has to be remembered before it is carried out, and a leader before it is obeyed.
 can_remember() {
+    [ -z "$room" ] || return 0
     find_memory || return 1
     why="cannot write $dir: free some space there, or this node can take nothing over"
-    room=''
     { echo 1 >"$dir/room.$$"; } 2>/dev/null && room=yes
     rm -f "$dir/room.$$"
     [ -n "$room" ]
@@ -36,27 +40,46 @@ may_run() { # WORD...; who may have an agent start something may ask whether it 
     shift 2
     allowed_command "$name" start "$@" || allowed_command "$name" promote "$@"
 }
-can_hold() { # ADDR DEV
-    allowed_address "$1" "$2" || return 1
+can_use_device() { # DEV
+    case $devices in *" $1 "*) return 0 ;; esac
     why="there is no ip command (install iproute2)"
     [ -n "$ip" ] || return 1
-    why="there is no interface $2"
-    $ip link show dev "$2" >/dev/null 2>&1 || return 1
+    why="there is no interface $1"
+    $ip link show dev "$1" >/dev/null 2>&1 || return 1
     # This request changes nothing, but the kernel checks the same privilege as for an address.
     case $($ip link set dev lo 2>&1) in *"not permitted"*)
         why="$(id -un) may not change addresses: set ssh.sudo = true, or see ephor-gate(8) for sudo with the gate"
         return 1 ;;
     esac
-    case $1 in
-    [Ff][Ee][89ABab]?:*) found=$($ip -6 -o addr show dev "$2" to "$1/128" 2>/dev/null) ;; # others have it, too
-    *:*) found=$($ip -6 -o addr show to "$1/128" 2>/dev/null) ;;
-    *) found=$($ip -4 -o addr show to "$1/32" 2>/dev/null) ;; esac
-    why="$1 is there, and Ephor did not put it there"
-    case $found in # with the marks of lease.sh
-    '' | *" $2:ephor"* | *" $2:eph\\ "* | *" $2:e\\ "* | *" $2:\\ "*) return 0 ;;
-    *" $2 "*"/128 "*" nodad "*"valid_lft "[0-9]*) return 0 ;;
+    devices="$devices$1 "
+}
+note_foreign() { # the words of a line of "ip -o addr", which has the marks of Ephor's addresses
+    case "$* " in
+    *" $2:ephor"* | *" $2:eph\\ "* | *" $2:e\\ "* | *" $2:\\ "*) ;;
+    *"/128 "*" nodad "*"valid_lft "[0-9]*) ;;
+    *) foreign="$foreign${4%/*}@$2 " ;;
     esac
-    return 1
+}
+list_foreign() { # -> $foreign: ADDR@DEV of the addresses that Ephor has not added
+    foreign=' ' blanks=$IFS IFS='
+'
+    set -f
+    for listed in $($ip -o addr show 2>/dev/null); do
+        IFS=$blanks
+        # shellcheck disable=SC2086 # its words
+        note_foreign $listed
+    done
+    IFS=$blanks
+    set +f
+}
+can_hold() { # ADDR DEV
+    allowed_address "$1" "$2" && can_use_device "$2" || return 1
+    [ -n "$foreign" ] || list_foreign
+    why="$1 is there, and Ephor did not put it there"
+    case $1 in
+    fe[89ab]?:*) case $foreign in *" $1@$2 "*) return 1 ;; esac ;; # Other links may have it, too.
+    *) case $foreign in *" $1@"*) return 1 ;; esac ;;
+    esac
 }
 has_program() { # PROGRAM, where order.sh would find it
     case $1 in */*) [ -f "$1" ] && [ -x "$1" ]; return ;; esac

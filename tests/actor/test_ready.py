@@ -90,6 +90,20 @@ def test_addresses_of_others_are_told(shell):
         claim(own in addresses(), "it was changed")
 
 
+def test_many_services_start_no_more_programs_than_one(shell):
+    def programs(count):
+        p = Program(shell, "ready.sh")
+        for i in range(count):
+            p.send(*asks(f"10.9.1.{i + 1} eth0"))
+            claim(p.any_line() == "ready", f"service {i}")
+        with open(f"/proc/{p.process.pid}/stat", encoding="ascii") as file:
+            faults = int(file.read().rsplit(")", 1)[1].split()[8])  # of the children that have ended
+        p.close()
+        return faults
+    one, many = programs(1), programs(100)
+    claim(0 < many < 2 * one, f"{one} page faults of programs for one, {many} for a hundred")
+
+
 def test_addresses_of_ours_are_known_on_any_interface(shell):
     """The longer its name, the shorter our mark."""
     old = "eth0"
