@@ -314,7 +314,7 @@ struct controller_state {
 extern const uint32_t core_rules_first, core_rules_max;
 enum { RULES_SAFE = 15, RULES_TWO_CLOCKS = 16, RULES_TRUTHFUL = 16 };
 enum { RULES_DATA = 16, RULES_ISOLATED_LEADER = 16, RULES_FRESH_REACH = 16 };
-enum { RULES_STANDBY_WARNING = 16 };
+enum { RULES_STANDBY_WARNING = 16, RULES_MANY_ADDRESSES = 16 };
 enum { RULES_DECLARED_STOP = 16, RULES_SAFE_MAINTENANCE = 16, RULES_RESTRAINT = 16 };
 
 struct left_node { /* that services left because something failed there: rule 29 */

@@ -47,6 +47,8 @@
 #endif
 #define POSITION_TEXT_SIZE 2816 /* as many UUIDs with their numbers fit */
 #define REPLICAS_MAX 16         /* members of a replicated service: their positions are one fact */
+#define OUTCOMES_MAX \
+    128 /* in one fact; the first ones are acted on while the others are committed */
 #ifndef EFFECTS_MAX
 #define EFFECTS_MAX 128 /* journal lines of one fact; 64 opinions each with its consequence fit */
 #endif
@@ -79,8 +81,10 @@
 #define JUDGED_MAX_MS 60000
 /* A grant not confirmed in this time is taken back. */
 #define ACQUIRE_MS 5000
-/* At the beginning, wait this long for the first answers of all members. */
-#define PLACING_MS 10000
+/* At the beginning, wait this long for the first answers of all members. Checkers spread their
+ * first runs over 10 s, which is all that earlier rules waited for. */
+#define PLACING_MS 15000
+#define EARLIER_PLACING_MS 10000
 /* A member that could not take over is not tried again for this long; if there is no other, for
  * this long. */
 #define AVOID_MS 60000
