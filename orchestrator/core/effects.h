@@ -24,6 +24,8 @@ struct moved {        /* a service has ended a move on another node */
 
 struct effects {
     struct journal_line lines[EFFECTS_MAX];
+    struct journal_line *more_lines; /* borrowed room for those behind them; see effects_line */
+    uint32_t more_max;
     uint32_t count;
     uint32_t dropped; /* lines that did not fit */
     /* Checks whose verdict changed, or about which somebody began or ceased to doubt it. */
@@ -44,5 +46,10 @@ struct effects {
 };
 
 void effects_clear(struct effects *effects);
+
+static inline const struct journal_line *effects_line(const struct effects *effects, uint32_t i)
+{
+    return i < EFFECTS_MAX ? &effects->lines[i] : &effects->more_lines[i - EFFECTS_MAX];
+}
 
 #endif

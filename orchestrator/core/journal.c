@@ -18,11 +18,13 @@ void journal_add(struct effects *effects, enum severity severity, enum event eve
 {
     if (effects == NULL || effects->is_muted)
         return;
-    if (effects->count == EFFECTS_MAX) {
+    if (effects->count >= EFFECTS_MAX + effects->more_max) {
         effects->dropped++;
         return;
     }
-    struct journal_line *line = &effects->lines[effects->count++];
+    uint32_t i = effects->count++;
+    struct journal_line *line =
+        i < EFFECTS_MAX ? &effects->lines[i] : &effects->more_lines[i - EFFECTS_MAX];
     line->severity = severity;
     line->event = event;
     text_copy(line->object, sizeof(line->object), object);

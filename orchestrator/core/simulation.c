@@ -21,7 +21,7 @@ void simulation_take(struct simulation *p, struct fact fact)
         fact.at_ms = core->at_ms;
     core_step(core, &fact, p->effects);
     for (uint32_t i = 0; i < p->effects->count && p->on_line != NULL; i++)
-        p->on_line(p->data, core->at_ms - p->start_ms, &p->effects->lines[i]);
+        p->on_line(p->data, core->at_ms - p->start_ms, effects_line(p->effects, i));
 }
 
 /* ---------------------------------------------------------------- what checks say */

@@ -50,7 +50,7 @@ int log_file_replay(struct store_reader *reader, struct machine *machine, int64_
                     struct errbuf *e)
 {
     const struct store_entry *entry;
-    struct effects *effects = malloc(sizeof(*effects));
+    struct effects *effects = calloc(1, sizeof(*effects));
     int err = effects == NULL ? err_set(e, ERR_NOMEM, "out of memory") : ERR_OK;
     while (err == ERR_OK) {
         err = store_reader_next(reader, &entry, e);

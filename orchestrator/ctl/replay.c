@@ -238,7 +238,7 @@ static void compare_line(void *data, const struct journal_row *row)
     struct run *run = data;
     const struct effects *effects = run->replay.effects;
     const struct journal_line *line =
-        row->line < effects->count ? &effects->lines[row->line] : NULL;
+        row->line < effects->count ? effects_line(effects, row->line) : NULL;
     bool is_same = line != NULL && strcmp(row->text, line->text) == 0 &&
                    strcmp(row->object, line->object) == 0;
     if (!is_same && run->strange_index == 0)

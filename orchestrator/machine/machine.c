@@ -27,6 +27,7 @@ void machine_close(struct machine *machine)
         ephor__policy__free_unpacked(machine->policy, NULL);
     shared_bytes_drop(machine->shared_policy);
     free(machine->service_places);
+    free(machine->more_lines);
     history_close(&machine->history);
     rolling_close(&machine->rolling);
     announcements_close(&machine->announcements);
@@ -310,8 +311,8 @@ static void change_attention(struct machine *machine, const Ephor__Fact *fact,
         attention_report(&machine->attention, fact->told, fact->wall_ms, effects);
 }
 
-void machine_take(struct machine *machine, uint64_t index, uint64_t term,
-                  const Ephor__Fact *message, struct effects *effects, bool *adopted)
+static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
+                      const Ephor__Fact *message, struct effects *effects, bool *adopted)
 {
     struct fact_parts parts;
     struct fact fact;
@@ -359,6 +360,29 @@ void machine_take(struct machine *machine, uint64_t index, uint64_t term,
                          machine->wall_ms, effects);
     timeline_end_entry(machine, message, effects);
     moves_note(&machine->moves, machine->core, effects, index, machine->timeline.wall_ms);
+}
+
+/* One entry may move all services of a node, and the journal has to name each of them. */
+static void lend_lines(struct machine *machine, struct effects *effects)
+{
+    const struct core *core = machine->core;
+    if (machine->more_lines == NULL && core != NULL &&
+        core->shape.members + core->shape.vips > EFFECTS_MAX / 8)
+        machine->more_lines = malloc(ENTRY_LINES_MAX * sizeof(*machine->more_lines));
+    effects->more_lines = machine->more_lines;
+    effects->more_max = machine->more_lines == NULL ? 0 : ENTRY_LINES_MAX - EFFECTS_MAX - 1;
+}
+
+void machine_take(struct machine *machine, uint64_t index, uint64_t term,
+                  const Ephor__Fact *message, struct effects *effects, bool *adopted)
+{
+    lend_lines(machine, effects);
+    take_fact(machine, index, term, message, effects, adopted);
+    effects->more_max += machine->more_lines != NULL;
+    if (effects->dropped > 0)
+        journal_add(effects, SEVERITY_WARNING, EVENT_REFUSED, "journal",
+                    "%u more lines of this entry are left out", effects->dropped);
+    effects->more_max = 0;
 }
 
 void machine_apply(struct machine *machine, uint64_t index, uint64_t term, const void *bytes,

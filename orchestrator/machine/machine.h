@@ -26,6 +26,8 @@ struct author {  /* of facts that may be sent again */
     uint64_t heard_index; /* of the last entry that was its */
 };
 
+enum { ENTRY_LINES_MAX = 8192 }; /* of the journal; a move begins with two */
+
 struct machine {
     struct core *core;        /* NULL until the first policy */
     Ephor__Policy *policy;    /* as adopted, but without services, members and checks: the core has
@@ -45,6 +47,7 @@ struct machine {
     struct announcements announcements;
     struct timeline timeline;
     struct moves moves;
+    struct journal_line *more_lines; /* for the effects of an entry; NULL: none were needed */
     struct author authors[AUTHORS_MAX];
     struct author last; /* of the last entry applied; id 0: none */
 };

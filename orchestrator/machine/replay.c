@@ -22,7 +22,7 @@ static const struct forecast nothing_assumed = {.count = 0};
 static void add_lines(struct replay *r, enum compared side, const struct effects *effects)
 {
     for (uint32_t i = 0; i < effects->count; i++)
-        decision_diff_add(&r->comparison, side, &effects->lines[i], r->at_ms, r->wall_ms);
+        decision_diff_add(&r->comparison, side, effects_line(effects, i), r->at_ms, r->wall_ms);
 }
 
 static void on_played_line(void *data, int64_t after_ms, const struct journal_line *line)

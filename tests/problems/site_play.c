@@ -139,7 +139,8 @@ static void apply(struct site *site, Ephor__Fact *fact)
     fact->wall_ms = wall_ms(site);
     machine_take(machine, machine->index + 1, 1, fact, site->feed->effects, NULL);
     for (uint32_t i = 0; site->is_traced && i < effects->count; i++)
-        site_trace(site, "  %s: %s", effects->lines[i].object, effects->lines[i].text);
+        site_trace(site, "  %s: %s", effects_line(effects, i)->object,
+                   effects_line(effects, i)->text);
     PRE(machine->core != NULL);
     for (uint32_t i = 0; i < effects->touched_count; i++)
         if (core_is_doubted(machine->core, (int32_t)effects->touched[i]) ||

@@ -42,7 +42,7 @@ static bool search_open(struct search *s, struct analysis *analysis, uint8_t ori
     *s = (struct search){
         .analysis = analysis,
         .origin = origin,
-        .effects = malloc(sizeof(struct effects)),
+        .effects = calloc(1, sizeof(struct effects)),
         .outcomes = calloc(shape->services + shape->nodes + 1, sizeof(struct failure_outcome)),
         .failures = calloc(shape->nodes + shape->members + CONTROLLERS_MAX, sizeof(struct failure)),
         .groups = calloc(shape->services + 1, sizeof(struct group))};

@@ -341,12 +341,17 @@ static void pass_over(struct archive *archive, const struct core *core)
         archive->policy_index = 0;
 }
 
+void archive_take_lines(struct archive *archive)
+{
+    if (archive != NULL && archive->keeper != NULL)
+        keeper_take_lines(archive->keeper);
+}
+
 void archive_take_fact(struct archive *archive, const struct machine *machine,
                        const struct effects *effects, int64_t fact_wall_ms, int64_t wall_ms)
 {
     const struct core *core = machine == NULL ? NULL : machine->core;
-    if (archive != NULL && archive->keeper != NULL)
-        keeper_take_lines(archive->keeper);
+    archive_take_lines(archive);
     if (archive == NULL || core == NULL || archive->is_loading)
         return;
     if (wall_ms - fact_wall_ms > GAP_MS || !archive_may_resume(archive, machine, wall_ms)) {

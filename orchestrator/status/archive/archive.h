@@ -118,6 +118,8 @@ typedef void archive_cb(void *data, const struct buf *answer, const char *troubl
 void archive_start(struct archive *archive, const struct archive_ask *ask, archive_cb *cb,
                    void *data);
 
+void archive_take_lines(struct archive *archive); /* those that are new in the journal */
+
 /* One fact of that moment was applied, or a state was read (effects NULL: all may have changed).
  * What comes late, because this controller catches up or began anew, was not seen; fact_wall_ms is
  * 0 if it is known already. machine may be NULL. */

@@ -123,6 +123,16 @@ static void note_lines(struct feed *feed, uint32_t first)
         failed_actions_note(&feed->failed_actions, lines_at(feed->lines, i));
 }
 
+/* One entry may have more lines than are kept here, and the archive needs all of them. */
+static void take_lines(struct feed *feed, const Ephor__FeedFact *m, int64_t wall_ms)
+{
+    for (uint32_t first = 0; first < feed->effects->count; first += LINES_MAX) {
+        lines_add_effects(feed->lines, m->index, m->term, wall_ms, feed->effects, first);
+        note_lines(feed, lines_after(feed->lines, m->index - 1, UINT32_MAX));
+        archive_take_lines(feed->archive);
+    }
+}
+
 static void take_fact(struct feed *feed, const Ephor__FeedFact *m, struct shared_bytes *policy)
 {
     bool adopted = false;
@@ -139,8 +149,7 @@ static void take_fact(struct feed *feed, const Ephor__FeedFact *m, struct shared
     bool is_new = is_news(feed, m->index, wall_ms);
     if (m->index > feed->seen_index)
         feed->seen_index = m->index;
-    lines_add_effects(feed->lines, m->index, m->term, wall_ms, feed->effects);
-    note_lines(feed, lines_after(feed->lines, m->index - 1, UINT32_MAX));
+    take_lines(feed, m, wall_ms);
     if (feed->effects->has_reply)
         keep_reply(feed, m->index);
     archive_take_fact(feed->archive, &feed->machine, feed->effects, is_new ? wall_ms : 0,

@@ -153,10 +153,10 @@ void lines_load(struct lines *lines, const struct line_record *list, uint32_t co
 }
 
 void lines_add_effects(struct lines *lines, uint64_t index, uint64_t term, int64_t wall_ms,
-                       const struct effects *effects)
+                       const struct effects *effects, uint32_t first)
 {
-    for (uint32_t i = 0; i < effects->count; i++) {
-        const struct journal_line *from = &effects->lines[i];
+    for (uint32_t i = first; i < effects->count && i < first + LINES_MAX; i++) {
+        const struct journal_line *from = effects_line(effects, i);
         struct line line = {.index = index,
                             .number = i,
                             .term = term,

@@ -41,9 +41,9 @@ void lines_clear(struct lines *lines);
  * the newest is known already and left out. */
 void lines_add(struct lines *lines, const struct line *line);
 
-/* The lines of one applied entry, and one that the quorum process kept. */
+/* At most LINES_MAX lines of one applied entry, and one that the quorum process kept. */
 void lines_add_effects(struct lines *lines, uint64_t index, uint64_t term, int64_t wall_ms,
-                       const struct effects *effects);
+                       const struct effects *effects, uint32_t first);
 void lines_add_message(struct lines *lines, const Ephor__JournalLine *message);
 
 uint32_t lines_count(const struct lines *lines);
