@@ -51,6 +51,7 @@ struct actor {
     struct remote_check *strays; /* that no policy here knows yet */
     struct remote_check *asked;  /* of fence devices */
     struct roll_command *roll_commands;
+    uint64_t orders_version;              /* It rises when the pending orders change. */
     struct report *reports, *last_report; /* The latter is NULL if it is not known. */
     uint64_t sequence;
     struct timer *resend;

@@ -43,7 +43,9 @@ bool node_takes_address(const struct actor_node *node);     /* does it take one 
 void lease_reply_parse(struct actor_node *node, const char *line);
 
 /* HOLD, RELEASE: the node's part is done, with this result. */
-void lease_reply_done(struct pending_order *pending, Ephor__Result result);
+struct outcomes;
+void lease_reply_done(struct outcomes *outcomes, struct pending_order *pending,
+                      Ephor__Result result);
 
 /* ---- lease_expiry.c, the ends of leases (WAIT-OUT) */
 /* A line is about to promise one for so long; the node did as it was told, so that what it was told

@@ -80,6 +80,7 @@ static void check_patience(struct actor_node *node, int64_t now_ms)
 
 int64_t leases_report_ended(struct actor *actor)
 {
+    struct outcomes outcomes = {.first = NULL};
     int64_t now_ms = now_mono_ms(), next_ms = INT64_MAX;
     for (struct pending_order *pending = actor->pending; pending != NULL && actor->is_leading;
          pending = pending->next) {
@@ -87,10 +88,11 @@ int64_t leases_report_ended(struct actor *actor)
             continue;
         int64_t end_ms = leases_end_ms(pending);
         if (now_ms >= end_ms)
-            lease_reply_done(pending, EPHOR__RESULT__RESULT_ENDED);
+            lease_reply_done(&outcomes, pending, EPHOR__RESULT__RESULT_ENDED);
         else if (end_ms < next_ms)
             next_ms = end_ms;
     }
+    outcomes_send(&outcomes);
     return next_ms;
 }
 

@@ -52,10 +52,11 @@ static void keep_held(struct actor_node *node, const char *words)
     qsort(node->held, node->held_count, sizeof(char *), by_text);
 }
 
-void lease_reply_done(struct pending_order *pending, Ephor__Result result)
+void lease_reply_done(struct outcomes *outcomes, struct pending_order *pending,
+                      Ephor__Result result)
 {
     if (!provider_report(pending, result))
-        outbox_outcome(pending->actor, pending, result, "");
+        outcomes_add(outcomes, pending, result);
 }
 
 /* It is gone: since nobody extended it in time, or did somebody take it away? It was there in each
@@ -69,49 +70,65 @@ static Ephor__Result how_lost(const struct pending_order *pending)
 }
 
 /* It is not there any more; or is it, though not by Ephor? That was said before this answer. */
-static void judge_release(struct pending_order *pending, uint64_t seq)
+static void judge_release(struct outcomes *outcomes, struct pending_order *pending, uint64_t seq)
 {
     if (pending->foreign_seq != seq && (!pending->is_reported || pending_was_denied(pending)))
-        lease_reply_done(pending, EPHOR__RESULT__RESULT_DONE);
+        lease_reply_done(outcomes, pending, EPHOR__RESULT__RESULT_DONE);
+}
+
+static void judge_held(struct outcomes *outcomes, struct actor_node *node,
+                       struct pending_order *pending)
+{
+    if (!pending->is_held)
+        leases_confirm(node, pending);
+    if (pending->provider == NULL && (!pending->is_held || pending->announced == 0))
+        announce_now(node, pending);
+    pending->is_held = true;
+    pending->held_ms = node->received_ms;
+    pending->least_lease_ms = pending->sent_lease_ms;
+    /* Also if its node could not be reached before: a steady service's grant waits on. */
+    if (pending->acquire && (!pending->is_reported || pending->told != EPHOR__RESULT__RESULT_DONE))
+        lease_reply_done(outcomes, pending, EPHOR__RESULT__RESULT_DONE);
+}
+
+static void judge_missing(struct outcomes *outcomes, struct pending_order *pending)
+{
+    bool was_reported =
+        pending->lost_reported_ms > 0 && now_mono_ms() - pending->lost_reported_ms <= LOST_AGAIN_MS;
+    if ((pending->acquire && !pending->is_held) || !actor_may_act(pending->actor) || was_reported)
+        return;
+    pending->lost_reported_ms = now_mono_ms();
+    outcomes_add(outcomes, pending, how_lost(pending));
 }
 
 /* What a `held` that answers line `seq` says about the orders of this node. */
 static void judge_orders(struct actor_node *node, uint64_t seq)
 {
-    struct actor *actor = node->actor;
-    bool has_taken = false;
-    for (struct pending_order *pending = actor->pending; pending != NULL; pending = pending->next) {
+    struct outcomes outcomes = {.first = NULL};
+    bool has_progressed = false, has_more = false;
+    FOR_EACH_ORDER (node, pending) {
         if (strcmp(pending->node, node->name) != 0 || seq < pending->first_seq)
             continue;
         if (pending->kind == EPHOR__ORDER_KIND__ASK && !pending->is_reported)
-            lease_reply_done(pending, EPHOR__RESULT__RESULT_DONE);
+            lease_reply_done(&outcomes, pending, EPHOR__RESULT__RESULT_DONE);
         if (pending->first_seq == 0)
             continue;
         bool holds = node_holds(node, pending->address);
-        if (pending->kind == EPHOR__ORDER_KIND__RELEASE && !holds) {
-            judge_release(pending, seq);
+        if (pending->kind == EPHOR__ORDER_KIND__RELEASE) {
+            has_progressed |= !holds && !pending->is_reported;
+            has_more |= holds;
+            if (!holds)
+                judge_release(&outcomes, pending, seq);
         } else if (pending->kind == EPHOR__ORDER_KIND__HOLD && holds) {
-            if (!pending->is_held)
-                leases_confirm(node, pending);
-            if (pending->provider == NULL && (!pending->is_held || pending->announced == 0))
-                announce_now(node, pending);
-            has_taken = has_taken || !pending->is_held;
-            pending->is_held = true;
-            pending->held_ms = now_mono_ms();
-            pending->least_lease_ms = pending->sent_lease_ms;
-            /* Also if its node could not be reached before: a steady service's grant waits on. */
-            if (pending->acquire &&
-                (!pending->is_reported || pending->told != EPHOR__RESULT__RESULT_DONE))
-                lease_reply_done(pending, EPHOR__RESULT__RESULT_DONE);
-        } else if (pending->kind == EPHOR__ORDER_KIND__HOLD && !holds &&
-                   (!pending->acquire || pending->is_held) && actor_may_act(actor) &&
-                   (pending->lost_reported_ms == 0 ||
-                    now_mono_ms() - pending->lost_reported_ms > LOST_AGAIN_MS)) {
-            pending->lost_reported_ms = now_mono_ms();
-            outbox_outcome(actor, pending, how_lost(pending), "");
+            has_progressed |= !pending->is_held;
+            judge_held(&outcomes, node, pending);
+        } else if (pending->kind == EPHOR__ORDER_KIND__HOLD) {
+            judge_missing(&outcomes, pending);
         }
     }
-    if (has_taken && node_takes_address(node)) /* it takes a few with each line */
+    outcomes_send(&outcomes);
+    /* With many addresses a node does only a part of the work for each line. */
+    if (has_progressed && (has_more || node_takes_address(node)))
         node->has_news = true;
 }
 
@@ -258,8 +275,7 @@ static void read_refused(struct actor_node *node, char *rest)
 static void refuse_releases(struct actor_node *node, uint64_t seq, const char *address,
                             const char *text)
 {
-    for (struct pending_order *pending = node->actor->pending; pending != NULL;
-         pending = pending->next) {
+    FOR_EACH_ORDER (node, pending) {
         if (!pending_is_for_node(pending, node, EPHOR__ORDER_KIND__RELEASE) ||
             strcmp(pending->address, address) != 0)
             continue;
@@ -346,8 +362,7 @@ static void read_contested(struct actor_node *node, char *rest)
         return;
     *mac++ = '\0';
     text_format(text, sizeof(text), "%.20s answers for it, too; remove it from that machine", mac);
-    for (struct pending_order *pending = node->actor->pending; pending != NULL;
-         pending = pending->next) {
+    FOR_EACH_ORDER (node, pending) {
         if (!pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD) || !pending->is_held ||
             strcmp(pending->address, rest) != 0 || !actor_may_act(node->actor))
             continue;

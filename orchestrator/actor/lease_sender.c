@@ -63,8 +63,7 @@ static bool has_lease(const struct pending_order *pending, const struct actor_no
 static uint32_t lease_of(const struct actor_node *node)
 {
     uint32_t lease_ms = 0;
-    for (const struct pending_order *pending = node->actor->pending; pending != NULL;
-         pending = pending->next)
+    FOR_EACH_ORDER (node, pending)
         if (has_lease(pending, node) && (lease_ms == 0 || pending->lease_ms < lease_ms))
             lease_ms = pending->lease_ms;
     return lease_ms;
@@ -84,8 +83,7 @@ static int64_t period_of(const struct actor_node *node)
 static void leases_of(const struct actor_node *node, uint32_t *bare_ms, uint32_t *longest_ms)
 {
     *bare_ms = *longest_ms = 0;
-    for (const struct pending_order *pending = node->actor->pending; pending != NULL;
-         pending = pending->next) {
+    FOR_EACH_ORDER (node, pending) {
         if (is_coming_to(pending, node) && pending->lease_ms > *longest_ms)
             *longest_ms = pending->lease_ms;
         if (!has_lease(pending, node))
@@ -132,8 +130,7 @@ void lease_sender_ask(struct actor_node *node)
 /* Does it take an address now? That is more work than to keep one, and nothing is lost yet. */
 bool node_takes_address(const struct actor_node *node)
 {
-    for (const struct pending_order *pending = node->actor->pending; pending != NULL;
-         pending = pending->next)
+    FOR_EACH_ORDER (node, pending)
         if (is_hold_of(pending, node) && pending->acquire && !pending->is_held &&
             !pending_was_denied(pending))
             return true;
@@ -214,8 +211,7 @@ static void compose_hold(const struct actor_node *node, int64_t uptime_cs, bool 
     buf_format(line, "%" PRIu64 " %s %" PRId64 " %" PRId64, node->actor->term, node->boot,
                lease_until_cs(uptime_cs, bare_ms), (int64_t)longest_ms / 10 + CAP_SLACK_CS);
     for (int turn = 0; turn < TURNS; turn++) {
-        for (struct pending_order *pending = node->actor->pending; pending != NULL;
-             pending = pending->next) {
+        FOR_EACH_ORDER (node, pending) {
             pending->is_in_line &= turn > 0;
             if (turn_of(pending, node) != turn)
                 continue;
@@ -235,8 +231,7 @@ static bool note_hold(struct actor_node *node, bool is_short)
     uint32_t bare_ms, longest_ms;
     bool only_extends = true;
     leases_of(node, &bare_ms, &longest_ms);
-    for (struct pending_order *pending = node->actor->pending; pending != NULL;
-         pending = pending->next) {
+    FOR_EACH_ORDER (node, pending) {
         if (!pending->is_in_line)
             continue;
         uint32_t lease_ms = short_lease_of(pending, is_short);
@@ -340,8 +335,7 @@ void lease_sender_ask_first(struct actor_node *node)
  * for it: the time for which the release may wait instead; 0: it does not. */
 static int64_t heir_wait_ms(const struct actor_node *node)
 {
-    for (const struct pending_order *pending = node->actor->pending; pending != NULL;
-         pending = pending->next) {
+    FOR_EACH_ORDER (node, pending) {
         if (!pending->serves || pending->first_seq != 0 ||
             !pending_is_for_node(pending, node, EPHOR__ORDER_KIND__RELEASE))
             continue;
@@ -364,8 +358,7 @@ static bool is_outdated(const struct actor_node *node, bool is_short)
 /* Two nodes that exchange addresses would wait for each other: an heir does not wait. */
 static bool is_heir(const struct actor_node *node)
 {
-    for (const struct pending_order *pending = node->actor->pending; pending != NULL;
-         pending = pending->next)
+    FOR_EACH_ORDER (node, pending)
         if (is_coming_to(pending, node))
             return true;
     return false;

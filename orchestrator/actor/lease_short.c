@@ -34,8 +34,7 @@ struct load {                         /* what the orders ask of one node */
 static struct load load_of(const struct actor_node *node)
 {
     struct load load = {.is_busy = false};
-    for (const struct pending_order *pending = node->actor->pending; pending != NULL;
-         pending = pending->next) {
+    FOR_EACH_ORDER (node, pending) {
         load.is_busy |= strcmp(pending->heir, node->name) == 0 ||
                         pending_is_for_node(pending, node, EPHOR__ORDER_KIND__RELEASE);
         if (!pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD))

@@ -101,6 +101,7 @@ static void free_node(struct actor_node *node)
     timer_free(node->beat);
     free(node->held);
     free(node->base.text);
+    free(node->orders.list);
     free(node->host_key);
     free(node);
 }

@@ -86,6 +86,10 @@ struct actor_node {
         int64_t uptime_cs;
         char *text; /* behind its number */
     } base;
+    struct { /* See pending_orders_of. */
+        struct pending_order **list;
+        uint64_t version;
+    } orders;
     int64_t rtt_us;
     bool is_stale;           /* U is too old to date a lease: the node was asked for the time */
     int64_t doubted_ms;      /* when U was heard, and this machine may have been paused before */

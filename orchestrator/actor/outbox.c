@@ -8,6 +8,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/core.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/sys/now.h"
 
@@ -43,15 +44,20 @@ static void add_report(struct actor *actor, const Ephor__Fact *fact)
     send_report(actor, report);
 }
 
-void outbox_outcome(struct actor *actor, struct pending_order *pending, Ephor__Result result,
-                    const char *text)
+static void add_outcome(struct actor *actor, Ephor__Outcome *outcome)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
+    fact.wall_ms = now_wall_ms();
+    fact.body_case = EPHOR__FACT__BODY_OUTCOME;
+    fact.outcome = outcome;
+    add_report(actor, &fact);
+}
+
+static Ephor__Outcome make_outcome(struct pending_order *pending, Ephor__Result result)
+{
     Ephor__Outcome outcome = EPHOR__OUTCOME__INIT;
     bool is_vip =
         pending->kind == EPHOR__ORDER_KIND__HOLD || pending->kind == EPHOR__ORDER_KIND__RELEASE;
-    pending->is_reported = true;
-    pending->told = result;
     outcome.kind = pending->kind;
     outcome.order = pending->id;
     outcome.object = is_vip                                      ? pending->vip
@@ -59,11 +65,52 @@ void outbox_outcome(struct actor *actor, struct pending_order *pending, Ephor__R
                                                                  : pending->service;
     outcome.node = pending->node;
     outcome.result = result;
+    return outcome;
+}
+
+void outbox_outcome(struct actor *actor, struct pending_order *pending, Ephor__Result result,
+                    const char *text)
+{
+    Ephor__Outcome outcome = make_outcome(pending, result);
+    pending->is_reported = true;
+    pending->told = result;
     outcome.text = (char *)(uintptr_t)text;
-    fact.wall_ms = now_wall_ms();
-    fact.body_case = EPHOR__FACT__BODY_OUTCOME;
-    fact.outcome = &outcome;
-    add_report(actor, &fact);
+    add_outcome(actor, &outcome);
+}
+
+void outcomes_send(struct outcomes *outcomes)
+{
+    if (outcomes->first == NULL)
+        return;
+    Ephor__Outcome outcome = make_outcome(outcomes->first, outcomes->first->told);
+    outcome.n_more_orders = outcome.n_more_objects = outcomes->more_count;
+    outcome.more_orders = outcomes->orders;
+    outcome.more_objects = outcomes->objects;
+    add_outcome(outcomes->first->actor, &outcome);
+    outcomes->first = NULL;
+    outcomes->more_count = 0;
+}
+
+static bool may_share_fact(const struct outcomes *outcomes, const struct pending_order *pending)
+{
+    const struct pending_order *first = outcomes->first;
+    return first != NULL && first->actor->rules >= RULES_MANY_ADDRESSES &&
+           outcomes->more_count + 1 < OUTCOMES_MAX && pending->vip[0] != '\0' &&
+           first->kind == pending->kind && first->told == pending->told &&
+           strcmp(first->node, pending->node) == 0;
+}
+
+void outcomes_add(struct outcomes *outcomes, struct pending_order *pending, Ephor__Result result)
+{
+    pending->is_reported = true;
+    pending->told = result;
+    if (!may_share_fact(outcomes, pending)) {
+        outcomes_send(outcomes);
+        outcomes->first = pending;
+        return;
+    }
+    outcomes->orders[outcomes->more_count] = pending->id;
+    outcomes->objects[outcomes->more_count++] = pending->vip;
 }
 
 static void free_report(struct actor *actor, struct report *report)

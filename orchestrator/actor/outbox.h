@@ -11,6 +11,18 @@ struct report { /* a fact on its way into the log */
     bool is_sent;
 };
 
+/* Outcomes without a text. Those of addresses that follow each other become one fact if they are
+ * alike. The orders are borrowed until outcomes_send. */
+struct outcomes {
+    struct pending_order *first; /* NULL: there is none */
+    uint32_t more_count;
+    uint64_t orders[OUTCOMES_MAX];
+    char *objects[OUTCOMES_MAX];
+};
+
+void outcomes_add(struct outcomes *outcomes, struct pending_order *pending, Ephor__Result result);
+void outcomes_send(struct outcomes *outcomes);
+
 void outbox_outcome(struct actor *actor, struct pending_order *pending, Ephor__Result result,
                     const char *text);
 void outbox_reach(struct actor_node *node, bool reachable, const char *text);

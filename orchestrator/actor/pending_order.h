@@ -67,6 +67,14 @@ struct pending_order { /* an order of the newest list, and what was done about i
 void pending_orders_take(struct actor *actor, const Ephor__Orders *orders);
 void pending_orders_close(struct actor *actor);
 
+/* The orders for a node, and the releases of which it is the heir; NULL ends them. They are valid
+ * until the next list of orders. */
+struct pending_order *const *pending_orders_of(const struct actor_node *of);
+
+#define FOR_EACH_ORDER(node, pending)                                                 \
+    for (struct pending_order *const *at_ = pending_orders_of(node), *pending = *at_; \
+         pending != NULL; pending = *++at_)
+
 /* Is this an order of that kind for this node? */
 bool pending_is_for_node(const struct pending_order *pending, const struct actor_node *node,
                          Ephor__OrderKind kind);

@@ -16,6 +16,7 @@
 
 static void free_pending(struct pending_order *pending)
 {
+    pending->actor->orders_version++;
     pending->is_reported = true; /* nobody awaits it any more */
     command_cancel(pending);
     program_cancel(pending);
@@ -50,8 +51,8 @@ static struct order_key *list_keys(const struct actor *actor, size_t *count)
     struct order_key *keys = calloc(*count + 1, sizeof(*keys)), *key = keys;
     PRE(keys != NULL);
     for (struct pending_order *p = actor->pending; p != NULL; p = p->next)
-        *key++ = (struct order_key){p->kind, p->id, p->node,
-                                    p->vip[0] != '\0' ? p->vip : p->service, p};
+        *key++ =
+            (struct order_key){p->kind, p->id, p->node, p->vip[0] != '\0' ? p->vip : p->service, p};
     qsort(keys, *count, sizeof(*keys), by_key);
     return keys;
 }
@@ -173,11 +174,36 @@ void pending_orders_take(struct actor *actor, const Ephor__Orders *orders)
         provider_take(pending, order->provider);
     }
     free(keys);
+    actor->orders_version++;
     drop_unlisted(actor);
     lease_sender_beat_all(actor);
     commands_run(actor);
     local_programs_run(actor);
     providers_run(actor);
+}
+
+static bool concerns(const struct pending_order *pending, const struct actor_node *node)
+{
+    return strcmp(pending->node, node->name) == 0 || strcmp(pending->heir, node->name) == 0;
+}
+
+/* Each line to a node needs them several times, so the node keeps the list. */
+struct pending_order *const *pending_orders_of(const struct actor_node *of)
+{
+    struct actor_node *node = (struct actor_node *)(uintptr_t)of;
+    size_t count = 0;
+    if (node->orders.list != NULL && node->orders.version == node->actor->orders_version)
+        return node->orders.list;
+    for (const struct pending_order *p = node->actor->pending; p != NULL; p = p->next)
+        count += concerns(p, node);
+    free(node->orders.list);
+    struct pending_order **at = node->orders.list = calloc(count + 1, sizeof(*at));
+    PRE(at != NULL);
+    for (struct pending_order *p = node->actor->pending; p != NULL; p = p->next)
+        if (concerns(p, node))
+            *at++ = p;
+    node->orders.version = node->actor->orders_version;
+    return node->orders.list;
 }
 
 void pending_orders_close(struct actor *actor)

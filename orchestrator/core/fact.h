@@ -99,6 +99,9 @@ struct fact {
             const char *node;
             enum order_result result;
             const char *text;
+            uint32_t more_count; /* further orders with the same outcome */
+            const uint64_t *more_orders;
+            char *const *more_objects;
         } outcome;
         struct {
             uint32_t controller;

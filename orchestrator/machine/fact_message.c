@@ -160,9 +160,13 @@ static bool positions_from_message(const Ephor__Positions *m, struct fact *fact,
 
 static bool outcome_from_message(const Ephor__Outcome *m, struct fact *fact)
 {
-    if ((unsigned)m->kind >= ORDER_KIND_COUNT || (unsigned)m->result > RESULT_DECLINED)
+    if ((unsigned)m->kind >= ORDER_KIND_COUNT || (unsigned)m->result > RESULT_DECLINED ||
+        m->n_more_orders != m->n_more_objects || m->n_more_orders >= OUTCOMES_MAX)
         return false;
     fact->kind = FACT_OUTCOME;
+    fact->outcome.more_count = (uint32_t)m->n_more_orders;
+    fact->outcome.more_orders = m->more_orders;
+    fact->outcome.more_objects = m->more_objects;
     fact->outcome.kind = (enum order_kind)m->kind;
     fact->outcome.order = m->order;
     fact->outcome.object = m->object;

@@ -172,7 +172,7 @@ static void count_fence(struct counts *counts, const Ephor__Outcome *outcome)
 static void count_outcome(struct counts *counts, const Ephor__Outcome *outcome)
 {
     if ((unsigned)outcome->kind < ORDER_KINDS && (unsigned)outcome->result < RESULTS)
-        counts->actions[outcome->kind][outcome->result]++;
+        counts->actions[outcome->kind][outcome->result] += 1 + outcome->n_more_orders;
     if ((int)outcome->kind == ORDER_FENCE)
         count_fence(counts, outcome);
 }
