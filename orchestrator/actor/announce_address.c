@@ -44,7 +44,8 @@ void announce_missed(struct pending_order *pending, bool is_missed)
 
 void announce_returned(const struct actor_node *node)
 {
-    FOR_EACH_ORDER (node, pending)
+    for (struct pending_order *pending = node->actor->pending; pending != NULL;
+         pending = pending->next) /* The address is on another node by now. */
         if (pending->kind == EPHOR__ORDER_KIND__HOLD &&
             leases_were_promised(node, pending->address))
             begin_anew(pending);

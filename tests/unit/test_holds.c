@@ -200,6 +200,7 @@ START_TEST(test_a_guard_is_opened_for_what_another_node_lets_go_of)
     lease_sender_beat(&node);
     wait_sent("hold 1 ");
     text_copy(pending.heir, sizeof(pending.heir), "n1");
+    actor.orders_version++;
     pending.lease_ms = 4000;
     node.uptime_cs = 1000;
     lease_sender_beat(&node);
@@ -217,8 +218,8 @@ START_TEST(test_a_policy_changes_what_ends_a_release)
     Ephor__Order order = EPHOR__ORDER__INIT;
     order.kind = EPHOR__ORDER_KIND__RELEASE;
     order.id = pending.id;
-    order.node = (char *)(uintptr_t) "n9";
-    order.vip = (char *)(uintptr_t) "front";
+    order.node = (char *)(uintptr_t)"n9";
+    order.vip = (char *)(uintptr_t)"front";
     order.strict = true;
     actor.pending = NULL;
     owe(&order);
@@ -257,7 +258,7 @@ START_TEST(test_a_node_that_is_at_a_line_gets_all_news_with_the_next_one)
         order[i].node = node.name;
         order[i].vip = vips[i];
         order[i].address = addresses[i];
-        order[i].interface = (char *)(uintptr_t) "eth0";
+        order[i].interface = (char *)(uintptr_t)"eth0";
         order[i].lease_ms = 3000;
         order[i].acquire = true;
         list[i] = &order[i];
@@ -374,7 +375,7 @@ static const Ephor__Reach *newest_reach(void)
 START_TEST(test_a_node_of_another_cluster_is_left_alone)
 {
     Ephor__Policy policy = EPHOR__POLICY__INIT;
-    policy.name = (char *)(uintptr_t) "a name that is longer\nhold";
+    policy.name = (char *)(uintptr_t)"a name that is longer\nhold";
     actor.policy = &policy;
     open_lease();
     lease_sender_beat(&node);
@@ -511,6 +512,7 @@ START_TEST(test_an_address_is_announced_again_when_a_node_returns_that_had_it)
     announce_returned(&other);
     ck_assert_int_eq(pending.announced, 4);
     text_copy(pending.node, sizeof(pending.node), "n2"); /* it moved there */
+    actor.orders_version++;
     announce_returned(&node);
     ck_assert_int_eq(pending.announced, 0);
     close_lease();
