@@ -114,6 +114,9 @@ static enum holder_need answer(struct holder *holder)
     bool forgets = false;
     FOR_EACH_LEASE (holder, lease) {
         lease->is_forgotten &= lease->is_foreign;
+        /* An allowance that is longer than the leases would prevent its own next measurement. */
+        if (lease->is_doomed)
+            holder->slow_ms = 0;
         if (lease->kind == LEASE_UNNAMED)
             continue;
         if (lease->is_forbidden && lease->kind != LEASE_LEAVING)
@@ -182,7 +185,7 @@ static enum holder_need end_adding(struct holder *holder)
         else
             holder_say_about(holder, "unable", lease, lease->error);
         lease->is_doomed |= lease->error != NULL;
-        if (holder->can_guard && !is_guarded && !lease->is_doomed)
+        if (!is_guarded && !lease->is_doomed) /* An earlier session may have guarded it. */
             lease->guard_change = GUARD_FORGET;
         changes_guard |= lease->guard_change != GUARD_STAYS;
     }
