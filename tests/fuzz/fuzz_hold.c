@@ -161,6 +161,25 @@ void outbox_outcome(struct actor *actor, struct pending_order *pending, Ephor__R
     pending->told = result;
 }
 
+void outcomes_add(struct outcomes *outcomes, struct pending_order *pending, Ephor__Result result)
+{
+    (void)outcomes;
+    outbox_outcome(pending->actor, pending, result, "");
+}
+
+void outcomes_send(struct outcomes *outcomes)
+{
+    (void)outcomes;
+}
+
+struct pending_order *const *pending_orders_of(const struct actor_node *of)
+{
+    static struct pending_order *const all[ORDERS + 1] = {&world.pending[3], &world.pending[2],
+                                                          &world.pending[1], &world.pending[0]};
+    (void)of;
+    return all;
+}
+
 /* ---------------------------------------------------------------- an input */
 
 static void set_up(uint8_t how)

@@ -62,6 +62,7 @@ static inline void tear_down(void)
 {
     free(node.held);
     free(node.base.text);
+    free(node.orders.list);
     outbox_close(&actor);
 }
 

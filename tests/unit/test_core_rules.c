@@ -632,6 +632,20 @@ START_TEST(test_rule_18_waiting)
 }
 END_TEST
 
+/* Checkers spread their first runs over 10 s. Logs of earlier rules are replayed as they were. */
+START_TEST(test_rule_18_waits_for_the_last_first_check)
+{
+    bench_open(&b, &draft);
+    b.core->rules = RULES_MANY_ADDRESSES - (uint32_t)_i;
+    bench_reach(&b, "n1", true);
+    bench_reach(&b, "n2", true);
+    bench_say(&b, 1, 1, STATE_OK);
+    bench_wait(&b, 11000);
+    bench_say(&b, 1, 0, STATE_OK);
+    ck_assert_uint_ne(bench_order(&b, ORDER_HOLD, _i == 0 ? "n1" : "n2"), 0);
+}
+END_TEST
+
 START_TEST(test_rule_18_does_not_wait_for_worse_members)
 {
     bench_open(&b, &draft);
@@ -762,6 +776,7 @@ int main(void)
     tcase_add_test(t, test_rule_16_what_may_have_started_is_stopped_before_another_start);
     tcase_add_test(t, test_rule_17_operator);
     tcase_add_test(t, test_rule_18_waiting);
+    tcase_add_loop_test(t, test_rule_18_waits_for_the_last_first_check, 0, 2);
     tcase_add_test(t, test_rule_18_does_not_wait_for_worse_members);
     tcase_add_test(t, test_rule_19_out_of_reach);
     tcase_add_test(t, test_rule_19_back_in_time);

@@ -138,6 +138,61 @@ START_TEST(test_every_name_is_found)
 }
 END_TEST
 
+static Ephor__Policy *with_addresses(Ephor__Policy *policy)
+{
+    policy->vips = calloc(policy->n_services, sizeof(void *));
+    for (size_t i = 0; i < policy->n_services; i++) {
+        Ephor__Vip *vip = policy->vips[policy->n_vips++] = calloc(1, sizeof(*vip));
+        ephor__vip__init(vip);
+        vip->name = big_name("v", i);
+        vip->address = big_name("fd00::", i);
+        vip->interface = strdup("eth0");
+        vip->service = (uint32_t)i;
+        vip->lease_ms = 3000;
+    }
+    return policy;
+}
+
+static void lead(void)
+{
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    Ephor__Leader leader = EPHOR__LEADER__INIT;
+    leader.controller = 1;
+    fact.at_ms = 1000;
+    fact.body_case = EPHOR__FACT__BODY_LEADER;
+    fact.leader = &leader;
+    apply_fact(&fact);
+}
+
+static void reach(char *node)
+{
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    Ephor__Reach body = EPHOR__REACH__INIT;
+    body.node = node;
+    body.reachable = true;
+    fact.at_ms = 2000;
+    fact.body_case = EPHOR__FACT__BODY_REACH;
+    fact.reach = &body;
+    apply_fact(&fact);
+}
+
+/* JOURNALED. One entry places all services of a node. */
+START_TEST(test_the_journal_names_every_move_of_an_entry)
+{
+    enum { MOVES = 2 * EFFECTS_MAX };
+    int moves = 0;
+    adopt(with_addresses(big_policy((size_t)MOVES * BIG_NODES, false)), "a");
+    lead();
+    for (int32_t i = 0; i < MOVES; i++)
+        say(i * BIG_NODES * BIG_MEMBERS * BIG_CHECKS, BIG_CHECKS);
+    reach("n1");
+    for (uint32_t i = 0; i < effects.count; i++)
+        moves += effects_line(&effects, i)->event == EVENT_DECISION;
+    ck_assert_int_eq(moves, MOVES);
+    ck_assert_uint_eq(effects.dropped, 0);
+}
+END_TEST
+
 #ifndef __SANITIZE_ADDRESS__ /* it takes address space as it likes */
 /* The others adopt it: whoever cannot must not go on with the old one. _i: MiB that are left. */
 START_TEST(test_without_memory_it_ends_and_refuses_nothing)
@@ -164,6 +219,7 @@ int main(void)
     tcase_set_timeout(tcase, 120);
     tcase_add_test(tcase, test_a_large_policy_is_adopted_in_no_time);
     tcase_add_test(tcase, test_every_name_is_found);
+    tcase_add_test(tcase, test_the_journal_names_every_move_of_an_entry);
 #ifndef __SANITIZE_ADDRESS__
     tcase_add_loop_test_raise_signal(tcase, test_without_memory_it_ends_and_refuses_nothing,
                                      SIGABRT, 3, 12);

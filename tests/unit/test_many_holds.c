@@ -62,6 +62,7 @@ START_TEST(test_a_change_is_sent_in_full)
     pending.guarded = _i == 1;
     pending.kind = _i == 2 ? EPHOR__ORDER_KIND__RELEASE : pending.kind;
     actor.pending = _i == 3 ? NULL : &pending;
+    actor.orders_version++;
     actor.term = actor.orders_term = _i == 4 ? TERM + 1 : TERM;
     text_copy(node.boot, sizeof(node.boot), _i == 5 ? "b2" : "b1");
     beat();
@@ -178,6 +179,68 @@ START_TEST(test_what_does_not_fit_into_a_line_is_not_what_is_held)
 }
 END_TEST
 
+/* ---------------------------------------------------------------- outcomes */
+
+/* The node confirms all. */
+static struct pending_order *acquire_many(size_t count)
+{
+    struct buf held;
+    open_lease();
+    struct pending_order *many = owe_many(count);
+    buf_init(&held, CHANNEL_LEASE_LINE_MAX);
+    buf_text(&held, "held 1 5000 b1 7");
+    for (size_t i = 0; i < count; i++) {
+        many[i].id = i;
+        text_format(many[i].vip, sizeof(many[i].vip), "v%zu", i);
+        buf_format(&held, " %s", many[i].address);
+    }
+    beat();
+    lease_reply_parse(&node, buf_string(&held));
+    buf_close(&held);
+    return many;
+}
+
+/* Controllers with earlier rules would read only the first outcome of a fact. */
+START_TEST(test_outcomes_share_facts_if_all_controllers_know_that)
+{
+    size_t facts = 0, outcomes = 0;
+    actor.rules = RULES_MANY_ADDRESSES - (uint32_t)_i;
+    struct pending_order *many = acquire_many(OUTCOMES_MAX + 2);
+    for (const struct report *r = actor.reports; r != NULL; r = r->next, facts++) {
+        const Ephor__Outcome *o = r->fact->outcome;
+        ck_assert_uint_eq(o->order, outcomes);
+        ck_assert_str_eq(o->object, many[outcomes++].vip);
+        for (size_t i = 0; i < o->n_more_orders; i++) {
+            ck_assert_uint_eq(o->more_orders[i], outcomes);
+            ck_assert_str_eq(o->more_objects[i], many[outcomes++].vip);
+        }
+    }
+    ck_assert_uint_eq(outcomes, OUTCOMES_MAX + 2);
+    ck_assert_uint_eq(facts, _i == 0 ? 2 : outcomes);
+    free(many);
+    close_lease();
+}
+END_TEST
+
+/* WAIT-OUT: a release must not be confirmed by the outcome of another order. */
+START_TEST(test_outcomes_that_differ_do_not_share_a_fact)
+{
+    struct outcomes outcomes = {.first = NULL};
+    actor.rules = RULES_MANY_ADDRESSES;
+    pending.kind = EPHOR__ORDER_KIND__RELEASE;
+    text_copy(pending.vip, sizeof(pending.vip), "front");
+    struct pending_order other = pending;
+    other.kind = _i == 0 ? EPHOR__ORDER_KIND__HOLD : other.kind;
+    text_copy(other.node, sizeof(other.node), _i == 1 ? "n2" : "n1");
+    outcomes_add(&outcomes, &pending, EPHOR__RESULT__RESULT_DONE);
+    outcomes_add(&outcomes, &other,
+                 _i == 2 ? EPHOR__RESULT__RESULT_ENDED : EPHOR__RESULT__RESULT_DONE);
+    outcomes_send(&outcomes);
+    ck_assert_uint_eq(actor.reports->fact->outcome->n_more_orders, 0);
+    ck_assert_ptr_nonnull(actor.reports->next);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("many holds");
@@ -192,6 +255,8 @@ int main(void)
     tcase_add_loop_test(all, test_same_is_refused_without_a_held_or_from_the_shell, 0, 2);
     tcase_add_test(all, test_one_line_names_a_thousand_addresses);
     tcase_add_test(all, test_what_does_not_fit_into_a_line_is_not_what_is_held);
+    tcase_add_loop_test(all, test_outcomes_share_facts_if_all_controllers_know_that, 0, 2);
+    tcase_add_loop_test(all, test_outcomes_that_differ_do_not_share_a_fact, 0, 3);
     suite_add_tcase(suite, all);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -476,6 +476,27 @@ START_TEST(test_a_snapshot_keeps_what_was_granted)
 }
 END_TEST
 
+/* Each outcome of a fact is judged by its own order. */
+START_TEST(test_one_fact_has_the_outcomes_of_several_addresses)
+{
+    draft = draft_pair();
+    draft.vips = 3;
+    draft.vip[1] = (struct draft_vip){"second", "10.0.0.2", "eth0", 0};
+    draft.vip[2] = (struct draft_vip){"third", "10.0.0.3", "eth0", 0};
+    bench_open(&b, &draft);
+    bench_say(&b, 1, 0, STATE_OK);
+    bench_reach(&b, "n1", true);
+    const uint64_t order = bench_order(&b, ORDER_HOLD, "n1"), more_orders[] = {order - 1, order};
+    char *const more_objects[] = {(char[]){"second"}, (char[]){"third"}};
+    bench_take(&b, (struct fact){.kind = FACT_OUTCOME,
+                                 .outcome = {ORDER_HOLD, order, "front", "n1", RESULT_DONE, "", 2,
+                                             more_orders, more_objects}});
+    ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_HELD);
+    ck_assert_int_eq(core_vip(b.core, 1)->phase, VIP_GRANTED);
+    ck_assert_int_eq(core_vip(b.core, 2)->phase, VIP_HELD);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("vips");
@@ -503,6 +524,7 @@ int main(void)
     tcase_add_test(t, test_that_an_address_is_missed_is_told_once);
     tcase_add_test(t, test_who_answers_is_known_under_a_new_policy_and_from_a_snapshot);
     tcase_add_test(t, test_a_snapshot_keeps_what_was_granted);
+    tcase_add_test(t, test_one_fact_has_the_outcomes_of_several_addresses);
     suite_add_tcase(suite, t);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
