@@ -106,7 +106,7 @@ check-shipped:
 	  check_PROGRAMS="made_up_series perfitems resident_c stage test_machine_scale" check_LIBRARIES=
 check-virtual:
 	$(MAKE) $(AM_MAKEFLAGS) check TESTS="$(VIRTUAL_TESTS)" \
-	  check_PROGRAMS="explorer raft_explorer sim whole problems $(PLANTED)"
+	  check_PROGRAMS="explorer lease_explorer raft_explorer sim whole problems $(PLANTED)"
 
 # Every supported platform, each in a folder of its own; needs root, debootstrap and hours. Only some:
 # PLATFORMS="clang arm64".

@@ -50,7 +50,7 @@ explorer_LDADD = libexplorer.a libbase.a
 EXPLORER_PLANTED = planted_grant planted_unreachable planted_budget planted_older planted_settle \
 	planted_stale planted_unknown planted_unheard planted_again planted_off planted_unfenced \
 	planted_apart planted_observed planted_standby planted_full planted_left planted_frozen \
-	planted_witness planted_declared
+	planted_witness planted_declared planted_stall
 EXTRA_DIST += tests/explorer/plant.sh
 plant = $(MKDIR_P) tests/explorer && \
 	sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/orchestrator/core $@
@@ -244,5 +244,23 @@ planted_declared_CFLAGS = $(EXPLORER_CFLAGS)
 planted_declared_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_declared.c: orchestrator/core/step.c tests/explorer/plant.sh
 	$(AM_V_GEN)$(plant) step.c 's/f->request.is_stopped/f->index > 0/'
+
+# The node's side of the lease protocol.
+check_PROGRAMS += lease_explorer
+VIRTUAL_TESTS += lease_explorer
+lease_explorer_SOURCES = tests/explorer/lease_explorer.c tests/sim/kernel.c
+lease_explorer_CFLAGS = $(EXPLORER_CFLAGS) $(XXHASH_CFLAGS)
+lease_explorer_LDADD = libholder.a libbase.a $(XXHASH_LIBS)
+
+# ephor-node does not notice that a timeout has reached the kernel late.
+planted_stall_SOURCES = $(lease_explorer_SOURCES)
+nodist_planted_stall_SOURCES = tests/explorer/planted_stall.c
+planted_stall_CPPFLAGS = $(AM_CPPFLAGS) -DEXPLORER_EXPECTS='"NO-RESURRECTION"'
+planted_stall_CFLAGS = $(lease_explorer_CFLAGS)
+planted_stall_LDADD = $(lease_explorer_LDADD)
+tests/explorer/planted_stall.c: actions/node/holder_hold.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(MKDIR_P) tests/explorer && \
+	  sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/actions/node $@ holder_hold.c \
+	  's/return is_in_time;/return true;/'
 
 CLEANFILES += tests/explorer/planted_*.c

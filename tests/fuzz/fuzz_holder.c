@@ -1,12 +1,12 @@
-/* The logic of ephor-node against a played kernel. An input is a sequence of events: valid lines with
- * any words and dates, lines of any bytes, time, a slow or failing kernel, and operators.
+/* The logic of ephor-node against tests/sim/kernel.c. An input is a sequence of events: valid lines
+ * with any words and dates, lines of any bytes, time, a slow or failing kernel, and operators.
  *   NO-RESURRECTION  An address answers only until the latest date of a line that named it, and
  *                    begins to answer only by a line that acquires it.
  *   WAIT-OUT         "held" and "same" name every address of Ephor's that the kernel has.
  *   An address that an operator has added is never changed. */
-#include "actions/node/holder.h"
-
+#include "actions/node/holder_parts.h"
 #include "orchestrator/base/text.h"
+#include "tests/sim/kernel.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -17,8 +17,7 @@ enum { ADDRESSES = 4, CAPACITY = 16, STEPS_MAX = 500, TEXT_MAX = 2048, CAP_CS = 
 enum { GUARD_MARGIN_MS = 100, BARE_MARGIN_MS = 500 };
 
 struct played_address {
-    int64_t life_ms, alive_ms, owned_ms; /* when each ends */
-    bool is_foreign, is_reported;
+    bool is_reported;
     int64_t allowed_ms;   /* by all lines so far */
     int64_t named_ms;     /* by the newest "hold"; 0: it is not named there, or has no date */
     int64_t margin_ms;    /* of that */
@@ -31,7 +30,9 @@ static struct world {
     struct lease leases[CAPACITY];
     int32_t buckets[CAPACITY];
     struct played_address addresses[ADDRESSES];
-    int64_t now_ms, seq, base_seq, base_ms;
+    struct kernel_address kernel_addresses[ADDRESSES];
+    struct kernel kernel;
+    int64_t seq, base_seq, base_ms;
     bool is_checked; /* Lines of any bytes may allow anything. */
     char answer[TEXT_MAX];
 } world;
@@ -39,18 +40,6 @@ static struct world {
 static unsigned next_byte(void)
 {
     return world.input < world.end ? *world.input++ : 0;
-}
-
-static bool is_there(const struct played_address *a)
-{
-    return world.now_ms < a->life_ms;
-}
-
-/* Until when clients reach it if nothing is changed. */
-static int64_t answers_until_ms(const struct played_address *a)
-{
-    bool is_guarded = a->owned_ms >= a->life_ms && a->alive_ms < a->life_ms;
-    return is_guarded ? a->alive_ms : a->life_ms;
 }
 
 static void check(bool is_true)
@@ -67,7 +56,7 @@ static void check_answer(void)
         struct played_address *a = &world.addresses[i];
         text_format(word, sizeof(word), " 10.0.0.%d@eth0", i);
         a->is_reported = is_held ? strstr(world.answer, word) != NULL : a->is_reported;
-        check(a->is_reported || !is_there(a));
+        check(a->is_reported || !kernel_has(&world.kernel, i));
     }
 }
 
@@ -84,89 +73,37 @@ static void on_answer(void *data, const char *text)
 
 /* ---------------------------------------------------------------- the kernel */
 
-static struct played_address *played(const struct lease *lease)
+static void check_changes(enum holder_need need)
 {
-    return &world.addresses[lease->address.bytes[3] % ADDRESSES];
-}
-
-static void list_addresses(bool only_open)
-{
-    for (uint8_t i = 0; i < ADDRESSES; i++) {
-        const struct played_address *a = &world.addresses[i];
-        struct node_address address = {.bytes = {10, 0, 0, i}, .device = "eth0"};
-        if (only_open && a->alive_ms > world.now_ms)
-            holder_note_open_guard(&world.holder, &address, a->alive_ms - world.now_ms);
-        if (!only_open && is_there(a))
-            holder_note_address(&world.holder, &address, true);
-        if (!only_open && a->is_foreign)
-            holder_note_address(&world.holder, &address, false);
-    }
-}
-
-static void change_addresses(bool fails)
-{
-    for (struct lease *lease = world.leases; lease < world.leases + world.holder.count; lease++) {
-        struct played_address *a = played(lease);
-        if (lease->address_change == ADDRESS_STAYS)
-            continue;
-        bool is_set = lease->address_change == ADDRESS_SET;
-        lease->error = fails && is_set ? "it fails" : NULL;
-        check(!is_set || lease->life_s > 0);
-        check(!is_set || lease->is_here || a->may_be_acquired);
-        if (lease->error == NULL)
-            a->life_ms = is_set ? world.now_ms + lease->life_s * INT64_C(1000) : 0;
-    }
-}
-
-static void change_guards(bool fails)
-{
-    const struct lease *end = world.leases + world.holder.count;
-    for (const struct lease *lease = world.leases; lease < end; lease++)
-        fails |= lease->guard_change == GUARD_EXTEND && played(lease)->alive_ms <= world.now_ms;
-    if (fails)
-        text_copy(world.holder.error, sizeof(world.holder.error), "it fails");
-    for (const struct lease *lease = world.leases; lease < end && !fails; lease++) {
-        struct played_address *a = played(lease);
-        enum guard_change change = lease->guard_change;
-        check(change != GUARD_OPEN || a->may_be_acquired);
-        check((change != GUARD_OPEN && change != GUARD_EXTEND) || lease->guard_ms > 0);
-        if (change == GUARD_OPEN || change == GUARD_EXTEND)
-            a->alive_ms = world.now_ms + lease->guard_ms;
-        if (change == GUARD_OPEN || change == GUARD_OWN)
-            a->owned_ms = world.now_ms + lease->owned_ms;
-        a->alive_ms = change == GUARD_SHUT || change == GUARD_FORGET ? 0 : a->alive_ms;
-        a->owned_ms = change == GUARD_FORGET ? 0 : a->owned_ms;
+    FOR_EACH_LEASE (&world.holder, lease) {
+        bool adds =
+            need == NEED_ADDRESS_CHANGES && lease->address_change == ADDRESS_SET && !lease->is_here;
+        bool opens = need == NEED_GUARD_CHANGES && lease->guard_change == GUARD_OPEN;
+        if (adds || opens)
+            check(world.addresses[kernel_number_of(&world.kernel, lease)].may_be_acquired);
     }
 }
 
 static void perform(enum holder_need need)
 {
     unsigned luck = next_byte();
-    bool fails = luck % 32 == 1;
-    world.now_ms += luck % 16 == 2 ? 5 * (int64_t)luck : luck % 4;
-    if (need == NEED_ADDRESSES || need == NEED_OPEN_GUARDS)
-        list_addresses(need == NEED_OPEN_GUARDS);
-    else if (need == NEED_ADDRESS_CHANGES)
-        change_addresses(fails);
-    else if (need == NEED_GUARD_CHANGES)
-        change_guards(fails);
-    else if (fails)
-        text_copy(world.holder.error, sizeof(world.holder.error), "it fails");
-    else if (need == NEED_LEADER)
-        text_format(world.holder.memory.word, TEXT_SIZE, "%lld c1 1",
-                    (long long)world.holder.line.epoch);
+    world.kernel.now_ms += luck % 16 == 2 ? 5 * (int64_t)luck : luck % 4;
+    check_changes(need);
+    kernel_perform(&world.kernel, &world.holder, need, luck % 32 == 1);
 }
 
 static void finish(enum holder_need need)
 {
-    for (int steps = 0; need != NEED_NOTHING; need = holder_step(&world.holder, world.now_ms)) {
+    for (int steps = 0; need != NEED_NOTHING;
+         need = holder_step(&world.holder, world.kernel.now_ms)) {
         if (++steps > STEPS_MAX)
             abort();
         perform(need);
     }
-    for (struct played_address *a = world.addresses; a < world.addresses + ADDRESSES; a++) {
-        check(answers_until_ms(a) <= a->allowed_ms || answers_until_ms(a) <= world.now_ms);
-        a->may_be_acquired = false;
+    for (int i = 0; i < ADDRESSES; i++) {
+        check(!kernel_answers(&world.kernel, i) ||
+              kernel_answers_until_ms(&world.kernel, i) <= world.addresses[i].allowed_ms);
+        world.addresses[i].may_be_acquired = false;
     }
 }
 
@@ -174,7 +111,7 @@ static void finish(enum holder_need need)
 
 static void send_line(char *line)
 {
-    finish(holder_read_line(&world.holder, line, world.now_ms));
+    finish(holder_read_line(&world.holder, line, world.kernel.now_ms));
 }
 
 static void allow(struct played_address *a, int64_t until_ms)
@@ -185,7 +122,7 @@ static void allow(struct played_address *a, int64_t until_ms)
 
 static int64_t next_date_cs(void)
 {
-    return world.now_ms / 10 - 20 + 2 * (int64_t)next_byte();
+    return world.kernel.now_ms / 10 - 20 + 2 * (int64_t)next_byte();
 }
 
 /* An address keeps its kind of lease unless it is acquired, as with a real leader. */
@@ -208,7 +145,10 @@ static void add_word(char line[TEXT_MAX], int i)
         text_format(line + used, TEXT_MAX - used, " %c10.0.0.%d@eth0", how < 5 ? '+' : '=', i);
     else
         text_format(line + used, TEXT_MAX - used, " %s10.0.0.%d@eth0/%lld",
-                    how == 3 ? "?^" : how == 4 ? "^" : "~", i, (long long)a->named_ms / 10);
+                    how == 3   ? "?^"
+                    : how == 4 ? "^"
+                               : "~",
+                    i, (long long)a->named_ms / 10);
 }
 
 static void send_hold(void)
@@ -248,7 +188,7 @@ static void send_any(void)
 
 static void play_event(unsigned event)
 {
-    struct played_address *a = &world.addresses[event / 16 % ADDRESSES];
+    struct kernel_address *a = &world.kernel_addresses[event / 16 % ADDRESSES];
     if (event == '>')
         send_any();
     else if (event % 16 < 6)
@@ -256,9 +196,9 @@ static void play_event(unsigned event)
     else if (event % 16 < 10)
         send_repeat();
     else if (event % 16 < 13)
-        world.now_ms += 8 * (int64_t)next_byte();
+        world.kernel.now_ms += 8 * (int64_t)next_byte();
     else if (event % 16 == 13)
-        finish(holder_wake(&world.holder, world.now_ms));
+        finish(holder_wake(&world.holder, world.kernel.now_ms));
     else if (event % 16 == 14)
         a->is_foreign = !a->is_foreign;
     else
@@ -268,7 +208,8 @@ static void play_event(unsigned event)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char serve[] = "serve c1 1";
-    world = (struct world){.now_ms = 100000, .is_checked = true};
+    world = (struct world){.kernel = {world.kernel_addresses, ADDRESSES, .now_ms = 100000},
+                           .is_checked = true};
     holder_init(&world.holder, world.leases, world.buckets, CAPACITY);
     text_copy(world.holder.boot, sizeof(world.holder.boot), "b");
     world.holder.emit = on_answer;

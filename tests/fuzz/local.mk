@@ -104,7 +104,7 @@ fuzz_hold_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ
 fuzz_hold_LDFLAGS = $(FUZZ_LINK)
 fuzz_hold_LDADD = libmachine.a libproto.a libcore.a libbase.a $(PROTOBUF_C_LIBS) -lm
 
-fuzz_holder_SOURCES = tests/fuzz/fuzz_holder.c $(FUZZ_MAIN)
+fuzz_holder_SOURCES = tests/fuzz/fuzz_holder.c tests/sim/kernel.c $(FUZZ_MAIN)
 fuzz_holder_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/holder"'
 fuzz_holder_LDFLAGS = $(FUZZ_LINK)
 fuzz_holder_LDADD = libholder.a libbase.a
