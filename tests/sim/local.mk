@@ -9,6 +9,8 @@ WHOLE_WORLD = \
 	tests/sim/whole_engine.c tests/sim/whole_faults.c tests/sim/whole_node.c \
 	tests/sim/whole_policy.c tests/sim/whole_programs.c \
 	tests/sim/whole_provider.c tests/sim/whole_step.c tests/sim/whole_step.h tests/sim/whole_sys.c \
+	tests/sim/kernel.c tests/sim/kernel.h tests/sim/whole_crowd.c tests/sim/whole_holder.c \
+	tests/sim/whole_traps.c \
 	tests/sim/whole_verdict.c tests/sim/whole_world.c \
 	orchestrator/core/rules.c
 # What is the product's own. cluster.c and all that it needs is played instead.
@@ -39,7 +41,8 @@ WHOLE_PRODUCT = \
 	orchestrator/sys/results.c
 WHOLE_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DEPHOR_VERSION='"$(PACKAGE_VERSION)"'
 WHOLE_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(XXHASH_CFLAGS) -O2
-WHOLE_LIBS = libraftsim.a libmachine.a libproto.a libcore.a libbase.a $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
+WHOLE_LIBS = libraftsim.a libholder.a libmachine.a libproto.a libcore.a libbase.a \
+	$(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
 
 check_LIBRARIES += libwhole.a
 # A cluster is founded by one controller, which follows the newest rules at once.
@@ -57,16 +60,23 @@ VIRTUAL_TESTS += tests/sim/whole-1.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
 EXTRA_DIST += tests/sim/whole.sh tests/sim/whole-1.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
 
 # SEEDS=n of each scenario, with one, three and five controllers. FIRST=s begins elsewhere, and
-# SCENARIOS="rolls drills" runs only those.
+# SCENARIOS="rolls drills" runs only those; "crowd", whose seeds take longer, runs only then.
 .PHONY: check-whole
 check-whole: whole
-	@for s in $${SCENARIOS:-general rolls databases drills}; do for n in 1 3 5; do \
+	@for s in $${SCENARIOS:-general rolls databases drills traps}; do for n in 1 3 5; do \
 	  began=$$(date +%s); \
 	  ./whole --scenario $$s --servers $$n --seeds $${SEEDS:-20000} --first $${FIRST:-1} \
 	    --jobs $${JOBS:-$$(nproc)} || exit 1; \
 	  took=$$(($$(date +%s) - began + 1)); \
 	  echo "$$s, $$n controllers: $$(($${SEEDS:-20000} * 60 / took)) seeds a minute"; \
 	done; done
+
+# The failure of one of 20 nodes, with 500 addresses in the cluster and with ADDRESSES=n (10,000).
+.PHONY: bench-crowd
+bench-crowd: whole
+	@for n in 500 $${ADDRESSES:-10000}; do \
+	  CROWD_ADDRESSES=$$n ./whole --scenario crowd_failover --seed 1 || exit 1; \
+	done
 
 # Checks on 20 machines: 50,000 of them in `make check`, CHECKS=n (1,000,000) here, which needs 1 GB.
 check_PROGRAMS += distribution_sim

@@ -15,14 +15,17 @@ WHOLE_PLANTED = \
 	whole_planted_unprepared whole_planted_switchover whole_planted_roll_declares whole_planted_spared \
 	whole_planted_max_lag whole_planted_floor whole_planted_errant whole_planted_went_back \
 	whole_planted_standbys whole_planted_rejoining whole_planted_drained whole_planted_unplugged \
-	whole_planted_hosts whole_planted_commits
+	whole_planted_hosts whole_planted_commits \
+	whole_planted_holder_late whole_planted_holder_epoch
+# What takes a coincidence is looked for where that is staged, so that no seed has to be lucky.
+IN_TRAPS = -DSIM_SCENARIO='"traps"' -DSIM_WITHIN=1000
 whole_plant = $(MKDIR_P) tests/sim && sh $(srcdir)/tests/explorer/plant.sh
 
 # A lease ends when its last line is dated, and nobody waits it out.
 whole_planted_wait_SOURCES = tests/raft/sim.c
 nodist_whole_planted_wait_SOURCES = tests/sim/whole_planted_wait.c
 whole_planted_wait_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' -DSIM_WITHIN=1000
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' $(IN_TRAPS)
 whole_planted_wait_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_wait_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_wait.c: orchestrator/core/lease_times.c tests/explorer/plant.sh
@@ -30,12 +33,11 @@ tests/sim/whole_planted_wait.c: orchestrator/core/lease_times.c tests/explorer/p
 	  's/return lease_ms + .*/return 0 * lease_ms +/' \
 	  's/           lease_margin_ms(lease_ms, is_guarded);/           0 * (rate_divisor + lease_margin_ms(lease_ms, is_guarded));/'
 
-# What nft guards ends at its date exactly, as if telling the kernel took no time. One seed in thousands shows
-# it, and those before it are known not to.
+# What nft guards ends at its date exactly, as if telling the kernel took no time.
 whole_planted_margin_SOURCES = tests/raft/sim.c
 nodist_whole_planted_margin_SOURCES = tests/sim/whole_planted_margin.c
 whole_planted_margin_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' -DSIM_FIRST=2200 -DSIM_WITHIN=4000
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' $(IN_TRAPS)
 whole_planted_margin_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_margin_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_margin.c: orchestrator/core/lease_times.c tests/explorer/plant.sh
@@ -46,7 +48,7 @@ tests/sim/whole_planted_margin.c: orchestrator/core/lease_times.c tests/explorer
 whole_planted_new_leader_SOURCES = tests/raft/sim.c
 nodist_whole_planted_new_leader_SOURCES = tests/sim/whole_planted_new_leader.c
 whole_planted_new_leader_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' -DSIM_WITHIN=1000
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' $(IN_TRAPS)
 whole_planted_new_leader_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_new_leader_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_new_leader.c: orchestrator/actor/lease_expiry.c tests/explorer/plant.sh
@@ -57,7 +59,7 @@ tests/sim/whole_planted_new_leader.c: orchestrator/actor/lease_expiry.c tests/ex
 whole_planted_timing_SOURCES = tests/raft/sim.c
 nodist_whole_planted_timing_SOURCES = tests/sim/whole_planted_timing.c
 whole_planted_timing_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' -DSIM_WITHIN=6000
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' $(IN_TRAPS)
 whole_planted_timing_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_timing_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_timing.c: orchestrator/actor/lease_expiry.c tests/explorer/plant.sh
@@ -68,7 +70,7 @@ tests/sim/whole_planted_timing.c: orchestrator/actor/lease_expiry.c tests/explor
 whole_planted_fallback_SOURCES = tests/raft/sim.c
 nodist_whole_planted_fallback_SOURCES = tests/sim/whole_planted_fallback.c
 whole_planted_fallback_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' -DSIM_WITHIN=3000
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' $(IN_TRAPS)
 whole_planted_fallback_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_fallback_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_fallback.c: orchestrator/actor/lease_sender.c tests/explorer/plant.sh
@@ -79,7 +81,7 @@ tests/sim/whole_planted_fallback.c: orchestrator/actor/lease_sender.c tests/expl
 whole_planted_paused_SOURCES = tests/raft/sim.c
 nodist_whole_planted_paused_SOURCES = tests/sim/whole_planted_paused.c
 whole_planted_paused_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' -DSIM_FIRST=35671 -DSIM_WITHIN=3000
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' $(IN_TRAPS)
 whole_planted_paused_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_paused_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_paused.c: orchestrator/actor/node_clocks.c tests/explorer/plant.sh
@@ -90,7 +92,7 @@ tests/sim/whole_planted_paused.c: orchestrator/actor/node_clocks.c tests/explore
 whole_planted_slowed_SOURCES = tests/raft/sim.c
 nodist_whole_planted_slowed_SOURCES = tests/sim/whole_planted_slowed.c
 whole_planted_slowed_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"LIVENESS"' -DSIM_WITHIN=3000
+	-DSIM_EXPECTS='"LIVENESS"' $(IN_TRAPS)
 whole_planted_slowed_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_slowed_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_slowed.c: orchestrator/core/decide.c tests/explorer/plant.sh
@@ -101,7 +103,7 @@ tests/sim/whole_planted_slowed.c: orchestrator/core/decide.c tests/explorer/plan
 whole_planted_booted_SOURCES = tests/raft/sim.c
 nodist_whole_planted_booted_SOURCES = tests/sim/whole_planted_booted.c
 whole_planted_booted_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"LIVENESS"' -DSIM_WITHIN=3000
+	-DSIM_EXPECTS='"LIVENESS"' $(IN_TRAPS)
 whole_planted_booted_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_booted_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_booted.c: orchestrator/core/fence.c tests/explorer/plant.sh
@@ -112,7 +114,7 @@ tests/sim/whole_planted_booted.c: orchestrator/core/fence.c tests/explorer/plant
 whole_planted_remembers_SOURCES = tests/raft/sim.c
 nodist_whole_planted_remembers_SOURCES = tests/sim/whole_planted_remembers.c
 whole_planted_remembers_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' -DSIM_WITHIN=6000
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' $(IN_TRAPS)
 whole_planted_remembers_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_remembers_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_remembers.c: orchestrator/actor/actor.c tests/explorer/plant.sh
@@ -145,7 +147,7 @@ tests/sim/whole_planted_granted.c: orchestrator/core/orders.c tests/explorer/pla
 whole_planted_dated_SOURCES = tests/raft/sim.c
 nodist_whole_planted_dated_SOURCES = tests/sim/whole_planted_dated.c
 whole_planted_dated_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER NO-RESURRECTION"' -DSIM_WITHIN=6000
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER NO-RESURRECTION"' $(IN_TRAPS)
 whole_planted_dated_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_dated_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_dated.c: orchestrator/actor/lease_sender.c tests/explorer/plant.sh
@@ -221,7 +223,7 @@ tests/sim/whole_planted_journal.c: orchestrator/quorum/quorum.c tests/explorer/p
 # The node does as anybody says.
 whole_planted_epoch_SOURCES = tests/raft/sim.c tests/sim/whole_command.c tests/sim/whole_node.c
 whole_planted_epoch_CPPFLAGS = $(WHOLE_CPPFLAGS) -DWHOLE_NODE_IGNORES_EPOCH=1 \
-	-DSIM_EXPECTS='"NO-RESURRECTION"' -DSIM_WITHIN=3000
+	-DSIM_EXPECTS='"NO-RESURRECTION"' $(IN_TRAPS)
 whole_planted_epoch_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_epoch_LDADD = libwhole.a $(WHOLE_LIBS)
 
@@ -242,14 +244,14 @@ whole_planted_until_LDADD = libwhole.a $(WHOLE_LIBS)
 # The node has let go of an address, and does not look whether somebody else has put it there.
 whole_planted_foreign_SOURCES = tests/raft/sim.c tests/sim/whole_node.c
 whole_planted_foreign_CPPFLAGS = $(WHOLE_CPPFLAGS) -DWHOLE_NODE_HIDES_FOREIGN=1 \
-	-DSIM_EXPECTS='"WAIT-OUT"' -DSIM_WITHIN=1000
+	-DSIM_EXPECTS='"WAIT-OUT"' $(IN_TRAPS)
 whole_planted_foreign_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_foreign_LDADD = libwhole.a $(WHOLE_LIBS)
 
 # The node obeys every cluster that knows it.
 whole_planted_rival_SOURCES = tests/raft/sim.c tests/sim/whole_node.c
 whole_planted_rival_CPPFLAGS = $(WHOLE_CPPFLAGS) -DWHOLE_NODE_OBEYS_ALL=1 \
-	-DSIM_EXPECTS='"JOURNALED"' -DSIM_WITHIN=1000
+	-DSIM_EXPECTS='"JOURNALED"' $(IN_TRAPS)
 whole_planted_rival_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_rival_LDADD = libwhole.a $(WHOLE_LIBS)
 
@@ -257,7 +259,7 @@ whole_planted_rival_LDADD = libwhole.a $(WHOLE_LIBS)
 whole_planted_claimed_SOURCES = tests/raft/sim.c
 nodist_whole_planted_claimed_SOURCES = tests/sim/whole_planted_claimed.c
 whole_planted_claimed_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"LIVENESS"' -DSIM_WITHIN=3000
+	-DSIM_EXPECTS='"LIVENESS"' $(IN_TRAPS)
 whole_planted_claimed_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_claimed_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_claimed.c: orchestrator/actor/node_reach.c tests/explorer/plant.sh
@@ -267,7 +269,7 @@ tests/sim/whole_planted_claimed.c: orchestrator/actor/node_reach.c tests/explore
 # Durations are measured by the time of day, which can be set.
 whole_planted_clock_SOURCES = tests/raft/sim.c tests/sim/whole_sys.c
 whole_planted_clock_CPPFLAGS = $(WHOLE_CPPFLAGS) -DWHOLE_MONOTONIC_IS_SET=1 \
-	-DSIM_EXPECTS='"LEADER-FRESH"' -DSIM_FIRST=192 -DSIM_WITHIN=1000
+	-DSIM_EXPECTS='"LEADER-FRESH"' $(IN_TRAPS)
 whole_planted_clock_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_clock_LDADD = libwhole.a $(WHOLE_LIBS)
 
@@ -331,7 +333,7 @@ tests/sim/whole_planted_two_leaders.c: orchestrator/core/move.c tests/explorer/p
 whole_planted_leftover_SOURCES = tests/raft/sim.c
 nodist_whole_planted_leftover_SOURCES = tests/sim/whole_planted_leftover.c
 whole_planted_leftover_CPPFLAGS = $(WHOLE_CPPFLAGS) \
-	-DSIM_EXPECTS='"LIVENESS"' -DSIM_WITHIN=3000
+	-DSIM_EXPECTS='"LIVENESS"' $(IN_TRAPS)
 whole_planted_leftover_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_leftover_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_leftover.c: orchestrator/core/unconfirmed_stop.c tests/explorer/plant.sh
@@ -363,7 +365,7 @@ tests/sim/whole_planted_untold.c: orchestrator/core/move.c tests/explorer/plant.
 # The next holder opens its guard while the address is still configured from an earlier lease.
 whole_planted_unprepared_SOURCES = tests/raft/sim.c tests/sim/whole_node.c
 whole_planted_unprepared_CPPFLAGS = $(WHOLE_CPPFLAGS) -DWHOLE_NODE_OPENS_OVER_ADDRESS=1 \
-	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' -DSIM_FIRST=153 -DSIM_WITHIN=3000
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' $(IN_TRAPS)
 whole_planted_unprepared_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_unprepared_LDADD = libwhole.a $(WHOLE_LIBS)
 
@@ -512,3 +514,25 @@ whole_planted_commits_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_commits.c: orchestrator/core/failure_world.c tests/explorer/plant.sh
 	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ failure_world.c \
 	  's/return standbys < needed;/return standbys > needed;/'
+
+# ephor-node counts a lease from the arrival of its line, and not to its date.
+whole_planted_holder_late_SOURCES = tests/raft/sim.c
+nodist_whole_planted_holder_late_SOURCES = tests/sim/whole_planted_holder_late.c
+whole_planted_holder_late_CPPFLAGS = $(WHOLE_CPPFLAGS) \
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' $(IN_TRAPS)
+whole_planted_holder_late_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_holder_late_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_holder_late.c: actions/node/holder_hold.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/actions/node $@ holder_hold.c \
+	  's/guard_ms = lease->until_ms - holder->now_ms/guard_ms = holder->line.cap_ms/'
+
+# ephor-node obeys an earlier leader.
+whole_planted_holder_epoch_SOURCES = tests/raft/sim.c
+nodist_whole_planted_holder_epoch_SOURCES = tests/sim/whole_planted_holder_epoch.c
+whole_planted_holder_epoch_CPPFLAGS = $(WHOLE_CPPFLAGS) \
+	-DSIM_EXPECTS='"NO-RESURRECTION"' $(IN_TRAPS)
+whole_planted_holder_epoch_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_holder_epoch_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_holder_epoch.c: actions/node/holder_leader.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/actions/node $@ holder_leader.c \
+	  's/if (epoch < leader.epoch)/if (epoch < 0)/' 's/if (epoch > leader.epoch /if (epoch != leader.epoch /'

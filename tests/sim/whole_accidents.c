@@ -103,14 +103,28 @@ void whole_accidents_begin(struct whole *whole)
         whole_call_in(whole, LAG_EVERY_US, NULL, NULL, on_lag, NULL);
 }
 
-static void on_rack_heal(struct whole_call *call)
+void whole_heal_racks(struct whole *whole)
 {
-    struct whole *whole = call->whole;
     for (int32_t c = 1; c <= whole->controllers_count; c++)
         for (int32_t n = 0; n < whole->profile.nodes; n++)
             whole->cut_to[c][n] = whole->cut_from[c][n] = false;
     sim_net_heal(whole->world);
     whole_trace(whole, "the racks are connected again");
+}
+
+static void on_rack_heal(struct whole_call *call)
+{
+    whole_heal_racks(call->whole);
+}
+
+void whole_cut_off(const struct whole_node *node, bool is_both_ways)
+{
+    struct whole *whole = node->whole;
+    whole_trace(whole, "%s is cut off%s", node->name, is_both_ways ? "" : ", but still receives");
+    for (int32_t c = 1; c <= whole->controllers_count; c++) {
+        whole->cut_to[c][node->index] |= is_both_ways;
+        whole->cut_from[c][node->index] = true;
+    }
 }
 
 static void on_machine_pause(struct whole_call *call)
@@ -131,8 +145,7 @@ static struct whole_node *some_holder(struct whole *whole)
     return node;
 }
 
-/* A controller, mostly the one that leads, and a node are in one rack, all others in the rest. */
-static void split_rack(struct whole *whole, const struct whole_node *node)
+struct sim_server *whole_split_rack(struct whole *whole, const struct whole_node *node)
 {
     struct sim_server *leader = sim_world_leader(whole->world);
     uint32_t own = leader == NULL ? 1 : leader->id;
@@ -145,9 +158,15 @@ static void split_rack(struct whole *whole, const struct whole_node *node)
             if (is_own != (n == node->index))
                 whole->cut_to[c][n] = whole->cut_from[c][n] = true;
     }
+    return &whole->world->servers[own];
+}
+
+static void split_rack(struct whole *whole, const struct whole_node *node)
+{
+    struct sim_server *leader = whole_split_rack(whole, node);
     if (whole->profile.has_frozen_clocks)
         whole_call_in(whole, sim_between(&whole->world->random, 0, 50000), NULL, NULL,
-                      on_machine_pause, &whole->world->servers[own]);
+                      on_machine_pause, leader);
 }
 
 /* All nodes but one are behind a switch that fails. */
@@ -222,9 +241,7 @@ static void strike_declaration(struct whole *whole)
     const struct whole_node *node = some_holder(whole);
     if (!node->addresses[0].is_there || whole->cut_to[1][node->index])
         return;
-    whole_trace(whole, "%s is cut off, and will be declared stopped", node->name);
-    for (int32_t c = 1; c <= whole->controllers_count; c++)
-        whole->cut_to[c][node->index] = whole->cut_from[c][node->index] = true;
+    whole_cut_off(node, true);
     whole_call_in(whole, RACK_MAX_US - RACK_MIN_US, NULL, NULL, on_declaration, NULL);
     whole_call_in(whole, RACK_MAX_US, NULL, NULL, on_rack_heal, NULL);
 }

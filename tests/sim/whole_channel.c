@@ -63,6 +63,7 @@ struct channel {
     bool is_alive; /* its program runs */
     struct whole_command *command;
     struct whole_shell *shell;
+    struct whole_holder *holder;
     struct whole_roll *roll;
     struct whole_positions *positions;
     struct pipe up, down;
@@ -150,7 +151,10 @@ static void begin_program(struct channel *channel)
 {
     struct whole_node *node = channel->ssh->node;
     channel->is_alive = true;
-    if (channel->program == channel_lease_program)
+    if (channel->program == channel_lease_program &&
+        (node->has_program || node->whole->crowd != NULL))
+        channel->holder = whole_holder_begin(node, channel);
+    else if (channel->program == channel_lease_program)
         channel->shell = whole_lease_begin(node, channel);
     else if (channel->program == channel_roll_program)
         channel->roll = whole_roll_begin(node, channel);
@@ -168,6 +172,8 @@ static void take_up(struct channel *channel, const struct item *item)
         return;
     else if (item->kind == ITEM_END)
         channel->is_alive = false;
+    else if (channel->holder != NULL)
+        whole_holder_line(channel->holder, item->text);
     else if (channel->shell != NULL)
         whole_lease_line(channel->shell, item->text);
     else if (channel->roll != NULL)
@@ -264,7 +270,7 @@ struct ssh *ssh_connect(struct loop *loop, const struct ssh_params *params,
     struct process *process = (struct process *)loop;
     struct ssh *ssh = whole_alloc(process->whole, sizeof(*ssh));
     ssh->process = process;
-    ssh->node = &process->whole->nodes[params->host[strlen("10.1.0.")] - '1'];
+    ssh->node = &process->whole->nodes[strtol(params->host + strlen("10.1.0."), NULL, 10) - 1];
     ssh->ops = ops;
     ssh->data = data;
     ssh->is_open = true;

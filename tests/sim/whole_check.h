@@ -53,9 +53,9 @@ void whole_check_fresh(struct whole_controller *controller, const char *what);
 /* The actor sends this line. */
 void whole_check_composed(struct whole_controller *controller, const struct whole_node *node,
                           bool is_lease, const char *line);
-/* The node has set the lifetime of an address by a line of this epoch and date. */
+/* The node has set the lifetime of an address by a line of this epoch and boot. */
 void whole_check_set(struct whole_node *node, int32_t vip, uint64_t epoch, bool was_there,
-                     bool acquires, int64_t until_cs, const char *boot);
+                     bool acquires, const char *boot);
 void whole_check_dropped(struct whole_node *node, int32_t vip); /* is about to be, as told */
 void whole_check_command(struct whole_node *node, int32_t service, uint64_t order, const char *verb,
                          uint64_t epoch);

@@ -8,6 +8,7 @@
 #include "tests/sim/whole_check.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 struct checker { /* as orchestrator/checker/checker.c has it */
     struct process *process;
@@ -18,6 +19,7 @@ struct checker { /* as orchestrator/checker/checker.c has it */
     int64_t beat_ms;
     uint32_t beats;
     struct run *runs; /* that are not answered yet */
+    struct run *spare;
 };
 
 enum { BEAT_MS = 200, LATE_MS = 250, BEATS_PER_STATE = 5, RUNNING_MAX = 100 };
@@ -25,8 +27,8 @@ enum { BEAT_MS = 200, LATE_MS = 250, BEATS_PER_STATE = 5, RUNNING_MAX = 100 };
 /* ---- a run */
 
 struct run {
-    struct check_run base; /* the product's type */
-    struct run *next;
+    struct check_run base;     /* the product's type */
+    struct run *next, **place; /* `place` points to it in the list. */
     struct whole_controller *controller;
     uint32_t number; /* of the check */
     struct whole_call *call;
@@ -37,13 +39,14 @@ struct run {
 static void answer(struct run *run)
 {
     struct checker *checker = run->controller->checker.data;
-    struct run **at = &checker->runs;
-    while (*at != run)
-        at = &(*at)->next;
-    *at = run->next;
+    *run->place = run->next;
+    if (run->next != NULL)
+        run->next->place = run->place;
     if (!run->is_canceled)
         whole_check_observed(run->controller, run->number, (uint8_t)run->observation.state);
     run->base.cb(run->base.data, &run->observation);
+    run->next = checker->spare;
+    checker->spare = run;
 }
 
 static void on_answer(struct whole_call *call)
@@ -66,14 +69,19 @@ static bool plays_its_part(const struct whole *whole, const struct whole_node *n
            whole->profile.is_observed[service] || !whole_check_is_active(whole, service, node);
 }
 
-/* "s1/n2/c" or "node/n2/c" */
+/* An id is "s1/n2/c" or "node/n2/c". All services of a crowd fare like the first one. */
+static int32_t service_of(const struct whole *whole, const char *id)
+{
+    return whole->crowd != NULL ? 0 : id[1] - '1';
+}
+
 static void look(struct run *run, const char *id, int64_t timeout_ms, int64_t *delay_us)
 {
     struct whole *whole = run->controller->whole;
     struct observation *o = &run->observation;
     bool is_node = id[0] == 'n';
-    const struct whole_node *node = &whole->nodes[(is_node ? id[6] : id[4]) - '1'];
-    enum whole_service_state state = is_node ? WHOLE_RUNS : node->services[id[1] - '1'];
+    const struct whole_node *node = whole_node_of(whole, strchr(id, '/') + 1);
+    enum whole_service_state state = is_node ? WHOLE_RUNS : node->services[service_of(whole, id)];
     *delay_us = 2 * whole->profile.path_us + sim_between(&whole->world->random, 0, 2000);
     o->state = EPHOR__STATE__STATE_CRITICAL;
     if (!is_reached(run->controller, node) && whole->profile.has_remote_checks) {
@@ -84,7 +92,7 @@ static void look(struct run *run, const char *id, int64_t timeout_ms, int64_t *d
         *delay_us = timeout_ms * 1000;
     } else if (state == WHOLE_DEAD) {
         text_copy(o->reason, sizeof(o->reason), "refused");
-    } else if (!is_node && !plays_its_part(whole, node, id[1] - '1')) {
+    } else if (!is_node && !plays_its_part(whole, node, service_of(whole, id))) {
         text_copy(o->reason, sizeof(o->reason), "read only");
     } else {
         o->state = EPHOR__STATE__STATE_OK;
@@ -109,16 +117,20 @@ struct check_run *check_start(struct check_context *context, const Ephor__Check 
                               observation_cb *cb, void *data)
 {
     struct process *process = (struct process *)context->loop;
-    struct run *run = whole_alloc(process->whole, sizeof(*run));
+    struct checker *checker = process->data;
+    struct run *run =
+        checker->spare != NULL ? checker->spare : whole_alloc(process->whole, sizeof(*run));
     int64_t delay_us = 0;
-    run->base.cb = cb;
-    run->base.data = data;
+    checker->spare = run->next;
+    *run = (struct run){.base = {.cb = cb, .data = data}};
     run->controller = process->controller;
     run->number = number_of(process->whole, check->id);
     look(run, check->id, check->timeout_ms, &delay_us);
     run->call = whole_call_in(process->whole, delay_us, process, NULL, on_answer, run);
-    struct checker *checker = process->data;
     run->next = checker->runs;
+    run->place = &checker->runs;
+    if (run->next != NULL)
+        run->next->place = &run->next;
     checker->runs = run;
     return &run->base;
 }

@@ -116,7 +116,7 @@ int cluster_talk(struct quorum *quorum, uint32_t to, const Ephor__Talk *talk)
     struct whole_controller *c = controller_of(quorum);
     struct whole *whole = c->whole;
     struct sim_random *random = &whole->world->random;
-    uint8_t bytes[16384];
+    static uint8_t bytes[1 << 20];
     struct talk_head head = {c->id};
     if (quorum->process->is_dark || c->is_talk_broken[to])
         return ERR_AGAIN;

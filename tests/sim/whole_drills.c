@@ -531,6 +531,7 @@ void whole_drill_choose(struct whole *whole)
         .lease_ms = drawn.lease_ms,
         .guarded_lease_ms = drawn.guarded_lease_ms > 0 ? 2500 : 0, /* it outlasts an election */
         .guard = drawn.guard,
+        .programs = drawn.programs,
         .placement = drawn.confirm && chance(whole, 50) ? PLACEMENT_SEVERAL : PLACEMENT_FIXED,
         .fall = drawn.fall,
         .moves_max = 3,

@@ -86,6 +86,7 @@ void whole_node_boot(struct whole_node *node)
     node->life++;
     node->is_down = node->is_paused = false;
     node->has_guard = sim_percent(&node->whole->world->random, node->whole->profile.guard);
+    whole_holder_boot(node);
     node->boot_us = node->whole->world->now_us;
     node->pause_uptime_cs = -1;
     node->epoch = node->seen = 0;
@@ -160,11 +161,18 @@ bool whole_node_is_excused(const struct whole_node *node, int32_t vip)
     return node->addresses[vip].dated_cs <= node->pause_uptime_cs;
 }
 
-static void drop(struct whole_node *node, int32_t vip, const char *why)
+static void stop_answering(struct whole_node *node, int32_t vip, const char *why)
 {
     node->addresses[vip].is_there = false;
     node->addresses[vip].inside_us = node->addresses[vip].behind_us = 0;
     whole_trace(node->whole, "%s drops v%d: %s", node->name, vip + 1, why);
+}
+
+void whole_node_drop(struct whole_node *node, int32_t vip, const char *why)
+{
+    if (kernel_answers(whole_kernel_of(node), vip + 1))
+        node->kernel.addresses[vip + 1].life_ms = 0;
+    stop_answering(node, vip, why);
 }
 
 /* By the seed alone, so that all others have the history that they had before: in some the network
@@ -204,14 +212,17 @@ static void configure_by_hand(struct whole_node *node, int32_t vip)
                   on_tidied, (void *)(intptr_t)vip);
 }
 
-/* And what people do besides: install nft, or remove it. */
+/* And what people do besides: install nft, or remove it, which ephor-node does not use. No program
+ * can notice what happens between its listing of addresses and its change. */
 void whole_node_remove(struct whole_node *node, int32_t vip)
 {
+    if (node->locker != NULL)
+        return;
     node->refuses = may_refuse(node->whole);
-    if (sim_percent(&node->whole->world->random, 50))
+    if (!node->has_program && sim_percent(&node->whole->world->random, 50))
         node->has_guard = sim_percent(&node->whole->world->random, node->whole->profile.guard);
     if (node->addresses[vip].is_there)
-        drop(node, vip, "by hand");
+        whole_node_drop(node, vip, "by hand");
     if (may_be_foreign(node->whole))
         configure_by_hand(node, vip);
 }
@@ -227,20 +238,9 @@ static void on_expiry(struct whole_call *call)
     if (left_us > 0) /* it was extended, or the machine was paused */
         return;
     int64_t inside_us = address->inside_us, behind_us = address->behind_us;
-    drop(node, vip, "its lifetime is over");
+    stop_answering(node, vip, "its lifetime is over");
     address->inside_us = inside_us;
     address->behind_us = behind_us;
-}
-
-/* `ip addr replace`: left seconds from now, and the kernel is late. */
-static void set_life(struct whole_node *node, int32_t vip, int64_t left_s)
-{
-    struct whole_address *address = &node->addresses[vip];
-    struct sim_random *random = &node->whole->world->random;
-    int64_t late_us = sim_between(random, 0, KERNEL_LATE_US + left_s * 1000000 / LATE_DIVISOR);
-    address->is_there = true;
-    address->set++;
-    address->ends_us = whole_node_uptime_us(node) + left_s * 1000000 + late_us;
 }
 
 /* Sooner or later, also after a pause: looks again until it is true. */
@@ -248,12 +248,35 @@ static void on_look(struct whole_call *call)
 {
     struct whole_node *node = call->node;
     int32_t vip = (int32_t)(intptr_t)call->data;
-    const struct whole_address *address = &node->addresses[vip];
+    struct whole_address *address = &node->addresses[vip];
     int64_t left_us = until_us(node, address->ends_us);
     if (address->is_there && left_us > 0)
-        whole_call_in(node->whole, left_us, NULL, node, on_look, call->data);
+        address->look = whole_call_in(node->whole, left_us, NULL, node, on_look, call->data);
     else
         on_expiry(call);
+}
+
+void whole_node_answer_until(struct whole_node *node, int32_t vip, int64_t ends_us)
+{
+    struct whole_address *address = &node->addresses[vip];
+    if (!address->is_there) {
+        address->since_us = node->whole->world->now_us;
+        whole_trace(node->whole, "%s has v%d", node->name, vip + 1);
+    }
+    if (address->look != NULL)
+        address->look->run = NULL;
+    address->is_there = true;
+    address->ends_us = ends_us;
+    address->look = whole_call_in(node->whole, until_us(node, ends_us), NULL, node, on_look,
+                                  (void *)(intptr_t)vip);
+}
+
+/* `ip addr replace`: left seconds from now, and the kernel is late. */
+static void set_life(struct whole_node *node, int32_t vip, int64_t left_s)
+{
+    struct sim_random *random = &node->whole->world->random;
+    int64_t late_us = sim_between(random, 0, KERNEL_LATE_US + left_s * 1000000 / LATE_DIVISOR);
+    whole_node_answer_until(node, vip, whole_node_uptime_us(node) + left_s * 1000000 + late_us);
 }
 
 /* ---- the lease program */
@@ -353,10 +376,19 @@ static void own_node(struct whole_node *node, enum whole_cluster cluster)
     node->heir = WHOLE_NOBODY;
 }
 
+void whole_node_follow(struct whole_node *node, uint64_t epoch, uint32_t who, int64_t session)
+{
+    own_node(node, WHOLE_OURS);
+    node->epoch = epoch;
+    node->who = who;
+    node->which = session;
+    node->seen = epoch > node->seen ? epoch : node->seen;
+}
+
 /* Its leader says first that the node is to hold nothing. */
 void whole_node_obeys_rival(struct whole_node *node)
 {
-    if (node->is_down || node->is_paused || node->cluster == WHOLE_RIVAL ||
+    if (node->is_down || node->is_paused || node->locker != NULL || node->cluster == WHOLE_RIVAL ||
         is_anothers(node, WHOLE_RIVAL))
         return;
     own_node(node, WHOLE_RIVAL);
@@ -366,7 +398,7 @@ void whole_node_obeys_rival(struct whole_node *node)
     for (int32_t v = 0; v < node->whole->profile.vips; v++)
         if (node->addresses[v].is_there) {
             whole_check_dropped(node, v);
-            drop(node, v, "as the other cluster says");
+            whole_node_drop(node, v, "as the other cluster says");
         }
 }
 
@@ -450,9 +482,8 @@ static void tell_held(struct whole_node *node, struct channel *channel, uint64_t
 static void set_guard(struct whole_node *node, int32_t vip, int64_t date_cs)
 {
     struct whole_address *address = &node->addresses[vip];
-    address->is_there = true;
-    address->set++;
-    address->ends_us = date_cs * 10000 + sim_between(&node->whole->world->random, 0, GUARD_LATE_US);
+    int64_t late_us = sim_between(&node->whole->world->random, 0, GUARD_LATE_US);
+    whole_node_answer_until(node, vip, date_cs * 10000 + late_us);
     address->behind_us = date_cs * 10000 + GUARDED_LIFE_US;
     address->opened_us = 0;
     if (WHOLE_NODE_ANSWERS_ITSELF)
@@ -469,11 +500,10 @@ static bool take_kept(struct whole_node *node, const struct hold *hold, const ch
     if (word[0] == '+') {
         if (!address->is_there)
             whole_trace(node->whole, "%s has v%d, kept", node->name, vip + 1);
-        whole_check_set(node, vip, hold->epoch, address->is_there, true, INT64_MAX, hold->boot);
+        whole_check_set(node, vip, hold->epoch, address->is_there, true, hold->boot);
         address->is_there = true;
-        address->set++;
         address->ends_us = WHOLE_NEVER_US;
-        address->until_cs = address->dated_cs = INT64_MAX;
+        address->dated_cs = INT64_MAX;
     }
     return true;
 }
@@ -499,22 +529,15 @@ static void take(struct whole_node *node, const struct hold *hold, const char *w
     int64_t left_cs = until_cs - (guarded ? whole_node_uptime_cs(node) : started_cs);
     if (!may_take(node, word, was_there, guarded ? left_cs : left_cs / 100)) {
         if ((guarded || word[0] == '+') && was_there) /* its time is over, or nothing guards it */
-            drop(node, vip, "it cannot be as it should");
+            whole_node_drop(node, vip, "it cannot be as it should");
         return;
     }
     if (guarded)
         set_guard(node, vip, until_cs);
     else
         set_life(node, vip, left_cs / 100);
-    address->until_cs = until_cs;
     address->dated_cs = until_cs - lease_cs;
-    whole_call_in(node->whole, until_us(node, address->ends_us), NULL, node, on_look,
-                  (void *)(intptr_t)vip);
-    if (!was_there)
-        address->since_us = node->whole->world->now_us;
-    if (!was_there)
-        whole_trace(node->whole, "%s has v%d%s", node->name, vip + 1, guarded ? ", guarded" : "");
-    whole_check_set(node, vip, hold->epoch, was_there, word[0] == '+' || word[0] == '^', until_cs,
+    whole_check_set(node, vip, hold->epoch, was_there, word[0] == '+' || word[0] == '^',
                     hold->boot);
 }
 
@@ -529,7 +552,7 @@ static void tell_guardless(struct whole_node *node, struct channel *channel,
         }
 }
 
-static bool is_foreign_elsewhere(const struct whole_node *node, int32_t vip)
+bool whole_node_sees_foreign(const struct whole_node *node, int32_t vip)
 {
     for (int32_t n = 0; n < node->whole->profile.nodes; n++)
         if (n != node->index && node->whole->nodes[n].addresses[vip].is_foreign)
@@ -550,7 +573,7 @@ static bool is_vacant(struct whole_node *node, struct channel *channel, const ch
     if (whole_node_uptime_us(node) - address->asked_us < ASK_US)
         return false;
     address->asked_us = 0;
-    if (!is_foreign_elsewhere(node, vip) &&
+    if (!whole_node_sees_foreign(node, vip) &&
         (node->whole->is_responsive || !sim_percent(&node->whole->world->random, TAKEN_PERCENT)))
         return true;
     snprintf(line, sizeof(line), "taken 10.0.0.%d@eth0 02:00:00:00:00:01", vip + 1);
@@ -685,7 +708,7 @@ static void do_hold(struct whole_shell *shell, const struct lease_line *line)
     for (int32_t v = 0; v < whole->profile.vips; v++)
         if (node->addresses[v].is_there && !is_named(whole, &hold, v)) {
             whole_check_dropped(node, v);
-            drop(node, v, "as it is told");
+            whole_node_drop(node, v, "as it is told");
         }
     leave_out_denied(node, shell->channel, &hold);
     look_for_leaving(node, shell->channel, &hold);

@@ -1,9 +1,12 @@
 /* The scenarios. A seed means a different history in each.
  *
- *   general     random faults of controllers, nodes, services and paths
- *   rolls       the same during rolls, drains and switchovers; the controllers may run on the
- * nodes, and use an external engine databases   the same with a replicated service drills      one
- * fault or operation in a quiet cluster, judged by what clients see */
+ * - general: random faults of controllers, nodes, services and paths.
+ * - rolls: the same during rolls, drains and switchovers; the controllers may run on the nodes, and
+ *   use an external engine.
+ * - databases: the same with a replicated service.
+ * - drills: one fault or operation in a quiet cluster, judged by what clients see.
+ * - traps: coincidences that are too rare among random faults.
+ * - crowd, crowd_failover: many addresses. */
 #include "tests/sim/whole.h"
 
 #include <string.h>
@@ -44,13 +47,9 @@ static void draw_operations(struct whole *whole)
         p->fault_us *= 4;
 }
 
-void whole_scenario_choose(struct whole *whole)
+static void choose_random_faults(struct whole *whole)
 {
     struct whole_profile *p = &whole->profile;
-    if (p->scenario == WHOLE_DRILLS) {
-        whole_drill_choose(whole);
-        return;
-    }
     if (p->scenario == WHOLE_DATABASES)
         whole_scenario_draw_database(whole, 2);
     if (p->scenario == WHOLE_ROLLS) /* a roll would be refused */
@@ -58,4 +57,17 @@ void whole_scenario_choose(struct whole *whole)
     if (p->scenario != WHOLE_GENERAL)
         draw_operations(whole);
     whole_accidents_choose(whole);
+}
+
+void whole_scenario_choose(struct whole *whole)
+{
+    enum whole_scenario scenario = whole->profile.scenario;
+    if (scenario == WHOLE_DRILLS)
+        whole_drill_choose(whole);
+    else if (scenario == WHOLE_TRAPS)
+        whole_trap_choose(whole);
+    else if (scenario == WHOLE_CROWD || scenario == WHOLE_CROWD_FAILOVER)
+        whole_crowd_choose(whole);
+    else
+        choose_random_faults(whole);
 }

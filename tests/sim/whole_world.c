@@ -13,7 +13,7 @@ enum { WELL_WITHIN_S = 240, SLICE_US = 250000, STAYS_US = 3000000 };
 
 struct whole_node *whole_node_of(struct whole *whole, const char *name)
 {
-    return &whole->nodes[name[1] - '1'];
+    return &whole->nodes[strtol(name + 1, NULL, 10) - 1];
 }
 
 int32_t whole_vip_of(const struct whole *whole, const char *word)
@@ -45,6 +45,7 @@ static void clear(struct whole *whole)
     whole_clear_arena(whole);
     whole->fds = 0;
     whole->database = NULL;
+    whole->crowd = NULL;
     memset(whole->controllers, 0, sizeof(whole->controllers));
     whole->is_responsive = false;
     memset(whole->cut_to, 0, sizeof(whole->cut_to));
@@ -114,6 +115,7 @@ static void tell_profile(const struct whole *whole)
                 p->confirm ? "confirm, " : "", p->has_providers ? "providers, " : "", p->path_us,
                 p->fault_us, p->down_us, p->weight_path, p->weight_service, p->weight_reboot,
                 p->weight_pause, p->weight_remove, p->weight_actor);
+    whole_trace(whole, "ephor-node on %u %%, a crowd of %d", p->programs, p->crowd_vips);
     whole_trace(whole, "hosted %d, external engine %d, canary %d, remote checks %d, upgrade %d",
                 p->is_hosted, p->is_external, p->has_canary, p->has_remote_checks, p->upgrade);
     if (p->is_replicated)
@@ -174,9 +176,13 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
     sim_world_found(world, servers);
     if (scenario == WHOLE_DRILLS)
         whole_drill_run(whole);
+    else if (scenario == WHOLE_TRAPS)
+        whole_trap_run(whole);
+    else if (whole->crowd != NULL)
+        whole_crowd_run(whole);
     else
         run_accidents(whole, seconds);
-    if (world->violated == NULL) {
+    if (world->violated == NULL && whole->crowd == NULL) {
         sim_world_calm(world);
         whole_fault_end_all(whole);
         whole_get_well(whole);
@@ -193,7 +199,8 @@ static const struct sim_total general_totals[] = {
     TOTAL(commands, true), TOTAL(lines, true),    TOTAL(refused, true), TOTAL(late, false),
     TOTAL(reboots, true),  TOTAL(pauses, true),   TOTAL(cuts, true),    TOTAL(actor_stops, true),
     TOTAL(opinions, true), TOTAL(fences, true),   TOTAL(hooks, true),   TOTAL(told, true),
-    TOTAL(copies, false),  TOTAL(prepared, true), TOTAL(live_ms, true)};
+    TOTAL(copies, false),  TOTAL(prepared, true), TOTAL(repeats, true), TOTAL(stalls, true),
+    TOTAL(live_ms, true)};
 static const struct sim_total rolls_totals[] = {
     TOTAL(moves, true),       TOTAL(fences, true),        TOTAL(upgrades, true),
     TOTAL(switchovers, true), TOTAL(declarations, false), TOTAL(unplugged, true),
@@ -205,6 +212,11 @@ static const struct sim_total databases_totals[] = {
 static const struct sim_total drills_totals[] = {TOTAL(predictions, true), TOTAL(upgrades, true),
                                                  TOTAL(promotions, true),  TOTAL(fences, true),
                                                  TOTAL(unplugged, true),   TOTAL(live_ms, true)};
+static const struct sim_total traps_totals[] = {TOTAL(moves, true), TOTAL(repeats, true),
+                                                TOTAL(prepared, true), TOTAL(fences, true),
+                                                TOTAL(live_ms, true)};
+static const struct sim_total crowd_totals[] = {TOTAL(grants, true), TOTAL(lines, true),
+                                                TOTAL(repeats, true), TOTAL(stalls, false)};
 
 #define SCENARIO(word, kind)                                                         \
     static bool run_##word(struct sim_world *world, uint64_t seed, uint32_t servers, \
@@ -216,12 +228,18 @@ SCENARIO(general, WHOLE_GENERAL)
 SCENARIO(rolls, WHOLE_ROLLS)
 SCENARIO(databases, WHOLE_DATABASES)
 SCENARIO(drills, WHOLE_DRILLS)
+SCENARIO(traps, WHOLE_TRAPS)
+SCENARIO(crowd, WHOLE_CROWD)
+SCENARIO(crowd_failover, WHOLE_CROWD_FAILOVER)
 
-#define SUITE(word)                                                              \
+#define SUITE(word, list)                                                        \
     .name = "whole", .scenario = #word, .run = run_##word, .close = close_world, \
-    .servers_max = WHOLE_CONTROLLERS, .totals = word##_totals,                   \
-    .total_count = sizeof(word##_totals) / sizeof(word##_totals[0])
-static const struct sim_suite drills = {SUITE(drills), .is_scripted = true};
-static const struct sim_suite databases = {SUITE(databases), .next = &drills};
-static const struct sim_suite rolls = {SUITE(rolls), .next = &databases};
-const struct sim_suite sim_suite = {SUITE(general), .next = &rolls};
+    .servers_max = WHOLE_CONTROLLERS, .totals = list##_totals,                   \
+    .total_count = sizeof(list##_totals) / sizeof(list##_totals[0])
+static const struct sim_suite failover = {SUITE(crowd_failover, crowd), .is_scripted = true};
+static const struct sim_suite crowd = {SUITE(crowd, crowd), .is_scripted = true, .next = &failover};
+static const struct sim_suite traps = {SUITE(traps, traps), .is_scripted = true, .next = &crowd};
+static const struct sim_suite drills = {SUITE(drills, drills), .is_scripted = true, .next = &traps};
+static const struct sim_suite databases = {SUITE(databases, databases), .next = &drills};
+static const struct sim_suite rolls = {SUITE(rolls, rolls), .next = &databases};
+const struct sim_suite sim_suite = {SUITE(general, general), .next = &rolls};
