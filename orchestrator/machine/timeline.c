@@ -132,6 +132,22 @@ static void note_services(struct machine *machine, uint64_t index, int64_t wall_
         note_service(machine, index, i, wall_ms);
 }
 
+static int by_number(const void *a, const void *b)
+{
+    return *(const int32_t *)a - *(const int32_t *)b;
+}
+
+/* In the order of the policy. A controller that has just read a snapshot looks at services in
+ * another order than the others, and has to get the same timeline. */
+static void note_settled(struct machine *machine, const struct effects *effects, int64_t wall_ms)
+{
+    int32_t services[SETTLED_MAX];
+    memcpy(services, effects->settled, effects->settled_count * sizeof(services[0]));
+    qsort(services, effects->settled_count, sizeof(services[0]), by_number);
+    for (uint32_t i = 0; i < effects->settled_count; i++)
+        note_service(machine, machine->index, services[i], wall_ms);
+}
+
 /* Downtimes begin and end without an entry. The clocks of authors may also run backwards. */
 static void pass_time(struct machine *machine, uint64_t index, int64_t wall_ms)
 {
@@ -256,8 +272,7 @@ void timeline_end_entry(struct machine *machine, const Ephor__Fact *fact,
         note_services(machine, machine->index, wall_ms);
         return;
     }
-    for (uint32_t i = 0; i < effects->settled_count; i++)
-        note_service(machine, machine->index, effects->settled[i], wall_ms);
+    note_settled(machine, effects, wall_ms);
 }
 
 /* ---------------------------------------------------------------- snapshots */
