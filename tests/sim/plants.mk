@@ -373,7 +373,7 @@ whole_planted_unprepared_LDADD = libwhole.a $(WHOLE_LIBS)
 whole_planted_switchover_SOURCES = tests/raft/sim.c
 nodist_whole_planted_switchover_SOURCES = tests/sim/whole_planted_switchover.c
 whole_planted_switchover_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
-	-DSIM_EXPECTS='"ONE-PRIMARY"' -DSIM_FIRST=9 -DSIM_WITHIN=2000
+	-DSIM_EXPECTS='"ONE-PRIMARY"' -DSIM_WITHIN=2000
 whole_planted_switchover_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_switchover_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_switchover.c: orchestrator/machine/fact_message.c tests/explorer/plant.sh
@@ -384,7 +384,7 @@ tests/sim/whole_planted_switchover.c: orchestrator/machine/fact_message.c tests/
 whole_planted_roll_declares_SOURCES = tests/raft/sim.c
 nodist_whole_planted_roll_declares_SOURCES = tests/sim/whole_planted_roll_declares.c tests/sim/whole_planted_roll_declares_too.c
 whole_planted_roll_declares_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
-	-DSIM_EXPECTS='"ONE-PRIMARY"' -DSIM_FIRST=9 -DSIM_WITHIN=2000
+	-DSIM_EXPECTS='"ONE-PRIMARY"' -DSIM_WITHIN=2000
 whole_planted_roll_declares_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_roll_declares_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_roll_declares.c: orchestrator/machine/roll.c tests/explorer/plant.sh
@@ -398,7 +398,7 @@ tests/sim/whole_planted_roll_declares_too.c: orchestrator/machine/roll_decide.c 
 whole_planted_spared_SOURCES = tests/raft/sim.c
 nodist_whole_planted_spared_SOURCES = tests/sim/whole_planted_spared.c
 whole_planted_spared_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
-	-DSIM_EXPECTS='"ONE-PRIMARY"' -DSIM_FIRST=11 -DSIM_WITHIN=2000
+	-DSIM_EXPECTS='"ONE-PRIMARY"' -DSIM_WITHIN=2000
 whole_planted_spared_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_spared_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_spared.c: orchestrator/core/unconfirmed_stop.c tests/explorer/plant.sh
@@ -409,7 +409,7 @@ tests/sim/whole_planted_spared.c: orchestrator/core/unconfirmed_stop.c tests/exp
 whole_planted_max_lag_SOURCES = tests/raft/sim.c
 nodist_whole_planted_max_lag_SOURCES = tests/sim/whole_planted_max_lag.c
 whole_planted_max_lag_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
-	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_FIRST=4 -DSIM_WITHIN=2000
+	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_WITHIN=2000
 whole_planted_max_lag_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_max_lag_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_max_lag.c: orchestrator/core/promotion.c tests/explorer/plant.sh
@@ -420,7 +420,7 @@ tests/sim/whole_planted_max_lag.c: orchestrator/core/promotion.c tests/explorer/
 whole_planted_floor_SOURCES = tests/raft/sim.c
 nodist_whole_planted_floor_SOURCES = tests/sim/whole_planted_floor.c
 whole_planted_floor_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
-	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_FIRST=12 -DSIM_WITHIN=2000
+	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_WITHIN=2000
 whole_planted_floor_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_floor_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_floor.c: orchestrator/core/replication.c tests/explorer/plant.sh
@@ -431,7 +431,7 @@ tests/sim/whole_planted_floor.c: orchestrator/core/replication.c tests/explorer/
 whole_planted_errant_SOURCES = tests/raft/sim.c
 nodist_whole_planted_errant_SOURCES = tests/sim/whole_planted_errant.c
 whole_planted_errant_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
-	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_FIRST=13 -DSIM_WITHIN=2000
+	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_WITHIN=2000
 whole_planted_errant_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_errant_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_errant.c: orchestrator/core/replication.c tests/explorer/plant.sh
@@ -442,7 +442,7 @@ tests/sim/whole_planted_errant.c: orchestrator/core/replication.c tests/explorer
 whole_planted_went_back_SOURCES = tests/raft/sim.c
 nodist_whole_planted_went_back_SOURCES = tests/sim/whole_planted_went_back.c
 whole_planted_went_back_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
-	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_FIRST=14 -DSIM_WITHIN=2000
+	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_WITHIN=2000
 whole_planted_went_back_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_went_back_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_went_back.c: orchestrator/core/rejoin.c tests/explorer/plant.sh
@@ -453,7 +453,7 @@ tests/sim/whole_planted_went_back.c: orchestrator/core/rejoin.c tests/explorer/p
 whole_planted_standbys_SOURCES = tests/raft/sim.c
 nodist_whole_planted_standbys_SOURCES = tests/sim/whole_planted_standbys.c
 whole_planted_standbys_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
-	-DSIM_EXPECTS='"NO-HARM"' -DSIM_FIRST=69 -DSIM_WITHIN=2000
+	-DSIM_EXPECTS='"NO-HARM"' -DSIM_WITHIN=2000
 whole_planted_standbys_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_standbys_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_standbys.c: orchestrator/core/standbys.c tests/explorer/plant.sh
@@ -464,7 +464,7 @@ tests/sim/whole_planted_standbys.c: orchestrator/core/standbys.c tests/explorer/
 whole_planted_rejoining_SOURCES = tests/raft/sim.c
 nodist_whole_planted_rejoining_SOURCES = tests/sim/whole_planted_rejoining.c
 whole_planted_rejoining_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
-	-DSIM_EXPECTS='"ONE-RECOVERY"' -DSIM_FIRST=5 -DSIM_WITHIN=2000
+	-DSIM_EXPECTS='"ONE-RECOVERY"' -DSIM_WITHIN=2000
 whole_planted_rejoining_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_rejoining_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_rejoining.c: orchestrator/machine/roll_obstacles.c tests/explorer/plant.sh
@@ -475,7 +475,7 @@ tests/sim/whole_planted_rejoining.c: orchestrator/machine/roll_obstacles.c tests
 whole_planted_drained_SOURCES = tests/raft/sim.c
 nodist_whole_planted_drained_SOURCES = tests/sim/whole_planted_drained.c
 whole_planted_drained_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
-	-DSIM_EXPECTS='"LIVENESS"' -DSIM_FIRST=8 -DSIM_WITHIN=2000
+	-DSIM_EXPECTS='"LIVENESS"' -DSIM_WITHIN=2000
 whole_planted_drained_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_drained_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_drained.c: orchestrator/core/common_cause.c tests/explorer/plant.sh
@@ -486,7 +486,7 @@ tests/sim/whole_planted_drained.c: orchestrator/core/common_cause.c tests/explor
 whole_planted_unplugged_SOURCES = tests/raft/sim.c
 nodist_whole_planted_unplugged_SOURCES = tests/sim/whole_planted_unplugged.c
 whole_planted_unplugged_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
-	-DSIM_EXPECTS='"QUORUM-ACTS LIVENESS"' -DSIM_FIRST=15 -DSIM_WITHIN=2000
+	-DSIM_EXPECTS='"QUORUM-ACTS LIVENESS"' -DSIM_WITHIN=2000
 whole_planted_unplugged_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_unplugged_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_unplugged.c: orchestrator/quorum/connectivity_report.c tests/explorer/plant.sh
@@ -497,7 +497,7 @@ tests/sim/whole_planted_unplugged.c: orchestrator/quorum/connectivity_report.c t
 whole_planted_hosts_SOURCES = tests/raft/sim.c
 nodist_whole_planted_hosts_SOURCES = tests/sim/whole_planted_hosts.c
 whole_planted_hosts_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
-	-DSIM_EXPECTS='"PREDICTED"' -DSIM_FIRST=48 -DSIM_WITHIN=2000
+	-DSIM_EXPECTS='"PREDICTED"' -DSIM_WITHIN=2000
 whole_planted_hosts_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_hosts_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_hosts.c: orchestrator/core/controllers.c tests/explorer/plant.sh
@@ -508,7 +508,7 @@ tests/sim/whole_planted_hosts.c: orchestrator/core/controllers.c tests/explorer/
 whole_planted_commits_SOURCES = tests/raft/sim.c
 nodist_whole_planted_commits_SOURCES = tests/sim/whole_planted_commits.c
 whole_planted_commits_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
-	-DSIM_EXPECTS='"PREDICTED"' -DSIM_SERVERS=1 -DSIM_FIRST=48 -DSIM_WITHIN=2000
+	-DSIM_EXPECTS='"PREDICTED"' -DSIM_SERVERS=1 -DSIM_WITHIN=2000
 whole_planted_commits_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_commits_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_commits.c: orchestrator/core/failure_world.c tests/explorer/plant.sh

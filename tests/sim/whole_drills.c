@@ -129,8 +129,14 @@ static void choose_database(struct whole *whole, int32_t nodes_min)
 
 static void choose_failure(struct whole *whole)
 {
-    if (chance(whole, 40))
+    /* Every fourth of these drills has a database whose commits need all standbys. */
+    bool needs_all = whole->world->seed % 4 == 0;
+    if (needs_all || chance(whole, 20))
         whole_scenario_draw_database(whole, 2);
+    if (needs_all) {
+        whole->profile.synchronous = (uint32_t)sim_between(&whole->world->random, 1, 2);
+        whole->profile.nodes = (int32_t)whole->profile.synchronous + 1;
+    }
     whole->profile.is_hosted = chance(whole, 50);
     whole->profile.max_lag = 1000; /* the analysis does not know what clients write next */
 }
