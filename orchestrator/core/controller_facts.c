@@ -140,7 +140,7 @@ static void reach_set(struct core *core, int32_t i, enum reach reach, const char
         stale_node(core, i); /* it may be a target now (target_node.h) */
     }
     if (node->ask_order != 0) /* somebody waits for its answer */
-        stale_services(core);
+        stale_node(core, i);
     node->ask_order = 0;
     text_copy(node->reach_text, sizeof(node->reach_text), text);
     journal_add(effects, reach == REACH_UP ? SEVERITY_INFO : SEVERITY_ERROR, EVENT_REACH,

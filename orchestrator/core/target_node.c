@@ -34,6 +34,6 @@ bool answered_outcome(struct core *core, const struct fact *f)
         return false;
     node->answered_ms = node->asked_ms;
     node->ask_order = 0;
-    stale_services(core);
+    stale_node(core, i); /* Whoever waits for the answer has a member there. */
     return true;
 }
