@@ -11,7 +11,7 @@
 #include "orchestrator/sys/link.h"
 #include "orchestrator/sys/process.h"
 
-enum { CHECKERS_MAX = 8, GRANT_BUCKETS = 1024 };
+enum { CHECKERS_MAX = 8, GRANT_BUCKETS = 16384 };
 
 struct actor;
 struct actor_node;

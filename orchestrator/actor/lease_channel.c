@@ -102,9 +102,10 @@ void lease_channel_check(struct actor *actor)
     leases_report_ended(actor);
     for (struct pending_order *pending = actor->pending; pending != NULL && actor->is_leading;
          pending = pending->next) {
-        struct actor_node *node = actor_find_node(actor, pending->node);
-        if (pending->kind != EPHOR__ORDER_KIND__HOLD)
+        bool is_steady = (!pending->acquire || pending->is_reported) && pending->announce_ms == 0;
+        if (pending->kind != EPHOR__ORDER_KIND__HOLD || is_steady)
             continue;
+        struct actor_node *node = actor_find_node(actor, pending->node);
         bool is_open = node != NULL && node->phase == NODE_OPEN;
         if (pending->acquire && !pending->is_reported && !is_open && actor_may_act(actor) &&
             now_ms - pending->since_ms > UNREACHABLE_MS)

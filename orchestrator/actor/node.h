@@ -88,6 +88,7 @@ struct actor_node {
     } base;
     struct { /* See pending_orders_of. */
         struct pending_order **list;
+        size_t count, capacity;
         uint64_t version;
     } orders;
     int64_t rtt_us;
