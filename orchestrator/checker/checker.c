@@ -322,6 +322,7 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
     if (checker->beat == NULL || checker->end == NULL ||
         (setup->checker_index == 0 && checker->canaries == NULL))
         return err_set(e, ERR_NOMEM, "start the checker: %s", err_text(ERR_NOMEM));
+    timer_set_slack(checker->beat, BEAT_MS / 8);
     timer_start(checker->beat, BEAT_MS, BEAT_MS);
     checker->is_started = true;
     on_setup(checker, setup);

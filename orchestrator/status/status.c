@@ -312,6 +312,7 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
         s->routes.public_site == NULL || s->routes.slices == NULL || s->routes.simulator == NULL ||
         forecasts_start(s->feed.forecasts, s->loop, on_forecast, s->routes.sse) != ERR_OK)
         return err_set(e, ERR_NOMEM, "out of memory");
+    timer_set_slack(s->look, LOOK_MS / 12);
     timer_start(s->look, LOOK_MS / 10, LOOK_MS);
     on_setup(s, setup);
     process_ready(process);

@@ -254,6 +254,7 @@ static void run_loop(struct supervisor *s)
     s->watch = timer_new(s->loop, on_watch, s);
     s->stop_limit = timer_new(s->loop, on_stop_limit, s);
     PRE(watchdog != NULL && s->watch != NULL && s->stop_limit != NULL);
+    timer_set_slack(s->watch, WATCH_MS / 4);
     timer_start(s->watch, WATCH_MS, WATCH_MS);
     if (s->notify.watchdog_ms > 0)
         timer_start(watchdog, 0, s->notify.watchdog_ms);

@@ -117,6 +117,8 @@ static void on_connection(void *data, struct MHD_Connection *mhd, void **context
     struct http_server *server = data;
     if (code == MHD_CONNECTION_NOTIFY_STARTED) {
         server->accepted++;
+        if (server->connections == NULL)
+            timer_start(server->sweep, SWEEP_MS, SWEEP_MS);
         *context = connection_new(server, mhd);
         if (*context != NULL && server->certificate != NULL)
             gnutls_session_set_ptr(
@@ -130,7 +132,10 @@ static void on_connection(void *data, struct MHD_Connection *mhd, void **context
 
 static void on_sweep(void *data)
 {
-    connections_sweep(data);
+    struct http_server *server = data;
+    connections_sweep(server);
+    if (server->connections == NULL)
+        timer_stop(server->sweep);
 }
 
 /* ---------------------------------------------------------------- requests */
@@ -370,7 +375,7 @@ static struct MHD_Daemon *start_library(struct http_server *server, int fd)
     const struct MHD_OptionItem plain[] = {{MHD_OPTION_END, 0, NULL}};
     const struct MHD_OptionItem tls[] = {
         {MHD_OPTION_HTTPS_PRIORITIES, 0,
-         (void *)(uintptr_t)"NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"},
+         (void *)(uintptr_t) "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"},
         {MHD_OPTION_HTTPS_CERT_CALLBACK, 0, (void *)(uintptr_t)http_certificate_choose},
         {MHD_OPTION_END, 0, NULL}};
     return MHD_start_daemon(
@@ -408,7 +413,6 @@ static struct http_server *start(struct loop *loop, int fd, struct http_server *
     server->sweep = timer_new(loop, on_sweep, server);
     PRE(server->watch != NULL && server->timer != NULL && server->sweep != NULL);
     watch_set(server->watch, WATCH_READ);
-    timer_start(server->sweep, SWEEP_MS, SWEEP_MS);
     return server;
 }
 

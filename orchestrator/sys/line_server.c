@@ -30,6 +30,7 @@ struct line_server {
     void *data;
     struct watch *watch;
     struct timer *sweep;
+    bool is_sweeping;
     struct client clients[LINE_SERVER_CLIENTS_MAX];
 };
 
@@ -102,16 +103,24 @@ static void on_connection(void *data, int events)
         close(fd);
     else
         watch_set(c->watch, WATCH_READ);
+    if (!server->is_sweeping)
+        timer_start(server->sweep, SWEEP_MS, SWEEP_MS);
+    server->is_sweeping = true;
 }
 
 static void on_sweep(void *data)
 {
     struct line_server *server = data;
     int64_t now_ms = now_mono_ms();
-    for (int i = 0; i < LINE_SERVER_CLIENTS_MAX; i++)
-        if (server->clients[i].watch != NULL &&
-            now_ms - server->clients[i].since_ms > LINE_SERVER_LIMIT_MS)
-            end(&server->clients[i]);
+    server->is_sweeping = false;
+    for (int i = 0; i < LINE_SERVER_CLIENTS_MAX; i++) {
+        struct client *c = &server->clients[i];
+        if (c->watch != NULL && now_ms - c->since_ms > LINE_SERVER_LIMIT_MS)
+            end(c);
+        server->is_sweeping |= c->watch != NULL;
+    }
+    if (!server->is_sweeping)
+        timer_stop(server->sweep);
 }
 
 struct line_server *line_server_new(struct loop *loop, int fd, line_server_cb *cb, void *data)
@@ -126,7 +135,6 @@ struct line_server *line_server_new(struct loop *loop, int fd, line_server_cb *c
     server->sweep = timer_new(loop, on_sweep, server);
     PRE(server->watch != NULL && server->sweep != NULL);
     watch_set(server->watch, WATCH_READ);
-    timer_start(server->sweep, SWEEP_MS, SWEEP_MS);
     return server;
 }
 

@@ -3,7 +3,6 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/loop_parts.h"
-#include "orchestrator/sys/now.h"
 #include "orchestrator/sys/spawn.h"
 
 #include <arpa/inet.h>
@@ -11,8 +10,6 @@
 #include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
-
-enum { HEARTBEAT_MS = 100 };
 
 struct call { /* one that may wait in a queue */
     struct call *next;
@@ -31,15 +28,14 @@ struct loop {
     struct tcp_probes tcp_probes;
     struct spawner *spawner; /* NULL before the first program */
     struct launcher *launcher;
-    uv_timer_t heartbeat;
+    uv_check_t awake; /* after each wait, if there are timers with slack */
+    struct timer *slack_timers;
     uv_prepare_t end; /* of a turn, while somebody waits for it */
     struct calls ends;
     /* Timers without a delay. libuv before 1.45 runs one that starts itself again and again,
      * without a look at descriptors in between. */
     uv_idle_t soon;
     struct calls due, due_now;
-    int64_t heartbeat_due_ms;
-    int64_t late_max_ms;
     uint32_t resolving; /* names */
     uint32_t threads;
 };
@@ -48,6 +44,8 @@ struct timer {
     uv_timer_t uv;
     struct loop *loop;
     struct call call;
+    int64_t slack_ms;
+    struct timer *next_slack;
 };
 
 struct turn_end {
@@ -61,16 +59,6 @@ struct signal_handle {
     void *data;
 };
 
-static void on_heartbeat(uv_timer_t *uv)
-{
-    struct loop *loop = uv->data;
-    int64_t now_ms = now_mono_ms();
-    int64_t late_ms = now_ms - loop->heartbeat_due_ms;
-    if (late_ms > loop->late_max_ms)
-        loop->late_max_ms = late_ms;
-    loop->heartbeat_due_ms = now_ms + HEARTBEAT_MS;
-}
-
 struct loop *loop_new(void)
 {
     struct loop *loop = calloc(1, sizeof(*loop));
@@ -83,11 +71,9 @@ struct loop *loop_new(void)
         free(loop);
         return NULL;
     }
-    uv_timer_init(&loop->uv, &loop->heartbeat);
-    loop->heartbeat.data = loop;
-    loop->heartbeat_due_ms = now_mono_ms() + HEARTBEAT_MS;
-    uv_timer_start(&loop->heartbeat, on_heartbeat, HEARTBEAT_MS, HEARTBEAT_MS);
-    uv_unref((uv_handle_t *)&loop->heartbeat);
+    uv_check_init(&loop->uv, &loop->awake);
+    loop->awake.data = loop;
+    uv_unref((uv_handle_t *)&loop->awake);
     uv_prepare_init(&loop->uv, &loop->end);
     loop->end.data = loop;
     uv_idle_init(&loop->uv, &loop->soon);
@@ -117,7 +103,7 @@ static void close_left(uv_handle_t *uv, void *arg)
     struct loop *loop = arg;
     if (uv_is_closing(uv))
         return;
-    bool is_own = uv == (uv_handle_t *)&loop->heartbeat || uv == (uv_handle_t *)&loop->end ||
+    bool is_own = uv == (uv_handle_t *)&loop->awake || uv == (uv_handle_t *)&loop->end ||
                   uv == (uv_handle_t *)&loop->soon;
     uv_close(uv, is_own ? NULL : on_closed_free);
 }
@@ -168,13 +154,6 @@ struct launcher *loop_launcher(const struct loop *loop)
 void loop_set_launcher(struct loop *loop, struct launcher *launcher)
 {
     loop->launcher = launcher;
-}
-
-int64_t loop_late_max_ms(struct loop *loop)
-{
-    int64_t late_ms = loop->late_max_ms;
-    loop->late_max_ms = 0;
-    return late_ms;
 }
 
 static void calls_add(struct calls *calls, struct call *call)
@@ -251,6 +230,35 @@ void timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms)
                    (uint64_t)repeat_ms);
 }
 
+static void on_awake(uv_check_t *uv)
+{
+    const struct loop *loop = uv->data;
+    for (struct timer *timer = loop->slack_timers; timer != NULL; timer = timer->next_slack)
+        if (uv_is_active((uv_handle_t *)&timer->uv) &&
+            uv_timer_get_due_in(&timer->uv) <= (uint64_t)timer->slack_ms)
+            uv_timer_start(&timer->uv, on_timer, 0, uv_timer_get_repeat(&timer->uv));
+}
+
+void timer_set_slack(struct timer *timer, int64_t slack_ms)
+{
+    struct loop *loop = timer->loop;
+    PRE(timer->slack_ms == 0);
+    if (slack_ms <= 0)
+        return;
+    timer->slack_ms = slack_ms;
+    timer->next_slack = loop->slack_timers;
+    loop->slack_timers = timer;
+    uv_check_start(&loop->awake, on_awake);
+}
+
+static void remove_slack(const struct timer *timer)
+{
+    struct timer **at = &timer->loop->slack_timers;
+    while (*at != timer)
+        at = &(*at)->next_slack;
+    *at = timer->next_slack;
+}
+
 void timer_stop(struct timer *timer)
 {
     uv_timer_stop(&timer->uv);
@@ -263,6 +271,8 @@ void timer_free(struct timer *timer)
     if (timer == NULL)
         return;
     timer_stop(timer);
+    if (timer->slack_ms > 0)
+        remove_slack(timer);
     uv_close((uv_handle_t *)&timer->uv, on_closed_free);
 }
 

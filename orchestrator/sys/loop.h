@@ -27,6 +27,11 @@ void timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms);
 void timer_stop(struct timer *timer);
 void timer_free(struct timer *timer); /* NULL is fine */
 
+/* From now on the timer fires up to `slack_ms` early if the loop is awake anyway, which saves a
+ * wake-up. The slack must be shorter than its delays. This is for a few periodic timers only,
+ * because each turn of the loop visits them all. */
+void timer_set_slack(struct timer *timer, int64_t slack_ms);
+
 /* File descriptors that become ready; they must not block. The fd stays the caller's: close it
  * after watch_free. */
 enum watch_events {
@@ -85,8 +90,5 @@ int loop_resolve_all(struct loop *loop, const char *host, uint16_t port, resolve
 
 /* A literal alone, at once. Returns the size of its address; 0: it is a name. */
 socklen_t loop_parse_address(const char *host, uint16_t port, struct sockaddr_storage *address);
-
-/* The milliseconds by which this loop's own one-second heartbeat was last late; for self-doubt. */
-int64_t loop_late_max_ms(struct loop *loop); /* since the last call */
 
 #endif

@@ -68,7 +68,6 @@ static void on_alive(void *data)
     struct process *process = data;
     Ephor__Alive alive = EPHOR__ALIVE__INIT;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
-    alive.late_max_ms = (uint64_t)loop_late_max_ms(process->loop);
     alive.errors = log_count(LOG_LEVEL_ERROR);
     alive.warnings = log_count(LOG_LEVEL_WARNING);
     m.body_case = EPHOR__MESSAGE__BODY_ALIVE;
@@ -209,6 +208,7 @@ int process_run(Ephor__Role role, uint32_t instance, int control_fd, const struc
     process.alive = timer_new(process.loop, on_alive, &process);
     process.stop_limit = timer_new(process.loop, on_stop_limit, &process);
     process.restart = timer_new(process.loop, on_restart, &process);
+    timer_set_slack(process.alive, ALIVE_MS / 4);
     timer_start(process.alive, ALIVE_MS, ALIVE_MS);
     loop_run(process.loop);
     timer_free(process.alive);

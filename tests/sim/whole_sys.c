@@ -268,6 +268,11 @@ void timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms)
                                 on_timer, timer);
 }
 
+void timer_set_slack(struct timer *timer, int64_t slack_ms)
+{
+    (void)timer, (void)slack_ms; /* The timer fires as late as it may. */
+}
+
 void timer_stop(struct timer *timer)
 {
     if (timer->call != NULL)

@@ -72,7 +72,7 @@ START_TEST(virtual_host)
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
     char wrong[] = "wrong.example.org"; /* the certificate has no such name */
     check.http_host = wrong;
-    check.http_body = (char *)(uintptr_t)"";
+    check.http_body = (char *)(uintptr_t) "";
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
     char bad[] = "no host name/at all";
     check.http_host = bad;
@@ -443,6 +443,19 @@ START_TEST(cancel_comes_back_once)
 }
 END_TEST
 
+struct pauses {
+    int64_t last_ms, longest_ms;
+};
+
+static void note_pause(void *data)
+{
+    struct pauses *pauses = data;
+    int64_t now_ms = now_mono_ms();
+    if (now_ms - pauses->last_ms > pauses->longest_ms)
+        pauses->longest_ms = now_ms - pauses->last_ms;
+    pauses->last_ms = now_ms;
+}
+
 /* A name server that never answers, in a mount namespace of this test only: neither the check nor
  * the loop waits for it. */
 START_TEST(dead_resolver_does_not_block_the_loop)
@@ -463,17 +476,20 @@ START_TEST(dead_resolver_does_not_block_the_loop)
         return;
     }
     Ephor__Check check = check_of("http", port, "/");
-    check.url = (char *)(uintptr_t)"http://slow.example.org/";
+    check.url = (char *)(uintptr_t) "http://slow.example.org/";
     check.timeout_ms = 300;
     ASSERT_OBSERVED(ask("/"), OK, "", "HTTP 200"); /* with the first question libcurl comes */
-    loop_late_max_ms(t.context.loop);
+    struct pauses pauses = {.last_ms = now_mono_ms()};
+    struct timer *tick = timer_new(t.context.loop, note_pause, &pauses);
+    timer_start(tick, 100, 100);
     int fds = count_fds();
     const struct observation *o = observe(&t, &check);
     ck_assert_int_eq(o->state, EPHOR__STATE__STATE_UNKNOWN);
     ck_assert_str_eq(o->reason, "resolve");
     ASSERT_IN_TIME(o->duration_us < 1000000);
     ASSERT_OBSERVED(ask("/"), OK, "", "HTTP 200");
-    ASSERT_IN_TIME(loop_late_max_ms(t.context.loop) < 500);
+    ASSERT_IN_TIME(pauses.longest_ms < 600);
+    timer_free(tick);
     ck_assert(wait_until(t.context.loop, has_fds, &fds, 10000)); /* the resolver's thread ended */
     close(fd);
 }
@@ -482,7 +498,7 @@ END_TEST
 START_TEST(name_that_does_not_resolve)
 {
     Ephor__Check check = check_of("http", port, "/");
-    check.url = (char *)(uintptr_t)"http://no-such-host.invalid/";
+    check.url = (char *)(uintptr_t) "http://no-such-host.invalid/";
     ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "resolve", "no-such-host.invalid");
     snprintf(url, sizeof(url), "http://localhost:%u/", (unsigned)port);
     check.url = url;

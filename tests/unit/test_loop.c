@@ -245,6 +245,31 @@ static void on_yielded(void *data, int events)
     tell("r");
 }
 
+static void on_word(void *data)
+{
+    tell(data);
+}
+
+START_TEST(a_timer_with_slack_shares_a_wake_up)
+{
+    enum { MINUTE_MS = 60000 };
+    struct timer *near = timer_new(loop, on_word, (char[]){"near"});
+    struct timer *far = timer_new(loop, on_word, (char[]){"far"});
+    struct timer *stopped = timer_new(loop, on_word, (char[]){"stopped"});
+    struct timer *freed = timer_new(loop, on_word, (char[]){"freed"});
+    struct timer *const all[] = {near, freed, far, stopped};
+    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+        timer_set_slack(all[i], MINUTE_MS);
+        timer_start(all[i], all[i] == far ? 2 * MINUTE_MS : MINUTE_MS + 1, 0);
+    }
+    timer_stop(stopped);
+    timer_free(freed);
+    run_for_ms(5);
+    run_for_ms(5);
+    ck_assert_str_eq(told, "near");
+}
+END_TEST
+
 START_TEST(a_timer_without_delay_lets_descriptors_be_served)
 {
     struct yielder y = {.timer = timer_new(loop, on_yield, &y),
@@ -295,6 +320,7 @@ static Suite *loop_suite(void)
     tcase_add_test(tc, an_address_does_not_wait_for_names);
     tcase_add_test(tc, ends_run_once_in_order_behind_the_turn);
     tcase_add_test(tc, an_end_may_go_while_it_waits);
+    tcase_add_test(tc, a_timer_with_slack_shares_a_wake_up);
     tcase_add_test(tc, a_timer_without_delay_lets_descriptors_be_served);
     tcase_add_test(tc, a_job_that_was_waited_for_is_not_told);
     tcase_add_test(tc, a_watch_goes_on_as_it_was_told);

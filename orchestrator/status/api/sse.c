@@ -461,6 +461,7 @@ struct sse *sse_new(struct loop *loop, const struct feed *feed)
     sse->look = timer_new(loop, on_look, sse);
     sse->ping = timer_new(loop, on_ping, sse);
     PRE(sse->parts != NULL && sse->gather != NULL && sse->look != NULL && sse->ping != NULL);
+    timer_set_slack(sse->look, LOOK_MS / 8);
     timer_start(sse->look, LOOK_MS, LOOK_MS);
     timer_start(sse->ping, PING_MS, PING_MS);
     return sse;

@@ -540,6 +540,7 @@ struct notifier *notifier_new(struct loop *loop, struct feed *feed, struct reque
         return NULL;
     }
     tzset();
+    timer_set_slack(n->timer, LOOK_MS / 8);
     timer_start(n->timer, LOOK_MS, LOOK_MS);
     return n;
 }
