@@ -52,7 +52,15 @@ static int64_t fresh_for_ms(const struct quorum *q)
     return known_ms < q->fresh_ms ? known_ms : q->fresh_ms;
 }
 
-void peers_send_lead(struct quorum *q)
+/* The actor of a follower needs no repetition, except while it is to ask doubted nodes. */
+static bool is_news(const Ephor__Lead *lead, const Ephor__Lead *last)
+{
+    return lead->leading || last->leading || lead->n_doubted > 0 || last->n_doubted > 0 ||
+           lead->cluster != last->cluster || lead->rules != last->rules ||
+           lead->longest_fresh_ms != last->longest_fresh_ms;
+}
+
+static void send_lead(struct quorum *q, bool is_forced)
 {
     Ephor__Lead lead = EPHOR__LEAD__INIT;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
@@ -70,9 +78,22 @@ void peers_send_lead(struct quorum *q)
     lead.longest_fresh_ms = q->machine.core == NULL ? 0 : core_longest_fresh_ms(q->machine.core);
     m.body_case = EPHOR__MESSAGE__BODY_LEAD;
     m.lead = &lead;
-    link_send(q->actor.link, &m, -1);
+    if (is_forced || is_news(&lead, &q->last_lead))
+        link_send(q->actor.link, &m, -1);
     free(lead.doubted);
+    lead.doubted = NULL;
+    q->last_lead = lead;
     q->leads_unheard = lead.leading ? q->leads_unheard + 1 : 0;
+}
+
+void peers_send_lead(struct quorum *q)
+{
+    send_lead(q, true);
+}
+
+void peers_renew_lead(struct quorum *q)
+{
+    send_lead(q, false);
 }
 
 /* ---------------------------------------------------------------- who looks at what */
