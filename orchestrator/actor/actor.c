@@ -1,6 +1,7 @@
 /* The actor process: what it is told, and by whom. */
 #include "orchestrator/actor/actor.h"
 
+#include "orchestrator/actor/beat.h"
 #include "orchestrator/actor/commands.h"
 #include "orchestrator/actor/lease.h"
 #include "orchestrator/actor/lease_short.h"
@@ -24,7 +25,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { BEAT_MS = 50, LATE_MS = 250, TELL_STATUS_MS = 2000, STOP_MS = 200 };
+enum { TELL_STATUS_MS = 2000, STOP_MS = 200 };
 
 /* ---------------------------------------------------------------- orders */
 
@@ -134,6 +135,8 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         close(fd);
     if (actor->is_stopping) /* it must not lead again, or take orders */
         return;
+    if (m->body_case != EPHOR__MESSAGE__BODY_LEAD || m->lead->leading != actor->is_leading)
+        beat_resume(actor);
     if (m->body_case == EPHOR__MESSAGE__BODY_LEAD) {
         Ephor__LeadHeard heard = EPHOR__LEAD_HEARD__INIT;
         Ephor__Message answer = EPHOR__MESSAGE__INIT;
@@ -161,6 +164,7 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
 static void on_supervisor_message(void *data, const Ephor__Message *m, int fd)
 {
     struct actor *actor = data;
+    beat_resume(actor);
     if (m->body_case == EPHOR__MESSAGE__BODY_LOGIN_TEST && !actor->is_stopping)
         login_test_start(actor, EPHOR__ROLE__SUPERVISOR, m->login_test, fd);
     else if (fd >= 0)
@@ -223,12 +227,7 @@ static void on_peer(void *data, Ephor__Role role, uint32_t instance, int fd)
 static void on_beat(void *data)
 {
     struct actor *actor = data;
-    int64_t now_ms = now_mono_ms();
-    if (now_ms - actor->beat_ms > BEAT_MS + LATE_MS)
-        nodes_excuse(actor);
-    if (actor->beat_ms > 0)
-        short_lease_note_lateness(actor, now_ms - actor->beat_ms - BEAT_MS);
-    actor->beat_ms = now_ms;
+    beat_note_lateness(actor);
     lease_sender_lengthen(actor);
     lease_channel_check(actor);
     commands_run(actor);
@@ -241,6 +240,7 @@ static void on_beat(void *data)
     login_tests_run(actor);
     if (now_mono_ms() - actor->reported_status_ms >= TELL_STATUS_MS)
         report_status(actor);
+    beat_rest_if_idle(actor);
 }
 
 static void on_resend(void *data)
@@ -327,6 +327,7 @@ static void on_stop(void *data)
 {
     struct actor *actor = data;
     actor->is_stopping = true;
+    actor->is_resting = false;
     actor->is_leading = false; /* no line is sent any more; addresses end by themselves */
     pending_orders_close(actor);
     positions_close(actor);

@@ -76,7 +76,9 @@ struct actor {
     int64_t paused_ms; /* when a node's clock has shown that this machine was paused; 0: never */
     int64_t blind_until_ms; /* before it, another one may have extended leases unseen */
     int64_t reported_status_ms;
-    int64_t beat_ms; /* when the last one was */
+    int64_t beat_ms; /* of the last beat, or of the end of the rest */
+    bool is_resting; /* See beat.h. */
+    int64_t rest_until_ms;
 };
 
 int actor_main(uint32_t instance, int control_fd);

@@ -2,6 +2,7 @@
 #include "orchestrator/actor/lease.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/beat.h"
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
@@ -21,7 +22,9 @@ static const char no_answer[] = "the lease channel does not answer";
 
 static void on_line(void *data, const char *line)
 {
-    lease_reply_parse(data, line);
+    struct actor_node *node = data;
+    lease_reply_parse(node, line);
+    beat_rest_if_idle(node->actor);
 }
 
 static void on_end(void *data, const char *text)
@@ -35,6 +38,7 @@ bool lease_channel_open(struct actor_node *node)
 {
     static const struct channel_ops ops = {on_line, on_end};
     struct actor *actor = node->actor;
+    beat_resume(actor);
     node->seq = node->answered_seq = 0;
     node->chatter = 0;
     node->base.seq = 0;

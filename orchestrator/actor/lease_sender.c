@@ -8,6 +8,7 @@
 #include "orchestrator/actor/lease.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/beat.h"
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/pending_order.h"
@@ -116,6 +117,7 @@ void lease_sender_arm(struct actor_node *node)
 
 static void send_line(struct actor_node *node, const char *line)
 {
+    beat_resume(node->actor);
     if (node->sent_ms == 0)
         node->sent_ms = now_mono_ms();
     if (!channel_send(node->lease, line))

@@ -5,6 +5,8 @@ libactor_a_SOURCES = \
 	orchestrator/actor/actor.h \
 	orchestrator/actor/agent_roles.c \
 	orchestrator/actor/announce_address.c \
+	orchestrator/actor/beat.c \
+	orchestrator/actor/beat.h \
 	orchestrator/actor/commands.c \
 	orchestrator/actor/commands.h \
 	orchestrator/actor/fence_devices.c \
@@ -54,6 +56,12 @@ test_actor_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
 test_actor_LDADD = libactor.a libactions.a libsys.a libmachine.a libproto.a libcore.a libbase.a \
 	$(UV_LIBS) $(SSH2_LIBS) $(SSL_LIBS) $(PROTOBUF_C_LIBS) $(CAPNG_LIBS) $(XXHASH_LIBS) $(CHECK_LIBS) \
 	-lm -lpthread
+
+check_PROGRAMS += test_beat
+TESTS += test_beat
+test_beat_SOURCES = tests/unit/test_beat.c tests/unit/actor_fixture.h
+test_beat_CPPFLAGS = $(test_actor_CPPFLAGS)
+test_beat_LDADD = $(test_actor_LDADD)
 
 check_PROGRAMS += test_node_login
 TESTS += test_node_login

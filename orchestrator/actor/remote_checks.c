@@ -5,6 +5,7 @@
 #include "orchestrator/actor/remote_check.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/beat.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/base/contract.h"
@@ -147,6 +148,7 @@ static void on_remote_check(struct checker_link *from, const Ephor__RemoteCheck 
     struct actor *actor = from->actor;
     struct remote_check *remote_check =
         new_remote_check((uint32_t)(from - actor->checkers), message->question);
+    beat_resume(actor);
     remote_check->number = message->number;
     remote_check->due_ms = now_mono_ms() + POLICY_MS;
     place(actor, remote_check);

@@ -4,6 +4,7 @@
  * first byte says whether this controller leads, how far the channel is, and whether it leads to
  * ephor-node. */
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/beat.h"
 #include "orchestrator/actor/lease.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
@@ -45,6 +46,16 @@ void timer_start(struct timer *timer, int64_t after_ms, int64_t repeat_ms)
     (void)timer, (void)repeat_ms;
     if (after_ms <= 0)
         abort();
+}
+
+void beat_resume(struct actor *actor)
+{
+    (void)actor;
+}
+
+void beat_rest_if_idle(struct actor *actor)
+{
+    (void)actor;
 }
 
 struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *name,
