@@ -28,6 +28,15 @@ bench-failover: all
 	python3 $(srcdir)/tests/bench/failover.py --build $(builddir) --runs $${RUNS:-20} \
 	  $${BENCH_BRIEF:+--runs 1 --partition 1}
 
+# What an idle cluster costs, compared with 0.2.0, which is built with the same flags; needs root; 5 minutes.
+EXTRA_DIST += tests/bench/idle.py
+IDLE_RELEASE = $(builddir)/releases/9be8020-bench
+.PHONY: bench-idle
+bench-idle: all
+	test -n "$$BENCH_BRIEF" || CFLAGS="$(CFLAGS)" $(srcdir)/tests/lab/release.sh 9be8020 $(IDLE_RELEASE)
+	python3 $(srcdir)/tests/bench/idle.py --build $(builddir) --release $(IDLE_RELEASE) \
+	  $${BENCH_BRIEF:+--seconds 1 ephor-node}
+
 # Memory, start and reload with 10,000 and 50,000 services, on an idle machine; needs root; 20 minutes.
 tests_bench_trivial_SOURCES = tests/bench/trivial.c
 tests_bench_trivial_LDFLAGS = $(AM_LDFLAGS) -static

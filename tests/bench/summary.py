@@ -96,6 +96,8 @@ MEASURES = (
     Measure("bench-scale", "memory for 10,000 services", "MB", "scale memory", goal=10),
     Measure("bench-scale", "CPU time to start 50,000 services", "s", "scale start"),
     Measure("bench-scale", "late checks during a reload of them", "", "scale late", goal=0),
+    *(Measure("bench-idle", f"idle cluster, {nodes}", "%", f"idle {nodes}", "0.2.0", "idle release", goal)
+      for nodes, goal in (("ephor-node", 0.25), ("shell", None))),
     Measure("bench-series", "writing a minute of 10,000 series", "ms", "series write"),
     Measure("bench-failures", "failure analysis of 5,000 services", "s", "failure analysis", goal=10),
     *compare_failovers("service failure", 0.33),
