@@ -148,11 +148,11 @@ void link_send(struct link *link, const Ephor__Message *m, int fd)
 static void ask(struct actor *actor)
 {
     static char *const words[][3] = {
-        {(char *)(uintptr_t) "load"},
-        {(char *)(uintptr_t) "memory"},
-        {(char *)(uintptr_t) "disk", (char *)(uintptr_t) "/", (char *)(uintptr_t) "/var"},
-        {(char *)(uintptr_t) "process", (char *)(uintptr_t) "x"},
-        {(char *)(uintptr_t) "file", (char *)(uintptr_t) "/x"}};
+        {(char *)(uintptr_t)"load"},
+        {(char *)(uintptr_t)"memory"},
+        {(char *)(uintptr_t)"disk", (char *)(uintptr_t)"/", (char *)(uintptr_t)"/var"},
+        {(char *)(uintptr_t)"process", (char *)(uintptr_t)"x"},
+        {(char *)(uintptr_t)"file", (char *)(uintptr_t)"/x"}};
     static const size_t counts[] = {1, 1, 3, 2, 2};
     size_t which = (size_t)actor->session % 5;
     Ephor__RemoteCheck remote_check = EPHOR__REMOTE_CHECK__INIT;
@@ -199,7 +199,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     Ephor__Policy policy = EPHOR__POLICY__INIT;
     Ephor__Node *nodes[] = {&policy_node};
     Ephor__Check *checks[] = {&world.check};
-    char *params[] = {(char *)(uintptr_t) "warning=10", (char *)(uintptr_t) "critical=@20:1e3"};
+    char *params[] = {(char *)(uintptr_t)"warning=10", (char *)(uintptr_t)"critical=@20:1e3"};
     struct actor_node node = {.phase = NODE_WARM};
     uint8_t policy_bytes[POLICY_SIZE];
     struct actor actor = {
@@ -210,7 +210,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     memset(&world, 0, sizeof(world));
     ephor__check__init(&world.check);
     world.now_ms = 1000;
-    world.check.id = (char *)(uintptr_t) "node/n/figure";
+    world.check.id = (char *)(uintptr_t)"node/n/figure";
     world.check.kind = EPHOR__CHECK_KIND__NODE_FIGURE;
     world.check.scope = EPHOR__SCOPE__NODE;
     world.check.timeout_ms = 1000;

@@ -72,7 +72,7 @@ START_TEST(virtual_host)
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
     char wrong[] = "wrong.example.org"; /* the certificate has no such name */
     check.http_host = wrong;
-    check.http_body = (char *)(uintptr_t) "";
+    check.http_body = (char *)(uintptr_t)"";
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
     char bad[] = "no host name/at all";
     check.http_host = bad;
@@ -476,7 +476,7 @@ START_TEST(dead_resolver_does_not_block_the_loop)
         return;
     }
     Ephor__Check check = check_of("http", port, "/");
-    check.url = (char *)(uintptr_t) "http://slow.example.org/";
+    check.url = (char *)(uintptr_t)"http://slow.example.org/";
     check.timeout_ms = 300;
     ASSERT_OBSERVED(ask("/"), OK, "", "HTTP 200"); /* with the first question libcurl comes */
     struct pauses pauses = {.last_ms = now_mono_ms()};
@@ -498,7 +498,7 @@ END_TEST
 START_TEST(name_that_does_not_resolve)
 {
     Ephor__Check check = check_of("http", port, "/");
-    check.url = (char *)(uintptr_t) "http://no-such-host.invalid/";
+    check.url = (char *)(uintptr_t)"http://no-such-host.invalid/";
     ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "resolve", "no-such-host.invalid");
     snprintf(url, sizeof(url), "http://localhost:%u/", (unsigned)port);
     check.url = url;
