@@ -1,8 +1,19 @@
 #include "orchestrator/core/activity.h"
 
+bool activity_moves_by_command(const struct service *s)
+{
+    return s->run == RUN_ACTIVE || s->can_promote || s->can_demote;
+}
+
 bool activity_is_move_by_command(const struct service *s)
 {
-    return s->phase != PHASE_STEADY && (s->run == RUN_ACTIVE || s->can_promote || s->can_demote);
+    return s->phase != PHASE_STEADY && activity_moves_by_command(s);
+}
+
+bool activity_is_handover(const struct service *s)
+{
+    return s->phase != PHASE_STEADY && s->phase != PHASE_VERIFYING &&
+           !activity_moves_by_command(s) && (s->cause == RULE_DRAIN || s->cause == RULE_FAILBACK);
 }
 
 bool activity_is_command(const struct member *m)

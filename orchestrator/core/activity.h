@@ -4,6 +4,12 @@
 
 #include "orchestrator/core/core.h"
 
+/* Do all its moves run commands on nodes? */
+bool activity_moves_by_command(const struct service *service);
+
+/* Is a planned move under way that only hands addresses over? */
+bool activity_is_handover(const struct service *service);
+
 /* Does its move run commands on nodes, and does this member? */
 bool activity_is_move_by_command(const struct service *service);
 bool activity_is_command(const struct member *member);

@@ -379,8 +379,9 @@ struct core {
     uint8_t diagnosis;     /* as in struct node */
     bool is_to_diagnose;   /* something was seen since diagnosed_ms */
     int64_t diagnosed_ms;
-    uint32_t moves;    /* that began, for whoever counts them */
-    uint32_t commands; /* that run now */
+    uint32_t moves;     /* that began, for whoever counts them */
+    uint32_t commands;  /* that run now */
+    uint32_t handovers; /* addresses that planned moves hand over now */
     size_t service_offset, member_offset, check_offset, vip_offset, node_offset;
     size_t service_more_offset, member_more_offset, check_more_offset, opinion_offset, id_offset;
     size_t settings_offset, replication_offset, replica_offset;

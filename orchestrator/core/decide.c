@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/activity.h"
 #include "orchestrator/core/budget.h"
 #include "orchestrator/core/command_limit.h"
 #include "orchestrator/core/common_cause.h"
@@ -212,8 +213,21 @@ static bool may_replace(const struct core *core, int32_t service, struct rule_tr
 static bool has_turn(const struct core *core, const struct service *s, int32_t target,
                      struct rule_trace *trace, struct decision *d)
 {
-    return (s->run != RUN_ACTIVE && !s->can_promote && !s->can_demote) ||
+    return !activity_moves_by_command(s) ||
            command_limit_has_room(core, core_member(core, target)->node, trace, d);
+}
+
+/* Clients are still served while a planned move waits. */
+static bool may_move_as_planned(const struct core *core, int32_t service, int32_t target,
+                                struct rule_trace *trace, struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    if (!can_leave(core, service, trace, d) || !decide_is_automatic(core, service, trace, d))
+        return false;
+    if (core->rules < RULES_MANY_ADDRESSES)
+        return true;
+    return activity_moves_by_command(s) ? has_turn(core, s, target, trace, d)
+                                        : command_limit_may_hand_over(core, trace, d);
 }
 
 int64_t decide_placing_end_ms(const struct core *core, const struct service *s)
@@ -344,7 +358,7 @@ static void decide_failback(const struct core *core, int32_t service, struct rul
     }
     if (move_limits_has_none_left(core, s, trace, d))
         return;
-    if (can_leave(core, service, trace, d) && decide_is_automatic(core, service, trace, d))
+    if (may_move_as_planned(core, service, more->better, trace, d))
         settle_move(core, trace, d, RULE_FAILBACK, more->better, _("it was fit for long enough"));
 }
 
@@ -356,7 +370,7 @@ static void decide_drain(const struct core *core, int32_t service, struct rule_t
     int32_t best = fit_best(core, service, s->active);
     if (best == NONE)
         settle_no_candidate(core, service, s->active, trace, d);
-    else if (can_leave(core, service, trace, d) && decide_is_automatic(core, service, trace, d))
+    else if (may_move_as_planned(core, service, best, trace, d))
         settle_move(core, trace, d, RULE_DRAIN, best, _("its node is in maintenance"));
 }
 

@@ -121,6 +121,8 @@
  * need some. In all: what an actor does beside thousands of leases. */
 #define COMMANDS_NODE_MAX 6
 #define COMMANDS_MAX 64
+/* Addresses that planned moves hand over at once. Their clients wait for the whole batch. */
+#define HANDOVERS_MAX 64
 /* After a new policy, what controllers said of the one before may still be on its way. */
 #define ADOPTED_MS 1000
 /* A stop that was not confirmed is tried again at most this often. */

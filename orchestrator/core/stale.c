@@ -2,7 +2,15 @@
 
 #include "orchestrator/core/activity.h"
 
-enum mark { MARK_STALE, MARK_BUSY, MARK_CRITICAL, MARK_WORKING, MARK_WAITING, MARKS };
+enum mark {
+    MARK_STALE,
+    MARK_BUSY,
+    MARK_CRITICAL,
+    MARK_WORKING,
+    MARK_HANDOVER,
+    MARK_WAITING,
+    MARKS
+};
 
 static size_t words_of(const struct core_shape *shape)
 {
@@ -57,6 +65,11 @@ int32_t stale_next_critical(const struct core *core, int32_t service)
 int32_t stale_next_working(const struct core *core, int32_t service)
 {
     return next_mark(core, MARK_WORKING, service);
+}
+
+int32_t stale_next_handover(const struct core *core, int32_t service)
+{
+    return next_mark(core, MARK_HANDOVER, service);
 }
 
 int32_t stale_next_waiting(const struct core *core, int32_t service)
@@ -200,6 +213,7 @@ void stale_note(struct core *core, int32_t service)
     set_mark(core, MARK_BUSY, service, activity_is_open(core, s));
     set_mark(core, MARK_CRITICAL, service, s->state == STATE_CRITICAL);
     set_mark(core, MARK_WORKING, service, activity_has_commands(core, s));
+    set_mark(core, MARK_HANDOVER, service, activity_is_handover(s));
     set_mark(core, MARK_WAITING, service, activity_awaits_turn(core, s));
 }
 

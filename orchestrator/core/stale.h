@@ -40,6 +40,7 @@ void stale_note(struct core *core, int32_t service);
 /* The first busy, and the first critical service from this one on; NONE. */
 int32_t stale_next_busy(const struct core *core, int32_t service);
 int32_t stale_next_working(const struct core *core, int32_t service); /* runs commands */
+int32_t stale_next_handover(const struct core *core, int32_t service);
 int32_t stale_next_waiting(const struct core *core, int32_t service); /* for its turn */
 int32_t stale_next_critical(const struct core *core, int32_t service);
 

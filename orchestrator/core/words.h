@@ -230,7 +230,7 @@ enum dependency_kind {
     X(32, DENIED, "address-denied",                                                                \
       "a service leaves a node that cannot acquire its address, if another one can")               \
     X(33, BUSY, "busy",                                                                            \
-      "the number of commands that run at once, on one node and in total, is limited")             \
+      "the number of commands and of planned moves that run at once is limited")             \
     X(34, NEWEST_DATA, "newest-data",                                                              \
       "the member with the newest data is promoted, and only if the loss is acceptable")
 #define EVENT_LIST(X)                                                                              \

@@ -81,12 +81,88 @@ START_TEST(test_rule_33_services_wait_for_their_turn)
 }
 END_TEST
 
+/* Service i has the address i, and the members 2i on n1 and 2i + 1 on n2, without checks. */
+static void open_pair(enum run_mode run)
+{
+    const struct service_settings settings = {.start_timeout_ms = 2000, .stop_timeout_ms = 2000};
+    const struct core_shape shape = {
+        .nodes = 2, .services = SERVICES, .members = 2 * SERVICES, .vips = SERVICES};
+    struct core *core = core_init(malloc(core_size(&shape)), &shape);
+    core->rules = core_rules_max;
+    for (int32_t i = 0; i < 2 * SERVICES; i++) {
+        struct member *m = core_member(core, i);
+        text_format(core_node(core, i % 2)->name, NAME_SIZE, "n%d", i % 2 + 1);
+        m->service = i / 2;
+        m->node = i % 2;
+        m->priority = 2 - i % 2;
+    }
+    for (int32_t i = 0; i < SERVICES; i++) {
+        struct service *s = core_service(core, i);
+        struct vip *vip = core_vip(core, i);
+        text_format(vip->name, sizeof(vip->name), "s%d", i);
+        text_format(vip->address, sizeof(vip->address), "10.0.0.%d", i);
+        core_set_service_name(core, i, vip->name);
+        core_set_settings(core, i, &settings);
+        vip->service = i;
+        vip->lease_ms = 3000;
+        s->run = (uint8_t)run;
+        s->member_first = 2 * i;
+        s->member_count = 2;
+    }
+    core_index_names(core);
+    b = (struct bench){.at_ms = BENCH_START_MS};
+    ck_assert(core_adopt(core, NULL, ++b.index, b.at_ms, 0, &b.effects, b.refusal));
+    b.core = core;
+    bench_leader(&b, 1);
+    bench_reach(&b, "n1", true);
+    bench_reach(&b, "n2", true);
+}
+
+static void find_open_order(void *data, const struct order *order)
+{
+    if (order->kind != ORDER_HOLD || core_vip(b.core, order->vip)->phase != VIP_HELD)
+        *(struct order *)data = *order;
+}
+
+/* Ends one order after the other. Returns the most services that were moving at once. */
+static uint32_t obey(void)
+{
+    uint32_t most = 0;
+    for (;;) {
+        struct order o = {.id = 0};
+        uint32_t moving = 0;
+        for (int32_t i = 0; i < SERVICES; i++)
+            moving += core_service(b.core, i)->phase != PHASE_STEADY;
+        most = moving > most ? moving : most;
+        core_orders(b.core, find_open_order, &o);
+        if (o.id == 0)
+            return most;
+        bench_tell(&b, o.kind, o.id, core_vip(b.core, o.vip != NONE ? o.vip : o.service)->name,
+                   core_node(b.core, o.node)->name, RESULT_DONE);
+    }
+}
+
+START_TEST(test_rule_33_a_drain_takes_turns)
+{
+    bench_close(&b);
+    open_pair(_i == 0 ? RUN_EVERYWHERE : RUN_ACTIVE);
+    ck_assert_uint_eq(obey(), _i == 0 ? SERVICES : COMMANDS_NODE_MAX);
+    bench_ask(&b, VERB_MAINTENANCE_ON, NULL, "n1");
+    ck_assert_int_eq(core_service(b.core, SERVICES - 1)->rule, RULE_BUSY);
+    ck_assert_int_eq(core_service(b.core, SERVICES - 1)->state, STATE_OK);
+    ck_assert_uint_eq(obey(), _i == 0 ? HANDOVERS_MAX : COMMANDS_NODE_MAX);
+    for (int32_t i = 0; i < SERVICES; i++)
+        ck_assert_int_eq(core_vip(b.core, i)->holder, 1);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core busy");
     TCase *tcase = tcase_create("busy");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, test_rule_33_services_wait_for_their_turn);
+    tcase_add_loop_test(tcase, test_rule_33_a_drain_takes_turns, 0, 2);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
