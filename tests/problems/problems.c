@@ -23,7 +23,8 @@ enum { SEEDS = 3000 };
 enum { SHOWN_MAX = 20 };
 
 /* Each of these has found a bug that one seed in thousands shows. */
-static const uint64_t rare_seeds[] = {12324, 12600, 18335, 102407, 155128, 164636, 1018012};
+static const uint64_t rare_seeds[] = {12324,  12600,   18335,   102407,  155128,
+                                      164636, 1018012, 1131374, 1168911, 1207688};
 
 void site_trace(const struct site *site, const char *fmt, ...)
 {

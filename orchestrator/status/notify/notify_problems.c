@@ -1,6 +1,7 @@
 #include "orchestrator/status/notify/notify_problems.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/survey.h"
 #include "orchestrator/status/view/findings.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki.h"
@@ -71,7 +72,10 @@ static void find_reasons(const struct view *view, const struct finding *f,
         problem->state_wall_ms = problem->since_wall_ms;
     problem->is_unconnected = f->check != NONE && view_cannot_connect(view, f->check);
     problem->rests = is_seen && view_rests(view, &newest);
-    if (f->about.service == NONE)
+    /* No other service can make a certificate expire. */
+    bool is_of_certificate = f->state == STATE_WARNING && f->is_of_check &&
+                             survey_views(view->core, f->check).by_cause[CAUSE_CERTIFICATE] != 0;
+    if (f->about.service == NONE || is_of_certificate)
         return;
     /* No result of a check will ever confirm a problem such as an expired address. */
     problem->inhibited_by = cause_of(view, f->about.service, problem->since_wall_ms,

@@ -193,6 +193,20 @@ static bool stands_alone(const struct links *l, int32_t service)
             core_service(l->core, service)->state != STATE_CRITICAL);
 }
 
+/* Whether it fails in a way that the loss of another service can cause. The checks of a member
+ * may recover before its node does, and then say nothing about why no other member takes over. */
+static bool may_depend(const struct core *core, const struct finding *f, int32_t member)
+{
+    const struct service *s = core_service(core, f->about.service);
+    if (member != NONE && core_member(core, member)->state == STATE_CRITICAL &&
+        core_node(core, core_member(core, member)->node)->state == STATE_CRITICAL)
+        return true;
+    if (f->check == NONE)
+        return s->active == NONE || s->phase != PHASE_STEADY;
+    return core_check(core, f->check)->failover &&
+           core_check(core, f->check)->state != STATE_WARNING;
+}
+
 static void link_service(const struct links *l, int32_t i)
 {
     const struct finding f = *links_at(l, i);
@@ -211,10 +225,7 @@ static void link_service(const struct links *l, int32_t i)
     }
     if (cause == NONE && only_warns && f.check == NONE)
         cause = explain_address(l, i, &node);
-    bool may_depend = f.check != NONE ? core_check(l->core, f.check)->failover &&
-                                            core_check(l->core, f.check)->state != STATE_WARNING
-                                      : s->active == NONE || s->phase != PHASE_STEADY;
-    if (!links_add(l, i, cause, link_on(l, node, cause)) && may_depend)
+    if (!links_add(l, i, cause, link_on(l, node, cause)) && may_depend(l->core, &f, member))
         links_add(l, i, links_explain_by_dependency(l, f.about.service, symptom_of(l, i)),
                   LINK_RESULT);
 }
