@@ -57,7 +57,8 @@ pictures: stage_pictures made_up_series stage
 	$(srcdir)/tests/browser/pages.sh pictures
 	for more in 0 200 10000; do $(srcdir)/tests/browser/pages.sh overviews pictures $$more || exit; done
 
-EXTRA_DIST += tests/outcome.py tests/unit/deadline.h tests/runner/__init__.py tests/runner/__main__.py \
+EXTRA_DIST += tests/outcome.py tests/ports.py tests/unit/deadline.h tests/unit/ports.h \
+	tests/runner/__init__.py tests/runner/__main__.py \
 	tests/runner/automake.py tests/runner/jobs.py tests/runner/rest.py tests/runner/results.py
 dist_check_SCRIPTS += tests/runner/test_runner.py
 TESTS += tests/runner/test_runner.py

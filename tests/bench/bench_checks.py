@@ -20,7 +20,6 @@ import pwd
 import re
 import shutil
 import signal
-import socket
 import statistics
 import subprocess
 import sys
@@ -31,6 +30,7 @@ sys.dont_write_bytecode = True
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lab"))
 from icinga import Icinga  # noqa: E402
 from lab import LocalConnection  # noqa: E402
+from ports import free_port  # noqa: E402
 from resident import resident_kib  # noqa: E402
 from result import exit_late, result_add  # noqa: E402
 from summary import MEASURES  # noqa: E402
@@ -75,12 +75,6 @@ def wait_for(what, is_true, seconds=60):
         if time.monotonic() > end:
             exit_late(f"{what}: not within {seconds:.0f} s")
         time.sleep(0.1)
-
-
-def free_port():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
 
 
 def write(path, text):

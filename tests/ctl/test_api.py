@@ -22,6 +22,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
 from outcome import Late, exit_status  # noqa: E402
+from ports import free_port  # noqa: E402
 
 needs.require("jsonschema", "yaml", "openssl")
 import jsonschema  # noqa: E402
@@ -50,18 +51,10 @@ def write(path, text):
         f.write(text)
 
 
-def free_ports(count):
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [s.getsockname()[1] for s in sockets]
-    for s in sockets:
-        s.close()
-    return ports
-
-
 class Daemon:
     def __init__(self, work):
         self.work, self.context, self.process = work, None, None
-        self.port, self.agent, self.proxy = free_ports(3)
+        self.port, self.agent, self.proxy = free_port(), free_port(), free_port()
         self.tokens = {role: self.make_token(role) for role in ("read", "operate", "admin")}
 
     def path(self, name):

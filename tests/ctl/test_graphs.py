@@ -5,7 +5,6 @@ import json
 import os
 import re
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -19,6 +18,7 @@ from typing import Any
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 from outcome import in_time  # noqa: E402
+from ports import free_port  # noqa: E402
 
 WAIT_S = 90  # the first minute of a day is shown only when it has ended
 
@@ -33,8 +33,7 @@ def wait_for(what: str, is_true: Callable[[], object]) -> None:
 class Daemon:
     def __init__(self, work: Path) -> None:
         self.work = work
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            self.port = probe.getsockname()[1]
+        self.port = free_port()
         self.process: subprocess.Popen[bytes] | None = None
 
     def configure(self, trend: str, label: str = "/", max_series: int = 20000) -> None:

@@ -22,6 +22,7 @@ import urllib.request
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 from outcome import exit_status, in_time  # noqa: E402
+from ports import free_port  # noqa: E402
 
 NODES, SERVICES, WAIT_S = 50, 200, 30
 FULL = "/ is 99% full, 212 MiB free"
@@ -84,8 +85,7 @@ class Shop:
         self.smtp.daemon_threads = True
         self.smtp.mails = []
         threading.Thread(target=self.smtp.serve_forever, daemon=True).start()
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            self.port = probe.getsockname()[1]
+        self.port = free_port()
         self.configure("")
         self.token = ""
         with open(f"{folder}/log", "w", encoding="utf-8") as log:

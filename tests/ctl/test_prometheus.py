@@ -5,7 +5,6 @@ import gzip
 import http.server
 import json
 import os
-import socket
 import subprocess
 import sys
 import tempfile
@@ -19,6 +18,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
 from outcome import Late  # noqa: E402
+from ports import free_port  # noqa: E402
 
 WAIT_S = 60
 GATEWAY, TEXT, REMOTE_WRITE = range(3)
@@ -50,12 +50,6 @@ def get(url, **headers):
     request = urllib.request.Request(url, headers=headers)
     with urllib.request.urlopen(request, timeout=10) as answer:
         return answer.headers, answer.read()
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 class Stage:

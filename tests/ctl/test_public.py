@@ -5,7 +5,6 @@ import http.client
 import json
 import os
 import re
-import socket
 import subprocess
 import sys
 import tempfile
@@ -16,6 +15,7 @@ from typing import Any, Callable
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 from outcome import in_time  # noqa: E402
+from ports import free_port  # noqa: E402
 
 SOURCE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 ATOM = "{http://www.w3.org/2005/Atom}"
@@ -59,10 +59,7 @@ def request(port: int, path: str, method: str = "GET", body: str | None = None,
 class Daemon:
     def __init__(self, work: str) -> None:
         self.work = work
-        sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(2)]
-        self.internal, self.public = (s.getsockname()[1] for s in sockets)
-        for s in sockets:
-            s.close()
+        self.internal, self.public = free_port(), free_port()
         for service in ("secret-web", "secret-mail", "secret-hidden"):
             self.set_check(service, 0)
         self.configure()

@@ -20,6 +20,7 @@ from typing import Callable
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 from outcome import exit_status, in_time  # noqa: E402
+from ports import free_port  # noqa: E402
 
 NODE, SERVICE, SENDER = "webserver-prod-01", "shop-frontend-prod", "alerts@example.org"
 MARK = "Zq7xK"  # at both ends of every secret, so that a part of one is noticed, too
@@ -77,8 +78,7 @@ def wait_for(what: str, is_so: Callable[[], bool]) -> None:
 class Daemon:
     def __init__(self, work: str, server: str, mail_port: int, closed_port: int) -> None:
         self.work, self.server, self.mail_port, self.closed_port = work, server, mail_port, closed_port
-        with socket.create_server(("127.0.0.1", 0)) as s:
-            self.port = s.getsockname()[1]
+        self.port = free_port()
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", f"{work}/key"], check=True)
         self.configure("1h")
         with open(f"{work}/log", "w", encoding="utf-8") as log:

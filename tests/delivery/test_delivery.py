@@ -22,6 +22,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
 from outcome import in_time  # noqa: E402
+from ports import free_port  # noqa: E402
 
 needs.require("aiosmtpd", "openssl")
 from aiosmtpd.controller import Controller  # noqa: E402
@@ -138,12 +139,6 @@ class MailServer(Controller):
 
     def factory(self):
         return SMTP(self.handler, hostname="mail.test", **self.settings)
-
-
-def free_port():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
 
 
 class Web(http.server.BaseHTTPRequestHandler):

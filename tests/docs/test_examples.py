@@ -11,7 +11,6 @@ import re
 import shlex
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -20,6 +19,7 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
 from outcome import in_time  # noqa: E402
+from ports import free_port  # noqa: E402
 
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 USAGE = 2
@@ -148,8 +148,7 @@ class Daemon:
 
     def __init__(self, folder: str) -> None:
         self.folder = folder
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            self.port = probe.getsockname()[1]
+        self.port = free_port()
         self.socket = os.path.join(folder, "ctl.sock")
         token = subprocess.run(["./ephorctl", "token", "new", "test", "--role", "admin", "--out", f"{folder}/tokens"],
                                capture_output=True, text=True, check=True)

@@ -4,9 +4,13 @@ they are of one build. Run from the build directory."""
 import os
 import re
 import shutil
-import socket
 import subprocess
+import sys
 import tempfile
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from ports import free_port  # noqa: E402
 
 HTTP, SSH = {"libcurl", "libmicrohttpd", "libgnutls"}, {"libssh2"}
 DATABASES, JSON = {"libsqlite3"}, {"libjansson"}
@@ -57,8 +61,7 @@ def test_one_build() -> None:
         assert code.count(build_id().encode()) == 1
         with open(path, "wb") as file:
             file.write(code.replace(build_id().encode(), b"0123456789abcdef"))
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            port = probe.getsockname()[1]
+        port = free_port()
         conf = os.path.join(folder, "ephor.conf")
         with open(conf, "w", encoding="utf-8") as file:
             file.write(f'''name = "mixed";

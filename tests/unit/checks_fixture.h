@@ -5,6 +5,7 @@
 
 #include "orchestrator/sys/loop.h"
 #include "orchestrator/sys/now.h"
+#include "tests/unit/ports.h"
 
 #include <arpa/inet.h>
 #include <check.h>
@@ -70,14 +71,6 @@ static inline int listen_anywhere(uint16_t *port)
     ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&address, &size), 0);
     *port = ntohs(address.sin_port);
     return fd;
-}
-
-/* A port where nobody listens. */
-static inline uint16_t free_port(void)
-{
-    uint16_t port;
-    close(listen_anywhere(&port));
-    return port;
 }
 
 #endif

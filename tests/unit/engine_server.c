@@ -2,28 +2,10 @@
 
 #include <check.h>
 #include <fcntl.h>
-#include <netinet/in.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-/* Below the ports that the kernel gives to clients, which could take it before the server does. */
-uint16_t server_free_port(void)
-{
-    static unsigned tried;
-    for (;;) {
-        uint16_t port = (uint16_t)(20000 + ((unsigned)getpid() * 16 + tried++) % 10000);
-        struct sockaddr_in address = {
-            .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
-        int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-        bool is_free = bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0;
-        close(fd);
-        if (is_free)
-            return port;
-        ck_assert_uint_lt(tried, 10000);
-    }
-}
 
 pid_t server_start(const char *log, const char *const argv[])
 {

@@ -2,11 +2,11 @@
 #ifndef TESTS_ENGINE_SERVER_H
 #define TESTS_ENGINE_SERVER_H
 
+#include "tests/unit/ports.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
-
-uint16_t server_free_port(void);
 
 /* Its output is appended to `log`. */
 pid_t server_start(const char *log, const char *const argv[]);

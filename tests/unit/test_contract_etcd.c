@@ -120,9 +120,8 @@ static void start_cluster(uint32_t count)
     member_count = count;
     for (uint32_t i = 0; i < count; i++) {
         text_format(members[i].url, sizeof(members[i].url), "%s://127.0.0.1:%u",
-                    has_tls ? "https" : "http", server_free_port());
-        text_format(members[i].peer, sizeof(members[i].peer), "http://127.0.0.1:%u",
-                    server_free_port());
+                    has_tls ? "https" : "http", free_port());
+        text_format(members[i].peer, sizeof(members[i].peer), "http://127.0.0.1:%u", free_port());
         admin_settings.endpoints[i] = endpoints[i] = members[i].url;
     }
     world.setup.n_endpoints = admin_settings.endpoint_count = count;

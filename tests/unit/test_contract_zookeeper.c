@@ -105,9 +105,9 @@ static void start_ensemble(uint32_t count)
     set_down(true);
     server_count = count;
     for (uint32_t i = 0; i < count; i++) {
-        servers[i].port = server_free_port();
-        servers[i].peer_port = server_free_port();
-        servers[i].election_port = server_free_port();
+        servers[i].port = free_port();
+        servers[i].peer_port = free_port();
+        servers[i].election_port = free_port();
         text_format(servers[i].endpoint, sizeof(servers[i].endpoint), "127.0.0.1:%u",
                     servers[i].port);
         admin_settings.endpoints[i] = endpoints[i] = servers[i].endpoint;
