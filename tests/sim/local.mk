@@ -10,7 +10,7 @@ WHOLE_WORLD = \
 	tests/sim/whole_policy.c tests/sim/whole_programs.c \
 	tests/sim/whole_provider.c tests/sim/whole_step.c tests/sim/whole_step.h tests/sim/whole_sys.c \
 	tests/sim/kernel.c tests/sim/kernel.h tests/sim/whole_crowd.c tests/sim/whole_holder.c \
-	tests/sim/whole_traps.c \
+	tests/sim/whole_cost.c tests/sim/whole_traps.c \
 	tests/sim/whole_verdict.c tests/sim/whole_world.c \
 	orchestrator/core/rules.c
 # What is the product's own. cluster.c and all that it needs is played instead.
@@ -76,6 +76,7 @@ check-whole: whole
 bench-crowd: whole
 	@for n in 500 $${ADDRESSES:-10000}; do \
 	  CROWD_ADDRESSES=$$n ./whole --scenario crowd_failover --seed 1 || exit 1; \
+	  CROWD_ADDRESSES=$$n CROWD_CHARGED=yes ./whole --scenario crowd_failover --seed 1 || exit 1; \
 	done
 
 # Checks on 20 machines: 50,000 of them in `make check`, CHECKS=n (1,000,000) here, which needs 1 GB.

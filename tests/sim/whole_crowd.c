@@ -1,7 +1,8 @@
 /* Many services, each with one address, two members and a check.
  *
  *   crowd           20 to 100 services for each node, and a few faults of nodes and of the leader
- *   crowd_failover  measures one failover, with CROWD_ADDRESSES on CROWD_NODES from the environment
+ *   crowd_failover  measures one failover, with CROWD_ADDRESSES on CROWD_NODES from the
+ * environment; with CROWD_CHARGED, processor time counts as virtual time
  *
  * The tables of whole_check.c and whole_node.c have room for a few objects only. Here ONE-HOLDER,
  * GRANT-FIRST, WAIT-OUT, LEADER-FRESH and LIVENESS are checked. All nodes run the logic of
@@ -280,26 +281,33 @@ static void print_times(struct whole_controller *leader)
     putchar('\n');
 }
 
-static void measure_failover(struct whole *whole)
+static void measure_failover(struct whole *whole, const char *how)
 {
     struct whole_controller *leader = whole_leader(whole);
     struct whole_node *node = whole->crowd->addresses[1].holder;
-    whole->is_timed = true;
-    run_for(whole, SECOND_US);
-    printf("%d addresses on %d nodes\n  a second at rest\n", whole->profile.crowd_vips,
-           whole->profile.nodes);
-    print_times(leader);
     uint64_t grants = whole->totals->grants, index = whole_machine_of(leader)->index;
     int64_t began_us = whole->world->now_us;
+    whole->is_timed = true;
     whole_cut_off(node, true);
     get_well(whole, node);
-    whole->is_timed = false;
-    printf(
-        "  a node is cut off: %llu addresses move in %lld ms of virtual time, with %llu entries\n",
-        (unsigned long long)(whole->totals->grants - grants),
-        (long long)(whole->crowd->last_taken_us - began_us) / 1000,
-        (unsigned long long)(whole_machine_of(leader)->index - index));
+    whole->is_timed = whole->is_charged = false;
+    printf("  a node is cut off, and %s: %llu addresses move in %lld ms, with %llu entries\n", how,
+           (unsigned long long)(whole->totals->grants - grants),
+           (long long)(whole->crowd->last_taken_us - began_us) / 1000,
+           (unsigned long long)(whole_machine_of(leader)->index - index));
     print_times(leader);
+}
+
+static void measure(struct whole *whole)
+{
+    printf("%d addresses on %d nodes\n  a second at rest\n", whole->profile.crowd_vips,
+           whole->profile.nodes);
+    whole->is_timed = true;
+    run_for(whole, SECOND_US);
+    print_times(whole_leader(whole));
+    whole->is_charged = getenv("CROWD_CHARGED") != NULL;
+    measure_failover(whole,
+                     whole->is_charged ? "steps take their processor time" : "steps take no time");
 }
 
 void whole_crowd_run(struct whole *whole)
@@ -309,7 +317,7 @@ void whole_crowd_run(struct whole *whole)
     if (whole->world->violated != NULL)
         return;
     if (whole->profile.scenario == WHOLE_CROWD_FAILOVER) {
-        measure_failover(whole);
+        measure(whole);
         return;
     }
     whole->is_responsive = false;

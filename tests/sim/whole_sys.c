@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <time.h>
 
 #ifndef WHOLE_MONOTONIC_IS_SET
 #define WHOLE_MONOTONIC_IS_SET 0 /* 1: a planted mistake */
@@ -87,6 +86,8 @@ static struct whole_call *call_new(struct whole *whole, struct process *process,
 
 static void push(struct whole *whole, int64_t delay_us, struct whole_call *call)
 {
+    if (whole->is_charged)
+        delay_us += whole_cost_so_far_us();
     struct sim_event event = {.at_us = whole->world->now_us + (delay_us > 0 ? delay_us : 0),
                               .type = SIM_ABOVE,
                               .above = call};
@@ -129,13 +130,6 @@ void whole_wake(struct whole *whole, struct whole_wait *wait)
     wait->first = NULL;
 }
 
-static int64_t processor_ns(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-    return now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
-}
-
 void whole_on_event(void *data, void *event)
 {
     struct whole *whole = data;
@@ -156,16 +150,12 @@ void whole_on_event(void *data, void *event)
         keep(&node->wait, call);
         return;
     }
-    bool is_timed = whole->is_timed && process != NULL;
-    int64_t began_ns = is_timed ? processor_ns() : 0;
     current = process;
-    call->run(call);
+    if (whole->is_timed && process != NULL)
+        whole_cost_run(call);
+    else
+        call->run(call);
     current = NULL;
-    if (!is_timed)
-        return;
-    int64_t took_ns = processor_ns() - began_ns;
-    process->spent_ns += took_ns;
-    process->longest_ns = took_ns > process->longest_ns ? took_ns : process->longest_ns;
 }
 
 struct process *whole_enter(struct process *process)
