@@ -106,16 +106,17 @@ void lease_channel_check(struct actor *actor)
     leases_report_ended(actor);
     for (struct pending_order *pending = actor->pending; pending != NULL && actor->is_leading;
          pending = pending->next) {
-        bool is_steady = (!pending->acquire || pending->is_reported) && pending->announce_ms == 0;
-        if (pending->kind != EPHOR__ORDER_KIND__HOLD || is_steady)
+        bool is_awaited = pending->acquire && !pending->is_reported;
+        bool is_due =
+            pending->is_held && pending->announce_ms > 0 && now_ms >= pending->announce_ms;
+        if (pending->kind != EPHOR__ORDER_KIND__HOLD || (!is_awaited && !is_due))
             continue;
         struct actor_node *node = actor_find_node(actor, pending->node);
         bool is_open = node != NULL && node->phase == NODE_OPEN;
-        if (pending->acquire && !pending->is_reported && !is_open && actor_may_act(actor) &&
+        if (is_awaited && !is_open && actor_may_act(actor) &&
             now_ms - pending->since_ms > UNREACHABLE_MS)
             outbox_outcome(actor, pending, EPHOR__RESULT__RESULT_UNREACHABLE, node_trouble(node));
-        if (is_open && pending->is_held && pending->announce_ms > 0 &&
-            now_ms >= pending->announce_ms)
+        if (is_open && is_due)
             announce_now(node, pending);
     }
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {

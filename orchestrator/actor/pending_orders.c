@@ -26,44 +26,52 @@ static void free_pending(struct pending_order *pending)
     free(pending);
 }
 
-struct order_key { /* What makes an order of a new list the same as a pending one. */
-    Ephor__OrderKind kind;
-    uint64_t id;
-    const char *node, *object;
-    struct pending_order *pending;
+struct order_table { /* The pending orders by a hash of their id and object. */
+    struct pending_order **slots;
+    size_t size; /* At least half of the slots are empty. */
 };
 
-static int by_key(const void *a, const void *b)
+static size_t first_slot(const struct order_table *table, uint64_t id, const char *object)
 {
-    const struct order_key *x = a, *y = b;
-    if (x->id != y->id)
-        return x->id < y->id ? -1 : 1;
-    int order = x->kind != y->kind ? (int)x->kind - (int)y->kind : strcmp(x->object, y->object);
-    return order != 0 ? order : strcmp(x->node, y->node);
+    uint64_t hash = id;
+    for (; *object != '\0'; object++)
+        hash = hash * 31 + (unsigned char)*object;
+    return (size_t)(hash * UINT64_C(0x9e3779b97f4a7c15) >> 32) % table->size;
 }
 
-/* Returns them sorted, for the caller to free. */
-static struct order_key *list_keys(const struct actor *actor, size_t *count)
+static const char *object_of(const char *vip, const char *service)
 {
-    *count = 0;
+    return vip[0] != '\0' ? vip : service;
+}
+
+/* The caller frees its slots. */
+static struct order_table make_table(const struct actor *actor)
+{
+    struct order_table table = {.size = 1};
     for (const struct pending_order *p = actor->pending; p != NULL; p = p->next)
-        (*count)++;
-    struct order_key *keys = calloc(*count + 1, sizeof(*keys)), *key = keys;
-    PRE(keys != NULL);
-    for (struct pending_order *p = actor->pending; p != NULL; p = p->next)
-        *key++ =
-            (struct order_key){p->kind, p->id, p->node, p->vip[0] != '\0' ? p->vip : p->service, p};
-    qsort(keys, *count, sizeof(*keys), by_key);
-    return keys;
+        table.size += 2;
+    table.slots = calloc(table.size, sizeof(void *));
+    PRE(table.slots != NULL);
+    for (struct pending_order *p = actor->pending; p != NULL; p = p->next) {
+        size_t at = first_slot(&table, p->id, object_of(p->vip, p->service));
+        while (table.slots[at] != NULL)
+            at = (at + 1) % table.size;
+        table.slots[at] = p;
+    }
+    return table;
 }
 
-static struct pending_order *find_pending(const struct order_key *keys, size_t count,
+static struct pending_order *find_pending(const struct order_table *table,
                                           const Ephor__Order *order)
 {
-    const struct order_key key = {order->kind, order->id, order->node,
-                                  order->vip[0] != '\0' ? order->vip : order->service, NULL};
-    const struct order_key *found = bsearch(&key, keys, count, sizeof(key), by_key);
-    return found == NULL ? NULL : found->pending;
+    const char *object = object_of(order->vip, order->service);
+    for (size_t at = first_slot(table, order->id, object);; at = (at + 1) % table->size) {
+        struct pending_order *p = table->slots[at];
+        if (p == NULL || (p->id == order->id && p->kind == order->kind &&
+                          strcmp(object_of(p->vip, p->service), object) == 0 &&
+                          strcmp(p->node, order->node) == 0))
+            return p;
+    }
 }
 
 /* What is said of an address. That its time has ended may not be enough any more. */
@@ -148,14 +156,13 @@ static void wait_for_next_answer(struct pending_order *pending)
 void pending_orders_take(struct actor *actor, const Ephor__Orders *orders)
 {
     bool is_new_term = actor->orders_term != orders->term;
-    size_t key_count;
-    struct order_key *keys = list_keys(actor, &key_count);
+    struct order_table table = make_table(actor);
     actor->orders_term = orders->term;
     for (struct pending_order *pending = actor->pending; pending != NULL; pending = pending->next)
         pending->is_listed = false;
     for (size_t i = 0; i < orders->n_orders; i++) {
         const Ephor__Order *order = orders->orders[i];
-        struct pending_order *pending = find_pending(keys, key_count, order);
+        struct pending_order *pending = find_pending(&table, order);
         if (pending == NULL)
             pending = add_pending(actor, order);
         else if (is_new_term)
@@ -173,7 +180,7 @@ void pending_orders_take(struct actor *actor, const Ephor__Orders *orders)
         announce_missed(pending, order->missed);
         provider_take(pending, order->provider);
     }
-    free(keys);
+    free(table.slots);
     actor->orders_version++;
     drop_unlisted(actor);
     lease_sender_beat_all(actor);
