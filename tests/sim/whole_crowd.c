@@ -8,6 +8,7 @@
  * GRANT-FIRST, WAIT-OUT, LEADER-FRESH and LIVENESS are checked. All nodes run the logic of
  * ephor-node; some answer late and without that name, so that leaders treat them like the shell. */
 #include "actions/node/holder_parts.h"
+#include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/policy_pack.h"
 #include "tests/sim/whole.h"
@@ -86,6 +87,7 @@ static void add_member(struct whole *whole, Ephor__Policy *policy, uint32_t node
 static void add_service(struct whole *whole, Ephor__Policy *policy)
 {
     uint32_t i = (uint32_t)policy->n_services, nodes = (uint32_t)policy->n_nodes;
+    PRE(nodes >= MEMBERS);
     Ephor__Service *s = policy->services[policy->n_services++] = whole_alloc(whole, sizeof(*s));
     ephor__service__init(s);
     s->name = text(whole, "s%u", i + 1);
