@@ -32,7 +32,7 @@ libactor_a_SOURCES = \
 	orchestrator/actor/outbox.c \
 	orchestrator/actor/outbox.h \
 	orchestrator/actor/pending_order.h \
-	orchestrator/actor/pending_orders.c \
+	orchestrator/actor/node_orders.c orchestrator/actor/pending_orders.c \
 	orchestrator/actor/local_programs.c \
 	orchestrator/actor/providers.c \
 	orchestrator/actor/providers.h \

@@ -22,6 +22,7 @@ WHOLE_PRODUCT = \
 	orchestrator/actor/lease_expiry.c orchestrator/actor/lease_short.c orchestrator/quorum/fast_timing.c \
 	orchestrator/actor/node.c orchestrator/actor/node_clocks.c orchestrator/actor/node_reach.c \
 	orchestrator/actor/node_session.c orchestrator/actor/node_standing.c orchestrator/actor/outbox.c \
+	orchestrator/actor/node_orders.c \
 	orchestrator/actor/pending_orders.c orchestrator/actor/state.c \
 	orchestrator/actor/positions.c orchestrator/actor/identity.c orchestrator/actor/login_test.c \
 	orchestrator/actor/providers.c \
