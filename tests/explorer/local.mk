@@ -97,7 +97,8 @@ planted_older_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"NO-RESURRECTI
 planted_older_CFLAGS = $(EXPLORER_CFLAGS)
 planted_older_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_older.c: orchestrator/core/recovery.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) recovery.c 's/core_vip(core, v)->order == f->outcome.order &&//'
+	$(AM_V_GEN)$(plant) recovery.c \
+	  's/ && core_vip(core, i)->order == f->outcome.order ?/ ?/'
 
 # What follows from a step is left for the next fact.
 planted_settle_SOURCES = tests/explorer/explorer.c
