@@ -124,8 +124,25 @@ static void send_line(struct actor_node *node, const char *line)
         node_lost(node, "it does not read what is sent to it");
 }
 
+/* On each channel, before anything else that changes something. */
+static void introduce_cluster(struct actor_node *node)
+{
+    const struct actor *actor = node->actor;
+    const char *name = actor->policy == NULL ? "" : actor->policy->name;
+    char line[CHANNEL_LINE_MAX], word[CLUSTER_NAME_MAX + 1];
+    if (node->cluster == actor->cluster)
+        return;
+    node->cluster = actor->cluster;
+    text_sanitize(word, sizeof(word), name, strcspn(name, "\n"));
+    text_format(line, sizeof(line), "cluster %016" PRIx64 " %s", actor->cluster, word);
+    channel_send(node->lease, line);
+}
+
+/* The channel may be older than the knowledge of the cluster, without which a node cannot say that
+ * it belongs to another one. */
 void lease_sender_ask(struct actor_node *node)
 {
+    introduce_cluster(node);
     send_line(node, "clock");
 }
 
@@ -249,20 +266,6 @@ static bool note_hold(struct actor_node *node, bool is_short)
             leases_promise(node, pending, pending->guarded ? lease_ms : bare_ms);
     }
     return only_extends;
-}
-
-/* On each channel, before anything else that changes something. */
-static void introduce_cluster(struct actor_node *node)
-{
-    const struct actor *actor = node->actor;
-    const char *name = actor->policy == NULL ? "" : actor->policy->name;
-    char line[CHANNEL_LINE_MAX], word[CLUSTER_NAME_MAX + 1];
-    if (node->cluster == actor->cluster)
-        return;
-    node->cluster = actor->cluster;
-    text_sanitize(word, sizeof(word), name, strcspn(name, "\n"));
-    text_format(line, sizeof(line), "cluster %016" PRIx64 " %s", actor->cluster, word);
-    channel_send(node->lease, line);
 }
 
 /* A later channel within one epoch has the higher number, also after this process was started anew:

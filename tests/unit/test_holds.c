@@ -681,6 +681,16 @@ START_TEST(test_nothing_is_known_of_a_clock_after_long_or_a_boot)
 }
 END_TEST
 
+/* Else the node of another cluster would seem to be left over from an earlier installation. */
+START_TEST(test_a_node_that_is_only_asked_learns_the_cluster)
+{
+    open_lease();
+    lease_sender_ask(&node);
+    wait_sent("cluster 000000000000aa11 \nclock\n");
+    close_lease();
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("holds");
@@ -721,6 +731,7 @@ int main(void)
     tcase_add_test(all, test_a_node_of_another_cluster_is_not_switched_off);
     tcase_add_test(all, test_a_node_that_was_booted_is_told_again);
     tcase_add_test(all, test_time_in_which_it_slept_is_not_the_nodes_silence);
+    tcase_add_test(all, test_a_node_that_is_only_asked_learns_the_cluster);
     suite_add_tcase(suite, all);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
