@@ -608,6 +608,7 @@ components:
         reachable: {type: [boolean, 'null']}
         logins: {type: array, description: 'SSH logins of the controllers that have tried', items: {type: object, required: [controller, error], properties: {controller: {type: string}, error: {type: [string, 'null']}}}}
         channel: {type: string}
+        lease_program: {enum: [ephor-node, shell, null], description: 'What this controller has started there to hold addresses; null without a lease channel'}
         rtt_us: {type: integer}
         fence: {type: string}
         fence_text: {type: string}

@@ -28,8 +28,7 @@ void node_send_status(struct actor_node *node)
     else if (node->claimed[0] != '\0')
         text_copy(text, sizeof(text), node->claimed);
     else if (node->phase == NODE_OPEN || node->phase == NODE_ASKING)
-        text_format(text, sizeof(text), "%s%s%s%s%s%s", transport,
-                    node->has_program ? " with ephor-node" : "",
+        text_format(text, sizeof(text), "%s%s%s%s%s", transport,
                     node->guard == EPHOR__GUARD__GUARD_NONE ? "; addresses are not guarded: " : "",
                     node->guard_text, node->has_old_gate ? "; " : "",
                     node->has_old_gate ? OLD_GATE : "");
@@ -38,6 +37,8 @@ void node_send_status(struct actor_node *node)
     state.node = node->name;
     state.up = node->phase >= NODE_WARM && node->told != REACH_TOLD_DOWN;
     state.text = text;
+    if (state.up)
+        state.lease_program = (char *)(uintptr_t)(node->has_program ? "ephor-node" : "shell");
     state.rtt_us = node->rtt_us;
     state.holding = node->held;
     state.n_holding = node->phase > NODE_WARM ? node->held_count : 0;

@@ -139,6 +139,9 @@ static void cell_node_note(struct cell *cell)
         cell->value = more + 2;
     else if (!json_flag(cell->row, "reachable") && !is_seen_only(cell->row))
         cell->value = channel;
+    else if (!cell->is_raw && !cell->is_wide &&
+             strcmp(json_text(cell->row, "lease_program"), "ephor-node") == 0)
+        cell->value = "with ephor-node";
 }
 
 static void cell_rtt(struct cell *cell)
@@ -170,6 +173,7 @@ const struct column node_columns[] = {
     {"FENCE", "fence", cell_text, COLUMN_WIDE},
     {"HOLDS", "", cell_holding, COLUMN_WIDE},
     {"NOTE", "", cell_node_note, COLUMN_CUT},
+    {"LEASES_BY", "lease_program", cell_text, COLUMN_WIDE}, /* last: scripts count columns */
     {0},
 };
 

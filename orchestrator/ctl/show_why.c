@@ -255,7 +255,7 @@ static void why_node(const struct ctl *ctl, const json_t *status, const json_t *
                                               : "not reached yet");
     printf(" (");
     out_text(is_seen_only ? "transport \"none\"" : json_text(node, "channel"));
-    puts(")");
+    puts(strcmp(json_text(node, "lease_program"), "ephor-node") == 0 ? "), with ephor-node" : ")");
     print_leaderless(status);
     if (json_flag(node, "maintenance")) {
         printf("In maintenance by ");

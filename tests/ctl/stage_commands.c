@@ -174,6 +174,7 @@ static void give_channel(struct stage *s, const char *node, int up, const char *
     channel.rtt_us = 1234 + 1000 * late_ms;
     channel.holding = holding;
     channel.n_holding = strcmp(text, "holds") == 0;
+    channel.lease_program = (char *)(uintptr_t)(channel.n_holding > 0 ? "ephor-node" : "");
     m.body_case = EPHOR__MESSAGE__BODY_NODE_CHANNEL;
     m.node_channel = &channel;
     link_send(s->actor, &m, -1);

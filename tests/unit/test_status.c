@@ -440,6 +440,8 @@ START_TEST(what_happens_is_seen)
     await(&show, "/api/v1/status", "\"observed\":\"warning\",\"output\":\"slow\"");
     await(&show, "/api/v1/status", "process is not running: ended by signal 9");
     await(&show, "/api/v1/status", "\"holding\":[\"192.0.2.100\"]");
+    await(&show, "/api/v1/status", "\"lease_program\":\"ephor-node\"");
+    await(&show, "/api/v1/status", "\"lease_program\":null");
     await(&show, "/api/v1/status", "no space left; Ephor makes no decisions");
     await(&show, "/api/v1/status", "line 3: what?");
     await(&show, "/metrics", "ephor_storage_ok 0");

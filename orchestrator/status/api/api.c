@@ -261,6 +261,10 @@ static void write_node(struct jsonw *w, const struct view *view, int32_t i)
                : channel == NULL                            ? "not known"
                : channel->text[0] == '\0' && channel->is_up ? "up"
                                                             : channel->text);
+    if (channel == NULL || channel->lease_program[0] == '\0')
+        jsonw_null(w, "lease_program");
+    else
+        jsonw_text(w, "lease_program", channel->lease_program);
     jsonw_int(w, "rtt_us", channel == NULL ? 0 : channel->rtt_us);
     jsonw_text(w, "fence", fence_name((enum fence)node->fence));
     jsonw_text(w, "fence_text", node->fence_text);

@@ -282,6 +282,18 @@ static void fact_parents(struct page *p, const struct node *node)
     page_fact_end(p);
 }
 
+static void fact_lease_program(struct page *p, const struct channel *channel)
+{
+    if (channel == NULL || channel->lease_program[0] == '\0')
+        return;
+    page_fact(p, "lease_program", "Leases held by");
+    if (strcmp(channel->lease_program, "shell") == 0)
+        put(p, "a shell script");
+    else
+        put_code(p, channel->lease_program);
+    page_fact_end(p);
+}
+
 static void node_facts(struct page *p, int32_t i)
 {
     const struct node *node = core_node(p->view->core, i);
@@ -302,6 +314,7 @@ static void node_facts(struct page *p, int32_t i)
     if (channel == NULL || channel->holding_count == 0)
         put_dim(p, "no address");
     page_fact_end(p);
+    fact_lease_program(p, channel);
     page_fact(p, "since", "Since");
     put_time(p, view_wall_ms(p->view, node->since_ms));
     page_fact_end(p);

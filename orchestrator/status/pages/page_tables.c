@@ -201,6 +201,16 @@ void put_maintenance(struct page *p, int32_t i)
     put_until(p, node->maintenance_until_ms);
 }
 
+/* Scripts read the other formats, and find this in the field lease_program of the API. */
+static void put_lease_program(struct page *p, int32_t i)
+{
+    const struct channel *channel = feed_channel(p->view->feed, i);
+    if (!page_is_html(p) || channel == NULL || strcmp(channel->lease_program, "ephor-node") != 0)
+        return;
+    put_text(p, " ");
+    put_dim(p, "with ephor-node");
+}
+
 static void node_row(struct page *p, int32_t i)
 {
     const struct node *node = core_node(p->view->core, i);
@@ -217,6 +227,7 @@ static void node_row(struct page *p, int32_t i)
     page_cell_end(p);
     page_cell(p);
     put_reach(p, i, !page_is_html(p));
+    put_lease_program(p, i);
     page_cell_end(p);
     page_cell(p);
     put_services(p, i);

@@ -263,11 +263,13 @@ static void take_channel(struct feed *feed, const Ephor__NodeChannel *m)
     if (channel == NULL)
         return;
     feed->changes += channel->is_up != m->up || strcmp(channel->text, m->text) != 0 ||
+                     strcmp(channel->lease_program, m->lease_program) != 0 ||
                      channel->holding_count != holding;
     channel->opened += m->up && !channel->is_up;
     channel->is_up = m->up;
     channel->rtt_us = m->rtt_us;
     text_copy(channel->text, sizeof(channel->text), m->text);
+    text_copy(channel->lease_program, sizeof(channel->lease_program), m->lease_program);
     keep_holding(channel, m, holding);
 }
 

@@ -38,6 +38,7 @@ struct channel { /* of the actor to a node */
     char node[NAME_SIZE];
     bool is_up;
     char text[2 * TEXT_SIZE]; /* as much as the actor says */
+    char lease_program[16];   /* "ephor-node" or "shell"; "": there is no lease channel */
     int64_t rtt_us;
     uint64_t opened;               /* how often */
     char (*holding)[ADDRESS_SIZE]; /* NULL: none, as most nodes */
