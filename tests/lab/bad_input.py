@@ -57,7 +57,7 @@ def wrong_user_key_is_told_and_nothing_stops(lab):
     wait_for("all is well", lab.all_ok, 30)
 
 
-@scenario(settle=False, seconds=20)
+@scenario(shell=(1, 2), settle=False, seconds=20)
 def node_without_ip_is_told_and_not_chosen(lab):
     # hide the program in the node's own mount namespace
     lab.lab("on", 2, "sh", "-c",

@@ -24,7 +24,7 @@ def killed_service_is_restarted_and_the_address_stays(lab):
     claim_kept(totals, f"the address moved: {totals}")
 
 
-@scenario()
+@scenario(shell=(1, 2))
 def service_that_cannot_start_moves(lab):
     lab.poll()
     lab.lab("break-service", 1)
@@ -73,7 +73,7 @@ def node_that_hears_nothing_loses_the_address_first(lab):
     cut_off(lab, lambda: lab.lab("drop", 1, "in"), lambda: lab.lab("undrop", 1))
 
 
-@scenario(seconds=25)
+@scenario(shell=(1, 2), seconds=25)
 def node_that_is_not_heard_loses_the_address_first(lab):
     cut_off(lab, lambda: lab.lab("drop", 1, "out"), lambda: lab.lab("undrop", 1))
 
@@ -207,7 +207,7 @@ def vip(lab):
     return lab.service()["vips"][0]
 
 
-@scenario(tier="sanitized", seconds=12)
+@scenario(shell=(1, 2), tier="sanitized", seconds=12)
 def what_guards_an_address_may_come_and_go(lab):
     """nft is there, is flushed, is gone, and is there again: each time the address is held in the
     best way that there is, and by nobody else."""

@@ -104,6 +104,11 @@ def short_leases_outlive_the_leader(lab: Lab) -> None:
     lose_the_leader(lab)
 
 
+@scenario(tier="slow", shell=(1, 2), settings=HASTY, edits=[FAST], controllers=3, patient=False, seconds=15)
+def short_leases_of_the_shell_outlive_the_leader(lab: Lab) -> None:
+    lose_the_leader(lab)
+
+
 @scenario(tier="slow", alone=True, settings=HASTY, edits=[FAST], controllers=2, patient=False, seconds=20)
 def the_fast_profile_keeps_addresses_with_a_witness(lab: Lab) -> None:
     witness = lab.cluster.extend("c3")

@@ -20,6 +20,7 @@ def write(lab, n, name, text, mode=0o644):
 
 def gate(lab, n):
     """Install what ephorctl prints for a node, in the way that it says; what its file allows."""
+    lab.use_shell(n)  # ephor-node would look for the gate's file in /etc; see node_program.py.
     program = lab.ctl("config", "gate", "--program").stdout
     needs = json.loads(lab.ctl("--json", "config", "gate", f"n{n}", lab.path("ephor.conf")).stdout)
     done = ssh(lab, f"root@10.77.0.1{n}", f"install -D /dev/stdin {GATE}",

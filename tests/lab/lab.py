@@ -173,6 +173,7 @@ class Lab:
         self.log_path = os.path.join(self.dir, "ephord.log")
         self.env = dict(os.environ, LAB_PREFIX=prefix, NO_COLOR="1",
                         EPHORD=os.path.join(build, "ephord"),
+                        LAB_NODE_PROGRAM=os.environ.get("LAB_NODE_PROGRAM", os.path.join(build, "ephor-node")),
                         LISTEN_EXEC=os.path.join(build, "etc/lab/listen_exec"),
                         ASAN_OPTIONS="detect_leaks=1",
                         LSAN_OPTIONS="print_suppressions=0:suppressions=" +
@@ -194,6 +195,10 @@ class Lab:
         self.lab("up", self.dir)
         self.tools["watch"] = Tool([os.path.join(self.build, "tests/tools/vipwatch"), VIP,
                                     *(f"n{n}=/run/netns/{self.ns(f'n{n}')}" for n in range(1, nodes + 1))])
+
+    def use_shell(self, n):
+        """Remove ephor-node from a node, also for its later boots. Sessions that are open keep it."""
+        self.lab("on", n, "rm", "-f", "/run/node/ephor-node", "/usr/local/lib/ephor/ephor-node")
 
     def power_cycle(self, n):
         """Reboot a node with a new network namespace. Samplers are bound to the old one, and are replaced."""

@@ -227,7 +227,7 @@ def a_split_of_two_against_three(lab):
     cluster.service_is("n1")
 
 
-@scenario(controllers=3, seconds=25, settings=HASTY, patient=False)
+@scenario(shell=(1, 2), controllers=3, seconds=25, settings=HASTY, patient=False)
 def a_leader_that_is_cut_off_together_with_the_holder(lab):
     """They still hear each other, and the holder nobody else: the lease ends all the same, and only then
     does the other node get the address."""

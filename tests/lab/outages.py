@@ -18,7 +18,7 @@ def cut_together(lab: Lab, *nodes: int) -> None:
             done.result()
 
 
-@scenario(settings=STRICT, seconds=40)
+@scenario(shell=(2,), settings=STRICT, seconds=40)
 def a_service_leaves_a_dead_node_as_often_as_it_takes(lab: Lab) -> None:
     for dead, spare in ((1, 2), (2, 1), (1, 2)):
         wait_for(f"n{spare} is well", lab.all_ok, 30)

@@ -100,7 +100,7 @@ def partitions(lab, count):
     claim(totals["moves"] > 0, f"nothing moved: {changes}")
 
 
-@scenario(settings=SETTINGS, edits=EDITS, seconds=30)
+@scenario(shell=(2,), settings=SETTINGS, edits=EDITS, seconds=30)
 def random_partitions_of_the_holder(lab):
     partitions(lab, COUNT)
 

@@ -23,7 +23,7 @@ class Scenario:
     """One promise, shown."""
 
     def __init__(self, function, settings, edits, settle, seconds, controllers, program, nodes, patient, needs, tier,
-                 alone, release):
+                 alone, release, shell):
         if tier not in TIERS:
             raise ValueError(f"{function.__name__}: tier '{tier}' is not one of {', '.join(TIERS)}")
         self.tier = tier
@@ -40,12 +40,15 @@ class Scenario:
         self.nodes = nodes
         self.patient = controllers > 1 if patient is None else patient
         self.needs = needs
+        self.shell = shell
 
     def run(self, lab):
         if self.program:
             lab.env["EPHORD"] = os.path.join(lab.build, self.program)
             if not os.path.exists(lab.env["EPHORD"]):
                 raise Skipped(f"there is no {self.program}: run make check-upgrade")
+        for n in self.shell:
+            lab.use_shell(n)
         if self.settings:
             lab.edit_all(('vips = [ "web" ];', f'vips = [ "web" ]; {self.settings}'))
         lab.edit_all(*self.edits, *([PATIENT] if self.patient else []))
@@ -59,16 +62,17 @@ class Scenario:
 
 
 def scenario(settings="", edits=(), settle=True, seconds=10, controllers=1, program="", nodes=2,
-             patient=None, needs=(), tier="quick", alone=False, release=""):
+             patient=None, needs=(), tier="quick", alone=False, release="", shell=()):
     """settings: added to the service. edits: other changes of the configuration. settle=False: the
     scenario starts ephord itself. seconds: about how long it takes, to plan by. controllers: how
     many form a cluster (lab.cluster) before it begins. program: in place of ephord. nodes: 2 or 3, of which
     the configuration knows the third only by an edit. patient: with long leases, where these are not
     the point; by default with several controllers, which are a lot for one machine. needs: programs
     without which it is skipped; see needs.py. tier: one of TIERS. alone: it loads the whole machine, or measures
-    what other labs would disturb. release: the commit whose ephord it begins with; release.sh builds that."""
+    what other labs would disturb. release: the commit whose ephord it begins with; release.sh builds that.
+    shell: the nodes that lack ephor-node, so that the shell script holds their addresses."""
     def add(function):
         SCENARIOS.append(Scenario(function, settings, edits, settle, seconds, controllers,
-                                  program, nodes, patient, needs, tier, alone, release))
+                                  program, nodes, patient, needs, tier, alone, release, shell))
         return function
     return add
