@@ -93,6 +93,21 @@ AC_SUBST([EPHOR_CFLAGS])
 AC_SUBST([EPHOR_CPPFLAGS])
 AC_SUBST([EPHOR_LDFLAGS])
 
+dnl The ephor-node that ephorctl copies to nodes contains as many of its libraries as this system has archives of.
+dnl Debian 13 has all. Debian 12 lacks that of libmnl, which nodes have because iproute2 needs it.
+AC_MSG_CHECKING([how to link ephor-node-portable])
+ephor_saved="$CFLAGS" ephor_saved_libs="$LIBS"
+CFLAGS="$CFLAGS $EPHOR_CFLAGS"
+for PORTABLE_LIBS in "-static-pie $NFTNL_LIBS" "-l:libnftnl.a $NFTNL_LIBS" "$NFTNL_LIBS"; do
+  dnl Sanitizers do not work in a static program.
+  AS_CASE(["$EPHOR_CFLAGS $PORTABLE_LIBS"], [*-fsanitize*-static-pie*], [continue])
+  LIBS="$PORTABLE_LIBS"
+  AC_LINK_IFELSE([AC_LANG_PROGRAM([void *nftnl_rule_alloc(void);], [return !nftnl_rule_alloc();])], [break])
+done
+CFLAGS="$ephor_saved" LIBS="$ephor_saved_libs"
+AC_MSG_RESULT([$PORTABLE_LIBS])
+AC_SUBST([PORTABLE_LIBS])
+
 AC_ARG_WITH([systemdsystemunitdir],
   [AS_HELP_STRING([--with-systemdsystemunitdir=DIR], [where the systemd unit goes])],
   [], [with_systemdsystemunitdir=auto])

@@ -32,6 +32,7 @@ struct channel_ops {
 #define CHANNEL_READY "ephor-ready-1"
 #define CHANNEL_CHECK "ephor-check-1"
 #define CHANNEL_ROLL "ephor-roll-1"
+#define CHANNEL_COPY "copy-ephor-node" /* Gates refuse this name. */
 
 /* name also marks the program in the node's process list. ssh NULL: on this machine. NULL result:
  * the session is not ready, or out of memory. name, program and ops are borrowed for life. */
@@ -65,6 +66,7 @@ extern const char channel_order_program[];
 extern const char channel_ready_program[];
 extern const char channel_check_program[];
 extern const char channel_roll_program[];
+extern const char channel_copy_program[];
 
 /* The gate of a node, with these programs in it. */
 extern const char channel_gate[];

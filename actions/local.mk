@@ -5,7 +5,7 @@ nodist_libactions_a_SOURCES = actions/programs.c actions/gate.c
 CLEANFILES += actions/programs.c actions/gate.c actions/gate
 EXTRA_DIST += actions/scripts/memory.sh actions/scripts/neighbours.sh actions/scripts/lease.sh \
 	actions/scripts/agent.sh actions/scripts/order.sh actions/scripts/ready.sh actions/scripts/check.sh actions/scripts/gate.sh \
-	actions/scripts/roll.sh actions/scripts/renew.sh
+	actions/scripts/roll.sh actions/scripts/renew.sh actions/scripts/copy.sh
 
 # Lines of text as those of a C string; "?" because of trigraphs.
 C_LINES = -e 's/[\\"?]/\\&/g' -e 's/^/    "/' -e 's/$$/\\n"/'
@@ -15,12 +15,12 @@ actions/programs.c: $(top_srcdir)/actions/scripts/memory.sh $(top_srcdir)/action
   $(top_srcdir)/actions/scripts/lease.sh $(top_srcdir)/actions/scripts/agent.sh \
   $(top_srcdir)/actions/scripts/order.sh $(top_srcdir)/actions/scripts/ready.sh \
   $(top_srcdir)/actions/scripts/check.sh $(top_srcdir)/actions/scripts/roll.sh \
-  $(top_srcdir)/actions/scripts/renew.sh
+  $(top_srcdir)/actions/scripts/renew.sh $(top_srcdir)/actions/scripts/copy.sh
 	$(AM_V_GEN)$(MKDIR_P) actions && { \
 	  echo '#include "actions/channel.h"'; \
 	  for p in "lease memory neighbours renew lease" "order memory agent order" \
 	    "ready memory agent ready" "roll memory roll" \
-	    "check agent check"; do \
+	    "check agent check" "copy copy"; do \
 	    set -- $$p; echo "const char channel_$${1}_program[] ="; shift; \
 	    for file; do \
 	      sed -e '/^ *#/d' $(C_LINES) $(top_srcdir)/actions/scripts/$$file.sh; \

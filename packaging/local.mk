@@ -13,3 +13,9 @@ dist-hook:
 
 TESTS += tests/packages/test_version.sh
 dist_check_SCRIPTS += tests/packages/test_version.sh
+
+# The objects of ephor-node for nodes without its package; configure.ac chooses the libraries.
+pkglibexec_PROGRAMS += ephor-node-portable
+ephor_node_portable_SOURCES =
+ephor_node_portable_DEPENDENCIES = $(ephor_node_OBJECTS) libholder.a libbase.a
+ephor_node_portable_LDADD = $(ephor_node_portable_DEPENDENCIES) $(PORTABLE_LIBS)

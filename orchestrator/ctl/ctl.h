@@ -30,6 +30,7 @@ struct texts { /* of an option that can be repeated */
 struct setup_options { /* NULL = not given */
     const char *service, *vip, *interface, *check, *restart, *user;
     struct texts nodes, controllers;
+    bool copies_program; /* ephor-node */
 };
 
 struct roll_options { /* NULL = not given */

@@ -126,16 +126,18 @@ static const struct subcommand subcommands[] = {
     {"setup",
      "setup [--service NAME] [--node NAME=ADDRESS]... [--vip ADDRESS] [--interface NAME]\n"
      "        [--check PATH|PORT|URL] [--restart COMMAND] [--controller NAME=ADDRESS]...\n"
-     "        [--user USER] [--fingerprint SHA256]... [--config FILE] [--dry-run] [--yes] | FILE",
+     "        [--user USER] [--fingerprint SHA256]... [--copy-ephor-node] [--config FILE]\n"
+     "        [--dry-run] [--yes] | FILE",
      "set up this controller and a first service; or join a cluster with the bundle FILE", 0, 1,
      TAKES(HAS(SERVICE), HAS(NODE), HAS(USER), HAS(VIP), HAS(INTERFACE), HAS(CHECK), HAS(RESTART),
-           HAS(CONTROLLER), HAS(FINGERPRINT), HAS(CONFIG), HAS(STATE_DIR), HAS(DRY_RUN), HAS(YES)),
+           HAS(CONTROLLER), HAS(FINGERPRINT), HAS(COPY), HAS(CONFIG), HAS(STATE_DIR), HAS(DRY_RUN),
+           HAS(YES)),
      run_setup},
     {"node",
-     "node add NODE [ADDRESS] [--user USER] [--fingerprint SHA256] [--config FILE] [--dry-run]\n"
-     "        [--yes]",
+     "node add NODE [ADDRESS] [--user USER] [--fingerprint SHA256] [--copy-ephor-node]\n"
+     "        [--config FILE] [--dry-run] [--yes]",
      "add a node or confirm its new host key, for all controllers, and test the login", 2, 3,
-     TAKES(HAS(USER), HAS(FINGERPRINT), HAS(CONFIG), HAS(DRY_RUN), HAS(YES)), run_node},
+     TAKES(HAS(USER), HAS(FINGERPRINT), HAS(COPY), HAS(CONFIG), HAS(DRY_RUN), HAS(YES)), run_node},
     {"config", "config VERB [ARGUMENT]...",
      "manage the configuration: check, show, diff, apply, history, rollback, gate", 1, 3,
      TAKES(HAS(YES), HAS(FORCE), HAS(CONSISTENT), HAS(PROGRAM), HAS(OUTPUT), HAS(FAILURES),

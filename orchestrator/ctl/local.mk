@@ -80,6 +80,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/setup/login.c orchestrator/ctl/setup/login.h \
 	orchestrator/ctl/setup/node_add.c \
 	orchestrator/ctl/setup/node_edit.c orchestrator/ctl/setup/node_edit.h \
+	orchestrator/ctl/setup/node_program.c orchestrator/ctl/setup/node_program.h \
 	orchestrator/ctl/setup/plan.c orchestrator/ctl/setup/plan.h orchestrator/ctl/setup/plan_text.c \
 	orchestrator/ctl/setup/setup.c \
 	orchestrator/ctl/setup/start.c orchestrator/ctl/setup/start.h \
@@ -141,7 +142,7 @@ test_config_texts_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
 test_config_texts_LDADD = $(CONF_LIBS) $(XXHASH_LIBS) $(CHECK_LIBS)
 
 EXTRA_DIST += tests/lab/predictions.py
-EXTRA_DIST += tests/lab/first_steps.py tests/lab/logins.py tests/lab/recipes.py
+EXTRA_DIST += tests/lab/first_steps.py tests/lab/logins.py tests/lab/node_program.py tests/lab/recipes.py
 EXTRA_DIST += tests/ctl/nagios_site.cfg tests/ctl/replay.conf tests/ctl/replay.db
 CTL_TESTS = \
 	tests/ctl/test_api.py \

@@ -29,6 +29,10 @@ def forget_everything(lab: Lab) -> None:
             os.unlink(lab.path(name))
 
 
+def copied_files(lab: Lab, node: int) -> list[str]:
+    return str(lab.lab("on", node, "find", "/usr/local/lib", "-type", "f", "-printf", "%f\n")).split()
+
+
 def places(home: str) -> tuple[str, ...]:
     return "--config", os.path.join(home, "ephor.conf"), "--state-dir", "state", "--socket", "ctl.sock"
 
@@ -109,7 +113,7 @@ class Terminal:
             os.write(self.fd, f"{answer}\n".encode())
 
 
-@scenario(settle=False, seconds=6, needs=("ssh-agent", "ssh-copy-id"))
+@scenario(shell=(1, 2), settle=False, seconds=6, needs=("ssh-agent", "ssh-copy-id"))
 def setup_asks_and_installs_its_key(lab: Lab) -> None:
     """One run, with a wrong answer in it."""
     forget_everything(lab)
@@ -121,13 +125,15 @@ def setup_asks_and_installs_its_key(lab: Lab) -> None:
     terminal = Terminal(["ip", "netns", "exec", lab.ns("c1"), "ssh-agent", "sh", lab.path("login"),
                          lab.path("operator_key"), os.path.join(lab.build, "ephorctl"), "setup",
                          *places(lab.dir)], dict(lab.env, HOME=lab.path("home")))
+    login = (("Is this its key?", "y"), ("ssh-copy-id)?", "y"), ("as root works", None))
     for words, answer in (("Name of the service [web]", ""), ("Node:", "10.77.0.11"), ("is not NAME=ADDRESS", None),
                           ("Node:", "n1 10.77.0.11"), ("Node:", "n2=10.77.0.12"), ("Node:", ""),
                           ("Unused address", "10.77.0.11"), ("has to be unused", "10.77.0.100"), ("Check", ""),
                           ("restarts it", "cd /run/node && ./nginx-ctl restart"), ("Controller:", ""),
-                          *(("Is this its key?", "y"), ("ssh-copy-id)?", "y"), ("as root works", None)) * 2,
+                          *login, ("Copy ephor-node there?", "y"), *login, ("Copy ephor-node there?", ""),
                           ("Waiting for it", None)):
         terminal.expect(words, answer)
+    claim((copied_files(lab, 1), copied_files(lab, 2)) == (["ephor-node"], []), terminal.text)
     lab.start()
     terminal.expect("ephorctl drill web")
     claim(terminal.process.wait(10) == 0 and lab.client() == "n1", terminal.text)

@@ -5,6 +5,8 @@ Prints "ok NAME", "not ok NAME: why", "late NAME: why" or "skipped NAME: what is
 "N passed, N failed". Logs of failures are kept under --keep. Labs run in parallel (--jobs). A scenario that missed a
 deadline, but broke no invariant and crashed no process, is tried once more alone.
 
+Nodes use ephor-node unless the scenario asks for the shell script. With LAB_NODE_PROGRAM= all use the script.
+
 Each scenario runs as a process of its own in contained.sh, with which all its processes, namespaces and
 files end, also when it hangs or this program is killed. There is no clean-up code.
 """
@@ -37,6 +39,7 @@ import holder  # noqa: E402,F401
 import isolation  # noqa: E402,F401
 import many_eyes  # noqa: E402,F401
 import migration  # noqa: E402,F401
+import node_program  # noqa: E402,F401
 import nodes  # noqa: E402,F401
 import observers  # noqa: E402,F401
 import operate  # noqa: E402,F401

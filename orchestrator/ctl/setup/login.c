@@ -4,6 +4,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/format.h"
+#include "orchestrator/ctl/setup/node_program.h"
 #include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/sys/ssh.h"
 #include "orchestrator/sys/ssh_key.h"
@@ -170,8 +171,7 @@ static bool is_listed(const struct texts *fingerprints, const char *fingerprint)
     return false;
 }
 
-static bool confirm_key(const struct ctl *ctl, const struct login *login,
-                        const struct ssh_host_key *key)
+static bool confirm_key(const struct ctl *ctl, struct login *login, const struct ssh_host_key *key)
 {
     printf("%s (%s) has the host key %.*s %s\n", login->node, login->host,
            (int)strcspn(key->text, " "), key->text, key->fingerprint);
@@ -189,6 +189,7 @@ static bool confirm_key(const struct ctl *ctl, const struct login *login,
     puts("To verify it, run on its console: cat /etc/ssh/ssh_host_*.pub | ssh-keygen -lf -");
     struct ctl asking = *ctl;
     asking.says_yes = false;
+    login->was_asked = true;
     if (has_terminal())
         return ask_yes(&asking, "Is this its key?");
     out_error("confirm it with --fingerprint %s%s", key->fingerprint,
@@ -296,6 +297,20 @@ static bool verify(const struct ctl *ctl, struct attempt *attempt, const struct 
     return true;
 }
 
+/* The node works without ephor-node, so only a copy that an option demands has to succeed. */
+static bool offer_program(const struct ctl *ctl, const struct attempt *attempt)
+{
+    const struct login *login = attempt->login;
+    bool is_demanded = ctl->setup.copies_program;
+    bool is_dialogue = login->was_asked && !ctl->says_yes && has_terminal();
+    bool asks = !is_demanded && login->may_hold && is_dialogue;
+    if (ctl->is_dry_run && is_demanded)
+        printf("Would copy ephor-node to %s\n", login->node);
+    if (ctl->is_dry_run || !(is_demanded || asks))
+        return true;
+    return node_program_copy(ctl, attempt->loop, attempt->ssh, login->node, asks) || asks;
+}
+
 bool login_verify(const struct ctl *ctl, struct login *login)
 {
     struct attempt attempt = {.loop = loop_new(), .login = login};
@@ -306,7 +321,7 @@ bool login_verify(const struct ctl *ctl, struct login *login)
     int err = system_read_text(login->key_path, &key, &e);
     bool is_verified = false;
     if (err == ERR_OK || (err == ERR_NOT_FOUND && ctl->is_dry_run))
-        is_verified = verify(ctl, &attempt, &key, &known_hosts);
+        is_verified = verify(ctl, &attempt, &key, &known_hosts) && offer_program(ctl, &attempt);
     else
         out_error("%s%s", e.text,
                   err == ERR_NOT_FOUND ? "; copy it from another controller, or create one with "

@@ -16,6 +16,8 @@ struct login {
     char user[64]; /* "": not given */
     bool uses_sudo;
     bool is_sudo_optional; /* uses_sudo is cleared if sudo does not work */
+    bool may_hold;         /* addresses, so that ephor-node is worth a question */
+    bool was_asked;        /* The operator has answered a question, so this is not a script. */
     const char *key_path, *known_hosts_path;
     char host_key[LOGIN_HOST_KEY_SIZE]; /* that of the configuration, then the confirmed one */
     const char *command;                /* to run there; NULL: none */
@@ -27,8 +29,8 @@ struct login {
 bool login_parse(struct login *login, const char *name, const char *address);
 bool login_set_user(struct login *login, const char *user); /* likewise; NULL changes nothing */
 
-/* False: the reason was printed. With --dry-run nothing is asked, and only the host key is needed.
- */
+/* Also copies ephor-node, if an option or the operator says so. False: the reason was printed. With
+ * --dry-run nothing is asked, and only the host key is needed. */
 bool login_verify(const struct ctl *ctl, struct login *login);
 
 #endif

@@ -73,6 +73,7 @@ static bool describe(const struct ctl *ctl, struct addition *add)
     add->usual = (struct usual_login){.user = conf_setting_text(&ssh, "user"),
                                       .port = (uint16_t)conf_setting_u32(&ssh, "port"),
                                       .uses_sudo = conf_setting_bool(&ssh, "sudo")};
+    login->may_hold = true;
     login->key_path = conf_setting_path(&ssh, "key");
     login->known_hosts_path = conf_setting_path(&ssh, "known_hosts");
     if (entry == NULL && ctl->operand_count < 3) {

@@ -57,6 +57,8 @@ static bool verify_nodes(const struct ctl *ctl, struct plan *plan)
     for (int i = 0; i < plan->node_count; i++) {
         struct login *node = &plan->nodes[i];
         node->is_sudo_optional = plan->vip[0] == '\0';
+        node->may_hold = plan->vip[0] != '\0';
+        node->was_asked = ctl->setup.nodes.count == 0;
         node->key_path = key;
         node->known_hosts_path = system_sibling(known_hosts, ctl->config, "known_hosts");
         node->command = plan_interface_command(plan, command);
@@ -106,6 +108,8 @@ static int configure(const struct ctl *ctl, struct plan *plan)
         printf("%s exists and stays as it is%s\n", ctl->config,
                ctl->setup.nodes.count > 0 ? "; the options that describe the service are not used"
                                           : "");
+        if (ctl->setup.copies_program)
+            puts("To copy ephor-node to its nodes: ephorctl node add NODE --copy-ephor-node");
         return plan_read_controllers(ctl, false, plan) ? CTL_OK : CTL_USAGE;
     }
     if (!ctl->is_dry_run && !make_directory(ctl->config))
