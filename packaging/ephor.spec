@@ -32,6 +32,7 @@ BuildRequires:  pkgconfig(openssl) >= 3.0
 BuildRequires:  pkgconfig(smartcols) >= 2.34
 BuildRequires:  pkgconfig(sqlite3) >= 3.34
 BuildRequires:  pkgconfig(zlib)
+Requires:       %{name}-node >= %{version}
 Requires:       openssh-clients
 Requires(post): systemd
 Requires(preun): systemd
@@ -42,6 +43,14 @@ Ephor monitors services from one or several controllers, decides by quorum
 what is down, explains why, and restarts the service or moves it to another
 node with its virtual IP addresses. It runs Nagios plugins and built-in
 checks, and works over SSH without an agent on the nodes.
+
+%package node
+Summary:        Program that holds the virtual IP addresses of Ephor on a node
+
+%description node
+This package is optional on nodes. Controllers start its program over SSH in
+place of a shell script, to move many addresses at once and to use less
+processor time. It has no daemon and no configuration.
 
 %package database-checks
 Summary:        Checks of Ephor that log in to PostgreSQL, MySQL and MariaDB
@@ -100,6 +109,7 @@ exit 0
 %{_bindir}/ephorctl
 %{_sbindir}/ephord
 %{_libexecdir}/%{name}
+%exclude %{_libexecdir}/%{name}/ephor-node
 %dir %{_prefix}/lib/%{name}
 %dir %{_prefix}/lib/%{name}/checks
 %{_prefix}/lib/%{name}/plugins
@@ -112,6 +122,13 @@ exit 0
 %{_datadir}/fish/vendor_completions.d/ephorctl.fish
 %{_datadir}/zsh/site-functions/_ephorctl
 %{_mandir}/man[578]/ephor*
+%exclude %{_mandir}/man8/ephor-node.8*
+
+%files node
+%license LICENSE
+%dir %{_libexecdir}/%{name}
+%{_libexecdir}/%{name}/ephor-node
+%{_mandir}/man8/ephor-node.8*
 
 %files database-checks
 %{_prefix}/lib/%{name}/checks/*.so

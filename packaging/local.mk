@@ -2,7 +2,8 @@
 EXTRA_DIST += .gitattributes packaging/commit packaging/commit.sh packaging/ephor.spec \
 	debian/changelog debian/clean debian/control debian/copyright debian/rules debian/source/format \
 	debian/ephor.dirs debian/ephor.install debian/ephor.postinst debian/ephor.postrm debian/ephor.prerm \
-	debian/ephor-database-checks.install debian/ephor-dev.install
+	debian/ephor-database-checks.install debian/ephor-dev.install debian/ephor-node.install \
+	debian/ephor.lintian-overrides
 
 # The same bytes from the same commit, whoever makes the archive, where and when.
 REPRODUCIBLE_TAR = tar --format=ustar --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX,a-s \

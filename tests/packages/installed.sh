@@ -46,16 +46,20 @@ is_installed() { # VERSION
 
 keeps_data() { has_files /etc/ephor/ephor.conf /var/lib/ephor/log.db && has_users; }
 
+expect "apt installs ephor-node alone" install_package this ephor-node
+expect "it runs" says "ephor-node $version" /usr/libexec/ephor/ephor-node --version
+expect "no library of the daemon comes with it" eval '! ls /usr/lib/*/libuv.so*'
 expect "apt installs ephor" says 'ephorctl setup' install_package this ephor
 expect "no database client comes with it" has_no_database_client
 expect "no header comes with it" eval '! ls /usr/include/ephor*'
 expect "it creates the users" has_users
 expect "ephord knows its version and commit" says "$version (commit $commit)" ephord --version
 expect "it has what setup and operators need" has_files /etc/ephor /usr/bin/ssh-keyscan \
-    /usr/share/man/man{8/{ephord,ephorctl,ephor-gate}.8,5/ephor.conf.5,7/ephor-plugins.7}.gz \
+    /usr/share/man/man{8/{ephord,ephorctl,ephor-gate,ephor-node}.8,5/ephor.conf.5,7/ephor-plugins.7}.gz \
     /usr/share/doc/ephor/{README,NEWS,SECURITY,operations}.md /usr/share/ephor/examples/ephor.conf \
     /usr/share/{bash-completion/completions/ephorctl.bash,zsh/vendor-completions/_ephorctl} \
-    /usr/share/fish/vendor_completions.d/ephorctl.fish /usr/lib/ephor/plugins/check_ephor
+    /usr/share/fish/vendor_completions.d/ephorctl.fish /usr/lib/ephor/plugins/check_ephor \
+    /usr/libexec/ephor/ephor-node-portable
 expect "what documents refer to is installed" has_what_documents_name
 expect "systemd-analyze accepts the unit without a remark" \
     eval '! systemd-analyze verify --man=no ephor.service 2>&1 | grep . && systemd-analyze verify --man=no ephor.service'

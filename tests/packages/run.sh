@@ -68,7 +68,7 @@ use_fresh_root() { # PURPOSE [PACKAGE]...
     cp -r "$debs/amd64" "$root/debs/this"
     cp -r "$debs/later" "$root/debs/later"
     apt_in "$root" install --download-only "/debs/this/ephor_${version}_amd64.deb" \
-        "/debs/this/ephor-database-checks_${version}_amd64.deb"
+        "/debs/this/ephor-node_${version}_amd64.deb" "/debs/this/ephor-database-checks_${version}_amd64.deb"
 }
 
 # ---------------------------------------------------------------- building
@@ -137,6 +137,7 @@ test_arm64() {
     dpkg-deb -x "$debs/arm64/ephor_${version}_arm64.deb" "$root/home/work"
     run_in "$root" qemu-aarch64 /home/work/usr/bin/ephorctl version | grep -F "$version"
     run_in "$root" qemu-aarch64 /home/work/usr/sbin/ephord --version | grep -F "$version"
+    run_in "$root" qemu-aarch64 /home/work/usr/libexec/ephor/ephor-node-portable --version | grep -F "$version"
     lint "$debs/arm64"
 }
 
