@@ -330,6 +330,11 @@ static void read_unable(struct actor_node *node, char *rest)
                     node->is_local ? "ephord" : node->user);
         text = advice;
     }
+    const char *device = address == NULL ? NULL : strchr(address, '@');
+    if (device != NULL && strcmp(text, "Cannot find device") == 0) { /* ephor-node omits which. */
+        text_format(advice, sizeof(advice), "Cannot find device \"%s\"", device + 1);
+        text = advice;
+    }
     for (struct pending_order *pending = node->actor->pending; address != NULL && pending != NULL;
          pending = pending->next) {
         if (!pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD) ||
