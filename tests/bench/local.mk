@@ -22,7 +22,7 @@ bench-quorum: tests/bench/quorum_bench
 	CC="$(CC)" $(srcdir)/tests/bench/bench_quorum.sh $(srcdir) $(builddir)
 
 # Failovers compared with Keepalived's, where that is installed; needs root and an idle machine.
-EXTRA_DIST += tests/bench/failover.py tests/bench/failover_budget.py
+EXTRA_DIST += tests/bench/addresses.py tests/bench/failover.py tests/bench/failover_budget.py
 .PHONY: bench-failover
 bench-failover: all
 	python3 $(srcdir)/tests/bench/failover.py --build $(builddir) --runs $${RUNS:-20} \
