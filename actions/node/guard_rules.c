@@ -1,5 +1,6 @@
 /* The tables of the guard. They are the same as guard_rules and link_rules in lease.sh, which has
- * the reasons, so that either program can take over from the other one. */
+ * the reasons, so that either program can take over from the other one. Only the rules for shared
+ * guards are added; without them those addresses are blocked. */
 #include "actions/node/system.h"
 
 #include "orchestrator/base/contract.h"
@@ -25,15 +26,15 @@ enum { TYPE_IPV4 = 7, TYPE_IPV6 = 8, TYPE_DEVICE_AND_IPV6 = 20 << 6 | TYPE_IPV6 
 
 static const struct version { /* of addresses within a table */
     uint16_t family;
-    uint8_t protocol; /* where the table sees several; else 0 */
-    const char *owned, *alive;
+    uint8_t protocol;                   /* where the table sees several; else 0 */
+    const char *owned, *alive, *shared; /* The last may be NULL. */
     uint32_t type, size;
     uint32_t source_offset, destination_offset;
 } versions[] = {
-    {NFPROTO_INET, NFPROTO_IPV4, "owned4", "alive4", TYPE_IPV4, 4, 12, 16},
-    {NFPROTO_INET, NFPROTO_IPV6, "owned6", "alive6", TYPE_IPV6, 16, 8, 24},
-    {NFPROTO_ARP, 0, "owned4", "alive4", TYPE_IPV4, 4, 14, 24},
-    {NFPROTO_IPV6, 0, "owned6", "alive6", TYPE_DEVICE_AND_IPV6, 16, 8, 24},
+    {NFPROTO_INET, NFPROTO_IPV4, "owned4", "alive4", "shared4", TYPE_IPV4, 4, 12, 16},
+    {NFPROTO_INET, NFPROTO_IPV6, "owned6", "alive6", "shared6", TYPE_IPV6, 16, 8, 24},
+    {NFPROTO_ARP, 0, "owned4", "alive4", "shared4", TYPE_IPV4, 4, 14, 24},
+    {NFPROTO_IPV6, 0, "owned6", "alive6", NULL, TYPE_DEVICE_AND_IPV6, 16, 8, 24},
 };
 
 static const struct chain {
@@ -118,8 +119,8 @@ static void match_value(struct nftnl_rule *rule, const void *value, uint32_t siz
     nftnl_expr_set(cmp, NFTNL_EXPR_CMP_DATA, value, size);
 }
 
-static void match_set(struct nftnl_rule *rule, const struct chain *chain,
-                      const struct version *version, const char *set, uint32_t flags)
+static void load_address(struct nftnl_rule *rule, const struct chain *chain,
+                         const struct version *version)
 {
     bool has_device = version->family == NFPROTO_IPV6;
     if (has_device)
@@ -130,6 +131,10 @@ static void match_set(struct nftnl_rule *rule, const struct chain *chain,
                        chain->is_incoming ? version->destination_offset : version->source_offset);
     nftnl_expr_set_u32(payload, NFTNL_EXPR_PAYLOAD_LEN, version->size);
     nftnl_expr_set_u32(payload, NFTNL_EXPR_PAYLOAD_DREG, has_device ? NFT_REG32_01 : NFT_REG_1);
+}
+
+static void match_set(struct nftnl_rule *rule, const char *set, uint32_t flags)
+{
     struct nftnl_expr *lookup = add_expression(rule, "lookup");
     nftnl_expr_set_u32(lookup, NFTNL_EXPR_LOOKUP_SREG, NFT_REG_1);
     nftnl_expr_set_str(lookup, NFTNL_EXPR_LOOKUP_SET, set);
@@ -147,28 +152,63 @@ static void match_local(struct nftnl_rule *rule, const struct chain *chain)
     match_value(rule, &local, sizeof(local));
 }
 
-/* Drop what is owned, but not alive. */
-static void add_rule(struct netlink *netlink, const struct chain *chain,
-                     const struct version *version)
+static struct nftnl_rule *begin_rule(const struct chain *chain, const struct version *version)
 {
     struct nftnl_rule *rule = nftnl_rule_alloc();
     PRE(rule != NULL);
+    nftnl_rule_set_u32(rule, NFTNL_RULE_FAMILY, chain->family);
     nftnl_rule_set_str(rule, NFTNL_RULE_TABLE, GUARD_TABLE);
     nftnl_rule_set_str(rule, NFTNL_RULE_CHAIN, chain->name);
     if (version->protocol != 0) {
         load_meta(rule, NFT_META_NFPROTO);
         match_value(rule, &version->protocol, sizeof(version->protocol));
     }
-    match_set(rule, chain, version, version->owned, 0);
-    match_set(rule, chain, version, version->alive, NFT_LOOKUP_F_INV);
-    if (chain->is_only_local)
-        match_local(rule, chain);
+    load_address(rule, chain, version);
+    return rule;
+}
+
+static void end_rule(struct netlink *netlink, struct nftnl_rule *rule, uint32_t code)
+{
+    uint16_t family = (uint16_t)nftnl_rule_get_u32(rule, NFTNL_RULE_FAMILY);
     struct nftnl_expr *verdict = add_expression(rule, "immediate");
     nftnl_expr_set_u32(verdict, NFTNL_EXPR_IMM_DREG, NFT_REG_VERDICT);
-    nftnl_expr_set_u32(verdict, NFTNL_EXPR_IMM_VERDICT, NF_DROP);
+    nftnl_expr_set_u32(verdict, NFTNL_EXPR_IMM_VERDICT, code);
     nftnl_rule_nlmsg_build_payload(
-        begin_request(netlink, NFT_MSG_NEWRULE, chain->family, NLM_F_CREATE | NLM_F_APPEND), rule);
+        begin_request(netlink, NFT_MSG_NEWRULE, family, NLM_F_CREATE | NLM_F_APPEND), rule);
     nftnl_rule_free(rule);
+}
+
+/* Accept what is shared while the token is alive. */
+static void add_shared_rule(struct netlink *netlink, const struct chain *chain,
+                            const struct version *version)
+{
+    static const uint8_t zeros[16];
+    struct nftnl_rule *rule = begin_rule(chain, version);
+    match_set(rule, version->shared, 0);
+    load_address(rule, chain, version);
+    struct nftnl_expr *bitwise = add_expression(rule, "bitwise");
+    nftnl_expr_set_u32(bitwise, NFTNL_EXPR_BITWISE_SREG, NFT_REG_1);
+    nftnl_expr_set_u32(bitwise, NFTNL_EXPR_BITWISE_DREG, NFT_REG_1);
+    nftnl_expr_set_u32(bitwise, NFTNL_EXPR_BITWISE_LEN, version->size);
+    nftnl_expr_set(bitwise, NFTNL_EXPR_BITWISE_MASK, zeros, version->size);
+    nftnl_expr_set(bitwise, NFTNL_EXPR_BITWISE_XOR, zeros, version->size);
+    match_set(rule, version->alive, 0);
+    end_rule(netlink, rule, NF_ACCEPT);
+}
+
+/* Drop what is owned, but not alive. */
+static void add_rules(struct netlink *netlink, const struct chain *chain,
+                      const struct version *version)
+{
+    if (version->shared != NULL)
+        add_shared_rule(netlink, chain, version);
+    struct nftnl_rule *rule = begin_rule(chain, version);
+    match_set(rule, version->owned, 0);
+    load_address(rule, chain, version);
+    match_set(rule, version->alive, NFT_LOOKUP_F_INV);
+    if (chain->is_only_local)
+        match_local(rule, chain);
+    end_rule(netlink, rule, NF_DROP);
 }
 
 static void add_table(struct netlink *netlink, uint16_t family)
@@ -182,6 +222,8 @@ static void add_table(struct netlink *netlink, uint16_t family)
             continue;
         add_set(netlink, version, version->owned);
         add_set(netlink, version, version->alive);
+        if (version->shared != NULL)
+            add_set(netlink, version, version->shared);
     }
     FOR_EACH (struct chain, chain, chains) {
         if (chain->family != family)
@@ -189,7 +231,7 @@ static void add_table(struct netlink *netlink, uint16_t family)
         add_chain(netlink, chain);
         FOR_EACH (struct version, version, versions)
             if (version->family == family)
-                add_rule(netlink, chain, version);
+                add_rules(netlink, chain, version);
     }
 }
 

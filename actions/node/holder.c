@@ -160,6 +160,7 @@ static enum holder_need hold_as_new_leader(struct holder *holder)
     holder->epoch = holder->line.epoch;
     holder->is_leader = true;
     holder->has_rules = false;
+    holder->share.state = SHARING_UNKNOWN;
     holder->listed_ms = 0;
     FOR_EACH_LEASE (holder, lease)
         lease->valid_until_ms = lease->owned_until_ms = lease->life_set_ms = lease->extra_ms = 0;

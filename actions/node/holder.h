@@ -28,9 +28,9 @@ enum holder_need {
     NEED_ADDRESS_CHANGES, /* Carry out each lease.address_change, and set lease.error. */
     NEED_GUARD_PROBE,     /* Find out whether the rules of the guard could be installed. */
     NEED_GUARD_RULES,     /* Install them, and keep what is in their sets. */
-    NEED_GUARD_CHANGES,   /* Carry out all lease.guard_change in one transaction. */
-    NEED_OPEN_GUARDS,     /* Call holder_note_open_guard for each address that passes the guard. */
-    NEED_PACKETS,         /* Send each lease.packet. */
+    NEED_GUARD_CHANGES, /* Carry out share.change and all lease.guard_change in one transaction. */
+    NEED_OPEN_GUARDS,   /* Call holder_note_open_guard and holder_note_shared_guard. */
+    NEED_PACKETS,       /* Send each lease.packet. */
 };
 
 struct node_address {
@@ -55,7 +55,33 @@ enum guard_change {
     GUARD_EXTEND, /* Let it pass for guard_ms. The transaction fails if it is blocked already. */
     GUARD_OWN,    /* Renew only owned_ms. */
     GUARD_SHUT,
-    GUARD_FORGET, /* Do not guard it any longer. */
+    GUARD_FORGET,  /* Do not guard it any longer. */
+    GUARD_SHARE,   /* Let it pass by the token alone. The transaction fails if it is blocked. */
+    GUARD_SHARED,  /* It is extended with the token. */
+    GUARD_UNSHARE, /* Let it pass for guard_ms. */
+};
+
+enum share_change { /* The last two make the transaction fail if the token has expired. */
+                    SHARE_STAYS,
+                    SHARE_BEGIN,  /* Empty the set of shared guards, and let the token live for
+                                     token_ms. */
+                    SHARE_EXTEND, /* Let the token live for token_ms. */
+                    SHARE_END,    /* Delete the token, and empty the set. */
+};
+
+enum sharing {
+    SHARING_UNKNOWN, /* Another session has led. */
+    SHARING_NONE,
+    SHARING_INTACT,
+    SHARING_BROKEN, /* The token is alive, and may let addresses pass that the table lacks. */
+};
+
+struct share { /* of one timeout by many guards; see holder_share.c */
+    enum sharing state;
+    enum share_change change;
+    int64_t token_ms;
+    int32_t count; /* of leases with is_shared, while it is intact */
+    int32_t least; /* Fewer guards are extended one by one. */
 };
 
 enum packet { PACKET_NONE, PACKET_FIRST_ANNOUNCEMENT, PACKET_ANNOUNCEMENT, PACKET_PROBE };
@@ -79,6 +105,7 @@ struct lease { /* An address that the newest line names, or that Ephor has added
     bool is_foreign;   /* without the mark, on any device */
     bool is_forbidden; /* by the gate */
     bool is_open;      /* see NEED_OPEN_GUARDS */
+    bool is_shared;    /* The token lets it pass. */
     bool was_reported; /* in the newest "held" */
     bool is_forgotten; /* The guard does not block it, although it is foreign. */
     /* What this session has set; 0: nothing. */
@@ -137,6 +164,7 @@ struct holder {
     bool can_guard, has_rules, has_link_local;
     char claimed[LINE_SIZE], frozen[TEXT_SIZE]; /* as they were reported */
     bool is_ended;                              /* The controller does not speak the protocol. */
+    struct share share;
     /* The step. */
     holder_stage *then;
     int64_t now_ms, asked_ms; /* the node's uptime, and that when the pending need was returned */
@@ -164,6 +192,9 @@ bool holder_is_probing(const struct holder *holder, int64_t now_ms); /* Do answe
 void holder_note_address(struct holder *holder, const struct node_address *address, bool has_mark);
 void holder_note_open_guard(struct holder *holder, const struct node_address *address,
                             int64_t left_ms);
+/* An address in the set of shared guards, while the token is alive for left_ms. */
+void holder_note_shared_guard(struct holder *holder, const struct node_address *address,
+                              int64_t left_ms);
 void holder_note_neighbour(struct holder *holder, const struct node_address *address,
                            const char *mac);
 

@@ -40,6 +40,7 @@ static bool has_time(const struct holder *holder)
 
 static void clear_changes(struct holder *holder)
 {
+    holder->share.change = SHARE_STAYS;
     FOR_EACH_LEASE (holder, lease) {
         lease->address_change = ADDRESS_STAYS;
         lease->guard_change = GUARD_STAYS;
@@ -140,14 +141,23 @@ static bool is_doomed_here(const struct lease *lease)
     return lease->is_here && lease->is_doomed;
 }
 
-/* A grant that fails must not leave an older one, which might never end. */
+static bool awaits_acquiring(const struct lease *lease)
+{
+    return is_wanted(lease) && lease->acquires && !lease->is_done;
+}
+
+/* "held" would confirm a new grant while an older one is in force, which might never end. So
+ * neither a grant that fails nor one for an address that is here can wait for the next line. */
 static enum holder_need end_batch(struct holder *holder)
 {
+    bool goes_on = has_time(holder);
     clear_changes(holder);
-    FOR_EACH_LEASE (holder, lease)
+    FOR_EACH_LEASE (holder, lease) {
         if (is_doomed_here(lease))
             return delete_batch(holder);
-    return has_time(holder) ? acquire_batch(holder) : answer(holder);
+        goes_on |= lease->is_here && awaits_acquiring(lease);
+    }
+    return goes_on ? acquire_batch(holder) : answer(holder);
 }
 
 static enum holder_need announce_batch(struct holder *holder)
@@ -276,6 +286,8 @@ static bool is_vacant(struct holder *holder, struct lease *lease)
 
 static bool may_acquire(struct holder *holder, struct lease *lease)
 {
+    if (holder->share.state == SHARING_BROKEN) /* The token may outlive the new lease. */
+        return false;
     if (lease->is_here)
         return true;
     return !lease->is_foreign && !holder_has_twin(holder, lease) &&
@@ -286,7 +298,7 @@ static enum holder_need acquire_batch(struct holder *holder)
 {
     int count = 0;
     FOR_EACH_LEASE (holder, lease) {
-        if (count == HOLDER_BATCH || !is_wanted(lease) || !lease->acquires || lease->is_done)
+        if (count == HOLDER_BATCH || !awaits_acquiring(lease))
             continue;
         lease->is_done = true;
         if (!may_acquire(holder, lease))
@@ -383,30 +395,48 @@ static enum holder_need renew_bare(struct holder *holder)
 
 /* ---------------------------------------------------------------- 1: guards */
 
+static bool is_being_extended(const struct lease *lease)
+{
+    return lease->guard_change != GUARD_STAYS;
+}
+
 static enum holder_need leave_out_expired(struct holder *holder)
 {
     FOR_EACH_LEASE (holder, lease)
-        lease->is_doomed |= lease->guard_change == GUARD_EXTEND && !lease->is_open;
+        lease->is_doomed |= is_being_extended(lease) && !lease->is_open && !lease->acquires;
+    if (holder_has_failed(holder))
+        holder->share.state = SHARING_BROKEN;
     clear_changes(holder);
     return extend_guards(holder);
+}
+
+/* No address stays whose real end is not known. */
+static enum holder_need give_up_extending(struct holder *holder)
+{
+    FOR_EACH_LEASE (holder, lease)
+        lease->is_doomed |=
+            is_being_extended(lease) || (lease->acquires && holder->share.state != SHARING_NONE);
+    if (holder->share.state != SHARING_NONE)
+        holder->share.state = SHARING_BROKEN;
+    clear_changes(holder);
+    holder->tries = 0;
+    return renew_bare(holder);
 }
 
 static enum holder_need end_extending(struct holder *holder)
 {
     bool has_failed = holder_has_failed(holder), is_extended = !has_failed && was_in_time(holder);
-    bool gives_up = !is_extended && ++holder->tries >= TRIES_MAX;
-    FOR_EACH_LEASE (holder, lease) {
-        if (lease->guard_change != GUARD_EXTEND)
-            continue;
-        /* After a late transaction the real end is not known. */
-        lease->valid_until_ms = is_extended ? lease->until_ms : 0;
-        lease->is_doomed |= gives_up;
-        lease->is_open = false;
-    }
-    if (has_failed && !gives_up) /* One expired guard fails the whole transaction. */
-        return holder_await(holder, NEED_OPEN_GUARDS, leave_out_expired);
+    if (!has_failed)
+        holder_note_share_changed(holder);
+    FOR_EACH_LEASE (holder, lease)
+        if (is_being_extended(lease))
+            lease->valid_until_ms = is_extended ? lease->until_ms : 0;
+    if (!is_extended && ++holder->tries >= TRIES_MAX)
+        return give_up_extending(holder);
+    if (has_failed) /* One expired guard fails the whole transaction. */
+        return holder_list_guards(holder, leave_out_expired);
     clear_changes(holder);
-    if (!is_extended && !gives_up)
+    if (!is_extended)
         return extend_guards(holder);
     holder->tries = 0;
     return renew_bare(holder);
@@ -424,10 +454,11 @@ static enum holder_need extend_guards(struct holder *holder)
 {
     bool extends = false;
     FOR_EACH_LEASE (holder, lease)
-        if (lease->kind == LEASE_GUARDED && is_wanted(lease) && !lease->acquires &&
-            lease->is_here && !lease->is_doomed && !gains_little(holder, lease))
+        if (lease->kind == LEASE_GUARDED && is_wanted(lease) && lease->is_here &&
+            !lease->is_doomed &&
+            (lease->is_shared || (!lease->acquires && !gains_little(holder, lease))))
             extends |= date_guard(holder, lease, GUARD_EXTEND);
-    if (extends)
+    if (holder_plan_share(holder) || extends)
         return holder_await(holder, NEED_GUARD_CHANGES, end_extending);
     holder->tries = 0;
     return renew_bare(holder);
@@ -441,5 +472,6 @@ enum holder_need holder_hold(struct holder *holder)
     FOR_EACH_LEASE (holder, lease) /* A new leader has not set it, but may announce it. */
         if (lease->kind == LEASE_KEPT && !lease->acquires)
             lease->valid_until_ms = INT64_MAX;
-    return extend_guards(holder);
+    return holder->share.state == SHARING_UNKNOWN ? holder_list_guards(holder, leave_out_expired)
+                                                  : extend_guards(holder);
 }

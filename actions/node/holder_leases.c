@@ -9,7 +9,8 @@
 
 enum {
     END = -1,
-    OPEN_MIN_MS = 20, /* With less left, an element may expire before it can be extended. */
+    OPEN_MIN_MS = 20,  /* With less left, an element may expire before it can be extended. */
+    SHARE_LEAST = 200, /* lease.sh cannot take over shared guards, but it holds fewer. */
 };
 
 static const char device_letters[] =
@@ -52,7 +53,10 @@ static void link_lease(struct holder *holder, struct lease *lease)
 
 void holder_init(struct holder *holder, struct lease *leases, int32_t *buckets, int32_t capacity)
 {
-    *holder = (struct holder){.leases = leases, .buckets = buckets, .capacity = capacity};
+    *holder = (struct holder){.leases = leases,
+                              .buckets = buckets,
+                              .capacity = capacity,
+                              .share = {.least = SHARE_LEAST}};
     for (int32_t i = 0; i < capacity; i++)
         buckets[i] = END;
 }
@@ -146,7 +150,17 @@ void holder_note_open_guard(struct holder *holder, const struct node_address *ad
                             int64_t left_ms)
 {
     FOR_EACH_WITH (holder, address, lease)
-        lease->is_open = left_ms >= OPEN_MIN_MS;
+        lease->is_open |= left_ms >= OPEN_MIN_MS;
+}
+
+void holder_note_shared_guard(struct holder *holder, const struct node_address *address,
+                              int64_t left_ms)
+{
+    if (left_ms < OPEN_MIN_MS)
+        return;
+    holder->share.state = SHARING_BROKEN;
+    FOR_EACH_WITH (holder, address, lease)
+        lease->is_open = lease->is_shared = true;
 }
 
 void holder_note_neighbour(struct holder *holder, const struct node_address *address,

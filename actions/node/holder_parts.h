@@ -1,6 +1,7 @@
 /* What the files of the holder share: holder.c (lines), holder_leader.c (which controller is
- * obeyed), holder_leases.c (the table), holder_hold.c (carrying out "hold"), holder_lifetimes.c
- * (the second layer behind the guard), holder_packets.c (announcements and probes). */
+ * obeyed), holder_leases.c (the table), holder_hold.c (carrying out "hold"), holder_share.c
+ * (one timeout for many guards), holder_lifetimes.c (the second layer behind the guard),
+ * holder_packets.c (announcements and probes). */
 #ifndef NODE_HOLDER_PARTS_H
 #define NODE_HOLDER_PARTS_H
 
@@ -55,6 +56,12 @@ void holder_remove_unused(struct holder *holder);
 
 /* ---- holder_hold.c: after the line was found valid. */
 enum holder_need holder_hold(struct holder *holder);
+
+/* ---- holder_share.c */
+/* Turns the planned extensions into a change of the token. Returns whether there is one. */
+bool holder_plan_share(struct holder *holder);
+void holder_note_share_changed(struct holder *holder);
+enum holder_need holder_list_guards(struct holder *holder, holder_stage *then);
 
 /* ---- holder_lifetimes.c */
 /* Sets life_s and owned_ms of a guarded lease. */

@@ -2,7 +2,8 @@
 noinst_LIBRARIES += libholder.a
 libholder_a_SOURCES = actions/node/holder.c actions/node/holder.h actions/node/holder_answers.c \
 	actions/node/holder_hold.c actions/node/holder_leader.c actions/node/holder_leases.c \
-	actions/node/holder_lifetimes.c actions/node/holder_packets.c actions/node/holder_parts.h
+	actions/node/holder_lifetimes.c actions/node/holder_packets.c actions/node/holder_parts.h \
+	actions/node/holder_share.c
 
 pkglibexec_PROGRAMS += ephor-node
 ephor_node_SOURCES = actions/node/addresses.c actions/node/gate.c actions/node/guard.c \

@@ -48,7 +48,8 @@ def test_its_rules_are_those_of_the_shell(node):
         p.send(guarded(1, 1, "^10.9.0.100@eth0 ^fe80::1@eth0", **LONG), hold(2, 1), "clock")
         p.line("clock")
         p.close()
-        return sorted(here("nft", "--terse", "list", "ruleset").stdout.split("table "))
+        text = here("nft", "--terse", "list", "ruleset").stdout
+        return sorted(re.sub(r"\tset shared\d {[^}]*}\n\n|.*@shared\d.*\n", "", text).split("table "))
     ours, theirs = rules(node), rules(SH)
     claim(ours == theirs and len(ours) == 4, f"{ours}\n{theirs}")
 
@@ -103,6 +104,48 @@ def test_a_thousand_addresses_come_and_go(node):
         claim(addresses().count("eth0:ephor") == len(held), "a release is confirmed too early")
     claim(alive().count("10.10.") == 1, "guards stay open")
     p.close()
+
+
+def count_shared():
+    return here("nft", "list set inet ephor1 shared4").stdout.count("10.10.")
+
+
+def share(p, seq, wanted, epoch=1):
+    date = uptime() + 300
+    p.send(f"hold {seq} {epoch} {BOOT} {date} 910 " + " ".join(f"~{word}/{date}" for word in wanted),
+           f"repeat {seq + 1} {epoch} {BOOT} {seq} {uptime() + 600}",
+           f"repeat {seq + 2} {epoch} {BOOT} {seq} {uptime() + 900}")
+    p.line(f"same {seq + 2} ")
+    claim(count_shared() == sum("." in word for word in wanted) and "10.10." not in alive(), alive())
+    claim(re.search(r"0\.0\.0\.0 timeout [89]s", alive()), alive())
+
+
+def answers(address):
+    probe = f"import socket; socket.create_connection(('{address}', 9), 0.2)"
+    return "refused" in here(sys.executable, "-c", probe).stderr
+
+
+def test_many_guards_share_a_token(node):
+    wanted = V4[:250] + V6[:1]
+    old, new = Program(node, "lease.sh"), Program(node, "lease.sh", "c2")
+    here("ip", "link", "set", "lo", "up")
+    acquire(old, wanted)
+    share(old, 300, wanted)
+    claim(answers("10.10.0.1") and answers("fd00::1:1"), "the token lets nothing pass")
+    saved = here("nft", "list", "ruleset").stdout
+    reloaded = subprocess.run(["ip", "netns", "exec", NS, "nft", "--check", "-f", "-"], input=saved, text=True,
+                              capture_output=True, check=False)
+    claim(reloaded.returncode == 0, reloaded.stderr)
+    new.send(guarded(1, 2, words("~", wanted[1:]), **LONG))
+    new.holds(1, *wanted[1:])
+    claim(count_shared() == 0 and "0.0.0.0" not in alive() and alive().count("10.10.") == 249, alive())
+    share(new, 2, wanted[1:], 2)
+    here("nft", "delete element inet ephor1 alive4 { 0.0.0.0 }; delete element inet ephor1 alive6 { :: }")
+    claim(not answers("10.10.0.2") and not answers("fd00::1:1"), "they pass without the token")
+    new.send(f"repeat 5 2 {BOOT} 2 {uptime() + 900}")
+    new.holds(5)
+    old.close()
+    new.close()
 
 
 def test_many_ipv6_addresses_are_deleted_after_their_guards(node):

@@ -124,6 +124,7 @@ static void begin_session(int number)
     holder_init(&s->holder, s->leases, s->buckets, CAPACITY);
     text_copy(s->holder.boot, sizeof(s->holder.boot), "b");
     s->holder.emit = on_answer;
+    s->holder.share.least = 1;
     text_format(line, sizeof(line), "serve c%d 1", number + 1);
     carry_out(s, line, 0);
 }

@@ -213,6 +213,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     holder_init(&world.holder, world.leases, world.buckets, CAPACITY);
     text_copy(world.holder.boot, sizeof(world.holder.boot), "b");
     world.holder.emit = on_answer;
+    world.holder.share.least = 1 + (int32_t)(size % 3);
     send_line(serve);
     world.input = data;
     world.end = data + size;

@@ -56,6 +56,8 @@ static void list_open_guards(const struct kernel *kernel, struct holder *holder)
         int64_t left_ms = kernel->addresses[i].alive_ms - kernel->now_ms;
         if (left_ms > 0)
             holder_note_open_guard(holder, &address, left_ms);
+        if (kernel->addresses[i].is_shared && kernel->token_ms > kernel->now_ms)
+            holder_note_shared_guard(holder, &address, kernel->token_ms - kernel->now_ms);
     }
 }
 
@@ -81,24 +83,38 @@ static void change_addresses(struct kernel *kernel, struct holder *holder, bool 
 static bool can_change_guards(const struct kernel *kernel, const struct holder *holder)
 {
     FOR_EACH_LEASE (holder, lease)
-        if (lease->guard_change == GUARD_EXTEND &&
+        if ((lease->guard_change == GUARD_EXTEND || lease->guard_change == GUARD_SHARE) &&
             kernel->addresses[kernel_number_of(kernel, lease)].alive_ms <= kernel->now_ms)
             return false;
-    return kernel->has_rules;
+    bool needs_token = holder->share.change == SHARE_EXTEND || holder->share.change == SHARE_END;
+    return kernel->has_rules && (!needs_token || kernel->token_ms > kernel->now_ms);
+}
+
+static void change_share(struct kernel *kernel, const struct share *share)
+{
+    if (share->change == SHARE_STAYS)
+        return;
+    for (int32_t i = 0; i < kernel->count && share->change != SHARE_EXTEND; i++)
+        kernel->addresses[i].is_shared = false;
+    PRE(share->change == SHARE_END || share->token_ms > 0);
+    kernel->token_ms = share->change == SHARE_END ? 0 : kernel->now_ms + share->token_ms;
 }
 
 static void change_guards(struct kernel *kernel, const struct holder *holder)
 {
+    change_share(kernel, &holder->share);
     FOR_EACH_LEASE (holder, lease) {
         struct kernel_address *a = &kernel->addresses[kernel_number_of(kernel, lease)];
         enum guard_change change = lease->guard_change;
-        if (change == GUARD_OPEN || change == GUARD_EXTEND) {
+        if (change == GUARD_OPEN || change == GUARD_EXTEND || change == GUARD_UNSHARE) {
             PRE(lease->guard_ms > 0); /* An element without a timeout would never end. */
             a->alive_ms = kernel->now_ms + lease->guard_ms;
         }
         if (change == GUARD_OPEN || change == GUARD_OWN)
             a->owned_ms = kernel->now_ms + lease->owned_ms;
-        a->alive_ms = change == GUARD_SHUT || change == GUARD_FORGET ? 0 : a->alive_ms;
+        if (change == GUARD_SHUT || change == GUARD_FORGET || change == GUARD_SHARE)
+            a->alive_ms = 0;
+        a->is_shared |= change == GUARD_SHARE;
         a->owned_ms = change == GUARD_FORGET ? 0 : a->owned_ms;
     }
 }

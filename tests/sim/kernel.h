@@ -12,6 +12,7 @@ struct kernel_address {
     int64_t life_ms;  /* It is configured until then. */
     int64_t owned_ms; /* The guard blocks it until then, ... */
     int64_t alive_ms; /* ... but not before then. */
+    bool is_shared;   /* ... nor while the token is alive. */
     bool is_foreign;  /* An operator has added it. */
 };
 
@@ -21,7 +22,8 @@ struct kernel {
     bool is_v6;
     bool has_rules;
     int64_t now_ms;
-    int64_t late_ms; /* An address that is set now stays so much longer than its lifetime. */
+    int64_t token_ms; /* It is alive until then. */
+    int64_t late_ms;  /* An address that is set now stays so much longer than its lifetime. */
     struct holder_memory memory;
 };
 
@@ -41,7 +43,9 @@ static inline bool kernel_has(const struct kernel *kernel, int32_t number)
 static inline int64_t kernel_answers_until_ms(const struct kernel *kernel, int32_t number)
 {
     const struct kernel_address *a = &kernel->addresses[number];
-    return a->owned_ms >= a->life_ms && a->alive_ms < a->life_ms ? a->alive_ms : a->life_ms;
+    int64_t passes_ms =
+        a->is_shared && kernel->token_ms > a->alive_ms ? kernel->token_ms : a->alive_ms;
+    return a->owned_ms >= a->life_ms && passes_ms < a->life_ms ? passes_ms : a->life_ms;
 }
 
 static inline bool kernel_answers(const struct kernel *kernel, int32_t number)

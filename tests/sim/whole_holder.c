@@ -367,6 +367,7 @@ struct whole_holder *whole_holder_begin(struct whole_node *node, struct channel 
     whole_node_boot_id(node, h->holder.boot);
     h->holder.emit = on_answer;
     h->holder.data = h;
+    h->holder.share.least = 1 + (int32_t)sim_below(random_of(h), 3);
     return h;
 }
 
