@@ -115,9 +115,6 @@ static enum holder_need answer(struct holder *holder)
     bool forgets = false;
     FOR_EACH_LEASE (holder, lease) {
         lease->is_forgotten &= lease->is_foreign;
-        /* An allowance that is longer than the leases would prevent its own next measurement. */
-        if (lease->is_doomed)
-            holder->slow_ms = 0;
         if (lease->kind == LEASE_UNNAMED)
             continue;
         if (lease->is_forbidden && lease->kind != LEASE_LEAVING)
@@ -467,6 +464,7 @@ static enum holder_need extend_guards(struct holder *holder)
 enum holder_need holder_hold(struct holder *holder)
 {
     holder->tries = 0;
+    holder->slow_ms = 0; /* One stall must not shorten the leases of later lines. */
     FOR_EACH_LEASE (holder, lease)
         lease->is_done = lease->is_doomed = false;
     FOR_EACH_LEASE (holder, lease) /* A new leader has not set it, but may announce it. */
