@@ -23,6 +23,7 @@ from cluster import Cluster  # noqa: E402
 from lab import Lab, Skipped, Tool, wait_for  # noqa: E402
 from result import exit_skipped, result_add  # noqa: E402
 from scenario import HASTY  # noqa: E402
+from summary import MEASURES  # noqa: E402
 
 CLIENTS, CLIENT_EVERY_US = 8, 10000
 NETWORKS = {4: ipaddress.ip_network("10.78.0.0/16"), 6: ipaddress.ip_network("fd77:1::/64")}
@@ -192,13 +193,16 @@ def measure(name: str, contender: Contender, runs: int, seconds: float) -> None:
     try:
         holder, controllers = contender.percent_at_rest(seconds)
         cut = statistics.median(contender.cut_ms() for _ in range(runs))
-        drain = f"{contender.drain_ms():.0f}" if isinstance(contender, Ephor) else "-"
+        drain = contender.drain_ms() if isinstance(contender, Ephor) else None
     finally:
         contender.close()
     what = f"{len(contender.addresses)} IPv{contender.network.version}"
-    print(f"{what:>10}  {name:<18} {cut:>8.0f} {drain:>8} {holder:>8.1f} {controllers:>11.1f}", flush=True)
-    result_add(cut, f"link cut, {what}, {name}, ms")
-    result_add(holder, f"holder at rest, {what}, {name}, %")
+    drained = "-" if drain is None else f"{drain:.0f}"
+    print(f"{what:>10}  {name:<18} {cut:>8.0f} {drained:>8} {holder:>8.2f} {controllers:>11.1f}", flush=True)
+    for figure, value in (("link cut", cut), ("drain", drain), ("holder at rest", holder)):
+        label = f"{figure}, {what}, {name}"
+        if value is not None and any(label in (m.ours, m.theirs) for m in MEASURES):
+            result_add(value, label)
 
 
 def main() -> None:
@@ -213,11 +217,11 @@ def main() -> None:
     build = os.path.abspath(args.build)
     contenders: dict[str, Callable[[int, int], Contender]] = {
         "ephor-node": lambda count, version: Ephor(build, count, version, True),
-        "ephor-node,fast": lambda count, version: Ephor(build, count, version, True, True),
+        "fast profile": lambda count, version: Ephor(build, count, version, True, True),
         "shell": lambda count, version: Ephor(build, count, version, False)}
     if shutil.which("keepalived"):
-        contenders["Keepalived,1s"] = lambda count, version: Keepalived(build, count, version, 1)
-        contenders["Keepalived,0.1s"] = lambda count, version: Keepalived(build, count, version, 0.1)
+        contenders["Keepalived, 1 s"] = lambda count, version: Keepalived(build, count, version, 1)
+        contenders["Keepalived, 0.1 s"] = lambda count, version: Keepalived(build, count, version, 0.1)
     print(f"{'addresses':>10}  {'':<18} {'cut, ms':>8} {'drain':>8} {'holder %':>8} {'controllers':>11}")
     try:
         for version in args.versions:

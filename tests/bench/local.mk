@@ -28,6 +28,12 @@ bench-failover: all
 	python3 $(srcdir)/tests/bench/failover.py --build $(builddir) --runs $${RUNS:-20} \
 	  $${BENCH_BRIEF:+--runs 1 --partition 1}
 
+# Failovers of up to 1,000 addresses and their cost at rest, compared with Keepalived; needs root; 40 minutes.
+.PHONY: bench-addresses
+bench-addresses: all
+	python3 $(srcdir)/tests/bench/addresses.py --build $(builddir) --runs $${RUNS:-3} \
+	  --counts $${COUNTS:-1 20 100 300 1000} $${BENCH_BRIEF:+ephor-node --counts 1000 --versions 4 --runs 1 --rest 1}
+
 # What an idle cluster costs, compared with 0.2.0, which is built with the same flags; needs root; 5 minutes.
 EXTRA_DIST += tests/bench/idle.py
 IDLE_RELEASE = $(builddir)/releases/9be8020-bench

@@ -62,6 +62,20 @@ def compare_failovers(what: str, goal: float | None = None, unit: str = "ms") ->
             Measure("bench-failover", f"{what}, fast profile", unit, f"Ephor, fast {what}", fast, f"{fast} {what}")]
 
 
+def compare_addresses(version: int) -> list[Measure]:
+    one, hundred, all_of = (f"{count} IPv{version}" for count in (1, 100, 1000))
+    slow, fast = "Keepalived, 1 s", "Keepalived, 0.1 s"
+    rows = [("link cut", all_of, "ephor-node", "one address", f"{one}, ephor-node", 1.2),
+            ("link cut", all_of, "ephor-node", slow, f"{all_of}, {slow}", 0.4),
+            ("link cut", all_of, "fast profile", fast, f"{all_of}, {fast}", 1),
+            ("link cut", hundred, "shell", slow, f"{hundred}, {slow}", 0.6),
+            ("drain", all_of, "ephor-node", "", "", 100),
+            *(("holder at rest", count, "ephor-node", slow, f"{count}, {slow}", 1) for count in (one, all_of))]
+    return [Measure("bench-addresses", f"{what}, {count}, {name}", "%" if "rest" in what else "ms",
+                    f"{what}, {count}, {name}", competitor, theirs and f"{what}, {theirs}", goal)
+            for what, count, name, competitor, theirs, goal in rows]
+
+
 MEASURES = (
     *compare_checks("CPU time of a plugin check", "ephor plugin", ("bare spawn loop", "spawn", 1.15),
                     ("Nagios 4", "nagios plugin", None), ("Icinga 2", "icinga plugin", None)),
@@ -104,6 +118,8 @@ MEASURES = (
     *compare_failovers("holder's link cut", 0.5),
     *compare_failovers("planned switchover"),
     *compare_failovers("on two nodes during a partition", 0, "s"),
+    *compare_addresses(4),
+    *compare_addresses(6),
 )
 
 
