@@ -1,7 +1,8 @@
 """Random partitions of the holder of the address. Whatever is cut, for however long: the address is
 never on two nodes, and the service is held again. EPHOR_PARTITIONS says how many (make
 check-partitions N=200); the rest of the tests contents itself with a few. EPHOR_LABS labs do
-that many each. With EPHOR_PROFILE=fast each partition begins during short leases."""
+that many each. With EPHOR_PROFILE=fast each partition begins during short leases. With EPHOR_ADDRESSES each lab has that
+many more services with an address, and a node with the shell script."""
 import contextlib
 import os
 import random
@@ -9,12 +10,15 @@ import time
 
 from fast_profile import FAST, await_short_lease
 from lab import claim, wait_for
+from many_addresses import more_addresses, watch_addresses
 from scenario import HASTY, scenario
 
 COUNT = int(os.environ.get("EPHOR_PARTITIONS", "5"))
 LABS = int(os.environ.get("EPHOR_LABS", "2"))
 IS_FAST = os.environ.get("EPHOR_PROFILE") == "fast"
-EDITS = [FAST] if IS_FAST else []
+ADDRESSES = int(os.environ.get("EPHOR_ADDRESSES", "0"))
+EDITS = ([FAST] if IS_FAST else []) + more_addresses(ADDRESSES)
+SHELL = (2,) if ADDRESSES else ()
 LONGEST_S = 0.6 if IS_FAST else 2.5  # about two leases
 # Each partition is a fall of a member on the node that was cut off.
 SETTINGS = f"{HASTY} flaps_max = 0;"
@@ -89,8 +93,11 @@ def partition(lab, kind):
 
 
 def partitions(lab, count):
-    with contextlib.suppress(PermissionError):  # Ephor's own priority would make the sampler miss overlaps
-        os.sched_setscheduler(lab.tools["watch"].process.pid, os.SCHED_FIFO, os.sched_param(1))
+    if ADDRESSES:
+        watch_addresses(lab, ADDRESSES)
+    for tool in lab.tools.values():
+        with contextlib.suppress(PermissionError):  # Ephor's own priority would make the sampler miss overlaps
+            os.sched_setscheduler(tool.process.pid, os.SCHED_FIFO, os.sched_param(1))
     for i in range(count):
         partition(lab, KINDS[i % len(KINDS)] if count < 3 * len(KINDS) else random.choice(KINDS))
     changes, totals = lab.watched()
@@ -105,7 +112,7 @@ def random_partitions_of_the_holder(lab):
     partitions(lab, COUNT)
 
 
-@scenario(settings=SETTINGS, edits=EDITS, controllers=3, seconds=40, patient=False)
+@scenario(shell=SHELL, settings=SETTINGS, edits=EDITS, controllers=3, seconds=40, patient=False)
 def random_partitions_of_the_holder_from_three(lab):
     partitions(lab, COUNT)
 
@@ -114,7 +121,7 @@ def add_lab(number):
     def more(lab):
         partitions(lab, COUNT)
     more.__name__ = f"random_partitions_in_lab_{number:02}"
-    scenario(settings=SETTINGS, edits=EDITS, controllers=3, seconds=40, patient=False)(more)
+    scenario(shell=SHELL, settings=SETTINGS, edits=EDITS, controllers=3, seconds=40, patient=False)(more)
 
 
 for lab_number in range(3, LABS + 1):

@@ -37,6 +37,7 @@ import logins  # noqa: E402,F401
 import gate  # noqa: E402,F401
 import holder  # noqa: E402,F401
 import isolation  # noqa: E402,F401
+import many_addresses  # noqa: E402,F401
 import many_eyes  # noqa: E402,F401
 import migration  # noqa: E402,F401
 import node_program  # noqa: E402,F401

@@ -1,7 +1,9 @@
 /* Watches on which nodes an IPv4 address is configured, every two milliseconds, and tells when two
  * had it at once or none had it. The safety tests of the lab rest on it.
  *
- *   vipwatch [-i MICROSECONDS] ADDRESS NAME=NAMESPACE-FILE...
+ *   vipwatch [-i MICROSECONDS] [-n COUNT] ADDRESS NAME=NAMESPACE-FILE...
+ *
+ * With -n, overlaps are looked for in so many consecutive addresses; the rest is about the first.
  *
  * One line of JSON for each change, and one for the whole at the end (SIGTERM, SIGINT, or the end
  * of standard input). Times are milliseconds of CLOCK_MONOTONIC.
@@ -34,7 +36,7 @@
 #include <unistd.h>
 
 enum { NODES_MAX = 16, ANSWER_SIZE = 32768, INTERVAL_US = 2000, EXIT_FAILED = 71 };
-enum { ATTRIBUTE_HEAD = sizeof(struct nlattr) };
+enum { ATTRIBUTE_HEAD = sizeof(struct nlattr), ADDRESSES_MAX = 1024 };
 
 static const char guard_table[] = "ephor1";
 
@@ -42,6 +44,12 @@ struct node {
     const char *name;
     int fd, nft_fd;
     bool has_it;
+};
+
+struct found { /* of the watched addresses, in an answer of the kernel */
+    uint32_t first, count;
+    bool has[ADDRESSES_MAX];
+    bool has_token; /* of shared guards */
 };
 
 struct totals {
@@ -54,7 +62,7 @@ struct totals {
 };
 
 struct watch {
-    struct in_addr address;
+    struct found none; /* the range to watch */
     struct node nodes[NODES_MAX];
     int count;
     struct totals totals;
@@ -111,28 +119,42 @@ static void ask(const struct node *node)
         die("cannot ask", node->name);
 }
 
-static bool is_address(struct nlmsghdr *header, struct in_addr wanted)
+static void note_found(struct found *found, const void *bytes)
+{
+    uint32_t address;
+    memcpy(&address, bytes, sizeof(address));
+    found->has_token |= address == 0;
+    if (ntohl(address) - found->first < found->count)
+        found->has[ntohl(address) - found->first] = true;
+}
+
+static void read_address(struct nlmsghdr *header, struct found *found)
 {
     struct ifaddrmsg *body = NLMSG_DATA(header);
     char *at = (char *)IFA_RTA(body), *end = (char *)header + header->nlmsg_len;
     while (end - at >= (ptrdiff_t)sizeof(struct rtattr)) {
         const struct rtattr *a = (const struct rtattr *)at;
-        if (a->rta_type == IFA_LOCAL && RTA_PAYLOAD(a) == sizeof(wanted) &&
-            memcmp(RTA_DATA(a), &wanted, sizeof(wanted)) == 0)
-            return true;
+        if (a->rta_type == IFA_LOCAL && RTA_PAYLOAD(a) == sizeof(uint32_t))
+            note_found(found, RTA_DATA(a));
         at += RTA_ALIGN(a->rta_len);
     }
-    return false;
 }
 
-typedef bool is_wanted_fn(struct nlmsghdr *header, struct in_addr wanted);
+/* An element is a small message: the bytes before its key are looked for, not its structure. */
+static void read_elements(struct nlmsghdr *header, struct found *found)
+{
+    const struct nlattr key = {ATTRIBUTE_HEAD + sizeof(uint32_t), NFTA_DATA_VALUE};
+    const struct nlattr nest = {ATTRIBUTE_HEAD + key.nla_len, NFTA_SET_ELEM_KEY};
+    const struct nlattr before[] = {nest, key};
+    const char *end = (char *)header + header->nlmsg_len;
+    for (const char *at = NLMSG_DATA(header); end - at >= nest.nla_len; at += ATTRIBUTE_HEAD)
+        if (memcmp(at, before, sizeof(before)) == 0)
+            note_found(found, at + sizeof(before));
+}
 
-/* Read the answer to a dump: is there one that is wanted? */
-static bool has_answer(const struct node *node, int fd, is_wanted_fn *is_wanted,
-                       struct in_addr wanted)
+static struct found read_dump(const struct node *node, int fd, struct found found)
 {
     static _Alignas(struct nlmsghdr) char answer[ANSWER_SIZE];
-    bool found = false;
     for (;;) {
         ssize_t size = recv(fd, answer, sizeof(answer), 0);
         if (size < 0 && errno == EINTR)
@@ -144,14 +166,9 @@ static bool has_answer(const struct node *node, int fd, is_wanted_fn *is_wanted,
             at += NLMSG_ALIGN(h->nlmsg_len);
             if (h->nlmsg_type == NLMSG_DONE || h->nlmsg_type == NLMSG_ERROR)
                 return found;
-            found = found || is_wanted(h, wanted);
+            (fd == node->fd ? read_address : read_elements)(h, &found);
         }
     }
-}
-
-static bool is_new_address(struct nlmsghdr *header, struct in_addr wanted)
-{
-    return header->nlmsg_type == RTM_NEWADDR && is_address(header, wanted);
 }
 
 static size_t put_text(char *at, uint16_t type, const char *text)
@@ -163,19 +180,8 @@ static size_t put_text(char *at, uint16_t type, const char *text)
     return (size_t)(attribute.nla_len + 3) & ~(size_t)3;
 }
 
-/* An element is a small message: its bytes are looked for, not its structure. */
-static bool is_element(struct nlmsghdr *header, struct in_addr wanted)
-{
-    struct nlattr value = {.nla_len = ATTRIBUTE_HEAD + sizeof(wanted), .nla_type = NFTA_DATA_VALUE};
-    char bytes[sizeof(value) + sizeof(wanted)];
-    memcpy(bytes, &value, sizeof(value));
-    memcpy(bytes + sizeof(value), &wanted, sizeof(wanted));
-    return header->nlmsg_type == (NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWSETELEM) &&
-           memmem(header, header->nlmsg_len, bytes, sizeof(bytes)) != NULL;
-}
-
-/* Is it in this set of the guard? The kernel does not tell of elements whose time is over. */
-static bool is_in_set(const struct node *node, const char *set, struct in_addr wanted)
+/* The kernel does not tell of elements whose time is over. */
+static struct found list_set(const struct node *node, const char *set, const struct found *none)
 {
     struct {
         struct nlmsghdr header;
@@ -190,14 +196,20 @@ static bool is_in_set(const struct node *node, const char *set, struct in_addr w
     request.header.nlmsg_len = (uint32_t)size;
     if (send(node->nft_fd, &request, size, 0) != (ssize_t)size)
         die("cannot ask about the guard of", node->name);
-    return has_answer(node, node->nft_fd, is_element, wanted);
+    return read_dump(node, node->nft_fd, *none);
 }
 
-static bool has_address(const struct node *node, struct in_addr wanted)
+static struct found list_answering(const struct node *node, const struct found *none)
 {
     ask(node);
-    return has_answer(node, node->fd, is_new_address, wanted) &&
-           (!is_in_set(node, "owned4", wanted) || is_in_set(node, "alive4", wanted));
+    struct found found = read_dump(node, node->fd, *none);
+    if (memchr(found.has, true, found.count) == NULL)
+        return found;
+    struct found owned = list_set(node, "owned4", none), alive = list_set(node, "alive4", none);
+    struct found shared = alive.has_token ? list_set(node, "shared4", none) : *none;
+    for (uint32_t i = 0; i < found.count; i++)
+        found.has[i] &= !owned.has[i] || alive.has[i] || shared.has[i];
+    return found;
 }
 
 static void note_change(struct watch *w, struct node *node, bool has_it, double at_ms)
@@ -227,26 +239,33 @@ static void note_none(struct watch *w, int holders, double at_ms)
     w->was_held = w->was_held || holders > 0;
 }
 
-/* Do two of those that just showed the address have it together? */
-static bool is_both(const struct watch *w)
+/* Asks all nodes. `twice` keeps only the addresses that two of them have; returns if any is left.
+ */
+static bool find_twice(struct watch *w, struct found *twice)
 {
-    int still = 0;
-    for (int i = 0; i < w->count; i++)
-        still += w->nodes[i].has_it && has_address(&w->nodes[i], w->address);
-    return still > 1;
+    uint8_t holders[ADDRESSES_MAX] = {0};
+    for (int n = 0; n < w->count; n++) {
+        struct found found = list_answering(&w->nodes[n], &w->none);
+        if (found.has[0] != w->nodes[n].has_it)
+            note_change(w, &w->nodes[n], found.has[0], now_ms());
+        for (uint32_t i = 0; i < found.count; i++)
+            holders[i] += found.has[i];
+    }
+    for (uint32_t i = 0; i < twice->count; i++)
+        twice->has[i] &= holders[i] > 1;
+    return memchr(twice->has, true, twice->count) != NULL;
 }
 
 static void look(struct watch *w)
 {
     int holders = 0;
     double at_ms = now_ms();
-    for (int i = 0; i < w->count; i++) {
-        bool has_it = has_address(&w->nodes[i], w->address);
-        if (has_it != w->nodes[i].has_it)
-            note_change(w, &w->nodes[i], has_it, now_ms());
-        holders += has_it;
-    }
-    bool both = holders > 1 && is_both(w);
+    struct found twice = w->none;
+    memset(twice.has, true, twice.count);
+    bool both = find_twice(w, &twice);
+    both = both && find_twice(w, &twice);
+    for (int i = 0; i < w->count; i++)
+        holders += w->nodes[i].has_it;
     if (w->totals.rounds++ > 0 && at_ms - w->last_ms > w->totals.pause_ms)
         w->totals.pause_ms = at_ms - w->last_ms;
     if (both) { /* what was seen for a moment lasted for at least that moment */
@@ -302,17 +321,20 @@ int main(int argc, char **argv)
 {
     struct watch w = {.count = 0};
     struct sigaction action = {.sa_handler = on_signal};
-    long interval_us = INTERVAL_US;
+    struct in_addr first;
+    long interval_us = INTERVAL_US, count = 1;
     int option;
-    while ((option = getopt(argc, argv, "i:")) != -1) {
-        interval_us = option == 'i' ? strtol(optarg, NULL, 10) : 0;
-        if (interval_us < 100 || interval_us > 999999)
+    while ((option = getopt(argc, argv, "i:n:")) != -1) {
+        *(option == 'n' ? &count : &interval_us) = option == '?' ? 0 : strtol(optarg, NULL, 10);
+        if (interval_us < 100 || interval_us > 999999 || count < 1 || count > ADDRESSES_MAX)
             return EXIT_FAILED;
     }
-    if (optind + 1 >= argc || inet_pton(AF_INET, argv[optind], &w.address) != 1) {
-        fputs("usage: vipwatch [-i MICROSECONDS] ADDRESS NAME=NAMESPACE-FILE...\n", stderr);
+    if (optind + 1 >= argc || inet_pton(AF_INET, argv[optind], &first) != 1) {
+        fputs("usage: vipwatch [-i MICROSECONDS] [-n COUNT] ADDRESS NAME=NAMESPACE-FILE...\n",
+              stderr);
         return EXIT_FAILED;
     }
+    w.none = (struct found){.first = ntohl(first.s_addr), .count = (uint32_t)count};
     for (int i = optind + 1; i < argc; i++)
         add_node(&w, argv[i]);
     sigaction(SIGTERM, &action, NULL);
