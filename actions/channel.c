@@ -201,7 +201,7 @@ struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *nam
     channel->ops = ops;
     channel->data = data;
     channel->line_max =
-        strcmp(name, CHANNEL_LEASE) == 0 ? CHANNEL_LEASE_LINE_MAX : CHANNEL_LINE_MAX;
+        strstr(name, CHANNEL_LEASE) != NULL ? CHANNEL_LEASE_LINE_MAX : CHANNEL_LINE_MAX;
     buf_init(&channel->lines[0].text, channel->line_max);
     buf_init(&channel->lines[1].text, CHANNEL_LINE_MAX);
     buf_init(&channel->sent, SSH_INPUT_MAX);

@@ -33,6 +33,8 @@ struct channel_ops {
 #define CHANNEL_CHECK "ephor-check-1"
 #define CHANNEL_ROLL "ephor-roll-1"
 #define CHANNEL_COPY "copy-ephor-node" /* Gates refuse this name. */
+/* A shell ignores the comment. Gates that do not know watch.sh start the lease loop instead. */
+#define CHANNEL_WATCH "ephor-watch-1 # " CHANNEL_LEASE
 
 /* name also marks the program in the node's process list. ssh NULL: on this machine. NULL result:
  * the session is not ready, or out of memory. name, program and ops are borrowed for life. */
@@ -62,6 +64,7 @@ void channel_close(struct channel *channel);
 
 /* The programs, from actions/scripts/. */
 extern const char channel_lease_program[];
+extern const char channel_watch_program[];
 extern const char channel_order_program[];
 extern const char channel_ready_program[];
 extern const char channel_check_program[];

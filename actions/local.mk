@@ -5,7 +5,7 @@ nodist_libactions_a_SOURCES = actions/programs.c actions/gate.c
 CLEANFILES += actions/programs.c actions/gate.c actions/gate
 EXTRA_DIST += actions/scripts/memory.sh actions/scripts/neighbours.sh actions/scripts/lease.sh \
 	actions/scripts/agent.sh actions/scripts/order.sh actions/scripts/ready.sh actions/scripts/check.sh actions/scripts/gate.sh \
-	actions/scripts/roll.sh actions/scripts/renew.sh actions/scripts/copy.sh
+	actions/scripts/roll.sh actions/scripts/renew.sh actions/scripts/copy.sh actions/scripts/watch.sh
 
 # Lines of text as those of a C string; "?" because of trigraphs.
 C_LINES = -e 's/[\\"?]/\\&/g' -e 's/^/    "/' -e 's/$$/\\n"/'
@@ -15,12 +15,12 @@ actions/programs.c: $(top_srcdir)/actions/scripts/memory.sh $(top_srcdir)/action
   $(top_srcdir)/actions/scripts/lease.sh $(top_srcdir)/actions/scripts/agent.sh \
   $(top_srcdir)/actions/scripts/order.sh $(top_srcdir)/actions/scripts/ready.sh \
   $(top_srcdir)/actions/scripts/check.sh $(top_srcdir)/actions/scripts/roll.sh \
-  $(top_srcdir)/actions/scripts/renew.sh $(top_srcdir)/actions/scripts/copy.sh
+  $(top_srcdir)/actions/scripts/renew.sh $(top_srcdir)/actions/scripts/copy.sh $(top_srcdir)/actions/scripts/watch.sh
 	$(AM_V_GEN)$(MKDIR_P) actions && { \
 	  echo '#include "actions/channel.h"'; \
 	  for p in "lease memory neighbours renew lease" "order memory agent order" \
 	    "ready memory agent ready" "roll memory roll" \
-	    "check agent check" "copy copy"; do \
+	    "check agent check" "copy copy" "watch memory watch"; do \
 	    set -- $$p; echo "const char channel_$${1}_program[] ="; shift; \
 	    for file; do \
 	      sed -e '/^ *#/d' $(C_LINES) $(top_srcdir)/actions/scripts/$$file.sh; \
@@ -33,7 +33,7 @@ actions/gate: $(top_srcdir)/actions/scripts/gate.sh $(top_srcdir)/actions/script
   $(top_srcdir)/actions/scripts/neighbours.sh $(top_srcdir)/actions/scripts/renew.sh \
   $(top_srcdir)/actions/scripts/lease.sh $(top_srcdir)/actions/scripts/agent.sh \
   $(top_srcdir)/actions/scripts/order.sh $(top_srcdir)/actions/scripts/ready.sh \
-  $(top_srcdir)/actions/scripts/check.sh $(top_srcdir)/actions/scripts/roll.sh
+  $(top_srcdir)/actions/scripts/check.sh $(top_srcdir)/actions/scripts/roll.sh $(top_srcdir)/actions/scripts/watch.sh
 	$(AM_V_GEN)$(MKDIR_P) actions && \
 	  sed -e '/@memory.sh@/{' -e 'r $(top_srcdir)/actions/scripts/memory.sh' -e 'd' -e '}' \
 	    -e '/@neighbours.sh@/{' -e 'r $(top_srcdir)/actions/scripts/neighbours.sh' -e 'd' -e '}' \
@@ -44,6 +44,7 @@ actions/gate: $(top_srcdir)/actions/scripts/gate.sh $(top_srcdir)/actions/script
 	    -e '/@ready.sh@/{' -e 'r $(top_srcdir)/actions/scripts/ready.sh' -e 'd' -e '}' \
 	    -e '/@check.sh@/{' -e 'r $(top_srcdir)/actions/scripts/check.sh' -e 'd' -e '}' \
 	    -e '/@roll.sh@/{' -e 'r $(top_srcdir)/actions/scripts/roll.sh' -e 'd' -e '}' \
+	    -e '/@watch.sh@/{' -e 'r $(top_srcdir)/actions/scripts/watch.sh' -e 'd' -e '}' \
 	    $(top_srcdir)/actions/scripts/gate.sh >$@.tmp && chmod 755 $@.tmp && mv $@.tmp $@
 actions/gate.c: actions/gate
 	$(AM_V_GEN){ \

@@ -20,6 +20,7 @@ gate_nl='
 # other side may have sent; as root, if sudo lets this user.
 if [ $# -eq 0 ]; then
     set -- "${SSH_ORIGINAL_COMMAND##* }"
+    case $SSH_ORIGINAL_COMMAND in *' ephor-watch-1 # ephor-lease-1') set -- ephor-watch-1 ;; esac
     case $1 in ephor-*) ;; *) echo "this key is for Ephor, and for nothing else"; exit 1 ;; esac
     # Servers that take no long commands, such as Dropbear, get the program on standard input.
     case $SSH_ORIGINAL_COMMAND in *' eval "$p"'*)
@@ -167,6 +168,9 @@ ephor-lease-1)
     @neighbours.sh@
     @renew.sh@
     @lease.sh@
+    ;;
+ephor-watch-1)
+    @watch.sh@
     ;;
 ephor-order-1)
     @order.sh@

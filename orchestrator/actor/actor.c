@@ -66,6 +66,7 @@ static void on_adopted(struct actor *actor, const Ephor__Adopted *adopted, int f
     positions_close(actor);
     nodes_adopt(actor, policy);
     readiness_adopt(actor, policy, shared, counts.members);
+    nodes_adopt_duties(actor);
     remote_checks_adopt(actor);
     positions_adopt(actor);
 }

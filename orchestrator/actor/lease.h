@@ -18,6 +18,7 @@ struct grant { /* when the lease that hold lines gave this address has certainly
 /* ---- lease_channel.c: of a ready session; check ends what is silent, and releases whose time is
  * over. */
 bool lease_channel_open(struct actor_node *node);
+void lease_channel_reopen(struct actor_node *node); /* in the same session */
 void lease_channel_check(struct actor *actor);
 
 /* Report the releases whose leases have ended. Returns when the next one does, or INT64_MAX. */

@@ -23,7 +23,10 @@ static const char no_answer[] = "the lease channel does not answer";
 static void on_line(void *data, const char *line)
 {
     struct actor_node *node = data;
-    lease_reply_parse(node, line);
+    if (node->is_watched && strcmp(line, "led") == 0)
+        node_add_duty(node, DUTY_COMMANDS);
+    else
+        lease_reply_parse(node, line);
     beat_rest_if_idle(node->actor);
 }
 
@@ -49,9 +52,21 @@ bool lease_channel_open(struct actor_node *node)
             pending->first_seq = pending->foreign_seq = 0; /* numbers begin anew */
     node->short_leases.busy_ms = now_mono_ms();
     node->short_leases.is_prepared = false;
+    node->is_watched = node->duty == DUTY_NONE;
     node->lease =
-        channel_open(actor->loop, node->ssh, CHANNEL_LEASE, channel_lease_program, &ops, node);
+        channel_open(actor->loop, node->ssh, node->is_watched ? CHANNEL_WATCH : CHANNEL_LEASE,
+                     node->is_watched ? channel_watch_program : channel_lease_program, &ops, node);
     return lease_sender_introduce(node);
+}
+
+void lease_channel_reopen(struct actor_node *node)
+{
+    channel_close(node->lease);
+    timer_stop(node->beat);
+    node->phase = NODE_OPENING;
+    node->told = REACH_UNTOLD; /* The next report says whether the node can guard addresses. */
+    if (!lease_channel_open(node))
+        node_lost(node, "cannot open the lease channel");
 }
 
 static int64_t longest_patience_ms(const struct actor_node *node)

@@ -211,6 +211,7 @@ static bool read_clock(struct actor_node *node, char *rest)
         !text_parse_int(uptime, 0, INT64_MAX / 16, &uptime_cs) ||
         !text_parse_int(epoch, 0, INT64_MAX, &epoch_seen))
         return false;
+    node->is_watched &= guard == NULL; /* A gate of an earlier version starts the lease loop. */
     if (guard != NULL)
         read_guard(node, guard, save);
     short_lease_note_answer(node, false);

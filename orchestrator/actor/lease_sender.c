@@ -374,6 +374,10 @@ void lease_sender_beat(struct actor_node *node)
     bool is_open = node->phase == NODE_OPEN;
     if (!is_open && node->phase != NODE_WARM)
         return; /* what it waits for has a limit of its own */
+    if (node->is_watched && *pending_orders_of(node) != NULL) {
+        node_add_duty(node, DUTY_COMMANDS);
+        return;
+    }
     int64_t wait_ms = is_open && !is_heir(node) ? heir_wait_ms(node) : 0;
     node->awaits_heir = wait_ms > 0;
     if (node->awaits_heir) {
@@ -382,7 +386,7 @@ void lease_sender_beat(struct actor_node *node)
     }
     bool is_short = short_lease_choose(node) > 0;
     lease_sender_arm(node);
-    if (!is_open || !actor_may_extend(node->actor))
+    if (!is_open || node->is_watched || !actor_may_extend(node->actor))
         lease_sender_ask(node);
     else if (is_outdated(node, is_short))
         lease_sender_ask_first(node);

@@ -26,6 +26,7 @@ libactor_a_SOURCES = \
 	orchestrator/actor/node.c \
 	orchestrator/actor/node.h \
 	orchestrator/actor/node_clocks.c \
+	orchestrator/actor/node_duties.c \
 	orchestrator/actor/node_reach.c \
 	orchestrator/actor/node_session.c \
 	orchestrator/actor/node_standing.c \

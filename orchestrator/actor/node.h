@@ -50,6 +50,8 @@ enum node_phase {
     NODE_OPEN,
 };
 
+enum node_duty { DUTY_NONE, DUTY_COMMANDS, DUTY_ADDRESSES };
+
 struct actor_node {
     struct actor_node *next;
     struct actor *actor;
@@ -61,6 +63,8 @@ struct actor_node {
     bool is_local, uses_sudo;
     int64_t connect_timeout_ms;
     bool is_listed; /* scratch while a policy is merged */
+    enum node_duty duty; /* It never falls: the node may still have to release something. */
+    bool is_watched;     /* The lease channel leads to watch.sh, which only reports the time. */
     enum node_phase phase;
     struct ssh *ssh;
     struct channel *lease;
@@ -130,6 +134,10 @@ void nodes_lead(struct actor *actor);      /* this controller leads from now on 
 void nodes_follow(struct actor *actor);    /* it does not any more */
 void nodes_close(struct actor *actor);
 void nodes_excuse(struct actor *actor); /* we were late ourselves: answers lie in the sockets */
+
+/* ---- node_duties.c */
+void nodes_adopt_duties(struct actor *actor); /* once the policy and its members are known */
+void node_add_duty(struct actor_node *node, enum node_duty duty);
 
 /* ---- node_session.c */
 void node_lost(struct actor_node *node, const char *why);

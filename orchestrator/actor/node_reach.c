@@ -37,7 +37,7 @@ void node_send_status(struct actor_node *node)
     state.node = node->name;
     state.up = node->phase >= NODE_WARM && node->told != REACH_TOLD_DOWN;
     state.text = text;
-    if (state.up)
+    if (state.up && !node->is_watched)
         state.lease_program = (char *)(uintptr_t)(node->has_program ? "ephor-node" : "shell");
     state.rtt_us = node->rtt_us;
     state.holding = node->held;

@@ -20,7 +20,15 @@ enum {
 };
 enum { PART_NAME = 1, PART_LIKE = 100 }; /* of services and checks; a check's is its identity */
 enum { MEMBER_SERVICE = 1, MEMBER_NODE = 2, CHECK_KIND = 3, CHECK_TARGET = 5 };
-enum { SERVICE_AVAILABILITY_TARGET = 110 };
+enum {
+    SERVICE_RESTART = 3,
+    SERVICE_START = 4,
+    SERVICE_STOP = 5,
+    SERVICE_PROMOTE = 24,
+    SERVICE_DEMOTE = 25,
+    SERVICE_AVAILABILITY_TARGET = 110
+};
+enum { ACTION_ARGV = 1 };
 
 /* A walk over the fields of any message. */
 struct field_walk {

@@ -2,6 +2,7 @@
 """The gate of a node, run as sshd runs it: what it lets through, and what it does not. In the manner
 of test_scripts.py; from the build folder, since the gate is what ephorctl prints."""
 import os
+import re
 import subprocess
 import sys
 
@@ -98,6 +99,19 @@ def test_a_program_on_standard_input_is_passed_over(shell):
                  input=f"touch {STATE}/pwned\n.\n1 {BOOT} {uptime() + 1500} 5 web 5 1\ntrue\n").stdout
     claim(said.startswith("ready ") and said.endswith("exit 0\n"), said)
     claim(there("ls", STATE + "/pwned").returncode != 0, "what was sent has been run")
+
+
+def test_a_monitored_node_is_only_watched(shell):
+    def watch():
+        return there("env", "SSH_ORIGINAL_COMMAND=exec /bin/sh -c 'x' ephor-watch-1 # ephor-lease-1", "sh", "-c", GATE,
+                     input="cluster aa11 lab\nserve c1 1\nclock\nhold 1\n").stdout
+    install(shell)
+    said = watch()
+    claim(re.fullmatch(rf"thawed\nready \d+ {BOOT} 0\nclock \d+ {BOOT} 0\nerror unknown line\n", said), said)
+    write(f"{STATE}/freeze", "repairs")
+    claim(watch().startswith("frozen repairs\nready "), "the freeze is not reported")
+    lease(shell).close()
+    claim(watch().startswith("led\n"), "the lease loop is not remembered")
 
 
 def test_a_newer_controller_is_told_what_to_do(shell):

@@ -32,7 +32,7 @@ static struct played { /* one input's world */
     bool may_act;
 } world;
 
-const char channel_lease_program[] = "";
+const char channel_lease_program[] = "", channel_watch_program[] = "";
 
 /* ---------------------------------------------------------------- what is played */
 
@@ -46,6 +46,16 @@ void timer_start(struct timer *timer, int64_t after_ms, int64_t repeat_ms)
     (void)timer, (void)repeat_ms;
     if (after_ms <= 0)
         abort();
+}
+
+void node_add_duty(struct actor_node *node, enum node_duty duty)
+{
+    (void)node, (void)duty;
+}
+
+void timer_stop(struct timer *timer)
+{
+    (void)timer;
 }
 
 void beat_resume(struct actor *actor)
@@ -63,6 +73,11 @@ struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *nam
 {
     (void)loop, (void)ssh, (void)name, (void)program, (void)ops, (void)data;
     return (struct channel *)&world;
+}
+
+void channel_close(struct channel *channel)
+{
+    (void)channel;
 }
 
 bool channel_send(struct channel *channel, const char *line)

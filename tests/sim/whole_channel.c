@@ -19,6 +19,7 @@ enum {
 };
 
 const char channel_lease_program[] = "lease";
+const char channel_watch_program[] = "watch";
 const char channel_order_program[] = "order";
 const char channel_ready_program[] = "ready";
 const char channel_roll_program[] = "roll";
@@ -322,7 +323,8 @@ struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *nam
         return NULL;
     struct channel *channel = whole_alloc(whole_of(ssh), sizeof(*channel));
     channel->ssh = ssh;
-    channel->program = program;
+    /* Nodes behave like a gate that does not know watch.sh. */
+    channel->program = program == channel_watch_program ? channel_lease_program : program;
     channel->ops = ops;
     channel->data = data;
     channel->is_open = true;
