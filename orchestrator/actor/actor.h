@@ -57,6 +57,8 @@ struct actor {
     struct timer *resend;
     struct timer *expiry; /* of the next lease that a release waits for */
     struct timer *beat;   /* waiting orders, states to the status process */
+    struct timer *logins; /* of their queue; NULL before the first one */
+    uint64_t login_tickets;
     char name[NAME_SIZE];
     int64_t session; /* the number of the lease channel opened last */
     bool is_leading;

@@ -27,6 +27,7 @@ libactor_a_SOURCES = \
 	orchestrator/actor/node.h \
 	orchestrator/actor/node_clocks.c \
 	orchestrator/actor/node_duties.c \
+	orchestrator/actor/node_logins.c \
 	orchestrator/actor/node_reach.c \
 	orchestrator/actor/node_session.c \
 	orchestrator/actor/node_standing.c \
@@ -68,7 +69,8 @@ check_PROGRAMS += test_node_login
 TESTS += test_node_login
 test_node_login_SOURCES = tests/unit/test_node_login.c
 test_node_login_CPPFLAGS = $(test_actor_CPPFLAGS)
-test_node_login_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_start,--wrap=ssh_connect,--wrap=ssh_free
+test_node_login_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_start,--wrap=ssh_connect,--wrap=ssh_free \
+	-Wl,--wrap=now_mono_ms
 test_node_login_LDADD = $(test_actor_LDADD)
 
 check_PROGRAMS += test_holds

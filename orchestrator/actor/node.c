@@ -19,8 +19,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void on_retry(void *data);
-
 /* One that is slow is not asked again while it is at the last line: it would fall behind more and
  * more. */
 static void on_beat(void *data)
@@ -60,13 +58,17 @@ static void on_ssh_close(void *data, int err, const char *text)
 
 static void on_retry(void *data)
 {
-    static const struct ssh_ops ops = {on_ssh_ready, on_ssh_close};
     struct actor_node *node = data;
-    const struct identity *identity = identity_find(node->actor->identities, node->name);
-    if (node->is_local) {
+    if (node->is_local)
         on_ssh_ready(node);
-        return;
-    }
+    else
+        node_queue_login(node);
+}
+
+void node_connect(struct actor_node *node)
+{
+    static const struct ssh_ops ops = {on_ssh_ready, on_ssh_close};
+    const struct identity *identity = identity_find(node->actor->identities, node->name);
     if (identity == NULL) {
         node_lost(node, "there is no SSH key for it");
         return;
@@ -224,6 +226,8 @@ void nodes_close(struct actor *actor)
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)
         node->is_listed = false;
     drop_unlisted(actor);
+    timer_free(actor->logins);
+    actor->logins = NULL;
 }
 
 void nodes_excuse(struct actor *actor)

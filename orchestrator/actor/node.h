@@ -62,14 +62,16 @@ struct actor_node {
     uint16_t port;
     bool is_local, uses_sudo;
     int64_t connect_timeout_ms;
-    bool is_listed; /* scratch while a policy is merged */
-    enum node_duty duty; /* It never falls: the node may still have to release something. */
+    bool is_listed;      /* scratch while a policy is merged */
+    enum node_duty duty; /* by the policy, or higher since an order named the node */
     bool is_watched;     /* The lease channel leads to watch.sh, which only reports the time. */
     enum node_phase phase;
     struct ssh *ssh;
     struct channel *lease;
-    struct timer *retry; /* connect again */
-    struct timer *beat;  /* the next hold line, or the next question to a warm node */
+    struct timer *retry;   /* connect again */
+    struct timer *beat;    /* the next hold line, or the next question to a warm node */
+    uint64_t login_ticket; /* its place in the queue of logins; 0: it is not in it */
+    int64_t login_ms;      /* when the latest login began */
     int64_t back_off_ms;
     int64_t patience_ms; /* for the first line of the lease channel */
     int64_t since_ms;    /* when the channel began to answer; 0: it does not */
@@ -125,6 +127,8 @@ struct actor_node {
 enum {
     NODE_PATIENCE_MS = 800, /* for the first line of its lease channel */
     NODE_BACK_OFF_MIN_MS = 100,
+    NODE_LOGINS_MAX = 32,      /* at once */
+    NODE_PLAIN_LOGINS_MAX = 8, /* A node without addresses waits while so many are under way. */
 };
 
 /* ---- node.c */
@@ -133,11 +137,15 @@ void nodes_reconnect(struct actor *actor); /* identities changed */
 void nodes_lead(struct actor *actor);      /* this controller leads from now on */
 void nodes_follow(struct actor *actor);    /* it does not any more */
 void nodes_close(struct actor *actor);
-void nodes_excuse(struct actor *actor); /* we were late ourselves: answers lie in the sockets */
+void node_connect(struct actor_node *node); /* It is its turn to log in. */
+void nodes_excuse(struct actor *actor);     /* we were late ourselves: answers lie in the sockets */
 
 /* ---- node_duties.c */
 void nodes_adopt_duties(struct actor *actor); /* once the policy and its members are known */
 void node_add_duty(struct actor_node *node, enum node_duty duty);
+
+/* ---- node_logins.c */
+void node_queue_login(struct actor_node *node);
 
 /* ---- node_session.c */
 void node_lost(struct actor_node *node, const char *why);

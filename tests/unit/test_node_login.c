@@ -1,4 +1,4 @@
-/* What is done and said after a node has refused the login. SSH is played here. */
+/* The order of logins, and what follows when a node refuses one. SSH is played here. */
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
@@ -11,8 +11,10 @@
 enum { FIRST_MS = 10000, LONG_AGO_MS = 60000 };
 
 static struct actor actor;
+static int64_t clock_ms = 1000000;
 static int64_t retry_ms; /* until the next try */
 static const struct ssh_ops *ops;
+static size_t login_count, urgent_count; /* the latter of nodes with addresses */
 
 /* Names that the linker gives (--wrap). */
 void __real_timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms);
@@ -20,6 +22,12 @@ void __wrap_timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms
 struct ssh *__wrap_ssh_connect(struct loop *loop, const struct ssh_params *params,
                                const struct ssh_ops *its_ops, void *data);
 void __wrap_ssh_free(struct ssh *ssh);
+int64_t __wrap_now_mono_ms(void);
+
+int64_t __wrap_now_mono_ms(void)
+{
+    return clock_ms;
+}
 
 void __wrap_timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms)
 {
@@ -31,7 +39,10 @@ void __wrap_timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms
 struct ssh *__wrap_ssh_connect(struct loop *loop, const struct ssh_params *params,
                                const struct ssh_ops *its_ops, void *data)
 {
-    (void)params, (void)data;
+    const struct actor_node *node = data;
+    (void)params;
+    login_count++;
+    urgent_count += node->duty == DUTY_ADDRESSES;
     ops = its_ops;
     loop_stop(loop);
     return (struct ssh *)&actor;
@@ -79,11 +90,53 @@ START_TEST(a_refused_login_is_not_repeated_at_once)
 }
 END_TEST
 
+enum { CROWD = 100, URGENT = NODE_LOGINS_MAX + 3 };
+
+static void adopt_crowd(void)
+{
+    static struct identity identity = {.key_size = 1};
+    char names[CROWD][8];
+    Ephor__Node all[CROWD], *nodes[CROWD];
+    Ephor__Policy policy = EPHOR__POLICY__INIT;
+    for (size_t i = 0; i < CROWD; i++) {
+        ephor__node__init(nodes[i] = &all[i]);
+        text_format(names[i], sizeof(names[i]), "n%zu", i);
+        all[i].name = names[i];
+    }
+    policy.nodes = nodes;
+    policy.n_nodes = CROWD;
+    actor = (struct actor){.loop = loop_new(), .identities = &identity};
+    nodes_adopt(&actor, &policy);
+    for (struct actor_node *node = actor.nodes; node != NULL; node = node->next)
+        node_add_duty(node, node->number >= CROWD - URGENT ? DUTY_ADDRESSES : DUTY_NONE);
+}
+
+/* No node ever answers. */
+START_TEST(logins_are_limited_and_nodes_with_addresses_go_first)
+{
+    login_count = urgent_count = 0;
+    adopt_crowd();
+    loop_run(actor.loop);
+    ck_assert_uint_eq(login_count, NODE_LOGINS_MAX);
+    ck_assert_uint_eq(urgent_count, NODE_LOGINS_MAX);
+    while (login_count < CROWD) {
+        size_t before = login_count;
+        clock_ms += NODE_BACK_OFF_MIN_MS;
+        loop_run(actor.loop);
+        ck_assert_uint_eq(urgent_count, URGENT);
+        ck_assert_uint_le(login_count - before, NODE_PLAIN_LOGINS_MAX);
+    }
+    nodes_close(&actor);
+    loop_free(actor.loop);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("node_login");
     TCase *all = tcase_create("all");
     tcase_add_test(all, a_refused_login_is_not_repeated_at_once);
+    tcase_add_test(all, logins_are_limited_and_nodes_with_addresses_go_first);
     suite_add_tcase(suite, all);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
