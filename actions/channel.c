@@ -5,10 +5,14 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/exec.h"
 
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { OTHER_SHELL = 99 };
+enum {
+    OTHER_SHELL = 99,
+    QUOTED_MAX = 32000, /* bytes of a program in a command; an SSH packet has at most 35,000 */
+};
 
 struct channel {
     const struct channel_ops *ops;
@@ -139,31 +143,56 @@ static bool open_local(struct channel *channel, struct loop *loop, const char *n
     return exec_start(&channel->exec, loop, &params, NULL, NULL) == ERR_OK;
 }
 
-/* exec /bin/sh -c 'PROGRAM' NAME: constant text, quoted for the login shell of the node. That of
- * csh would run lines of the program as its own; it alone always has a variable "shell". */
-static char *make_command(const char *name, const char *program)
+/* Appends the text as one word of a shell, with `newline` in place of its line breaks. Stops when
+ * the buffer has `size_max` bytes, and returns the rest of the text. */
+static const char *append_quoted(struct buf *buf, const char *text, const char *newline,
+                                 size_t size_max)
 {
-    struct buf command;
-    buf_init(&command, 64 << 10);
-    buf_format(&command, "test -n \"$shell\" && exec /bin/sh -c \"exit %d\"\nexec /bin/sh -c '",
-               OTHER_SHELL);
-    for (const char *s = program; *s != '\0'; s++) {
-        if (*s == '\'')
-            buf_text(&command, "'\\''");
+    buf_text(buf, "'");
+    for (; *text != '\0' && buf->size < size_max; text++) {
+        if (*text == '\'')
+            buf_text(buf, "'\\''");
+        else if (*text == '\n')
+            buf_text(buf, newline);
         else
-            buf_append(&command, s, 1);
+            buf_append(buf, text, 1);
     }
-    buf_format(&command, "' %s", name);
-    if (command.failed) {
+    buf_text(buf, "'");
+    return text;
+}
+
+/* exec /bin/sh -c 'PROGRAM' NAME: constant text, quoted for the login shell of the node. That of
+ * csh would run lines of the program as its own; it alone always has a variable "shell".
+ *
+ * What does not fit into the command becomes its first `input`: one line, and then a full stop. A
+ * gate skips that input when it sees 'eval "$p"'. The gates of the first release take it for two
+ * unknown lines, which is harmless in the lease protocol, and only its program is so long. */
+static char *make_command(const char *name, const char *program, struct buf *input)
+{
+    static const char join[] = "n=\"\n\"; read -r p && read -r _ || exit; eval \"p=\\$1$p\"; "
+                               "set --; eval \"$p\"";
+    struct buf command, front;
+    buf_init(&command, 64 << 10);
+    buf_init(&front, 64 << 10);
+    const char *rest = append_quoted(&front, program, "\n", QUOTED_MAX);
+    buf_format(&command, "test -n \"$shell\" && exec /bin/sh -c \"exit %d\"\nexec /bin/sh -c ",
+               OTHER_SHELL);
+    if (*rest != '\0') {
+        buf_format(&command, "'%s' %s ", join, name);
+        append_quoted(input, rest, "'$n'", SIZE_MAX);
+        buf_text(input, "\n.\n");
+    }
+    buf_format(&command, "%s %s", buf_string(&front), name);
+    if (command.failed || front.failed || input->failed)
         buf_close(&command);
-        return NULL;
-    }
-    return command.data; /* plain malloc memory */
+    buf_close(&front);
+    return command.data; /* plain malloc memory, or NULL */
 }
 
 /* A command that all shells read alike. The program follows on standard input, up to a line with a
  * full stop; the shell reads that byte by byte, and leaves the rest to the program. */
-static char *make_short_command(const char *name, bool uses_sudo)
+static char *make_short_command(const char *name, const char *program, bool uses_sudo,
+                                struct buf *input)
 {
     struct buf command;
     buf_init(&command, 1024);
@@ -171,25 +200,26 @@ static char *make_short_command(const char *name, bool uses_sudo)
     buf_text(&command, "/bin/sh -c 'n=$(printf \"\\n.\"); n=${n%.}; p=; while IFS= read -r l; do "
                        "case $l in .) break;; esac; p=$p$l$n; done; eval \"$p\"' ");
     buf_text(&command, name);
+    buf_format(input, "%s.\n", program);
     return command.data;
 }
 
 static bool open_ssh(struct channel *channel)
 {
     static const struct ssh_channel_ops ops = {on_ssh_output, on_ssh_end};
-    char *command = channel->is_short
-                        ? make_short_command(channel->name, ssh_uses_sudo(channel->session))
-                        : make_command(channel->name, channel->program);
+    struct buf input;
+    buf_init(&input, SSH_INPUT_MAX);
+    char *command = channel->is_short ? make_short_command(channel->name, channel->program,
+                                                           ssh_uses_sudo(channel->session), &input)
+                                      : make_command(channel->name, channel->program, &input);
     channel->ssh = command == NULL ? NULL : ssh_exec(channel->session, command, &ops, channel);
-    free(command);
-    if (channel->ssh == NULL)
-        return false;
-    if (channel->is_short) {
-        ssh_write(channel->ssh, channel->program, strlen(channel->program));
-        ssh_write(channel->ssh, ".\n", 2);
+    if (channel->ssh != NULL) {
+        ssh_write(channel->ssh, buf_string(&input), input.size);
+        ssh_write(channel->ssh, buf_string(&channel->sent), channel->sent.size);
     }
-    ssh_write(channel->ssh, buf_string(&channel->sent), channel->sent.size);
-    return true;
+    free(command);
+    buf_close(&input);
+    return channel->ssh != NULL;
 }
 
 struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *name,
