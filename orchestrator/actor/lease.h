@@ -42,6 +42,7 @@ bool node_takes_address(const struct actor_node *node);     /* does it take one 
 
 /* ---- lease_reply.c */
 void lease_reply_parse(struct actor_node *node, const char *line);
+bool lease_can_repeat(const struct actor_node *node); /* Does it know the line "repeat"? */
 
 /* HOLD, RELEASE: the node's part is done, with this result. */
 struct outcomes;

@@ -186,13 +186,20 @@ static bool read_held(struct actor_node *node, char *rest, bool is_same)
     return true;
 }
 
-/* nft|- [ephor-node] [WHY-NOT] */
+bool lease_can_repeat(const struct actor_node *node)
+{
+    return node->has_program || node->shell_repeats;
+}
+
+/* nft|- [ephor-node|repeat] [WHY-NOT] */
 static void read_guard(struct actor_node *node, const char *guard, const char *why)
 {
-    static const char program[] = "ephor-node";
-    node->has_program = why != NULL && text_starts_with(why, program);
-    if (node->has_program)
-        why += strlen(program) + strspn(why + strlen(program), " ");
+    node->has_program = why != NULL && text_starts_with(why, "ephor-node");
+    node->shell_repeats = why != NULL && strcmp(why, "repeat") == 0;
+    if (lease_can_repeat(node)) {
+        why += strcspn(why, " ");
+        why += strspn(why, " ");
+    }
     bool can = strcmp(guard, "nft") == 0;
     node->guard = can ? EPHOR__GUARD__GUARD_NFT : EPHOR__GUARD__GUARD_NONE;
     text_copy(node->guard_text, sizeof(node->guard_text), why == NULL ? "" : why);
@@ -391,7 +398,7 @@ void lease_reply_parse(struct actor_node *node, const char *line)
     if (text_starts_with(copy, "held "))
         is_good = read_held(node, copy + 5, false);
     else if (text_starts_with(copy, "same "))
-        is_good = node->has_program && node->has_held && read_held(node, copy + 5, true);
+        is_good = lease_can_repeat(node) && node->has_held && read_held(node, copy + 5, true);
     else if (text_starts_with(copy, "ready "))
         is_good = node->phase == NODE_OPENING && read_clock(node, copy + 6);
     else if (text_starts_with(copy, "clock "))

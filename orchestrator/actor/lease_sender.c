@@ -33,6 +33,7 @@ enum {
     DOUBTED_SILENT_MS = 400, /* ... that the leader cannot work on */
     DOUBTED_MS = 300,        /* between questions to such a node */
     SILENT_MS = 1000, /* one that holds nothing, without an answer for longer: it is cut off */
+    SHELL_ADDRESS_US = 500, /* what each address may add to an answer of the shell loop */
     CAP_SLACK_CS = 10,
     UNABLE_AGAIN_MS = 500, /* a node that cannot have an address is not asked with every line */
     LEASE_DEFAULT_MS = 3000,
@@ -163,6 +164,10 @@ static int64_t silent_max_ms(const struct actor_node *node)
     if (node->phase == NODE_WARM)
         return node->is_doubted ? DOUBTED_SILENT_MS : WARM_SILENT_MS;
     int64_t max_ms = lease_of(node) == 0 ? SILENT_MS : lease_silent_ms(lease_of(node));
+    if (!node->has_program && max_ms < SILENT_MS) {
+        max_ms += (int64_t)node->held_count * SHELL_ADDRESS_US / 1000;
+        max_ms = max_ms < SILENT_MS ? max_ms : SILENT_MS;
+    }
     return (node_takes_address(node) && max_ms < SILENT_MS ? SILENT_MS : max_ms) << node->slow;
 }
 
@@ -320,7 +325,8 @@ static void send_hold(struct actor_node *node, bool is_short)
                    lease_until_cs(node->uptime_cs, bare_ms));
     } else {
         compose_hold(node, node->uptime_cs, is_short, &text);
-        keep_base(node, note_hold(node, is_short) && node->has_program ? buf_string(&text) : NULL);
+        bool is_base = note_hold(node, is_short) && lease_can_repeat(node);
+        keep_base(node, is_base ? buf_string(&text) : NULL);
         buf_format(&line, "hold %" PRIu64 " %s", node->seq, buf_string(&text));
     }
     send_line(node, buf_string(&line));

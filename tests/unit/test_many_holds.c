@@ -30,7 +30,11 @@ static void hold_steadily(const char *ready)
 
 START_TEST(test_an_unchanged_line_is_repeated_with_a_new_date)
 {
-    hold_steadily(_i == 0 ? "nft ephor-node" : "- ephor-node the kernel lacks nftables");
+    static const char *const ready[] = {"nft ephor-node", "- ephor-node the kernel lacks nftables",
+                                        "nft repeat"};
+    hold_steadily(ready[_i]);
+    ck_assert_int_eq(node.has_program, _i < 2);
+    ck_assert_str_eq(node.guard_text, _i == 1 ? "the kernel lacks nftables" : "");
     node.uptime_cs = 5060;
     beat();
     wait_sent("repeat 3 7 b1 2 5360\n");
@@ -42,11 +46,24 @@ START_TEST(test_an_unchanged_line_is_repeated_with_a_new_date)
 }
 END_TEST
 
-START_TEST(test_the_shell_gets_every_line_in_full)
+START_TEST(test_an_older_shell_gets_every_line_in_full)
 {
     hold_steadily(_i == 0 ? "nft" : "- nft is not installed");
     beat();
     wait_sent("hold 3 7 b1 5300 310 =10.0.0.1@eth0\n");
+    close_lease();
+}
+END_TEST
+
+START_TEST(test_a_shell_with_many_addresses_may_answer_later)
+{
+    open_lease();
+    pending.is_held = true;
+    pending.lease_ms = 1000;
+    node.has_program = _i == 0;
+    node.held_count = _i == 1 ? 1 : 5000;
+    node.sent_ms = now_mono_ms() - (_i == 2 ? 1001 : lease_silent_ms(1000) + 10);
+    ck_assert_int_eq(lease_sender_is_silent(&node), _i < 3);
     close_lease();
 }
 END_TEST
@@ -110,7 +127,7 @@ START_TEST(test_same_stands_for_the_addresses_of_the_last_held)
 END_TEST
 
 /* ONE-HOLDER: it would confirm every release. */
-START_TEST(test_same_is_refused_without_a_held_or_from_the_shell)
+START_TEST(test_same_is_refused_without_a_held_or_from_an_older_shell)
 {
     open_lease();
     node.retry = timer_new(actor.loop, on_beat, NULL);
@@ -246,13 +263,14 @@ int main(void)
     Suite *suite = suite_create("many holds");
     TCase *all = tcase_create("all");
     tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_loop_test(all, test_an_unchanged_line_is_repeated_with_a_new_date, 0, 2);
-    tcase_add_loop_test(all, test_the_shell_gets_every_line_in_full, 0, 2);
+    tcase_add_loop_test(all, test_an_unchanged_line_is_repeated_with_a_new_date, 0, 3);
+    tcase_add_loop_test(all, test_an_older_shell_gets_every_line_in_full, 0, 2);
+    tcase_add_loop_test(all, test_a_shell_with_many_addresses_may_answer_later, 0, 4);
     tcase_add_loop_test(all, test_a_change_is_sent_in_full, 0, 6);
     tcase_add_loop_test(all, test_a_line_that_acquires_or_releases_is_not_repeated, 0, 2);
     tcase_add_test(all, test_a_repeated_line_is_a_promise);
     tcase_add_test(all, test_same_stands_for_the_addresses_of_the_last_held);
-    tcase_add_loop_test(all, test_same_is_refused_without_a_held_or_from_the_shell, 0, 2);
+    tcase_add_loop_test(all, test_same_is_refused_without_a_held_or_from_an_older_shell, 0, 2);
     tcase_add_test(all, test_one_line_names_a_thousand_addresses);
     tcase_add_test(all, test_what_does_not_fit_into_a_line_is_not_what_is_held);
     tcase_add_loop_test(all, test_outcomes_share_facts_if_all_controllers_know_that, 0, 2);
