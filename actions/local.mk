@@ -3,22 +3,22 @@ noinst_LIBRARIES += libactions.a
 libactions_a_SOURCES = actions/channel.c actions/channel.h
 nodist_libactions_a_SOURCES = actions/programs.c actions/gate.c
 CLEANFILES += actions/programs.c actions/gate.c actions/gate
-EXTRA_DIST += actions/scripts/memory.sh actions/scripts/neighbours.sh actions/scripts/lease.sh \
-	actions/scripts/agent.sh actions/scripts/order.sh actions/scripts/ready.sh actions/scripts/check.sh actions/scripts/gate.sh \
-	actions/scripts/roll.sh actions/scripts/renew.sh actions/scripts/copy.sh actions/scripts/watch.sh
+SHELL_PARTS = actions/scripts/memory.sh actions/scripts/lists.sh actions/scripts/leader.sh \
+	actions/scripts/addresses.sh actions/scripts/guard.sh actions/scripts/neighbours.sh actions/scripts/hold.sh \
+	actions/scripts/renew.sh actions/scripts/lease.sh actions/scripts/agent.sh actions/scripts/order.sh \
+	actions/scripts/ready.sh actions/scripts/check.sh actions/scripts/roll.sh actions/scripts/copy.sh \
+	actions/scripts/watch.sh
+EXTRA_DIST += $(SHELL_PARTS) actions/scripts/gate.sh
 
 # Lines of text as those of a C string; "?" because of trigraphs.
 C_LINES = -e 's/[\\"?]/\\&/g' -e 's/^/    "/' -e 's/$$/\\n"/'
 
 # The shell programs as C strings, without their comment lines: the name of each, then its files.
-actions/programs.c: $(top_srcdir)/actions/scripts/memory.sh $(top_srcdir)/actions/scripts/neighbours.sh \
-  $(top_srcdir)/actions/scripts/lease.sh $(top_srcdir)/actions/scripts/agent.sh \
-  $(top_srcdir)/actions/scripts/order.sh $(top_srcdir)/actions/scripts/ready.sh \
-  $(top_srcdir)/actions/scripts/check.sh $(top_srcdir)/actions/scripts/roll.sh \
-  $(top_srcdir)/actions/scripts/renew.sh $(top_srcdir)/actions/scripts/copy.sh $(top_srcdir)/actions/scripts/watch.sh
+actions/programs.c: $(SHELL_PARTS)
 	$(AM_V_GEN)$(MKDIR_P) actions && { \
 	  echo '#include "actions/channel.h"'; \
-	  for p in "lease memory neighbours renew lease" "order memory agent order" \
+	  for p in "lease memory lists leader addresses guard neighbours hold renew lease" \
+	    "order memory agent order" \
 	    "ready memory agent ready" "roll memory roll" \
 	    "check agent check" "copy copy" "watch memory watch"; do \
 	    set -- $$p; echo "const char channel_$${1}_program[] ="; shift; \
@@ -29,23 +29,13 @@ actions/programs.c: $(top_srcdir)/actions/scripts/memory.sh $(top_srcdir)/action
 	  done; } > $@.tmp && mv $@.tmp $@
 
 # The gate has them in it, and its comments: root of a node is to read what is installed there.
-actions/gate: $(top_srcdir)/actions/scripts/gate.sh $(top_srcdir)/actions/scripts/memory.sh \
-  $(top_srcdir)/actions/scripts/neighbours.sh $(top_srcdir)/actions/scripts/renew.sh \
-  $(top_srcdir)/actions/scripts/lease.sh $(top_srcdir)/actions/scripts/agent.sh \
-  $(top_srcdir)/actions/scripts/order.sh $(top_srcdir)/actions/scripts/ready.sh \
-  $(top_srcdir)/actions/scripts/check.sh $(top_srcdir)/actions/scripts/roll.sh $(top_srcdir)/actions/scripts/watch.sh
-	$(AM_V_GEN)$(MKDIR_P) actions && \
-	  sed -e '/@memory.sh@/{' -e 'r $(top_srcdir)/actions/scripts/memory.sh' -e 'd' -e '}' \
-	    -e '/@neighbours.sh@/{' -e 'r $(top_srcdir)/actions/scripts/neighbours.sh' -e 'd' -e '}' \
-	    -e '/@renew.sh@/{' -e 'r $(top_srcdir)/actions/scripts/renew.sh' -e 'd' -e '}' \
-	    -e '/@lease.sh@/{' -e 'r $(top_srcdir)/actions/scripts/lease.sh' -e 'd' -e '}' \
-	    -e '/@agent.sh@/{' -e 'r $(top_srcdir)/actions/scripts/agent.sh' -e 'd' -e '}' \
-	    -e '/@order.sh@/{' -e 'r $(top_srcdir)/actions/scripts/order.sh' -e 'd' -e '}' \
-	    -e '/@ready.sh@/{' -e 'r $(top_srcdir)/actions/scripts/ready.sh' -e 'd' -e '}' \
-	    -e '/@check.sh@/{' -e 'r $(top_srcdir)/actions/scripts/check.sh' -e 'd' -e '}' \
-	    -e '/@roll.sh@/{' -e 'r $(top_srcdir)/actions/scripts/roll.sh' -e 'd' -e '}' \
-	    -e '/@watch.sh@/{' -e 'r $(top_srcdir)/actions/scripts/watch.sh' -e 'd' -e '}' \
-	    $(top_srcdir)/actions/scripts/gate.sh >$@.tmp && chmod 755 $@.tmp && mv $@.tmp $@
+actions/gate: $(top_srcdir)/actions/scripts/gate.sh $(SHELL_PARTS)
+	$(AM_V_GEN)$(MKDIR_P) actions && set -- && \
+	  for path in $(SHELL_PARTS); do \
+	    file=$${path##*/}; \
+	    set -- "$$@" -e "/@$$file@/{" -e "r $(top_srcdir)/actions/scripts/$$file" -e d -e '}'; \
+	  done && \
+	  sed "$$@" $(top_srcdir)/actions/scripts/gate.sh >$@.tmp && chmod 755 $@.tmp && mv $@.tmp $@
 actions/gate.c: actions/gate
 	$(AM_V_GEN){ \
 	  echo '#include "actions/channel.h"'; \
@@ -58,10 +48,12 @@ TESTS += test_lease
 if !SANITIZE # they are shell
 TESTS += tests/actor/test_scripts.py tests/actor/test_gate.py tests/actor/test_ready.py \
 	tests/actor/test_check.py tests/actor/test_poor_nodes.py tests/actor/test_roll.py tests/actor/test_renew.py \
+	tests/actor/test_batches.py \
 	tests/actor/test_roll_recipe.py
 endif
 dist_check_SCRIPTS = tests/actor/test_scripts.py tests/actor/test_gate.py tests/actor/test_ready.py \
 	tests/actor/test_check.py tests/actor/test_poor_nodes.py tests/actor/test_roll.py tests/actor/test_renew.py \
+	tests/actor/test_batches.py \
 	tests/actor/test_roll_recipe.py
 test_lease_SOURCES = tests/unit/test_lease.c
 test_lease_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)

@@ -1,4 +1,4 @@
-/* The tables of the guard. They are the same as guard_rules and link_rules in lease.sh, which has
+/* The tables of the guard. They are the same as guard_rules and link_rules in guard.sh, which has
  * the reasons, so that either program can take over from the other one. Only the rules for shared
  * guards are added; without them those addresses are blocked. */
 #include "actions/node/system.h"

@@ -1,4 +1,4 @@
-/* The logic of ephor-node: the node's side of the lease protocol (doc/decisions/leases.md) as a
+/* The logic of ephor-node: the node's side of the lease protocol (actions/scripts/lease.sh) as a
  * step function without I/O, clock or allocation.
  *
  * holder_read_line and holder_wake return what the holder needs next. The caller does that, stores

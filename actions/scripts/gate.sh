@@ -30,7 +30,7 @@ if [ $# -eq 0 ]; then
     exec env -i HOME="$HOME" USER="$USER" LOGNAME="$LOGNAME" "$0" "$1"
 fi
 
-# ---- What is allowed -> $gate_lines: for each line of the file a ">" and then its words, each behind
+# ---- The commands that are allowed -> $gate_lines: for each a ">" and then its words, each behind
 # a newline and a blank; a * for further words stands behind a newline alone. No word that is asked
 # for can have a newline in it, so that none looks like anything else.
 
@@ -80,19 +80,36 @@ gate_judge() {
     esac
     return 1
 }
-# Read the file -> $gate_lines (empty: nothing is allowed), and what is wrong -> $gate_problem
+# Adds the valid $gate_line to what is allowed. The lease loop wants the addresses as one set; see lists.sh.
+gate_add() {
+    case $gate_line in
+    "$gate_nl address$gate_nl "*)
+        gate_line=${gate_line#"$gate_nl address$gate_nl "}
+        gate_addresses="$gate_addresses${gate_line%"$gate_nl "*}@${gate_line#*"$gate_nl "} "
+        ;;
+    *) gate_lines="$gate_lines$gate_line$gate_nl>" ;;
+    esac
+}
+# Reads the file -> $gate_lines (empty: nothing is allowed), $gate_addresses, and what is wrong -> $gate_problem.
+# A thousand lines take too long to parse for every lease, so that is done only when the text has changed.
+gate_lines='' gate_parsed=''
 gate_read() {
-    gate_lines='' gate_problem='' gate_number=0
-    gate_is_safe || return
-    gate_lines=$gate_nl'>'
-    while IFS= read -r gate_rest || [ -n "$gate_rest" ]; do
-        gate_number=$((gate_number + 1))
-        if gate_split && { [ -z "$gate_line" ] || gate_judge; }; then
-            gate_lines="$gate_lines$gate_line$gate_nl>"
-        elif [ -z "$gate_problem" ]; then
-            gate_problem="is wrong in line $gate_number: $gate_why"
-        fi
-    done <$gate_conf
+    if ! gate_is_safe; then gate_lines='' gate_addresses=' '; return 1; fi
+    gate_text=$(cat $gate_conf)
+    if [ -z "$gate_lines" ] || [ "$gate_text" != "$gate_parsed" ]; then
+        gate_lines=$gate_nl'>' gate_addresses=' ' gate_mistake='' gate_number=0 gate_parsed=$gate_text
+        while IFS= read -r gate_rest; do
+            gate_number=$((gate_number + 1))
+            if gate_split && { [ -z "$gate_line" ] || gate_judge; }; then
+                gate_add
+            elif [ -z "$gate_mistake" ]; then
+                gate_mistake="is wrong in line $gate_number: $gate_why"
+            fi
+        done <<EOF
+$gate_text
+EOF
+    fi
+    gate_problem=$gate_mistake
 }
 # Is the file root's, and nobody else's to write? If not -> $gate_problem
 gate_is_safe() {
@@ -111,6 +128,10 @@ gate_allows() {
         case $gate_lines in *"$gate_line$gate_nl*$gate_nl>"*) return 0 ;; esac
     done
     case $gate_lines in *"$gate_line$gate_nl>"*) return 0 ;; esac
+    gate_explain "$@"
+}
+# Why are these words not allowed? -> $why; it always fails.
+gate_explain() {
     why="this node's $gate_conf $gate_problem"
     [ -n "$gate_lines" ] || return 1
     why="this node's $gate_conf has no line:"
@@ -137,7 +158,8 @@ gate_read_once() {
 }
 allowed_address() { # ADDRESS INTERFACE
     gate_read_once
-    gate_allows address "$1" "$2"
+    case $1$2 in *[@$gate_blank]*) ;; *) case $gate_addresses in *" $1@$2 "*) return 0 ;; esac ;; esac
+    gate_explain address "$1" "$2"
 }
 allowed_command() { # WORD...
     gate_read
@@ -165,7 +187,12 @@ check)
 ephor-lease-1)
     gate_read
     [ -z "$gate_problem" ] || echo "error this node's $gate_conf $gate_problem"
+    @lists.sh@
+    @leader.sh@
+    @addresses.sh@
+    @guard.sh@
     @neighbours.sh@
+    @hold.sh@
     @renew.sh@
     @lease.sh@
     ;;

@@ -1,144 +1,344 @@
-# Functions of the lease loop (lease.sh) for what others on a link know: who has an address.
-# shellcheck disable=SC2154 # what is not set here is set there
+# Part of the lease loop (lease.sh): announces addresses, and probes whether another machine has them. Both take
+# too long for the loop, so they run in the background, for a limited number of addresses at a time.
+# shellcheck disable=SC2034,SC2086,SC2154 # The parts share their variables.
 
-# Does nobody else answer for it, as far as the node can tell? That takes a second, so that it is found
-# out beside the loop: a later line finds the answer in a file.
-is_vacant() { # ADDR@DEV, which is $addr $dev
-    file=$dir/asked.$1 since=0 answer=''
-    [ ! -r "$file" ] || read -r since answer <"$file"
-    case $since in ''|*[!0-9]*) since=0 ;; esac
-    now
-    if [ $((uptime - since)) -gt 500 ]; then # nobody has asked, or for somebody who is gone
-        { printf '%s\n' "$uptime asked" >"$file"; } 2>/dev/null ||
-            { say "unable $seq $1 cannot write $dir: is the disk full, or read-only?"; return 1; }
-        { ask_link >"$file.new"; mv "$file.new" "$file"; } >/dev/null 2>&1 9>&- &
-        return 1
-    fi
-    [ "$answer" != asked ] && has_time || return 1
-    : >"$file"
-    [ "$answer" != nobody ] || return 0
-    say "taken $1 $answer"
-    return 1
-}
-# The MAC by which the kernel knows neighbour $1 on $dev, unless somebody has set it -> $mac, or ""
-look_up_mac() {
-    found=$(ip $fam neigh show to "$1" dev "$dev") mac=''
-    case $found in
-    *PERMANENT*) ;;
-    *lladdr*) mac=${found#*lladdr }; mac=${mac%% *} ;;
-    esac
-}
-# Says "UPTIME MAC" of who answers for $addr, or "UPTIME nobody", also when that cannot be known. The
-# kernel asks, as for any neighbour.
-ask_link() {
-    router=$(ip $fam route show default dev "$dev")
-    router=${router#*via }; router=${router%% *}
-    # Unless it is known. An older ip, as in Debian 11, cannot; a packet does it, too.
-    [ -z "$router" ] || ip $fam neigh add "$router" dev "$dev" use || ping -q -c 1 -W 1 -I "$dev" "$router" >/dev/null &
-    ip $fam neigh flush to "$addr" dev "$dev"
-    ip $fam neigh add "$addr" dev "$dev" use || ping -q -c 1 -W 1 -I "$dev" "$addr" >/dev/null
-    sleep 1.2 || sleep 2 # it asks twice
-    look_up_mac "$addr"; who=${mac:-nobody}
-    # A router that answers for all there are (proxy ARP, clouds) has none of them.
-    case $router in ''|"$addr") ;; *) look_up_mac "$router"; [ "$who" != "$mac" ] || who=nobody ;; esac
-    now
-    say "$uptime $who"
+FEW=4            # So many addresses need no queue and no pacing.
+PROCESSES_MAX=48 # of arping or ping, in one background job
+
+# The job must not keep the lock. Without "exec", the shell would save a copy of its descriptor.
+in_background() { # COMMAND...
+    jobs >/dev/null 2>&1 # This makes the shell forget the jobs that have ended.
+    { exec >/dev/null 2>&1 9>&-; "$@"; } &
 }
 
-# It was taken just now, and held by another node before, so that nobody waits for an answer: who else has
-# it is found out beside the loop, and told with a later line. Not in the first second, which is for clients.
-ask_beside() { # $addr $dev
-    {
-        sleep 1
-        who=$(ask_link); who=${who#* }
-        [ "$who" = nobody ] || printf '%s\n' "$addr@$dev $who" >>"$dir/contested"
-    } >/dev/null 2>&1 9>&- &
+is_running() { # PID of a background job
+    jobs >/dev/null 2>&1
+    kill -0 "$1" 2>/dev/null
 }
-tell_contested() {
-    while read -r w who; do
-        case $ours in *" $w "*) say "contested $w $who" ;; esac
-    done <"$dir/contested"
-    : >"$dir/contested"
+
+# arping and ping send their packet at once, and then wait a second for answers that are not needed here.
+senders='' sender_count=0
+start_sender() { # COMMAND...
+    [ $sender_count -lt $PROCESSES_MAX ] || end_senders
+    "$@" &
+    senders="$senders $!" sender_count=$((sender_count + 1))
 }
-# Those through whom packets leave by $dev -> $routers. Some learn nothing from what is said to all, but do
-# from a question that is for them; an advertisement of IPv6 is for them, too.
-find_routers() {
-    routers='' found=$(ip -4 route show dev "$dev")
-    while [ $fam = -4 ]; do
-        case $found in *" via "*) found=${found#*" via "} ;; *) return ;; esac
-        case " $routers " in *" ${found%%[!0-9.]*} "*) ;; *) routers="$routers ${found%%[!0-9.]*}" ;; esac
+end_senders() {
+    sleep 0.1 || sleep 1
+    kill $senders
+    senders='' sender_count=0
+}
+
+# Calls "FUNCTION ADDRESS..." for each $dev and $family of the list.
+for_each_link() { # FUNCTION LIST
+    links=' '
+    for item in $2; do
+        split_item $item
+        case $links in *" $family/$dev "*) ;; *) links="$links$family/$dev " ;; esac
+    done
+    for link in $links; do
+        on_link=''
+        for item in $2; do
+            split_item $item
+            [ "$family/$dev" != "$link" ] || on_link="$on_link $addr"
+        done
+        family=${link%/*} dev=${link#*/}
+        $1 $on_link
     done
 }
-announce() { # ADDR@DEV
-    parse "$1" || { say "error malformed address $1"; return; }
-    look # late lines must not lead clients to a node that has lost the address
-    [ $there != ours ] || tell_all
-}
-# That $addr is on $dev. Both kinds of announcement at once: arping stays for a second after each, and
-# what is said so late may not be true any more.
-tell_all() {
-    [ $fam = -6 ] || [ -n "$arping" ] || find_arping
-    if [ $fam = -4 ] && [ "$arping" != none ]; then
-        tell_by_arping $arping
-    elif command -v perl >/dev/null 2>&1; then # every Debian has it
-        tell_by_perl >/dev/null 2>&1 9>&- &
-    else
-        tell_by_asking >/dev/null 2>&1 9>&- &
-    fi
-}
-# Several programs have this name. To that of Thomas Habets these options mean other things.
-arping=''
-find_arping() { # -> $arping, or "none"
-    arping=none
+
+# ---------------------------------------------------------------- announcing
+
+# Several programs are called arping. To that of Thomas Habets the options mean other things.
+arping='' has_perl=''
+find_announcers() { # -> $arping, or "none"; $has_perl; how many addresses one job announces: $announce_max
+    [ -z "$arping" ] || return 0
+    arping=none announce_max=16
     case $(arping -V 2>&1) in
     *iputils* | *BusyBox*) arping=arping ;;
     *) ! busybox arping --help >/dev/null 2>&1 || arping="busybox arping" ;;
     esac
+    ! command -v perl >/dev/null 2>&1 || has_perl=yes announce_max=$ACQUIRE_MAX
 }
-tell_by_arping() { # the command
-    "$@" -q -c 1 -A -I "$dev" "$addr" >/dev/null 2>&1 9>&- &
-    "$@" -q -c 1 -U -I "$dev" "$addr" >/dev/null 2>&1 9>&- &
-    {
-        find_routers
-        for router in $routers; do "$@" -q -c 1 -w 1 -s "$addr" -I "$dev" "$router" & done
-    } >/dev/null 2>&1 9>&- &
+
+# Some routers ignore broadcast announcements, but learn from an ARP request for their own address.
+find_routers() { # $dev $family -> $routers
+    routers=''
+    [ $family = -4 ] || return 0
+    previous=''
+    for word in $("$ip" -4 route show dev "$dev"); do
+        case $previous/$word in
+        via/*[!0-9.]*) ;;
+        via/*) case "$routers " in *" $word "*) ;; *) routers="$routers $word" ;; esac ;;
+        esac
+        previous=$word
+    done
 }
-# What arping sends, and for IPv6 what no command does: an advertisement to all that overrides what they
-# know. It says whether this node routes, since who did not hear so would not use it as a router any more.
-tell_by_perl() {
-    found=$(ip -o link show dev "$dev")
+
+announce_by_arping() { # ADDRESS...
+    for addr; do
+        start_sender $arping -q -c 1 -A -I "$dev" $addr
+        start_sender $arping -q -c 1 -U -I "$dev" $addr
+    done
+    find_routers
+    for addr; do
+        for router in $routers; do start_sender $arping -q -c 1 -w 1 -s $addr -I "$dev" $router; done
+    done
+}
+
+# For IPv4 this sends what arping does. For IPv6 it sends an unsolicited advertisement (RFC 4861, 7.2.6), for
+# which there is no command. That has the router flag if the node forwards, or hosts would stop routing through it.
+# It pauses after every ten addresses, because switches limit the rate of these packets.
+announce_by_perl() { # ADDRESS...
+    found=$("$ip" -o link show dev "$dev")
     index=${found%%:*} mac=${found#*link/ether }; mac=${mac%% *}
-    routes=0; read -r routes <"/proc/sys/net/ipv6/conf/$dev/forwarding" # in dash its status is never 0 there
+    forwards=0; read -r forwards <"/proc/sys/net/ipv6/conf/$dev/forwarding"
     find_routers
     perl -MSocket=:all -e '
-        my ($addr, $index, $mac, $routes, @routers) = @ARGV;
+        my ($index, $mac, $forwards, $routers, @addresses) = @ARGV;
+        my ($arp, $count);
         $mac = pack "H12", $mac =~ s/://gr;
-        if ($addr =~ /:/) {
-            my ($ip, $all) = map { inet_pton AF_INET6, $_ } $addr, "ff02::1";
-            my $flags = $routes ? 0xa0000000 : 0x20000000;
-            socket my $s, AF_INET6, SOCK_RAW, 58;
-            setsockopt $s, 41, 18, pack "i", 255;
-            bind $s, pack_sockaddr_in6(0, $ip) or exit 1;
-            send $s, pack("CCnN", 136, 0, 0, $flags) . "$ip\2\1$mac", 0, pack_sockaddr_in6(0, $all, $index);
-        } else {
-            my $ip = inet_aton $addr;
-            my $all = pack "SnlSCCa8", 17, 0x806, $index, 1, 0, 6, "\xff" x 6;
-            socket my $s, 17, SOCK_DGRAM, unpack "S", pack "n", 0x806;
-            send $s, pack("nnCCn", 1, 0x800, 6, 4, $_) . "$mac$ip$mac$ip", 0, $all for 2, 1;
-            send $s, pack("nnCCn", 1, 0x800, 6, 4, 1) . $mac . $ip . "\0" x 6 . inet_aton($_), 0, $all
-                for @routers;
-        }' "$addr" "$index" "$mac" "$routes" $routers
+        for my $addr (@addresses) {
+            select undef, undef, undef, 0.01 if ++$count % 10 == 0;
+            if ($addr =~ /:/) {
+                my ($ip, $all) = map { inet_pton AF_INET6, $_ } $addr, "ff02::1";
+                my $flags = $forwards ? 0xa0000000 : 0x20000000;
+                socket my $s, AF_INET6, SOCK_RAW, 58;
+                setsockopt $s, 41, 18, pack "i", 255;
+                bind $s, pack_sockaddr_in6(0, $ip, $index) or next;
+                send $s, pack("CCnN", 136, 0, 0, $flags) . "$ip\2\1$mac", 0, pack_sockaddr_in6(0, $all, $index);
+            } else {
+                my $ip = inet_aton $addr;
+                my $all = pack "SnlSCCa8", 17, 0x806, $index, 1, 0, 6, "\xff" x 6;
+                $arp or socket $arp, 17, SOCK_DGRAM, 0;
+                send $arp, pack("nnCCn", 1, 0x800, 6, 4, $_) . "$mac$ip$mac$ip", 0, $all for 2, 1;
+                send $arp, pack("nnCCn", 1, 0x800, 6, 4, 1) . $mac . $ip . "\0" x 6 . inet_aton($_), 0, $all
+                    for split " ", $routers;
+            }
+        }' "$index" "$mac" "$forwards" "$routers" "$@"
 }
-# Who is asked for its MAC on behalf of $addr learns where that is. IPv4 asks all, here for an address
-# that nobody has (RFC 7600); IPv6 only the one whose address it is: those that are known here.
-tell_by_asking() {
-    if [ $fam = -4 ]; then
-        ping -r -q -c 1 -W 1 -I "$dev" -I "$addr" 192.0.0.8
+
+# A neighbour learns where an address is when the kernel asks for a MAC on behalf of that address. IPv4 asks all
+# neighbours, here for an address that no machine has (RFC 7600). IPv6 asks only one, so each known one is pinged.
+announce_by_ping() { # ADDRESS...
+    if [ $family = -4 ]; then
+        for addr; do start_sender ping -r -q -c 1 -W 1 -I "$dev" -I $addr 192.0.0.8; done
         return
     fi
-    ip -6 neigh show dev "$dev" | head -n 64 | while read -r who rest; do
-        ip -6 neigh flush to "$who" dev "$dev"
-        case $who in fe80:*) who=$who%$dev ;; esac
-        ping -q -c 1 -W 1 -I "$addr" "$who" &
+    neighbours=$("$ip" -6 neigh show dev "$dev" | head -n 64 | while read -r neighbour _; do say "$neighbour"; done)
+    for addr; do
+        [ $sender_count -eq 0 ] || end_senders # The next flush would cancel their questions.
+        for neighbour in $neighbours; do
+            "$ip" -6 neigh flush to $neighbour dev "$dev"
+            ! is_link_local $neighbour || neighbour=$neighbour%$dev
+            start_sender ping -q -c 1 -W 1 -I $addr $neighbour
+        done
     done
+}
+
+# arping starts faster than Perl, but needs several processes for each address.
+announce_on_link() { # ADDRESS...
+    if [ $family = -4 ] && [ "$arping" != none ] && { [ $announced_count -le $FEW ] || [ -z "$has_perl" ]; }; then
+        announce_by_arping "$@"
+    elif [ -n "$has_perl" ]; then
+        announce_by_perl "$@"
+    else
+        announce_by_ping "$@"
+    fi
+}
+
+announce() { # LIST
+    set -- $1
+    announced_count=$#
+    for_each_link announce_on_link "$*"
+    [ $announced_count -le $FEW ] || [ $sender_count -eq 0 ] || end_senders
+}
+
+# A late request must not lead clients to a node that has lost the address.
+announce_if_here() { # LIST
+    list_addresses && pick in "$1" "$ours" && announce "$picked"
+}
+
+announce_queue='' announcer=''
+ANNOUNCE_QUEUE_MAX=200000 # bytes; the leader repeats its request for an address that is not seen
+
+request_announcement() { # NAME
+    find_announcers
+    if [ $named_count -gt $FEW ]; then
+        [ ${#announce_queue} -gt $ANNOUNCE_QUEUE_MAX ] || announce_queue="$announce_queue $1/"
+    elif [ -n "$resident" ]; then
+        say "announce $1/" >&6
+    else
+        in_background announce_if_here "$1/"
+    fi
+}
+
+# The leader requests announcements for all of them later, so the first job need not be complete.
+announce_acquired() { # LIST
+    find_announcers
+    split_list $announce_max "$1"
+    in_background announce "$front"
+    announcer=$! contest_queue="$contest_queue $1"
+}
+
+# ---------------------------------------------------------------- probing
+
+PROBES_MAX=512 # addresses at a time. Each needs an entry in the neighbour table, which has 1024 by default.
+PROBE_BURST=64
+PROBE_VALID_CS=500
+
+find_default_router() { # $dev $family -> $router, or ""
+    router=$("$ip" $family route show default dev "$dev")
+    case $router in *"via "*) router=${router#*via }; router=${router%% *} ;; *) router='' ;; esac
+}
+
+# The ip of Debian 11 cannot make the kernel resolve an address. A packet has the same effect.
+resolve_by_ping() { # ADDRESS
+    start_sender ping -q -c 1 -W 1 -I "$dev" "$1"
+}
+
+# Entries that an operator has set prove nothing, and have to stay.
+list_neighbours() { # ADDRESS... -> their entries on $dev, as a list of ADDRESS/MAC or ADDRESS/ in $picked
+    entries=$("$ip" $family neigh show dev "$dev" | while read -r neighbour details; do
+        case $details in
+        *PERMANENT*) ;;
+        *"lladdr "*) details=${details#*lladdr }; say "$neighbour/${details%% *}" ;;
+        *) say "$neighbour/" ;;
+        esac
+    done)
+    pick in "$entries" " $* "
+}
+
+delete_neighbours() { # a list from list_neighbours
+    for entry in $1; do say "neigh del ${entry%/*} dev $dev"; done | "$ip" -force -batch -
+}
+
+# An entry from the time when another node had the address proves nothing either.
+resolve_on_link() { # ADDRESS...
+    find_default_router
+    [ -z "$router" ] || "$ip" $family neigh add "$router" dev "$dev" use || resolve_by_ping "$router"
+    list_neighbours "$@"
+    delete_neighbours "$picked"
+    back=$*
+    while [ -n "$back" ]; do
+        split_list $PROBE_BURST "$back"
+        commands=$(printf "neigh add %s dev $dev use\n" $front)
+        run_ip "$front" resolve_by_ping
+        [ -z "$back" ] || sleep 0.02
+    done
+}
+
+# A router that answers for all addresses (proxy ARP, clouds) has none of them.
+collect_answers_on_link() { # ADDRESS... -> appended to $answers
+    find_default_router
+    list_neighbours $router
+    router_mac=${picked#*/}
+    list_neighbours "$@"
+    for entry in $picked; do
+        mac=${entry#*/}
+        [ "$mac" != "$router_mac" ] || [ "${entry%/*}" = "$router" ] || continue
+        [ -z "$mac" ] || answers="$answers ${entry%/*}@$dev/$mac"
+    done
+    delete_neighbours "$picked" # The next probe needs the room.
+}
+
+# The kernel asks for the addresses as for any neighbour, twice in this time.
+probe() { # LIST -> $answers, a list of NAME/MAC
+    for_each_link resolve_on_link "$1"
+    sleep 1.2 || sleep 2
+    answers=''
+    for_each_link collect_answers_on_link "$1"
+}
+
+# ---- Before an address is acquired. Each job has one of these files, with the line "UPTIME asking NAME...", and
+# later the lines "UPTIME answered NAME..." and "NAME/MAC...".
+PROBE_FILES='1 2 3 4 5 6 7 8'
+
+probe_into_file() { # LIST FILE
+    probe "$1"
+    names_of "$1"
+    now
+    printf '%s\n' "$uptime answered$names" "$answers" >"$2.new" && mv "$2.new" "$2"
+}
+
+# Reports what other machines have, and adds the rest to $vacant.
+read_probes() { # -> the set $asking, and a $free_file
+    asking=' ' free_file=''
+    now
+    for number in $PROBE_FILES; do
+        file=$dir/probe.$controller.$number since=0 state='' answers=''
+        [ ! -s "$file" ] || { read -r since state asked; read -r answers; } <"$file"
+        case $since in '' | *[!0-9]*) since=0 ;; esac
+        [ $((uptime - since)) -le $PROBE_VALID_CS ] || state=''
+        [ "$state" != asking ] || { asking="$asking$asked "; continue; }
+        free_file=${free_file:-$file}
+        [ "$state" = answered ] || continue
+        : >"$file"
+        for item in $answers; do say "taken ${item%/*} ${item#*/}"; asking="$asking${item%/*} "; done
+        for name in $asked; do
+            case " $answers" in *" $name/"*) ;; *) vacant="$vacant$name " vacant_at=$uptime ;; esac
+        done
+    done
+}
+
+start_probe() { # LIST
+    set -- "$1" $asking
+    [ -n "$1" ] && [ -n "$free_file" ] && [ $# -le $PROBES_MAX ] || return 0
+    split_list $((PROBES_MAX + 1 - $#)) "$1"
+    names_of "$front"
+    if { say "$uptime asking$names" >"$free_file"; } 2>/dev/null; then
+        in_background probe_into_file "$front" "$free_file"
+    else
+        for name in $names; do say "unable $seq $name cannot write $dir: is the disk full, or read-only?"; done
+    fi
+}
+
+# Selects the items for which no other machine has answered, and starts a probe for those without a result.
+# $vacant keeps results for the next lines, because one line acquires only a batch.
+vacant_at=0
+pick_vacant() { # LIST -> $picked
+    [ -n "$1" ] || { vacant=' ' picked=''; return; }
+    now
+    [ $((uptime - vacant_at)) -le $PROBE_VALID_CS ] || vacant=' '
+    read_probes
+    pick out "$1" "$vacant$asking"
+    start_probe "$picked"
+    pick in "$1" "$vacant"
+    names_of "$picked"
+    vacant=$names
+}
+
+# ---- After an address was acquired. Clients do not wait for this probe, and the first second belongs to them.
+contest_queue='' contester=''
+
+find_contested() { # LIST
+    sleep 1
+    probe "$1"
+    for item in $answers; do say "${item%/*} ${item#*/}"; done >>"$dir/contested"
+}
+
+report_contested() {
+    [ -s "$dir/contested" ] || return 0
+    while read -r name mac; do
+        case $ours in *" $name "*) say "contested $name $mac" ;; esac
+    done <"$dir/contested"
+    : >"$dir/contested"
+}
+
+# After each answer: starts the next job of each queue, if the previous one has ended. The ID of a job that has
+# ended is forgotten at once, because another process may get it.
+run_queues() {
+    [ -z "$announcer" ] || is_running $announcer || announcer=''
+    [ -z "$contester" ] || is_running $contester || contester=''
+    if [ -n "$announce_queue" ] && [ -z "$announcer" ]; then
+        split_list $announce_max "$announce_queue"
+        in_background announce_if_here "$front"
+        announcer=$! announce_queue=$back
+    fi
+    if [ -n "$contest_queue" ] && [ -z "$contester" ]; then
+        pick in "$contest_queue" "$ours"
+        split_list $ACQUIRE_MAX "$picked"
+        contest_queue=$back
+        [ -z "$front" ] || { in_background find_contested "$front"; contester=$!; }
+    fi
 }

@@ -1,22 +1,20 @@
-# Functions of the lease loop (lease.sh) that renew short leases without starting a program. On a busy node
-# a start can take longer than such a lease lasts, and nft needs 20 ms more to end after a deletion.
-# After the line "resident" they handle those that only extend what the line before left; all others take the
-# lock. Leaders send it only when no controller of an earlier version is left, whose shell knows only the lock.
-# shellcheck disable=SC2034,SC2086,SC2154 # what is not set or used here is set or used there
+# Part of the lease loop (lease.sh): renews short leases without starting a program. On a busy node a start can
+# take longer than such a lease lasts, and nft needs 20 ms more to exit after a deletion.
+#
+# After the line "resident", a resident nft carries out the lines that only extend what the previous line left. All
+# others go to hold(), with the lock. Leaders send "resident" only when no controller of an earlier version is
+# left, whose shell knows only the lock.
+# shellcheck disable=SC2034,SC2086,SC2154 # The parts share their variables.
 
-UNSEEN_CS=190          # the address itself lives for 2 s at least
-RESIDENT_BYTES=4000000 # it keeps a history of its input, and is replaced after so much
+UNSEEN_CS=190          # A guarded address lives for at least 2 s after it was listed.
+RESIDENT_BYTES=4000000 # nft keeps a history of its input, so it is replaced after this much.
+RESIDENT_MAX=100       # addresses. More take longer than a short lease allows, whichever nft renews them.
 resident='' resident_bytes=0 uses_resident='' asked_at=0
-newline='
-'
 
-# Give the resident nft the commands $1 as one line, which is one transaction. It is silent about success:
-# the answer to a second line marks the end.
-resident_run() {
-    transaction='' problem='' old_ifs=$IFS IFS=$newline
-    for command in $1; do transaction="$transaction$command;"; done
-    IFS=$old_ifs resident_bytes=$((resident_bytes + ${#transaction}))
-    printf '%s\ndescribe meta mark\n' "$transaction" >&7
+# One line is one transaction. nft is silent about success, so the answer to a second line marks the end.
+resident_run() { # COMMANDS -> $problem
+    problem='' resident_bytes=$((resident_bytes + ${#1}))
+    printf '%s\ndescribe meta mark\n' "$1" >&7
     while read -r answer <&8; do
         case $answer in
         *datatype*) [ -z "$problem" ]; return ;;
@@ -26,6 +24,8 @@ resident_run() {
     resident='' problem="nft has ended"
     return 1
 }
+
+# Descriptor 6 leads to do_chores, 7 to nft, and 8 comes from nft.
 resident_start() {
     pipe=$dir/nft.$$ resident_bytes=0
     exec 6>&- 7>&- 8<&-
@@ -42,8 +42,8 @@ resident_start() {
     resident_run ""
 }
 
-# Instead of the lock: a shell says that it renews, and then checks that it has the word; one that has taken
-# the word waits until no other says so. The process is the one that could still change the guard.
+# A file replaces the lock. A shell writes the process ID of its nft there, and then checks that it still leads.
+# A shell that has taken the lead waits until no such file names a running process.
 await_renewals() {
     set +f; set -- "$dir"/renewing.*; set -f
     now; await_until=$((uptime + 200))
@@ -52,83 +52,90 @@ await_renewals() {
             now; [ "$uptime" -lt "$await_until" ] || return 1
             sleep 0.01 2>/dev/null || sleep 1
         done
-        [ -z "$found" ] || remember "${file##*/}" "" # its number may be used again
+        [ -z "$found" ] || remember "${file##*/}" "" # The process ID may be used again.
     done
-}
-has_word() { # in epoch $e
-    look_for_claim
-    look_up_word
-    [ -z "$claimed" ] && [ "$epoch $who $which" = "$e $controller $session" ]
 }
 
-# What needs programs is left to a second shell; even a fork can take long.
+# ---------------------------------------------------------------- the second shell
+
+# What needs programs is left to a second shell, because even a fork can take long.
 do_chores() {
-    while read -r chore e asked_at rest; do
+    while read -r chore arguments; do
         case $chore in
-        announce) announce "$e" ;;
-        look) locked look_after $rest ;;
+        announce) find_announcers; in_background announce_if_here "$arguments" ;;
+        look) locked look_after $arguments ;;
         esac
-        jobs >/dev/null # which makes the shell forget those that ended
     done
 }
-# Once a second, with the lock: are the addresses still there
-# and allowed? Then their lifetimes are set. A line that took the lock meanwhile has cancelled that.
-look_after() { # the words of a line
+
+# Does the node have exactly the addresses that the line extends?
+has_only_extended() {
+    plan_extension
+    [ ${#ours} -eq ${#named} ] && [ "$extended" = "$extends" ]
+}
+
+# Checks once a second that the addresses are still there and allowed, and then sets their lifetimes. The file
+# "looked" has the result. A line that has taken the lock meanwhile cancels the request by clearing that file.
+look_after() { # EPOCH ASKED_AT UNTIL MOVED WORD...
+    line_epoch=$1 asked_at=$2 base_until=$3 moved_cs=$4; shift 4
     recall "looked.$controller"
-    [ "$found" = "asked $asked_at" ] && has_word || return 0
-    until=0
-    now; look_over "$@"
-    list_ours && settle
-    for word in "$@"; do may_hold "$word" || settled=''; done
-    [ -n "$settled" ] || { remember "looked.$controller" changed; return 0; }
-    now; kept=''
-    for word in "$@"; do kept="$kept ${word#?}"; done
-    [ "$uptime" -lt $((latest + LOOK_CS)) ] || return 0
-    set_guarded_lives
+    [ "$found" = "asked $asked_at" ] && is_leader || return 0
+    words=$* spare_s=0
+    parse_words
+    apply_gate
+    now; listed_at=$uptime
+    if [ -n "$is_filtered" ] || ! list_addresses || ! has_only_extended; then
+        remember "looked.$controller" changed
+        return
+    fi
+    now
+    [ "$uptime" -lt $((latest + moved_cs + LOOK_CS)) ] || return 0
+    set_lifetimes "$extends" :
     remember "looked.$controller" "unchanged $listed_at"
 }
-were_seen() { # recently, as $settled says?
+
+# ---------------------------------------------------------------- renewing
+
+were_seen_recently() {
     recall "looked.$controller"
-    case $found in "unchanged "*) listed_at=${found#* } ;; changed) settled=''; return 1 ;; esac
-    [ $((uptime - listed_at)) -lt $UNSEEN_CS ] && [ ! -s "$dir/contested" ]
+    case $found in
+    "unchanged "*) lifetimes_at=${found#* } ;;
+    changed) listed_for=''; return 1 ;;
+    esac
+    [ $((uptime - lifetimes_at)) -lt $UNSEEN_CS ] && [ ! -s "$dir/contested" ]
 }
 
-# Does the line only extend guarded leases, as the one before did? -> $extended
-only_extends() { # the words of a line
-    extended=''
-    [ $# -gt 0 ] && [ -n "$renewed" ] && [ "$opened" = ' ' ] || return 1
-    now
-    for word in "$@"; do
-        case $word in "~"*) parse_guarded "${word#?}" || return 1 ;; *) return 1 ;; esac
-        extended="$extended ${word#?}"
-    done
-    look_over "$@"
-    [ "$known" = "$settled" ] && [ $((latest - uptime)) -le "$cap" ]
+can_renew() {
+    [ -n "$resident" ] && [ -n "$has_own_rules" ] && [ -n "$is_listed" ] && [ "$opened" = ' ' ] || return 1
+    [ -n "$extends" ] && only_extends && [ $named_count -le $RESIDENT_MAX ] && [ "$named" = "$listed_for" ] || return 1
+    has_only_extended && check_dates && were_seen_recently
 }
-renew_unlocked() { # $extended
-    has_word || return 1
-    guard_extend && return 0
-    [ "$tries" -gt 1 ] || return 1
-    for word in $extended; do parse_guarded "$word" && guard_shut; done # they would end too late
+
+renew_unlocked() { # OWNED_GROUPS
+    is_leader || return 1
+    set_guards "$extended_groups" "$1" && return
+    [ $tries -eq 1 ] || shut_guards "$extended" # They would end too late.
     return 1
 }
+
 # Fails if the line is left to hold().
-renew() { # EPOCH BOOT UNTIL CAP words...
-    e=$1 b=$2 until=$3 cap=$4; shift 4
-    [ -n "$resident" ] && [ "$b" = "$boot" ] && only_extends "$@" && were_seen || return 1
-    remember "renewing.$controller" "$resident" || return 1
-    uses_resident=yes is_renewed=yes
-    renew_unlocked || is_renewed=''
+renew() {
+    can_renew && remember "renewing.$controller" "$resident" || return 1
+    due_groups='' spare_s=0 uses_resident=yes is_renewed=yes
+    if [ $((uptime - lifetimes_at)) -ge $LOOK_CS ] && [ $((uptime - asked_at)) -ge $LOOK_CS ]; then
+        due_groups=$extended_groups
+    fi
+    renew_unlocked "$due_groups" || is_renewed=''
     uses_resident=''
     remember "renewing.$controller" ""
     [ -n "$is_renewed" ] || return 1
-    now
-    say "held $seq $uptime $boot $epoch$ours"
-    if [ $((uptime - listed_at)) -ge $LOOK_CS ] && [ $((uptime - asked_at)) -ge $LOOK_CS ]; then
+    say_held
+    if [ -n "$due_groups" ]; then
         asked_at=$uptime
         remember "looked.$controller" "asked $asked_at"
-        say "look $e $asked_at $*" >&6
+        say "look $line_epoch $asked_at $base_until $moved_cs $words" >&6
     fi
+    run_queues
     [ $resident_bytes -lt $RESIDENT_BYTES ] || resident_start
     return 0
 }

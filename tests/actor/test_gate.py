@@ -122,13 +122,24 @@ def test_a_newer_controller_is_told_what_to_do(shell):
               len(text) < len(answer) + 120, text)
 
 
+def test_a_standby_acquires_by_the_newest_file(shell):
+    install(shell, "address 10.9.0.100 eth0")
+    p = lease(shell)
+    p.send(hold(1))
+    p.holds(1)
+    allow()
+    p.send(hold(2, "+10.9.0.100@eth0"))
+    p.holds(2)
+    p.close()
+
+
 def test_only_addresses_of_the_file_are_held(shell):
     install(shell, "address 10.9.0.100 eth0", "address fd00::5 eth0", "address 10.9.0.7 eth9")
     p = lease(shell)
     p.send(hold(1, "+10.9.0.100@eth0 +fd00::5@eth0 +10.9.0.7@eth0 +x@y@z "
                 f"^10.9.0.8@eth0/{uptime() + 1500}"))
-    for word, line in (("10.9.0.7@eth0", "address 10.9.0.7 eth0"),
-                       ("x@y@z", "address x@y y@z"), ("10.9.0.8@eth0", "address 10.9.0.8 eth0")):
+    claim(p.any_line() == "error malformed address +x@y@z", "a malformed word is not rejected")
+    for word, line in (("10.9.0.7@eth0", "address 10.9.0.7 eth0"), ("10.9.0.8@eth0", "address 10.9.0.8 eth0")):
         answer = p.any_line()
         claim(answer == f"forbidden 1 {word} this node's {CONF} has no line: {line}", answer)
     p.holds(1, "10.9.0.100@eth0", "fd00::5@eth0")

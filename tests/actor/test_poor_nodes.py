@@ -33,29 +33,39 @@ def test_a_slow_nft_costs_no_address_and_prolongs_none(shell):
         run_there(f"umount $(readlink -f /usr/sbin/nft) && rm {slow} {real}")
 
 
-def test_a_slow_node_takes_a_few_addresses_with_each_line(shell):
+def test_a_slow_node_acquires_one_batch_with_each_line(shell):
     """And answers in between, so that leases can be extended."""
     slow, real = f"{STATE}/slow-nft", f"{STATE}/real-nft"
     run_there(f"cp $(readlink -f /usr/sbin/nft) {real} && "
               f"printf '#!/bin/sh\\nsleep 0.1\\nexec {real} \"$@\"\\n' >{slow} && "
               f"chmod 755 {slow} && mount --bind {slow} $(readlink -f /usr/sbin/nft)")
     p = Program(shell, "lease.sh")
-    wanted = [f"10.9.0.{100 + i}@eth0" for i in range(10)]
+    wanted = [f"10.9.{1 + i // 200}.{1 + i % 200}@eth0" for i in range(300)]
     held = []
     for seq in (1, 2, 3):
         p.send(guarded(seq, 1, " ".join(("~" if word in held else "^") + word for word in wanted), **scripts.LONG))
         now = p.line(f"held {seq}").split()[5:]
-        claim(len(now) == min(len(held) + 4, 10) and set(held) <= set(now), f"{held}, then {now}")
+        claim(len(now) == min(len(held) + 128, 300) and set(held) <= set(now), f"{len(held)}, then {len(now)}")
         held = now
     p.close()
+
+
+def wrap_ip(wrapper, real, case):
+    """The branch of "case" sees the arguments of ip, and the commands of a batch."""
+    there = "$(readlink -f $(command -v ip))"
+    run_there(f"""cp {there} {real} && cat >{wrapper} <<'EOF' && chmod 755 {wrapper} && mount --bind {wrapper} {there}
+#!/bin/sh
+case $* in *-batch*) batch=$(cat) ;; esac
+case $*$batch in {case} ;; esac
+echo "$batch" | {real} "$@"
+EOF""")
 
 
 def test_a_slow_ip_prolongs_no_bare_address(shell):
     """The kernel counts from when it is told, and that is 4 s later."""
     slow, real = f"{STATE}/slow-ip", f"{STATE}/real-ip"
     there = "$(readlink -f $(command -v ip))"
-    run_there(f"cp {there} {real} && printf '#!/bin/sh\\ncase $* in *replace*) sleep 4 ;; esac\\n"
-              f"exec {real} \"$@\"\\n' >{slow} && chmod 755 {slow} && mount --bind {slow} {there}")
+    wrap_ip(slow, real, "*replace*) sleep 4")
     try:
         p = Program(shell, "lease.sh")
         p.send(hold(1, 1, "+10.9.0.100@eth0", left=290))
@@ -71,8 +81,7 @@ def test_an_older_ip_finds_the_router_too(shell):
     """That of Debian 11 has no "neigh add ... use". The router answers for everybody, and has no address of ours."""
     older, real = f"{STATE}/older-ip", f"{STATE}/real-ip"
     there = "$(readlink -f $(command -v ip))"
-    run_there(f"cp {there} {real} && printf '#!/bin/sh\\ncase $* in *\" use\") exit 255 ;; esac\\n"
-              f"exec {real} \"$@\"\\n' >{older} && chmod 755 {older} && mount --bind {older} {there}")
+    wrap_ip(older, real, '*" use"*) exit 255')
     scripts.make_peer()
     try:
         scripts.peer_has("10.9.0.100/32")

@@ -16,7 +16,8 @@ from outcome import Late, exit_status, in_time  # noqa: E402
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 NS = f"ephor-script-{os.getpid()}"
 STATE = "/run/ephor"
-PARTS = {"lease.sh": ["memory.sh", "neighbours.sh", "renew.sh", "lease.sh"],  # as in actions/local.mk
+PARTS = {"lease.sh": ["memory.sh", "lists.sh", "leader.sh", "addresses.sh", "guard.sh", "neighbours.sh", "hold.sh",
+                      "renew.sh", "lease.sh"],  # as in actions/local.mk
          "order.sh": ["memory.sh", "agent.sh", "order.sh"],
          "ready.sh": ["memory.sh", "agent.sh", "ready.sh"], "check.sh": ["agent.sh", "check.sh"]}
 BOOT = open("/proc/sys/kernel/random/boot_id", encoding="ascii").read().strip()
@@ -888,7 +889,7 @@ def test_another_arping_is_not_used(shell):
 def test_chains_have_no_reserved_names(shell):
     """nft 0.9.8 of Debian 11 refuses "in" and "out"; no keyword has a hyphen."""
     del shell
-    with open(os.path.join(TOP, "actions", "scripts", "lease.sh"), encoding="utf-8") as f:
+    with open(os.path.join(TOP, "actions", "scripts", "guard.sh"), encoding="utf-8") as f:
         names = re.findall(r"^ +chain (\S+) {", f.read(), re.MULTILINE)
     claim(names and all("-" in name for name in names), str(names))
 

@@ -84,7 +84,7 @@ bool channel_send(struct channel *channel, const char *line)
 {
     (void)channel;
     bool repeats = text_starts_with(line, "repeat ");
-    if (strlen(line) >= CHANNEL_LINE_MAX || (repeats && !world.node.has_program) ||
+    if (strlen(line) >= CHANNEL_LINE_MAX || (repeats && !lease_can_repeat(&world.node)) ||
         ((repeats || text_starts_with(line, "hold ")) && !world.may_act))
         abort();
     return true;

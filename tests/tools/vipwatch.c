@@ -8,7 +8,7 @@
  * One line of JSON for each change, and one for the whole at the end (SIGTERM, SIGINT, or the end
  * of standard input). Times are milliseconds of CLOCK_MONOTONIC.
  *
- * An address that nft guards there (actions/scripts/lease.sh) is had only while it is alive: behind
+ * An address that nft guards there (actions/scripts/guard.sh) is had only while it is alive: behind
  * a guard that is shut nobody sees it.
  *
  * Each node has its own netlink sockets, made in its namespace, so one thread asks all of them. Two
