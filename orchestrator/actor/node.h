@@ -17,6 +17,7 @@ struct inquiry { /* of questions to one node, whether its members are ready */
     struct channel *channel;
     struct verify *verify; /* of the member, after the node has found it ready; NULL: none runs */
     size_t member;         /* of the policy: who is asked about */
+    size_t address_count;  /* of the members that were asked about */
     int64_t due_ms;        /* the next one; in an open one, the answer; 0: not decided yet */
     bool is_open;          /* it goes on, with or without a channel */
     bool is_amiss;         /* some member was not ready */
@@ -120,6 +121,7 @@ struct actor_node {
     char claimed[TEXT_SIZE];    /* which other cluster it belongs to; "": none */
     uint64_t cluster;           /* that this channel was told of as ours */
     bool has_old_gate;          /* which does not know what a cluster is */
+    size_t address_count;       /* that it may have to hold, as readiness has counted them */
     unsigned chatter;           /* lines of this channel that are not of the protocol */
     struct inquiry inquiry;
     struct remote_checks remote_checks;
@@ -164,6 +166,7 @@ void node_report_up(struct actor_node *node);
 void node_frozen(struct actor_node *node, const char *text);  /* "": not any more */
 void node_claimed(struct actor_node *node, const char *text); /* "": it has no other cluster */
 void node_has_old_gate(struct actor_node *node);
+void node_note_address_count(struct actor_node *node, size_t count);
 void node_guardless(struct actor_node *node, const char *why);
 void nodes_report(struct actor *actor); /* again, which ones can be worked on */
 void node_send_status(struct actor_node *node);

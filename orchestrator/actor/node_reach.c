@@ -6,6 +6,7 @@
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/lease_times.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>
@@ -17,12 +18,31 @@ enum { TELL_AGAIN_MS = 5000 };
     "its gate checks no cluster and does not guard against clients there; update it: " \
     "ephorctl config gate --program"
 
+static bool needs_program(const struct actor_node *node)
+{
+    return !node->has_program && node->address_count > SHELL_ADDRESSES_MAX;
+}
+
+/* What the operator should improve on a node that works; "": nothing. */
+static void format_advice(const struct actor_node *node, char text[TEXT_SIZE])
+{
+    text[0] = '\0';
+    if (node->has_old_gate) /* Such a gate would not start ephor-node. */
+        text_copy(text, TEXT_SIZE, OLD_GATE);
+    else if (needs_program(node))
+        text_format(text, TEXT_SIZE,
+                    "it may hold %zu addresses, but the shell script suits up to %d; "
+                    "install ephor-node there",
+                    node->address_count, SHELL_ADDRESSES_MAX);
+}
+
 void node_send_status(struct actor_node *node)
 {
     Ephor__NodeChannel state = EPHOR__NODE_CHANNEL__INIT;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
-    char text[2 * TEXT_SIZE] = "connecting";
+    char text[2 * TEXT_SIZE] = "connecting", advice[TEXT_SIZE];
     const char *transport = node->is_local ? "local" : "ssh";
+    format_advice(node, advice);
     if (node->told == REACH_TOLD_DOWN)
         text_copy(text, sizeof(text), node->reported_text);
     else if (node->claimed[0] != '\0')
@@ -30,8 +50,7 @@ void node_send_status(struct actor_node *node)
     else if (node->phase == NODE_OPEN || node->phase == NODE_ASKING)
         text_format(text, sizeof(text), "%s%s%s%s%s", transport,
                     node->guard == EPHOR__GUARD__GUARD_NONE ? "; addresses are not guarded: " : "",
-                    node->guard_text, node->has_old_gate ? "; " : "",
-                    node->has_old_gate ? OLD_GATE : "");
+                    node->guard_text, advice[0] != '\0' ? "; " : "", advice);
     else if (node->phase == NODE_WARM)
         text_copy(text, sizeof(text), "standing by");
     state.node = node->name;
@@ -87,8 +106,8 @@ void node_report_up(struct actor_node *node)
         return;
     if (node->guard == EPHOR__GUARD__GUARD_NONE)
         text_format(text, sizeof(text), "leases on it are 3s or longer: %s", node->guard_text);
-    else if (node->has_old_gate)
-        text_copy(text, sizeof(text), OLD_GATE);
+    else
+        format_advice(node, text);
     node_report_reach(node, true, text);
 }
 
@@ -120,6 +139,17 @@ void node_has_old_gate(struct actor_node *node)
 {
     node->has_old_gate = true;
     if (node->phase < NODE_WARM)
+        return;
+    node->told = REACH_UNTOLD;
+    node_report_up(node);
+}
+
+/* The advice is part of the node's reachability, so it makes no member unfit. */
+void node_note_address_count(struct actor_node *node, size_t count)
+{
+    bool was_advised = needs_program(node), is_same = count == node->address_count;
+    node->address_count = count;
+    if (is_same || node->told != REACH_TOLD_UP || !(was_advised || needs_program(node)))
         return;
     node->told = REACH_UNTOLD;
     node_report_up(node);

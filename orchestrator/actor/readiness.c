@@ -133,6 +133,7 @@ static bool ask_member(struct actor_node *node)
     for (size_t i = 0; i < policy->n_vips && fits; i++) {
         if (policy->vips[i]->service != number)
             continue;
+        node->inquiry.address_count++;
         text_format(line, sizeof(line), "address %s %s", policy->vips[i]->address,
                     policy->vips[i]->interface);
         fits = channel_send(node->inquiry.channel, line);
@@ -155,6 +156,7 @@ static void go_on(struct actor_node *node, size_t member)
     node->inquiry.member = member;
     if (member == node->actor->member_count) {
         end_inquiry(node);
+        node_note_address_count(node, node->inquiry.address_count);
         return;
     }
     if (node->inquiry.channel == NULL)
@@ -333,6 +335,7 @@ static void run_node(struct actor_node *node)
     } else if (!outbox_has_ready(node->actor, node->name)) {
         inquiry->is_open = true;
         inquiry->is_amiss = false;
+        inquiry->address_count = 0;
         go_on(node, next_member(node, 0));
     }
 }

@@ -6,6 +6,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* A node with more addresses should have ephor-node. Beyond this number the shell loop needs more
+ * than one batch to renew the lifetimes of its addresses; doc/measurements.md has its costs. */
+enum { SHELL_ADDRESSES_MAX = 200 };
+
 /* E: how late the end of a lease may be. The kernel removes an address up to seconds late; what an
  * nft guard holds ends to the millisecond, but for the time that it took to tell the kernel. */
 int64_t lease_margin_ms(int64_t lease_ms, bool is_guarded);

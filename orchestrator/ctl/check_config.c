@@ -1,11 +1,13 @@
 /* ephorctl config check: every error of a configuration file, without a daemon. */
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/profile.h"
+#include "orchestrator/core/lease_times.h"
 #include "orchestrator/ctl/failures/failures.h"
 #include "orchestrator/status/notify/delivery.h"
 #include "orchestrator/sys/ping.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static const char *requirements_of(const struct conf *conf)
@@ -81,6 +83,41 @@ static void check_canaries(const struct conf *conf, struct conf_report *report)
     report->warning_count++;
 }
 
+/* The addresses that each node holds if it is the last member of its services; NULL: no memory. */
+static size_t *count_addresses(const Ephor__Policy *policy)
+{
+    size_t *by_node = calloc(policy->n_nodes + policy->n_services + 1, sizeof(by_node[0]));
+    if (by_node == NULL)
+        return NULL;
+    size_t *by_service = by_node + policy->n_nodes;
+    for (size_t i = 0; i < policy->n_vips; i++)
+        if (policy->vips[i]->service < policy->n_services)
+            by_service[policy->vips[i]->service]++;
+    for (size_t i = 0; i < policy->n_members; i++)
+        by_node[policy->members[i]->node] += by_service[policy->members[i]->service];
+    return by_node;
+}
+
+/* Only the daemon knows which nodes have ephor-node, so it does not log this warning. */
+static void check_address_counts(const struct conf *conf, struct conf_report *report)
+{
+    const Ephor__Policy *policy = conf_policy(conf);
+    size_t *counts = count_addresses(policy), fullest = 0, beyond = 0;
+    for (size_t i = 0; counts != NULL && i < policy->n_nodes; i++) {
+        beyond += counts[i] > SHELL_ADDRESSES_MAX;
+        fullest = counts[i] > counts[fullest] ? i : fullest;
+    }
+    if (beyond > 0) {
+        buf_format(&report->warnings,
+                   "warning: nodes.%s: may hold %zu addresses, but the shell script suits up to %d "
+                   "(nodes beyond that: %zu); install ephor-node there, unless 'ephorctl nodes' "
+                   "shows it already\n",
+                   policy->nodes[fullest]->name, counts[fullest], SHELL_ADDRESSES_MAX, beyond);
+        report->warning_count++;
+    }
+    free(counts);
+}
+
 static int check_failures(const struct ctl *ctl, const char *path, const struct conf *conf,
                           const struct conf_report *report)
 {
@@ -105,6 +142,7 @@ int check_config(const struct ctl *ctl)
     if (conf != NULL) {
         check_receivers(conf, &report);
         check_canaries(conf, &report);
+        check_address_counts(conf, &report);
     }
     bool analyses = conf != NULL && ctl->wants_failures;
     if (!analyses || !ctl->is_json)

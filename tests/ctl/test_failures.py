@@ -107,6 +107,19 @@ class Failures(unittest.TestCase):
             self.assertEqual(self.report()["start"], "healthy")
             self.assertLess(time.monotonic() - begin, 14)
 
+    def test_many_addresses_get_advice(self) -> None:
+        for count in (200, 201):
+            names = [f'"v{i}"' for i in range(count)]
+            self.write(service("web", "12", f"vips = [ {', '.join(names[:150])} ];") +
+                       service("mail", "23", f"vips = [ {', '.join(names[150:])} ];"))
+            with open(self.path, "a", encoding="utf-8") as file:
+                file.write("vips : {" + "".join(f'v{i} : {{ address = "198.51.100.{i + 1}"; interface = "eth0"; }};'
+                                                for i in range(count)) + "};")
+            done = self.ctl("check", self.path)
+            advice = "nodes.n2: may hold 201 addresses, but the shell script suits up to 200 (nodes beyond that: 1)"
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual([advice in done.stderr, "ephor-node" in done.stderr], [count > 200] * 2, done.stderr)
+
     def test_options_that_do_not_fit(self) -> None:
         for args in (("check", "--exit-code"), ("check", "--failures", "--no-failures"), ("diff", "--failures"),
                      ("history", "--time-limit", "1s"), ("check", "--failures", "--time-limit", "soon")):

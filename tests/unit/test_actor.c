@@ -220,6 +220,8 @@ END_TEST
 /* ---- readiness: a node that is this machine, asked with the real program */
 
 static Ephor__Service web = EPHOR__SERVICE__INIT;
+static Ephor__Vip *web_vips[SHELL_ADDRESSES_MAX + 1];
+static size_t web_vip_count;
 
 static void adopt_program(char *program)
 {
@@ -244,6 +246,8 @@ static void adopt_program(char *program)
     policy.n_services = 1;
     policy.members = members;
     policy.n_members = 2;
+    policy.vips = web_vips;
+    policy.n_vips = web_vip_count;
     ProtobufCBinaryData bytes = {.len = ephor__policy__get_packed_size(&policy)};
     bytes.data = malloc(bytes.len + 1);
     ephor__policy__pack(&policy, bytes.data);
@@ -356,6 +360,31 @@ START_TEST(test_readiness_is_told_when_it_changes)
 }
 END_TEST
 
+/* The advice is reported with the node's reachability, and never as a finding about a member. */
+START_TEST(test_readiness_recommends_the_program_for_many_addresses)
+{
+    Ephor__Vip vip = EPHOR__VIP__INIT;
+    vip.address = (char[]){"192.0.2.1"};
+    vip.interface = (char[]){"absent0"};
+    for (web_vip_count = 0; web_vip_count < SHELL_ADDRESSES_MAX + (_i > 0); web_vip_count++)
+        web_vips[web_vip_count] = &vip;
+    node.has_program = _i == 2;
+    node.guard = EPHOR__GUARD__GUARD_NFT;
+    node.told = REACH_TOLD_UP;
+    open_readiness("/bin/sh");
+    ck_assert_ptr_null(strstr(next_ready(), "ephor-node"));
+    ck_assert_int_eq(actor.reports->next != NULL, _i == 1);
+    if (_i == 1) {
+        const Ephor__Reach *reach = actor.reports->next->fact->reach;
+        ck_assert(reach->reachable);
+        ck_assert_str_eq(reach->text, "it may hold 201 addresses, but the shell script suits up to "
+                                      "200; install ephor-node there");
+    }
+    web_vip_count = 0;
+    readiness_adopt(&actor, NULL, NULL, 0);
+}
+END_TEST
+
 START_TEST(test_readiness_is_the_leaders_business)
 {
     open_readiness("/bin/sh");
@@ -416,6 +445,7 @@ int main(void)
     tcase_add_test(all, test_resource_agents_are_expected_to_know_their_role);
     tcase_add_test(all, test_a_node_tells_whether_its_members_are_ready);
     tcase_add_test(all, test_readiness_is_told_when_it_changes);
+    tcase_add_loop_test(all, test_readiness_recommends_the_program_for_many_addresses, 0, 3);
     tcase_add_test(all, test_readiness_is_the_leaders_business);
     tcase_add_test(all, test_nobody_connects_to_a_node_that_is_only_looked_at);
     suite_add_tcase(suite, all);
