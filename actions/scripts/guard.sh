@@ -176,10 +176,11 @@ was_in_time() { # since $begun
 
 # Lets GROUPS pass until their dates, and renews "owned" for the OWNED_GROUPS, whose lifetimes are set next.
 # After a failure a guard may be open for too long, so the caller has to repeat this or shut it.
-set_guards() { # GROUPS OWNED_GROUPS [create]
+set_guards() { # GROUPS OWNED_GROUPS [create [COMMANDS for the first transaction]]
     for tries in 1 2 3; do
         now
         begun=$uptime commands='' problem=''
+        [ $tries -gt 1 ] || commands=${4:-}
         for group in $1; do
             split_group $group
             left_cs=$((date + moved_cs - uptime - slow_cs))
@@ -203,9 +204,19 @@ open_guards() { # LIST -> $problem, which is empty if only time was lacking
     [ -n "$problem" ] && install_rules && set_guards "$groups" "$groups" create
 }
 
+# Selects the items that are among the elements, and whose dates are far enough ahead.
+pick_extensible() { # LIST ELEMENTS -> $picked
+    now
+    picked=''
+    for item in $1; do
+        [ $((${item#*/} + moved_cs - uptime - slow_cs)) -gt 0 ] || continue
+        case $2 in *" ${item%@*} "* | *" ${item%/*} "*) picked="$picked $item" ;; esac
+    done
+}
+
 # Selects the items that can still be extended. nft lists 'ADDRESS timeout ...' or '"DEVICE" . ADDRESS timeout ...'.
 pick_alive() { # LIST -> $picked
-    alive=' ' previous='' device='' picked=''
+    alive=' ' previous='' device=''
     for word in $({
         "$nft" list set inet ephor1 alive4
         "$nft" list set inet ephor1 alive6
@@ -217,11 +228,22 @@ pick_alive() { # LIST -> $picked
         esac
         previous=$word
     done
-    now
-    for item in $1; do
-        [ $((${item#*/} + moved_cs - uptime - slow_cs)) -gt 0 ] || continue
-        case $alive in *" ${item%@*} "* | *" ${item%/*} "*) picked="$picked $item" ;; esac
+    pick_extensible "$1" "$alive"
+}
+
+# ephor-node lets many guards share the timeout of one token; see actions/node/holder_share.c. If it has served the
+# previous leader, they get their own timeouts back. Deleting the token fails the transaction if it has expired.
+unshare_guards() { # LIST
+    shared=' '
+    for word in $({ "$nft" list set inet ephor1 shared4 && "$nft" list set inet ephor1 shared6; } 2>/dev/null); do
+        shared="$shared${word%,} "
     done
+    pick_extensible "$1" "$shared"
+    [ -n "$picked" ] || return 0
+    group_items "$picked" "$dates"
+    set_guards "$groups" '' create "delete element inet ephor1 alive4 { 0.0.0.0 };flush set inet ephor1 shared4;
+        delete element arp ephor1 alive4 { 0.0.0.0 };flush set arp ephor1 shared4;
+        delete element inet ephor1 alive6 { :: };flush set inet ephor1 shared6;"
 }
 
 # ---------------------------------------------------------------- shutting

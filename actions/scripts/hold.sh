@@ -144,6 +144,7 @@ pick_due_lifetimes() { # of $extended -> the list $due
 
 # One lease that has ended fails the transaction for all. The others are then extended without it.
 extend_survivors() {
+    unshare_guards "$extended"
     for _ in 1 2; do
         pick_alive "$extended"
         survivors=$picked

@@ -125,6 +125,22 @@ def answers(address):
     return "refused" in here(sys.executable, "-c", probe).stderr
 
 
+def test_the_shell_takes_over_shared_guards_unless_they_have_expired(node):
+    wanted = V4[:250] + V6[:1]
+    old, new = Program(node, "lease.sh"), Program(SH, "lease.sh", "c2")
+    acquire(old, wanted)
+    share(old, 300, wanted)
+    new.send(guarded(1, 2, words("~", wanted[1:]), **LONG))
+    new.holds(1, *wanted[1:])
+    claim(count_shared() == 0 and "0.0.0.0" not in alive() and alive().count("expires") == 250, alive())
+    share(old, 400, wanted[1:], 3)
+    here("nft", "delete element inet ephor1 alive4 { 0.0.0.0 }")
+    new.send(guarded(2, 4, words("~", wanted[1:]), **LONG))
+    new.holds(2)
+    old.close()
+    new.close()
+
+
 def test_many_guards_share_a_token(node):
     wanted = V4[:250] + V6[:1]
     old, new = Program(node, "lease.sh"), Program(node, "lease.sh", "c2")
