@@ -10,7 +10,7 @@
 enum {
     END = -1,
     OPEN_MIN_MS = 20,  /* With less left, an element may expire before it can be extended. */
-    SHARE_LEAST = 200, /* lease.sh cannot take over shared guards, but it holds fewer. */
+    SHARE_LEAST = 200, /* Earlier versions cannot take over shared guards, but hold fewer. */
 };
 
 static const char device_letters[] =
