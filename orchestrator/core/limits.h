@@ -79,8 +79,10 @@
  * it, with this much for the way of what they say, but not later than this after it was lost. */
 #define JUDGED_SLACK_MS 1000
 #define JUDGED_MAX_MS 60000
-/* A grant not confirmed in this time is taken back. */
+/* A grant not confirmed in this time is taken back. A node may be busy with all addresses of
+ * the policy, so each hundred of them adds a second, up to a limit. */
 #define ACQUIRE_MS 5000
+#define ACQUIRE_MORE_MAX_MS 20000
 /* At the beginning, wait this long for the first answers of all members. Checkers spread their
  * first runs over 10 s, which is all that earlier rules waited for. */
 #define PLACING_MS 15000

@@ -128,7 +128,9 @@ void vip_grant(struct core *core, struct vip *vip, int32_t node, struct effects 
 
 int64_t vip_acquire_ms(const struct core *core, const struct service *s)
 {
-    return ACQUIRE_MS + (int64_t)core_service_more(core, s)->provider_ms;
+    int64_t more_ms = core->rules < RULES_MANY_ADDRESSES ? 0 : core_vip_count(core) / 100 * 1000;
+    more_ms = more_ms < ACQUIRE_MORE_MAX_MS ? more_ms : ACQUIRE_MORE_MAX_MS;
+    return ACQUIRE_MS + more_ms + (int64_t)core_service_more(core, s)->provider_ms;
 }
 
 bool vip_may_put_back(const struct vip *vip, bool is_automatic)

@@ -156,6 +156,17 @@ START_TEST(test_rule_33_a_drain_takes_turns)
 }
 END_TEST
 
+START_TEST(test_many_addresses_have_more_time_to_be_acquired)
+{
+    bench_close(&b);
+    open_pair(RUN_EVERYWHERE);
+    bench_wait(&b, ACQUIRE_MS + 500);
+    ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_GRANTED);
+    bench_wait(&b, 500);
+    ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_RELEASING);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core busy");
@@ -163,6 +174,7 @@ int main(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, test_rule_33_services_wait_for_their_turn);
     tcase_add_loop_test(tcase, test_rule_33_a_drain_takes_turns, 0, 2);
+    tcase_add_test(tcase, test_many_addresses_have_more_time_to_be_acquired);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
