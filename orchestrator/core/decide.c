@@ -4,7 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/activity.h"
-#include "orchestrator/core/budget.h"
+#include "orchestrator/core/address_loss.h"
 #include "orchestrator/core/command_limit.h"
 #include "orchestrator/core/common_cause.h"
 #include "orchestrator/core/dependencies.h"
@@ -374,29 +374,6 @@ static void decide_drain(const struct core *core, int32_t service, struct rule_t
         settle_move(core, trace, d, RULE_DRAIN, best, _("its node is in maintenance"));
 }
 
-/* Rule 19: is the active node out of reach, and any lease there over? */
-static bool is_out_of_reach(const struct core *core, int32_t service, struct rule_trace *trace,
-                            struct decision *d)
-{
-    const struct service *s = core_service(core, service);
-    const struct node *node = core_node(core, core_member(core, s->active)->node);
-    int64_t patience_ms = 0;
-    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
-        if (vip_patience_ms(core, core_vip(core, i)) > patience_ms)
-            patience_ms = vip_patience_ms(core, core_vip(core, i));
-    if (node->fence == FENCE_DONE)
-        return true;
-    if (patience_ms == 0 || patience_ms == NEVER_MS || node->reach != REACH_DOWN)
-        return false;
-    if (core->at_ms < node->reach_since_ms + patience_ms) {
-        rule_wake(d, node->reach_since_ms + patience_ms);
-        rule_pass(trace, RULE_OUT_OF_REACH,
-                  "%s is unreachable, and its leases have not expired yet", node->name);
-        return false;
-    }
-    return true;
-}
-
 /* Is it where the one is that it belongs together with, as far as that is anywhere? */
 static bool is_with_head(const struct core *core, int32_t service)
 {
@@ -437,37 +414,12 @@ static bool is_stop_failed_still(const struct core *core, int32_t service, struc
     return true;
 }
 
-/* Rule 32: an address that the active member's node cannot have, for long enough; NONE. Each move
- * of late doubles the time: it may be that nobody can. */
-static int32_t denied_vip(const struct core *core, const struct service *s,
-                          struct rule_trace *trace, struct decision *d)
-{
-    const struct budget *moves = &core_service_more(core, s)->moves;
-    int64_t window_ms = service_settings(s)->moves_window_ms;
-    uint32_t used = budget_used(moves, core->at_ms, window_ms);
-    char wait[32];
-    for (int32_t i = s->vips; i != NONE && !s->is_observed; i = core_vip(core, i)->next) {
-        const struct vip *vip = core_vip(core, i);
-        int64_t due_ms = vip->denied_ms + ((int64_t)DENIED_MS << used);
-        if (vip->denied_ms == 0 || !vip->is_unable || vip->denied_term != core->term)
-            continue;
-        if (core->at_ms >= due_ms)
-            return i;
-        rule_wake(d, due_ms);
-        if (used > 0) /* one less, and it is due sooner */
-            rule_wake(d, moves->at_ms[used - 1] + window_ms);
-        rule_pass(trace, RULE_DENIED, "%s cannot acquire %s; the service leaves it in %s",
-                  member_node(core, s->active), vip->address, rule_time_left(core, due_ms, wait));
-    }
-    return NONE;
-}
-
 /* The service leaves with its head, if that has another place. */
 static bool decide_denied(const struct core *core, int32_t service, int32_t head,
                           struct rule_trace *trace, struct decision *d)
 {
     const struct service *s = core_service(core, service);
-    int32_t i = denied_vip(core, s, trace, d);
+    int32_t i = address_loss_denied_vip(core, s, trace, d);
     int32_t best = i == NONE ? NONE : fit_best(core, head, core_service(core, head)->active);
     char why[LINE_SIZE];
     if (i == NONE)
@@ -495,7 +447,7 @@ static bool decide_for_followers(const struct core *core, int32_t head, struct r
             core_member(core, s->active)->node != node)
             continue;
         const struct member *m = core_member(core, s->active);
-        bool is_out = is_out_of_reach(core, i, trace, d);
+        bool is_out = address_loss_is_certain(core, i, trace, d);
         if (!is_out && m->state != STATE_CRITICAL) {
             if (decide_denied(core, i, head, trace, d))
                 return true;
@@ -528,13 +480,13 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
     char text[TEXT_SIZE];
     if (decide_is_held(core, active->node, service, trace, d))
         return;
-    bool is_gone = core->rules >= RULES_SAFE && is_out_of_reach(core, service, NULL, d);
+    bool is_gone = core->rules >= RULES_SAFE && address_loss_is_certain(core, service, NULL, d);
     if (node->in_maintenance && !is_gone && dependency_head(core, service) == service) {
         decide_drain(core, service, trace, d);
         return;
     }
     rule_pass(trace, RULE_DRAIN, "%s is not in maintenance", node->name);
-    if (is_out_of_reach(core, service, trace, d)) {
+    if (address_loss_is_certain(core, service, trace, d)) {
         if (may_replace(core, service, trace, d))
             decide_failover(core, service, RULE_OUT_OF_REACH,
                             _("its addresses expired with their leases"), trace, d);

@@ -13,6 +13,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/budget.c orchestrator/core/budget.h \
 	orchestrator/core/command_limit.c orchestrator/core/command_limit.h \
 	orchestrator/core/core.c orchestrator/core/core.h \
+	orchestrator/core/address_loss.c orchestrator/core/address_loss.h \
 	orchestrator/core/decide.c orchestrator/core/decide.h \
 	orchestrator/core/decide_allowed.c \
 	orchestrator/core/decide_member.c \

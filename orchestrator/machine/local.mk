@@ -11,6 +11,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/history.c orchestrator/machine/history.h \
 	orchestrator/machine/hours.c orchestrator/machine/hours.h \
 	orchestrator/machine/machine.c orchestrator/machine/machine.h \
+	orchestrator/machine/machine_snapshot.c \
 	orchestrator/machine/moves.c orchestrator/machine/moves.h \
 	orchestrator/machine/policy_diff.c orchestrator/machine/policy_diff.h \
 	orchestrator/machine/policy_digest.c \

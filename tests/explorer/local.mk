@@ -31,7 +31,7 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/snapshot.c \
 	orchestrator/core/profile.c \
 	orchestrator/core/snapshot_whole.c orchestrator/core/target_node.c orchestrator/core/foreign_address.c \
-	orchestrator/core/command_limit.c orchestrator/core/move_limits.c \
+	orchestrator/core/address_loss.c orchestrator/core/command_limit.c orchestrator/core/move_limits.c \
 	orchestrator/core/spread.c orchestrator/core/stale.c orchestrator/core/step.c \
 	orchestrator/core/outage.c \
 	orchestrator/core/survey.c orchestrator/core/pause.c orchestrator/core/dependencies.c \
