@@ -228,7 +228,8 @@ static void on_peer(void *data, Ephor__Role role, uint32_t instance, int fd)
 static void on_beat(void *data)
 {
     struct actor *actor = data;
-    beat_note_lateness(actor);
+    if (beat_note_lateness(actor))
+        nodes_excuse(actor);
     lease_sender_lengthen(actor);
     lease_channel_check(actor);
     commands_run(actor);

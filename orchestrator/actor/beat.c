@@ -63,13 +63,12 @@ void beat_rest_if_idle(struct actor *actor)
     timer_start(actor->beat, actor->rest_until_ms - now_mono_ms(), 0);
 }
 
-void beat_note_lateness(struct actor *actor)
+bool beat_note_lateness(struct actor *actor)
 {
     int64_t now_ms = now_mono_ms(), late_ms = now_ms - actor->beat_ms - BEAT_MS;
-    if (!actor->is_resting && late_ms > LATE_MS)
-        nodes_excuse(actor);
     if (!actor->is_resting && actor->beat_ms > 0)
         short_lease_note_lateness(actor, late_ms);
     actor->beat_ms = now_ms;
     actor->rest_until_ms = now_ms + BEAT_REST_MS;
+    return !actor->is_resting && late_ms > LATE_MS;
 }

@@ -4,6 +4,8 @@
 #ifndef ACTOR_BEAT_H
 #define ACTOR_BEAT_H
 
+#include <stdbool.h>
+
 struct actor;
 
 enum { BEAT_MS = 50, BEAT_REST_MS = 1000 };
@@ -12,7 +14,7 @@ enum { BEAT_MS = 50, BEAT_REST_MS = 1000 };
 void beat_resume(struct actor *actor);
 void beat_rest_if_idle(struct actor *actor);
 
-/* The first step of a beat: nodes are not blamed for the time that this process did not run. */
-void beat_note_lateness(struct actor *actor);
+/* The first step of a beat. Returns whether it is so late that nodes must not be blamed. */
+bool beat_note_lateness(struct actor *actor);
 
 #endif

@@ -18,7 +18,8 @@ struct grant { /* when the lease that hold lines gave this address has certainly
 /* ---- lease_channel.c: of a ready session; check ends what is silent, and releases whose time is
  * over. */
 bool lease_channel_open(struct actor_node *node);
-void lease_channel_reopen(struct actor_node *node); /* in the same session */
+/* Replaces watch.sh by the lease loop, in the same session, if the node needs that now. */
+void lease_channel_upgrade(struct actor_node *node);
 void lease_channel_check(struct actor *actor);
 
 /* Report the releases whose leases have ended. Returns when the next one does, or INT64_MAX. */
@@ -39,10 +40,10 @@ void lease_sender_lengthen(struct actor *actor); /* short leases that may not be
 void lease_sender_doubt(struct actor_node *node, bool is_doubted);
 bool lease_sender_is_silent(const struct actor_node *node); /* for too long */
 bool node_takes_address(const struct actor_node *node);     /* does it take one now? */
+bool lease_can_repeat(const struct actor_node *node);       /* Does it know the line "repeat"? */
 
 /* ---- lease_reply.c */
 void lease_reply_parse(struct actor_node *node, const char *line);
-bool lease_can_repeat(const struct actor_node *node); /* Does it know the line "repeat"? */
 
 /* HOLD, RELEASE: the node's part is done, with this result. */
 struct outcomes;

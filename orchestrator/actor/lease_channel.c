@@ -23,10 +23,12 @@ static const char no_answer[] = "the lease channel does not answer";
 static void on_line(void *data, const char *line)
 {
     struct actor_node *node = data;
-    if (node->is_watched && strcmp(line, "led") == 0)
+    if (node->is_watched && strcmp(line, "led") == 0) {
         node_add_duty(node, DUTY_COMMANDS);
-    else
+        lease_channel_upgrade(node);
+    } else {
         lease_reply_parse(node, line);
+    }
     beat_rest_if_idle(node->actor);
 }
 
@@ -35,6 +37,11 @@ static void on_end(void *data, const char *text)
     struct actor_node *node = data;
     node->lease = NULL;
     node_lost(node, text);
+}
+
+static bool needs_lease_loop(const struct actor_node *node)
+{
+    return node->duty > DUTY_NONE || *pending_orders_of(node) != NULL;
 }
 
 bool lease_channel_open(struct actor_node *node)
@@ -52,15 +59,17 @@ bool lease_channel_open(struct actor_node *node)
             pending->first_seq = pending->foreign_seq = 0; /* numbers begin anew */
     node->short_leases.busy_ms = now_mono_ms();
     node->short_leases.is_prepared = false;
-    node->is_watched = node->duty == DUTY_NONE;
+    node->is_watched = !needs_lease_loop(node);
     node->lease =
         channel_open(actor->loop, node->ssh, node->is_watched ? CHANNEL_WATCH : CHANNEL_LEASE,
                      node->is_watched ? channel_watch_program : channel_lease_program, &ops, node);
     return lease_sender_introduce(node);
 }
 
-void lease_channel_reopen(struct actor_node *node)
+void lease_channel_upgrade(struct actor_node *node)
 {
+    if (!node->is_watched || node->phase < NODE_OPENING || !needs_lease_loop(node))
+        return;
     channel_close(node->lease);
     timer_stop(node->beat);
     node->phase = NODE_OPENING;
@@ -135,6 +144,7 @@ void lease_channel_check(struct actor *actor)
             announce_now(node, pending);
     }
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
+        lease_channel_upgrade(node);
         short_lease_check(node);
         if (lease_sender_is_silent(node)) {
             node_lost(node, "it no longer answers");

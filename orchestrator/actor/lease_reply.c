@@ -186,11 +186,6 @@ static bool read_held(struct actor_node *node, char *rest, bool is_same)
     return true;
 }
 
-bool lease_can_repeat(const struct actor_node *node)
-{
-    return node->has_program || node->shell_repeats;
-}
-
 /* nft|- [ephor-node|repeat] [WHY-NOT] */
 static void read_guard(struct actor_node *node, const char *guard, const char *why)
 {

@@ -291,6 +291,11 @@ bool lease_sender_introduce(struct actor_node *node)
     return channel_send(node->lease, line);
 }
 
+bool lease_can_repeat(const struct actor_node *node)
+{
+    return node->has_program || node->shell_repeats;
+}
+
 /* Would the line be the same as an earlier one, apart from the node's time? */
 static bool can_repeat(const struct actor_node *node, bool is_short, struct buf *text)
 {
@@ -380,10 +385,6 @@ void lease_sender_beat(struct actor_node *node)
     bool is_open = node->phase == NODE_OPEN;
     if (!is_open && node->phase != NODE_WARM)
         return; /* what it waits for has a limit of its own */
-    if (node->is_watched && *pending_orders_of(node) != NULL) {
-        node_add_duty(node, DUTY_COMMANDS);
-        return;
-    }
     int64_t wait_ms = is_open && !is_heir(node) ? heir_wait_ms(node) : 0;
     node->awaits_heir = wait_ms > 0;
     if (node->awaits_heir) {

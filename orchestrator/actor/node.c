@@ -56,16 +56,7 @@ static void on_ssh_close(void *data, int err, const char *text)
     node_lost(node, why);
 }
 
-static void on_retry(void *data)
-{
-    struct actor_node *node = data;
-    if (node->is_local)
-        on_ssh_ready(node);
-    else
-        node_queue_login(node);
-}
-
-void node_connect(struct actor_node *node)
+static void node_connect(struct actor_node *node)
 {
     static const struct ssh_ops ops = {on_ssh_ready, on_ssh_close};
     const struct identity *identity = identity_find(node->actor->identities, node->name);
@@ -84,6 +75,25 @@ void node_connect(struct actor_node *node)
     node->ssh = ssh_connect(node->actor->loop, &params, &ops, node);
     if (node->ssh == NULL)
         node_lost(node, "out of memory");
+}
+
+static void on_logins(void *data)
+{
+    for (struct actor_node *node; (node = node_next_login(data)) != NULL;)
+        node_connect(node);
+}
+
+static void on_retry(void *data)
+{
+    struct actor_node *node = data;
+    struct actor *actor = node->actor;
+    if (actor->logins == NULL)
+        actor->logins = timer_new(actor->loop, on_logins, actor);
+    PRE(actor->logins != NULL);
+    if (node->is_local)
+        on_ssh_ready(node);
+    else
+        node_queue_login(node);
 }
 
 /* ---------------------------------------------------------------- the policy */

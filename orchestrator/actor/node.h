@@ -140,15 +140,19 @@ void nodes_reconnect(struct actor *actor); /* identities changed */
 void nodes_lead(struct actor *actor);      /* this controller leads from now on */
 void nodes_follow(struct actor *actor);    /* it does not any more */
 void nodes_close(struct actor *actor);
-void node_connect(struct actor_node *node); /* It is its turn to log in. */
-void nodes_excuse(struct actor *actor);     /* we were late ourselves: answers lie in the sockets */
+void nodes_excuse(struct actor *actor); /* we were late ourselves: answers lie in the sockets */
 
 /* ---- node_duties.c */
 void nodes_adopt_duties(struct actor *actor); /* once the policy and its members are known */
-void node_add_duty(struct actor_node *node, enum node_duty duty);
+
+static inline void node_add_duty(struct actor_node *node, enum node_duty duty)
+{
+    node->duty = duty > node->duty ? duty : node->duty;
+}
 
 /* ---- node_logins.c */
 void node_queue_login(struct actor_node *node);
+struct actor_node *node_next_login(struct actor *actor); /* whose turn it is now, or NULL */
 
 /* ---- node_session.c */
 void node_lost(struct actor_node *node, const char *why);

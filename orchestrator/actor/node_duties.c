@@ -41,14 +41,6 @@ static enum node_duty *list_duties(const struct actor *actor)
     return duties;
 }
 
-void node_add_duty(struct actor_node *node, enum node_duty duty)
-{
-    if (duty > node->duty)
-        node->duty = duty;
-    if (node->duty > DUTY_NONE && node->is_watched && node->phase >= NODE_OPENING)
-        lease_channel_reopen(node);
-}
-
 void nodes_adopt_duties(struct actor *actor)
 {
     enum node_duty *of_service = list_duties(actor);
@@ -60,8 +52,9 @@ void nodes_adopt_duties(struct actor *actor)
             of_node[member->node] = of_service[member->service];
     }
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
-        node->duty = DUTY_NONE; /* A running lease loop stays, and watch.sh asks for it again. */
-        node_add_duty(node, of_node[node->number]);
+        /* A running lease loop stays, and watch.sh asks for it again. */
+        node->duty = of_node[node->number];
+        lease_channel_upgrade(node);
     }
     free(of_node);
     free(of_service);

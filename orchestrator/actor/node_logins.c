@@ -5,7 +5,6 @@
 #include "orchestrator/actor/node.h"
 
 #include "orchestrator/actor/actor.h"
-#include "orchestrator/base/contract.h"
 #include "orchestrator/sys/now.h"
 
 enum { PLACE_MS = 100, AGAIN_MS = 10 };
@@ -30,29 +29,25 @@ static struct actor_node *find_first(const struct actor *actor, int *taken)
     return first;
 }
 
-static void on_logins(void *data)
+struct actor_node *node_next_login(struct actor *actor)
 {
-    struct actor *actor = data;
     int taken;
-    for (struct actor_node *node; (node = find_first(actor, &taken)) != NULL;) {
-        if (taken >= (node->duty == DUTY_ADDRESSES ? NODE_LOGINS_MAX : NODE_PLAIN_LOGINS_MAX)) {
-            timer_start(actor->logins, AGAIN_MS, 0);
-            return;
-        }
-        timer_stop(node->retry);
-        node->login_ticket = 0;
-        node->login_ms = now_mono_ms();
-        node_connect(node);
+    struct actor_node *node = find_first(actor, &taken);
+    if (node == NULL)
+        return NULL;
+    if (taken >= (node->duty == DUTY_ADDRESSES ? NODE_LOGINS_MAX : NODE_PLAIN_LOGINS_MAX)) {
+        timer_start(actor->logins, AGAIN_MS, 0);
+        return NULL;
     }
+    timer_stop(node->retry);
+    node->login_ticket = 0;
+    node->login_ms = now_mono_ms();
+    return node;
 }
 
 void node_queue_login(struct actor_node *node)
 {
-    struct actor *actor = node->actor;
-    if (actor->logins == NULL)
-        actor->logins = timer_new(actor->loop, on_logins, actor);
-    PRE(actor->logins != NULL);
     if (node->login_ticket == 0)
-        node->login_ticket = ++actor->login_tickets;
-    timer_start(actor->logins, 0, 0);
+        node->login_ticket = ++node->actor->login_tickets;
+    timer_start(node->actor->logins, 0, 0);
 }

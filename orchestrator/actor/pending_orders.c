@@ -183,6 +183,8 @@ void pending_orders_take(struct actor *actor, const Ephor__Orders *orders)
     free(table.slots);
     actor->orders_version++;
     drop_unlisted(actor);
+    for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)
+        lease_channel_upgrade(node);
     lease_sender_beat_all(actor);
     commands_run(actor);
     local_programs_run(actor);

@@ -230,17 +230,12 @@ static bool may_move_as_planned(const struct core *core, int32_t service, int32_
                                         : command_limit_may_hand_over(core, trace, d);
 }
 
-int64_t decide_placing_end_ms(const struct core *core, const struct service *s)
-{
-    return s->placing_ms + (core->rules < RULES_MANY_ADDRESSES ? EARLIER_PLACING_MS : PLACING_MS);
-}
-
 /* Rules 4, 5 and 18: there is no active member. */
 static void decide_place(const struct core *core, int32_t service, struct rule_trace *trace,
                          struct decision *d)
 {
     const struct service *s = core_service(core, service);
-    int64_t end_ms = decide_placing_end_ms(core, s);
+    int64_t end_ms = fit_waiting_end_ms(core, s);
     int32_t best = fit_best(core, service, NONE);
     if (core->at_ms < end_ms) {
         for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {

@@ -14,9 +14,6 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
 void decide_service(const struct core *core, int32_t service, struct rule_trace *trace,
                     struct decision *decision);
 
-/* Until when a service without an active member waits for the first results of its members. */
-int64_t decide_placing_end_ms(const struct core *core, const struct service *s);
-
 /* May its active member's node neither be asked nor be switched off, so that it has to stay? */
 bool decide_is_stuck(const struct core *core, int32_t service);
 

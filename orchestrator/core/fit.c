@@ -303,3 +303,8 @@ void fit_apply_ready(struct core *core, const struct fact *f, struct effects *ef
                     text[0] != '\0' ? "not ready to take over: " : "ready to take over", text);
     }
 }
+
+int64_t fit_waiting_end_ms(const struct core *core, const struct service *s)
+{
+    return s->placing_ms + (core->rules < RULES_MANY_ADDRESSES ? EARLIER_PLACING_MS : PLACING_MS);
+}

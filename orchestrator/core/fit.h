@@ -21,4 +21,7 @@ void fit_apply_ready(struct core *core, const struct fact *f, struct effects *ef
 /* When time alone may change whether a member of this service is fit; NEVER_MS if it cannot. */
 int64_t fit_again_ms(const struct core *core, int32_t service);
 
+/* Until when a service without an active member waits for the first results of its members. */
+int64_t fit_waiting_end_ms(const struct core *core, const struct service *s);
+
 #endif

@@ -197,7 +197,7 @@ static bool may_leave(const struct core *core, int32_t service, int32_t i, enum 
 static bool waits_for_answers(const struct core *core, const struct service *s,
                               const struct vip *vip, struct decision *d)
 {
-    int64_t end_ms = decide_placing_end_ms(core, s);
+    int64_t end_ms = fit_waiting_end_ms(core, s);
     if (vip->granted_ms > 0 || core->at_ms >= end_ms)
         return false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {

@@ -14,7 +14,7 @@
 
 enum {
     SSH_INPUT_MAX = 4 << 20, /* bytes that may wait to be written on one channel */
-    SSH_CHANNELS_MAX = 9,      /* below sshd's MaxSessions of 10 */
+    SSH_CHANNELS_MAX = 9,    /* below sshd's MaxSessions of 10 */
 };
 
 struct ssh;

@@ -48,11 +48,6 @@ void timer_start(struct timer *timer, int64_t after_ms, int64_t repeat_ms)
         abort();
 }
 
-void node_add_duty(struct actor_node *node, enum node_duty duty)
-{
-    (void)node, (void)duty;
-}
-
 void timer_stop(struct timer *timer)
 {
     (void)timer;
