@@ -222,7 +222,8 @@ void whole_crowd_choose(struct whole *whole)
     struct whole_profile *p = &whole->profile;
     whole_profile_quiet(whole);
     whole->world->profile.log_max = 1 << 17;
-    whole->world->profile.threshold = 1 << 15;
+    /* Entries between snapshots; a measurement has none. */
+    whole->world->profile.threshold = p->scenario == WHOLE_CROWD ? 256 : 1 << 15;
     p->vips = 0;
     if (p->scenario == WHOLE_CROWD) {
         p->nodes = (int32_t)sim_between(random, 2, 3);
