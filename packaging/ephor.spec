@@ -32,7 +32,7 @@ BuildRequires:  pkgconfig(openssl) >= 3.0
 BuildRequires:  pkgconfig(smartcols) >= 2.34
 BuildRequires:  pkgconfig(sqlite3) >= 3.34
 BuildRequires:  pkgconfig(zlib)
-Requires:       %{name}-node >= %{version}
+Requires:       %{name}-node
 Requires:       openssh-clients
 Requires(post): systemd
 Requires(preun): systemd
