@@ -17,8 +17,9 @@ static void append_order(struct actor_node *node, struct pending_order *pending)
 {
     if (node->orders.count == node->orders.capacity) {
         node->orders.capacity = 2 * node->orders.capacity + 4;
-        node->orders.list = realloc(node->orders.list, node->orders.capacity * sizeof(void *));
-        PRE(node->orders.list != NULL);
+        void *list = realloc(node->orders.list, node->orders.capacity * sizeof(void *));
+        PRE(list != NULL);
+        node->orders.list = list;
     }
     node->orders.list[node->orders.count++] = pending;
 }

@@ -2,8 +2,8 @@
 """Failovers of many addresses, and what they cost at rest, for Ephor and for Keepalived where it is installed.
 
 Two nodes; for Ephor three controllers with their defaults, and one service with a tcp check every 5 s for each address.
-Keepalived has one instance for every four addresses, since there are only 255 router ids, and no checks. Clients connect
-to a sample of the addresses, including the first and the last one; a figure is the longest outage of any of them.
+Keepalived has one instance for every four addresses, since there are only 255 router ids, and no checks. Clients
+connect to a sample of the addresses, including the first and the last; a figure is the longest outage of any of them.
 """
 import argparse
 import atexit
@@ -151,7 +151,8 @@ nodes : { n1 : { address = "10.77.0.11"; }; n2 : { address = "10.77.0.12"; }; };
 checks : { tcp : { type = "tcp"; port = 80; interval = "5s"; }; };
 vips : {\n""" + "".join(f'v{i} : {{ address = "{address}"; interface = "eth0"; }};\n'
                         for i, address in enumerate(self.addresses)) + "};\nservices : {\n" + "".join(
-                    f's{i} : {{ members = {members}; checks = [ "tcp" ]; vips = [ "v{i}" ]; {HASTY} flaps_max = 0; }};\n'
+                    f's{i} : {{ members = {members}; checks = [ "tcp" ]; vips = [ "v{i}" ]; '
+                    f'{HASTY} flaps_max = 0; }};\n'
                     for i in range(count)) + "};\n")
         self.lab.cluster = Cluster(self.lab, 3)
         self.lab.cluster.form()

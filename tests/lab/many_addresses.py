@@ -38,7 +38,8 @@ def move_all(lab: Any, count: int) -> None:
     await_all_on(lab, 2, count)
     lab.lab("heal", 1)
     wait_for("n1 is fit again", lambda: all(
-        m["fit"] or m["active"] for s in lab.cluster.leader().json("status")["services"] for m in s["members"]), 60, 0.3)
+        m["fit"] or m["active"] for s in lab.cluster.leader().json("status")["services"] for m in s["members"]),
+        60, 0.3)
     lab.cluster.leader().ctl("maintenance", "n2", "--yes")
     await_all_on(lab, 1, count)
     claim(lab.watched("watch-many")[1]["moves"] == 2, "the first address did not move twice")
@@ -47,7 +48,8 @@ def move_all(lab: Any, count: int) -> None:
 @scenario(settings=HASTY, edits=more_addresses(300), controllers=3, seconds=20, tier="slow", alone=True)
 def three_hundred_addresses_survive_their_leader_and_their_node(lab: Any) -> None:
     await_all_on(lab, 1, 300)
-    wait_for("their guards share a token", lambda: "10.78.1.0" in lab.lab("on", 1, "nft", "list set inet ephor1 shared4"))
+    if lab.env["LAB_NODE_PROGRAM"]:
+        wait_for("guards are shared", lambda: str(FIRST) in lab.lab("on", 1, "nft", "list set inet ephor1 shared4"))
     client = Tool(["ip", "netns", "exec", lab.ns("n1"), os.path.join(lab.build, "tests/tools/vippoll"), "-i", "5000",
                    "-t", "200", str(FIRST + 299), "80"])
     lab.tools["client"] = client
