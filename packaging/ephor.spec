@@ -32,7 +32,6 @@ BuildRequires:  pkgconfig(openssl) >= 3.0
 BuildRequires:  pkgconfig(smartcols) >= 2.34
 BuildRequires:  pkgconfig(sqlite3) >= 3.34
 BuildRequires:  pkgconfig(zlib)
-Requires:       %{name}-node
 Requires:       openssh-clients
 Requires(post): systemd
 Requires(preun): systemd
@@ -122,13 +121,11 @@ exit 0
 %{_datadir}/fish/vendor_completions.d/ephorctl.fish
 %{_datadir}/zsh/site-functions/_ephorctl
 %{_mandir}/man[578]/ephor*
-%exclude %{_mandir}/man8/ephor-node.8*
 
 %files node
 %license LICENSE
 %dir %{_libexecdir}/%{name}
 %{_libexecdir}/%{name}/ephor-node
-%{_mandir}/man8/ephor-node.8*
 
 %files database-checks
 %{_prefix}/lib/%{name}/checks/*.so

@@ -16,7 +16,9 @@ fail() {
     exit 1
 }
 
-if /usr/libexec/ephor/ephor-node --version >/dev/null 2>&1; then echo packaged; exit 0; fi
+for program in /usr/libexec/ephor/ephor-node /usr/libexec/ephor/ephor-node-portable; do
+    if $program --version >/dev/null 2>&1; then echo packaged; exit 0; fi
+done
 [ -O / ] || fail "it needs root: set ssh.sudo = true"
 echo waiting
 read -r bytes lines || exit 0

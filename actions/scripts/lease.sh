@@ -66,7 +66,7 @@ PATH=/usr/sbin:/usr/bin:/sbin:/bin; export PATH
 LC_ALL=C; export LC_ALL
 umask 077
 # Where ephor-node is installed and runs, it replaces this loop. It needs root.
-for program in /usr/libexec/ephor/ephor-node /usr/local/lib/ephor/ephor-node; do
+for program in /usr/libexec/ephor/ephor-node /usr/libexec/ephor/ephor-node-portable /usr/local/lib/ephor/ephor-node; do
     if [ -O / ] && [ -x $program ] && $program --version >/dev/null 2>&1; then
         exec $program ${gate_conf:+--gate} ephor-lease
     fi

@@ -79,7 +79,6 @@ echo data >/var/lib/ephor/log.db
 echo 'nonsense;' >/etc/ephor/ephor.conf
 expect "an upgrade warns of a configuration that it rejects" says 'not restarted' install_package later ephor
 expect "a downgrade is refused" says 'nothing was changed' install_package this ephor
-expect "the advice for ephor-node works" dpkg --configure --pending
 expect "the later version stays" is_installed "$later"
 expect "the downgrade can be forced" eval 'EPHOR_DOWNGRADE=yes install_package this ephor'
 expect "the earlier version is back" is_installed "$version"

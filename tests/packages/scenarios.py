@@ -58,12 +58,11 @@ class Machine(Controller):
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(self.inside("ephord"), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
-    def package(self, which: str, name: str = "ephor") -> str:
-        return glob.glob(self.path(f"/debs/{which}/{name}_*.deb"))[0].removeprefix(self.root)
+    def package(self, which: str) -> str:
+        return glob.glob(self.path(f"/debs/{which}/ephor_*.deb"))[0].removeprefix(self.root)
 
     def install(self, which: str) -> None:
-        self.run("apt-get", "install", "--yes", "--no-install-recommends", self.package(which),
-                 self.package(which, "ephor-node"))
+        self.run("apt-get", "install", "--yes", "--no-install-recommends", self.package(which))
 
     def install_first_release(self) -> None:
         """As its README says, after the libraries."""

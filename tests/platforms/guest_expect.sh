@@ -39,7 +39,6 @@ finish() {
 install_package() { # this|later NAME...: from /debs
     local name files=()
     for name in "${@:2}"; do files+=(/debs/"$1/$name"_*.deb); done
-    [ "$2" != ephor ] || files+=(/debs/"$1"/ephor-node_*.deb)
     DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends --reinstall --allow-downgrades \
         "${files[@]}"
 }

@@ -12,7 +12,7 @@ readonly root=$1
 wanted=(systemd systemd-sysv systemd-container libpam-systemd dbus openssh-server sudo iproute2 nftables
     iputils-arping haproxy nginx-light postgresql curl ca-certificates monitoring-plugins-basic tzdata)
 for package in "${@:2}"; do
-    wanted+=("$(dpkg-deb --field "$package" Depends | sed -E 's/ephor-node[^,]*, //')") # The test installs that.
+    wanted+=("$(dpkg-deb --field "$package" Depends)")
 done
 [ "$(cat "$root-hosts/installed" 2>/dev/null)" != "${wanted[*]}" ] || exit 0
 

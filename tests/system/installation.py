@@ -60,11 +60,6 @@ def in_parallel(function, items):
         list(pool.map(function, items))
 
 
-def packages_in(folder):
-    """What a controller needs. Earlier versions have no ephor-node."""
-    return glob.glob(f"{folder}/ephor_*.deb") + glob.glob(f"{folder}/ephor-node_*.deb")
-
-
 class Timeline:
     def __init__(self):
         self.begin = time.monotonic()
@@ -128,9 +123,9 @@ class Site:
     # ---------------------------------------------------------------- Ephor
 
     def install_package(self, machine, folder):
-        copies = [shutil.copy(package, f"{machine.root}/root").removeprefix(machine.root)
-                  for package in packages_in(folder)]
-        output = machine.run("sh", "-c", 'apt-get install --yes --reinstall "$@" 2>&1', "sh", *copies)
+        package = glob.glob(f"{folder}/ephor_*.deb")[0]
+        shutil.copy(package, f"{machine.root}/root/ephor.deb")
+        output = machine.run("sh", "-c", "apt-get install --yes --reinstall /root/ephor.deb 2>&1")
         claim("not restarted" not in output and "did not start" not in output, f"{machine.name}: {output}")
 
     def allow_login(self, device):

@@ -24,7 +24,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lab"))
 import steps  # noqa: E402
 from expected import EXPECTED  # noqa: E402
-from installation import TRAITS, Site, Timeline, packages_in  # noqa: E402
+from installation import TRAITS, Site, Timeline  # noqa: E402
 from invariants import Judge  # noqa: E402
 from lab import EXIT_SKIP, TOP, Failed, needs  # noqa: E402
 
@@ -150,20 +150,19 @@ def packages_are_current(folder):
     return packages and os.path.getmtime(packages[0]) > max(map(os.path.getmtime, sources))
 
 
-def run_logged(log, *command):
-    if subprocess.run(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, check=False).returncode:
-        sys.exit(f"not ok: {' '.join(command)} failed; see {log.name}\n0 passed, 1 failed")
-
-
 def prepare(args):
+    commands = [["make", "-C", args.build, "tests/tools/vipwatch"]]
     os.makedirs(f"{args.build}/system", exist_ok=True)
     with open(f"{args.build}/system/prepare.log", "a", encoding="utf-8") as log:
         fcntl.flock(log, fcntl.LOCK_EX)
-        run_logged(log, "make", "-C", args.build, "tests/tools/vipwatch")
         if args.packages == f"{TOP}/build/deb" and not packages_are_current(args.packages):
             print("building the packages", flush=True)
-            run_logged(log, f"{TOP}/quickstart", "package")
-        run_logged(log, f"{HERE}/image.sh", args.image, *packages_in(args.packages), *packages_in(args.start_with))
+            commands.append([f"{TOP}/quickstart", "package"])
+        commands.append(["sh", "-c", '"$0" "$1" "$2"/ephor_*.deb "$3"/ephor_*.deb', f"{HERE}/image.sh", args.image,
+                         args.packages, args.start_with])
+        for command in commands:
+            if subprocess.run(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, check=False).returncode:
+                sys.exit(f"not ok: {' '.join(command)} failed; see {log.name}\n0 passed, 1 failed")
 
 
 def parse(words):
