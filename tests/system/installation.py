@@ -13,7 +13,7 @@ from outside import CERTIFICATE, KEY, MAIL_USER, SECRETS, Outside
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 CONF = "/etc/ephor/ephor.conf"
-TRAITS = ("long-names", "sudo")
+TRAITS = ("long-names", "sudo", "shell")
 NGINX = """worker_processes 1;
 pid /run/nginx.pid;
 events { }
@@ -127,6 +127,8 @@ class Site:
         shutil.copy(package, f"{machine.root}/root/ephor.deb")
         output = machine.run("sh", "-c", "apt-get install --yes --reinstall /root/ephor.deb 2>&1")
         claim("not restarted" not in output and "did not start" not in output, f"{machine.name}: {output}")
+        if "shell" in self.traits and machine is self.machines[0]:  # It holds its addresses with the script.
+            machine.run("rm", "-f", "/usr/libexec/ephor/ephor-node-portable")
 
     def allow_login(self, device):
         """As the provisioning of a machine would."""
