@@ -22,7 +22,7 @@ struct moved {        /* a service has ended a move on another node */
     enum rule cause;
 };
 
-struct effects {
+struct effects { /* It has to be zeroed before its first use. */
     struct journal_line lines[EFFECTS_MAX];
     struct journal_line *more_lines; /* borrowed room for those behind them; see effects_line */
     uint32_t more_max;

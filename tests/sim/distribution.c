@@ -78,8 +78,8 @@ static void commit(Ephor__Fact *fact)
     w.entries++;
     w.bytes += ephor__fact__get_packed_size(fact);
     for (uint32_t i = 0; i < w.effects.count; i++)
-        w.alerts +=
-            w.effects.lines[i].event == EVENT_CHECK && w.effects.lines[i].severity != SEVERITY_INFO;
+        w.alerts += effects_line(&w.effects, i)->event == EVENT_CHECK &&
+                    effects_line(&w.effects, i)->severity != SEVERITY_INFO;
 }
 
 static void add_check(uint32_t i)

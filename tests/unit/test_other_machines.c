@@ -51,7 +51,7 @@ static void store_all(struct store *store, const struct recorder *r, uint64_t sn
 {
     static struct store_entry entries[1000];
     struct machine machine;
-    struct effects *effects = malloc(sizeof(*effects));
+    struct effects *effects = calloc(1, sizeof(*effects));
     Ephor__Membership members = EPHOR__MEMBERSHIP__INIT;
     struct store_snapshot snapshot = {.index = snapshot_index, .term = TERM};
     size_t size, count = 0;

@@ -46,7 +46,7 @@ static int run_from(uint64_t snapshot, const Ephor__Policy *policy, int64_t sinc
     ck_assert_int_eq(replay_open(&replay, policy, since_ms, on_decision, NULL), ERR_OK);
     if (snapshot > 0) {
         struct machine machine;
-        struct effects *effects = malloc(sizeof(*effects));
+        struct effects *effects = calloc(1, sizeof(*effects));
         size_t size;
         machine_init(&machine);
         for (uint64_t i = 0; i < snapshot; i++)

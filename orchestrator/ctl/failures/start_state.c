@@ -171,7 +171,7 @@ static void settle(struct simulation *simulation)
 int start_state_make(struct machine *machine, const ProtobufCBinaryData *policy, struct errbuf *e)
 {
     bool is_running = machine->core != NULL;
-    struct effects *scratch = malloc(sizeof(*scratch));
+    struct effects *scratch = calloc(1, sizeof(*scratch));
     if (scratch == NULL)
         return err_set(e, ERR_NOMEM, "out of memory");
     int err = policy == NULL ? ERR_OK : adopt(machine, policy, scratch, e);
@@ -198,7 +198,7 @@ bool start_state_is_held(const struct core *core)
 
 bool start_state_resume(struct core *core)
 {
-    struct effects *scratch = malloc(sizeof(*scratch));
+    struct effects *scratch = calloc(1, sizeof(*scratch));
     if (scratch == NULL)
         return false;
     struct simulation simulation = simulation_of(core, scratch);

@@ -50,7 +50,7 @@ static void start_job(struct simulator *s)
         return;
     }
     s->copy = malloc(core_size(&core->shape));
-    s->scratch = malloc(sizeof(*s->scratch));
+    s->scratch = calloc(1, sizeof(*s->scratch));
     if (s->copy == NULL || s->scratch == NULL) {
         end_job(s, "out of memory");
         return;
