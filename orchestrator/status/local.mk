@@ -355,7 +355,8 @@ test_notify_rules_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 # The delivery is played.
 test_notifier_SOURCES = tests/unit/test_notifier.c $(STATUS_FIXTURES) tests/ctl/stage_shop.c
 test_notifier_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
-test_notifier_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_new -Wl,--wrap=timer_start -Wl,--wrap=timer_free
+test_notifier_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_new -Wl,--wrap=timer_start -Wl,--wrap=timer_free \
+	-Wl,--wrap=timer_set_slack
 test_notifier_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 check_PROGRAMS += test_remote_write
 TESTS += test_remote_write tests/ctl/test_prometheus.py

@@ -32,7 +32,7 @@ bench-failover: all
 .PHONY: bench-addresses
 bench-addresses: all
 	python3 $(srcdir)/tests/bench/addresses.py --build $(builddir) --runs $${RUNS:-3} \
-	  --counts $${COUNTS:-1 20 100 300 1000} $${BENCH_BRIEF:+ephor-node --counts 1000 --versions 4 --runs 1 --rest 1}
+	  --counts $${COUNTS:-1 20 100 300 1000} $${BENCH_BRIEF:+--counts 1 --versions 4 --runs 1 --rest 1 ephor-node}
 
 # What an idle cluster costs, compared with 0.2.0, which is built with the same flags; needs root; 5 minutes.
 EXTRA_DIST += tests/bench/idle.py

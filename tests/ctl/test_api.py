@@ -319,7 +319,7 @@ def examples_of_the_manual(daemon):
 
 
 def documented_examples_work(daemon):
-    daemon.agents = free_ports(1)[0]
+    daemon.agents = free_port()
     write(daemon.path("manual.cfg"), f"""
 global
     stats socket {daemon.path("manual.sock")} level admin

@@ -53,8 +53,8 @@ static inline int count_fds(void)
     int count = 0;
     DIR *dir = opendir("/proc/self/fd");
     ck_assert_ptr_nonnull(dir);
-    while (readdir(dir) != NULL)
-        count++;
+    for (const struct dirent *entry; (entry = readdir(dir)) != NULL;)
+        count += !port_is_claim((int)strtol(entry->d_name, NULL, 10));
     closedir(dir);
     return count;
 }

@@ -388,7 +388,7 @@ START_TEST(input_is_bounded_and_its_end_is_told)
     memset(&outcome, 0, sizeof(outcome));
     params.argv = deaf;
     start(&params);
-    for (int i = 0; i < 100 && err == ERR_OK; i++)
+    for (size_t sent = 0; sent < (size_t)2 * EXEC_INPUT_MAX && err == ERR_OK; sent += sizeof(piece))
         err = exec_write(outcome.exec, piece, sizeof(piece));
     ck_assert_int_eq(err, ERR_LIMIT);
     exec_cancel(outcome.exec);

@@ -60,6 +60,7 @@ int32_t now_offset_ms(int64_t wall_ms)
 struct timer *__wrap_timer_new(struct loop *loop, timer_cb *cb, void *data);
 void __wrap_timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms);
 void __wrap_timer_free(struct timer *timer);
+void __wrap_timer_set_slack(struct timer *timer, int64_t slack_ms);
 
 struct timer *__wrap_timer_new(struct loop *loop, timer_cb *cb, void *data)
 {
@@ -74,6 +75,11 @@ void __wrap_timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms
     (void)timer;
     (void)delay_ms;
     (void)repeat_ms;
+}
+
+void __wrap_timer_set_slack(struct timer *timer, int64_t slack_ms)
+{
+    (void)timer, (void)slack_ms;
 }
 
 void __wrap_timer_free(struct timer *timer)
