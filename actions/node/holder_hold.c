@@ -14,7 +14,7 @@
 #include <string.h>
 
 enum {
-    WORK_MS = 20,       /* for deleting and acquiring, after one batch of each */
+    WORK_MS = 40,       /* for deleting and acquiring, after one batch of each */
     GUARD_LATE_MS = 50, /* The margin E has room for so much delay on the way to the kernel. */
     BARE_LATE_MS = 500,
     TRIES_MAX = 3,
