@@ -27,6 +27,8 @@ from summary import MEASURES  # noqa: E402
 
 CLIENTS, CLIENT_EVERY_US = 8, 10000
 NETWORKS = {4: ipaddress.ip_network("10.78.0.0/16"), 6: ipaddress.ip_network("fd77:1::/64")}
+FAST = 'recovery : { profile = "fast"; calm_period = "2s"; };\n'  # A failover may end in a fallback.
+ANNOUNCING_S = 12  # after an address was acquired
 INSTANCE = """
 vrrp_instance v{number} {{
     state BACKUP
@@ -120,6 +122,7 @@ class Contender:
         def is_nginx(pid: str) -> bool:
             return os.path.realpath(f"/proc/{pid}/exe").endswith("/nginx")
         self.settle()
+        time.sleep(0 if os.environ.get("BENCH_BRIEF") else ANNOUNCING_S)
         groups = [pids([f"n{self.holder()}"]), pids(["c1", "c2", "c3"])]
         before = [cpu_seconds(group) for group in groups]
         time.sleep(seconds)
@@ -146,7 +149,7 @@ class Ephor(Contender):
                 start = file.read().split("nodes : {")[0]
                 file.seek(0)
                 file.truncate()
-                file.write(start + ('recovery : { profile = "fast"; };\n' if is_fast else "") + """
+                file.write(start + (FAST if is_fast else "") + """
 nodes : { n1 : { address = "10.77.0.11"; }; n2 : { address = "10.77.0.12"; }; };
 checks : { tcp : { type = "tcp"; port = 80; interval = "5s"; }; };
 vips : {\n""" + "".join(f'v{i} : {{ address = "{address}"; interface = "eth0"; }};\n'
@@ -159,11 +162,12 @@ vips : {\n""" + "".join(f'v{i} : {{ address = "{address}"; interface = "eth0"; }
 
     def settle(self) -> None:
         def is_calm() -> bool:
-            services = self.lab.cluster.leader().json("status").get("services", [])
-            return len(services) > 0 and all(
+            status = self.lab.cluster.leader().json("status")
+            services = status.get("services", [])
+            return len(services) > 0 and status["cluster"]["profile"]["fallback"] is None and all(
                 s["state"] == "ok" and all(m["fit"] or m["active"] for m in s["members"]) for s in services)
         wait_for("all services are ok, and can move", is_calm, 120, 1)
-        time.sleep(1)
+        time.sleep(2)  # The last lease of the default length expires.
 
     def drain_ms(self) -> float:
         def maintenance(n: int, *options: str) -> None:
