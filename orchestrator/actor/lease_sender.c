@@ -265,7 +265,9 @@ static bool note_hold(struct actor_node *node, bool is_short)
             continue;
         }
         pending->sent_lease_ms = lease_ms;
-        if (pending->first_seq == 0)
+        /* A word that extends finds what an earlier grant has left, and cannot confirm this one. */
+        bool is_withheld = turn_of(pending, node) == TURN_COMES && !node_boot_is_logged(node);
+        if (pending->first_seq == 0 && !is_withheld)
             pending->first_seq = node->seq;
         if (pending->kind == EPHOR__ORDER_KIND__HOLD)
             leases_promise(node, pending, pending->guarded ? lease_ms : bare_ms);

@@ -285,6 +285,8 @@ START_TEST(test_a_node_gets_nothing_new_before_the_log_knows_of_its_boot)
     actor.pending = &pending;
     lease_sender_beat(&node);
     wait_sent(" =10.0.0.1@eth0");
+    hear_held("10.0.0.1@eth0"); /* It may be there behind the guard of an earlier grant. */
+    ck_assert(!pending.is_held);
     text_copy(node.logged_boot, sizeof(node.logged_boot), "b1");
     lease_sender_beat(&node);
     wait_sent(" +10.0.0.1@eth0");
