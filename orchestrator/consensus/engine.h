@@ -135,16 +135,17 @@ const Ephor__Membership *engine_members(const struct engine *engine); /* borrowe
 
 struct engine_status {
     uint64_t term, commit_index, applied_index, first_index, last_index, snapshot_index;
-    uint32_t leader;       /* 0: unknown */
-    const char *role;      /* "leader", "follower", ... */
-    bool is_working;       /* leads, and its own term has committed */
-    uint64_t lost_index;   /* the last entry before damage, while it is not all back; 0: none */
-    const char *external;  /* the name of the engine; NULL: our own Raft */
-    uint64_t external_log; /* the id of its log */
-    const char *warning;   /* of an external engine that still works; NULL or "": none */
-    bool is_unanswered;    /* leads with an external engine, and no other controller answers */
-    bool has_standby;      /* another voter reaches that engine, as far as the engine can tell */
-    const char *unused;    /* the engine of `setup` while the cluster runs Raft; else NULL */
+    uint64_t members_index; /* The entry of the newest members is not behind this one. */
+    uint32_t leader;        /* 0: unknown */
+    const char *role;       /* "leader", "follower", ... */
+    bool is_working;        /* leads, and its own term has committed */
+    uint64_t lost_index;    /* the last entry before damage, while it is not all back; 0: none */
+    const char *external;   /* the name of the engine; NULL: our own Raft */
+    uint64_t external_log;  /* the id of its log */
+    const char *warning;    /* of an external engine that still works; NULL or "": none */
+    bool is_unanswered;     /* leads with an external engine, and no other controller answers */
+    bool has_standby;       /* another voter reaches that engine, as far as the engine can tell */
+    const char *unused;     /* the engine of `setup` while the cluster runs Raft; else NULL */
 };
 void engine_status(const struct engine *engine, struct engine_status *status);
 

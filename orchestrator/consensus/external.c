@@ -416,6 +416,7 @@ static void external_status(const void *self, struct engine_status *status)
                                      .applied_index = x->applied,
                                      .first_index = x->snapshots.index + 1,
                                      .last_index = x->log.last_index,
+                                     .members_index = x->log.last_index,
                                      .snapshot_index = x->snapshots.index,
                                      .leader = external_leader(x),
                                      .role = role,

@@ -65,6 +65,7 @@ void raft_engine_status(const void *self, struct engine_status *status)
                                      .applied_index = engine->applied,
                                      .first_index = raft_first_index(engine->raft),
                                      .last_index = raft_last_index(engine->raft),
+                                     .members_index = raft_membership_index(engine->raft),
                                      .snapshot_index = raft_snapshot(engine->raft)->index,
                                      .leader = raft_leader(engine->raft),
                                      .role = raft_role_name(raft_role(engine->raft)),

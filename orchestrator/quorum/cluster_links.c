@@ -186,7 +186,7 @@ void cluster_on_members(struct quorum *q, const Ephor__Membership *members)
     if (members->n_members > 0 && members->n_members < q->linked_count) {
         struct engine_status status;
         engine_status(q->engine, &status);
-        q->removal_index = status.last_index;
+        q->removal_index = status.members_index;
         q->unlink_ms = now_mono_ms() + UNLINK_MS;
     } else {
         link_members(q, members);
