@@ -71,8 +71,8 @@ libsys_a_SOURCES = \
 	orchestrator/sys/watch.c
 libsys_a_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS) $(UV_CFLAGS) $(CURL_CFLAGS) $(SSH2_CFLAGS) $(CAPNG_CFLAGS) $(MHD_CFLAGS) $(SSL_CFLAGS)
 
-check_PROGRAMS += test_link test_loop test_neighbours test_ping
-TESTS += test_link test_loop test_neighbours test_ping
+check_PROGRAMS += test_link test_loop test_neighbours test_ping test_systemd
+TESTS += test_link test_loop test_neighbours test_ping test_systemd
 test_neighbours_SOURCES = tests/unit/test_neighbours.c tests/unit/segment_fixture.h \
 	tests/unit/checks_fixture.h
 test_neighbours_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
@@ -83,6 +83,9 @@ test_ping_LDADD = libsys.a libbase.a $(UV_LIBS) $(CHECK_LIBS)
 test_loop_SOURCES = tests/unit/test_loop.c
 test_loop_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 test_loop_LDADD = libsys.a libbase.a $(UV_LIBS) $(CHECK_LIBS)
+test_systemd_SOURCES = tests/unit/test_systemd.c
+test_systemd_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
+test_systemd_LDADD = libsys.a libbase.a $(CHECK_LIBS)
 test_link_SOURCES = tests/unit/test_link.c
 test_link_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 test_link_LDADD = libsys.a libmachine.a libproto.a libbase.a $(UV_LIBS) $(PROTOBUF_C_LIBS) $(CHECK_LIBS) -lm

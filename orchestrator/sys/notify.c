@@ -10,10 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/time.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 static const int first_listen_fd = 3; /* SD_LISTEN_FDS_START */
+static const struct timeval patience = {.tv_sec = 5};
 
 static int connect_notify(const char *path)
 {
@@ -30,6 +32,8 @@ static int connect_notify(const char *path)
         close(fd);
         fd = -1;
     }
+    if (fd >= 0)
+        setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
     return fd;
 }
 
@@ -91,6 +95,9 @@ void notify_send(const struct notify *notify, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
-    ssize_t ignored = send(notify->fd, text, strlen(text), MSG_NOSIGNAL | MSG_DONTWAIT);
+    /* The queue may have only ten places. Without "READY=1" systemd would end a working daemon, so
+     * only lines of status are dropped when it is full. */
+    int flags = text_starts_with(text, "STATUS=") ? MSG_DONTWAIT : 0;
+    ssize_t ignored = send(notify->fd, text, strlen(text), MSG_NOSIGNAL | flags);
     (void)ignored; /* systemd will notice by itself */
 }
