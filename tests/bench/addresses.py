@@ -63,7 +63,7 @@ class Contender:
         self.build = build
         self.network = NETWORKS[version]
         self.addresses = [str(self.network[256 + i]) for i in range(count)]
-        self.lab: Any = Lab(build, "ephor-ba")
+        self.lab: Any = Lab(build, f"ephor-ba{os.getpid()}")  # The benchmark of an idle cluster may run too.
         self.lab.env.update(env)
         atexit.register(self.close)
         self.lab.up()
