@@ -174,7 +174,7 @@ def a_full_disk_is_named_in_the_first_line(shop):
 
 
 def a_second_check_is_reported_even_after_an_acknowledgement(shop):
-    shop.report([("n5", "disk", 1, "/ is 85% full")])
+    shop.report([("n5", "disk", 1, "WARNING: / is 85% full")])
     shop.mail("n5: disk: / is 85% full")
     shop.ctl("ack", "n5")
     shop.headline("Nothing new; 1 acknowledged$")
@@ -205,7 +205,9 @@ def a_switch_is_one_row_and_is_acknowledged_once(shop):
     shop.headline("Nothing new; 1 acknowledged$")
     shop.report([("n2", "ping", 2, SILENT)])  # behind the other switch
     shop.headline("1 new problem, 1 acknowledged. n2: .*ping")
-    claim(" behind it" in shop.mail("sw1 is down").get_content(), "the consequences are missing")
+    mail = shop.mail("sw1 is down")
+    claim(re.match(r"\[CRITICAL\] sw1 is down; s\d+, ", mail["Subject"]), mail["Subject"])
+    claim(re.search(r"\(ping: .* are behind it \(n\d+, ", mail.get_content(), re.S), mail.get_content())
     shop.report([("n2", "ping", 0, "ok"), ("sw1", "ping", 0, "ok")])
     status = shop.headline("Nothing new; 1 recovering$")
     claim(all(p["cause"] == "sw1" and p["recovering"] for p in status["problems"][1:]), status["problems"])

@@ -125,6 +125,19 @@ static const struct notice_item *news_of(const struct notice *notice)
     return item_of(notice, NULL);
 }
 
+/* A phone shows about 40 characters of a subject. What a dead node has taken with it matters more
+ * there than the check that noticed it. */
+static void cut_for_title(char what[LINE_SIZE], const char *text)
+{
+    const char *rest = text_starts_with(text, "is down (") ? strstr(text, "); ") : NULL;
+    char shorter[LINE_SIZE];
+    if (rest != NULL)
+        text_format(shorter, sizeof(shorter), "is down%.*s", (int)strcspn(rest + 1, "("), rest + 1);
+    if (rest != NULL && shorter[strlen(shorter) - 1] == ' ')
+        shorter[strlen(shorter) - 1] = '\0';
+    cut(what, TITLE_TEXT_SIZE, rest != NULL ? shorter : text);
+}
+
 /* In at most text_max bytes of what is wrong: a title is short, the first line says it all. */
 static void summarize(const struct notice *notice, size_t text_max, char text[SUMMARY_SIZE])
 {
@@ -133,7 +146,10 @@ static void summarize(const struct notice *notice, size_t text_max, char text[SU
     uint32_t left = notice->item_total - count;
     char more[80] = "", object[64], what[LINE_SIZE];
     cut(object, sizeof(object), first->object);
-    cut(what, text_max, first->text);
+    if (text_max <= TITLE_TEXT_SIZE)
+        cut_for_title(what, first->text);
+    else
+        cut(what, text_max, first->text);
     if (first->state == STATE_OK && text_max <= TITLE_TEXT_SIZE)
         what[strcspn(what, ";")] = '\0'; /* what the problem was does not fit */
     if (count > 1)

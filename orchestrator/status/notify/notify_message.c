@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SERVICES_NAMED_MAX = 5 };
+enum { NAMED_MAX = 5 };
 
 static const struct notify_problem *problem_at(const struct notify_message *m, uint32_t i)
 {
@@ -56,25 +56,43 @@ __attribute__((format(printf, 2, 3))) static void add_text(struct notice_item *i
     va_end(ap);
 }
 
+/* Writes "a, b and 3 more" of the services that the root has taken down, or of the nodes behind
+ * it, and returns their number. */
+static uint32_t name_consequences(const struct view *view, const struct finding *root,
+                                  enum finding_kind kind, char names[LINE_SIZE])
+{
+    uint32_t count = 0;
+    names[0] = '\0';
+    for (uint32_t i = 0; root->consequences > 0 && i < view->problem_total; i++) {
+        const struct finding *f = &view->findings[view->order[i]];
+        bool is_named = kind == FINDING_NODE ? f->link == LINK_PARENT
+                                             : f->state == STATE_CRITICAL && f->link != LINK_ALIKE;
+        char name[ID_SIZE];
+        if (f == root || &view->findings[f->root] != root || f->kind != kind || !is_named ||
+            count++ >= NAMED_MAX)
+            continue;
+        finding_name(view, f, name);
+        text_format(names + strlen(names), LINE_SIZE - strlen(names), "%s%s", count > 1 ? ", " : "",
+                    name);
+    }
+    if (count > NAMED_MAX)
+        text_format(names + strlen(names), LINE_SIZE - strlen(names), " and %u more",
+                    count - NAMED_MAX);
+    return count;
+}
+
 /* Most consequences get no item of their own. */
 static void add_consequences(const struct view *view, const struct finding *root,
                              struct notice_item *item)
 {
-    uint32_t nodes = 0, services = 0;
-    for (uint32_t i = 0; root->consequences > 0 && i < view->problem_total; i++) {
-        const struct finding *f = &view->findings[view->order[i]];
-        if (f == root || &view->findings[f->root] != root)
-            continue;
-        nodes += f->kind == FINDING_NODE && f->link == LINK_PARENT;
-        if (f->kind == FINDING_SERVICE && f->state == STATE_CRITICAL && f->link != LINK_ALIKE &&
-            services++ < SERVICES_NAMED_MAX)
-            add_text(item, "%s%s", services == 1 ? "; this takes down " : ", ",
-                     service_name(core_service(view->core, f->about.service)));
-    }
-    if (services > SERVICES_NAMED_MAX)
-        add_text(item, " and %u more", services - SERVICES_NAMED_MAX);
-    if (nodes > 0)
-        add_text(item, "; %u %s behind it", nodes, nodes == 1 ? "node is" : "nodes are");
+    char names[LINE_SIZE];
+    uint32_t count = name_consequences(view, root, FINDING_SERVICE, names);
+    if (count > 0)
+        add_text(item, "; %s %s down as a result", names, count == 1 ? "is" : "are");
+    count = name_consequences(view, root, FINDING_NODE, names);
+    if (count > 0)
+        add_text(item, "; %u %s behind it (%s)", count, count == 1 ? "node is" : "nodes are",
+                 names);
 }
 
 /* A receiver may not hear of the cause, so a consequence names it, and has its advice. */
@@ -116,7 +134,9 @@ static void write_ended(const struct notify_message *m, const struct notify_prob
                  text_from_age(age, sizeof(age), item->since_wall_ms - began_ms));
     if (problem->state != STATE_OK)
         add_text(item, ", but %s", problem->state == STATE_WARNING ? "has a warning" : "unknown");
-    if (told->text[0] != '\0')
+    if (text_starts_with(told->text, "is "))
+        add_text(item, "; it was %s", told->text + strlen("is "));
+    else if (told->text[0] != '\0')
         add_text(item, "; the problem was \"%s\"", told->text);
 }
 

@@ -29,6 +29,17 @@ static void append(struct problem *problem, const char *text)
 
 /* ---------------------------------------------------------------- checks */
 
+/* Many plugins begin with their state, which the problem already shows. */
+static void drop_state_word(char text[LINE_SIZE])
+{
+    static const char *const words[] = {"WARNING: ", "WARNING - ", "CRITICAL: ", "CRITICAL - "};
+    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+        size_t size = strlen(words[i]);
+        if (text_starts_with(text, words[i]) && text[size] != '\0')
+            memmove(text, text + size, strlen(text + size) + 1);
+    }
+}
+
 /* The log has the output with which the state changed. A disk goes on filling after that, so
  * measured values come from the latest result. */
 static const char *write_output(const struct view *view, int32_t i, char text[LINE_SIZE])
@@ -42,6 +53,7 @@ static const char *write_output(const struct view *view, int32_t i, char text[LI
         result.state == check->state && diagnose_is_measured(result.output))
         text_format_words(text, LINE_SIZE, "%.*s", (int)strcspn(result.output, "\n"),
                           result.output);
+    drop_state_word(text);
     return text;
 }
 
