@@ -65,6 +65,8 @@ libstatus_a_SOURCES = \
 	orchestrator/status/passive/passive_json.c orchestrator/status/passive/passive_json.h \
 	orchestrator/status/passive/passive_lines.c orchestrator/status/passive/passive_lines.h \
 	orchestrator/status/passive/passive_match.c orchestrator/status/passive/passive_match.h \
+	orchestrator/status/view/leaderless.c orchestrator/status/view/leaderless.h \
+	orchestrator/status/notify/cut_off_notice.c orchestrator/status/notify/cut_off_notice.h \
 	orchestrator/status/view/quorum_loss.c orchestrator/status/view/quorum_loss.h orchestrator/status/view/engine_trouble.h \
 	orchestrator/status/api/requests.c orchestrator/status/api/requests.h \
 	orchestrator/status/api/route_list.h \

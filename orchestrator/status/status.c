@@ -245,8 +245,10 @@ static void on_setup(void *data, const Ephor__Setup *setup)
     s->routes.perfdata_series_max = setup->perfdata_series_max;
     s->routes.perfdata_thresholds = setup->perfdata_thresholds;
     push_setup(s->routes.push, setup);
-    if (!s->is_stopping)
+    if (!s->is_stopping) {
         notifier_set_secrets(s->routes.notifier, setup->secrets, setup->n_secrets);
+        notifier_set_dir(s->routes.notifier, setup->history_dir);
+    }
     access_take(&s->routes.access, setup);
     s->feed.has_tokens = s->routes.access.callers.token_count > 0;
     take_certificate(s, setup->http);

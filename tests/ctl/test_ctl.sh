@@ -478,7 +478,7 @@ run 0 'What to do: start ephord on the missing controllers' status
 run 0 'Diagnosis: no quorum' why web
 run 0 "'ephorctl cluster recover'" why web
 run 0 'How Ephor decided while there was a leader' why web
-run 0 'batch,warning,' services batch -o csv
+run 0 'batch,unknown,' services batch -o csv
 ask 2 'EPHOR web CRITICAL - ' -S "$work/ctl.sock" -s web
 play 'leading 1'
 

@@ -30,7 +30,7 @@ class Mailbox:
         if not items:  # one problem has no list
             state, name = re.match(r"\[(?:STILL )?(.+?)\] (.+?)(?::| is) ", mail["Subject"]).groups()
             items = {name: state.lower()}
-        write("mail", {"key": mail["Message-ID"], "items": items,
+        write("mail", {"key": mail["Message-ID"], "items": items, "subject": mail["Subject"],
                        "kind": "recovery" if mail["Subject"].startswith("[OK]") else "problem"})
         return "250 taken"
 

@@ -73,3 +73,32 @@ def told_once_while_the_leader_is_killed(lab):
         for kind in ("problem", "recovery"):
             things = told(lab, name, kind)
             claim(len(things) == len(set(things)), f"{name} was told twice of a {kind}: {things}")
+
+
+def subjects(lab):
+    with open(lab.path("mail.said"), encoding="utf-8") as file:
+        return [json.loads(line)["subject"] for line in file.read().split("\n")[:-1]]
+
+
+@scenario(tier="slow", controllers=4, seconds=80, needs=("/usr/lib/python3/dist-packages/aiosmtpd",), patient=False,
+          edits=[('interface = "eth0";', 'interface = "eth0"; lease = "keep";')])
+def one_survivor_says_whether_services_work_without_a_quorum(lab):
+    """Two of four controllers die. One of the others reports that, then the failure of the service, and after its own
+    restart the recovery."""
+    cluster = lab.cluster
+    open_mailboxes(lab)
+    cluster.leader().ctl("config", "apply", "--yes")
+    cluster.agree()
+    for name in ("c3", "c4"):
+        cluster[name].kill()
+    wait_for("c2 sees that web works", lambda: "all services still work" in cluster["c2"].json("status")["headline"])
+    wait_for("a mail", lambda: subjects(lab), 45)
+    lab.lab("stop-service", 1)
+    wait_for("another mail", lambda: subjects(lab)[1:], 50)
+    lab.lab("start-service", 1)
+    cluster["c1"].stop()
+    for name in ("c1", "c3", "c4"):
+        cluster[name].start()
+    wait_for("the recovery", lambda: subjects(lab)[2:], 30)
+    expected = ("[CUT OFF] c1: all services still work;", "[CUT OFF] c1: web is down;", "[OK] c1: has a leader again")
+    claim(all(map(str.startswith, subjects(lab), expected)), subjects(lab))

@@ -575,6 +575,83 @@ START_TEST(a_minority_says_only_that_it_is_one)
 }
 END_TEST
 
+static void observe(uint32_t check, enum state state)
+{
+    struct result result = {.policy_index = 1, .state = (uint8_t)state, .runs = 9};
+    result.started_wall_ms = INT64_MAX;
+    results_write(play.feed.results, check, &result);
+}
+
+START_TEST(without_a_quorum_it_says_what_works_and_what_fails_later)
+{
+    enum { WEB_ON_N1 = 0, BATCH_ON_N2 = 2, ADDRESS = 5 };
+    int fd = results_create();
+    play.feed.results = results_open(fd, true);
+    close(fd);
+    observe(WEB_ON_N1, STATE_OK);
+    observe(BATCH_ON_N2, STATE_OK);
+    observe(ADDRESS, STATE_OK);
+    play_quorum_loss(&play, 0);
+    pass(31);
+    ck_assert(text_starts_with(last()->text, "all services still work; there is no quorum, so "
+                                             "nothing would be restarted or moved; since "));
+    arrive(ERR_OK);
+    observe(ADDRESS, STATE_CRITICAL);
+    pass(20);
+    ck_assert_uint_eq(sent_count, 1);
+    pass(20);
+    ck_assert_uint_eq(sent_count, 2);
+    ck_assert(text_starts_with(last()->text, "web is down; all other services still work; "));
+    ck_assert_str_eq(last()->incident, sent[0].incident);
+    ck_assert_str_ne(last()->key, sent[0].key);
+    arrive(ERR_OK);
+    pass(3600);
+    ck_assert_uint_eq(sent_count, 2);
+}
+END_TEST
+
+/* This controller has the id 3, and reaches _i of those with lower ones. */
+START_TEST(survivors_take_turns)
+{
+    play_quorum_loss(&play, 0);
+    play.feed.controller = 3;
+    for (int i = 0; i < 2; i++) {
+        play.feed.state->peers[i]->id = (uint32_t)i + 1;
+        play.feed.state->peers[i]->connected = i < _i;
+        play.feed.state->members->members[i]->kind = EPHOR__MEMBER_KIND__VOTER;
+    }
+    pass(590);
+    ck_assert_uint_eq(sent_count, _i == 0);
+    pass(3600);
+    ck_assert_uint_eq(sent_count, _i <= 1);
+}
+END_TEST
+
+static void restart_in(const char *dir)
+{
+    notifier_free(notifier);
+    begin();
+    notifier_set_dir(notifier, dir);
+}
+
+START_TEST(the_end_of_a_quorum_loss_is_sent_after_a_restart)
+{
+    char dir[] = "notifier-XXXXXX";
+    ck_assert_ptr_nonnull(mkdtemp(dir));
+    restart_in(dir);
+    play_quorum_loss(&play, 0);
+    pass(31);
+    arrive(ERR_OK);
+    restart_in(dir);
+    play_state(&play, true);
+    pass(2);
+    ck_assert_uint_eq(sent_count, 2);
+    ck_assert_int_eq(last()->kind, NOTICE_RECOVERY);
+    arrive(ERR_OK);
+    ck_assert_int_eq(rmdir(dir), 0);
+}
+END_TEST
+
 START_TEST(a_relapse_is_told_when_it_lasts)
 {
     struct service *web = core_service(play.feed.machine.core, 0);
@@ -801,6 +878,9 @@ int main(void)
     tcase_add_test(t, nobody_else_tells);
     tcase_add_test(t, what_does_not_arrive_is_sent_again_and_told_to_others);
     tcase_add_test(t, a_minority_says_only_that_it_is_one);
+    tcase_add_test(t, without_a_quorum_it_says_what_works_and_what_fails_later);
+    tcase_add_loop_test(t, survivors_take_turns, 0, 3);
+    tcase_add_test(t, the_end_of_a_quorum_loss_is_sent_after_a_restart);
     tcase_add_test(t, who_was_removed_is_not_cut_off);
     tcase_add_test(t, a_relapse_is_told_when_it_lasts);
     tcase_add_test(t, each_of_many_problems_has_its_name);

@@ -34,9 +34,9 @@ START_TEST(without_a_quorum_services_are_not_up)
     ck_assert_str_eq(kind_at(json, "services", 0, "kind"), "no quorum");
     ck_assert_ptr_nonnull(
         strstr(text_at(json, "services", 0, "reason"), "clients cannot reach it"));
-    ck_assert_str_eq(text_at(json, "services", 1, "state"), "warning");
+    ck_assert_str_eq(text_at(json, "services", 1, "state"), "unknown");
     ck_assert_ptr_nonnull(
-        strstr(text_at(json, "services", 1, "reason"), "may still be up: it was ok on n2"));
+        strstr(text_at(json, "services", 1, "reason"), "c1 has no recent result"));
     const json_t *vips =
         json_object_get(json_array_get(json_object_get(json, "services"), 0), "vips");
     ck_assert_str_eq(json_string_value(json_object_get(json_array_get(vips, 0), "phase")), "lost");
@@ -79,30 +79,83 @@ START_TEST(without_a_quorum_old_verdicts_are_not_shown_as_current)
 }
 END_TEST
 
-/* Its holder has it without a lease; what this controller sees itself is known, too. */
+enum { WEB_ON_N1 = 0, BATCH_ON_N2 = 2, ADDRESS = 5, LOST_MS = 60000 };
+
+static void open_leaderless(struct play *play)
+{
+    int fd = results_create();
+    play_open_well(play);
+    play->feed.results = results_open(fd, true);
+    close(fd);
+    play_quorum_loss(play, LOST_MS);
+}
+
+static void observe(struct play *play, uint32_t check, enum state state, int64_t age_ms)
+{
+    struct result result = {.policy_index = 1, .state = (uint8_t)state, .runs = 9};
+    result.started_wall_ms = NOW_WALL_MS + play->at_ms + 5000 - age_ms;
+    results_write(play->feed.results, check, &result);
+}
+
+static void expect_web(struct play *play, const char *state, const char *reason,
+                       const char *headline)
+{
+    json_t *json = status_of(play);
+    const char *said = text_at(json, "services", 0, "reason");
+    ck_assert_str_eq(text_at(json, "services", 0, "state"), state);
+    ck_assert_msg(strstr(said, reason) != NULL, "%s", said);
+    said = json_string_value(json_object_get(json, "headline"));
+    ck_assert_msg(strstr(said, headline) != NULL, "%s", said);
+    json_decref(json);
+}
+
 START_TEST(without_a_quorum_a_kept_address_may_be_up)
 {
-    static const struct result down = {.policy_index = 1, .state = STATE_CRITICAL, .runs = 9};
     struct play play;
-    int fd = results_create();
-    play_open_well(&play);
-    play.feed.results = results_open(fd, true);
-    close(fd);
+    open_leaderless(&play);
     core_vip(play.feed.machine.core, 0)->granted_lease_ms = 0;
-    play_quorum_loss(&play, 60000);
-    json_t *json = status_of(&play);
-    ck_assert_str_eq(text_at(json, "services", 0, "state"), "warning");
-    ck_assert_ptr_nonnull(
-        strstr(text_at(json, "services", 0, "reason"), "may still be up: it was ok on n1"));
-    ck_assert_str_eq(json_string_value(json_object_get(json, "headline")),
-                     "No quorum: no service is restarted or moved; services may still be up");
-    json_decref(json);
-    results_write(play.feed.results, 0, &down);
-    json = status_of(&play);
-    ck_assert_str_eq(text_at(json, "services", 0, "state"), "critical");
-    ck_assert_str_eq(text_at(json, "services", 0, "reason"),
-                     "it is down on n1, and without a leader it cannot move");
-    json_decref(json);
+    observe(&play, WEB_ON_N1, STATE_OK, LOST_MS + 1000);
+    expect_web(&play, "unknown", "no recent result", "the state of 2 services is unknown");
+    observe(&play, WEB_ON_N1, STATE_OK, 0);
+    expect_web(&play, "warning", "it still works", "the state of 1 service is unknown");
+    observe(&play, WEB_ON_N1, STATE_CRITICAL, 0);
+    expect_web(&play, "critical", "it is down on n1, and without a leader it cannot move",
+               "1 of 2 services is down");
+    feed_close(&play.feed);
+}
+END_TEST
+
+START_TEST(without_a_quorum_an_address_is_judged_by_its_check)
+{
+    struct play play;
+    open_leaderless(&play);
+    observe(&play, WEB_ON_N1, STATE_OK, 0);
+    observe(&play, BATCH_ON_N2, STATE_OK, 0);
+    observe(&play, ADDRESS, STATE_OK, LOST_MS - 1000); /* during the last lease */
+    expect_web(&play, "critical", "expired with its lease", "1 of 2 services is down");
+    observe(&play, ADDRESS, STATE_OK, 0);
+    expect_web(&play, "warning", "it still works, as checked from c1",
+               "No quorum: all services still work, but none would be restarted or moved");
+    ck_assert(!page_says(&play, "/services/web", "expired"));
+    observe(&play, ADDRESS, STATE_CRITICAL, 0);
+    expect_web(&play, "critical", "192.0.2.100 fails its check", "1 of 2 services is down");
+    observe(&play, ADDRESS, STATE_UNKNOWN, 0);
+    core_vip(play.feed.machine.core, 0)->granted_lease_ms = 2 * LOST_MS;
+    expect_web(&play, "unknown", "c1 cannot see whether its address", "1 service is unknown");
+    feed_close(&play.feed);
+}
+END_TEST
+
+START_TEST(without_a_quorum_a_service_can_recover)
+{
+    struct play play;
+    open_leaderless(&play);
+    core_service(play.feed.machine.core, 0)->state = STATE_CRITICAL;
+    observe(&play, WEB_ON_N1, STATE_OK, 0);
+    observe(&play, ADDRESS, STATE_OK, 0);
+    expect_web(&play, "critical", "it was down when", "1 of 2 services is down");
+    core_member(play.feed.machine.core, 0)->state = STATE_CRITICAL;
+    expect_web(&play, "warning", "it still works", "1 service is unknown");
     feed_close(&play.feed);
 }
 END_TEST
@@ -297,6 +350,8 @@ int main(void)
     tcase_add_test(tcase, without_a_quorum_services_are_not_up);
     tcase_add_test(tcase, without_a_quorum_old_verdicts_are_not_shown_as_current);
     tcase_add_test(tcase, without_a_quorum_a_kept_address_may_be_up);
+    tcase_add_test(tcase, without_a_quorum_an_address_is_judged_by_its_check);
+    tcase_add_test(tcase, without_a_quorum_a_service_can_recover);
     tcase_add_test(tcase, an_address_on_two_nodes_is_told_of_its_service);
     tcase_add_test(tcase, a_failed_restart_is_named_until_one_works);
     tcase_add_test(tcase, a_node_without_ssh_is_a_warning_in_all_tables);

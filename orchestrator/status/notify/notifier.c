@@ -3,6 +3,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/message_copy.h"
+#include "orchestrator/status/notify/cut_off_notice.h"
 #include "orchestrator/status/notify/notice_text.h"
 #include "orchestrator/status/notify/notifier_parts.h"
 #include "orchestrator/status/notify/notify_message.h"
@@ -18,7 +19,8 @@ enum {
     SETTLE_MS = 3000,    /* a new leader waits so long for what the others have to say */
     GATHER_MS = 15000,   /* ... and at most so long until most have come forward */
     HAND_OVER_MS = 5000, /* ... and so much longer than a delivery for one of the last leader */
-    CUT_OFF_MS = 30000,  /* without a leader: then each controller says so itself */
+    WORSE_MS = 30000,    /* without a leader, between messages about further services that fail */
+    JUDGE_MS = 5000,     /* ... and between looks at them */
     PAUSE_MIN_MS = 5000, /* after a message that did not arrive; then twice as long ... */
     PAUSE_MAX_MS = 300000,
     FAILURES_TOLD = 3,      /* in a row */
@@ -75,6 +77,7 @@ static void match_couriers(struct notifier *n)
         struct courier *courier = &n->couriers[n->courier_count++];
         *courier = (struct courier){.step = COURIER_FREE};
         text_copy(courier->receiver, sizeof(courier->receiver), policy->receivers[i]->name);
+        courier->knows_cut_off = cut_off_is_marked(n->dir, courier->receiver);
     }
 }
 
@@ -136,8 +139,11 @@ static void finish(struct notifier *n, struct courier *courier, int err, bool is
         return;
     }
     courier->failures = 0;
-    if (courier->tells_cut_off)
-        courier->knows_cut_off = !courier->knows_cut_off;
+    if (courier->tells_cut_off) {
+        courier->knows_cut_off = !courier->tells_end;
+        courier->known_down = courier->sent_down;
+        cut_off_mark(n->dir, courier->receiver, courier->knows_cut_off);
+    }
     if (courier->told == NULL)
         let_go(courier);
     else
@@ -396,30 +402,35 @@ static void find_due(struct notifier *n)
 
 /* ---------------------------------------------------------------- cut off */
 
-static void report_cut_off(struct notifier *n, bool is_over)
+static bool needs_cut_off(const struct courier *courier, bool is_over, uint32_t down)
 {
-    struct notice notice = new_notice(n, is_over ? NOTICE_RECOVERY : NOTICE_CUT_OFF);
+    if (is_over || !courier->knows_cut_off)
+        return courier->knows_cut_off == is_over;
+    return down > courier->known_down && now_mono_ms() - courier->cut_off_sent_ms >= WORSE_MS;
+}
+
+/* view: NULL if it is over. */
+static void report_cut_off(struct notifier *n, const struct view *view)
+{
+    struct notice notice = new_notice(n, view == NULL ? NOTICE_RECOVERY : NOTICE_CUT_OFF);
     struct notice_item *item = &n->items[0];
-    struct quorum_loss loss;
-    struct diagnosis diagnosis;
-    quorum_loss_read(n->feed, &loss);
-    quorum_loss_diagnose(n->feed, &loss, &diagnosis);
-    *item = (struct notice_item){.state = is_over ? STATE_OK : STATE_CRITICAL,
-                                 .since_wall_ms = notice.wall_ms};
+    *item = (struct notice_item){.since_wall_ms = notice.wall_ms, .text = "has a leader again"};
     text_copy(item->object, sizeof(item->object), n->feed->controller_name);
-    text_format_words(item->text, sizeof(item->text), "%s%s",
-                      is_over ? "has a leader again" : "no quorum, addresses with leases expire: ",
-                      diagnosis.evidence);
-    text_copy_words(item->advice, sizeof(item->advice), diagnosis.next);
+    uint32_t down = view == NULL ? 0 : cut_off_describe(view, item);
+    item->state = view == NULL ? STATE_OK : STATE_CRITICAL;
+    item->since_wall_ms -= view == NULL ? 0 : view->loss.for_ms;
     notice.item_count = notice.item_total = 1;
     for (uint32_t i = 0; i < n->courier_count; i++) {
         struct courier *courier = &n->couriers[i];
         const Ephor__Receiver *receiver = receiver_of(n, courier->receiver);
-        if (receiver == NULL || !is_free(courier) || courier->knows_cut_off != is_over ||
+        if (receiver == NULL || !is_free(courier) || !needs_cut_off(courier, view == NULL, down) ||
             !notify_is_open(receiver, notify_local_time(notice.wall_ms)))
             continue;
         uint64_t key = hash_of(n, n->feed->controller_name, n->feed->machine.index);
-        sign(&notice, hash_of(n, n->feed->controller_name, 0), key);
+        sign(&notice, hash_of(n, n->feed->controller_name, 0), hash_more(key, &down, sizeof(down)));
+        courier->tells_end = view == NULL;
+        courier->sent_down = down;
+        courier->cut_off_sent_ms = now_mono_ms();
         courier->tells_cut_off = start(n, courier, receiver, &notice);
     }
 }
@@ -453,10 +464,18 @@ static void watch_quorum(struct notifier *n, int64_t now_ms)
     bool has_leader = n->feed->is_leading || n->feed->state->leader != 0;
     if (has_leader != (n->cut_off_since_ms == 0))
         n->cut_off_since_ms = has_leader ? 0 : now_ms;
-    if (has_leader)
-        report_cut_off(n, true);
-    else if (now_ms - n->cut_off_since_ms >= CUT_OFF_MS && !quorum_loss_is_removed(n->feed))
-        report_cut_off(n, false);
+    if (has_leader) {
+        report_cut_off(n, NULL);
+        return;
+    }
+    struct view view;
+    if (now_ms - n->cut_off_since_ms < cut_off_delay_ms(n->feed) || now_ms < n->cut_off_look_ms ||
+        quorum_loss_is_removed(n->feed) ||
+        view_init_large(&view, n->feed, now_wall_ms(), 0) != ERR_OK)
+        return;
+    n->cut_off_look_ms = now_ms + JUDGE_MS;
+    report_cut_off(n, &view);
+    view_close(&view);
 }
 
 static void on_look(void *data)
@@ -520,6 +539,11 @@ void notifier_try(struct notifier *n, struct http_request *http, enum handler ha
 void notifier_set_secrets(struct notifier *n, Ephor__Secret *const *secrets, size_t count)
 {
     delivery_set_secrets(n->delivery, secrets, count);
+}
+
+void notifier_set_dir(struct notifier *n, const char *dir)
+{
+    text_copy(n->dir, sizeof(n->dir), dir);
 }
 
 struct notifier *notifier_new(struct loop *loop, struct feed *feed, struct requests *requests,

@@ -22,6 +22,9 @@ void notifier_settle(struct notifier *notifier);
 /* As delivery_set_secrets. */
 void notifier_set_secrets(struct notifier *notifier, Ephor__Secret *const *secrets, size_t count);
 
+/* Sets the folder in which it remembers which receivers await a recovery; see cut_off_mark. */
+void notifier_set_dir(struct notifier *notifier, const char *dir);
+
 /* Send a receiver of the policy something to try whether it arrives, from this controller, and
  * answer when that is known. Takes the HTTP request. */
 void notifier_try(struct notifier *notifier, struct http_request *http, enum handler handler,

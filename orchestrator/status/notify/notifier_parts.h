@@ -25,6 +25,9 @@ struct courier { /* what is under way to one receiver */
     uint32_t failures;  /* in a row */
     bool knows_cut_off; /* it was told that this controller is */
     bool tells_cut_off; /* COURIER_SENDS: that, or its end */
+    bool tells_end;     /* ... the latter */
+    uint32_t known_down, sent_down; /* services that it knows to be down meanwhile; is being sent */
+    int64_t cut_off_sent_ms;        /* monotonic */
 };
 
 struct attempt {               /* by an operator */
@@ -47,11 +50,13 @@ struct notifier {
     struct notify_problems before; /* the last look */
     int64_t leads_since_ms;        /* monotonic; 0: it does not */
     int64_t cut_off_since_ms;      /* likewise */
+    int64_t cut_off_look_ms;       /* the services are not judged again before */
     int64_t look_ms;               /* not before */
     int64_t looked_ms;
     uint64_t looked_index; /* what the log said at the last look */
     uint64_t policy_index; /* of the receivers that delivery knows */
     int64_t next_wall_ms;  /* when the first message is owed by time */
+    char dir[256];         /* see cut_off_mark */
     struct notice_item items[NOTICE_ITEMS_MAX];
 };
 

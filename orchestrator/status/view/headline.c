@@ -2,6 +2,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/status/view/findings.h"
+#include "orchestrator/status/view/leaderless.h"
 
 #include <string.h>
 
@@ -25,14 +26,20 @@ static void write_looks_headline(struct view *view)
 
 static void write_loss_headline(struct view *view)
 {
-    uint32_t down = 0, total = view->core->shape.services;
-    for (uint32_t i = 0; i < total; i++)
-        down += view_service_state(view, (int32_t)i) == STATE_CRITICAL;
+    struct leaderless_counts counts = leaderless_count(view);
+    uint32_t down = counts.down, total = view->core->shape.services;
     const char *what =
         quorum_loss_is_short(&view->loss) ? _("No quorum") : _("No controller leads");
-    if (down == 0)
+    if (down + counts.unknown == 0)
         text_format(view->headline, sizeof(view->headline),
-                    _("%s: no service is restarted or moved; services may still be up"), what);
+                    _("%s: all services still work, but none would be restarted or moved"), what);
+    else if (down == 0)
+        text_format(
+            view->headline, sizeof(view->headline),
+            P_("%s: the state of %u service is unknown, and none would be restarted or moved",
+               "%s: the state of %u services is unknown, and none would be restarted or moved",
+               counts.unknown),
+            what, counts.unknown);
     else
         text_format(view->headline, sizeof(view->headline),
                     total == 1

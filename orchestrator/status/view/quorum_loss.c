@@ -154,11 +154,15 @@ void quorum_loss_diagnose(const struct feed *feed, const struct quorum_loss *los
                 "'journalctl -u ephor' on each controller"));
 }
 
+int64_t quorum_loss_lease_end_ms(const struct vip *vip)
+{
+    return LAST_LINE_MS + lease_wait_ms(vip_lease_ms(vip), vip->is_guarded);
+}
+
 bool quorum_loss_ends(const struct quorum_loss *loss, const struct vip *vip)
 {
-    int64_t lease_ms = vip_lease_ms(vip);
-    return loss->is_lost && vip->holder != NONE && lease_ms > 0 &&
-           loss->for_ms >= LAST_LINE_MS + lease_wait_ms(lease_ms, vip->is_guarded);
+    return loss->is_lost && vip->holder != NONE && vip_lease_ms(vip) > 0 &&
+           loss->for_ms >= quorum_loss_lease_end_ms(vip);
 }
 
 bool quorum_loss_reaches(const struct feed *feed, const char *controller)

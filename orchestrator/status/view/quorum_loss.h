@@ -25,7 +25,8 @@ bool quorum_loss_is_short(const struct quorum_loss *loss);
 void quorum_loss_diagnose(const struct feed *feed, const struct quorum_loss *loss,
                           struct diagnosis *diagnosis);
 
-/* Has the lease of this address ended for want of a leader? */
+/* How long after the loss the last lease of the leader has ended, and whether that time is over. */
+int64_t quorum_loss_lease_end_ms(const struct vip *vip);
 bool quorum_loss_ends(const struct quorum_loss *loss, const struct vip *vip);
 
 const Ephor__FeedPeer *quorum_loss_peer(const Ephor__FeedState *state,

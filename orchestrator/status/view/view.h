@@ -94,7 +94,7 @@ void view_diagnose_vip(const struct view *view, int32_t vip, struct diagnosis *d
 /* Of its addresses; of the active member; of the first that is not well where there is none. */
 void view_diagnose_service(const struct view *view, int32_t service, struct diagnosis *diagnosis);
 
-/* As people have to know it: the core's, or worse while no controller leads. */
+/* As people have to know it: the core's, or while no controller leads, that of leaderless.h. */
 enum state view_service_state(const struct view *view, int32_t service);
 int64_t view_service_since(const struct view *view, int32_t service); /* of the wall clock */
 enum vip_phase view_vip_phase(const struct view *view, const struct vip *vip);

@@ -4,6 +4,7 @@
 #include "orchestrator/core/verdict.h"
 #include "orchestrator/core/vips.h"
 #include "orchestrator/machine/policy_message.h"
+#include "orchestrator/status/view/leaderless.h"
 #include "orchestrator/status/view/locale.h"
 #include "orchestrator/status/view/view.h"
 
@@ -51,34 +52,10 @@ bool view_result(const struct view *view, int32_t check, struct observed *result
     return result->runs > 0 || view_rests(view, result);
 }
 
-/* Does this controller alone find that its active member is down? */
-static bool is_seen_down(const struct view *view, const struct service *s)
-{
-    struct observed result;
-    int32_t i = s->active == NONE ? NONE : core_member(view->core, s->active)->checks;
-    for (; i != NONE; i = core_check(view->core, i)->next)
-        if (core_check(view->core, i)->failover && view_result(view, i, &result) &&
-            result.state == STATE_CRITICAL && result.attempt == 0)
-            return true;
-    return false;
-}
-
-static bool has_lost_address(const struct view *view, const struct service *s)
-{
-    int32_t i = s->vips;
-    while (i != NONE && !quorum_loss_ends(&view->loss, core_vip(view->core, i)))
-        i = core_vip(view->core, i)->next;
-    return i != NONE;
-}
-
 enum state view_service_state(const struct view *view, int32_t service)
 {
-    const struct service *s = core_service(view->core, service);
-    if (!view->loss.is_lost || s->state == STATE_CRITICAL)
-        return (enum state)s->state;
-    if (has_lost_address(view, s) || is_seen_down(view, s))
-        return STATE_CRITICAL;
-    return s->state == STATE_OK ? STATE_WARNING : (enum state)s->state;
+    return view->loss.is_lost ? leaderless_state(view, service)
+                              : (enum state)core_service(view->core, service)->state;
 }
 
 int64_t view_service_since(const struct view *view, int32_t service)
@@ -95,40 +72,23 @@ static bool has_expired(const struct view *view, const struct vip *vip)
 
 enum vip_phase view_vip_phase(const struct view *view, const struct vip *vip)
 {
-    return quorum_loss_ends(&view->loss, vip) || has_expired(view, vip)
-               ? VIP_LOST
-               : (enum vip_phase)vip->phase;
+    enum sighting sighting =
+        view->loss.is_lost && vip->holder != NONE ? leaderless_vip(view, vip) : SIGHTING_UNKNOWN;
+    bool is_lost =
+        sighting == SIGHTING_UNKNOWN ? has_expired(view, vip) : sighting != SIGHTING_WORKS;
+    return is_lost ? VIP_LOST : (enum vip_phase)vip->phase;
 }
 
-const char *view_vip_help(const struct view *view, int32_t vip, char text[LINE_SIZE])
+const char *view_vip_help(const struct view *view, int32_t i, char text[LINE_SIZE])
 {
-    if (has_expired(view, core_vip(view->core, vip)) && !view->loss.is_lost)
+    const struct vip *vip = core_vip(view->core, i);
+    if (view_vip_phase(view, vip) == vip->phase)
+        return core_vip_help(view->core, i, text);
+    if (!view->loss.is_lost)
         return _("its lease has expired, because its holder is unreachable over SSH");
-    return quorum_loss_ends(&view->loss, core_vip(view->core, vip))
-               ? _("its lease has expired, because there is no leader")
-               : core_vip_help(view->core, vip, text);
-}
-
-/* What is known of a service while no controller leads. */
-static void report_loss(const struct view *view, int32_t service, char text[LINE_SIZE])
-{
-    const struct service *s = core_service(view->core, service);
-    char nodes[LINE_SIZE];
-    const char *node = core_active_nodes(view->core, service, nodes);
-    if (has_lost_address(view, s))
-        text_copy(
-            text, LINE_SIZE,
-            _("clients cannot reach it: its addresses expired with their leases, which only a "
-              "leader renews"));
-    else if (is_seen_down(view, s))
-        text_format_words(text, LINE_SIZE,
-                          _("it is down on %s, and without a leader it cannot move"), node);
-    else
-        text_format_words(text, LINE_SIZE,
-                          _("it may still be up: it was %s%s%s when the last leader was lost; "
-                            "without a leader it is not restarted or moved"),
-                          _(state_name((enum state)s->state)), node == NULL ? "" : _(" on "),
-                          node == NULL ? "" : node);
+    return leaderless_vip(view, vip) == SIGHTING_DOWN
+               ? _("it fails its check, and without a leader it is not restored")
+               : _("its lease has expired, because there is no leader");
 }
 
 enum rule view_service_rule(const struct view *view, int32_t service, char text[LINE_SIZE])
@@ -140,7 +100,7 @@ enum rule view_service_rule(const struct view *view, int32_t service, char text[
         if (list[i].decides) {
             text_copy(text, LINE_SIZE, list[i].text);
             if (view->loss.is_lost)
-                report_loss(view, service, text);
+                leaderless_describe(view, service, text);
             return list[i].rule;
         }
     }

@@ -1,0 +1,109 @@
+#include "orchestrator/status/notify/cut_off_notice.h"
+
+#include "orchestrator/base/log.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/status/view/leaderless.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+    FIRST_MS = 30000,
+    SECOND_MS = 600000, /* The first controller may be unable to deliver anything. */
+    NAMED_MAX = 3,
+};
+
+int64_t cut_off_delay_ms(const struct feed *feed)
+{
+    const Ephor__Membership *members = feed->state->members;
+    uint32_t ahead = 0;
+    for (size_t i = 0; members != NULL && i < members->n_members; i++) {
+        const Ephor__ClusterMember *member = members->members[i];
+        const Ephor__FeedPeer *peer = quorum_loss_peer(feed->state, member->id);
+        /* A witness has no receivers, and a learner may not have the policy yet. */
+        ahead += member->id < feed->controller && member->kind == EPHOR__MEMBER_KIND__VOTER &&
+                 peer != NULL && peer->connected;
+    }
+    if (ahead == 0)
+        return FIRST_MS;
+    return ahead == 1 ? SECOND_MS : NEVER_MS;
+}
+
+static const char *name_services(const struct view *view, enum state state, char names[LINE_SIZE])
+{
+    uint32_t count = 0;
+    names[0] = '\0';
+    for (int32_t i = 0; i < core_service_count(view->core); i++)
+        if (leaderless_state(view, i) == state && count++ < NAMED_MAX)
+            text_format(names + strlen(names), LINE_SIZE - strlen(names), "%s%s",
+                        count > 1 ? ", " : "", service_name(core_service(view->core, i)));
+    if (count > NAMED_MAX)
+        text_format(names + strlen(names), LINE_SIZE - strlen(names), " and %u more",
+                    count - NAMED_MAX);
+    return names;
+}
+
+__attribute__((format(printf, 2, 3))) static void add_text(struct notice_item *item,
+                                                           const char *fmt, ...)
+{
+    size_t used = strlen(item->text);
+    va_list ap;
+    va_start(ap, fmt);
+    text_vformat_words(item->text + used, sizeof(item->text) - used, fmt, ap);
+    va_end(ap);
+}
+
+/* The services come first, because they decide whether the reader has to get up. */
+uint32_t cut_off_describe(const struct view *view, struct notice_item *item)
+{
+    struct leaderless_counts counts = leaderless_count(view);
+    struct diagnosis diagnosis;
+    char names[LINE_SIZE];
+    item->text[0] = '\0';
+    if (counts.down > 0)
+        add_text(item, "%s %s down; ", name_services(view, STATE_CRITICAL, names),
+                 counts.down == 1 ? "is" : "are");
+    if (counts.unknown > 0)
+        add_text(item, "the state of %s is unknown; ", name_services(view, STATE_UNKNOWN, names));
+    if (counts.working > 0)
+        add_text(item, "all %sservices still work; ",
+                 counts.down + counts.unknown > 0 ? "other " : "");
+    quorum_loss_diagnose(view->feed, &view->loss, &diagnosis);
+    add_text(item, "there is no quorum, so nothing %s restarted or moved; %s",
+             counts.down > 0 ? "is" : "would be", diagnosis.evidence);
+    text_copy_words(item->advice, sizeof(item->advice), diagnosis.next);
+    return counts.down;
+}
+
+/* Returns false if there is no such file name. */
+static bool name_mark(const char *dir, const char *receiver, char path[PATH_MAX])
+{
+    text_format(path, PATH_MAX, "%s/cut_off.%s", dir, receiver);
+    return dir[0] != '\0' && text_is_name(receiver);
+}
+
+bool cut_off_is_marked(const char *dir, const char *receiver)
+{
+    char path[PATH_MAX];
+    return name_mark(dir, receiver, path) && access(path, F_OK) == 0;
+}
+
+void cut_off_mark(const char *dir, const char *receiver, bool is_open)
+{
+    char path[PATH_MAX];
+    if (!name_mark(dir, receiver, path))
+        return;
+    if (!is_open) {
+        unlink(path);
+        return;
+    }
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd >= 0)
+        close(fd);
+    else
+        log_warning("notice", "cannot create %s: %s; after a restart, %s would get no recovery",
+                    path, strerror(errno), receiver);
+}

@@ -1,0 +1,21 @@
+/* The notification that there is no leader. No log can record who has sent it, so the controllers
+ * that still reach each other take turns by their ids. */
+#ifndef STATUS_NOTIFY_CUT_OFF_NOTICE_H
+#define STATUS_NOTIFY_CUT_OFF_NOTICE_H
+
+#include "orchestrator/status/notify/delivery.h"
+#include "orchestrator/status/view/view.h"
+
+/* How long this controller has to be without a leader before it notifies. Returns NEVER_MS if it
+ * leaves that to others. */
+int64_t cut_off_delay_ms(const struct feed *feed);
+
+/* Writes text and advice, and returns the number of services that are down. */
+uint32_t cut_off_describe(const struct view *view, struct notice_item *item);
+
+/* An empty file in `dir` marks each receiver that awaits the recovery, because the repair often
+ * includes a restart of the sender. With "" as `dir`, nothing is stored. */
+bool cut_off_is_marked(const char *dir, const char *receiver);
+void cut_off_mark(const char *dir, const char *receiver, bool is_open);
+
+#endif
