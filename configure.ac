@@ -38,6 +38,7 @@ EPHOR_NEED([ZLIB], [zlib], [zlib1g-dev])
 EPHOR_NEED([XXHASH], [libxxhash >= 0.8], [libxxhash-dev])
 EPHOR_NEED([LIBCONFIG], [libconfig >= 1.5], [libconfig-dev])
 EPHOR_NEED([NFTNL], [libnftnl >= 1.1 libmnl >= 1.0], [libnftnl-dev libmnl-dev])
+EPHOR_NEED([NETTLE], [nettle >= 3.4], [nettle-dev])
 EPHOR_NEED([CHECK], [check >= 0.15], [check])
 
 dnl Client libraries of databases, for the shared objects in checks/modules/ alone.
@@ -98,7 +99,8 @@ dnl Debian 13 has all. Debian 12 lacks that of libmnl, which nodes have because 
 AC_MSG_CHECKING([how to link ephor-node-portable])
 ephor_saved="$CFLAGS" ephor_saved_libs="$LIBS"
 CFLAGS="$CFLAGS $EPHOR_CFLAGS"
-for PORTABLE_LIBS in "-static-pie $NFTNL_LIBS" "-l:libnftnl.a $NFTNL_LIBS" "$NFTNL_LIBS"; do
+for PORTABLE_LIBS in "-static-pie $NFTNL_LIBS $NETTLE_LIBS" "-l:libnftnl.a -l:libnettle.a $NFTNL_LIBS" \
+    "$NFTNL_LIBS $NETTLE_LIBS"; do
   dnl Sanitizers do not work in a static program.
   AS_CASE(["$EPHOR_CFLAGS $PORTABLE_LIBS"], [*-fsanitize*-static-pie*], [continue])
   LIBS="$PORTABLE_LIBS"

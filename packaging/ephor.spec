@@ -23,6 +23,7 @@ BuildRequires:  pkgconfig(libmariadb) >= 3.3
 BuildRequires:  pkgconfig(libmicrohttpd) >= 0.9.70
 BuildRequires:  pkgconfig(libmnl) >= 1.0
 BuildRequires:  pkgconfig(libnftnl) >= 1.1
+BuildRequires:  pkgconfig(nettle) >= 3.4
 BuildRequires:  pkgconfig(libpq) >= 14
 BuildRequires:  pkgconfig(libprotobuf-c) >= 1.3
 BuildRequires:  pkgconfig(libssh2) >= 1.10

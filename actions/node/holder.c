@@ -12,14 +12,9 @@ static const int64_t date_max_cs = INT64_MAX / 64; /* Sums of dates do not overf
 static const char name_letters[] =
     "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz._-";
 
-/* Cuts the next word off the line; "": there is none. */
 static char *next_word(char **rest)
 {
-    char *word = *rest + strspn(*rest, " ");
-    char *end = word + strcspn(word, " ");
-    *rest = *end == '\0' ? end : end + 1;
-    *end = '\0';
-    return word;
+    return holder_next_word(rest, " ");
 }
 
 static bool parse_number(const char *text, int64_t *number)
@@ -195,17 +190,31 @@ static enum lease_kind kind_of(char sign, const char *end, int64_t *until_ms)
     return sign == '-' && end == NULL ? LEASE_LEAVING : LEASE_UNNAMED;
 }
 
+/* %NAME/PEER. Returns false if the table is full. */
+static bool read_promise(struct holder *holder, char *word)
+{
+    struct node_address address;
+    bool is_valid = holder_parse_address(holder_next_word(&word, "/"), &address);
+    struct lease *lease = is_valid ? holder_add(holder, &address) : NULL;
+    if (!is_valid || (lease != NULL && !holder_read_promised(holder, lease, word)))
+        holder_say(holder, "error malformed promise");
+    return !is_valid || lease != NULL;
+}
+
 /* Returns false if the table is full. */
-static bool read_word(struct holder *holder, char *word)
+static bool read_address(struct holder *holder, char *word)
 {
     struct node_address address;
     int64_t until_ms = holder->line.until_ms;
     bool probes_first = word[0] == '?';
     char *sign = word + probes_first, *end = strchr(word, '/');
+    char *partners = end == NULL ? NULL : strchr(end + 1, '/');
     if (*sign == '!') /* Opening a guard takes too little time here to do it in advance. */
         return true;
     if (end != NULL)
         *end++ = '\0';
+    if (partners != NULL)
+        *partners++ = '\0';
     enum lease_kind kind = kind_of(*sign, end, &until_ms);
     if (kind == LEASE_UNNAMED || !holder_parse_address(sign + 1, &address)) {
         holder_say(holder, "error malformed address %s", word);
@@ -220,7 +229,22 @@ static bool read_word(struct holder *holder, char *word)
     lease->kind = kind;
     lease->acquires = *sign == '^' || *sign == '+';
     lease->probes_first = probes_first;
-    lease->until_ms = until_ms;
+    lease->until_ms = lease->dated_ms = until_ms;
+    lease->partner_count = 0;
+    if (partners != NULL && !holder_read_partners(holder, lease, partners))
+        holder_say(holder, "error malformed partners of %s", lease->word);
+    return true;
+}
+
+/* Returns false if the table is full. */
+static bool read_word(struct holder *holder, char *word)
+{
+    if (word[0] == '%')
+        return read_promise(holder, word + 1);
+    if (word[0] != '*')
+        return read_address(holder, word);
+    if (!holder_read_peer(holder, word + 1)) /* It is not repeated, because it has a key. */
+        holder_say(holder, "error malformed peer");
     return true;
 }
 
@@ -232,6 +256,7 @@ static const char *read_words(struct holder *holder, char *rest)
     holder->listed_ms = 0;
     FOR_EACH_LEASE (holder, lease)
         lease->kind = LEASE_UNNAMED;
+    holder_forget_peers(holder);
     for (char *word = next_word(&rest); word[0] != '\0'; word = next_word(&rest))
         if (!read_word(holder, word))
             return "it names too many addresses";
@@ -249,7 +274,8 @@ static const char *repeat_words(struct holder *holder, char *rest)
         return "it repeats an unknown line";
     FOR_EACH_LEASE (holder, lease) {
         if (lease->kind != LEASE_UNNAMED)
-            lease->until_ms += until_ms - holder->line.until_ms;
+            lease->dated_ms += until_ms - holder->line.until_ms;
+        lease->until_ms = lease->dated_ms;
         lease->acquires = false;
     }
     holder->line.until_ms = until_ms;
@@ -295,7 +321,9 @@ enum holder_need holder_read_line(struct holder *holder, char *line, int64_t now
         return read_cluster(holder, line);
     if (strcmp(verb, "serve") == 0)
         return read_serve(holder, line);
-    if (strcmp(verb, "resident") != 0) /* It prepares lease.sh for short leases. */
+    if (strcmp(verb, "key") == 0)
+        holder_say(holder, "key %s", holder->promises.key);
+    else if (strcmp(verb, "resident") != 0) /* It prepares lease.sh for short leases. */
         holder_say(holder, "error unknown line");
     return NEED_NOTHING;
 }
@@ -310,12 +338,16 @@ int64_t holder_next_ms(const struct holder *holder, bool has_channel)
 {
     int64_t cleanup_ms = holder_next_cleanup_ms(holder);
     int64_t packet_ms = has_channel ? holder_next_packet_ms(holder) : INT64_MAX;
-    return cleanup_ms < packet_ms ? cleanup_ms : packet_ms;
+    int64_t promise_ms = holder_next_promise_ms(holder, has_channel);
+    int64_t next_ms = cleanup_ms < packet_ms ? cleanup_ms : packet_ms;
+    return promise_ms < next_ms ? promise_ms : next_ms;
 }
 
 enum holder_need holder_wake(struct holder *holder, int64_t now_ms)
 {
     holder->now_ms = now_ms;
+    if (holder_next_promise_ms(holder, true) <= now_ms)
+        return holder_wake_promises(holder);
     if (holder_next_cleanup_ms(holder) <= now_ms)
         return holder_clean_up(holder);
     return holder_next_packet_ms(holder) <= now_ms ? holder_send_packets(holder) : NEED_NOTHING;

@@ -1,8 +1,9 @@
 /* The logic of ephor-node: the node's side of the lease protocol (actions/scripts/lease.sh) as a
  * step function without I/O, clock or allocation.
  *
- * holder_read_line and holder_wake return what the holder needs next. The caller does that, stores
- * the results in the holder, and calls holder_step, until nothing more is needed. */
+ * holder_read_line, holder_read_datagram, holder_wake and holder_recheck return what the holder
+ * needs next. The caller does that, stores the results in the holder, and calls holder_step, until
+ * nothing more is needed. */
 #ifndef NODE_HOLDER_H
 #define NODE_HOLDER_H
 
@@ -16,6 +17,7 @@ enum {
     HOLDER_WORD_SIZE = ADDRESS_SIZE + INTERFACE_SIZE, /* ADDRESS@DEVICE */
     HOLDER_MAC_SIZE = 18,
     HOLDER_BOOT_SIZE = 40,
+    HOLDER_DATAGRAM_SIZE = 1200, /* No path has to fragment it. */
 };
 
 enum holder_need {
@@ -99,7 +101,13 @@ struct lease { /* An address that the newest line names, or that Ephor has added
     /* What the line asks for. */
     enum lease_kind kind;
     bool acquires, probes_first;
-    int64_t until_ms;
+    int64_t dated_ms;
+    int64_t until_ms; /* the same, or the date that promises give */
+    /* Promises; peers are named by their numbers. */
+    uint8_t promised_to; /* It holds the address; 0: this node promises nothing. */
+    uint8_t partner_count, partners[PARTNERS_MAX];
+    int64_t promise_ms;                /* It may be held for so long after all were asked. */
+    int64_t promised_ms[PARTNERS_MAX]; /* when each was asked for its newest promise; 0: never */
     /* What the node has. */
     bool is_here;      /* with Ephor's mark, on this device */
     bool is_foreign;   /* without the mark, on any device */
@@ -138,14 +146,44 @@ struct holder_line { /* The newest "hold". */
     int64_t base_seq; /* the number by which "repeat" refers to it; 0: it cannot be repeated */
     bool is_repeated;
     int64_t begun_ms;
+    bool is_silent; /* Promises extend it, so that nobody waits for an answer. */
+};
+
+struct holder_peer { /* A node that the newest line names. Number 0 is this one. */
+    char name[NAME_SIZE], address[ADDRESS_SIZE];
+    char key[PROMISE_KEY_SIZE]; /* "": the leader does not know how it can be asked */
+    uint16_t port;
+    uint8_t misses;         /* tests without an answer */
+    int32_t promised_count; /* addresses that it may be promised */
+    struct {                /* the newest round in which it was promised one */
+        int64_t run, sent_ms;
+        int32_t count;
+    } round;
+};
+
+struct holder_promises {       /* See holder_promises.c. */
+    struct holder_peer *peers; /* borrowed for life */
+    int32_t peer_count, peer_capacity;
+    char key[PROMISE_KEY_SIZE];         /* of this node until it boots; "": it has none */
+    int64_t run;                        /* a random number of this process */
+    int64_t ask_ms, extend_ms, test_ms; /* when each is due; 0: it is not */
+    bool is_heard;                      /* The controller knows that all peers answer. */
+    struct {                            /* that is being answered */
+        struct holder_peer *from;
+        int64_t run, sent_ms;
+        char *words;
+    } request;
 };
 
 struct holder;
 typedef enum holder_need holder_stage(struct holder *holder);
 typedef void holder_emit(void *data, const char *text); /* the next piece of the answers */
+/* It may be lost. Without a peer it goes to the sender of the datagram that is being read. */
+typedef void holder_send(void *data, const struct holder_peer *to, const char *bytes, size_t size);
 
 struct holder {
     holder_emit *emit;
+    holder_send *send;
     void *data;
     struct lease *leases;
     int32_t *buckets;
@@ -165,6 +203,7 @@ struct holder {
     char claimed[LINE_SIZE], frozen[TEXT_SIZE]; /* as they were reported */
     bool is_ended;                              /* The controller does not speak the protocol. */
     struct share share;
+    struct holder_promises promises;
     /* The step. */
     holder_stage *then;
     int64_t now_ms, asked_ms; /* the node's uptime, and that when the pending need was returned */
@@ -181,6 +220,14 @@ void holder_init(struct holder *holder, struct lease *leases, int32_t *buckets, 
 /* The line has no newline, and is changed. */
 enum holder_need holder_read_line(struct holder *holder, char *line, int64_t now_ms);
 enum holder_need holder_step(struct holder *holder, int64_t now_ms);
+
+/* The bytes are followed by a zero, are changed, and are borrowed until nothing more is needed. */
+enum holder_need holder_read_datagram(struct holder *holder, char *bytes, size_t size,
+                                      int64_t now_ms);
+uint16_t holder_port(const struct holder *holder); /* on which datagrams are expected; 0: none */
+/* Another session may have taken the lead, and then needs the port. */
+enum holder_need holder_recheck(struct holder *holder, int64_t now_ms);
+void holder_note_channel_end(struct holder *holder);
 
 /* When holder_wake has something to do; INT64_MAX: never. Without a channel only what protects
  * clients counts. */

@@ -103,9 +103,21 @@ static void report_forbidden(struct holder *holder, const struct lease *lease)
     holder_say_about(holder, "forbidden", lease, why);
 }
 
+/* Partners are asked once the next line is half a period late. */
+static void plan_asking(struct holder *holder)
+{
+    int64_t end_ms = INT64_MAX;
+    FOR_EACH_LEASE (holder, lease)
+        if (holder_may_ask_for(holder, lease) && lease->valid_until_ms < end_ms)
+            end_ms = lease->valid_until_ms;
+    holder->promises.ask_ms =
+        end_ms == INT64_MAX ? 0 : holder->now_ms + 1 + (end_ms - holder->now_ms) * 3 / 8;
+}
+
 static enum holder_need say_held(struct holder *holder)
 {
     clear_changes(holder);
+    plan_asking(holder);
     holder_say_held(holder);
     return holder_renew_lifetimes(holder);
 }
@@ -113,6 +125,8 @@ static enum holder_need say_held(struct holder *holder)
 static enum holder_need answer(struct holder *holder)
 {
     bool forgets = false;
+    if (holder->line.is_silent)
+        return holder_renew_lifetimes(holder);
     FOR_EACH_LEASE (holder, lease) {
         lease->is_forgotten &= lease->is_foreign;
         if (lease->kind == LEASE_UNNAMED)
@@ -461,12 +475,27 @@ static enum holder_need extend_guards(struct holder *holder)
     return renew_bare(holder);
 }
 
-enum holder_need holder_hold(struct holder *holder)
+static void begin(struct holder *holder, bool is_silent)
 {
     holder->tries = 0;
     holder->slow_ms = 0; /* One stall must not shorten the leases of later lines. */
-    FOR_EACH_LEASE (holder, lease)
-        lease->is_done = lease->is_doomed = false;
+    holder->line.is_silent = is_silent;
+    FOR_EACH_LEASE (holder, lease) {
+        lease->is_done = is_silent;
+        lease->is_doomed = false;
+        lease->acquires &= !is_silent;
+    }
+}
+
+enum holder_need holder_extend(struct holder *holder)
+{
+    begin(holder, true);
+    return extend_guards(holder);
+}
+
+enum holder_need holder_hold(struct holder *holder)
+{
+    begin(holder, false);
     FOR_EACH_LEASE (holder, lease) /* A new leader has not set it, but may announce it. */
         if (lease->kind == LEASE_KEPT && !lease->acquires)
             lease->valid_until_ms = INT64_MAX;

@@ -1,11 +1,15 @@
 /* What the files of the holder share: holder.c (lines), holder_leader.c (which controller is
  * obeyed), holder_leases.c (the table), holder_hold.c (carrying out "hold"), holder_share.c
  * (one timeout for many guards), holder_lifetimes.c (the second layer behind the guard),
- * holder_packets.c (announcements and probes). */
+ * holder_packets.c (announcements and probes), holder_peers.c (other nodes and their datagrams),
+ * holder_promises.c (keeping addresses without a leader). */
 #ifndef NODE_HOLDER_PARTS_H
 #define NODE_HOLDER_PARTS_H
 
 #include "actions/node/holder.h"
+#include "orchestrator/base/text.h"
+
+#include <string.h>
 
 enum { HOLDER_BATCH = 32 }; /* addresses that change between two readings of the clock */
 
@@ -25,6 +29,23 @@ static inline enum holder_need holder_await(struct holder *holder, enum holder_n
 static inline bool holder_has_failed(const struct holder *holder)
 {
     return holder->error[0] != '\0';
+}
+
+/* Would promises extend it? They never bring it back. */
+static inline bool holder_may_ask_for(const struct holder *holder, const struct lease *lease)
+{
+    return lease->partner_count > 0 && lease->kind == LEASE_GUARDED && lease->is_here &&
+           lease->valid_until_ms > holder->now_ms && lease->valid_until_ms < INT64_MAX;
+}
+
+/* Cuts the next word off the text; "": there is none. */
+static inline char *holder_next_word(char **rest, const char *separators)
+{
+    char *word = *rest + strspn(*rest, separators);
+    char *end = word + strcspn(word, separators);
+    *rest = *end == '\0' ? end : end + 1;
+    *end = '\0';
+    return word;
 }
 
 /* ---- holder_answers.c */
@@ -56,6 +77,8 @@ void holder_remove_unused(struct holder *holder);
 
 /* ---- holder_hold.c: after the line was found valid. */
 enum holder_need holder_hold(struct holder *holder);
+/* Only extends the guards to lease.until_ms, and answers nothing. */
+enum holder_need holder_extend(struct holder *holder);
 
 /* ---- holder_share.c */
 /* Turns the planned extensions into a change of the token. Returns whether there is one. */
@@ -76,5 +99,33 @@ void holder_begin_probe(struct lease *lease, int64_t at_ms);
 bool holder_probe_has_ended(const struct holder *holder, struct lease *lease);
 int64_t holder_next_packet_ms(const struct holder *holder);
 enum holder_need holder_send_packets(struct holder *holder);
+
+/* ---- holder_peers.c */
+void holder_forget_peers(struct holder *holder); /* before the words of a line */
+bool holder_read_peer(struct holder *holder, char *word);
+bool holder_read_partners(const struct holder *holder, struct lease *lease, char *list);
+bool holder_read_promised(struct holder *holder, struct lease *lease, const char *number);
+
+struct datagram { /* that is being written */
+    const struct holder_peer *to;
+    bool is_answer;
+    size_t size, head_size;
+    char bytes[HOLDER_DATAGRAM_SIZE];
+};
+
+void datagram_begin(const struct holder *holder, struct datagram *datagram,
+                    const struct holder_peer *to, bool is_answer);
+/* Sends the datagram first if it is full. */
+void datagram_add(const struct holder *holder, struct datagram *datagram, const char *word);
+void datagram_send(const struct holder *holder, struct datagram *datagram);
+
+enum datagram_kind { DATAGRAM_INVALID, DATAGRAM_REQUEST, DATAGRAM_ANSWER };
+
+/* Sets promises.request, also for an answer. */
+enum datagram_kind datagram_read(struct holder *holder, char *bytes, size_t size);
+
+/* ---- holder_promises.c */
+int64_t holder_next_promise_ms(const struct holder *holder, bool has_channel);
+enum holder_need holder_wake_promises(struct holder *holder);
 
 #endif

@@ -3,15 +3,16 @@ noinst_LIBRARIES += libholder.a
 libholder_a_SOURCES = actions/node/holder.c actions/node/holder.h actions/node/holder_answers.c \
 	actions/node/holder_hold.c actions/node/holder_leader.c actions/node/holder_leases.c \
 	actions/node/holder_lifetimes.c actions/node/holder_packets.c actions/node/holder_parts.h \
-	actions/node/holder_share.c
+	actions/node/holder_peers.c actions/node/holder_promises.c actions/node/holder_share.c
+libholder_a_CFLAGS = $(AM_CFLAGS) $(NETTLE_CFLAGS)
 
 pkglibexec_PROGRAMS += ephor-node
 ephor_node_SOURCES = actions/node/addresses.c actions/node/gate.c actions/node/guard.c \
 	actions/node/guard_rules.c actions/node/main.c actions/node/memory.c actions/node/neighbours.c \
-	actions/node/netlink.c actions/node/netlink.h actions/node/privileges.c actions/node/system.h \
-	orchestrator/sys/now.c
+	actions/node/netlink.c actions/node/netlink.h actions/node/port.c actions/node/privileges.c \
+	actions/node/system.h orchestrator/sys/now.c
 ephor_node_CFLAGS = $(AM_CFLAGS) $(NFTNL_CFLAGS)
-ephor_node_LDADD = libholder.a libbase.a $(NFTNL_LIBS)
+ephor_node_LDADD = libholder.a libbase.a $(NFTNL_LIBS) $(NETTLE_LIBS)
 
 TESTS += tests/actor/test_node.py
 EXTRA_DIST += tests/actor/test_node.py

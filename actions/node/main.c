@@ -1,4 +1,5 @@
-/* ephor-node: holds the leases of a node for one controller, over standard input and output. */
+/* ephor-node: holds the leases of a node for one controller, over standard input and output. It
+ * outlives that channel for as long as it keeps or promises addresses. */
 #include "actions/node/system.h"
 
 #include "config.h"
@@ -8,11 +9,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
+#include <sys/signalfd.h>
 #include <unistd.h>
 
 enum {
@@ -24,13 +28,21 @@ enum {
 
 struct program {
     struct system system;
+    struct holder_peer peers[PEERS_MAX];
     struct buf input, output;
     bool has_channel;
+    int hangup_fd; /* A later session of the same controller sends SIGHUP; -1: the channel is
+                      closed. */
 };
 
 static void add_output(void *data, const char *text)
 {
     buf_text(&((struct program *)data)->output, text);
+}
+
+static void send_datagram(void *data, const struct holder_peer *to, const char *bytes, size_t size)
+{
+    port_send(&((struct program *)data)->system.port, to, bytes, size);
 }
 
 /* It never waits: a dead connection must not keep the lock from the next leader. */
@@ -118,25 +130,67 @@ static void read_lines(struct program *program)
     program->has_channel &= !holder->is_ended;
 }
 
+static void read_datagrams(struct program *program)
+{
+    struct system *system = &program->system;
+    char bytes[HOLDER_DATAGRAM_SIZE + 1];
+    for (ssize_t size; (size = port_receive(&system->port, bytes, now_mono_ms())) >= 0;)
+        finish(program, holder_read_datagram(&system->holder, bytes, (size_t)size, now_mono_ms()));
+}
+
+static void read_changes(struct program *program)
+{
+    char events[4096];
+    if (read(program->system.port.watch_fd, events, sizeof(events)) > 0)
+        finish(program, holder_recheck(&program->system.holder, now_mono_ms()));
+}
+
+/* sshd keeps the session until these are closed. */
+static void close_channel(struct program *program)
+{
+    int fd = open("/dev/null", O_RDWR | O_CLOEXEC);
+    for (int i = STDIN_FILENO; fd >= 0 && i <= STDERR_FILENO; i++)
+        dup2(fd, i);
+    if (fd >= 0)
+        close(fd);
+    close(program->hangup_fd);
+    program->hangup_fd = -1;
+    holder_note_channel_end(&program->system.holder);
+}
+
+enum { FD_INPUT, FD_OUTPUT, FD_HANGUP, FD_PORT, FD_WATCH, FD_ARP, FD_ICMP6, FDS };
+
 /* Returns false when nothing is left to do. Addresses stay, and end by their leases. */
 static bool run_once(struct program *program)
 {
     struct system *system = &program->system;
+    if (!program->has_channel && program->hangup_fd >= 0)
+        close_channel(program);
     int64_t now_ms = now_mono_ms(), next_ms = holder_next_ms(&system->holder, program->has_channel);
-    bool is_probing = holder_is_probing(&system->holder, now_ms);
-    struct pollfd fds[] = {{program->has_channel ? STDIN_FILENO : -1, POLLIN, 0},
-                           {program->output.size > 0 ? STDOUT_FILENO : -1, POLLOUT, 0},
-                           {is_probing ? system->arp_fd : -1, POLLIN, 0},
-                           {is_probing ? system->icmp6_fd : -1, POLLIN, 0}};
     if (!program->has_channel && next_ms == INT64_MAX)
         return false;
-    int64_t wait_ms = next_ms > now_ms ? next_ms - now_ms : 0;
-    poll(fds, sizeof(fds) / sizeof(fds[0]), wait_ms > INT32_MAX ? -1 : (int)wait_ms);
+    int64_t port_ms = port_adjust(system, now_ms, &program->output);
+    bool is_probing = holder_is_probing(&system->holder, now_ms);
+    struct pollfd fds[FDS] = {
+        [FD_INPUT] = {program->has_channel ? STDIN_FILENO : -1, POLLIN, 0},
+        [FD_OUTPUT] = {program->output.size > 0 ? STDOUT_FILENO : -1, POLLOUT, 0},
+        [FD_HANGUP] = {program->hangup_fd, POLLIN, 0},
+        [FD_PORT] = {port_ms == INT64_MAX ? system->port.fd : -1, POLLIN, 0},
+        [FD_WATCH] = {system->port.watch_fd, POLLIN, 0},
+        [FD_ARP] = {is_probing ? system->arp_fd : -1, POLLIN, 0},
+        [FD_ICMP6] = {is_probing ? system->icmp6_fd : -1, POLLIN, 0}};
+    int64_t wait_ms = (port_ms < next_ms ? port_ms : next_ms) - now_ms;
+    poll(fds, FDS, wait_ms > INT32_MAX ? -1 : wait_ms < 0 ? 0 : (int)wait_ms);
     bool is_due = next_ms <= now_mono_ms();
     if (is_probing || is_due) /* Before a probe, this discards what was not an answer to it. */
         neighbours_receive(system);
-    if (fds[0].revents != 0)
+    program->has_channel &= fds[FD_HANGUP].revents == 0;
+    if (fds[FD_INPUT].revents != 0 && program->has_channel)
         read_lines(program);
+    if (fds[FD_WATCH].revents != 0)
+        read_changes(program);
+    if (fds[FD_PORT].revents != 0)
+        read_datagrams(program);
     if (is_due)
         finish(program, holder_wake(&system->holder, now_mono_ms()));
     flush_output(program);
@@ -159,30 +213,104 @@ static const char *open_system(struct system *system)
     return privileges_drop(system) ? NULL : "cannot drop its capabilities";
 }
 
-static int serve(bool uses_gate)
+static int serve(struct program *program)
 {
-    struct program program = {.system = {.folder_fd = -1, .lock_fd = -1}, .has_channel = true};
+    sigset_t hangup;
+    sigemptyset(&hangup);
+    sigaddset(&hangup, SIGHUP);
+    sigprocmask(SIG_BLOCK, &hangup, NULL);
+    signal(SIGPIPE, SIG_IGN);
+    const char *problem = open_system(&program->system);
+    program->hangup_fd = signalfd(-1, &hangup, SFD_CLOEXEC);
+    if (problem != NULL) {
+        printf("error ephor-node: %s\n", problem);
+        return EXIT_FAILURE;
+    }
+    program->has_channel = true;
+    fcntl(STDOUT_FILENO, F_SETFL, O_NONBLOCK);
+    while (run_once(program))
+        continue;
+    return program->system.holder.is_ended ? EXIT_FAILURE : EXIT_SUCCESS;
+}
+
+/* ---------------------------------------------------------------- --release */
+
+static void note_held(void *data, const char *text)
+{
+    *(bool *)data |= text_starts_with(text, "held ");
+}
+
+/* Returns whether the holder has carried it out. */
+static bool obey(struct program *program, char *line)
+{
+    struct holder *holder = &program->system.holder;
+    bool is_held = false;
+    holder->emit = note_held;
+    holder->data = &is_held;
+    finish(program, holder_read_line(holder, line, now_mono_ms()));
+    holder->data = NULL;
+    return is_held;
+}
+
+static void forget_leader(struct system *system)
+{
+    memory_read(system, true);
+    memory_forget_leader(system);
+    memory_unlock(system);
+}
+
+/* It leads for a moment, which ends the promises of all sessions, and holds nothing. */
+static int release(struct program *program)
+{
+    struct system *system = &program->system;
+    const char *problem = open_system(system);
+    char line[LINE_SIZE] = "serve release. 0"; /* No controller has this name. */
+    if (problem == NULL) {
+        obey(program, line);
+        forget_leader(system);
+    }
+    for (bool holds = true; holds && problem == NULL;) {
+        text_format(line, sizeof(line), "hold 1 %" PRId64 " %s 0 0", system->holder.epoch,
+                    system->holder.boot);
+        if (!obey(program, line))
+            problem = "cannot release the addresses: stop ephord on all controllers first";
+        holds = false;
+        for (int32_t i = 0; i < system->holder.count; i++)
+            holds |= system->holder.leases[i].is_here;
+    }
+    if (system->holder.is_leader)
+        forget_leader(system);
+    if (problem != NULL)
+        fprintf(stderr, "ephor-node: %s\n", problem);
+    return problem == NULL ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+/* ---------------------------------------------------------------- the program */
+
+static int run(int (*work)(struct program *program), bool uses_gate)
+{
+    struct program program = {
+        .system = {.folder_fd = -1, .lock_fd = -1, .port = {.fd = -1, .watch_fd = -1}}};
     struct holder *holder = &program.system.holder;
     struct lease *leases = calloc(LEASES_MAX, sizeof(*leases)); /* Unused pages take no memory. */
     int32_t *buckets = calloc(LEASES_MAX, sizeof(*buckets));
+    uint64_t bits = (uint64_t)getpid();
     PRE(leases != NULL && buckets != NULL);
     holder_init(holder, leases, buckets, LEASES_MAX);
     holder->emit = add_output;
+    holder->send = send_datagram;
     holder->data = &program;
+    holder->promises.peers = program.peers;
+    holder->promises.peer_capacity = PEERS_MAX;
+    if (getrandom(&bits, sizeof(bits), GRND_NONBLOCK) > 0)
+        bits >>= 1;
+    holder->promises.run = (int64_t)bits;
     program.system.gate.is_used = uses_gate;
     buf_init(&program.system.gate.words, CHANNEL_MAX);
     buf_init(&program.input, CHANNEL_MAX);
     buf_init(&program.output, CHANNEL_MAX);
-    const char *problem = open_system(&program.system);
-    if (problem != NULL)
-        printf("error ephor-node: %s\n", problem);
-    else
-        fcntl(STDOUT_FILENO, F_SETFL, O_NONBLOCK);
-    signal(SIGPIPE, SIG_IGN);
-    signal(SIGHUP, SIG_IGN);
-    while (problem == NULL && run_once(&program))
-        continue;
-    int status = problem != NULL || holder->is_ended ? EXIT_FAILURE : EXIT_SUCCESS;
+    int status = work(&program);
+    port_close(&program.system.port);
     netlink_close(&program.system.routes);
     netlink_close(&program.system.filter);
     buf_close(&program.system.gate.words);
@@ -198,11 +326,13 @@ int main(int argc, char **argv)
     bool uses_gate = argc == 3 && strcmp(argv[1], "--gate") == 0;
     if (argc == 2 && strcmp(argv[1], "--version") == 0)
         return puts("ephor-node " PACKAGE_VERSION) < 0;
+    if (argc == 2 && strcmp(argv[1], "--release") == 0)
+        return run(release, false);
     /* Sessions recognise each other by this word in their command lines. */
     if (argc == 2 + uses_gate && strcmp(argv[argc - 1], "ephor-lease") == 0)
-        return serve(uses_gate);
-    fputs("Usage: ephor-node [--gate] ephor-lease\n"
-          "Controllers start this program over SSH; see ephor-node(8).\n",
+        return run(serve, uses_gate);
+    fputs("Usage: ephor-node --release             remove all addresses of Ephor from this node\n"
+          "       ephor-node [--gate] ephor-lease  for controllers, over SSH; see ephor-node(8)\n",
           stderr);
     return EXIT_USAGE;
 }

@@ -13,10 +13,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#define FOLDER "/run/ephor"
 
 enum { WAIT_MAX_MS = 2000, WAIT_STEP_MS = 2 };
 
@@ -173,6 +172,30 @@ static bool is_lease_program(int64_t pid)
     return is_found;
 }
 
+/* ephor-node may still keep addresses by promises, so it is only told that its channel has ended.
+ */
+static void end_session(int64_t pid)
+{
+    char path[NAME_SIZE], name[NAME_SIZE];
+    text_format(path, sizeof(path), "/proc/%" PRId64 "/comm", pid);
+    memory_read_line(AT_FDCWD, path, name, sizeof(name));
+    kill((pid_t)pid, text_starts_with(name, "ephor-node") ? SIGHUP : SIGTERM);
+}
+
+/* All sessions use one key until the node boots, so that it outlasts a change of the leader. */
+static void recall_key(struct system *system)
+{
+    char *key = system->holder.promises.key;
+    uint64_t bits[2] = {0, 0};
+    memory_read_line(system->folder_fd, "key", key, PROMISE_KEY_SIZE);
+    if (text_parse_hex(key, (unsigned char *)bits, sizeof(bits)))
+        return;
+    bool is_random = getrandom(bits, sizeof(bits), GRND_NONBLOCK) == sizeof(bits);
+    text_format(key, PROMISE_KEY_SIZE, "%016" PRIx64 "%016" PRIx64, bits[0], bits[1]);
+    if (!is_random || !remember(system, "key", key))
+        key[0] = '\0';
+}
+
 /* Each controller has one session; an earlier one has lost its connection. Another cluster may have
  * a controller of the same name. */
 void memory_begin_session(struct system *system)
@@ -188,7 +211,8 @@ void memory_begin_session(struct system *system)
         *cluster++ = '\0';
     if ((cluster == NULL || strcmp(cluster, holder->cluster) == 0) &&
         text_parse_int(text, 2, INT32_MAX, &pid) && pid != getpid() && is_lease_program(pid))
-        kill((pid_t)pid, SIGTERM);
+        end_session(pid);
+    recall_key(system);
     text_format(text, sizeof(text), "%d %s", getpid(), holder->cluster);
     remember(system, name, text);
     /* These are created while there is room: a new leader needs them when there may be none. */
@@ -219,4 +243,12 @@ void memory_record_leader(struct system *system)
         fail(system, "cannot write " FOLDER ": is the disk full, or read-only?");
     else if (!for_each_file(system, "renewing.", await_renewal))
         fail(system, locked_text);
+}
+
+void memory_forget_leader(struct system *system)
+{
+    char epoch[NAME_SIZE];
+    text_format(epoch, sizeof(epoch), "%" PRId64, system->holder.epoch);
+    if (!remember(system, "word", epoch))
+        fail(system, "cannot write " FOLDER);
 }

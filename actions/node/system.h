@@ -6,6 +6,10 @@
 #include "actions/node/holder.h"
 #include "actions/node/netlink.h"
 
+#include <sys/socket.h>
+
+#define FOLDER "/run/ephor"
+
 enum { LINKS_MAX = 64, ROUTERS_MAX = 8, MAC_SIZE = 6 };
 
 struct link_facts { /* of a device, for announcements and probes */
@@ -22,11 +26,25 @@ struct link_facts { /* of a device, for announcements and probes */
     int64_t asked_ms; /* for that MAC */
 };
 
+struct port {     /* for promises */
+    int fd;       /* -1: not open */
+    int watch_fd; /* It tells of changes in /run/ephor while the port is open; -1: it does not. */
+    uint16_t number;
+    bool is_v6;        /* The socket serves both families. */
+    int64_t again_ms;  /* It is neither opened nor read before. */
+    int64_t failed_ms; /* since when it cannot be opened; 0: it can; INT64_MAX: that was said */
+    int64_t slice_ms;  /* since when `count` datagrams were read */
+    int count;
+    struct sockaddr_storage sender;
+    socklen_t sender_size;
+};
+
 struct system {
     struct holder holder;
     struct netlink routes, filter;
     int folder_fd, lock_fd; /* -1: not open */
     int arp_fd, icmp6_fd;   /* -1: not available */
+    struct port port;
     struct link_facts links[LINKS_MAX];
     struct {
         char name[INTERFACE_SIZE];
@@ -45,6 +63,7 @@ void memory_read(struct system *system, bool locks);
 void memory_unlock(struct system *system);
 void memory_begin_session(struct system *system);
 void memory_record_leader(struct system *system);
+void memory_forget_leader(struct system *system); /* with the lock; the epoch stays */
 
 /* Reads the first line of a file, without blanks around it. Returns 0 or an errno. */
 int memory_read_line(int folder_fd, const char *name, char *line, size_t size);
@@ -66,6 +85,14 @@ void guard_list_open(struct system *system);
 void neighbours_open(struct system *system);
 void neighbours_send(struct system *system);
 void neighbours_receive(struct system *system);
+
+/* ---- port.c */
+/* Opens or closes the port as the holder wants. Returns when to call it again, or INT64_MAX. */
+int64_t port_adjust(struct system *system, int64_t now_ms, struct buf *output);
+void port_close(struct port *port);
+void port_send(struct port *port, const struct holder_peer *to, const char *bytes, size_t size);
+/* Returns the size of the next datagram, which is followed by a zero; -1: there is none. */
+ssize_t port_receive(struct port *port, char bytes[HOLDER_DATAGRAM_SIZE + 1], int64_t now_ms);
 
 /* ---- gate.c: sets lease.is_forbidden by /etc/ephor-gate.conf. */
 void gate_judge_leases(struct system *system);

@@ -50,6 +50,16 @@
 #   announce NAME...            The node announces the addresses that it has to its neighbours, at a limited rate.
 #   resident                    Short leases will follow; see renew.sh.
 #
+# Only ephor-node gets and sends what promises need (actions/node/holder_promises.c):
+#   key -> key HEX              The key with which the node signs promises until it boots.
+#   These are words of "hold":
+#     *NODE,PORT[,IP,KEY]       A peer. They come first, and are numbered from 0, which is the node itself.
+#     ~NAME/DATE/LEASE,PEER...  Also with "^". If all these peers promise it, keep it for LEASE after asking them.
+#     %NAME/PEER                Promise it to this peer.
+#   -> promised NODE            It has given that node a promise, and says so before it answers another line.
+#   -> keeps NODE               That node has asked for all that it may be promised.
+#   -> unheard [NODE...]        These peers do not answer on their ports.
+#
 # Before any answer the node may send:
 #   frozen WHY... | thawed      An operator has created or removed the file "freeze".
 #   claimed [WHY...]            The node belongs to another cluster; without a reason, it no longer does.

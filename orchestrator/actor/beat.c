@@ -1,6 +1,7 @@
 #include "orchestrator/actor/beat.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/lease_promises.h"
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/pending_order.h"
@@ -22,6 +23,8 @@ static bool is_node_idle(const struct actor_node *node, int64_t until_ms)
     const struct remote_checks *checks = &node->remote_checks;
     if (checks->list != NULL || (checks->channel != NULL && !checks->is_ready) ||
         node->short_leases.sent_ms > 0 || node->short_leases.until_ms > 0 || node->inquiry.is_open)
+        return false;
+    if (promises_may_keep(node))
         return false;
     if (node->phase == NODE_OPEN)
         return node->sent_ms == 0 && node->inquiry.due_ms > until_ms;

@@ -3,6 +3,7 @@
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/beat.h"
+#include "orchestrator/actor/lease_promises.h"
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
@@ -52,7 +53,9 @@ bool lease_channel_open(struct actor_node *node)
     node->seq = node->answered_seq = 0;
     node->chatter = 0;
     node->base.seq = 0;
-    node->has_held = false;
+    node->has_held = node->promises.is_tested = false;
+    node->promises.led_ms = 0;
+    node->promises.unheard[0] = '\0';
     node->sent_ms = now_mono_ms();
     for (struct pending_order *pending = actor->pending; pending != NULL; pending = pending->next)
         if (strcmp(pending->node, node->name) == 0)
@@ -146,6 +149,7 @@ void lease_channel_check(struct actor *actor)
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
         lease_channel_upgrade(node);
         short_lease_check(node);
+        promises_check_keeping(node);
         if (lease_sender_is_silent(node)) {
             node_lost(node, "it no longer answers");
             if (node->slow < SLOW_MAX)

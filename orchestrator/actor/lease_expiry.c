@@ -77,8 +77,10 @@ int64_t leases_end_ms(const struct pending_order *pending)
         actor->longest_fresh_ms > actor->fresh_ms ? actor->longest_fresh_ms : actor->fresh_ms;
     int64_t unseen_end_ms = actor->blind_until_ms + fresh_ms + pending->wait_ms;
     int64_t end_ms = grant == NULL ? 0 : grant->end_ms;
-    if (pending->strict)
+    if (pending->strict || (pending->partner_count > 0 && pending->promises_end_ms == 0))
         return INT64_MAX;
+    if (pending->promises_end_ms > 0 && pending->promises_end_ms + pending->wait_ms > end_ms)
+        end_ms = pending->promises_end_ms + pending->wait_ms;
     return is_blind && unseen_end_ms > end_ms ? unseen_end_ms : end_ms;
 }
 

@@ -2,6 +2,7 @@
 #include "orchestrator/actor/lease.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/lease_promises.h"
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
@@ -180,6 +181,8 @@ static bool read_held(struct actor_node *node, char *rest, bool is_same)
     node->answered_seq = (uint64_t)seq;
     node_obeys(node);
     judge_orders(node, (uint64_t)seq);
+    if (is_last)
+        promises_note_answer(node);
     if (is_last && node->has_news && node->phase == NODE_OPEN)
         lease_sender_beat(node);
     lease_sender_resume(node->actor);
@@ -216,6 +219,8 @@ static bool read_clock(struct actor_node *node, char *rest)
     node->is_watched &= guard == NULL; /* A gate of an earlier version starts the lease loop. */
     if (guard != NULL)
         read_guard(node, guard, save);
+    if (guard != NULL && node->has_program)
+        channel_send(node->lease, "key");
     short_lease_note_answer(node, false);
     node_clock_compare(node, uptime_cs, boot);
     node->uptime_cs = uptime_cs;
@@ -379,6 +384,18 @@ static void read_contested(struct actor_node *node, char *rest)
     }
 }
 
+/* Its partners get it with their next lines. */
+static void read_key(struct actor_node *node, const char *text)
+{
+    char *key = node->promises.key;
+    unsigned char bytes[PROMISE_KEY_SIZE / 2];
+    if (strcmp(key, text) == 0)
+        return;
+    text_copy(key, PROMISE_KEY_SIZE, text_parse_hex(text, bytes, sizeof(bytes)) ? text : "");
+    if (node->actor->is_leading)
+        lease_sender_beat_all(node->actor);
+}
+
 static void read_error(struct actor_node *node, const char *text)
 {
     text_copy(node->problem, sizeof(node->problem), text);
@@ -418,6 +435,14 @@ void lease_reply_parse(struct actor_node *node, const char *line)
         node_frozen(node, "");
     else if (text_starts_with(copy, "claimed "))
         node_claimed(node, copy + 8);
+    else if (text_starts_with(copy, "key "))
+        read_key(node, copy + 4);
+    else if (text_starts_with(copy, "promised "))
+        promises_read_promised(node, copy + 9);
+    else if (text_starts_with(copy, "keeps "))
+        promises_read_keeps(node, copy + 6);
+    else if (text_starts_with(copy, "unheard"))
+        promises_read_unheard(node, copy + 7);
     else if (text_starts_with(copy, "guardless "))
         node_guardless(node, copy + 10);
     else if (strcmp(copy, "error unknown line") == 0) /* the one that names the cluster */

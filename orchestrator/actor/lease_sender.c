@@ -9,6 +9,7 @@
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/beat.h"
+#include "orchestrator/actor/lease_promises.h"
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/pending_order.h"
@@ -39,7 +40,7 @@ enum {
     LEASE_DEFAULT_MS = 3000,
     SHORT_DATE_MS = 10, /* the oldest answer that dates one: asking again starts no program */
     HEIR_MS = 50,       /* a release waits so long at most for the next holder to be prepared */
-    HOLD_WORD_SIZE = ADDRESS_SIZE + INTERFACE_SIZE + 32,
+    HOLD_WORD_SIZE = ADDRESS_SIZE + INTERFACE_SIZE + 64,
     CLUSTER_NAME_MAX = 24, /* what a node says of it has to fit into TEXT_SIZE */
 };
 
@@ -230,10 +231,12 @@ static void compose_hold(const struct actor_node *node, int64_t uptime_cs, bool 
 {
     uint32_t bare_ms, longest_ms;
     char word[HOLD_WORD_SIZE];
+    struct line_peers peers;
     leases_of(node, &bare_ms, &longest_ms);
     buf_clear(line);
     buf_format(line, "%" PRIu64 " %s %" PRId64 " %" PRId64, node->actor->term, node->boot,
                lease_until_cs(uptime_cs, bare_ms), (int64_t)longest_ms / 10 + CAP_SLACK_CS);
+    promises_add_peers(node, &peers, line);
     for (int turn = 0; turn < TURNS; turn++) {
         FOR_EACH_ORDER (node, pending) {
             pending->is_in_line &= turn > 0;
@@ -241,9 +244,12 @@ static void compose_hold(const struct actor_node *node, int64_t uptime_cs, bool 
                 continue;
             hold_word(node, pending, lease_until_cs(uptime_cs, short_lease_of(pending, is_short)),
                       word);
+            if (is_hold_of(pending, node))
+                promises_add_partners(&peers, pending, word, sizeof(word));
             pending->is_in_line = buf_text(line, word) == ERR_OK;
         }
     }
+    promises_add_promised(&peers, line);
     if (line->failed)
         log_error("hold", "%s has more addresses than fit into one line of the lease protocol",
                   node->name);
@@ -324,6 +330,7 @@ static void send_hold(struct actor_node *node, bool is_short)
     introduce_cluster(node);
     node->has_news = false;
     node->seq++;
+    node->promises.line_version = node->actor->orders_version;
     if (can_repeat(node, is_short, &text)) {
         leases_of(node, &bare_ms, &longest_ms);
         note_hold(node, is_short);

@@ -9,6 +9,7 @@
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/lease.h"
+#include "orchestrator/actor/lease_promises.h"
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/remote_check.h"
 #include "orchestrator/base/contract.h"
@@ -37,6 +38,8 @@ static void on_ssh_ready(void *data)
     struct actor_node *node = data;
     node->phase = NODE_OPENING;
     node->refusal[0] = '\0';
+    if (node->ssh != NULL)
+        ssh_addresses(node->ssh, node->promises.ip, node->promises.own_ip, ADDRESS_SIZE);
     if (!lease_channel_open(node))
         node_lost(node, "cannot open the lease channel");
 }
@@ -109,6 +112,7 @@ static bool is_same(const struct actor_node *node, const Ephor__Node *policy)
 static void free_node(struct actor_node *node)
 {
     node_close_session(node);
+    promises_forget_node(node);
     timer_free(node->retry);
     timer_free(node->beat);
     free(node->held);
@@ -130,6 +134,11 @@ static void adopt_host_key(struct actor_node *node, const char *key)
         timer_start(node->retry, 0, 0);
 }
 
+static uint16_t promise_port_of(const Ephor__Node *policy)
+{
+    return policy->promise_port > 0 ? (uint16_t)policy->promise_port : PROMISE_PORT;
+}
+
 static void add_node(struct actor *actor, const Ephor__Node *policy, uint32_t number)
 {
     struct actor_node *node = calloc(1, sizeof(*node));
@@ -145,6 +154,8 @@ static void add_node(struct actor *actor, const Ephor__Node *policy, uint32_t nu
     node->uses_sudo = policy->sudo;
     node->is_local = policy->transport == EPHOR__TRANSPORT__LOCAL;
     node->connect_timeout_ms = policy->connect_timeout_ms;
+    node->promises.port = promise_port_of(policy);
+    node->promises.promised_ms = now_mono_ms();
     node->is_listed = true;
     node->back_off_ms = NODE_BACK_OFF_MIN_MS;
     node->patience_ms = NODE_PATIENCE_MS;
@@ -178,6 +189,7 @@ void nodes_adopt(struct actor *actor, const Ephor__Policy *policy)
             node->is_listed = true;
             node->number = (uint32_t)i;
             node->connect_timeout_ms = policy->nodes[i]->connect_timeout_ms;
+            node->promises.port = promise_port_of(policy->nodes[i]);
             adopt_host_key(node, policy->nodes[i]->host_key);
             node->told = REACH_UNTOLD; /* the new policy's state is told anew */
             if (node->phase >= NODE_WARM)
@@ -192,12 +204,14 @@ void nodes_adopt(struct actor *actor, const Ephor__Policy *policy)
 }
 
 /* This controller leads from now on. What it told of nodes stands in the log, but for the reason
- * why one cannot be worked on: only the leader's is kept. */
+ * why one cannot be worked on, and whether it can promise: only the leader's report is kept. */
 void nodes_lead(struct actor *actor)
 {
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
-        if (node->told == REACH_TOLD_DOWN)
+        if (node->told == REACH_TOLD_DOWN || node->duty == DUTY_ADDRESSES)
             node->told = REACH_UNTOLD;
+        node->promises.keeping = EPHOR__KEEPING__KEEPING_UNTOLD;
+        node->promises.led_ms = 0;
         if (node->phase >= NODE_WARM) {
             node->phase = NODE_ASKING;
             node->sent_ms = 0;

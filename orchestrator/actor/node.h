@@ -42,6 +42,22 @@ struct short_leases {      /* of one node: lease_short.h */
     int64_t busy_ms;       /* when it last had more to do than to extend leases */
 };
 
+struct node_promises { /* See lease_promises.h. */
+    uint16_t port;
+    char key[PROMISE_KEY_SIZE]; /* "": not known */
+    char ip[ADDRESS_SIZE];      /* at which this controller reaches it; "": not known */
+    char own_ip[ADDRESS_SIZE];  /* from which it does */
+    /* As a partner. */
+    uint64_t line_version; /* of the orders from which its newest hold line was composed */
+    int64_t led_ms; /* when it first answered a hold line of this channel and term; 0: not yet */
+    /* As a holder. */
+    int64_t promised_ms; /* It has got no later promise through the channels of this controller. */
+    int64_t kept_ms;     /* when a partner last said that it keeps its addresses */
+    Ephor__Keeping keeping;  /* as it was reported */
+    bool is_tested;          /* on this channel */
+    char unheard[NAME_SIZE]; /* a working node that does not answer it; "": there is none */
+};
+
 enum node_phase {
     NODE_WAITING,
     NODE_CONNECTING,
@@ -108,6 +124,7 @@ struct actor_node {
     int64_t outranked_ms;    /* ... for the first time */
     bool awaits_heir;        /* a line that releases waits until the next holder is prepared */
     struct short_leases short_leases;
+    struct node_promises promises;
     /* what was reported about it */
     enum { REACH_UNTOLD, REACH_TOLD_UP, REACH_TOLD_DOWN } told;
     char reported_text[TEXT_SIZE], told_boot[BOOT_SIZE];
@@ -185,6 +202,7 @@ bool node_clock_is_trusted(const struct actor_node *node);
 bool actor_was_paused(const struct actor *actor);
 
 /* ---- state.c */
+Ephor__Promising node_promising(const struct actor_node *node);
 const char *node_trouble(const struct actor_node *node);       /* why nothing can be done there */
 int64_t node_splay(const struct actor_node *node, int64_t ms); /* up to a quarter more */
 

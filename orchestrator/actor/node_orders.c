@@ -69,8 +69,10 @@ static void distribute_orders(struct actor_node *first)
         keys[i].node->orders.count = 0;
     for (struct pending_order *p = first->actor->pending; p != NULL; p = p->next) {
         append_by_name(keys, count, p->node, p);
-        if (p->heir[0] != '\0' && strcmp(p->heir, p->node) != 0)
+        if (p->heir[0] != '\0' && strcmp(p->heir, p->node) != 0 && !pending_has_partner(p, p->heir))
             append_by_name(keys, count, p->heir, p);
+        for (uint8_t i = 0; i < p->partner_count; i++)
+            append_by_name(keys, count, p->partners[i], p);
     }
     for (size_t i = 0; i < count; i++) {
         append_order(keys[i].node, NULL);

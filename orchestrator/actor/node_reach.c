@@ -26,6 +26,8 @@ static bool needs_program(const struct actor_node *node)
 /* What the operator should improve on a node that works; "": nothing. */
 static void format_advice(const struct actor_node *node, char text[TEXT_SIZE])
 {
+    const char *name = node->promises.unheard;
+    const struct actor_node *unheard = name[0] == '\0' ? NULL : actor_find_node(node->actor, name);
     text[0] = '\0';
     if (node->has_old_gate) /* Such a gate would not start ephor-node. */
         text_copy(text, TEXT_SIZE, OLD_GATE);
@@ -34,6 +36,11 @@ static void format_advice(const struct actor_node *node, char text[TEXT_SIZE])
                     "it may hold %zu addresses, but the shell script suits up to %d; "
                     "install ephor-node there",
                     node->address_count, SHELL_ADDRESSES_MAX);
+    else if (unheard != NULL)
+        text_format(text, TEXT_SIZE,
+                    "%s does not answer it on UDP port %u: open that, or addresses expire without "
+                    "a leader",
+                    unheard->name, unheard->promises.port);
 }
 
 void node_send_status(struct actor_node *node)

@@ -146,6 +146,8 @@ void outbox_reach(struct actor_node *node, bool reachable, const char *text)
     reach.boot = node->boot;
     reach.reachable = reachable;
     reach.short_leases_expired = !reachable && node->short_leases.expired_ms > 0;
+    reach.promising = reachable ? node_promising(node) : EPHOR__PROMISING__PROMISING_UNTOLD;
+    reach.keeping = reachable ? EPHOR__KEEPING__KEEPING_UNTOLD : node->promises.keeping;
     reach.text = (char *)(uintptr_t)text;
     fact.wall_ms = now_wall_ms();
     fact.body_case = EPHOR__FACT__BODY_REACH;

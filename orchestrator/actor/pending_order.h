@@ -29,6 +29,10 @@ struct pending_order { /* an order of the newest list, and what was done about i
     bool guarded;         /* HOLD: by nft, and the lease is to the millisecond */
     bool is_kept;         /* HOLD: without a lease */
     uint32_t wait_ms;     /* RELEASE: after R, for one who does not know what was sent */
+    uint8_t partner_count;
+    char partners[PARTNERS_MAX][NAME_SIZE]; /* See lease_promises.h. */
+    uint64_t first_version;                 /* of the orders of this term that have it */
+    int64_t promises_end_ms; /* RELEASE: no promise is later than this; 0: not known yet */
     bool acquire;
     bool probe;               /* with acquire: only if nobody else answers for it */
     int64_t deadline_ms;      /* this machine's clock: too late afterwards */
@@ -67,8 +71,8 @@ struct pending_order { /* an order of the newest list, and what was done about i
 void pending_orders_take(struct actor *actor, const Ephor__Orders *orders);
 void pending_orders_close(struct actor *actor);
 
-/* The orders for a node, and the releases of which it is the heir; NULL ends them. They are valid
- * until the next list of orders. */
+/* The orders for a node, and those of which it is the heir or a partner; NULL ends them. They are
+ * valid until the next list of orders. */
 struct pending_order *const *pending_orders_of(const struct actor_node *of);
 
 #define FOR_EACH_ORDER(node, pending)                                                 \
@@ -78,6 +82,8 @@ struct pending_order *const *pending_orders_of(const struct actor_node *of);
 /* Is this an order of that kind for this node? */
 bool pending_is_for_node(const struct pending_order *pending, const struct actor_node *node,
                          Ephor__OrderKind kind);
+
+bool pending_has_partner(const struct pending_order *pending, const char *name);
 
 /* Was it reported last that its node does not do it? */
 bool pending_was_denied(const struct pending_order *pending);

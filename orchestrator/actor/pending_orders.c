@@ -86,6 +86,14 @@ static void take_terms(struct pending_order *pending, const Ephor__Order *order)
     pending->wait_ms = order->wait_ms;
 }
 
+static void take_partners(struct pending_order *pending, const Ephor__Order *order)
+{
+    PRE(order->n_partners <= PARTNERS_MAX);
+    pending->partner_count = (uint8_t)order->n_partners;
+    for (size_t i = 0; i < order->n_partners; i++)
+        text_copy(pending->partners[i], NAME_SIZE, order->partners[i]);
+}
+
 static struct pending_order *add_pending(struct actor *actor, const Ephor__Order *order)
 {
     struct pending_order *pending = calloc(1, sizeof(*pending));
@@ -99,6 +107,7 @@ static struct pending_order *add_pending(struct actor *actor, const Ephor__Order
     text_format(pending->address, sizeof(pending->address), "%s@%s", order->address,
                 order->interface);
     take_terms(pending, order);
+    pending->first_version = actor->orders_version + 1;
     pending->since_ms = now_mono_ms();
     pending->deadline_ms = pending->since_ms + order->left_ms;
     if (order->vip[0] == '\0')
@@ -115,6 +124,8 @@ static void renew_pending(struct pending_order *pending, const Ephor__Order *ord
     pending->since_ms = now_mono_ms();
     pending->deadline_ms = pending->since_ms + order->left_ms;
     pending->first_seq = 0;
+    pending->first_version = pending->actor->orders_version + 1;
+    pending->promises_end_ms = 0;
     pending->is_held = false;
     pending->lost_reported_ms = 0;
     pending->announced = 0;
@@ -169,6 +180,7 @@ void pending_orders_take(struct actor *actor, const Ephor__Orders *orders)
             renew_pending(pending, order);
         if (order->kind == EPHOR__ORDER_KIND__RELEASE)
             take_terms(pending, order); /* a new policy may ask for less, or for more */
+        take_partners(pending, order);
         pending->is_listed = true;
         if (order->kind == EPHOR__ORDER_KIND__ASK && !pending->is_reported)
             wait_for_next_answer(pending);

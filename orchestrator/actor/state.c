@@ -65,6 +65,19 @@ int64_t node_splay(const struct actor_node *node, int64_t ms)
     return ms + ms * (int64_t)(sum % 32) / 128;
 }
 
+/* On a local node the program would end with ephord, and other nodes have no address for it. */
+Ephor__Promising node_promising(const struct actor_node *node)
+{
+    if (node->is_watched)
+        return EPHOR__PROMISING__PROMISING_UNTOLD;
+    if (!node->has_program || node->is_local)
+        return EPHOR__PROMISING__PROMISING_NONE;
+    if (!node->promises.is_tested)
+        return EPHOR__PROMISING__PROMISING_UNTESTED;
+    return node->promises.unheard[0] != '\0' ? EPHOR__PROMISING__PROMISING_BLOCKED
+                                             : EPHOR__PROMISING__PROMISING_WORKS;
+}
+
 const char *node_trouble(const struct actor_node *node)
 {
     if (node == NULL)
@@ -76,6 +89,14 @@ bool pending_is_for_node(const struct pending_order *pending, const struct actor
                          Ephor__OrderKind kind)
 {
     return pending->kind == kind && strcmp(pending->node, node->name) == 0;
+}
+
+bool pending_has_partner(const struct pending_order *pending, const char *name)
+{
+    for (uint8_t i = 0; i < pending->partner_count; i++)
+        if (strcmp(pending->partners[i], name) == 0)
+            return true;
+    return false;
 }
 
 bool pending_was_denied(const struct pending_order *pending)

@@ -100,6 +100,8 @@ static Ephor__Node *build_node(struct build *build, const struct conf_value *fro
     node->alias = borrow(conf_setting_text(&scope, "alias"));
     if (node->transport != EPHOR__TRANSPORT__SSH)
         return node;
+    uint32_t promise_port = conf_setting_u32(&scope, "promise_port");
+    node->promise_port = promise_port == PROMISE_PORT ? 0 : promise_port;
     node->host_key = borrow(conf_setting_text(&scope, "host_key"));
     node->user = borrow(conf_setting_text(&ssh, "user"));
     node->port = conf_setting_u32(&ssh, "port");

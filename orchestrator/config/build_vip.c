@@ -53,12 +53,19 @@ Ephor__Vip *conf_build_vip(struct conf *conf, const struct conf_value *from)
     vip->interface = borrow(conf_setting_text(&scope, "interface"));
     vip->load = conf_setting_u32(&scope, "load");
     vip->watched = conf_setting_bool(&scope, "watch");
+    vip->no_promises = !conf_setting_bool(&scope, "promises");
     vip->guarded_lease_ms = conf_setting_u32(&scope, "lease");
     vip->keep = vip->guarded_lease_ms == 0;
     if (conf_profile_is_fast(&conf->doc) && !vip->keep &&
         vip->guarded_lease_ms < CONF_FALLBACK_LEASE_MS) {
         vip->short_lease_ms = vip->guarded_lease_ms;
         vip->guarded_lease_ms = CONF_FALLBACK_LEASE_MS;
+    }
+    uint32_t needed_ms = (conf->local.shortest_lease_ms + 99) / 100 * 100;
+    if (conf_lease_may_rely_on_promises(&conf->doc, &scope) &&
+        vip->guarded_lease_ms < conf->local.shortest_lease_ms) {
+        vip->partnered_lease_ms = vip->guarded_lease_ms;
+        vip->guarded_lease_ms = needed_ms;
     }
     vip->lease_ms = vip->guarded_lease_ms < BARE_LEASE_MIN_MS
                         ? BARE_LEASE_MIN_MS

@@ -148,12 +148,19 @@ static void check_timing(struct rules *rules)
     }
 }
 
-static void check_lease(struct rules *rules, struct conf_value *at, int64_t lease_ms)
+bool conf_lease_may_rely_on_promises(const struct conf_doc *doc, const struct conf_scope *vip)
+{
+    return conf_setting_bool(vip, "promises") && !conf_profile_is_fast(doc) &&
+           conf_setting_u32(vip, "lease") >= CONF_FALLBACK_LEASE_MS;
+}
+
+static void check_lease(struct rules *rules, struct conf_value *at, int64_t lease_ms,
+                        bool has_promises)
 {
     int64_t needed_ms =
         conf_shortest_lease_ms(rules->election_ms, rules->heartbeat_ms, rules->engine_ms);
     char needed[32], lease[32];
-    if (lease_ms >= needed_ms)
+    if (lease_ms >= needed_ms || has_promises)
         return;
     needed_ms = (needed_ms + 99) / 100 * 100;
     if (rules->engine_ms > 0) {
@@ -451,7 +458,8 @@ static void check_vip(struct rules *rules, struct conf_value *vip)
                    "'%s' is not a multiple of 10ms, the unit in which nodes count leases",
                    lease->text);
     else if (lease != NULL && lease->number > 0)
-        check_lease(rules, lease->file == NULL ? vip : lease, lease->number);
+        check_lease(rules, lease->file == NULL ? vip : lease, lease->number,
+                    conf_lease_may_rely_on_promises(rules->doc, &scope));
     if (rules->vip_owner[vip->order] == NULL &&
         (rules->services == NULL || !rules->services->is_bad))
         conf_issue(rules->issues, vip, NULL,

@@ -80,6 +80,10 @@ int conf_service_run(const struct conf_scope *service);
  * template. */
 bool conf_service_is_plain(const struct conf_value *service);
 
+/* If its lease is shorter than an election, may a longer one stand in while promises do not work?
+ */
+bool conf_lease_may_rely_on_promises(const struct conf_doc *doc, const struct conf_scope *vip);
+
 /* Of enum Ephor__Transport. */
 int conf_node_transport(const struct conf_doc *doc, const struct conf_value *node);
 

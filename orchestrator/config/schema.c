@@ -246,6 +246,8 @@ const struct conf_row conf_rows[] = {
     CHOICE("nodes.*.guard", "auto|none", .fallback = "\"auto\"",
            .help = "auto: nft, if installed on the node, blocks each address when its lease "
                    "expires, to the millisecond. none: nft is not used."),
+    INT("nodes.*.promise_port", 1024, 65535, .fallback = "7490",
+        .help = "UDP port on which ephor-node exchanges promises with other nodes."),
     GROUP("nodes.*.ssh", .like = "ssh", .help = "Settings of ssh that differ for this node."),
     TEXT("nodes.*.host_key", HOST_KEY, HOST_KEY_MAX, .fallback = "\"\"",
          .help = "SSH host key of the node, which all controllers accept in addition to "
@@ -296,6 +298,9 @@ const struct conf_row conf_rows[] = {
      .fallback = "\"1s\"",
      .help = "Time without renewal after which the kernel of the node drops the address; on "
              "nodes without nft at least 3s, in whole seconds. \"keep\": it never does."},
+    BOOL("vips.*.promises", .flags = CONF_IN_DEFAULTS, .fallback = "true",
+         .help = "If true, the address stays without a leader while all other members promise not "
+                 "to acquire it. All of them need ephor-node."),
     INT("vips.*.load", 1, 1000, .flags = CONF_IN_DEFAULTS, .fallback = "1",
         .help = "Weight of the VIP when VIPs are distributed over several members (active = "
                 "\"all\")."),

@@ -1,6 +1,7 @@
 #include "orchestrator/core/address_loss.h"
 
 #include "orchestrator/core/budget.h"
+#include "orchestrator/core/partners.h"
 #include "orchestrator/core/vips.h"
 
 bool address_loss_is_certain(const struct core *core, int32_t service, struct rule_trace *trace,
@@ -9,11 +10,16 @@ bool address_loss_is_certain(const struct core *core, int32_t service, struct ru
     const struct service *s = core_service(core, service);
     const struct node *node = core_node(core, core_member(core, s->active)->node);
     int64_t patience_ms = 0;
+    /* An address that expires is a reason to move, also if promises keep the others. */
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
-        if (vip_patience_ms(core, core_vip(core, i)) > patience_ms)
+        if (!partners_keep(core, core_vip(core, i)) &&
+            vip_patience_ms(core, core_vip(core, i)) > patience_ms)
             patience_ms = vip_patience_ms(core, core_vip(core, i));
     if (node->fence == FENCE_DONE)
         return true;
+    if (node->keeping >= KEEPING_YES && s->vips != NONE && patience_ms == 0)
+        rule_pass(trace, RULE_OUT_OF_REACH, "%s is unreachable, but keeps its addresses",
+                  node->name);
     if (patience_ms == 0 || patience_ms == NEVER_MS || node->reach != REACH_DOWN)
         return false;
     if (core->at_ms < node->reach_since_ms + patience_ms) {

@@ -8,6 +8,7 @@
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/diagnose.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/partners.h"
 #include "orchestrator/core/recovery.h"
 #include "orchestrator/core/replication.h"
 #include "orchestrator/core/stale.h"
@@ -76,6 +77,9 @@ static void carry_nodes(struct core *fresh, const struct core *old)
             to->reach = REACH_UNKNOWN; /* another machine, perhaps */
             memset(to->reach_by, REACH_UNKNOWN, sizeof(to->reach_by));
             to->guard = GUARD_UNTOLD;
+            to->promising = PROMISING_UNTOLD;
+            to->keeping = KEEPING_UNTOLD;
+            to->hosts_leader = false;
         }
         to->is_local = policy.is_local;
         to->is_seen_only = policy.is_seen_only;
@@ -249,6 +253,29 @@ static void carry_services(struct core *fresh, const struct core *old)
     }
 }
 
+/* Is node `o` of old the same machine in fresh, and still worked on? Another address may be another
+ * machine, which could confirm a release that the old one knows nothing of. */
+static bool is_same_machine(const struct core *fresh, const struct core *old, int32_t o)
+{
+    const struct node *node = core_node(old, o);
+    int32_t i = core_find_node(fresh, node->name);
+    return i != NONE && core_node(fresh, i)->is_local == node->is_local &&
+           core_node(fresh, i)->is_seen_only == node->is_seen_only &&
+           is_same_place(old, core_node(fresh, i), node);
+}
+
+/* Another machine cannot end the promises of the one that had its name. */
+static void carry_partners(const struct core *fresh, struct vip *to, const struct core *old,
+                           const struct vip *from)
+{
+    partners_forget(to);
+    to->promises = from->promises;
+    for (uint8_t i = 0; i < from->partner_count; i++)
+        if (is_same_machine(fresh, old, from->partners[i]))
+            to->partners[to->partner_count++] =
+                core_find_node(fresh, core_node(old, from->partners[i])->name);
+}
+
 static void carry_vip(struct core *fresh, struct vip *to, const struct core *old,
                       const struct vip *from)
 {
@@ -272,6 +299,7 @@ static void carry_vip(struct core *fresh, struct vip *to, const struct core *old
     to->is_foreign = from->is_foreign;
     to->granted_ms = from->granted_ms;
     to->since_ms = from->since_ms;
+    carry_partners(fresh, to, old, from);
 }
 
 /* retired: the first slot for VIPs that left the policy. */
@@ -300,17 +328,6 @@ static void carry_vips(struct core *fresh, const struct core *old, uint32_t reti
                         core_node(fresh, to->holder)->name);
         }
     }
-}
-
-/* Is node `o` of old the same machine in fresh, and still worked on? Another address may be another
- * machine, which could confirm a release that the old one knows nothing of. */
-static bool is_same_machine(const struct core *fresh, const struct core *old, int32_t o)
-{
-    const struct node *node = core_node(old, o);
-    int32_t i = core_find_node(fresh, node->name);
-    return i != NONE && core_node(fresh, i)->is_local == node->is_local &&
-           core_node(fresh, i)->is_seen_only == node->is_seen_only &&
-           is_same_place(old, core_node(fresh, i), node);
 }
 
 static bool holders_stay(const struct core *fresh, const struct core *old, char *refusal)

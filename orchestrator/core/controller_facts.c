@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/fence.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/partners.h"
 #include "orchestrator/core/profile.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/verdict.h"
@@ -131,6 +132,7 @@ static void reach_set(struct core *core, int32_t i, enum reach reach, const char
     if (node->reach != reach) {
         node->reach_since_ms = core->at_ms;
         node->has_expired = false;
+        node->keeping = KEEPING_UNTOLD;
         core->is_many_stale = true;
         stale_node(core, i);
     }
@@ -272,10 +274,11 @@ void controllers_apply_reach(struct core *core, const struct fact *f, struct eff
     }
     if (f->reach.reachable)
         node_freeze(core, i, f->reach.frozen, effects);
-    if (seat != core->leader)
-        return;
-    reach_set(core, i, reach, f->reach.text, effects);
-    if (reach == REACH_DOWN && f->reach.has_expired && profile_is_selected(core)) {
+    if (seat == core->leader)
+        reach_set(core, i, reach, f->reach.text, effects);
+    partners_apply_reach(core, i, seat, f, effects);
+    if (seat == core->leader && reach == REACH_DOWN && f->reach.has_expired &&
+        profile_is_selected(core)) {
         core_node(core, i)->has_expired = true;
         stale_node(core, i);
     }

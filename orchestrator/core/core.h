@@ -11,12 +11,14 @@
 #ifndef CORE_CORE_H
 #define CORE_CORE_H
 
+#include "orchestrator/core/budget_state.h"
 #include "orchestrator/core/effects.h"
 #include "orchestrator/core/fact.h"
 #include "orchestrator/core/limits.h"
 #include "orchestrator/core/order.h"
 #include "orchestrator/core/outage.h"
 #include "orchestrator/core/vantage.h"
+#include "orchestrator/core/vip_state.h"
 #include "orchestrator/core/words.h"
 
 #include <stdbool.h>
@@ -115,6 +117,9 @@ struct node {
     uint8_t reach_by[CONTROLLERS_MAX]; /* enum reach: can this controller's */
     int64_t reach_since_ms;
     bool has_expired;    /* it is unreachable, and its short leases have expired */
+    uint8_t promising;   /* enum promising */
+    uint8_t keeping;     /* enum keeping, while it is unreachable */
+    bool hosts_leader;   /* The leader runs on this machine. */
     int64_t answered_ms; /* it answered the leader after this time: target_node.h */
     uint64_t ask_order;  /* it is being asked, since asked_ms; 0: it is not */
     int64_t asked_ms;
@@ -147,11 +152,6 @@ struct node {
     bool is_to_diagnose; /* something was seen of it in this step */
 };
 
-struct budget { /* the newest times at which something was done */
-    int64_t at_ms[BUDGET_MAX];
-    uint32_t count;
-};
-
 struct member {
     int32_t service;
     int32_t node;
@@ -179,41 +179,6 @@ struct member_more { /* state of those with a history */
     int64_t avoid_until_ms;      /* it failed to take over: not a candidate until then */
     int64_t unconfirmed_stop_ms; /* when it is to be stopped (unconfirmed_stop.h); 0: never */
     char unready[TEXT_SIZE];     /* why it could not take over, as its node says; "": it could */
-};
-
-struct vip {
-    char name[NAME_SIZE];
-    char address[ADDRESS_SIZE];
-    char interface[INTERFACE_SIZE];
-    int32_t service;           /* NONE when retired */
-    uint32_t lease_ms;         /* where the address alone ends by time */
-    uint32_t guarded_lease_ms; /* where nft guards it; 0: never */
-    uint32_t short_lease_ms;   /* the same with the fast profile (profile.h); 0: none */
-    uint32_t load;             /* what it weighs where addresses are spread */
-    bool is_kept;              /* its holder has it until it lets go of it: no lease */
-    bool is_retired;           /* gone from the policy, still to be let go of */
-    /* state */
-    uint8_t phase;  /* enum vip_phase */
-    int32_t holder; /* node; set from the grant until the release is certain */
-    uint64_t order; /* id of the grant, or of the release while releasing */
-    uint64_t grant_term;
-    bool is_guarded;           /* the lease under this grant */
-    uint32_t granted_lease_ms; /* likewise; 0: it is kept */
-    uint32_t wait_ms;          /* after R, until any lease that the holder may have has ended, or
-                                  WAIT_NEVER_MS */
-    bool is_proven; /* a node has held it under this policy: nobody else answers for it */
-    bool is_missed; /* the journal tells that it is not seen on its holder */
-    int64_t granted_ms;
-    struct budget put_backs; /* when it had vanished and was granted anew: rule 15 */
-    bool has_run_out;        /* LOST: its lease did; else somebody took it away */
-    int64_t denied_ms;       /* since when its holder cannot have it; 0: it did not say so */
-    uint64_t denied_term;    /* in which it said so last */
-    bool is_unable;          /* for a reason that other nodes need not have */
-    bool is_foreign;         /* it let go of it, and somebody else has put it there */
-    uint8_t stretches;       /* how often its lease was doubled since */
-    int64_t moved_ms;        /* last move of it alone, where addresses are spread; 0: never */
-    int64_t since_ms;        /* of the phase */
-    int32_t checks, next;    /* scratch: its first check, the next VIP of the service */
 };
 
 struct tie {
@@ -314,7 +279,7 @@ struct controller_state {
 extern const uint32_t core_rules_first, core_rules_max;
 enum { RULES_SAFE = 15, RULES_TWO_CLOCKS = 16, RULES_TRUTHFUL = 16 };
 enum { RULES_DATA = 16, RULES_ISOLATED_LEADER = 16, RULES_FRESH_REACH = 16 };
-enum { RULES_STANDBY_WARNING = 16, RULES_MANY_ADDRESSES = 16 };
+enum { RULES_STANDBY_WARNING = 16, RULES_MANY_ADDRESSES = 16, RULES_PROMISES = 16 };
 enum { RULES_DECLARED_STOP = 16, RULES_SAFE_MAINTENANCE = 16, RULES_RESTRAINT = 16 };
 
 struct left_node { /* that services left because something failed there: rule 29 */

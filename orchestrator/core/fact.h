@@ -131,6 +131,9 @@ struct fact {
             const char *frozen; /* what the file says that freezes it; "": it is not frozen */
             uint64_t boot;      /* digest of its boot_id; 0: it is not known */
             bool has_expired;   /* its short leases have */
+            uint8_t promising;  /* enum promising */
+            uint8_t keeping;    /* enum keeping */
+            bool is_own_host;   /* That controller runs on it. */
         } reach;
         struct {
             uint32_t controller;

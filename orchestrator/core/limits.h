@@ -21,6 +21,12 @@
 #ifndef CONTROLLERS_MAX
 #define CONTROLLERS_MAX 9 /* controller ids are 1 to 9; at most 7 of them vote */
 #endif
+enum {
+    PARTNERS_MAX = 7,      /* of one grant (partners.h) */
+    PEERS_MAX = 64,        /* nodes that one lease line names, including its own */
+    PROMISE_KEY_SIZE = 33, /* 128 bits, in hexadecimal */
+    PROMISE_PORT = 7490,
+};
 #ifndef PARENTS_MAX
 #define PARENTS_MAX 4 /* a machine hangs on two switches, perhaps on a host or two */
 #endif

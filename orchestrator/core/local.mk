@@ -58,7 +58,9 @@ libcore_a_SOURCES = \
 	orchestrator/core/vip_visibility.c orchestrator/core/vip_visibility.h \
 	orchestrator/core/simulation.c orchestrator/core/simulation.h \
 	orchestrator/core/snapshot.c orchestrator/core/snapshot.h \
-	orchestrator/core/snapshot_whole.c \
+	orchestrator/core/snapshot_visit.h orchestrator/core/snapshot_whole.c \
+	orchestrator/core/budget_state.h orchestrator/core/vip_state.h \
+	orchestrator/core/partners.c orchestrator/core/partners.h \
 	orchestrator/core/spread.c orchestrator/core/spread.h \
 	orchestrator/core/stale.c orchestrator/core/stale.h \
 	orchestrator/core/standbys.c orchestrator/core/standbys.h \

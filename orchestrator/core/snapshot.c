@@ -1,11 +1,11 @@
 /* Snapshots. One visitor walks the state in one order and counts, writes or reads, so that the
- * three can never disagree. Integers take seven bits a byte, as far as they reach; texts are a size
- * byte and bytes. */
+ * three can never disagree. */
 #include "orchestrator/core/snapshot.h"
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/core/diagnose.h"
 #include "orchestrator/core/replication.h"
+#include "orchestrator/core/snapshot_visit.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/survey.h"
 #include "orchestrator/core/vips.h"
@@ -17,139 +17,6 @@ enum {
     VERSION_SAFE = 9,
     VERSION_DATA = 10
 }; /* by the rules that are followed */
-
-enum visit_mode { VISIT_COUNT, VISIT_WRITE, VISIT_READ };
-
-struct visit {
-    enum visit_mode mode;
-    uint8_t *out;
-    const uint8_t *in;
-    size_t at, size;
-    uint8_t version;
-    bool failed;
-};
-
-static inline void visit_bytes(struct visit *v, void *bytes, size_t size)
-{
-    if (v->mode == VISIT_WRITE)
-        memcpy(v->out + v->at, bytes, size);
-    if (v->mode == VISIT_READ) {
-        if (v->failed || size > v->size - v->at) {
-            v->failed = true;
-            return;
-        }
-        memcpy(bytes, v->in + v->at, size);
-    }
-    v->at += size;
-}
-
-static void visit_u64(struct visit *v, uint64_t *value)
-{
-    uint64_t rest = *value, read = 0;
-    uint8_t byte = 0x80;
-    for (int shift = 0; byte > 0x7f && shift < 64; shift += 7) {
-        byte = (uint8_t)(rest > 0x7f ? rest | 0x80 : rest);
-        visit_bytes(v, &byte, 1);
-        read |= (uint64_t)(byte & 0x7f) << shift;
-        rest >>= 7;
-    }
-    if (byte > 0x7f)
-        v->failed = true;
-    if (v->mode == VISIT_READ && read != *value) /* what is zero stays untouched, here and below */
-        *value = read;
-}
-
-/* The sign is in the lowest bit: -1 is as short as 1. */
-static void visit_i64(struct visit *v, int64_t *value)
-{
-    uint64_t raw = (uint64_t)*value << 1;
-    if (*value < 0)
-        raw = ~raw;
-    visit_u64(v, &raw);
-    raw = (raw & 1) != 0 ? ~(raw >> 1) : raw >> 1;
-    if ((int64_t)raw != *value)
-        *value = (int64_t)raw;
-}
-
-/* A time, at which sums with any duration are safe. */
-static void visit_time(struct visit *v, int64_t *value)
-{
-    visit_i64(v, value);
-    if (v->mode == VISIT_READ && (*value < 0 || *value > TIME_MAX_MS))
-        v->failed = true;
-}
-
-/* A time or NEVER_MS, which is short as -1. */
-static void visit_deadline(struct visit *v, int64_t *value)
-{
-    int64_t raw = *value == NEVER_MS ? -1 : *value;
-    visit_i64(v, &raw);
-    raw = raw == -1 ? NEVER_MS : raw;
-    if (raw != *value)
-        *value = raw;
-    if (v->mode == VISIT_READ && *value != NEVER_MS && (*value < 0 || *value > TIME_MAX_MS))
-        v->failed = true;
-}
-
-static void visit_u32(struct visit *v, uint32_t *value)
-{
-    uint64_t raw = *value;
-    visit_u64(v, &raw);
-    if (raw > UINT32_MAX)
-        v->failed = true;
-    if ((uint32_t)raw != *value)
-        *value = (uint32_t)raw;
-}
-
-/* An index: NONE or below count. */
-static void visit_index(struct visit *v, int32_t *value, int32_t count)
-{
-    int64_t raw = *value;
-    visit_i64(v, &raw);
-    if (raw < NONE || raw >= count)
-        v->failed = true;
-    else
-        *value = (int32_t)raw;
-}
-
-/* A number below `count`: an enum. */
-static void visit_u8(struct visit *v, uint8_t *value, uint8_t count)
-{
-    visit_bytes(v, value, 1);
-    if (*value >= count)
-        v->failed = true;
-}
-
-static void visit_u16(struct visit *v, uint16_t *value)
-{
-    uint8_t bytes[2] = {(uint8_t)*value, (uint8_t)(*value >> 8)};
-    visit_bytes(v, bytes, sizeof(bytes));
-    *value = (uint16_t)(bytes[0] | bytes[1] << 8);
-}
-
-static void visit_bool(struct visit *v, bool *value)
-{
-    uint8_t raw = *value;
-    visit_u8(v, &raw, 2);
-    if ((raw == 1) != *value)
-        *value = raw == 1;
-}
-
-static void visit_text(struct visit *v, char *text, size_t text_size)
-{
-    uint8_t size = (uint8_t)strnlen(text, text_size - 1);
-    visit_bytes(v, &size, 1);
-    if (size >= text_size) {
-        v->failed = true;
-        return;
-    }
-    visit_bytes(v, text, size);
-    if (v->mode == VISIT_READ) {
-        if (text[size] != '\0')
-            text[size] = '\0';
-        v->failed = v->failed || strlen(text) != size;
-    }
-}
 
 static void visit_budget(struct visit *v, struct budget *budget)
 {
@@ -277,8 +144,12 @@ static void visit_node(struct visit *v, struct node *node)
         visit_time(v, &node->asked_ms);
         visit_u64(v, &node->boot);
     }
-    if (v->version >= VERSION_DATA)
+    if (v->version >= VERSION_DATA) {
         visit_u8(v, &node->roll, NODE_ROLL_COMMAND + 1);
+        visit_u8(v, &node->promising, PROMISING_WORKS + 1);
+        visit_u8(v, &node->keeping, KEEPING_UNSEEN + 1);
+        visit_bool(v, &node->hosts_leader);
+    }
 }
 
 /* What earlier versions kept here, and others work out. */
@@ -389,6 +260,16 @@ static void visit_lease(struct visit *v, struct vip *vip)
         v->failed = true;
 }
 
+static void visit_partners(struct visit *v, const struct core *core, struct vip *vip)
+{
+    visit_u8(v, &vip->promises, PROMISES_ENDING + 1);
+    visit_u8(v, &vip->partner_count, PARTNERS_MAX + 1);
+    for (uint8_t i = 0; i < vip->partner_count && !v->failed; i++) {
+        visit_index(v, &vip->partners[i], core_node_count(core));
+        v->failed |= vip->partners[i] == NONE;
+    }
+}
+
 static void visit_vip(struct visit *v, const struct core *core, struct vip *vip)
 {
     visit_bool(v, &vip->is_retired);
@@ -416,6 +297,8 @@ static void visit_vip(struct visit *v, const struct core *core, struct vip *vip)
     visit_bool(v, &vip->is_foreign);
     visit_time(v, &vip->denied_ms);
     visit_u64(v, &vip->denied_term);
+    if (v->version >= VERSION_DATA)
+        visit_partners(v, core, vip);
 }
 
 static void visit_service(struct visit *v, struct core *core, struct service *s)

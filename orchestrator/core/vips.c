@@ -7,6 +7,7 @@
 #include "orchestrator/core/budget.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/lease_times.h"
+#include "orchestrator/core/partners.h"
 #include "orchestrator/core/profile.h"
 #include "orchestrator/core/stale.h"
 #include "orchestrator/core/verdict.h"
@@ -19,11 +20,18 @@ bool vip_would_guard(const struct core *core, const struct vip *vip, int32_t nod
     return vip->guarded_lease_ms > 0 && n->guard == GUARD_NFT && !n->is_unguarded && !vip->is_kept;
 }
 
-static uint32_t lease_for(const struct vip *vip, bool guards)
+static uint32_t plain_lease_ms(const struct core *core, const struct vip *vip, bool guards)
+{
+    if (!guards)
+        return vip->lease_ms;
+    return partners_bridge_election(core, vip) ? vip->partnered_lease_ms : vip->guarded_lease_ms;
+}
+
+static uint32_t lease_for(const struct core *core, const struct vip *vip, bool guards)
 {
     if (vip->is_kept)
         return 0;
-    uint32_t lease_ms = guards ? vip->guarded_lease_ms : vip->lease_ms;
+    uint32_t lease_ms = plain_lease_ms(core, vip, guards);
     for (uint8_t i = 0; i < vip->stretches && lease_ms <= LEASE_MAX_MS / 2; i++)
         lease_ms *= 2;
     return lease_ms;
@@ -55,7 +63,8 @@ static uint32_t wait_for(const struct vip *vip)
 static void choose_lease(struct core *core, struct vip *vip)
 {
     vip->is_guarded = vip_would_guard(core, vip, vip->holder);
-    vip->granted_lease_ms = lease_for(vip, vip->is_guarded);
+    partners_choose(core, vip);
+    vip->granted_lease_ms = lease_for(core, vip, vip->is_guarded);
     uint32_t wait_ms = wait_for(vip);
     if (wait_ms > vip->wait_ms)
         vip->wait_ms = wait_ms;
@@ -67,7 +76,8 @@ bool vip_wants_regrant(const struct core *core, const struct vip *vip)
         return false;
     bool guards = vip_would_guard(core, vip, vip->holder);
     return core_node(core, vip->holder)->reach == REACH_UP &&
-           (guards != vip->is_guarded || vip->granted_lease_ms != lease_for(vip, guards));
+           (guards != vip->is_guarded || vip->granted_lease_ms != lease_for(core, vip, guards) ||
+            partners_want_regrant(core, vip));
 }
 
 uint32_t vip_lease_ms(const struct vip *vip)
@@ -83,7 +93,7 @@ int64_t vip_patience_ms(const struct core *core, const struct vip *vip)
 {
     if (vip->phase == VIP_FREE)
         return vip->lease_ms;
-    if (vip->wait_ms == WAIT_NEVER_MS)
+    if (vip->wait_ms == WAIT_NEVER_MS || partners_keep(core, vip))
         return NEVER_MS;
     if (core_node(core, vip->holder)->has_expired && profile_short_lease_ms(core, vip) > 0)
         return 1;
@@ -117,7 +127,7 @@ void vip_grant(struct core *core, struct vip *vip, int32_t node, struct effects 
     vip->grant_term = core->term;
     vip->granted_ms = core->at_ms;
     vip_set(core, vip, VIP_GRANTED);
-    uint32_t plain_ms = vip->is_guarded ? vip->guarded_lease_ms : vip->lease_ms;
+    uint32_t plain_ms = plain_lease_ms(core, vip, vip->is_guarded);
     char longer[48] = "";
     if (vip->granted_lease_ms > plain_ms)
         text_format(longer, sizeof(longer), " with a lease of %u ms, because one of %u ms expired",
@@ -177,7 +187,7 @@ void vip_release(struct core *core, struct vip *vip, struct effects *effects)
 
 bool vip_is_strict(const struct core *core, const struct vip *vip)
 {
-    return vip->wait_ms == WAIT_NEVER_MS ||
+    return vip->wait_ms == WAIT_NEVER_MS || partners_are_gone(vip) ||
            (vip->service != NONE && core_service(core, vip->service)->fencing == FENCING_REQUIRED);
 }
 
@@ -254,6 +264,7 @@ void vip_held(struct core *core, struct vip *vip, struct effects *effects)
     vip->denied_ms = 0;
     vip->is_unable = vip->is_foreign = false;
     vip->is_proven = true;
+    partners_note_held(vip);
     vip->wait_ms = wait_for(vip);
     verdict_ask(core, vip->checks, effects);
     journal_add(effects, SEVERITY_INFO, EVENT_VIP, vip->name, "%s is held by %s", vip->address,
@@ -292,6 +303,7 @@ void vip_freed(struct core *core, struct vip *vip, const char *how, struct effec
     vip->holder = NONE;
     vip->order = 0;
     vip->is_guarded = false;
+    partners_forget(vip);
     vip->granted_lease_ms = vip->wait_ms = 0;
     vip->put_backs = (struct budget){.count = 0};
     vip->has_run_out = false;

@@ -87,6 +87,18 @@ enum run_mode { RUN_EVERYWHERE, RUN_ACTIVE };
 enum reach { REACH_UNKNOWN, REACH_UP, REACH_DOWN };
 enum guard { GUARD_UNTOLD, GUARD_NONE, GUARD_NFT };
 
+/* Can a node give and use promises (partners.h)? The last two are results of a test of its port. */
+enum promising {
+    PROMISING_UNTOLD,
+    PROMISING_NONE,
+    PROMISING_UNTESTED,
+    PROMISING_BLOCKED,
+    PROMISING_WORKS
+};
+
+/* Does an unreachable node keep its addresses by promises? UNSEEN: no partner can be asked. */
+enum keeping { KEEPING_UNTOLD, KEEPING_NO, KEEPING_YES, KEEPING_UNSEEN };
+
 /* What a roll does on a node: nothing, it waits for the members to work, or it runs its command. */
 enum node_roll { NODE_ROLL_NONE, NODE_ROLL_WAITS, NODE_ROLL_COMMAND };
 

@@ -142,7 +142,8 @@ test_config_texts_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
 test_config_texts_LDADD = $(CONF_LIBS) $(XXHASH_LIBS) $(CHECK_LIBS)
 
 EXTRA_DIST += tests/lab/predictions.py
-EXTRA_DIST += tests/lab/first_steps.py tests/lab/logins.py tests/lab/node_program.py tests/lab/recipes.py
+EXTRA_DIST += tests/lab/first_steps.py tests/lab/logins.py tests/lab/node_program.py tests/lab/recipes.py \
+	tests/lab/promises.py
 EXTRA_DIST += tests/ctl/nagios_site.cfg tests/ctl/replay.conf tests/ctl/replay.db
 CTL_TESTS = \
 	tests/ctl/test_api.py \

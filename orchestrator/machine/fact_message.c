@@ -266,6 +266,13 @@ bool fact_from_message(const Ephor__Fact *m, uint64_t index, uint64_t term, stru
         fact->reach.boot = digest_boot(m->reach);
         fact->reach.frozen = m->reach->frozen;
         fact->reach.has_expired = m->reach->short_leases_expired;
+        fact->reach.promising = (uint32_t)m->reach->promising <= PROMISING_WORKS
+                                    ? (uint8_t)m->reach->promising
+                                    : PROMISING_UNTOLD;
+        fact->reach.keeping = (uint32_t)m->reach->keeping <= KEEPING_UNSEEN
+                                  ? (uint8_t)m->reach->keeping
+                                  : KEEPING_UNTOLD;
+        fact->reach.is_own_host = m->reach->own_host;
         fact->reach.guard =
             m->reach->guard <= EPHOR__GUARD__GUARD_NFT ? (uint8_t)m->reach->guard : GUARD_UNTOLD;
     } else if (m->body_case == EPHOR__FACT__BODY_CALM) {

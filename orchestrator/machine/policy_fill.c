@@ -210,6 +210,8 @@ static void fill_vips(const Ephor__Policy *p, struct core *core)
         to->guarded_lease_ms = p->vips[i]->guarded_lease_ms;
         to->short_lease_ms = p->vips[i]->short_lease_ms;
         to->load = p->vips[i]->load > 0 ? p->vips[i]->load : 1;
+        to->partnered_lease_ms = p->vips[i]->partnered_lease_ms;
+        to->has_no_promises = p->vips[i]->no_promises;
         to->is_kept = p->vips[i]->keep;
         fill_provider(p->vips[i], core, core_service(core, to->service));
     }

@@ -387,7 +387,8 @@ static int check_vip(const struct packed_policy *p, const Ephor__Vip *v, struct 
         return ERR_INVALID;
     if (v->service >= p->services || strlen(v->address) >= ADDRESS_SIZE ||
         strlen(v->interface) >= INTERFACE_SIZE || v->lease_ms == 0 || v->lease_ms > LEASE_MAX_MS ||
-        v->guarded_lease_ms > LEASE_MAX_MS ||
+        v->guarded_lease_ms > LEASE_MAX_MS || v->partnered_lease_ms > v->guarded_lease_ms ||
+        (v->partnered_lease_ms > 0 && v->partnered_lease_ms < FAST_LEASE_MS) ||
         (v->short_lease_ms > 0 && v->short_lease_ms < FAST_LEASE_MS))
         return err_set(e, ERR_INVALID, "VIP %s is not whole", v->name);
     if (provider != NULL && (provider->n_argv == 0 || provider->timeout_ms == 0 ||

@@ -26,6 +26,8 @@ static void take_node(struct policy_settings *s, const struct policy_objects *ob
                                                               : "none");
     setting_text(s, "guard", node->unguarded ? "none" : "auto");
     if (has_ssh) {
+        setting_number(s, "promise_port",
+                       node->promise_port > 0 ? node->promise_port : PROMISE_PORT);
         setting_text(s, "host_key", node->host_key);
         setting_text(s, "ssh.user", node->user);
         setting_bool(s, "ssh.sudo", node->sudo);
@@ -188,9 +190,12 @@ static void take_vip(struct policy_settings *s, const struct policy_objects *obj
         setting_text(s, "lease", "keep");
     else if (vip->short_lease_ms > 0)
         setting_duration(s, "lease", vip->short_lease_ms);
+    else if (vip->partnered_lease_ms > 0)
+        setting_duration(s, "lease", vip->partnered_lease_ms);
     else
         setting_duration(s, "lease",
                          vip->guarded_lease_ms > 0 ? vip->guarded_lease_ms : vip->lease_ms);
+    setting_bool(s, "promises", !vip->no_promises);
     setting_number(s, "load", vip->load > 0 ? vip->load : 1);
     setting_bool(s, "watch", vip->watched);
     add_provider(s, vip->provider);

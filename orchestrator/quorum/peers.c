@@ -94,6 +94,13 @@ static void refuse(const struct peer *peer, const Ephor__Message *from, char *te
     link_send(peer->link, &m, -1);
 }
 
+static void note_own_host(const struct quorum *q, Ephor__Reach *reach)
+{
+    int32_t own = q->machine.core == NULL ? NONE : connectivity_report_find_own_node(q);
+    reach->own_host =
+        own != NONE && strcmp(core_node(q->machine.core, own)->name, reach->node) == 0;
+}
+
 /* Only to this controller's checkers: each has its own history. */
 static void forward_trends(struct quorum *q, Ephor__Forecasts *trends)
 {
@@ -138,6 +145,8 @@ static void on_message(void *data, const Ephor__Message *m, int fd)
         return;
     if (peer->role == EPHOR__ROLE__CHECKER)
         take_opinions(peer->quorum, m->propose->fact->opinions);
+    if (m->propose->fact->body_case == EPHOR__FACT__BODY_REACH)
+        note_own_host(peer->quorum, m->propose->fact->reach);
     proposals_add(peer->quorum, PROPOSAL_FORWARDED, m->propose->fact, peer, m->propose->sequence,
                   NULL);
 }

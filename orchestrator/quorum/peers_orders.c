@@ -18,6 +18,7 @@ struct order_list {
         Ephor__Order message;
         Ephor__Service *service;
         char **argv;
+        char *partners[PARTNERS_MAX];
     } *orders;
     size_t count, capacity;
     bool is_cut;           /* out of memory */
@@ -149,6 +150,16 @@ static Ephor__Order *next_order(struct order_list *list)
     return &next->message;
 }
 
+/* The list may still be moved, so send_orders lets the message point to the names. */
+static void fill_partners(struct due_order *due, const struct core *core, const struct vip *vip)
+{
+    if (due->message.kind == EPHOR__ORDER_KIND__HOLD && vip->promises != PROMISES_USED)
+        return;
+    due->message.n_partners = vip->partner_count;
+    for (uint8_t i = 0; i < vip->partner_count; i++)
+        due->partners[i] = core_node(core, vip->partners[i])->name;
+}
+
 static void add_order(void *data, const struct order *order)
 {
     struct order_list *list = data;
@@ -180,6 +191,7 @@ static void add_order(void *data, const struct order *order)
         to->missed = order->is_missed;
         to->probe = order->acquire && !vip->is_proven;
         to->strict = order->is_strict;
+        fill_partners(&list->orders[list->count - 1], core, vip);
         to->provider = provider_of(list->quorum, order);
         if (order->kind == ORDER_RELEASE && order->heir != NONE) {
             to->heir = core_node(core, order->heir)->name;
@@ -227,8 +239,10 @@ static void send_orders(struct quorum *q, const struct order_list *list)
     orders.orders = calloc(list->count + 1, sizeof(orders.orders[0]));
     if (orders.orders == NULL)
         return;
-    for (size_t i = 0; i < list->count; i++)
+    for (size_t i = 0; i < list->count; i++) {
         orders.orders[i] = &list->orders[i].message;
+        orders.orders[i]->partners = list->orders[i].partners;
+    }
     orders.term = q->term;
     orders.n_orders = list->count;
     m.body_case = EPHOR__MESSAGE__BODY_ORDERS;

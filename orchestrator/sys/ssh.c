@@ -11,6 +11,7 @@
 #include "orchestrator/sys/ssh_parts.h"
 
 #include <errno.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
@@ -324,4 +325,21 @@ void ssh_free(struct ssh *ssh)
     ssh->phase = SSH_CLOSED;
     ssh->is_free_wanted = true;
     ssh_destroy(ssh);
+}
+
+static void format_end(int fd, bool is_peer, char *text, size_t size)
+{
+    struct sockaddr_storage storage;
+    struct sockaddr *address = (struct sockaddr *)&storage;
+    socklen_t length = sizeof(storage);
+    int rc = is_peer ? getpeername(fd, address, &length) : getsockname(fd, address, &length);
+    if (rc != 0 ||
+        getnameinfo(address, length, text, (socklen_t)size, NULL, 0, NI_NUMERICHOST) != 0)
+        text[0] = '\0';
+}
+
+void ssh_addresses(const struct ssh *ssh, char *node, char *own, size_t size)
+{
+    format_end(ssh->fd, true, node, size);
+    format_end(ssh->fd, false, own, size);
 }

@@ -60,6 +60,9 @@ bool ssh_takes_short_commands(const struct ssh *ssh);
 void ssh_set_short_commands(struct ssh *ssh);
 bool ssh_uses_sudo(const struct ssh *ssh);
 
+/* The IP addresses of the node and of this machine, each in `size` bytes; "": not known. */
+void ssh_addresses(const struct ssh *ssh, char *node, char *own, size_t size);
+
 /* Close at once; channels get no callbacks any more and are gone. NULL is fine. */
 void ssh_free(struct ssh *ssh);
 

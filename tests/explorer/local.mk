@@ -28,7 +28,7 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/names.c orchestrator/core/orders.c orchestrator/core/recovery.c \
 	orchestrator/core/lease_times.c orchestrator/core/vips.c \
 	orchestrator/core/restart.c orchestrator/core/rules.c orchestrator/core/vip_visibility.c \
-	orchestrator/core/snapshot.c \
+	orchestrator/core/snapshot.c orchestrator/core/partners.c \
 	orchestrator/core/profile.c \
 	orchestrator/core/snapshot_whole.c orchestrator/core/target_node.c orchestrator/core/foreign_address.c \
 	orchestrator/core/address_loss.c orchestrator/core/command_limit.c orchestrator/core/move_limits.c \
@@ -251,7 +251,7 @@ check_PROGRAMS += lease_explorer
 VIRTUAL_TESTS += lease_explorer
 lease_explorer_SOURCES = tests/explorer/lease_explorer.c tests/sim/kernel.c
 lease_explorer_CFLAGS = $(EXPLORER_CFLAGS) $(XXHASH_CFLAGS)
-lease_explorer_LDADD = libholder.a libbase.a $(XXHASH_LIBS)
+lease_explorer_LDADD = libholder.a libbase.a $(XXHASH_LIBS) $(NETTLE_LIBS)
 
 # ephor-node does not notice that a timeout has reached the kernel late.
 planted_stall_SOURCES = $(lease_explorer_SOURCES)

@@ -98,7 +98,7 @@ fuzz_remote_check_LDADD = libmachine.a libproto.a libcore.a libbase.a $(PROTOBUF
 
 fuzz_hold_SOURCES = tests/fuzz/fuzz_hold.c $(FUZZ_MAIN) orchestrator/actor/lease_reply.c \
 	orchestrator/actor/lease_sender.c orchestrator/actor/lease_channel.c \
-	orchestrator/actor/lease_short.c \
+	orchestrator/actor/lease_short.c orchestrator/actor/lease_promises.c \
 	orchestrator/actor/lease_expiry.c orchestrator/actor/node_clocks.c orchestrator/actor/state.c
 fuzz_hold_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/hold"'
 fuzz_hold_LDFLAGS = $(FUZZ_LINK)
@@ -107,7 +107,7 @@ fuzz_hold_LDADD = libmachine.a libproto.a libcore.a libbase.a $(PROTOBUF_C_LIBS)
 fuzz_holder_SOURCES = tests/fuzz/fuzz_holder.c tests/sim/kernel.c $(FUZZ_MAIN)
 fuzz_holder_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/holder"'
 fuzz_holder_LDFLAGS = $(FUZZ_LINK)
-fuzz_holder_LDADD = libholder.a libbase.a
+fuzz_holder_LDADD = libholder.a libbase.a $(NETTLE_LIBS)
 
 # So are programs, timers and runs.
 fuzz_resident_SOURCES = tests/fuzz/fuzz_resident.c $(FUZZ_MAIN) checks/resident.c checks/plugin.c \

@@ -193,8 +193,15 @@ class Lab:
     def up(self, nodes=2):
         self.env["LAB_NODES"] = str(nodes)
         self.lab("up", self.dir)
+        self.restart_sampler()
+
+    def restart_sampler(self):
+        """What the sampler of the address has seen so far is checked and forgotten."""
+        if "watch" in self.tools:
+            self.watched()
+        nodes = range(1, int(self.env["LAB_NODES"]) + 1)
         self.tools["watch"] = Tool([os.path.join(self.build, "tests/tools/vipwatch"), VIP,
-                                    *(f"n{n}=/run/netns/{self.ns(f'n{n}')}" for n in range(1, nodes + 1))])
+                                    *(f"n{n}=/run/netns/{self.ns(f'n{n}')}" for n in nodes)])
 
     def use_shell(self, n):
         """Remove ephor-node from a node, also for its later boots. Sessions that are open keep it."""

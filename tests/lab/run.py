@@ -53,6 +53,7 @@ import postgres_moves  # noqa: E402,F401
 import postgres_rounds  # noqa: E402,F401
 import postgres_script  # noqa: E402,F401
 import predictions  # noqa: E402,F401
+import promises  # noqa: E402,F401
 import quorum  # noqa: E402,F401
 import recipes  # noqa: E402,F401
 import recovery  # noqa: E402,F401

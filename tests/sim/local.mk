@@ -20,6 +20,7 @@ WHOLE_PRODUCT = \
 	orchestrator/actor/commands.c orchestrator/actor/program_result.c \
 	orchestrator/actor/remote_check_node.c orchestrator/actor/remote_checks.c \
 	orchestrator/actor/lease_channel.c orchestrator/actor/lease_reply.c orchestrator/actor/lease_sender.c \
+	orchestrator/actor/lease_promises.c \
 	orchestrator/actor/lease_expiry.c orchestrator/actor/lease_short.c orchestrator/quorum/fast_timing.c \
 	orchestrator/actor/node.c orchestrator/actor/node_clocks.c orchestrator/actor/node_reach.c \
 	orchestrator/actor/node_session.c orchestrator/actor/node_standing.c orchestrator/actor/outbox.c \
@@ -43,7 +44,7 @@ WHOLE_PRODUCT = \
 	orchestrator/sys/results.c
 WHOLE_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DEPHOR_VERSION='"$(PACKAGE_VERSION)"'
 WHOLE_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(XXHASH_CFLAGS) -O2
-WHOLE_LIBS = libraftsim.a libholder.a libmachine.a libproto.a libcore.a libbase.a \
+WHOLE_LIBS = libraftsim.a libholder.a $(NETTLE_LIBS) libmachine.a libproto.a libcore.a libbase.a \
 	$(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
 
 check_LIBRARIES += libwhole.a

@@ -4,6 +4,7 @@
  * anew, is it broken. */
 #include "actions/channel.h"
 
+#include "orchestrator/base/text.h"
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
 #include "tests/sim/whole_database.h"
@@ -280,6 +281,12 @@ struct ssh *ssh_connect(struct loop *loop, const struct ssh_params *params,
     int64_t delay_us = answers ? 8 * path_us(ssh) : params->timeout_ms * 1000;
     whole_call_in(process->whole, delay_us, process, NULL, on_connect, ssh);
     return ssh;
+}
+
+void ssh_addresses(const struct ssh *ssh, char *node, char *own, size_t size)
+{
+    text_format(node, size, "10.1.0.%d", (int)(ssh->node - ssh->process->whole->nodes) + 1);
+    own[0] = '\0';
 }
 
 void channel_close(struct channel *channel)

@@ -366,6 +366,8 @@ struct whole_holder *whole_holder_begin(struct whole_node *node, struct channel 
                 whole_alloc(whole, capacity * sizeof(int32_t)), (int32_t)capacity);
     whole_node_boot_id(node, h->holder.boot);
     h->holder.emit = on_answer;
+    h->holder.promises.peers = whole_alloc(whole, PARTNERS_MAX * sizeof(struct holder_peer));
+    h->holder.promises.peer_capacity = PARTNERS_MAX;
     h->holder.data = h;
     h->holder.share.least = 1 + (int32_t)sim_below(random_of(h), 3);
     return h;

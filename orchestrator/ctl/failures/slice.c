@@ -293,6 +293,12 @@ static void copy_service(struct copier *c, int32_t i)
         memcpy(vip, core_vip(slice->whole, v), sizeof(*vip));
         vip->service = i;
         vip->holder = local_of(&slice->nodes, vip->holder);
+        vip->partner_count = 0;
+        for (uint8_t k = 0; k < core_vip(slice->whole, v)->partner_count; k++) {
+            int32_t partner = local_of(&slice->nodes, core_vip(slice->whole, v)->partners[k]);
+            if (partner != NONE) /* It may have left the service. */
+                vip->partners[vip->partner_count++] = partner;
+        }
         copy_checks(c, vip->checks, c->vips++);
     }
 }

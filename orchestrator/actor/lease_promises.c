@@ -1,0 +1,243 @@
+#include "orchestrator/actor/lease_promises.h"
+
+#include "orchestrator/actor/actor.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/sys/now.h"
+
+#include <string.h>
+
+enum { TESTED_MS = 4000 }; /* A node that was led for so long has had time to answer a test. */
+
+static int64_t later(int64_t a_ms, int64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+static bool is_partnered_hold(const struct pending_order *pending)
+{
+    return pending->kind == EPHOR__ORDER_KIND__HOLD && pending->partner_count > 0;
+}
+
+static bool has_peers(const struct actor_node *node)
+{
+    FOR_EACH_ORDER (node, pending)
+        if (is_partnered_hold(pending))
+            return true;
+    return false;
+}
+
+/* ---------------------------------------------------------------- lines to the node */
+
+/* 0: the line does not name it. */
+static int number_of(const struct line_peers *peers, const char *name)
+{
+    for (int i = 1; i < peers->count; i++)
+        if (strcmp(peers->nodes[i]->name, name) == 0)
+            return i;
+    return 0;
+}
+
+/* They are sorted, so that the line does not depend on the sequence of the orders. */
+static void list_peer(struct line_peers *peers, const char *name)
+{
+    if (number_of(peers, name) > 0 || peers->count == PEERS_MAX)
+        return;
+    const struct actor_node *peer = actor_find_node(peers->nodes[0]->actor, name);
+    if (peer == NULL)
+        return;
+    int at = peers->count++;
+    for (; at > 1 && strcmp(peers->nodes[at - 1]->name, name) > 0; at--)
+        peers->nodes[at] = peers->nodes[at - 1];
+    peers->nodes[at] = peer;
+}
+
+/* A peer on this controller's own machine is where the node sees this controller. */
+static const char *ip_for(const struct actor_node *node, const struct actor_node *peer)
+{
+    const char *ip = peer->promises.ip;
+    return text_starts_with(ip, "127.") || strcmp(ip, "::1") == 0 ? node->promises.own_ip : ip;
+}
+
+void promises_add_peers(const struct actor_node *node, struct line_peers *peers, struct buf *line)
+{
+    *peers = (struct line_peers){.nodes = {node}, .count = 1};
+    if (!node->has_program)
+        return;
+    FOR_EACH_ORDER (node, pending) {
+        if (!is_partnered_hold(pending))
+            continue;
+        if (strcmp(pending->node, node->name) != 0)
+            list_peer(peers, pending->node);
+        else
+            for (uint8_t i = 0; i < pending->partner_count; i++)
+                list_peer(peers, pending->partners[i]);
+    }
+    for (int i = 0; i < peers->count && peers->count > 1; i++) {
+        const struct actor_node *peer = peers->nodes[i];
+        const char *ip = ip_for(node, peer);
+        buf_format(line, " *%s,%u", peer->name, peer->promises.port);
+        if (i > 0 && ip[0] != '\0' && peer->promises.key[0] != '\0')
+            buf_format(line, ",%s,%s", ip, peer->promises.key);
+    }
+}
+
+/* The holder gets all partners or none, since a release relies on any one of them. */
+void promises_add_partners(const struct line_peers *peers, const struct pending_order *hold,
+                           char *word, size_t size)
+{
+    size_t plain = strlen(word);
+    if (!is_partnered_hold(hold) || !hold->guarded)
+        return;
+    bool is_whole = text_format(word + plain, size - plain, "/%u", hold->lease_ms / 10);
+    for (uint8_t i = 0; i < hold->partner_count && is_whole; i++) {
+        int number = number_of(peers, hold->partners[i]);
+        size_t used = strlen(word);
+        is_whole = number > 0 && text_format(word + used, size - used, ",%d", number);
+    }
+    if (!is_whole)
+        word[plain] = '\0';
+}
+
+void promises_add_promised(const struct line_peers *peers, struct buf *line)
+{
+    FOR_EACH_ORDER (peers->nodes[0], pending) {
+        int holder = is_partnered_hold(pending) ? number_of(peers, pending->node) : 0;
+        if (holder > 0)
+            buf_format(line, " %%%s/%d", pending->address, holder);
+    }
+}
+
+/* ---------------------------------------------------------------- releases */
+
+/* Earlier sessions have promised until this one led, and this one reports a promise before it
+ * answers the next line. A gate of the first release does not end other sessions in time. */
+void promises_note_answer(struct actor_node *node)
+{
+    struct actor *actor = node->actor;
+    struct node_promises *promises = &node->promises;
+    if (node->phase != NODE_OPEN || node->has_old_gate)
+        return;
+    promises->kept_ms = 0; /* It has its leases from this controller again. */
+    if (promises->led_ms == 0)
+        promises->led_ms = now_mono_ms();
+    char none[] = "";
+    if (promises->unheard[0] != '\0' && !has_peers(node)) /* It tests nothing any more. */
+        promises_read_unheard(node, none);
+    const struct actor_node *holder = NULL;
+    FOR_EACH_ORDER (node, pending) {
+        if (pending->kind != EPHOR__ORDER_KIND__RELEASE || pending->promises_end_ms > 0 ||
+            pending->first_version > promises->line_version ||
+            !pending_has_partner(pending, node->name))
+            continue;
+        if (holder == NULL || strcmp(holder->name, pending->node) != 0)
+            holder = actor_find_node(actor, pending->node);
+        int64_t last_ms = holder == NULL ? now_mono_ms() : holder->promises.promised_ms;
+        pending->promises_end_ms = later(last_ms, promises->led_ms);
+        timer_start(actor->expiry, 0, 0);
+    }
+}
+
+void promises_read_promised(struct actor_node *node, const char *holder)
+{
+    struct actor_node *to = actor_find_node(node->actor, holder);
+    if (to != NULL)
+        to->promises.promised_ms = now_mono_ms();
+}
+
+/* Another machine may get its name before the orders say so. */
+void promises_forget_node(const struct actor_node *node)
+{
+    for (struct pending_order *p = node->actor->pending; p != NULL; p = p->next)
+        for (uint8_t i = 0; i < p->partner_count; i++)
+            if (p->kind == EPHOR__ORDER_KIND__RELEASE && strcmp(p->partners[i], node->name) == 0)
+                p->partners[i][0] = '\0';
+}
+
+/* ---------------------------------------------------------------- an unreachable holder */
+
+/* Of its orders that promises extend, the one with the shortest lease; NULL: it has none. */
+static const struct pending_order *find_partnered(const struct actor_node *node)
+{
+    const struct pending_order *found = NULL;
+    FOR_EACH_ORDER (node, pending)
+        if (is_partnered_hold(pending) && strcmp(pending->node, node->name) == 0 &&
+            (found == NULL || pending->lease_ms < found->lease_ms))
+            found = pending;
+    return found;
+}
+
+bool promises_may_keep(const struct actor_node *node)
+{
+    return node->actor->is_leading && node->told == REACH_TOLD_DOWN &&
+           node->promises.keeping != EPHOR__KEEPING__KEEPING_NO && find_partnered(node) != NULL;
+}
+
+/* It has stopped if a partner has heard nothing of it for a lease. Until something is known, the
+ * report stays as it is, also that of an earlier leader. */
+static Ephor__Keeping judge_keeping(const struct actor_node *node, const struct pending_order *hold)
+{
+    const struct node_promises *promises = &node->promises;
+    bool is_unseen = promises->keeping != EPHOR__KEEPING__KEEPING_NO;
+    if (promises->kept_ms > 0 && now_mono_ms() - promises->kept_ms < hold->lease_ms)
+        return EPHOR__KEEPING__KEEPING_YES;
+    for (uint8_t i = 0; i < hold->partner_count; i++) {
+        const struct actor_node *partner = actor_find_node(node->actor, hold->partners[i]);
+        if (partner == NULL)
+            continue;
+        bool is_led = partner->phase == NODE_OPEN && partner->promises.led_ms > 0;
+        int64_t since_ms = later(partner->promises.led_ms,
+                                 promises->kept_ms > 0 ? promises->kept_ms : node->down_since_ms);
+        if (is_led && partner->received_ms - since_ms >= hold->lease_ms)
+            return EPHOR__KEEPING__KEEPING_NO;
+        is_unseen &= !is_led && partner->promises.line_version >= hold->first_version;
+    }
+    return is_unseen ? EPHOR__KEEPING__KEEPING_UNSEEN : promises->keeping;
+}
+
+void promises_check_keeping(struct actor_node *node)
+{
+    struct node_promises *promises = &node->promises;
+    if (node->told != REACH_TOLD_DOWN || !node->actor->is_leading) {
+        promises->keeping = EPHOR__KEEPING__KEEPING_UNTOLD;
+        return;
+    }
+    const struct pending_order *hold = find_partnered(node);
+    Ephor__Keeping keeping = hold == NULL ? promises->keeping : judge_keeping(node, hold);
+    if (keeping == promises->keeping)
+        return;
+    promises->keeping = keeping;
+    node->told = REACH_UNTOLD;
+    node_report_reach(node, false, node->reported_text);
+}
+
+void promises_read_keeps(struct actor_node *node, const char *holder)
+{
+    struct actor_node *keeper = actor_find_node(node->actor, holder);
+    if (keeper == NULL)
+        return;
+    keeper->promises.kept_ms = now_mono_ms();
+    promises_check_keeping(keeper);
+}
+
+/* ---------------------------------------------------------------- tests of the port */
+
+/* That a node is down is reported by itself, and says nothing about the port. */
+void promises_read_unheard(struct actor_node *node, char *names)
+{
+    Ephor__Promising was = node_promising(node);
+    char *save = NULL, *name = strtok_r(names, " ", &save);
+    node->promises.is_tested |= name == NULL;
+    node->promises.unheard[0] = '\0';
+    for (; name != NULL; name = strtok_r(NULL, " ", &save)) {
+        const struct actor_node *peer = actor_find_node(node->actor, name);
+        if (peer == NULL || peer->phase != NODE_OPEN || peer->promises.led_ms == 0 ||
+            now_mono_ms() - peer->promises.led_ms < TESTED_MS)
+            continue;
+        text_copy(node->promises.unheard, sizeof(node->promises.unheard), name);
+        node->promises.is_tested = true;
+    }
+    if (node_promising(node) == was || node->phase != NODE_OPEN || node->told != REACH_TOLD_UP)
+        return;
+    node->told = REACH_UNTOLD;
+    node_report_up(node);
+}
