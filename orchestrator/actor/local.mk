@@ -87,6 +87,12 @@ test_many_holds_SOURCES = tests/unit/test_many_holds.c tests/unit/actor_fixture.
 test_many_holds_CPPFLAGS = $(test_actor_CPPFLAGS)
 test_many_holds_LDADD = $(test_actor_LDADD)
 
+check_PROGRAMS += test_promises
+TESTS += test_promises
+test_promises_SOURCES = tests/unit/test_promises.c tests/unit/actor_fixture.h
+test_promises_CPPFLAGS = $(test_actor_CPPFLAGS)
+test_promises_LDADD = $(test_actor_LDADD)
+
 check_PROGRAMS += test_short_leases
 TESTS += test_short_leases
 test_short_leases_SOURCES = tests/unit/test_short_leases.c tests/unit/actor_fixture.h

@@ -1,10 +1,15 @@
 #!/usr/bin/env python3
 """ephor-node: the tests of the lease protocol in test_scripts.py, and those of what only it does. Run from the build
 directory."""
+import ctypes
+import hashlib
+import hmac
 import os
 import re
+import socket
 import subprocess
 import sys
+import threading
 import time
 
 sys.dont_write_bytecode = True
@@ -261,6 +266,125 @@ def test_a_controller_that_does_not_read_blocks_no_other(node):
     other.holds(1, *V4)
     other.close()
     deaf.close()
+
+
+PORT, PEER_KEY = 7490, "0123456789abcdef0123456789abcdef"
+
+
+class Peer:
+    """Another node, on the loopback interface of this one."""
+
+    def __init__(self, name="n2"):
+        def enter():
+            with open(f"/run/netns/{NS}", "rb") as namespace:
+                claim(ctypes.CDLL(None).setns(namespace.fileno(), 0) == 0, "cannot enter the namespace")
+            self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        here("ip", "link", "set", "lo", "up")
+        thread = threading.Thread(target=enter)
+        thread.start()
+        thread.join()
+        self.socket.bind(("127.0.0.1", 0))
+        self.socket.settimeout(10)
+        self.word = f"*{name},{self.socket.getsockname()[1]},127.0.0.1,{PEER_KEY}"
+
+    def send(self, key, text):
+        mac = hmac.digest(key.encode(), text.encode(), hashlib.sha256)[:16]
+        self.socket.sendto(mac + text.encode(), ("127.0.0.1", PORT))
+
+    def receive(self, key, pattern):
+        """What is signed with another key, such as a test of the port, is skipped."""
+        while True:
+            data = self.socket.recv(2000)
+            text = data[16:].decode()
+            if data[:16] == hmac.digest(key.encode(), data[16:], hashlib.sha256)[:16] and re.search(pattern, text):
+                return text
+
+    def promise(self, key=PEER_KEY):
+        """Answers the next request for addresses."""
+        _, holder, own, rest = self.receive(PEER_KEY, "@").split(" ", 3)
+        self.send(key, f"yes {own} {holder} {rest}")
+
+
+def begin_to_promise(p, peer, epoch=1):
+    p.send("key")
+    key = p.line("key ").split()[1]
+    p.send(hold(1, epoch, f"*n1,{PORT} {peer.word} %10.9.0.100@eth0/1"))
+    p.line("held 1")
+    peer.receive(PEER_KEY, r"^ask n1 n2 \d+ \d+$")
+    return key
+
+
+def test_it_promises_only_what_it_was_told_and_to_whom(node):
+    p, peer = Program(node, "lease.sh"), Peer()
+    key = begin_to_promise(p, peer)
+    peer.send(PEER_KEY, "ask n2 n1 5 1 10.9.0.100@eth0")
+    peer.send(key, "ask n3 n1 5 2 10.9.0.100@eth0")
+    peer.send(key, "ask n2 n3 5 3 10.9.0.100@eth0")
+    peer.send(key, "ask n2 n1 5 4 10.9.0.101@eth0 10.9.0.100@eth0")
+    claim(peer.receive(key, "") == "yes n1 n2 5 4 10.9.0.100@eth0", "the first answer is another one")
+    p.send(hold(2, 1, f"*n1,{PORT} {peer.word}"))
+    p.line("promised n2")
+    p.line("held 2")
+    peer.send(key, "ask n2 n1 5 5 10.9.0.100@eth0")
+    claim(peer.receive(key, "") == "yes n1 n2 5 5", "it goes on promising")
+    p.close()
+
+
+def test_it_promises_without_a_channel_until_another_session_leads(node):
+    old, peer = Program(node, "lease.sh"), Peer()
+    key = begin_to_promise(old, peer)
+    new = Program(node, "lease.sh")
+    while old.any_line() is not None:
+        continue
+    peer.send(key, "ask n2 n1 5 1 10.9.0.100@eth0")
+    peer.receive(key, "^yes .*@")
+    claim(begin_to_promise(new, peer, 2) == key, "the key has changed")
+    claim(old.process.wait(10) == 0, "the earlier session has failed")
+    new.send(hold(2, 2))
+    new.close()
+
+
+def test_it_needs_the_promises_of_all_partners(node):
+    p, n2, n3 = Program(node, "lease.sh"), Peer(), Peer("n3")
+    p.send(hold(1, 1, f"*n1,{PORT} {n2.word} {n3.word} ^10.9.0.100@eth0/{uptime() + 100}/900,1,2 "
+                      f"^10.9.0.101@eth0/{uptime() + 100}/900,1", cap=910))
+    p.holds(1, "10.9.0.100@eth0", "10.9.0.101@eth0")
+    n3.promise(key=PEER_KEY[::-1])
+    n2.promise()
+    wait_for("one guard has expired", lambda: "10.9.0.100" not in alive(), 5)
+    claim(re.search(r"10\.9\.0\.101 timeout [89]s", alive()), alive())
+    n3.promise()
+    p.send("clock")
+    p.line("clock")
+    claim("10.9.0.100" not in alive(), "a late promise has opened the guard")
+    p.process.kill()
+    p.close()
+
+
+def test_a_flood_does_not_delay_lines(node):
+    p, peer = Program(node, "lease.sh"), Peer()
+    key = begin_to_promise(p, peer)
+    begun = time.monotonic()
+    for number in range(1, 20000):
+        peer.send(key, f"ask n2 n1 5 {number} 10.9.0.100@eth0")
+    p.send(hold(2, 1))
+    count = 0
+    while not (line := p.any_line()).startswith("held 2"):
+        count += line == "promised n2"
+    claim(0 < count <= 1000 * (2 + (time.monotonic() - begun) / 0.1), f"it has read {count}")
+    p.close()
+
+
+def test_release_removes_all_addresses_of_ephor(node):
+    p = Program(node, "lease.sh")
+    acquire(p, V4[:100])
+    p.send(hold(200, 1, "+10.9.0.100@eth0/keep " + words("=", V4[:100]), **LONG))
+    p.held(200, "10.9.0.100")
+    subprocess.run(["nsenter", f"--mount={scripts.MOUNTS}", f"--net=/run/netns/{NS}", node[0], "--release"], check=True)
+    claim("eth0:ephor" not in addresses(), addresses())
+    p.send(hold(201, 1, "+10.9.0.100@eth0", **LONG))
+    p.holds(201, "10.9.0.100@eth0")
+    p.close()
 
 
 if __name__ == "__main__":

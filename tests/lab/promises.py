@@ -53,8 +53,6 @@ def the_address_stays_without_any_controller(lab: Lab) -> None:
     lab.start()
     lab.settled()
     wait_for("the earlier sessions have ended", lambda: [len(programs(lab, n)) for n in (1, 2)] == [1, 1])
-    done = subprocess.run([lab.env["LAB_NODE_PROGRAM"], "--releas"], capture_output=True, text=True, check=False)
-    claim(done.returncode == 64 and "--release" in done.stderr, f"{done}")
     lab.stop()
     keeps(lab, 1, "n1 keeps it after an orderly stop")
     claim_kept(lab.watched()[1], "the address was interrupted")

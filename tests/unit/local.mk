@@ -3,7 +3,7 @@ EXTRA_DIST += tests/unit/big_policy.h tests/unit/core_fixture.h tests/unit/core_
 UNIT_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 UNIT_CORE_LIBS = libcore.a libbase.a $(CHECK_LIBS)
 UNIT_CORE_TESTS = test_core_adopt test_core_board test_core_busy test_core_calm test_core_census test_core_denied test_core_diagnose test_core_distribution test_core_fence test_core_vips_first test_core_leftover test_core_profile test_core_ready test_core_rules test_core_spread test_core_ties test_core_words test_vips test_forecast \
-	test_core_promotion test_core_replication \
+	test_core_partners test_core_promotion test_core_replication \
 	test_core_step test_core_verdict \
 	test_failure_outcome \
 	test_simulation_size \
@@ -90,6 +90,10 @@ test_core_denied_LDADD = $(UNIT_CORE_LIBS)
 test_vips_SOURCES = tests/unit/test_vips.c
 test_vips_CPPFLAGS = $(UNIT_CPPFLAGS)
 test_vips_LDADD = $(UNIT_CORE_LIBS)
+
+test_core_partners_SOURCES = tests/unit/test_core_partners.c
+test_core_partners_CPPFLAGS = $(UNIT_CPPFLAGS)
+test_core_partners_LDADD = $(UNIT_CORE_LIBS)
 
 test_core_census_SOURCES = tests/unit/test_core_census.c
 test_core_census_CPPFLAGS = $(UNIT_CPPFLAGS)
