@@ -10,25 +10,56 @@ static bool can_promise(const struct core *core, int32_t node)
     return core_node(core, node)->promising >= PROMISING_UNTESTED;
 }
 
-/* All other candidates or none: the one that is left when others have failed must be able to end
- * the holder's right. For the same reason a candidate stays a partner while it is down. */
+/* The checks of a standby say nothing about its node if the service is stopped there. */
+static bool is_checked_by_service(const struct core *core, const struct member *m)
+{
+    return core_service(core, m->service)->run != RUN_ACTIVE;
+}
+
+/* A node that has only lost SSH goes on promising. */
+static bool is_dead(const struct core *core, const struct member *m)
+{
+    const struct node *node = core_node(core, m->node);
+    return node->reach == REACH_DOWN &&
+           (node->state == STATE_CRITICAL || node->fence == FENCE_DONE ||
+            (m->state == STATE_CRITICAL && is_checked_by_service(core, m)));
+}
+
+/* All other candidates or none: whichever is to take over must be able to end the holder's right.
+ */
+static uint8_t list_candidates(const struct core *core, const struct vip *vip, bool has_dead,
+                               int32_t wanted[PARTNERS_MAX])
+{
+    const struct service *s = core_service(core, vip->service);
+    uint8_t count = 0;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *m = core_member(core, i);
+        if (m->node == vip->holder || count == PARTNERS_MAX || (!has_dead && is_dead(core, m)))
+            continue;
+        if (!can_promise(core, m->node))
+            return 0;
+        wanted[count++] = m->node;
+    }
+    return count;
+}
+
+static bool are_all_dead(const struct core *core, const struct vip *vip)
+{
+    const struct service *s = core_service(core, vip->service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (core_member(core, i)->node != vip->holder && !is_dead(core, core_member(core, i)))
+            return false;
+    return true;
+}
+
+/* Dead candidates are left out if that helps. */
 static uint8_t list_wanted(const struct core *core, const struct vip *vip,
                            int32_t wanted[PARTNERS_MAX])
 {
-    uint8_t count = 0;
     if (vip->has_no_promises || !vip->is_guarded || vip->service == NONE ||
         !can_promise(core, vip->holder))
         return 0;
-    const struct service *s = core_service(core, vip->service);
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        int32_t node = core_member(core, i)->node;
-        if (node == vip->holder || count == PARTNERS_MAX)
-            continue;
-        if (!can_promise(core, node))
-            return 0;
-        wanted[count++] = node;
-    }
-    return count;
+    return list_candidates(core, vip, are_all_dead(core, vip), wanted);
 }
 
 static bool is_partner(const struct vip *vip, int32_t node)
@@ -39,29 +70,36 @@ static bool is_partner(const struct vip *vip, int32_t node)
     return false;
 }
 
+static bool are_partners(const struct vip *vip, const int32_t *nodes, uint8_t count)
+{
+    for (uint8_t i = 0; i < count; i++)
+        if (!is_partner(vip, nodes[i]))
+            return false;
+    return true;
+}
+
 bool partners_want_regrant(const struct core *core, const struct vip *vip)
 {
     int32_t wanted[PARTNERS_MAX];
     if (vip->promises == PROMISES_ENDING)
         return false;
     uint8_t count = list_wanted(core, vip, wanted);
-    bool is_same = count == vip->partner_count && !partners_are_gone(vip);
-    for (uint8_t i = 0; i < count; i++)
-        is_same = is_same && is_partner(vip, wanted[i]);
-    return !is_same;
+    return count != vip->partner_count || partners_are_gone(vip) ||
+           !are_partners(vip, wanted, count);
 }
 
 void partners_choose(const struct core *core, struct vip *vip)
 {
+    int32_t wanted[PARTNERS_MAX] = {0};
     if (!partners_want_regrant(core, vip))
         return;
-    if (vip->promises == PROMISES_USED) {
+    uint8_t count = list_wanted(core, vip, wanted);
+    if (vip->promises == PROMISES_USED && (count == 0 || !are_partners(vip, wanted, count))) {
         vip->promises = PROMISES_ENDING;
         return;
     }
-    int32_t wanted[PARTNERS_MAX] = {0};
-    vip->partner_count = list_wanted(core, vip, wanted);
-    memcpy(vip->partners, wanted, vip->partner_count * sizeof(wanted[0]));
+    memcpy(vip->partners, wanted, sizeof(wanted));
+    vip->partner_count = count;
     vip->promises = PROMISES_USED;
 }
 
@@ -103,8 +141,12 @@ static bool are_alive(const struct core *core, const struct vip *vip)
     const struct service *s = core_service(core, vip->service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(core, i);
-        if (is_partner(vip, m->node) && (m->state > STATE_WARNING || m->since_ms > lost_ms ||
-                                         core_node(core, m->node)->state == STATE_CRITICAL))
+        const struct node *node = core_node(core, m->node);
+        bool is_alive =
+            is_checked_by_service(core, m)
+                ? m->state <= STATE_WARNING && m->since_ms <= lost_ms
+                : node->checks != NONE && node->state <= STATE_WARNING && node->since_ms <= lost_ms;
+        if (is_partner(vip, m->node) && (!is_alive || is_dead(core, m)))
             return false;
     }
     return true;

@@ -1,7 +1,7 @@
 /* The partners of a grant: the other candidates, whose promises let the holder keep the address
  * without a leader. The holder needs all of them, so one that stops promising ends its right.
  *
- * vip.partners are in every set that the holder may be using. Therefore a set grows or changes only
+ * vip.partners are in every set that the holder may be using. Therefore a node joins them only
  * by way of a confirmed grant without partners:  NONE -> USED -> ENDING -> NONE. */
 #ifndef CORE_PARTNERS_H
 #define CORE_PARTNERS_H

@@ -21,10 +21,10 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import run  # noqa: E402
 from bad_input import fill  # noqa: E402
-from lab import TOP, Failed, Lab, Skipped, claim, need, no_lapse, stays, wait_for  # noqa: E402
+from lab import TOP, Failed, Lab, Skipped, claim, claim_kept, need, no_lapse, stays, wait_for  # noqa: E402
 from leading import children, everything_of, send  # noqa: E402
 from many_eyes import cut_off, join  # noqa: E402
-from scenario import HASTY, SCENARIOS, scenario  # noqa: E402
+from scenario import HASTY, NO_PROMISES, SCENARIOS, scenario  # noqa: E402
 
 SERVER = "10.77.0.50"
 NAME = 'name = "lab";'
@@ -157,8 +157,9 @@ SCENARIOS.clear()
 
 
 def with_each(engines: list[type[Engine]], controllers: int = 0,
-              begins_with_raft: bool = False) -> Callable[[Body], Body]:
-    """The body gets the lab, its cluster with the service steady on n1, and the engine."""
+              begins_with_raft: bool = False, has_promises: bool = False) -> Callable[[Body], Body]:
+    """The body gets the lab, its cluster with the service steady on n1, and the engine. Promises would hide a
+    leader that is late, so there are none by default, and the lease outlasts an election."""
     def add(body: Body) -> Body:
         for kind in engines:
             def function(lab: Any, kind: type[Engine] = kind) -> None:
@@ -172,7 +173,7 @@ def with_each(engines: list[type[Engine]], controllers: int = 0,
             function.__name__ = f"{body.__name__}_with_{kind.name}"
             lease = ('interface = "eth0";', f'interface = "eth0"; lease = "{kind.lease_s}s";')
             scenario(settings=HASTY, controllers=controllers or kind.controllers, settle=False, patient=False,
-                     edits=[lease], tier="slow", seconds=40)(function)
+                     edits=[] if has_promises else [lease, NO_PROMISES], tier="slow", seconds=40)(function)
         return body
     return add
 
@@ -352,6 +353,35 @@ def an_unreachable_engine_is_named_and_leases_end(lab: Any, cluster: Any, engine
     engine.start()
     cluster.leader(60)
     wait_for("the address is back", lambda: lab.has_address(1) and not any(map(trouble_of, cluster.all)), 30)
+
+
+def await_lease(cluster: Any, seconds: int) -> None:
+    def lease_ms() -> int:
+        vip = cluster.leader().json("status")["services"][0]["vips"][0]
+        return int(vip["lease_ms"]) if vip["phase"] == "held" else 0
+    wait_for(f"the lease is {seconds} s", lambda: lease_ms() == 1000 * seconds)
+
+
+@with_each(EXTERNAL, has_promises=True)
+def a_short_lease_outlasts_a_hanging_engine(lab: Any, cluster: Any, engine: Engine) -> None:
+    """Afterwards the address leaves a node that is cut off sooner than an election would end."""
+    assert engine.process is not None
+    await_lease(cluster, 1)
+    lab.restart_sampler()
+    engine.process.send_signal(signal.SIGSTOP)
+    wait_for("nobody leads", lambda: not any(c.leads() for c in cluster.all))
+    stays("the address is on n1", lambda: lab.has_address(1), engine.lease_s, no_lapse)
+    engine.process.send_signal(signal.SIGCONT)
+    cluster.leader(60)
+    stays("the address is on n1", lambda: lab.has_address(1), engine.lease_s, no_lapse)
+    claim_kept(lab.watched()[1], "the address was interrupted")
+    await_lease(cluster, 1)
+    lab.poll()
+    lab.lab("cut", 1)
+    lab.client_reaches("n2")
+    outage_s = lab.outage()
+    print(f"  link cut with {engine.name}: {outage_s:.2f} s", flush=True)
+    no_lapse(outage_s < engine.lease_s / 2, f"clients waited {outage_s} s")
 
 
 @with_each([Ensemble])

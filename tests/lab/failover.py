@@ -7,7 +7,7 @@ import subprocess
 import time
 
 from lab import claim, claim_kept, in_time, no_lapse, stays, wait_for
-from scenario import HASTY, scenario
+from scenario import HASTY, NO_PROMISES, scenario
 
 
 @scenario(tier="sanitized")
@@ -193,7 +193,7 @@ def address_removed_by_hand_is_put_back(lab):
     lab.settled()
 
 
-@scenario()
+@scenario(edits=[NO_PROMISES])
 def stopping_leaves_the_address_until_its_lease_ends(lab):
     lab.stop()
     claim(lab.has_address(1), "the address went with the controller")

@@ -6,7 +6,7 @@ from typing import Any
 from lab import Lab, claim, in_time, stays, wait_for
 from many_eyes import cut_off, join
 from recovery import THREE
-from scenario import scenario
+from scenario import NO_PROMISES, scenario
 
 # What slows down a service that flaps, as strict as it can be.
 STRICT = 'hold_down = "1h"; moves_max = 1; moves_window = "1d";'
@@ -60,7 +60,7 @@ def controllers_with_different_elections_agree_on_one_holder(lab: Lab) -> None:
     join(lab, "c1")
 
 
-@scenario(tier="slow", controllers=3, seconds=40)
+@scenario(tier="slow", controllers=3, seconds=40, edits=[NO_PROMISES])
 def a_quorum_that_was_lost_leaves_no_longer_leases(lab: Lab) -> None:
     cluster: Any = lab.cluster
     leader = cluster.leader()

@@ -6,6 +6,7 @@ many more services with an address, and a node with the shell script."""
 import contextlib
 import os
 import random
+import signal
 import time
 
 from fast_profile import FAST, await_short_lease
@@ -41,7 +42,7 @@ def mute(lab, n):
 
 
 def no_way_to_the_controllers(lab, n):
-    """Clients still reach it."""
+    """Clients still reach it, and so do the nodes that it asks for promises."""
     for address in CONTROLLERS:
         lab.lab("on", n, "ip", "route", "add", "blackhole", address)
 
@@ -58,7 +59,25 @@ def stopped(lab, n):
     return lambda: lab.lab("on", n, "kill", "-CONT", *pids, check=False)
 
 
-KINDS = [cut, deaf, mute, no_way_to_the_controllers, stopped]
+def without_leader(kind):
+    """The controllers stand still while the holder asks for promises, is cut off, and perhaps until it is back."""
+    def partition_without_leader(lab, n):
+        ephords = [lab.ephord] if lab.cluster is None else [c.process for c in lab.cluster.running()]
+        for ephord in ephords:
+            os.killpg(ephord.pid, signal.SIGSTOP)
+        try:
+            time.sleep(random.uniform(0, LONGEST_S / 2))
+            heal = kind(lab, n)
+            time.sleep(random.uniform(0, LONGEST_S / 2))
+        finally:
+            for ephord in ephords:
+                os.killpg(ephord.pid, signal.SIGCONT)
+        return heal
+    return partition_without_leader
+
+
+WITHOUT_LEADER = [without_leader(kind) for kind in (cut, deaf, mute, no_way_to_the_controllers)]
+KINDS = [cut, deaf, mute, no_way_to_the_controllers, stopped, *WITHOUT_LEADER]
 
 
 def held_by(lab):
@@ -85,7 +104,8 @@ def partition(lab, kind):
     heal = kind(lab, n)
     try:
         time.sleep(random.uniform(0.05, LONGEST_S))
-        if kind != stopped and random.random() < 0.6:  # a new session may help where they stand still
+        # A new session may help where they stand still, and without a leader the address may stay.
+        if kind not in (stopped, *WITHOUT_LEADER) and random.random() < 0.6:
             wait_for("another node holds it", lambda: held_by(lab) not in (None, f"n{n}"), 30)
     finally:
         heal()
@@ -99,7 +119,7 @@ def partitions(lab, count):
         with contextlib.suppress(PermissionError):  # Ephor's own priority would make the sampler miss overlaps
             os.sched_setscheduler(tool.process.pid, os.SCHED_FIFO, os.sched_param(1))
     for i in range(count):
-        partition(lab, KINDS[i % len(KINDS)] if count < 3 * len(KINDS) else random.choice(KINDS))
+        partition(lab, KINDS[i % len(KINDS)] if count < 2 * len(KINDS) else random.choice(KINDS))
     changes, totals = lab.watched()
     print(f"  {count} partitions: {totals['moves']} moves, longest gap "
           f"{totals['longest_none_ms']:.0f} ms, overlap {totals['both_ms']:.0f} ms, sampled every "

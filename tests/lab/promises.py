@@ -4,7 +4,7 @@ import subprocess
 from typing import Any
 
 from lab import Lab, claim, claim_kept, no_lapse, stays, wait_for
-from scenario import HASTY, scenario
+from scenario import HASTY, NO_PROMISES, scenario
 
 PORT = 7490
 PROGRAM = "/usr/local/lib/ephor/ephor-node"
@@ -75,7 +75,7 @@ def without_a_leader_it_needs_every_partner(lab: Lab) -> None:
     claim(not lab.has_address(1), "a promise has brought the address back")
 
 
-@scenario(edits=[('interface = "eth0";', 'interface = "eth0"; promises = false;')], seconds=3)
+@scenario(edits=[NO_PROMISES], seconds=3)
 def promises_can_be_switched_off(lab: Lab) -> None:
     claim(not listens(lab, 1) and not listens(lab, 2), "the port is open")
     lab.kill()

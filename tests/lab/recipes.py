@@ -12,7 +12,7 @@ from typing import Any
 from cluster import Controller
 from lab import Lab, ask, claim, no_lapse, stays, wait_for
 from leading import another_leads
-from scenario import scenario
+from scenario import NO_PROMISES, scenario
 
 
 def problems_of(controller: Controller) -> str:
@@ -205,7 +205,7 @@ def availability_of(controller: Controller, from_ms: int, to_ms: int) -> Any:
     return next((o for o in (answer or {}).get("objects", []) if o["kind"] == "service"), {})
 
 
-@scenario(tier="slow", controllers=3, seconds=30)
+@scenario(tier="slow", controllers=3, seconds=30, edits=[NO_PROMISES])
 def all_controllers_count_an_outage_that_one_saw(lab: Lab) -> None:
     """Two controllers are off, so the address expires. Their absence is longer than the archive bridges."""
     cluster: Any = lab.cluster

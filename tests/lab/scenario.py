@@ -17,6 +17,8 @@ HASTY = 'hold_down = "0s"; moves_max = 8; moves_window = "1s"; restart_window = 
 
 # Nodes that are busy for a moment are not given up.
 PATIENT = ('interface = "eth0";', 'interface = "eth0"; lease = "6s";')
+# Addresses expire without a leader, although the nodes have ephor-node.
+NO_PROMISES = ('address = "10.77.0.100";', 'address = "10.77.0.100"; promises = false;')
 
 
 class Scenario:

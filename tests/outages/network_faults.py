@@ -148,7 +148,7 @@ def roblox_2021_monitoring_that_depends_on_the_failed_cluster(lab: Lab) -> None:
     wait_for("ephorctl reports the lost quorum", lambda: "no quorum" in survivor.ctl("status").stdout.lower(), 30)
     claim("no quorum" in lab.page("/")[1].lower(), "the status page does not report the lost quorum")
     wait_for("two heartbeats are missing", lambda: time.monotonic() - Heartbeats.times[-1] > 12, 40)
-    claim(not lab.has_address(1), "the address outlived its lease without a quorum")
+    claim(lab.client() == "n1", "the service has failed with the quorum")
 
 
 @scenario(tier="slow", settle=False, seconds=45)

@@ -10,6 +10,6 @@ Expected = collections.namedtuple("Expected", "reason steps")
 EXPECTED = {
     "NO-HARM/quorum-is-lost": Expected(
         "leases expire while one controller is off and another one restarts", "power upgrade repair:power"),
-    "NO-HARM/ssh-is-lost": Expected(
-        "leases expire when no controller can log in to a healthy holder", "no-ssh repair:no-ssh"),
+    "NO-HARM/ssh-is-lost-without-promises": Expected(
+        "leases expire when no controller can log in, and a member has the shell script", "no-ssh repair:no-ssh"),
 }

@@ -361,13 +361,15 @@ def bad_release(op):
 @step(1, needs_all_machines=True)
 def no_ssh(op):
     """A firewall rule that was rolled out to all machines. The services themselves still work."""
-    with op.excused(op.site.machines, violation="NO-HARM/ssh-is-lost"):
+    has_promises = "shell" not in op.site.traits  # Without them the manual says that addresses expire.
+    with op.excused(() if has_promises else op.site.machines, violation="NO-HARM/ssh-is-lost-without-promises"):
         for machine in op.site.machines:
             machine.run("nft", "add table inet site; add chain inet site input { type filter hook input priority 0; };"
                                "add rule inet site input tcp dport 22 reject with tcp reset")
         begin = time.monotonic()
-        op.afterwards(lambda: op.judge.expect_problem("web", begin))
-        yield Fault(stops=("shop", "web", "db"))
+        named = op.site.machines[0].name if has_promises else "web"
+        op.afterwards(lambda: op.judge.expect_problem(named, begin))
+        yield Fault(stops=() if has_promises else ("shop", "web", "db"))
         for machine in op.site.machines:
             machine.run("nft", "delete table inet site")
 

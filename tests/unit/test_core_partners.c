@@ -59,7 +59,7 @@ static void assert_partners(enum promises promises, const char *names)
     ck_assert_str_eq(text, names);
 }
 
-START_TEST(test_the_other_members_are_partners_also_while_they_are_down)
+START_TEST(test_a_dead_member_is_left_out_until_it_is_back)
 {
     draft.members[0][2] = 3;
     start();
@@ -69,6 +69,14 @@ START_TEST(test_the_other_members_are_partners_also_while_they_are_down)
     assert_partners(PROMISES_USED, "n2n3");
     ck_assert_int_eq(vip()->phase, VIP_HELD);
     ck_assert(!partners_would_keep(b.core, vip()));
+    bench_say(&b, 1, 2, STATE_CRITICAL);
+    assert_partners(PROMISES_USED, "n2");
+    bench_done(&b, ORDER_HOLD, "n1");
+    ck_assert(partners_would_keep(b.core, vip()));
+    say("n3", PROMISING_UNTESTED, false);
+    assert_partners(PROMISES_ENDING, "n2");
+    bench_done(&b, ORDER_HOLD, "n1");
+    assert_partners(PROMISES_USED, "n2n3");
 }
 END_TEST
 
@@ -211,7 +219,7 @@ int main(void)
     Suite *suite = suite_create("partners");
     TCase *t = tcase_create("all");
     tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_test(t, test_the_other_members_are_partners_also_while_they_are_down);
+    tcase_add_test(t, test_a_dead_member_is_left_out_until_it_is_back);
     tcase_add_loop_test(t, test_promises_end_when_the_holder_has_confirmed_that, 0, 3);
     tcase_add_test(t, test_a_new_member_is_no_partner_before_the_holder_has_given_up_the_old_ones);
     tcase_add_test(t, test_another_machine_under_the_name_of_a_partner_ends_no_promises);
