@@ -158,7 +158,8 @@ static enum holder_need hold_as_new_leader(struct holder *holder)
     holder->share.state = SHARING_UNKNOWN;
     holder->listed_ms = 0;
     FOR_EACH_LEASE (holder, lease)
-        lease->valid_until_ms = lease->owned_until_ms = lease->life_set_ms = lease->extra_ms = 0;
+        lease->valid_until_ms = lease->owned_until_ms = lease->life_set_ms = lease->extra_ms =
+            lease->kept_until_ms = 0;
     return hold_in_time(holder);
 }
 

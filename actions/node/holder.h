@@ -108,6 +108,7 @@ struct lease { /* An address that the newest line names, or that Ephor has added
     uint8_t partner_count, partners[PARTNERS_MAX];
     int64_t promise_ms;                /* It may be held for so long after all were asked. */
     int64_t promised_ms[PARTNERS_MAX]; /* when each was asked for its newest promise; 0: never */
+    int64_t kept_until_ms;             /* the newest date that they gave for this grant; 0: none */
     /* What the node has. */
     bool is_here;      /* with Ephor's mark, on this device */
     bool is_foreign;   /* without the mark, on any device */

@@ -493,9 +493,21 @@ enum holder_need holder_extend(struct holder *holder)
     return extend_guards(holder);
 }
 
+/* A late line does not take back what promises have given. A new grant does, and so does a word
+ * without partners, because then no release waits for those promises. */
+static void keep_promised(struct lease *lease)
+{
+    if (lease->acquires || lease->kind != LEASE_GUARDED || lease->partner_count == 0)
+        lease->kept_until_ms = 0;
+    if (lease->kept_until_ms > lease->until_ms)
+        lease->until_ms = lease->kept_until_ms;
+}
+
 enum holder_need holder_hold(struct holder *holder)
 {
     begin(holder, false);
+    FOR_EACH_LEASE (holder, lease)
+        keep_promised(lease);
     FOR_EACH_LEASE (holder, lease) /* A new leader has not set it, but may announce it. */
         if (lease->kind == LEASE_KEPT && !lease->acquires)
             lease->valid_until_ms = INT64_MAX;

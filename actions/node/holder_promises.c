@@ -173,6 +173,7 @@ static enum holder_need extend(struct holder *holder)
         int64_t until_ms = promised_until_ms(holder, lease);
         int64_t valid_ms = lease->valid_until_ms == INT64_MAX ? 0 : lease->valid_until_ms;
         lease->until_ms = until_ms > valid_ms ? until_ms : valid_ms;
+        lease->kept_until_ms = until_ms > valid_ms ? until_ms : lease->kept_until_ms;
     }
     return holder_extend(holder);
 }
