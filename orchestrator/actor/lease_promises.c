@@ -117,7 +117,6 @@ void promises_note_answer(struct actor_node *node)
     struct node_promises *promises = &node->promises;
     if (node->phase != NODE_OPEN || node->has_old_gate)
         return;
-    promises->kept_ms = 0; /* It has its leases from this controller again. */
     if (promises->led_ms == 0)
         promises->led_ms = now_mono_ms();
     char none[] = "";
@@ -125,6 +124,8 @@ void promises_note_answer(struct actor_node *node)
         promises_read_unheard(node, none);
     const struct actor_node *holder = NULL;
     FOR_EACH_ORDER (node, pending) {
+        if (pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD))
+            pending->kept_ms = 0; /* It has its lease from this controller again. */
         if (pending->kind != EPHOR__ORDER_KIND__RELEASE || pending->promises_end_ms > 0 ||
             pending->first_version > promises->line_version ||
             !pending_has_partner(pending, node->name))
@@ -155,30 +156,30 @@ void promises_forget_node(const struct actor_node *node)
 
 /* ---------------------------------------------------------------- an unreachable holder */
 
-/* Of its orders that promises extend, the one with the shortest lease; NULL: it has none. */
-static const struct pending_order *find_partnered(const struct actor_node *node)
+static bool is_partnered_on(const struct pending_order *pending, const struct actor_node *holder)
 {
-    const struct pending_order *found = NULL;
+    return is_partnered_hold(pending) && strcmp(pending->node, holder->name) == 0;
+}
+
+static bool holds_partnered(const struct actor_node *node)
+{
     FOR_EACH_ORDER (node, pending)
-        if (is_partnered_hold(pending) && strcmp(pending->node, node->name) == 0 &&
-            (found == NULL || pending->lease_ms < found->lease_ms))
-            found = pending;
-    return found;
+        if (is_partnered_on(pending, node))
+            return true;
+    return false;
 }
 
 bool promises_may_keep(const struct actor_node *node)
 {
     return node->actor->is_leading && node->told == REACH_TOLD_DOWN &&
-           node->promises.keeping != EPHOR__KEEPING__KEEPING_NO && find_partnered(node) != NULL;
+           node->promises.keeping != EPHOR__KEEPING__KEEPING_NO && holds_partnered(node);
 }
 
-/* It has stopped if a partner has heard nothing of it for a lease. Until something is known, the
- * report stays as it is, also that of an earlier leader. */
-static Ephor__Keeping judge_keeping(const struct actor_node *node, const struct pending_order *hold)
+/* It has stopped if a partner has heard nothing of it for a lease. UNTOLD: nothing is known yet. */
+static Ephor__Keeping judge_address(const struct actor_node *node, const struct pending_order *hold)
 {
-    const struct node_promises *promises = &node->promises;
-    bool is_unseen = promises->keeping != EPHOR__KEEPING__KEEPING_NO;
-    if (promises->kept_ms > 0 && now_mono_ms() - promises->kept_ms < hold->lease_ms)
+    bool is_unseen = node->promises.keeping != EPHOR__KEEPING__KEEPING_NO;
+    if (hold->kept_ms > 0 && now_mono_ms() - hold->kept_ms < hold->lease_ms)
         return EPHOR__KEEPING__KEEPING_YES;
     for (uint8_t i = 0; i < hold->partner_count; i++) {
         const struct actor_node *partner = actor_find_node(node->actor, hold->partners[i]);
@@ -186,12 +187,31 @@ static Ephor__Keeping judge_keeping(const struct actor_node *node, const struct 
             continue;
         bool is_led = partner->phase == NODE_OPEN && partner->promises.led_ms > 0;
         int64_t since_ms = later(partner->promises.led_ms,
-                                 promises->kept_ms > 0 ? promises->kept_ms : node->down_since_ms);
+                                 hold->kept_ms > 0 ? hold->kept_ms : node->down_since_ms);
         if (is_led && partner->received_ms - since_ms >= hold->lease_ms)
             return EPHOR__KEEPING__KEEPING_NO;
         is_unseen &= !is_led && partner->promises.line_version >= hold->first_version;
     }
-    return is_unseen ? EPHOR__KEEPING__KEEPING_UNSEEN : promises->keeping;
+    return is_unseen ? EPHOR__KEEPING__KEEPING_UNSEEN : EPHOR__KEEPING__KEEPING_UNTOLD;
+}
+
+/* Its addresses may have different partners, so the worst one counts. Until something is known of
+ * all, the report stays as it is, also that of an earlier leader. */
+static Ephor__Keeping judge_keeping(const struct actor_node *node)
+{
+    bool is_known = holds_partnered(node), is_unseen = false;
+    FOR_EACH_ORDER (node, pending) {
+        if (!is_partnered_on(pending, node))
+            continue;
+        Ephor__Keeping keeping = judge_address(node, pending);
+        if (keeping == EPHOR__KEEPING__KEEPING_NO)
+            return keeping;
+        is_known &= keeping != EPHOR__KEEPING__KEEPING_UNTOLD;
+        is_unseen |= keeping == EPHOR__KEEPING__KEEPING_UNSEEN;
+    }
+    if (!is_known)
+        return node->promises.keeping;
+    return is_unseen ? EPHOR__KEEPING__KEEPING_UNSEEN : EPHOR__KEEPING__KEEPING_YES;
 }
 
 void promises_check_keeping(struct actor_node *node)
@@ -201,8 +221,7 @@ void promises_check_keeping(struct actor_node *node)
         promises->keeping = EPHOR__KEEPING__KEEPING_UNTOLD;
         return;
     }
-    const struct pending_order *hold = find_partnered(node);
-    Ephor__Keeping keeping = hold == NULL ? promises->keeping : judge_keeping(node, hold);
+    Ephor__Keeping keeping = judge_keeping(node);
     if (keeping == promises->keeping)
         return;
     promises->keeping = keeping;
@@ -215,7 +234,9 @@ void promises_read_keeps(struct actor_node *node, const char *holder)
     struct actor_node *keeper = actor_find_node(node->actor, holder);
     if (keeper == NULL)
         return;
-    keeper->promises.kept_ms = now_mono_ms();
+    FOR_EACH_ORDER (node, pending)
+        if (is_partnered_on(pending, keeper) && pending_has_partner(pending, node->name))
+            pending->kept_ms = now_mono_ms();
     promises_check_keeping(keeper);
 }
 

@@ -52,7 +52,6 @@ struct node_promises { /* See lease_promises.h. */
     int64_t led_ms; /* when it first answered a hold line of this channel and term; 0: not yet */
     /* As a holder. */
     int64_t promised_ms; /* It has got no later promise through the channels of this controller. */
-    int64_t kept_ms;     /* when a partner last said that it keeps its addresses */
     Ephor__Keeping keeping;  /* as it was reported */
     bool is_tested;          /* on this channel */
     char unheard[NAME_SIZE]; /* a working node that does not answer it; "": there is none */

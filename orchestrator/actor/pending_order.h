@@ -33,6 +33,7 @@ struct pending_order { /* an order of the newest list, and what was done about i
     char partners[PARTNERS_MAX][NAME_SIZE]; /* See lease_promises.h. */
     uint64_t first_version;                 /* of the orders of this term that have it */
     int64_t promises_end_ms; /* RELEASE: no promise is later than this; 0: not known yet */
+    int64_t kept_ms;         /* HOLD: when a partner last said that it is kept; 0: none has */
     bool acquire;
     bool probe;               /* with acquire: only if nobody else answers for it */
     int64_t deadline_ms;      /* this machine's clock: too late afterwards */

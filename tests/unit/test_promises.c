@@ -143,7 +143,7 @@ START_TEST(test_whether_an_unreachable_holder_keeps_its_addresses_is_reported)
     lease_reply_parse(&node, "keeps n2");
     ck_assert_int_eq(reported(), EPHOR__KEEPING__KEEPING_YES);
     actor.pending->lease_ms = 1000;
-    holder.promises.kept_ms -= 2000;
+    actor.pending->kept_ms -= 2000;
     node.phase = NODE_WAITING;
     ck_assert_int_eq(reported(), EPHOR__KEEPING__KEEPING_UNSEEN);
     node.phase = NODE_OPEN;
