@@ -157,7 +157,7 @@ static bool read_held(struct actor_node *node, char *rest, bool is_same)
 {
     char *save = NULL;
     const char *words[4];
-    int64_t seq, uptime_cs;
+    int64_t seq, uptime_cs, epoch;
     for (int i = 0; i < 4; i++)
         words[i] = strtok_r(i == 0 ? rest : NULL, " ", &save);
     if (words[3] == NULL || !text_parse_int(words[0], 0, INT64_MAX, &seq) ||
@@ -181,7 +181,9 @@ static bool read_held(struct actor_node *node, char *rest, bool is_same)
     node->answered_seq = (uint64_t)seq;
     node_obeys(node);
     judge_orders(node, (uint64_t)seq);
-    if (is_last)
+    /* After a line of an earlier term, another session may have led there and given promises. */
+    if (is_last && text_parse_int(words[3], 0, INT64_MAX, &epoch) &&
+        (uint64_t)epoch == node->actor->term)
         promises_note_answer(node);
     if (is_last && node->has_news && node->phase == NODE_OPEN)
         lease_sender_beat(node);

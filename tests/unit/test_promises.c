@@ -127,6 +127,18 @@ START_TEST(test_only_a_partner_ends_promises)
 }
 END_TEST
 
+START_TEST(test_an_answer_of_an_earlier_term_does_not_show_that_this_session_leads)
+{
+    promise();
+    lease_sender_beat(&node);
+    node.promises.led_ms = 0;
+    actor.term += 2;
+    lease_reply_parse(&node, "held 2 5000 b1 7");
+    ck_assert_uint_eq(node.answered_seq, node.seq);
+    ck_assert_int_eq(node.promises.led_ms, 0);
+}
+END_TEST
+
 static Ephor__Keeping reported(void)
 {
     promises_check_keeping(&holder);
@@ -177,6 +189,7 @@ int main(void)
     tcase_add_loop_test(t, test_a_release_waits_for_the_last_promise_that_may_have_been_given, 0,
                         2);
     tcase_add_loop_test(t, test_only_a_partner_ends_promises, 0, 2);
+    tcase_add_test(t, test_an_answer_of_an_earlier_term_does_not_show_that_this_session_leads);
     tcase_add_test(t, test_whether_an_unreachable_holder_keeps_its_addresses_is_reported);
     tcase_add_test(t, test_a_peer_that_is_down_does_not_count_as_a_closed_port);
     suite_add_tcase(suite, t);
