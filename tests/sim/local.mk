@@ -11,6 +11,7 @@ WHOLE_WORLD = \
 	tests/sim/whole_provider.c tests/sim/whole_step.c tests/sim/whole_step.h tests/sim/whole_sys.c \
 	tests/sim/kernel.c tests/sim/kernel.h tests/sim/whole_crowd.c tests/sim/whole_holder.c \
 	tests/sim/whole_cost.c tests/sim/whole_traps.c \
+	tests/sim/whole_ports.c tests/sim/whole_ports.h tests/sim/whole_promises.c \
 	tests/sim/whole_verdict.c tests/sim/whole_world.c \
 	orchestrator/core/rules.c
 # What is the product's own. cluster.c and all that it needs is played instead.
@@ -66,7 +67,7 @@ EXTRA_DIST += tests/sim/whole.sh tests/sim/whole-1.sh tests/sim/whole-3.sh tests
 # SCENARIOS="rolls drills" runs only those; "crowd", whose seeds take longer, runs only then.
 .PHONY: check-whole
 check-whole: whole
-	@for s in $${SCENARIOS:-general rolls databases drills traps}; do for n in 1 3 5; do \
+	@for s in $${SCENARIOS:-general rolls databases drills traps promises}; do for n in 1 3 5; do \
 	  began=$$(date +%s); \
 	  ./whole --scenario $$s --servers $$n --seeds $${SEEDS:-20000} --first $${FIRST:-1} \
 	    --jobs $${JOBS:-$$(nproc)} || exit 1; \
@@ -94,3 +95,4 @@ check-distribution: distribution_sim
 	./distribution_sim $${CHECKS:-1000000}
 
 include tests/sim/plants.mk
+include tests/sim/promise_plants.mk

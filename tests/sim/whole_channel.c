@@ -78,7 +78,7 @@ static struct whole *whole_of(const struct ssh *ssh)
 
 static bool is_cut(const struct ssh *ssh, bool is_up)
 {
-    return whole_path_is_cut(ssh->process->controller, ssh->node, is_up);
+    return ssh->node->is_ssh_cut || whole_path_is_cut(ssh->process->controller, ssh->node, is_up);
 }
 
 static int64_t path_us(const struct ssh *ssh)

@@ -11,7 +11,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/policy_pack.h"
-#include "tests/sim/whole.h"
+#include "tests/sim/whole_ports.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -225,6 +225,7 @@ void whole_crowd_choose(struct whole *whole)
     /* Entries between snapshots; a measurement has none. */
     whole->world->profile.threshold = p->scenario == WHOLE_CROWD ? 256 : 1 << 15;
     p->vips = 0;
+    p->has_one_network = p->scenario != WHOLE_CROWD || sim_percent(random, 50);
     if (p->scenario == WHOLE_CROWD) {
         p->nodes = (int32_t)sim_between(random, 2, 3);
         p->crowd_vips = p->nodes * (int32_t)sim_between(random, 20, 100);
@@ -268,6 +269,18 @@ static void strike(struct whole *whole)
         whole_node_boot(node);
     whole_ask(leader, (struct whole_request){.verb = VERB_MAINTENANCE_OFF, .node = node});
     run_for(whole, sim_between(random, 0, 6 * (int64_t)SECOND_US));
+}
+
+/* A node loses SSH and one of its partners. What it cannot keep has to move, although another
+ * partner goes on promising the rest. */
+static void lose_partner(struct whole *whole)
+{
+    struct whole_node *node = whole_some_node(whole);
+    node->is_ssh_cut = true;
+    whole->cut_between[node->index][(node->index + 1) % whole->profile.nodes] = true;
+    run_for(whole, 5 * (int64_t)SECOND_US);
+    get_well(whole, NULL);
+    whole_ports_heal(whole);
 }
 
 static void print_time(const char *name, struct process *process)
@@ -323,6 +336,8 @@ void whole_crowd_run(struct whole *whole)
         measure(whole);
         return;
     }
+    if (whole->profile.programs == 100 && whole->profile.nodes > 2)
+        lose_partner(whole);
     whole->is_responsive = false;
     for (int i = 0; i < FAULTS && whole->world->violated == NULL; i++)
         strike(whole);

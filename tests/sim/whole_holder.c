@@ -1,10 +1,12 @@
 /* ephor-node on a node: the real holder on the kernel of kernel.c, with the loop of
  * actions/node/main.c. It may stall or be killed between any two needs, but only once for a line: a
- * timeout that reaches the kernel late is only safe because the holder corrects it at once. */
+ * timeout that reaches the kernel late is only safe because the holder corrects it at once. It
+ * outlives its channel for as long as it has something to do. */
 #include "actions/node/holder_parts.h"
 #include "orchestrator/base/text.h"
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
+#include "tests/sim/whole_ports.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -21,6 +23,9 @@ enum {
     KERNEL_LATE_MS = 1050,
     TAKEN_PERCENT = 2,
     CAP_SLACK_MS = 100,
+    OPEN_AGAIN_MS = 10,
+    MAC_BYTES = 16,
+    UNNOTICED_PERCENT = 30, /* of the changes of the leader, as on a node without inotify */
     WORD_SIZE = ADDRESS_SIZE + 24,
 };
 
@@ -34,11 +39,15 @@ struct whole_holder {
     struct channel *channel;
     struct holder holder;
     struct waiting_line *first, *last;
-    struct whole_call *call; /* that continues it; NULL: it waits for a line */
+    struct whole_datagram *first_datagram, *last_datagram;
+    struct whole_node *sender; /* of the one that is being read */
+    struct whole_call *call;   /* that continues it; NULL: it waits for a line */
     enum holder_need need;
     bool is_performed; /* The need is, and the holder has not got the result yet. */
     bool is_sleeping;  /* A line does not have to wait for the call. */
     bool has_stalled, is_ended;
+    bool is_hung_up;         /* It knows that its channel has ended. */
+    bool must_recheck;       /* The files have changed. */
     const char *line, *hold; /* the line that it carries out, and the newest "hold"; "": none */
     bool had[WHOLE_VIPS];    /* The node answered for it when the lock was taken. */
     char *answer;
@@ -72,11 +81,13 @@ static bool wants(const char *line, int32_t vip)
            names(line, '+', vip);
 }
 
-/* VERB SEQ EPOCH BOOT ... */
+/* VERB SEQ EPOCH BOOT ... Promises extend in the epoch of the newest line, and acquire nothing. */
 static void check_set(struct whole_holder *h, int32_t vip)
 {
-    char boot[BOOT_SIZE] = "", *rest = strchr(h->line, ' ');
+    bool is_promised = h->line[0] == '\0' && strstr(h->hold, " *") != NULL;
+    char boot[BOOT_SIZE] = "", *rest = strchr(is_promised ? h->hold : h->line, ' ');
     uint64_t epoch = 0;
+    h->node->whole->totals->promised += is_promised;
     if (rest != NULL) {
         epoch = strtoull(rest + 1 + strcspn(rest + 1, " "), &rest, 10);
         text_format(boot, sizeof(boot), "%.*s", (int)strcspn(rest + 1, " "), rest + 1);
@@ -153,19 +164,38 @@ static void on_answer(void *data, const char *text)
     char *name = h->node->has_program ? NULL : strstr(h->answer, " ephor-node");
     if (name != NULL) /* It stands in for the shell; see whole_crowd.c. */
         *name = '\0';
-    whole_channel_tell(h->channel, h->answer);
+    if (!h->is_hung_up)
+        whole_channel_tell(h->channel, h->answer);
     h->answer_size = 0;
+}
+
+static void on_send(void *data, const struct holder_peer *to, const char *bytes, size_t size)
+{
+    struct whole_holder *h = data;
+    struct whole *whole = h->node->whole;
+    if (h->node->port != h)
+        return;
+    whole_trace(whole, "%s: %.*s", h->node->name, (int)size - MAC_BYTES, bytes + MAC_BYTES);
+    whole_ports_send(h->node, to == NULL ? h->sender : whole_node_of(whole, to->name), bytes, size);
 }
 
 /* ---- needs */
 
+static void close_port(struct whole_holder *h)
+{
+    if (h->node->port == h)
+        h->node->port = NULL;
+    h->first_datagram = NULL;
+}
+
 static void end(struct whole_holder *h)
 {
+    close_port(h);
     if (h->call != NULL)
         h->call->run = NULL;
     if (h->node->locker == h)
         h->node->locker = NULL;
-    if (!h->is_ended)
+    if (!h->is_ended && whole_channel_is_alive(h->channel))
         whole_channel_end(h->channel);
     h->is_ended = true;
 }
@@ -191,12 +221,20 @@ static void take_lock(struct whole_holder *h)
     }
 }
 
+static void wake(struct whole_holder *h);
+
+/* The earlier session gets SIGHUP. The key lasts until the node boots. */
 static void begin_session(struct whole_holder *h)
 {
     struct whole_holder **own = &h->node->holders[h->holder.controller[1] - '0'];
-    if (*own != NULL && *own != h)
-        end(*own);
+    if (*own != NULL && *own != h && !(*own)->is_ended) {
+        (*own)->first = NULL;
+        whole_channel_end((*own)->channel);
+        wake(*own);
+    }
     *own = h;
+    text_format(h->holder.promises.key, PROMISE_KEY_SIZE, "%016x%016x", (unsigned)h->node->index,
+                h->node->life);
 }
 
 static void answer_probes(struct whole_holder *h)
@@ -308,7 +346,31 @@ static bool finish(struct whole_holder *h)
 
 static int64_t next_ms(const struct whole_holder *h)
 {
-    return holder_next_ms(&h->holder, whole_channel_is_alive(h->channel));
+    return holder_next_ms(&h->holder, !h->is_hung_up);
+}
+
+static enum holder_need read_port(struct whole_holder *h, int64_t now_ms)
+{
+    struct whole_datagram *datagram = h->first_datagram;
+    bool rechecks = h->must_recheck;
+    h->must_recheck = false;
+    if (rechecks || datagram == NULL)
+        return rechecks ? holder_recheck(&h->holder, now_ms) : NEED_NOTHING;
+    h->first_datagram = datagram->next;
+    h->sender = datagram->from;
+    return holder_read_datagram(&h->holder, datagram->bytes, datagram->size, now_ms);
+}
+
+/* Returns when it tries again because another session still has the port. */
+static int64_t adjust_port(struct whole_holder *h, int64_t now_ms)
+{
+    if (holder_port(&h->holder) == 0)
+        close_port(h);
+    else if (h->node->port == NULL)
+        h->node->port = h;
+    else if (h->node->port != h)
+        return now_ms + OPEN_AGAIN_MS;
+    return INT64_MAX;
 }
 
 static enum holder_need begin_work(struct whole_holder *h, int64_t now_ms)
@@ -318,7 +380,7 @@ static enum holder_need begin_work(struct whole_holder *h, int64_t now_ms)
     if (next_ms(h) <= now_ms)
         return holder_wake(&h->holder, now_ms);
     if (h->first == NULL)
-        return NEED_NOTHING;
+        return read_port(h, now_ms);
     size_t size = strlen(h->first->text) + 1;
     h->line = h->first->text;
     h->hold = text_starts_with(h->line, "hold ") ? h->line : h->hold;
@@ -336,10 +398,68 @@ static void on_turn(struct whole_call *call)
         h->need = begin_work(h, now_ms);
     if (!finish(h))
         return;
-    if (h->first != NULL)
+    if (h->first == NULL && !h->is_hung_up && !whole_channel_is_alive(h->channel)) {
+        h->is_hung_up = true;
+        holder_note_channel_end(&h->holder);
+    }
+    int64_t port_ms = adjust_port(h, now_ms), work_ms = next_ms(h);
+    int64_t due_ms = port_ms < work_ms ? port_ms : work_ms;
+    if (h->is_hung_up && work_ms == INT64_MAX)
+        end(h);
+    else if (h->first != NULL || h->first_datagram != NULL || h->must_recheck)
         continue_in(h, WAKE_MIN_US, false);
-    else if (next_ms(h) != INT64_MAX)
-        continue_in(h, 1000 * (next_ms(h) > now_ms ? next_ms(h) - now_ms : 1), true);
+    else if (due_ms != INT64_MAX)
+        continue_in(h, 1000 * (due_ms > now_ms ? due_ms - now_ms : 1), true);
+}
+
+static void wake(struct whole_holder *h)
+{
+    int64_t most_us = h->node->has_program ? WAKE_MAX_US : SHELL_MAX_US;
+    if (!h->is_ended && (h->call == NULL || h->is_sleeping))
+        continue_in(h, sim_between(random_of(h), WAKE_MIN_US, most_us), false);
+}
+
+/* ---- what happens to it */
+
+void whole_holder_receive(struct whole_node *node, struct whole_datagram *datagram)
+{
+    struct whole_holder *h = node->port;
+    if (h == NULL)
+        return;
+    *(h->first_datagram == NULL ? &h->first_datagram : &h->last_datagram->next) = datagram;
+    h->last_datagram = datagram;
+    wake(h);
+}
+
+void whole_holder_notice_change(struct whole_node *node)
+{
+    struct whole_holder *h = node->port;
+    if (h == NULL || (!node->whole->is_responsive && sim_percent(random_of(h), UNNOTICED_PERCENT)))
+        return;
+    h->must_recheck = true;
+    wake(h);
+}
+
+/* Within a line this is left to is_interrupted. */
+static bool is_idle(const struct whole_node *node)
+{
+    return !node->is_down && node->port != NULL && node->port->need == NEED_NOTHING;
+}
+
+void whole_holder_kill(struct whole_node *node)
+{
+    if (!is_idle(node))
+        return;
+    whole_trace(node->whole, "%s: ephor-node is killed", node->name);
+    end(node->port);
+}
+
+void whole_holder_stop(struct whole_node *node, int64_t us)
+{
+    if (!is_idle(node))
+        return;
+    whole_trace(node->whole, "%s: ephor-node is stopped for %ld us", node->name, us);
+    continue_in(node->port, us, false);
 }
 
 void whole_holder_line(struct whole_holder *h, const char *line)
@@ -348,9 +468,7 @@ void whole_holder_line(struct whole_holder *h, const char *line)
     waiting->text = line;
     *(h->first == NULL ? &h->first : &h->last->next) = waiting;
     h->last = waiting;
-    int64_t most_us = h->node->has_program ? WAKE_MAX_US : SHELL_MAX_US;
-    if (!h->is_ended && (h->call == NULL || h->is_sleeping))
-        continue_in(h, sim_between(random_of(h), WAKE_MIN_US, most_us), false);
+    wake(h);
 }
 
 struct whole_holder *whole_holder_begin(struct whole_node *node, struct channel *channel)
@@ -366,8 +484,11 @@ struct whole_holder *whole_holder_begin(struct whole_node *node, struct channel 
                 whole_alloc(whole, capacity * sizeof(int32_t)), (int32_t)capacity);
     whole_node_boot_id(node, h->holder.boot);
     h->holder.emit = on_answer;
-    h->holder.promises.peers = whole_alloc(whole, PARTNERS_MAX * sizeof(struct holder_peer));
-    h->holder.promises.peer_capacity = PARTNERS_MAX;
+    h->holder.send = on_send;
+    h->holder.promises.peers =
+        whole_alloc(whole, (size_t)whole->profile.nodes * sizeof(struct holder_peer));
+    h->holder.promises.peer_capacity = whole->profile.nodes;
+    h->holder.promises.run = (int64_t)sim_below(random_of(h), INT32_MAX);
     h->holder.data = h;
     h->holder.share.least = 1 + (int32_t)sim_below(random_of(h), 3);
     return h;
@@ -382,6 +503,6 @@ void whole_holder_boot(struct whole_node *node)
         .addresses = whole_alloc(node->whole, (size_t)count * sizeof(struct kernel_address)),
         .count = count,
         .is_v6 = profile->is_v6};
-    node->locker = NULL;
+    node->locker = node->port = NULL;
     memset(node->holders, 0, sizeof(node->holders));
 }

@@ -383,6 +383,7 @@ void whole_node_follow(struct whole_node *node, uint64_t epoch, uint32_t who, in
     node->who = who;
     node->which = session;
     node->seen = epoch > node->seen ? epoch : node->seen;
+    whole_holder_notice_change(node);
 }
 
 /* Its leader says first that the node is to hold nothing. */

@@ -6,8 +6,10 @@
  * - databases: the same with a replicated service.
  * - drills: one fault or operation in a quiet cluster, judged by what clients see.
  * - traps: coincidences that are too rare among random faults.
+ * - promises: drills and traps for the promises between nodes.
  * - crowd, crowd_failover: many addresses. */
 #include "tests/sim/whole.h"
+#include "tests/sim/whole_ports.h"
 
 #include <string.h>
 
@@ -57,6 +59,7 @@ static void choose_random_faults(struct whole *whole)
     if (p->scenario != WHOLE_GENERAL)
         draw_operations(whole);
     whole_accidents_choose(whole);
+    whole_ports_choose(whole);
 }
 
 void whole_scenario_choose(struct whole *whole)
@@ -66,6 +69,8 @@ void whole_scenario_choose(struct whole *whole)
         whole_drill_choose(whole);
     else if (scenario == WHOLE_TRAPS)
         whole_trap_choose(whole);
+    else if (scenario == WHOLE_PROMISES)
+        whole_promises_choose(whole);
     else if (scenario == WHOLE_CROWD || scenario == WHOLE_CROWD_FAILOVER)
         whole_crowd_choose(whole);
     else

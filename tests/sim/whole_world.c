@@ -4,6 +4,7 @@
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
 #include "tests/sim/whole_database.h"
+#include "tests/sim/whole_ports.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -50,6 +51,7 @@ static void clear(struct whole *whole)
     whole->is_responsive = false;
     memset(whole->cut_to, 0, sizeof(whole->cut_to));
     memset(whole->cut_from, 0, sizeof(whole->cut_from));
+    memset(whole->cut_between, 0, sizeof(whole->cut_between));
     memset(whole->places, -1, sizeof(whole->places));
     memset(whole->programs, 0, sizeof(whole->programs));
     if (whole->snapshots != NULL)
@@ -151,6 +153,7 @@ static void run_accidents(struct whole *whole, int64_t seconds)
     sim_fault_next(whole->world);
     whole_fault_next(whole);
     whole_accidents_begin(whole);
+    whole_ports_begin_accidents(whole);
     whole_operator_next(whole);
     sim_world_run_until(whole->world, seconds * 1000000);
 }
@@ -178,6 +181,8 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
         whole_drill_run(whole);
     else if (scenario == WHOLE_TRAPS)
         whole_trap_run(whole);
+    else if (scenario == WHOLE_PROMISES)
+        whole_promises_run(whole);
     else if (whole->crowd != NULL)
         whole_crowd_run(whole);
     else
@@ -200,7 +205,7 @@ static const struct sim_total general_totals[] = {
     TOTAL(reboots, true),  TOTAL(pauses, true),   TOTAL(cuts, true),    TOTAL(actor_stops, true),
     TOTAL(opinions, true), TOTAL(fences, true),   TOTAL(hooks, true),   TOTAL(told, true),
     TOTAL(copies, false),  TOTAL(prepared, true), TOTAL(repeats, true), TOTAL(stalls, true),
-    TOTAL(live_ms, true)};
+    TOTAL(promised, true), TOTAL(live_ms, true)};
 static const struct sim_total rolls_totals[] = {
     TOTAL(moves, true),       TOTAL(fences, true),        TOTAL(upgrades, true),
     TOTAL(switchovers, true), TOTAL(declarations, false), TOTAL(unplugged, true),
@@ -215,6 +220,8 @@ static const struct sim_total drills_totals[] = {TOTAL(predictions, true), TOTAL
 static const struct sim_total traps_totals[] = {TOTAL(moves, true), TOTAL(repeats, true),
                                                 TOTAL(prepared, true), TOTAL(fences, true),
                                                 TOTAL(live_ms, true)};
+static const struct sim_total promises_totals[] = {TOTAL(moves, true), TOTAL(promised, true),
+                                                   TOTAL(live_ms, true)};
 static const struct sim_total crowd_totals[] = {TOTAL(grants, true), TOTAL(lines, true),
                                                 TOTAL(repeats, true), TOTAL(stalls, false)};
 
@@ -229,6 +236,7 @@ SCENARIO(rolls, WHOLE_ROLLS)
 SCENARIO(databases, WHOLE_DATABASES)
 SCENARIO(drills, WHOLE_DRILLS)
 SCENARIO(traps, WHOLE_TRAPS)
+SCENARIO(promises, WHOLE_PROMISES)
 SCENARIO(crowd, WHOLE_CROWD)
 SCENARIO(crowd_failover, WHOLE_CROWD_FAILOVER)
 
@@ -238,7 +246,9 @@ SCENARIO(crowd_failover, WHOLE_CROWD_FAILOVER)
     .total_count = sizeof(list##_totals) / sizeof(list##_totals[0])
 static const struct sim_suite failover = {SUITE(crowd_failover, crowd), .is_scripted = true};
 static const struct sim_suite crowd = {SUITE(crowd, crowd), .is_scripted = true, .next = &failover};
-static const struct sim_suite traps = {SUITE(traps, traps), .is_scripted = true, .next = &crowd};
+static const struct sim_suite promises = {SUITE(promises, promises), .is_scripted = true,
+                                          .next = &crowd};
+static const struct sim_suite traps = {SUITE(traps, traps), .is_scripted = true, .next = &promises};
 static const struct sim_suite drills = {SUITE(drills, drills), .is_scripted = true, .next = &traps};
 static const struct sim_suite databases = {SUITE(databases, databases), .next = &drills};
 static const struct sim_suite rolls = {SUITE(rolls, rolls), .next = &databases};
