@@ -264,4 +264,56 @@ tests/explorer/planted_stall.c: actions/node/holder_hold.c tests/explorer/plant.
 	  sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/actions/node $@ holder_hold.c \
 	  's/return is_in_time;/return true;/'
 
+# The promises between nodes.
+check_PROGRAMS += promise_explorer
+VIRTUAL_TESTS += promise_explorer
+promise_explorer_SOURCES = tests/explorer/promise_explorer.c tests/sim/kernel.c
+promise_explorer_CFLAGS = $(lease_explorer_CFLAGS)
+promise_explorer_LDADD = $(lease_explorer_LDADD)
+EXPLORER_PLANTED += planted_any_partner planted_answered planted_superseded planted_unsaid
+
+# The promise of one partner suffices.
+planted_any_partner_SOURCES = $(promise_explorer_SOURCES)
+nodist_planted_any_partner_SOURCES = tests/explorer/planted_any_partner.c
+planted_any_partner_CPPFLAGS = $(AM_CPPFLAGS) -DEXPLORER_EXPECTS='"WAIT-OUT"'
+planted_any_partner_CFLAGS = $(lease_explorer_CFLAGS)
+planted_any_partner_LDADD = $(lease_explorer_LDADD)
+tests/explorer/planted_any_partner.c: actions/node/holder_promises.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(MKDIR_P) tests/explorer && \
+	  sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/actions/node $@ holder_promises.c \
+	  's/lease->promised_ms\[i\] < asked_ms ?/(i == 0 || lease->promised_ms[i] > asked_ms) \&\& asked_ms > 0 ?/'
+
+# A promise counts from its arrival.
+planted_answered_SOURCES = $(promise_explorer_SOURCES)
+nodist_planted_answered_SOURCES = tests/explorer/planted_answered.c
+planted_answered_CPPFLAGS = $(AM_CPPFLAGS) -DEXPLORER_EXPECTS='"WAIT-OUT"'
+planted_answered_CFLAGS = $(lease_explorer_CFLAGS)
+planted_answered_LDADD = $(lease_explorer_LDADD)
+tests/explorer/planted_answered.c: actions/node/holder_promises.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(MKDIR_P) tests/explorer && \
+	  sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/actions/node $@ holder_promises.c \
+	  's/promised_ms\[place\] = promises->request.sent_ms/promised_ms[place] = holder->now_ms/'
+
+# A session goes on promising after another one has taken the lead.
+planted_superseded_SOURCES = $(promise_explorer_SOURCES)
+nodist_planted_superseded_SOURCES = tests/explorer/planted_superseded.c
+planted_superseded_CPPFLAGS = $(AM_CPPFLAGS) -DEXPLORER_EXPECTS='"WAIT-OUT"'
+planted_superseded_CFLAGS = $(lease_explorer_CFLAGS)
+planted_superseded_LDADD = $(lease_explorer_LDADD)
+tests/explorer/planted_superseded.c: actions/node/holder_promises.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(MKDIR_P) tests/explorer && \
+	  sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/actions/node $@ holder_promises.c \
+	  's/why) == STANDING_LEADS/why) <= STANDING_OUTRANKED/'
+
+# A partner reports only its first promise.
+planted_unsaid_SOURCES = $(promise_explorer_SOURCES)
+nodist_planted_unsaid_SOURCES = tests/explorer/planted_unsaid.c
+planted_unsaid_CPPFLAGS = $(AM_CPPFLAGS) -DEXPLORER_EXPECTS='"WAIT-OUT"'
+planted_unsaid_CFLAGS = $(lease_explorer_CFLAGS)
+planted_unsaid_LDADD = $(lease_explorer_LDADD)
+tests/explorer/planted_unsaid.c: actions/node/holder_promises.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(MKDIR_P) tests/explorer && \
+	  sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/actions/node $@ holder_promises.c \
+	  's/promises->request.sent_ms > from->round.sent_ms/from->round.sent_ms == 0/'
+
 CLEANFILES += tests/explorer/planted_*.c
