@@ -2,7 +2,8 @@
  * newest line says so (ONE-HOLDER), and what is sent fits into a line and is sent by who may. The
  * channel, the outbox and what becomes of the node are played; the ends of leases are not. The
  * first byte says whether this controller leads, how far the channel is, and whether it leads to
- * ephor-node. */
+ * ephor-node. The node is also a partner of n2, whose address is free only a lease after the last
+ * promise (WAIT-OUT). */
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/beat.h"
 #include "orchestrator/actor/lease.h"
@@ -20,15 +21,16 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-enum { ORDERS = 4, LEASE_MS = 3000, TERM = 7 };
+enum { ORDERS = 6, PARTNERED = 4, LEASE_MS = 3000, TERM = 7 };
 
 static struct played { /* one input's world */
     struct actor actor;
-    struct actor_node node;
+    struct actor_node node, peer;
     struct pending_order pending[ORDERS];
     char line[CHANNEL_LINE_MAX + 1]; /* the newest of the node */
     char held[CHANNEL_LINE_MAX + 1]; /* its newest "held" */
     int64_t now_ms;
+    int64_t promised_ms; /* when it last said so before the release was dated */
     bool may_act;
 } world;
 
@@ -43,8 +45,8 @@ int64_t now_mono_ms(void)
 
 void timer_start(struct timer *timer, int64_t after_ms, int64_t repeat_ms)
 {
-    (void)timer, (void)repeat_ms;
-    if (after_ms <= 0)
+    (void)repeat_ms;
+    if (after_ms <= 0 && timer != world.actor.expiry)
         abort();
 }
 
@@ -178,6 +180,9 @@ void outbox_outcome(struct actor *actor, struct pending_order *pending, Ephor__R
     if (result == EPHOR__RESULT__RESULT_DONE && text[0] == '\0' &&
         (!is_answer || is_named(pending->address) == is_release))
         abort();
+    if (is_release && pending->partner_count > 0 &&
+        (world.held[0] == '\0' || world.now_ms < world.promised_ms + LEASE_MS))
+        abort();
     pending->is_reported = true;
     pending->told = result;
 }
@@ -195,7 +200,8 @@ void outcomes_send(struct outcomes *outcomes)
 
 struct pending_order *const *pending_orders_of(const struct actor_node *of)
 {
-    static struct pending_order *const all[ORDERS + 1] = {&world.pending[3], &world.pending[2],
+    static struct pending_order *const all[ORDERS + 1] = {&world.pending[5], &world.pending[4],
+                                                          &world.pending[3], &world.pending[2],
                                                           &world.pending[1], &world.pending[0]};
     (void)of;
     return all;
@@ -203,10 +209,27 @@ struct pending_order *const *pending_orders_of(const struct actor_node *of)
 
 /* ---------------------------------------------------------------- an input */
 
+/* n2 is out of reach. It holds one address and has to release another. */
+static void add_peer(void)
+{
+    world.peer = (struct actor_node){.actor = &world.actor, .name = "n2", .told = REACH_TOLD_DOWN};
+    world.peer.promises = (struct node_promises){.port = PROMISE_PORT, .key = "00", .ip = "::1"};
+    world.node.next = &world.peer;
+    world.actor.expiry = (struct timer *)&world;
+    world.promised_ms = world.now_ms;
+    world.pending[PARTNERED].kind = EPHOR__ORDER_KIND__HOLD;
+    for (struct pending_order *p = world.pending + PARTNERED; p < world.pending + ORDERS; p++) {
+        text_copy(p->node, sizeof(p->node), "n2");
+        text_copy(p->partners[p->partner_count++], NAME_SIZE, "n1");
+        p->wait_ms = LEASE_MS;
+    }
+    text_copy(world.pending[1].partners[world.pending[1].partner_count++], NAME_SIZE, "n2");
+}
+
 static void set_up(uint8_t how)
 {
     static const char *const words[ORDERS] = {"10.0.0.1@eth0", "10.0.0.2@eth0", "10.0.0.3@eth0",
-                                              "fd00::4@eth0"};
+                                              "fd00::4@eth0",  "10.0.0.5@eth0", "10.0.0.6@eth0"};
     memset(&world, 0, sizeof(world));
     world.now_ms = 100000;
     world.may_act = (how & 1) != 0;
@@ -236,6 +259,7 @@ static void set_up(uint8_t how)
         text_copy(pending->address, sizeof(pending->address), words[i]);
         world.actor.pending = pending;
     }
+    add_peer();
     lease_sender_beat(&world.node);
 }
 
@@ -250,6 +274,9 @@ static void give_lines(const uint8_t *data, size_t size)
         world.line[kept] = '\0';
         if (text_starts_with(world.line, "held "))
             text_copy(world.held, sizeof(world.held), world.line);
+        if (strcmp(world.line, "promised n2") == 0 &&
+            world.pending[ORDERS - 1].promises_end_ms == 0)
+            world.promised_ms = world.now_ms;
         if (strcmp(world.line, "t") == 0) {
             world.now_ms += 700;
             lease_sender_beat(&world.node);
@@ -257,6 +284,9 @@ static void give_lines(const uint8_t *data, size_t size)
         } else {
             lease_reply_parse(&world.node, world.line);
         }
+        const char *key = world.node.promises.key; /* It is passed on to other nodes. */
+        if (key[strspn(key, "0123456789abcdefABCDEF")] != '\0')
+            abort();
         piece += end != NULL;
         data += piece;
         size -= piece;

@@ -1,7 +1,10 @@
 /* The logic of ephor-node against tests/sim/kernel.c. An input is a sequence of events: valid lines
- * with any words and dates, lines of any bytes, time, a slow or failing kernel, and operators.
- *   NO-RESURRECTION  An address answers only until the latest date of a line that named it, and
- *                    begins to answer only by a line that acquires it.
+ * with any words and dates, lines of any bytes, time, a slow or failing kernel, operators, and
+ * datagrams: valid ones, those with one flaw, and any bytes with or without a valid signature.
+ *   NO-RESURRECTION  An address answers only until the latest date of a line that named it or of
+ *                    the promises of all partners, and begins to answer only by a line that
+ *                    acquires it.
+ *   ONE-HOLDER       It promises only what the newest line says, and only for a signed request.
  *   WAIT-OUT         "held" and "same" name every address of Ephor's that the kernel has.
  *   An address that an operator has added is never changed. */
 #include "actions/node/holder_parts.h"
@@ -11,17 +14,26 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <nettle/hmac.h>
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 enum { ADDRESSES = 4, CAPACITY = 16, STEPS_MAX = 500, TEXT_MAX = 2048, CAP_CS = 410 };
 enum { GUARD_MARGIN_MS = 100, BARE_MARGIN_MS = 500 };
+enum { NODES = 3, PROMISE_MS = 4000, RUN = 7, MAC_BYTES = 16 }; /* This node is n0. */
+enum flaw { FLAW_KEY, FLAW_BIT, FLAW_RECEIVER, FLAW_RUN, FLAW_FUTURE, FLAWS };
+
+static const char *const keys[NODES] = {"k0", "k1", "k2"};
 
 struct played_address {
     bool is_reported;
-    int64_t allowed_ms;   /* by all lines so far */
-    int64_t named_ms;     /* by the newest "hold"; 0: it is not named there, or has no date */
-    int64_t margin_ms;    /* of that */
-    bool may_be_acquired; /* by the present line */
+    int64_t allowed_ms;      /* by all lines so far */
+    int64_t named_ms;        /* by the newest "hold"; 0: it is not named there, or has no date */
+    int64_t margin_ms;       /* of that */
+    bool may_be_acquired;    /* by the present line */
+    unsigned partners;       /* by the newest "hold": a bit for each node */
+    unsigned promised_to;    /* likewise: a node; 0: none */
+    int64_t asked_ms[NODES]; /* for the newest promise of each */
 };
 
 static struct world {
@@ -29,6 +41,8 @@ static struct world {
     struct holder holder;
     struct lease leases[CAPACITY];
     int32_t buckets[CAPACITY];
+    struct holder_peer peers[NODES];
+    unsigned asker; /* of the valid request that is being read; 0: there is none */
     struct played_address addresses[ADDRESSES];
     struct kernel_address kernel_addresses[ADDRESSES];
     struct kernel kernel;
@@ -69,6 +83,20 @@ static void on_answer(void *data, const char *text)
         return;
     check_answer();
     world.answer[0] = '\0';
+}
+
+static void on_send(void *data, const struct holder_peer *to, const char *bytes, size_t size)
+{
+    char text[HOLDER_DATAGRAM_SIZE], word[HOLDER_WORD_SIZE];
+    (void)data;
+    if (size <= MAC_BYTES || size > HOLDER_DATAGRAM_SIZE)
+        abort();
+    text_format(text, sizeof(text), "%.*s", (int)size - MAC_BYTES, bytes + MAC_BYTES);
+    check(to != NULL || world.asker > 0);
+    for (int i = 0; i < ADDRESSES && to == NULL; i++) {
+        text_format(word, sizeof(word), " 10.0.0.%d@eth0", i);
+        check(strstr(text, word) == NULL || world.addresses[i].promised_to == world.asker);
+    }
 }
 
 /* ---------------------------------------------------------------- the kernel */
@@ -126,10 +154,9 @@ static int64_t next_date_cs(void)
 }
 
 /* An address keeps its kind of lease unless it is acquired, as with a real leader. */
-static void add_word(char line[TEXT_MAX], int i)
+static void add_word(char line[TEXT_MAX], int i, unsigned how)
 {
     struct played_address *a = &world.addresses[i];
-    unsigned how = next_byte() % 8;
     size_t used = strlen(line);
     a->named_ms = 0;
     if (how < 2) {
@@ -151,15 +178,29 @@ static void add_word(char line[TEXT_MAX], int i)
                     i, (long long)a->named_ms / 10);
 }
 
+static void add_words(char line[TEXT_MAX], int i)
+{
+    static const char *const lists[] = {"", "/400,1", "/400,2", "/400,2,1"};
+    struct played_address *a = &world.addresses[i];
+    unsigned byte = next_byte();
+    add_word(line, i, byte % 8);
+    unsigned list = a->named_ms != 0 && a->margin_ms != BARE_MARGIN_MS ? byte / 8 % 4 : 0;
+    size_t used = strlen(line);
+    a->partners = list << 1;
+    a->promised_to = byte / 32 % NODES;
+    text_format(line + used, TEXT_MAX - used, a->promised_to == 0 ? "%s" : "%s %%10.0.0.%d@eth0/%u",
+                lists[list], i, a->promised_to);
+}
+
 static void send_hold(void)
 {
     char line[TEXT_MAX];
     world.base_seq = ++world.seq;
     world.base_ms = 10 * next_date_cs();
-    text_format(line, sizeof(line), "hold %lld 1 b %lld %d", (long long)world.seq,
-                (long long)world.base_ms / 10, CAP_CS);
+    text_format(line, sizeof(line), "hold %lld 1 b %lld %d *n0,1 *n1,1,a,k1 *n2,1,b,k2",
+                (long long)world.seq, (long long)world.base_ms / 10, CAP_CS);
     for (int i = 0; i < ADDRESSES; i++)
-        add_word(line, i);
+        add_words(line, i);
     send_line(line);
 }
 
@@ -175,15 +216,82 @@ static void send_repeat(void)
     send_line(line);
 }
 
+static void read_any(char *text, size_t room)
+{
+    size_t size = 0;
+    for (unsigned byte; size + 1 < room && (byte = next_byte()) != 0 && byte != '\n';)
+        text[size++] = (char)byte;
+    text[size] = '\0';
+}
+
 static void send_any(void)
 {
     char line[TEXT_MAX];
-    size_t size = 0;
-    for (unsigned byte; size + 1 < sizeof(line) && (byte = next_byte()) != 0 && byte != '\n';)
-        line[size++] = (char)byte;
-    line[size] = '\0';
+    read_any(line, sizeof(line));
     world.is_checked = false;
     send_line(line);
+}
+
+/* Without a key the text is the whole datagram. It ends where its memory does. */
+static void send_datagram(const char *text, const char *key, bool is_damaged)
+{
+    size_t mac_size = key == NULL ? 0 : MAC_BYTES, size = mac_size + strlen(text);
+    char *bytes = malloc(size + 1);
+    struct hmac_sha256_ctx context;
+    if (bytes == NULL)
+        return;
+    memcpy(bytes + mac_size, text, strlen(text) + 1);
+    if (key != NULL) {
+        hmac_sha256_set_key(&context, strlen(key), (const uint8_t *)key);
+        hmac_sha256_update(&context, strlen(text), (const uint8_t *)text);
+        hmac_sha256_digest(&context, MAC_BYTES, (uint8_t *)bytes);
+    }
+    if (is_damaged)
+        bytes[next_byte() % size] ^= 1;
+    finish(holder_read_datagram(&world.holder, bytes, size, world.kernel.now_ms));
+    free(bytes);
+}
+
+static void send_any_datagram(const char *key)
+{
+    char text[HOLDER_DATAGRAM_SIZE + 1 - MAC_BYTES];
+    read_any(text, sizeof(text));
+    world.is_checked &= key == NULL;
+    send_datagram(text, key, false);
+}
+
+static void note_promise(struct played_address *a, unsigned from, int64_t sent_ms)
+{
+    int64_t asked_ms = a->partners == 0 ? 0 : INT64_MAX;
+    a->asked_ms[from] = sent_ms > a->asked_ms[from] ? sent_ms : a->asked_ms[from];
+    for (unsigned n = 1; n < NODES; n++)
+        if ((a->partners >> n & 1) != 0 && a->asked_ms[n] < asked_ms)
+            asked_ms = a->asked_ms[n];
+    allow(a, asked_ms + PROMISE_MS);
+}
+
+static void send_message(bool is_answer)
+{
+    unsigned byte = next_byte(), from = 1 + byte % 2, flaw = next_byte() % (4 * FLAWS);
+    int64_t sent_ms = world.kernel.now_ms + (flaw == FLAW_FUTURE ? 1 : -2 * (int64_t)next_byte());
+    bool is_valid = flaw >= (is_answer ? FLAWS : FLAW_RUN);
+    char text[TEXT_MAX];
+    text_format(text, sizeof(text), "%s n%u n%d %d %lld", is_answer ? "yes" : "ask", from,
+                flaw == FLAW_RECEIVER, RUN + (flaw == FLAW_RUN), (long long)sent_ms);
+    for (int i = 0; i < ADDRESSES; i++) {
+        size_t used = strlen(text);
+        if ((byte >> (1 + i) & 1) == 0)
+            continue;
+        text_format(text + used, sizeof(text) - used, " 10.0.0.%d@eth0", i);
+        if (is_answer && is_valid)
+            note_promise(&world.addresses[i], from, sent_ms);
+    }
+    world.asker = is_valid && !is_answer ? from : 0;
+    send_datagram(text, keys[((is_answer ? from : 0) + (flaw == FLAW_KEY)) % NODES],
+                  flaw == FLAW_BIT);
+    world.asker = 0;
+    world.kernel.now_ms += byte / 32;
+    finish(holder_wake(&world.holder, world.kernel.now_ms));
 }
 
 static void play_event(unsigned event)
@@ -191,6 +299,12 @@ static void play_event(unsigned event)
     struct kernel_address *a = &world.kernel_addresses[event / 16 % ADDRESSES];
     if (event == '>')
         send_any();
+    else if (event == '<')
+        send_any_datagram(NULL);
+    else if (event == '?' || event == '!')
+        send_any_datagram(keys[event == '!']);
+    else if (event >= 192)
+        send_message(event % 4 != 0);
     else if (event % 16 < 6)
         send_hold();
     else if (event % 16 < 10)
@@ -213,6 +327,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     holder_init(&world.holder, world.leases, world.buckets, CAPACITY);
     text_copy(world.holder.boot, sizeof(world.holder.boot), "b");
     world.holder.emit = on_answer;
+    world.holder.send = on_send;
+    world.holder.promises = (struct holder_promises){
+        .peers = world.peers, .peer_capacity = NODES, .key = "k0", .run = RUN};
     world.holder.share.least = 1 + (int32_t)(size % 3);
     send_line(serve);
     world.input = data;
