@@ -88,11 +88,12 @@ void node_report_reach(struct actor_node *node, bool reachable, const char *text
         node_send_status(node);
         return;
     }
-    if (reachable)
+    if (reachable && !node->was_reachable)
         log_info("reach", "%s is reachable over SSH", node->name);
-    else
+    else if (!reachable && (node->was_reachable || strcmp(node->reported_text, words) != 0))
         log_warning("reach", "%s is unreachable over SSH: %s", node->name, text);
     node->told = reachable ? REACH_TOLD_UP : REACH_TOLD_DOWN;
+    node->was_reachable = reachable;
     node->down_since_ms = now_ms;
     memcpy(node->reported_text, words, sizeof(words));
     memcpy(node->told_boot, node->boot, sizeof(node->boot));

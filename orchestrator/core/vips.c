@@ -162,6 +162,9 @@ void vip_put_back(struct core *core, struct vip *vip, struct effects *effects)
     if (vip->has_run_out && had_leader && !profile_explains_expiry(core, vip) &&
         vip->stretches < STRETCHES_MAX)
         vip->stretches++;
+    /* If the log is from a backup, promises may have kept the address on another node. */
+    if (vip->promises != PROMISES_NONE && !had_leader)
+        vip->is_proven = false;
     vip->has_run_out = false;
     vip_grant(core, vip, vip->holder, effects);
 }

@@ -382,12 +382,13 @@ class Lab:
 
     def is_shut(self, n):
         """Is the address there behind a guard that lets nothing through?"""
-        def elements(name):
+        def elements(name, wanted=VIP):
             done = subprocess.run(["ip", "netns", "exec", self.ns(f"n{n}"), "nft", "list", "set",
                                    "inet", "ephor1", name], capture_output=True, text=True,
                                   check=False)
-            return VIP in done.stdout
-        return elements("owned4") and not elements("alive4")
+            return wanted in done.stdout
+        return elements("owned4") and not elements("alive4") and \
+            not (elements("shared4") and elements("alive4", "0.0.0.0"))
 
     def client(self):
         """What the client gets through the address: "n1", "n2" or ""."""

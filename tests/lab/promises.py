@@ -1,9 +1,11 @@
 """Addresses that stay without a leader, by the promises of the other nodes."""
 # mypy: allow-untyped-decorators
+import os
 import subprocess
 from typing import Any
 
-from lab import Lab, claim, claim_kept, no_lapse, stays, wait_for
+from lab import Lab, Tool, claim, claim_kept, no_lapse, stays, wait_for
+from many_addresses import FIRST, more_addresses
 from scenario import HASTY, NO_PROMISES, scenario
 
 PORT = 7490
@@ -117,6 +119,26 @@ def the_address_stays_without_a_quorum(lab: Lab) -> None:
     lost[0].start()
     cluster.service_is("n1")
     claim_kept(lab.watched()[1], "the address was interrupted")
+
+
+@scenario(edits=more_addresses(1000), seconds=15, tier="slow", alone=True)
+def a_thousand_addresses_stay_without_any_controller(lab: Lab) -> None:
+    """Their guards go on sharing one timeout."""
+    def shared() -> int:
+        return int(lab.lab("on", 1, "nft", "list set inet ephor1 shared4").count("10.78."))
+    wait_for("all guards are shared", lambda: shared() == 1000, 60, 0.3)
+    await_partners(lab)
+    lab.tools["client"] = Tool(["ip", "netns", "exec", lab.ns("n1"), os.path.join(lab.build, "tests/tools/vippoll"),
+                                "-i", "5000", "-t", "200", str(FIRST + 999), "80"])
+    lab.kill()
+    for _ in range(2):
+        keeps(lab, 1, "n1 keeps it without a controller")
+    wait_for("all guards are shared", lambda: shared() == 1000)
+    lab.start()
+    lab.settled()
+    totals = lab.tools.pop("client").end()[1]
+    no_lapse(max(totals["longest_outage_ms"], totals["silent_ms"]) < 200, f"a client was not served: {totals}")
+    claim(lab.lab("on", 1, "ip", "-o", "addr").count(" 10.78.") == 1000, "addresses are missing")
 
 
 @scenario(settle=False, seconds=10, tier="slow")

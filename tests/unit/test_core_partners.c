@@ -160,6 +160,18 @@ START_TEST(test_unseen_promises_count_while_checks_show_the_partner_at_work)
 }
 END_TEST
 
+START_TEST(test_a_new_leader_probes_before_it_puts_an_address_back)
+{
+    start();
+    bench_wait(&b, 60000);
+    if (_i == 1)
+        bench_leader(&b, 1);
+    bench_end(&b, ORDER_HOLD, "n1", RESULT_ENDED);
+    ck_assert_int_eq(vip()->phase, VIP_GRANTED);
+    ck_assert_int_eq(vip()->is_proven, _i == 0);
+}
+END_TEST
+
 static void outlast_elections(struct core *core)
 {
     core_vip(core, 0)->guarded_lease_ms = 6000;
@@ -227,6 +239,7 @@ int main(void)
                         2);
     tcase_add_test(t, test_unseen_promises_count_while_checks_show_the_partner_at_work);
     tcase_add_loop_test(t, test_a_lease_is_shorter_than_an_election_only_while_promises_work, 0, 3);
+    tcase_add_loop_test(t, test_a_new_leader_probes_before_it_puts_an_address_back, 0, 2);
     tcase_add_test(t, test_earlier_rules_know_no_partners);
     tcase_add_test(t, test_a_snapshot_has_the_partners);
     suite_add_tcase(suite, t);
