@@ -414,6 +414,20 @@ paths:
     post:
       <<: *of_a_controller
       summary: Switch the cluster to the engine of that name
+  /api/v1/cluster/takeover:
+    post:
+      tags: [admin]
+      summary: Let this controller of a pair go on without the other one
+      security: *needed
+      requestBody: {content: {application/json: {schema: {type: object, properties: {reason: {type: string}}, additionalProperties: false}}}}
+      responses: *cluster_done
+  /api/v1/cluster/tie-breaker:
+    post:
+      tags: [admin]
+      summary: Set the gateway as the tie-breaker of a pair; without a gateway, remove the tie-breaker
+      security: *needed
+      requestBody: {content: {application/json: {schema: {type: object, properties: {gateway: {type: string}, reason: {type: string}}, additionalProperties: false}}}}
+      responses: *cluster_done
   /api/v1/cluster/transfer:
     post:
       tags: [admin]

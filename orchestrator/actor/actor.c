@@ -81,9 +81,14 @@ static bool is_doubted(const Ephor__Lead *lead, const char *name)
 
 static void on_lead(struct actor *actor, const Ephor__Lead *lead)
 {
-    bool is_new = lead->leading && (!actor->is_leading || actor->term != lead->term);
+    bool is_other_role = actor->is_keeping != (lead->keeping != 0);
+    bool is_new =
+        lead->leading && (!actor->is_leading || actor->term != lead->term || is_other_role);
     bool is_over = actor->is_leading && !lead->leading;
     bool could_extend = actor_may_extend(actor);
+    if (is_other_role) /* One term may have orders of both kinds, and the new ones follow. */
+        actor->orders_term = 0;
+    actor->is_keeping = lead->keeping;
     actor->is_leading = lead->leading;
     actor->fresh_until_ms = lead->fresh_until_ms;
     actor->extend_until_ms = lead->extend_until_ms;
@@ -95,6 +100,8 @@ static void on_lead(struct actor *actor, const Ephor__Lead *lead)
         actor->term = lead->term;
     if (is_over)
         nodes_follow(actor);
+    if (lead->reconnect)
+        nodes_reconnect(actor);
     if (lead->rules > actor->rules && actor->rules > 0) { /* older rules did not keep all of it */
         nodes_report(actor);
         readiness_restart(actor);
@@ -113,7 +120,7 @@ static void on_lead(struct actor *actor, const Ephor__Lead *lead)
     /* Another controller may have extended any lease until just now: what this one remembers of
      * leases is worth nothing (rule 7 of the lease protocol). */
     leases_close(actor);
-    actor->blind_until_ms = now_mono_ms();
+    actor->blind_until_ms = now_mono_ms() - (lead->unrivalled ? actor->fresh_ms : 0);
     nodes_lead(actor);
     readiness_restart(actor);
 }
@@ -136,12 +143,15 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         close(fd);
     if (actor->is_stopping) /* it must not lead again, or take orders */
         return;
-    if (m->body_case != EPHOR__MESSAGE__BODY_LEAD || m->lead->leading != actor->is_leading)
+    if (m->body_case != EPHOR__MESSAGE__BODY_LEAD || m->lead->leading != actor->is_leading ||
+        m->lead->reconnect)
         beat_resume(actor);
     if (m->body_case == EPHOR__MESSAGE__BODY_LEAD) {
         Ephor__LeadHeard heard = EPHOR__LEAD_HEARD__INIT;
         Ephor__Message answer = EPHOR__MESSAGE__INIT;
         on_lead(actor, m->lead);
+        if (actor->is_keeping)
+            nodes_describe_holders(actor, &heard);
         answer.body_case = EPHOR__MESSAGE__BODY_LEAD_HEARD;
         heard.overload = actor->overload;
         answer.lead_heard = &heard;
@@ -178,7 +188,7 @@ static void on_quorum_close(void *data, const char *reason)
     log_warning("quorum", "no link to the quorum process (%s): leases are not extended", reason);
     link_free(actor->quorum);
     actor->quorum = NULL;
-    actor->is_leading = false;
+    actor->is_leading = actor->is_keeping = false;
     nodes_follow(actor);
 }
 

@@ -121,6 +121,7 @@ struct actor_node {
     bool is_doubted;         /* the leader cannot work on it */
     uint64_t outranked_term; /* in which the node told us that others have the word */
     int64_t outranked_ms;    /* ... for the first time */
+    uint64_t rival_epoch;    /* ... and in which epoch they have it */
     bool awaits_heir;        /* a line that releases waits until the next holder is prepared */
     struct short_leases short_leases;
     struct node_promises promises;
@@ -180,6 +181,8 @@ void node_close_session(struct actor_node *node);
 void node_answers(struct actor_node *node, uint64_t epoch);
 void node_outranked(struct actor_node *node, uint64_t epoch, const char *text);
 void node_obeys(struct actor_node *node); /* it did what a hold line says */
+/* Do the holders of all addresses answer and obey? */
+void nodes_describe_holders(const struct actor *actor, Ephor__LeadHeard *heard);
 
 /* ---- node_reach.c */
 void node_report_reach(struct actor_node *node, bool reachable, const char *text);

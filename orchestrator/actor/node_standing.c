@@ -31,6 +31,7 @@ void node_outranked(struct actor_node *node, uint64_t epoch, const char *text)
     }
     char words[TEXT_SIZE];
     int64_t now_ms = now_mono_ms();
+    node->rival_epoch = epoch;
     if (node->outranked_term != actor->term) {
         node->outranked_term = actor->term;
         node->outranked_ms = now_ms;
@@ -86,5 +87,19 @@ void node_answers(struct actor_node *node, uint64_t epoch)
         commands_run(node->actor);
     } else {
         lease_sender_arm(node);
+    }
+}
+
+void nodes_describe_holders(const struct actor *actor, Ephor__LeadHeard *heard)
+{
+    for (const struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
+        uint32_t count = 0;
+        FOR_EACH_ORDER (node, pending)
+            count += pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD);
+        bool answers = node->phase == NODE_WARM || node->phase == NODE_OPEN;
+        *(answers ? &heard->holds_reached : &heard->holds_unreached) += count;
+        if (count > 0 && answers && actor->is_leading && node->outranked_term == actor->term &&
+            node->rival_epoch > heard->outranked_epoch)
+            heard->outranked_epoch = node->rival_epoch;
     }
 }

@@ -11,6 +11,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/checker/canaries.h"
 #include "orchestrator/checker/jobs.h"
+#include "orchestrator/checker/link_probe.h"
 #include "orchestrator/checker/reporter.h"
 #include "orchestrator/sys/http_client.h"
 #include "orchestrator/sys/launcher.h"
@@ -36,7 +37,8 @@ struct checker {
     bool is_started;
     struct check_secret *secrets; /* their texts are behind them, in one piece */
     size_t secrets_size;
-    struct canaries *canaries; /* NULL: another checker's business */
+    struct canaries *canaries;     /* NULL: another checker's business */
+    struct link_probe *link_probe; /* NULL while it stops */
     struct timer *beat, *end;
     int64_t beat_ms; /* when it came last */
     uint32_t beats;
@@ -78,6 +80,15 @@ static void on_beat(void *data)
         report_state(checker, 0);
 }
 
+static void on_link_probed(void *data, Ephor__LinkProbed *result)
+{
+    struct checker *checker = data;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    m.body_case = EPHOR__MESSAGE__BODY_LINK_PROBED;
+    m.link_probed = result;
+    link_send(checker->quorum, &m, -1);
+}
+
 static void on_adopted(struct checker *checker, const Ephor__Adopted *adopted, int fd)
 {
     struct shared_bytes *policy = shared_bytes_take(&adopted->policy, fd);
@@ -110,6 +121,8 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         jobs_take_relayed(&checker->jobs, m->relayed_results);
     else if (m->body_case == EPHOR__MESSAGE__BODY_FORECASTS)
         jobs_take_trends(&checker->jobs, m->forecasts);
+    else if (m->body_case == EPHOR__MESSAGE__BODY_LINK_PROBE && checker->link_probe != NULL)
+        link_probe_start(checker->link_probe, m->link_probe);
     else if (m->body_case == EPHOR__MESSAGE__BODY_PROPOSED)
         reporter_on_proposed(&checker->reporter, m->proposed->sequence, m->proposed->err);
 }
@@ -319,7 +332,9 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
     checker->end = timer_new(loop, on_end, checker);
     if (setup->checker_index == 0)
         checker->canaries = canaries_new(&checker->jobs.context);
-    if (checker->beat == NULL || checker->end == NULL ||
+    checker->link_probe =
+        link_probe_new(loop, checker->jobs.context.neighbours, on_link_probed, checker);
+    if (checker->beat == NULL || checker->end == NULL || checker->link_probe == NULL ||
         (setup->checker_index == 0 && checker->canaries == NULL))
         return err_set(e, ERR_NOMEM, "start the checker: %s", err_text(ERR_NOMEM));
     timer_set_slack(checker->beat, BEAT_MS / 8);
@@ -351,6 +366,8 @@ static void on_stop(void *data)
     checker->beat = NULL;
     canaries_free(checker->canaries);
     checker->canaries = NULL;
+    link_probe_free(checker->link_probe);
+    checker->link_probe = NULL;
     jobs_stop(&checker->jobs, on_drained, checker);
 }
 

@@ -112,7 +112,7 @@ static struct log_entry *entry_of(struct raft_engine *engine, const struct raft_
                                   struct proposal **proposal, uint64_t index)
 {
     const struct raft_update *u = engine->update;
-    if (event->type == RAFT_PROPOSE || event->type == RAFT_CHANGE) {
+    if (event->type == RAFT_PROPOSE || event->type == RAFT_CHANGE || event->type == RAFT_GO_ALONE) {
         struct proposal *p = *proposal;
         *proposal = p->next;
         p->index = index;
@@ -206,7 +206,7 @@ static Ephor__LogEntry *pack_entries(const struct raft_engine *engine, const str
 
 static int pack(struct raft_engine *engine, const struct raft_message *m)
 {
-    struct raft_cargo cargo = {0};
+    struct raft_cargo cargo = {.alone_wall_ms = drive_alone_wall_ms(engine)};
     struct stored_snapshot stored = {0};
     Ephor__LogEntry *entries = NULL;
     struct errbuf e;

@@ -146,6 +146,12 @@ struct engine_status {
     bool is_unanswered;     /* leads with an external engine, and no other controller answers */
     bool has_standby;       /* another voter reaches that engine, as far as the engine can tell */
     const char *unused;     /* the engine of `setup` while the cluster runs Raft; else NULL */
+    /* Only with Raft; otherwise 0: */
+    bool has_own_vote;  /* in the present term, durable or not */
+    uint64_t own_term;  /* see raft_own_term */
+    int64_t contact_ms; /* see raft_contact_ms; 0: there is no leader */
+    uint64_t
+        rival_term; /* of the other controller of a pair, if both took over and that one wins */
 };
 void engine_status(const struct engine *engine, struct engine_status *status);
 
@@ -158,6 +164,26 @@ struct engine_peer {
 };
 /* What a leader knows of a member; false: not leading, or no such member. */
 bool engine_peer(const struct engine *engine, uint32_t id, struct engine_peer *peer);
+
+/* ---- two voters (quorum/pair.h); with an external engine these do nothing */
+
+/* Vote for itself in a new term above that one, unless a leader was heard recently. */
+void engine_stand(struct engine *engine, uint64_t above);
+
+/* Leave campaigns to the other voter, or no longer. */
+void engine_yield(struct engine *engine, bool yields);
+
+/* Lists the entries behind `index` that are in the log and were not handed on yet. Returns false if
+ * it is too early for that, because a snapshot has to be handed on first. */
+typedef void engine_entry_cb(void *data, uint64_t index, uint64_t term, const void *bytes,
+                             size_t size);
+bool engine_read_ahead(const struct engine *engine, uint64_t index, engine_entry_cb *cb,
+                       void *data);
+
+/* Adopt these members (copied), of which this controller is the only voter, without a quorum.
+ * Returns false if it leads, or its log is not complete; otherwise cb runs as for a proposal. */
+bool engine_go_alone(struct engine *engine, const Ephor__Membership *members, engine_propose_cb *cb,
+                     void *data);
 
 /* ---- the journal, kept beside the log in the same storage and the same transactions */
 

@@ -76,6 +76,7 @@ struct raft_engine {
     int64_t nonsense_ms; /* when a line about some was logged last */
     bool members_changed;
     bool is_calling_back;
+    uint64_t rival_term; /* see engine_status */
 
     struct proposal_queue waiting;  /* for their turn */
     struct proposal_queue inflight; /* in the log, not yet handed on */
@@ -126,6 +127,12 @@ void drive_storage_failed(struct raft_engine *engine);
 /* Is this controller the only one with a vote? */
 bool drive_is_alone(const struct raft_engine *engine);
 bool drive_is_witness(const struct raft_engine *engine);
+
+/* When this controller took over without the other voter; 0: it is not alone for that reason. */
+static inline int64_t drive_alone_wall_ms(const struct raft_engine *engine)
+{
+    return drive_is_alone(engine) ? engine->roster.now->alone_wall_ms : 0;
+}
 
 /* Do the others who answer this leader have a majority without it? */
 bool drive_others_are_quorum(const struct raft_engine *engine);

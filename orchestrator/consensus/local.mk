@@ -19,7 +19,7 @@ libconsensus_a_SOURCES = \
 	orchestrator/consensus/snapshot_plan.c orchestrator/consensus/snapshot_plan.h \
 	orchestrator/consensus/raft_engine.c orchestrator/consensus/engine_state.h \
 	orchestrator/consensus/drive.c orchestrator/consensus/drive_load.c \
-	orchestrator/consensus/raft_query.c \
+	orchestrator/consensus/engine_pair.c orchestrator/consensus/raft_query.c \
 	orchestrator/consensus/log_cache.c orchestrator/consensus/log_cache.h \
 	orchestrator/consensus/reads.c orchestrator/consensus/reads.h \
 	orchestrator/consensus/roster.c orchestrator/consensus/roster.h \

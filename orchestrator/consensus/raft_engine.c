@@ -232,6 +232,19 @@ static void report_nonsense(struct raft_engine *engine, uint32_t from, const cha
     log_warning("peer", "controller %u sent an invalid message: %s", from, text);
 }
 
+/* If both voters of a pair have gone alone, their logs have committed different entries, which the
+ * core cannot merge. The later takeover wins, and the lower id if they were simultaneous. */
+static bool meets_rival(struct raft_engine *engine, const struct raft_mail *mail)
+{
+    int64_t own_ms = drive_alone_wall_ms(engine), other_ms = mail->packed->alone_wall_ms;
+    if (own_ms == 0 || other_ms == 0)
+        return false;
+    bool loses = other_ms != own_ms ? other_ms > own_ms : mail->message.from < engine->controller;
+    if (loses && (mail->message.type == RAFT_APPEND || mail->message.type == RAFT_SNAPSHOT))
+        engine->rival_term = mail->message.term;
+    return true;
+}
+
 static void raft_engine_receive(void *self, uint32_t from, const void *bytes, size_t size)
 {
     struct raft_engine *engine = self;
@@ -245,7 +258,8 @@ static void raft_engine_receive(void *self, uint32_t from, const void *bytes, si
         return;
     }
     struct raft_event event = {.type = RAFT_RECEIVE, .message = &mail.message};
-    drive_step(engine, &event);
+    if (!meets_rival(engine, &mail))
+        drive_step(engine, &event);
     raft_mail_close(&mail);
     turn(engine);
 }

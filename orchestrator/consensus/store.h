@@ -97,6 +97,12 @@ void store_close(struct store *store); /* NULL is fine */
  * missed. `said`: what was done. ERR_CORRUPT: nothing was changed. */
 int store_repair(const char *dir, uint32_t controller, struct errbuf *said, struct errbuf *e);
 
+/* Of a closed store whose history has lost against that of another controller: drop the log and the
+ * snapshot, as after damage, until an entry of `rival_term` has come. The journal keeps its rows
+ * from `fork_index` on, marked and moved to the entry before. log.db.abandoned is a copy. */
+int store_abandon(const char *dir, uint32_t controller, uint64_t fork_index, uint64_t rival_term,
+                  struct errbuf *e);
+
 /* As of the last successful write. */
 const struct store_state *store_state(const struct store *store);
 

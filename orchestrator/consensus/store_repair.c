@@ -81,15 +81,15 @@ static int read_last(struct repair *repair, struct errbuf *e)
     return err;
 }
 
-static void keep_copy(const struct repair *repair, const char *dir)
+static void keep_copy(const struct repair *repair, const char *dir, const char *name)
 {
     char copy[PATH_MAX];
     struct errbuf e;
-    if (store_file_path(copy, dir, "log.db.damaged", &e) != ERR_OK || access(copy, F_OK) == 0)
+    if (store_file_path(copy, dir, name, &e) != ERR_OK || access(copy, F_OK) == 0)
         return; /* the first one tells most */
     char *sql = sqlite3_mprintf("VACUUM INTO %Q", copy);
     if (sql == NULL || sqlite3_exec(repair->db, sql, NULL, NULL, NULL) != SQLITE_OK)
-        log_warning("storage", "the damaged file could not be copied to %s: %s", copy,
+        log_warning("storage", "the log could not be copied to %s: %s", copy,
                     sqlite3_errmsg(repair->db));
     sqlite3_free(sql);
 }
@@ -156,7 +156,7 @@ static int repair_all(struct repair *repair, const char *dir, struct errbuf *sai
         err = err_set(e, ERR_CORRUPT, "the hard state in %s is older than its log", repair->path);
     if (err != ERR_OK)
         return err;
-    keep_copy(repair, dir);
+    keep_copy(repair, dir, "log.db.damaged");
     err = execute(repair, "BEGIN IMMEDIATE", e);
     if (err == ERR_OK)
         err = repair_within(repair, said, e);
@@ -177,6 +177,75 @@ int store_repair(const char *dir, uint32_t controller, struct errbuf *said, stru
     if (err == ERR_OK)
         err = repair_all(&repair, dir, said, e);
     sqlite3_close(repair.db);
+    if (lock >= 0)
+        close(lock);
+    return err;
+}
+
+/* ---------------------------------------------------------------- a history that has lost */
+
+/* The winner has other entries at these indices, and their rows need the places. */
+static int move_rows(const struct repair *repair, uint64_t fork_index, struct errbuf *e)
+{
+    char sql[640];
+    text_format(sql, sizeof(sql),
+                "INSERT INTO journal SELECT %" PRIu64 " - 1, "
+                "max(%d, (SELECT coalesce(max(line), 0) FROM journal WHERE idx = %" PRIu64 " - 1)) "
+                "+ row_number() OVER (ORDER BY idx, line), term, wall_ms, severity, event, object, "
+                "text || ' (abandoned)' FROM journal WHERE idx >= %" PRIu64 "; "
+                "DELETE FROM journal WHERE idx >= %" PRIu64,
+                fork_index, STORE_JOURNAL_MAX, fork_index, fork_index, fork_index);
+    return execute(repair, sql, e);
+}
+
+/* The new term is above both, so that the winner has to be elected again, and the nodes that have
+ * obeyed this controller obey the winner. */
+static int drop_history(struct repair *repair, uint64_t rival_term, struct errbuf *e)
+{
+    struct store_state *state = &repair->state;
+    char sql[640];
+    state->term = 1 + (state->term > rival_term ? state->term : rival_term);
+    state->voted_for = 0;
+    state->lost_index = 1;
+    state->lost_term = rival_term;
+    text_format(sql, sizeof(sql),
+                "DELETE FROM log; DELETE FROM snapshot; "
+                "UPDATE meta SET value = 1 WHERE name IN ('joins', 'lost_index'); "
+                "UPDATE meta SET value = 0 WHERE name = 'voted_for'; "
+                "UPDATE meta SET value = %" PRIu64 " WHERE name = 'term'; "
+                "UPDATE meta SET value = %" PRIu64 " WHERE name = 'lost_term'; "
+                "UPDATE meta SET value = %" PRId64 " WHERE name = 'checksum'",
+                state->term, rival_term, (int64_t)store_checksum_of_hard_state(state));
+    return execute(repair, sql, e);
+}
+
+int store_abandon(const char *dir, uint32_t controller, uint64_t fork_index, uint64_t rival_term,
+                  struct errbuf *e)
+{
+    struct repair repair = {0};
+    char copy[PATH_MAX];
+    int lock = -1;
+    int err = store_file_path(repair.path, dir, "log.db", e);
+    if (err == ERR_OK)
+        err = store_file_lock(dir, &lock, e);
+    if (err == ERR_OK)
+        err = store_file_open(dir, controller, false, &repair.db, e);
+    if (err == ERR_OK)
+        err = store_verify_the_hard_state(repair.db, repair.path, &repair.state, e);
+    if (err == ERR_OK)
+        err = store_file_path(copy, dir, "log.db.abandoned", e);
+    if (err == ERR_OK) {
+        unlink(copy);
+        keep_copy(&repair, dir, "log.db.abandoned");
+        err = execute(&repair, "BEGIN IMMEDIATE", e);
+    }
+    if (err == ERR_OK)
+        err = move_rows(&repair, fork_index, e);
+    if (err == ERR_OK)
+        err = drop_history(&repair, rival_term, e);
+    if (err == ERR_OK)
+        err = execute(&repair, "COMMIT", e);
+    sqlite3_close(repair.db); /* This rolls back what has failed. */
     if (lock >= 0)
         close(lock);
     return err;

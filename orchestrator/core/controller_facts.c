@@ -76,6 +76,9 @@ void controllers_apply(struct core *core, const struct fact *f, struct effects *
         if (!seat->is_taken)
             continue;
         text_copy(c->name, sizeof(c->name), seat->name);
+        if (c->votes && !seat->votes && core->rules >= RULES_PAIR)
+            journal_add(effects, SEVERITY_WARNING, EVENT_CONTROLLER, c->name,
+                        "has no vote until it is back: %s has taken over", core->leader_name);
         c->looks = seat->looks;
         c->votes = seat->votes;
         if (is_new)

@@ -269,6 +269,7 @@ struct controller_state {
     char reason[TEXT_SIZE]; /* why it is not calm */
     char frozen[TEXT_SIZE]; /* what its file "freeze" says; "": there is none */
     int32_t node;           /* only in a copy for a simulation: see controllers_node */
+    bool may_take_over;     /* likewise: by the tie-breaker of a pair */
     struct dissent dissent;
     uint8_t diagnosis; /* as in struct node */
 };
@@ -281,6 +282,7 @@ enum { RULES_SAFE = 15, RULES_TWO_CLOCKS = 16, RULES_TRUTHFUL = 16 };
 enum { RULES_DATA = 16, RULES_ISOLATED_LEADER = 16, RULES_FRESH_REACH = 16 };
 enum { RULES_STANDBY_WARNING = 16, RULES_MANY_ADDRESSES = 16, RULES_PROMISES = 16 };
 enum { RULES_DECLARED_STOP = 16, RULES_SAFE_MAINTENANCE = 16, RULES_RESTRAINT = 16 };
+enum { RULES_PAIR = 16 };
 
 struct left_node { /* that services left because something failed there: rule 29 */
     int32_t node;  /* NONE ends the list */

@@ -55,6 +55,31 @@ static bool works(const struct failure_world *w, int32_t member)
            !failure_world_is_hit(w, member);
 }
 
+static bool is_running(const struct failure_world *w, uint32_t seat)
+{
+    const struct controller_state *c = &w->simulation.core->controllers[seat - 1];
+    return c->is_member && c->presence != PRESENCE_ABSENT && (w->failed_seats >> seat & 1) == 0;
+}
+
+/* Of a pair of which one controller has failed, the seat of that one; otherwise 0. The other one
+ * then extends the leases. */
+static uint32_t find_lost_half(const struct failure_world *w)
+{
+    const struct core *core = w->simulation.core;
+    uint32_t voters = 0, running = 0, lost = 0;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct controller_state *c = &core->controllers[seat - 1];
+        if (c->is_member && !c->looks) /* a witness */
+            return 0;
+        if (!c->is_member || !c->votes)
+            continue;
+        voters++;
+        running += is_running(w, seat);
+        lost = is_running(w, seat) ? lost : seat;
+    }
+    return core->rules >= RULES_PAIR && voters == 2 && running == 1 ? lost : 0;
+}
+
 static bool has_addresses(const struct failure_world *w, int32_t service)
 {
     const struct core *core = w->simulation.core;
@@ -65,8 +90,8 @@ static bool has_addresses(const struct failure_world *w, int32_t service)
                        (vip->phase == VIP_GRANTED && w->outcomes[service].track.was_up);
         if (!is_held || !works(w, dependency_member_on(core, service, vip->holder)))
             return false;
-        bool is_renewed =
-            w->quorum_lost_by == 0 && core_node(core, vip->holder)->reach != REACH_DOWN;
+        bool is_renewed = (w->quorum_lost_by == 0 || find_lost_half(w) != 0) &&
+                          core_node(core, vip->holder)->reach != REACH_DOWN;
         if (vip->granted_lease_ms > 0 && !is_renewed)
             return false;
     }
@@ -208,10 +233,14 @@ void failure_world_open(struct failure_world *w, struct core *core,
 
 /* ---------------------------------------------------------------- controllers */
 
-static bool is_running(const struct failure_world *w, uint32_t seat)
+/* The gateway tells the loss of a whole machine, but not that of a controller alone. */
+static bool is_tie_broken(const struct failure_world *w)
 {
-    const struct controller_state *c = &w->simulation.core->controllers[seat - 1];
-    return c->is_member && c->presence != PRESENCE_ABSENT && (w->failed_seats >> seat & 1) == 0;
+    const struct core *core = w->simulation.core;
+    uint32_t lost = find_lost_half(w);
+    if (lost == 0 || !core->controllers[lost - 1].may_take_over)
+        return false;
+    return controllers_node(core, lost) != NONE && is_node_lost(w, controllers_node(core, lost));
 }
 
 /* The leader, or the controller that succeeds it; 0: there is no quorum. */
@@ -228,7 +257,8 @@ static uint32_t elect(const struct failure_world *w)
         if (c->votes && is_running(w, seat) && (leader == 0 || seat == core->leader))
             leader = seat;
     }
-    return w->scenario->has_external_quorum || 2 * running > voters ? leader : 0;
+    return w->scenario->has_external_quorum || 2 * running > voters || is_tie_broken(w) ? leader
+                                                                                        : 0;
 }
 
 /* Where only some controllers run a check, the one that takes over gets the same answers. */

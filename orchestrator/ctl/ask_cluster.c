@@ -1,4 +1,4 @@
-/* ephorctl cluster remove, promote, transfer: change who is in the cluster, and who leads it. */
+/* ephorctl cluster remove, promote, transfer and others: change the members, or the leader. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/ctl.h"
 
@@ -47,4 +47,23 @@ int ask_cluster_engine(const struct ctl *ctl)
 int ask_cluster_transfer(const struct ctl *ctl)
 {
     return post(ctl, "/api/v1/cluster/transfer", ctl->operand_count > 1 ? ctl->operands[1] : NULL);
+}
+
+int ask_cluster_takeover(const struct ctl *ctl)
+{
+    if (!ctl->is_json)
+        puts("This controller will go on without the other one, which rejoins by itself later.\n"
+             "Make sure that the other machine is off or disconnected from all clients:\n"
+             "otherwise both machines will answer for the addresses.");
+    if (!ask_yes(ctl, "Take over?"))
+        return CTL_FAILED;
+    return post(ctl, "/api/v1/cluster/takeover", NULL);
+}
+
+int ask_cluster_tie_breaker(const struct ctl *ctl)
+{
+    json_t *body = json_object();
+    if (strcmp(ctl->operands[1], "none") != 0)
+        json_object_set_new(body, "gateway", json_string(ctl->operands[1]));
+    return ctl_post(ctl, "/api/v1/cluster/tie-breaker", body, NULL);
 }

@@ -30,6 +30,7 @@ struct texts { /* of an option that can be repeated */
 struct setup_options { /* NULL = not given */
     const char *service, *vip, *interface, *check, *restart, *user;
     struct texts nodes, controllers;
+    const char *tie_breaker;
     bool copies_program; /* ephor-node */
 };
 
@@ -327,6 +328,8 @@ int ask_cluster_remove(const struct ctl *ctl);
 int ask_cluster_promote(const struct ctl *ctl);
 int ask_cluster_engine(const struct ctl *ctl);
 int ask_cluster_transfer(const struct ctl *ctl);
+int ask_cluster_takeover(const struct ctl *ctl);
+int ask_cluster_tie_breaker(const struct ctl *ctl);
 int show_cluster_log(const struct ctl *ctl);
 int cluster_renew(const struct ctl *ctl);
 int cluster_trust(const struct ctl *ctl);

@@ -126,12 +126,13 @@ static const struct subcommand subcommands[] = {
     {"setup",
      "setup [--service NAME] [--node NAME=ADDRESS]... [--vip ADDRESS] [--interface NAME]\n"
      "        [--check PATH|PORT|URL] [--restart COMMAND] [--controller NAME=ADDRESS]...\n"
+     "        [--tie-breaker GATEWAY]\n"
      "        [--user USER] [--fingerprint SHA256]... [--copy-ephor-node] [--config FILE]\n"
      "        [--dry-run] [--yes] | FILE",
      "set up this controller and a first service; or join a cluster with the bundle FILE", 0, 1,
      TAKES(HAS(SERVICE), HAS(NODE), HAS(USER), HAS(VIP), HAS(INTERFACE), HAS(CHECK), HAS(RESTART),
-           HAS(CONTROLLER), HAS(FINGERPRINT), HAS(COPY), HAS(CONFIG), HAS(STATE_DIR), HAS(DRY_RUN),
-           HAS(YES)),
+           HAS(CONTROLLER), HAS(TIE_BREAKER), HAS(FINGERPRINT), HAS(COPY), HAS(CONFIG),
+           HAS(STATE_DIR), HAS(DRY_RUN), HAS(YES)),
      run_setup},
     {"node",
      "node add NODE [ADDRESS] [--user USER] [--fingerprint SHA256] [--copy-ephor-node]\n"
@@ -145,7 +146,7 @@ static const struct subcommand subcommands[] = {
      run_config},
     {"cluster", "cluster VERB [ARGUMENT]...",
      "manage the controllers: status, init, add, join, promote, remove, transfer, renew,\n"
-     "          trust, engine, log, backup, restore, recover",
+     "          trust, engine, takeover, tie-breaker, log, backup, restore, recover",
      1, 3,
      TAKES(HAS(YES), HAS(REASON), HAS(LINES), HAS(DIR), HAS(STATE_DIR), HAS(OUT), HAS(LEARNER),
            HAS(WITNESS), HAS(OBSERVER), HAS(CA_KEY), HAS(DAYS), HAS(NEW_CA), HAS(DROP_OLD),

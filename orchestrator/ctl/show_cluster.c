@@ -121,6 +121,29 @@ static void print_tolerance(const json_t *cluster)
         printf("%zu more may fail.\n", reached - needed);
 }
 
+static void print_pair(const json_t *pair)
+{
+    if (pair == NULL)
+        return;
+    if (json_flag(pair, "taken_over"))
+        puts("One controller has taken over; the other one gets its vote back when it has caught "
+             "up.");
+    else if (json_flag(pair, "keeping"))
+        puts("This controller keeps the addresses where they are, but cannot move or restart "
+             "anything.\nIf the other machine is off, run 'ephorctl cluster takeover'.");
+    else if (json_text(pair, "gateway")[0] == '\0')
+        puts("Each controller keeps the addresses without the other. There is no tie-breaker: if "
+             "the\nactive machine fails, run 'ephorctl cluster takeover' on the other one.");
+    if (json_text(pair, "gateway")[0] == '\0')
+        return;
+    printf("The tie-breaker is the gateway %s", json_text(pair, "gateway"));
+    if (json_text(pair, "gateway_problem")[0] != '\0') {
+        fputs(", but it does not work: ", stdout);
+        out_text(json_text(pair, "gateway_problem"));
+    }
+    puts(".");
+}
+
 static void print_cluster(const struct ctl *ctl, const json_t *cluster)
 {
     const json_t *log = json_object_get(cluster, "log");
@@ -158,6 +181,7 @@ static void print_cluster(const struct ctl *ctl, const json_t *cluster)
              "here.");
     else
         print_tolerance(cluster);
+    print_pair(json_object_get(cluster, "pair"));
     print_observers(ctl, cluster);
 }
 

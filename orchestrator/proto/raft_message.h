@@ -23,6 +23,7 @@ struct raft_cargo {
     const Ephor__LogEntry *entries;      /* message.count of them */
     const Ephor__Membership *membership; /* of the snapshot */
     const void *chunk;                   /* message.size bytes */
+    int64_t alone_wall_ms;               /* see RaftMessage */
 };
 
 /* Append the packed message to `out`. */

@@ -8,6 +8,7 @@
 #include "orchestrator/quorum/engine_request.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/raft/raft.h"
+#include "orchestrator/sys/neighbour_packet.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -197,8 +198,12 @@ static bool introduce_self(struct quorum *q, const Ephor__Membership *now)
 static bool is_caught_up(const struct quorum *q, const Ephor__ClusterMember *member)
 {
     struct engine_peer peer;
+    struct engine_status status;
+    engine_status(q->engine, &status);
+    /* A controller that does not know of a takeover could still take over itself. */
+    uint64_t least_index = engine_members(q->engine)->alone_wall_ms != 0 ? status.members_index : 0;
     return engine_peer(q->engine, member->id, &peer) && !peer.is_snapshotting &&
-           now_mono_ms() - peer.answered_ms < 2 * q->fresh_ms &&
+           peer.match_index >= least_index && now_mono_ms() - peer.answered_ms < 2 * q->fresh_ms &&
            peer.match_index + CAUGHT_UP >= engine_commit_index(q->engine);
 }
 
@@ -224,6 +229,7 @@ static bool promote_who_caught_up(struct quorum *q, const Ephor__Membership *now
         Ephor__Membership *m = roster_copy(now);
         struct change how = {0};
         m->members[i]->kind = member->wanted;
+        m->alone_wall_ms = 0;
         text_format(how.text, sizeof(how.text), "controller %s has caught up and votes now",
                     member->name);
         propose(q, m, how);
@@ -248,13 +254,45 @@ static bool admit_unmet(struct quorum *q, const Ephor__Membership *now)
     return true;
 }
 
+static bool has_external_engine(const struct quorum *q)
+{
+    struct engine_status status;
+    engine_status(q->engine, &status);
+    return status.external != NULL;
+}
+
+static bool is_fit_for_pair(const struct quorum *q, const Ephor__Membership *m)
+{
+    for (size_t i = 0; i < m->n_members; i++)
+        if (m->members[i]->kind != m->members[i]->wanted ||
+            m->members[i]->kind == EPHOR__MEMBER_KIND__WITNESS)
+            return false;
+    return roster_voters(m) == 2 && !has_external_engine(q) && q->machine.core != NULL &&
+           q->machine.core->rules >= RULES_PAIR;
+}
+
+/* A change of the voters applies before it is committed, and may need only one of the two. So the
+ * mark is set and cleared by changes of its own, which need both. */
+static void mark_pair(struct quorum *q, bool is_pair)
+{
+    Ephor__Membership *m = roster_copy(engine_members(q->engine));
+    struct change how = {0};
+    PRE(m != NULL);
+    m->is_pair = is_pair;
+    text_copy(how.text, sizeof(how.text),
+              is_pair ? "the two controllers are a pair: each keeps the addresses without the other"
+                      : "the pair is suspended for a change of the cluster");
+    propose(q, m, how);
+}
+
 void cluster_work(struct quorum *q)
 {
     const Ephor__Membership *now = engine_members(q->engine);
     if (!q->is_leading || q->change_is_pending || q->waiting_changes != NULL)
         return;
-    if (!introduce_self(q, now) && !admit_unmet(q, now))
-        promote_who_caught_up(q, now);
+    if (!introduce_self(q, now) && !admit_unmet(q, now) && !promote_who_caught_up(q, now) &&
+        !now->is_pair && is_fit_for_pair(q, now))
+        mark_pair(q, true);
 }
 
 /* ---------------------------------------------------------------- operators */
@@ -269,13 +307,6 @@ static uint32_t free_seat(const Ephor__Membership *m)
             return seat;
     }
     return 0;
-}
-
-static bool has_external_engine(const struct quorum *q)
-{
-    struct engine_status status;
-    engine_status(q->engine, &status);
-    return status.external != NULL;
 }
 
 static const char *judge_add(const struct quorum *q, const Ephor__Membership *now,
@@ -367,6 +398,8 @@ static const char *prepare_remove(struct quorum *q, const Ephor__ClusterRequest 
         m->members[kept++] = member;
     }
     m->n_members = kept;
+    if (kept == 1) /* There is no controller left that could rejoin. */
+        m->alone_wall_ms = 0;
     ephor__cluster_member__free_unpacked((Ephor__ClusterMember *)(uintptr_t)gone, NULL);
     text_format(how->text, sizeof(how->text), "controller %s was removed", r->name);
     return leaves_a_quorum(q, m)
@@ -389,6 +422,34 @@ static const char *prepare_promote(const Ephor__ClusterRequest *r, Ephor__Member
     member->wanted = EPHOR__MEMBER_KIND__VOTER;
     text_format(how->text, sizeof(how->text),
                 "controller %s gets its vote as soon as its log has caught up", r->name);
+    return NULL;
+}
+
+/* The rule compares the addresses of the controllers with that of the gateway by ARP or NDP. */
+static const char *prepare_tie_breaker(const struct quorum *q, const Ephor__ClusterRequest *r,
+                                       Ephor__Membership *m, struct change *how)
+{
+    struct ip_address address;
+    char host[TEXT_SIZE];
+    uint16_t port;
+    bool is_set = r->address[0] != '\0';
+    size_t voters = 0; /* The second one may still have to join. */
+    for (size_t i = 0; i < m->n_members; i++)
+        voters += m->members[i]->wanted != EPHOR__MEMBER_KIND__LEARNER;
+    if (is_set && (voters != 2 || has_external_engine(q)))
+        return "only two controllers with Raft need a tie-breaker; see 'ephorctl cluster status'";
+    if (is_set && !neighbour_parse_address(r->address, &address))
+        return "the gateway must be an IP address";
+    for (size_t i = 0; is_set && i < m->n_members; i++)
+        if (!text_split_port(m->members[i]->address, host, sizeof(host), &port) ||
+            !neighbour_parse_address(host, &address) || strcmp(host, r->address) == 0)
+            return "the controllers need IP addresses, not names, and the gateway must be a third "
+                   "machine";
+    set_text(&m->gateway, r->address);
+    if (is_set)
+        text_format(how->text, sizeof(how->text), "the tie-breaker is the gateway %s", r->address);
+    else
+        text_copy(how->text, sizeof(how->text), "there is no tie-breaker");
     return NULL;
 }
 
@@ -422,6 +483,8 @@ static void change_members(struct quorum *q, uint32_t from, const Ephor__Cluster
         refusal = prepare_add(q, r, m, &how);
     else if (r->verb == EPHOR__CLUSTER_VERB__CLUSTER_REMOVE)
         refusal = prepare_remove(q, r, m, &how);
+    else if (r->verb == EPHOR__CLUSTER_VERB__CLUSTER_TIE_BREAKER)
+        refusal = prepare_tie_breaker(q, r, m, &how);
     else
         refusal = prepare_promote(r, m, &how);
     if (refusal == NULL) {
@@ -435,8 +498,14 @@ static void change_members(struct quorum *q, uint32_t from, const Ephor__Cluster
 
 void cluster_on_request(struct quorum *q, uint32_t from, const Ephor__ClusterRequest *r)
 {
-    if (q->is_leading && r->verb == EPHOR__CLUSTER_VERB__CLUSTER_TRANSFER) {
+    if (r->verb == EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER) {
+        if (from == 0)
+            takeover_on_request(q, r);
+    } else if (q->is_leading && r->verb == EPHOR__CLUSTER_VERB__CLUSTER_TRANSFER) {
         transfer(q, from, r);
+    } else if (q->is_leading && !q->change_is_pending && engine_members(q->engine)->is_pair &&
+               !registry_work_is_for(q, r) && keep_waiting(q, from, r)) {
+        mark_pair(q, false);
     } else if (q->is_leading && !q->change_is_pending) {
         if (r->verb == EPHOR__CLUSTER_VERB__CLUSTER_ENGINE)
             engine_request_start(q, from, r, cluster_go_on);

@@ -10,6 +10,7 @@
 #include "orchestrator/quorum/leader_change.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/quorum/relay.h"
+#include "orchestrator/quorum/saved_controllers.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -101,9 +102,13 @@ static void on_lost(void *data, uint32_t observer)
     observers_on_lost(q->observers, observer);
 }
 
+/* A controller that has abandoned its log has saved the members, which a founder has in no file. */
 static Ephor__Membership *contacts_of(const Ephor__Setup *setup)
 {
     Ephor__Membership m = EPHOR__MEMBERSHIP__INIT;
+    Ephor__Membership *saved = saved_controllers_load(setup->state_dir, 0);
+    if (saved != NULL)
+        return saved;
     m.members = setup->contacts;
     m.n_members = setup->n_contacts;
     return roster_copy(&m);
@@ -179,8 +184,8 @@ void cluster_on_members(struct quorum *q, const Ephor__Membership *members)
     q->seat = seat == 0 || seat > CONTROLLERS_MAX ? 1 : seat;
     if (q->mesh == NULL)
         return;
-    if (members->cluster != 0)
-        mesh_set_cluster(q->mesh, members->cluster);
+    if (members->cluster != 0 || q->contacts->cluster != 0)
+        mesh_set_cluster(q->mesh, members->cluster != 0 ? members->cluster : q->contacts->cluster);
     /* A removal applies as soon as it is appended. Its links are needed a moment longer: a leader
      * has to commit its own removal and transfer leadership, and the operator awaits the reply. */
     if (members->n_members > 0 && members->n_members < q->linked_count) {

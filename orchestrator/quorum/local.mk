@@ -51,6 +51,9 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/observer_process.c \
 	orchestrator/quorum/observers.c \
 	orchestrator/quorum/observers.h \
+	orchestrator/quorum/gateway_rule.c orchestrator/quorum/gateway_rule.h \
+	orchestrator/quorum/pair.c orchestrator/quorum/pair.h orchestrator/quorum/pair_gateway.c \
+	orchestrator/quorum/takeover.c \
 	orchestrator/quorum/passive.c \
 	orchestrator/quorum/relay.c orchestrator/quorum/relay.h \
 	orchestrator/quorum/passive.h \
@@ -102,6 +105,12 @@ test_policy_offers_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS
 test_policy_offers_CFLAGS = $(AM_CFLAGS) -Wno-write-strings
 test_policy_offers_LDADD = libmachine.a libproto.a libcore.a libbase.a $(PROTOBUF_C_LIBS) $(XXHASH_LIBS) $(CHECK_LIBS)
 
+check_PROGRAMS += test_gateway_rule
+TESTS += test_gateway_rule
+test_gateway_rule_SOURCES = tests/unit/test_gateway_rule.c orchestrator/quorum/gateway_rule.c
+test_gateway_rule_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
+test_gateway_rule_LDADD = $(CHECK_LIBS)
+
 check_PROGRAMS += test_census test_observer_checks
 TESTS += test_census test_observer_checks
 test_census_SOURCES = tests/unit/test_census.c orchestrator/quorum/observer_census.c
@@ -122,7 +131,7 @@ test_registry_work_LDADD = $(test_policy_offers_LDADD)
 check_PROGRAMS += test_votes
 TESTS += test_votes
 test_votes_SOURCES = tests/unit/test_votes.c orchestrator/quorum/cluster.c \
-	orchestrator/consensus/roster.c
+	orchestrator/consensus/roster.c orchestrator/sys/neighbour_packet.c
 test_votes_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
 test_votes_LDADD = libmachine.a libproto.a libbase.a $(PROTOBUF_C_LIBS) $(CHECK_LIBS)
 

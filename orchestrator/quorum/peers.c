@@ -37,6 +37,14 @@ static void take_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard)
     q->leads_unheard = 0;
     if (heard->overload[0] != '\0')
         fast_timing_note_overload(q, heard->overload);
+    pair_on_lead_heard(q, heard);
+}
+
+static void take_link_probed(struct quorum *q, const Ephor__LinkProbed *probed)
+{
+    pair_gateway_on_probed(q, probed);
+    takeover_work(q);
+    peers_renew_lead(q);
 }
 
 /* Others may well look at this machine and call it the node. */
@@ -139,6 +147,8 @@ static void on_message(void *data, const Ephor__Message *m, int fd)
         take_checker_state(peer->quorum, m->checker_state);
     if (m->body_case == EPHOR__MESSAGE__BODY_LEAD_HEARD)
         take_lead_heard(peer->quorum, m->lead_heard);
+    if (m->body_case == EPHOR__MESSAGE__BODY_LINK_PROBED)
+        take_link_probed(peer->quorum, m->link_probed);
     if (m->body_case == EPHOR__MESSAGE__BODY_LOGIN_RESULT)
         login_tests_on_actor(peer->quorum, m->login_result);
     if (m->body_case != EPHOR__MESSAGE__BODY_PROPOSE)

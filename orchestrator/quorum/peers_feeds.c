@@ -45,7 +45,7 @@ static char **doubted_nodes(const struct quorum *q, size_t *count)
  * controller's file says counts once the log knows it. */
 static int64_t fresh_for_ms(const struct quorum *q)
 {
-    const struct core *core = q->machine.core;
+    const struct core *core = quorum_newest(q)->core;
     if (core == NULL || core->rules < RULES_SAFE || cluster_is_alone(q))
         return q->fresh_ms;
     uint32_t known_ms = core->controllers[q->seat - 1].fresh_ms;
@@ -60,6 +60,27 @@ static bool is_news(const Ephor__Lead *lead, const Ephor__Lead *last)
            lead->longest_fresh_ms != last->longest_fresh_ms;
 }
 
+/* A controller that blocks the quorum of a pair needs no confirmation for extending leases. */
+static void fill_pair(const struct quorum *q, Ephor__Lead *lead)
+{
+    struct engine_status status;
+    lead->unrivalled = lead->leading && q->term == q->pair.unrivalled_term;
+    if (!engine_members(q->engine)->is_pair)
+        return;
+    engine_status(q->engine, &status);
+    if (q->pair.is_leaderless) {
+        *lead = (Ephor__Lead)EPHOR__LEAD__INIT;
+        lead->keeping = true;
+        lead->reconnect = q->pair.is_reconnecting;
+        lead->term = q->pair.term;
+        lead->leading = lead->term != 0 && lead->term == status.own_term;
+        lead->confirmed_ms = now_mono_ms();
+    }
+    int64_t until_ms = pair_extend_until_ms(q, fresh_for_ms(q));
+    if (lead->leading && lead->term == status.own_term && until_ms > lead->extend_until_ms)
+        lead->extend_until_ms = until_ms;
+}
+
 static void send_lead(struct quorum *q, bool is_forced)
 {
     Ephor__Lead lead = EPHOR__LEAD__INIT;
@@ -72,6 +93,7 @@ static void send_lead(struct quorum *q, bool is_forced)
         fast_timing_fill_lead(q, since_ms, &lead);
     /* Alone, nobody else can have led meanwhile: nothing waits for a confirmation. */
     lead.confirmed_ms = since_ms > 0 && cluster_is_alone(q) ? INT64_MAX : since_ms;
+    fill_pair(q, &lead);
     lead.cluster = q->change_is_pending ? 0 : engine_members(q->engine)->cluster;
     lead.doubted = doubted_nodes(q, &lead.n_doubted);
     lead.rules = q->machine.core == NULL ? 0 : q->machine.core->rules;
@@ -166,12 +188,14 @@ void peers_send_policy_to(struct quorum *q, struct peer *peer)
     Ephor__Adopted adopted = EPHOR__ADOPTED__INIT;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
     struct outlooks outlooks;
-    const struct shared_bytes *policy = q->machine.shared_policy;
-    if (q->machine.core == NULL || peer->link == NULL)
+    const struct machine *machine =
+        peer->role == EPHOR__ROLE__ACTOR ? quorum_newest(q) : &q->machine;
+    const struct shared_bytes *policy = machine->shared_policy;
+    if (machine->core == NULL || peer->link == NULL)
         return;
     if (peer->role == EPHOR__ROLE__CHECKER && outlooks_make(q, &outlooks))
         adopted.outlook = &outlooks.message;
-    adopted.index = q->machine.policy_index;
+    adopted.index = machine->policy_index;
     if (policy->fd < 0)
         adopted.policy = policy->bytes;
     m.body_case = EPHOR__MESSAGE__BODY_ADOPTED;
@@ -398,6 +422,9 @@ void peers_send_state(struct quorum *q)
     Ephor__FeedState feed = EPHOR__FEED_STATE__INIT;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
     feed.leading = q->is_leading;
+    feed.keeping = q->last_lead.keeping && q->last_lead.extend_until_ms > now_mono_ms() &&
+                   q->pair.holds_reached > 0 && q->pair.holds_unreached == 0;
+    feed.gateway_problem = q->pair.gateway_problem;
     feed.term = q->term;
     feed.commit_index = q->engine == NULL ? 0 : engine_commit_index(q->engine);
     feed.applied_index = q->machine.index;

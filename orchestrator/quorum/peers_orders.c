@@ -163,7 +163,7 @@ static void fill_partners(struct due_order *due, const struct core *core, const 
 static void add_order(void *data, const struct order *order)
 {
     struct order_list *list = data;
-    const struct core *core = list->quorum->machine.core;
+    const struct core *core = quorum_newest(list->quorum)->core;
     if (order->vip == NONE && !list->quorum->is_leading)
         return; /* nothing new is begun */
     Ephor__Order *to = next_order(list);
@@ -192,7 +192,7 @@ static void add_order(void *data, const struct order *order)
         to->probe = order->acquire && !vip->is_proven;
         to->strict = order->is_strict;
         fill_partners(&list->orders[list->count - 1], core, vip);
-        to->provider = provider_of(list->quorum, order);
+        to->provider = list->quorum->pair.is_leaderless ? NULL : provider_of(list->quorum, order);
         if (order->kind == ORDER_RELEASE && order->heir != NONE) {
             to->heir = core_node(core, order->heir)->name;
             to->lease_ms = vip->guarded_lease_ms;
@@ -211,6 +211,23 @@ static void add_order(void *data, const struct order *order)
         fill_command(list, order, to);
     if (order->kind == ORDER_BEFORE || order->kind == ORDER_AFTER)
         fill_hook(list, order, to);
+}
+
+/* Without a leader nothing is acquired or released. A hold line removes what it does not name, so
+ * it also names an address without a lease whose release is in the log. */
+static void add_kept_order(void *data, const struct order *order)
+{
+    const struct order_list *list = data;
+    if (order->vip == NONE)
+        return;
+    const struct vip *vip = core_vip(quorum_newest(list->quorum)->core, order->vip);
+    const struct order extension = {.kind = ORDER_HOLD,
+                                    .id = order->id,
+                                    .node = order->node,
+                                    .service = order->service,
+                                    .vip = order->vip};
+    if (order->kind == ORDER_HOLD || vip->granted_lease_ms == 0)
+        add_order(data, &extension);
 }
 
 /* A digest of what is ordered; the time left is not part of it, and what else the policy says of it
@@ -243,7 +260,7 @@ static void send_orders(struct quorum *q, const struct order_list *list)
         orders.orders[i] = &list->orders[i].message;
         orders.orders[i]->partners = list->orders[i].partners;
     }
-    orders.term = q->term;
+    orders.term = q->pair.is_leaderless ? q->pair.term : q->term;
     orders.n_orders = list->count;
     m.body_case = EPHOR__MESSAGE__BODY_ORDERS;
     m.orders = &orders;
@@ -255,11 +272,13 @@ static void send_orders(struct quorum *q, const struct order_list *list)
  * actor that starts then has to know them. */
 void peers_send_orders(struct quorum *q, bool always)
 {
-    bool keeps_leases = q->is_leading || (always && engine_fresh_since(q->engine) > 0);
-    if (q->actor.link == NULL || !keeps_leases || q->machine.core == NULL)
+    const struct core *core = quorum_newest(q)->core;
+    bool keeps_leases =
+        q->is_leading || (always && (q->pair.is_leaderless || engine_fresh_since(q->engine) > 0));
+    if (q->actor.link == NULL || !keeps_leases || core == NULL)
         return;
     struct order_list list = {.quorum = q};
-    core_orders(q->machine.core, add_order, &list);
+    core_orders(core, q->pair.is_leaderless ? add_kept_order : add_order, &list);
     uint64_t digest = digest_orders(&list);
     if (!list.is_cut && (always || digest != q->orders_digest)) {
         send_orders(q, &list);

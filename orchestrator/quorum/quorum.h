@@ -24,6 +24,7 @@
 #include "orchestrator/quorum/login_tests.h"
 #include "orchestrator/quorum/mesh.h"
 #include "orchestrator/quorum/observers.h"
+#include "orchestrator/quorum/pair.h"
 #include "orchestrator/quorum/policy_proposals.h"
 #include "orchestrator/quorum/presence.h"
 #include "orchestrator/quorum/proposals.h"
@@ -82,6 +83,7 @@ struct quorum {
     struct linearizable_reads readers;
     struct presence_state presence;
     struct leader_handover handover;
+    struct pair pair;
     struct roll_work roll;
     struct observers *observers;
     struct connectivity connectivity;
@@ -122,6 +124,12 @@ int quorum_main(uint32_t instance, int control_fd); /* role.c */
 extern const struct process_ops quorum_ops; /* data: a struct quorum */
 struct quorum *quorum_new(void);            /* NULL: out of memory */
 void quorum_free(struct quorum *quorum);    /* NULL is fine */
+
+/* The committed state, or the one at the end of the log while a pair has no leader. */
+static inline const struct machine *quorum_newest(const struct quorum *quorum)
+{
+    return quorum->pair.ahead != NULL ? quorum->pair.ahead : &quorum->machine;
+}
 
 /* Core time now; only while leading. */
 static inline int64_t quorum_at_ms(const struct quorum *quorum)

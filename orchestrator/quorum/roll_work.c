@@ -101,6 +101,7 @@ static void fill_report(const struct quorum *q, struct cluster_report *report)
     engine_status(q->engine, &status);
     cluster->term = q->term;
     cluster->quorum = status.external != NULL ? 1 : votes / 2 + 1;
+    cluster->has_tie_breaker = votes == 2 && status.external == NULL && members->gateway[0] != '\0';
     cluster->offset_ms = now_offset_ms(now_wall_ms());
 }
 

@@ -22,7 +22,7 @@ static bool path_of(char path[PATH_MAX], const char *state_dir, const char *name
 static Ephor__Membership *parse(const uint8_t *bytes, size_t size, uint64_t cluster)
 {
     Ephor__Membership *m = ephor__membership__unpack(NULL, size, bytes);
-    if (m != NULL && m->cluster == cluster && m->n_members > 0)
+    if (m != NULL && (cluster == 0 || m->cluster == cluster) && m->n_members > 0)
         return m;
     if (m != NULL)
         ephor__membership__free_unpacked(m, NULL);

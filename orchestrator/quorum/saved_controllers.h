@@ -6,7 +6,7 @@
 
 #include "orchestrator/proto/ephor.pb-c.h"
 
-/* NULL: there are none of this cluster that could be read. On the heap. */
+/* NULL: there are none of this cluster (0: of any) that could be read. On the heap. */
 Ephor__Membership *saved_controllers_load(const char *state_dir, uint64_t cluster);
 
 void saved_controllers_save(const char *state_dir, const Ephor__Membership *members);

@@ -196,7 +196,9 @@ static void count_vote_of(struct raft *raft, struct raft_update *update, uint32_
  * comes back without a higher term that would unseat a leader who works. */
 void election_tick(struct raft *raft, struct raft_update *update)
 {
-    if (!may_campaign(raft)) {
+    if (raft->yields)
+        raft->leader = 0; /* It gives its leader up all the same. */
+    if (!may_campaign(raft) || raft->yields) {
         election_arm(raft);
         return;
     }
@@ -215,6 +217,39 @@ void election_on_timeout_now(struct raft *raft, struct raft_update *update,
     if (m->term != raft->term || raft->role != RAFT_FOLLOWER || !may_campaign(raft))
         return;
     campaign(raft, update, true);
+}
+
+/* The candidate that has just received this server's vote gets the time to use it. */
+void election_stand(struct raft *raft, struct raft_update *update, uint64_t above)
+{
+    int64_t heard_ms = raft->received_ms > raft->voted_ms ? raft->received_ms : raft->voted_ms;
+    bool is_waiting = raft->role == RAFT_FOLLOWER && raft->voted_for != raft->params.id &&
+                      raft->now_ms < heard_ms + election_patience_ms(raft);
+    if (raft->role == RAFT_LEADER || is_waiting || !may_campaign(raft))
+        return;
+    if (above > raft->term)
+        raft->term = above;
+    campaign(raft, update, false);
+}
+
+/* Each of two voters has every committed entry, so none is lost. The other voter accepts this log
+ * as that of any later leader, unless it has gone alone too; the driver has to detect that. */
+enum raft_result election_go_alone(struct raft *raft, struct raft_update *update,
+                                   const struct raft_membership *m, uint32_t size)
+{
+    bool is_only_voter =
+        membership_quorum(m) == 1 && membership_votes(m, membership_find(m, raft->params.id));
+    if (raft->role == RAFT_LEADER || !may_campaign(raft) || log_terms_is_full(raft, 2) ||
+        !is_only_voter || membership_voters(&raft->config.membership) != 2)
+        return RAFT_CHANGE_INVALID;
+    raft->term += RAFT_ALONE_TERMS;
+    log_terms_append(raft, raft->term + 1, size, RAFT_ENTRY_CONFIG);
+    update_append(raft, update, log_terms_last(raft), 1);
+    membership_adopt(raft, log_terms_last(raft), m);
+    update->membership_changed = true;
+    raft->yields = false;
+    campaign(raft, update, false);
+    return RAFT_OK;
 }
 
 void election_on_persisted(struct raft *raft, struct raft_update *update)
@@ -259,6 +294,7 @@ void election_on_vote(struct raft *raft, struct raft_update *update, const struc
     if (granted) {
         election_follow(raft, update, raft->term, 0);
         election_arm(raft);
+        raft->voted_ms = raft->now_ms;
     }
     struct raft_message *answer = reply(raft, update, RAFT_VOTE_REPLY, m);
     if (answer != NULL)

@@ -28,6 +28,11 @@ void election_tick(struct raft *raft, struct raft_update *update);
 void election_on_timeout_now(struct raft *raft, struct raft_update *update,
                              const struct raft_message *m);
 
+/* RAFT_STAND and RAFT_GO_ALONE, for clusters of two voters. */
+void election_stand(struct raft *raft, struct raft_update *update, uint64_t above);
+enum raft_result election_go_alone(struct raft *raft, struct raft_update *update,
+                                   const struct raft_membership *m, uint32_t size);
+
 /* Is this server bound to the leader that it has or had: heard from it so recently that it must
  * not help anybody else to lead? */
 bool election_is_loyal(const struct raft *raft);

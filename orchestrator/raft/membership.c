@@ -18,7 +18,7 @@ bool membership_votes(const struct raft_membership *m, uint32_t i)
     return i < m->count && m->members[i].kind != RAFT_LEARNER;
 }
 
-static uint32_t voter_count(const struct raft_membership *m)
+uint32_t membership_voters(const struct raft_membership *m)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < m->count; i++)
@@ -28,7 +28,7 @@ static uint32_t voter_count(const struct raft_membership *m)
 
 uint32_t membership_quorum(const struct raft_membership *m)
 {
-    return voter_count(m) / 2 + 1;
+    return membership_voters(m) / 2 + 1;
 }
 
 static enum raft_kind own_kind(const struct raft *raft)

@@ -10,7 +10,8 @@ enum { NOT_A_MEMBER = RAFT_MEMBERS_MAX };
 
 uint32_t membership_find(const struct raft_membership *m, uint32_t id); /* or NOT_A_MEMBER */
 bool membership_votes(const struct raft_membership *m, uint32_t i);     /* voter or witness */
-uint32_t membership_quorum(const struct raft_membership *m);            /* more than half */
+uint32_t membership_voters(const struct raft_membership *m);
+uint32_t membership_quorum(const struct raft_membership *m); /* more than half */
 
 /* Does this server have a vote, and is it a witness, in the newest configuration? */
 bool membership_has_vote(const struct raft *raft);

@@ -259,6 +259,16 @@ static void dispatch(struct raft *raft, struct raft_update *update, const struct
     case RAFT_STORAGE_FAILED:
         on_storage_failed(raft, update);
         return;
+    case RAFT_YIELD:
+        raft->yields = event->yields;
+        return;
+    case RAFT_STAND:
+        election_stand(raft, update, event->stand_above);
+        return;
+    case RAFT_GO_ALONE:
+        update->result =
+            election_go_alone(raft, update, event->change.membership, event->change.size);
+        return;
     }
 }
 
@@ -396,6 +406,26 @@ int64_t raft_fresh_since(const struct raft *raft, int64_t now_ms)
     if (raft->role != RAFT_LEADER || raft->transfer_to != 0)
         return INT64_MIN;
     return membership_quorum_answered(raft, now_ms);
+}
+
+bool raft_has_own_vote(const struct raft *raft)
+{
+    return raft->voted_for == raft->params.id;
+}
+
+uint64_t raft_own_term(const struct raft *raft)
+{
+    bool is_stored = raft->durable >= raft->hard_write &&
+                     (raft->role == RAFT_LEADER || raft->persisted == log_terms_last(raft));
+    bool is_whole = !raft->has_failed && raft->lost_index == 0;
+    return raft_has_own_vote(raft) && is_stored && is_whole ? raft->term : 0;
+}
+
+int64_t raft_contact_ms(const struct raft *raft, int64_t now_ms)
+{
+    if (raft->role == RAFT_LEADER)
+        return membership_quorum_answered(raft, now_ms);
+    return raft->leader != 0 ? raft->received_ms : INT64_MIN;
 }
 
 bool raft_is_working(const struct raft *raft)

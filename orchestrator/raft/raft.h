@@ -34,6 +34,9 @@
 
 #define RAFT_NEVER_MS INT64_MAX
 
+/* RAFT_GO_ALONE skips so many terms, which the other voter may have used without a quorum. */
+enum { RAFT_ALONE_TERMS = 1000 };
+
 /* ---- membership */
 
 enum raft_kind {
@@ -132,6 +135,9 @@ enum raft_event_type {
     RAFT_READ,           /* confirm leadership soon (§6.4) */
     RAFT_HASTEN,         /* use shorter times than those of the parameters, or no longer */
     RAFT_STORAGE_FAILED, /* nothing but RAFT_TICK and a new start is understood afterwards */
+    RAFT_YIELD,          /* leave campaigns to the others, or no longer */
+    RAFT_STAND,          /* vote for itself in a new term, unless a leader was heard recently */
+    RAFT_GO_ALONE,       /* become the only voter, without a quorum; `change` has the membership */
 };
 
 struct raft_haste { /* 0: as in raft_params */
@@ -169,6 +175,8 @@ struct raft_event {
         } taken;
         uint32_t peer;
         struct raft_haste haste;
+        bool yields;
+        uint64_t stand_above; /* the new term is higher than this one, too */
     };
 };
 
@@ -186,7 +194,7 @@ enum raft_result {
 };
 
 struct raft_update {
-    enum raft_result result; /* PROPOSE, CHANGE, TRANSFER; otherwise RAFT_OK */
+    enum raft_result result; /* PROPOSE, CHANGE, TRANSFER, GO_ALONE; otherwise RAFT_OK */
     uint64_t write;          /* the number of the write below; 0: there is nothing to store */
     bool has_hard;
     uint64_t hard_term;
@@ -278,6 +286,14 @@ uint64_t raft_membership_index(const struct raft *raft);
  * server for the leader of its present term; INT64_MIN: nobody can say so. It is the send time of
  * the quorum-th newest request that voters have answered in this term. */
 int64_t raft_fresh_since(const struct raft *raft, int64_t now_ms);
+
+/* The present term, if this server has durably voted for itself in it and has all of its log on its
+ * disk (or leads); otherwise 0. With two voters, the other one then cannot lead or commit. */
+uint64_t raft_own_term(const struct raft *raft);
+bool raft_has_own_vote(const struct raft *raft); /* durable or not */
+
+/* When it last heard its leader, or was confirmed as the leader; INT64_MIN: there is no leader. */
+int64_t raft_contact_ms(const struct raft *raft, int64_t now_ms);
 
 /* May it act as leader: it leads, is no witness, and an entry of its own term is committed? */
 bool raft_is_working(const struct raft *raft);

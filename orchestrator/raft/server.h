@@ -58,6 +58,8 @@ struct raft {
     uint64_t lost_index, lost_term;
 
     struct raft_haste haste;
+    bool yields;      /* RAFT_YIELD */
+    int64_t voted_ms; /* when it last gave its vote to another server */
 
     enum raft_role role;
     uint32_t leader;

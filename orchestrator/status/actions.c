@@ -104,7 +104,8 @@ static bool is_of_cluster(enum handler handler)
 {
     return handler == HANDLER_CLUSTER_ADD || handler == HANDLER_CLUSTER_REMOVE ||
            handler == HANDLER_CLUSTER_PROMOTE || handler == HANDLER_CLUSTER_TRANSFER ||
-           handler == HANDLER_CLUSTER_ENGINE;
+           handler == HANDLER_CLUSTER_ENGINE || handler == HANDLER_CLUSTER_TAKEOVER ||
+           handler == HANDLER_CLUSTER_TIE_BREAKER;
 }
 
 static bool is_of_policy(enum handler handler)
@@ -157,7 +158,9 @@ static void choose_fields(enum handler handler, struct body *body, struct field 
         fields[4] = (struct field){.name = "from_ms", .number = &body->from_ms};
     } else if (handler == HANDLER_NOTIFY_TEST) {
         fields[0] = TEXT_FIELD("receiver", true, NAME_SIZE, &body->receiver);
-    } else if (is_of_cluster(handler)) {
+    } else if (handler == HANDLER_CLUSTER_TIE_BREAKER) {
+        fields[1] = TEXT_FIELD("gateway", false, ADDRESS_MAX, &body->address);
+    } else if (is_of_cluster(handler) && handler != HANDLER_CLUSTER_TAKEOVER) {
         bool is_required = handler != HANDLER_CLUSTER_TRANSFER;
         fields[1] = TEXT_FIELD("name", is_required, NAME_SIZE, &body->name);
     } else if (is_of_policy(handler)) {
@@ -240,6 +243,10 @@ static Ephor__ClusterVerb cluster_verb_of(enum handler handler)
         return EPHOR__CLUSTER_VERB__CLUSTER_ADD;
     if (handler == HANDLER_CLUSTER_ENGINE)
         return EPHOR__CLUSTER_VERB__CLUSTER_ENGINE;
+    if (handler == HANDLER_CLUSTER_TAKEOVER)
+        return EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER;
+    if (handler == HANDLER_CLUSTER_TIE_BREAKER)
+        return EPHOR__CLUSTER_VERB__CLUSTER_TIE_BREAKER;
     if (handler == HANDLER_CLUSTER_REMOVE)
         return EPHOR__CLUSTER_VERB__CLUSTER_REMOVE;
     return handler == HANDLER_CLUSTER_PROMOTE ? EPHOR__CLUSTER_VERB__CLUSTER_PROMOTE

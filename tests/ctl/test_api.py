@@ -435,7 +435,8 @@ POSTS = {
     "config/rollback": {"replaces": "x"}, "cluster/add": {"name": "c9", "fingerprint": "00", "address": "127.0.0.1:1"},
     "cluster/remove": {"name": "c9"}, "cluster/promote": {"name": "c9"}, "cluster/transfer": {"name": "c9"},
     "announce": {"title": "Outage", "text": "We are looking into it."},
-    "roll/{action}": {}, "cluster/engine": {"name": "etcd"}}
+    "roll/{action}": {}, "cluster/engine": {"name": "etcd"}, "cluster/takeover": {},
+    "cluster/tie-breaker": {"gateway": "192.0.2.1"}}
 
 
 def changes_are_answered_as_documented(daemon):

@@ -93,6 +93,27 @@ def setup_makes_a_cluster_without_a_terminal(lab: Lab) -> None:
     lab.client_reaches("n2", 40)
 
 
+@scenario(tier="slow", controllers=2, settle=False, seconds=10)
+def setup_makes_a_pair_with_a_tie_breaker(lab: Lab) -> None:
+    cluster: Any = lab.cluster
+    c1, c2 = cluster.all
+    forget_everything(lab)
+    wanted = (*SERVICE, *CONTROLLERS[:4], "--yes", "--tie-breaker", "10.77.0.12")
+    claim("exactly two controllers" in set_up(lab, c1, 2, *wanted, *CONTROLLERS[4:]), "three need no tie-breaker")
+    claim("not an IP address" in set_up(lab, c1, 2, *wanted[:-1], "router"), "a name was accepted")
+    claim("ephorctl cluster takeover" in set_up(lab, c1, 1, *wanted), "the choice was not explained")
+    for node in ("n1", "n2"):
+        shutil.copy(lab.path("ssh_key.pub"), lab.path(node, "authorized_keys"))
+    set_up(lab, c1, 3, *wanted)
+    c1.start()
+    wait_for("c1 leads", c1.leads)
+    set_up(lab, c1, 0, *wanted)
+    set_up(lab, c2, 3, lab.path("c2.bundle"))
+    c2.start()
+    wait_for("c2 has the tie-breaker",
+             lambda: "The tie-breaker is the gateway 10.77.0.12." in c2.ctl("cluster", "status", check=False).stdout)
+
+
 class Terminal:
     def __init__(self, command: list[str], env: dict[str, str]) -> None:
         self.fd, theirs = pty.openpty()

@@ -103,16 +103,18 @@ def a_controller_fails_with_the_node_that_has_its_address(lab: Any) -> None:
     cluster.service_is("n1")
     index = cluster.leader().log_index()
     wait_for("c2 has applied that, too", lambda: cluster["c2"].log_index() >= index)
-    for node in ("n1", "n2"):
+    for node, is_down in (("n1", True), ("n2", False)):
         said = cluster["c2"].ctl("simulate", "--down", node).stdout
         claim(f"controller c{node[1]}: fails with its node" in said and
-              "critical and have no active member (no quorum is left" in said, said)
-        claim("Stays down: no quorum is left" in lab.page(f"/forecast/nodes/{node}")[1], f"the page of {node}")
+              ("critical and have no active member (no quorum is left" in said) == is_down, said)
+        claim(("Stays down: no quorum is left" in lab.page(f"/forecast/nodes/{node}")[1]) == is_down,
+              f"the page of {node}")
     findings = findings_of(lab, "check", "--failures", lab.path("ephor.conf"))
     claim(any(f["setting"] == "controllers" and "node n1 fails" in json.dumps(f) for f in findings), f"{findings}")
     cluster["c2"].kill()
     lab.lab("power", 2, "off")
-    wait_for("the address is gone, as predicted", lambda: not lab.has_address(1))
+    cluster["c1"].in_log("there is no leader: extending leases")
+    stays("the address stays, as predicted", lambda: lab.has_address(1), 8)
 
 
 @scenario(tier="slow", controllers=2, settle=False, seconds=10)

@@ -46,6 +46,7 @@ import observers  # noqa: E402,F401
 import operate  # noqa: E402,F401
 import leading  # noqa: E402,F401
 import outages  # noqa: E402,F401
+import pair  # noqa: E402,F401
 import partitions  # noqa: E402,F401
 import passive  # noqa: E402,F401
 import policy  # noqa: E402,F401

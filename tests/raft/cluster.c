@@ -70,7 +70,7 @@ static void disk_write(struct disk *disk, struct raft *raft, const struct raft_u
         raft_entry_of(raft, index, &stored->entry);
         if (stored->entry.kind == RAFT_ENTRY_CONFIG)
             stored->membership =
-                event->type == RAFT_CHANGE
+                event->type == RAFT_CHANGE || event->type == RAFT_GO_ALONE
                     ? *event->change.membership
                     : *event->message->entries[index - event->message->index - 1].membership;
     }

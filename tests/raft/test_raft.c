@@ -212,6 +212,67 @@ START_TEST(test_restarted_server_keeps_its_promise)
 }
 END_TEST
 
+static uint64_t own_term(struct cluster *c, uint32_t id)
+{
+    return raft_own_term(cluster_server(c, id)->raft);
+}
+
+START_TEST(test_one_of_two_stands_in_a_term_that_ends_the_leaders)
+{
+    struct cluster *c = cluster_new(2);
+    cluster_elect(c, 1);
+    uint64_t led = cluster_term(c, 1);
+    cluster_step(c, 2, (struct raft_event){.type = RAFT_STAND});
+    ck_assert_uint_eq(cluster_term(c, 2), led); /* It has just heard its leader. */
+    ck_assert_uint_eq(own_term(c, 2), 0);
+    cluster_cut(c, 2, true);
+    cluster_pass(c, 3 * ELECTION_MS);
+    c->disk_is_slow[2] = true;
+    cluster_step(c, 2, (struct raft_event){.type = RAFT_STAND});
+    ck_assert_uint_eq(own_term(c, 2), 0);
+    c->disk_is_slow[2] = false;
+    cluster_persist(c, 2);
+    ck_assert_uint_eq(own_term(c, 2), led + 1);
+    ck_assert_uint_eq(own_term(c, 1), led);
+    cluster_step(c, 2, (struct raft_event){.type = RAFT_YIELD, .yields = true});
+    cluster_drop(c, 0, 0);
+    cluster_cut(c, 2, false);
+    cluster_pass(c, 10 * ELECTION_MS);
+    ck_assert_uint_eq(cluster_leader(c), 1);
+    ck_assert_uint_gt(cluster_term(c, 1), led + 1);
+    ck_assert_uint_eq(own_term(c, 2), 0);
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(test_one_of_two_goes_alone_and_the_other_follows_later)
+{
+    struct cluster *c = cluster_new(2);
+    struct raft_membership alone =
+        membership_with(membership_without(membership_of(2), 1), 1, RAFT_LEARNER);
+    struct raft_event event = {.type = RAFT_GO_ALONE, .change = {.membership = &alone, .size = 1}};
+    char logs[2][256];
+    cluster_elect(c, 1);
+    cluster_agree(c, 1, 7);
+    cluster_cut(c, 1, true);
+    cluster_propose(c, 1, 8);
+    cluster_pass(c, 3 * ELECTION_MS);
+    cluster_step(c, 1, event);
+    ck_assert_int_ne(cluster_role(c, 1), RAFT_CANDIDATE); /* It has no vote in that membership. */
+    cluster_step(c, 2, event);
+    cluster_settle(c);
+    ck_assert_uint_eq(cluster_leader(c), 2);
+    ck_assert_uint_gt(cluster_term(c, 2), RAFT_ALONE_TERMS);
+    cluster_agree(c, 2, 9);
+    cluster_cut(c, 1, false);
+    cluster_pass(c, 3 * ELECTION_MS);
+    ck_assert_str_eq(cluster_log(c, 1, logs[0], sizeof(logs[0])),
+                     cluster_log(c, 2, logs[1], sizeof(logs[1])));
+    ck_assert_uint_eq(cluster_server(c, 1)->machine[2], 7);
+    cluster_free(c);
+}
+END_TEST
+
 START_TEST(test_leader_without_a_quorum_steps_down)
 {
     struct cluster *c = cluster_new(5);
@@ -704,6 +765,8 @@ static Suite *raft_suite(void)
                                       test_server_may_vote_sooner_than_it_campaigns,
                                       test_hasty_server_campaigns_after_loyalty_has_ended,
                                       test_restarted_server_keeps_its_promise,
+                                      test_one_of_two_stands_in_a_term_that_ends_the_leaders,
+                                      test_one_of_two_goes_alone_and_the_other_follows_later,
                                       test_leader_without_a_quorum_steps_down,
                                       test_fresh_since_is_the_send_time_that_a_quorum_answered,
                                       test_split_vote_is_resolved};

@@ -10,8 +10,8 @@ WHOLE_WORLD = \
 	tests/sim/whole_policy.c tests/sim/whole_programs.c \
 	tests/sim/whole_provider.c tests/sim/whole_step.c tests/sim/whole_step.h tests/sim/whole_sys.c \
 	tests/sim/kernel.c tests/sim/kernel.h tests/sim/whole_crowd.c tests/sim/whole_holder.c \
-	tests/sim/whole_cost.c tests/sim/whole_traps.c \
 	tests/sim/whole_ports.c tests/sim/whole_ports.h tests/sim/whole_promises.c \
+	tests/sim/whole_cost.c tests/sim/whole_pair.c tests/sim/whole_traps.c \
 	tests/sim/whole_verdict.c tests/sim/whole_world.c \
 	orchestrator/core/rules.c
 # What is the product's own. cluster.c and all that it needs is played instead.
@@ -33,6 +33,7 @@ WHOLE_PRODUCT = \
 	orchestrator/quorum/message_permissions.c orchestrator/quorum/clock_health.c orchestrator/quorum/policy_proposals.c orchestrator/quorum/peers.c \
 	orchestrator/quorum/peers_feeds.c orchestrator/quorum/peers_orders.c orchestrator/quorum/forwarded_policy.c \
 	orchestrator/quorum/leader_change.c orchestrator/quorum/connectivity_report.c \
+	orchestrator/quorum/gateway_rule.c orchestrator/quorum/pair.c orchestrator/quorum/pair_gateway.c \
 	orchestrator/quorum/leader_handover.c orchestrator/quorum/presence.c orchestrator/quorum/proposals.c \
 	orchestrator/quorum/passive.c orchestrator/quorum/quorum.c orchestrator/quorum/linearizable_reads.c orchestrator/quorum/retired.c \
 	orchestrator/quorum/connectivity.c orchestrator/quorum/login_tests.c orchestrator/quorum/roll_work.c \
@@ -60,14 +61,14 @@ whole_CPPFLAGS = $(WHOLE_CPPFLAGS)
 whole_CFLAGS = $(WHOLE_CFLAGS)
 whole_LDADD = libwhole.a $(WHOLE_LIBS)
 
-VIRTUAL_TESTS += tests/sim/whole-1.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
-EXTRA_DIST += tests/sim/whole.sh tests/sim/whole-1.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
+VIRTUAL_TESTS += tests/sim/whole-1.sh tests/sim/whole-2.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
+EXTRA_DIST += tests/sim/whole.sh tests/sim/whole-1.sh tests/sim/whole-2.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
 
-# SEEDS=n of each scenario, with one, three and five controllers. FIRST=s begins elsewhere, and
+# SEEDS=n of each scenario, with one, two, three and five controllers. FIRST=s begins elsewhere, and
 # SCENARIOS="rolls drills" runs only those; "crowd", whose seeds take longer, runs only then.
 .PHONY: check-whole
 check-whole: whole
-	@for s in $${SCENARIOS:-general rolls databases drills traps promises}; do for n in 1 3 5; do \
+	@for s in $${SCENARIOS:-general rolls databases drills traps promises}; do for n in 1 2 3 5; do \
 	  began=$$(date +%s); \
 	  ./whole --scenario $$s --servers $$n --seeds $${SEEDS:-20000} --first $${FIRST:-1} \
 	    --jobs $${JOBS:-$$(nproc)} || exit 1; \

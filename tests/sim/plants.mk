@@ -16,9 +16,11 @@ WHOLE_PLANTED = \
 	whole_planted_max_lag whole_planted_floor whole_planted_errant whole_planted_went_back \
 	whole_planted_standbys whole_planted_rejoining whole_planted_drained whole_planted_unplugged \
 	whole_planted_hosts whole_planted_commits \
+	whole_planted_pair_term whole_planted_pair_ahead whole_planted_pair_yield \
 	whole_planted_holder_late whole_planted_holder_epoch
 # What takes a coincidence is looked for where that is staged, so that no seed has to be lucky.
 IN_TRAPS = -DSIM_SCENARIO='"traps"' -DSIM_WITHIN=1000
+IN_PAIR = -DSIM_SCENARIO='"pair"' -DSIM_SERVERS=2 -DSIM_WITHIN=1000
 whole_plant = $(MKDIR_P) tests/sim && sh $(srcdir)/tests/explorer/plant.sh
 
 # A lease ends when its last line is dated, and nobody waits it out.
@@ -503,6 +505,36 @@ whole_planted_hosts_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_hosts.c: orchestrator/core/controllers.c tests/explorer/plant.sh
 	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ controllers.c \
 	  's/return c->node > 0 ?/return c->node < 0 ?/'
+
+# One of two controllers extends leases without a term of its own.
+whole_planted_pair_term_SOURCES = tests/raft/sim.c
+nodist_whole_planted_pair_term_SOURCES = tests/sim/whole_planted_pair_term.c
+whole_planted_pair_term_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_EXPECTS='"LEADER-FRESH WAIT-OUT ONE-HOLDER"' $(IN_PAIR)
+whole_planted_pair_term_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_pair_term_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_pair_term.c: orchestrator/quorum/peers_feeds.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ peers_feeds.c \
+	  's/lead->term != 0 && lead->term == status.own_term;/true;/' 's/lead->leading && lead->term == status.own_term/lead->leading/'
+
+# It extends what its committed state grants, although its log has the release.
+whole_planted_pair_ahead_SOURCES = tests/raft/sim.c
+nodist_whole_planted_pair_ahead_SOURCES = tests/sim/whole_planted_pair_ahead.c
+whole_planted_pair_ahead_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' $(IN_PAIR)
+whole_planted_pair_ahead_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_pair_ahead_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_pair_ahead.c: orchestrator/quorum/pair.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ pair.c \
+	  's/    if (!pair->is_ahead_broken)$$/    if (!pair->is_ahead_broken \&\& q->machine.core == NULL)/'
+
+# The standby comes back and leads before it can extend the leases.
+whole_planted_pair_yield_SOURCES = tests/raft/sim.c
+nodist_whole_planted_pair_yield_SOURCES = tests/sim/whole_planted_pair_yield.c
+whole_planted_pair_yield_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_EXPECTS='"NO-HARM"' $(IN_PAIR)
+whole_planted_pair_yield_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_pair_yield_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_pair_yield.c: orchestrator/quorum/pair.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ pair.c \
+	  's/engine_yield(q->engine, yields)/engine_yield(q->engine, false)/' 's/pair->is_reconnecting = linked > 0/pair->is_reconnecting = linked > 1/'
 
 # The failure analysis does not know that commits need standbys.
 whole_planted_commits_SOURCES = tests/raft/sim.c

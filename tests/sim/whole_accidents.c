@@ -42,7 +42,7 @@ void whole_accidents_choose(struct whole *whole)
     p->has_policies = kind == 3 || kind == 5;
     p->has_slow_agents = kind == 4;
     p->has_set_clocks = kind == 6;
-    p->has_lag = kind == 6 && whole->controllers_count > 1;
+    p->has_lag = kind == 6 && whole->controllers_count > 2; /* One opinion of two is too few. */
     p->has_copy = kind == 0 && p->scenario == WHOLE_GENERAL && whole->controllers_count > 1 &&
                   !p->has_providers;
     p->has_rival = kind == 7 && p->scenario == WHOLE_GENERAL;

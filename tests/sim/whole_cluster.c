@@ -261,6 +261,18 @@ size_t mesh_backlog(const struct mesh *mesh, uint32_t id, enum mesh_channel chan
     return 0;
 }
 
+/* ---- takeovers: none here */
+
+void takeover_work(struct quorum *q)
+{
+    (void)q;
+}
+
+void takeover_close(struct quorum *q)
+{
+    (void)q;
+}
+
 /* ---- observers: none here */
 
 struct observers *observers_new(struct quorum *quorum)

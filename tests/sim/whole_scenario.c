@@ -7,6 +7,7 @@
  * - drills: one fault or operation in a quiet cluster, judged by what clients see.
  * - traps: coincidences that are too rare among random faults.
  * - promises: drills and traps for the promises between nodes.
+ * - pair: the standby of two machines fails, and other traps of two controllers.
  * - crowd, crowd_failover: many addresses. */
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_ports.h"
@@ -71,6 +72,8 @@ void whole_scenario_choose(struct whole *whole)
         whole_trap_choose(whole);
     else if (scenario == WHOLE_PROMISES)
         whole_promises_choose(whole);
+    else if (scenario == WHOLE_PAIR)
+        whole_pair_choose(whole);
     else if (scenario == WHOLE_CROWD || scenario == WHOLE_CROWD_FAILOVER)
         whole_crowd_choose(whole);
     else

@@ -15,7 +15,9 @@ static struct core core;
 static Ephor__ClusterMember self = EPHOR__CLUSTER_MEMBER__INIT, other = EPHOR__CLUSTER_MEMBER__INIT,
                             *list[] = {&self, &other};
 static Ephor__Membership members = EPHOR__MEMBERSHIP__INIT;
-static bool has_vote;
+static bool has_vote, is_pair; /* in the change that was proposed last */
+static size_t member_count;
+static uint64_t members_index;
 
 /* ---------------------------------------------------------------- what is played */
 
@@ -50,7 +52,7 @@ uint64_t engine_commit_index(const struct engine *engine)
 void engine_status(const struct engine *engine, struct engine_status *status)
 {
     (void)engine;
-    *status = (struct engine_status){.external = NULL};
+    *status = (struct engine_status){.members_index = members_index};
 }
 
 void engine_request_start(struct quorum *quorum, uint32_t from,
@@ -73,8 +75,16 @@ void engine_change(struct engine *engine, const Ephor__Membership *m, engine_pro
                    void *data)
 {
     (void)engine, (void)cb;
-    has_vote = m->members[1]->kind == m->members[1]->wanted;
+    has_vote = m->n_members > 1 && m->members[1]->kind == m->members[1]->wanted;
+    is_pair = m->is_pair;
+    member_count = m->n_members;
     free(data);
+}
+
+void takeover_on_request(struct quorum *quorum, const Ephor__ClusterRequest *request)
+{
+    (void)quorum, (void)request;
+    ck_abort_msg("nobody asks for a takeover");
 }
 
 int engine_transfer(struct engine *engine, uint32_t to)
@@ -176,6 +186,43 @@ START_TEST(without_a_policy_there_are_none)
 }
 END_TEST
 
+START_TEST(after_a_takeover_the_vote_needs_its_entry)
+{
+    members.alone_wall_ms = 1;
+    members_index = 2;
+    ck_assert(!gets_vote(PRESENCE_THERE, RULES));
+    members_index = 1;
+    ck_assert(gets_vote(PRESENCE_THERE, RULES));
+}
+END_TEST
+
+START_TEST(the_mark_of_a_pair_has_changes_of_its_own)
+{
+    core.rules = RULES_PAIR;
+    ck_assert(gets_vote(PRESENCE_THERE, RULES_PAIR) && !is_pair);
+    other.kind = EPHOR__MEMBER_KIND__VOTER;
+    ck_assert(gets_vote(PRESENCE_THERE, RULES_PAIR) && is_pair);
+    Ephor__ClusterRequest removal = EPHOR__CLUSTER_REQUEST__INIT;
+    char name[] = "c2";
+    removal.verb = EPHOR__CLUSTER_VERB__CLUSTER_REMOVE;
+    removal.name = other.name = name;
+    members.is_pair = true;
+    q.change_is_pending = false;
+    cluster_on_request(&q, 0, &removal);
+    ck_assert(member_count == 2 && !is_pair);
+    members.is_pair = q.change_is_pending = false;
+    cluster_go_on(&q);
+    ck_assert_uint_eq(member_count, 1);
+}
+END_TEST
+
+START_TEST(older_rules_know_no_pair)
+{
+    other.kind = EPHOR__MEMBER_KIND__VOTER;
+    ck_assert(!gets_vote(PRESENCE_THERE, RULES));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("votes");
@@ -184,6 +231,9 @@ int main(void)
     tcase_add_test(t, who_cannot_follow_the_rules_gets_no_vote);
     tcase_add_test(t, a_witness_follows_none);
     tcase_add_test(t, without_a_policy_there_are_none);
+    tcase_add_test(t, after_a_takeover_the_vote_needs_its_entry);
+    tcase_add_test(t, the_mark_of_a_pair_has_changes_of_its_own);
+    tcase_add_test(t, older_rules_know_no_pair);
     suite_add_tcase(s, t);
     SRunner *r = srunner_create(s);
     srunner_run_all(r, CK_NORMAL);

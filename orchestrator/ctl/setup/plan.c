@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/format.h"
 #include "orchestrator/sys/cluster_files.h"
+#include "orchestrator/sys/neighbour_packet.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -211,19 +212,45 @@ bool plan_read_service(const struct ctl *ctl, struct plan *plan)
             keep(plan->interface, CONF_TYPE_INTERFACE, given->interface));
 }
 
+static bool set_gateway(struct plan *plan, const char *answer)
+{
+    struct ip_address address;
+    if (strcmp(answer, "none") == 0)
+        return true;
+    if (neighbour_parse_address(answer, &address))
+        return text_copy(plan->gateway, sizeof(plan->gateway), answer);
+    out_error("'%s' is not an IP address: name the gateway of both machines, or none", answer);
+    return false;
+}
+
+static bool read_tie_breaker(const struct ctl *ctl, bool may_ask, struct plan *plan)
+{
+    const char *given = ctl->setup.tie_breaker;
+    if (plan->controller_count != 2 && given != NULL)
+        out_error("--tie-breaker needs exactly two controllers");
+    if (plan->controller_count != 2)
+        return given == NULL;
+    puts("Two machines: if the standby fails, clients notice nothing. If the active one fails,\n"
+         "run 'ephorctl cluster takeover' on the other one, or let the gateway decide that\n"
+         "(--tie-breaker). It is safe if machines that both reach it also reach each other.");
+    return read_one(plan, given, may_ask ? "Address of the gateway, or none" : NULL, "none",
+                    set_gateway);
+}
+
 bool plan_read_controllers(const struct ctl *ctl, bool may_ask, struct plan *plan)
 {
     enum asked asked = may_ask && ctl->setup.controllers.count == 0 ? ASKED_TAKEN : ASKED_EMPTY;
     if (!read_options(plan, &ctl->setup.controllers, add_controller))
         return false;
-    if (asked == ASKED_TAKEN)
+    bool asks = asked == ASKED_TAKEN;
+    if (asks && plan->node_count == 2)
+        puts("If these two machines are all that you have, make each of them a controller.");
+    if (asks)
         puts("With three controllers one may fail. Enter them as NAME=ADDRESS, this machine "
              "first,\nor an empty line to run alone; you can add them later.");
     while (asked == ASKED_TAKEN)
         asked = ask(plan, "  Controller", NULL, add_controller);
-    if (plan->controller_count == 2)
-        puts("Note: two controllers both have to run. Add a third one, so that one may fail.");
-    return asked != ASKED_ENDED;
+    return asked != ASKED_ENDED && read_tie_breaker(ctl, asks, plan);
 }
 
 /* ---------------------------------------------------------------- the interface */

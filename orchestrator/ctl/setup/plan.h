@@ -18,6 +18,7 @@ struct plan {
         char name[ANSWER_SIZE], address[ANSWER_SIZE];
     } controllers[PLAN_CONTROLLERS_MAX]; /* this one first; none: it runs alone */
     int controller_count;
+    char gateway[ANSWER_SIZE]; /* the tie-breaker of two controllers; "": none */
 };
 
 /* False: the error was printed. Without a terminal, or with --node, nothing is asked. */

@@ -294,6 +294,8 @@ static int start(const struct ctl *given, const struct plan *plan, const struct 
         code = start_daemon(&ctl, conf, !has_joined, needs_restart(&ctl, plan));
     if (code == CTL_OK)
         code = add_controllers(&ctl, plan);
+    if (code == CTL_OK && plan->gateway[0] != '\0')
+        code = run_verb(&ctl, "tie-breaker", plan->gateway, NULL);
     if (code == CTL_OK)
         code = start_await_services(&ctl);
     if (code == CTL_OK)

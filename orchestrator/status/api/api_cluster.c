@@ -156,6 +156,19 @@ static void write_log(struct jsonw *w, const Ephor__FeedState *state)
     jsonw_object_end(w);
 }
 
+static void write_pair(struct jsonw *w, const Ephor__FeedState *state)
+{
+    const Ephor__Membership *m = state->members;
+    if (m == NULL || (!m->is_pair && m->alone_wall_ms == 0))
+        return;
+    jsonw_object(w, "pair");
+    jsonw_bool(w, "taken_over", m->alone_wall_ms != 0);
+    jsonw_bool(w, "keeping", state->keeping);
+    jsonw_text(w, "gateway", m->gateway);
+    jsonw_text(w, "gateway_problem", state->gateway_problem);
+    jsonw_object_end(w);
+}
+
 void api_write_logins(struct jsonw *w, const struct view *view, int32_t node)
 {
     jsonw_array(w, "logins");
@@ -190,6 +203,7 @@ void api_cluster(const struct view *view, struct buf *out)
         jsonw_bool(&w, "file_is_outdated", state->file_is_outdated);
         jsonw_bool(&w, "removed", quorum_loss_is_removed(feed));
         write_log(&w, state);
+        write_pair(&w, state);
         jsonw_object(&w, "refused_links");
         for (size_t i = 0; i < state->n_refused; i++)
             jsonw_int(&w, state->refused[i]->reason, (int64_t)state->refused[i]->count);

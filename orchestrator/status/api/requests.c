@@ -160,7 +160,8 @@ bool requests_report(struct requests *q, const struct http_request *http, Ephor_
 /* ---------------------------------------------------------------- starting */
 
 /* Why no request can be taken now; NULL if one can. */
-static const char *obstacle(const struct requests *q, bool needs_core, char text[ERR_TEXT_SIZE])
+static const char *obstacle(const struct requests *q, bool needs_core, bool needs_leader,
+                            char text[ERR_TEXT_SIZE])
 {
     if (q->link == NULL)
         return "the quorum process is not running; it is being started, try again in a moment";
@@ -168,7 +169,8 @@ static const char *obstacle(const struct requests *q, bool needs_core, char text
         return "too many requests are waiting for an answer; try again in a moment";
     if (needs_core && !view_is_ready(q->feed, text))
         return text;
-    if (!q->feed->is_leading && (q->feed->state == NULL || q->feed->state->leader == 0))
+    if (needs_leader && !q->feed->is_leading &&
+        (q->feed->state == NULL || q->feed->state->leader == 0))
         return "there is no leader at the moment; try again in a moment";
     if (!q->feed->is_storage_ok) {
         text_format(text, ERR_TEXT_SIZE, "the log cannot be written: %.900s",
@@ -191,7 +193,7 @@ static struct waiting *start(struct requests *q, struct http_request *http, enum
                              bool is_cluster)
 {
     char text[ERR_TEXT_SIZE];
-    const char *why = obstacle(q, !is_cluster, text);
+    const char *why = obstacle(q, !is_cluster, handler != HANDLER_CLUSTER_TAKEOVER, text);
     if (why != NULL) {
         context_refuse(q->routes, http, handler, 503, "unavailable", why);
         return NULL;

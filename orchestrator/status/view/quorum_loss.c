@@ -75,6 +75,7 @@ void quorum_loss_read(const struct feed *feed, struct quorum_loss *loss)
     if (!feed->is_fed || feed->leaderless_ms == 0 || state->looks != NULL ||
         quorum_loss_is_removed(feed))
         return;
+    loss->is_kept = state->keeping;
     loss->for_ms = now_mono_ms() - feed->leaderless_ms;
     loss->is_lost = loss->for_ms >= ELECTION_MS;
 }
@@ -136,6 +137,10 @@ void quorum_loss_diagnose(const struct feed *feed, const struct quorum_loss *los
                               _("certificates have expired: on %s, run 'ephorctl cluster renew', "
                                 "then 'systemctl reload ephor'"),
                               missing);
+        else if (feed->state->members->is_pair)
+            text_copy(diagnosis->next, sizeof(diagnosis->next),
+                      _("start ephord on the other controller, or fix the network to it; if its "
+                        "machine is off, run 'ephorctl cluster takeover' here"));
         else
             text_copy(
                 diagnosis->next, sizeof(diagnosis->next),
@@ -161,7 +166,7 @@ int64_t quorum_loss_lease_end_ms(const struct vip *vip)
 
 bool quorum_loss_ends(const struct quorum_loss *loss, const struct vip *vip)
 {
-    return loss->is_lost && vip->holder != NONE && vip_lease_ms(vip) > 0 &&
+    return loss->is_lost && !loss->is_kept && vip->holder != NONE && vip_lease_ms(vip) > 0 &&
            loss->for_ms >= quorum_loss_lease_end_ms(vip);
 }
 

@@ -1,0 +1,229 @@
+"""Two machines, each a controller and a node, with the default lease."""
+import os
+import subprocess
+from typing import Any
+
+from lab import VIP, Tool, claim, no_lapse, stays, wait_for
+from scenario import scenario
+
+GATEWAY = "10.77.0.1"  # the network of c1, which the controller has left for that of n1
+FILTER = "table inet apart { chain in { type filter hook input priority -10; ip saddr 10.77.0.1%d drop; }; }"
+LONGER_THAN_A_LEASE_S = 2.5
+
+
+def pair_of(controller: Any) -> Any:
+    return controller.cluster().get("pair", {})
+
+
+def await_pair(lab: Any) -> None:
+    """Both vote, and have applied everything."""
+    wait_for("they are a pair", lambda: all(
+        pair_of(c).get("taken_over") is False and c.cluster().get("leader") for c in lab.cluster.all), 40)
+    lab.cluster.agree()
+
+
+def form(lab: Any, gateway: str = "") -> Any:
+    cluster = lab.cluster
+    for n, controller in enumerate(cluster.all, 1):
+        controller.move_to_node(n)
+    cluster.form()
+    if gateway:
+        cluster["c2"].ctl("cluster", "tie-breaker", gateway)
+    cluster.service_is("n1")
+    await_pair(lab)
+    return cluster
+
+
+def lead(lab: Any, name: str) -> None:
+    cluster = lab.cluster
+    wait_for(f"{name} reaches both nodes", lambda: all(
+        any(login["controller"] == name and not login["error"] for login in node["logins"])
+        for node in cluster[name].json("status")["nodes"]))
+    wait_for(f"{name} leads", lambda: cluster[name].leads() or cluster.leader().ctl(
+        "cluster", "transfer", name, check=False) is None, 30, 0.5)
+    await_pair(lab)
+
+
+def switch_off(lab: Any, n: int) -> None:
+    lab.lab("cut", n)  # A dead machine closes no connection.
+    lab.cluster[f"c{n}"].kill()
+    lab.lab("power", n, "off")
+
+
+def switch_on(lab: Any, n: int) -> None:
+    lab.lab("heal", n)
+    lab.lab("power", n, "on")
+    lab.cluster[f"c{n}"].start()
+
+
+def set_filter(lab: Any, is_on: bool) -> None:
+    for n in (1, 2):
+        subprocess.run(["ip", "netns", "exec", lab.ns(f"n{n}"), "nft", "-f", "-"], check=True, text=True,
+                       input=FILTER % (3 - n) if is_on else "delete table inet apart")
+
+
+def start_client(lab: Any) -> None:
+    """It connects every 2 ms."""
+    lab.tools["connect"] = Tool(["ip", "netns", "exec", lab.ns("cli"), os.path.join(lab.build, "tests/tools/vippoll"),
+                                 VIP, "80"])
+
+
+def longest_wait_s(lab: Any) -> float:
+    return float(lab.tools.pop("connect").end()[1]["longest_outage_ms"]) / 1000
+
+
+def served_by_n1(lab: Any, what: str) -> None:
+    stays(f"n1 has the address {what}", lambda: lab.has_address(1), LONGER_THAN_A_LEASE_S, no_lapse)
+
+
+def never_lapsed(lab: Any, since: int) -> None:
+    lines = [line["text"] for line in lab.cluster.leader().journal()[since:] if line["event"] == "vip"]
+    no_lapse(not any("expired" in text or "released" in text for text in lines), f"the journal: {lines}")
+    no_lapse(longest_wait_s(lab) < 0.25, "the client had to wait")
+
+
+def survive_the_standby(lab: Any) -> None:
+    cluster = form(lab)
+    lead(lab, "c2")
+    since = len(cluster.leader().journal())
+    start_client(lab)
+    switch_off(lab, 2)
+    served_by_n1(lab, "after the leader has lost power")
+    said = cluster["c1"].ctl("cluster", "status").stdout
+    claim("This controller keeps the addresses" in said, said)
+    switch_on(lab, 2)
+    await_pair(lab)
+    for leader in ("c1", "c2"):
+        lead(lab, leader)
+        lab.lab("cut", 2)
+        served_by_n1(lab, f"after the standby was unplugged while {leader} led")
+        lab.lab("heal", 2)
+        await_pair(lab)
+    served_by_n1(lab, "after all that")
+    never_lapsed(lab, since)
+
+
+@scenario(controllers=2, settle=False, patient=False, shell=(1, 2), seconds=25)
+def the_standby_of_a_pair_with_shell_nodes_may_fail(lab: Any) -> None:
+    survive_the_standby(lab)
+
+
+@scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=25)
+def the_standby_of_a_pair_may_fail(lab: Any) -> None:
+    survive_the_standby(lab)
+
+
+@scenario(tier="slow", controllers=2, settle=False, shell=(1, 2), seconds=20,
+          edits=[('interface = "eth0";', 'interface = "eth0"; lease = "3s";')], patient=False)
+def the_last_controller_of_a_pair_may_restart(lab: Any) -> None:
+    cluster = form(lab)
+    start_client(lab)
+    cluster["c2"].stop()
+    cluster["c1"].in_log("there is no leader: extending leases")
+    cluster["c1"].kill()
+    cluster["c1"].start()
+    stays("n1 has the address", lambda: lab.has_address(1), 5, no_lapse)
+    cluster["c2"].start()
+    await_pair(lab)
+    no_lapse(longest_wait_s(lab) < 0.25, "the client had to wait")
+
+
+@scenario(tier="sanitized", controllers=2, settle=False, seconds=25)
+def a_person_lets_the_survivor_take_over(lab: Any) -> None:
+    cluster = form(lab)
+    refused = cluster["c2"].ctl("cluster", "takeover", "--yes", check=False)
+    claim(refused.returncode != 0 and "has a leader" in refused.stderr, f"{refused}")
+    switch_off(lab, 1)
+    wait_for("c2 has no leader", lambda: not cluster["c2"].cluster()["leader"])
+    cluster["c2"].ctl("cluster", "takeover", "--yes")
+    lab.client_reaches("n2", 30)
+    switch_on(lab, 1)
+    await_pair(lab)
+    for controller in cluster.all:
+        claim(any("c2 has taken over" in line["text"] for line in controller.journal()),
+              f"the journal of {controller.name} does not tell the takeover")
+    cluster.service_is("n2")
+
+
+@scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=30)
+def the_later_of_two_takeovers_wins(lab: Any) -> None:
+    """A person is wrong about the other machine, twice. The founder loses, which has the other one in no file."""
+    cluster = form(lab)
+    lab.watched()  # The address is going to be on both nodes.
+    set_filter(lab, True)
+    for controller in cluster.all:
+        wait_for(f"{controller.name} has no leader", lambda c=controller: not c.cluster()["leader"])
+        controller.ctl("cluster", "takeover", "--yes")
+    cluster["c1"].ctl("pause", "--reason", "only c1 knows this")
+    wait_for("both have the address", lambda: lab.has_address(1) and lab.has_address(2), 30)
+    set_filter(lab, False)
+    cluster["c1"].in_log("both controllers went on alone, and the other one wins")
+    wait_for("n1 releases it", lambda: not lab.has_address(1), 5)
+    await_pair(lab)
+    cluster.service_is("n2")
+    cluster["c1"].ctl("switchover", "web", "--to", "n1", "--yes")
+    cluster.service_is("n1")
+    wait_for("the journal of the loser has both histories", lambda: all(
+        any(text in line["text"] for line in cluster["c1"].journal())
+        for text in ("only c1 knows this", "(abandoned)", "released it")))
+
+
+@scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=40)
+def the_gateway_breaks_the_tie(lab: Any) -> None:
+    cluster = form(lab, GATEWAY)
+    said = cluster["c2"].ctl("simulate", "--down", "n1").stdout
+    claim("no quorum is left" not in said, said)
+    since = len(cluster.leader().journal())
+    start_client(lab)
+    set_filter(lab, True)
+    stays("only n1 has the address behind a packet filter", lambda: lab.has_address(1) and not lab.has_address(2), 4,
+          no_lapse)
+    set_filter(lab, False)
+    await_pair(lab)
+    switch_off(lab, 2)
+    cluster["c1"].in_log("c1 goes on alone")
+    served_by_n1(lab, "after the standby has lost power")
+    switch_on(lab, 2)
+    await_pair(lab)
+    never_lapsed(lab, since)
+    for n, leader in ((1, "c1"), (2, "c1")):
+        wait_for("all is well", lambda: cluster.leader().json("status")["services"][0]["state"] == "ok", 40)
+        lead(lab, leader)
+        start_client(lab)
+        lab.client_reaches(f"n{n}")
+        lab.lab("cut", n)
+        lab.client_reaches(f"n{3 - n}")
+        outage_s = longest_wait_s(lab)
+        print(f"n{n} lost its cable while {leader} led: clients waited for {outage_s} s")
+        no_lapse(outage_s < 3, f"the takeover took {outage_s} s")
+        lab.lab("heal", n)
+        await_pair(lab)
+        cluster.service_is(f"n{3 - n}")
+
+
+@scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=25)
+def a_link_that_deceives_the_tie_breaker_heals(lab: Any) -> None:
+    """Both machines reach the gateway but not each other, as behind isolated ports of a switch."""
+    def isolate(state: str) -> None:
+        for n in (1, 2):
+            subprocess.run(["bridge", "-n", lab.ns("sw"), "link", "set", "dev", f"n{n}", "isolated", state], check=True)
+    cluster = form(lab, GATEWAY)
+    lab.watched()  # The address is going to be on both nodes.
+    isolate("on")
+    wait_for("both have the address", lambda: lab.has_address(1) and lab.has_address(2), 30)
+    isolate("off")
+    wait_for("only one has it", lambda: lab.has_address(1) != lab.has_address(2))
+    await_pair(lab)
+    lab.client_reaches(wait_for("the service is steady", cluster.held_by, 30))
+
+
+@scenario(tier="slow", controllers=2, settle=False, seconds=20)
+def a_removed_controller_keeps_no_address(lab: Any) -> None:
+    """It never gets the entry that removes it, and must not believe that it still blocks the quorum."""
+    cluster = form(lab, "10.77.0.99")
+    wait_for("a wrong gateway is reported", lambda: "tie-breaker" in cluster["c1"].ctl("status", check=False).stdout)
+    cluster["c1"].ctl("cluster", "tie-breaker", "none")
+    lead(lab, "c1")
+    cluster["c1"].ctl("cluster", "remove", "c2", "--yes")
+    wait_for("c2 knows that it was removed", lambda: cluster["c2"].cluster().get("removed"))
+    stays("c2 is in no pair", lambda: not pair_of(cluster["c2"]), 1)
