@@ -175,6 +175,14 @@ bool promises_may_keep(const struct actor_node *node)
            node->promises.keeping != EPHOR__KEEPING__KEEPING_NO && holds_partnered(node);
 }
 
+/* A partner that this leader has never reached is taken to know the grants of earlier leaders. */
+static bool may_know(const struct actor_node *partner, const struct pending_order *hold)
+{
+    bool is_inherited = !hold->acquire && !hold->is_reported;
+    return partner->promises.line_version >= hold->first_version ||
+           (is_inherited && partner->told == REACH_TOLD_DOWN);
+}
+
 /* It has stopped if a partner has heard nothing of it for a lease. UNTOLD: nothing is known yet. */
 static Ephor__Keeping judge_address(const struct actor_node *node, const struct pending_order *hold)
 {
@@ -190,7 +198,9 @@ static Ephor__Keeping judge_address(const struct actor_node *node, const struct 
                                  hold->kept_ms > 0 ? hold->kept_ms : node->down_since_ms);
         if (is_led && partner->received_ms - since_ms >= hold->lease_ms)
             return EPHOR__KEEPING__KEEPING_NO;
-        is_unseen &= !is_led && partner->promises.line_version >= hold->first_version;
+        if (partner->told == REACH_TOLD_DOWN && !may_know(partner, hold))
+            return EPHOR__KEEPING__KEEPING_NO;
+        is_unseen &= !is_led && may_know(partner, hold);
     }
     return is_unseen ? EPHOR__KEEPING__KEEPING_UNSEEN : EPHOR__KEEPING__KEEPING_UNTOLD;
 }

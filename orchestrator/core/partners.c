@@ -185,7 +185,8 @@ bool partners_bridge_election(const struct core *core, const struct vip *vip)
 static void set_keeping(struct core *core, int32_t i, uint8_t keeping, struct effects *effects)
 {
     struct node *node = core_node(core, i);
-    if (node->keeping == keeping)
+    /* A later leader that sees nothing does not overrule one that saw the addresses expire. */
+    if (node->keeping == keeping || (node->keeping == KEEPING_NO && keeping == KEEPING_UNSEEN))
         return;
     if (keeping == KEEPING_YES)
         journal_add(effects, SEVERITY_INFO, EVENT_REACH, node->name,

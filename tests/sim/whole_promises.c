@@ -8,6 +8,7 @@ enum {
     STEP_MS = 10,
     FINE_STEP_US = 50, /* A line needs longer than this from a commit to its node. */
     TESTED_MS = 1500,  /* until the ports are tested, and leases follow from that */
+    NOTICED_MS = 2500, /* until a leader has given up all sessions */
     MOVE_MAX_MS = 15000,
     LEASE_MS = 1000,
     LONG_LEASE_MS = 6000,
@@ -75,7 +76,7 @@ static int64_t expect_move(const struct whole_node *from)
 
 /* ---- drills */
 
-static void expect_no_harm(const struct whole_node *holder, int64_t for_ms)
+static void watch(const struct whole_node *holder, int64_t for_ms, bool may_be_critical)
 {
     struct whole *whole = holder->whole;
     int64_t began_us = whole->world->now_us;
@@ -87,9 +88,14 @@ static void expect_no_harm(const struct whole_node *holder, int64_t for_ms)
                 sim_broken(whole->world, "NO-HARM", "%s has lost v%d", holder->name, v + 1);
         if (core != NULL && core_service(core, 0)->phase != PHASE_STEADY)
             sim_broken(whole->world, "NO-HARM", "s1 is moved although it works");
-        if (core != NULL && core_service(core, 0)->state == STATE_CRITICAL)
+        if (core != NULL && core_service(core, 0)->state == STATE_CRITICAL && !may_be_critical)
             sim_broken(whole->world, "TRUTHFUL", "s1 is critical although it works");
     }
+}
+
+static void expect_no_harm(const struct whole_node *holder, int64_t for_ms)
+{
+    watch(holder, for_ms, false);
 }
 
 /* The second address may have a shorter lease, which a late line outlives first. */
@@ -132,9 +138,13 @@ static void lose_ssh(struct whole_node *holder, bool is_everywhere)
     struct whole *whole = holder->whole;
     for (int32_t n = 0; n < whole->profile.nodes; n++)
         whole->nodes[n].is_ssh_cut = is_everywhere || n == holder->index;
-    expect_no_harm(holder, between(whole, 100, 15000));
-    if (chance(whole, 50))
+    /* A leader that is elected before the loss is known has yet to find that nobody answers. */
+    bool is_early = is_everywhere && chance(whole, 40);
+    expect_no_harm(holder, is_early ? between(whole, 0, NOTICED_MS)
+                                    : between(whole, is_everywhere ? NOTICED_MS : 0, 15000));
+    if (is_early || chance(whole, 50))
         hand_over(whole);
+    watch(holder, NOTICED_MS, is_early);
     expect_no_harm(holder, between(whole, 100, 15000));
     for (int64_t first = between(whole, 0, 2), i = 0; i < whole->profile.nodes; i++) {
         whole->nodes[(first + i) % whole->profile.nodes].is_ssh_cut = false;

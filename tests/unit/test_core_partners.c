@@ -172,6 +172,17 @@ START_TEST(test_a_new_leader_probes_before_it_puts_an_address_back)
 }
 END_TEST
 
+START_TEST(test_a_leader_that_sees_nothing_brings_no_expired_address_back)
+{
+    start();
+    lose("n2", KEEPING_UNTOLD);
+    lose("n1", KEEPING_NO);
+    lose("n1", KEEPING_UNSEEN);
+    bench_wait(&b, 60000);
+    ck_assert(vip_is_missing(b.core, vip()));
+}
+END_TEST
+
 static void outlast_elections(struct core *core)
 {
     core_vip(core, 0)->guarded_lease_ms = 6000;
@@ -237,6 +248,7 @@ int main(void)
     tcase_add_test(t, test_another_machine_under_the_name_of_a_partner_ends_no_promises);
     tcase_add_loop_test(t, test_an_unreachable_holder_is_left_alone_while_it_keeps_the_address, 0,
                         2);
+    tcase_add_test(t, test_a_leader_that_sees_nothing_brings_no_expired_address_back);
     tcase_add_test(t, test_unseen_promises_count_while_checks_show_the_partner_at_work);
     tcase_add_loop_test(t, test_a_lease_is_shorter_than_an_election_only_while_promises_work, 0, 3);
     tcase_add_loop_test(t, test_a_new_leader_probes_before_it_puts_an_address_back, 0, 2);
