@@ -181,7 +181,8 @@ class Judge:
         return "" if "db" in down else self.unsettled_database()
 
     def should_be_fit(self, name):
-        return not any(fault.machine and fault.machine.name == name for fault in self.faults.values())
+        return not any(fault.blocks_moves or (fault.machine and fault.machine.name == name)
+                       for fault in self.faults.values())
 
     def unsettled_database(self):
         present = self.present()
@@ -275,6 +276,12 @@ class Judge:
         self.eventually("TRUTHFUL/not-notified", not_paged, NOTIFY_S)
         if name in (machine.name for machine in self.away) and all(row["object"] != name for row in critical_rows()):
             self.violate("TRUTHFUL/dead-machine-is-a-warning", f"only the checks of {name} are critical")
+
+    def expect_mail(self, words, since):
+        def not_mailed():
+            is_mailed = any(words in message.text for message in self.site.outside.received("mail", since))
+            return not is_mailed and f"no mail says '{words}'"
+        self.eventually("TRUTHFUL/not-notified", not_mailed, NOTIFY_S)
 
     def expect_forecast(self, forecast, machine):
         """Which replica has the newest data cannot be known beforehand, and shop has no single active member."""

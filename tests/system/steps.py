@@ -23,6 +23,7 @@ class Fault:
     machine: Machine = None  # which cannot run services
     stops: tuple = ()  # services that no machine can run
     is_problem: bool = True
+    blocks_moves: bool = False  # No machine can take over.
 
 
 def step(weight, needs_all_machines=False):
@@ -367,9 +368,12 @@ def no_ssh(op):
             machine.run("nft", "add table inet site; add chain inet site input { type filter hook input priority 0; };"
                                "add rule inet site input tcp dport 22 reject with tcp reset")
         begin = time.monotonic()
-        named = op.site.machines[0].name if has_promises else "web"
-        op.afterwards(lambda: op.judge.expect_problem(named, begin))
-        yield Fault(stops=() if has_promises else ("shop", "web", "db"))
+        if has_promises:
+            op.afterwards(lambda: op.judge.expect_mail("unreachable over SSH", begin))
+            yield Fault(blocks_moves=True)
+        else:
+            op.afterwards(lambda: op.judge.expect_problem("web", begin))
+            yield Fault(stops=("shop", "web", "db"))
         for machine in op.site.machines:
             machine.run("nft", "delete table inet site")
 
