@@ -1,5 +1,6 @@
 #include "orchestrator/core/partners.h"
 
+#include "orchestrator/core/budget.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/stale.h"
 
@@ -134,19 +135,25 @@ static bool are_reachable(const struct core *core, const struct vip *vip)
     return true;
 }
 
-/* Have the checks of all partners shown them at work, ever since the holder was lost? */
+/* Checks that have become unknown, such as those over SSH, say nothing against it. */
+static bool has_failed_since(const struct core *core, const struct member *m, int64_t since_ms)
+{
+    const struct budget *falls = &core_member_more(core, m)->falls;
+    const struct node *node = core_node(core, m->node);
+    if (!is_checked_by_service(core, m))
+        return node->checks == NONE || node->state == STATE_CRITICAL;
+    return m->state == STATE_CRITICAL || m->was_down ||
+           budget_used(falls, core->at_ms, core->at_ms - since_ms + 1) > 0;
+}
+
+/* May all partners have been at work ever since the holder was lost? */
 static bool are_alive(const struct core *core, const struct vip *vip)
 {
     int64_t lost_ms = core_node(core, vip->holder)->reach_since_ms;
     const struct service *s = core_service(core, vip->service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(core, i);
-        const struct node *node = core_node(core, m->node);
-        bool is_alive =
-            is_checked_by_service(core, m)
-                ? m->state <= STATE_WARNING && m->since_ms <= lost_ms
-                : node->checks != NONE && node->state <= STATE_WARNING && node->since_ms <= lost_ms;
-        if (is_partner(vip, m->node) && (!is_alive || is_dead(core, m)))
+        if (is_partner(vip, m->node) && (is_dead(core, m) || has_failed_since(core, m, lost_ms)))
             return false;
     }
     return true;

@@ -137,7 +137,7 @@ class Judge:
                     self.violate_once((id(outage), "state"), "TRUTHFUL/outage-is-not-critical",
                                       f"{text} while its clients failed: {outage.error}")
                 if service["state"] == "critical" and all(c.was_served(begin, end) for c in clients):
-                    self.violate_once((name, service["since"]["unix_ms"]), "TRUTHFUL/working-service-is-critical",
+                    self.violate_once((name, service["since"]), "TRUTHFUL/working-service-is-critical",
                                       f"{text} while its clients were served")
 
     def check_crashes(self):

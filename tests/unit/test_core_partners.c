@@ -152,6 +152,7 @@ START_TEST(test_unseen_promises_count_while_checks_show_the_partner_at_work)
     lose("n2", KEEPING_UNTOLD);
     lose("n1", KEEPING_UNSEEN);
     bench_wait(&b, 60000);
+    bench_say(&b, 1, 1, STATE_WARNING);
     ck_assert(!vip_is_missing(b.core, vip()));
     bench_say(&b, 1, 1, STATE_CRITICAL);
     ck_assert_int_eq(core_service(b.core, 0)->state, STATE_CRITICAL);
