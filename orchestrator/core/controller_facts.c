@@ -126,6 +126,14 @@ void controllers_apply_presence(struct core *core, const struct fact *f, struct 
     follow_rules(core, effects);
 }
 
+/* A node may still hold the address of a service of which it is no longer a member. */
+static void stale_held(struct core *core, int32_t node)
+{
+    for (int32_t i = 0; i < core_vip_count(core) && core->rules >= RULES_TRUTHFUL; i++)
+        if (core_vip(core, i)->holder == node)
+            stale_service(core, core_vip(core, i)->service);
+}
+
 static void reach_set(struct core *core, int32_t i, enum reach reach, const char *text,
                       struct effects *effects)
 {
@@ -138,6 +146,7 @@ static void reach_set(struct core *core, int32_t i, enum reach reach, const char
         node->keeping = KEEPING_UNTOLD;
         core->is_many_stale = true;
         stale_node(core, i);
+        stale_held(core, i);
     }
     node->reach = (uint8_t)reach;
     if (core->rules >= RULES_SAFE) {
