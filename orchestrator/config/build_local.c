@@ -234,6 +234,7 @@ void conf_build_local(struct conf_issues *issues, struct conf *conf)
     local->log_level = (unsigned)conf_setting_choice(&scope, "log_level");
     local->checkers = conf_setting_u32(&scope, "checkers");
     local->checks_running_max = conf_setting_u32(&scope, "checks_running_max");
+    local->stop_lease_ms = conf_setting_u32(&scope, "stop_lease");
     build_http(conf, issues);
     build_metrics(conf, issues);
     build_history(conf);

@@ -100,7 +100,8 @@ struct conf_local {
     char canaries[CONF_CANARIES_MAX][256];
     uint32_t canary_count;
     struct conf_history history;
-    uint32_t checkers;           /* processes; 0: see conf_checkers */
+    uint32_t checkers; /* processes; 0: see conf_checkers */
+    uint32_t stop_lease_ms;
     uint32_t checks_running_max; /* plugins in each of them; 0: see conf_programs_max */
     struct conf_ssh *ssh;
     uint32_t ssh_count;

@@ -128,6 +128,9 @@ const struct conf_row conf_rows[] = {
                 "checks that can trigger a failover first. 0: as many as fit into memory at 32 "
                 "MB each, from 32 to 512."),
 
+    DURATION("local.stop_lease", 0, HOUR, .fallback = "\"5m\"",
+             .help = "How long addresses stay on their nodes if the orderly stop of this "
+                     "controller leaves no leader. \"0s\": only for their usual leases."),
     TEXT("local.modules_dir", PATH, 255, .flags = CONF_NO_EMPTY,
          .fallback = "\"" EPHOR_LIBDIR "/checks\"",
          .help = "Directory of shared objects that add types of checks; see ephor-plugins(7)."),

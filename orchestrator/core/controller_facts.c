@@ -90,6 +90,22 @@ void controllers_apply(struct core *core, const struct fact *f, struct effects *
     follow_rules(core, effects);
 }
 
+static void apply_stop(const struct core *core, struct controller_state *c, const char *name,
+                       const struct fact *f, struct effects *effects)
+{
+    char limit[32];
+    if (core->rules < RULES_STOP_LEASE)
+        return;
+    c->is_stopping = f->presence.is_there && f->presence.is_stopping;
+    uint32_t lease_ms = c->is_stopping ? f->presence.stop_lease_ms : 0;
+    lease_ms = lease_ms < LEASE_MAX_MS ? lease_ms : LEASE_MAX_MS;
+    if (lease_ms > c->stop_lease_ms)
+        journal_add(effects, SEVERITY_WARNING, EVENT_CONTROLLER, name,
+                    "stops, which leaves no leader: addresses get leases of %s",
+                    text_from_duration(limit, sizeof(limit), lease_ms));
+    c->stop_lease_ms = lease_ms;
+}
+
 void controllers_apply_presence(struct core *core, const struct fact *f, struct effects *effects)
 {
     char text[NAME_SIZE];
@@ -99,6 +115,7 @@ void controllers_apply_presence(struct core *core, const struct fact *f, struct 
     const char *name = controllers_name(core, f->presence.controller, text);
     core->is_stale = true;
     effects->board_changed |= (c->presence == PRESENCE_ABSENT) == f->presence.is_there;
+    apply_stop(core, c, name, f, effects);
     if (!f->presence.is_there) {
         c->presence = PRESENCE_ABSENT;
         forget_reports(core, f->presence.controller);

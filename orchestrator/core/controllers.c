@@ -55,6 +55,15 @@ uint32_t core_longest_fresh_ms(const struct core *core)
     return longest_ms;
 }
 
+uint32_t controllers_stop_lease_ms(const struct core *core)
+{
+    uint32_t longest_ms = 0;
+    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++)
+        if (core->controllers[i].stop_lease_ms > longest_ms)
+            longest_ms = core->controllers[i].stop_lease_ms;
+    return longest_ms;
+}
+
 static bool is_able(const struct core *core, uint32_t seat)
 {
     const struct controller_state *c = &core->controllers[seat - 1];

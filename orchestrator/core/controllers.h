@@ -42,4 +42,8 @@ uint32_t controllers_successor(const struct core *core);
 /* The name of a seat, for the journal: into text if it is not known. */
 const char *controllers_name(const struct core *core, uint32_t seat, char text[NAME_SIZE]);
 
+/* A controller whose orderly stop leaves no leader asks for long leases. They are granted until it
+ * is back, or until a leader finds it absent. Returns 0 if none has asked. */
+uint32_t controllers_stop_lease_ms(const struct core *core);
+
 #endif

@@ -259,12 +259,14 @@ struct controller_state {
     bool is_missed;   /* the journal tells that it is absent */
     uint64_t run;     /* of its quorum process */
     uint64_t
-        forgotten_index; /* what it had said before this entry is forgotten: it says it again */
-    uint32_t rules;      /* the newest that it knows; 0: it has not said */
-    uint32_t fresh_ms;   /* it may lead for so long unconfirmed; 0: it has not said */
-    uint64_t file;       /* digest of the policy in its file; 0: none, or it has not said */
-    bool is_blind;       /* it said that it cannot see; its opinions do not count */
-    bool is_lagging;     /* it lagged: it does not act, and its opinions do not count */
+        forgotten_index;    /* what it had said before this entry is forgotten: it says it again */
+    uint32_t rules;         /* the newest that it knows; 0: it has not said */
+    uint32_t fresh_ms;      /* it may lead for so long unconfirmed; 0: it has not said */
+    uint64_t file;          /* digest of the policy in its file; 0: none, or it has not said */
+    bool is_stopping;       /* It has announced an orderly stop. */
+    uint32_t stop_lease_ms; /* see controllers_stop_lease_ms */
+    bool is_blind;          /* it said that it cannot see; its opinions do not count */
+    bool is_lagging;        /* it lagged: it does not act, and its opinions do not count */
     char blind_reason[TEXT_SIZE];
     char reason[TEXT_SIZE]; /* why it is not calm */
     char frozen[TEXT_SIZE]; /* what its file "freeze" says; "": there is none */
@@ -278,7 +280,7 @@ struct controller_state {
  * follows core.rules, which becomes core_rules_max once every controller knows that. It begins with
  * the first ones that were ever released. */
 extern const uint32_t core_rules_first, core_rules_max;
-enum { RULES_SAFE = 15, RULES_TWO_CLOCKS = 16, RULES_TRUTHFUL = 16 };
+enum { RULES_SAFE = 15, RULES_TWO_CLOCKS = 16, RULES_TRUTHFUL = 16, RULES_STOP_LEASE = 16 };
 enum { RULES_DATA = 16, RULES_ISOLATED_LEADER = 16, RULES_FRESH_REACH = 16 };
 enum { RULES_STANDBY_WARNING = 16, RULES_MANY_ADDRESSES = 16, RULES_PROMISES = 16 };
 enum { RULES_DECLARED_STOP = 16, RULES_SAFE_MAINTENANCE = 16, RULES_RESTRAINT = 16 };

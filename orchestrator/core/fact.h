@@ -173,6 +173,8 @@ struct fact {
             uint32_t fresh_ms; /* it may lead for so long unconfirmed */
             uint64_t file;     /* digest of the policy in its file; 0: none */
             const char *text;
+            bool is_stopping;
+            uint32_t stop_lease_ms;
         } presence;
         struct {
             uint64_t policy_index;

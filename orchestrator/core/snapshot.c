@@ -79,6 +79,11 @@ static void visit_controller(struct visit *v, struct controller_state *c)
     visit_text(v, c->frozen, sizeof(c->frozen));
     if (v->version >= VERSION_SAFE)
         visit_u32(v, &c->fresh_ms);
+    if (v->version < VERSION_DATA)
+        return;
+    visit_bool(v, &c->is_stopping);
+    visit_u32(v, &c->stop_lease_ms);
+    v->failed |= c->stop_lease_ms > LEASE_MAX_MS;
 }
 
 static void visit_head(struct visit *v, struct core *core)

@@ -5,6 +5,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/budget.h"
+#include "orchestrator/core/controllers.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/lease_times.h"
 #include "orchestrator/core/partners.h"
@@ -34,7 +35,8 @@ static uint32_t lease_for(const struct core *core, const struct vip *vip, bool g
     uint32_t lease_ms = plain_lease_ms(core, vip, guards);
     for (uint8_t i = 0; i < vip->stretches && lease_ms <= LEASE_MAX_MS / 2; i++)
         lease_ms *= 2;
-    return lease_ms;
+    uint32_t stop_ms = controllers_stop_lease_ms(core);
+    return stop_ms > lease_ms ? stop_ms : lease_ms;
 }
 
 /* How many of its leases ran out lately: its holder is slow, or whoever leads is. */
@@ -129,7 +131,7 @@ void vip_grant(struct core *core, struct vip *vip, int32_t node, struct effects 
     vip_set(core, vip, VIP_GRANTED);
     uint32_t plain_ms = plain_lease_ms(core, vip, vip->is_guarded);
     char longer[48] = "";
-    if (vip->granted_lease_ms > plain_ms)
+    if (vip->granted_lease_ms > plain_ms && controllers_stop_lease_ms(core) == 0)
         text_format(longer, sizeof(longer), " with a lease of %u ms, because one of %u ms expired",
                     vip->granted_lease_ms, plain_ms);
     journal_add(effects, SEVERITY_INFO, EVENT_VIP, vip->name, "%s granted to %s%s", vip->address,

@@ -297,6 +297,8 @@ bool fact_from_message(const Ephor__Fact *m, uint64_t index, uint64_t term, stru
         fact->presence.run = m->presence->run;
         fact->presence.rules = m->presence->rules;
         fact->presence.fresh_ms = m->presence->fresh_ms;
+        fact->presence.is_stopping = m->presence->stopping;
+        fact->presence.stop_lease_ms = m->presence->stop_lease_ms;
         fact->presence.file = m->presence->file;
         fact->presence.text = m->presence->text;
     } else {

@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/controllers.h"
 #include "orchestrator/core/vips.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/machine.h"
@@ -203,6 +204,7 @@ static void begin_election(struct machine *machine, uint64_t index)
         return;
     election = append(&machine->timeline);
     election->index = index;
+    election->stop_lease_ms = controllers_stop_lease_ms(machine->core);
     election->last_entry_wall_ms = election->led_until_wall_ms = machine->timeline.wall_ms;
     for (uint32_t i = 0; i < CONTROLLERS_MAX; i++) {
         const struct controller_state *c = &machine->core->controllers[i];
@@ -303,6 +305,7 @@ Ephor__Timeline *timeline_to_message(const struct timeline *t)
         to->witnesses = from->witnesses;
         to->last_entry_wall_ms = from->last_entry_wall_ms;
         to->led_until_wall_ms = from->led_until_wall_ms;
+        to->stop_lease_ms = from->stop_lease_ms;
     }
     return message;
 }
@@ -317,6 +320,7 @@ static bool read_event(const Ephor__TimelineEvent *from, struct timeline_event *
     to->witnesses = from->witnesses;
     to->last_entry_wall_ms = from->last_entry_wall_ms;
     to->led_until_wall_ms = from->led_until_wall_ms;
+    to->stop_lease_ms = from->stop_lease_ms;
     return (unsigned)from->state <= STATE_UNKNOWN &&
            text_copy(to->service, NAME_SIZE, from->service) &&
            text_copy(to->node, NAME_SIZE, from->node);

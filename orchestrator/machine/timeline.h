@@ -34,6 +34,7 @@ struct timeline_event {
     uint32_t witnesses;         /* bits of the seats that were present under the previous leader */
     int64_t last_entry_wall_ms; /* of the previous leader */
     int64_t led_until_wall_ms;
+    uint32_t stop_lease_ms; /* that the previous leader granted last; 0: the usual leases */
 };
 
 struct timeline {                  /* all zero: there is no policy yet */

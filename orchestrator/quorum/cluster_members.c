@@ -27,6 +27,12 @@ void cluster_count_peers(const struct quorum *q, uint32_t *peers, uint32_t *link
     }
 }
 
+bool cluster_is_linked(const struct quorum *q, uint32_t id)
+{
+    const char *text;
+    return q->mesh != NULL && mesh_is_connected(q->mesh, id, &text);
+}
+
 uint32_t cluster_seat_of(const struct quorum *q, uint32_t id)
 {
     const Ephor__ClusterMember *member = roster_find(engine_members(q->engine), id);

@@ -21,6 +21,7 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/saved_controllers.h \
 	orchestrator/quorum/forwarded_policy.c \
 	orchestrator/quorum/forwarded_policy.h \
+	orchestrator/quorum/orderly_stop.c orchestrator/quorum/orderly_stop.h \
 	orchestrator/quorum/fast_timing.c \
 	orchestrator/quorum/fast_timing.h \
 	orchestrator/quorum/freeze.c \

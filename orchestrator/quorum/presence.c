@@ -103,7 +103,9 @@ static void report_own(struct quorum *q)
     Ephor__Presence presence = EPHOR__PRESENCE__INIT;
     bool is_told = c->presence == PRESENCE_THERE && c->run == q->proposals.run &&
                    c->rules == core_rules_max && c->file == file &&
-                   (q->machine.core->rules < RULES_SAFE || c->fresh_ms == q->fresh_ms);
+                   (q->machine.core->rules < RULES_SAFE || c->fresh_ms == q->fresh_ms) &&
+                   (q->machine.core->rules < RULES_STOP_LEASE ||
+                    (c->is_stopping == q->stop.has_begun && c->stop_lease_ms == q->stop.lease_ms));
     if (!c->is_member || is_told || q->presence.is_own_proposed || q->leader == 0)
         return;
     presence.controller = q->seat;
@@ -112,6 +114,8 @@ static void report_own(struct quorum *q)
     presence.rules = core_rules_max;
     presence.file = file;
     presence.fresh_ms = (uint32_t)q->fresh_ms;
+    presence.stopping = q->stop.has_begun;
+    presence.stop_lease_ms = q->stop.lease_ms;
     presence.led_until_wall_ms = q->presence.led_until_wall_ms;
     presence.text = (char *)(uintptr_t)(file != 0 && file != q->machine.core->policy_file
                                             ? "its file differs from the active policy"

@@ -24,6 +24,7 @@
 #include "orchestrator/quorum/login_tests.h"
 #include "orchestrator/quorum/mesh.h"
 #include "orchestrator/quorum/observers.h"
+#include "orchestrator/quorum/orderly_stop.h"
 #include "orchestrator/quorum/pair.h"
 #include "orchestrator/quorum/policy_proposals.h"
 #include "orchestrator/quorum/presence.h"
@@ -82,6 +83,7 @@ struct quorum {
     struct proposals proposals;
     struct linearizable_reads readers;
     struct presence_state presence;
+    struct orderly_stop stop;
     struct leader_handover handover;
     struct pair pair;
     struct roll_work roll;

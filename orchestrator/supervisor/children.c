@@ -235,6 +235,9 @@ static void on_message(void *data, const Ephor__Message *m, int fd)
         take_apply(child->supervisor, m, fd);
     else if (m->body_case == EPHOR__MESSAGE__BODY_LOGIN_RESULT && child->role == EPHOR__ROLE__ACTOR)
         logins_on_result(child->supervisor, m->login_result);
+    else if (m->body_case == EPHOR__MESSAGE__BODY_PREPARE_STOP &&
+             child->role == EPHOR__ROLE__QUORUM && child->supervisor->is_preparing_stop)
+        supervisor_stop_children(child->supervisor);
     if (fd >= 0)
         close(fd);
 }
@@ -428,6 +431,21 @@ void children_watch(struct supervisor *s)
         kill(child->pid, SIGKILL);
         child->alive_ms = now_ms;
     }
+}
+
+bool children_prepare_stop(struct supervisor *s)
+{
+    Ephor__Stop stop = EPHOR__STOP__INIT;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    m.body_case = EPHOR__MESSAGE__BODY_PREPARE_STOP;
+    m.prepare_stop = &stop;
+    for (struct child *child = s->children; child < s->children + s->child_count; child++) {
+        if (child->role != EPHOR__ROLE__QUORUM || !child->is_ready || child->control == NULL)
+            continue;
+        link_send(child->control, &m, -1);
+        return true;
+    }
+    return false;
 }
 
 void children_stop(struct supervisor *s)

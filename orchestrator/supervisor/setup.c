@@ -97,6 +97,7 @@ void setup_send(struct child *child)
     setup.election_ms = local->election_ms;
     setup.heartbeat_ms = local->heartbeat_ms;
     setup.shortest_lease_ms = local->shortest_lease_ms;
+    setup.stop_lease_ms = local->stop_lease_ms;
     setup.fast_elections = local->has_fast_elections;
     setup.fast_profile = local->has_fast_profile;
     setup.config_path = (char *)(uintptr_t)child->supervisor->conf_path;

@@ -21,7 +21,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { WATCH_MS = 1000, STOP_MAX_MS = 10000 };
+/* The unit's TimeoutStopSec has to exceed the sum of the last two. */
+enum { WATCH_MS = 1000, PREPARE_MAX_MS = 5000, STOP_MAX_MS = 10000 };
 
 enum exit_status {
     EXIT_UNAVAILABLE = 69,
@@ -62,27 +63,44 @@ static void end_if_gone(struct supervisor *s)
         loop_stop(s->loop);
 }
 
+void supervisor_stop_children(struct supervisor *s)
+{
+    s->is_preparing_stop = false;
+    children_stop(s);
+    timer_start(s->stop_limit, STOP_MAX_MS, 0);
+    end_if_gone(s);
+}
+
 static void on_stop_limit(void *data)
 {
     struct supervisor *s = data;
+    if (s->is_preparing_stop) {
+        log_warning("stop", "not all leases were extended in %d s, stopping anyway",
+                    PREPARE_MAX_MS / 1000);
+        supervisor_stop_children(s);
+        return;
+    }
     log_warning("stop", "not all processes ended in %d s, ending them", STOP_MAX_MS / 1000);
     children_kill(s);
 }
 
-static void stop(struct supervisor *s)
+/* is_orderly: The quorum process may first extend leases (quorum/orderly_stop.h). */
+static void stop(struct supervisor *s, bool is_orderly)
 {
     s->is_stopping = true;
     notify_send(&s->notify, "STOPPING=1");
-    children_stop(s);
-    timer_start(s->stop_limit, STOP_MAX_MS, 0);
-    end_if_gone(s);
+    s->is_preparing_stop = is_orderly && !supervisor_observes(s) && children_prepare_stop(s);
+    if (s->is_preparing_stop)
+        timer_start(s->stop_limit, PREPARE_MAX_MS, 0);
+    else
+        supervisor_stop_children(s);
 }
 
 void supervisor_give_up(struct supervisor *s, int status)
 {
     s->status = status;
     if (!s->is_stopping)
-        stop(s);
+        stop(s, false);
 }
 
 static void on_signal(void *data, int signo)
@@ -96,10 +114,8 @@ static void on_signal(void *data, int signo)
     } else if (s->is_stopping) {
         children_kill(s);
     } else {
-        log_info("stop",
-                 "signal %d: stopping; addresses stay on their nodes until their leases expire",
-                 signo);
-        stop(s);
+        log_info("stop", "signal %d: stopping", signo);
+        stop(s, true);
     }
 }
 

@@ -104,6 +104,7 @@ struct supervisor {
     int64_t watched_ms;
     struct timer *stop_limit;
     bool is_stopping, is_policy_accepted, is_ready_reported;
+    bool is_preparing_stop; /* It is stopping, and waits for the quorum process. */
     bool is_reload_open;
     uint64_t trial_sequence; /* of the last PolicyApply that was only a trial */
     bool last_reload_ok;
@@ -129,6 +130,7 @@ int supervisor_run(struct conf *conf, const char *conf_path, const char *build);
 
 /* It cannot go on: end with this status. */
 void supervisor_give_up(struct supervisor *supervisor, int status);
+void supervisor_stop_children(struct supervisor *s); /* and kill them after a time limit */
 
 /* Is this ephord one that only looks? */
 bool supervisor_observes(const struct supervisor *supervisor);
@@ -157,6 +159,7 @@ void children_setup(struct supervisor *supervisor); /* after a reload: Setup ane
 void children_setup_role(struct supervisor *supervisor, Ephor__Role role);
 void children_reap(struct supervisor *supervisor);
 void children_watch(struct supervisor *supervisor); /* end those that hang */
+bool children_prepare_stop(struct supervisor *s);   /* false: There is no quorum process to ask. */
 void children_stop(struct supervisor *supervisor);
 void children_kill(struct supervisor *supervisor);
 bool children_are_gone(const struct supervisor *supervisor);

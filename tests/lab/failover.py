@@ -7,7 +7,7 @@ import subprocess
 import time
 
 from lab import claim, claim_kept, in_time, no_lapse, stays, wait_for
-from scenario import HASTY, NO_PROMISES, scenario
+from scenario import HASTY, scenario
 
 
 @scenario(tier="sanitized")
@@ -193,10 +193,10 @@ def address_removed_by_hand_is_put_back(lab):
     lab.settled()
 
 
-@scenario(edits=[NO_PROMISES])
+@scenario(shell=(1, 2), edits=[("local : {", 'local : { stop_lease = "3s";')])
 def stopping_leaves_the_address_until_its_lease_ends(lab):
     lab.stop()
-    claim(lab.has_address(1), "the address went with the controller")
+    stays("the address outlasts its usual lease", lambda: lab.has_address(1), 2, no_lapse)
     wait_for("the lease ends", lambda: not lab.has_address(1), 10)
     claim(lab.client() == "", "the address answers although its lease ended")
     lab.start()

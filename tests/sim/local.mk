@@ -37,7 +37,7 @@ WHOLE_PRODUCT = \
 	orchestrator/quorum/leader_handover.c orchestrator/quorum/presence.c orchestrator/quorum/proposals.c \
 	orchestrator/quorum/passive.c orchestrator/quorum/quorum.c orchestrator/quorum/linearizable_reads.c orchestrator/quorum/retired.c \
 	orchestrator/quorum/connectivity.c orchestrator/quorum/login_tests.c orchestrator/quorum/roll_work.c \
-	orchestrator/checker/job_trends.c \
+	orchestrator/checker/job_trends.c orchestrator/quorum/orderly_stop.c \
 	orchestrator/checker/job_hours.c orchestrator/checker/job_results.c \
 	orchestrator/checker/job_duty.c orchestrator/checker/job_relay.c orchestrator/quorum/relay.c \
 	orchestrator/checker/job_verdicts.c \

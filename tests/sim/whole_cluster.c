@@ -208,6 +208,12 @@ void cluster_count_peers(const struct quorum *quorum, uint32_t *peers, uint32_t 
         *linked += (uint32_t)id != c->id && !c->is_talk_broken[id] && !is_cut(c, (uint32_t)id);
 }
 
+bool cluster_is_linked(const struct quorum *quorum, uint32_t id)
+{
+    const struct whole_controller *c = controller_of(quorum);
+    return !c->is_talk_broken[id] && !is_cut(c, id);
+}
+
 bool cluster_is_witness(const struct quorum *quorum)
 {
     (void)quorum;

@@ -494,6 +494,53 @@ static void run_cable(struct drill *d)
                    machine->name);
 }
 
+/* ---- orderly stops */
+
+static void choose_stop(struct whole *whole)
+{
+    whole->profile.programs = chance(whole, 70) ? 0 : whole->profile.programs;
+}
+
+/* All controllers stop, or just enough to lose the quorum, at once or in quick succession. */
+static void stop_controllers(struct drill *d, int64_t down_s)
+{
+    struct whole *whole = d->whole;
+    int32_t all = whole->controllers_count, count = chance(whole, 50) ? all : (all + 1) / 2;
+    int32_t first = (int32_t)whole_some_controller(whole)->id;
+    int64_t apart_us = chance(whole, 50) ? 20000 : SECOND_US;
+    for (int32_t i = 0; i < count; i++) {
+        whole_controller_stop(&whole->controllers[(first + i) % all + 1], down_s * SECOND_US);
+        sim_world_run_until(whole->world,
+                            whole->world->now_us + sim_between(&whole->world->random, 0, apart_us));
+    }
+}
+
+/* A holder that is cut off meanwhile still has its long lease when a leader is back. */
+static void run_stop(struct drill *d)
+{
+    enum { DOWN_S = 9 };
+    struct whole *whole = d->whole;
+    bool is_cut = chance(whole, 40);
+    if (whole->controllers_count == 2) /* A pair asks for no long leases. */
+        return;
+    stop_controllers(d, DOWN_S);
+    watch(d, 3);
+    for (int32_t c = 1; c <= whole->controllers_count && is_cut; c++)
+        whole->cut_to[c][d->active->index] = whole->cut_from[c][d->active->index] = true;
+    watch(d, is_cut ? DOWN_S - 4 : DOWN_S + 8);
+    if (d->longest_us > 0)
+        sim_broken(whole->world, "NO-HARM", "the orderly stop interrupts s1 for %lld ms",
+                   (long long)d->longest_us / 1000);
+    if (is_cut) {
+        watch(d, WHOLE_STOP_LEASE_S + FAILOVER_S);
+        return;
+    }
+    const struct whole_controller *leader = await_leader(d);
+    if (leader != NULL &&
+        core_vip(whole_machine_of(leader)->core, 0)->wait_ms >= WHOLE_STOP_LEASE_S * 1000)
+        sim_broken(whole->world, "LIVENESS", "the lease is still long after the return");
+}
+
 /* ---- the list */
 
 static const struct drill_kind {
@@ -506,7 +553,7 @@ static const struct drill_kind {
     KIND(failure), KIND(failure), KIND(failure),        KIND(failure),       KIND(lag),
     KIND(roll),    KIND(roll),    KIND(bad_roll),       KIND(crash_in_roll), KIND(cut_in_roll),
     KIND(drain),   KIND(return),  KIND(unsynchronized), KIND(errant),        KIND(going_back),
-    KIND(cable),
+    KIND(cable),   KIND(stop),
 #undef KIND
 };
 

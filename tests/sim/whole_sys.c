@@ -497,9 +497,9 @@ size_t process_raise_files(size_t max)
 
 void process_send(struct process *process, const Ephor__Message *m, int fd)
 {
-    (void)process;
-    (void)m;
     (void)fd;
+    if (m->body_case == EPHOR__MESSAGE__BODY_PREPARE_STOP)
+        whole_controller_on_prepared(process->controller);
 }
 
 void process_ready(struct process *process)

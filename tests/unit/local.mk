@@ -4,7 +4,7 @@ UNIT_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 UNIT_CORE_LIBS = libcore.a libbase.a $(CHECK_LIBS)
 UNIT_CORE_TESTS = test_core_adopt test_core_board test_core_busy test_core_calm test_core_census test_core_denied test_core_diagnose test_core_distribution test_core_fence test_core_vips_first test_core_leftover test_core_profile test_core_ready test_core_rules test_core_spread test_core_ties test_core_words test_vips test_forecast \
 	test_core_partners test_core_promotion test_core_replication \
-	test_core_step test_core_verdict \
+	test_core_step test_core_stop test_core_verdict \
 	test_failure_outcome \
 	test_simulation_size \
 	test_doubt test_snapshot
@@ -28,6 +28,9 @@ test_core_calm_LDADD = $(UNIT_CORE_LIBS)
 test_core_profile_SOURCES = tests/unit/test_core_profile.c
 test_core_profile_CPPFLAGS = $(UNIT_CPPFLAGS)
 test_core_profile_LDADD = $(UNIT_CORE_LIBS)
+test_core_stop_SOURCES = tests/unit/test_core_stop.c
+test_core_stop_CPPFLAGS = $(UNIT_CPPFLAGS)
+test_core_stop_LDADD = $(UNIT_CORE_LIBS)
 test_core_fence_SOURCES = tests/unit/test_core_fence.c
 test_core_fence_CPPFLAGS = $(UNIT_CPPFLAGS)
 test_core_fence_LDADD = $(UNIT_CORE_LIBS)

@@ -358,6 +358,28 @@ START_TEST(leased_addresses_are_down_without_a_leader)
 }
 END_TEST
 
+START_TEST(addresses_last_for_the_lease_of_an_orderly_stop)
+{
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    Ephor__Presence presence = EPHOR__PRESENCE__INIT;
+    presence.controller = 3;
+    presence.there = presence.stopping = true;
+    presence.run = 1;
+    presence.rules = core_rules_max;
+    presence.stop_lease_ms = 5 * MINUTE_MS;
+    fact.body_case = EPHOR__FACT__BODY_PRESENCE;
+    fact.presence = &presence;
+    stop(&returns);
+    play_fact(&play, &fact);
+    pass(MINUTE_MS);
+    int64_t lost_ms = now_ms();
+    pass_with(NULL, MINUTE_MS);
+    elect(2, lost_ms);
+    come_back();
+    assert_everywhere("web", (struct expected){.outages = 0});
+}
+END_TEST
+
 /* All controllers were off, or the only one that kept running had been cut off long before. */
 START_TEST(time_without_a_witness_is_not_known)
 {
@@ -545,6 +567,7 @@ int main(void)
     tcase_add_test(cluster, time_before_the_timeline_is_not_known);
     tcase_add_loop_test(cluster, only_the_time_within_a_downtime_is_planned, 0, 4);
     tcase_add_loop_test(cluster, leased_addresses_are_down_without_a_leader, 0, 2);
+    tcase_add_test(cluster, addresses_last_for_the_lease_of_an_orderly_stop);
     tcase_add_loop_test(cluster, time_without_a_witness_is_not_known, 0, 2);
     tcase_add_test(cluster, a_quick_election_interrupts_nothing);
     tcase_add_checked_fixture(alone, open_alone, close_alone);

@@ -76,7 +76,8 @@ static void copy_change(const struct copy *c, const struct timeline_event *event
 }
 
 /* Leased addresses ended in this time, and no check had a verdict. */
-static void add_leaderless_time(const struct copy *c, int64_t from_ms, int64_t until_ms)
+static void add_leaderless_time(const struct copy *c, int64_t from_ms, int64_t until_ms,
+                                int64_t stop_lease_ms)
 {
     const struct core *core = c->machine->core;
     for (int32_t i = 0; i < core_service_count(core); i++) {
@@ -85,7 +86,7 @@ static void add_leaderless_time(const struct copy *c, int64_t from_ms, int64_t u
         if (past_of(c, i) == NULL || !past_newest(past_of(c, i), &before))
             continue;
         if (lease_ms > 0)
-            change = (struct change){.wall_ms = from_ms + lease_ms,
+            change = (struct change){.wall_ms = from_ms + later(lease_ms, stop_lease_ms),
                                      .state = STATE_CRITICAL,
                                      .is_planned = c->is_planned[i]};
         if (change.wall_ms >= until_ms)
@@ -107,7 +108,8 @@ static int64_t copy_election(struct copy *c, const struct timeline_event *electi
         return from_ms;
     c->floor_ms = until_ms = sooner(until_ms, now_ms);
     if (election->is_reported) {
-        add_leaderless_time(c, later(election->led_until_wall_ms, c->from_ms), until_ms);
+        add_leaderless_time(c, later(election->led_until_wall_ms, c->from_ms), until_ms,
+                            election->stop_lease_ms);
         return from_ms;
     }
     if (election->led_until_wall_ms > from_ms)

@@ -1,0 +1,92 @@
+#include "orchestrator/quorum/orderly_stop.h"
+
+#include "orchestrator/core/controllers.h"
+#include "orchestrator/quorum/cluster.h"
+#include "orchestrator/quorum/quorum.h"
+
+struct others { /* the members that vote, including witnesses, without this controller */
+    uint32_t count, linked;
+    uint32_t staying, able; /* linked and not stopping; of these, the ones that can lead */
+};
+
+static struct others count_others(const struct quorum *q)
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    struct others others = {0, 0, 0, 0};
+    for (size_t i = 0; i < m->n_members; i++) {
+        const Ephor__ClusterMember *member = m->members[i];
+        uint32_t seat = cluster_seat_of(q, member->id);
+        if (member->id == q->controller || member->kind == EPHOR__MEMBER_KIND__LEARNER)
+            continue;
+        others.count++;
+        if (!cluster_is_linked(q, member->id) || seat < 1 || seat > CONTROLLERS_MAX)
+            continue;
+        const struct controller_state *c = &q->machine.core->controllers[seat - 1];
+        bool can_lead = member->kind == EPHOR__MEMBER_KIND__VOTER;
+        bool stays = !c->is_stopping && !(can_lead && c->presence == PRESENCE_ABSENT);
+        others.linked++;
+        others.staying += stays;
+        others.able += stays && can_lead;
+    }
+    return others;
+}
+
+/* How many voters a leader needs, including itself. */
+static uint32_t count_needed(const struct quorum *q, const struct others *others)
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    struct engine_status status;
+    uint32_t voters = others->count;
+    engine_status(q->engine, &status);
+    for (size_t i = 0; i < m->n_members; i++)
+        voters += m->members[i]->id == q->controller &&
+                  m->members[i]->kind != EPHOR__MEMBER_KIND__LEARNER;
+    return status.external != NULL ? 1 : voters / 2 + 1;
+}
+
+/* Holders that are unreachable, or that cannot have their addresses, are not waited for. */
+static bool lacks_lease(const struct core *core, uint32_t lease_ms)
+{
+    for (int32_t i = 0; i < core_vip_count(core); i++) {
+        const struct vip *vip = core_vip(core, i);
+        bool is_leased = (vip->phase == VIP_HELD || vip->phase == VIP_GRANTED) &&
+                         vip->granted_lease_ms > 0 && vip->denied_ms == 0 &&
+                         core_node(core, vip->holder)->reach == REACH_UP;
+        if (is_leased && (vip->phase != VIP_HELD || vip->granted_lease_ms < lease_ms))
+            return true;
+    }
+    return false;
+}
+
+static bool is_prepared(struct quorum *q)
+{
+    const struct core *core = q->machine.core;
+    struct orderly_stop *stop = &q->stop;
+    if (core == NULL || core->rules < RULES_STOP_LEASE || !q->is_storage_ok ||
+        stop->configured_lease_ms == 0 || !lacks_lease(core, stop->configured_lease_ms))
+        return true;
+    const struct controller_state *own = &core->controllers[q->seat - 1];
+    struct others others = count_others(q);
+    uint32_t needed = count_needed(q, &others);
+    if (!own->is_member || others.linked + 1 < needed)
+        return true; /* Nothing can be committed. */
+    /* The other one of a pair extends the leases, and has to take over if this machine stays off.
+     */
+    bool is_pair = others.count == 1 && others.able == 1;
+    if (!is_pair && (others.staying < needed || others.able == 0))
+        stop->lease_ms = stop->configured_lease_ms;
+    /* Of controllers that stop together, the later one in the log sees the earlier one. */
+    return stop->lease_ms == 0 && own->is_stopping && own->run == q->proposals.run;
+}
+
+void orderly_stop_work(struct quorum *q)
+{
+    if (!q->stop.has_begun || q->stop.is_prepared || !is_prepared(q))
+        return;
+    Ephor__Stop stop = EPHOR__STOP__INIT;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    m.body_case = EPHOR__MESSAGE__BODY_PREPARE_STOP;
+    m.prepare_stop = &stop;
+    q->stop.is_prepared = true;
+    process_send(q->process, &m, -1);
+}
