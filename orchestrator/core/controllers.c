@@ -157,6 +157,22 @@ uint32_t core_better_leader(const struct core *core)
     return best;
 }
 
+uint32_t controllers_elect(const struct core *core, uint32_t failed_seats, bool is_one_enough)
+{
+    uint32_t voters = 0, running = 0, leader = 0;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct controller_state *c = &core->controllers[seat - 1];
+        bool runs = c->presence != PRESENCE_ABSENT && (failed_seats >> seat & 1) == 0;
+        if (!c->is_member || (!c->votes && c->looks)) /* A witness votes, but never leads. */
+            continue;
+        voters++;
+        running += runs;
+        if (c->votes && runs && (leader == 0 || seat == core->leader))
+            leader = seat;
+    }
+    return is_one_enough || 2 * running > voters ? leader : 0;
+}
+
 uint32_t controllers_successor(const struct core *core)
 {
     uint32_t best = 0, most = 0, least = UINT32_MAX;

@@ -42,6 +42,10 @@ uint32_t controllers_successor(const struct core *core);
 /* The name of a seat, for the journal: into text if it is not known. */
 const char *controllers_name(const struct core *core, uint32_t seat, char text[NAME_SIZE]);
 
+/* The seat that would lead after those in `failed_seats` (bits 1 to 9) have failed. Returns 0 if no
+ * quorum would be left; one controller is enough with an external engine or a tie-breaker. */
+uint32_t controllers_elect(const struct core *core, uint32_t failed_seats, bool is_one_enough);
+
 /* A controller whose orderly stop leaves no leader asks for long leases. They are granted until it
  * is back, or until a leader finds it absent. Returns 0 if none has asked. */
 uint32_t controllers_stop_lease_ms(const struct core *core);

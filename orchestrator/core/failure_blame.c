@@ -195,10 +195,12 @@ static void blame_rules(const struct failure_world *w, int32_t service, struct f
         blame(o, d.rule, s->phase == PHASE_VERIFYING ? BLAME_RESTART_GRACE : BLAME_OTHER, d.text);
 }
 
-static bool has_lease(const struct core *core, const struct service *s)
+static bool loses_lease(const struct failure_world *w, const struct service *s)
 {
+    const struct core *core = w->simulation.core;
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
-        if (vip_lease_ms(core_vip(core, i)) > 0)
+        if (vip_lease_ms(core_vip(core, i)) > 0 &&
+            !failure_world_renews(w, core_vip(core, i)))
             return true;
     return false;
 }
@@ -237,7 +239,7 @@ void failure_blame(const struct failure_world *w, int32_t service, struct failur
         blame(o, RULE_OBSERVE, BLAME_MODE, _("Ephor only observes it"));
     } else if (w->quorum_lost_by > 0) {
         blame(o, RULE_NONE, BLAME_CONTROLLERS,
-              has_lease(w->simulation.core, s)
+              loses_lease(w, s)
                   ? _("no quorum is left: leases expire, and nothing is restarted or moved")
                   : _("no quorum is left: nothing is restarted or moved"));
         o->is_unavoidable = w->quorum_lost_by > 1;

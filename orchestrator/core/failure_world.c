@@ -4,6 +4,7 @@
 #include "orchestrator/core/controllers.h"
 #include "orchestrator/core/dependencies.h"
 #include "orchestrator/core/distribution.h"
+#include "orchestrator/core/partners.h"
 #include "orchestrator/core/replication.h"
 
 enum { PARENT_DEPTH_MAX = 16 };
@@ -80,6 +81,18 @@ static uint32_t find_lost_half(const struct failure_world *w)
     return core->rules >= RULES_PAIR && voters == 2 && running == 1 ? lost : 0;
 }
 
+bool failure_world_renews(const struct failure_world *w, const struct vip *vip)
+{
+    const struct core *core = w->simulation.core;
+    if ((w->quorum_lost_by == 0 || find_lost_half(w) != 0) && vip->holder != NONE &&
+        core_node(core, vip->holder)->reach != REACH_DOWN)
+        return true;
+    for (uint8_t i = 0; i < vip->partner_count; i++)
+        if (is_node_lost(w, vip->partners[i]))
+            return false;
+    return partners_would_keep(core, vip);
+}
+
 static bool has_addresses(const struct failure_world *w, int32_t service)
 {
     const struct core *core = w->simulation.core;
@@ -90,9 +103,7 @@ static bool has_addresses(const struct failure_world *w, int32_t service)
                        (vip->phase == VIP_GRANTED && w->outcomes[service].track.was_up);
         if (!is_held || !works(w, dependency_member_on(core, service, vip->holder)))
             return false;
-        bool is_renewed = (w->quorum_lost_by == 0 || find_lost_half(w) != 0) &&
-                          core_node(core, vip->holder)->reach != REACH_DOWN;
-        if (vip->granted_lease_ms > 0 && !is_renewed)
+        if (vip->granted_lease_ms > 0 && !failure_world_renews(w, vip))
             return false;
     }
     return true;
@@ -243,24 +254,6 @@ static bool is_tie_broken(const struct failure_world *w)
     return controllers_node(core, lost) != NONE && is_node_lost(w, controllers_node(core, lost));
 }
 
-/* The leader, or the controller that succeeds it; 0: there is no quorum. */
-static uint32_t elect(const struct failure_world *w)
-{
-    const struct core *core = w->simulation.core;
-    uint32_t voters = 0, running = 0, leader = 0;
-    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
-        const struct controller_state *c = &core->controllers[seat - 1];
-        if (!c->is_member || (!c->votes && c->looks)) /* a witness votes, but never leads */
-            continue;
-        voters++;
-        running += is_running(w, seat);
-        if (c->votes && is_running(w, seat) && (leader == 0 || seat == core->leader))
-            leader = seat;
-    }
-    return w->scenario->has_external_quorum || 2 * running > voters || is_tie_broken(w) ? leader
-                                                                                        : 0;
-}
-
 /* Where only some controllers run a check, the one that takes over gets the same answers. */
 static void hand_over_checks(struct core *core, uint32_t failed)
 {
@@ -312,7 +305,9 @@ static void fail_controllers(struct failure_world *w, uint32_t seats)
     if (seats == 0)
         return;
     w->failed_seats |= seats;
-    uint32_t leader = elect(w), running = 0;
+    bool is_one_enough = w->scenario->has_external_quorum || is_tie_broken(w);
+    uint32_t leader = controllers_elect(core, w->failed_seats, is_one_enough);
+    uint32_t running = 0;
     if (leader == 0) {
         w->quorum_lost_by = w->happened > 0 ? w->happened : 1;
         report_lost_quorum(w, seats);

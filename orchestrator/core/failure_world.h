@@ -43,6 +43,9 @@ uint32_t failure_world_count_needed(const struct failure_world *world, int32_t s
 /* Does a primary on this member lack working standbys to confirm its commits? */
 bool failure_world_lacks_standbys(const struct failure_world *world, int32_t member);
 
+/* Is the lease of this address extended: by a leader, by the rest of a pair, or by promises? */
+bool failure_world_renews(const struct failure_world *world, const struct vip *vip);
+
 /* Can clients use the service? */
 bool failure_world_is_up(const struct failure_world *world, int32_t service);
 

@@ -202,6 +202,7 @@ json_t *json_find(const json_t *array, const char *key, const char *value);
 
 /* Prints the state of the cluster in a few lines. A brief head counts pauses beyond the first. */
 void print_status_head(const struct ctl *ctl, const json_t *status, bool is_brief);
+void print_weak_points(const json_t *points);
 
 /* Print the gates of the rules, in the order in which they were looked at. */
 void print_rules(const json_t *rules);

@@ -129,6 +129,18 @@ static void print_versions(const json_t *controllers)
     putchar('\n');
 }
 
+void print_weak_points(const json_t *points)
+{
+    const json_t *point;
+    size_t i;
+    json_array_foreach(points, i, point)
+    {
+        fputs("Weak point: ", stdout);
+        out_text(json_text(point, "text"));
+        puts(".");
+    }
+}
+
 void print_status_head(const struct ctl *ctl, const json_t *status, bool is_brief)
 {
     const json_t *cluster = json_object_get(status, "cluster");
@@ -151,6 +163,8 @@ void print_status_head(const struct ctl *ctl, const json_t *status, bool is_brie
     print_pauses(cluster, is_brief);
     print_roll_line(json_object_get(status, "roll"));
     print_lateness(status);
+    if (!is_brief)
+        print_weak_points(json_object_get(cluster, "weak_points"));
     putchar('\n');
 }
 

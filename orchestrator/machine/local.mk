@@ -5,6 +5,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/attention.c orchestrator/machine/attention.h \
 	orchestrator/machine/attention_quiet.c \
 	orchestrator/machine/attention_snapshot.c \
+	orchestrator/machine/weak_points.c orchestrator/machine/weak_points.h \
 	orchestrator/machine/controller_hosts.c orchestrator/machine/controller_hosts.h \
 	orchestrator/machine/decision_diff.c orchestrator/machine/decision_diff.h \
 	orchestrator/machine/fact_message.c orchestrator/machine/fact_message.h \

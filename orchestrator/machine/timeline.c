@@ -3,6 +3,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/controllers.h"
+#include "orchestrator/core/partners.h"
 #include "orchestrator/core/vips.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/machine.h"
@@ -74,6 +75,8 @@ int64_t timeline_lease_ms(const struct core *core, int32_t service)
     int64_t shortest_ms = 0;
     for (int32_t i = s->vips; i != NONE && !s->is_observed; i = core_vip(core, i)->next) {
         int64_t lease_ms = vip_lease_ms(core_vip(core, i));
+        if (partners_would_keep(core, core_vip(core, i)))
+            continue;
         if (lease_ms > 0 && (shortest_ms == 0 || lease_ms < shortest_ms))
             shortest_ms = lease_ms;
     }

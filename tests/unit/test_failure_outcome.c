@@ -190,6 +190,28 @@ START_TEST(test_a_new_leader_acts_and_leases_need_a_quorum)
 }
 END_TEST
 
+START_TEST(test_promises_keep_an_address_while_its_partners_live)
+{
+    draft.guarded_lease_ms = 1000;
+    open_bench();
+    seat_controllers("V");
+    for (int32_t i = 0; i < core_node_count(b.core); i++) {
+        core_node(b.core, i)->promising = PROMISING_WORKS;
+        bench_guard(&b, core_node(b.core, i)->name, GUARD_NFT);
+    }
+    for (int i = 0; i < 3 && core_vip(b.core, 0)->phase != VIP_HELD; i++)
+        bench_done(&b, ORDER_HOLD, "n1");
+    play(c1, COMMANDS_SUCCEED);
+    ck_assert_int_eq(web->result, OUTCOME_UNAFFECTED);
+    play_pair(c1, web_on_n1);
+    ck_assert_str_eq(web->reason, "no quorum is left: nothing is restarted or moved");
+    b.core->controllers[0].node = n2.index + 1;
+    play(n2, COMMANDS_SUCCEED);
+    assert_down(RULE_NONE, BLAME_CONTROLLERS);
+    ck_assert_ptr_nonnull(strstr(web->reason, "leases expire"));
+}
+END_TEST
+
 START_TEST(test_a_kept_address_has_no_lease_to_expire)
 {
     draft.is_kept = true;
@@ -307,6 +329,7 @@ int main(void)
     tcase_add_test(t, test_a_service_that_may_still_run_needs_a_fence_device);
     tcase_add_test(t, test_fencing_works_within_its_budget);
     tcase_add_test(t, test_a_parent_takes_the_nodes_behind_it);
+    tcase_add_test(t, test_promises_keep_an_address_while_its_partners_live);
     tcase_add_test(t, test_a_kept_address_has_no_lease_to_expire);
     tcase_add_test(t, test_a_new_leader_acts_and_leases_need_a_quorum);
     tcase_add_test(t, test_failback_to_a_member_that_cannot_start_repeats);

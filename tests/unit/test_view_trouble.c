@@ -160,6 +160,64 @@ START_TEST(without_a_quorum_a_service_can_recover)
 }
 END_TEST
 
+static void use_promises(struct core *core)
+{
+    struct vip *vip = core_vip(core, 0);
+    vip->promises = PROMISES_USED;
+    vip->partners[0] = 1;
+    vip->partner_count = 1;
+}
+
+START_TEST(without_a_quorum_a_promised_address_is_not_assumed_to_expire)
+{
+    struct play play;
+    open_leaderless(&play);
+    use_promises(play.feed.machine.core);
+    observe(&play, WEB_ON_N1, STATE_OK, 0);
+    expect_web(&play, "unknown", "c1 cannot see whether its address", "2 services is unknown");
+    core_node(play.feed.machine.core, 1)->reach = REACH_DOWN;
+    expect_web(&play, "critical", "expired with its lease", "1 of 2 services is down");
+    feed_close(&play.feed);
+}
+END_TEST
+
+static void expect_weak_point(struct play *play, const char *expected)
+{
+    json_t *json = status_of(play);
+    const json_t *points = json_object_get(json_object_get(json, "cluster"), "weak_points");
+    const char *text = json_string_value(json_object_get(json_array_get(points, 0), "text"));
+    ck_assert_uint_eq(json_array_size(points), expected != NULL);
+    ck_assert_pstr_eq(text, expected);
+    ck_assert(page_says(play, "/cluster", "Weak point") == (expected != NULL));
+    json_decref(json);
+}
+
+START_TEST(single_failures_of_ephor_that_would_interrupt_a_service_are_named)
+{
+    struct play play;
+    play_open_well(&play);
+    struct core *core = play.feed.machine.core;
+    core->rules = core_rules_max;
+    for (uint32_t i = 0; i < 3; i++) {
+        core->controllers[i] = (struct controller_state){
+            .is_member = true, .looks = true, .votes = true, .presence = PRESENCE_THERE};
+        text_format(core->controllers[i].name, NAME_SIZE, i == 1 ? "n%u" : "c%u", i + 1);
+    }
+    expect_weak_point(&play, "a failure of SSH to the holder would interrupt web, because n1 does "
+                             "not run a current ephor-node");
+    core->controllers[2].presence = PRESENCE_ABSENT;
+    core_vip(core, 0)->has_no_promises = true;
+    expect_weak_point(&play, "a failure of controller c1, controller n2 or SSH to the holder would "
+                             "interrupt web, because promises are switched off");
+    use_promises(core);
+    expect_weak_point(&play, "a failure of n2 would interrupt web, because the quorum and the "
+                             "promises both need that machine");
+    core->controllers[2].presence = PRESENCE_THERE;
+    expect_weak_point(&play, NULL);
+    feed_close(&play.feed);
+}
+END_TEST
+
 static void play_holding(struct play *play, const char *node, const char *address)
 {
     Ephor__NodeChannel channel = EPHOR__NODE_CHANNEL__INIT;
@@ -352,6 +410,8 @@ int main(void)
     tcase_add_test(tcase, without_a_quorum_a_kept_address_may_be_up);
     tcase_add_test(tcase, without_a_quorum_an_address_is_judged_by_its_check);
     tcase_add_test(tcase, without_a_quorum_a_service_can_recover);
+    tcase_add_test(tcase, without_a_quorum_a_promised_address_is_not_assumed_to_expire);
+    tcase_add_test(tcase, single_failures_of_ephor_that_would_interrupt_a_service_are_named);
     tcase_add_test(tcase, an_address_on_two_nodes_is_told_of_its_service);
     tcase_add_test(tcase, a_failed_restart_is_named_until_one_works);
     tcase_add_test(tcase, a_node_without_ssh_is_a_warning_in_all_tables);

@@ -6,6 +6,7 @@
 #include "orchestrator/ctl/failures/report.h"
 #include "orchestrator/ctl/failures/start_state.h"
 #include "orchestrator/machine/policy_message.h"
+#include "orchestrator/machine/weak_points.h"
 #include "orchestrator/sys/now.h"
 
 #include <errno.h>
@@ -124,6 +125,17 @@ static json_t *compare(struct analysis *fresh, struct analysis *active)
     return report;
 }
 
+static json_t *report_weak_points(const struct machine *machine, const char *engine)
+{
+    struct weak_point points[WEAK_POINTS_MAX];
+    uint32_t count = weak_points_find(machine, engine[0] == '\0' ? NULL : engine, points);
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < count; i++)
+        json_array_append_new(list, json_pack("{s:i, s:s}", "services", (int)points[i].services,
+                                              "text", points[i].text));
+    return list;
+}
+
 static json_t *make_report(const struct ctl *ctl, const struct conf *conf, int64_t deadline_ms)
 {
     struct machine fresh, active;
@@ -147,6 +159,9 @@ static json_t *make_report(const struct ctl *ctl, const struct conf *conf, int64
         before.core = active.core;
         report = compare(&analysis, &before);
     }
+    if (report != NULL && is_current) /* Only a daemon knows what the nodes run. */
+        json_object_set_new(report, "weak_points",
+                            report_weak_points(&fresh, conf_local(conf)->engine.place.name));
     machine_close(&fresh);
     machine_close(&active);
     if (report == NULL)

@@ -120,6 +120,9 @@ void failures_print(const struct ctl *ctl, const json_t *report)
         print_heading(stdout, ctl->has_colour, finding);
         printf("    if %s\n", json_text(json_object_get(finding, "example"), "scenario"));
     }
+    if (json_array_size(json_object_get(report, "weak_points")) > 0)
+        putchar('\n');
+    print_weak_points(json_object_get(report, "weak_points"));
     print_gaps(stdout, report);
 }
 

@@ -124,12 +124,13 @@ void plan_write(const struct ctl *ctl, const struct plan *plan, struct buf *out)
     }
     buf_text(out, " interval = \"1s\"; timeout = \"2s\"; };\n};\n");
     if (plan->vip[0] != '\0')
-        buf_format(out,
-                   "\n# The address for clients, on one node at a time. The node drops it a second "
-                   "after Ephor\n"
-                   "# stops or loses its quorum; with lease = \"keep\" it stays, but fails over "
-                   "only with fencing.\n"
-                   "vips : {\n  %s : { address = \"%s\"; interface = \"%s\"; };\n};\n",
-                   plan->service, plan->vip, plan->interface);
+        buf_format(
+            out,
+            "\n# The address for clients, on one node at a time. If all nodes run ephor-node, "
+            "it stays\n"
+            "# when Ephor fails; 'ephorctl status' names the failures that would interrupt "
+            "it.\n"
+            "vips : {\n  %s : { address = \"%s\"; interface = \"%s\"; };\n};\n",
+            plan->service, plan->vip, plan->interface);
     put_service(plan, out);
 }

@@ -101,6 +101,20 @@ static void write_quorum(struct jsonw *w, const struct view *view)
     jsonw_object_end(w);
 }
 
+static void write_weak_points(struct jsonw *w, const struct view *view)
+{
+    struct weak_point points[WEAK_POINTS_MAX];
+    uint32_t count = view_weak_points(view, points);
+    jsonw_array(w, "weak_points");
+    for (uint32_t i = 0; i < count; i++) {
+        jsonw_object(w, NULL);
+        jsonw_int(w, "services", points[i].services);
+        jsonw_text(w, "text", points[i].text);
+        jsonw_object_end(w);
+    }
+    jsonw_array_end(w);
+}
+
 static void write_cluster(struct jsonw *w, const struct view *view)
 {
     const struct feed *feed = view->feed;
@@ -111,6 +125,7 @@ static void write_cluster(struct jsonw *w, const struct view *view)
     jsonw_int(w, "term", (int64_t)(feed->is_linked ? feed->term : feed->machine.term));
     jsonw_bool(w, "leading", feed->is_leading);
     write_quorum(w, view);
+    write_weak_points(w, view);
     jsonw_int(w, "rules", core == NULL ? 0 : core->rules);
     jsonw_int(w, "policy_index", (int64_t)feed->machine.policy_index);
     jsonw_text(w, "policy_digest", feed->machine.policy_digest);

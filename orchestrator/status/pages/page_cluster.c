@@ -41,6 +41,17 @@ static void cluster_facts(struct page *p, const Ephor__FeedState *state)
     page_facts_end(p);
 }
 
+static void put_weak_points(struct page *p)
+{
+    struct weak_point points[WEAK_POINTS_MAX];
+    uint32_t count = view_weak_points(p->view, points);
+    for (uint32_t i = 0; i < count; i++) {
+        page_paragraph(p, "rest");
+        put(p, "Weak point: %s.", points[i].text);
+        page_paragraph_end(p);
+    }
+}
+
 /* ---------------------------------------------------------------- controllers */
 
 struct seen { /* one controller, by all who tell of it */
@@ -265,6 +276,7 @@ bool page_cluster(struct page *p, const char *name)
     page_table(p, "controllers", "Controllers", columns);
     controller_rows(p, state);
     page_table_end(p);
+    put_weak_points(p);
     if (counts.added > 0) {
         page_paragraph(p, "rest");
         put(p, "%s.", observer_links_in_words(&counts, text));

@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/partners.h"
 #include "orchestrator/core/vips.h"
 
 /* The worst that was observed of a service, and where. */
@@ -47,7 +48,7 @@ enum sighting leaderless_vip(const struct view *view, const struct vip *vip)
     }
     if (answers || (vip->phase == VIP_HELD && vip_lease_ms(vip) == 0))
         return SIGHTING_WORKS;
-    return has_ended ? SIGHTING_EXPIRED : SIGHTING_UNKNOWN;
+    return has_ended && !partners_would_keep(view->core, vip) ? SIGHTING_EXPIRED : SIGHTING_UNKNOWN;
 }
 
 static enum sighting judge_member(const struct view *view, const struct member *member)

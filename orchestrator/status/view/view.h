@@ -4,6 +4,7 @@
 #define STATUS_VIEW_VIEW_H
 
 #include "orchestrator/core/diagnose.h"
+#include "orchestrator/machine/weak_points.h"
 #include "orchestrator/status/view/feed.h"
 #include "orchestrator/status/view/quorum_loss.h"
 
@@ -158,6 +159,9 @@ bool view_is_fit(const struct view *view, int32_t member, char reason[TEXT_SIZE]
 /* Since when `shown`, one of those states, applies, on the wall clock. */
 int64_t view_state_since(const struct view *view, enum state shown, enum state verdict,
                          int64_t verdict_since_ms);
+
+/* None while there is no leader, because that failure has then happened. */
+uint32_t view_weak_points(const struct view *view, struct weak_point points[WEAK_POINTS_MAX]);
 
 /* With how many controllers an observer is connected. */
 uint32_t view_count_linked(const Ephor__FeedState *state);

@@ -1,0 +1,204 @@
+#include "orchestrator/machine/weak_points.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/controllers.h"
+#include "orchestrator/core/partners.h"
+#include "orchestrator/machine/controller_hosts.h"
+
+#include <string.h>
+
+enum { NAMED_MAX = 3 };
+
+struct names {
+    uint32_t count;
+    char text[LINE_SIZE];
+};
+
+/* The controllers without which there would be no leader. */
+struct needed {
+    uint32_t count;
+    const char *names[CONTROLLERS_MAX];
+    int32_t nodes[CONTROLLERS_MAX]; /* on which they run; NONE */
+};
+
+static void append(struct names *names, const char *separator, const char *name)
+{
+    size_t used = strlen(names->text);
+    text_format(names->text + used, sizeof(names->text) - used, "%s%s", used > 0 ? separator : "",
+                name);
+}
+
+static void add_service(struct names *names, const struct service *s)
+{
+    if (names->count++ < NAMED_MAX)
+        append(names, ", ", service_name(s));
+}
+
+static const char *end_services(struct names *names)
+{
+    size_t used = strlen(names->text);
+    if (names->count > NAMED_MAX)
+        text_format(names->text + used, sizeof(names->text) - used, _(" and %u more"),
+                    names->count - NAMED_MAX);
+    return names->text;
+}
+
+static int32_t find_host(const struct machine *machine, const char *name)
+{
+    const Ephor__RollCluster *hosts = machine->rolling.cluster;
+    for (size_t i = 0; hosts != NULL && i < hosts->n_controllers; i++)
+        if (strcmp(hosts->controllers[i]->name, name) == 0)
+            return controller_hosts_find(machine->core, hosts->controllers[i]);
+    return core_find_node(machine->core, name);
+}
+
+static struct needed find_needed(const struct machine *machine, bool is_external)
+{
+    struct needed needed = {.count = 0};
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct controller_state *c = &machine->core->controllers[seat - 1];
+        if (!c->is_member || c->presence == PRESENCE_ABSENT ||
+            controllers_elect(machine->core, 1U << seat, is_external) != 0)
+            continue;
+        needed.names[needed.count] = c->name;
+        needed.nodes[needed.count++] = find_host(machine, c->name);
+    }
+    return needed;
+}
+
+/* ---------------------------------------------------------------- addresses that need a leader */
+
+static bool has_lease(const struct vip *vip)
+{
+    return (vip->phase == VIP_HELD || vip->phase == VIP_GRANTED) && vip->granted_lease_ms > 0;
+}
+
+static const struct vip *find_unpromised(const struct core *core, const struct service *s)
+{
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        if (has_lease(core_vip(core, i)) && !partners_would_keep(core, core_vip(core, i)))
+            return core_vip(core, i);
+    return NULL;
+}
+
+static bool is_needed(const struct vip *vip, int32_t node)
+{
+    for (uint8_t i = 0; i < vip->partner_count; i++)
+        if (vip->partners[i] == node)
+            return true;
+    return node == vip->holder;
+}
+
+/* Returns false if this node does not stand in the way of promises. */
+static bool blame_node(const struct core *core, const struct vip *vip, int32_t i,
+                       char reason[LINE_SIZE])
+{
+    const struct node *node = core_node(core, i);
+    if (node->reach == REACH_DOWN && is_needed(vip, i))
+        text_format(reason, LINE_SIZE, _("%s is unreachable"), node->name);
+    else if (node->promising < PROMISING_UNTESTED)
+        text_format(reason, LINE_SIZE, _("%s does not run a current ephor-node"), node->name);
+    else if (i == vip->holder && !vip->is_guarded)
+        text_format(reason, LINE_SIZE, _("%s has no nft guard"), node->name);
+    else if (i == vip->holder && node->promising == PROMISING_BLOCKED)
+        text_format(reason, LINE_SIZE, _("%s gets no answers on the port for promises"),
+                    node->name);
+    else
+        return false;
+    return true;
+}
+
+static const char *explain(const struct core *core, const struct vip *vip, char reason[LINE_SIZE])
+{
+    const struct service *s = core_service(core, vip->service);
+    if (core->rules < RULES_PROMISES)
+        return _("not all controllers support promises");
+    if (vip->has_no_promises)
+        return _("promises are switched off");
+    if (s->member_count == 1)
+        return _("no second member could promise the address");
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (blame_node(core, vip, core_member(core, i)->node, reason))
+            return reason;
+    return _("the promises are being set up");
+}
+
+static bool find_leases(const struct core *core, const struct needed *needed, const char *engine,
+                        struct weak_point *point)
+{
+    struct names services = {.count = 0}, parts = {.count = 0};
+    const struct vip *first = NULL;
+    char text[LINE_SIZE];
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        const struct service *s = core_service(core, i);
+        const struct vip *vip = s->is_observed ? NULL : find_unpromised(core, s);
+        if (vip != NULL)
+            add_service(&services, s);
+        first = first != NULL ? first : vip;
+    }
+    if (first == NULL)
+        return false;
+    for (uint32_t i = 0; i < needed->count; i++) {
+        text_format(text, sizeof(text), _("controller %s"), needed->names[i]);
+        append(&parts, ", ", text);
+    }
+    if (engine != NULL)
+        append(&parts, ", ", strcmp(engine, "disk") == 0 ? _("the shared storage") : engine);
+    append(&parts, _(" or "), _("SSH to the holder"));
+    point->services = services.count;
+    text_format(point->text, sizeof(point->text),
+                _("a failure of %s would interrupt %s, because %s"), parts.text,
+                end_services(&services), explain(core, first, text));
+    return true;
+}
+
+/* ---------------------------------------------------------------- partners that run a controller
+ */
+
+/* Returns the places in `needed`, as bits, of the controllers that run on its partners. */
+static uint32_t find_hosting_partners(const struct core *core, const struct service *s,
+                                      const struct needed *needed)
+{
+    uint32_t places = 0;
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
+        const struct vip *vip = core_vip(core, i);
+        for (uint8_t p = 0; p < vip->partner_count && partners_would_keep(core, vip); p++)
+            for (uint32_t c = 0; c < needed->count; c++)
+                places |= (uint32_t)(needed->nodes[c] == vip->partners[p]) << c;
+    }
+    return places;
+}
+
+static bool find_hosts(const struct core *core, const struct needed *needed,
+                       struct weak_point *point)
+{
+    struct names services = {.count = 0}, nodes = {.count = 0};
+    uint32_t all = 0;
+    for (int32_t i = 0; i < core_service_count(core) && needed->count > 0; i++) {
+        const struct service *s = core_service(core, i);
+        uint32_t places = s->is_observed ? 0 : find_hosting_partners(core, s, needed);
+        if (places != 0)
+            add_service(&services, s);
+        all |= places;
+    }
+    for (uint32_t c = 0; c < needed->count; c++)
+        if ((all >> c & 1) != 0)
+            append(&nodes, _(" or "), core_node(core, needed->nodes[c])->name);
+    point->services = services.count;
+    text_format(point->text, sizeof(point->text),
+                _("a failure of %s would interrupt %s, because the quorum and the promises both "
+                  "need that machine"),
+                nodes.text, end_services(&services));
+    return all != 0;
+}
+
+uint32_t weak_points_find(const struct machine *machine, const char *engine,
+                          struct weak_point points[WEAK_POINTS_MAX])
+{
+    if (machine->core == NULL)
+        return 0;
+    struct needed needed = find_needed(machine, engine != NULL);
+    uint32_t count = find_leases(machine->core, &needed, engine, &points[0]);
+    return count + find_hosts(machine->core, &needed, &points[count]);
+}
