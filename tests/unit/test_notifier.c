@@ -620,7 +620,11 @@ START_TEST(survivors_take_turns)
         play.feed.state->peers[i]->connected = i < _i;
         play.feed.state->members->members[i]->kind = EPHOR__MEMBER_KIND__VOTER;
     }
-    pass(590);
+    pass(500);
+    play.feed.state->peers[0]->connected = false; /* It restarts. */
+    pass(20);
+    play.feed.state->peers[0]->connected = _i > 0;
+    pass(70);
     ck_assert_uint_eq(sent_count, _i == 0);
     pass(3600);
     ck_assert_uint_eq(sent_count, _i <= 1);

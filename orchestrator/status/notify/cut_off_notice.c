@@ -16,7 +16,7 @@ enum {
     NAMED_MAX = 3,
 };
 
-int64_t cut_off_delay_ms(const struct feed *feed)
+bool cut_off_is_due(const struct feed *feed, int64_t lost_ms, int64_t now_ms, int64_t *behind_ms)
 {
     const Ephor__Membership *members = feed->state->members;
     uint32_t ahead = 0;
@@ -27,9 +27,10 @@ int64_t cut_off_delay_ms(const struct feed *feed)
         ahead += member->id < feed->controller && member->kind == EPHOR__MEMBER_KIND__VOTER &&
                  peer != NULL && peer->connected;
     }
-    if (ahead == 0)
-        return FIRST_MS;
-    return ahead == 1 ? SECOND_MS : NEVER_MS;
+    if (ahead > 0) /* When that one is gone, it may only be restarting. */
+        *behind_ms = now_ms;
+    return (now_ms - lost_ms >= FIRST_MS && now_ms - *behind_ms >= FIRST_MS) ||
+           (now_ms - lost_ms >= SECOND_MS && ahead <= 1);
 }
 
 static const char *name_services(const struct view *view, enum state state, char names[LINE_SIZE])

@@ -6,9 +6,9 @@
 #include "orchestrator/status/notify/delivery.h"
 #include "orchestrator/status/view/view.h"
 
-/* How long this controller has to be without a leader before it notifies. Returns NEVER_MS if it
- * leaves that to others. */
-int64_t cut_off_delay_ms(const struct feed *feed);
+/* Is it this controller's turn? It has had no leader since `lost_ms`. The caller keeps *behind_ms,
+ * the last time at which another controller was ahead of it. */
+bool cut_off_is_due(const struct feed *feed, int64_t lost_ms, int64_t now_ms, int64_t *behind_ms);
 
 /* Writes text and advice, and returns the number of services that are down. */
 uint32_t cut_off_describe(const struct view *view, struct notice_item *item);

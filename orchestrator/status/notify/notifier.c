@@ -469,8 +469,8 @@ static void watch_quorum(struct notifier *n, int64_t now_ms)
         return;
     }
     struct view view;
-    if (now_ms - n->cut_off_since_ms < cut_off_delay_ms(n->feed) || now_ms < n->cut_off_look_ms ||
-        quorum_loss_is_removed(n->feed) ||
+    if (!cut_off_is_due(n->feed, n->cut_off_since_ms, now_ms, &n->cut_off_behind_ms) ||
+        now_ms < n->cut_off_look_ms || quorum_loss_is_removed(n->feed) ||
         view_init_large(&view, n->feed, now_wall_ms(), 0) != ERR_OK)
         return;
     n->cut_off_look_ms = now_ms + JUDGE_MS;

@@ -50,6 +50,7 @@ struct notifier {
     struct notify_problems before; /* the last look */
     int64_t leads_since_ms;        /* monotonic; 0: it does not */
     int64_t cut_off_since_ms;      /* likewise */
+    int64_t cut_off_behind_ms;     /* see cut_off_is_due */
     int64_t cut_off_look_ms;       /* the services are not judged again before */
     int64_t look_ms;               /* not before */
     int64_t looked_ms;
