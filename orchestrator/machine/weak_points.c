@@ -53,9 +53,24 @@ static int32_t find_host(const struct machine *machine, const char *name)
     return core_find_node(machine->core, name);
 }
 
+/* Each of exactly two voters extends the leases without the other one. */
+static bool is_whole_pair(const struct core *core)
+{
+    uint32_t voters = 0;
+    for (const struct controller_state *c = core->controllers;
+         c < core->controllers + CONTROLLERS_MAX; c++) {
+        if (c->is_member && (!c->looks || (c->votes && c->presence == PRESENCE_ABSENT)))
+            return false;
+        voters += c->is_member && c->votes;
+    }
+    return voters == 2 && core->rules >= RULES_PROMISES;
+}
+
 static struct needed find_needed(const struct machine *machine, bool is_external)
 {
     struct needed needed = {.count = 0};
+    if (is_whole_pair(machine->core))
+        return needed;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct controller_state *c = &machine->core->controllers[seat - 1];
         if (!c->is_member || c->presence == PRESENCE_ABSENT ||

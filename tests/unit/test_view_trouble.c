@@ -214,6 +214,8 @@ START_TEST(single_failures_of_ephor_that_would_interrupt_a_service_are_named)
                              "promises both need that machine");
     core->controllers[2].presence = PRESENCE_THERE;
     expect_weak_point(&play, NULL);
+    core->controllers[2].is_member = false; /* a pair */
+    expect_weak_point(&play, NULL);
     feed_close(&play.feed);
 }
 END_TEST
