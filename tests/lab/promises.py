@@ -46,7 +46,7 @@ def stop_sshd(lab: Lab, n: int) -> None:
     lab.lab("on", n, "pkill", "^sshd")
 
 
-@scenario(seconds=10, tier="sanitized")
+@scenario(seconds=10, tier="sanitized", edits=[("local : {", 'local : { stop_lease = "0s";')])
 def the_address_stays_without_any_controller(lab: Lab) -> None:
     """The controller is killed, comes back, and is removed for good."""
     await_partners(lab)

@@ -18,6 +18,7 @@ def addresses_stay_while_all_controllers_are_stopped(lab):
     cluster = lab.cluster
     for node, usual_ms in (("n1", 1000), ("n2", 3000)):
         if node == "n2":
+            wait_for("n2 is fit", lambda: cluster.leader().json("status")["services"][0]["members"][1]["fit"])
             cluster.leader().ctl("failover", "web", "--to", node, "--yes")
             cluster.service_is(node)
         cluster.close(cleanly=True)

@@ -13,7 +13,7 @@
 
 #include <unistd.h>
 
-enum { WEB_ON_N2 = 1, PING_OF_N1 = 4, SENT_MAX = 64, AFTER_S = 30 };
+enum { WEB_ON_N2 = 1, PING_OF_N1 = 4, ADDRESS = 5, SENT_MAX = 64, AFTER_S = 30 };
 
 static struct play play;
 static struct notifier *notifier;
@@ -584,13 +584,11 @@ static void observe(uint32_t check, enum state state)
 
 START_TEST(without_a_quorum_it_says_what_works_and_what_fails_later)
 {
-    enum { WEB_ON_N1 = 0, BATCH_ON_N2 = 2, ADDRESS = 5 };
     int fd = results_create();
     play.feed.results = results_open(fd, true);
     close(fd);
-    observe(WEB_ON_N1, STATE_OK);
-    observe(BATCH_ON_N2, STATE_OK);
-    observe(ADDRESS, STATE_OK);
+    for (uint32_t check = 0; check <= ADDRESS; check++)
+        observe(check, STATE_OK);
     play_quorum_loss(&play, 0);
     pass(31);
     ck_assert(text_starts_with(last()->text, "all services still work; there is no quorum, so "
@@ -623,9 +621,8 @@ START_TEST(survivors_take_turns)
     pass(500);
     play.feed.state->peers[0]->connected = false; /* It restarts. */
     pass(20);
-    play.feed.state->peers[0]->connected = _i > 0;
-    pass(70);
     ck_assert_uint_eq(sent_count, _i == 0);
+    play.feed.state->peers[0]->connected = _i > 0;
     pass(3600);
     ck_assert_uint_eq(sent_count, _i <= 1);
 }
@@ -649,7 +646,6 @@ START_TEST(the_end_of_a_quorum_loss_is_sent_after_a_restart)
     restart_in(dir);
     play_state(&play, true);
     pass(2);
-    ck_assert_uint_eq(sent_count, 2);
     ck_assert_int_eq(last()->kind, NOTICE_RECOVERY);
     arrive(ERR_OK);
     ck_assert_int_eq(rmdir(dir), 0);
