@@ -199,8 +199,7 @@ static bool loses_lease(const struct failure_world *w, const struct service *s)
 {
     const struct core *core = w->simulation.core;
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
-        if (vip_lease_ms(core_vip(core, i)) > 0 &&
-            !failure_world_renews(w, core_vip(core, i)))
+        if (vip_lease_ms(core_vip(core, i)) > 0 && !failure_world_renews(w, core_vip(core, i)))
             return true;
     return false;
 }

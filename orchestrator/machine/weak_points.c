@@ -63,7 +63,7 @@ static bool is_whole_pair(const struct core *core)
             return false;
         voters += c->is_member && c->votes;
     }
-    return voters == 2 && core->rules >= RULES_PROMISES;
+    return voters == 2 && core->rules >= RULES_PAIR;
 }
 
 static struct needed find_needed(const struct machine *machine, bool is_external)

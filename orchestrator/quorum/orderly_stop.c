@@ -72,7 +72,7 @@ static bool is_prepared(struct quorum *q)
         return true; /* Nothing can be committed. */
     /* The other one of a pair extends the leases, and has to take over if this machine stays off.
      */
-    bool is_pair = others.count == 1 && others.able == 1;
+    bool is_pair = engine_members(q->engine)->is_pair && others.able == 1;
     if (!is_pair && (others.staying < needed || others.able == 0))
         stop->lease_ms = stop->configured_lease_ms;
     /* Of controllers that stop together, the later one in the log sees the earlier one. */
