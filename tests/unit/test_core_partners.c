@@ -184,6 +184,17 @@ START_TEST(test_a_leader_that_sees_nothing_brings_no_expired_address_back)
 }
 END_TEST
 
+START_TEST(test_the_lease_of_a_former_member_is_seen_to_expire)
+{
+    start();
+    draft.members[0][0] = 3;
+    ck_assert(bench_adopt(&b, &draft));
+    ck_assert_int_eq(vip()->holder, 0);
+    lose("n1", KEEPING_NO);
+    ck_assert_int_le(core_next_deadline(b.core), vip_expiry_ms(b.core, vip()));
+}
+END_TEST
+
 static void outlast_elections(struct core *core)
 {
     core_vip(core, 0)->guarded_lease_ms = 6000;
@@ -250,6 +261,7 @@ int main(void)
     tcase_add_loop_test(t, test_an_unreachable_holder_is_left_alone_while_it_keeps_the_address, 0,
                         2);
     tcase_add_test(t, test_a_leader_that_sees_nothing_brings_no_expired_address_back);
+    tcase_add_test(t, test_the_lease_of_a_former_member_is_seen_to_expire);
     tcase_add_test(t, test_unseen_promises_count_while_checks_show_the_partner_at_work);
     tcase_add_loop_test(t, test_a_lease_is_shorter_than_an_election_only_while_promises_work, 0, 3);
     tcase_add_loop_test(t, test_a_new_leader_probes_before_it_puts_an_address_back, 0, 2);
