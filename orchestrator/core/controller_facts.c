@@ -276,14 +276,6 @@ static void node_freeze(struct core *core, int32_t i, const char *text, struct e
                 node->frozen[0] ? "frozen by a file 'freeze': " : "no longer frozen", node->frozen);
 }
 
-/* A node may still hold an address of a service of which it is no longer a member. */
-static void stale_held(struct core *core, int32_t node)
-{
-    for (int32_t i = 0; i < core_vip_count(core); i++)
-        if (core_vip(core, i)->holder == node)
-            stale_service(core, core_vip(core, i)->service);
-}
-
 void controllers_apply_reach(struct core *core, const struct fact *f, struct effects *effects)
 {
     uint32_t seat = f->reach.controller;
@@ -313,7 +305,7 @@ void controllers_apply_reach(struct core *core, const struct fact *f, struct eff
         node_freeze(core, i, f->reach.frozen, effects);
     if (seat == core->leader) {
         reach_set(core, i, reach, f->reach.text, effects);
-        stale_held(core, i);
+        stale_held(core, i); /* Whether it keeps them may change while it stays unreachable. */
     }
     partners_apply_reach(core, i, seat, f, effects);
     if (seat == core->leader && reach == REACH_DOWN && f->reach.has_expired &&
