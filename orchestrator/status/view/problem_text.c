@@ -186,6 +186,10 @@ static void append_lost_vip(const struct view *view, int32_t service, struct pro
                           _("its address %s has expired, because %s is unreachable over SSH (%s)"),
                           vip->address, view_node_name(view, vip->holder),
                           core_node(view->core, vip->holder)->reach_text);
+    else if (vip->phase == VIP_HELD && check != NONE && core_check(view->core, check)->asks_holder)
+        /* This check keeps its newest text, which may be good again before the verdict is. */
+        text_format_words(text, sizeof(text), _("its address %s has failed a check; now %s"),
+                          vip->address, write_output(view, check, why));
     else if (vip->phase == VIP_HELD && check != NONE)
         text_format_words(text, sizeof(text), _("%s fails for its address %s: %s"),
                           core_check_name(view->core, core_check(view->core, check)), vip->address,
