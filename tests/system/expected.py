@@ -5,11 +5,10 @@ describe its circumstances, so that it hides no other violation.
 """
 import collections
 
-Expected = collections.namedtuple("Expected", "reason steps")
+Expected = collections.namedtuple("Expected", "reason steps traits")
 
 EXPECTED = {
-    "NO-HARM/quorum-is-lost": Expected(
-        "leases expire while one controller is off and another one restarts", "power upgrade repair:power"),
     "NO-HARM/ssh-is-lost-without-promises": Expected(
-        "leases expire when no controller can log in, and a member has the shell script", "no-ssh repair:no-ssh"),
+        "leases expire when no controller can log in, and a member has the shell script", "no-ssh repair:no-ssh",
+        "shell"),
 }

@@ -127,7 +127,7 @@ def run_seed(label, args, *options):
 def run_expected(name, args):
     """An entry that no longer occurs would hide the return of its violation."""
     has_passed, occurred = run_seed(name.replace("/", "-"), args, "--first", str(args.first), "--steps",
-                                    EXPECTED[name].steps)
+                                    EXPECTED[name].steps, "--traits", EXPECTED[name].traits)
     if has_passed and name not in occurred:
         print(f"not ok {name}: it did not occur; if it is fixed, remove it from expected.py", flush=True)
     return has_passed and name in occurred, occurred

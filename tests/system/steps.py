@@ -115,12 +115,8 @@ class Operator:
     @contextlib.contextmanager
     def restarting(self, machine):
         """The manual says to continue when the controller is linked to the others again."""
-        others = [other for other in self.site.machines if other is not machine]
-        is_last = not all(other in self.judge.present() and self.site.ask(other, "cluster?consistent=1")
-                          for other in others)
-        with self.excused(self.site.machines if is_last else (), violation="NO-HARM/quorum-is-lost"):
-            yield
-            self.site.wait_until_linked(machine)
+        yield
+        self.site.wait_until_linked(machine)
 
     @contextlib.contextmanager
     def losing(self, machine):
