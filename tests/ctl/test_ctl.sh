@@ -478,8 +478,9 @@ run 0 'What to do: start ephord on the missing controllers' status
 run 0 'Diagnosis: no quorum' why web
 run 0 "'ephorctl cluster recover'" why web
 run 0 'How Ephor decided while there was a leader' why web
-run 0 'batch,unknown,' services batch -o csv
 ask 2 'EPHOR web CRITICAL - ' -S "$work/ctl.sock" -s web
+play 'opinions 0 fine' # Only results from after the loss count.
+run 0 'batch,warning,' services batch -o csv
 play 'leading 1'
 
 # The metrics page.
