@@ -16,7 +16,7 @@ WITH_N3 = [("    n2 : {", '    n3 : { address = "10.77.0.13"; };\n    n2 : {'),
 
 
 def listens(lab: Lab, n: int) -> bool:
-    return lab.lab("in", f"n{n}", "ss", "-Hlun", f"sport = :{PORT}").strip() != ""
+    return bool(lab.lab("in", f"n{n}", "ss", "-Hlun", f"sport = :{PORT}").strip())
 
 
 def await_partners(lab: Lab, *nodes: int) -> None:
