@@ -31,6 +31,11 @@ bool supervisor_observes(const struct supervisor *supervisor)
     return supervisor == NULL;
 }
 
+void supervisor_stop_children(struct supervisor *supervisor)
+{
+    (void)supervisor;
+}
+
 void supervisor_on_change(struct supervisor *supervisor)
 {
     (void)supervisor;
