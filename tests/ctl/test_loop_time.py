@@ -17,6 +17,10 @@ import sys
 import tempfile
 import time
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from outcome import in_time  # noqa: E402
+
 SERVICES, SILENCES_MAX = 5000, 1024
 TURN_MAX_MS, TRIES, WAIT_S = 50, 10, 120
 ROUTE_LIST = os.path.join(os.path.dirname(__file__), "../../orchestrator/status/api/route_list.h")
@@ -106,6 +110,7 @@ class Stage:
         else:
             result = answer.status, answer.read()
         connection.close()
+        in_time(result[0] != 503 or b"the disk is too slow" not in result[1], f"{path}: the series were read too late")
         return result
 
     def get(self, path):
