@@ -222,8 +222,8 @@ START_TEST(the_status_has_exactly_these_keys)
                "schedule problems "
                "silences config"},
         {"schedule", "running waiting late_failover_ms late_other_ms lack"},
-        {"cluster", "name leader term leading quorum rules policy_index policy_digest paused "
-                    "pauses profile calm "
+        {"cluster", "name leader term leading quorum weak_points rules policy_index policy_digest "
+                    "paused pauses profile calm "
                     "calm_reason storage_ok storage_text at"},
         {"services",
          "name state since phase mode active rule rule_name reason unconfirmed_stop diagnosis "
