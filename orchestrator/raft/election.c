@@ -219,13 +219,21 @@ void election_on_timeout_now(struct raft *raft, struct raft_update *update,
     campaign(raft, update, true);
 }
 
+/* It has heard of the term of a takeover, but lacks its entry. A term of its own would now outrank
+ * the voter that went alone. A long series of its own campaigns is told apart by the vote. */
+static bool has_missed_takeover(const struct raft *raft)
+{
+    return raft->voted_for != raft->params.id &&
+           raft->term > log_terms_last_term(raft) + RAFT_ALONE_TERMS;
+}
+
 /* The candidate that has just received this server's vote gets the time to use it. */
 void election_stand(struct raft *raft, struct raft_update *update, uint64_t above)
 {
     int64_t heard_ms = raft->received_ms > raft->voted_ms ? raft->received_ms : raft->voted_ms;
     bool is_waiting = raft->role == RAFT_FOLLOWER && raft->voted_for != raft->params.id &&
                       raft->now_ms < heard_ms + election_patience_ms(raft);
-    if (raft->role == RAFT_LEADER || is_waiting || !may_campaign(raft))
+    if (raft->role == RAFT_LEADER || is_waiting || !may_campaign(raft) || has_missed_takeover(raft))
         return;
     if (above > raft->term)
         raft->term = above;
@@ -240,7 +248,8 @@ enum raft_result election_go_alone(struct raft *raft, struct raft_update *update
     bool is_only_voter =
         membership_quorum(m) == 1 && membership_votes(m, membership_find(m, raft->params.id));
     if (raft->role == RAFT_LEADER || !may_campaign(raft) || log_terms_is_full(raft, 2) ||
-        !is_only_voter || membership_voters(&raft->config.membership) != 2)
+        has_missed_takeover(raft) || !is_only_voter ||
+        membership_voters(&raft->config.membership) != 2)
         return RAFT_CHANGE_INVALID;
     raft->term += RAFT_ALONE_TERMS;
     log_terms_append(raft, raft->term + 1, size, RAFT_ENTRY_CONFIG);

@@ -273,6 +273,26 @@ START_TEST(test_one_of_two_goes_alone_and_the_other_follows_later)
 }
 END_TEST
 
+START_TEST(test_one_of_two_stays_below_a_takeover_that_it_lacks)
+{
+    struct cluster *c = cluster_new(2);
+    struct raft_membership alone =
+        membership_with(membership_without(membership_of(2), 2), 2, RAFT_LEARNER);
+    struct raft_message reply = {
+        .type = RAFT_PREVOTE_REPLY, .from = 2, .to = 1, .term = RAFT_ALONE_TERMS + 2};
+    cluster_elect(c, 2);
+    cluster_cut(c, 1, true);
+    cluster_step(c, 1, (struct raft_event){.type = RAFT_RECEIVE, .message = &reply});
+    cluster_pass(c, 3 * ELECTION_MS);
+    cluster_step(c, 1, (struct raft_event){.type = RAFT_STAND});
+    cluster_step(
+        c, 1,
+        (struct raft_event){.type = RAFT_GO_ALONE, .change = {.membership = &alone, .size = 1}});
+    ck_assert_uint_eq(cluster_term(c, 1), reply.term);
+    cluster_free(c);
+}
+END_TEST
+
 START_TEST(test_leader_without_a_quorum_steps_down)
 {
     struct cluster *c = cluster_new(5);
@@ -767,6 +787,7 @@ static Suite *raft_suite(void)
                                       test_restarted_server_keeps_its_promise,
                                       test_one_of_two_stands_in_a_term_that_ends_the_leaders,
                                       test_one_of_two_goes_alone_and_the_other_follows_later,
+                                      test_one_of_two_stays_below_a_takeover_that_it_lacks,
                                       test_leader_without_a_quorum_steps_down,
                                       test_fresh_since_is_the_send_time_that_a_quorum_answered,
                                       test_split_vote_is_resolved};
