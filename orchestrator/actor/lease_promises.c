@@ -2,6 +2,7 @@
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/lease_times.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>
@@ -183,6 +184,13 @@ static bool may_know(const struct actor_node *partner, const struct pending_orde
            (is_inherited && partner->told == REACH_TOLD_DOWN);
 }
 
+/* A node without addresses is given up later than a holder, whose lease may be over by then. */
+static bool is_mute(const struct actor_node *partner, const struct pending_order *hold)
+{
+    return partner->sent_ms > 0 &&
+           now_mono_ms() - partner->sent_ms > lease_silent_ms(hold->lease_ms);
+}
+
 /* It has stopped if a partner has heard nothing of it for a lease. UNTOLD: nothing is known yet. */
 static Ephor__Keeping judge_address(const struct actor_node *node, const struct pending_order *hold)
 {
@@ -200,7 +208,7 @@ static Ephor__Keeping judge_address(const struct actor_node *node, const struct 
             return EPHOR__KEEPING__KEEPING_NO;
         if (partner->told == REACH_TOLD_DOWN && !may_know(partner, hold))
             return EPHOR__KEEPING__KEEPING_NO;
-        is_unseen &= !is_led && may_know(partner, hold);
+        is_unseen &= (!is_led || is_mute(partner, hold)) && may_know(partner, hold);
     }
     return is_unseen ? EPHOR__KEEPING__KEEPING_UNSEEN : EPHOR__KEEPING__KEEPING_UNTOLD;
 }

@@ -80,8 +80,9 @@ static void watch(const struct whole_node *holder, int64_t for_ms, bool may_be_c
 {
     struct whole *whole = holder->whole;
     int64_t began_us = whole->world->now_us;
-    for (int64_t ms = 0; ms < for_ms && goes_on(whole); ms += 10 * STEP_MS) {
-        run_for(whole, 10 * STEP_MS);
+    for (int64_t ms = 0, step_ms; ms < for_ms && goes_on(whole); ms += step_ms) {
+        step_ms = ms < NOTICED_MS ? STEP_MS : 10 * STEP_MS; /* A wrong state may be brief. */
+        run_for(whole, step_ms);
         const struct core *core = core_of(whole);
         for (int32_t v = 0; v < whole->profile.vips; v++)
             if (!holder->addresses[v].is_there || holder->addresses[v].since_us > began_us)
