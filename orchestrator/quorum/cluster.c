@@ -117,8 +117,11 @@ static void on_changed(void *data, int err, uint64_t index)
               : err == ERR_CANCELED ? "the leader changed in the meantime; the result is unknown: "
                                       "see 'ephorctl cluster status'"
                                     : err_text(err));
+    /* A duty that has failed would fail again at once; it is repeated within a second. */
+    bool goes_on = err == ERR_OK || change->is_asked || q->waiting_changes != NULL;
     free(change);
-    cluster_go_on(q);
+    if (goes_on)
+        cluster_go_on(q);
 }
 
 /* `members` is taken. */
