@@ -1,6 +1,6 @@
 #include "orchestrator/quorum/gateway_rule.h"
 
-/* Three probes in a row may be lost. */
+/* Two probes in a row may be lost, but only one directly after the last contact. */
 static int64_t gap_max_ms(int64_t x_ms)
 {
     return 3 * x_ms / 2;
