@@ -85,7 +85,7 @@ static void fill_bytes(struct sim_world *world, const struct sim_server *server,
         entry->config = got->config;
     } else if (is_data && event->type == RAFT_PROPOSE && at < event->propose.count)
         entry->payload = payload + at;
-    else if (is_config && event->type == RAFT_CHANGE)
+    else if (is_config && (event->type == RAFT_CHANGE || event->type == RAFT_GO_ALONE))
         entry->config = sim_config_number(world, event->change.membership);
     else if (is_data || is_config)
         sim_broken(world, "CONTRACT", "%u appends data at %lu that nobody gave", server->id, index);

@@ -45,8 +45,22 @@ bool sim_is_member(const struct raft_membership *membership, uint32_t id, enum r
     return false;
 }
 
+uint16_t sim_config_add(struct sim_world *world, const struct raft_membership *membership)
+{
+    if (world->config_count + 1 >= SIM_CONFIGS_MAX) {
+        sim_broken(world, "CONTRACT", "too many memberships");
+        return 1;
+    }
+    world->configs[++world->config_count] = *membership;
+    world->is_takeover[world->config_count] = false;
+    return (uint16_t)world->config_count;
+}
+
 uint16_t sim_config_number(struct sim_world *world, const struct raft_membership *membership)
 {
+    for (uint32_t n = world->config_count; n >= 1; n--)
+        if (membership == &world->configs[n])
+            return (uint16_t)n;
     for (uint32_t n = world->config_count; n >= 1; n--) {
         const struct raft_membership *known = &world->configs[n];
         if (known->count == membership->count &&
@@ -54,12 +68,7 @@ uint16_t sim_config_number(struct sim_world *world, const struct raft_membership
                    membership->count * sizeof(membership->members[0])) == 0)
             return (uint16_t)n;
     }
-    if (world->config_count + 1 >= SIM_CONFIGS_MAX) {
-        sim_broken(world, "CONTRACT", "too many memberships");
-        return 1;
-    }
-    world->configs[++world->config_count] = *membership;
-    return (uint16_t)world->config_count;
+    return sim_config_add(world, membership);
 }
 
 /* ---- a world */

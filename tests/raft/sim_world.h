@@ -230,6 +230,7 @@ struct sim_world {
     bool cut[SIM_SERVERS_MAX + 1][SIM_SERVERS_MAX + 1];
     int64_t newest_us[SIM_SERVERS_MAX + 1][SIM_SERVERS_MAX + 1]; /* arrival on that link */
     struct raft_membership configs[SIM_CONFIGS_MAX];
+    bool is_takeover[SIM_CONFIGS_MAX]; /* The membership was made by RAFT_GO_ALONE. */
     uint32_t config_count;
     uint64_t heal; /* which cut is in force */
     uint64_t payloads;
@@ -275,6 +276,9 @@ static inline uint32_t sim_slot(const struct sim_world *world, const struct sim_
     return (uint32_t)(server - world->servers);
 }
 int64_t sim_local_ms(const struct sim_world *world, const struct sim_server *server);
+/* An added membership has a number of its own, even if an earlier one has the same members. A
+ * change gets that number by pointing to its place in `configs`. */
+uint16_t sim_config_add(struct sim_world *world, const struct raft_membership *membership);
 uint16_t sim_config_number(struct sim_world *world, const struct raft_membership *membership);
 bool sim_is_member(const struct raft_membership *membership, uint32_t id, enum raft_kind *kind);
 

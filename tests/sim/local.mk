@@ -12,9 +12,11 @@ WHOLE_WORLD = \
 	tests/sim/kernel.c tests/sim/kernel.h tests/sim/whole_crowd.c tests/sim/whole_holder.c \
 	tests/sim/whole_ports.c tests/sim/whole_ports.h tests/sim/whole_promises.c \
 	tests/sim/whole_cost.c tests/sim/whole_pair.c tests/sim/whole_traps.c \
+	tests/sim/whole_members.c tests/sim/whole_neighbours.c tests/sim/whole_pair.h \
+	tests/sim/whole_takeover.c \
 	tests/sim/whole_verdict.c tests/sim/whole_world.c \
 	orchestrator/core/rules.c
-# What is the product's own. cluster.c and all that it needs is played instead.
+# What is the product's own. The links between controllers are played instead.
 WHOLE_PRODUCT = \
 	orchestrator/actor/actor.c orchestrator/actor/agent_roles.c orchestrator/actor/announce_address.c \
 	orchestrator/actor/beat.c orchestrator/actor/node_logins.c orchestrator/actor/node_duties.c \
@@ -34,6 +36,8 @@ WHOLE_PRODUCT = \
 	orchestrator/quorum/peers_feeds.c orchestrator/quorum/peers_orders.c orchestrator/quorum/forwarded_policy.c \
 	orchestrator/quorum/leader_change.c orchestrator/quorum/connectivity_report.c \
 	orchestrator/quorum/gateway_rule.c orchestrator/quorum/pair.c orchestrator/quorum/pair_gateway.c \
+	orchestrator/quorum/takeover.c orchestrator/quorum/cluster.c orchestrator/consensus/roster.c \
+	orchestrator/checker/link_probe.c orchestrator/sys/neighbour_packet.c \
 	orchestrator/quorum/leader_handover.c orchestrator/quorum/presence.c orchestrator/quorum/proposals.c \
 	orchestrator/quorum/passive.c orchestrator/quorum/quorum.c orchestrator/quorum/linearizable_reads.c orchestrator/quorum/retired.c \
 	orchestrator/quorum/connectivity.c orchestrator/quorum/login_tests.c orchestrator/quorum/roll_work.c \
@@ -64,11 +68,13 @@ whole_LDADD = libwhole.a $(WHOLE_LIBS)
 VIRTUAL_TESTS += tests/sim/whole-1.sh tests/sim/whole-2.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
 EXTRA_DIST += tests/sim/whole.sh tests/sim/whole-1.sh tests/sim/whole-2.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
 
-# SEEDS=n of each scenario, with one, two, three and five controllers. FIRST=s begins elsewhere, and
-# SCENARIOS="rolls drills" runs only those; "crowd", whose seeds take longer, runs only then.
+# SEEDS=n of each scenario, with one, two, three and five controllers; "pair" has only two. FIRST=s
+# begins elsewhere, and SCENARIOS="rolls drills" runs only those; "crowd", whose seeds take longer,
+# runs only then.
 .PHONY: check-whole
 check-whole: whole
-	@for s in $${SCENARIOS:-general rolls databases drills traps promises}; do for n in 1 2 3 5; do \
+	@for s in $${SCENARIOS:-general rolls databases drills traps promises pair}; do for n in 1 2 3 5; do \
+	  test $$s != pair || test $$n = 2 || continue; \
 	  began=$$(date +%s); \
 	  ./whole --scenario $$s --servers $$n --seeds $${SEEDS:-20000} --first $${FIRST:-1} \
 	    --jobs $${JOBS:-$$(nproc)} || exit 1; \
@@ -97,3 +103,4 @@ check-distribution: distribution_sim
 
 include tests/sim/plants.mk
 include tests/sim/promise_plants.mk
+include tests/sim/takeover_plants.mk

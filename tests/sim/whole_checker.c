@@ -3,6 +3,7 @@
 #include "checks/check_ops.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/checker/jobs.h"
+#include "orchestrator/checker/link_probe.h"
 #include "orchestrator/checker/reporter.h"
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
@@ -15,6 +16,7 @@ struct checker { /* as orchestrator/checker/checker.c has it */
     struct reporter reporter;
     struct jobs jobs;
     struct link *quorum;
+    struct link_probe *link_probe;
     struct timer *beat;
     int64_t beat_ms;
     uint32_t beats;
@@ -178,6 +180,15 @@ static void on_beat(void *data)
         report_state(checker, 0);
 }
 
+static void on_link_probed(void *data, Ephor__LinkProbed *result)
+{
+    struct checker *checker = data;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    m.body_case = EPHOR__MESSAGE__BODY_LINK_PROBED;
+    m.link_probed = result;
+    link_send(checker->quorum, &m, -1);
+}
+
 static void adopt(struct checker *checker, const Ephor__Adopted *adopted)
 {
     struct shared_bytes *policy = shared_bytes_take(&adopted->policy, -1);
@@ -197,6 +208,8 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         jobs_take_verdicts(&checker->jobs, m->verdicts);
     else if (m->body_case == EPHOR__MESSAGE__BODY_RELAYED_RESULTS)
         jobs_take_relayed(&checker->jobs, m->relayed_results);
+    else if (m->body_case == EPHOR__MESSAGE__BODY_LINK_PROBE)
+        link_probe_start(checker->link_probe, m->link_probe);
     else if (m->body_case == EPHOR__MESSAGE__BODY_PROPOSED)
         reporter_on_proposed(&checker->reporter, m->proposed->sequence, m->proposed->err);
 }
@@ -231,6 +244,7 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
     if (reporter_init(&checker->reporter, loop, setup->controller) != 0 ||
         jobs_init(&checker->jobs, loop, NULL, &checker->reporter) != 0)
         return ERR_NOMEM;
+    checker->link_probe = sim_need(link_probe_new(loop, NULL, on_link_probed, checker));
     checker->beat = timer_new(loop, on_beat, checker);
     timer_start(checker->beat, BEAT_MS, BEAT_MS);
     return jobs_set_share(&checker->jobs, 0, 1, RUNNING_MAX);
@@ -250,6 +264,7 @@ static void on_stop(void *data)
 {
     struct checker *checker = data;
     timer_free(checker->beat);
+    link_probe_free(checker->link_probe);
     jobs_stop(&checker->jobs, on_drained, checker);
     while (checker->runs != NULL)
         answer(checker->runs);

@@ -3,7 +3,11 @@
  * it is made anew, both ends know. */
 #include "orchestrator/quorum/cluster.h"
 
+#include "orchestrator/base/contract.h"
+#include "orchestrator/consensus/store.h"
+#include "orchestrator/quorum/engine_request.h"
 #include "orchestrator/quorum/relay.h"
+#include "orchestrator/quorum/saved_controllers.h"
 #include "tests/sim/whole.h"
 
 #include <stdio.h>
@@ -154,7 +158,7 @@ int cluster_open(struct quorum *quorum, const Ephor__Setup *setup, struct errbuf
 
 void cluster_close(struct quorum *quorum)
 {
-    (void)quorum;
+    cluster_drop_waiting(quorum);
 }
 
 int cluster_listen(struct quorum *quorum, int fd, struct errbuf *e)
@@ -182,21 +186,15 @@ void cluster_on_members(struct quorum *quorum, const Ephor__Membership *members)
     (void)members;
 }
 
-void cluster_work(struct quorum *quorum)
+void cluster_reply(struct quorum *quorum, uint32_t to, const Ephor__ClusterReply *reply)
 {
-    (void)quorum;
-}
-
-void cluster_on_request(struct quorum *quorum, uint32_t from, const Ephor__ClusterRequest *request)
-{
-    (void)quorum;
-    (void)from;
-    (void)request;
+    (void)to;
+    whole_trace(controller_of(quorum)->whole, "%u answers: %s", quorum->controller, reply->text);
 }
 
 bool cluster_is_alone(const struct quorum *quorum)
 {
-    return controller_of(quorum)->whole->controllers_count == 1;
+    return whole_members_is_alone(controller_of(quorum));
 }
 
 void cluster_count_peers(const struct quorum *quorum, uint32_t *peers, uint32_t *linked)
@@ -267,19 +265,51 @@ size_t mesh_backlog(const struct mesh *mesh, uint32_t id, enum mesh_channel chan
     return 0;
 }
 
-/* ---- takeovers: none here */
+/* ---- what needs certificates, files or another engine: none here */
 
-void takeover_work(struct quorum *q)
+const uint8_t *tls_identity_fingerprint(const struct tls_identity *identity)
 {
-    (void)q;
+    (void)identity;
+    NEVER("no controller has a certificate");
 }
 
-void takeover_close(struct quorum *q)
+void engine_request_start(struct quorum *quorum, uint32_t from,
+                          const Ephor__ClusterRequest *request, void (*done)(struct quorum *quorum))
 {
-    (void)q;
+    (void)quorum, (void)from, (void)request, (void)done;
+}
+
+void saved_controllers_save(const char *state_dir, const Ephor__Membership *members)
+{
+    (void)state_dir, (void)members;
+}
+
+int store_abandon(const char *dir, uint32_t controller, uint64_t fork_index, uint64_t rival_term,
+                  struct errbuf *e)
+{
+    (void)dir, (void)controller, (void)fork_index, (void)rival_term, (void)e;
+    NEVER("the log has only one history");
 }
 
 /* ---- observers: none here */
+
+bool registry_work_is_for(const struct quorum *quorum, const Ephor__ClusterRequest *request)
+{
+    (void)quorum, (void)request;
+    return false;
+}
+
+void registry_work_start(struct quorum *quorum, uint32_t from, const Ephor__ClusterRequest *request,
+                         registry_then *then)
+{
+    (void)quorum, (void)from, (void)request, (void)then;
+}
+
+const char *registry_work_clash(const struct quorum *quorum, const Ephor__ClusterRequest *request)
+{
+    (void)quorum, (void)request;
+    return NULL;
+}
 
 struct observers *observers_new(struct quorum *quorum)
 {

@@ -44,8 +44,9 @@ bool whole_controller_is_unplugged(const struct whole_controller *controller)
 bool whole_cable_separates(const struct whole_controller *controller,
                            const struct whole_node *machine)
 {
-    return controller->host != machine && (whole_controller_is_unplugged(controller) ||
-                                           (machine != NULL && machine->is_unplugged));
+    return controller->host != machine &&
+           (whole_controller_is_unplugged(controller) || controller->whole->is_filtered ||
+            (machine != NULL && machine->is_unplugged));
 }
 
 bool whole_path_is_cut(const struct whole_controller *controller, const struct whole_node *node,
@@ -76,4 +77,13 @@ void whole_machine_set_unplugged(struct whole_node *node, bool is_unplugged)
     node->is_unplugged = is_unplugged;
     if (!whole->profile.is_external)
         cut_log(whole);
+}
+
+void whole_machines_set_filtered(struct whole *whole, bool is_filtered)
+{
+    if (whole->is_filtered == is_filtered)
+        return;
+    whole_trace(whole, "the packet filter is %s", is_filtered ? "closed" : "opened");
+    whole->is_filtered = is_filtered;
+    cut_log(whole);
 }

@@ -1,7 +1,8 @@
 /* Two controllers: what a controller may do while it blocks the quorum, and the scenario "pair".
  * That stages the failure of the standby, which clients must not notice, and the coincidences on
  * which the safety of keeping addresses depends. */
-#include "tests/sim/whole.h"
+#include "tests/sim/whole_pair.h"
+
 #include "tests/sim/whole_check.h"
 
 #include <string.h>
@@ -24,6 +25,22 @@ void whole_pair_note_own_term(struct whole_controller *c, uint64_t term)
         memmove(&c->own[1], &c->own[0], sizeof(c->own) - sizeof(c->own[0]));
     c->own[0].term = term;
     c->own[0].until_ms = INT64_MAX;
+}
+
+/* With a gateway, the other controller has to have sent its last line by then. */
+void whole_pair_note_leader(struct whole_controller *c, uint64_t term)
+{
+    const Ephor__Membership *m = whole_members_of(c);
+    if (m->alone_wall_ms == 0 || m->gateway[0] == '\0')
+        return;
+    c->whole->unrivalled.controller = c->id;
+    c->whole->unrivalled.term = term;
+}
+
+bool whole_pair_is_formed(const struct whole *whole)
+{
+    return whole_members_of(&whole->controllers[1])->is_pair &&
+           whole_members_of(&whole->controllers[2])->is_pair;
 }
 
 bool whole_pair_may_extend(const struct whole_controller *c, uint64_t epoch)
@@ -52,27 +69,10 @@ bool whole_pair_log_ends(const struct whole *whole, int32_t vip, int32_t node)
 
 /* ---- tools */
 
-struct stage {
-    struct whole *whole;
-    struct whole_node *active, *standby;
-    struct whole_controller *near, *far; /* on the active machine, and on the standby */
-};
-
-static int64_t between(const struct stage *s, int64_t least, int64_t most)
-{
-    return sim_between(&s->whole->world->random, least, most);
-}
-
-static void run_for(const struct stage *s, int64_t ms)
-{
-    sim_world_run_until(s->whole->world, s->whole->world->now_us + 1000 * ms);
-}
-
-/* The address has to stay on the active machine all the time. */
-static void watch(const struct stage *s, int64_t ms, const char *what)
+void stage_watch(const struct stage *s, int64_t ms, const char *what)
 {
     for (int64_t at = 0; at < ms && s->whole->world->violated == NULL; at += STEP_MS) {
-        run_for(s, STEP_MS);
+        stage_run_for(s, STEP_MS);
         if (!whole_node_holds(s->active, 0))
             sim_broken(s->whole->world, "NO-HARM", "%s loses v1 %lld ms after %s", s->active->name,
                        (long long)at, what);
@@ -83,7 +83,21 @@ static void make_leader(const struct stage *s, const struct whole_controller *c)
 {
     if (whole_leader(s->whole) != NULL && whole_leader(s->whole) != c)
         engine_transfer(whole_leader(s->whole)->engine, c->id);
-    run_for(s, between(s, 1500, 2500));
+    stage_run_for(s, stage_between(s, 1500, 2500));
+}
+
+bool stage_arrange(struct stage *s)
+{
+    struct whole *whole = s->whole;
+    whole_get_well(whole);
+    s->active = whole_server_of(whole, 0);
+    if (whole->world->violated != NULL || s->active == NULL || !whole_is_pair(whole))
+        return false;
+    s->standby = &whole->nodes[1 - s->active->index];
+    s->near = &whole->controllers[1 + s->active->index];
+    s->far = &whole->controllers[2 - s->active->index];
+    make_leader(s, stage_between(s, 0, 1) == 0 ? s->near : s->far);
+    return true;
 }
 
 static void cut_log(const struct stage *s, bool is_cut)
@@ -98,10 +112,10 @@ static void cut_path(const struct stage *s, const struct whole_controller *c, bo
         is_cut;
 }
 
-static void restart(const struct stage *s, struct whole_controller *c)
+void stage_restart(const struct stage *s, struct whole_controller *c)
 {
     whole_controller_power_off(c);
-    run_for(s, between(s, 1, 50));
+    stage_run_for(s, stage_between(s, 1, 50));
     sim_server_start(s->whole->world, c->server);
 }
 
@@ -111,36 +125,36 @@ static void run_reboot(const struct stage *s)
 {
     s->standby->is_destroyed = true;
     whole_node_crash(s->standby);
-    watch(s, between(s, 100, 12000), "the standby lost power");
+    stage_watch(s, stage_between(s, 100, 12000), "the standby lost power");
     s->standby->is_destroyed = false;
     whole_node_boot(s->standby);
-    watch(s, 8000, "the standby booted");
+    stage_watch(s, 8000, "the standby booted");
 }
 
 static void run_cable(const struct stage *s)
 {
     whole_machine_set_unplugged(s->standby, true);
-    watch(s, between(s, 100, 12000), "the standby was unplugged");
+    stage_watch(s, stage_between(s, 100, 12000), "the standby was unplugged");
     whole_machine_set_unplugged(s->standby, false);
-    watch(s, 8000, "the standby was plugged in");
+    stage_watch(s, 8000, "the standby was plugged in");
 }
 
 static void run_restart(const struct stage *s)
 {
     whole_controller_power_off(s->far);
-    watch(s, between(s, 2000, 4000), "the other controller stopped");
-    restart(s, s->near);
-    watch(s, 6000, "the last controller restarted");
+    stage_watch(s, stage_between(s, 2000, 4000), "the other controller stopped");
+    stage_restart(s, s->near);
+    stage_watch(s, 6000, "the last controller restarted");
 }
 
 /* Both reach the holder, and the one that it obeys stops. */
 static void run_duel(const struct stage *s)
 {
     cut_log(s, true);
-    watch(s, between(s, 1000, 6000), "the controllers were separated");
+    stage_watch(s, stage_between(s, 1000, 6000), "the controllers were separated");
     whole_controller_power_off(&s->whole->controllers[s->active->who]);
     if (s->whole->profile.guarded_lease_ms > 10000)
-        watch(s, 20000, "one of two separated controllers stopped");
+        stage_watch(s, 20000, "one of two separated controllers stopped");
 }
 
 /* ---- WAIT-OUT */
@@ -154,10 +168,10 @@ static void run_return(const struct stage *s)
         return;
     cut_path(s, old, true);
     cut_log(s, true);
-    run_for(s, between(s, 400, 6000));
+    stage_run_for(s, stage_between(s, 400, 6000));
     cut_path(s, &s->whole->controllers[3 - old->id], true);
     cut_log(s, false);
-    run_for(s, 8000);
+    stage_run_for(s, 8000);
 }
 
 /* The release is committed, and the leader is gone before the other controller learns that. The
@@ -172,7 +186,7 @@ static void run_release(const struct stage *s)
     for (int i = 0; i < 20000 && core_vip(whole_machine_of(old)->core, 0)->phase == VIP_HELD; i++)
         sim_world_run_until(s->whole->world, s->whole->world->now_us + 50);
     cut_log(s, true);
-    run_for(s, s->whole->profile.lease_ms + 3000);
+    stage_run_for(s, s->whole->profile.lease_ms + 3000);
     if (core_vip(whole_machine_of(old)->core, 0)->phase == VIP_RELEASING &&
         whole_node_holds(s->active, 0))
         sim_broken(s->whole->world, "WAIT-OUT", "v1 is extended although its release is committed");
@@ -184,9 +198,17 @@ static const struct {
     const char *name;
     void (*run)(const struct stage *s);
     bool is_hosted;
-} kinds[] = {{"reboot", run_reboot, true},   {"cable", run_cable, true},
-             {"restart", run_restart, true}, {"duel", run_duel, false},
-             {"return", run_return, false},  {"release", run_release, false}};
+} kinds[] = {{"reboot", run_reboot, true},
+             {"cable", run_cable, true},
+             {"restart", run_restart, true},
+             {"duel", run_duel, false},
+             {"return", run_return, false},
+             {"release", run_release, false},
+             {"takeover", takeover_run_gateway, true},
+             {"by hand", takeover_run_by_hand, true},
+             {"no takeover", takeover_run_harmless, true},
+             {"storm", takeover_run_storm, true},
+             {"storm", takeover_run_storm, true}};
 
 static size_t kind_of(const struct whole *whole)
 {
@@ -208,14 +230,8 @@ void whole_pair_choose(struct whole *whole)
 void whole_pair_run(struct whole *whole)
 {
     struct stage s = {.whole = whole};
-    whole_get_well(whole);
-    s.active = whole_server_of(whole, 0);
-    if (whole->world->violated != NULL || s.active == NULL || !whole_is_pair(whole))
+    if (!stage_arrange(&s))
         return;
-    s.standby = &whole->nodes[1 - s.active->index];
-    s.near = &whole->controllers[1 + s.active->index];
-    s.far = &whole->controllers[2 - s.active->index];
-    make_leader(&s, between(&s, 0, 1) == 0 ? s.near : s.far);
     whole_trace(whole, "%s begins; v1 is on %s", kinds[kind_of(whole)].name, s.active->name);
     kinds[kind_of(whole)].run(&s);
 }

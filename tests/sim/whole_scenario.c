@@ -7,7 +7,7 @@
  * - drills: one fault or operation in a quiet cluster, judged by what clients see.
  * - traps: coincidences that are too rare among random faults.
  * - promises: drills and traps for the promises between nodes.
- * - pair: the standby of two machines fails, and other traps of two controllers.
+ * - pair: one of two machines fails, takeovers, and other traps of two controllers.
  * - crowd, crowd_failover: many addresses. */
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_ports.h"

@@ -48,7 +48,10 @@ static void clear(struct whole *whole)
     whole->database = NULL;
     whole->crowd = NULL;
     memset(whole->controllers, 0, sizeof(whole->controllers));
-    whole->is_responsive = false;
+    whole->is_responsive = whole->is_filtered = false;
+    whole->link = (struct whole_link){.hides_cable = false};
+    whole->memberships[1] = NULL;
+    whole->unrivalled.term = 0;
     memset(whole->cut_to, 0, sizeof(whole->cut_to));
     memset(whole->cut_from, 0, sizeof(whole->cut_from));
     memset(whole->cut_between, 0, sizeof(whole->cut_between));
@@ -224,8 +227,9 @@ static const struct sim_total traps_totals[] = {TOTAL(moves, true), TOTAL(repeat
                                                 TOTAL(live_ms, true)};
 static const struct sim_total promises_totals[] = {TOTAL(moves, true), TOTAL(promised, true),
                                                    TOTAL(live_ms, true)};
-static const struct sim_total pair_totals[] = {TOTAL(lines, true), TOTAL(unplugged, true),
-                                               TOTAL(live_ms, true)};
+static const struct sim_total pair_totals[] = {TOTAL(lines, true),     TOTAL(unplugged, true),
+                                               TOTAL(takeovers, true), TOTAL(pauses, true),
+                                               TOTAL(moves, true),     TOTAL(live_ms, true)};
 static const struct sim_total crowd_totals[] = {TOTAL(grants, true), TOTAL(lines, true),
                                                 TOTAL(repeats, true), TOTAL(stalls, false)};
 

@@ -1,0 +1,279 @@
+/* Takeovers in the scenario "pair": one controller goes on alone, by the tie-breaker or because a
+ * person asks for it, and the other one rejoins. The assumptions of SECURITY.md hold throughout:
+ * the person is truthful, and machines that reach the gateway reach each other by ARP. */
+#include "orchestrator/quorum/cluster.h"
+#include "tests/sim/whole_check.h"
+#include "tests/sim/whole_pair.h"
+
+enum {
+    ROUNDS_MAX = 3,
+    SERVED_MS = 4000, /* from the failure of the active machine, or from the person's command */
+    REJOINED_MS = 8000,
+    REPAIRED_MS = 250, /* A link that is up only between two probes would break the assumption. */
+    STORM_STEPS = 24,
+};
+
+enum outage { POWER, CABLE, PAUSE };
+
+static const char *const outage_names[] = {"a loss of power", "a pulled cable", "a pause"};
+
+static bool happens(const struct stage *s, uint32_t percent)
+{
+    return sim_percent(&s->whole->world->random, percent);
+}
+
+static void set_outage(struct whole_node *node, enum outage outage, bool begins)
+{
+    if (outage == CABLE) {
+        whole_machine_set_unplugged(node, begins);
+    } else if (outage == PAUSE && begins) {
+        node->whole->totals->pauses++;
+        whole_node_pause(node);
+    } else if (outage == PAUSE) {
+        whole_node_continue(node);
+    } else if (begins) {
+        whole_node_crash(node);
+    } else if (node->is_down) {
+        whole_trace(node->whole, "%s is started", node->name);
+        whole_node_boot(node);
+    }
+}
+
+/* ---- what a person does */
+
+static void request(struct whole_controller *c, Ephor__ClusterVerb verb, const char *address)
+{
+    Ephor__ClusterRequest r = EPHOR__CLUSTER_REQUEST__INIT;
+    char author[] = "ann";
+    if (c == NULL || !whole_controller_is_usable(c))
+        return;
+    r.verb = verb;
+    r.author = author;
+    r.address = (char *)(uintptr_t)address;
+    struct process *before = whole_enter(&c->quorum);
+    cluster_on_request(c->quorum.data, 0, &r);
+    whole_enter(before);
+}
+
+static void set_gateway(const struct stage *s, const char *address)
+{
+    request(whole_leader(s->whole), EPHOR__CLUSTER_VERB__CLUSTER_TIE_BREAKER, address);
+}
+
+static void set_up_gateway(const struct stage *s)
+{
+    s->whole->link.hides_cable = happens(s, 50);
+    set_gateway(s, WHOLE_GATEWAY);
+    stage_watch(s, stage_between(s, 500, 1500), "the gateway became the tie-breaker");
+}
+
+/* ---- what has to follow */
+
+static void await_standby(const struct stage *s, const char *what)
+{
+    for (int64_t at = 0; at < SERVED_MS && !whole_node_holds(s->standby, 0); at += 10)
+        stage_run_for(s, 10);
+    if (!whole_node_holds(s->standby, 0))
+        sim_broken(s->whole->world, "LIVENESS", "%s does not have v1 %d ms after %s",
+                   s->standby->name, SERVED_MS, what);
+}
+
+static void await_pair(const struct stage *s)
+{
+    for (int64_t at = 0; at < REJOINED_MS && !whole_pair_is_formed(s->whole); at += 100)
+        stage_watch(s, 100, "the other machine came back");
+    if (!whole_pair_is_formed(s->whole))
+        sim_broken(s->whole->world, "LIVENESS", "the pair is not formed again after %d ms",
+                   REJOINED_MS);
+    stage_watch(s, 3000, "the pair was formed again");
+}
+
+/* The controller that comes back learns the term of the takeover, but none of its entries. */
+static void interrupt_return(const struct stage *s)
+{
+    struct sim_world *world = s->whole->world;
+    for (int i = 0; i < 10000 && raft_term(s->far->server->raft) < raft_term(s->near->server->raft);
+         i++)
+        sim_world_run_until(world, world->now_us + 50);
+    world->cut[1][2] = world->cut[2][1] = true;
+    stage_watch(s, 2500, "the other controller heard of the term");
+    sim_net_heal(world);
+}
+
+/* The former standby serves, however long the other machine is away, and while that rejoins. */
+static void rejoin(const struct stage *s, enum outage outage)
+{
+    const struct stage swapped = {.whole = s->whole,
+                                  .active = s->standby,
+                                  .standby = s->active,
+                                  .near = s->far,
+                                  .far = s->near};
+    stage_watch(&swapped, stage_between(s, 10, 3000), "the takeover");
+    whole_machines_set_filtered(s->whole, happens(s, 30));
+    set_outage(s->active, outage, false);
+    if (s->whole->is_filtered)
+        stage_watch(&swapped, 1500, "the other machine came back behind a filter");
+    whole_machines_set_filtered(s->whole, false);
+    if (happens(s, 30))
+        interrupt_return(&swapped);
+    await_pair(&swapped);
+}
+
+static void repeat(const struct stage *first, void (*round)(const struct stage *s))
+{
+    struct stage s = *first;
+    for (int64_t left = stage_between(first, 1, ROUNDS_MAX); left > 0; left--) {
+        round(&s);
+        if (left > 1 && !stage_arrange(&s))
+            return;
+    }
+}
+
+/* ---- the active machine fails */
+
+static void fail_with_gateway(const struct stage *s)
+{
+    enum outage outage = (enum outage)stage_between(s, POWER, PAUSE);
+    set_outage(s->active, outage, true);
+    await_standby(s, outage_names[outage]);
+    rejoin(s, outage);
+}
+
+void takeover_run_gateway(const struct stage *first)
+{
+    set_up_gateway(first);
+    repeat(first, fail_with_gateway);
+}
+
+/* Without a gateway, an unplugged controller keeps its address, and nobody may take over. */
+static void fail_without_gateway(const struct stage *s)
+{
+    set_outage(s->active, POWER, true);
+    stage_run_for(s, stage_between(s, 1000, 4000));
+    request(s->far, EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER, "");
+    await_standby(s, "the takeover by hand");
+    rejoin(s, POWER);
+}
+
+void takeover_run_by_hand(const struct stage *first)
+{
+    repeat(first, fail_without_gateway);
+}
+
+/* ---- failures that clients must not notice */
+
+static void set_gateway_away(const struct stage *s, bool is_away)
+{
+    whole_trace(s->whole, "the gateway is %s", is_away ? "away" : "back");
+    s->whole->link.is_gateway_cut[1] = s->whole->link.is_gateway_cut[2] = is_away;
+}
+
+static void fail_harmlessly(const struct stage *s)
+{
+    struct whole_link *link = &s->whole->link;
+    int64_t kind = stage_between(s, 0, 5), ms = stage_between(s, 100, happens(s, 50) ? 1200 : 6000);
+    link->gateway_losses = (uint32_t)stage_between(s, 0, 1);
+    if (kind <= PAUSE) {
+        set_outage(s->standby, (enum outage)kind, true);
+        stage_watch(s, ms, outage_names[kind]);
+        set_outage(s->standby, (enum outage)kind, false);
+    } else if (kind == 3) {
+        set_gateway_away(s, true);
+        stage_watch(s, ms, "the gateway went away");
+        set_gateway_away(s, false);
+    } else {
+        link->machine_losses = (uint32_t)stage_between(s, 0, 4);
+        whole_machines_set_filtered(s->whole, true);
+        stage_watch(s, ms, "a filter separated the machines");
+        whole_machines_set_filtered(s->whole, false);
+        link->machine_losses = 0;
+    }
+    await_pair(s);
+}
+
+void takeover_run_harmless(const struct stage *first)
+{
+    set_up_gateway(first);
+    repeat(first, fail_harmlessly);
+}
+
+/* ---- anything, in quick succession; only safety counts until it is over */
+
+static void on_continue(struct whole_call *call)
+{
+    struct process *process = call->data;
+    if (!process->controller->host->is_paused)
+        whole_process_continue(process);
+}
+
+static void strike_controller(const struct stage *s, struct whole_controller *c)
+{
+    struct process *process = happens(s, 50) ? &c->actor : &c->checker;
+    int64_t us = 1000 * stage_between(s, 50, 1500);
+    if (c->server->state != SIM_RUNNING)
+        return;
+    if (happens(s, 40)) {
+        stage_restart(s, c);
+    } else if (happens(s, 40)) {
+        sim_server_stop(s->whole->world, c->server, us);
+    } else {
+        whole_process_stop(process);
+        whole_call_in(s->whole, us, NULL, NULL, on_continue, process);
+    }
+}
+
+/* The person also knows whether the machine that is off had taken over. */
+static void operate(const struct stage *s, struct whole_controller *c)
+{
+    const struct whole_controller *other = &s->whole->controllers[3 - c->id];
+    struct whole_controller *leader = whole_leader(s->whole);
+    if (other->host->is_down && whole_members_of(other)->alone_wall_ms == 0)
+        request(c, EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER, "");
+    else if (leader != NULL && happens(s, 60))
+        whole_ask(leader, (struct whole_request){.verb = VERB_FAILOVER});
+    else
+        set_gateway(s, happens(s, 70) ? WHOLE_GATEWAY : "");
+}
+
+static void strike(const struct stage *s, struct whole_controller *c)
+{
+    int64_t kind = stage_between(s, 0, 9);
+    if (kind <= 3)
+        set_outage(c->host, kind == 3 ? CABLE : (enum outage)kind, true);
+    else if (kind == 4)
+        whole_machines_set_filtered(s->whole, true);
+    else if (kind == 5)
+        s->whole->link.is_gateway_cut[c->id] = true;
+    else if (kind == 6)
+        strike_controller(s, c);
+    else
+        operate(s, c);
+}
+
+static void repair(const struct stage *s, const struct whole_controller *c)
+{
+    for (int outage = POWER; outage <= PAUSE; outage++)
+        set_outage(c->host, (enum outage)outage, false);
+    s->whole->link.is_gateway_cut[c->id] = false;
+    if (happens(s, 70))
+        whole_machines_set_filtered(s->whole, false);
+}
+
+void takeover_run_storm(const struct stage *s)
+{
+    static const int64_t pauses_ms[] = {5, 200, 800, 2500};
+    if (happens(s, 80))
+        set_up_gateway(s);
+    s->whole->link.gateway_losses = happens(s, 70) ? 0 : 6;
+    s->whole->world->profile.flush_us = happens(s, 50) ? 1000 : 20000;
+    for (int step = 0; step < STORM_STEPS && s->whole->world->violated == NULL; step++) {
+        struct whole_controller *c = happens(s, 50) ? s->near : s->far;
+        if (happens(s, 45)) {
+            strike(s, c);
+        } else {
+            repair(s, c);
+            stage_run_for(s, REPAIRED_MS);
+        }
+        stage_run_for(s, stage_between(s, 0, pauses_ms[stage_between(s, 0, 3)]));
+    }
+}
