@@ -6,13 +6,14 @@ import re
 import time
 
 from clients import RETRY_S, query_locally, repeat
-from expected import EXPECTED
 from lab import Failed
 from outside import SECRETS
 
 SETTLE_S = 90  # until all clients are served again, and until the status agrees
 REPORT_S = 10  # until the status follows a change that clients notice
 NOTIFY_S = 40
+SSH_WEAK_POINT = re.compile(r"a failure of SSH to the holder would interrupt (.*), "
+                            r"because \S+ does not run a current ephor-node\.")
 
 Report = collections.namedtuple("Report", "at controller states")
 
@@ -24,7 +25,7 @@ class Excuse:
     services: tuple
     begin: float
     end: float = math.inf
-    violation: str = ""  # the interruption is explained, but should not happen
+    may_fence: bool = True
 
     def close(self):
         self.end = time.monotonic()
@@ -41,21 +42,11 @@ class Judge:
         self.away = set()  # machines without power or cable
         self.excuses = []
         self.reports = []
-        self.occurred = collections.Counter()  # expected violations
-        self.judged = set()
         self.pending = []  # checks of steps, which run when the site has settled
         self.since = None  # when the installation had first settled
 
     def violate(self, name, text):
-        if name not in EXPECTED:
-            raise Failed(f"{name}: {text}")
-        self.site.timeline.add(f"expected failure {name}: {text}")
-        self.occurred[name] += 1
-
-    def violate_once(self, key, name, text):
-        if key not in self.judged:
-            self.judged.add(key)
-            self.violate(name, text)
+        raise Failed(f"{name}: {text}")
 
     def eventually(self, name, complaint, seconds=SETTLE_S):
         """Wait until complaint() returns nothing. Safety is checked meanwhile, so that its violations come first."""
@@ -67,11 +58,10 @@ class Judge:
             self.check_safety()
             if time.monotonic() > begin + seconds:
                 self.violate(name, f"after {seconds} s: {text}")
-                return
             time.sleep(0.25)
 
-    def excuse(self, machines, services=("shop", "web", "db"), violation=""):
-        self.excuses.append(Excuse({m.name for m in machines}, services, time.monotonic(), violation=violation))
+    def excuse(self, machines, services=("shop", "web", "db"), may_fence=True):
+        self.excuses.append(Excuse({m.name for m in machines}, services, time.monotonic(), may_fence=may_fence))
         return self.excuses[-1]
 
     # ---------------------------------------------------------------- what Ephor reports
@@ -105,16 +95,16 @@ class Judge:
         for promoted, other in self.site.roles.double_promotions:
             self.violate("ONE-PRIMARY", f"{promoted.name} was promoted while {other.name} was a primary")
         for at, machine in self.site.outside.switched_off:
-            if not any(machine.name in e.machines and e.begin <= at <= e.end and not e.violation for e in self.excuses):
-                self.violate_once(at, "QUORUM-ACTS", f"{machine.name} was switched off without a fault")
+            if not any(machine.name in e.machines and e.begin <= at <= e.end and e.may_fence for e in self.excuses):
+                self.violate("QUORUM-ACTS", f"{machine.name} was switched off without a fault")
 
     def check_no_harm(self):
         for client in self.site.clients:
             for outage in [outage for outage in client.outages if outage.begin >= self.since]:
-                names = {excuse.violation for excuse in self.excuses if excuse.covers(client, outage)}
-                if "" not in names and not self.is_rebalancing(client, outage):
-                    self.violate_once(id(outage), min(names, default="NO-HARM"),
-                                      f"{client.name} was interrupted although its machine worked: {outage.error}")
+                is_excused = any(excuse.covers(client, outage) for excuse in self.excuses)
+                if not is_excused and not self.is_rebalancing(client, outage):
+                    self.violate("NO-HARM",
+                                 f"{client.name} was interrupted although its machine worked: {outage.error}")
 
     def is_rebalancing(self, client, outage):
         """A machine that has returned gets its share of the addresses back, which may cost one request."""
@@ -134,11 +124,9 @@ class Judge:
                 text = f"{report.controller} reported {name} as {service['state']} ({service['reason']})"
                 outage = next((o for c in clients for o in c.outages if o.begin <= begin and o.end > end), None)
                 if outage and service["state"] != "critical":
-                    self.violate_once((id(outage), "state"), "TRUTHFUL/outage-is-not-critical",
-                                      f"{text} while its clients failed: {outage.error}")
+                    self.violate("TRUTHFUL/outage-is-not-critical", f"{text} while its clients failed: {outage.error}")
                 if service["state"] == "critical" and all(c.was_served(begin, end) for c in clients):
-                    self.violate_once((name, service["since"]), "TRUTHFUL/working-service-is-critical",
-                                      f"{text} while its clients were served")
+                    self.violate("TRUTHFUL/working-service-is-critical", f"{text} while its clients were served")
 
     def check_crashes(self):
         for machine in self.site.machines:
@@ -227,6 +215,16 @@ class Judge:
         true_holders = {client.address: client.holder() for client in self.site.clients}
         return holders != true_holders and f"{machine.name} reports the holders {holders} instead of {true_holders}"
 
+    def weak_points(self, machine):
+        """The lines of ephorctl status, without their label."""
+        return re.findall(r"^Weak point: (.*)", machine.attempt("ephorctl", "status").stdout, re.MULTILINE)
+
+    def false_weak_points(self, machine):
+        """Only the shell script is a reason for one. Otherwise Ephor could excuse anything by announcing it."""
+        points = [text for text in self.weak_points(machine)
+                  if "shell" not in self.site.traits or not SSH_WEAK_POINT.fullmatch(text)]
+        return points and f"{machine.name} reports that {points[0]}"
+
     def settle(self):
         since = time.monotonic()
         self.eventually("LIVENESS", lambda: self.unsettled(since))
@@ -235,6 +233,7 @@ class Judge:
         if not any(fault.is_problem for fault in self.faults.values()):
             for machine in self.site.machines:
                 self.eventually("TRUTHFUL/false-problem", lambda: self.false_problems(machine))
+            self.eventually("TRUTHFUL/false-weak-point", lambda: self.false_weak_points(self.site.machines[0]))
         if self.since is None:
             self.start_watching()
         self.check_safety()
@@ -247,6 +246,18 @@ class Judge:
             self.check_secrets(f"the message '{message.title}'", message.text)
 
     # ---------------------------------------------------------------- for single steps
+
+    def services_that_need_ssh(self, machine):
+        """Those of which the status says that the loss of SSH would interrupt them."""
+        self.eventually("TRUTHFUL/false-weak-point", lambda: self.false_weak_points(machine))
+        matches = map(SSH_WEAK_POINT.fullmatch, self.weak_points(machine))
+        return tuple(name for match in matches if match for name in match[1].split(", "))
+
+    def expect_interruption(self, services):
+        def complaint():
+            served = [c.name for c in self.site.clients if c.service in services and not c.is_failing()]
+            return served and f"{served[0]} is served, although the status said that it would be interrupted"
+        self.eventually("PREDICTED", complaint)
 
     def expect_problem(self, name, since):
         """The node or service has a critical row, of its own or under a machine, and the pager is notified of it."""
@@ -271,7 +282,6 @@ class Judge:
         causes = {row["cause"] for row in critical_rows()}
         if any(row["object"] in causes and "expires in" in row["text"] for row in rows):
             self.violate("TRUTHFUL/hidden-under-old-warning", f"{name} is listed under {causes}")
-            return
         self.eventually("TRUTHFUL/hidden", hidden, NOTIFY_S)
         self.eventually("TRUTHFUL/not-notified", not_paged, NOTIFY_S)
         if name in (machine.name for machine in self.away) and all(row["object"] != name for row in critical_rows()):

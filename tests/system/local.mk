@@ -3,6 +3,6 @@
 check-system:
 	python3 $(srcdir)/tests/system/run.py --build $(builddir) --seeds $${SEEDS:-1} $${FIRST:+--first $$FIRST}
 
-EXTRA_DIST += tests/system/clients.py tests/system/ephor.conf tests/system/expected.py tests/system/fence_pdu.sh \
+EXTRA_DIST += tests/system/clients.py tests/system/ephor.conf tests/system/fence_pdu.sh \
 	tests/system/image.sh tests/system/installation.py tests/system/invariants.py tests/system/machines.py \
 	tests/system/mail_server.py tests/system/outside.py tests/system/run.py tests/system/steps.py

@@ -5,11 +5,9 @@ A seed chooses the steps. Prints "ok SEED" or "not ok SEED: why" with a timeline
 Nothing is tried again. CONTRIBUTING.md describes the installation and the invariants.
 """
 import argparse
-import collections
 import concurrent.futures
 import fcntl
 import glob
-import json
 import os
 import random
 import shutil
@@ -23,7 +21,6 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lab"))
 import steps  # noqa: E402
-from expected import EXPECTED  # noqa: E402
 from installation import TRAITS, Site, Timeline  # noqa: E402
 from invariants import Judge  # noqa: E402
 from lab import EXIT_SKIP, TOP, Failed, needs  # noqa: E402
@@ -77,7 +74,7 @@ def run_inside(args):
     if problem:
         keep_logs(site, args.inside)
     with open(f"{args.inside}/result", "w", encoding="utf-8") as f:
-        json.dump({"problem": problem, "expected": judge.occurred}, f)
+        f.write(problem)
     if problem and args.hold:
         print(f"{problem}\nThe machines still run; their first processes are the children of systemd-nspawn.",
               flush=True)
@@ -96,9 +93,10 @@ def in_cgroups(script, name):
                      capture_output=True, text=True)
 
 
-def run_seed(label, args, *options):
-    """Prints the result, and returns whether it has passed and which expected failures occurred."""
-    folder, cgroup = f"{args.build}/system/runs/{label}", f"ephor-system-{os.getpid()}-{label}"
+def run_seed(seed, args):
+    """Prints the result, and returns whether it has passed."""
+    options = ("--first", str(seed))
+    folder, cgroup = f"{args.build}/system/runs/{seed}", f"ephor-system-{os.getpid()}-{seed}"
     shutil.rmtree(folder, ignore_errors=True)
     os.makedirs(folder)
     begin = time.monotonic()
@@ -107,30 +105,21 @@ def run_seed(label, args, *options):
         contained(sys.executable, __file__, *sys.argv[1:], *options, "--inside", folder, "--cgroup", cgroup,
                   timeout=LIMIT_S)
         with open(f"{folder}/result", encoding="utf-8") as f:
-            result = json.load(f)
+            problem = f.read()
         with open(f"{folder}/timeline", encoding="utf-8") as f:
             timeline = f.readlines()
     except (subprocess.TimeoutExpired, FileNotFoundError):
-        result, timeline = {"problem": "the test itself hung or crashed", "expected": {}}, []
+        problem, timeline = "the test itself hung or crashed", []
     finally:
         in_cgroups('find "$0" -depth -type d -delete', cgroup)
     traits, plan = plan_of(parse([*sys.argv[1:], *options]))
-    text = f"{label}: {' '.join(plan)} [{' '.join(traits)}] ({time.monotonic() - begin:.0f} s)"
-    if result["problem"]:
-        print(f"not ok {text}\n  {result['problem']}\n{''.join('    ' + line for line in timeline[-TIMELINE_LINES:])}"
+    text = f"{seed}: {' '.join(plan)} [{' '.join(traits)}] ({time.monotonic() - begin:.0f} s)"
+    if problem:
+        print(f"not ok {text}\n  {problem}\n{''.join('    ' + line for line in timeline[-TIMELINE_LINES:])}"
               f"  Logs are in {folder}. To repeat it: tests/system/run.py {' '.join(options)}", flush=True)
     else:
         print(f"ok {text}", flush=True)
-    return not result["problem"], result["expected"]
-
-
-def run_expected(name, args):
-    """An entry that no longer occurs would hide the return of its violation."""
-    has_passed, occurred = run_seed(name.replace("/", "-"), args, "--first", str(args.first), "--steps",
-                                    EXPECTED[name].steps, "--traits", EXPECTED[name].traits)
-    if has_passed and name not in occurred:
-        print(f"not ok {name}: it did not occur; if it is fixed, remove it from expected.py", flush=True)
-    return has_passed and name in occurred, occurred
+    return not problem
 
 
 def why_impossible():
@@ -176,7 +165,6 @@ def parse(words):
     parser.add_argument("--steps", metavar="WORDS", help="this plan, such as 'cable+ reload repair:cable'; the steps "
                         f"are {', '.join(steps.STEPS)}")
     parser.add_argument("--traits", metavar="WORDS", help=f"of the installation: {', '.join(TRAITS)}")
-    parser.add_argument("--expected", action="store_true", help="show that each expected failure still occurs")
     parser.add_argument("--packages", type=os.path.abspath, default=f"{TOP}/build/deb", metavar="DIR",
                         help="test these instead of building packages of this checkout")
     parser.add_argument("--start-with", type=os.path.abspath, metavar="DIR",
@@ -200,13 +188,8 @@ def main():
         return EXIT_SKIP
     prepare(args)
     with concurrent.futures.ThreadPoolExecutor(args.jobs) as pool:
-        results = list(pool.map(lambda name: run_expected(name, args), EXPECTED) if args.expected else
-                       pool.map(lambda seed: run_seed(str(seed), args, "--first", str(seed)),
-                                range(args.first, args.first + args.seeds)))
-    for name, count in sorted(sum((collections.Counter(occurred) for _, occurred in results),
-                                  collections.Counter()).items()):
-        print(f"expected failure {name}: {count} times")
-    passed = sum(has_passed for has_passed, _ in results)
+        results = list(pool.map(lambda seed: run_seed(seed, args), range(args.first, args.first + args.seeds)))
+    passed = sum(results)
     print(f"{passed} passed, {len(results) - passed} failed")
     return 0 if passed == len(results) else 1
 

@@ -357,19 +357,21 @@ def bad_release(op):
 
 @step(1, needs_all_machines=True)
 def no_ssh(op):
-    """A firewall rule that was rolled out to all machines. The services themselves still work."""
-    has_promises = "shell" not in op.site.traits  # Without them the manual says that addresses expire.
-    with op.excused(() if has_promises else op.site.machines, violation="NO-HARM/ssh-is-lost-without-promises"):
+    """A firewall rule that was rolled out to all machines. The services themselves still work, so it may interrupt
+    only those that the status has named beforehand."""
+    named = op.judge.services_that_need_ssh(op.any_machine())
+    op.note(f"SSH is blocked; the status says that this interrupts {', '.join(named) or 'nothing'}")
+    with op.excused(op.site.machines, named, may_fence=False):
         for machine in op.site.machines:
             machine.run("nft", "add table inet site; add chain inet site input { type filter hook input priority 0; };"
                                "add rule inet site input tcp dport 22 reject with tcp reset")
         begin = time.monotonic()
-        if has_promises:
-            op.afterwards(lambda: op.judge.expect_mail("unreachable over SSH", begin))
-            yield Fault(blocks_moves=True)
-        else:
+        op.afterwards(lambda: op.judge.expect_interruption(named))
+        if "web" in named:
             op.afterwards(lambda: op.judge.expect_problem("web", begin))
-            yield Fault(stops=("shop", "web", "db"))
+        else:
+            op.afterwards(lambda: op.judge.expect_mail("unreachable over SSH", begin))
+        yield Fault(stops=named, blocks_moves=True)
         for machine in op.site.machines:
             machine.run("nft", "delete table inet site")
 
