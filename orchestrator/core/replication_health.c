@@ -22,12 +22,31 @@ uint32_t replication_count_required(const struct replication *r, const struct po
     return primary->has_synchronous ? primary->synchronous : r->synchronous;
 }
 
-/* If the primary does not report it, every standby counts that is not evidently down. */
+/* After a failure the standbys may be too few without the old primary, as with two members. The
+ * outage then goes on until that one has rejoined. */
+static bool needs_old_primary(const struct core *core, const struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    const struct position *own = position_of(core, r, s->active);
+    if (core->rules < RULES_DATA || r->is_planned || own->role == POSITION_STANDBY ||
+        (uint32_t)s->member_count >= replication_count_required(r, own) + 2)
+        return false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (replication_replica(core, r, i)->rejoin_ms != 0 ||
+            core_member(core, i)->step == STEP_REJOINING)
+            return true;
+    return false;
+}
+
+/* If the primary does not report it, every standby counts that is not evidently down. What it
+ * reported before its promotion says nothing about that. */
 static uint32_t count_confirming(const struct core *core, const struct replication *r)
 {
     const struct service *s = core_service(core, r->service);
     const struct position *primary = position_of(core, r, s->active);
     uint32_t count = 0;
+    if (!r->has_led && needs_old_primary(core, r))
+        return s->member_count > 2 ? (uint32_t)s->member_count - 2 : 0;
     if (primary->has_confirming)
         return primary->confirming;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
@@ -56,7 +75,9 @@ static int64_t critical_ms(const struct replication *r)
 static bool shows_no_writes(const struct core *core, const struct replication *r)
 {
     const struct service *s = core_service(core, r->service);
-    if (s->phase != PHASE_STEADY || s->active == NONE)
+    bool is_arriving = s->phase == PHASE_ACQUIRING || s->phase == PHASE_VERIFYING;
+    if (s->active == NONE ||
+        (s->phase != PHASE_STEADY && !(is_arriving && needs_old_primary(core, r))))
         return false;
     const struct position *own = position_of(core, r, s->active);
     if (own->role == POSITION_STANDBY)
@@ -71,7 +92,8 @@ int64_t replication_watch(struct core *core, int32_t service)
     if (r == NULL || core->rules < RULES_DATA)
         return NEVER_MS;
     bool has_no_writes = shows_no_writes(core, r);
-    if (!has_no_writes || is_first_rejoin_open(core, r)) {
+    if (!has_no_writes ||
+        (is_first_rejoin_open(core, r) && !replication_takes_no_writes(core, service))) {
         r->no_writes_ms = 0;
         return has_no_writes ? r->promoted_ms + REJOIN_EXPECTED_MS : NEVER_MS;
     }
@@ -83,8 +105,8 @@ int64_t replication_watch(struct core *core, int32_t service)
 bool replication_takes_no_writes(const struct core *core, int32_t service)
 {
     const struct replication *r = replication_of(core, service);
-    return r != NULL && r->no_writes_ms != 0 && core->at_ms >= critical_ms(r) &&
-           shows_no_writes(core, r);
+    return r != NULL && shows_no_writes(core, r) &&
+           ((r->no_writes_ms != 0 && core->at_ms >= critical_ms(r)) || needs_old_primary(core, r));
 }
 
 bool replication_is_read_only(const struct core *core, int32_t service)

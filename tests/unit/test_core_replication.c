@@ -472,6 +472,40 @@ START_TEST(test_the_wait_for_the_first_rejoin_is_no_alarm)
 }
 END_TEST
 
+/* Both standbys have to confirm, so the old primary is needed, as with two members. */
+START_TEST(test_a_failover_without_enough_standbys_does_not_end_the_outage)
+{
+    begin(2, "primary 100", "standby 100", "standby 100");
+    crash();
+    confirm("standby 100", "standby 100", "standby 100");
+    bench_done(&b, ORDER_PROMOTE, "n2");
+    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    report("standby 100", "primary synchronous=2 100\nconfirming=1", "standby 100");
+    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_has(problem(), "cannot commit: 1 of 2");
+    report("standby 100", "primary synchronous=2 100\nconfirming=2", "standby 100");
+    ck_assert_int_ne(web()->state, STATE_CRITICAL);
+}
+END_TEST
+
+START_TEST(test_a_late_rejoin_does_not_withdraw_the_alarm)
+{
+    begin(1, "primary 100", "standby 100", "standby 100");
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    bench_done(&b, ORDER_DEMOTE, "n1");
+    confirm("standby 100", "standby 100", "standby 100");
+    bench_reach(&b, "n1", false);
+    bench_reach(&b, "n3", false);
+    bench_done(&b, ORDER_PROMOTE, "n2");
+    report("", "primary synchronous=1 100\nconfirming=0", "");
+    bench_wait(&b, GRACE_MS);
+    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    bench_reach(&b, "n3", true);
+    ck_assert_uint_ne(bench_order(&b, ORDER_REJOIN, "n3"), 0);
+    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+}
+END_TEST
+
 /* ---------------------------------------------------------------- planned moves */
 
 static const struct {
@@ -583,6 +617,8 @@ int main(void)
     tcase_add_loop_test(tcase, test_a_primary_that_cannot_commit_is_critical_and_stays, 0, 2);
     tcase_add_test(tcase, test_a_primary_that_refuses_writes_is_critical_and_stays);
     tcase_add_test(tcase, test_the_wait_for_the_first_rejoin_is_no_alarm);
+    tcase_add_test(tcase, test_a_failover_without_enough_standbys_does_not_end_the_outage);
+    tcase_add_test(tcase, test_a_late_rejoin_does_not_withdraw_the_alarm);
     tcase_add_loop_test(tcase, test_any_complete_member_wins_unless_the_target_was_named, 0,
                         COUNT(planned_moves));
     tcase_add_test(tcase, test_a_drain_does_not_stop_the_primary_for_stalled_standbys);
