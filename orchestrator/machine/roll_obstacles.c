@@ -49,6 +49,17 @@ bool roll_is_at_risk(const struct roll_view *view, const Ephor__RollController *
     return false;
 }
 
+/* Leaving nodes out does not help a pair, of which each one is needed. */
+static const char *quorum_advice(const Ephor__RollCluster *cluster)
+{
+    uint32_t voters = 0;
+    for (size_t i = 0; i < cluster->n_controllers; i++)
+        voters += cluster->controllers[i]->votes;
+    return voters == 2 && cluster->quorum == 2
+               ? "; in a pair, drain one machine at a time and work on it by hand"
+               : "; leave the node out, or add controllers";
+}
+
 /* is_ideal: as if all other controllers were up. */
 static bool costs_quorum(const struct roll_view *view, int32_t node, bool is_ideal,
                          char why[LINE_SIZE])
@@ -76,7 +87,7 @@ static bool costs_quorum(const struct roll_view *view, int32_t node, bool is_ide
                         "%s runs controller %s: without it, %u of the %u votes for a quorum are "
                         "left%s",
                         name, hosted, votes, cluster->quorum,
-                        is_ideal ? "; leave the node out, or add controllers" : "");
+                        is_ideal ? quorum_advice(cluster) : "");
 }
 
 bool roll_costs_quorum(const struct roll_view *view, int32_t node, char why[LINE_SIZE])

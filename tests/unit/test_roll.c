@@ -386,6 +386,7 @@ START_TEST(the_quorum_is_never_spent)
     w.controller_count = 2;
     beat();
     assert_refused("n1", "n1 runs controller c1: without it, 1 of the 2 votes");
+    assert_refused("n1", "in a pair, drain one machine at a time");
     w.controller_count = 3;
     beat();
     ck_assert(request(ROLL_VERB(START), "n0"));
