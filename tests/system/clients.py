@@ -173,6 +173,21 @@ class Writer(Client):
         self.session = session
 
 
+class Reader(Client):
+    """Asks the primary a question. Unlike a commit, that needs no standby."""
+
+    def __init__(self, *args):
+        super().__init__(*args)
+        self.name = f"reads of {self.name}"
+        self.session = None
+
+    def request(self):
+        session, self.session = self.session or Postgres(self.address), None
+        if session.query("SELECT pg_is_in_recovery()") != ["f"]:
+            raise OSError("the server is a standby")
+        self.session = session
+
+
 class Roles:
     """Watches which database servers are primaries."""
 

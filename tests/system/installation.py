@@ -6,7 +6,7 @@ import re
 import shutil
 import time
 
-from clients import Client, Roles, Writer
+from clients import Client, Reader, Roles, Writer
 from lab import ask, claim, wait_for
 from machines import GATEWAY, NETWORK, Host, Machine, Switch, create_network
 from outside import CERTIFICATE, KEY, MAIL_USER, SECRETS, Outside
@@ -14,6 +14,7 @@ from outside import CERTIFICATE, KEY, MAIL_USER, SECRETS, Outside
 HERE = os.path.dirname(os.path.abspath(__file__))
 CONF = "/etc/ephor/ephor.conf"
 TRAITS = ("long-names", "sudo", "shell")
+PAIRS = ("pair",)
 NGINX = """worker_processes 1;
 pid /run/nginx.pid;
 events { }
@@ -75,22 +76,25 @@ class Timeline:
 
 
 class Site:
-    """Three servers that are controllers and nodes, and monitored hosts behind two switches."""
+    """Three servers, or a pair, that are controllers and nodes, and monitored hosts behind two switches."""
 
     def __init__(self, args, traits, timeline):
         self.args = args
         self.traits = traits
+        self.is_pair = any(trait in PAIRS for trait in traits)
         self.timeline = timeline
         self.revisions = [0]  # of the configuration; the last one is active
         create_network()
         prefix = "shop-production-" if "long-names" in traits else "m"
-        self.machines = [Machine(f"{prefix}{n}", 10 + n, args) for n in (1, 2, 3)]
+        self.machines = [Machine(f"{prefix}{n}", 10 + n, args) for n in ((1, 2) if self.is_pair else (1, 2, 3))]
         self.switches = [Switch(f"switch-{letter}", 21 + n) for n, letter in enumerate("ab")]
         self.hosts = [Host(f"h{n:02}", 30 + n, args, self.switches[n % 2]) for n in range(1, args.hosts + 1)]
         self.outside = Outside(self.machines, timeline)
         self.writer = Writer("db", "db", f"{NETWORK}.220", 5432, self)
         self.clients = [*(Client("shop", f"shop{n}", f"{NETWORK}.20{n}", 80, self) for n in (1, 2, 3)),
                         Client("web", "web", f"{NETWORK}.210", 8080, self), self.writer]
+        if self.is_pair:  # Commits hang without the only standby, which must not hide a loss of the address.
+            self.clients.append(Reader("db", "db", self.writer.address, 5432, self))
         self.roles = Roles(self.machines, timeline)
 
     # ---------------------------------------------------------------- what exists before Ephor
@@ -147,7 +151,8 @@ class Site:
         places = [word for m in self.machines for option in ("--node", "--controller")
                   for word in (option, f"{m.name}={m.address}")]
         user = ("--user", "admin") if "sudo" in self.traits else ()
-        first.run("ephorctl", "setup", *places, *user, "--vip", f"{NETWORK}.210",
+        tie_breaker = ("--tie-breaker", GATEWAY) if self.is_pair else ()
+        first.run("ephorctl", "setup", *places, *user, *tie_breaker, "--vip", f"{NETWORK}.210",
                   "--check", "http://$ADDRESS$:8080/files/", "--restart", "systemctl restart nginx", "--yes")
         for machine in others:
             shutil.move(f"{first.root}/etc/ephor/{machine.name}.bundle", f"{machine.root}/root/bundle")
@@ -168,7 +173,8 @@ class Site:
         words = {"NODES": "\n".join(nodes), "FENCES": "\n".join(fences), "DISK_INTERVAL": str(20 + revision),
                  "MORE_CHECKS": more if revision else "",
                  "SSH": 'ssh : { user = "admin"; sudo = true; };' if "sudo" in self.traits else "",
-                 **{f"M{n + 1}": m.name for n, m in enumerate(self.machines)}}
+                 "MEMBERS": ", ".join(f'{{ node = "{m.name}"; priority = {100 - 10 * n}; }}'
+                                      for n, m in enumerate(self.machines))}
         return re.sub(r"@(\w+)@", lambda match: words[match[1]], read(f"{HERE}/ephor.conf"))
 
     def write_configuration(self, machines):

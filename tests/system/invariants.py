@@ -20,9 +20,9 @@ Report = collections.namedtuple("Report", "at controller states")
 
 @dataclasses.dataclass
 class Excuse:
-    """While it lasts, the clients of these services on these machines may be interrupted."""
+    """While it lasts, these clients may be interrupted if one of these machines has their address."""
     machines: set
-    services: tuple
+    clients: list
     begin: float
     end: float = math.inf
     may_fence: bool = True
@@ -31,7 +31,7 @@ class Excuse:
         self.end = time.monotonic()
 
     def covers(self, client, outage):
-        return (client.service in self.services and self.begin - RETRY_S <= outage.begin <= self.end and
+        return (client in self.clients and self.begin - RETRY_S <= outage.begin <= self.end and
                 bool(self.machines & client.holders(outage.begin - RETRY_S, outage.begin + RETRY_S)))
 
 
@@ -61,8 +61,15 @@ class Judge:
             time.sleep(0.25)
 
     def excuse(self, machines, services=("shop", "web", "db"), may_fence=True):
-        self.excuses.append(Excuse({m.name for m in machines}, services, time.monotonic(), may_fence=may_fence))
+        return self.excuse_clients(machines, [c for c in self.site.clients if c.service in services], may_fence)
+
+    def excuse_clients(self, machines, clients, may_fence):
+        self.excuses.append(Excuse({m.name for m in machines}, clients, time.monotonic(), may_fence=may_fence))
         return self.excuses[-1]
+
+    def clients_of_both(self):
+        """Those that need both machines of a pair: PostgreSQL confirms no write without its only standby."""
+        return [self.site.writer] if self.site.is_pair else []
 
     # ---------------------------------------------------------------- what Ephor reports
 
@@ -80,7 +87,7 @@ class Judge:
     def start_watching(self):
         def sample():
             present, at = self.present(), time.monotonic()
-            status = self.status(present[int(at) % 3:] + present)
+            status = self.status(present[int(at) % len(self.site.machines):] + present)
             if status:
                 self.reports.append(Report(at, status["controller"], {s["name"]: s for s in status["services"]}))
         self.since = time.monotonic()
@@ -148,15 +155,18 @@ class Judge:
         """What still has to happen after a step that ended at that time, given the faults that last."""
         site, now = self.site, time.monotonic()
         down = {service for fault in self.faults.values() for service in fault.stops}
+        waiting = self.clients_of_both() if self.away else []
         for client in site.clients:
             is_served = client.last_success > max(since + 0.5, now - 1) and client.was_served(now - 1, now)
-            if client.service not in down and not is_served:
+            if client.service not in down and client not in waiting and not is_served:
                 return f"{client.name} is not served"
         status = self.status()
         if status is None:
             return "no controller has a leader"
         if status["cluster"]["quorum"]["reached"] < len(self.present()):
             return "a controller is missing"
+        if site.is_pair and not self.away and not all(map(self.is_in_pair, site.machines)):
+            return "the controllers are no pair"
         for service in status["services"]:
             if service["name"] in down:
                 continue
@@ -167,6 +177,9 @@ class Judge:
                 if self.should_be_fit(member["node"]) and not (is_fit and member["step"] == "idle"):
                     return f"{service['name']} on {member['node']} cannot take over: {member}"
         return "" if "db" in down else self.unsettled_database()
+
+    def is_in_pair(self, machine):
+        return (self.site.ask(machine, "cluster") or {}).get("pair", {}).get("taken_over") is False
 
     def should_be_fit(self, name):
         return not any(fault.blocks_moves or (fault.machine and fault.machine.name == name)

@@ -1,7 +1,8 @@
-# Three machines with systemd, installed from the packages; needs root and debootstrap. SEEDS=n plans from FIRST=seed on.
+# Two or three machines with systemd, installed from the packages; needs root and debootstrap. SEEDS=n plans from FIRST=seed on.
 .PHONY: check-system
 check-system:
-	python3 $(srcdir)/tests/system/run.py --build $(builddir) --seeds $${SEEDS:-1} $${FIRST:+--first $$FIRST}
+	python3 $(srcdir)/tests/system/run.py --build $(builddir) --seeds $${SEEDS:-1} $${FIRST:+--first $$FIRST} \
+		$${TRAITS:+--traits "$$TRAITS"}
 
 EXTRA_DIST += tests/system/clients.py tests/system/ephor.conf tests/system/fence_pdu.sh \
 	tests/system/image.sh tests/system/installation.py tests/system/invariants.py tests/system/machines.py \

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The system test: three machines with systemd, installed from the packages, go through operations and faults.
+"""The system test: two or three machines with systemd, installed from the packages, go through operations and faults.
 
 A seed chooses the steps. Prints "ok SEED" or "not ok SEED: why" with a timeline, and at the end "N passed, N failed".
 Nothing is tried again. CONTRIBUTING.md describes the installation and the invariants.
@@ -10,6 +10,7 @@ import fcntl
 import glob
 import os
 import random
+import shlex
 import shutil
 import signal
 import subprocess
@@ -21,7 +22,7 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lab"))
 import steps  # noqa: E402
-from installation import TRAITS, Site, Timeline  # noqa: E402
+from installation import PAIRS, TRAITS, Site, Timeline  # noqa: E402
 from invariants import Judge  # noqa: E402
 from lab import EXIT_SKIP, TOP, Failed, needs  # noqa: E402
 
@@ -114,9 +115,10 @@ def run_seed(seed, args):
         in_cgroups('find "$0" -depth -type d -delete', cgroup)
     traits, plan = plan_of(parse([*sys.argv[1:], *options]))
     text = f"{seed}: {' '.join(plan)} [{' '.join(traits)}] ({time.monotonic() - begin:.0f} s)"
+    again = shlex.join((*options, *(() if args.traits is None else ("--traits", args.traits))))
     if problem:
         print(f"not ok {text}\n  {problem}\n{''.join('    ' + line for line in timeline[-TIMELINE_LINES:])}"
-              f"  Logs are in {folder}. To repeat it: tests/system/run.py {' '.join(options)}", flush=True)
+              f"  Logs are in {folder}. To repeat it: tests/system/run.py {again}", flush=True)
     else:
         print(f"ok {text}", flush=True)
     return not problem
@@ -164,7 +166,8 @@ def parse(words):
     parser.add_argument("--hosts", type=int, default=20, help="monitored hosts (20, at most 160)")
     parser.add_argument("--steps", metavar="WORDS", help="this plan, such as 'cable+ reload repair:cable'; the steps "
                         f"are {', '.join(steps.STEPS)}")
-    parser.add_argument("--traits", metavar="WORDS", help=f"of the installation: {', '.join(TRAITS)}")
+    parser.add_argument("--traits", metavar="WORDS", help=f"of the installation: {', '.join(TRAITS)}, which a seed "
+                        f"chooses otherwise, and {', '.join(PAIRS)}")
     parser.add_argument("--packages", type=os.path.abspath, default=f"{TOP}/build/deb", metavar="DIR",
                         help="test these instead of building packages of this checkout")
     parser.add_argument("--start-with", type=os.path.abspath, metavar="DIR",

@@ -16,6 +16,7 @@ from lab import LocalConnection, claim, wait_for
 from machines import Machine
 
 STEPS = {}
+ROLL = ("roll", "--reboot", "--run", "reboot", "--settle", "3s", "--yes", "role=server")
 
 
 @dataclasses.dataclass
@@ -65,13 +66,20 @@ class Operator:
         self.site.timeline.add(f"======== {word}")
         name = word.rstrip("+").removeprefix("repair:")
         if word.startswith("repair:"):
-            del self.judge.faults[name]
-            next(self.repairs.pop(name), None)
-        elif (repair := STEPS[name](self)) is not None:
-            self.judge.faults[name] = next(repair)
-            self.repairs[name] = repair
+            self.repair(name)
+        else:
+            self.begin(name)
         if not word.endswith("+"):
             self.judge.settle()
+
+    def begin(self, name, *targets):
+        if (repair := STEPS[name](self, *targets)) is not None:
+            self.judge.faults[name] = next(repair)
+            self.repairs[name] = repair
+
+    def repair(self, name):
+        del self.judge.faults[name]
+        next(self.repairs.pop(name), None)
 
     def note(self, text):
         self.site.timeline.add(f"> {text}")
@@ -98,8 +106,20 @@ class Operator:
     def afterwards(self, function):
         self.judge.pending.append(function)
 
-    def predict(self, option, machine):
-        forecast = json.loads(self.ctl("simulate", option, machine.name, "--json"))
+    def refused(self, *words):
+        """Returns what the operator reads. A preview that predicts the refusal is on standard output."""
+        machine = self.any_machine()
+        self.site.wait_until_linked(machine)
+        done = machine.attempt("ephorctl", *words)
+        message = " ".join(f"{done.stdout} {done.stderr}".split())
+        self.note(f"{machine.name}: ephorctl {' '.join(words)}: {message}")
+        claim(done.returncode != 0, f"it was not refused: {done}")
+        return message
+
+    def simulate(self, option, machine):
+        return json.loads(self.ctl("simulate", option, machine.name, "--json"))
+
+    def predict(self, forecast, machine):
         self.afterwards(lambda: machine.name in self.out_of_service() and self.judge.expect_forecast(forecast, machine))
 
     def out_of_service(self):
@@ -114,7 +134,10 @@ class Operator:
 
     @contextlib.contextmanager
     def restarting(self, machine):
-        """The manual says to continue when the controller is linked to the others again."""
+        """The manual says to continue when the controller is linked to the others again. One of a pair that
+        restarts between the loss of the other machine and its takeover would need a person."""
+        if self.site.is_pair:
+            self.site.wait_until_linked(machine)
         yield
         self.site.wait_until_linked(machine)
 
@@ -127,12 +150,14 @@ class Operator:
             status = machine.has_booted() and self.site.ask(machine, "status?consistent=1")
             return status and all(node["fence"] != "running" for node in status["nodes"]
                                   if node["name"] == machine.name)
+        commits = self.judge.excuse_clients(self.site.machines, self.judge.clients_of_both(), may_fence=False)
         with self.excused([machine]):
             self.judge.away.add(machine)
             yield
             machine.power_on()
             self.judge.away.remove(machine)
             wait_for(f"{machine.name} has booted and follows a leader", is_back, 180, 0.25)
+        self.afterwards(commits.close)
 
 
 # ---------------------------------------------------------------- Ephor itself
@@ -255,24 +280,29 @@ def sshd(op):
 
 
 @step(2, needs_all_machines=True)
-def drain(op):
-    machine = op.important_machine()
+def drain(op, machine=None):
+    """In a pair the operator has to accept that commits would hang if the server were stopped. It keeps running."""
+    machine = machine or op.important_machine()
+    consent = ("--allow-outage",) if op.site.is_pair else ()
+    view = f"simulate?maintenance={machine.name}&allow_outage={len(consent)}"
 
     def refusal():
         """A standby that has just returned needs a moment before it confirms writes."""
-        forecast = op.site.ask(machine, f"simulate?maintenance={machine.name}") or {"lines": []}
+        forecast = op.site.ask(machine, view) or {"lines": []}
         return next((line["text"] for line in forecast["lines"] if line["event"] == "refused"), "")
     op.judge.eventually("LIVENESS", refusal)
-    op.predict("--drain", machine)
+    if consent:
+        claim(consent[0] in op.refused("drain", machine.name, "--yes"), "the refusal does not name the option")
+    op.predict(op.site.ask(machine, view) if consent else op.simulate("--drain", machine), machine)
     with op.excused([machine]):
-        op.ctl("drain", machine.name, "--yes")
+        op.ctl("drain", machine.name, *consent, "--yes")
     yield Fault(machine)
     op.ctl("maintenance", machine.name, "--off")
 
 
 @step(2, needs_all_machines=True)
-def reboot(op):
-    machine = op.important_machine()
+def reboot(op, machine=None):
+    machine = machine or op.important_machine()
     boots = machine.boots
     with op.losing(machine):
         op.note(f"{machine.name}: reboot")
@@ -280,8 +310,24 @@ def reboot(op):
         wait_for(f"{machine.name} has shut down", lambda: machine.boots > boots or not machine.is_on(), 150)
 
 
+def roll_by_hand(op):
+    """A pair refuses a roll, and says what to do instead. The operator follows that advice."""
+    message = op.refused(*ROLL, "--allow-outage")
+    claim(all(words in message for words in ("quorum", "pair", "drain", "by hand")), f"no advice in: {message}")
+    for machine in op.site.machines:
+        op.begin("drain", machine)
+        op.judge.settle()
+        reboot(op, machine)
+        op.judge.settle()
+        op.repair("drain")
+        op.judge.settle()
+
+
 @step(1, needs_all_machines=True)
 def roll(op):
+    if op.site.is_pair:
+        roll_by_hand(op)
+        return
     boots = [machine.boots for machine in op.site.machines]
 
     def unfinished():
@@ -289,7 +335,7 @@ def roll(op):
         claim(state["state"] != "stopped", f"the roll has stopped: {state.get('problem')}")
         return state["state"] != "finished" and f"the roll is {state}"
     with op.excused(op.site.machines):
-        op.ctl("roll", "--reboot", "--run", "reboot", "--settle", "3s", "--yes", "role=server")
+        op.ctl(*ROLL)
         op.judge.eventually("LIVENESS", unfinished, 300)
     claim([machine.boots - 1 for machine in op.site.machines] == boots, "not each machine has rebooted once")
 
@@ -297,7 +343,7 @@ def roll(op):
 # ---------------------------------------------------------------- accidents
 
 def lose_machine(op, machine, cut, repair=None):
-    op.predict("--down", machine)
+    op.predict(op.simulate("--down", machine), machine)
     begin = time.monotonic()
     with op.losing(machine):
         cut()
