@@ -22,11 +22,19 @@ bench-quorum: tests/bench/quorum_bench
 	CC="$(CC)" $(srcdir)/tests/bench/bench_quorum.sh $(srcdir) $(builddir)
 
 # Failovers compared with Keepalived's, where that is installed; needs root and an idle machine.
-EXTRA_DIST += tests/bench/addresses.py tests/bench/failover.py tests/bench/failover_budget.py
+EXTRA_DIST += tests/bench/addresses.py tests/bench/contenders.py tests/bench/failover.py tests/bench/failover_budget.py
 .PHONY: bench-failover
 bench-failover: all
 	python3 $(srcdir)/tests/bench/failover.py --build $(builddir) --runs $${RUNS:-20} \
 	  $${BENCH_BRIEF:+--runs 1 --partition 1}
+
+# What clients notice when Ephor itself or one machine of a pair fails, compared with Keepalived; needs root and an
+# idle machine; 25 minutes, of which the controllers are off for OFF seconds.
+EXTRA_DIST += tests/bench/failsafe.py
+.PHONY: bench-failsafe
+bench-failsafe: all
+	python3 $(srcdir)/tests/bench/failsafe.py --build $(builddir) --runs $${RUNS:-10} --off $${OFF:-600} \
+	  $${BENCH_BRIEF:+--brief} $${PARTS:-}
 
 # Failovers of up to 1,000 addresses and their cost at rest, compared with Keepalived; needs root; 40 minutes.
 .PHONY: bench-addresses

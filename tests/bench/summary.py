@@ -33,7 +33,7 @@ PACKAGES = {"Nagios 4": "nagios4-core", "Nagios 4 page": "nagios4-core nagios4-c
 
 class Measure(NamedTuple):
     """`goal` is for the ratio to the competitor, or for the value where there is none: the least for rates
-    (units that end in /s), the most for all others."""
+    (units that end in /s), the most for all others. A goal of 0 is always for the value."""
     benchmark: str
     what: str
     unit: str
@@ -60,6 +60,20 @@ def compare_failovers(what: str, goal: float | None = None, unit: str = "ms") ->
     return [Measure("bench-failover", what, unit, f"Ephor {what}", slow, f"{slow} {what}", goal),
             Measure("bench-failover", what, unit, f"Ephor {what}", fast, f"{fast} {what}"),
             Measure("bench-failover", f"{what}, fast profile", unit, f"Ephor, fast {what}", fast, f"{fast} {what}")]
+
+
+def compare_failsafe() -> list[Measure]:
+    def row(what: str, ours: str, competitor: str, goal: float) -> Measure:
+        return Measure("bench-failsafe", f"{ours}: {what}", "ms", f"{ours}: {what}", competitor,
+                       competitor and f"{competitor}: {what}", goal)
+    keepalived = "Keepalived, 1 s"
+    return [*(row(what, "Raft", "", 0) for what in ("all controllers killed", "quorum lost", "sshd stopped")),
+            *(row("engine hangs", engine, "", 0) for engine in ("etcd", "ZooKeeper")),
+            *(row(what, pair, keepalived, 0) for pair in ("pair", "gateway pair")
+              for what in ("standby loses power", "standby reboots", "standby unplugged", "standby upgraded",
+                           "packet filter", "packet filter, two holders")),
+            *(row(what, "gateway pair", keepalived, 0.6) for what in ("holder loses power", "holder unplugged")),
+            *(row("holder's link cut", engine, "Raft", 1.2) for engine in ("etcd", "ZooKeeper"))]
 
 
 def compare_addresses(version: int) -> list[Measure]:
@@ -118,6 +132,7 @@ MEASURES = (
     *compare_failovers("holder's link cut", 0.5),
     *compare_failovers("planned switchover"),
     *compare_failovers("on two nodes during a partition", 0, "s"),
+    *compare_failsafe(),
     *compare_addresses(4),
     *compare_addresses(6),
 )
@@ -212,7 +227,7 @@ def describe(measure: Measure, outcome: Outcome) -> tuple[str, ...]:
                 f"not installed: apt install {package}" if package else "not measured")
     competitor = f"{measure.competitor}: {describe_number(statistics.median(theirs))}"
     if not all(theirs):
-        return measure.what, value, competitor, "-", "-"
+        return measure.what, value, competitor, "-", describe_goal(measure, max(ours)) if measure.goal == 0 else "-"
     ratio = statistics.median(a / b for a, b in zip(ours, theirs))  # of those measured next to each other
     return measure.what, value, competitor, f"{ratio:.2g}", describe_goal(measure, ratio)
 
