@@ -121,7 +121,7 @@ static void on_lead(struct actor *actor, const Ephor__Lead *lead)
      * leases is worth nothing (rule 7 of the lease protocol). */
     leases_close(actor);
     actor->blind_until_ms = now_mono_ms() - (lead->unrivalled ? actor->fresh_ms : 0);
-    nodes_lead(actor);
+    nodes_lead(actor, lead->unrivalled);
     readiness_restart(actor);
 }
 

@@ -205,7 +205,7 @@ void nodes_adopt(struct actor *actor, const Ephor__Policy *policy)
 
 /* This controller leads from now on. What it told of nodes stands in the log, but for the reason
  * why one cannot be worked on, and whether it can promise: only the leader's report is kept. */
-void nodes_lead(struct actor *actor)
+void nodes_lead(struct actor *actor, bool is_unrivalled)
 {
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
         if (node->told == REACH_TOLD_DOWN || node->duty == DUTY_ADDRESSES)
@@ -213,6 +213,8 @@ void nodes_lead(struct actor *actor)
         node->promises.keeping = EPHOR__KEEPING__KEEPING_UNTOLD;
         node->promises.led_ms = 0;
         if (node->phase >= NODE_WARM) {
+            if (is_unrivalled && node->patience_ms == NODE_PATIENCE_MS)
+                node->patience_ms = NODE_TAKEOVER_PATIENCE_MS;
             node->phase = NODE_ASKING;
             node->sent_ms = 0;
             lease_sender_ask(node);

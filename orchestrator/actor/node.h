@@ -147,6 +147,9 @@ struct actor_node {
 
 enum {
     NODE_PATIENCE_MS = 800, /* for the first line of its lease channel */
+    /* A leader that has taken over waits for no X, so a dead holder must be reported as early as
+     * vip_patience_ms assumes. Otherwise the decision comes after the end of the lease. */
+    NODE_TAKEOVER_PATIENCE_MS = 600,
     NODE_BACK_OFF_MIN_MS = 100,
     NODE_LOGINS_MAX = 32,      /* at once */
     NODE_PLAIN_LOGINS_MAX = 8, /* A node without addresses waits while so many are under way. */
@@ -155,8 +158,9 @@ enum {
 /* ---- node.c */
 void nodes_adopt(struct actor *actor, const Ephor__Policy *policy);
 void nodes_reconnect(struct actor *actor); /* identities changed */
-void nodes_lead(struct actor *actor);      /* this controller leads from now on */
-void nodes_follow(struct actor *actor);    /* it does not any more */
+/* This controller leads from now on; is_unrivalled: by a takeover of the tie-breaker. */
+void nodes_lead(struct actor *actor, bool is_unrivalled);
+void nodes_follow(struct actor *actor); /* it does not any more */
 void nodes_close(struct actor *actor);
 void nodes_excuse(struct actor *actor); /* we were late ourselves: answers lie in the sockets */
 

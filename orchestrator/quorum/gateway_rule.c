@@ -34,8 +34,20 @@ int64_t gateway_extend_until_ms(const struct gateway_view *view, int64_t x_ms)
 }
 
 /* The margin covers different clock rates, and the time that a question takes on the link. */
+static bool is_silence_enough(const struct gateway_view *view, int64_t until_ms, int64_t x_ms)
+{
+    return view->silent_since_ms != 0 &&
+           until_ms - view->silent_since_ms > gap_max_ms(x_ms) + x_ms / 10;
+}
+
 bool gateway_allows_takeover(const struct gateway_view *view, int64_t now_ms, int64_t x_ms)
 {
-    return now_ms < gateway_extend_until_ms(view, x_ms) && view->silent_since_ms != 0 &&
-           view->silent_until_ms - view->silent_since_ms > gap_max_ms(x_ms) + x_ms / 10;
+    return now_ms < gateway_extend_until_ms(view, x_ms) &&
+           is_silence_enough(view, view->silent_until_ms, x_ms);
+}
+
+bool gateway_lacks_one_probe(const struct gateway_view *view, int64_t now_ms, int64_t x_ms)
+{
+    return view->connected_ms != 0 && is_silence_enough(view, now_ms, x_ms) &&
+           !is_silence_enough(view, view->silent_until_ms, x_ms);
 }

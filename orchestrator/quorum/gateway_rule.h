@@ -31,4 +31,7 @@ int64_t gateway_extend_until_ms(const struct gateway_view *view, int64_t x_ms);
 
 bool gateway_allows_takeover(const struct gateway_view *view, int64_t now_ms, int64_t x_ms);
 
+/* A probe that begins now can allow the takeover, and the earlier ones could not. */
+bool gateway_lacks_one_probe(const struct gateway_view *view, int64_t now_ms, int64_t x_ms);
+
 #endif

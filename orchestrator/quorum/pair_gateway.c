@@ -54,6 +54,13 @@ static void send_probe(struct quorum *q)
     q->pair.probed_ms = now_mono_ms();
 }
 
+/* The silence counts from the first probe, so one missed heartbeat starts the probes. */
+static int64_t late_ms(const struct quorum *q)
+{
+    int64_t missed_ms = 3 * q->heartbeat_ms / 2;
+    return missed_ms < q->fresh_ms / 3 ? missed_ms : q->fresh_ms / 3;
+}
+
 void pair_gateway_work(struct quorum *q)
 {
     struct pair *pair = &q->pair;
@@ -68,7 +75,7 @@ void pair_gateway_work(struct quorum *q)
     /* A controller that has yet to apply an entry of this term may have missed a takeover. */
     if (now_ms - status.contact_ms < q->fresh_ms && q->machine.term == status.term)
         gateway_note_contact(&pair->gateway, status.contact_ms);
-    bool is_late = pair->gateway.connected_ms != 0 && now_ms - status.contact_ms > q->fresh_ms / 3;
+    bool is_late = pair->gateway.connected_ms != 0 && now_ms - status.contact_ms > late_ms(q);
     if (is_late || pair->probed_ms == 0 || now_ms - pair->probed_ms >= TEST_MS)
         send_probe(q);
 }
@@ -107,6 +114,8 @@ void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed)
         return;
     note_problem(q, probed);
     gateway_note_probe(view, &probe, q->fresh_ms);
+    if (gateway_lacks_one_probe(view, now_mono_ms(), q->fresh_ms))
+        send_probe(q);
     if (was_connected && view->connected_ms == 0 && q->pair.is_leaderless)
         log_warning("pair", "the gateway and the other controller did not answer in time: leases "
                             "are not extended until that one is back, or until "

@@ -62,6 +62,7 @@ struct quorum {
     uint32_t checker_count;
     struct callers callers; /* on whose word the status process may ask for something */
     int64_t fresh_ms;       /* X of the lease protocol */
+    int64_t heartbeat_ms;   /* of the log, as configured */
 
     bool is_too_old; /* for the rules of the cluster: about to end */
     bool is_leading;

@@ -90,6 +90,24 @@ START_TEST(a_dead_machine_is_given_up_in_time)
 }
 END_TEST
 
+START_TEST(only_the_deciding_probe_is_hurried)
+{
+    struct gateway_view view = {0};
+    int64_t ms = CONTACT_MS;
+    gateway_note_contact(&view, ms);
+    for (int i = 0; i < 5; i++) {
+        ck_assert(!gateway_lacks_one_probe(&view, ms, X_MS));
+        ms += PERIOD_MS;
+        gateway_note_probe(&view, &(struct gateway_probe){ms - WAIT_MS, ms, true, false}, X_MS);
+    }
+    ck_assert(gateway_lacks_one_probe(&view, ms, X_MS));
+    ck_assert(!gateway_allows_takeover(&view, ms, X_MS));
+    gateway_note_probe(&view, &(struct gateway_probe){ms, ms + WAIT_MS, true, false}, X_MS);
+    ck_assert(gateway_allows_takeover(&view, ms + WAIT_MS, X_MS));
+    ck_assert(!gateway_lacks_one_probe(&view, ms + WAIT_MS, X_MS));
+}
+END_TEST
+
 START_TEST(a_controller_that_never_had_contact_does_nothing)
 {
     struct gateway_view view = {0};
@@ -109,6 +127,7 @@ int main(void)
     tcase_add_loop_test(tcase, the_holder_has_stopped_for_good_before_the_other_takes_over, 0, 4);
     tcase_add_loop_test(tcase, a_packet_filter_and_a_short_cut_change_nothing, 0, PERIOD_MS);
     tcase_add_loop_test(tcase, a_dead_machine_is_given_up_in_time, 0, PERIOD_MS);
+    tcase_add_test(tcase, only_the_deciding_probe_is_hurried);
     tcase_add_test(tcase, a_controller_that_never_had_contact_does_nothing);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
