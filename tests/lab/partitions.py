@@ -3,6 +3,7 @@ never on two nodes, and the service is held again. EPHOR_PARTITIONS says how man
 check-partitions N=200); the rest of the tests contents itself with a few. EPHOR_LABS labs do
 that many each. With EPHOR_PROFILE=fast each partition begins during short leases. With EPHOR_ADDRESSES each lab has that
 many more services with an address, and a node with the shell script."""
+import collections
 import contextlib
 import os
 import random
@@ -73,6 +74,7 @@ def without_leader(kind):
             for ephord in ephords:
                 os.killpg(ephord.pid, signal.SIGCONT)
         return heal
+    partition_without_leader.__name__ = f"{kind.__name__}_without_leader"
     return partition_without_leader
 
 
@@ -118,12 +120,15 @@ def partitions(lab, count):
     for tool in lab.tools.values():
         with contextlib.suppress(PermissionError):  # Ephor's own priority would make the sampler miss overlaps
             os.sched_setscheduler(tool.process.pid, os.SCHED_FIFO, os.sched_param(1))
-    for i in range(count):
-        partition(lab, KINDS[i % len(KINDS)] if count < 2 * len(KINDS) else random.choice(KINDS))
+    kinds = [KINDS[i % len(KINDS)] if count < 2 * len(KINDS) else random.choice(KINDS) for i in range(count)]
+    for kind in kinds:
+        partition(lab, kind)
     changes, totals = lab.watched()
     print(f"  {count} partitions: {totals['moves']} moves, longest gap "
           f"{totals['longest_none_ms']:.0f} ms, overlap {totals['both_ms']:.0f} ms, sampled every "
           f"2 ms, longest pause of the sampler {totals['longest_pause_ms']:.0f} ms", flush=True)
+    tally = collections.Counter(kind.__name__ for kind in kinds)
+    print("  " + ", ".join(f"{tally[name]} {name}" for name in sorted(tally)), flush=True)
     claim(totals["moves"] > 0, f"nothing moved: {changes}")
 
 
