@@ -182,6 +182,7 @@ def endure(c: Any, event: Event, seconds: float) -> dict[str, float]:
     standby = 3 - c.await_ready()
     c.lab.restart_sampler()
     c.lab.tools["client"] = c.start_client()
+    c.lab.prioritize_tools()
     wait_for("the client is served", c.lab.client)
     with event(c, standby):
         time.sleep(seconds)
@@ -201,7 +202,9 @@ def measure_harm(contenders: dict[str, Any], what: str, event: Event, seconds: f
         totals = [endure(c, event, seconds) for _ in range(runs if isinstance(c, Ephor) else 1)]
         report(name, what, max(t["wait_ms"] for t in totals),
                f"{sum(t['failed'] for t in totals)} of {sum(t['tried'] for t in totals)} connections failed; "
-               f"at most {max(t['longest_outage_ms'] for t in totals):.0f} ms between two")
+               f"at most {max(t['longest_outage_ms'] for t in totals):.0f} ms between two; "
+               f"the address was on no node for {max(t['longest_none_ms'] for t in totals):.0f} ms; "
+               f"the sampler paused for {max(t['longest_pause_ms'] for t in totals):.0f} ms")
         if event is packet_filter:
             report(name, f"{what}, two holders", max(t["both_ms"] for t in totals), f"of {seconds:g} s")
 

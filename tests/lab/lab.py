@@ -4,6 +4,7 @@ Only the standard library. Everything is waited for with a deadline; nothing sle
 a lab is up, vipwatch asks both nodes for the address every two milliseconds: no test ends well if
 it ever was on two.
 """
+import contextlib
 import http.client
 import itertools
 import json
@@ -194,6 +195,12 @@ class Lab:
         self.env["LAB_NODES"] = str(nodes)
         self.lab("up", self.dir)
         self.restart_sampler()
+
+    def prioritize_tools(self):
+        """Ephor's own priority, or other load, would make the sampler miss overlaps and the client pause."""
+        for tool in self.tools.values():
+            with contextlib.suppress(PermissionError):
+                os.sched_setscheduler(tool.process.pid, os.SCHED_FIFO, os.sched_param(1))
 
     def restart_sampler(self):
         """What the sampler of the address has seen so far is checked and forgotten."""

@@ -4,7 +4,6 @@ check-partitions N=200); the rest of the tests contents itself with a few. EPHOR
 that many each. With EPHOR_PROFILE=fast each partition begins during short leases. With EPHOR_ADDRESSES each lab has that
 many more services with an address, and a node with the shell script."""
 import collections
-import contextlib
 import os
 import random
 import signal
@@ -117,9 +116,7 @@ def partition(lab, kind):
 def partitions(lab, count):
     if ADDRESSES:
         watch_addresses(lab, ADDRESSES)
-    for tool in lab.tools.values():
-        with contextlib.suppress(PermissionError):  # Ephor's own priority would make the sampler miss overlaps
-            os.sched_setscheduler(tool.process.pid, os.SCHED_FIFO, os.sched_param(1))
+    lab.prioritize_tools()
     kinds = [KINDS[i % len(KINDS)] if count < 2 * len(KINDS) else random.choice(KINDS) for i in range(count)]
     for kind in kinds:
         partition(lab, kind)
