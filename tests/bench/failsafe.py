@@ -166,8 +166,9 @@ def packet_filter(c: Any, _: int) -> Iterator[None]:
     pair.set_filter(c.lab, False)
 
 
-STANDBY_EVENTS: dict[str, Event] = {"standby loses power": loses_power, "standby reboots": reboots,
-                                    "standby unplugged": unplugged, "standby upgraded": upgraded}
+HARMLESS_TO_A_PAIR: dict[str, Event] = {
+    "standby loses power": loses_power, "standby reboots": reboots, "standby unplugged": unplugged,
+    "standby upgraded": upgraded, "packet filter": packet_filter}
 
 
 # ---------------------------------------------------------------- measurements
@@ -211,7 +212,8 @@ def measure_harm(contenders: dict[str, Any], what: str, event: Event, seconds: f
 
 def time_failover(c: Any, event: Event) -> float:
     with contextlib.ExitStack() as repair:
-        return float(c.outage(lambda _, n: repair.enter_context(event(c, n)), lambda *_: repair.close()))
+        outage_ms = c.outage(lambda _, n: repair.enter_context(event(c, n)), lambda *_: repair.close())
+    return float(outage_ms)
 
 
 def measure_failover(contenders: dict[str, Any], what: str, event: Event, runs: int, yardstick: str) -> None:
@@ -273,7 +275,7 @@ class Benchmark:
 
     def standby(self) -> None:
         with self.labs("pair", "gateway pair", KEEPALIVED) as contenders:
-            for what, event in {**STANDBY_EVENTS, "packet filter": packet_filter}.items():
+            for what, event in HARMLESS_TO_A_PAIR.items():
                 measure_harm(contenders, what, event, self.args.seconds, runs=2)
 
     def holder(self) -> None:
