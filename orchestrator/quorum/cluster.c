@@ -99,6 +99,17 @@ static bool has_removed_itself(const struct quorum *q)
            engine_commit_index(q->engine) >= q->removal_index;
 }
 
+/* The request would only ask for the same suspension of the pair again, without a pause. */
+static void refuse_waiting(struct quorum *q)
+{
+    struct waiting_change *waiting = take_waiting(q);
+    if (waiting == NULL)
+        return;
+    reply(q, waiting->from, waiting->request->sequence, false,
+          "the pair cannot be suspended for this change now; try again in a moment");
+    free_waiting(waiting);
+}
+
 static void on_changed(void *data, int err, uint64_t index)
 {
     struct change *change = data;
@@ -117,6 +128,9 @@ static void on_changed(void *data, int err, uint64_t index)
               : err == ERR_CANCELED ? "the leader changed in the meantime; the result is unknown: "
                                       "see 'ephorctl cluster status'"
                                     : err_text(err));
+    else if (err != ERR_OK && err != ERR_CANCELED && q->is_leading &&
+             engine_members(q->engine)->is_pair)
+        refuse_waiting(q);
     /* A duty that has failed would fail again at once; it is repeated within a second. */
     bool goes_on = err == ERR_OK || change->is_asked || q->waiting_changes != NULL;
     free(change);
