@@ -184,11 +184,18 @@ static bool may_know(const struct actor_node *partner, const struct pending_orde
            (is_inherited && partner->told == REACH_TOLD_DOWN);
 }
 
-/* A node without addresses is given up later than a holder, whose lease may be over by then. */
-static bool is_mute(const struct actor_node *partner, const struct pending_order *hold)
+/* A node without addresses is given up later than a holder, whose lease may be over by then.
+ * The shortest lease counts: a change of the leader may follow as soon as the holder is given up.
+ */
+static bool is_mute(const struct actor_node *partner, const struct actor_node *holder)
 {
-    return partner->sent_ms > 0 &&
-           now_mono_ms() - partner->sent_ms > lease_silent_ms(hold->lease_ms);
+    if (partner->sent_ms <= 0)
+        return false;
+    FOR_EACH_ORDER (holder, pending)
+        if (is_partnered_on(pending, holder) &&
+            now_mono_ms() - partner->sent_ms > lease_silent_ms(pending->lease_ms))
+            return true;
+    return false;
 }
 
 /* It has stopped if a partner has heard nothing of it for a lease. UNTOLD: nothing is known yet. */
@@ -208,7 +215,7 @@ static Ephor__Keeping judge_address(const struct actor_node *node, const struct 
             return EPHOR__KEEPING__KEEPING_NO;
         if (partner->told == REACH_TOLD_DOWN && !may_know(partner, hold))
             return EPHOR__KEEPING__KEEPING_NO;
-        is_unseen &= (!is_led || is_mute(partner, hold)) && may_know(partner, hold);
+        is_unseen &= (!is_led || is_mute(partner, node)) && may_know(partner, hold);
     }
     return is_unseen ? EPHOR__KEEPING__KEEPING_UNSEEN : EPHOR__KEEPING__KEEPING_UNTOLD;
 }
