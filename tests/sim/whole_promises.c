@@ -36,10 +36,12 @@ static void run_for(struct whole *whole, int64_t ms)
     sim_world_run_until(whole->world, whole->world->now_us + 1000 * ms);
 }
 
+/* A leader that has just started has the state of its snapshot until it commits in its own term. */
 static const struct core *core_of(struct whole *whole)
 {
     const struct whole_controller *leader = whole_leader(whole);
-    return leader == NULL ? NULL : whole_machine_of(leader)->core;
+    const struct quorum *q = leader == NULL ? NULL : leader->quorum.data;
+    return q == NULL || !q->is_leading ? NULL : q->machine.core;
 }
 
 static struct whole_node *next_node(const struct whole_node *node)
