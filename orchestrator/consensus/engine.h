@@ -150,6 +150,8 @@ struct engine_status {
     bool has_own_vote;  /* in the present term, durable or not */
     uint64_t own_term;  /* see raft_own_term */
     int64_t contact_ms; /* see raft_contact_ms; 0: there is no leader */
+    int64_t proven_ms;  /* see raft_proven_ms; 0: there is no proof */
+    int64_t heard_ms;   /* see raft_heard_ms */
     uint64_t
         rival_term; /* of the other controller of a pair, if both took over and that one wins */
 };

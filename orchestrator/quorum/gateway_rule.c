@@ -10,7 +10,12 @@ void gateway_note_contact(struct gateway_view *view, int64_t contact_ms)
 {
     if (contact_ms > view->connected_ms)
         view->connected_ms = contact_ms;
-    if (contact_ms >= view->silent_since_ms)
+    gateway_note_heard(view, contact_ms);
+}
+
+void gateway_note_heard(struct gateway_view *view, int64_t heard_ms)
+{
+    if (heard_ms >= view->silent_since_ms)
         view->silent_since_ms = 0;
 }
 

@@ -24,6 +24,8 @@ struct gateway_probe {
 };
 
 void gateway_note_contact(struct gateway_view *view, int64_t contact_ms);
+/* Any message ends the silence: the answer to it may have connected the other controller. */
+void gateway_note_heard(struct gateway_view *view, int64_t heard_ms);
 void gateway_note_probe(struct gateway_view *view, const struct gateway_probe *probe, int64_t x_ms);
 
 /* Leases may be extended before this time. */

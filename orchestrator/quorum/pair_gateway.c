@@ -73,9 +73,9 @@ void pair_gateway_work(struct quorum *q)
     engine_status(q->engine, &status);
     int64_t now_ms = now_mono_ms();
     /* A controller that has yet to apply an entry of this term may have missed a takeover. */
-    if (now_ms - status.contact_ms < q->fresh_ms && q->machine.term == status.term)
-        gateway_note_contact(&pair->gateway, status.contact_ms);
-    bool is_late = pair->gateway.connected_ms != 0 && now_ms - status.contact_ms > late_ms(q);
+    if (now_ms - status.proven_ms < q->fresh_ms && q->machine.term == status.term)
+        gateway_note_contact(&pair->gateway, status.proven_ms);
+    bool is_late = pair->gateway.connected_ms != 0 && now_ms - status.proven_ms > late_ms(q);
     if (is_late || pair->probed_ms == 0 || now_ms - pair->probed_ms >= TEST_MS)
         send_probe(q);
 }

@@ -113,6 +113,8 @@ static void take_over_by_gateway(struct quorum *q)
     struct engine_status status;
     if (!q->pair.is_leaderless)
         return;
+    engine_status(q->engine, &status);
+    gateway_note_heard(&q->pair.gateway, status.heard_ms);
     int64_t x_ms = core_longest_fresh_ms(quorum_newest(q)->core);
     if (!gateway_allows_takeover(&q->pair.gateway, now_mono_ms(),
                                  x_ms > q->fresh_ms ? x_ms : q->fresh_ms) ||

@@ -1,6 +1,7 @@
 # Floor 1: consensus. Pure: no I/O, no clock, no allocation; it knows nothing of the product.
 noinst_LIBRARIES += libraft.a
 libraft_a_SOURCES = \
+	orchestrator/raft/dating.c orchestrator/raft/dating.h \
 	orchestrator/raft/election.c orchestrator/raft/election.h \
 	orchestrator/raft/install.c orchestrator/raft/install.h \
 	orchestrator/raft/membership.c orchestrator/raft/membership.h \

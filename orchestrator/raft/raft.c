@@ -1,6 +1,7 @@
 /* The dispatcher: one event, one handler; and the questions that can be asked. */
 #include "orchestrator/raft/raft.h"
 
+#include "orchestrator/raft/dating.h"
 #include "orchestrator/raft/election.h"
 #include "orchestrator/raft/install.h"
 #include "orchestrator/raft/log_terms.h"
@@ -156,6 +157,7 @@ static void on_receive(struct raft *raft, struct raft_update *update, const stru
 {
     if (m->to != raft->params.id || m->from == 0 || m->from == raft->params.id)
         return;
+    raft->heard_ms = raft->now_ms;
     if (!catch_up(raft, update, m))
         return;
     switch (m->type) {
@@ -170,6 +172,8 @@ static void on_receive(struct raft *raft, struct raft_update *update, const stru
         election_on_reply(raft, update, m);
         return;
     case RAFT_APPEND:
+        if (m->term == raft->term)
+            dating_on_append(raft, m);
         replication_on_append(raft, update, m);
         return;
     case RAFT_APPEND_REPLY:
@@ -426,6 +430,19 @@ int64_t raft_contact_ms(const struct raft *raft, int64_t now_ms)
     if (raft->role == RAFT_LEADER)
         return membership_quorum_answered(raft, now_ms);
     return raft->leader != 0 ? raft->received_ms : INT64_MIN;
+}
+
+int64_t raft_proven_ms(const struct raft *raft, int64_t now_ms)
+{
+    const struct dating *d = &raft->dating;
+    if (raft->role == RAFT_LEADER)
+        return membership_quorum_answered(raft, now_ms);
+    return d->is_proven && d->term == raft->term ? d->sent_ms : INT64_MIN;
+}
+
+int64_t raft_heard_ms(const struct raft *raft)
+{
+    return raft->heard_ms;
 }
 
 bool raft_is_working(const struct raft *raft)

@@ -295,6 +295,13 @@ bool raft_has_own_vote(const struct raft *raft); /* durable or not */
 /* When it last heard its leader, or was confirmed as the leader; INT64_MIN: there is no leader. */
 int64_t raft_contact_ms(const struct raft *raft, int64_t now_ms);
 
+/* With two voters: the last time at which the other one is known to have been in this term with
+ * this server, however late its messages arrive; INT64_MIN: there is no proof. */
+int64_t raft_proven_ms(const struct raft *raft, int64_t now_ms);
+
+/* When any message last arrived; 0: never. */
+int64_t raft_heard_ms(const struct raft *raft);
+
 /* May it act as leader: it leads, is no witness, and an entry of its own term is committed? */
 bool raft_is_working(const struct raft *raft);
 

@@ -40,6 +40,14 @@ struct config { /* a membership and the entry that brought it (0: the first one)
     struct raft_membership membership;
 };
 
+struct dating { /* of the leader's messages; see dating.h */
+    uint64_t term;
+    uint64_t index;            /* the entry whose commit proves a round trip */
+    bool is_proven;            /* it is committed */
+    int64_t own_ms, leader_ms; /* one moment, by both clocks */
+    int64_t sent_ms;           /* of the newest message, by the own clock */
+};
+
 struct raft {
     struct raft_params params;
     int64_t now_ms; /* of the last event */
@@ -70,6 +78,9 @@ struct raft {
     int64_t late_ms;        /* the last time that this changed */
     uint64_t votes;         /* bit i: of members[i], for PRECANDIDATE and CANDIDATE */
     bool is_transfer;       /* CANDIDATE: on behalf of the leader */
+
+    int64_t heard_ms; /* the last message of any kind; 0: none */
+    struct dating dating;
 
     uint64_t commit;
     uint64_t applied; /* the last apply_to */

@@ -104,7 +104,8 @@ void space_timeless(struct raft *raft)
 {
     raft->now_ms = raft->received_ms = raft->elected_ms = START_MS;
     raft->late_ms = START_MS;
-    raft->voted_ms = 0;
+    raft->voted_ms = raft->heard_ms = 0;
+    memset(&raft->dating, 0, sizeof(raft->dating));
     raft->late_count = 0;
     raft->received_term = 0;
     raft->random = 1;
