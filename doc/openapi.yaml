@@ -424,9 +424,9 @@ paths:
   /api/v1/cluster/tie-breaker:
     post:
       tags: [admin]
-      summary: Set the gateway as the tie-breaker of a pair; without a gateway, remove the tie-breaker
+      summary: Set the gateway or the fence devices as the tie-breaker of a pair; with neither, remove it
       security: *needed
-      requestBody: {content: {application/json: {schema: {type: object, properties: {gateway: {type: string}, reason: {type: string}}, additionalProperties: false}}}}
+      requestBody: {content: {application/json: {schema: {type: object, properties: {gateway: {type: string}, fence: {type: boolean}, reason: {type: string}}, additionalProperties: false}}}}
       responses: *cluster_done
   /api/v1/cluster/transfer:
     post:

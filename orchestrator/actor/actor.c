@@ -93,6 +93,7 @@ static void on_lead(struct actor *actor, const Ephor__Lead *lead)
     actor->fresh_until_ms = lead->fresh_until_ms;
     actor->extend_until_ms = lead->extend_until_ms;
     actor->short_until_ms = lead->short_until_ms;
+    actor->fence_until_ms = lead->fence_until_ms;
     actor->confirmed_ms = lead->confirmed_ms;
     if (lead->cluster != 0)
         actor->cluster = lead->cluster;
@@ -144,7 +145,7 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
     if (actor->is_stopping) /* it must not lead again, or take orders */
         return;
     if (m->body_case != EPHOR__MESSAGE__BODY_LEAD || m->lead->leading != actor->is_leading ||
-        m->lead->reconnect)
+        m->lead->reconnect || m->lead->fence_until_ms != 0)
         beat_resume(actor);
     if (m->body_case == EPHOR__MESSAGE__BODY_LEAD) {
         Ephor__LeadHeard heard = EPHOR__LEAD_HEARD__INIT;

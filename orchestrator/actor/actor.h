@@ -62,7 +62,8 @@ struct actor {
     char name[NAME_SIZE];
     int64_t session; /* the number of the lease channel opened last */
     bool is_leading;
-    bool is_keeping; /* A pair has no leader; is_leading then only allows extensions. */
+    bool is_keeping;        /* A pair has no leader; is_leading then only allows extensions. */
+    int64_t fence_until_ms; /* Until then it may switch a node off to break the tie. */
     bool is_stopping;
     uint64_t cluster; /* nodes obey only one; 0: not known yet */
     uint64_t term;

@@ -272,6 +272,7 @@ struct controller_state {
     char frozen[TEXT_SIZE]; /* what its file "freeze" says; "": there is none */
     int32_t node;           /* only in a copy for a simulation: see controllers_node */
     bool may_take_over;     /* likewise: by the tie-breaker of a pair */
+    bool needs_fence;       /* likewise: that tie-breaker is a power-off */
     struct dissent dissent;
     uint8_t diagnosis; /* as in struct node */
 };

@@ -244,14 +244,16 @@ void failure_world_open(struct failure_world *w, struct core *core,
 
 /* ---------------------------------------------------------------- controllers */
 
-/* The gateway tells the loss of a whole machine, but not that of a controller alone. */
-static bool is_tie_broken(const struct failure_world *w)
+/* A tie-breaker tells the loss of a whole machine, but not that of a controller alone. */
+static bool is_tie_broken(struct failure_world *w)
 {
     const struct core *core = w->simulation.core;
     uint32_t lost = find_lost_half(w);
     if (lost == 0 || !core->controllers[lost - 1].may_take_over)
         return false;
-    return controllers_node(core, lost) != NONE && is_node_lost(w, controllers_node(core, lost));
+    if (controllers_node(core, lost) == NONE || !is_node_lost(w, controllers_node(core, lost)))
+        return false;
+    return !core->controllers[lost - 1].needs_fence || !fails_if(w, COMMANDS_FENCE_FAILS);
 }
 
 /* Where only some controllers run a check, the one that takes over gets the same answers. */

@@ -63,7 +63,9 @@ int ask_cluster_takeover(const struct ctl *ctl)
 int ask_cluster_tie_breaker(const struct ctl *ctl)
 {
     json_t *body = json_object();
-    if (strcmp(ctl->operands[1], "none") != 0)
+    if (strcmp(ctl->operands[1], "fence") == 0)
+        json_object_set_new(body, "fence", json_true());
+    else if (strcmp(ctl->operands[1], "none") != 0)
         json_object_set_new(body, "gateway", json_string(ctl->operands[1]));
     return ctl_post(ctl, "/api/v1/cluster/tie-breaker", body, NULL);
 }

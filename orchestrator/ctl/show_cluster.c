@@ -125,21 +125,25 @@ static void print_pair(const json_t *pair)
 {
     if (pair == NULL)
         return;
+    bool has_tie_breaker = json_text(pair, "gateway")[0] != '\0' || json_flag(pair, "fence");
     if (json_flag(pair, "taken_over"))
         puts("One controller has taken over; the other one gets its vote back when it has caught "
              "up.");
     else if (json_flag(pair, "keeping"))
         puts("This controller keeps the addresses where they are, but cannot move or restart "
              "anything.\nIf the other machine is off, run 'ephorctl cluster takeover'.");
-    else if (json_text(pair, "gateway")[0] == '\0')
+    else if (!has_tie_breaker)
         puts("Each controller keeps the addresses without the other. There is no tie-breaker: if "
              "the\nactive machine fails, run 'ephorctl cluster takeover' on the other one.");
-    if (json_text(pair, "gateway")[0] == '\0')
+    if (!has_tie_breaker)
         return;
-    printf("The tie-breaker is the gateway %s", json_text(pair, "gateway"));
-    if (json_text(pair, "gateway_problem")[0] != '\0') {
+    if (json_flag(pair, "fence"))
+        fputs("The tie-breaker is a power-off by the fence devices", stdout);
+    else
+        printf("The tie-breaker is the gateway %s", json_text(pair, "gateway"));
+    if (json_text(pair, "tie_breaker_problem")[0] != '\0') {
         fputs(", but it does not work: ", stdout);
-        out_text(json_text(pair, "gateway_problem"));
+        out_text(json_text(pair, "tie_breaker_problem"));
     }
     puts(".");
 }

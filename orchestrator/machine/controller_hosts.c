@@ -33,8 +33,10 @@ int32_t controller_hosts_find(const struct core *core, const Ephor__RollControll
 
 void controller_hosts_locate(struct core *copy, const Ephor__RollCluster *hosts)
 {
-    for (uint32_t seat = 0; seat < CONTROLLERS_MAX; seat++)
+    for (uint32_t seat = 0; seat < CONTROLLERS_MAX; seat++) {
         copy->controllers[seat].may_take_over = hosts != NULL && hosts->has_tie_breaker;
+        copy->controllers[seat].needs_fence = hosts != NULL && hosts->tie_breaker_fences;
+    }
     for (size_t i = 0; hosts != NULL && i < hosts->n_controllers; i++)
         for (uint32_t seat = 0; seat < CONTROLLERS_MAX; seat++)
             if (strcmp(copy->controllers[seat].name, hosts->controllers[i]->name) == 0)

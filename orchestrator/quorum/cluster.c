@@ -453,7 +453,9 @@ static const char *prepare_tie_breaker(const struct quorum *q, const Ephor__Clus
     size_t voters = 0; /* The second one may still have to join. */
     for (size_t i = 0; i < m->n_members; i++)
         voters += m->members[i]->wanted != EPHOR__MEMBER_KIND__LEARNER;
-    if (is_set && (voters != 2 || has_external_engine(q)))
+    if (is_set && r->fences)
+        return "a pair has one tie-breaker: the gateway or the fence devices";
+    if ((is_set || r->fences) && (voters != 2 || has_external_engine(q)))
         return "only two controllers with Raft need a tie-breaker; see 'ephorctl cluster status'";
     if (is_set && !neighbour_parse_address(r->address, &address))
         return "the gateway must be an IP address";
@@ -463,7 +465,10 @@ static const char *prepare_tie_breaker(const struct quorum *q, const Ephor__Clus
             return "the controllers need IP addresses, not names, and the gateway must be a third "
                    "machine";
     set_text(&m->gateway, r->address);
-    if (is_set)
+    m->fences = r->fences;
+    if (r->fences)
+        text_copy(how->text, sizeof(how->text), "the fence devices are the tie-breaker");
+    else if (is_set)
         text_format(how->text, sizeof(how->text), "the tie-breaker is the gateway %s", r->address);
     else
         text_copy(how->text, sizeof(how->text), "there is no tie-breaker");

@@ -107,8 +107,8 @@ void cluster_feed(const struct quorum *q, Ephor__FeedState *feed)
         feed->engine_warning = (char *)(uintptr_t)status.warning;
     else if (lacks_canary(q, &status))
         feed->engine_warning = (char *)(uintptr_t)NO_CANARY;
-    else if (q->pair.gateway_warning[0] != '\0')
-        feed->engine_warning = (char *)(uintptr_t)q->pair.gateway_warning;
+    else if (q->pair.warning[0] != '\0')
+        feed->engine_warning = (char *)(uintptr_t)q->pair.warning;
     if (status.unused != NULL)
         feed->unused_engine = (char *)(uintptr_t)status.unused;
     feed->members = (Ephor__Membership *)(uintptr_t)members;

@@ -54,6 +54,7 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/observers.h \
 	orchestrator/quorum/gateway_rule.c orchestrator/quorum/gateway_rule.h \
 	orchestrator/quorum/pair.c orchestrator/quorum/pair.h orchestrator/quorum/pair_gateway.c \
+	orchestrator/quorum/pair_fence.c \
 	orchestrator/quorum/takeover.c \
 	orchestrator/quorum/passive.c \
 	orchestrator/quorum/relay.c orchestrator/quorum/relay.h \

@@ -136,6 +136,7 @@ static void stop_keeping(struct quorum *q)
 {
     struct pair *pair = &q->pair;
     set_yield(q, false);
+    pair_fence_cancel(q);
     drop_ahead(pair);
     if (!pair->is_leaderless)
         return;

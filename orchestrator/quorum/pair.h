@@ -1,6 +1,7 @@
 /* A cluster of two voters; doc/decisions/pair.md has the safety argument.
  *   pair.c           Without a leader, a controller *keeps* the addresses: it extends their leases.
- *   pair_gateway.c   The probes of the tie-breaker, which gateway_rule.h judges.
+ *   pair_gateway.c   The probes of the gateway as the tie-breaker, which gateway_rule.h judges.
+ *   pair_fence.c     Fence devices as the tie-breaker.
  *   takeover.c       One controller goes on alone, and what happens if both did.
  * All of it applies only while Membership.is_pair is set, which cluster.c sees to. */
 #ifndef QUORUM_PAIR_H
@@ -12,6 +13,17 @@
 #include <limits.h>
 
 struct quorum;
+
+struct pair_fence {
+    char node[NAME_SIZE];    /* on which the other controller runs; "": not known yet */
+    bool is_node_doubted;    /* The actor is to notice quickly if it no longer answers. */
+    bool is_node_lost;       /* as the actor has reported last */
+    bool has_met;            /* The two have had a leader during this run, and since a takeover. */
+    int64_t since_ms;        /* since when everything speaks for a power-off; 0: it does not */
+    uint64_t order;          /* of the power-off that is under way; 0: none is */
+    char proof[TEXT_SIZE];   /* how a device has confirmed it, until the node is back; "": none */
+    char failure[TEXT_SIZE]; /* of the last attempt */
+};
 
 struct pair {
     struct timer *timer;
@@ -31,8 +43,9 @@ struct pair {
 
     struct gateway_view gateway;
     int64_t probed_ms; /* when the checker was last asked */
-    char gateway_problem[TEXT_SIZE];
-    char gateway_warning[LINE_SIZE]; /* for the list of problems, once it has lasted */
+    struct pair_fence fence;
+    char problem[TEXT_SIZE]; /* why the tie-breaker does not work */
+    char warning[LINE_SIZE]; /* for the list of problems, once it has lasted */
 
     uint64_t unrivalled_term;        /* of a takeover by the tie-breaker */
     uint64_t rival_term, fork_index; /* of a history that is to be abandoned; 0: there is none */
@@ -53,6 +66,15 @@ void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed);
 /* When a controller that blocks the quorum has to stop extending leases, unless it is asked again.
  */
 int64_t pair_extend_until_ms(const struct quorum *q, int64_t fresh_ms);
+
+/* ---- pair_fence.c */
+void pair_fence_work(struct quorum *q); /* at each beat */
+void pair_fence_cancel(struct quorum *q);
+bool pair_fence_can_work(const struct quorum *q);
+void pair_fence_on_reach(struct quorum *q, const Ephor__Reach *reach);
+
+/* Returns false if the outcome belongs to an order of the core. */
+bool pair_fence_on_outcome(struct quorum *q, const Ephor__Outcome *outcome);
 
 /* ---- takeover.c */
 void takeover_on_request(struct quorum *q, const Ephor__ClusterRequest *request);

@@ -67,7 +67,8 @@ void pair_gateway_work(struct quorum *q)
     struct engine_status status;
     if (!has_gateway(q)) {
         pair->gateway = (struct gateway_view){.connected_ms = 0};
-        pair->gateway_problem[0] = pair->gateway_warning[0] = '\0';
+        if (!engine_members(q->engine)->fences)
+            pair->problem[0] = pair->warning[0] = '\0';
         return;
     }
     engine_status(q->engine, &status);
@@ -89,15 +90,15 @@ static void note_problem(struct quorum *q, const Ephor__LinkProbed *probed)
                     engine_members(q->engine)->gateway);
     /* One lost answer is no problem. */
     if (problem[0] == '\0') {
-        q->pair.gateway_warning[0] = '\0';
-    } else if (q->pair.gateway_problem[0] != '\0' && q->pair.gateway_warning[0] == '\0') {
+        q->pair.warning[0] = '\0';
+    } else if (q->pair.problem[0] != '\0' && q->pair.warning[0] == '\0') {
         text_format(
-            q->pair.gateway_warning, sizeof(q->pair.gateway_warning),
+            q->pair.warning, sizeof(q->pair.warning),
             "the tie-breaker does not work, so addresses expire if either machine fails: %s",
             problem);
-        log_warning("pair", "%s", q->pair.gateway_warning);
+        log_warning("pair", "%s", q->pair.warning);
     }
-    text_copy(q->pair.gateway_problem, sizeof(q->pair.gateway_problem), problem);
+    text_copy(q->pair.problem, sizeof(q->pair.problem), problem);
 }
 
 void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed)

@@ -120,6 +120,33 @@ static void forward_trends(struct quorum *q, Ephor__Forecasts *trends)
             link_send(q->checkers[i].link, &m, -1);
 }
 
+/* The outcome of a tie-breaker is no fact, because the core has not ordered it. */
+static void acknowledge(const struct peer *peer, uint64_t sequence)
+{
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    Ephor__Proposed proposed = EPHOR__PROPOSED__INIT;
+    proposed.sequence = sequence;
+    m.body_case = EPHOR__MESSAGE__BODY_PROPOSED;
+    m.proposed = &proposed;
+    link_send(peer->link, &m, -1);
+}
+
+static void take_proposal(struct peer *peer, const Ephor__Propose *propose)
+{
+    struct quorum *q = peer->quorum;
+    Ephor__Fact *fact = propose->fact;
+    if (peer->role == EPHOR__ROLE__CHECKER)
+        take_opinions(q, fact->opinions);
+    if (fact->body_case == EPHOR__FACT__BODY_REACH) {
+        note_own_host(q, fact->reach);
+        pair_fence_on_reach(q, fact->reach);
+    }
+    if (fact->body_case == EPHOR__FACT__BODY_OUTCOME && pair_fence_on_outcome(q, fact->outcome))
+        acknowledge(peer, propose->sequence);
+    else
+        proposals_add(q, PROPOSAL_FORWARDED, fact, peer, propose->sequence, NULL);
+}
+
 static void on_message(void *data, const Ephor__Message *m, int fd)
 {
     struct peer *peer = data;
@@ -151,14 +178,8 @@ static void on_message(void *data, const Ephor__Message *m, int fd)
         take_link_probed(peer->quorum, m->link_probed);
     if (m->body_case == EPHOR__MESSAGE__BODY_LOGIN_RESULT)
         login_tests_on_actor(peer->quorum, m->login_result);
-    if (m->body_case != EPHOR__MESSAGE__BODY_PROPOSE)
-        return;
-    if (peer->role == EPHOR__ROLE__CHECKER)
-        take_opinions(peer->quorum, m->propose->fact->opinions);
-    if (m->propose->fact->body_case == EPHOR__FACT__BODY_REACH)
-        note_own_host(peer->quorum, m->propose->fact->reach);
-    proposals_add(peer->quorum, PROPOSAL_FORWARDED, m->propose->fact, peer, m->propose->sequence,
-                  NULL);
+    if (m->body_case == EPHOR__MESSAGE__BODY_PROPOSE)
+        take_proposal(peer, m->propose);
 }
 
 static void on_close(void *data, const char *reason)

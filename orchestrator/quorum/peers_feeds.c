@@ -25,6 +25,10 @@ static char **doubted_nodes(const struct quorum *q, size_t *count)
     struct core *core = q->machine.core;
     char **names = NULL;
     *count = 0;
+    if (q->pair.fence.is_node_doubted && (names = calloc(1, sizeof(*names))) != NULL) {
+        names[(*count)++] = (char *)(uintptr_t)q->pair.fence.node;
+        return names;
+    }
     if (core == NULL || core->leader == 0 || core->leader == q->seat)
         return NULL;
     for (int32_t i = 0; i < core_node_count(core); i++) {
@@ -75,6 +79,7 @@ static void fill_pair(const struct quorum *q, Ephor__Lead *lead)
         lead->term = q->pair.term;
         lead->leading = lead->term != 0 && lead->term == status.own_term;
         lead->confirmed_ms = now_mono_ms();
+        lead->fence_until_ms = q->pair.fence.order != 0 ? now_mono_ms() + q->fresh_ms : 0;
     }
     int64_t until_ms = pair_extend_until_ms(q, fresh_for_ms(q));
     if (lead->leading && lead->term == status.own_term && until_ms > lead->extend_until_ms)
@@ -424,7 +429,7 @@ void peers_send_state(struct quorum *q)
     feed.leading = q->is_leading;
     feed.keeping = q->last_lead.keeping && q->last_lead.extend_until_ms > now_mono_ms() &&
                    q->pair.holds_reached > 0 && q->pair.holds_unreached == 0;
-    feed.gateway_problem = q->pair.gateway_problem;
+    feed.tie_breaker_problem = q->pair.problem;
     feed.term = q->term;
     feed.commit_index = q->engine == NULL ? 0 : engine_commit_index(q->engine);
     feed.applied_index = q->machine.index;

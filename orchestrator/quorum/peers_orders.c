@@ -112,7 +112,7 @@ static void fill_hook(const struct order_list *list, const struct order *order, 
 
 static void fill_fence(struct order_list *list, const struct order *order, Ephor__Order *to)
 {
-    const Ephor__Policy *policy = list->quorum->machine.policy;
+    const Ephor__Policy *policy = quorum_newest(list->quorum)->policy;
     const Ephor__Node *node = policy->nodes[order->node];
     if (list->fences == NULL)
         list->fences = calloc(policy->n_nodes * FENCES_MAX, sizeof(list->fences[0]));
@@ -230,6 +230,25 @@ static void add_kept_order(void *data, const struct order *order)
         add_order(data, &extension);
 }
 
+/* The Lead limits when it may begin, and the devices have their own timeouts. */
+static void add_tie_breaker(struct order_list *list)
+{
+    const struct pair_fence *fence = &list->quorum->pair.fence;
+    const struct core *core = quorum_newest(list->quorum)->core;
+    const struct order order = {.node = core_find_node(core, fence->node)};
+    if (fence->order == 0 || order.node == NONE)
+        return;
+    Ephor__Order *to = next_order(list);
+    list->is_cut |= to == NULL;
+    if (to == NULL)
+        return;
+    to->kind = EPHOR__ORDER_KIND__FENCE;
+    to->id = fence->order;
+    to->node = core_node(core, order.node)->name;
+    to->left_ms = INT32_MAX;
+    fill_fence(list, &order, to);
+}
+
 /* A digest of what is ordered; the time left is not part of it, and what else the policy says of it
  * changes with the policy. */
 static uint64_t digest_orders(const struct order_list *list)
@@ -279,6 +298,7 @@ void peers_send_orders(struct quorum *q, bool always)
         return;
     struct order_list list = {.quorum = q};
     core_orders(core, q->pair.is_leaderless ? add_kept_order : add_order, &list);
+    add_tie_breaker(&list);
     uint64_t digest = digest_orders(&list);
     if (!list.is_cut && (always || digest != q->orders_digest)) {
         send_orders(q, &list);

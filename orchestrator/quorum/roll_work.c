@@ -101,7 +101,9 @@ static void fill_report(const struct quorum *q, struct cluster_report *report)
     engine_status(q->engine, &status);
     cluster->term = q->term;
     cluster->quorum = status.external != NULL ? 1 : votes / 2 + 1;
-    cluster->has_tie_breaker = votes == 2 && status.external == NULL && members->gateway[0] != '\0';
+    cluster->tie_breaker_fences = pair_fence_can_work(q);
+    cluster->has_tie_breaker = votes == 2 && status.external == NULL &&
+                               (members->gateway[0] != '\0' || cluster->tie_breaker_fences);
     cluster->offset_ms = now_offset_ms(now_wall_ms());
 }
 

@@ -126,10 +126,21 @@ static void take_over_by_gateway(struct quorum *q)
     q->pair.unrivalled_term = status.term;
 }
 
+static void take_over_by_fence(struct quorum *q)
+{
+    char why[LINE_SIZE];
+    if (q->pair.fence.proof[0] == '\0' || !q->pair.is_leaderless ||
+        !engine_members(q->engine)->is_pair)
+        return;
+    text_format(why, sizeof(why), "%s is off", q->pair.fence.node);
+    go_alone(q, (struct takeover){.is_asked = false}, why);
+}
+
 void takeover_work(struct quorum *q)
 {
     struct engine_status status;
     take_over_by_gateway(q);
+    take_over_by_fence(q);
     if (engine_members(q->engine)->alone_wall_ms == 0 || q->pair.rival_term != 0)
         return;
     engine_status(q->engine, &status);

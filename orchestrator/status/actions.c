@@ -41,7 +41,7 @@ struct body { /* all strings belong to json */
     const char *name, *address, *fingerprint, *kind; /* of a controller */
     const char *digest, *replaces;                   /* of policies */
     int64_t number, for_ms, from_ms;
-    bool on, trial, force, accepts_loss, is_stopped, allows_outage;
+    bool on, trial, force, accepts_loss, is_stopped, allows_outage, fences;
 };
 
 struct field { /* with one of the three to be filled in */
@@ -160,6 +160,7 @@ static void choose_fields(enum handler handler, struct body *body, struct field 
         fields[0] = TEXT_FIELD("receiver", true, NAME_SIZE, &body->receiver);
     } else if (handler == HANDLER_CLUSTER_TIE_BREAKER) {
         fields[1] = TEXT_FIELD("gateway", false, ADDRESS_MAX, &body->address);
+        fields[2] = FLAG_FIELD("fence", false, &body->fences);
     } else if (is_of_cluster(handler) && handler != HANDLER_CLUSTER_TAKEOVER) {
         bool is_required = handler != HANDLER_CLUSTER_TRANSFER;
         fields[1] = TEXT_FIELD("name", is_required, NAME_SIZE, &body->name);
@@ -273,6 +274,7 @@ static void start_cluster(struct routes *routes, struct http_request *request, e
     m.address = (char *)(uintptr_t)body->address;
     m.wanted = kind_of(body->kind);
     m.observer = handler == HANDLER_CLUSTER_ADD && is_observer(body);
+    m.fences = body->fences;
     m.author = author;
     if (text_parse_hex(body->fingerprint, fingerprint, sizeof(fingerprint))) {
         m.fingerprint.data = fingerprint;

@@ -33,7 +33,7 @@ def start_once(lab):
 
 class Power:
     """The management controllers of both nodes: a simulated BMC each, which speaks IPMI over LAN and
-    really takes their power."""
+    really takes their power, and that of the process in the file bmcN/controller.pid."""
 
     def __init__(self, lab):
         self.lab = lab
@@ -52,7 +52,7 @@ export LAB_PREFIX={self.lab.prefix}
 power() {{ {TOP}/etc/lab/lab.sh power {n} "$1"; }}
 case "$2 $3 $4" in
 "get power "*) [ "$(power status)" = on ] && echo power:1 || echo power:0 ;;
-"set power 0") power off ;;
+"set power 0") power off; [ ! -e controller.pid ] || {{ kill -KILL "$(cat controller.pid)"; rm controller.pid; }} ;;
 "set power 1") power on ;;
 esac
 """)

@@ -38,6 +38,7 @@ WHOLE_PRODUCT = \
 	orchestrator/quorum/gateway_rule.c orchestrator/quorum/pair.c orchestrator/quorum/pair_gateway.c \
 	orchestrator/quorum/takeover.c orchestrator/quorum/cluster.c orchestrator/consensus/roster.c \
 	orchestrator/checker/link_probe.c orchestrator/sys/neighbour_packet.c \
+	orchestrator/quorum/pair_fence.c \
 	orchestrator/quorum/leader_handover.c orchestrator/quorum/presence.c orchestrator/quorum/proposals.c \
 	orchestrator/quorum/passive.c orchestrator/quorum/quorum.c orchestrator/quorum/linearizable_reads.c orchestrator/quorum/retired.c \
 	orchestrator/quorum/connectivity.c orchestrator/quorum/login_tests.c orchestrator/quorum/roll_work.c \

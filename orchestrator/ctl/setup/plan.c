@@ -230,9 +230,9 @@ static bool read_tie_breaker(const struct ctl *ctl, bool may_ask, struct plan *p
         out_error("--tie-breaker needs exactly two controllers");
     if (plan->controller_count != 2)
         return given == NULL;
-    puts("Two machines: if the standby fails, clients notice nothing. If the active one fails,\n"
-         "run 'ephorctl cluster takeover' on the other one, or let the gateway decide that\n"
-         "(--tie-breaker). It is safe if machines that both reach it also reach each other.");
+    puts("Two machines: if the active one fails, run 'ephorctl cluster takeover' on the other.\n"
+         "Or let the gateway decide (--tie-breaker), if machines that reach it reach each other.\n"
+         "Fence devices, a witness or a shared disk can decide too; see ephorctl(8), cluster.");
     return read_one(plan, given, may_ask ? "Address of the gateway, or none" : NULL, "none",
                     set_gateway);
 }

@@ -165,7 +165,8 @@ static void write_pair(struct jsonw *w, const Ephor__FeedState *state)
     jsonw_bool(w, "taken_over", m->alone_wall_ms != 0);
     jsonw_bool(w, "keeping", state->keeping);
     jsonw_text(w, "gateway", m->gateway);
-    jsonw_text(w, "gateway_problem", state->gateway_problem);
+    jsonw_bool(w, "fence", m->fences);
+    jsonw_text(w, "tie_breaker_problem", state->tie_breaker_problem);
     jsonw_object_end(w);
 }
 
