@@ -1,6 +1,6 @@
 # Named cases of the consensus core.
-check_PROGRAMS += test_raft test_raft_lost test_raft_members test_raft_patience
-TESTS += test_raft test_raft_lost test_raft_members test_raft_patience
+check_PROGRAMS += test_raft test_raft_dating test_raft_lost test_raft_members test_raft_patience
+TESTS += test_raft test_raft_dating test_raft_lost test_raft_members test_raft_patience
 test_raft_lost_SOURCES = tests/raft/test_raft_lost.c tests/raft/cluster.c tests/raft/cluster.h
 test_raft_lost_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 test_raft_lost_LDADD = libraft.a libbase.a $(CHECK_LIBS)
@@ -13,3 +13,6 @@ test_raft_members_LDADD = libraft.a libbase.a $(CHECK_LIBS)
 test_raft_patience_SOURCES = tests/raft/test_raft_patience.c tests/raft/cluster.c tests/raft/cluster.h
 test_raft_patience_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 test_raft_patience_LDADD = libraft.a libbase.a $(CHECK_LIBS)
+test_raft_dating_SOURCES = tests/raft/test_raft_dating.c tests/raft/cluster.c tests/raft/cluster.h
+test_raft_dating_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
+test_raft_dating_LDADD = libraft.a libbase.a $(CHECK_LIBS)
