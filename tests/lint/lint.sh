@@ -73,6 +73,7 @@ globals() { # OBJECTS...: no mutable state at file scope, but for the log's sink
 purity() { # OBJECTS...
     local object symbol file line own
     own=$(nm --defined-only "$@" | awk '$2 ~ /[TRDB]/ { print $3 }' | sort -u)
+    [ -n "$own" ] || echo "$1:1: purity: there is no such object"
     for object in "$@"; do
         file=$(basename "$object" .o).c
         file=$(dirname "${object#"$build"/}")/${file#lib*_a-}
@@ -82,7 +83,7 @@ purity() { # OBJECTS...
         done < <(nm -u "$object" | awk '{ print $2 }' | grep -vxF "$own" |
             grep -vxE '(__)?(bcmp|mem(set|cpy|move|cmp|chr)|str(n?len|n?cmp|r?chr|str|spn|cspn))(_chk)?|inet_(pton|ntop)' |
             grep -vxE '(__)?vs?nprintf(_chk)?|(__)?snprintf(_chk)?|__stack_chk_fail|contract_broken|_GLOBAL_OFFSET_TABLE_' |
-            grep -vE '^(text_|__asan_|__ubsan_)')
+            grep -vE '^(text_|nettle_(hmac_|memeql_)|__asan_|__ubsan_)')
     done
 }
 
@@ -173,7 +174,7 @@ tell_all < <(own_rules "$src")
 tell_all < <(purity "$build"/orchestrator/core/*.o)
 tell_all < <(purity "$build"/orchestrator/raft/*.o)
 tell_all < <(purity "$build"/orchestrator/paxos/*.o)
-tell_all < <(purity "$build"/actions/node/holder*.o)
+tell_all < <(purity "$build"/actions/node/libholder_a-*.o)
 for folder in actor base core machine proto quorum; do
     mapfile -t objects < <(find "$build/orchestrator/$folder" -name '*.o' ! -name 'libexplorer*' ! -name '*planted*' ! -name 'test_*' ! -name 'libwhole*')
     tell_all < <(cycles "${objects[@]}")
