@@ -170,9 +170,16 @@ static bool holds_partnered(const struct actor_node *node)
     return false;
 }
 
+/* A new term or policy has it reported anew, but the attempt to connect may outlast its leases. */
+static bool is_lost(const struct actor_node *node)
+{
+    return node->told == REACH_TOLD_DOWN ||
+           (node->phase < NODE_WARM && !node->was_reachable && node->reported_text[0] != '\0');
+}
+
 bool promises_may_keep(const struct actor_node *node)
 {
-    return node->actor->is_leading && node->told == REACH_TOLD_DOWN &&
+    return node->actor->is_leading && is_lost(node) &&
            node->promises.keeping != EPHOR__KEEPING__KEEPING_NO && holds_partnered(node);
 }
 
@@ -242,7 +249,7 @@ static Ephor__Keeping judge_keeping(const struct actor_node *node)
 void promises_check_keeping(struct actor_node *node)
 {
     struct node_promises *promises = &node->promises;
-    if (node->told != REACH_TOLD_DOWN || !node->actor->is_leading) {
+    if (!is_lost(node) || !node->actor->is_leading) {
         promises->keeping = EPHOR__KEEPING__KEEPING_UNTOLD;
         return;
     }

@@ -1,4 +1,6 @@
 #!/bin/sh
 # SSH fails everywhere, the leases differ, and the leader hands over at once.
 ./whole --servers 5 --scenario promises --seed 9905115683 || exit 1
+# A controller gives the holder up in the moment in which it is elected.
+./whole --servers 5 --scenario promises --seed 9905291672 || exit 1
 exec "$(dirname "$0")/whole.sh" 5 500 20 30 32 28 0
