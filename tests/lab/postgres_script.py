@@ -3,10 +3,11 @@ import os
 import re
 import shutil
 import subprocess
+import threading
 
 from lab import LAB, Failed, Late, claim, wait_for
 from postgres_rounds import Postgres, Postgres18
-from replicated import NODES, PATIENCE, PG_DATA, write
+from replicated import NODES, PATIENCE, PG_DATA, hold_back, let_through, write
 from scenario import scenario
 
 CASES = []
@@ -126,6 +127,24 @@ def the_second_line_has_standbys_and_unapplied_wal(m):
     m.ask(2, "SELECT pg_wal_replay_resume()")
     m.wait_for_row(1, "pg_stat_replication WHERE application_name = 'unlisted' AND state = 'streaming'")
     m.wait_for_position(1, r"\nconfirming=0\n")
+
+
+@case
+def a_silent_standby_does_not_count_while_a_commit_waits(m):
+    """With FIRST, the server does not turn to the other standby before it has given up the silent one."""
+    m.configure(1, "SET synchronous_standby_names = 'FIRST 1 (n2, n3)'")
+    m.wait_for_row(1, "pg_stat_replication WHERE application_name = 'n2' AND sync_state = 'sync'")
+    hold_back(m.lab, 2, 1)
+    try:
+        claim(m.run(1, "position").endswith("\nconfirming=2\n"), "a standby is missing although no commit waits")
+        writer = threading.Thread(target=m.ask, args=(1, "INSERT INTO t VALUES (1)"))
+        writer.start()
+        m.wait_for_position(1, r"\nconfirming=0\n")
+        claim(len(m.ask(1, "SELECT 1 FROM pg_stat_replication")) == 2, "the server has noticed it by itself")
+    finally:
+        let_through(m.lab, 2)
+    writer.join()
+    m.wait_for_position(1, r"\nconfirming=2\n")
 
 
 @case
