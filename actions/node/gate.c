@@ -6,7 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
+
+#define GATE_FILE "/etc/ephor-gate.conf"
 
 enum { READ_EVERY_MS = 1000, WORDS = 3 };
 
@@ -49,7 +50,7 @@ static const char *read_file(struct system *system)
     struct stat about;
     char *line = NULL;
     size_t size = 0;
-    FILE *file = fopen("/etc/ephor-gate.conf", "re");
+    FILE *file = fopen(GATE_FILE, "re");
     if (file == NULL)
         return "is missing; 'ephorctl config gate NODE' prints one";
     bool is_safe = fstat(fileno(file), &about) == 0 && S_ISREG(about.st_mode) &&
@@ -61,13 +62,27 @@ static const char *read_file(struct system *system)
     return is_safe ? "" : "must belong to root, and be writable by nobody else";
 }
 
+/* A change applies to the very next line. Reading again after a while covers a second change within
+ * one tick of the file system's clock. */
+static bool is_stale(struct system *system)
+{
+    struct stat about = {.st_size = 0};
+    const struct stat *known = &system->gate.about;
+    bool is_same = stat(GATE_FILE, &about) == 0 && about.st_ino == known->st_ino &&
+                   about.st_size == known->st_size &&
+                   about.st_ctim.tv_sec == known->st_ctim.tv_sec &&
+                   about.st_ctim.tv_nsec == known->st_ctim.tv_nsec;
+    system->gate.about = about;
+    return !is_same || system->holder.now_ms - system->gate.read_ms >= READ_EVERY_MS;
+}
+
 void gate_judge_leases(struct system *system)
 {
     struct holder *holder = &system->holder;
     struct buf *words = &system->gate.words;
     if (!system->gate.is_used)
         return;
-    if (system->gate.read_ms == 0 || holder->now_ms - system->gate.read_ms >= READ_EVERY_MS) {
+    if (is_stale(system)) {
         system->gate.read_ms = holder->now_ms;
         buf_clear(words);
         text_copy(holder->gate_problem, sizeof(holder->gate_problem), read_file(system));

@@ -7,6 +7,7 @@
 #include "actions/node/netlink.h"
 
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #define FOLDER "/run/ephor"
 
@@ -53,7 +54,8 @@ struct system {
     struct {
         bool is_used;
         int64_t read_ms;
-        struct buf words; /* sorted, each of HOLDER_WORD_SIZE bytes */
+        struct buf words;  /* sorted, each of HOLDER_WORD_SIZE bytes */
+        struct stat about; /* of the file when it was last looked at */
     } gate;
 };
 
