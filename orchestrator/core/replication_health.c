@@ -23,12 +23,14 @@ uint32_t replication_count_required(const struct replication *r, const struct po
 }
 
 /* After a failure the standbys may be too few without the old primary, as with two members. The
- * outage then goes on until that one has rejoined. */
+ * outage then goes on until that one has rejoined. Without a command for it, nothing would ever
+ * mark the rejoin as done. */
 static bool needs_old_primary(const struct core *core, const struct replication *r)
 {
     const struct service *s = core_service(core, r->service);
     const struct position *own = position_of(core, r, s->active);
-    if (core->rules < RULES_DATA || r->is_planned || own->role == POSITION_STANDBY ||
+    if (core->rules < RULES_DATA || r->is_planned || r->rejoin_timeout_ms == 0 ||
+        own->role == POSITION_STANDBY ||
         (uint32_t)s->member_count >= replication_count_required(r, own) + 2)
         return false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
