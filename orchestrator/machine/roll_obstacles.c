@@ -54,7 +54,7 @@ static const char *quorum_advice(const Ephor__RollCluster *cluster)
 {
     uint32_t voters = 0;
     for (size_t i = 0; i < cluster->n_controllers; i++)
-        voters += cluster->controllers[i]->votes;
+        voters += cluster->controllers[i]->votes ? 1 : 0;
     return voters == 2 && cluster->quorum == 2
                ? "; in a pair, drain one machine at a time and work on it by hand"
                : "; leave the node out, or add controllers";
