@@ -99,5 +99,6 @@ Ephor__Service *actor_service_of(const struct actor *actor, size_t member);
 /* LEADER-FRESH: may an order begin, a hold line be composed, now? Asked at that very moment. */
 bool actor_may_act(const struct actor *actor);
 bool actor_may_extend(const struct actor *actor);
+bool actor_may_run(const struct actor *actor); /* a fence agent or a hook */
 
 #endif

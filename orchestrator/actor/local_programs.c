@@ -40,12 +40,6 @@ static bool is_program(const struct pending_order *pending)
            pending->kind == EPHOR__ORDER_KIND__BEFORE || pending->kind == EPHOR__ORDER_KIND__AFTER;
 }
 
-/* While a pair has no leader, the only order for a program is that of the tie-breaker. */
-static bool may_run(const struct actor *actor)
-{
-    return actor_may_act(actor) || (actor->is_keeping && now_mono_ms() < actor->fence_until_ms);
-}
-
 static void end_program(struct program *program, Ephor__Result result, const char *text)
 {
     struct pending_order *pending = program->pending;
@@ -85,7 +79,8 @@ static void next_device(struct program *program, const char *why)
     program->device++;
     program->step = FENCE_SWITCH;
     /* Who does not lead any more would switch off a node that came back since. */
-    if (program->device < program->pending->order->n_fences && may_run(program->pending->actor))
+    if (program->device < program->pending->order->n_fences &&
+        actor_may_run(program->pending->actor))
         report_device(program);
     else
         end_program(program, EPHOR__RESULT__RESULT_FAILED, program->trouble);
@@ -255,7 +250,7 @@ void local_programs_run(struct actor *actor)
 {
     if (actor_was_paused(actor))
         return;
-    for (struct pending_order *pending = actor->pending; pending != NULL && may_run(actor);
+    for (struct pending_order *pending = actor->pending; pending != NULL && actor_may_run(actor);
          pending = pending->next)
         if (is_program(pending) && pending->is_listed && !pending->is_reported &&
             pending->program == NULL && now_mono_ms() < pending->deadline_ms)

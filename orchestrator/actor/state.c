@@ -34,6 +34,12 @@ bool actor_may_extend(const struct actor *actor)
     return actor_may_act(actor) || leads_until(actor, actor->extend_until_ms);
 }
 
+/* While a pair has no leader, the only order for a program is that of the tie-breaker. */
+bool actor_may_run(const struct actor *actor)
+{
+    return actor_may_act(actor) || (actor->is_keeping && now_mono_ms() < actor->fence_until_ms);
+}
+
 const Ephor__Secret *actor_find_secret(const struct actor *actor, const char *path)
 {
     for (size_t i = 0; i < actor->secret_count; i++)

@@ -18,6 +18,11 @@ Ephor__Membership *roster_copy(const Ephor__Membership *m)
     return copy;
 }
 
+bool roster_is_pair_for(const Ephor__Membership *m, uint32_t controller)
+{
+    return m->is_pair && (m->marked_only == 0 || m->marked_only == controller);
+}
+
 Ephor__Membership *roster_first(uint32_t controller, const char *name, bool joins)
 {
     Ephor__Membership m = EPHOR__MEMBERSHIP__INIT;

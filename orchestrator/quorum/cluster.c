@@ -236,6 +236,25 @@ static bool follows_rules(const struct quorum *q, const Ephor__ClusterMember *me
     return c->presence == PRESENCE_THERE && c->rules >= core->rules;
 }
 
+static bool has_external_engine(const struct quorum *q)
+{
+    struct engine_status status;
+    engine_status(q->engine, &status);
+    return status.external != NULL;
+}
+
+static bool is_fit_for_pair(const struct quorum *q, const Ephor__Membership *m)
+{
+    for (size_t i = 0; i < m->n_members; i++)
+        if (m->members[i]->kind != m->members[i]->wanted ||
+            m->members[i]->kind == EPHOR__MEMBER_KIND__WITNESS)
+            return false;
+    return roster_voters(m) == 2 && !has_external_engine(q) && q->machine.core != NULL &&
+           q->machine.core->rules >= RULES_PAIR;
+}
+
+/* The only voter relies on the mark at once, since the other machine may fail again before the next
+ * change. That one cannot yet: this leader could lose the entry in a crash, and go on alone. */
 static bool promote_who_caught_up(struct quorum *q, const Ephor__Membership *now)
 {
     for (size_t i = 0; i < now->n_members; i++) {
@@ -247,6 +266,8 @@ static bool promote_who_caught_up(struct quorum *q, const Ephor__Membership *now
         struct change how = {0};
         m->members[i]->kind = member->wanted;
         m->alone_wall_ms = 0;
+        m->is_pair = is_fit_for_pair(q, m);
+        m->marked_only = m->is_pair ? q->controller : 0;
         text_format(how.text, sizeof(how.text), "controller %s has caught up and votes now",
                     member->name);
         propose(q, m, how);
@@ -271,31 +292,15 @@ static bool admit_unmet(struct quorum *q, const Ephor__Membership *now)
     return true;
 }
 
-static bool has_external_engine(const struct quorum *q)
-{
-    struct engine_status status;
-    engine_status(q->engine, &status);
-    return status.external != NULL;
-}
-
-static bool is_fit_for_pair(const struct quorum *q, const Ephor__Membership *m)
-{
-    for (size_t i = 0; i < m->n_members; i++)
-        if (m->members[i]->kind != m->members[i]->wanted ||
-            m->members[i]->kind == EPHOR__MEMBER_KIND__WITNESS)
-            return false;
-    return roster_voters(m) == 2 && !has_external_engine(q) && q->machine.core != NULL &&
-           q->machine.core->rules >= RULES_PAIR;
-}
-
 /* A change of the voters applies before it is committed, and may need only one of the two. So the
- * mark is set and cleared by changes of its own, which need both. */
+ * mark is set for both and cleared by changes of its own, which need both. */
 static void mark_pair(struct quorum *q, bool is_pair)
 {
     Ephor__Membership *m = roster_copy(engine_members(q->engine));
     struct change how = {0};
     PRE(m != NULL);
     m->is_pair = is_pair;
+    m->marked_only = 0;
     text_copy(how.text, sizeof(how.text),
               is_pair ? "the two controllers are a pair: each keeps the addresses without the other"
                       : "the pair is suspended for a change of the cluster");
@@ -308,7 +313,7 @@ void cluster_work(struct quorum *q)
     if (!q->is_leading || q->change_is_pending || q->waiting_changes != NULL)
         return;
     if (!introduce_self(q, now) && !admit_unmet(q, now) && !promote_who_caught_up(q, now) &&
-        !now->is_pair && is_fit_for_pair(q, now))
+        (!now->is_pair || now->marked_only != 0) && is_fit_for_pair(q, now))
         mark_pair(q, true);
 }
 

@@ -1,5 +1,6 @@
 #include "orchestrator/quorum/orderly_stop.h"
 
+#include "orchestrator/consensus/roster.h"
 #include "orchestrator/core/controllers.h"
 #include "orchestrator/quorum/cluster.h"
 #include "orchestrator/quorum/quorum.h"
@@ -72,7 +73,7 @@ static bool is_prepared(struct quorum *q)
         return true; /* Nothing can be committed. */
     /* The other one of a pair extends the leases, and has to take over if this machine stays off.
      */
-    bool is_pair = engine_members(q->engine)->is_pair && others.able == 1;
+    bool is_pair = roster_is_pair_for(engine_members(q->engine), q->controller) && others.able == 1;
     if (!is_pair && (others.staying < needed || others.able == 0))
         stop->lease_ms = stop->configured_lease_ms;
     /* Of controllers that stop together, the later one in the log sees the earlier one. */

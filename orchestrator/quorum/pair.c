@@ -6,6 +6,7 @@
 
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/consensus/roster.h"
 #include "orchestrator/quorum/cluster.h"
 #include "orchestrator/quorum/peers.h"
 #include "orchestrator/quorum/quorum.h"
@@ -180,7 +181,7 @@ static void keep(struct quorum *q, uint64_t term)
 void pair_work(struct quorum *q)
 {
     struct engine_status status;
-    if (!engine_members(q->engine)->is_pair || q->is_leading) {
+    if (!roster_is_pair_for(engine_members(q->engine), q->controller) || q->is_leading) {
         stop_keeping(q);
         return;
     }
@@ -202,7 +203,7 @@ void pair_reset(struct quorum *q)
 {
     stop_keeping(q);
     q->pair.probed_ms = 0;
-    if (engine_members(q->engine)->is_pair)
+    if (roster_is_pair_for(engine_members(q->engine), q->controller))
         timer_start(q->pair.timer, 0, 0);
 }
 

@@ -3,7 +3,8 @@
  *   pair_gateway.c   The probes of the gateway as the tie-breaker, which gateway_rule.h judges.
  *   pair_fence.c     Fence devices as the tie-breaker.
  *   takeover.c       One controller goes on alone, and what happens if both did.
- * All of it applies only while Membership.is_pair is set, which cluster.c sees to. */
+ * All of it applies only while the members are marked as a pair for this controller; see cluster.c.
+ */
 #ifndef QUORUM_PAIR_H
 #define QUORUM_PAIR_H
 
@@ -19,6 +20,7 @@ struct pair_fence {
     bool is_node_doubted;    /* The actor is to notice quickly if it no longer answers. */
     bool is_node_lost;       /* as the actor has reported last */
     bool has_met;            /* The two have had a leader during this run, and since a takeover. */
+    int64_t heard_ms;        /* when the other controller last sent a message */
     int64_t since_ms;        /* since when everything speaks for a power-off; 0: it does not */
     uint64_t order;          /* of the power-off that is under way; 0: none is */
     char proof[TEXT_SIZE];   /* how a device has confirmed it, until the node is back; "": none */

@@ -4,9 +4,9 @@
  * doc/decisions/pair.md. */
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/consensus/roster.h"
 #include "orchestrator/core/decide.h"
 #include "orchestrator/machine/controller_hosts.h"
-#include "orchestrator/quorum/cluster.h"
 #include "orchestrator/quorum/pair.h"
 #include "orchestrator/quorum/peers.h"
 #include "orchestrator/quorum/quorum.h"
@@ -60,7 +60,7 @@ static bool find_machines(const struct quorum *q, struct machines *machines,
     const struct core *core = quorum_newest(q)->core;
     *machines = (struct machines){.own = {.member = NULL}};
     problem[0] = '\0';
-    if (!m->is_pair || !m->fences || core == NULL)
+    if (!roster_is_pair_for(m, q->controller) || !m->fences || core == NULL)
         return false;
     for (size_t i = 0; i < m->n_members; i++)
         if (m->members[i]->kind == EPHOR__MEMBER_KIND__VOTER)
@@ -230,17 +230,19 @@ static void record_proof(struct quorum *q)
     fence->proof[0] = '\0';
 }
 
-/* A controller that has yet to apply an entry of this run and term may have missed a takeover. */
+/* Only messages count, because the kernel of a machine that hangs may keep its connections open. A
+ * controller that has yet to apply an entry of this run and term may have missed a takeover. */
 static void note_contact(struct quorum *q)
 {
     struct pair_fence *fence = &q->pair.fence;
     struct engine_status status;
-    uint32_t peers, linked;
     engine_status(q->engine, &status);
-    cluster_count_peers(q, &peers, &linked);
-    if (linked > 0)
+    if (status.heard_ms != fence->heard_ms) {
+        fence->heard_ms = status.heard_ms;
         fence->proof[0] = fence->failure[0] = '\0';
-    if (!engine_members(q->engine)->is_pair)
+        pair_fence_cancel(q);
+    }
+    if (!roster_is_pair_for(engine_members(q->engine), q->controller))
         fence->has_met = false;
     else if (status.leader != 0 && q->machine.term == status.term && q->machine.core != NULL &&
              q->machine.core->controllers[q->seat - 1].run == q->proposals.run)
@@ -272,8 +274,7 @@ void pair_fence_work(struct quorum *q)
     if (can_work)
         watch_node(q, core_node(quorum_newest(q)->core, machines.other.node));
     fence->is_node_doubted = can_work && q->pair.is_leaderless && fence->proof[0] == '\0';
-    bool is_lost = fence->is_node_doubted && fence->is_node_lost &&
-                   !cluster_is_linked(q, machines.other.member->id);
+    bool is_lost = fence->is_node_doubted && fence->is_node_lost;
     const char *restraint = is_lost ? find_restraint(q, &machines) : NULL;
     if (restraint != NULL)
         text_format(problem, sizeof(problem), "%s is not switched off: %s", fence->node, restraint);

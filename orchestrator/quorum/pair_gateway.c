@@ -2,6 +2,7 @@
  * late, and otherwise now and then, so that a wrong address is reported before it matters. */
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/consensus/roster.h"
 #include "orchestrator/quorum/pair.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
@@ -13,7 +14,7 @@ enum { TEST_MS = 5000, VIPS_MAX = 8 };
 static bool has_gateway(const struct quorum *q)
 {
     const Ephor__Membership *m = engine_members(q->engine);
-    return m->is_pair && m->gateway[0] != '\0';
+    return roster_is_pair_for(m, q->controller) && m->gateway[0] != '\0';
 }
 
 int64_t pair_extend_until_ms(const struct quorum *q, int64_t fresh_ms)

@@ -3,6 +3,7 @@
 #include "orchestrator/quorum/peers.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/consensus/roster.h"
 #include "orchestrator/core/distribution.h"
 #include "orchestrator/core/verdict.h"
 #include "orchestrator/quorum/cluster.h"
@@ -69,7 +70,7 @@ static void fill_pair(const struct quorum *q, Ephor__Lead *lead)
 {
     struct engine_status status;
     lead->unrivalled = lead->leading && q->term == q->pair.unrivalled_term;
-    if (!engine_members(q->engine)->is_pair)
+    if (!roster_is_pair_for(engine_members(q->engine), q->controller))
         return;
     engine_status(q->engine, &status);
     if (q->pair.is_leaderless) {

@@ -54,6 +54,7 @@ static Ephor__Membership *make_members(const struct quorum *q, const char **othe
         *other = m->members[i]->name;
     }
     m->is_pair = false;
+    m->marked_only = 0;
     m->alone_wall_ms = now_wall_ms() > 0 ? now_wall_ms() : 1;
     return m;
 }
@@ -86,7 +87,8 @@ static const char *judge(const struct quorum *q)
     if (status.leader != 0)
         return "the cluster has a leader, so there is nothing to take over; to move a service, "
                "use 'ephorctl failover'";
-    if (m->alone_wall_ms != 0 || status.lost_index != 0)
+    if (m->alone_wall_ms != 0 || status.lost_index != 0 ||
+        m->is_pair != roster_is_pair_for(m, q->controller))
         return "this controller has not caught up with the other one yet, and lacks decisions; "
                "start that one, or see 'ephorctl cluster recover'";
     if (!m->is_pair)
@@ -118,7 +120,7 @@ static void take_over_by_gateway(struct quorum *q)
     int64_t x_ms = core_longest_fresh_ms(quorum_newest(q)->core);
     if (!gateway_allows_takeover(&q->pair.gateway, now_mono_ms(),
                                  x_ms > q->fresh_ms ? x_ms : q->fresh_ms) ||
-        !engine_members(q->engine)->is_pair ||
+        !roster_is_pair_for(engine_members(q->engine), q->controller) ||
         !go_alone(q, (struct takeover){.is_asked = false},
                   "the gateway answers, and the other machine does not"))
         return;
@@ -130,7 +132,7 @@ static void take_over_by_fence(struct quorum *q)
 {
     char why[LINE_SIZE];
     if (q->pair.fence.proof[0] == '\0' || !q->pair.is_leaderless ||
-        !engine_members(q->engine)->is_pair)
+        !roster_is_pair_for(engine_members(q->engine), q->controller))
         return;
     text_format(why, sizeof(why), "%s is off", q->pair.fence.node);
     go_alone(q, (struct takeover){.is_asked = false}, why);

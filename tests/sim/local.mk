@@ -69,13 +69,13 @@ whole_LDADD = libwhole.a $(WHOLE_LIBS)
 VIRTUAL_TESTS += tests/sim/whole-1.sh tests/sim/whole-2.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
 EXTRA_DIST += tests/sim/whole.sh tests/sim/whole-1.sh tests/sim/whole-2.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
 
-# SEEDS=n of each scenario, with one, two, three and five controllers; "pair" has only two. FIRST=s
+# SEEDS=n of each scenario, with one, two, three and five controllers; pairs have only two. FIRST=s
 # begins elsewhere, and SCENARIOS="rolls drills" runs only those; "crowd", whose seeds take longer,
 # runs only then.
 .PHONY: check-whole
 check-whole: whole
-	@for s in $${SCENARIOS:-general rolls databases drills traps promises pair}; do for n in 1 2 3 5; do \
-	  test $$s != pair || test $$n = 2 || continue; \
+	@for s in $${SCENARIOS:-general rolls databases drills traps promises pair fenced_pair}; do for n in 1 2 3 5; do \
+	  test $${s#fenced_} != pair || test $$n = 2 || continue; \
 	  began=$$(date +%s); \
 	  ./whole --scenario $$s --servers $$n --seeds $${SEEDS:-20000} --first $${FIRST:-1} \
 	    --jobs $${JOBS:-$$(nproc)} || exit 1; \

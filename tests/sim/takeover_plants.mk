@@ -1,7 +1,7 @@
 # Mistakes in the takeovers of a pair, planted as in plants.mk.
 WHOLE_PLANTED += \
 	whole_planted_takeover_early whole_planted_takeover_deaf whole_planted_takeover_gap \
-	whole_planted_takeover_hasty whole_planted_takeover_outranks
+	whole_planted_takeover_hasty whole_planted_takeover_outranks whole_planted_takeover_unconfirmed
 
 # It takes over before the other controller has noticed that it lacks the gateway.
 whole_planted_takeover_early_SOURCES = tests/raft/sim.c
@@ -57,3 +57,15 @@ whole_planted_takeover_outranks_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_takeover_outranks.c: orchestrator/raft/election.c tests/explorer/plant.sh
 	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/raft $@ election.c \
 	  's/ || has_missed_takeover(raft))$$/)/'
+
+# It goes on alone although the fence device has failed.
+whole_planted_takeover_unconfirmed_SOURCES = tests/raft/sim.c
+nodist_whole_planted_takeover_unconfirmed_SOURCES = tests/sim/whole_planted_takeover_unconfirmed.c
+whole_planted_takeover_unconfirmed_CPPFLAGS = $(WHOLE_CPPFLAGS) \
+	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER COMPLETE"' \
+	-DSIM_SCENARIO='"fenced_pair"' -DSIM_SERVERS=2 -DSIM_WITHIN=200
+whole_planted_takeover_unconfirmed_CFLAGS = $(WHOLE_CFLAGS)
+whole_planted_takeover_unconfirmed_LDADD = libwhole.a $(WHOLE_LIBS)
+tests/sim/whole_planted_takeover_unconfirmed.c: orchestrator/quorum/pair_fence.c tests/explorer/plant.sh
+	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ pair_fence.c \
+	  's/outcome->result == EPHOR__RESULT__RESULT_DONE/outcome->result != EPHOR__RESULT__RESULT_REFUSED/'

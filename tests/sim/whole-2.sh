@@ -5,4 +5,5 @@
 for seed in 9902112791 9902033227 9902292102 9902054149 9902045955; do
     ./whole --servers 2 --scenario pair --seed $seed || exit 1
 done
+./whole --servers 2 --scenario fenced_pair --seeds $((120 / ${SEEDS_DIVISOR:-1})) || exit 1
 exec ./whole --servers 2 --scenario pair --seeds $((330 / ${SEEDS_DIVISOR:-1}))

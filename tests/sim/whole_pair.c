@@ -40,7 +40,9 @@ void whole_pair_note_leader(struct whole_controller *c, uint64_t term)
 bool whole_pair_is_formed(const struct whole *whole)
 {
     return whole_members_of(&whole->controllers[1])->is_pair &&
-           whole_members_of(&whole->controllers[2])->is_pair;
+           whole_members_of(&whole->controllers[2])->is_pair &&
+           whole_members_of(&whole->controllers[1])->marked_only == 0 &&
+           whole_members_of(&whole->controllers[2])->marked_only == 0;
 }
 
 bool whole_pair_may_extend(const struct whole_controller *c, uint64_t epoch)
@@ -194,7 +196,7 @@ static void run_release(const struct stage *s)
 
 /* ---- the list */
 
-static const struct {
+static const struct kind {
     const char *name;
     void (*run)(const struct stage *s);
     bool is_hosted;
@@ -204,26 +206,34 @@ static const struct {
              {"duel", run_duel, false},
              {"return", run_return, false},
              {"release", run_release, false},
-             {"takeover", takeover_run_gateway, true},
+             {"takeover", takeover_run_tie_breaker, true},
              {"by hand", takeover_run_by_hand, true},
              {"no takeover", takeover_run_harmless, true},
              {"storm", takeover_run_storm, true},
              {"storm", takeover_run_storm, true}};
 
-static size_t kind_of(const struct whole *whole)
+static const struct kind fenced_kinds[] = {{"takeover", takeover_run_tie_breaker, true},
+                                           {"no takeover", takeover_run_harmless, true},
+                                           {"storm", takeover_run_storm, true},
+                                           {"storm", takeover_run_storm, true}};
+
+static const struct kind *kind_of(const struct whole *whole)
 {
-    return whole->world->seed % (sizeof(kinds) / sizeof(kinds[0]));
+    if (whole->profile.scenario == WHOLE_FENCED_PAIR)
+        return &fenced_kinds[whole->world->seed % (sizeof(fenced_kinds) / sizeof(fenced_kinds[0]))];
+    return &kinds[whole->world->seed % (sizeof(kinds) / sizeof(kinds[0]))];
 }
 
 void whole_pair_choose(struct whole *whole)
 {
     whole_profile_quiet(whole);
     whole->world->profile.heartbeat_ms = 50;
-    whole->profile.is_hosted = kinds[kind_of(whole)].is_hosted;
+    whole->profile.is_hosted = kind_of(whole)->is_hosted;
     whole->profile.has_node_checks = sim_percent(&whole->world->random, 50);
+    whole->profile.has_fences = whole->profile.scenario == WHOLE_FENCED_PAIR;
     whole->profile.guarded_lease_ms = 1000;
     whole->profile.lease_ms = 3000;
-    if (kinds[kind_of(whole)].run == run_duel && sim_percent(&whole->world->random, 50))
+    if (kind_of(whole)->run == run_duel && sim_percent(&whole->world->random, 50))
         whole->profile.guarded_lease_ms = whole->profile.lease_ms = 15000;
 }
 
@@ -232,6 +242,6 @@ void whole_pair_run(struct whole *whole)
     struct stage s = {.whole = whole};
     if (!stage_arrange(&s))
         return;
-    whole_trace(whole, "%s begins; v1 is on %s", kinds[kind_of(whole)].name, s.active->name);
-    kinds[kind_of(whole)].run(&s);
+    whole_trace(whole, "%s begins; v1 is on %s", kind_of(whole)->name, s.active->name);
+    kind_of(whole)->run(&s);
 }

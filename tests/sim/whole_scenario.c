@@ -8,6 +8,7 @@
  * - traps: coincidences that are too rare among random faults.
  * - promises: drills and traps for the promises between nodes.
  * - pair: one of two machines fails, takeovers, and other traps of two controllers.
+ * - fenced_pair: the takeovers of a pair whose tie-breaker is a power-off.
  * - crowd, crowd_failover: many addresses. */
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_ports.h"
@@ -72,7 +73,7 @@ void whole_scenario_choose(struct whole *whole)
         whole_trap_choose(whole);
     else if (scenario == WHOLE_PROMISES)
         whole_promises_choose(whole);
-    else if (scenario == WHOLE_PAIR)
+    else if (scenario == WHOLE_PAIR || scenario == WHOLE_FENCED_PAIR)
         whole_pair_choose(whole);
     else if (scenario == WHOLE_CROWD || scenario == WHOLE_CROWD_FAILOVER)
         whole_crowd_choose(whole);

@@ -9,6 +9,7 @@ enum {
     ROUNDS_MAX = 3,
     SERVED_MS = 4000, /* from the failure of the active machine, or from the person's command */
     REJOINED_MS = 8000,
+    FENCED_MS = 11000, /* more for both, until a device has switched a machine off, or on again */
     REPAIRED_MS = 250, /* A link that is up only between two probes would break the assumption. */
     STORM_STEPS = 24,
 };
@@ -41,7 +42,7 @@ static void set_outage(struct whole_node *node, enum outage outage, bool begins)
 
 /* ---- what a person does */
 
-static void request(struct whole_controller *c, Ephor__ClusterVerb verb, const char *address)
+static void request(struct whole_controller *c, Ephor__ClusterVerb verb, bool has_tie_breaker)
 {
     Ephor__ClusterRequest r = EPHOR__CLUSTER_REQUEST__INIT;
     char author[] = "ann";
@@ -49,42 +50,50 @@ static void request(struct whole_controller *c, Ephor__ClusterVerb verb, const c
         return;
     r.verb = verb;
     r.author = author;
-    r.address = (char *)(uintptr_t)address;
+    r.fences = has_tie_breaker && c->whole->profile.has_fences;
+    r.address = (char *)(uintptr_t)(has_tie_breaker && !r.fences ? WHOLE_GATEWAY : "");
     struct process *before = whole_enter(&c->quorum);
     cluster_on_request(c->quorum.data, 0, &r);
     whole_enter(before);
 }
 
-static void set_gateway(const struct stage *s, const char *address)
+static void set_tie_breaker(const struct stage *s, bool is_on)
 {
-    request(whole_leader(s->whole), EPHOR__CLUSTER_VERB__CLUSTER_TIE_BREAKER, address);
+    request(whole_leader(s->whole), EPHOR__CLUSTER_VERB__CLUSTER_TIE_BREAKER, is_on);
 }
 
-static void set_up_gateway(const struct stage *s)
+static void set_up_tie_breaker(const struct stage *s)
 {
     s->whole->link.hides_cable = happens(s, 50);
-    set_gateway(s, WHOLE_GATEWAY);
-    stage_watch(s, stage_between(s, 500, 1500), "the gateway became the tie-breaker");
+    set_tie_breaker(s, true);
+    stage_watch(s, stage_between(s, 500, 1500), "the tie-breaker was chosen");
 }
 
 /* ---- what has to follow */
 
+static int with_fencing(const struct stage *s, int ms)
+{
+    return s->whole->profile.has_fences ? ms + FENCED_MS : ms;
+}
+
 static void await_standby(const struct stage *s, const char *what)
 {
-    for (int64_t at = 0; at < SERVED_MS && !whole_node_holds(s->standby, 0); at += 10)
+    int limit_ms = with_fencing(s, SERVED_MS);
+    for (int64_t at = 0; at < limit_ms && !whole_node_holds(s->standby, 0); at += 10)
         stage_run_for(s, 10);
     if (!whole_node_holds(s->standby, 0))
         sim_broken(s->whole->world, "LIVENESS", "%s does not have v1 %d ms after %s",
-                   s->standby->name, SERVED_MS, what);
+                   s->standby->name, limit_ms, what);
 }
 
 static void await_pair(const struct stage *s)
 {
-    for (int64_t at = 0; at < REJOINED_MS && !whole_pair_is_formed(s->whole); at += 100)
+    int limit_ms = with_fencing(s, REJOINED_MS);
+    for (int64_t at = 0; at < limit_ms && !whole_pair_is_formed(s->whole); at += 100)
         stage_watch(s, 100, "the other machine came back");
     if (!whole_pair_is_formed(s->whole))
         sim_broken(s->whole->world, "LIVENESS", "the pair is not formed again after %d ms",
-                   REJOINED_MS);
+                   limit_ms);
     stage_watch(s, 3000, "the pair was formed again");
 }
 
@@ -98,6 +107,18 @@ static void interrupt_return(const struct stage *s)
     world->cut[1][2] = world->cut[2][1] = true;
     stage_watch(s, 2500, "the other controller heard of the term");
     sim_net_heal(world);
+}
+
+/* It fails again in the moment in which it gets its vote, as with a loose cable. */
+static void interrupt_vote(const struct stage *s)
+{
+    struct sim_world *world = s->whole->world;
+    for (int i = 0; i < 100000 && whole_members_of(s->near)->alone_wall_ms != 0; i++)
+        sim_world_run_until(world, world->now_us + 50);
+    sim_world_run_until(world, world->now_us + stage_between(s, 0, 5000));
+    set_outage(s->standby, CABLE, true);
+    stage_watch(s, 2500, "the other controller got its vote");
+    set_outage(s->standby, CABLE, false);
 }
 
 /* The former standby serves, however long the other machine is away, and while that rejoins. */
@@ -116,6 +137,8 @@ static void rejoin(const struct stage *s, enum outage outage)
     whole_machines_set_filtered(s->whole, false);
     if (happens(s, 30))
         interrupt_return(&swapped);
+    else if (happens(s, 30))
+        interrupt_vote(&swapped);
     await_pair(&swapped);
 }
 
@@ -131,7 +154,7 @@ static void repeat(const struct stage *first, void (*round)(const struct stage *
 
 /* ---- the active machine fails */
 
-static void fail_with_gateway(const struct stage *s)
+static void fail_with_tie_breaker(const struct stage *s)
 {
     enum outage outage = (enum outage)stage_between(s, POWER, PAUSE);
     set_outage(s->active, outage, true);
@@ -139,10 +162,10 @@ static void fail_with_gateway(const struct stage *s)
     rejoin(s, outage);
 }
 
-void takeover_run_gateway(const struct stage *first)
+void takeover_run_tie_breaker(const struct stage *first)
 {
-    set_up_gateway(first);
-    repeat(first, fail_with_gateway);
+    set_up_tie_breaker(first);
+    repeat(first, fail_with_tie_breaker);
 }
 
 /* Without a gateway, an unplugged controller keeps its address, and nobody may take over. */
@@ -150,7 +173,7 @@ static void fail_without_gateway(const struct stage *s)
 {
     set_outage(s->active, POWER, true);
     stage_run_for(s, stage_between(s, 1000, 4000));
-    request(s->far, EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER, "");
+    request(s->far, EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER, false);
     await_standby(s, "the takeover by hand");
     rejoin(s, POWER);
 }
@@ -193,7 +216,7 @@ static void fail_harmlessly(const struct stage *s)
 
 void takeover_run_harmless(const struct stage *first)
 {
-    set_up_gateway(first);
+    set_up_tie_breaker(first);
     repeat(first, fail_harmlessly);
 }
 
@@ -228,11 +251,11 @@ static void operate(const struct stage *s, struct whole_controller *c)
     const struct whole_controller *other = &s->whole->controllers[3 - c->id];
     struct whole_controller *leader = whole_leader(s->whole);
     if (other->host->is_down && whole_members_of(other)->alone_wall_ms == 0)
-        request(c, EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER, "");
+        request(c, EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER, false);
     else if (leader != NULL && happens(s, 60))
         whole_ask(leader, (struct whole_request){.verb = VERB_FAILOVER});
     else
-        set_gateway(s, happens(s, 70) ? WHOLE_GATEWAY : "");
+        set_tie_breaker(s, happens(s, 70));
 }
 
 static void strike(const struct stage *s, struct whole_controller *c)
@@ -263,7 +286,7 @@ void takeover_run_storm(const struct stage *s)
 {
     static const int64_t pauses_ms[] = {5, 200, 800, 2500};
     if (happens(s, 80))
-        set_up_gateway(s);
+        set_up_tie_breaker(s);
     s->whole->link.gateway_losses = happens(s, 70) ? 0 : 6;
     s->whole->world->profile.flush_us = happens(s, 50) ? 1000 : 20000;
     for (int step = 0; step < STORM_STEPS && s->whole->world->violated == NULL; step++) {
@@ -274,6 +297,8 @@ void takeover_run_storm(const struct stage *s)
             repair(s, c);
             stage_run_for(s, REPAIRED_MS);
         }
-        stage_run_for(s, stage_between(s, 0, pauses_ms[stage_between(s, 0, 3)]));
+        int64_t pause_ms = pauses_ms[stage_between(s, 0, 3)];
+        stage_run_for(s,
+                      stage_between(s, 0, s->whole->profile.has_fences ? 4 * pause_ms : pause_ms));
     }
 }

@@ -186,7 +186,7 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
         whole_trap_run(whole);
     else if (scenario == WHOLE_PROMISES)
         whole_promises_run(whole);
-    else if (scenario == WHOLE_PAIR)
+    else if (scenario == WHOLE_PAIR || scenario == WHOLE_FENCED_PAIR)
         whole_pair_run(whole);
     else if (whole->crowd != NULL)
         whole_crowd_run(whole);
@@ -230,6 +230,8 @@ static const struct sim_total promises_totals[] = {TOTAL(moves, true), TOTAL(pro
 static const struct sim_total pair_totals[] = {TOTAL(lines, true),     TOTAL(unplugged, true),
                                                TOTAL(takeovers, true), TOTAL(pauses, true),
                                                TOTAL(moves, true),     TOTAL(live_ms, true)};
+static const struct sim_total fenced_totals[] = {TOTAL(fences, true), TOTAL(takeovers, true),
+                                                 TOTAL(moves, true), TOTAL(live_ms, true)};
 static const struct sim_total crowd_totals[] = {TOTAL(grants, true), TOTAL(lines, true),
                                                 TOTAL(repeats, true), TOTAL(stalls, false)};
 
@@ -246,6 +248,7 @@ SCENARIO(drills, WHOLE_DRILLS)
 SCENARIO(traps, WHOLE_TRAPS)
 SCENARIO(promises, WHOLE_PROMISES)
 SCENARIO(pair, WHOLE_PAIR)
+SCENARIO(fenced_pair, WHOLE_FENCED_PAIR)
 SCENARIO(crowd, WHOLE_CROWD)
 SCENARIO(crowd_failover, WHOLE_CROWD_FAILOVER)
 
@@ -257,7 +260,9 @@ static const struct sim_suite failover = {SUITE(crowd_failover, crowd), .is_scri
 static const struct sim_suite crowd = {SUITE(crowd, crowd), .is_scripted = true, .next = &failover};
 static const struct sim_suite promises = {SUITE(promises, promises), .is_scripted = true,
                                           .next = &crowd};
-static const struct sim_suite pair = {SUITE(pair, pair), .is_scripted = true, .next = &promises};
+static const struct sim_suite fenced = {SUITE(fenced_pair, fenced), .is_scripted = true,
+                                        .next = &promises};
+static const struct sim_suite pair = {SUITE(pair, pair), .is_scripted = true, .next = &fenced};
 static const struct sim_suite traps = {SUITE(traps, traps), .is_scripted = true, .next = &pair};
 static const struct sim_suite drills = {SUITE(drills, drills), .is_scripted = true, .next = &traps};
 static const struct sim_suite databases = {SUITE(databases, databases), .next = &drills};

@@ -16,6 +16,7 @@ static Ephor__ClusterMember self = EPHOR__CLUSTER_MEMBER__INIT, other = EPHOR__C
                             *list[] = {&self, &other};
 static Ephor__Membership members = EPHOR__MEMBERSHIP__INIT;
 static bool has_vote, is_pair; /* in the change that was proposed last */
+static uint32_t marked_only;
 static size_t member_count;
 static uint64_t members_index;
 
@@ -76,7 +77,8 @@ void engine_change(struct engine *engine, const Ephor__Membership *m, engine_pro
 {
     (void)engine, (void)cb;
     has_vote = m->n_members > 1 && m->members[1]->kind == m->members[1]->wanted;
-    is_pair = m->is_pair;
+    is_pair = m->is_pair && m->marked_only == 0;
+    marked_only = m->marked_only;
     member_count = m->n_members;
     free(data);
 }
@@ -200,6 +202,7 @@ START_TEST(the_mark_of_a_pair_has_changes_of_its_own)
 {
     core.rules = RULES_PAIR;
     ck_assert(gets_vote(PRESENCE_THERE, RULES_PAIR) && !is_pair);
+    ck_assert(marked_only != 0 && marked_only == q.controller);
     other.kind = EPHOR__MEMBER_KIND__VOTER;
     ck_assert(gets_vote(PRESENCE_THERE, RULES_PAIR) && is_pair);
     Ephor__ClusterRequest removal = EPHOR__CLUSTER_REQUEST__INIT;
