@@ -21,7 +21,8 @@ def pair_problem(controller: Any) -> str:
 
 def share_power(lab: Any, n: int) -> None:
     """The controller goes off with its node."""
-    pathlib.Path(lab.path(f"bmc{n}", "controller.pid")).write_text(str(lab.cluster[f"c{n}"].process.pid), encoding="utf-8")
+    pid = lab.cluster[f"c{n}"].process.pid
+    pathlib.Path(lab.path(f"bmc{n}", "controller.pid")).write_text(str(pid), encoding="utf-8")
 
 
 @contextlib.contextmanager
@@ -88,7 +89,8 @@ def a_stopped_controller_or_a_pause_switches_nothing_off(lab: Any) -> None:
         for n in (1, 2):
             power.plug(n)
         c1.kill()
-        stays("n1 is on and has the address", lambda: is_on(lab, 1) and lab.has_address(1), LONGER_THAN_BOTH_TURNS_S, no_lapse)
+        stays("n1 is on and has the address", lambda: is_on(lab, 1) and lab.has_address(1),
+              LONGER_THAN_BOTH_TURNS_S, no_lapse)
         c1.start()
         await_pair(lab)
         c1.ctl("pause")
