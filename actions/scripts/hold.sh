@@ -69,10 +69,11 @@ parse_words() {
 only_extends() { [ -z "$acquires$opens$leaves" ]; }
 
 # What the gate forbids is treated as if the line did not name it, so it is deleted if it is here. The gate's file
-# is read at most once a second, and not for empty lines, so that a standby acquires by its newest text.
+# is read once a second for extensions, and anew for each acquisition.
 allowed_for=''
 apply_gate() {
     [ -n "${gate_conf:-}" ] && [ "$named$opens" != ' ' ] || return 0
+    [ -z "$acquires$opens" ] || gate_second=''
     gate_read_once
     [ "$gate_addresses|$named|$opens" != "$allowed_for" ] || return 0
     named_items=$([ "$named" = ' ' ] || printf '%s/ ' $named)
