@@ -52,8 +52,8 @@ EXPLORER_PLANTED = planted_grant planted_unreachable planted_budget planted_olde
 	planted_apart planted_observed planted_standby planted_full planted_left planted_frozen \
 	planted_witness planted_declared planted_stall
 EXTRA_DIST += tests/explorer/plant.sh
-plant = $(MKDIR_P) tests/explorer && \
-	sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/orchestrator/core $@
+# Followed by sed scripts, it makes a copy of the first prerequisite that has a mistake.
+plant = $(AM_V_GEN)sh $(srcdir)/tests/explorer/plant.sh $< $@
 
 # A grant before the release is confirmed.
 planted_grant_SOURCES = tests/explorer/explorer.c
@@ -63,13 +63,11 @@ planted_grant_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"WAIT-OUT"'
 planted_grant_CFLAGS = $(EXPLORER_CFLAGS)
 planted_grant_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_grant_vips.c: orchestrator/core/vips.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) vips.c 's/PRE(vip->holder == NONE .*/(void)0;/'
+	$(plant) 's/PRE(vip->holder == NONE .*/(void)0;/'
 tests/explorer/planted_grant_state.c: orchestrator/core/move_state.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) move_state.c \
-	  's/core_vip(core, i)->phase == VIP_RELEASING ||/false ||/'
+	$(plant) 's/core_vip(core, i)->phase == VIP_RELEASING ||/false ||/'
 tests/explorer/planted_grant.c: orchestrator/core/move.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) move.c \
-	  's/if ((vip->phase == VIP_FREE && vip_addr/if ((vip->phase != VIP_GRANTED \&\& vip_addr/'
+	$(plant) 's/if ((vip->phase == VIP_FREE && vip_addr/if ((vip->phase != VIP_GRANTED \&\& vip_addr/'
 
 # A release on a node that cannot be reached counts as done.
 planted_unreachable_SOURCES = tests/explorer/explorer.c
@@ -78,8 +76,7 @@ planted_unreachable_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"WAIT-OU
 planted_unreachable_CFLAGS = $(EXPLORER_CFLAGS)
 planted_unreachable_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_unreachable.c: orchestrator/core/recovery.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) recovery.c \
-	  's/if (result == RESULT_DONE ||/& result == RESULT_UNREACHABLE ||/'
+	$(plant) 's/if (result == RESULT_DONE ||/& result == RESULT_UNREACHABLE ||/'
 
 # One move or restart more than the budget allows.
 planted_budget_SOURCES = tests/explorer/explorer.c
@@ -88,7 +85,7 @@ planted_budget_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"BUDGET"'
 planted_budget_CFLAGS = $(EXPLORER_CFLAGS)
 planted_budget_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_budget.c: orchestrator/core/budget.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) budget.c 's/window_ms) < max)/window_ms) <= max)/'
+	$(plant) 's/window_ms) < max)/window_ms) <= max)/'
 
 # The outcome of an older order of the same address is believed.
 planted_older_SOURCES = tests/explorer/explorer.c
@@ -97,8 +94,7 @@ planted_older_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"NO-RESURRECTI
 planted_older_CFLAGS = $(EXPLORER_CFLAGS)
 planted_older_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_older.c: orchestrator/core/recovery.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) recovery.c \
-	  's/ && core_vip(core, i)->order == f->outcome.order ?/ ?/'
+	$(plant) 's/ && core_vip(core, i)->order == f->outcome.order ?/ ?/'
 
 # What follows from a step is left for the next fact.
 planted_settle_SOURCES = tests/explorer/explorer.c
@@ -107,7 +103,7 @@ planted_settle_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"RESUME"'
 planted_settle_CFLAGS = $(EXPLORER_CFLAGS)
 planted_settle_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_settle.c: orchestrator/core/recovery.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) recovery.c 's/for (int n = 0; settle_once(core, service, effects); n++)/int n = 0; settle_once(core, service, effects);/'
+	$(plant) 's/for (int n = 0; settle_once(core, service, effects); n++)/int n = 0; settle_once(core, service, effects);/'
 
 # A node goes out of reach, and nobody thinks of its services.
 planted_stale_SOURCES = tests/explorer/explorer.c
@@ -116,7 +112,7 @@ planted_stale_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"LIVENESS"'
 planted_stale_CFLAGS = $(EXPLORER_CFLAGS)
 planted_stale_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_stale.c: orchestrator/core/controller_facts.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) controller_facts.c 's/stale_node(core, i);/(void)0;/'
+	$(plant) 's/stale_node(core, i);/(void)0;/'
 
 # A service is moved because nobody knows how it is.
 planted_unknown_SOURCES = tests/explorer/explorer.c
@@ -125,7 +121,7 @@ planted_unknown_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"QUORUM-ACTS
 planted_unknown_CFLAGS = $(EXPLORER_CFLAGS)
 planted_unknown_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_unknown.c: orchestrator/core/decide.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) decide.c 's/if (active->state == STATE_UNKNOWN)/if (false)/' \
+	$(plant) 's/if (active->state == STATE_UNKNOWN)/if (false)/' \
 	  's/if (active->state != STATE_CRITICAL)/if (active->state == STATE_OK)/'
 
 # What observers say is kept, and nothing follows from it.
@@ -135,7 +131,7 @@ planted_unheard_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"RESUME"'
 planted_unheard_CFLAGS = $(EXPLORER_CFLAGS)
 planted_unheard_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_unheard.c: orchestrator/core/observer_census.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) observer_census.c 's/verdict_on_opinion(core, .*/(void)0;/'
+	$(plant) 's/verdict_on_opinion(core, .*/(void)0;/'
 
 # A verdict is another one when it is worked out again.
 planted_again_SOURCES = tests/explorer/explorer.c
@@ -144,7 +140,7 @@ planted_again_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"RESUME"'
 planted_again_CFLAGS = $(EXPLORER_CFLAGS)
 planted_again_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_again.c: orchestrator/core/verdict.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) verdict.c 's/round < 2/round < 0/'
+	$(plant) 's/round < 2/round < 0/'
 
 # A node that is off is told to start things: it may be on again by then.
 planted_off_SOURCES = tests/explorer/explorer.c
@@ -154,7 +150,7 @@ planted_off_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"WAIT-OUT"' \
 planted_off_CFLAGS = $(EXPLORER_CFLAGS)
 planted_off_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_off.c: orchestrator/core/orders.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) orders.c 's/return fence != FENCE_DONE .*/return fence < FENCE_COUNT;/'
+	$(plant) 's/return fence != FENCE_DONE .*/return fence < FENCE_COUNT;/'
 
 # A service starts elsewhere while its old node is still being switched off.
 planted_unfenced_SOURCES = tests/explorer/explorer.c
@@ -164,8 +160,7 @@ planted_unfenced_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"ONE-RUNNER
 planted_unfenced_CFLAGS = $(EXPLORER_CFLAGS)
 planted_unfenced_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_unfenced.c: orchestrator/core/move.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) move.c \
-	  '/^static bool advance_fencing/,/^}/s/node->fence == FENCE_DONE/node->fence != FENCE_IDLE/'
+	$(plant) '/^static bool advance_fencing/,/^}/s/node->fence == FENCE_DONE/node->fence != FENCE_IDLE/'
 
 # Two services that are to be apart are put on one node.
 planted_apart_SOURCES = tests/explorer/explorer.c
@@ -174,7 +169,7 @@ planted_apart_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"APART"' -DEXP
 planted_apart_CFLAGS = $(EXPLORER_CFLAGS)
 planted_apart_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_apart.c: orchestrator/core/fit.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) fit.c 's/if (dependency_is_apart(core, m->service, other))/if (false)/'
+	$(plant) 's/if (dependency_is_apart(core, m->service, other))/if (false)/'
 
 # An address is granted although nothing is to be done.
 planted_observed_SOURCES = tests/explorer/explorer.c
@@ -184,7 +179,7 @@ planted_observed_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"OBSERVE"' 
 planted_observed_CFLAGS = $(EXPLORER_CFLAGS)
 planted_observed_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_observed.c: orchestrator/core/recovery.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) recovery.c 's/= !s->is_observed \&\& decide_is_automatic/= decide_is_automatic/'
+	$(plant) 's/= !s->is_observed \&\& decide_is_automatic/= decide_is_automatic/'
 
 # Who came back as a standby stays one, and nobody leads.
 planted_standby_SOURCES = tests/explorer/explorer.c
@@ -194,7 +189,7 @@ planted_standby_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"LIVENESS"' 
 planted_standby_CFLAGS = $(EXPLORER_CFLAGS)
 planted_standby_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_standby.c: orchestrator/core/decide.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) decide.c 's/ || s->can_promote;/;/'
+	$(plant) 's/ || s->can_promote;/;/'
 
 # A spare node takes more than it has room for.
 planted_full_SOURCES = tests/explorer/explorer.c
@@ -204,7 +199,7 @@ planted_full_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"CAPACITY"' \
 planted_full_CFLAGS = $(EXPLORER_CFLAGS)
 planted_full_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_full.c: orchestrator/core/fit.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) fit.c 's/if (node->capacity == 0 ||/if (node->capacity < UINT32_MAX ||/'
+	$(plant) 's/if (node->capacity == 0 ||/if (node->capacity < UINT32_MAX ||/'
 
 # Every node may be left, one after the other.
 planted_left_SOURCES = tests/explorer/explorer.c
@@ -214,7 +209,7 @@ planted_left_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"BUDGET"' \
 planted_left_CFLAGS = $(EXPLORER_CFLAGS)
 planted_left_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_left.c: orchestrator/core/decide_member.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) decide_member.c 's/if (core->failed_nodes_max == 0)/if (core->failed_nodes_max < UINT32_MAX)/'
+	$(plant) 's/if (core->failed_nodes_max == 0)/if (core->failed_nodes_max < UINT32_MAX)/'
 
 # A service goes to a node that a file freezes.
 planted_frozen_SOURCES = tests/explorer/explorer.c
@@ -224,7 +219,7 @@ planted_frozen_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"QUORUM-ACTS"
 planted_frozen_CFLAGS = $(EXPLORER_CFLAGS)
 planted_frozen_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_frozen.c: orchestrator/core/fit.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) fit.c 's/if (node->frozen\[0\] != .*/if (node->name[0] == 0)/'
+	$(plant) 's/if (node->frozen\[0\] != .*/if (node->name[0] == 0)/'
 
 # One standby too few is asked what it has, although it alone may have confirmed a write.
 planted_witness_SOURCES = tests/explorer/explorer.c
@@ -234,7 +229,7 @@ planted_witness_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"DATA-FIRST"
 planted_witness_CFLAGS = $(EXPLORER_CFLAGS)
 planted_witness_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_witness.c: orchestrator/core/promotion.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) promotion.c 's/if (witnesses < needed)/if (witnesses + 1 < needed)/'
+	$(plant) 's/if (witnesses < needed)/if (witnesses + 1 < needed)/'
 
 # Every requested move counts as the declaration that the service was stopped by hand.
 planted_declared_SOURCES = tests/explorer/explorer.c
@@ -244,7 +239,7 @@ planted_declared_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"ONE-RUNNER
 planted_declared_CFLAGS = $(EXPLORER_CFLAGS)
 planted_declared_LDADD = libexplorer.a libbase.a
 tests/explorer/planted_declared.c: orchestrator/core/step.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant) step.c 's/f->request.is_stopped/f->index > 0/'
+	$(plant) 's/f->request.is_stopped/f->index > 0/'
 
 # The node's side of the lease protocol.
 check_PROGRAMS += lease_explorer
@@ -260,9 +255,7 @@ planted_stall_CPPFLAGS = $(AM_CPPFLAGS) -DEXPLORER_EXPECTS='"NO-RESURRECTION"'
 planted_stall_CFLAGS = $(lease_explorer_CFLAGS)
 planted_stall_LDADD = $(lease_explorer_LDADD)
 tests/explorer/planted_stall.c: actions/node/holder_hold.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(MKDIR_P) tests/explorer && \
-	  sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/actions/node $@ holder_hold.c \
-	  's/return is_in_time;/return true;/'
+	$(plant) 's/return is_in_time;/return true;/'
 
 # The promises between nodes.
 check_PROGRAMS += promise_explorer
@@ -279,8 +272,7 @@ planted_any_partner_CPPFLAGS = $(AM_CPPFLAGS) -DEXPLORER_EXPECTS='"WAIT-OUT"'
 planted_any_partner_CFLAGS = $(lease_explorer_CFLAGS)
 planted_any_partner_LDADD = $(lease_explorer_LDADD)
 tests/explorer/planted_any_partner.c: actions/node/holder_promises.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(MKDIR_P) tests/explorer && \
-	  sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/actions/node $@ holder_promises.c \
+	$(plant) \
 	  's/lease->promised_ms\[i\] < asked_ms ?/(i == 0 || lease->promised_ms[i] > asked_ms) \&\& asked_ms > 0 ?/'
 
 # A promise counts from its arrival.
@@ -290,9 +282,7 @@ planted_answered_CPPFLAGS = $(AM_CPPFLAGS) -DEXPLORER_EXPECTS='"WAIT-OUT"'
 planted_answered_CFLAGS = $(lease_explorer_CFLAGS)
 planted_answered_LDADD = $(lease_explorer_LDADD)
 tests/explorer/planted_answered.c: actions/node/holder_promises.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(MKDIR_P) tests/explorer && \
-	  sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/actions/node $@ holder_promises.c \
-	  's/promised_ms\[place\] = promises->request.sent_ms/promised_ms[place] = holder->now_ms/'
+	$(plant) 's/promised_ms\[place\] = promises->request.sent_ms/promised_ms[place] = holder->now_ms/'
 
 # A session goes on promising after another one has taken the lead.
 planted_superseded_SOURCES = $(promise_explorer_SOURCES)
@@ -301,9 +291,7 @@ planted_superseded_CPPFLAGS = $(AM_CPPFLAGS) -DEXPLORER_EXPECTS='"WAIT-OUT"'
 planted_superseded_CFLAGS = $(lease_explorer_CFLAGS)
 planted_superseded_LDADD = $(lease_explorer_LDADD)
 tests/explorer/planted_superseded.c: actions/node/holder_promises.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(MKDIR_P) tests/explorer && \
-	  sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/actions/node $@ holder_promises.c \
-	  's/why) == STANDING_LEADS/why) <= STANDING_OUTRANKED/'
+	$(plant) 's/why) == STANDING_LEADS/why) <= STANDING_OUTRANKED/'
 
 # A partner reports only its first promise.
 planted_unsaid_SOURCES = $(promise_explorer_SOURCES)
@@ -312,8 +300,6 @@ planted_unsaid_CPPFLAGS = $(AM_CPPFLAGS) -DEXPLORER_EXPECTS='"WAIT-OUT"'
 planted_unsaid_CFLAGS = $(lease_explorer_CFLAGS)
 planted_unsaid_LDADD = $(lease_explorer_LDADD)
 tests/explorer/planted_unsaid.c: actions/node/holder_promises.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(MKDIR_P) tests/explorer && \
-	  sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/actions/node $@ holder_promises.c \
-	  's/promises->request.sent_ms > from->round.sent_ms/from->round.sent_ms == 0/'
+	$(plant) 's/promises->request.sent_ms > from->round.sent_ms/from->round.sent_ms == 0/'
 
 CLEANFILES += tests/explorer/planted_*.c

@@ -1,10 +1,11 @@
 #!/bin/sh
-# plant.sh CORE OUT FILE SCRIPT...: write CORE/FILE to OUT with each sed script applied. Fails if one
-# of them changes nothing: then the core was rewritten and the mistake has to be planted anew.
+# plant.sh FILE OUT SCRIPT...: write FILE to OUT with each sed script applied. Fails if one of them
+# changes nothing: then the code was rewritten and the mistake has to be planted anew.
 set -eu
-core=$1 out=$2 file=$3
-shift 3
-cp "$core/$file" "$out.tmp"
+file=$1 out=$2
+shift 2
+mkdir -p "$(dirname "$out")"
+cp "$file" "$out.tmp"
 for script in "$@"; do
     sed -e "$script" "$out.tmp" >"$out.next"
     if cmp -s "$out.tmp" "$out.next"; then

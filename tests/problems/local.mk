@@ -19,7 +19,6 @@ PROBLEMS_PLANTED = \
 	problems_planted_warning problems_planted_expired problems_planted_remote \
 	problems_planted_repair problems_planted_severity problems_planted_key
 CLEANFILES += tests/problems/planted_*.c
-problems_plant = $(MKDIR_P) tests/problems && sh $(srcdir)/tests/explorer/plant.sh
 
 # A critical service is described by its old warning.
 problems_planted_warning_SOURCES = tests/problems/problems.c
@@ -27,8 +26,7 @@ nodist_problems_planted_warning_SOURCES = tests/problems/planted_warning.c
 problems_planted_warning_CPPFLAGS = $(libsite_a_CPPFLAGS) -DPROBLEMS_EXPECTS='"NAMED"'
 problems_planted_warning_LDADD = $(SITE_LIBS)
 tests/problems/planted_warning.c: orchestrator/status/view/findings.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(problems_plant) $(srcdir)/orchestrator/status/view $@ findings.c \
-	  's/state != STATE_CRITICAL && !is_own)/!is_own)/'
+	$(plant) 's/state != STATE_CRITICAL && !is_own)/!is_own)/'
 
 # An expired address leaves its service ok.
 problems_planted_expired_SOURCES = tests/problems/problems.c
@@ -36,8 +34,7 @@ nodist_problems_planted_expired_SOURCES = tests/problems/planted_expired.c
 problems_planted_expired_CPPFLAGS = $(libsite_a_CPPFLAGS) -DPROBLEMS_EXPECTS='"USABLE"'
 problems_planted_expired_LDADD = $(SITE_LIBS)
 tests/problems/planted_expired.c: orchestrator/core/vips.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(problems_plant) $(srcdir)/orchestrator/core $@ vips.c \
-	  's/return core->at_ms >= vip_expiry_ms(core, vip) ||/return/'
+	$(plant) 's/return core->at_ms >= vip_expiry_ms(core, vip) ||/return/'
 
 # A node with checks over SSH alone is never dead.
 problems_planted_remote_SOURCES = tests/problems/problems.c
@@ -45,7 +42,7 @@ nodist_problems_planted_remote_SOURCES = tests/problems/planted_remote.c
 problems_planted_remote_CPPFLAGS = $(libsite_a_CPPFLAGS) -DPROBLEMS_EXPECTS='"DEAD"'
 problems_planted_remote_LDADD = $(SITE_LIBS)
 tests/problems/planted_remote.c: orchestrator/core/survey.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(problems_plant) $(srcdir)/orchestrator/core $@ survey.c \
+	$(plant) \
 	  's/was_not_run(core, o) && o->cause != CAUSE_NONE/was_not_run(core, o) \&\& o->cause == CAUSE_NONE/'
 
 # Consequences lose their cause as soon as it is repaired.
@@ -54,8 +51,7 @@ nodist_problems_planted_repair_SOURCES = tests/problems/planted_repair.c
 problems_planted_repair_CPPFLAGS = $(libsite_a_CPPFLAGS) -DPROBLEMS_EXPECTS='"REPAIRED"'
 problems_planted_repair_LDADD = $(SITE_LIBS)
 tests/problems/planted_repair.c: orchestrator/status/view/problem_outages.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(problems_plant) $(srcdir)/orchestrator/status/view $@ problem_outages.c \
-	  's/if (back_ms == 0 ||/if (back_ms >= 0 ||/'
+	$(plant) 's/if (back_ms == 0 ||/if (back_ms >= 0 ||/'
 
 # An incident lasts while the problem is below the severity of the receiver.
 problems_planted_severity_SOURCES = tests/problems/problems.c
@@ -63,8 +59,7 @@ nodist_problems_planted_severity_SOURCES = tests/problems/planted_severity.c
 problems_planted_severity_CPPFLAGS = $(libsite_a_CPPFLAGS) -DPROBLEMS_EXPECTS='"CLOSED"'
 problems_planted_severity_LDADD = $(SITE_LIBS)
 tests/problems/planted_severity.c: orchestrator/status/notify/notify_rules.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(problems_plant) $(srcdir)/orchestrator/status/notify $@ notify_rules.c \
-	  's/!is_bad_enough(receiver, told->state)/is_bad_enough(receiver, told->state)/'
+	$(plant) 's/!is_bad_enough(receiver, told->state)/is_bad_enough(receiver, told->state)/'
 
 # An outage and an old warning of its object are one problem.
 problems_planted_key_SOURCES = tests/problems/problems.c
@@ -72,5 +67,4 @@ nodist_problems_planted_key_SOURCES = tests/problems/planted_key.c
 problems_planted_key_CPPFLAGS = $(libsite_a_CPPFLAGS) -DPROBLEMS_EXPECTS='"CLOSED"'
 problems_planted_key_LDADD = $(SITE_LIBS)
 tests/problems/planted_key.c: orchestrator/status/view/findings.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(problems_plant) $(srcdir)/orchestrator/status/view $@ findings.c \
-	  's/if (!f->is_of_check)$$/if (f->check == NONE || f->state != STATE_OK)/'
+	$(plant) 's/if (!f->is_of_check)$$/if (f->check == NONE || f->state != STATE_OK)/'

@@ -38,8 +38,6 @@ RAFT_PLANTED = planted_old_term planted_last_index planted_no_log_check planted_
 	planted_vote_unwritten planted_vote_early planted_two_changes planted_ack_early \
 	planted_truncate planted_own_early planted_commit_unchecked planted_suffix planted_deaf \
 	planted_minority planted_apply_early planted_untold planted_lost_vote planted_lost_candidate
-plant_raft = $(MKDIR_P) tests/raft && \
-	sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/orchestrator/raft $@
 
 # A server that lost entries votes for a log that never had them.
 planted_lost_vote_SOURCES = tests/raft/raft_explorer.c
@@ -49,8 +47,7 @@ planted_lost_vote_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"damage"' \
 planted_lost_vote_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_lost_vote_LDADD = libraftexplorer.a
 tests/raft/planted_lost_vote.c: orchestrator/raft/election.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) election.c \
-	  's/log_terms_reaches(m->index, m->index_term, raft->lost_index, raft->lost_term)/true/'
+	$(plant) 's/log_terms_reaches(m->index, m->index_term, raft->lost_index, raft->lost_term)/true/'
 
 # ... or stands for election itself.
 planted_lost_candidate_SOURCES = tests/raft/raft_explorer.c
@@ -60,7 +57,7 @@ planted_lost_candidate_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"damage
 planted_lost_candidate_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_lost_candidate_LDADD = libraftexplorer.a
 tests/raft/planted_lost_candidate.c: orchestrator/raft/election.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) election.c 's/ \&\& raft->lost_index == 0;/;/'
+	$(plant) 's/ \&\& raft->lost_index == 0;/;/'
 
 # Entries of older terms are committed by counting (figure 8).
 planted_old_term_SOURCES = tests/raft/raft_explorer.c
@@ -70,8 +67,7 @@ planted_old_term_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"figure-8"' \
 planted_old_term_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_old_term_LDADD = libraftexplorer.a
 tests/raft/planted_old_term.c: orchestrator/raft/replication.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) replication.c \
-	  's/ && log_terms_term(raft, match) == raft->term)/)/'
+	$(plant) 's/ && log_terms_term(raft, match) == raft->term)/)/'
 
 # An answer acknowledges the last index, not what was compared.
 planted_last_index_SOURCES = tests/raft/raft_explorer.c
@@ -81,8 +77,7 @@ planted_last_index_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"doubled"' 
 planted_last_index_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_last_index_LDADD = libraftexplorer.a
 tests/raft/planted_last_index.c: orchestrator/raft/replication.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) replication.c \
-	  's/answer->index = m->count > 0 .*/answer->index = log_terms_last(raft);/'
+	$(plant) 's/answer->index = m->count > 0 .*/answer->index = log_terms_last(raft);/'
 
 # A vote for a log that lacks entries.
 planted_no_log_check_SOURCES = tests/raft/raft_explorer.c
@@ -92,8 +87,7 @@ planted_no_log_check_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"doubled"
 planted_no_log_check_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_no_log_check_LDADD = libraftexplorer.a
 tests/raft/planted_no_log_check.c: orchestrator/raft/election.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) election.c \
-	  '/^static bool is_complete/,/^}/s/return /return m->from != 0 ? true : /'
+	$(plant) '/^static bool is_complete/,/^}/s/return /return m->from != 0 ? true : /'
 
 # Two votes in one term.
 planted_two_votes_SOURCES = tests/raft/raft_explorer.c
@@ -103,8 +97,7 @@ planted_two_votes_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"elections"'
 planted_two_votes_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_two_votes_LDADD = libraftexplorer.a
 tests/raft/planted_two_votes.c: orchestrator/raft/election.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) election.c \
-	  's/bool is_free = .*/bool is_free = true;/'
+	$(plant) 's/bool is_free = .*/bool is_free = true;/'
 
 # A vote that is never written.
 planted_vote_unwritten_SOURCES = tests/raft/raft_explorer.c
@@ -114,8 +107,7 @@ planted_vote_unwritten_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"electi
 planted_vote_unwritten_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_vote_unwritten_LDADD = libraftexplorer.a
 tests/raft/planted_vote_unwritten.c: orchestrator/raft/election.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) election.c \
-	  '/^void election_on_vote/,/^}/s/update_hard(raft, update);/(void)0;/'
+	$(plant) '/^void election_on_vote/,/^}/s/update_hard(raft, update);/(void)0;/'
 
 # An answer to a candidate before the vote is durable.
 planted_vote_early_SOURCES = tests/raft/raft_explorer.c
@@ -125,8 +117,7 @@ planted_vote_early_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"slow-votes
 planted_vote_early_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_vote_early_LDADD = libraftexplorer.a
 tests/raft/planted_vote_early.c: orchestrator/raft/election.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) election.c \
-	  's/answer->after = raft->hard_write;/answer->after = 0;/'
+	$(plant) 's/answer->after = raft->hard_write;/answer->after = 0;/'
 
 # A second change of the membership before the first one is committed.
 planted_two_changes_SOURCES = tests/raft/raft_explorer.c
@@ -136,8 +127,7 @@ planted_two_changes_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"shrink-tw
 planted_two_changes_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_two_changes_LDADD = libraftexplorer.a
 tests/raft/planted_two_changes.c: orchestrator/raft/membership.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) membership.c \
-	  's/ || raft->config.index > raft->commit)/)/'
+	$(plant) 's/ || raft->config.index > raft->commit)/)/'
 
 # Entries are acknowledged before they are durable.
 planted_ack_early_SOURCES = tests/raft/raft_explorer.c
@@ -147,8 +137,7 @@ planted_ack_early_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"slow-votes"
 planted_ack_early_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_ack_early_LDADD = libraftexplorer.a
 tests/raft/planted_ack_early.c: orchestrator/raft/replication.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) replication.c \
-	  's/answer->after = raft->write;/answer->after = 0;/'
+	$(plant) 's/answer->after = raft->write;/answer->after = 0;/'
 
 # Entries that do not conflict are truncated as well.
 planted_truncate_SOURCES = tests/raft/raft_explorer.c
@@ -158,8 +147,7 @@ planted_truncate_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"pipeline"' \
 planted_truncate_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_truncate_LDADD = libraftexplorer.a
 tests/raft/planted_truncate.c: orchestrator/raft/replication.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) replication.c \
-	  's/|| log_terms_term(raft, index) == entry->term)/|| index <= raft->commit)/'
+	$(plant) 's/|| log_terms_term(raft, index) == entry->term)/|| index <= raft->commit)/'
 
 # A leader counts its own entries before they are durable.
 planted_own_early_SOURCES = tests/raft/raft_explorer.c
@@ -169,8 +157,7 @@ planted_own_early_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"slow-disk"'
 planted_own_early_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_own_early_LDADD = libraftexplorer.a
 tests/raft/planted_own_early.c: orchestrator/raft/replication.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) replication.c \
-	  's/quorum_match(raft, raft->persisted)/quorum_match(raft, log_terms_last(raft))/'
+	$(plant) 's/quorum_match(raft, raft->persisted)/quorum_match(raft, log_terms_last(raft))/'
 
 # A follower believes in the commit index beyond what was compared.
 planted_commit_unchecked_SOURCES = tests/raft/raft_explorer.c
@@ -180,7 +167,7 @@ planted_commit_unchecked_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"doub
 planted_commit_unchecked_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_commit_unchecked_LDADD = libraftexplorer.a
 tests/raft/planted_commit_unchecked.c: orchestrator/raft/replication.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) replication.c \
+	$(plant) \
 	  's/uint64_t known = checked < m->commit ? checked/uint64_t known = log_terms_last(raft) < m->commit ? log_terms_last(raft)/'
 
 # A snapshot keeps a log that does not agree with it.
@@ -191,8 +178,7 @@ planted_suffix_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"snapshot"' \
 planted_suffix_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_suffix_LDADD = libraftexplorer.a
 tests/raft/planted_suffix.c: orchestrator/raft/install.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) install.c \
-	  's/update->keeps_suffix = .*/update->keeps_suffix = log_terms_has(raft, s->index);/'
+	$(plant) 's/update->keeps_suffix = .*/update->keeps_suffix = log_terms_has(raft, s->index);/'
 
 # A server whose storage failed goes on.
 planted_deaf_SOURCES = tests/raft/raft_explorer.c
@@ -202,8 +188,7 @@ planted_deaf_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"storage"' \
 planted_deaf_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_deaf_LDADD = libraftexplorer.a
 tests/raft/planted_deaf.c: orchestrator/raft/raft.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) raft.c \
-	  's/raft->has_failed = true;//'
+	$(plant) 's/raft->has_failed = true;//'
 
 # A candidate leads with one vote less than a majority.
 planted_minority_SOURCES = tests/raft/raft_explorer.c
@@ -213,8 +198,7 @@ planted_minority_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"elections"' 
 planted_minority_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_minority_LDADD = libraftexplorer.a
 tests/raft/planted_minority.c: orchestrator/raft/election.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) election.c \
-	  's/return count >= membership_quorum(members);/return count + 1 >= membership_quorum(members);/'
+	$(plant) 's/return count >= membership_quorum(members);/return count + 1 >= membership_quorum(members);/'
 
 # Entries are applied before they are durable.
 planted_apply_early_SOURCES = tests/raft/raft_explorer.c
@@ -224,8 +208,7 @@ planted_apply_early_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"slow-disk
 planted_apply_early_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_apply_early_LDADD = libraftexplorer.a
 tests/raft/planted_apply_early.c: orchestrator/raft/replication.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) replication.c \
-	  's/raft->commit < raft->persisted ? raft->commit : raft->persisted;/raft->commit;/'
+	$(plant) 's/raft->commit < raft->persisted ? raft->commit : raft->persisted;/raft->commit;/'
 
 # Entries are truncated in memory, and the disk is not told.
 planted_untold_SOURCES = tests/raft/raft_explorer.c
@@ -235,7 +218,6 @@ planted_untold_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS) -DRAFT_PLAN='"doubled"' \
 planted_untold_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 planted_untold_LDADD = libraftexplorer.a
 tests/raft/planted_untold.c: orchestrator/raft/replication.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(plant_raft) replication.c \
-	  's/update->truncate_from = index;//'
+	$(plant) 's/update->truncate_from = index;//'
 
 CLEANFILES += tests/raft/planted_*.c

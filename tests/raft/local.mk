@@ -50,8 +50,6 @@ RAFT_SIM_PLANTED = sim_planted_loyalty sim_planted_fresh sim_planted_figure8 sim
 	sim_planted_early_ack sim_planted_two_changes sim_planted_forgotten_vote \
 	sim_planted_forgotten_loss sim_planted_lost_candidate sim_planted_lost_vote sim_planted_lost_deaf \
 	sim_planted_reverted
-sim_plant = $(MKDIR_P) tests/raft && \
-	sh $(srcdir)/tests/explorer/plant.sh $(srcdir)/orchestrator/raft $@
 
 # No loyalty: whoever asks for a vote gets it, also from those who hear from a leader (rule 1).
 sim_planted_loyalty_SOURCES = tests/raft/sim.c
@@ -61,7 +59,7 @@ sim_planted_loyalty_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DSIM_CONSEQUENCES=1 \
 sim_planted_loyalty_CFLAGS = $(RAFT_SIM_CFLAGS)
 sim_planted_loyalty_LDADD = libraftsim.a libbase.a
 tests/raft/sim_planted_loyalty.c: orchestrator/raft/election.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(sim_plant) election.c \
+	$(plant) \
 	  's/return raft->role == RAFT_LEADER || raft->now_ms < raft->received_ms + loyal_ms;/(void)loyal_ms; return raft->role == RAFT_LEADER;/'
 
 # An answer counts from when it arrives, not from when its request was sent (rule 2).
@@ -72,7 +70,7 @@ sim_planted_fresh_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DSIM_CONSEQUENCES=1 -DSIM_EXP
 sim_planted_fresh_CFLAGS = $(RAFT_SIM_CFLAGS)
 sim_planted_fresh_LDADD = libraftsim.a libbase.a
 tests/raft/sim_planted_fresh.c: orchestrator/raft/replication.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(sim_plant) replication.c 's/p->answered_ms = m->sent_ms;/p->answered_ms = raft->now_ms;/'
+	$(plant) 's/p->answered_ms = m->sent_ms;/p->answered_ms = raft->now_ms;/'
 
 # Entries of older terms are committed by counting copies: figure 8 of the paper (rule 3).
 sim_planted_figure8_SOURCES = tests/raft/sim.c
@@ -82,7 +80,7 @@ sim_planted_figure8_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DSIM_CONSEQUENCES=1 \
 sim_planted_figure8_CFLAGS = $(RAFT_SIM_CFLAGS)
 sim_planted_figure8_LDADD = libraftsim.a libbase.a
 tests/raft/sim_planted_figure8.c: orchestrator/raft/replication.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(sim_plant) replication.c 's/ && log_terms_term(raft, match) == raft->term)/)/'
+	$(plant) 's/ && log_terms_term(raft, match) == raft->term)/)/'
 
 # A follower acknowledges whatever is last in its log (rule 4).
 sim_planted_last_index_SOURCES = tests/raft/sim.c
@@ -92,8 +90,7 @@ sim_planted_last_index_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DSIM_CONSEQUENCES=1 \
 sim_planted_last_index_CFLAGS = $(RAFT_SIM_CFLAGS)
 sim_planted_last_index_LDADD = libraftsim.a libbase.a
 tests/raft/sim_planted_last_index.c: orchestrator/raft/replication.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(sim_plant) replication.c \
-	  's/answer->index = m->count > 0 .*$$/answer->index = log_terms_last(raft); (void)checked;/'
+	$(plant) 's/answer->index = m->count > 0 .*$$/answer->index = log_terms_last(raft); (void)checked;/'
 
 # The driver sends before what it acknowledges is durable.
 sim_planted_early_ack_SOURCES = tests/raft/sim.c tests/raft/sim_step.c
@@ -110,7 +107,7 @@ sim_planted_two_changes_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DSIM_CONSEQUENCES=1 \
 sim_planted_two_changes_CFLAGS = $(RAFT_SIM_CFLAGS)
 sim_planted_two_changes_LDADD = libraftsim.a libbase.a
 tests/raft/sim_planted_two_changes.c: orchestrator/raft/membership.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(sim_plant) membership.c \
+	$(plant) \
 	  's/raft->commit < raft->term_start || raft->config.index > raft->commit/raft->commit < raft->term_start/'
 
 # The driver stores the term and not the vote. Who was just started is loyal, also in its own term: that
@@ -122,7 +119,7 @@ sim_planted_forgotten_vote_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DSIM_CONSEQUENCES=1 
 sim_planted_forgotten_vote_CFLAGS = $(RAFT_SIM_CFLAGS)
 sim_planted_forgotten_vote_LDADD = libraftsim.a libbase.a
 tests/raft/sim_planted_forgotten_vote.c: orchestrator/raft/raft.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(sim_plant) raft.c 's/m->term >= raft->term && !m->is_transfer/m->term > raft->term \&\& !m->is_transfer/'
+	$(plant) 's/m->term >= raft->term && !m->is_transfer/m->term > raft->term \&\& !m->is_transfer/'
 
 # What damage took is forgotten: the log is short, and the server is like any other.
 sim_planted_forgotten_loss_SOURCES = tests/raft/sim.c tests/raft/sim_disk.c
@@ -139,7 +136,7 @@ sim_planted_lost_candidate_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DSIM_CONSEQUENCES=1 
 sim_planted_lost_candidate_CFLAGS = $(RAFT_SIM_CFLAGS)
 sim_planted_lost_candidate_LDADD = libraftsim.a libbase.a
 tests/raft/sim_planted_lost_candidate.c: orchestrator/raft/election.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(sim_plant) election.c 's/ \&\& raft->lost_index == 0;/;/'
+	$(plant) 's/ \&\& raft->lost_index == 0;/;/'
 
 # ... or votes for a log that is shorter than what it lost.
 sim_planted_lost_vote_SOURCES = tests/raft/sim.c
@@ -149,8 +146,7 @@ sim_planted_lost_vote_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DSIM_CONSEQUENCES=1 \
 sim_planted_lost_vote_CFLAGS = $(RAFT_SIM_CFLAGS)
 sim_planted_lost_vote_LDADD = libraftsim.a libbase.a
 tests/raft/sim_planted_lost_vote.c: orchestrator/raft/election.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(sim_plant) election.c \
-	  's/log_terms_reaches(m->index, m->index_term, raft->lost_index, raft->lost_term)/true/'
+	$(plant) 's/log_terms_reaches(m->index, m->index_term, raft->lost_index, raft->lost_term)/true/'
 
 # A leader goes on believing that a server has what it says to have lost.
 sim_planted_lost_deaf_SOURCES = tests/raft/sim.c
@@ -159,7 +155,7 @@ sim_planted_lost_deaf_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DSIM_EXPECTS='"LIVE"' -DS
 sim_planted_lost_deaf_CFLAGS = $(RAFT_SIM_CFLAGS)
 sim_planted_lost_deaf_LDADD = libraftsim.a libbase.a
 tests/raft/sim_planted_lost_deaf.c: orchestrator/raft/progress.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(sim_plant) progress.c 's/return m->has_lost ? hint < p->match :/return m->has_lost ? ((void)hint, false) :/'
+	$(plant) 's/return m->has_lost ? hint < p->match :/return m->has_lost ? ((void)hint, false) :/'
 
 # A leader ignores that a follower refuses what it had acknowledged.
 sim_planted_reverted_SOURCES = tests/raft/sim.c
@@ -168,6 +164,6 @@ sim_planted_reverted_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DSIM_EXPECTS='"LIVE"' -DSI
 sim_planted_reverted_CFLAGS = $(RAFT_SIM_CFLAGS)
 sim_planted_reverted_LDADD = libraftsim.a libbase.a
 tests/raft/sim_planted_reverted.c: orchestrator/raft/progress.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(sim_plant) progress.c 's/ : m->refused <= p->match .*/ : false;/'
+	$(plant) 's/ : m->refused <= p->match .*/ : false;/'
 
 CLEANFILES += tests/raft/sim_planted_*.c

@@ -21,7 +21,6 @@ WHOLE_PLANTED = \
 # What takes a coincidence is looked for where that is staged, so that no seed has to be lucky.
 IN_TRAPS = -DSIM_SCENARIO='"traps"' -DSIM_WITHIN=1000
 IN_PAIR = -DSIM_SCENARIO='"pair"' -DSIM_SERVERS=2 -DSIM_WITHIN=1000
-whole_plant = $(MKDIR_P) tests/sim && sh $(srcdir)/tests/explorer/plant.sh
 
 # A lease ends when its last line is dated, and nobody waits it out.
 whole_planted_wait_SOURCES = tests/raft/sim.c
@@ -31,8 +30,7 @@ whole_planted_wait_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_wait_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_wait_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_wait.c: orchestrator/core/lease_times.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ lease_times.c \
-	  's/return lease_ms + .*/return 0 * lease_ms +/' \
+	$(plant) 's/return lease_ms + .*/return 0 * lease_ms +/' \
 	  's/           lease_margin_ms(lease_ms, is_guarded);/           0 * (rate_divisor + lease_margin_ms(lease_ms, is_guarded));/'
 
 # What nft guards ends at its date exactly, as if telling the kernel took no time.
@@ -43,8 +41,7 @@ whole_planted_margin_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_margin_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_margin_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_margin.c: orchestrator/core/lease_times.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ lease_times.c \
-	  's/return margin_guarded_ms;/return 0 * margin_guarded_ms - lease_ms \/ 100;/'
+	$(plant) 's/return margin_guarded_ms;/return 0 * margin_guarded_ms - lease_ms \/ 100;/'
 
 # A new leader waits for nothing that it did not send itself.
 whole_planted_new_leader_SOURCES = tests/raft/sim.c
@@ -54,7 +51,7 @@ whole_planted_new_leader_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_new_leader_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_new_leader_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_new_leader.c: orchestrator/actor/lease_expiry.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ lease_expiry.c \
+	$(plant) \
 	  's/actor->blind_until_ms + fresh_ms + pending->wait_ms/actor->blind_until_ms + 0 * (fresh_ms + pending->wait_ms)/'
 
 # A new leader waits by its own quorum.election, and another controller has a longer one.
@@ -65,8 +62,7 @@ whole_planted_timing_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_timing_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_timing_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_timing.c: orchestrator/actor/lease_expiry.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ lease_expiry.c \
-	  's/actor->longest_fresh_ms > actor->fresh_ms/actor->longest_fresh_ms < 0/'
+	$(plant) 's/actor->longest_fresh_ms > actor->fresh_ms/actor->longest_fresh_ms < 0/'
 
 # The fast profile waits for a short lease, also after a line that fell back to the granted one.
 whole_planted_fallback_SOURCES = tests/raft/sim.c
@@ -76,7 +72,7 @@ whole_planted_fallback_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_fallback_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_fallback_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_fallback.c: orchestrator/actor/lease_sender.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ lease_sender.c \
+	$(plant) \
 	  's/pending->guarded ? lease_ms : bare_ms/pending->guarded ? short_lease_of(pending, true) : bare_ms/'
 
 # A machine that was paused goes on as if nothing had been.
@@ -87,8 +83,7 @@ whole_planted_paused_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_paused_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_paused_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_paused.c: orchestrator/actor/node_clocks.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ node_clocks.c \
-	  's/return node->doubted_ms < .*/return node->name[0] != 0;/'
+	$(plant) 's/return node->doubted_ms < .*/return node->name[0] != 0;/'
 
 # Clients wait for a hold-down or a budget while the node is gone.
 whole_planted_slowed_SOURCES = tests/raft/sim.c
@@ -98,8 +93,7 @@ whole_planted_slowed_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_slowed_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_slowed_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_slowed.c: orchestrator/core/decide.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ decide.c \
-	  's/(!is_gone \&\& move_limits_slow_down/(move_limits_slow_down/'
+	$(plant) 's/(!is_gone \&\& move_limits_slow_down/(move_limits_slow_down/'
 
 # A node that restarts while it is being switched off counts as off.
 whole_planted_booted_SOURCES = tests/raft/sim.c
@@ -109,8 +103,7 @@ whole_planted_booted_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_booted_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_booted_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_booted.c: orchestrator/core/fence.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ fence.c \
-	  's/node->fence == FENCE_RUNNING \&\& node->boot != 0/node->boot == 1/'
+	$(plant) 's/node->fence == FENCE_RUNNING \&\& node->boot != 0/node->boot == 1/'
 
 # A new leader believes what it remembers of leases from an earlier term.
 whole_planted_remembers_SOURCES = tests/raft/sim.c
@@ -120,8 +113,7 @@ whole_planted_remembers_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_remembers_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_remembers_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_remembers.c: orchestrator/actor/actor.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ actor.c \
-	  '0,/^    leases_close(actor);$$/s///'
+	$(plant) '0,/^    leases_close(actor);$$/s///'
 
 # Lines are sent and commands begun without leadership that is sure.
 whole_planted_fresh_SOURCES = tests/raft/sim.c
@@ -131,8 +123,7 @@ whole_planted_fresh_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_fresh_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_fresh_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_fresh.c: orchestrator/actor/state.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ state.c \
-	  's/now_mono_ms() < until_ms;/(until_ms > 0 || now_mono_ms() > 0);/'
+	$(plant) 's/now_mono_ms() < until_ms;/(until_ms > 0 || now_mono_ms() > 0);/'
 
 # An order to hold an address goes out before its grant.
 whole_planted_granted_SOURCES = tests/raft/sim.c
@@ -142,7 +133,7 @@ whole_planted_granted_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_granted_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_granted_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_granted.c: orchestrator/core/orders.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ orders.c \
+	$(plant) \
 	  's/^        case VIP_FREE:$$/        case VIP_FREE: if (vip->service == NONE || core_service(core, vip->service)->target == NONE || core_service(core, vip->service)->phase == PHASE_STEADY) continue; order.kind = ORDER_HOLD; order.acquire = true; order.node = core_member(core, core_service(core, vip->service)->target)->node; break;/'
 
 # A line is dated from when it is sent, and not from when the node was heard.
@@ -153,7 +144,7 @@ whole_planted_dated_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_dated_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_dated_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_dated.c: orchestrator/actor/lease_sender.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ lease_sender.c \
+	$(plant) \
 	  's/compose_hold(node, node->uptime_cs,/compose_hold(node, node->uptime_cs + (now_mono_ms() - node->received_ms) \/ 10,/'
 
 # Opinions of controllers that nobody hears count.
@@ -164,8 +155,7 @@ whole_planted_absent_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_absent_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_absent_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_absent.c: orchestrator/core/controllers.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ controllers.c \
-	  's/ \&\& c->presence == PRESENCE_THERE;/;/'
+	$(plant) 's/ \&\& c->presence == PRESENCE_THERE;/;/'
 
 # One controller that says so is enough.
 whole_planted_one_voice_SOURCES = tests/raft/sim.c
@@ -175,8 +165,7 @@ whole_planted_one_voice_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_one_voice_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_one_voice_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_one_voice.c: orchestrator/core/verdict.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ verdict.c \
-	  's/return needed < 2 \&\& count->seers >= 2 ? 2 : needed;/return needed > 0 ? 1 : needed;/'
+	$(plant) 's/return needed < 2 \&\& count->seers >= 2 ? 2 : needed;/return needed > 0 ? 1 : needed;/'
 
 # A new leader forgets what was spent.
 whole_planted_budget_SOURCES = tests/raft/sim.c
@@ -186,7 +175,7 @@ whole_planted_budget_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_budget_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_budget_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_budget.c: orchestrator/core/controller_facts.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ controller_facts.c \
+	$(plant) \
 	  's/^        core->controllers\[i\].presence = PRESENCE_UNCONFIRMED;/&\n    for (int32_t i = 0; i < core_service_count(core); i++) core_change_service(core, core_service(core, i))->moves.count = 0;\n    for (int32_t i = 0; i < core_member_count(core); i++) core_change_member(core, core_member(core, i))->restarts.count = 0;/'
 
 # What the log has forgotten of a controller is told again once, and then never more.
@@ -197,7 +186,7 @@ whole_planted_forgotten_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_forgotten_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_forgotten_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_forgotten.c: orchestrator/quorum/presence.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ presence.c \
+	$(plant) \
 	  's/if (forgotten_index <= q->presence.told_index)/if (forgotten_index <= q->presence.told_index || q->presence.told_index > 0)/'
 
 # What was granted is lost with a snapshot.
@@ -208,7 +197,7 @@ whole_planted_restored_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SERVERS=5 \
 whole_planted_restored_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_restored_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_restored.c: orchestrator/core/snapshot.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ snapshot.c \
+	$(plant) \
 	  's/^    visit_u32(v, &vip->wait_ms);/& if (v->mode == VISIT_READ) vip->wait_ms = vip->granted_lease_ms;/'
 
 # The journal leaves out addresses.
@@ -219,7 +208,7 @@ whole_planted_journal_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_journal_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_journal_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_journal.c: orchestrator/quorum/quorum.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ quorum.c \
+	$(plant) \
 	  's/^        engine_journal(q->engine, \&row);/        if (line->event != EVENT_VIP) engine_journal(q->engine, \&row);/'
 
 # The node does as anybody says.
@@ -265,8 +254,7 @@ whole_planted_claimed_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_claimed_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_claimed_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_claimed.c: orchestrator/actor/node_reach.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ node_reach.c \
-	  's/node_report_reach(node, false, node->claimed)/node_report_reach(node, true, "")/'
+	$(plant) 's/node_report_reach(node, false, node->claimed)/node_report_reach(node, true, "")/'
 
 # Durations are measured by the time of day, which can be set.
 whole_planted_clock_SOURCES = tests/raft/sim.c tests/sim/whole_sys.c
@@ -306,8 +294,7 @@ whole_planted_moved_away_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_moved_away_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_moved_away_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_moved_away.c: orchestrator/actor/providers.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ providers.c \
-	  's/^        rest_until(p, ACQUIRE, 0);/        rest_until(p, STATUS, WATCH_MS);/'
+	$(plant) 's/^        rest_until(p, ACQUIRE, 0);/        rest_until(p, STATUS, WATCH_MS);/'
 
 # The next program for an address does not wait for the end of the one before.
 whole_planted_two_programs_SOURCES = tests/raft/sim.c
@@ -317,8 +304,7 @@ whole_planted_two_programs_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_two_programs_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_two_programs_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_two_programs.c: orchestrator/actor/providers.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ providers.c \
-	  's/!is_busy(actor, pending->address)/(running < 0 || !is_busy(actor, ""))/'
+	$(plant) 's/!is_busy(actor, pending->address)/(running < 0 || !is_busy(actor, ""))/'
 
 # Who led is not demoted before another one is promoted.
 whole_planted_two_leaders_SOURCES = tests/raft/sim.c
@@ -328,8 +314,7 @@ whole_planted_two_leaders_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_two_leaders_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_two_leaders_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_two_leaders.c: orchestrator/core/move.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ move.c \
-	  's/!service_has_stop(s)/s->run != RUN_ACTIVE/'
+	$(plant) 's/!service_has_stop(s)/s->run != RUN_ACTIVE/'
 
 # What an operator said does not run on a node that was away is not stopped there when that is back.
 whole_planted_leftover_SOURCES = tests/raft/sim.c
@@ -339,8 +324,7 @@ whole_planted_leftover_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_leftover_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_leftover_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_leftover.c: orchestrator/core/unconfirmed_stop.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ unconfirmed_stop.c \
-	  's/if (!may_run(core, s, member) ||/if (core != NULL || !may_run(core, s, member) ||/'
+	$(plant) 's/if (!may_run(core, s, member) ||/if (core != NULL || !may_run(core, s, member) ||/'
 
 # An address is granted although nothing is to be done.
 whole_planted_observed_SOURCES = tests/raft/sim.c
@@ -350,8 +334,7 @@ whole_planted_observed_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_observed_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_observed_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_observed.c: orchestrator/core/recovery.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ recovery.c \
-	  's/= !s->is_observed \&\& decide_is_automatic/= decide_is_automatic/'
+	$(plant) 's/= !s->is_observed \&\& decide_is_automatic/= decide_is_automatic/'
 
 # What would be done is done in the head only, and nobody is told.
 whole_planted_untold_SOURCES = tests/raft/sim.c
@@ -361,8 +344,7 @@ whole_planted_untold_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_untold_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_untold_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_untold.c: orchestrator/core/move.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ move.c \
-	  's/s->is_observed ? "would " : ""/s->is_observed ? "" : ""/'
+	$(plant) 's/s->is_observed ? "would " : ""/s->is_observed ? "" : ""/'
 
 # The next holder opens its guard while the address is still configured from an earlier lease.
 whole_planted_unprepared_SOURCES = tests/raft/sim.c tests/sim/whole_node.c
@@ -379,8 +361,7 @@ whole_planted_switchover_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' 
 whole_planted_switchover_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_switchover_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_switchover.c: orchestrator/machine/fact_message.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/machine $@ fact_message.c \
-	  's/is_stopped = m->stopped;/is_stopped = true;/'
+	$(plant) 's/is_stopped = m->stopped;/is_stopped = true;/'
 
 # A roll declares a service stopped to move it back from an unreachable node.
 whole_planted_roll_declares_SOURCES = tests/raft/sim.c
@@ -390,11 +371,9 @@ whole_planted_roll_declares_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills
 whole_planted_roll_declares_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_roll_declares_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_roll_declares.c: orchestrator/machine/roll.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/machine $@ roll.c \
-	  's/^    step->request.author = ROLL_AUTHOR;/& step->request.is_stopped = true;/'
+	$(plant) 's/^    step->request.author = ROLL_AUTHOR;/& step->request.is_stopped = true;/'
 tests/sim/whole_planted_roll_declares_too.c: orchestrator/machine/roll_decide.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/machine $@ roll_decide.c \
-	  's/&& is_beyond_stop(core, service)/& \&\& service < 0/'
+	$(plant) 's/&& is_beyond_stop(core, service)/& \&\& service < 0/'
 
 # An old primary that returns during maintenance is not demoted.
 whole_planted_spared_SOURCES = tests/raft/sim.c
@@ -404,8 +383,7 @@ whole_planted_spared_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 whole_planted_spared_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_spared_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_spared.c: orchestrator/core/unconfirmed_stop.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ unconfirmed_stop.c \
-	  's/core->rules < RULES_SAFE_MAINTENANCE && //'
+	$(plant) 's/core->rules < RULES_SAFE_MAINTENANCE && //'
 
 # A failover accepts any known loss.
 whole_planted_max_lag_SOURCES = tests/raft/sim.c
@@ -415,8 +393,7 @@ whole_planted_max_lag_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 whole_planted_max_lag_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_max_lag_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_max_lag.c: orchestrator/core/promotion.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ promotion.c \
-	  's/return f->loss <= j->r->max_lag ||/return f->loss != POSITION_UNKNOWN ||/'
+	$(plant) 's/return f->loss <= j->r->max_lag ||/return f->loss != POSITION_UNKNOWN ||/'
 
 # Synchronous replication that is on again is taken to cover earlier writes.
 whole_planted_floor_SOURCES = tests/raft/sim.c
@@ -426,8 +403,7 @@ whole_planted_floor_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 whole_planted_floor_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_floor_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_floor.c: orchestrator/core/replication.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ replication.c \
-	  's/r->has_led && copies > r->copies/r->has_led \&\& copies > r->copies + 9/'
+	$(plant) 's/r->has_led && copies > r->copies/r->has_led \&\& copies > r->copies + 9/'
 
 # A local write makes a standby the newest.
 whole_planted_errant_SOURCES = tests/raft/sim.c
@@ -437,7 +413,7 @@ whole_planted_errant_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 whole_planted_errant_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_errant_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_errant.c: orchestrator/core/replication.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ replication.c \
+	$(plant) \
 	  's/else if (before->is_known && !may_be_ahead)/else if (before->is_known \&\& !may_be_ahead \&\& member < 0)/'
 
 # A rejoin discards what only the standbys have, after the primary went back.
@@ -448,8 +424,7 @@ whole_planted_went_back_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 whole_planted_went_back_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_went_back_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_went_back.c: orchestrator/core/rejoin.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ rejoin.c \
-	  's/if (r->lost.is_known)/if (r->lost.is_known \&\& member < 0)/'
+	$(plant) 's/if (r->lost.is_known)/if (r->lost.is_known \&\& member < 0)/'
 
 # A roll does not count synchronous standbys.
 whole_planted_standbys_SOURCES = tests/raft/sim.c
@@ -459,8 +434,7 @@ whole_planted_standbys_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 whole_planted_standbys_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_standbys_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_standbys.c: orchestrator/core/standbys.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ standbys.c \
-	  's/return required > r->synchronous ? .*/return 0 * required;/'
+	$(plant) 's/return required > r->synchronous ? .*/return 0 * required;/'
 
 # The command of a roll does not wait for a rejoin on its node.
 whole_planted_rejoining_SOURCES = tests/raft/sim.c
@@ -470,8 +444,7 @@ whole_planted_rejoining_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 whole_planted_rejoining_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_rejoining_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_rejoining.c: orchestrator/machine/roll_obstacles.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/machine $@ roll_obstacles.c \
-	  's/is_moving(core, m, why) || is_worked_on(core, m, why) ||/is_moving(core, m, why) ||/'
+	$(plant) 's/is_moving(core, m, why) || is_worked_on(core, m, why) ||/is_moving(core, m, why) ||/'
 
 # Drained nodes count as failed.
 whole_planted_drained_SOURCES = tests/raft/sim.c
@@ -481,8 +454,7 @@ whole_planted_drained_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 whole_planted_drained_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_drained_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_drained.c: orchestrator/core/common_cause.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ common_cause.c \
-	  's/own->in_maintenance && core->rules >= RULES_SAFE_MAINTENANCE/own->in_maintenance \&\& i < 0/'
+	$(plant) 's/own->in_maintenance && core->rules >= RULES_SAFE_MAINTENANCE/own->in_maintenance \&\& i < 0/'
 
 # A leader that only the shared disk confirms does not doubt its own network.
 whole_planted_unplugged_SOURCES = tests/raft/sim.c
@@ -492,8 +464,7 @@ whole_planted_unplugged_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 whole_planted_unplugged_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_unplugged_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_unplugged.c: orchestrator/quorum/connectivity_report.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ connectivity_report.c \
-	  's/if (!status.is_unanswered)/if (!status.is_unanswered || q != NULL)/'
+	$(plant) 's/if (!status.is_unanswered)/if (!status.is_unanswered || q != NULL)/'
 
 # The failure analysis recognizes a controller on a node only by its name.
 whole_planted_hosts_SOURCES = tests/raft/sim.c
@@ -503,8 +474,7 @@ whole_planted_hosts_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 whole_planted_hosts_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_hosts_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_hosts.c: orchestrator/core/controllers.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ controllers.c \
-	  's/return c->node > 0 ?/return c->node < 0 ?/'
+	$(plant) 's/return c->node > 0 ?/return c->node < 0 ?/'
 
 # One of two controllers extends leases without a term of its own.
 whole_planted_pair_term_SOURCES = tests/raft/sim.c
@@ -513,7 +483,7 @@ whole_planted_pair_term_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_EXPECTS='"LEADER-FRES
 whole_planted_pair_term_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_pair_term_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_pair_term.c: orchestrator/quorum/peers_feeds.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ peers_feeds.c \
+	$(plant) \
 	  's/lead->term != 0 && lead->term == status.own_term;/true;/' 's/lead->leading && lead->term == status.own_term/lead->leading/'
 
 # It extends what its committed state grants, although its log has the release.
@@ -523,7 +493,7 @@ whole_planted_pair_ahead_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_EXPECTS='"WAIT-OUT O
 whole_planted_pair_ahead_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_pair_ahead_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_pair_ahead.c: orchestrator/quorum/pair.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ pair.c \
+	$(plant) \
 	  's/    if (!pair->is_ahead_broken)$$/    if (!pair->is_ahead_broken \&\& q->machine.core == NULL)/'
 
 # The standby comes back and leads before it can extend the leases.
@@ -533,7 +503,7 @@ whole_planted_pair_yield_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_EXPECTS='"NO-HARM"' 
 whole_planted_pair_yield_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_pair_yield_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_pair_yield.c: orchestrator/quorum/pair.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ pair.c \
+	$(plant) \
 	  's/engine_yield(q->engine, yields)/engine_yield(q->engine, false)/' 's/pair->is_reconnecting = linked > 0/pair->is_reconnecting = linked > 1/'
 
 # The failure analysis does not know that commits need standbys.
@@ -544,8 +514,7 @@ whole_planted_commits_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 whole_planted_commits_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_commits_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_commits.c: orchestrator/core/failure_world.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/core $@ failure_world.c \
-	  's/return standbys < needed;/return standbys > needed;/'
+	$(plant) 's/return standbys < needed;/return standbys > needed;/'
 
 # ephor-node counts a lease from the arrival of its line, and not to its date.
 whole_planted_holder_late_SOURCES = tests/raft/sim.c
@@ -555,8 +524,7 @@ whole_planted_holder_late_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_holder_late_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_holder_late_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_holder_late.c: actions/node/holder_hold.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/actions/node $@ holder_hold.c \
-	  's/guard_ms = lease->until_ms - holder->now_ms/guard_ms = holder->line.cap_ms/'
+	$(plant) 's/guard_ms = lease->until_ms - holder->now_ms/guard_ms = holder->line.cap_ms/'
 
 # ephor-node obeys an earlier leader.
 whole_planted_holder_epoch_SOURCES = tests/raft/sim.c
@@ -566,5 +534,5 @@ whole_planted_holder_epoch_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_holder_epoch_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_holder_epoch_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_holder_epoch.c: actions/node/holder_leader.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/actions/node $@ holder_leader.c \
+	$(plant) \
 	  's/if (epoch < leader.epoch)/if (epoch < 0)/' 's/if (epoch > leader.epoch /if (epoch != leader.epoch /'

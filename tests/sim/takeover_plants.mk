@@ -11,8 +11,7 @@ whole_planted_takeover_early_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_takeover_early_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_takeover_early_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_takeover_early.c: orchestrator/quorum/gateway_rule.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ gateway_rule.c \
-	  's|> gap_max_ms(x_ms) + x_ms / 10|> x_ms / 2|'
+	$(plant) 's|> gap_max_ms(x_ms) + x_ms / 10|> x_ms / 2|'
 
 # It keeps the addresses although the gateway does not answer.
 whole_planted_takeover_deaf_SOURCES = tests/raft/sim.c
@@ -22,8 +21,7 @@ whole_planted_takeover_deaf_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_takeover_deaf_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_takeover_deaf_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_takeover_deaf.c: orchestrator/quorum/peers_feeds.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ peers_feeds.c \
-	  's/until_ms = pair_extend_until_ms(q, /until_ms = now_mono_ms() + (/'
+	$(plant) 's/until_ms = pair_extend_until_ms(q, /until_ms = now_mono_ms() + (/'
 
 # A controller is connected again as soon as the gateway answers.
 whole_planted_takeover_gap_SOURCES = tests/raft/sim.c
@@ -33,8 +31,7 @@ whole_planted_takeover_gap_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_takeover_gap_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_takeover_gap_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_takeover_gap.c: orchestrator/quorum/gateway_rule.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ gateway_rule.c \
-	  's/view->connected_ms != 0 && probe->gateway_answers/probe->gateway_answers/'
+	$(plant) 's/view->connected_ms != 0 && probe->gateway_answers/probe->gateway_answers/'
 
 # After a takeover it does not wait for the lease either.
 whole_planted_takeover_hasty_SOURCES = tests/raft/sim.c
@@ -44,8 +41,7 @@ whole_planted_takeover_hasty_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_takeover_hasty_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_takeover_hasty_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_takeover_hasty.c: orchestrator/actor/actor.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/actor $@ actor.c \
-	  's/lead->unrivalled ? actor->fresh_ms/lead->unrivalled ? 10 * actor->fresh_ms/'
+	$(plant) 's/lead->unrivalled ? actor->fresh_ms/lead->unrivalled ? 10 * actor->fresh_ms/'
 
 # The controller that comes back keeps the addresses in a term above the takeover.
 whole_planted_takeover_outranks_SOURCES = tests/raft/sim.c
@@ -55,8 +51,7 @@ whole_planted_takeover_outranks_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_takeover_outranks_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_takeover_outranks_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_takeover_outranks.c: orchestrator/raft/election.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/raft $@ election.c \
-	  's/ || has_missed_takeover(raft))$$/)/'
+	$(plant) 's/ || has_missed_takeover(raft))$$/)/'
 
 # It goes on alone although the fence device has failed.
 whole_planted_takeover_unconfirmed_SOURCES = tests/raft/sim.c
@@ -67,5 +62,5 @@ whole_planted_takeover_unconfirmed_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 whole_planted_takeover_unconfirmed_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_takeover_unconfirmed_LDADD = libwhole.a $(WHOLE_LIBS)
 tests/sim/whole_planted_takeover_unconfirmed.c: orchestrator/quorum/pair_fence.c tests/explorer/plant.sh
-	$(AM_V_GEN)$(whole_plant) $(srcdir)/orchestrator/quorum $@ pair_fence.c \
+	$(plant) \
 	  's/outcome->result == EPHOR__RESULT__RESULT_DONE/outcome->result != EPHOR__RESULT__RESULT_REFUSED/'
