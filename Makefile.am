@@ -39,6 +39,7 @@ include orchestrator/base/local.mk
 include orchestrator/core/local.mk
 include orchestrator/raft/local.mk
 include orchestrator/paxos/local.mk
+include orchestrator/simulation/local.mk
 include orchestrator/proto/local.mk
 include orchestrator/machine/local.mk
 include orchestrator/sys/local.mk
@@ -54,7 +55,7 @@ include orchestrator/actor/local.mk
 include orchestrator/status/local.mk
 include orchestrator/ctl/local.mk
 include orchestrator/local.mk
-include orchestrator/consensus/disk.mk
+include orchestrator/consensus/external/disk/disk.mk
 include etc/local.mk
 include doc/local.mk
 include po/local.mk

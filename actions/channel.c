@@ -3,7 +3,7 @@
 
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/exec.h"
+#include "orchestrator/sys/process/exec.h"
 
 #include <stdint.h>
 #include <stdlib.h>

@@ -4,8 +4,8 @@
 #ifndef ACTIONS_CHANNEL_H
 #define ACTIONS_CHANNEL_H
 
-#include "orchestrator/sys/loop.h"
-#include "orchestrator/sys/ssh.h"
+#include "orchestrator/sys/loop/loop.h"
+#include "orchestrator/sys/ssh/ssh.h"
 
 #include <stdbool.h>
 #include <string.h>

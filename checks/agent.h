@@ -4,7 +4,7 @@
 #define CHECKS_AGENT_H
 
 #include "checks/check_ops.h"
-#include "orchestrator/sys/exec.h"
+#include "orchestrator/sys/process/exec.h"
 
 /* The agent has exited. Fills in state, reason and text. */
 /* role: what the agent should say. */

@@ -2,7 +2,7 @@
 
 #include "checks/params.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/pki.h"
+#include "orchestrator/sys/pki/pki.h"
 
 #include <string.h>
 

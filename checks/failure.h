@@ -3,11 +3,11 @@
 #define CHECKS_FAILURE_H
 
 #include "checks/check_ops.h"
-#include "orchestrator/sys/http_client.h"
+#include "orchestrator/sys/http/http_client.h"
 
-/* There is no answer: err as of sys/stream.h and sys/http_client.h, text for people. phase: the
- * last one. A target that does not answer is CRITICAL; what says nothing
- * about the target is UNKNOWN. */
+/* There is no answer: err as of sys/net/stream.h and sys/http/http_client.h, text for people.
+ * phase: the last one. A target that does not answer is CRITICAL; what says nothing about the
+ * target is UNKNOWN. */
 void failure_describe(struct check_run *run, int err, const char *text, enum client_phase phase,
                       int64_t timeout_ms);
 

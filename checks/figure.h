@@ -4,7 +4,7 @@
 #define CHECKS_FIGURE_H
 
 #include "checks/check_ops.h"
-#include "orchestrator/sys/exec.h"
+#include "orchestrator/sys/process/exec.h"
 
 /* Judge what came for this check of kind NODE_FIGURE: any bytes. Fills in state, reason, text and
  * performance data; the rest of the observation stays. */

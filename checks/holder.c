@@ -7,7 +7,7 @@
 #include "checks/check_ops.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/macs.h"
+#include "orchestrator/sys/net/macs.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>

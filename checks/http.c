@@ -10,8 +10,8 @@
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/gzip.h"
-#include "orchestrator/sys/http_client.h"
+#include "orchestrator/sys/http/gzip.h"
+#include "orchestrator/sys/http/http_client.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>

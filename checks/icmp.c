@@ -5,9 +5,9 @@
 #include "checks/range.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/address_search.h"
+#include "orchestrator/sys/net/address_search.h"
+#include "orchestrator/sys/net/ping.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/ping.h"
 
 #include <netdb.h>
 #include <stdlib.h>

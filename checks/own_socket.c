@@ -1,7 +1,7 @@
 #include "checks/own_socket.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/address_search.h"
+#include "orchestrator/sys/net/address_search.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
 #ifndef CHECKS_OWN_SOCKET_H
 #define CHECKS_OWN_SOCKET_H
 
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -15,7 +15,7 @@ struct own_socket;
 struct own_socket_ops {
     void (*on_address)(void *data); /* once: it can be connected to */
     void (*on_ready)(void *data, int events);
-    void (*on_end)(void *data, int err, const char *text); /* as in sys/stream.h */
+    void (*on_end)(void *data, int err, const char *text); /* as in sys/net/stream.h */
     void (*on_step)(void *data, const char *text);         /* what comes, for people; may be NULL */
 };
 

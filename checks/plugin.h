@@ -3,7 +3,7 @@
 #define CHECKS_PLUGIN_H
 
 #include "checks/check_ops.h"
-#include "orchestrator/sys/exec.h"
+#include "orchestrator/sys/process/exec.h"
 
 struct plugin_limit { /* of the check */
     int64_t timeout_ms;

@@ -12,9 +12,9 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/http_client.h"
+#include "orchestrator/sys/http/http_client.h"
+#include "orchestrator/sys/net/stream.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/stream.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/http_client.h"
+#include "orchestrator/sys/http/http_client.h"
 
 #include <string.h>
 

@@ -5,8 +5,8 @@
 #include "checks/check_ops.h"
 #include "checks/ephor_check.h"
 
-#include "orchestrator/sys/client_phase.h"
-#include "orchestrator/sys/stream.h"
+#include "orchestrator/sys/net/client_phase.h"
+#include "orchestrator/sys/net/stream.h"
 
 enum { IN_MAX = 1 << 20, PORT_SIZE = 8, PERFDATA_ITEM_SIZE = 160 };
 

@@ -1,7 +1,7 @@
 /* ephor-actor: carries out orders on nodes. */
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/build_id.h"
-#include "orchestrator/sys/program.h"
+#include "orchestrator/sys/process/program.h"
 
 int main(int argc, char **argv)
 {

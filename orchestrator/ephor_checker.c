@@ -1,7 +1,7 @@
 /* ephor-checker: runs checks. */
 #include "orchestrator/build_id.h"
 #include "orchestrator/checker/checker.h"
-#include "orchestrator/sys/program.h"
+#include "orchestrator/sys/process/program.h"
 
 int main(int argc, char **argv)
 {

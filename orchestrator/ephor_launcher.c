@@ -1,7 +1,7 @@
 /* ephor-launcher: starts plugins, as the user that they have. */
 #include "orchestrator/build_id.h"
-#include "orchestrator/sys/launcher.h"
-#include "orchestrator/sys/program.h"
+#include "orchestrator/sys/process/launcher.h"
+#include "orchestrator/sys/process/program.h"
 
 static int launcher_main(uint32_t instance, int fd)
 {

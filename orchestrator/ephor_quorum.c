@@ -1,7 +1,7 @@
 /* ephor-quorum: keeps the log, decides, and is linked to the other controllers. */
 #include "orchestrator/build_id.h"
 #include "orchestrator/quorum/quorum.h"
-#include "orchestrator/sys/program.h"
+#include "orchestrator/sys/process/program.h"
 
 int main(int argc, char **argv)
 {

@@ -1,6 +1,6 @@
 /* With ephor_quorum.c, this is ephor-quorum-zookeeper: the quorum process for quorum.engine =
  * "zookeeper". */
-#include "orchestrator/consensus/zookeeper.h"
+#include "orchestrator/consensus/external/zookeeper/zookeeper.h"
 
 const struct backend_ops *backend_linked(void)
 {

@@ -1,7 +1,7 @@
 /* ephor-status: serves people and programs that ask. */
 #include "orchestrator/build_id.h"
 #include "orchestrator/status/status.h"
-#include "orchestrator/sys/program.h"
+#include "orchestrator/sys/process/program.h"
 
 int main(int argc, char **argv)
 {

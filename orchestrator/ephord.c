@@ -6,7 +6,7 @@
 #include "orchestrator/supervisor/file_access.h"
 #include "orchestrator/supervisor/secrets.h"
 #include "orchestrator/supervisor/supervisor.h"
-#include "orchestrator/sys/memory.h"
+#include "orchestrator/sys/process/memory.h"
 #include "orchestrator/version.h"
 
 #include <getopt.h>

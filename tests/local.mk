@@ -17,7 +17,7 @@ tests_lab_eio_so_LDFLAGS = -shared -Wl,-z,relro -Wl,-z,now
 
 # The first release, as far as its rules go: these programs, with a quorum process that knows no newer ones.
 noinst_PROGRAMS += ephor-quorum-before
-ephor_quorum_before_SOURCES = orchestrator/ephor_quorum.c orchestrator/core/rules.c
+ephor_quorum_before_SOURCES = orchestrator/ephor_quorum.c orchestrator/core/rules/rules.c
 ephor_quorum_before_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_RULES_MAX=14
 ephor_quorum_before_LDADD = $(ephor_quorum_LDADD)
 all-local: before/ephord
@@ -79,7 +79,7 @@ EXTRA_DIST += tests/needs.py tests/needs.sh \
 	tests/lab/database_rounds.py tests/lab/postgres_moves.py tests/lab/postgres_rounds.py tests/lab/postgres_script.py \
 	tests/browser/modules.sh tests/lint/eslint.config.js tests/lint/javascript.sh \
 	tests/lint/clang-tidy.yml tests/lint/lint.sh tests/lint/unannotated.txt tests/lint/untidy.txt \
-	tests/lint/coverage.py .clang-format .ci/run
+	tests/lint/coverage.py tests/lint/file_names.py .clang-format .ci/run
 
 .PHONY: lint check-lab
 lint: all

@@ -21,7 +21,7 @@
 
 enum { REQUEST_SIZE = 2048, PRIORITY = 310 };
 
-/* How nft prints keys; see its datatype.h. */
+/* How nft prints keys; these are the numbers of its data types. */
 enum { TYPE_IPV4 = 7, TYPE_IPV6 = 8, TYPE_DEVICE_AND_IPV6 = 20 << 6 | TYPE_IPV6 };
 
 static const struct version { /* of addresses within a table */

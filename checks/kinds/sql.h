@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-/* PgBouncer has one state, 08P01, for nearly all errors of its own (its src/client.c, 1.25), and
+/* PgBouncer has one state, 08P01, for nearly all errors of its own (version 1.25), and
  * versions before 1.19 also for what PostgreSQL answers to a login. These concern who logs in;
  * others, such as max_client_conn or a server that is down, everybody. */
 static inline bool sql_is_pooler_login(const char *text, const char *user)

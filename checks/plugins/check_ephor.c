@@ -1,7 +1,7 @@
 /* A plugin for those who keep Nagios or Icinga beside Ephor: the state of its cluster, or of one
  * service, as a controller tells it. What may be old is no answer: a quorum has to confirm it. */
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/api_client.h"
+#include "orchestrator/sys/http/api_client.h"
 
 #include <getopt.h>
 #include <jansson.h>

@@ -9,7 +9,7 @@
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/proto/shared_bytes.h"
 #include "orchestrator/sys/link.h"
-#include "orchestrator/sys/process.h"
+#include "orchestrator/sys/process/process.h"
 
 enum { CHECKERS_MAX = 8, GRANT_BUCKETS = 16384 };
 

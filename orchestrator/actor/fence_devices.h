@@ -4,7 +4,7 @@
 
 #include "orchestrator/core/limits.h"
 #include "orchestrator/proto/ephor.pb-c.h"
-#include "orchestrator/sys/exec.h"
+#include "orchestrator/sys/process/exec.h"
 
 struct actor;
 

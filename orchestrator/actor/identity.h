@@ -4,7 +4,7 @@
 
 #include "orchestrator/core/limits.h"
 #include "orchestrator/proto/ephor.pb-c.h"
-#include "orchestrator/sys/ssh.h"
+#include "orchestrator/sys/ssh/ssh.h"
 
 struct identity {
     struct identity *next;

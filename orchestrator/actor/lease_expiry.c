@@ -8,7 +8,7 @@
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/lease_times.h"
+#include "orchestrator/core/addresses/lease_times.h"
 
 #include <stdlib.h>
 #include <string.h>

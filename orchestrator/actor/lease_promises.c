@@ -2,7 +2,7 @@
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/lease_times.h"
+#include "orchestrator/core/addresses/lease_times.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>

@@ -1,6 +1,7 @@
-/* The leader's part in promises between nodes (core/partners.h). It tells holders whom to ask, and
- * partners what to promise. A release by time waits until one partner has answered a line without
- * that promise, and then for one lease from the last promise that the partner may have given. */
+/* The leader's part in promises between nodes (core/addresses/partners.h). It tells holders whom to
+ * ask, and partners what to promise. A release by time waits until one partner has answered a line
+ * without that promise, and then for one lease from the last promise that the partner may have
+ * given. */
 #ifndef ACTOR_LEASE_PROMISES_H
 #define ACTOR_LEASE_PROMISES_H
 

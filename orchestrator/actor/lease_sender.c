@@ -17,8 +17,8 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/lease_times.h"
 #include "orchestrator/core/core.h"
-#include "orchestrator/core/lease_times.h"
 #include "orchestrator/sys/now.h"
 
 #include <inttypes.h>

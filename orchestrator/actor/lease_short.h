@@ -1,5 +1,5 @@
-/* Short leases, of the fast profile (core/profile.h). A hold line may always give less than the
- * grant allows, and lease_expiry.c waits for what each line gave. So the choice is made line by
+/* Short leases, of the fast profile (core/rules/profile.h). A hold line may always give less than
+ * the grant allows, and lease_expiry.c waits for what each line gave. So the choice is made line by
  * line: short while everything is on time, the granted lease at the first sign of overload. */
 #ifndef ACTOR_LEASE_SHORT_H
 #define ACTOR_LEASE_SHORT_H

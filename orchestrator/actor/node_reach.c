@@ -6,7 +6,7 @@
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/lease_times.h"
+#include "orchestrator/core/addresses/lease_times.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>

@@ -11,7 +11,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/position.h"
+#include "orchestrator/core/replication/position.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>

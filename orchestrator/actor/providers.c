@@ -21,8 +21,8 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/exec.h"
 #include "orchestrator/sys/now.h"
+#include "orchestrator/sys/process/exec.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/ping.h"
+#include "orchestrator/sys/net/ping.h"
 
 #include <stdlib.h>
 #include <string.h>

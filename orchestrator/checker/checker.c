@@ -13,13 +13,13 @@
 #include "orchestrator/checker/jobs.h"
 #include "orchestrator/checker/link_probe.h"
 #include "orchestrator/checker/reporter.h"
-#include "orchestrator/sys/http_client.h"
-#include "orchestrator/sys/launcher.h"
+#include "orchestrator/sys/http/http_client.h"
 #include "orchestrator/sys/link.h"
-#include "orchestrator/sys/macs.h"
+#include "orchestrator/sys/net/macs.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/process.h"
-#include "orchestrator/sys/tls_trust.h"
+#include "orchestrator/sys/process/launcher.h"
+#include "orchestrator/sys/process/process.h"
+#include "orchestrator/sys/tls/tls_trust.h"
 
 #include <stdlib.h>
 #include <string.h>

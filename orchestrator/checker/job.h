@@ -4,8 +4,8 @@
 #define CHECKER_JOB_H
 
 #include "orchestrator/checker/jobs.h"
-#include "orchestrator/core/distribution.h"
-#include "orchestrator/core/opinion.h"
+#include "orchestrator/core/verdicts/distribution.h"
+#include "orchestrator/core/verdicts/opinion.h"
 
 struct job {
     struct schedule_item item;

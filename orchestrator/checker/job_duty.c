@@ -1,7 +1,7 @@
-/* Distributed checks (core/distribution.h). A controller has a job for each of them, but one that
- * stands by is dormant: it only counts its beats until the primary's next result arrives. If none
- * does, it runs the check itself. That needs no leader, and covers whatever the log does not show:
- * a lost quorum, a broken link, a primary that cannot keep up. */
+/* Distributed checks (core/verdicts/distribution.h). A controller has a job for each of them, but
+ * one that stands by is dormant: it only counts its beats until the primary's next result arrives.
+ * If none does, it runs the check itself. That needs no leader, and covers whatever the log does
+ * not show: a lost quorum, a broken link, a primary that cannot keep up. */
 #include "orchestrator/checker/job.h"
 #include "orchestrator/machine/policy_message.h"
 #include "orchestrator/sys/now.h"

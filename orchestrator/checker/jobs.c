@@ -7,7 +7,7 @@
 #include "orchestrator/checker/job.h"
 #include "orchestrator/core/words.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/process.h"
+#include "orchestrator/sys/process/process.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,10 +1,10 @@
-/* The questions of the gateway tie-breaker (quorum/gateway_rule.h): do the gateway, the other
+/* The questions of the gateway tie-breaker (quorum/pair/gateway_rule.h): do the gateway, the other
  * controller and the VIPs answer ARP or NDP? The checker asks, because that takes CAP_NET_RAW. */
 #ifndef CHECKER_LINK_PROBE_H
 #define CHECKER_LINK_PROBE_H
 
 #include "orchestrator/proto/ephor.pb-c.h"
-#include "orchestrator/sys/neighbours.h"
+#include "orchestrator/sys/net/neighbours.h"
 
 struct link_probe;
 

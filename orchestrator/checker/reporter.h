@@ -8,7 +8,7 @@
 #include "orchestrator/core/limits.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/sys/link.h"
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -33,7 +33,7 @@ char **conf_build_texts(struct conf *conf, const struct conf_scope *scope, const
 /* The replicated services, when all services are there. */
 void conf_build_replications(struct conf *conf, Ephor__Policy *policy);
 
-/* Who is told, when all objects are there (conf_receivers.c). */
+/* Who is told, when all objects are there (receivers.c). */
 void conf_build_receivers(struct conf *conf, Ephor__Policy *policy);
 
 /* The public page (public_page.c). */
@@ -43,7 +43,7 @@ void conf_build_public(struct conf *conf, Ephor__Policy *policy);
 void conf_build_steps(struct conf *conf, const struct conf_value *from, Ephor__Service *service);
 
 /* Point the comparisons of a service, whose checks begin at `first`, to what they compare
- * (conf_compare.c). */
+ * (compare.c). */
 void conf_build_compare(Ephor__Policy *policy, size_t first, uint32_t members);
 
 /* What a node is asked by a check of kind NODE_FIGURE, whose params are there. */

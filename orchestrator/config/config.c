@@ -1,8 +1,9 @@
-/* A configuration from its files to its two halves: read and merge (conf_load.c, with conf_lex.c
- * and conf_parse.c), check each value (conf_check.c), fill in what is said once for many
- * (conf_template.c, conf_apply.c), check what values mean to each other (conf_rules*.c,
- * conf_paths.c), then build (conf_build*.c). Nothing is built while there is an
- * error. The supervisor loads at start and at every reload; ephorctl config check loads too. */
+/* Loads a configuration, for the supervisor and for "ephorctl config check". The steps are:
+ * 1. load.c reads and merges the files, with lex.c and parse.c.
+ * 2. validate.c checks each value.
+ * 3. template.c and apply.c fill in what is written once for many objects.
+ * 4. rules*.c and paths.c check the values against each other and against this machine.
+ * 5. build*.c builds the policy and the local settings, unless there is an error. */
 #include "orchestrator/config/config.h"
 
 #include "orchestrator/base/contract.h"

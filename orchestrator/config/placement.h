@@ -1,4 +1,5 @@
-/* vantage = "auto": which checks may be distributed (core/distribution.h), and why others not. */
+/* vantage = "auto": which checks may be distributed (core/verdicts/distribution.h), and why others
+ * not. */
 #ifndef CONFIG_PLACEMENT_H
 #define CONFIG_PLACEMENT_H
 

@@ -1,5 +1,5 @@
 /* recovery.profile = "fast": other defaults for the settings that decide how long a failover
- * takes. What the cluster does with them is in core/profile.h. */
+ * takes. What the cluster does with them is in core/rules/profile.h. */
 #ifndef CONFIG_PROFILE_H
 #define CONFIG_PROFILE_H
 

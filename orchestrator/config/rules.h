@@ -9,7 +9,7 @@ enum { INSTANCES_MAX = 1 << 18 /* checks of all targets: slots of the results ta
 /* All rules. flags: CONF_ELSEWHERE. */
 void conf_rules(struct conf_issues *issues, struct conf_doc *doc, unsigned flags);
 
-/* Those of the checks alone (conf_rules_check.c). */
+/* Those of the checks alone (rules_check.c). */
 void conf_rules_checks(struct conf_issues *issues, struct conf_doc *doc, unsigned flags);
 
 /* Warns about disk, load and memory checks that can fail over by default (resource_checks.c). The
@@ -20,24 +20,24 @@ void conf_warn_resource_checks(struct conf_issues *issues, struct conf_doc *doc)
  * well-known check of disks, load or memory. */
 const char *conf_resource_condition(const char *command);
 
-/* Of an http or https URL (conf_rules_check.c). */
+/* Of an http or https URL (rules_check.c). */
 void conf_rules_url(struct conf_issues *issues, struct conf_value *url);
 
-/* Those of fences, ties and what a service does (conf_rules_recovery.c). */
+/* Those of fences, ties and what a service does (rules_recovery.c). */
 void conf_rules_recovery(struct conf_issues *issues, struct conf_doc *doc, unsigned flags);
 
 /* Those of a service's group "replication". */
 void conf_rules_replication(struct conf_issues *issues, struct conf_doc *doc,
                             struct conf_value *service);
 
-/* Those of receivers (conf_receivers.c). */
+/* Those of receivers (receivers.c). */
 void conf_rules_receivers(struct conf_issues *issues, struct conf_doc *doc);
 
 /* Those of the public page (public_page.c). */
 void conf_rules_public(struct conf_issues *issues, struct conf_doc *doc);
 
 /* Those of a check of type compare; and of its `name` among those of a service
- * (conf_compare.c). */
+ * (compare.c). */
 void conf_rules_compare(struct conf_issues *issues, struct conf_doc *doc, struct conf_value *check);
 void conf_rules_compared(struct conf_issues *issues, struct conf_doc *doc,
                          const struct conf_value *names, struct conf_value *name,
@@ -54,7 +54,7 @@ bool conf_is_repeated(struct conf_issues *issues, const struct conf_value *array
 /* Is it one of http or https, with a host? */
 void conf_rules_url(struct conf_issues *issues, struct conf_value *url);
 
-/* Those about files of this machine (conf_paths.c). */
+/* Those about files of this machine (paths.c). */
 void conf_rules_files(struct conf_issues *issues, struct conf_doc *doc);
 
 /* The program of a plugin's command as an absolute path; NULL: not found, e says why. With
@@ -73,7 +73,7 @@ bool conf_check_is_remote_check(const struct conf_scope *check);
 struct conf_scope conf_scope_ssh(const struct conf_doc *doc, const struct conf_value *node);
 
 /* Does it run on all members or on the active one only? Of enum Ephor__RunMode; a scope of
- * "services.*" (conf_build_recovery.c). */
+ * "services.*" (build_recovery.c). */
 int conf_service_run(const struct conf_scope *service);
 
 /* Does it say nothing but who its members are, its checks, VIPs and labels? Then it uses no

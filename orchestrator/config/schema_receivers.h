@@ -1,4 +1,4 @@
-/* Rows of conf_schema.c: who is told of problems. Included there, in the middle of the table. */
+/* Rows of schema.c: who is told of problems. Included there, in the middle of the table. */
 /* clang-format off */
     {.path = "receivers",
      .type = CONF_TYPE_MAP,

@@ -1,4 +1,4 @@
-/* Rows of conf_schema.c: what people and programs are shown and told. Included there, in the
+/* Rows of schema.c: what people and programs are shown and told. Included there, in the
  * middle of the table. */
 /* clang-format off */
     GROUP("http", .help = "The HTTP server of this controller: status page, API and metrics."),

@@ -10,7 +10,7 @@
 bool conf_template_link(struct conf_issues *issues, struct conf_doc *doc);
 
 /* Put checks with `apply` into the lists of nodes and services, and a member in the place of each
- * node that a `select` finds (conf_apply.c). After conf_template_link(). */
+ * node that a `select` finds (apply.c). After conf_template_link(). */
 void conf_apply(struct conf_issues *issues, struct conf_doc *doc);
 
 #endif

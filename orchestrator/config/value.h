@@ -1,6 +1,6 @@
 /* The configuration as a tree of values, each with the file and line it came from, merged from all
  * files. Everything lives in one arena and dies with it. The tree knows no settings; what a value
- * means is in conf_schema.h.
+ * means is in schema.h.
  * A group may have bases: groups that have what it does not say itself. conf_value_child() and
  * conf_value_next() look there, too; who walks over first and next alone sees what is said in
  * the group itself. */

@@ -12,7 +12,7 @@
 
 #include "orchestrator/base/err.h"
 #include "orchestrator/proto/ephor.pb-c.h"
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -167,7 +167,7 @@ struct engine_peer {
 /* What a leader knows of a member; false: not leading, or no such member. */
 bool engine_peer(const struct engine *engine, uint32_t id, struct engine_peer *peer);
 
-/* ---- two voters (quorum/pair.h); with an external engine these do nothing */
+/* ---- two voters (quorum/pair/pair.h); with an external engine these do nothing */
 
 /* Vote for itself in a new term above that one, unless a leader was heard recently. */
 void engine_stand(struct engine *engine, uint64_t above);

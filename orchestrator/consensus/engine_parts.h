@@ -7,7 +7,7 @@
 
 #include "orchestrator/consensus/engine_ops.h"
 #include "orchestrator/consensus/engine_probe.h"
-#include "orchestrator/consensus/pending.h"
+#include "orchestrator/consensus/store/pending.h"
 
 enum { ENGINE_NAME_SIZE = 16 };
 

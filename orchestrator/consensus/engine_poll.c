@@ -5,7 +5,7 @@
 #include "orchestrator/consensus/engine_parts.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/consensus/records.h"
+#include "orchestrator/consensus/external/records.h"
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/sys/now.h"
 

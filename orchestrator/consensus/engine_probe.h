@@ -3,7 +3,7 @@
 #ifndef CONSENSUS_ENGINE_PROBE_H
 #define CONSENSUS_ENGINE_PROBE_H
 
-#include "orchestrator/consensus/backend.h"
+#include "orchestrator/consensus/external/backend.h"
 
 struct engine_probe;
 

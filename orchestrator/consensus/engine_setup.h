@@ -2,8 +2,8 @@
 #ifndef CONSENSUS_ENGINE_SETUP_H
 #define CONSENSUS_ENGINE_SETUP_H
 
-#include "orchestrator/consensus/backend.h"
-#include "orchestrator/consensus/store.h"
+#include "orchestrator/consensus/external/backend.h"
+#include "orchestrator/consensus/store/store.h"
 
 /* Heap; NULL: out of memory. */
 Ephor__EngineSetup *engine_setup_copy(const Ephor__EngineSetup *setup);

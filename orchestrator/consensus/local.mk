@@ -1,38 +1,45 @@
 # Floor 3: the agreed log, behind engine.h.
 noinst_LIBRARIES += libconsensus.a
 libconsensus_a_SOURCES = \
-	orchestrator/consensus/agreed_log.c orchestrator/consensus/agreed_log.h \
-	orchestrator/consensus/backend.h \
-	orchestrator/consensus/engine_parts.h orchestrator/consensus/engine_poll.c \
+	orchestrator/consensus/engine.c orchestrator/consensus/engine.h \
+	orchestrator/consensus/engine_ops.h \
+	orchestrator/consensus/engine_parts.h \
+	orchestrator/consensus/engine_poll.c \
 	orchestrator/consensus/engine_probe.c orchestrator/consensus/engine_probe.h \
-	orchestrator/consensus/engine_switch.c \
 	orchestrator/consensus/engine_setup.c orchestrator/consensus/engine_setup.h \
-	orchestrator/consensus/external.c orchestrator/consensus/external_state.h \
-	orchestrator/consensus/external_beats.c orchestrator/consensus/external_drive.c \
-	orchestrator/consensus/external_tell.c \
-	orchestrator/consensus/local_copy.c orchestrator/consensus/local_copy.h \
-	orchestrator/consensus/records.c orchestrator/consensus/records.h \
-	orchestrator/consensus/engine.c orchestrator/consensus/engine.h orchestrator/consensus/engine_ops.h \
-	orchestrator/consensus/journal_tail.c orchestrator/consensus/journal_tail.h \
-	orchestrator/consensus/pending.c orchestrator/consensus/pending.h \
-	orchestrator/consensus/round.c orchestrator/consensus/round.h \
-	orchestrator/consensus/snapshot_plan.c orchestrator/consensus/snapshot_plan.h \
-	orchestrator/consensus/raft_engine.c orchestrator/consensus/engine_state.h \
-	orchestrator/consensus/drive.c orchestrator/consensus/drive_load.c \
-	orchestrator/consensus/engine_pair.c orchestrator/consensus/raft_query.c \
-	orchestrator/consensus/log_cache.c orchestrator/consensus/log_cache.h \
+	orchestrator/consensus/engine_switch.c \
 	orchestrator/consensus/reads.c orchestrator/consensus/reads.h \
 	orchestrator/consensus/roster.c orchestrator/consensus/roster.h \
-	orchestrator/consensus/scrub.c orchestrator/consensus/scrub.h \
-	orchestrator/consensus/store.c orchestrator/consensus/store.h \
-	orchestrator/consensus/store_file.c orchestrator/consensus/store_file.h \
-	orchestrator/consensus/store_reader.c orchestrator/consensus/store_reader.h \
-	orchestrator/consensus/store_repair.c \
-	orchestrator/consensus/store_tools.c orchestrator/consensus/store_tools.h \
-	orchestrator/consensus/store_verify.c orchestrator/consensus/store_verify.h \
-	orchestrator/consensus/store_wal.c orchestrator/consensus/store_wal.h \
-	orchestrator/consensus/stored_snapshot.c orchestrator/consensus/stored_snapshot.h \
-	orchestrator/consensus/tell.c
+	orchestrator/consensus/external/agreed_log.c orchestrator/consensus/external/agreed_log.h \
+	orchestrator/consensus/external/backend.h \
+	orchestrator/consensus/external/external.c \
+	orchestrator/consensus/external/external_beats.c \
+	orchestrator/consensus/external/external_drive.c \
+	orchestrator/consensus/external/external_state.h \
+	orchestrator/consensus/external/external_tell.c \
+	orchestrator/consensus/external/local_copy.c orchestrator/consensus/external/local_copy.h \
+	orchestrator/consensus/external/records.c orchestrator/consensus/external/records.h \
+	orchestrator/consensus/raft/drive.c \
+	orchestrator/consensus/raft/drive_load.c \
+	orchestrator/consensus/raft/engine_pair.c \
+	orchestrator/consensus/raft/engine_state.h \
+	orchestrator/consensus/raft/log_cache.c orchestrator/consensus/raft/log_cache.h \
+	orchestrator/consensus/raft/raft_engine.c \
+	orchestrator/consensus/raft/raft_query.c \
+	orchestrator/consensus/raft/tell.c \
+	orchestrator/consensus/store/journal_tail.c orchestrator/consensus/store/journal_tail.h \
+	orchestrator/consensus/store/pending.c orchestrator/consensus/store/pending.h \
+	orchestrator/consensus/store/round.c orchestrator/consensus/store/round.h \
+	orchestrator/consensus/store/scrub.c orchestrator/consensus/store/scrub.h \
+	orchestrator/consensus/store/snapshot_plan.c orchestrator/consensus/store/snapshot_plan.h \
+	orchestrator/consensus/store/store.c orchestrator/consensus/store/store.h \
+	orchestrator/consensus/store/store_file.c orchestrator/consensus/store/store_file.h \
+	orchestrator/consensus/store/store_reader.c orchestrator/consensus/store/store_reader.h \
+	orchestrator/consensus/store/store_repair.c \
+	orchestrator/consensus/store/store_tools.c orchestrator/consensus/store/store_tools.h \
+	orchestrator/consensus/store/store_verify.c orchestrator/consensus/store/store_verify.h \
+	orchestrator/consensus/store/store_wal.c orchestrator/consensus/store/store_wal.h \
+	orchestrator/consensus/store/stored_snapshot.c orchestrator/consensus/store/stored_snapshot.h
 libconsensus_a_CFLAGS = $(AM_CFLAGS) $(SQLITE_CFLAGS) $(XXHASH_CFLAGS) $(PROTOBUF_C_CFLAGS)
 
 # Linked by whatever links libconsensus.a.
@@ -101,9 +108,9 @@ test_contract_memory_LDADD = $(CONSENSUS_LIBS) $(CHECK_LIBS)
 # Each external engine has a quorum program of its own, so that only its users load its libraries.
 noinst_LIBRARIES += libetcd.a
 libetcd_a_SOURCES = \
-	orchestrator/consensus/etcd.c orchestrator/consensus/etcd.h \
-	orchestrator/consensus/etcd_client.c orchestrator/consensus/etcd_client.h \
-	orchestrator/consensus/etcd_reply.c orchestrator/consensus/etcd_reply.h
+	orchestrator/consensus/external/etcd/etcd.c orchestrator/consensus/external/etcd/etcd.h \
+	orchestrator/consensus/external/etcd/etcd_client.c orchestrator/consensus/external/etcd/etcd_client.h \
+	orchestrator/consensus/external/etcd/etcd_reply.c orchestrator/consensus/external/etcd/etcd_reply.h
 libetcd_a_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS)
 ETCD_LIBS = $(CURL_LIBS) $(JANSSON_LIBS) $(SSL_LIBS)
 pkglibexec_PROGRAMS += ephor-quorum-etcd
@@ -124,9 +131,9 @@ test_contract_etcd_LDADD = libetcd.a $(CONSENSUS_LIBS) $(ETCD_LIBS) $(CHECK_LIBS
 ENGINE_TESTS = test_contract_etcd
 
 ZOOKEEPER_FILES = \
-	orchestrator/consensus/zookeeper.c orchestrator/consensus/zookeeper.h \
-	orchestrator/consensus/zookeeper_job.c orchestrator/consensus/zookeeper_job.h \
-	orchestrator/consensus/zookeeper_session.c orchestrator/consensus/zookeeper_session.h
+	orchestrator/consensus/external/zookeeper/zookeeper.c orchestrator/consensus/external/zookeeper/zookeeper.h \
+	orchestrator/consensus/external/zookeeper/zookeeper_job.c orchestrator/consensus/external/zookeeper/zookeeper_job.h \
+	orchestrator/consensus/external/zookeeper/zookeeper_session.c orchestrator/consensus/external/zookeeper/zookeeper_session.h
 if HAVE_ZOOKEEPER
 pkglibexec_PROGRAMS += ephor-quorum-zookeeper
 ENGINE_TESTS += test_contract_zookeeper

@@ -15,7 +15,7 @@
 #include "orchestrator/consensus/reads.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/consensus/engine_state.h"
+#include "orchestrator/consensus/raft/engine_state.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>

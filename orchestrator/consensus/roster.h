@@ -24,8 +24,10 @@ Ephor__Membership *roster_first(uint32_t controller, const char *name, bool join
 const Ephor__ClusterMember *roster_find(const Ephor__Membership *m, uint32_t id);
 const Ephor__ClusterMember *roster_find_name(const Ephor__Membership *m, const char *name);
 
-uint32_t roster_voters(const Ephor__Membership *m);                       /* and witnesses */
-bool roster_is_pair_for(const Ephor__Membership *m, uint32_t controller); /* see quorum/pair.h */
+uint32_t roster_voters(const Ephor__Membership *m); /* and witnesses */
+
+/* Whether this controller may act as one of a pair; see quorum/pair/pair.h. */
+bool roster_is_pair_for(const Ephor__Membership *m, uint32_t controller);
 
 /* Both are taken; `before` may be NULL: the same. */
 void roster_init(struct roster *roster, uint64_t index, Ephor__Membership *now);

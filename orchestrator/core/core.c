@@ -2,9 +2,9 @@
 #include "orchestrator/core/core.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/core/names.h"
-#include "orchestrator/core/replication.h"
-#include "orchestrator/core/stale.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/state/names.h"
+#include "orchestrator/core/state/stale.h"
 
 #include <string.h>
 

@@ -11,14 +11,14 @@
 #ifndef CORE_CORE_H
 #define CORE_CORE_H
 
-#include "orchestrator/core/budget_state.h"
+#include "orchestrator/core/addresses/vip_state.h"
+#include "orchestrator/core/diagnosis/outage.h"
 #include "orchestrator/core/effects.h"
 #include "orchestrator/core/fact.h"
 #include "orchestrator/core/limits.h"
-#include "orchestrator/core/order.h"
-#include "orchestrator/core/outage.h"
-#include "orchestrator/core/vantage.h"
-#include "orchestrator/core/vip_state.h"
+#include "orchestrator/core/recovery/order.h"
+#include "orchestrator/core/rules/budget_state.h"
+#include "orchestrator/core/verdicts/vantage.h"
 #include "orchestrator/core/words.h"
 
 #include <stdbool.h>

@@ -78,8 +78,8 @@ enum {
 #define SETTLED 1000
 /* The deadline of an order beyond its command's own timeout: reaching the node and hearing back. */
 #define ORDER_SLACK_MS 3000
-/* A fence agent that is past its timeout is surely gone after this (sys/exec.h), and only then is
- * the next device told. */
+/* A fence agent that is past its timeout is surely gone after this (sys/process/exec.h), and only
+ * then is the next device told. */
 #define FENCE_ENDS_MS 3000
 /* A node that may be hidden behind its parents is switched off when their checks would have told
  * it, with this much for the way of what they say, but not later than this after it was lost. */

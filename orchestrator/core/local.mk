@@ -1,75 +1,71 @@
 # Floor 1: the brain. Pure: no I/O, no clock, no allocation in a step.
 noinst_LIBRARIES += libcore.a
 libcore_a_SOURCES = \
-	orchestrator/core/activity.c orchestrator/core/activity.h \
-	orchestrator/core/adopt.c \
-	orchestrator/core/order.h orchestrator/core/profile.c orchestrator/core/profile.h \
-	orchestrator/core/target_node.c orchestrator/core/target_node.h \
-	orchestrator/core/foreign_address.c orchestrator/core/foreign_address.h \
-	orchestrator/core/common_cause.c orchestrator/core/common_cause.h \
-	orchestrator/core/controllers.c orchestrator/core/controllers.h \
-	orchestrator/core/controller_facts.c \
-	orchestrator/core/outage.c orchestrator/core/outage.h \
-	orchestrator/core/budget.c orchestrator/core/budget.h \
-	orchestrator/core/command_limit.c orchestrator/core/command_limit.h \
 	orchestrator/core/core.c orchestrator/core/core.h \
-	orchestrator/core/address_loss.c orchestrator/core/address_loss.h \
-	orchestrator/core/decide.c orchestrator/core/decide.h \
-	orchestrator/core/decide_allowed.c \
-	orchestrator/core/decide_member.c \
-	orchestrator/core/diagnose.c orchestrator/core/diagnose.h \
-	orchestrator/core/diagnose_text.c orchestrator/core/diagnose_text.h \
-	orchestrator/core/isolation.c orchestrator/core/isolation.h \
-	orchestrator/core/distribution.c orchestrator/core/distribution.h \
 	orchestrator/core/effects.h \
-	orchestrator/core/explain.c \
 	orchestrator/core/fact.h \
-	orchestrator/core/failure_blame.c orchestrator/core/failure_blame.h \
-	orchestrator/core/failure_outcome.c orchestrator/core/failure_outcome.h \
-	orchestrator/core/failure_text.c \
-	orchestrator/core/failure_world.c orchestrator/core/failure_world.h \
-	orchestrator/core/fence.c orchestrator/core/fence.h \
-	orchestrator/core/fit.c orchestrator/core/fit.h \
-	orchestrator/core/forecast.c orchestrator/core/forecast.h \
-	orchestrator/core/rule_trace.c orchestrator/core/rule_trace.h \
-	orchestrator/core/observer_census.c orchestrator/core/observer_census.h \
 	orchestrator/core/journal.c orchestrator/core/journal.h \
-	orchestrator/core/lease_times.c orchestrator/core/lease_times.h \
-	orchestrator/core/unconfirmed_stop.c orchestrator/core/unconfirmed_stop.h \
 	orchestrator/core/limits.h \
-	orchestrator/core/move.c orchestrator/core/move.h \
-	orchestrator/core/move_compare.c orchestrator/core/move_compare.h \
-	orchestrator/core/position.c orchestrator/core/position.h \
-	orchestrator/core/promotion.c orchestrator/core/promotion.h \
-	orchestrator/core/rejoin.c orchestrator/core/rejoin.h \
-	orchestrator/core/replication.c orchestrator/core/replication.h \
-	orchestrator/core/replication_health.c \
-	orchestrator/core/simulation_positions.c orchestrator/core/simulation_positions.h \
-	orchestrator/core/move_state.c orchestrator/core/move_state.h \
-	orchestrator/core/names.c orchestrator/core/names.h \
-	orchestrator/core/opinion.c orchestrator/core/opinion.h \
-	orchestrator/core/orders.c \
-	orchestrator/core/active_members.c \
-	orchestrator/core/records.c \
-	orchestrator/core/recovery.c orchestrator/core/recovery.h \
-	orchestrator/core/restart.c orchestrator/core/restart.h \
-	orchestrator/core/move_limits.c orchestrator/core/move_limits.h \
-	orchestrator/core/rules.c \
-	orchestrator/core/vip_visibility.c orchestrator/core/vip_visibility.h \
-	orchestrator/core/simulation.c orchestrator/core/simulation.h \
-	orchestrator/core/snapshot.c orchestrator/core/snapshot.h \
-	orchestrator/core/snapshot_visit.h orchestrator/core/snapshot_whole.c \
-	orchestrator/core/budget_state.h orchestrator/core/vip_state.h \
-	orchestrator/core/partners.c orchestrator/core/partners.h \
-	orchestrator/core/spread.c orchestrator/core/spread.h \
-	orchestrator/core/stale.c orchestrator/core/stale.h \
-	orchestrator/core/standbys.c orchestrator/core/standbys.h \
 	orchestrator/core/step.c \
-	orchestrator/core/survey.c orchestrator/core/survey.h \
-	orchestrator/core/pause.c orchestrator/core/pause.h \
-	orchestrator/core/tally.c orchestrator/core/tally.h \
-	orchestrator/core/dependencies.c orchestrator/core/dependencies.h \
-	orchestrator/core/vantage.c orchestrator/core/vantage.h \
-	orchestrator/core/verdict.c orchestrator/core/verdict.h \
-	orchestrator/core/vips.c orchestrator/core/vips.h \
-	orchestrator/core/words.c orchestrator/core/words.h
+	orchestrator/core/words.c orchestrator/core/words.h \
+	orchestrator/core/addresses/foreign_address.c orchestrator/core/addresses/foreign_address.h \
+	orchestrator/core/addresses/lease_times.c orchestrator/core/addresses/lease_times.h \
+	orchestrator/core/addresses/partners.c orchestrator/core/addresses/partners.h \
+	orchestrator/core/addresses/vip_state.h \
+	orchestrator/core/addresses/vip_visibility.c orchestrator/core/addresses/vip_visibility.h \
+	orchestrator/core/addresses/vips.c orchestrator/core/addresses/vips.h \
+	orchestrator/core/diagnosis/common_cause.c orchestrator/core/diagnosis/common_cause.h \
+	orchestrator/core/diagnosis/diagnose.c orchestrator/core/diagnosis/diagnose.h \
+	orchestrator/core/diagnosis/diagnose_text.c orchestrator/core/diagnosis/diagnose_text.h \
+	orchestrator/core/diagnosis/isolation.c orchestrator/core/diagnosis/isolation.h \
+	orchestrator/core/diagnosis/outage.c orchestrator/core/diagnosis/outage.h \
+	orchestrator/core/diagnosis/survey.c orchestrator/core/diagnosis/survey.h \
+	orchestrator/core/recovery/active_members.c \
+	orchestrator/core/recovery/activity.c orchestrator/core/recovery/activity.h \
+	orchestrator/core/recovery/fence.c orchestrator/core/recovery/fence.h \
+	orchestrator/core/recovery/move.c orchestrator/core/recovery/move.h \
+	orchestrator/core/recovery/move_compare.c orchestrator/core/recovery/move_compare.h \
+	orchestrator/core/recovery/move_state.c orchestrator/core/recovery/move_state.h \
+	orchestrator/core/recovery/order.h \
+	orchestrator/core/recovery/orders.c \
+	orchestrator/core/recovery/recovery.c orchestrator/core/recovery/recovery.h \
+	orchestrator/core/recovery/restart.c orchestrator/core/recovery/restart.h \
+	orchestrator/core/recovery/spread.c orchestrator/core/recovery/spread.h \
+	orchestrator/core/recovery/unconfirmed_stop.c orchestrator/core/recovery/unconfirmed_stop.h \
+	orchestrator/core/replication/position.c orchestrator/core/replication/position.h \
+	orchestrator/core/replication/promotion.c orchestrator/core/replication/promotion.h \
+	orchestrator/core/replication/rejoin.c orchestrator/core/replication/rejoin.h \
+	orchestrator/core/replication/replication.c orchestrator/core/replication/replication.h \
+	orchestrator/core/replication/replication_health.c \
+	orchestrator/core/replication/standbys.c orchestrator/core/replication/standbys.h \
+	orchestrator/core/rules/address_loss.c orchestrator/core/rules/address_loss.h \
+	orchestrator/core/rules/budget.c orchestrator/core/rules/budget.h \
+	orchestrator/core/rules/budget_state.h \
+	orchestrator/core/rules/command_limit.c orchestrator/core/rules/command_limit.h \
+	orchestrator/core/rules/decide.c orchestrator/core/rules/decide.h \
+	orchestrator/core/rules/decide_allowed.c \
+	orchestrator/core/rules/decide_member.c \
+	orchestrator/core/rules/dependencies.c orchestrator/core/rules/dependencies.h \
+	orchestrator/core/rules/explain.c \
+	orchestrator/core/rules/fit.c orchestrator/core/rules/fit.h \
+	orchestrator/core/rules/move_limits.c orchestrator/core/rules/move_limits.h \
+	orchestrator/core/rules/pause.c orchestrator/core/rules/pause.h \
+	orchestrator/core/rules/profile.c orchestrator/core/rules/profile.h \
+	orchestrator/core/rules/rule_trace.c orchestrator/core/rules/rule_trace.h \
+	orchestrator/core/rules/rules.c \
+	orchestrator/core/rules/target_node.c orchestrator/core/rules/target_node.h \
+	orchestrator/core/state/adopt.c \
+	orchestrator/core/state/names.c orchestrator/core/state/names.h \
+	orchestrator/core/state/records.c \
+	orchestrator/core/state/snapshot.c orchestrator/core/state/snapshot.h \
+	orchestrator/core/state/snapshot_visit.h \
+	orchestrator/core/state/snapshot_whole.c \
+	orchestrator/core/state/stale.c orchestrator/core/state/stale.h \
+	orchestrator/core/verdicts/controller_facts.c \
+	orchestrator/core/verdicts/controllers.c orchestrator/core/verdicts/controllers.h \
+	orchestrator/core/verdicts/distribution.c orchestrator/core/verdicts/distribution.h \
+	orchestrator/core/verdicts/observer_census.c orchestrator/core/verdicts/observer_census.h \
+	orchestrator/core/verdicts/opinion.c orchestrator/core/verdicts/opinion.h \
+	orchestrator/core/verdicts/tally.c orchestrator/core/verdicts/tally.h \
+	orchestrator/core/verdicts/vantage.c orchestrator/core/verdicts/vantage.h \
+	orchestrator/core/verdicts/verdict.c orchestrator/core/verdicts/verdict.h

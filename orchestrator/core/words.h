@@ -25,8 +25,9 @@ enum state { STATE_OK, STATE_WARNING, STATE_CRITICAL, STATE_UNKNOWN };
     X(LOCAL, "local", "check not run", "a problem on the controller kept the check from running") \
     X(LOSS, "loss", "packet loss", "some packets were lost")
 
-/* What is wrong, according to the results of all controllers (core/diagnose.h has the rules).
- * Programs rely on the name; people read the label. X(NAME, "name", "label", "what it means") */
+/* What is wrong, according to the results of all controllers (core/diagnosis/diagnose.h has the
+ * rules). Programs rely on the name; people read the label.
+ * X(NAME, "name", "label", "what it means") */
 #define DIAGNOSIS_LIST(X)                                                                         \
     X(NONE, "none", "no problem", "nothing is wrong")                                             \
     X(UNKNOWN, "unknown", "cause unknown", "the observations do not point to a cause")            \

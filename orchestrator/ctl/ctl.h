@@ -7,7 +7,7 @@
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/err.h"
 #include "orchestrator/machine/history.h"
-#include "orchestrator/sys/api_client.h"
+#include "orchestrator/sys/http/api_client.h"
 
 #include <jansson.h>
 #include <stdbool.h>

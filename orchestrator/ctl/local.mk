@@ -31,78 +31,83 @@ libfailures_a_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(XXHASH_CFLAGS)
 
 bin_PROGRAMS += ephorctl
 ephorctl_SOURCES = \
-	orchestrator/ctl/ask_attention.c \
-	orchestrator/ctl/ask_cluster.c \
-	orchestrator/ctl/ask_fence.c \
-	orchestrator/ctl/ask_maintenance.c \
-	orchestrator/ctl/ask_roll.c orchestrator/ctl/roll.h orchestrator/ctl/show_roll.c \
-	orchestrator/ctl/ask_move.c \
-	orchestrator/ctl/ask_passive.c \
-	orchestrator/ctl/ask_pause.c \
+	$(IMPORT_NAGIOS) \
 	orchestrator/ctl/call.c \
-	orchestrator/ctl/check_config.c \
-	orchestrator/ctl/check_run.c \
-	orchestrator/ctl/cluster.c \
-	orchestrator/ctl/cluster_renew.c \
-	orchestrator/ctl/cluster_store.c \
-	orchestrator/ctl/directories.c \
-	orchestrator/ctl/columns.c orchestrator/ctl/columns.h \
 	orchestrator/ctl/complete.c orchestrator/ctl/complete.h \
-	orchestrator/ctl/config.c \
-	orchestrator/ctl/config_diff.c \
-	orchestrator/ctl/config_gate.c \
-	orchestrator/ctl/config_show.c \
 	orchestrator/ctl/ctl.h \
-	orchestrator/ctl/drill.c \
-	orchestrator/ctl/drill.h \
-	orchestrator/ctl/drill_client.c \
-	orchestrator/ctl/drill_obstacles.c \
-	orchestrator/ctl/drill_probe.c \
-	orchestrator/ctl/drill_result.c \
+	orchestrator/ctl/directories.c \
 	orchestrator/ctl/ephorctl.c \
+	orchestrator/ctl/log_file.c orchestrator/ctl/log_file.h \
+	orchestrator/ctl/options.c orchestrator/ctl/options.h \
+	orchestrator/ctl/server.c \
+	orchestrator/ctl/suggest.c \
+	orchestrator/ctl/cluster/ask_cluster.c \
+	orchestrator/ctl/cluster/cluster.c \
+	orchestrator/ctl/cluster/cluster_renew.c \
+	orchestrator/ctl/cluster/cluster_store.c \
+	orchestrator/ctl/cluster/show_cluster.c \
+	orchestrator/ctl/cluster/show_observers.c \
+	orchestrator/ctl/commands/ask_attention.c \
+	orchestrator/ctl/commands/ask_fence.c \
+	orchestrator/ctl/commands/ask_maintenance.c \
+	orchestrator/ctl/commands/ask_move.c \
+	orchestrator/ctl/commands/ask_passive.c \
+	orchestrator/ctl/commands/ask_pause.c \
+	orchestrator/ctl/commands/ask_roll.c \
+	orchestrator/ctl/commands/prometheus_sd.c \
+	orchestrator/ctl/commands/public.c \
+	orchestrator/ctl/commands/replay.c \
+	orchestrator/ctl/commands/report.c \
+	orchestrator/ctl/commands/roll.h \
+	orchestrator/ctl/commands/show_attention.c \
+	orchestrator/ctl/commands/show_availability.c \
+	orchestrator/ctl/commands/show_history.c \
+	orchestrator/ctl/commands/show_internals.c \
+	orchestrator/ctl/commands/show_journal.c \
+	orchestrator/ctl/commands/show_list.c \
+	orchestrator/ctl/commands/show_problems.c \
+	orchestrator/ctl/commands/show_roll.c \
+	orchestrator/ctl/commands/show_status.c \
+	orchestrator/ctl/commands/show_why.c \
+	orchestrator/ctl/commands/show_why_at.c \
+	orchestrator/ctl/commands/simulate.c \
+	orchestrator/ctl/commands/token.c \
+	orchestrator/ctl/commands/top.c \
+	orchestrator/ctl/commands/top_feed.c orchestrator/ctl/commands/top_feed.h \
+	orchestrator/ctl/config/check_config.c \
+	orchestrator/ctl/config/check_run.c \
+	orchestrator/ctl/config/config.c \
+	orchestrator/ctl/config/config_diff.c \
+	orchestrator/ctl/config/config_gate.c \
+	orchestrator/ctl/config/config_show.c \
+	orchestrator/ctl/config/policy_text.c orchestrator/ctl/config/policy_text.h \
+	orchestrator/ctl/drill/drill.c orchestrator/ctl/drill/drill.h \
+	orchestrator/ctl/drill/drill_client.c \
+	orchestrator/ctl/drill/drill_obstacles.c \
+	orchestrator/ctl/drill/drill_probe.c \
+	orchestrator/ctl/drill/drill_result.c \
 	orchestrator/ctl/failures/failures.c orchestrator/ctl/failures/failures.h \
 	orchestrator/ctl/failures/print.c \
 	orchestrator/ctl/failures/report.c orchestrator/ctl/failures/report.h \
-	orchestrator/ctl/nagios/import.c $(IMPORT_NAGIOS) \
-	orchestrator/ctl/lines.c \
-	orchestrator/ctl/log_file.c orchestrator/ctl/log_file.h \
-	orchestrator/ctl/options.c orchestrator/ctl/options.h \
-	orchestrator/ctl/output.c \
-	orchestrator/ctl/policy_text.c orchestrator/ctl/policy_text.h \
-	orchestrator/ctl/prometheus_sd.c \
-	orchestrator/ctl/public.c \
-	orchestrator/ctl/replay.c \
-	orchestrator/ctl/report.c \
-	orchestrator/ctl/show_availability.c \
-	orchestrator/ctl/screen.c orchestrator/ctl/screen.h \
-	orchestrator/ctl/server.c \
+	orchestrator/ctl/nagios/import.c \
+	orchestrator/ctl/output/columns.c orchestrator/ctl/output/columns.h \
+	orchestrator/ctl/output/lines.c \
+	orchestrator/ctl/output/output.c \
+	orchestrator/ctl/output/problems.h \
+	orchestrator/ctl/output/screen.c orchestrator/ctl/output/screen.h \
+	orchestrator/ctl/output/shorten.c orchestrator/ctl/output/shorten.h \
+	orchestrator/ctl/output/table.c orchestrator/ctl/output/table.h \
+	orchestrator/ctl/output/terminal.c orchestrator/ctl/output/terminal.h \
 	orchestrator/ctl/setup/bundle_files.c orchestrator/ctl/setup/bundle_files.h \
 	orchestrator/ctl/setup/login.c orchestrator/ctl/setup/login.h \
 	orchestrator/ctl/setup/node_add.c \
 	orchestrator/ctl/setup/node_edit.c orchestrator/ctl/setup/node_edit.h \
 	orchestrator/ctl/setup/node_program.c orchestrator/ctl/setup/node_program.h \
-	orchestrator/ctl/setup/plan.c orchestrator/ctl/setup/plan.h orchestrator/ctl/setup/plan_text.c \
+	orchestrator/ctl/setup/plan.c orchestrator/ctl/setup/plan.h \
+	orchestrator/ctl/setup/plan_text.c \
 	orchestrator/ctl/setup/setup.c \
 	orchestrator/ctl/setup/start.c orchestrator/ctl/setup/start.h \
-	orchestrator/ctl/setup/system.c orchestrator/ctl/setup/system.h \
-	orchestrator/ctl/shorten.c orchestrator/ctl/shorten.h \
-	orchestrator/ctl/show_attention.c \
-	orchestrator/ctl/show_cluster.c \
-	orchestrator/ctl/show_history.c \
-	orchestrator/ctl/show_journal.c \
-	orchestrator/ctl/show_observers.c \
-	orchestrator/ctl/show_internals.c \
-	orchestrator/ctl/show_list.c \
-	orchestrator/ctl/show_problems.c orchestrator/ctl/problems.h \
-	orchestrator/ctl/show_status.c \
-	orchestrator/ctl/show_why.c \
-	orchestrator/ctl/show_why_at.c \
-	orchestrator/ctl/simulate.c \
-	orchestrator/ctl/suggest.c \
-	orchestrator/ctl/table.c orchestrator/ctl/table.h \
-	orchestrator/ctl/terminal.c orchestrator/ctl/terminal.h \
-	orchestrator/ctl/top.c orchestrator/ctl/top_feed.c orchestrator/ctl/top_feed.h \
-	orchestrator/ctl/token.c
+	orchestrator/ctl/setup/system.c orchestrator/ctl/setup/system.h
 ephorctl_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS) $(SMARTCOLS_CFLAGS) $(PROTOBUF_C_CFLAGS)
 ephorctl_LDADD = libfailures.a libstatus.a libactions.a libconf.a libchecks.a libconsensus.a libraft.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(JANSSON_LIBS) \
 	$(SMARTCOLS_LIBS) $(PROTOBUF_C_LIBS) $(LIBCONFIG_LIBS) $(XXHASH_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
@@ -128,14 +133,14 @@ test_import_nagios_SOURCES = tests/unit/test_import_nagios.c tests/unit/import_f
 	$(IMPORT_NAGIOS)
 test_import_nagios_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
 test_import_nagios_LDADD = $(CONF_LIBS) $(CHECK_LIBS)
-test_drill_SOURCES = tests/unit/test_drill.c tests/unit/checks_fixture.h orchestrator/ctl/drill.h \
-	orchestrator/ctl/drill_client.c orchestrator/ctl/drill_probe.c
+test_drill_SOURCES = tests/unit/test_drill.c tests/unit/checks_fixture.h orchestrator/ctl/drill/drill.h \
+	orchestrator/ctl/drill/drill_client.c orchestrator/ctl/drill/drill_probe.c
 test_drill_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS) $(JANSSON_CFLAGS)
 test_drill_LDADD = $(CHECKS_TEST_LIBS)
 
 check_PROGRAMS += test_config_texts
 TESTS += test_config_texts
-test_config_texts_SOURCES = tests/unit/test_config_texts.c orchestrator/ctl/policy_text.c \
+test_config_texts_SOURCES = tests/unit/test_config_texts.c orchestrator/ctl/config/policy_text.c \
 	orchestrator/ctl/setup/node_edit.c
 test_config_texts_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS) $(JANSSON_CFLAGS) \
 	-DTEST_SAMPLES='"$(abs_top_srcdir)/etc/samples"'

@@ -1,7 +1,7 @@
 #include "orchestrator/ctl/log_file.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/consensus/stored_snapshot.h"
+#include "orchestrator/consensus/store/stored_snapshot.h"
 #include "orchestrator/raft/raft.h"
 
 #include <limits.h>

@@ -2,7 +2,7 @@
 #ifndef CTL_LOG_FILE_H
 #define CTL_LOG_FILE_H
 
-#include "orchestrator/consensus/store_reader.h"
+#include "orchestrator/consensus/store/store_reader.h"
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/machine/machine.h"
 

@@ -2,7 +2,7 @@
  * command line is read by everybody on the machine, and go over plain HTTP only if that is said. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/ctl.h"
-#include "orchestrator/sys/pki.h"
+#include "orchestrator/sys/pki/pki.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,13 +2,13 @@
 #include "orchestrator/machine/attention.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/diagnose.h"
-#include "orchestrator/core/fit.h"
-#include "orchestrator/core/replication.h"
-#include "orchestrator/core/standbys.h"
-#include "orchestrator/core/survey.h"
-#include "orchestrator/core/unconfirmed_stop.h"
-#include "orchestrator/core/verdict.h"
+#include "orchestrator/core/diagnosis/diagnose.h"
+#include "orchestrator/core/diagnosis/survey.h"
+#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/replication/standbys.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/verdicts/verdict.h"
 
 #include <string.h>
 

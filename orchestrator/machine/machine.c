@@ -5,7 +5,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/snapshot.h"
+#include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/policy_message.h"
 #include "orchestrator/machine/policy_parts.h"

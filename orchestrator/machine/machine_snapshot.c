@@ -1,7 +1,7 @@
 /* Writes the state of the machine as a snapshot. machine.c restores it. */
 #include "orchestrator/machine/machine.h"
 
-#include "orchestrator/core/snapshot.h"
+#include "orchestrator/core/state/snapshot.h"
 
 #include <stdlib.h>
 

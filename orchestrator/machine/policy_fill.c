@@ -2,7 +2,7 @@
 #include "orchestrator/machine/policy_message.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/distribution.h"
+#include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/machine/policy_replication.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "orchestrator/machine/policy_replication.h"
 
-#include "orchestrator/core/replication.h"
+#include "orchestrator/core/replication/replication.h"
 
 const Ephor__Replication *policy_replication_of(const Ephor__Policy *policy, size_t service)
 {

@@ -1,7 +1,7 @@
 /* What would another policy have done? Two histories of what one log tells, side by side: what was
  * made of it, worked out anew, and what the other policy makes of it. The other one begins in the
  * same state, gets every fact of the log but its policies, and then goes its own way: time asks it
- * when it wants to be asked, and orders that only it gives are played (core/simulation.h).
+ * when it wants to be asked, and orders that only it gives are played (simulation/simulation.h).
  *
  * What is recorded was seen in the world in which the one history was made. Of a service that runs
  * on its active member only and is active elsewhere in the other history, the record says nothing:
@@ -9,9 +9,9 @@
 #ifndef MACHINE_REPLAY_H
 #define MACHINE_REPLAY_H
 
-#include "orchestrator/core/simulation.h"
 #include "orchestrator/machine/decision_diff.h"
 #include "orchestrator/machine/machine.h"
+#include "orchestrator/simulation/simulation.h"
 
 struct replay {
     struct machine made, other;

@@ -4,7 +4,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/stale.h"
+#include "orchestrator/core/state/stale.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/proto/message_copy.h"
 

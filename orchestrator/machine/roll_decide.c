@@ -3,9 +3,9 @@
 #include "orchestrator/machine/roll_parts.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/controllers.h"
-#include "orchestrator/core/decide.h"
-#include "orchestrator/core/dependencies.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/verdicts/controllers.h"
 
 #include <string.h>
 

@@ -3,13 +3,13 @@
 #include "orchestrator/machine/roll_parts.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/decide.h"
-#include "orchestrator/core/dependencies.h"
-#include "orchestrator/core/fit.h"
-#include "orchestrator/core/replication.h"
-#include "orchestrator/core/standbys.h"
-#include "orchestrator/core/unconfirmed_stop.h"
-#include "orchestrator/core/verdict.h"
+#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/replication/standbys.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/verdicts/verdict.h"
 
 #include <string.h>
 

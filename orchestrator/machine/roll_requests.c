@@ -3,8 +3,8 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/decide.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/rules/decide.h"
 #include "orchestrator/machine/hours.h"
 #include "orchestrator/proto/message_copy.h"
 

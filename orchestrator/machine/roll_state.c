@@ -2,7 +2,7 @@
 #include "orchestrator/machine/roll_parts.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/dependencies.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/hours.h"

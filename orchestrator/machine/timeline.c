@@ -2,9 +2,9 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/controllers.h"
-#include "orchestrator/core/partners.h"
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/addresses/partners.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/machine.h"
 

@@ -2,8 +2,8 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/controllers.h"
-#include "orchestrator/core/partners.h"
+#include "orchestrator/core/addresses/partners.h"
+#include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/machine/controller_hosts.h"
 
 #include <string.h>

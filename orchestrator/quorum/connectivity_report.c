@@ -2,7 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/controller_hosts.h"
-#include "orchestrator/quorum/cluster.h"
+#include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/quorum.h"
 
 enum { STANDBY_MS = 5000 }; /* a controller whose disk stalls for a moment is not dead */

@@ -1,8 +1,8 @@
 #include "orchestrator/quorum/fast_timing.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/profile.h"
-#include "orchestrator/quorum/cluster.h"
+#include "orchestrator/core/rules/profile.h"
+#include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
 

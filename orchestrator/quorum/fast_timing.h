@@ -1,4 +1,4 @@
-/* This controller's part of the fast profile (core/profile.h): it shortens the times of the
+/* This controller's part of the fast profile (core/rules/profile.h): it shortens the times of the
  * engine, allows the actor short leases, and reports when it is too slow for either. It falls back
  * as soon as it notices that; the others follow when the report is committed. */
 #ifndef QUORUM_FAST_TIMING_H

@@ -1,8 +1,8 @@
 #include "orchestrator/quorum/leader_change.h"
 
 #include "orchestrator/base/log.h"
-#include "orchestrator/quorum/cluster.h"
-#include "orchestrator/quorum/peers.h"
+#include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/peers/peers.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
 

@@ -1,7 +1,7 @@
 #include "orchestrator/quorum/leader_handover.h"
 
 #include "orchestrator/base/log.h"
-#include "orchestrator/core/controllers.h"
+#include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/quorum/connectivity_report.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"

@@ -6,8 +6,8 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/quorum/cluster.h"
-#include "orchestrator/quorum/peers.h"
+#include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/peers/peers.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
 

@@ -5,7 +5,7 @@
 #define QUORUM_LINEARIZABLE_READS_H
 
 #include "orchestrator/proto/ephor.pb-c.h"
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,8 +1,8 @@
 #include "orchestrator/quorum/orderly_stop.h"
 
 #include "orchestrator/consensus/roster.h"
-#include "orchestrator/core/controllers.h"
-#include "orchestrator/quorum/cluster.h"
+#include "orchestrator/core/verdicts/controllers.h"
+#include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/quorum.h"
 
 struct others { /* the members that vote, including witnesses, without this controller */

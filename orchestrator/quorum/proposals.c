@@ -3,8 +3,8 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/proto/message_copy.h"
-#include "orchestrator/quorum/cluster.h"
-#include "orchestrator/quorum/forwarded_policy.h"
+#include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/policy/forwarded_policy.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
 

@@ -1,41 +1,37 @@
-/* The quorum process: replicated log, the core's state machine, leadership, orders. It touches its
- * data directory and the other controllers; what it learns and orders goes over links to the other
- * processes. This is the state that its files share, in layers:
- *   quorum.c                              the log, the machine and the process
- *   peers.c, cluster_links.c              what comes from other processes and other controllers
- *   cluster.c, registry_work.c            changes of the members and the observers
- *   leader_change.c, linearizable_reads.c, presence.c, connectivity_report.c, freeze.c
- *   peers_feeds.c, peers_orders.c, cluster_feed.c   what the other processes are sent
- *   observers.c, policy_proposals.c          what observers see, and policies on their way into the
- * log proposals.c                           facts on their way into the log cluster_members.c,
- * cluster_talk.c, mesh.c       the other controllers */
+/* The state that the files of the quorum process share. The process keeps the replicated log,
+ * applies it to the core, and sends the resulting orders and views to the other processes.
+ *
+ * - quorum.c has the log, the state machine and the process; proposals.c brings facts into the log.
+ * - peers/ talks to the other processes of this ephord, and mesh/ to the other controllers.
+ * - members/ changes who belongs to the cluster, and policy/ proposes a new configuration.
+ * - pair/ is for clusters of two voters, and observer/ is the process of an observer. */
 #ifndef QUORUM_QUORUM_H
 #define QUORUM_QUORUM_H
 
 #include "orchestrator/consensus/engine.h"
 #include "orchestrator/machine/machine.h"
-#include "orchestrator/quorum/certificate.h"
 #include "orchestrator/quorum/clock_health.h"
 #include "orchestrator/quorum/connectivity.h"
 #include "orchestrator/quorum/fast_timing.h"
 #include "orchestrator/quorum/freeze.h"
 #include "orchestrator/quorum/leader_handover.h"
 #include "orchestrator/quorum/linearizable_reads.h"
-#include "orchestrator/quorum/login_tests.h"
-#include "orchestrator/quorum/mesh.h"
-#include "orchestrator/quorum/observers.h"
+#include "orchestrator/quorum/members/certificate.h"
+#include "orchestrator/quorum/members/observers.h"
+#include "orchestrator/quorum/members/presence.h"
+#include "orchestrator/quorum/members/registry_work.h"
+#include "orchestrator/quorum/mesh/mesh.h"
 #include "orchestrator/quorum/orderly_stop.h"
-#include "orchestrator/quorum/pair.h"
-#include "orchestrator/quorum/policy_proposals.h"
-#include "orchestrator/quorum/presence.h"
+#include "orchestrator/quorum/pair/pair.h"
+#include "orchestrator/quorum/peers/retired.h"
+#include "orchestrator/quorum/policy/login_tests.h"
+#include "orchestrator/quorum/policy/policy_proposals.h"
 #include "orchestrator/quorum/proposals.h"
-#include "orchestrator/quorum/registry_work.h"
-#include "orchestrator/quorum/retired.h"
 #include "orchestrator/quorum/roll_work.h"
 #include "orchestrator/sys/callers.h"
 #include "orchestrator/sys/link.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/process.h"
+#include "orchestrator/sys/process/process.h"
 
 enum { QUORUM_CHECKERS_MAX = 8 };
 
@@ -121,7 +117,7 @@ struct quorum {
     uint64_t outlook_digest; /* and the checkers */
 };
 
-int quorum_main(uint32_t instance, int control_fd); /* role.c */
+int quorum_main(uint32_t instance, int control_fd);
 
 /* Of a controller; an observer's is observer.h. */
 extern const struct process_ops quorum_ops; /* data: a struct quorum */

@@ -4,8 +4,8 @@
 #include "orchestrator/status/actions.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/decide.h"
-#include "orchestrator/core/dependencies.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/status/api/acknowledge.h"
 #include "orchestrator/status/api/form.h"
 #include "orchestrator/status/context.h"

@@ -3,7 +3,7 @@
 #define STATUS_AGENT_H
 
 #include "orchestrator/status/view/feed.h"
-#include "orchestrator/sys/line_server.h"
+#include "orchestrator/sys/net/line_server.h"
 
 /* The handler of a line server; data is a struct feed. */
 void agent_answer(void *data, const char *address, const char *line,

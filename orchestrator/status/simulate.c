@@ -3,11 +3,11 @@
 
 #include "orchestrator/base/jsonw.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/decide.h"
-#include "orchestrator/core/dependencies.h"
-#include "orchestrator/core/failure_blame.h"
-#include "orchestrator/core/fit.h"
-#include "orchestrator/core/forecast.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/simulation/failure_blame.h"
+#include "orchestrator/simulation/forecast.h"
 #include "orchestrator/status/view/simulator.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* What would be done if: core/forecast.h on a copy of the state, asked for by names. */
+/* What would be done if: simulation/forecast.h on a copy of the state, asked for by names. */
 #ifndef STATUS_SIMULATE_H
 #define STATUS_SIMULATE_H
 

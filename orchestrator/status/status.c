@@ -20,10 +20,10 @@
 #include "orchestrator/status/view/forecasts.h"
 #include "orchestrator/status/view/simulator.h"
 #include "orchestrator/status/view/slices.h"
-#include "orchestrator/sys/http_certificate.h"
+#include "orchestrator/sys/http/http_certificate.h"
 #include "orchestrator/sys/link.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/process.h"
+#include "orchestrator/sys/process/process.h"
 
 #include <netinet/in.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #include "orchestrator/supervisor/file_access.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/privileges.h"
+#include "orchestrator/sys/process/privileges.h"
 
 #include <errno.h>
 #include <fcntl.h>

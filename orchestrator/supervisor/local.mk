@@ -19,7 +19,7 @@ test_children_LDADD = $(CONF_LIBS) libsys.a libmachine.a libproto.a libbase.a $(
 check_PROGRAMS += test_offer
 TESTS += test_offer
 test_offer_SOURCES = tests/unit/test_offer.c tests/unit/conf_fixture.h \
-	orchestrator/supervisor/offer.c orchestrator/supervisor/file_access.c orchestrator/sys/privileges.c
+	orchestrator/supervisor/offer.c orchestrator/supervisor/file_access.c orchestrator/sys/process/privileges.c
 test_offer_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
 test_offer_LDADD = $(CONF_LIBS) $(CAPNG_LIBS) $(XXHASH_LIBS) $(CHECK_LIBS)
 

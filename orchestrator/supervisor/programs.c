@@ -4,8 +4,8 @@
 
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/process.h"
-#include "orchestrator/sys/program.h"
+#include "orchestrator/sys/process/process.h"
+#include "orchestrator/sys/process/program.h"
 
 #include <errno.h>
 #include <fcntl.h>

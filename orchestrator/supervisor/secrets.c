@@ -3,7 +3,7 @@
 #include "orchestrator/base/charset.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
-#include "orchestrator/sys/ssh_key.h"
+#include "orchestrator/sys/ssh/ssh_key.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
 #include "orchestrator/supervisor/supervisor.h"
 
 #include "orchestrator/base/log.h"
-#include "orchestrator/sys/privileges.h"
+#include "orchestrator/sys/process/privileges.h"
 
 #include <unistd.h>
 

@@ -7,8 +7,8 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/supervisor/file_access.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/own_dir.h"
-#include "orchestrator/sys/privileges.h"
+#include "orchestrator/sys/process/own_dir.h"
+#include "orchestrator/sys/process/privileges.h"
 #include "orchestrator/sys/results.h"
 
 #include <errno.h>

@@ -11,11 +11,11 @@
 #include "orchestrator/machine/history.h"
 #include "orchestrator/supervisor/secrets.h"
 #include "orchestrator/sys/callers.h"
-#include "orchestrator/sys/cluster_files.h"
 #include "orchestrator/sys/link.h"
-#include "orchestrator/sys/loop.h"
-#include "orchestrator/sys/memory.h"
-#include "orchestrator/sys/notify.h"
+#include "orchestrator/sys/loop/loop.h"
+#include "orchestrator/sys/pki/cluster_files.h"
+#include "orchestrator/sys/process/memory.h"
+#include "orchestrator/sys/process/notify.h"
 
 #include <sys/types.h>
 

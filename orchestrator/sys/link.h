@@ -6,7 +6,7 @@
 #define SYS_LINK_H
 
 #include "orchestrator/proto/ephor.pb-c.h"
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 
 enum {
     LINK_FRAME_MAX = 64 << 20, /* a policy of 50,000 services with room */

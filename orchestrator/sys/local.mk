@@ -1,74 +1,77 @@
 # Floor 2: the hands. Only this folder knows libuv, libcurl, libssh2, GnuTLS and OpenSSL.
 noinst_LIBRARIES += libsys.a
 libsys_a_SOURCES = \
-	orchestrator/sys/api_client.c orchestrator/sys/api_client.h \
 	orchestrator/sys/base64.c orchestrator/sys/base64.h \
 	orchestrator/sys/callers.c orchestrator/sys/callers.h \
-	orchestrator/sys/cert.c orchestrator/sys/cert.h \
-	orchestrator/sys/cluster_files.c orchestrator/sys/cluster_files.h \
-	orchestrator/sys/cluster_files_parts.h \
-	orchestrator/sys/cluster_renew.c \
-	orchestrator/sys/exec.c orchestrator/sys/exec.h \
-	orchestrator/sys/http_certificate.c orchestrator/sys/http_certificate.h \
-	orchestrator/sys/client_phase.h orchestrator/sys/server_certificate.h \
-	orchestrator/sys/http_client.c orchestrator/sys/http_client.h \
-	orchestrator/sys/http_phases.c orchestrator/sys/http_phases.h \
-	orchestrator/sys/http_names.c orchestrator/sys/http_names.h \
-	orchestrator/sys/http_sockets.c orchestrator/sys/http_sockets.h \
-	orchestrator/sys/http_trust.c orchestrator/sys/http_trust.h \
-	orchestrator/sys/http_connections.c \
-	orchestrator/sys/http_request.c \
-	orchestrator/sys/http_steps.c orchestrator/sys/http_steps.h \
-	orchestrator/sys/gzip.c orchestrator/sys/gzip.h \
-	orchestrator/sys/http_server.c orchestrator/sys/http_server.h \
-	orchestrator/sys/http_server_parts.h \
-	orchestrator/sys/address_search.c orchestrator/sys/address_search.h \
-	orchestrator/sys/tcp_probe.c orchestrator/sys/tcp_probe.h \
-	orchestrator/sys/known_hosts.c orchestrator/sys/known_hosts.h \
-	orchestrator/sys/launcher.c orchestrator/sys/launcher.h orchestrator/sys/launcher_parts.h \
-	orchestrator/sys/launcher_serve.c \
-	orchestrator/sys/line_server.c orchestrator/sys/line_server.h \
 	orchestrator/sys/link.c orchestrator/sys/link.h \
-	orchestrator/sys/loop.c orchestrator/sys/loop.h \
-	orchestrator/sys/worker.c orchestrator/sys/worker.h \
-	orchestrator/sys/loop_parts.h \
-	orchestrator/sys/macs.c orchestrator/sys/macs.h \
-	orchestrator/sys/memory.c orchestrator/sys/memory.h \
-	orchestrator/sys/neighbour_packet.c orchestrator/sys/neighbour_packet.h \
-	orchestrator/sys/neighbours.c orchestrator/sys/neighbours.h \
-	orchestrator/sys/notify.c orchestrator/sys/notify.h \
 	orchestrator/sys/now.c orchestrator/sys/now.h \
-	orchestrator/sys/own_dir.c orchestrator/sys/own_dir.h \
-	orchestrator/sys/ping.c orchestrator/sys/ping.h \
-	orchestrator/sys/pki.c orchestrator/sys/pki.h \
-	orchestrator/sys/pki_file.c orchestrator/sys/pki_file.h \
-	orchestrator/sys/pki_trust.c orchestrator/sys/pki_trust.h \
-	orchestrator/sys/process.c orchestrator/sys/process.h \
-	orchestrator/sys/process_end.c orchestrator/sys/process_end.h \
-	orchestrator/sys/program.c orchestrator/sys/program.h \
-	orchestrator/sys/privileges.c orchestrator/sys/privileges.h \
 	orchestrator/sys/results.c orchestrator/sys/results.h \
-	orchestrator/sys/network_segment.c orchestrator/sys/network_segment.h \
-	orchestrator/sys/smtp_client.c orchestrator/sys/smtp_client.h \
-	orchestrator/sys/spawn.c orchestrator/sys/spawn.h \
-	orchestrator/sys/ssh.c orchestrator/sys/ssh.h \
-	orchestrator/sys/ssh_channels.c orchestrator/sys/ssh_parts.h \
-	orchestrator/sys/ssh_hello.c orchestrator/sys/ssh_hello.h \
-	orchestrator/sys/ssh_hosts.c orchestrator/sys/ssh_hosts.h \
-	orchestrator/sys/ssh_key.c orchestrator/sys/ssh_key.h \
-	orchestrator/sys/ssh_memory.c orchestrator/sys/ssh_memory.h \
-	orchestrator/sys/stream.c orchestrator/sys/stream.h \
-	orchestrator/sys/tls_connect.c \
-	orchestrator/sys/tls_flood.c orchestrator/sys/tls_flood.h \
-	orchestrator/sys/tls_identity.c orchestrator/sys/tls_identity.h \
-	orchestrator/sys/tls_link.c orchestrator/sys/tls_link.h \
-	orchestrator/sys/tls_parts.h \
-	orchestrator/sys/tls_server.c orchestrator/sys/tls_server.h \
-	orchestrator/sys/tls_socket.c orchestrator/sys/tls_socket.h \
-	orchestrator/sys/tls_trust.c orchestrator/sys/tls_trust.h \
-	orchestrator/sys/tls_words.c orchestrator/sys/tls_words.h \
 	orchestrator/sys/token.c orchestrator/sys/token.h \
-	orchestrator/sys/watch.c
+	orchestrator/sys/http/api_client.c orchestrator/sys/http/api_client.h \
+	orchestrator/sys/http/gzip.c orchestrator/sys/http/gzip.h \
+	orchestrator/sys/http/http_certificate.c orchestrator/sys/http/http_certificate.h \
+	orchestrator/sys/http/http_client.c orchestrator/sys/http/http_client.h \
+	orchestrator/sys/http/http_connections.c \
+	orchestrator/sys/http/http_names.c orchestrator/sys/http/http_names.h \
+	orchestrator/sys/http/http_phases.c orchestrator/sys/http/http_phases.h \
+	orchestrator/sys/http/http_request.c \
+	orchestrator/sys/http/http_server.c orchestrator/sys/http/http_server.h \
+	orchestrator/sys/http/http_server_parts.h \
+	orchestrator/sys/http/http_sockets.c orchestrator/sys/http/http_sockets.h \
+	orchestrator/sys/http/http_steps.c orchestrator/sys/http/http_steps.h \
+	orchestrator/sys/http/http_trust.c orchestrator/sys/http/http_trust.h \
+	orchestrator/sys/loop/loop.c orchestrator/sys/loop/loop.h \
+	orchestrator/sys/loop/loop_parts.h \
+	orchestrator/sys/loop/watch.c \
+	orchestrator/sys/loop/worker.c orchestrator/sys/loop/worker.h \
+	orchestrator/sys/net/address_search.c orchestrator/sys/net/address_search.h \
+	orchestrator/sys/net/client_phase.h \
+	orchestrator/sys/net/line_server.c orchestrator/sys/net/line_server.h \
+	orchestrator/sys/net/macs.c orchestrator/sys/net/macs.h \
+	orchestrator/sys/net/neighbour_packet.c orchestrator/sys/net/neighbour_packet.h \
+	orchestrator/sys/net/neighbours.c orchestrator/sys/net/neighbours.h \
+	orchestrator/sys/net/network_segment.c orchestrator/sys/net/network_segment.h \
+	orchestrator/sys/net/ping.c orchestrator/sys/net/ping.h \
+	orchestrator/sys/net/smtp_client.c orchestrator/sys/net/smtp_client.h \
+	orchestrator/sys/net/stream.c orchestrator/sys/net/stream.h \
+	orchestrator/sys/net/tcp_probe.c orchestrator/sys/net/tcp_probe.h \
+	orchestrator/sys/pki/cert.c orchestrator/sys/pki/cert.h \
+	orchestrator/sys/pki/cluster_files.c orchestrator/sys/pki/cluster_files.h \
+	orchestrator/sys/pki/cluster_files_parts.h \
+	orchestrator/sys/pki/cluster_renew.c \
+	orchestrator/sys/pki/pki.c orchestrator/sys/pki/pki.h \
+	orchestrator/sys/pki/pki_file.c orchestrator/sys/pki/pki_file.h \
+	orchestrator/sys/pki/pki_trust.c orchestrator/sys/pki/pki_trust.h \
+	orchestrator/sys/process/exec.c orchestrator/sys/process/exec.h \
+	orchestrator/sys/process/launcher.c orchestrator/sys/process/launcher.h \
+	orchestrator/sys/process/launcher_parts.h \
+	orchestrator/sys/process/launcher_serve.c \
+	orchestrator/sys/process/memory.c orchestrator/sys/process/memory.h \
+	orchestrator/sys/process/notify.c orchestrator/sys/process/notify.h \
+	orchestrator/sys/process/own_dir.c orchestrator/sys/process/own_dir.h \
+	orchestrator/sys/process/privileges.c orchestrator/sys/process/privileges.h \
+	orchestrator/sys/process/process.c orchestrator/sys/process/process.h \
+	orchestrator/sys/process/process_end.c orchestrator/sys/process/process_end.h \
+	orchestrator/sys/process/program.c orchestrator/sys/process/program.h \
+	orchestrator/sys/process/spawn.c orchestrator/sys/process/spawn.h \
+	orchestrator/sys/ssh/known_hosts.c orchestrator/sys/ssh/known_hosts.h \
+	orchestrator/sys/ssh/ssh.c orchestrator/sys/ssh/ssh.h \
+	orchestrator/sys/ssh/ssh_channels.c \
+	orchestrator/sys/ssh/ssh_hello.c orchestrator/sys/ssh/ssh_hello.h \
+	orchestrator/sys/ssh/ssh_hosts.c orchestrator/sys/ssh/ssh_hosts.h \
+	orchestrator/sys/ssh/ssh_key.c orchestrator/sys/ssh/ssh_key.h \
+	orchestrator/sys/ssh/ssh_memory.c orchestrator/sys/ssh/ssh_memory.h \
+	orchestrator/sys/ssh/ssh_parts.h \
+	orchestrator/sys/tls/server_certificate.h \
+	orchestrator/sys/tls/tls_connect.c \
+	orchestrator/sys/tls/tls_flood.c orchestrator/sys/tls/tls_flood.h \
+	orchestrator/sys/tls/tls_identity.c orchestrator/sys/tls/tls_identity.h \
+	orchestrator/sys/tls/tls_link.c orchestrator/sys/tls/tls_link.h \
+	orchestrator/sys/tls/tls_parts.h \
+	orchestrator/sys/tls/tls_server.c orchestrator/sys/tls/tls_server.h \
+	orchestrator/sys/tls/tls_socket.c orchestrator/sys/tls/tls_socket.h \
+	orchestrator/sys/tls/tls_trust.c orchestrator/sys/tls/tls_trust.h \
+	orchestrator/sys/tls/tls_words.c orchestrator/sys/tls/tls_words.h
 libsys_a_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS) $(UV_CFLAGS) $(CURL_CFLAGS) $(SSH2_CFLAGS) $(CAPNG_CFLAGS) $(MHD_CFLAGS) $(SSL_CFLAGS)
 
 check_PROGRAMS += test_link test_loop test_neighbours test_ping test_systemd

@@ -11,10 +11,10 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/engine.h"
-#include "orchestrator/quorum/mesh.h"
+#include "orchestrator/quorum/mesh/mesh.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/pki.h"
-#include "orchestrator/sys/pki_file.h"
+#include "orchestrator/sys/pki/pki.h"
+#include "orchestrator/sys/pki/pki_file.h"
 
 #include <arpa/inet.h>
 #include <libgen.h>

@@ -2,7 +2,7 @@
  * bytes, it holds the processor time of the longest turn in microseconds, until its reader resets
  * it. */
 #include "orchestrator/base/contract.h"
-#include "orchestrator/sys/loop_parts.h"
+#include "orchestrator/sys/loop/loop_parts.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

@@ -6,8 +6,8 @@
 #include "tests/explorer/replicas.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/core/snapshot.h"
-#include "orchestrator/core/stale.h"
+#include "orchestrator/core/state/snapshot.h"
+#include "orchestrator/core/state/stale.h"
 
 #include <string.h>
 

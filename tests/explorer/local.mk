@@ -13,30 +13,30 @@ libexplorer_a_SOURCES = \
 	tests/explorer/replicas.c tests/explorer/replicas.h \
 	tests/explorer/search.c tests/explorer/search.h \
 	tests/explorer/world.c tests/explorer/world.h \
-	orchestrator/core/adopt.c orchestrator/core/common_cause.c orchestrator/core/controllers.c \
-	orchestrator/core/budget.c \
+	orchestrator/core/state/adopt.c orchestrator/core/diagnosis/common_cause.c orchestrator/core/verdicts/controllers.c \
+	orchestrator/core/rules/budget.c \
 	orchestrator/core/core.c \
-	orchestrator/core/decide.c orchestrator/core/decide_allowed.c orchestrator/core/decide_member.c orchestrator/core/diagnose.c \
-	orchestrator/core/diagnose_text.c orchestrator/core/explain.c \
-	orchestrator/core/fence.c orchestrator/core/fit.c orchestrator/core/rule_trace.c \
-	orchestrator/core/observer_census.c orchestrator/core/journal.c orchestrator/core/unconfirmed_stop.c \
-	orchestrator/core/activity.c orchestrator/core/controller_facts.c orchestrator/core/active_members.c \
-	orchestrator/core/records.c orchestrator/core/tally.c \
-	orchestrator/core/move_compare.c orchestrator/core/position.c orchestrator/core/promotion.c \
-	orchestrator/core/rejoin.c orchestrator/core/replication.c orchestrator/core/replication_health.c \
-	orchestrator/core/move.c orchestrator/core/move_state.c \
-	orchestrator/core/names.c orchestrator/core/orders.c orchestrator/core/recovery.c \
-	orchestrator/core/lease_times.c orchestrator/core/vips.c \
-	orchestrator/core/restart.c orchestrator/core/rules.c orchestrator/core/vip_visibility.c \
-	orchestrator/core/snapshot.c orchestrator/core/partners.c \
-	orchestrator/core/profile.c \
-	orchestrator/core/snapshot_whole.c orchestrator/core/target_node.c orchestrator/core/foreign_address.c \
-	orchestrator/core/address_loss.c orchestrator/core/command_limit.c orchestrator/core/move_limits.c \
-	orchestrator/core/spread.c orchestrator/core/stale.c orchestrator/core/step.c \
-	orchestrator/core/outage.c \
-	orchestrator/core/survey.c orchestrator/core/pause.c orchestrator/core/dependencies.c \
-	orchestrator/core/distribution.c orchestrator/core/vantage.c orchestrator/core/verdict.c \
-	orchestrator/core/standbys.c orchestrator/core/words.c
+	orchestrator/core/rules/decide.c orchestrator/core/rules/decide_allowed.c orchestrator/core/rules/decide_member.c orchestrator/core/diagnosis/diagnose.c \
+	orchestrator/core/diagnosis/diagnose_text.c orchestrator/core/rules/explain.c \
+	orchestrator/core/recovery/fence.c orchestrator/core/rules/fit.c orchestrator/core/rules/rule_trace.c \
+	orchestrator/core/verdicts/observer_census.c orchestrator/core/journal.c orchestrator/core/recovery/unconfirmed_stop.c \
+	orchestrator/core/recovery/activity.c orchestrator/core/verdicts/controller_facts.c orchestrator/core/recovery/active_members.c \
+	orchestrator/core/state/records.c orchestrator/core/verdicts/tally.c \
+	orchestrator/core/recovery/move_compare.c orchestrator/core/replication/position.c orchestrator/core/replication/promotion.c \
+	orchestrator/core/replication/rejoin.c orchestrator/core/replication/replication.c orchestrator/core/replication/replication_health.c \
+	orchestrator/core/recovery/move.c orchestrator/core/recovery/move_state.c \
+	orchestrator/core/state/names.c orchestrator/core/recovery/orders.c orchestrator/core/recovery/recovery.c \
+	orchestrator/core/addresses/lease_times.c orchestrator/core/addresses/vips.c \
+	orchestrator/core/recovery/restart.c orchestrator/core/rules/rules.c orchestrator/core/addresses/vip_visibility.c \
+	orchestrator/core/state/snapshot.c orchestrator/core/addresses/partners.c \
+	orchestrator/core/rules/profile.c \
+	orchestrator/core/state/snapshot_whole.c orchestrator/core/rules/target_node.c orchestrator/core/addresses/foreign_address.c \
+	orchestrator/core/rules/address_loss.c orchestrator/core/rules/command_limit.c orchestrator/core/rules/move_limits.c \
+	orchestrator/core/recovery/spread.c orchestrator/core/state/stale.c orchestrator/core/step.c \
+	orchestrator/core/diagnosis/outage.c \
+	orchestrator/core/diagnosis/survey.c orchestrator/core/rules/pause.c orchestrator/core/rules/dependencies.c \
+	orchestrator/core/verdicts/distribution.c orchestrator/core/verdicts/vantage.c orchestrator/core/verdicts/verdict.c \
+	orchestrator/core/replication/standbys.c orchestrator/core/words.c
 
 check_PROGRAMS += explorer
 explorer_SOURCES = tests/explorer/explorer.c
@@ -62,11 +62,11 @@ nodist_planted_grant_SOURCES = tests/explorer/planted_grant.c tests/explorer/pla
 planted_grant_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"WAIT-OUT"'
 planted_grant_CFLAGS = $(EXPLORER_CFLAGS)
 planted_grant_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_grant_vips.c: orchestrator/core/vips.c tests/explorer/plant.sh
+tests/explorer/planted_grant_vips.c: orchestrator/core/addresses/vips.c tests/explorer/plant.sh
 	$(plant) 's/PRE(vip->holder == NONE .*/(void)0;/'
-tests/explorer/planted_grant_state.c: orchestrator/core/move_state.c tests/explorer/plant.sh
+tests/explorer/planted_grant_state.c: orchestrator/core/recovery/move_state.c tests/explorer/plant.sh
 	$(plant) 's/core_vip(core, i)->phase == VIP_RELEASING ||/false ||/'
-tests/explorer/planted_grant.c: orchestrator/core/move.c tests/explorer/plant.sh
+tests/explorer/planted_grant.c: orchestrator/core/recovery/move.c tests/explorer/plant.sh
 	$(plant) 's/if ((vip->phase == VIP_FREE && vip_addr/if ((vip->phase != VIP_GRANTED \&\& vip_addr/'
 
 # A release on a node that cannot be reached counts as done.
@@ -75,7 +75,7 @@ nodist_planted_unreachable_SOURCES = tests/explorer/planted_unreachable.c
 planted_unreachable_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"WAIT-OUT"'
 planted_unreachable_CFLAGS = $(EXPLORER_CFLAGS)
 planted_unreachable_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_unreachable.c: orchestrator/core/recovery.c tests/explorer/plant.sh
+tests/explorer/planted_unreachable.c: orchestrator/core/recovery/recovery.c tests/explorer/plant.sh
 	$(plant) 's/if (result == RESULT_DONE ||/& result == RESULT_UNREACHABLE ||/'
 
 # One move or restart more than the budget allows.
@@ -84,7 +84,7 @@ nodist_planted_budget_SOURCES = tests/explorer/planted_budget.c
 planted_budget_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"BUDGET"'
 planted_budget_CFLAGS = $(EXPLORER_CFLAGS)
 planted_budget_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_budget.c: orchestrator/core/budget.c tests/explorer/plant.sh
+tests/explorer/planted_budget.c: orchestrator/core/rules/budget.c tests/explorer/plant.sh
 	$(plant) 's/window_ms) < max)/window_ms) <= max)/'
 
 # The outcome of an older order of the same address is believed.
@@ -93,7 +93,7 @@ nodist_planted_older_SOURCES = tests/explorer/planted_older.c
 planted_older_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"NO-RESURRECTION"'
 planted_older_CFLAGS = $(EXPLORER_CFLAGS)
 planted_older_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_older.c: orchestrator/core/recovery.c tests/explorer/plant.sh
+tests/explorer/planted_older.c: orchestrator/core/recovery/recovery.c tests/explorer/plant.sh
 	$(plant) 's/ && core_vip(core, i)->order == f->outcome.order ?/ ?/'
 
 # What follows from a step is left for the next fact.
@@ -102,7 +102,7 @@ nodist_planted_settle_SOURCES = tests/explorer/planted_settle.c
 planted_settle_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"RESUME"'
 planted_settle_CFLAGS = $(EXPLORER_CFLAGS)
 planted_settle_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_settle.c: orchestrator/core/recovery.c tests/explorer/plant.sh
+tests/explorer/planted_settle.c: orchestrator/core/recovery/recovery.c tests/explorer/plant.sh
 	$(plant) 's/for (int n = 0; settle_once(core, service, effects); n++)/int n = 0; settle_once(core, service, effects);/'
 
 # A node goes out of reach, and nobody thinks of its services.
@@ -111,7 +111,7 @@ nodist_planted_stale_SOURCES = tests/explorer/planted_stale.c
 planted_stale_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"LIVENESS"'
 planted_stale_CFLAGS = $(EXPLORER_CFLAGS)
 planted_stale_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_stale.c: orchestrator/core/controller_facts.c tests/explorer/plant.sh
+tests/explorer/planted_stale.c: orchestrator/core/verdicts/controller_facts.c tests/explorer/plant.sh
 	$(plant) 's/stale_node(core, i);/(void)0;/'
 
 # A service is moved because nobody knows how it is.
@@ -120,7 +120,7 @@ nodist_planted_unknown_SOURCES = tests/explorer/planted_unknown.c
 planted_unknown_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"QUORUM-ACTS"'
 planted_unknown_CFLAGS = $(EXPLORER_CFLAGS)
 planted_unknown_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_unknown.c: orchestrator/core/decide.c tests/explorer/plant.sh
+tests/explorer/planted_unknown.c: orchestrator/core/rules/decide.c tests/explorer/plant.sh
 	$(plant) 's/if (active->state == STATE_UNKNOWN)/if (false)/' \
 	  's/if (active->state != STATE_CRITICAL)/if (active->state == STATE_OK)/'
 
@@ -130,7 +130,7 @@ nodist_planted_unheard_SOURCES = tests/explorer/planted_unheard.c
 planted_unheard_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"RESUME"'
 planted_unheard_CFLAGS = $(EXPLORER_CFLAGS)
 planted_unheard_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_unheard.c: orchestrator/core/observer_census.c tests/explorer/plant.sh
+tests/explorer/planted_unheard.c: orchestrator/core/verdicts/observer_census.c tests/explorer/plant.sh
 	$(plant) 's/verdict_on_opinion(core, .*/(void)0;/'
 
 # A verdict is another one when it is worked out again.
@@ -139,7 +139,7 @@ nodist_planted_again_SOURCES = tests/explorer/planted_again.c
 planted_again_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"RESUME"'
 planted_again_CFLAGS = $(EXPLORER_CFLAGS)
 planted_again_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_again.c: orchestrator/core/verdict.c tests/explorer/plant.sh
+tests/explorer/planted_again.c: orchestrator/core/verdicts/verdict.c tests/explorer/plant.sh
 	$(plant) 's/round < 2/round < 0/'
 
 # A node that is off is told to start things: it may be on again by then.
@@ -149,7 +149,7 @@ planted_off_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"WAIT-OUT"' \
 	-DEXPLORER_ONLY='"fenced"'
 planted_off_CFLAGS = $(EXPLORER_CFLAGS)
 planted_off_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_off.c: orchestrator/core/orders.c tests/explorer/plant.sh
+tests/explorer/planted_off.c: orchestrator/core/recovery/orders.c tests/explorer/plant.sh
 	$(plant) 's/return fence != FENCE_DONE .*/return fence < FENCE_COUNT;/'
 
 # A service starts elsewhere while its old node is still being switched off.
@@ -159,7 +159,7 @@ planted_unfenced_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"ONE-RUNNER
 	-DEXPLORER_ONLY='"fenced"'
 planted_unfenced_CFLAGS = $(EXPLORER_CFLAGS)
 planted_unfenced_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_unfenced.c: orchestrator/core/move.c tests/explorer/plant.sh
+tests/explorer/planted_unfenced.c: orchestrator/core/recovery/move.c tests/explorer/plant.sh
 	$(plant) '/^static bool advance_fencing/,/^}/s/node->fence == FENCE_DONE/node->fence != FENCE_IDLE/'
 
 # Two services that are to be apart are put on one node.
@@ -168,7 +168,7 @@ nodist_planted_apart_SOURCES = tests/explorer/planted_apart.c
 planted_apart_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"APART"' -DEXPLORER_ONLY='"apart"'
 planted_apart_CFLAGS = $(EXPLORER_CFLAGS)
 planted_apart_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_apart.c: orchestrator/core/fit.c tests/explorer/plant.sh
+tests/explorer/planted_apart.c: orchestrator/core/rules/fit.c tests/explorer/plant.sh
 	$(plant) 's/if (dependency_is_apart(core, m->service, other))/if (false)/'
 
 # An address is granted although nothing is to be done.
@@ -178,7 +178,7 @@ planted_observed_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"OBSERVE"' 
 	-DEXPLORER_ONLY='"observed"'
 planted_observed_CFLAGS = $(EXPLORER_CFLAGS)
 planted_observed_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_observed.c: orchestrator/core/recovery.c tests/explorer/plant.sh
+tests/explorer/planted_observed.c: orchestrator/core/recovery/recovery.c tests/explorer/plant.sh
 	$(plant) 's/= !s->is_observed \&\& decide_is_automatic/= decide_is_automatic/'
 
 # Who came back as a standby stays one, and nobody leads.
@@ -188,7 +188,7 @@ planted_standby_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"LIVENESS"' 
 	-DEXPLORER_ONLY='"nowhere else"'
 planted_standby_CFLAGS = $(EXPLORER_CFLAGS)
 planted_standby_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_standby.c: orchestrator/core/decide.c tests/explorer/plant.sh
+tests/explorer/planted_standby.c: orchestrator/core/rules/decide.c tests/explorer/plant.sh
 	$(plant) 's/ || s->can_promote;/;/'
 
 # A spare node takes more than it has room for.
@@ -198,7 +198,7 @@ planted_full_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"CAPACITY"' \
 	-DEXPLORER_ONLY='"one spare"'
 planted_full_CFLAGS = $(EXPLORER_CFLAGS)
 planted_full_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_full.c: orchestrator/core/fit.c tests/explorer/plant.sh
+tests/explorer/planted_full.c: orchestrator/core/rules/fit.c tests/explorer/plant.sh
 	$(plant) 's/if (node->capacity == 0 ||/if (node->capacity < UINT32_MAX ||/'
 
 # Every node may be left, one after the other.
@@ -208,7 +208,7 @@ planted_left_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"BUDGET"' \
 	-DEXPLORER_ONLY='"nodes left"'
 planted_left_CFLAGS = $(EXPLORER_CFLAGS)
 planted_left_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_left.c: orchestrator/core/decide_member.c tests/explorer/plant.sh
+tests/explorer/planted_left.c: orchestrator/core/rules/decide_member.c tests/explorer/plant.sh
 	$(plant) 's/if (core->failed_nodes_max == 0)/if (core->failed_nodes_max < UINT32_MAX)/'
 
 # A service goes to a node that a file freezes.
@@ -218,7 +218,7 @@ planted_frozen_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"QUORUM-ACTS"
 	-DEXPLORER_ONLY='"frozen"'
 planted_frozen_CFLAGS = $(EXPLORER_CFLAGS)
 planted_frozen_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_frozen.c: orchestrator/core/fit.c tests/explorer/plant.sh
+tests/explorer/planted_frozen.c: orchestrator/core/rules/fit.c tests/explorer/plant.sh
 	$(plant) 's/if (node->frozen\[0\] != .*/if (node->name[0] == 0)/'
 
 # One standby too few is asked what it has, although it alone may have confirmed a write.
@@ -228,7 +228,7 @@ planted_witness_CPPFLAGS = $(EXPLORER_CPPFLAGS) -DEXPLORER_EXPECTS='"DATA-FIRST"
 	-DEXPLORER_ONLY='"synchronous"'
 planted_witness_CFLAGS = $(EXPLORER_CFLAGS)
 planted_witness_LDADD = libexplorer.a libbase.a
-tests/explorer/planted_witness.c: orchestrator/core/promotion.c tests/explorer/plant.sh
+tests/explorer/planted_witness.c: orchestrator/core/replication/promotion.c tests/explorer/plant.sh
 	$(plant) 's/if (witnesses < needed)/if (witnesses + 1 < needed)/'
 
 # Every requested move counts as the declaration that the service was stopped by hand.

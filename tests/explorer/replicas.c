@@ -4,7 +4,7 @@
 #include "tests/explorer/replicas.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/replication.h"
+#include "orchestrator/core/replication/replication.h"
 
 #include <string.h>
 

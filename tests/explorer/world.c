@@ -5,8 +5,8 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/decide.h"
-#include "orchestrator/core/stale.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/state/stale.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* Any bytes as the answer of etcd, behind one that chooses the HTTP status. */
-#include "orchestrator/consensus/etcd_reply.h"
+#include "orchestrator/consensus/external/etcd/etcd_reply.h"
 
 #include <stdlib.h>
 #include <xxhash.h>

@@ -1,6 +1,6 @@
 /* Any bytes as answers from a link: refused, or an address with its MAC, both of which are in the
  * packet. For libFuzzer: the first byte says of which family the rest is. */
-#include "orchestrator/sys/neighbour_packet.h"
+#include "orchestrator/sys/net/neighbour_packet.h"
 
 #include <stdlib.h>
 #include <string.h>

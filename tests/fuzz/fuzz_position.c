@@ -1,5 +1,5 @@
 /* Any bytes as the output of two position commands, one line each. */
-#include "orchestrator/core/position.h"
+#include "orchestrator/core/replication/position.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
  * its size, and its content. Most get a correct header, so that they reach what is behind it. Each
  * is also taken as a message of another controller. */
 #include "orchestrator/consensus/engine_parts.h"
-#include "orchestrator/consensus/external_state.h"
+#include "orchestrator/consensus/external/external_state.h"
 #include "orchestrator/consensus/roster.h"
 
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #include "checks/resident.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/exec.h"
+#include "orchestrator/sys/process/exec.h"
 
 #include <stdarg.h>
 #include <stdio.h>

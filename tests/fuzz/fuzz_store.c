@@ -5,7 +5,7 @@
  *
  * Left out, since nothing in the file tells of it: the last rows of the log, or the snapshot,
  * removed without a trace. */
-#include "orchestrator/consensus/store.h"
+#include "orchestrator/consensus/store/store.h"
 
 #include <fcntl.h>
 #include <sqlite3.h>

@@ -1,8 +1,8 @@
 /* Any bytes as a client of the TLS server: refused and counted, never a crash, never a link. For
  * libFuzzer. The first byte says in how many pieces the rest arrives. */
-#include "orchestrator/sys/pki.h"
-#include "orchestrator/sys/pki_file.h"
-#include "orchestrator/sys/tls_server.h"
+#include "orchestrator/sys/pki/pki.h"
+#include "orchestrator/sys/pki/pki_file.h"
+#include "orchestrator/sys/tls/tls_server.h"
 
 #include <netinet/in.h>
 #include <stdio.h>

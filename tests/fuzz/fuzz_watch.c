@@ -2,11 +2,11 @@
  * a crash, and what is proposed can always be applied. For libFuzzer: the input is a run of frames,
  * each a byte that says what happens to which of two observers, two for the size, and that many
  * bytes. */
-#include "orchestrator/quorum/observers.h"
+#include "orchestrator/quorum/members/observers.h"
 
 #include "orchestrator/base/log.h"
+#include "orchestrator/quorum/peers/relay.h"
 #include "orchestrator/quorum/quorum.h"
-#include "orchestrator/quorum/relay.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>

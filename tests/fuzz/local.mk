@@ -194,8 +194,8 @@ fuzz_tls_LDFLAGS = $(FUZZ_LINK)
 fuzz_tls_LDADD = libsys.a libbase.a $(UV_LIBS) $(SSL_LIBS) -lm
 
 # Links, timers and the log are played; the machine is real.
-fuzz_watch_SOURCES = tests/fuzz/fuzz_watch.c $(FUZZ_MAIN) orchestrator/quorum/observer_census.c \
-	orchestrator/quorum/observers.c
+fuzz_watch_SOURCES = tests/fuzz/fuzz_watch.c $(FUZZ_MAIN) orchestrator/quorum/members/observer_census.c \
+	orchestrator/quorum/members/observers.c
 fuzz_watch_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/watch"'
 fuzz_watch_LDFLAGS = $(FUZZ_LINK)
 fuzz_watch_LDADD = libmachine.a libproto.a libcore.a libbase.a $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)

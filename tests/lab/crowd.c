@@ -4,8 +4,8 @@
  *
  *   crowd BUNDLE...    of ephorctl cluster add NAME --observer */
 #include "orchestrator/base/log.h"
-#include "orchestrator/quorum/observer_parts.h"
-#include "orchestrator/sys/cluster_files.h"
+#include "orchestrator/quorum/observer/observer_parts.h"
+#include "orchestrator/sys/pki/cluster_files.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -15,7 +15,7 @@
 
 enum { LOOK_MS = 50, CROWD_MAX = 512, SAID_AT_ONCE = 64 };
 
-struct process { /* in place of the one of sys/process.c */
+struct process { /* in place of the one of sys/process/process.c */
     struct loop *loop;
 };
 

@@ -84,7 +84,7 @@ def rules_of(controller: Controller) -> int:
 
 
 def newest_rules() -> int:
-    with open(os.path.join(TOP, "orchestrator/core/rules.c"), encoding="utf-8") as source:
+    with open(os.path.join(TOP, "orchestrator/core/rules/rules.c"), encoding="utf-8") as source:
         return int(re.findall(r"define CORE_RULES_MAX (\d+)", source.read())[0])
 
 

@@ -18,6 +18,9 @@ tell() { printf '%s\n' "$1"; found=$((found + 1)); }
 tell_all() { local line; while IFS= read -r line; do [ -z "$line" ] || tell "$line"; done; }
 sources() { (cd "$1" && find orchestrator checks actions etc tests -name '*.[ch]' | sort); }
 tidied() { sources "$1" | grep '\.c$' | grep -vxFf "$here/untidy.txt"; }
+objects_in() { # FOLDER...: of the product, below orchestrator/
+    find "${@/#/$build/orchestrator/}" -name '*.o' ! -name 'libexplorer*' ! -name '*planted*' ! -name 'test_*' ! -name 'libwhole*'
+}
 scripts() { # DIR: shell scripts, by their name or their first line
     (cd "$1" && find quickstart autogen.sh .ci actions checks debian/ephor.* doc etc orchestrator packaging po tests \
         -type f ! -path 'tests/fuzz/seeds/*' -exec awk '
@@ -31,7 +34,7 @@ layering() { # DIR
         function floor_of(path) {
             if (path ~ "^orchestrator/base/") return 0
             if (path ~ "^orchestrator/(core|raft|paxos)/") return 1
-            if (path ~ "^orchestrator/(proto|machine|sys)/") return 2
+            if (path ~ "^orchestrator/(simulation|proto|machine|sys)/") return 2
             if (path ~ "^(checks|actions|orchestrator/consensus|orchestrator/config)/") return 3
             if (path ~ "^orchestrator/(supervisor|checker|quorum|actor|status)/") return 4
             return path ~ "^orchestrator/" ? 5 : 9
@@ -107,6 +110,7 @@ own_rules() { # DIR
     banned "$1"
     clocks "$1"
     lengths "$1"
+    "$here/file_names.py" "$1"
 }
 
 expect() { # RULE OUTPUT
@@ -146,11 +150,12 @@ if [ $self_test = yes ]; then
     copy=$(mktemp -d)
     cp -r "$src/orchestrator" "$src/checks" "$src/actions" "$src/etc" "$src/tests" "$copy/"
     planted=()
-    plant layering orchestrator/core/step.c '#include "orchestrator/sys/loop.h"'
+    plant layering orchestrator/core/step.c '#include "orchestrator/sys/loop/loop.h"'
     plant layering orchestrator/actor/node.c '#include "orchestrator/status/view/view.h"'
     plant library checks/tcp.c '#include <uv.h>'
     plant 'banned function' orchestrator/base/text.c 'void f(char *d) { strcpy(d, "x"); }'
     plant clock orchestrator/quorum/quorum.c 'void f(void) { clock_gettime(0, 0); }'
+    plant 'file name' orchestrator/base/buf.c '/* See core/gone.c. */'
     plant length orchestrator/core/words.c "$(yes '' | head -n 700; echo x)"
     told=$(own_rules "$copy")
     touch "$copy/tests/unit/planted.c"
@@ -171,15 +176,14 @@ done
 [ -n "$(ls "$build"/orchestrator/core/*.o 2>/dev/null)" ] ||
     tell "tests/lint/lint.sh:1: purity: nothing is built in $build"
 tell_all < <(own_rules "$src")
-tell_all < <(purity "$build"/orchestrator/core/*.o)
+tell_all < <(purity $(objects_in core simulation))
 tell_all < <(purity "$build"/orchestrator/raft/*.o)
 tell_all < <(purity "$build"/orchestrator/paxos/*.o)
 tell_all < <(purity "$build"/actions/node/libholder_a-*.o)
-for folder in actor base core machine proto quorum; do
-    mapfile -t objects < <(find "$build/orchestrator/$folder" -name '*.o' ! -name 'libexplorer*' ! -name '*planted*' ! -name 'test_*' ! -name 'libwhole*')
-    tell_all < <(cycles "${objects[@]}")
+for folder in actor base core machine paxos proto quorum simulation; do
+    tell_all < <(cycles $(objects_in $folder))
 done
-tell_all < <(globals "$build"/orchestrator/core/*.o "$build"/orchestrator/*/*-*.o "$build"/actions/node/*.o)
+tell_all < <(globals $(objects_in .) "$build"/actions/node/*.o)
 if command -v clang-format-19 >/dev/null; then
     tell_all < <(sources "$src" | xargs clang-format-19 --dry-run --ferror-limit=1 2>&1 | grep -E 'warning:|error:' | head -n 20)
 fi

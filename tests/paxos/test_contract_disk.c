@@ -3,8 +3,8 @@
 #include "tests/unit/engine_world.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/consensus/disk.h"
-#include "orchestrator/consensus/disk_tools.h"
+#include "orchestrator/consensus/external/disk/disk.h"
+#include "orchestrator/consensus/external/disk/disk_tools.h"
 #include "tests/paxos/faulty_io.h"
 
 #include <errno.h>

@@ -33,7 +33,7 @@ problems_planted_expired_SOURCES = tests/problems/problems.c
 nodist_problems_planted_expired_SOURCES = tests/problems/planted_expired.c
 problems_planted_expired_CPPFLAGS = $(libsite_a_CPPFLAGS) -DPROBLEMS_EXPECTS='"USABLE"'
 problems_planted_expired_LDADD = $(SITE_LIBS)
-tests/problems/planted_expired.c: orchestrator/core/vips.c tests/explorer/plant.sh
+tests/problems/planted_expired.c: orchestrator/core/addresses/vips.c tests/explorer/plant.sh
 	$(plant) 's/return core->at_ms >= vip_expiry_ms(core, vip) ||/return/'
 
 # A node with checks over SSH alone is never dead.
@@ -41,7 +41,7 @@ problems_planted_remote_SOURCES = tests/problems/problems.c
 nodist_problems_planted_remote_SOURCES = tests/problems/planted_remote.c
 problems_planted_remote_CPPFLAGS = $(libsite_a_CPPFLAGS) -DPROBLEMS_EXPECTS='"DEAD"'
 problems_planted_remote_LDADD = $(SITE_LIBS)
-tests/problems/planted_remote.c: orchestrator/core/survey.c tests/explorer/plant.sh
+tests/problems/planted_remote.c: orchestrator/core/diagnosis/survey.c tests/explorer/plant.sh
 	$(plant) \
 	  's/was_not_run(core, o) && o->cause != CAUSE_NONE/was_not_run(core, o) \&\& o->cause == CAUSE_NONE/'
 

@@ -6,7 +6,7 @@
 #ifndef TESTS_PROBLEMS_SITE_H
 #define TESTS_PROBLEMS_SITE_H
 
-#include "orchestrator/core/opinion.h"
+#include "orchestrator/core/verdicts/opinion.h"
 #include "orchestrator/status/notify/notify_message.h"
 #include "orchestrator/status/view/findings.h"
 #include "tests/raft/sim_random.h"

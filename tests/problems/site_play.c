@@ -2,7 +2,7 @@
  * the notifier. */
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/verdict.h"
+#include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/sys/results.h"
 #include "tests/problems/site.h"
 

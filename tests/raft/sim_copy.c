@@ -1,6 +1,6 @@
 /* A copy of a machine is started while the original runs on. Both are the same server for the
  * others, which talk to the copy alone and refuse the original: runs_twice() of
- * orchestrator/quorum/mesh_accept.c. The original is servers[0] meanwhile. */
+ * orchestrator/quorum/mesh/mesh_accept.c. The original is servers[0] meanwhile. */
 #include "tests/raft/sim_world.h"
 
 #include <stdlib.h>

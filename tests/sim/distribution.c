@@ -9,8 +9,8 @@
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/machine.h"
 #include "orchestrator/machine/policy_pack.h"
-#include "orchestrator/quorum/observer_census.h"
-#include "orchestrator/quorum/observer_checks.h"
+#include "orchestrator/quorum/members/observer_census.h"
+#include "orchestrator/quorum/observer/observer_checks.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -15,7 +15,7 @@ WHOLE_WORLD = \
 	tests/sim/whole_members.c tests/sim/whole_neighbours.c tests/sim/whole_pair.h \
 	tests/sim/whole_takeover.c \
 	tests/sim/whole_verdict.c tests/sim/whole_world.c \
-	orchestrator/core/rules.c
+	orchestrator/core/rules/rules.c
 # What is the product's own. The links between controllers are played instead.
 WHOLE_PRODUCT = \
 	orchestrator/actor/actor.c orchestrator/actor/agent_roles.c orchestrator/actor/announce_address.c \
@@ -32,19 +32,19 @@ WHOLE_PRODUCT = \
 	orchestrator/actor/positions.c orchestrator/actor/identity.c orchestrator/actor/login_test.c \
 	orchestrator/actor/providers.c \
 	orchestrator/actor/readiness.c orchestrator/actor/verify.c orchestrator/actor/roll_commands.c \
-	orchestrator/quorum/message_permissions.c orchestrator/quorum/clock_health.c orchestrator/quorum/policy_proposals.c orchestrator/quorum/peers.c \
-	orchestrator/quorum/peers_feeds.c orchestrator/quorum/peers_orders.c orchestrator/quorum/forwarded_policy.c \
+	orchestrator/quorum/peers/message_permissions.c orchestrator/quorum/clock_health.c orchestrator/quorum/policy/policy_proposals.c orchestrator/quorum/peers/peers.c \
+	orchestrator/quorum/peers/peers_feeds.c orchestrator/quorum/peers/peers_orders.c orchestrator/quorum/policy/forwarded_policy.c \
 	orchestrator/quorum/leader_change.c orchestrator/quorum/connectivity_report.c \
-	orchestrator/quorum/gateway_rule.c orchestrator/quorum/pair.c orchestrator/quorum/pair_gateway.c \
-	orchestrator/quorum/takeover.c orchestrator/quorum/cluster.c orchestrator/consensus/roster.c \
-	orchestrator/checker/link_probe.c orchestrator/sys/neighbour_packet.c \
-	orchestrator/quorum/pair_fence.c \
-	orchestrator/quorum/leader_handover.c orchestrator/quorum/presence.c orchestrator/quorum/proposals.c \
-	orchestrator/quorum/passive.c orchestrator/quorum/quorum.c orchestrator/quorum/linearizable_reads.c orchestrator/quorum/retired.c \
-	orchestrator/quorum/connectivity.c orchestrator/quorum/login_tests.c orchestrator/quorum/roll_work.c \
+	orchestrator/quorum/pair/gateway_rule.c orchestrator/quorum/pair/pair.c orchestrator/quorum/pair/pair_gateway.c \
+	orchestrator/quorum/pair/takeover.c orchestrator/quorum/members/cluster.c orchestrator/consensus/roster.c \
+	orchestrator/checker/link_probe.c orchestrator/sys/net/neighbour_packet.c \
+	orchestrator/quorum/pair/pair_fence.c \
+	orchestrator/quorum/leader_handover.c orchestrator/quorum/members/presence.c orchestrator/quorum/proposals.c \
+	orchestrator/quorum/peers/passive.c orchestrator/quorum/quorum.c orchestrator/quorum/linearizable_reads.c orchestrator/quorum/peers/retired.c \
+	orchestrator/quorum/connectivity.c orchestrator/quorum/policy/login_tests.c orchestrator/quorum/roll_work.c \
 	orchestrator/checker/job_trends.c orchestrator/quorum/orderly_stop.c \
 	orchestrator/checker/job_hours.c orchestrator/checker/job_results.c \
-	orchestrator/checker/job_duty.c orchestrator/checker/job_relay.c orchestrator/quorum/relay.c \
+	orchestrator/checker/job_duty.c orchestrator/checker/job_relay.c orchestrator/quorum/peers/relay.c \
 	orchestrator/checker/job_verdicts.c \
 	orchestrator/checker/jobs.c orchestrator/checker/jobs_adopt.c orchestrator/checker/jobs_passive.c \
 	orchestrator/checker/urgency.c orchestrator/checker/shared_checks.c orchestrator/checker/reporter.c orchestrator/checker/schedule.c checks/cause.c checks/plugin_output.c \
@@ -94,8 +94,8 @@ bench-crowd: whole
 # Checks on 20 machines: 50,000 of them in `make check`, CHECKS=n (1,000,000) here, which needs 1 GB.
 check_PROGRAMS += distribution_sim
 VIRTUAL_TESTS += distribution_sim
-distribution_sim_SOURCES = tests/sim/distribution.c orchestrator/quorum/observer_census.c \
-	orchestrator/quorum/observer_checks.c
+distribution_sim_SOURCES = tests/sim/distribution.c orchestrator/quorum/members/observer_census.c \
+	orchestrator/quorum/observer/observer_checks.c
 distribution_sim_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS)
 distribution_sim_LDADD = libmachine.a libproto.a libcore.a libbase.a $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
 .PHONY: check-distribution

@@ -29,7 +29,7 @@ whole_planted_wait_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' $(IN_TRAPS)
 whole_planted_wait_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_wait_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_wait.c: orchestrator/core/lease_times.c tests/explorer/plant.sh
+tests/sim/whole_planted_wait.c: orchestrator/core/addresses/lease_times.c tests/explorer/plant.sh
 	$(plant) 's/return lease_ms + .*/return 0 * lease_ms +/' \
 	  's/           lease_margin_ms(lease_ms, is_guarded);/           0 * (rate_divisor + lease_margin_ms(lease_ms, is_guarded));/'
 
@@ -40,7 +40,7 @@ whole_planted_margin_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' $(IN_TRAPS)
 whole_planted_margin_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_margin_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_margin.c: orchestrator/core/lease_times.c tests/explorer/plant.sh
+tests/sim/whole_planted_margin.c: orchestrator/core/addresses/lease_times.c tests/explorer/plant.sh
 	$(plant) 's/return margin_guarded_ms;/return 0 * margin_guarded_ms - lease_ms \/ 100;/'
 
 # A new leader waits for nothing that it did not send itself.
@@ -92,7 +92,7 @@ whole_planted_slowed_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"LIVENESS"' $(IN_TRAPS)
 whole_planted_slowed_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_slowed_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_slowed.c: orchestrator/core/decide.c tests/explorer/plant.sh
+tests/sim/whole_planted_slowed.c: orchestrator/core/rules/decide.c tests/explorer/plant.sh
 	$(plant) 's/(!is_gone \&\& move_limits_slow_down/(move_limits_slow_down/'
 
 # A node that restarts while it is being switched off counts as off.
@@ -102,7 +102,7 @@ whole_planted_booted_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"LIVENESS"' $(IN_TRAPS)
 whole_planted_booted_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_booted_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_booted.c: orchestrator/core/fence.c tests/explorer/plant.sh
+tests/sim/whole_planted_booted.c: orchestrator/core/recovery/fence.c tests/explorer/plant.sh
 	$(plant) 's/node->fence == FENCE_RUNNING \&\& node->boot != 0/node->boot == 1/'
 
 # A new leader believes what it remembers of leases from an earlier term.
@@ -132,7 +132,7 @@ whole_planted_granted_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"GRANT-FIRST NO-RESURRECTION WAIT-OUT"' -DSIM_WITHIN=1000
 whole_planted_granted_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_granted_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_granted.c: orchestrator/core/orders.c tests/explorer/plant.sh
+tests/sim/whole_planted_granted.c: orchestrator/core/recovery/orders.c tests/explorer/plant.sh
 	$(plant) \
 	  's/^        case VIP_FREE:$$/        case VIP_FREE: if (vip->service == NONE || core_service(core, vip->service)->target == NONE || core_service(core, vip->service)->phase == PHASE_STEADY) continue; order.kind = ORDER_HOLD; order.acquire = true; order.node = core_member(core, core_service(core, vip->service)->target)->node; break;/'
 
@@ -154,7 +154,7 @@ whole_planted_absent_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"QUORUM-ACTS"' -DSIM_WITHIN=1000
 whole_planted_absent_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_absent_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_absent.c: orchestrator/core/controllers.c tests/explorer/plant.sh
+tests/sim/whole_planted_absent.c: orchestrator/core/verdicts/controllers.c tests/explorer/plant.sh
 	$(plant) 's/ \&\& c->presence == PRESENCE_THERE;/;/'
 
 # One controller that says so is enough.
@@ -164,7 +164,7 @@ whole_planted_one_voice_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"QUORUM-ACTS"' -DSIM_WITHIN=1000
 whole_planted_one_voice_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_one_voice_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_one_voice.c: orchestrator/core/verdict.c tests/explorer/plant.sh
+tests/sim/whole_planted_one_voice.c: orchestrator/core/verdicts/verdict.c tests/explorer/plant.sh
 	$(plant) 's/return needed < 2 \&\& count->seers >= 2 ? 2 : needed;/return needed > 0 ? 1 : needed;/'
 
 # A new leader forgets what was spent.
@@ -174,7 +174,7 @@ whole_planted_budget_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"BUDGET"' -DSIM_WITHIN=1000
 whole_planted_budget_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_budget_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_budget.c: orchestrator/core/controller_facts.c tests/explorer/plant.sh
+tests/sim/whole_planted_budget.c: orchestrator/core/verdicts/controller_facts.c tests/explorer/plant.sh
 	$(plant) \
 	  's/^        core->controllers\[i\].presence = PRESENCE_UNCONFIRMED;/&\n    for (int32_t i = 0; i < core_service_count(core); i++) core_change_service(core, core_service(core, i))->moves.count = 0;\n    for (int32_t i = 0; i < core_member_count(core); i++) core_change_member(core, core_member(core, i))->restarts.count = 0;/'
 
@@ -185,7 +185,7 @@ whole_planted_forgotten_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"LIVENESS"' -DSIM_WITHIN=1000
 whole_planted_forgotten_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_forgotten_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_forgotten.c: orchestrator/quorum/presence.c tests/explorer/plant.sh
+tests/sim/whole_planted_forgotten.c: orchestrator/quorum/members/presence.c tests/explorer/plant.sh
 	$(plant) \
 	  's/if (forgotten_index <= q->presence.told_index)/if (forgotten_index <= q->presence.told_index || q->presence.told_index > 0)/'
 
@@ -196,7 +196,7 @@ whole_planted_restored_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SERVERS=5 \
 	-DSIM_EXPECTS='"SAME"' -DSIM_WITHIN=6000
 whole_planted_restored_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_restored_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_restored.c: orchestrator/core/snapshot.c tests/explorer/plant.sh
+tests/sim/whole_planted_restored.c: orchestrator/core/state/snapshot.c tests/explorer/plant.sh
 	$(plant) \
 	  's/^    visit_u32(v, &vip->wait_ms);/& if (v->mode == VISIT_READ) vip->wait_ms = vip->granted_lease_ms;/'
 
@@ -313,7 +313,7 @@ whole_planted_two_leaders_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"ONE-PRIMARY"' -DSIM_WITHIN=1000
 whole_planted_two_leaders_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_two_leaders_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_two_leaders.c: orchestrator/core/move.c tests/explorer/plant.sh
+tests/sim/whole_planted_two_leaders.c: orchestrator/core/recovery/move.c tests/explorer/plant.sh
 	$(plant) 's/!service_has_stop(s)/s->run != RUN_ACTIVE/'
 
 # What an operator said does not run on a node that was away is not stopped there when that is back.
@@ -323,7 +323,7 @@ whole_planted_leftover_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"LIVENESS"' $(IN_TRAPS)
 whole_planted_leftover_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_leftover_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_leftover.c: orchestrator/core/unconfirmed_stop.c tests/explorer/plant.sh
+tests/sim/whole_planted_leftover.c: orchestrator/core/recovery/unconfirmed_stop.c tests/explorer/plant.sh
 	$(plant) 's/if (!may_run(core, s, member) ||/if (core != NULL || !may_run(core, s, member) ||/'
 
 # An address is granted although nothing is to be done.
@@ -333,7 +333,7 @@ whole_planted_observed_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"OBSERVE"' -DSIM_WITHIN=1000
 whole_planted_observed_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_observed_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_observed.c: orchestrator/core/recovery.c tests/explorer/plant.sh
+tests/sim/whole_planted_observed.c: orchestrator/core/recovery/recovery.c tests/explorer/plant.sh
 	$(plant) 's/= !s->is_observed \&\& decide_is_automatic/= decide_is_automatic/'
 
 # What would be done is done in the head only, and nobody is told.
@@ -343,7 +343,7 @@ whole_planted_untold_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"JOURNALED"' -DSIM_WITHIN=1000
 whole_planted_untold_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_untold_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_untold.c: orchestrator/core/move.c tests/explorer/plant.sh
+tests/sim/whole_planted_untold.c: orchestrator/core/recovery/move.c tests/explorer/plant.sh
 	$(plant) 's/s->is_observed ? "would " : ""/s->is_observed ? "" : ""/'
 
 # The next holder opens its guard while the address is still configured from an earlier lease.
@@ -382,7 +382,7 @@ whole_planted_spared_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 	-DSIM_EXPECTS='"ONE-PRIMARY"' -DSIM_WITHIN=2000
 whole_planted_spared_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_spared_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_spared.c: orchestrator/core/unconfirmed_stop.c tests/explorer/plant.sh
+tests/sim/whole_planted_spared.c: orchestrator/core/recovery/unconfirmed_stop.c tests/explorer/plant.sh
 	$(plant) 's/core->rules < RULES_SAFE_MAINTENANCE && //'
 
 # A failover accepts any known loss.
@@ -392,7 +392,7 @@ whole_planted_max_lag_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_WITHIN=2000
 whole_planted_max_lag_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_max_lag_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_max_lag.c: orchestrator/core/promotion.c tests/explorer/plant.sh
+tests/sim/whole_planted_max_lag.c: orchestrator/core/replication/promotion.c tests/explorer/plant.sh
 	$(plant) 's/return f->loss <= j->r->max_lag ||/return f->loss != POSITION_UNKNOWN ||/'
 
 # Synchronous replication that is on again is taken to cover earlier writes.
@@ -402,7 +402,7 @@ whole_planted_floor_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_WITHIN=2000
 whole_planted_floor_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_floor_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_floor.c: orchestrator/core/replication.c tests/explorer/plant.sh
+tests/sim/whole_planted_floor.c: orchestrator/core/replication/replication.c tests/explorer/plant.sh
 	$(plant) 's/r->has_led && copies > r->copies/r->has_led \&\& copies > r->copies + 9/'
 
 # A local write makes a standby the newest.
@@ -412,7 +412,7 @@ whole_planted_errant_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_WITHIN=2000
 whole_planted_errant_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_errant_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_errant.c: orchestrator/core/replication.c tests/explorer/plant.sh
+tests/sim/whole_planted_errant.c: orchestrator/core/replication/replication.c tests/explorer/plant.sh
 	$(plant) \
 	  's/else if (before->is_known && !may_be_ahead)/else if (before->is_known \&\& !may_be_ahead \&\& member < 0)/'
 
@@ -423,7 +423,7 @@ whole_planted_went_back_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 	-DSIM_EXPECTS='"DATA-FIRST"' -DSIM_WITHIN=2000
 whole_planted_went_back_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_went_back_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_went_back.c: orchestrator/core/rejoin.c tests/explorer/plant.sh
+tests/sim/whole_planted_went_back.c: orchestrator/core/replication/rejoin.c tests/explorer/plant.sh
 	$(plant) 's/if (r->lost.is_known)/if (r->lost.is_known \&\& member < 0)/'
 
 # A roll does not count synchronous standbys.
@@ -433,7 +433,7 @@ whole_planted_standbys_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 	-DSIM_EXPECTS='"NO-HARM"' -DSIM_WITHIN=2000
 whole_planted_standbys_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_standbys_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_standbys.c: orchestrator/core/standbys.c tests/explorer/plant.sh
+tests/sim/whole_planted_standbys.c: orchestrator/core/replication/standbys.c tests/explorer/plant.sh
 	$(plant) 's/return required > r->synchronous ? .*/return 0 * required;/'
 
 # The command of a roll does not wait for a rejoin on its node.
@@ -453,7 +453,7 @@ whole_planted_drained_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 	-DSIM_EXPECTS='"LIVENESS"' -DSIM_WITHIN=2000
 whole_planted_drained_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_drained_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_drained.c: orchestrator/core/common_cause.c tests/explorer/plant.sh
+tests/sim/whole_planted_drained.c: orchestrator/core/diagnosis/common_cause.c tests/explorer/plant.sh
 	$(plant) 's/own->in_maintenance && core->rules >= RULES_SAFE_MAINTENANCE/own->in_maintenance \&\& i < 0/'
 
 # A leader that only the shared disk confirms does not doubt its own network.
@@ -473,7 +473,7 @@ whole_planted_hosts_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 	-DSIM_EXPECTS='"PREDICTED"' -DSIM_WITHIN=2000
 whole_planted_hosts_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_hosts_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_hosts.c: orchestrator/core/controllers.c tests/explorer/plant.sh
+tests/sim/whole_planted_hosts.c: orchestrator/core/verdicts/controllers.c tests/explorer/plant.sh
 	$(plant) 's/return c->node > 0 ?/return c->node < 0 ?/'
 
 # One of two controllers extends leases without a term of its own.
@@ -482,7 +482,7 @@ nodist_whole_planted_pair_term_SOURCES = tests/sim/whole_planted_pair_term.c
 whole_planted_pair_term_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_EXPECTS='"LEADER-FRESH WAIT-OUT ONE-HOLDER"' $(IN_PAIR)
 whole_planted_pair_term_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_pair_term_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_pair_term.c: orchestrator/quorum/peers_feeds.c tests/explorer/plant.sh
+tests/sim/whole_planted_pair_term.c: orchestrator/quorum/peers/peers_feeds.c tests/explorer/plant.sh
 	$(plant) \
 	  's/lead->term != 0 && lead->term == status.own_term;/true;/' 's/lead->leading && lead->term == status.own_term/lead->leading/'
 
@@ -492,7 +492,7 @@ nodist_whole_planted_pair_ahead_SOURCES = tests/sim/whole_planted_pair_ahead.c
 whole_planted_pair_ahead_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER"' $(IN_PAIR)
 whole_planted_pair_ahead_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_pair_ahead_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_pair_ahead.c: orchestrator/quorum/pair.c tests/explorer/plant.sh
+tests/sim/whole_planted_pair_ahead.c: orchestrator/quorum/pair/pair.c tests/explorer/plant.sh
 	$(plant) \
 	  's/    if (!pair->is_ahead_broken)$$/    if (!pair->is_ahead_broken \&\& q->machine.core == NULL)/'
 
@@ -502,7 +502,7 @@ nodist_whole_planted_pair_yield_SOURCES = tests/sim/whole_planted_pair_yield.c
 whole_planted_pair_yield_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_EXPECTS='"NO-HARM"' $(IN_PAIR)
 whole_planted_pair_yield_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_pair_yield_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_pair_yield.c: orchestrator/quorum/pair.c tests/explorer/plant.sh
+tests/sim/whole_planted_pair_yield.c: orchestrator/quorum/pair/pair.c tests/explorer/plant.sh
 	$(plant) \
 	  's/engine_yield(q->engine, yields)/engine_yield(q->engine, false)/' 's/pair->is_reconnecting = linked > 0/pair->is_reconnecting = linked > 1/'
 
@@ -513,7 +513,7 @@ whole_planted_commits_CPPFLAGS = $(WHOLE_CPPFLAGS) -DSIM_SCENARIO='"drills"' \
 	-DSIM_EXPECTS='"PREDICTED"' -DSIM_SERVERS=1 -DSIM_WITHIN=2000
 whole_planted_commits_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_commits_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_commits.c: orchestrator/core/failure_world.c tests/explorer/plant.sh
+tests/sim/whole_planted_commits.c: orchestrator/simulation/failure_world.c tests/explorer/plant.sh
 	$(plant) 's/return standbys < needed;/return standbys > needed;/'
 
 # ephor-node counts a lease from the arrival of its line, and not to its date.

@@ -43,7 +43,7 @@ whole_planted_unended_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"WAIT-OUT ONE-HOLDER NO-RESURRECTION"' $(IN_PROMISES)
 whole_planted_unended_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_unended_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_unended.c: orchestrator/core/partners.c tests/explorer/plant.sh
+tests/sim/whole_planted_unended.c: orchestrator/core/addresses/partners.c tests/explorer/plant.sh
 	$(plant) 's/^    if (vip->promises == PROMISES_USED &&/    if (vip->promises == PROMISES_ENDING \&\&/'
 
 # The promise of one partner suffices.

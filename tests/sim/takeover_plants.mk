@@ -10,7 +10,7 @@ whole_planted_takeover_early_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"LEADER-FRESH WAIT-OUT ONE-HOLDER"' $(IN_PAIR)
 whole_planted_takeover_early_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_takeover_early_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_takeover_early.c: orchestrator/quorum/gateway_rule.c tests/explorer/plant.sh
+tests/sim/whole_planted_takeover_early.c: orchestrator/quorum/pair/gateway_rule.c tests/explorer/plant.sh
 	$(plant) 's|> gap_max_ms(x_ms) + x_ms / 10|> x_ms / 2|'
 
 # It keeps the addresses although the gateway does not answer.
@@ -20,7 +20,7 @@ whole_planted_takeover_deaf_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"LEADER-FRESH WAIT-OUT ONE-HOLDER"' $(IN_PAIR)
 whole_planted_takeover_deaf_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_takeover_deaf_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_takeover_deaf.c: orchestrator/quorum/peers_feeds.c tests/explorer/plant.sh
+tests/sim/whole_planted_takeover_deaf.c: orchestrator/quorum/peers/peers_feeds.c tests/explorer/plant.sh
 	$(plant) 's/until_ms = pair_extend_until_ms(q, /until_ms = now_mono_ms() + (/'
 
 # A controller is connected again as soon as the gateway answers.
@@ -30,7 +30,7 @@ whole_planted_takeover_gap_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_EXPECTS='"LEADER-FRESH WAIT-OUT ONE-HOLDER COMPLETE"' $(IN_PAIR)
 whole_planted_takeover_gap_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_takeover_gap_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_takeover_gap.c: orchestrator/quorum/gateway_rule.c tests/explorer/plant.sh
+tests/sim/whole_planted_takeover_gap.c: orchestrator/quorum/pair/gateway_rule.c tests/explorer/plant.sh
 	$(plant) 's/view->connected_ms != 0 && probe->gateway_answers/probe->gateway_answers/'
 
 # After a takeover it does not wait for the lease either.
@@ -61,6 +61,6 @@ whole_planted_takeover_unconfirmed_CPPFLAGS = $(WHOLE_CPPFLAGS) \
 	-DSIM_SCENARIO='"fenced_pair"' -DSIM_SERVERS=2 -DSIM_WITHIN=200
 whole_planted_takeover_unconfirmed_CFLAGS = $(WHOLE_CFLAGS)
 whole_planted_takeover_unconfirmed_LDADD = libwhole.a $(WHOLE_LIBS)
-tests/sim/whole_planted_takeover_unconfirmed.c: orchestrator/quorum/pair_fence.c tests/explorer/plant.sh
+tests/sim/whole_planted_takeover_unconfirmed.c: orchestrator/quorum/pair/pair_fence.c tests/explorer/plant.sh
 	$(plant) \
 	  's/outcome->result == EPHOR__RESULT__RESULT_DONE/outcome->result != EPHOR__RESULT__RESULT_REFUSED/'

@@ -1,13 +1,13 @@
-/* The other controllers, as the quorum process of one sees them: what quorum/cluster.h promises,
- * over a network that is cut as that of the core is. What is lost on a link breaks the link; once
- * it is made anew, both ends know. */
-#include "orchestrator/quorum/cluster.h"
+/* The other controllers, as the quorum process of one sees them: what quorum/members/cluster.h
+ * promises, over a network that is cut as that of the core is. What is lost on a link breaks the
+ * link; once it is made anew, both ends know. */
+#include "orchestrator/quorum/members/cluster.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/consensus/store.h"
-#include "orchestrator/quorum/engine_request.h"
-#include "orchestrator/quorum/relay.h"
-#include "orchestrator/quorum/saved_controllers.h"
+#include "orchestrator/consensus/store/store.h"
+#include "orchestrator/quorum/members/engine_request.h"
+#include "orchestrator/quorum/members/saved_controllers.h"
+#include "orchestrator/quorum/peers/relay.h"
 #include "tests/sim/whole.h"
 
 #include <stdio.h>

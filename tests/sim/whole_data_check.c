@@ -11,7 +11,7 @@
 #include "tests/sim/whole_database.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/replication.h"
+#include "orchestrator/core/replication/replication.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* Drills: one fault or operation in a cluster in which nothing else goes wrong, so that there is a
  * right outcome and a time limit for it. The seed chooses the drill and the cluster. All invariants
  * of whole_check.h hold meanwhile. */
-#include "orchestrator/core/failure_outcome.h"
 #include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/quorum/roll_work.h"
+#include "orchestrator/simulation/failure_outcome.h"
 #include "tests/sim/whole_database.h"
 
 #include <string.h>

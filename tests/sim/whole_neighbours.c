@@ -1,7 +1,7 @@
 /* ARP on the link of hosted controllers, below the product's probes for the gateway tie-breaker.
  * The machines are 10.1.0.N and the VIPs 10.0.0.N. A kernel answers without any process, and in
  * spite of packet filters. */
-#include "orchestrator/sys/neighbours.h"
+#include "orchestrator/sys/net/neighbours.h"
 
 #include "tests/sim/whole.h"
 

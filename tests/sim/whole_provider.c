@@ -2,7 +2,7 @@
  * then, forgets to answer, and does what it was asked for after the program that asked has been
  * ended. */
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/exec.h"
+#include "orchestrator/sys/process/exec.h"
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
 

@@ -1,7 +1,7 @@
 /* Takeovers in the scenario "pair": one controller goes on alone, by the tie-breaker or because a
  * person asks for it, and the other one rejoins. The assumptions of SECURITY.md hold throughout:
  * the person is truthful, and machines that reach the gateway reach each other by ARP. */
-#include "orchestrator/quorum/cluster.h"
+#include "orchestrator/quorum/members/cluster.h"
 #include "tests/sim/whole_check.h"
 #include "tests/sim/whole_pair.h"
 

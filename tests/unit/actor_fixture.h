@@ -12,8 +12,8 @@
 #include "orchestrator/actor/readiness.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/lease_times.h"
 #include "orchestrator/core/core.h"
-#include "orchestrator/core/lease_times.h"
 #include "orchestrator/machine/policy_parts.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/sys/now.h"

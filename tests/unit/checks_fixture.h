@@ -3,7 +3,7 @@
 #ifndef TESTS_CHECKS_FIXTURE_H
 #define TESTS_CHECKS_FIXTURE_H
 
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 #include "orchestrator/sys/now.h"
 #include "tests/unit/ports.h"
 

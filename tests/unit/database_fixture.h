@@ -5,7 +5,7 @@
 #define TESTS_DATABASE_FIXTURE_H
 
 #include "checks/kinds.h"
-#include "orchestrator/sys/pki.h"
+#include "orchestrator/sys/pki/pki.h"
 #include "tests/unit/server_fixture.h"
 
 #include <pwd.h>

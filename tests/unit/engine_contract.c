@@ -2,7 +2,7 @@
 #include "tests/unit/engine_world.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/consensus/store_tools.h"
+#include "orchestrator/consensus/store/store_tools.h"
 #include "tests/bench/engine_bench.h"
 
 #include <stdio.h>

@@ -7,8 +7,8 @@
 #ifndef TESTS_ENGINE_CONTRACT_H
 #define TESTS_ENGINE_CONTRACT_H
 
-#include "orchestrator/consensus/backend.h"
 #include "orchestrator/consensus/engine.h"
+#include "orchestrator/consensus/external/backend.h"
 
 #include <check.h>
 

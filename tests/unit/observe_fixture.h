@@ -3,8 +3,8 @@
 #define TESTS_OBSERVE_FIXTURE_H
 
 #include "checks/check_ops.h"
-#include "orchestrator/sys/http_client.h"
-#include "orchestrator/sys/tls_trust.h"
+#include "orchestrator/sys/http/http_client.h"
+#include "orchestrator/sys/tls/tls_trust.h"
 #include "tests/unit/checks_fixture.h"
 #include "tests/unit/deadline.h"
 

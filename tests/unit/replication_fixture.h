@@ -4,7 +4,7 @@
 
 #include "tests/unit/core_fixture.h"
 
-#include "orchestrator/core/replication.h"
+#include "orchestrator/core/replication/replication.h"
 
 static struct bench b;
 static struct draft draft;

@@ -3,7 +3,7 @@
 #ifndef TESTS_STORE_FIXTURE_H
 #define TESTS_STORE_FIXTURE_H
 
-#include "orchestrator/consensus/store.h"
+#include "orchestrator/consensus/store/store.h"
 #include "tests/tools/engine_disk_faults.h"
 
 #include <check.h>

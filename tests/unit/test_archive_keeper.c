@@ -3,7 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/archive/archive_file.h"
 #include "orchestrator/status/archive/archive_parts.h"
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 #include "orchestrator/sys/now.h"
 
 #include <check.h>

@@ -3,7 +3,7 @@
 #include "tests/unit/feed_fixture.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/budget.h"
+#include "orchestrator/core/rules/budget.h"
 
 enum { MINUTE_MS = 60000, WEB_ON_N1 = 0, WEB_ON_N2 = 1, PING_OF_N1 = 4 };
 

@@ -1,6 +1,6 @@
 /* What observers say, counted by check: any order of saying, muting and leaving gives the counts
  * that one gets by counting anew. */
-#include "orchestrator/quorum/observer_census.h"
+#include "orchestrator/quorum/members/observer_census.h"
 
 #include <check.h>
 #include <stdlib.h>

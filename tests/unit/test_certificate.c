@@ -1,11 +1,11 @@
 /* What a controller does about its own certificate: what is used, what is tried again, and what the
  * log says of its end, and how often. */
-#include "orchestrator/quorum/certificate.h"
+#include "orchestrator/quorum/members/certificate.h"
 
 #include "orchestrator/base/log.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/pki.h"
-#include "orchestrator/sys/tls_identity.h"
+#include "orchestrator/sys/pki/pki.h"
+#include "orchestrator/sys/tls/tls_identity.h"
 
 #include <check.h>
 #include <stdio.h>

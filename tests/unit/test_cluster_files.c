@@ -1,10 +1,10 @@
 /* The directory that makes a controller part of a cluster: founding, bundles, joining, and every
  * way in which it can be wrong. Real keys and certificates. */
-#include "orchestrator/sys/cluster_files.h"
+#include "orchestrator/sys/pki/cluster_files.h"
 
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/pki_file.h"
-#include "orchestrator/sys/tls_identity.h"
+#include "orchestrator/sys/pki/pki_file.h"
+#include "orchestrator/sys/tls/tls_identity.h"
 
 #include <check.h>
 #include <ftw.h>

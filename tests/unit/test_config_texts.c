@@ -1,7 +1,7 @@
 /* Configurations that ephorctl writes: a policy as text, and a node added to a user's file. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
-#include "orchestrator/ctl/policy_text.h"
+#include "orchestrator/ctl/config/policy_text.h"
 #include "orchestrator/ctl/setup/node_edit.h"
 #include "orchestrator/machine/policy_message.h"
 

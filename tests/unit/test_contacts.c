@@ -1,6 +1,6 @@
 /* The controllers that an observer keeps for its next start: what was saved comes back, and what
  * is damaged, of another cluster or not there is none. */
-#include "orchestrator/quorum/saved_controllers.h"
+#include "orchestrator/quorum/members/saved_controllers.h"
 
 #include <check.h>
 #include <stdio.h>

@@ -3,8 +3,8 @@
 #include "tests/unit/engine_world.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/consensus/etcd.h"
-#include "orchestrator/consensus/etcd_client.h"
+#include "orchestrator/consensus/external/etcd/etcd.h"
+#include "orchestrator/consensus/external/etcd/etcd_client.h"
 #include "orchestrator/sys/base64.h"
 #include "tests/unit/engine_server.h"
 #include "tests/unit/needs.h"

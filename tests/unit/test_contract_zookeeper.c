@@ -3,8 +3,8 @@
 #include "tests/unit/engine_world.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/consensus/zookeeper.h"
-#include "orchestrator/consensus/zookeeper_session.h"
+#include "orchestrator/consensus/external/zookeeper/zookeeper.h"
+#include "orchestrator/consensus/external/zookeeper/zookeeper_session.h"
 #include "tests/unit/engine_server.h"
 #include "tests/unit/needs.h"
 

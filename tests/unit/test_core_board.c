@@ -2,7 +2,7 @@
  * answers of all together do, and who looks from where. */
 #include "tests/unit/core_fixture.h"
 
-#include "orchestrator/core/controllers.h"
+#include "orchestrator/core/verdicts/controllers.h"
 
 static struct bench b;
 

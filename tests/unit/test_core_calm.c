@@ -2,8 +2,8 @@
  */
 #include "tests/unit/core_fixture.h"
 
-#include "orchestrator/core/decide.h"
-#include "orchestrator/core/fence.h"
+#include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/rules/decide.h"
 
 static struct bench b;
 

@@ -1,7 +1,7 @@
 /* Observers: what they say together counts beside the opinions of controllers. */
 #include "tests/unit/core_walk.h"
 
-#include "orchestrator/core/snapshot.h"
+#include "orchestrator/core/state/snapshot.h"
 
 static struct bench b;
 static struct draft draft;

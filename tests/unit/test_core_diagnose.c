@@ -1,8 +1,8 @@
 /* Diagnoses: each word, and what comes near it. Four nodes with two services, web and db: the
  * checks 0 to 3 are of web on n1 to n4, 4 to 7 of db; three controllers. */
-#include "orchestrator/core/diagnose.h"
-#include "orchestrator/core/snapshot.h"
-#include "orchestrator/core/stale.h"
+#include "orchestrator/core/diagnosis/diagnose.h"
+#include "orchestrator/core/state/snapshot.h"
+#include "orchestrator/core/state/stale.h"
 #include "tests/unit/core_fixture.h"
 
 enum { SEATS = 3, CHECKS = 8 };

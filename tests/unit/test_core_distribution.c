@@ -1,5 +1,5 @@
 /* Distributed checks: who runs them, and that one machine alone decides nothing. */
-#include "orchestrator/core/distribution.h"
+#include "orchestrator/core/verdicts/distribution.h"
 #include "tests/unit/core_fixture.h"
 
 static struct bench b;

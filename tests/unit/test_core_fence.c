@@ -2,11 +2,11 @@
  * checks' word at the end of a move. */
 #include "tests/unit/core_fixture.h"
 
-#include "orchestrator/core/controllers.h"
+#include "orchestrator/core/verdicts/controllers.h"
 
-#include "orchestrator/core/diagnose.h"
-#include "orchestrator/core/fence.h"
-#include "orchestrator/core/fit.h"
+#include "orchestrator/core/diagnosis/diagnose.h"
+#include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/rules/fit.h"
 
 static struct bench b;
 static struct draft draft;

@@ -1,9 +1,9 @@
 /* The partners of a grant, whose promises keep an address without a leader. */
 #include "tests/unit/core_fixture.h"
 
-#include "orchestrator/core/partners.h"
-#include "orchestrator/core/snapshot.h"
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/addresses/partners.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/state/snapshot.h"
 
 static struct bench b;
 static struct draft draft;

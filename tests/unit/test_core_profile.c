@@ -1,8 +1,8 @@
 /* The fast profile: its fallback, and moves after short leases. */
 #include "tests/unit/core_fixture.h"
 
-#include "orchestrator/core/profile.h"
-#include "orchestrator/core/snapshot.h"
+#include "orchestrator/core/rules/profile.h"
+#include "orchestrator/core/state/snapshot.h"
 
 enum { CALM_MS = 60000, LEASE_MS = 1000 };
 

@@ -1,9 +1,9 @@
 /* Rule 34: promotion by data. */
 #include "tests/unit/replication_fixture.h"
 
-#include "orchestrator/core/forecast.h"
-#include "orchestrator/core/replication.h"
-#include "orchestrator/core/snapshot.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/state/snapshot.h"
+#include "orchestrator/simulation/forecast.h"
 
 /* ---------------------------------------------------------------- positions */
 

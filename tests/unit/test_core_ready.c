@@ -1,7 +1,7 @@
 /* Standby readiness: what a node says about its members, and who is chosen then. */
 #include "tests/unit/core_fixture.h"
 
-#include "orchestrator/core/fit.h"
+#include "orchestrator/core/rules/fit.h"
 
 static struct bench b;
 static struct draft draft;

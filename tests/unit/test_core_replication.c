@@ -2,7 +2,7 @@
  * primary without writes, stalled standbys; and from replication.verify. */
 #include "tests/unit/replication_fixture.h"
 
-#include "orchestrator/core/snapshot.h"
+#include "orchestrator/core/state/snapshot.h"
 
 enum { GRACE_MS = 2000 + NO_WRITES_SLACK_MS };
 

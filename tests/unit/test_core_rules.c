@@ -1,5 +1,5 @@
 /* The numbered rules of "WHEN EPHOR ACTS": each acting, and each not acting. */
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "tests/unit/core_fixture.h"
 
 static struct bench b;

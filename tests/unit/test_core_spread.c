@@ -1,5 +1,5 @@
 /* Active/active: rules 24 and 25. web works on n1, n2 and n3, with four addresses. */
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "tests/unit/core_fixture.h"
 
 static struct bench b;

@@ -1,7 +1,7 @@
 /* The step: outcomes, budgets, time, requests, orders, and one whole failover as its journal. */
 #include "tests/unit/core_walk.h"
 
-#include "orchestrator/core/budget.h"
+#include "orchestrator/core/rules/budget.h"
 
 static struct bench b;
 

@@ -1,9 +1,9 @@
 /* The long leases that a controller asks for when its stop leaves no leader. */
 #include "tests/unit/core_fixture.h"
 
-#include "orchestrator/core/profile.h"
-#include "orchestrator/core/snapshot.h"
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/rules/profile.h"
+#include "orchestrator/core/state/snapshot.h"
 
 enum { LEASE_MS = 1000, STOP_MS = 300000 };
 

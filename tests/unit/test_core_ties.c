@@ -1,6 +1,6 @@
 /* What services have to do with one another: rules 26 and 27, apart, and what fits on a node. Two
  * services, web (with an address) and db, on n1, n2 and n3; db comes second in the policy. */
-#include "orchestrator/core/budget.h"
+#include "orchestrator/core/rules/budget.h"
 #include "tests/unit/core_fixture.h"
 
 static struct bench b;

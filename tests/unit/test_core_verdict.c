@@ -1,5 +1,5 @@
 /* Verdicts: majorities of opinions, abstention, what counts for whom. */
-#include "orchestrator/core/diagnose.h"
+#include "orchestrator/core/diagnosis/diagnose.h"
 #include "tests/unit/core_fixture.h"
 
 static struct bench b;

@@ -1,5 +1,5 @@
 /* A drill's client: what it tries, and what it says of an outage. */
-#include "orchestrator/ctl/drill.h"
+#include "orchestrator/ctl/drill/drill.h"
 #include "orchestrator/sys/now.h"
 #include "tests/unit/checks_fixture.h"
 #include "tests/unit/deadline.h"

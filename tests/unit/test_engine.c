@@ -2,8 +2,8 @@
  * a test runs the loop until a condition holds, with a deadline. */
 #include "orchestrator/consensus/engine.h"
 
-#include "orchestrator/consensus/store.h"
-#include "orchestrator/consensus/store_tools.h"
+#include "orchestrator/consensus/store/store.h"
+#include "orchestrator/consensus/store/store_tools.h"
 #include "orchestrator/sys/now.h"
 #include "tests/tools/engine_disk_faults.h"
 #include "tests/unit/deadline.h"

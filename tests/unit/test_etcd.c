@@ -1,6 +1,6 @@
 /* Checks of type etcd against the real server: alone, with alarms, in a cluster without a quorum,
  * as a learner; and what is told of servers that are none. */
-#include "orchestrator/sys/pki.h"
+#include "orchestrator/sys/pki/pki.h"
 #include "tests/unit/proxy_fixture.h"
 
 static struct observe t;

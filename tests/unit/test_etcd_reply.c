@@ -1,6 +1,6 @@
 /* Answers of etcd's gateway, also in the forms of versions that Debian does not have: since 3.6 an
  * error has no member "error", and that of a stream has "code" in place of "grpc_code". */
-#include "orchestrator/consensus/etcd_reply.h"
+#include "orchestrator/consensus/external/etcd/etcd_reply.h"
 
 #include "orchestrator/base/mask.h"
 

@@ -1,7 +1,7 @@
 /* Programs: how they start, end, are cut short and cleaned up. */
-#include "orchestrator/sys/exec.h"
+#include "orchestrator/sys/process/exec.h"
 
-#include "orchestrator/sys/launcher.h"
+#include "orchestrator/sys/process/launcher.h"
 #include "tests/unit/checks_fixture.h"
 #include "tests/unit/deadline.h"
 

@@ -1,10 +1,10 @@
 /* What one scenario does to each service, and what is blamed. */
 #include "tests/unit/core_fixture.h"
 
-#include "orchestrator/core/failure_outcome.h"
-#include "orchestrator/core/forecast.h"
-#include "orchestrator/core/replication.h"
-#include "orchestrator/core/standbys.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/replication/standbys.h"
+#include "orchestrator/simulation/failure_outcome.h"
+#include "orchestrator/simulation/forecast.h"
 
 static struct bench b;
 static struct draft draft;

@@ -3,9 +3,9 @@
 #include "tests/unit/conf_fixture.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/simulation.h"
 #include "orchestrator/ctl/failures/analysis.h"
 #include "orchestrator/ctl/failures/start_state.h"
+#include "orchestrator/simulation/simulation.h"
 
 enum { NODES_MAX = 5, SERVICES_MAX = 5, USUAL_SEEDS = 6 };
 

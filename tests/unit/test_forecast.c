@@ -1,7 +1,7 @@
 /* Forecasts: what the rules would do on a copy, and that it is only a copy. */
 #include "tests/unit/core_fixture.h"
 
-#include "orchestrator/core/forecast.h"
+#include "orchestrator/simulation/forecast.h"
 
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 /* The gateway as a tie-breaker: two controllers that lose contact, for every timing of their probes
  * and of the cable of the first one. */
-#include "orchestrator/quorum/gateway_rule.h"
+#include "orchestrator/quorum/pair/gateway_rule.h"
 
 #include <check.h>
 

@@ -1,6 +1,6 @@
 /* Holder checks: machines in namespaces that have the address, or do not. */
 #include "checks/cause.h"
-#include "orchestrator/sys/macs.h"
+#include "orchestrator/sys/net/macs.h"
 #include "tests/unit/deadline.h"
 #include "tests/unit/observe_fixture.h"
 #include "tests/unit/segment_fixture.h"

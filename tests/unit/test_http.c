@@ -1,7 +1,7 @@
 /* HTTP checks against nginx, and against sockets that misbehave. */
 #include "checks/cause.h"
 #include "checks/json_value.h"
-#include "orchestrator/sys/http_steps.h"
+#include "orchestrator/sys/http/http_steps.h"
 #include "tests/unit/deadline.h"
 #include "tests/unit/nginx_fixture.h"
 

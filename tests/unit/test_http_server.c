@@ -1,7 +1,7 @@
 /* The HTTP server against clients that behave, are slow, greedy, broken or gone. Links libsys and
  * libbase; real sockets on loopback. */
 #include "orchestrator/base/buf.h"
-#include "orchestrator/sys/http_server.h"
+#include "orchestrator/sys/http/http_server.h"
 #include "tests/unit/checks_fixture.h"
 #include "tests/unit/deadline.h"
 

@@ -1,5 +1,5 @@
 /* What the lines of a known_hosts file say about the key that a server shows. */
-#include "orchestrator/sys/known_hosts.h"
+#include "orchestrator/sys/ssh/known_hosts.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* The arithmetic of leases. Links libcore and libbase only. */
-#include "orchestrator/core/lease_times.h"
+#include "orchestrator/core/addresses/lease_times.h"
 
 #include <check.h>
 #include <stdlib.h>

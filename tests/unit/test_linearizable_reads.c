@@ -2,8 +2,8 @@
  * and to the status process. */
 #include "orchestrator/quorum/linearizable_reads.h"
 
-#include "orchestrator/quorum/cluster.h"
-#include "orchestrator/quorum/peers.h"
+#include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/peers/peers.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
 

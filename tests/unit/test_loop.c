@@ -1,6 +1,6 @@
 /* The ends of turns, timers, workers, and watches that are told what they know. */
-#include "orchestrator/sys/loop.h"
-#include "orchestrator/sys/worker.h"
+#include "orchestrator/sys/loop/loop.h"
+#include "orchestrator/sys/loop/worker.h"
 
 #include <arpa/inet.h>
 #include <check.h>

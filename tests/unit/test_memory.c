@@ -1,5 +1,5 @@
 /* Free memory goes back to the system, whatever else comes and goes meanwhile. */
-#include "orchestrator/sys/memory.h"
+#include "orchestrator/sys/process/memory.h"
 
 #include <check.h>
 #include <malloc.h>

@@ -1,10 +1,10 @@
 /* Links between three controllers over loopback, with real TLS: who is linked, who is refused, and
  * what new certificates and new CAs do to links that are open. */
-#include "orchestrator/quorum/mesh.h"
+#include "orchestrator/quorum/mesh/mesh.h"
 
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/pki.h"
-#include "orchestrator/sys/pki_trust.h"
+#include "orchestrator/sys/pki/pki.h"
+#include "orchestrator/sys/pki/pki_trust.h"
 #include "tests/unit/deadline.h"
 
 #include <arpa/inet.h>

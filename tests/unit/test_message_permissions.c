@@ -1,5 +1,5 @@
 /* What a process that somebody took over could get done: SECURITY.md has the same table. */
-#include "orchestrator/quorum/message_permissions.h"
+#include "orchestrator/quorum/peers/message_permissions.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* The metrics page: its form, no sample twice, and counters that count what happened. */
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/budget.h"
+#include "orchestrator/core/rules/budget.h"
 #include "orchestrator/status/api/reply.h"
 #include "orchestrator/status/metrics/metrics.h"
 #include "orchestrator/sys/results.h"

@@ -1,5 +1,5 @@
 /* Who has an address on a link, and the MACs of machines: real ones, in namespaces. */
-#include "orchestrator/sys/macs.h"
+#include "orchestrator/sys/net/macs.h"
 #include "tests/unit/segment_fixture.h"
 
 #include <net/if.h>

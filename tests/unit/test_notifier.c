@@ -3,12 +3,12 @@
 #include "tests/unit/feed_fixture.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/budget.h"
+#include "orchestrator/core/rules/budget.h"
 #include "orchestrator/status/notify/delivery.h"
 #include "orchestrator/status/notify/notifier.h"
 #include "orchestrator/status/view/view.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/process.h"
+#include "orchestrator/sys/process/process.h"
 #include "orchestrator/sys/results.h"
 
 #include <unistd.h>

@@ -1,6 +1,6 @@
 /* What an observer looks at and tells: who of many looks, in turns; and what is known goes over to
  * the next policy. */
-#include "orchestrator/quorum/observer_checks.h"
+#include "orchestrator/quorum/observer/observer_checks.h"
 
 #include "orchestrator/machine/registry.h"
 #include "tests/unit/big_policy.h"

@@ -1,11 +1,11 @@
 /* A controller and the observers that are linked to it: what they are told, what of their word is
  * counted, and what the leader proposes. Links, timers and the log are played; the machine is real.
  */
-#include "orchestrator/quorum/observers.h"
+#include "orchestrator/quorum/members/observers.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/quorum/peers/relay.h"
 #include "orchestrator/quorum/quorum.h"
-#include "orchestrator/quorum/relay.h"
 #include "orchestrator/sys/now.h"
 #include "tests/unit/big_policy.h"
 

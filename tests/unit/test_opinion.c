@@ -1,5 +1,5 @@
 /* Damping: how observations become an opinion. */
-#include "orchestrator/core/opinion.h"
+#include "orchestrator/core/verdicts/opinion.h"
 #include "orchestrator/core/words.h"
 
 #include <check.h>

@@ -2,8 +2,8 @@
  * amd64, with a snapshot and entries behind it, opens here and leads to the same state, byte by
  * byte. `test_other_machines write` writes that state again after a change of its format; the log
  * stays as it is, for it must always open. */
-#include "orchestrator/consensus/store.h"
-#include "orchestrator/consensus/stored_snapshot.h"
+#include "orchestrator/consensus/store/store.h"
+#include "orchestrator/consensus/store/stored_snapshot.h"
 #include "tests/unit/replay_fixture.h"
 
 #include <check.h>

@@ -1,5 +1,5 @@
 /* What root gives away, in a folder whose owner would like to have more. Needs root. */
-#include "orchestrator/sys/own_dir.h"
+#include "orchestrator/sys/process/own_dir.h"
 
 #include "orchestrator/base/text.h"
 

@@ -1,5 +1,5 @@
 /* Pings on the loopback; neither kind of socket may be there for whoever runs this. */
-#include "orchestrator/sys/ping.h"
+#include "orchestrator/sys/net/ping.h"
 
 #include <check.h>
 #include <netinet/in.h>

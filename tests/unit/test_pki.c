@@ -1,9 +1,9 @@
 /* Certificates: what is made, what is read again, files, bundles, identities. Links libsys,
  * libbase, libcrypto. */
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/pki.h"
-#include "orchestrator/sys/pki_file.h"
-#include "orchestrator/sys/tls_identity.h"
+#include "orchestrator/sys/pki/pki.h"
+#include "orchestrator/sys/pki/pki_file.h"
+#include "orchestrator/sys/tls/tls_identity.h"
 
 #include <check.h>
 #include <openssl/pem.h>

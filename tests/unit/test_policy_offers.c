@@ -1,13 +1,13 @@
 /* Policies on their way into the log: what is proposed, and what is refused before anything is
  * written. The log and everything around are played; the machine is real. */
-#include "orchestrator/quorum/policy_proposals.h"
+#include "orchestrator/quorum/policy/policy_proposals.h"
 
 #include "orchestrator/base/log.h"
 #include "orchestrator/machine/policy_logins.h"
 #include "orchestrator/machine/policy_message.h"
 #include "orchestrator/machine/policy_pack.h"
-#include "orchestrator/quorum/cluster.h"
-#include "orchestrator/quorum/forwarded_policy.h"
+#include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/policy/forwarded_policy.h"
 #include "orchestrator/quorum/quorum.h"
 #include "tests/unit/big_policy.h"
 

@@ -281,7 +281,7 @@ START_TEST(a_full_one_says_so)
 }
 END_TEST
 
-/* PgBouncer 1.25 (src/proto.c, send_pooler_error) has this state for everything. */
+/* PgBouncer 1.25 (its send_pooler_error) has this state for everything. */
 #define POOLER_ERROR(size, text) "E\0\0\0" size "SFATAL\0C08P01\0M" text "\0"
 #define FULL_ERROR(size, text) "E\0\0\0" size "SFATAL\0C53300\0M" text "\0"
 

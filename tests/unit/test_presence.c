@@ -1,8 +1,8 @@
 /* Whom the leader gives up: who was there and is not heard, not who has only just come. The log,
  * the clock and what the others answered are played. */
-#include "orchestrator/quorum/cluster.h"
 #include "orchestrator/quorum/connectivity_report.h"
-#include "orchestrator/quorum/peers.h"
+#include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/peers/peers.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
 

@@ -1,6 +1,6 @@
 /* Who goes first on a busy machine: the loops on whose answers it depends that a service stays
  * where it is, and not what they start. */
-#include "orchestrator/sys/privileges.h"
+#include "orchestrator/sys/process/privileges.h"
 
 #include <check.h>
 #include <pthread.h>

@@ -146,7 +146,7 @@ START_TEST(trouble_is_told)
     Ephor__Check check = check_of(0);
     ASSERT_OBSERVED(observe_said(&t, &check, "PING", "-LOADING it is\r\n", false), CRITICAL,
                     "wrong", "still loading");
-    /* as Redis 7.0 words it (src/server.c, processCommand) */
+    /* as Redis 7.0 words it (its processCommand) */
     ASSERT_OBSERVED(observe_said(&t, &check, "PING",
                                  "-MISCONF Redis is configured to save RDB snapshots, but\r\n",
                                  false),

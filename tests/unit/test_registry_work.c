@@ -1,8 +1,8 @@
 /* Observers that operators add and remove: what the leader refuses before anything is written, what
  * it proposes, and what it answers. The log and the links are played; the machine is real. */
-#include "orchestrator/quorum/registry_work.h"
+#include "orchestrator/quorum/members/registry_work.h"
 
-#include "orchestrator/quorum/cluster.h"
+#include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/quorum.h"
 #include "tests/unit/big_policy.h"
 

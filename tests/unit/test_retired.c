@@ -1,5 +1,5 @@
 /* An address that has left the policy: whose provider is to let go of it. */
-#include "orchestrator/quorum/retired.h"
+#include "orchestrator/quorum/peers/retired.h"
 
 #include "tests/unit/big_policy.h"
 

@@ -1,7 +1,7 @@
 /* The store of time series with a simulated clock and a worker that runs on request: slow and full
  * disks, damage, limits, and the end. */
 #include "orchestrator/status/series/series_store.h"
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 #include "orchestrator/sys/results.h"
 #include "tests/unit/feed_fixture.h"
 #include "tests/unit/series_fixture.h"

@@ -2,7 +2,7 @@
 #include "tests/unit/actor_fixture.h"
 
 #include "orchestrator/actor/lease_short.h"
-#include "orchestrator/core/lease_times.h"
+#include "orchestrator/core/addresses/lease_times.h"
 
 static void set_up_held(void)
 {

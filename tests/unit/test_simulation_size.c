@@ -2,8 +2,8 @@
  * orders. The answers have to be the same as for a single service. */
 #include "tests/unit/core_fixture.h"
 
-#include "orchestrator/core/failure_outcome.h"
-#include "orchestrator/core/simulation.h"
+#include "orchestrator/simulation/failure_outcome.h"
+#include "orchestrator/simulation/simulation.h"
 
 enum { SERVICES_MAX = 400 };
 

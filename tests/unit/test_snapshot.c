@@ -1,7 +1,7 @@
 /* Snapshots: the same bytes after writing and reading, and no bytes that break the core. */
 #include "tests/unit/core_walk.h"
 
-#include "orchestrator/core/snapshot.h"
+#include "orchestrator/core/state/snapshot.h"
 
 enum { STEPS = 1500, EVERY = 50, FLIPS = 40 };
 

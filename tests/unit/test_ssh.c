@@ -1,6 +1,6 @@
 /* SSH sessions with a node that does not mean well, and what is asked of a node before its key is
  * there. The node is played here, up to where the connection would be encrypted. */
-#include "orchestrator/sys/ssh.h"
+#include "orchestrator/sys/ssh/ssh.h"
 #include "tests/unit/hosts_fixture.h"
 
 #include <arpa/inet.h>

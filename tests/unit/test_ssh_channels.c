@@ -2,7 +2,7 @@
 #include "actions/channel.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/ssh.h"
+#include "orchestrator/sys/ssh/ssh.h"
 #include "tests/unit/deadline.h"
 #include "tests/unit/needs.h"
 

@@ -1,6 +1,6 @@
 /* The public half of a private key, out of a file that is whole, cut anywhere, or none of ours.
  * What ssh-keygen makes is in tests/ctl/test_ctl.sh. */
-#include "orchestrator/sys/ssh_key.h"
+#include "orchestrator/sys/ssh/ssh_key.h"
 
 #include <check.h>
 #include <libssh2.h>

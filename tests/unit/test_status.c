@@ -1,7 +1,7 @@
 /* The status process itself, on the stage: over real sockets, with a quorum process that obeys, is
  * silent, refuses, or is lost. */
 #include "orchestrator/base/text.h"
-#include "orchestrator/sys/api_client.h"
+#include "orchestrator/sys/http/api_client.h"
 #include "orchestrator/sys/now.h"
 #include "tests/ctl/stage.h"
 #include "tests/unit/deadline.h"

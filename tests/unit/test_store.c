@@ -1,5 +1,5 @@
 /* The store on real files: what is written is found again, a failed round leaves nothing behind. */
-#include "orchestrator/consensus/store_file.h"
+#include "orchestrator/consensus/store/store_file.h"
 #include "orchestrator/core/core.h"
 #include "tests/unit/store_fixture.h"
 

@@ -2,7 +2,7 @@
  * what is none. */
 #include "tests/unit/store_fixture.h"
 
-#include "orchestrator/consensus/store_reader.h"
+#include "orchestrator/consensus/store/store_reader.h"
 
 static struct store_reader *reader;
 static uint64_t next_index;

@@ -1,5 +1,5 @@
 /* An operator's tools for the storage: looking, copies, going on alone. */
-#include "orchestrator/consensus/store_tools.h"
+#include "orchestrator/consensus/store/store_tools.h"
 
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/raft/raft.h"

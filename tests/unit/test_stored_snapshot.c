@@ -1,6 +1,6 @@
 /* Snapshots as they stand in the file: plain, packed, of the first format, and damaged. */
-#include "orchestrator/consensus/stored_snapshot.h"
-#include "orchestrator/sys/gzip.h"
+#include "orchestrator/consensus/store/stored_snapshot.h"
+#include "orchestrator/sys/http/gzip.h"
 
 #include <check.h>
 #include <stdlib.h>

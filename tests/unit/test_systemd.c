@@ -1,5 +1,5 @@
 /* What the supervisor tells systemd. */
-#include "orchestrator/sys/notify.h"
+#include "orchestrator/sys/process/notify.h"
 
 #include <check.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* What happened to services is the same on every controller: availability, moves and incidents.
  * Each controller has an archive with a file of its own. The clock is that of the facts. */
-#include "orchestrator/core/budget.h"
+#include "orchestrator/core/rules/budget.h"
 #include "orchestrator/status/archive/archive_file.h"
 #include "orchestrator/status/archive/archive_parts.h"
 #include "orchestrator/status/archive/tallies.h"

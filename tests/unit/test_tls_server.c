@@ -1,7 +1,7 @@
 /* The server of TLS links: who is refused, and what strangers may cost. Links libsys, libbase,
  * libssl. */
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/tls_flood.h"
+#include "orchestrator/sys/tls/tls_flood.h"
 #include "tests/unit/tls_fixture.h"
 
 #include <arpa/inet.h>

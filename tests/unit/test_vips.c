@@ -1,8 +1,8 @@
 /* Grants: which lease a node gets, and how long another one has to wait for the end of it. */
 #include "tests/unit/core_fixture.h"
 
-#include "orchestrator/core/lease_times.h"
-#include "orchestrator/core/snapshot.h"
+#include "orchestrator/core/addresses/lease_times.h"
+#include "orchestrator/core/state/snapshot.h"
 
 static struct bench b;
 static struct draft draft;

@@ -1,7 +1,7 @@
 /* Who gets a vote: a member whose log has caught up, and which can follow the rules. The log, the
  * clock and what the others answered are played. */
-#include "orchestrator/quorum/cluster.h"
-#include "orchestrator/quorum/engine_request.h"
+#include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/members/engine_request.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
 

@@ -2,7 +2,7 @@
 #include "tests/unit/tls_fixture.h"
 
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/pki_file.h"
+#include "orchestrator/sys/pki/pki_file.h"
 #include "tests/unit/deadline.h"
 
 #include <arpa/inet.h>

@@ -3,8 +3,8 @@
 #ifndef TESTS_TLS_FIXTURE_H
 #define TESTS_TLS_FIXTURE_H
 
-#include "orchestrator/sys/pki.h"
-#include "orchestrator/sys/tls_server.h"
+#include "orchestrator/sys/pki/pki.h"
+#include "orchestrator/sys/tls/tls_server.h"
 
 enum { TLS_TEST_DEADLINE_MS = 30000, FRAME_MAX = 2 << 20, QUEUE_MAX = 8 << 20, SIDES_MAX = 64 };
 

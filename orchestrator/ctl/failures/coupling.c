@@ -1,7 +1,7 @@
 #include "orchestrator/ctl/failures/coupling.h"
 
-#include "orchestrator/core/budget.h"
-#include "orchestrator/core/dependencies.h"
+#include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/dependencies.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef CTL_FAILURES_FINDINGS_H
 #define CTL_FAILURES_FINDINGS_H
 
-#include "orchestrator/core/failure_outcome.h"
+#include "orchestrator/simulation/failure_outcome.h"
 
 /* Where a finding can be reproduced, as bits. */
 enum { FOUND_SHARED = 1, FOUND_RESUMED = 2 };

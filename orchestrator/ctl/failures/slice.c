@@ -1,9 +1,9 @@
 #include "orchestrator/ctl/failures/slice.h"
 
-#include "orchestrator/core/controllers.h"
-#include "orchestrator/core/dependencies.h"
-#include "orchestrator/core/replication.h"
-#include "orchestrator/core/stale.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/controllers.h"
 
 #include <stdlib.h>
 #include <string.h>

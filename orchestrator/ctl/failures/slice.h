@@ -3,7 +3,7 @@
 #ifndef CTL_FAILURES_SLICE_H
 #define CTL_FAILURES_SLICE_H
 
-#include "orchestrator/core/failure_outcome.h"
+#include "orchestrator/simulation/failure_outcome.h"
 
 struct index_set {  /* of nodes, services or members */
     int32_t *whole; /* by index in the slice */

@@ -2,9 +2,9 @@
  * to the core is therefore part of the key: that can cost time, but hides no finding. */
 #include "orchestrator/ctl/failures/slice.h"
 
-#include "orchestrator/core/budget.h"
-#include "orchestrator/core/controllers.h"
-#include "orchestrator/core/replication.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/verdicts/controllers.h"
 
 #include <string.h>
 #include <xxhash.h>

@@ -1,10 +1,10 @@
 #include "orchestrator/ctl/failures/start_state.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/dependencies.h"
-#include "orchestrator/core/simulation.h"
-#include "orchestrator/core/stale.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/state/stale.h"
 #include "orchestrator/machine/controller_hosts.h"
+#include "orchestrator/simulation/simulation.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/build.h"
 #include "orchestrator/ctl/setup/system.h"
-#include "orchestrator/sys/pki_file.h"
+#include "orchestrator/sys/pki/pki_file.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,8 +6,8 @@
 #include "orchestrator/config/format.h"
 #include "orchestrator/ctl/setup/node_program.h"
 #include "orchestrator/ctl/setup/system.h"
-#include "orchestrator/sys/ssh.h"
-#include "orchestrator/sys/ssh_key.h"
+#include "orchestrator/sys/ssh/ssh.h"
+#include "orchestrator/sys/ssh/ssh_key.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #define CTL_SETUP_NODE_PROGRAM_H
 
 #include "orchestrator/ctl/ctl.h"
-#include "orchestrator/sys/ssh.h"
+#include "orchestrator/sys/ssh/ssh.h"
 
 /* With `asks`, the operator decides, and is not asked if the node has the package or accepts no
  * copy. Returns false if the copy has failed; the reason was printed. */

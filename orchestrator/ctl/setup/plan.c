@@ -2,8 +2,8 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/format.h"
-#include "orchestrator/sys/cluster_files.h"
-#include "orchestrator/sys/neighbour_packet.h"
+#include "orchestrator/sys/net/neighbour_packet.h"
+#include "orchestrator/sys/pki/cluster_files.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,8 +4,8 @@
 #include "orchestrator/ctl/setup/plan.h"
 #include "orchestrator/ctl/setup/start.h"
 #include "orchestrator/ctl/setup/system.h"
-#include "orchestrator/sys/cluster_files.h"
-#include "orchestrator/sys/pki_file.h"
+#include "orchestrator/sys/pki/cluster_files.h"
+#include "orchestrator/sys/pki/pki_file.h"
 
 #include <errno.h>
 #include <stdio.h>

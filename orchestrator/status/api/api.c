@@ -2,16 +2,16 @@
 #include "orchestrator/status/api/api.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/decide.h"
-#include "orchestrator/core/dependencies.h"
-#include "orchestrator/core/profile.h"
-#include "orchestrator/core/replication.h"
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/profile.h"
 #include "orchestrator/status/api/api_roll.h"
 #include "orchestrator/status/notify/attention_note.h"
 #include "orchestrator/status/view/placement.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/process.h"
+#include "orchestrator/sys/process/process.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* The fast profile and its fallback, in the status. */
 #include "orchestrator/status/api/api.h"
 
-#include "orchestrator/core/profile.h"
+#include "orchestrator/core/rules/profile.h"
 
 void api_write_profile(struct jsonw *w, const struct view *view)
 {

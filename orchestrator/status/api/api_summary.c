@@ -1,6 +1,6 @@
 /* The problems; and how much is wrong, and why, in a few lines however many services there are. */
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/tally.h"
+#include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/status/api/api.h"
 #include "orchestrator/status/notify/attention_note.h"
 #include "orchestrator/status/view/findings.h"

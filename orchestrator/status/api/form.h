@@ -3,7 +3,7 @@
 #define STATUS_API_FORM_H
 
 #include "orchestrator/status/api/route_list.h"
-#include "orchestrator/sys/http_server.h"
+#include "orchestrator/sys/http/http_server.h"
 
 #include <jansson.h>
 

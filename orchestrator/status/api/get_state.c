@@ -1,5 +1,5 @@
 /* A copy of the core's state, from which ephorctl analyses failures on its own time. */
-#include "orchestrator/core/snapshot.h"
+#include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/status/actions.h"
 #include "orchestrator/status/context.h"
 

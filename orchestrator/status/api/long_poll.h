@@ -4,8 +4,8 @@
 #define STATUS_API_LONG_POLL_H
 
 #include "orchestrator/status/view/feed.h"
-#include "orchestrator/sys/http_server.h"
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/http/http_server.h"
+#include "orchestrator/sys/loop/loop.h"
 
 enum { NEWER_MAX = 128, NEWER_WAIT_MS = 30000, NEWER_WAIT_MAX_MS = 300000, TAG_SIZE = 64 };
 

@@ -5,7 +5,7 @@
 #include "orchestrator/base/buf.h"
 #include "orchestrator/status/api/route_list.h"
 #include "orchestrator/status/metrics/metrics.h"
-#include "orchestrator/sys/http_server.h"
+#include "orchestrator/sys/http/http_server.h"
 
 void reply_counts_init(struct http_counts *counts);
 void reply_count(struct http_counts *counts, enum handler handler, uint32_t status);

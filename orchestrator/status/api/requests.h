@@ -6,7 +6,7 @@
 #include "orchestrator/status/api/reply.h"
 #include "orchestrator/status/view/feed.h"
 #include "orchestrator/sys/link.h"
-#include "orchestrator/sys/process.h"
+#include "orchestrator/sys/process/process.h"
 
 enum { REQUESTS_MAX = 64, REQUEST_LIMIT_MS = 10000 };
 

@@ -4,7 +4,7 @@
 #define STATUS_API_SSE_H
 
 #include "orchestrator/status/view/feed.h"
-#include "orchestrator/sys/http_server.h"
+#include "orchestrator/sys/http/http_server.h"
 
 /* Fewer than one address may have connections (http_limits_default), so that a proxy for hundreds
  * of people can still ask for pages. */

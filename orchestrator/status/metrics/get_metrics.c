@@ -2,7 +2,7 @@
 #include "orchestrator/status/accept.h"
 #include "orchestrator/status/context.h"
 #include "orchestrator/status/view/slices.h"
-#include "orchestrator/sys/gzip.h"
+#include "orchestrator/sys/http/gzip.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>

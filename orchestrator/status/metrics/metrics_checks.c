@@ -2,7 +2,7 @@
 #include "orchestrator/status/metrics/metrics_samples.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/distribution.h"
+#include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/machine/policy_parts.h"
 
 #include <stdlib.h>

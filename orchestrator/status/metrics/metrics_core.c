@@ -2,9 +2,9 @@
 #include "orchestrator/status/metrics/metrics_samples.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/fit.h"
-#include "orchestrator/core/profile.h"
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/profile.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/observer_links.h"
-#include "orchestrator/sys/process.h"
+#include "orchestrator/sys/process/process.h"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -6,7 +6,7 @@
 
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/status/metrics/metrics.h"
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 
 enum { PUSH_TARGETS_MAX = 8 };
 

@@ -3,7 +3,7 @@
 #define STATUS_PUSH_PARTS_H
 
 #include "orchestrator/status/metrics/push.h"
-#include "orchestrator/sys/http_client.h"
+#include "orchestrator/sys/http/http_client.h"
 
 struct batch { /* a request's body that waits */
     struct batch *next;

@@ -6,7 +6,7 @@
 #include "orchestrator/core/limits.h"
 #include "orchestrator/core/words.h"
 #include "orchestrator/proto/ephor.pb-c.h"
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 
 enum { NOTICE_KEY_SIZE = 72, NOTICE_ITEMS_MAX = 50 };
 

@@ -5,7 +5,7 @@
 #include "orchestrator/status/notify/delivery_parts.h"
 #include "orchestrator/status/notify/nagios_macros.h"
 #include "orchestrator/status/notify/notice_text.h"
-#include "orchestrator/sys/exec.h"
+#include "orchestrator/sys/process/exec.h"
 
 #include <ctype.h>
 #include <stdlib.h>

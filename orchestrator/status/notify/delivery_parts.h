@@ -4,8 +4,8 @@
 
 #include "orchestrator/base/buf.h"
 #include "orchestrator/status/notify/delivery.h"
-#include "orchestrator/sys/http_client.h"
-#include "orchestrator/sys/smtp_client.h"
+#include "orchestrator/sys/http/http_client.h"
+#include "orchestrator/sys/net/smtp_client.h"
 
 struct run;     /* of a command */
 struct reading; /* of a template's file */

@@ -3,7 +3,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/view/view.h"
-#include "orchestrator/sys/http_client.h"
+#include "orchestrator/sys/http/http_client.h"
 
 #include <stdlib.h>
 #include <string.h>

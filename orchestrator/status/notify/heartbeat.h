@@ -5,7 +5,7 @@
 #define STATUS_HEARTBEAT_H
 
 #include "orchestrator/status/view/feed.h"
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 
 struct heartbeat;
 

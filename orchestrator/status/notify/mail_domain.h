@@ -3,7 +3,7 @@
 #ifndef STATUS_MAIL_DOMAIN_H
 #define STATUS_MAIL_DOMAIN_H
 
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 
 enum { MAIL_DOMAIN_SIZE = 256 };
 

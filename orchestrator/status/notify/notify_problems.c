@@ -1,10 +1,10 @@
 #include "orchestrator/status/notify/notify_problems.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/survey.h"
+#include "orchestrator/core/diagnosis/survey.h"
 #include "orchestrator/status/view/findings.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/pki.h"
+#include "orchestrator/sys/pki/pki.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/observer_links.h"
 #include "orchestrator/status/pages/pages.h"
-#include "orchestrator/sys/process.h"
+#include "orchestrator/sys/process/process.h"
 
 #include <string.h>
 

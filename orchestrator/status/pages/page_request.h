@@ -3,7 +3,7 @@
 #define STATUS_PAGE_REQUEST_H
 
 #include "orchestrator/status/pages/page.h"
-#include "orchestrator/sys/http_server.h"
+#include "orchestrator/sys/http/http_server.h"
 
 /* The page at `path`, as the query has it. The format is what the path ends in, else ?format=, else
  * the first of HTML, JSON, CSV that the reader accepts, else text. False: the format is none. */

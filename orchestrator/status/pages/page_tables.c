@@ -1,7 +1,7 @@
 /* The tables of services, nodes and addresses. */
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/fit.h"
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/rules/fit.h"
 #include "orchestrator/status/pages/page_graph.h"
 #include "orchestrator/status/pages/page_pieces.h"
 

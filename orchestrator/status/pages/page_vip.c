@@ -1,5 +1,5 @@
 /* One address: who holds it, under which lease, who sees it there, and where it was. */
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/status/pages/page_graph.h"
 #include "orchestrator/status/pages/pages.h"
 #include "orchestrator/status/view/findings.h"

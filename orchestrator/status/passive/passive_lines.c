@@ -29,7 +29,7 @@ static void copy_piece(char *dst, size_t dst_size, struct piece piece)
     text_sanitize(dst, dst_size, piece.text, piece.size);
 }
 
-/* As Nagios reads outputs (base/utils.c, parse_check_output): "\n" ends a line. */
+/* As Nagios reads outputs (its parse_check_output): "\n" ends a line. */
 static void copy_output(char *dst, size_t dst_size, struct piece piece)
 {
     char text[PASSIVE_OUTPUT_SIZE];

@@ -4,7 +4,7 @@
 #define STATUS_PUBLIC_SITE_H
 
 #include "orchestrator/status/view/feed.h"
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 
 struct public_site;
 

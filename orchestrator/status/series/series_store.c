@@ -4,7 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/series/series_file.h"
 #include "orchestrator/status/view/feed.h"
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/results.h"
 

@@ -5,7 +5,7 @@
 
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/status/view/feed.h"
-#include "orchestrator/sys/http_server.h"
+#include "orchestrator/sys/http/http_server.h"
 #include "orchestrator/sys/link.h"
 
 enum { CONSISTENT_MAX = 64, CONSISTENT_LIMIT_MS = 8000 };

@@ -3,11 +3,11 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/fit.h"
+#include "orchestrator/core/diagnosis/survey.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/replication.h"
-#include "orchestrator/core/survey.h"
-#include "orchestrator/core/unconfirmed_stop.h"
+#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/fit.h"
 
 #include <stdarg.h>
 #include <stdio.h>

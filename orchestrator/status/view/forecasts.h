@@ -1,12 +1,12 @@
-/* "If this fails now": core/failure_outcome.h for one node or service. Simulations run on a
+/* "If this fails now": simulation/failure_outcome.h for one node or service. Simulations run on a
  * worker. Results are cached until the state changes, since an open page is rendered every second.
  */
 #ifndef STATUS_VIEW_FORECASTS_H
 #define STATUS_VIEW_FORECASTS_H
 
-#include "orchestrator/core/failure_outcome.h"
+#include "orchestrator/simulation/failure_outcome.h"
 #include "orchestrator/status/view/feed.h"
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 
 enum { FORECAST_ROWS_MAX = 100 };
 

@@ -4,10 +4,10 @@
 
 #include "orchestrator/base/jsonw.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/snapshot.h"
+#include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/series/series_store.h"
-#include "orchestrator/sys/process.h"
+#include "orchestrator/sys/process/process.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

@@ -2,8 +2,8 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/partners.h"
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/addresses/partners.h"
+#include "orchestrator/core/addresses/vips.h"
 
 /* The worst that was observed of a service, and where. */
 struct evidence {

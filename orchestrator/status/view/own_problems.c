@@ -3,8 +3,8 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/view/findings.h"
-#include "orchestrator/sys/pki.h"
-#include "orchestrator/sys/process.h"
+#include "orchestrator/sys/pki/pki.h"
+#include "orchestrator/sys/process/process.h"
 
 /* Of this controller; each reports its own. */
 static void find_certificate_problem(struct view *view)

@@ -1,7 +1,7 @@
 #include "orchestrator/status/view/placement.h"
 
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/distribution.h"
+#include "orchestrator/core/verdicts/distribution.h"
 
 static const char *const reasons[PLACEMENT_COUNT] = {
     [PLACEMENT_FIXED] = N_("as its setting vantage or its type requires"),

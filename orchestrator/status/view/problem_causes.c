@@ -14,8 +14,8 @@
  *   "many at once"                                            the largest group
  *
  * A cause that was repaired keeps its consequences for a while: problem_outages.c. */
-#include "orchestrator/core/fit.h"
-#include "orchestrator/core/replication.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/fit.h"
 #include "orchestrator/status/view/problem_links.h"
 
 #include <stdlib.h>

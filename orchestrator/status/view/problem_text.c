@@ -2,11 +2,11 @@
  */
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/diagnose_text.h"
-#include "orchestrator/core/fit.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/diagnosis/diagnose_text.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/replication.h"
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/fit.h"
 #include "orchestrator/status/view/findings.h"
 
 #include <string.h>

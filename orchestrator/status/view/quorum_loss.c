@@ -2,13 +2,13 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/lease_times.h"
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/addresses/lease_times.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/status/view/engine_trouble.h"
 #include "orchestrator/status/view/locale.h"
 #include "orchestrator/status/view/view.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/tls_link.h"
+#include "orchestrator/sys/tls/tls_link.h"
 
 #include <string.h>
 #include <time.h>

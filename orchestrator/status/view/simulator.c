@@ -1,7 +1,7 @@
 #include "orchestrator/status/view/simulator.h"
 
 #include "orchestrator/machine/controller_hosts.h"
-#include "orchestrator/sys/worker.h"
+#include "orchestrator/sys/loop/worker.h"
 
 #include <stdlib.h>
 #include <string.h>

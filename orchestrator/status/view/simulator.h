@@ -4,7 +4,7 @@
 #define STATUS_VIEW_SIMULATOR_H
 
 #include "orchestrator/status/view/feed.h"
-#include "orchestrator/sys/loop.h"
+#include "orchestrator/sys/loop/loop.h"
 
 struct simulator_job {
     /* Runs on the loop, with the state that is about to be copied. Returns false to skip `play`. */

@@ -1,8 +1,8 @@
 /* Questions about the moment that a view shows. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/verdict.h"
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/machine/policy_message.h"
 #include "orchestrator/status/view/leaderless.h"
 #include "orchestrator/status/view/locale.h"

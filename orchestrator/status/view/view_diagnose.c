@@ -1,13 +1,13 @@
 /* What is wrong with a thing: what the core says, and what only this controller knows. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/controllers.h"
-#include "orchestrator/core/diagnose_text.h"
-#include "orchestrator/core/tally.h"
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/diagnosis/diagnose_text.h"
+#include "orchestrator/core/verdicts/controllers.h"
+#include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/status/view/engine_trouble.h"
 #include "orchestrator/status/view/view.h"
-#include "orchestrator/sys/pki.h"
+#include "orchestrator/sys/pki/pki.h"
 
 #include <string.h>
 

@@ -2,8 +2,8 @@
  */
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/survey.h"
-#include "orchestrator/core/vips.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/diagnosis/survey.h"
 #include "orchestrator/status/view/locale.h"
 #include "orchestrator/status/view/view.h"
 

@@ -1,9 +1,0 @@
-/* ZooKeeper 3.5 and newer as an external engine. */
-#ifndef CONSENSUS_ZOOKEEPER_H
-#define CONSENSUS_ZOOKEEPER_H
-
-#include "orchestrator/consensus/backend.h"
-
-extern const struct backend_ops zookeeper_backend;
-
-#endif

@@ -1,0 +1,162 @@
+#include "orchestrator/core/diagnosis/common_cause.h"
+
+#include "orchestrator/core/state/stale.h"
+
+enum { DEPTH_MAX = 16 }; /* of parents of parents: no network is that deep */
+
+/* ---------------------------------------------------------------- rule 31 */
+
+bool common_cause_is_hidden(const struct core *core, int32_t node)
+{
+    const struct node *n = core_node(core, node);
+    if (n->parents[0] == NONE || n->reach == REACH_UP)
+        return false;
+    for (int i = 0; i < PARENTS_MAX && n->parents[i] != NONE; i++)
+        if (core_node(core, n->parents[i])->state != STATE_CRITICAL)
+            return false;
+    return true;
+}
+
+static bool has_parent(const struct node *node, int32_t parent)
+{
+    for (int i = 0; i < PARENTS_MAX && node->parents[i] != NONE; i++)
+        if (node->parents[i] == parent)
+            return true;
+    return false;
+}
+
+/* Is a parent reached, or something that is reached through these parents alone? */
+static bool is_way_open(const struct core *core, const struct node *node)
+{
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        const struct node *other = core_node(core, i);
+        if (other->reach != REACH_UP)
+            continue;
+        bool is_behind = other->parents[0] != NONE;
+        for (int p = 0; p < PARENTS_MAX && other->parents[p] != NONE; p++)
+            is_behind = is_behind && has_parent(node, other->parents[p]);
+        if (is_behind || has_parent(node, i))
+            return true;
+    }
+    return false;
+}
+
+int64_t common_cause_known_ms(const struct core *core, int32_t node)
+{
+    const struct node *n = core_node(core, node);
+    uint32_t judged_ms = 0;
+    if (n->parents[0] == NONE || is_way_open(core, n))
+        return 0;
+    for (int i = 0; i < PARENTS_MAX && n->parents[i] != NONE; i++) {
+        const struct node *parent = core_node(core, n->parents[i]);
+        if (parent->state == STATE_CRITICAL)
+            continue;
+        if (parent->judged_ms == 0)
+            return 0; /* nothing tells that it fails, so nothing is hidden */
+        if (parent->judged_ms > judged_ms)
+            judged_ms = parent->judged_ms;
+    }
+    return judged_ms == 0 ? 0 : n->reach_since_ms + judged_ms;
+}
+
+int32_t common_cause_node(const struct core *core, int32_t node)
+{
+    for (int depth = 0; depth < DEPTH_MAX && common_cause_is_hidden(core, node); depth++)
+        node = core_node(core, node)->parents[0];
+    return node;
+}
+
+/* ---------------------------------------------------------------- rule 21 */
+
+int64_t common_cause_fall_ms(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    bool should_run = s->run == RUN_EVERYWHERE || s->active == member;
+    return m->state == STATE_CRITICAL && should_run ? m->since_ms : 0;
+}
+
+/* Only what was the newest on its node may have left another one to be that. */
+void common_cause_changed(struct core *core, int32_t member, int64_t before_ms)
+{
+    struct node *node = core_node(core, core_member(core, member)->node);
+    int64_t fall_ms = common_cause_fall_ms(core, member);
+    if (fall_ms > node->fallen_ms)
+        node->fallen_ms = fall_ms;
+    else if (before_ms == node->fallen_ms && fall_ms != before_ms)
+        node->is_fallen_stale = true;
+    else
+        return;
+    core->is_many_stale = true;
+}
+
+static int64_t newest_fall_ms(const struct core *core, int32_t node)
+{
+    int64_t newest_ms = 0;
+    for (int32_t i = core_node(core, node)->members; i != NONE;
+         i = core_member(core, i)->next_on_node)
+        if (common_cause_fall_ms(core, i) > newest_ms)
+            newest_ms = common_cause_fall_ms(core, i);
+    return newest_ms;
+}
+
+/* What can fail: nodes with members, and parents in place of all that they hide. On a node in
+ * maintenance, services are stopped on purpose. */
+static void note_failures(struct core *core)
+{
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        struct node *node = core_node(core, i);
+        if (node->is_fallen_stale)
+            node->fallen_ms = newest_fall_ms(core, i);
+        node->is_fallen_stale = false;
+        node->failed_ms = 0;
+        node->may_fail = false;
+    }
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        const struct node *own = core_node(core, i);
+        if (own->members == NONE || (own->in_maintenance && core->rules >= RULES_SAFE_MAINTENANCE))
+            continue;
+        struct node *node = core_node(core, common_cause_node(core, i));
+        node->may_fail = true;
+        if (own->fallen_ms > node->failed_ms)
+            node->failed_ms = own->fallen_ms;
+    }
+}
+
+/* How many failed within a short time, and were there more of them than not? */
+static void count_failures(struct core *core)
+{
+    int64_t last_ms = 0;
+    core->many_nodes = 0;
+    core->many_failed = 0;
+    core->many_until_ms = 0;
+    note_failures(core);
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        if (core_node(core, i)->failed_ms > last_ms)
+            last_ms = core_node(core, i)->failed_ms;
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        int64_t failed_ms = core_node(core, i)->failed_ms;
+        core->many_nodes += core_node(core, i)->may_fail;
+        core->many_failed += failed_ms > 0 && failed_ms + MANY_WINDOW_MS > last_ms;
+    }
+    if (core->many_failed >= MANY_NODES_MIN && 2 * core->many_failed > core->many_nodes)
+        core->many_until_ms = last_ms + MANY_HOLD_MS;
+}
+
+void common_cause_refresh(struct core *core)
+{
+    if (core->is_many_stale)
+        count_failures(core);
+    core->is_many_stale = false;
+    bool is_held = core->many_until_ms > core->at_ms;
+    if (is_held == core->is_many_held)
+        return;
+    core->is_many_held = is_held;
+    stale_services(core);
+    core->is_fence_stale = true;
+}
+
+int64_t common_cause_next_ms(const struct core *core)
+{
+    return core->is_many_held ? core->many_until_ms : NEVER_MS;
+}

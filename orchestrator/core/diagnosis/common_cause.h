@@ -1,0 +1,33 @@
+/* What is to blame when several nodes fail: each for itself, a parent that they have in common
+ * (rule 31), or something unknown that all share (rule 21). */
+#ifndef CORE_DIAGNOSIS_COMMON_CAUSE_H
+#define CORE_DIAGNOSIS_COMMON_CAUSE_H
+
+#include "orchestrator/core/core.h"
+
+/* Is this node out of sight while all its parents are down? Then nobody knows whether it is well.
+ */
+bool common_cause_is_hidden(const struct core *core, int32_t node);
+
+/* A node that is out of reach: when it will be known at the latest whether it is hidden, for its
+ * parents may have failed with it and were not judged yet. 0: nothing speaks for that. */
+int64_t common_cause_known_ms(const struct core *core, int32_t node);
+
+/* Whose failure it is that this node fails: its own, or that of a parent behind which it is hidden.
+ * The same one for all that hang on the same parents. */
+int32_t common_cause_node(const struct core *core, int32_t node);
+
+/* When this member failed, if it should run; 0: it did not, or what it does is no matter. */
+int64_t common_cause_fall_ms(const struct core *core, int32_t member);
+
+/* That may have changed: it was before_ms. */
+void common_cause_changed(struct core *core, int32_t member, int64_t before_ms);
+
+/* Did most nodes fail at once? When that begins or ends, all is to be decided anew: nothing else
+ * recalls what waits for it. */
+void common_cause_refresh(struct core *core);
+
+/* When it ends by time alone; NEVER_MS. */
+int64_t common_cause_next_ms(const struct core *core);
+
+#endif

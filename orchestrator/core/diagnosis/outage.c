@@ -1,0 +1,141 @@
+#include "orchestrator/core/diagnosis/outage.h"
+
+#include "orchestrator/core/diagnosis/diagnose_text.h"
+#include "orchestrator/core/diagnosis/survey.h"
+#include "orchestrator/core/verdicts/tally.h"
+
+enum { ASK_ANSWERING = 1, ASK_FAILING = 2 };
+enum { AGAIN_MS = 5000 }; /* a request makes further checks fail, each of which would repeat it */
+
+int32_t outage_find_lost_check(const struct core *core, int32_t node)
+{
+    for (int32_t i = core_node(core, node)->checks; i != NONE; i = core_check(core, i)->next)
+        if (core_check(core, i)->state == STATE_CRITICAL && core_check(core, i)->answers.lost != 0)
+            return i;
+    return NONE;
+}
+
+static bool awaits_results(const struct core *core, int32_t node)
+{
+    for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i))
+        if (!core_check(core, i)->is_known)
+            return true;
+    return false;
+}
+
+/* A full disk may make a node critical, but not unreachable. A restarted controller has forgotten
+ * its opinions, which does not bring a node back. */
+static bool is_down(const struct core *core, int32_t i, const struct ground *g)
+{
+    const struct node *node = core_node(core, i);
+    int32_t worst = node->state == STATE_CRITICAL ? tally_worst(core, node->checks) : NONE;
+    if (worst != NONE &&
+        !diagnose_is_measured(core_check_more(core, core_check(core, worst))->text))
+        return true;
+    if (g->ssh_up != 0)
+        return false;
+    if (survey_is_dead(g) || outage_find_lost_check(core, i) != NONE)
+        return true;
+    return outage_is_open(&node->outage) && g->hear == 0 && awaits_results(core, i);
+}
+
+/* A snapshot does not say when the node went down, but when its checks failed. */
+static int64_t guess_down_ms(const struct core *core, int32_t node)
+{
+    int64_t newest_ms = 0;
+    for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i)) {
+        const struct check *check = core_check(core, i);
+        if (check->state != STATE_OK && check->since_ms > newest_ms)
+            newest_ms = check->since_ms;
+    }
+    return newest_ms != 0 ? newest_ms : core->at_ms;
+}
+
+static void ask(struct core *core, int32_t node, uint8_t asks, struct effects *effects)
+{
+    struct node_outage *o = &core_node(core, node)->outage;
+    if (effects == NULL)
+        return;
+    o->asks = (uint8_t)(asks | (o->asked_index == core->index ? o->asks : 0));
+    o->asked_index = core->index;
+    o->asked_ms = core->at_ms;
+    effects->has_rechecks = true;
+}
+
+static void ask_parents(struct core *core, int32_t node, uint8_t asks, struct effects *effects)
+{
+    const int32_t *parents = core_node(core, node)->parents;
+    for (int p = 0; p < PARENTS_MAX && parents[p] != NONE; p++) {
+        const struct node_outage *o = &core_node(core, parents[p])->outage;
+        if (outage_is_open(o) == (asks == ASK_FAILING) && core->at_ms - o->asked_ms >= AGAIN_MS)
+            ask(core, parents[p], asks, effects);
+    }
+}
+
+static void ask_children(struct core *core, int32_t parent, uint8_t asks, struct effects *effects)
+{
+    for (int32_t i = 0; core_node(core, parent)->is_parent && i < core_node_count(core); i++)
+        for (int p = 0; p < PARENTS_MAX && core_node(core, i)->parents[p] != NONE; p++)
+            if (core_node(core, i)->parents[p] == parent)
+                ask(core, i, asks, effects);
+}
+
+/* Of a repair only the first sign counts, and each login, which remote checks need. */
+static void follow_losses(struct core *core, int32_t i, const struct ground *g,
+                          struct effects *effects)
+{
+    struct node *node = core_node(core, i);
+    struct node_outage *o = &node->outage;
+    int32_t lost = (int32_t)survey_count(g->ssh_down);
+    for (uint32_t seat = 0; seat < CONTROLLERS_MAX; seat++)
+        lost += node->hearings[seat].lost;
+    if (lost > o->lost && (!o->is_growing || core->at_ms - o->asked_ms >= AGAIN_MS)) {
+        ask(core, i, ASK_ANSWERING, effects);
+        ask_parents(core, i, ASK_ANSWERING, effects);
+    }
+    if ((lost < o->lost && o->is_growing) || (o->ssh_down & g->ssh_up) != 0) {
+        ask(core, i, ASK_FAILING, effects);
+        ask_parents(core, i, ASK_FAILING, effects);
+    }
+    o->is_growing = lost == o->lost ? o->is_growing : lost > o->lost;
+    o->lost = lost;
+    o->ssh_down = (uint16_t)g->ssh_down;
+}
+
+void outage_track(struct core *core, int32_t node, struct effects *effects)
+{
+    struct node_outage *o = &core_node(core, node)->outage;
+    struct ground g = survey_ground(core, node);
+    follow_losses(core, node, &g, effects);
+    bool was_down = outage_is_open(o);
+    if (is_down(core, node, &g) == was_down)
+        return;
+    if (!was_down)
+        o->down_ms = effects == NULL ? guess_down_ms(core, node) : core->at_ms;
+    o->back_ms = was_down ? core->at_ms : 0;
+    ask_children(core, node, was_down ? ASK_FAILING : ASK_ANSWERING, effects);
+    if (was_down)
+        ask(core, node, ASK_FAILING, effects);
+}
+
+static bool is_asked(const struct core *core, int32_t i, uint8_t asks)
+{
+    const struct check *check = core_check(core, i);
+    bool is_failing = check->state != STATE_OK || survey_has_bad_opinion(core, i);
+    bool is_lost = check->answers.lost != 0 && check->answers.lost == check->answers.known;
+    return check->is_known &&
+           (((asks & ASK_FAILING) != 0 && is_failing) || ((asks & ASK_ANSWERING) != 0 && !is_lost));
+}
+
+void outage_list_rechecks(const struct core *core, void (*found)(void *data, int32_t check),
+                          void *data)
+{
+    for (int32_t n = 0; n < core_node_count(core); n++) {
+        const struct node_outage *o = &core_node(core, n)->outage;
+        if (o->asked_index != core->index)
+            continue;
+        for (int32_t i = survey_first_check(core, n); i != NONE; i = survey_next_check(core, i))
+            if (is_asked(core, i, o->asks))
+                found(data, i);
+    }
+}

@@ -1,0 +1,57 @@
+/* Where a service is active, and what is going on with it, in a word. */
+#include "orchestrator/core/rules/dependencies.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+
+#include <stdio.h>
+
+bool core_is_idle(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct node *node = core_node(core, m->node);
+    return s->run == RUN_ACTIVE && s->active != NONE && s->active != member &&
+           s->phase == PHASE_STEADY && m->state == STATE_CRITICAL &&
+           node->state != STATE_CRITICAL && node->reach != REACH_DOWN;
+}
+
+bool core_is_active(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    for (int32_t i = s->vips; i != NONE && s->is_spread; i = core_vip(core, i)->next)
+        if (core_vip(core, i)->holder == m->node)
+            return true;
+    return s->active == member ||
+           (s->is_spread && s->vips == NONE && m->is_known && m->state != STATE_CRITICAL);
+}
+
+const char *core_active_nodes(const struct core *core, int32_t service, char text[LINE_SIZE])
+{
+    const struct service *s = core_service(core, service);
+    char all[LINE_SIZE + NAME_SIZE + 2]; /* room for the name that no longer fits */
+    size_t used = 0;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (core_is_active(core, i) && used < LINE_SIZE)
+            used += (size_t)snprintf(all + used, sizeof(all) - used, "%s%s", used > 0 ? ", " : "",
+                                     core_node(core, core_member(core, i)->node)->name);
+    if (used > 0)
+        text_copy_words(text, LINE_SIZE, all);
+    return used == 0 ? NULL : text;
+}
+
+const char *core_service_phase(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    if (s->phase != PHASE_STEADY)
+        return phase_name(s->phase);
+    if (s->is_spread)
+        return N_("steady");
+    if (core_service(core, dependency_head(core, service))->phase != PHASE_STEADY)
+        return N_("following");
+    if (s->active == NONE)
+        return N_("placing");
+    const struct member *m = core_member(core, s->active);
+    return m->step == STEP_IDLE ? N_("steady") : step_name(m->step);
+}

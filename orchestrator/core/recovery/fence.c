@@ -1,0 +1,563 @@
+#include "orchestrator/core/recovery/fence.h"
+
+#include "orchestrator/base/contract.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/diagnosis/common_cause.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/controllers.h"
+
+#include <string.h>
+
+bool fence_can(const struct core *core, int32_t i)
+{
+    const struct node *node = core_node(core, i);
+    return node->fence == FENCE_DONE || node->fence_timeout_ms > 0;
+}
+
+static bool may_be_spared(const struct service *s)
+{
+    bool is_asked = s->phase != PHASE_STEADY && s->cause == RULE_OPERATOR;
+    return s->fencing != FENCING_REQUIRED && !is_asked;
+}
+
+/* Rule 31: may this service not have a node switched off that is hidden behind its parents? */
+static bool is_spared(const struct core *core, int32_t i, const struct service *s)
+{
+    return may_be_spared(s) && common_cause_is_hidden(core, i) &&
+           core_node(core, i)->fence != FENCE_DONE;
+}
+
+static void settle_hidden(const struct core *core, int32_t i, const char *why,
+                          struct rule_trace *trace, struct decision *d)
+{
+    const struct node *node = core_node(core, i);
+    rule_decide(d, trace, RULE_HIDDEN,
+                "%s, which may be healthy behind %s, which is down: waiting for that; if %s is "
+                "off, run 'ephorctl fence %s --done'",
+                why, core_node(core, common_cause_node(core, i))->name, node->name, node->name);
+}
+
+bool fence_frees(const struct core *core, int32_t i, const struct service *s, const char *what,
+                 struct rule_trace *trace, struct decision *d)
+{
+    const char *name = core_node(core, i)->name;
+    char why[LINE_SIZE];
+    if (is_spared(core, i, s)) {
+        text_format(why, sizeof(why), _("it may still %s on %s"), what, name);
+        settle_hidden(core, i, why, trace, d);
+        return false;
+    }
+    if (fence_can(core, i))
+        return true;
+    rule_decide(d, trace, RULE_STOP_FAILED,
+                "it may still %s on %s, which is unreachable and has no fence devices: once it is "
+                "off, run 'ephorctl fence %s --done'",
+                what, name, name);
+    return false;
+}
+
+/* A planned move is not worth a node that can still be asked, nor is a service that has no other
+ * place. */
+static bool is_worth_a_node(const struct core *core, const struct service *s)
+{
+    bool is_failure =
+        (s->cause == RULE_MOVE || s->cause == RULE_OUT_OF_REACH) && s->target != s->from;
+    return is_failure || core_node(core, core_member(core, s->from)->node)->reach != REACH_UP;
+}
+
+bool fence_is_worth(const struct core *core, const struct service *s)
+{
+    return fence_can(core, core_member(core, s->from)->node) && is_worth_a_node(core, s);
+}
+
+/* ---------------------------------------------------------------- should it be switched off? */
+
+/* An address that its holder has to let go of by its own word, which it cannot give. */
+static bool is_withheld(const struct core *core, int32_t node, const struct vip *vip,
+                        struct fence_wish *wish)
+{
+    if (vip->holder != node || vip->phase != VIP_RELEASING || !vip_is_strict(core, vip) ||
+        core_node(core, node)->reach == REACH_UP)
+        return false;
+    wish->since_ms = vip->since_ms;
+    text_format(wish->why, LINE_SIZE, _("it may still answer for %s"), vip->address);
+    return true;
+}
+
+static bool waits_for_vip(const struct core *core, int32_t node, const struct service *s,
+                          struct fence_wish *wish)
+{
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        if (is_withheld(core, node, core_vip(core, i), wish))
+            return true;
+    return false;
+}
+
+static bool waits_for_service(const struct core *core, int32_t node, int32_t member,
+                              struct fence_wish *wish)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    wish->service = core_member(core, member)->service;
+    wish->is_spared = is_spared(core, node, s);
+    wish->may_wait = wish->is_spared || may_be_spared(s);
+    if (s->phase != PHASE_FENCING || s->from != member)
+        return waits_for_vip(core, node, s, wish);
+    wish->since_ms = s->since_ms;
+    text_format(wish->why, LINE_SIZE, _("%s may still run there"), service_name(s));
+    return true;
+}
+
+/* Of an address that has left the policy only if it is there again, under another name or with
+ * another service: else nobody needs it, and it is not worth a node. */
+static bool waits_for_retired(const struct core *core, int32_t node, struct fence_wish *wish)
+{
+    for (int32_t r = core_vip_count(core) - 1; r >= 0 && core_vip(core, r)->is_retired; r--)
+        if (is_withheld(core, node, core_vip(core, r), wish) &&
+            vip_is_back(core, core_vip(core, r)))
+            return true;
+    return false;
+}
+
+bool fence_is_wanted(const struct core *core, int32_t i, struct fence_wish *wish)
+{
+    const struct node *node = core_node(core, i);
+    bool is_wanted = false;
+    wish->service = NONE;
+    wish->is_spared = false;
+    wish->may_wait = true;
+    if (node->fence_author[0] != '\0') {
+        text_format(wish->why, LINE_SIZE, "asked by %s", node->fence_author);
+        return true;
+    }
+    for (int32_t m = node->members; m != NONE; m = core_member(core, m)->next_on_node) {
+        struct fence_wish own;
+        if (!waits_for_service(core, i, m, &own))
+            continue;
+        if (!is_wanted || !own.may_wait)
+            *wish = own;
+        is_wanted = true;
+        if (!own.may_wait)
+            return true;
+    }
+    if (is_wanted || !waits_for_retired(core, i, wish))
+        return is_wanted;
+    wish->is_spared = common_cause_is_hidden(core, i);
+    return true;
+}
+
+int32_t fence_awaited(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    struct fence_wish wish;
+    if (s->phase == PHASE_FENCING)
+        return core_member(core, s->from)->node;
+    for (int32_t i = s->vips; i != NONE && s->phase != PHASE_STEADY; i = core_vip(core, i)->next)
+        if (is_withheld(core, core_vip(core, i)->holder, core_vip(core, i), &wish))
+            return core_vip(core, i)->holder;
+    return NONE;
+}
+
+const char *core_vip_help(const struct core *core, int32_t i, char text[LINE_SIZE])
+{
+    const struct vip *vip = core_vip(core, i);
+    struct fence_wish wish;
+    struct decision d;
+    if (vip->holder != NONE && is_withheld(core, vip->holder, vip, &wish)) {
+        fence_decide(core, vip->holder, NULL, &d);
+        text_copy(text, LINE_SIZE, d.text);
+        return text;
+    }
+    if (vip->is_foreign)
+        return _("Ephor did not add it there: remove it there");
+    if (vip->denied_ms > 0)
+        return _("this node cannot acquire it: see the journal for the reason");
+    if (vip->phase == VIP_RELEASING && vip_is_strict(core, vip))
+        return _("its holder has to release it and confirm that");
+    return vip_phase_help((enum vip_phase)vip->phase);
+}
+
+/* A controller whose actor works on it can have the service stopped: it is to lead first. */
+static uint32_t reached_by(const struct core *core, const struct node *node)
+{
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
+        if (node->reach != REACH_UP && node->reach_by[seat - 1] == REACH_UP &&
+            seat != core->leader && core->controllers[seat - 1].votes && core_sees(core, seat))
+            return seat;
+    return 0;
+}
+
+/* Who is to lead reaches all that the leader reaches. If there is no such one, nobody will ever ask
+ * the node, and it is not spared for ever. */
+static bool is_left_to_others(const struct core *core, const struct node *node,
+                              struct rule_trace *trace, struct decision *d)
+{
+    uint32_t seat = reached_by(core, node);
+    if (seat == 0)
+        return false;
+    uint32_t next = core_better_leader(core);
+    int64_t until_ms = node->reach_since_ms + FENCE_LEFT_MS;
+    char wait[32];
+    if (next != 0 && node->reach_by[next - 1] == REACH_UP) {
+        rule_decide(d, trace, RULE_FENCE, "%s still reaches %s and should become the leader first",
+                    core->controllers[next - 1].name, node->name);
+        return true;
+    }
+    if (core->at_ms >= until_ms)
+        return false;
+    rule_wake(d, until_ms);
+    rule_decide(d, trace, RULE_FENCE,
+                "%s still reaches %s, but not all nodes that %s reaches; waiting for another %s",
+                core->controllers[seat - 1].name, node->name, core->leader_name,
+                rule_time_left(core, until_ms, wait));
+    return true;
+}
+
+/* Rule 31 holds only when the parents were judged, and they are asked when the node is lost. */
+static bool is_to_be_known(const struct core *core, int32_t i, const struct fence_wish *wish,
+                           struct rule_trace *trace, struct decision *d)
+{
+    const struct node *node = core_node(core, i);
+    int64_t known_ms = node->reach == REACH_UP ? 0 : common_cause_known_ms(core, i);
+    char wait[32];
+    if (!wish->may_wait || core->at_ms >= known_ms)
+        return false;
+    rule_wake(d, known_ms);
+    rule_decide(d, trace, RULE_FENCE,
+                "checking %s first, through which it is reached; waiting for another %s",
+                core_node(core, node->parents[0])->name, rule_time_left(core, known_ms, wait));
+    return true;
+}
+
+/* A node costs the budget once, however often its devices have to be asked. */
+static bool is_paid(const struct node *node)
+{
+    return node->fence_tries > 0;
+}
+
+/* Rule 23 has a time and a budget. */
+static bool is_too_soon(const struct core *core, int32_t i, const struct fence_wish *wish,
+                        struct rule_trace *trace, struct decision *d)
+{
+    const struct node *node = core_node(core, i);
+    int64_t budget_ms =
+        budget_next_ms(&core->fences, core->at_ms, core->fences_window_ms, core->fences_max);
+    int64_t after_ms =
+        (node->reach == REACH_UP ? wish->since_ms : node->reach_since_ms) + core->fence_after_ms;
+    char wait[32];
+    if (core->at_ms < after_ms) {
+        rule_wake(d, after_ms);
+        rule_decide(d, trace, RULE_FENCE,
+                    "%s will be checked again in a moment; waiting for another %s", node->name,
+                    rule_time_left(core, after_ms, wait));
+        return true;
+    }
+    if (budget_ms <= core->at_ms || is_paid(node))
+        return false;
+    rule_wake(d, budget_ms);
+    rule_decide(d, trace, RULE_FENCE, "%u nodes were already switched off%s%s",
+                budget_used(&core->fences, core->at_ms, core->fences_window_ms),
+                budget_ms == NEVER_MS ? "" : _("; no other one for "),
+                budget_ms == NEVER_MS ? "" : rule_time_left(core, budget_ms, wait));
+    return true;
+}
+
+/* Nobody asked for it: may it be done automatically? */
+static bool is_held_back(const struct core *core, int32_t i, const struct fence_wish *wish,
+                         struct rule_trace *trace, struct decision *d)
+{
+    if (!decide_is_automatic(core, wish->service, trace, d) ||
+        decide_is_held(core, i, wish->service, trace, d) ||
+        is_left_to_others(core, core_node(core, i), trace, d))
+        return true;
+    if (core->rules >= RULES_ISOLATED_LEADER && controllers_is_leader_isolated(core)) {
+        const char *name = core_node(core, i)->name;
+        rule_decide(d, trace, RULE_FENCE,
+                    "%s may be healthy, because the leader %s may be disconnected itself; to go "
+                    "on, run 'ephorctl fence %s'",
+                    name, core->leader_name, name);
+        return true;
+    }
+    if (wish->is_spared) {
+        settle_hidden(core, i, wish->why, trace, d);
+        return true;
+    }
+    return is_too_soon(core, i, wish, trace, d) || is_to_be_known(core, i, wish, trace, d);
+}
+
+void fence_decide(const struct core *core, int32_t i, struct rule_trace *trace, struct decision *d)
+{
+    const struct node *node = core_node(core, i);
+    struct fence_wish wish = {.service = NONE, .why = ""};
+    *d = (struct decision){.target = NONE, .wake_ms = NEVER_MS};
+    if (node->fence == FENCE_RUNNING || node->fence == FENCE_DONE) {
+        rule_decide(d, trace, RULE_FENCE, "%s: %s", node->name,
+                    fence_help((enum fence)node->fence));
+        return;
+    }
+    fence_is_wanted(core, i, &wish);
+    if (!fence_can(core, i)) {
+        rule_decide(d, trace, RULE_STOP_FAILED,
+                    "%s, which is unreachable and has no fence devices: once %s is off, run "
+                    "'ephorctl fence %s --done'",
+                    wish.why, node->name, node->name);
+        return;
+    }
+    if (node->fence_author[0] == '\0' && is_held_back(core, i, &wish, trace, d))
+        return;
+    rule_decide(d, trace, RULE_FENCE, "switch %s off: %s", node->name, wish.why);
+    d->acts = true;
+}
+
+/* ---------------------------------------------------------------- the machine */
+
+static void fence_set(struct node *node, enum fence fence, int64_t at_ms)
+{
+    node->fence = (uint8_t)fence;
+    node->fence_ms = at_ms;
+    node->fence_rule = RULE_NONE;
+}
+
+static void begin(struct core *core, int32_t i, const struct decision *d, struct effects *effects)
+{
+    struct node *node = core_node(core, i);
+    if (node->fence_author[0] == '\0' && !is_paid(node))
+        budget_spend(&core->fences, core->at_ms);
+    fence_set(node, FENCE_RUNNING, core->at_ms + node->fence_timeout_ms + ORDER_SLACK_MS);
+    node->fence_order = core->index;
+    stale_node(core, i);
+    journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, node->name, "%s (rule %d, %s)", d->text,
+                RULE_FENCE, rule_name(RULE_FENCE));
+}
+
+static void end_badly(struct core *core, int32_t i, const char *why, struct effects *effects)
+{
+    struct node *node = core_node(core, i);
+    int64_t again_ms = FENCE_AGAIN_MS;
+    for (uint32_t n = 0; n < node->fence_tries && again_ms < FENCE_AGAIN_MAX_MS; n++)
+        again_ms *= 2;
+    if (node->fence_author[0] == '\0')
+        node->fence_tries++; /* what operators ask for costs no budget */
+    node->fence_order = 0;
+    node->fence_author[0] = '\0'; /* who asked for it hears that it failed */
+    text_copy(node->fence_text, sizeof(node->fence_text), why);
+    fence_set(node, FENCE_FAILED,
+              core->at_ms + (again_ms < FENCE_AGAIN_MAX_MS ? again_ms : FENCE_AGAIN_MAX_MS));
+    stale_node(core, i);
+    journal_add(effects, SEVERITY_ERROR, EVENT_FENCE, node->name,
+                "could not be switched off: %s; if it is off, run 'ephorctl fence %s --done'", why,
+                node->name);
+}
+
+/* It is certain that nothing runs there, and that it answers for nothing. */
+static void end_well(struct core *core, int32_t i, const char *how, struct effects *effects)
+{
+    struct node *node = core_node(core, i);
+    node->fence_tries = 0;
+    node->fence_order = 0;
+    node->fence_author[0] = '\0';
+    text_copy(node->fence_text, sizeof(node->fence_text), how);
+    fence_set(node, FENCE_DONE, core->at_ms);
+    if (node->reach != REACH_DOWN)
+        node->reach_since_ms = core->at_ms;
+    node->reach = REACH_DOWN;
+    core->is_many_stale = true; /* it may be hidden now */
+    text_copy(node->reach_text, sizeof(node->reach_text), "it was switched off");
+    memset(node->reach_by, REACH_DOWN, sizeof(node->reach_by));
+    node->is_to_diagnose = true;
+    journal_add(effects, SEVERITY_WARNING, EVENT_FENCE, node->name, "is off: %s", how);
+    for (int32_t v = 0; v < core_vip_count(core); v++)
+        if (core_vip(core, v)->holder == i && core_vip(core, v)->phase == VIP_RELEASING)
+            vip_freed(core, core_vip(core, v), "was switched off", effects);
+    stale_services(core);
+}
+
+/* Tell once why a node that should be off is not switched off. */
+static void report_hold(struct node *node, const struct decision *d, struct effects *effects)
+{
+    if (node->fence_rule != d->rule)
+        journal_add(effects, SEVERITY_WARNING, EVENT_HOLD, node->name,
+                    "not switched off (rule %d, %s): %s", d->rule, rule_name(d->rule), d->text);
+    node->fence_rule = (uint8_t)d->rule;
+}
+
+/* Is there anything that may wait for some node to be off, but for operators? Mostly there is not,
+ * and then no node's services are looked at. */
+static bool may_any_be_wanted(const struct core *core)
+{
+    for (int32_t i = 0; i < core_vip_count(core); i++)
+        if (core_vip(core, i)->phase == VIP_RELEASING)
+            return true;
+    for (int32_t i = 0; (i = stale_next_busy(core, i)) != NONE; i++)
+        if (core_service(core, i)->phase == PHASE_FENCING)
+            return true;
+    return false;
+}
+
+static bool advance(struct core *core, int32_t i, bool may_be_wanted, struct effects *effects)
+{
+    struct node *node = core_node(core, i);
+    struct fence_wish wish;
+    struct decision d;
+    switch ((enum fence)node->fence) {
+    case FENCE_IDLE:
+        node->fence_ms = NEVER_MS;
+        may_be_wanted |= node->fence_author[0] != '\0';
+        if (!may_be_wanted || !fence_is_wanted(core, i, &wish)) {
+            node->fence_rule = RULE_NONE;
+            node->fence_tries = 0;
+            return false;
+        }
+        fence_decide(core, i, NULL, &d);
+        if (d.acts)
+            begin(core, i, &d, effects);
+        else
+            report_hold(node, &d, effects);
+        if (!d.acts)
+            node->fence_ms = d.wake_ms;
+        return d.acts;
+    case FENCE_RUNNING:
+        if (core->at_ms < node->fence_ms)
+            return false;
+        end_badly(core, i, "no answer in time", effects);
+        return true;
+    case FENCE_FAILED:
+        if (core->at_ms < node->fence_ms && fence_is_wanted(core, i, &wish) &&
+            node->fence_author[0] == '\0')
+            return false;
+        if (!fence_is_wanted(core, i, &wish))
+            node->fence_tries = 0;
+        fence_set(node, FENCE_IDLE, NEVER_MS);
+        return true;
+    case FENCE_DONE:
+        return false;
+    case FENCE_COUNT:
+        break;
+    }
+    NEVER("a fence that is none");
+}
+
+/* One without devices is looked at only to tell that it would have to be off. */
+static bool is_to_be_looked_at(const struct node *node)
+{
+    return node->fence_timeout_ms > 0 || node->fence != FENCE_IDLE || node->reach == REACH_DOWN ||
+           node->fence_rule != RULE_NONE;
+}
+
+bool fence_settle(struct core *core, struct effects *effects)
+{
+    enum { TRANSITIONS_MAX = 4 };
+    bool moved = false;
+    if (!core->is_fence_stale && core->at_ms < fence_next_ms(core))
+        return false;
+    core->is_fence_stale = false;
+    bool may_be_wanted = may_any_be_wanted(core);
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        if (!is_to_be_looked_at(core_node(core, i)))
+            continue;
+        for (int n = 0; advance(core, i, may_be_wanted, effects); n++) {
+            PRE(n < TRANSITIONS_MAX);
+            moved = true;
+        }
+    }
+    return moved;
+}
+
+int64_t fence_next_ms(const struct core *core)
+{
+    int64_t next_ms = NEVER_MS;
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        const struct node *node = core_node(core, i);
+        bool has_end =
+            node->fence != FENCE_DONE && (node->fence != FENCE_IDLE || node->fence_timeout_ms > 0);
+        if (has_end && node->fence_ms < next_ms)
+            next_ms = node->fence_ms;
+    }
+    return next_ms;
+}
+
+/* ---------------------------------------------------------------- what others say */
+
+bool fence_outcome(struct core *core, const struct fact *f, struct effects *effects)
+{
+    int32_t i = core_find_node(core, f->outcome.node);
+    struct node *node = i == NONE ? NULL : core_node(core, i);
+    if (node == NULL || node->fence != FENCE_RUNNING || node->fence_order != f->outcome.order)
+        return false;
+    core->is_fence_stale = true;
+    if (f->outcome.result == RESULT_DONE)
+        end_well(core, i, f->outcome.text, effects);
+    else
+        end_badly(core, i, f->outcome.text[0] ? f->outcome.text : result_name(f->outcome.result),
+                  effects);
+    return true;
+}
+
+/* A node that restarts while it is being switched off was off: its agent may come back later than
+ * the node, and another leader would switch it off once more. */
+void fence_note_boot(struct core *core, int32_t i, uint64_t boot, struct effects *effects)
+{
+    struct node *node = core_node(core, i);
+    if (node->fence == FENCE_RUNNING && node->boot != 0 && node->boot != boot)
+        end_well(core, i, "it has restarted", effects);
+    node->boot = boot;
+}
+
+void fence_came_back(struct core *core, int32_t i, struct effects *effects)
+{
+    struct node *node = core_node(core, i);
+    core->is_fence_stale = true;
+    if (node->fence != FENCE_DONE)
+        return;
+    fence_set(node, FENCE_IDLE, NEVER_MS);
+    stale_node(core, i);
+    journal_add(effects, SEVERITY_INFO, EVENT_FENCE, node->name, "is back after it was off");
+}
+
+/* Why not; "" if it can be done. */
+static const char *refusal_of(const struct node *node, bool is_done, char text[LINE_SIZE])
+{
+    text[0] = '\0';
+    if (is_done && node->reach == REACH_UP)
+        text_format(text, LINE_SIZE, "%s answers: it is not off", node->name);
+    else if (!is_done && node->fence_timeout_ms == 0)
+        text_format(text, LINE_SIZE, "%s has no fence devices", node->name);
+    else if (node->fence == FENCE_DONE)
+        text_format(text, LINE_SIZE, "%s is already off", node->name);
+    else if (!is_done && node->fence == FENCE_RUNNING)
+        text_format(text, LINE_SIZE, "%s is already being switched off", node->name);
+    return text;
+}
+
+void fence_request(struct core *core, const struct fact *f, struct effects *effects)
+{
+    bool is_done = f->request.verb == VERB_FENCED;
+    int32_t i = core_find_node(core, f->request.node);
+    char text[LINE_SIZE];
+    if (i == NONE) {
+        journal_reply(effects, false, "there is no node '%s'", f->request.node);
+        return;
+    }
+    struct node *node = core_node(core, i);
+    const char *refusal = refusal_of(node, is_done, text);
+    if (refusal[0] != '\0') {
+        journal_reply(effects, false, "%s", refusal);
+        return;
+    }
+    journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, f->request.author, "%s %s%s%s",
+                is_done ? "confirms that it is off:" : "requests a power-off:", node->name,
+                f->request.reason[0] ? ": " : "", f->request.reason);
+    core->is_fence_stale = true;
+    if (is_done) {
+        text_format(text, sizeof(text), "confirmed by %s", f->request.author);
+        end_well(core, i, text, effects);
+        journal_reply(effects, true, "%s counts as off, until it answers again", node->name);
+    } else {
+        text_copy(node->fence_author, sizeof(node->fence_author), f->request.author);
+        journal_reply(effects, true, "switching %s off", node->name);
+    }
+}

@@ -1,0 +1,205 @@
+#include "orchestrator/core/recovery/move_compare.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/replication/promotion.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/state/stale.h"
+
+static const struct node *node_of(const struct core *core, int32_t member)
+{
+    return core_node(core, core_member(core, member)->node);
+}
+
+void move_compare_prepare(struct core *core, int32_t service, const struct fact *request)
+{
+    struct replication *r = replication_of(core, service);
+    if (r == NULL)
+        return;
+    const struct service *s = core_service(core, service);
+    r->primary = replication_primary(core, r) + 1;
+    r->is_planned = promotion_is_planned(core, s);
+    r->is_pinned = request != NULL ? request->request.node[0] != '\0'
+                                   : r->is_planned && s->rule == RULE_FAILBACK;
+    r->is_pinned |= r->is_planned && core->rules < RULES_DATA;
+    r->accepts_loss = request != NULL && request->request.accepts_loss;
+}
+
+void move_compare_reset(struct core *core, int32_t service)
+{
+    struct replication *r = replication_of(core, service);
+    if (r != NULL)
+        r->is_confirmed = r->is_answered = false;
+}
+
+bool move_compare_begin(struct core *core, int32_t service)
+{
+    struct service *s = core_service(core, service);
+    const struct replication *r = replication_of(core, service);
+    if (r == NULL || r->is_confirmed)
+        return false;
+    s->phase = PHASE_COMPARING;
+    s->order = core->index;
+    s->since_ms = core->at_ms;
+    /* A command of the regular checks may have to end first. */
+    s->deadline_ms = core->at_ms + r->catch_up_ms + 2 * (int64_t)r->position_timeout_ms;
+    return true;
+}
+
+/* If the primary was last seen long before it failed, it may have written any amount since. */
+static bool is_outdated(const struct core *core, const struct replication *r,
+                        const struct service *s)
+{
+    const struct member *m = core_member(core, s->from);
+    const struct node *node = node_of(core, s->from);
+    int64_t failed_ms = s->since_ms;
+    if (m->state == STATE_CRITICAL && m->since_ms < failed_ms)
+        failed_ms = m->since_ms;
+    if (node->reach == REACH_DOWN && node->reach_since_ms < failed_ms)
+        failed_ms = node->reach_since_ms;
+    return r->seen_ms + r->interval_ms + r->position_timeout_ms + POSITION_SLACK_MS < failed_ms;
+}
+
+/* Can standbys still receive writes from the old primary? */
+static bool is_source_there(const struct core *core, const struct service *s)
+{
+    return s->from != NONE && node_of(core, s->from)->reach == REACH_UP &&
+           node_of(core, s->from)->fence != FENCE_DONE;
+}
+
+/* Is it worth waiting for better positions? What max_lag or an operator allows is not lost without
+ * need. */
+static bool can_improve(const struct core *core, const struct replication *r,
+                        const struct promotion *best)
+{
+    const struct service *s = core_service(core, r->service);
+    int64_t waited_ms = core->at_ms - s->since_ms;
+    if (!is_source_there(core, s) || waited_ms >= r->catch_up_ms)
+        return false;
+    if (best->member == NONE)
+        return s->target != s->from || !promotion_has_final(core, r);
+    return best->loss > 0 &&
+           (r->is_planned || (promotion_has_final(core, r) && waited_ms < CATCH_UP_BRIEFLY_MS));
+}
+
+/* No other member may be promoted: may the old primary go on? After a planned stop it has
+ * everything, whatever its position command says. */
+static int32_t way_back(const struct core *core, const struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    struct promotion_terms terms = {.pinned = s->from, .except = NONE};
+    struct promotion back;
+    if (!is_source_there(core, s))
+        return NONE;
+    if (r->is_planned)
+        return s->from;
+    promotion_choose(core, r, &terms, &back);
+    return back.member;
+}
+
+/* Why the known loss was allowed. */
+static const char *excuse_of(const struct core *core, const struct replication *r, uint64_t loss)
+{
+    bool is_second_limit = core->rules >= RULES_DATA && r->max_lag > 0;
+    if (loss == 0)
+        return "";
+    if (r->synchronous == 0 || r->primary == 0 || (is_second_limit && loss > r->max_lag))
+        return r->accepts_loss ? ", which an operator accepted" : ", within max_lag";
+    return core->rules < RULES_DATA ? ", none of them acknowledged"
+                                    : ", none of them acknowledged by a synchronous commit";
+}
+
+/* Without synchronous replication, no position shows the last writes of a primary that is gone. */
+static void write_unknown_loss(const struct core *core, const struct replication *r,
+                               char text[LINE_SIZE])
+{
+    char age[32];
+    text[0] = '\0';
+    if (core->rules >= RULES_DATA && r->synchronous == 0 && r->primary != 0 &&
+        !promotion_has_final(core, r))
+        text_format(text, LINE_SIZE, "; what %s wrote after its last reading, %s ago, may be lost",
+                    node_of(core, r->primary - 1)->name,
+                    text_from_age(age, sizeof(age), core->at_ms - r->seen_ms));
+}
+
+static void report_choice(const struct core *core, const struct replication *r,
+                          const struct promotion *best, struct effects *effects)
+{
+    const struct service *s = core_service(core, r->service);
+    const char *to = s->target == NONE ? "" : node_of(core, s->target)->name;
+    char amount[POSITION_AMOUNT_SIZE] = "an unknown amount", unknown[LINE_SIZE];
+    if (best->member == NONE) {
+        journal_add(effects, SEVERITY_ERROR, EVENT_HOLD, service_name(s), "%s%s (rule %d, %s): %s",
+                    to, s->target == NONE ? "no member is promoted" : " stays the primary",
+                    RULE_NEWEST_DATA, rule_name(RULE_NEWEST_DATA), best->why);
+        return;
+    }
+    if (best->loss != POSITION_UNKNOWN)
+        position_amount(replication_replica(core, r, s->target)->position.unit, best->loss, amount);
+    write_unknown_loss(core, r, unknown);
+    journal_add(effects, best->loss == 0 && unknown[0] == '\0' ? SEVERITY_INFO : SEVERITY_WARNING,
+                EVENT_DECISION, service_name(s),
+                "chose %s by its position (rule %d, %s): it lacks %s%s%s", to, RULE_NEWEST_DATA,
+                rule_name(RULE_NEWEST_DATA), best->loss == 0 ? "no known write" : amount,
+                excuse_of(core, r, best->loss), unknown);
+}
+
+static void set_target(struct core *core, int32_t service, int32_t target)
+{
+    struct service *s = core_service(core, service);
+    stale_shared(core, core_member(core, s->target)->node, service);
+    s->target = target;
+    if (target != NONE)
+        stale_shared(core, core_member(core, target)->node, service);
+}
+
+/* A planned move keeps its expected target if that catches up soon, since the preview and the hook
+ * have named it. A primary that was only read-only stays if it lacks nothing. */
+static void choose_member(const struct core *core, const struct replication *r,
+                          struct promotion *best)
+{
+    const struct service *s = core_service(core, r->service);
+    bool stays = core->rules >= RULES_DATA && s->target == s->from &&
+                 core_member(core, s->from)->state != STATE_CRITICAL;
+    struct promotion_terms terms = {.pinned = s->target,
+                                    .except = stays ? NONE : s->from,
+                                    .is_planned = r->is_planned,
+                                    .accepts_loss = r->accepts_loss};
+    if (r->is_pinned || r->is_planned || stays) {
+        bool waits = r->is_planned && is_source_there(core, s) &&
+                     core->at_ms - s->since_ms < CATCH_UP_TARGET_MS;
+        promotion_choose(core, r, &terms, best);
+        if (r->is_pinned || waits || (best->member != NONE && best->loss == 0))
+            return;
+    }
+    terms.pinned = NONE;
+    terms.except = s->from;
+    promotion_choose(core, r, &terms, best);
+}
+
+bool move_compare_end(struct core *core, int32_t service, struct effects *effects)
+{
+    const struct service *s = core_service(core, service);
+    struct replication *r = replication_of(core, service);
+    struct promotion best;
+    if (r == NULL) /* a new policy has removed it */
+        return true;
+    if (!r->is_answered && core->at_ms < s->deadline_ms)
+        return false;
+    if (!r->is_answered)
+        replication_forget_positions(core, r);
+    r->is_answered = false;
+    if (s->from != NONE)
+        r->is_outdated = is_outdated(core, r, s);
+    choose_member(core, r, &best);
+    if (can_improve(core, r, &best))
+        return false;
+    if (best.member == NONE && r->is_planned)
+        r->retry_ms = core->at_ms + PLANNED_AGAIN_MS;
+    if (best.member == NONE && core->rules >= RULES_DATA)
+        r->accepts_loss = false; /* It was accepted for the target, not for the way back. */
+    set_target(core, service, best.member != NONE ? best.member : way_back(core, r));
+    r->is_confirmed = true;
+    report_choice(core, r, &best, effects);
+    return true;
+}

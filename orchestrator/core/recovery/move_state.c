@@ -1,0 +1,56 @@
+#include "orchestrator/core/recovery/move_state.h"
+
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/recovery/move.h"
+#include "orchestrator/core/rules/budget.h"
+
+bool move_has_vips(const struct core *core, int32_t service)
+{
+    for (int32_t i = core_service(core, service)->vips; i != NONE; i = core_vip(core, i)->next) {
+        const struct vip *vip = core_vip(core, i);
+        if (vip->phase != VIP_HELD && !(vip->phase == VIP_GRANTED && vip->denied_ms > 0))
+            return false;
+    }
+    return true;
+}
+
+bool move_can_go_on(const struct core *core, const struct service *s)
+{
+    return s->fencing == FENCING_NONE || fence_is_worth(core, s);
+}
+
+bool move_is_released(const struct core *core, int32_t service)
+{
+    for (int32_t i = core_service(core, service)->vips; i != NONE; i = core_vip(core, i)->next)
+        if (core_vip(core, i)->phase == VIP_RELEASING ||
+            !vip_address_is_free(core, core_vip(core, i)))
+            return false;
+    return true;
+}
+
+bool move_is_old_node_back(const struct core *core, const struct service *s)
+{
+    const struct node *node =
+        s->from == NONE ? NULL : core_node(core, core_member(core, s->from)->node);
+    return core->rules >= RULES_SAFE && node != NULL && service_has_stop(s) &&
+           s->from != s->target && node->reach == REACH_UP && node->reach_since_ms > s->since_ms;
+}
+
+bool move_takes_vips_first(const struct core *core, const struct service *s)
+{
+    return core->rules >= RULES_SAFE && s->takes_vips_first && service_has_start(s);
+}
+
+bool move_may_try_another(const struct core *core, const struct service *s)
+{
+    return budget_next_ms(&core_service_more(core, s)->moves, core->at_ms,
+                          service_settings(s)->moves_window_ms,
+                          service_settings(s)->moves_max) <= core->at_ms;
+}
+
+bool move_is_target_off(const struct core *core, const struct service *s)
+{
+    bool is_there = s->phase == PHASE_STARTING || move_takes_vips(s) || s->phase == PHASE_VERIFYING;
+    return is_there && core_node(core, core_member(core, s->target)->node)->fence == FENCE_DONE;
+}

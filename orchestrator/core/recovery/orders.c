@@ -1,0 +1,180 @@
+/* Orders: recomputed from the whole state, so that a lost message or a new leader simply asks
+ * again. GRANT-FIRST holds because this reads committed state only. */
+#include "orchestrator/core/core.h"
+
+#include "orchestrator/core/addresses/vip_visibility.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/state/stale.h"
+
+/* On a node that is being switched off nothing new begins, and on one that is off nothing until it
+ * is back: the certainty that it runs nothing and holds nothing must last. */
+static bool may_begin_on(const struct core *core, int32_t node)
+{
+    uint8_t fence = core_node(core, node)->fence;
+    return fence != FENCE_DONE && fence != FENCE_RUNNING;
+}
+
+/* What it holds may go on until it is off. */
+static bool may_hold(const struct core *core, const struct vip *vip)
+{
+    return may_begin_on(core, vip->holder) ||
+           (vip->phase == VIP_HELD && core_node(core, vip->holder)->fence == FENCE_RUNNING);
+}
+
+/* That one can make ready meanwhile: it is told to hold nothing before the grant (GRANT-FIRST). */
+static int32_t heir_of(const struct core *core, const struct vip *vip)
+{
+    const struct service *s = vip->service == NONE ? NULL : core_service(core, vip->service);
+    if (s == NULL || s->phase != PHASE_RELEASING || s->target == NONE)
+        return NONE;
+    int32_t node = core_member(core, s->target)->node;
+    bool can = node != vip->holder && may_begin_on(core, node) && vip_would_guard(core, vip, node);
+    return can ? node : NONE;
+}
+
+static bool still_serves(const struct core *core, const struct vip *vip)
+{
+    const struct service *s = core_service(core, vip->service);
+    return s->from != NONE && !service_has_stop(s) &&
+           core_member(core, s->from)->state != STATE_CRITICAL;
+}
+
+static void vip_orders(const struct core *core, core_order_fn *emit, void *data)
+{
+    for (int32_t i = 0; i < core_vip_count(core); i++) {
+        const struct vip *vip = core_vip(core, i);
+        struct order order = {.id = vip->order,
+                              .node = vip->holder,
+                              .service = vip->service,
+                              .vip = i,
+                              .heir = NONE,
+                              .deadline_ms = NEVER_MS};
+        switch ((enum vip_phase)vip->phase) {
+        case VIP_FREE:
+        case VIP_LOST:
+            continue;
+        case VIP_GRANTED:
+        case VIP_HELD:
+            if (!may_hold(core, vip))
+                continue;
+            order.kind = ORDER_HOLD;
+            order.acquire = vip->phase == VIP_GRANTED;
+            order.is_missed = vip_is_unseen(core, vip);
+            break;
+        case VIP_RELEASING:
+            order.kind = ORDER_RELEASE;
+            order.is_strict = vip_is_strict(core, vip);
+            order.heir = heir_of(core, vip);
+            order.serves = order.heir != NONE && still_serves(core, vip);
+            break;
+        }
+        emit(data, &order);
+    }
+}
+
+/* The command of the phase in which this service is, if it has one. */
+static bool phase_order(const struct core *core, const struct service *s, struct order *order)
+{
+    bool is_started = s->run == RUN_ACTIVE;
+    int32_t member = s->target;
+    if (s->phase == PHASE_STOPPING) {
+        order->kind = is_started ? ORDER_STOP : ORDER_DEMOTE;
+        member = s->from;
+    } else if (s->phase == PHASE_STARTING) {
+        order->kind = is_started ? ORDER_START : ORDER_PROMOTE;
+    } else if (s->phase == PHASE_PREPARING) {
+        order->kind = ORDER_BEFORE;
+    } else if (s->phase == PHASE_COMPARING) {
+        order->kind = ORDER_POSITIONS;
+    } else {
+        return false;
+    }
+    order->node = core_member(core, member)->node;
+    return s->phase != PHASE_STARTING || may_begin_on(core, order->node);
+}
+
+static void service_orders(const struct core *core, core_order_fn *emit, void *data)
+{
+    for (int32_t i = stale_next_busy(core, 0); i != NONE; i = stale_next_busy(core, i + 1)) {
+        const struct service *s = core_service(core, i);
+        const struct service_more *more = core_service_more(core, s);
+        struct order order = {
+            .id = s->order, .service = i, .vip = NONE, .deadline_ms = s->deadline_ms};
+        if (phase_order(core, s, &order))
+            emit(data, &order);
+        if (more->after_order == 0)
+            continue;
+        order.kind = ORDER_AFTER;
+        order.id = more->after_order;
+        order.node = core_member(core, more->after_member)->node;
+        order.deadline_ms = more->after_ms;
+        emit(data, &order);
+    }
+}
+
+static void restart_orders_of(const struct core *core, const struct service *s, core_order_fn *emit,
+                              void *data)
+{
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *m = core_member(core, i);
+        bool is_restart = m->step == STEP_RESTARTING;
+        if (!activity_is_command(m) || !may_begin_on(core, m->node))
+            continue;
+        struct order order = {.kind = is_restart                  ? ORDER_RESTART
+                                      : m->step == STEP_REJOINING ? ORDER_REJOIN
+                                      : s->run == RUN_ACTIVE      ? ORDER_STOP
+                                                                  : ORDER_DEMOTE,
+                              .id = core_member_more(core, m)->order,
+                              .node = m->node,
+                              .service = m->service,
+                              .vip = NONE,
+                              .deadline_ms = m->wake_ms};
+        emit(data, &order);
+    }
+}
+
+static void restart_orders(const struct core *core, core_order_fn *emit, void *data)
+{
+    for (int32_t i = stale_next_busy(core, 0); i != NONE; i = stale_next_busy(core, i + 1))
+        restart_orders_of(core, core_service(core, i), emit, data);
+}
+
+static void fence_orders(const struct core *core, core_order_fn *emit, void *data)
+{
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        const struct node *node = core_node(core, i);
+        if (node->fence != FENCE_RUNNING)
+            continue;
+        struct order order = {.kind = ORDER_FENCE,
+                              .id = node->fence_order,
+                              .node = i,
+                              .service = NONE,
+                              .vip = NONE,
+                              .deadline_ms = node->fence_ms};
+        emit(data, &order);
+    }
+}
+
+static void ask_orders(const struct core *core, core_order_fn *emit, void *data)
+{
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        struct order order = {.kind = ORDER_ASK,
+                              .id = core_node(core, i)->ask_order,
+                              .node = i,
+                              .service = NONE,
+                              .vip = NONE,
+                              .deadline_ms = NEVER_MS};
+        if (order.id != 0)
+            emit(data, &order);
+    }
+}
+
+void core_orders(const struct core *core, core_order_fn *emit, void *data)
+{
+    vip_orders(core, emit, data);
+    service_orders(core, emit, data);
+    restart_orders(core, emit, data);
+    fence_orders(core, emit, data);
+    ask_orders(core, emit, data);
+}

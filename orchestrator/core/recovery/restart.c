@@ -1,0 +1,147 @@
+/* The restart of one member: RESTARTING until the command has ended or its time is over, then
+ * CONFIRMING until the checks agree or the grace is over. A restart that did not help is over all
+ * the same; what then is for the rules to decide. Called by recovery.c alone. */
+#include "orchestrator/core/recovery/restart.h"
+
+#include "orchestrator/base/contract.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/replication/rejoin.h"
+#include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/verdicts/verdict.h"
+
+#include <string.h>
+
+static void step_set(struct core *core, struct member *m, enum step step, int64_t limit_ms)
+{
+    m->step = (uint8_t)step;
+    m->wake_ms = step == STEP_IDLE ? NEVER_MS : core->at_ms + limit_ms;
+}
+
+static void begin_restart(struct core *core, int32_t member, struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    char name[ID_SIZE], text[TEXT_SIZE], of[40] = ", since no other member is fit";
+    struct member_more *more = core_change_member(core, m);
+    more->tries++;
+    if (more->tries <= service_settings(s)->restart_tries)
+        text_format(of, sizeof(of), " of %u", service_settings(s)->restart_tries);
+    budget_spend(&more->restarts, core->at_ms);
+    more->order = core->index;
+    if (s->is_observed) /* rule 28: taken to have been done */
+        step_set(core, m, STEP_CONFIRMING, service_settings(s)->restart_grace_ms);
+    else
+        step_set(core, m, STEP_RESTARTING,
+                 (int64_t)service_settings(s)->restart_timeout_ms + ORDER_SLACK_MS);
+    journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, journal_member(core, member, name),
+                "%srestart it (rule %d, try %u%s), because %s", s->is_observed ? "would " : "",
+                RULE_RESTART_FIRST, more->tries, of, verdict_explain_member(core, member, text));
+}
+
+static void end_restart(struct core *core, int32_t member, enum severity severity, const char *text,
+                        struct effects *effects)
+{
+    char name[ID_SIZE];
+    step_set(core, core_member(core, member), STEP_IDLE, 0);
+    journal_add(effects, severity, EVENT_MEMBER, journal_member(core, member, name), "%s", text);
+}
+
+bool restart_advance(struct core *core, int32_t member, struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    bool works = m->state == STATE_OK || m->state == STATE_WARNING;
+    bool is_over = core->at_ms >= m->wake_ms;
+    switch ((enum step)m->step) {
+    case STEP_IDLE: {
+        struct decision d;
+        int64_t stop_ms = NEVER_MS;
+        if (unconfirmed_stop_begin(core, member, &stop_ms, effects) ||
+            rejoin_begin(core, member, &stop_ms, effects))
+            return true;
+        if (works && core_member_more(core, m)->tries > 0)
+            core_change_member(core, m)->tries = 0;
+        decide_member(core, member, NULL, &d);
+        m->rule = (uint8_t)d.rule;
+        m->wake_ms = d.wake_ms < stop_ms ? d.wake_ms : stop_ms;
+        if (d.acts)
+            begin_restart(core, member, effects);
+        return d.acts;
+    }
+    case STEP_RESTARTING:
+        if (core_node(core, m->node)->reach == REACH_DOWN)
+            end_restart(core, member, SEVERITY_WARNING,
+                        "restart abandoned: its node is unreachable", effects);
+        else if (is_over) /* the outcome is unknown, not bad: find out */
+            step_set(core, m, STEP_CONFIRMING, service_settings(s)->restart_grace_ms);
+        else
+            return false;
+        return true;
+    case STEP_CONFIRMING:
+        if (works)
+            end_restart(core, member, SEVERITY_INFO, "works again after the restart", effects);
+        else if (is_over)
+            end_restart(core, member, SEVERITY_WARNING, "the restart did not help", effects);
+        else if (core_node(core, m->node)->reach == REACH_DOWN)
+            end_restart(core, member, SEVERITY_WARNING, "its node is no longer reachable", effects);
+        else
+            return false;
+        return true;
+    case STEP_STOPPING:
+        return unconfirmed_stop_advance(core, member, effects);
+    case STEP_REJOINING:
+        return rejoin_advance(core, member, effects);
+    }
+    NEVER("a step that is none");
+}
+
+static void restart_ended(struct core *core, int32_t member, const struct fact *f,
+                          struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    enum order_result result = f->outcome.result;
+    char name[ID_SIZE];
+    journal_add(effects, result == RESULT_DONE ? SEVERITY_INFO : SEVERITY_WARNING, EVENT_OUTCOME,
+                journal_member(core, member, name), "restart: %s%s%s", result_name(result),
+                f->outcome.text[0] ? ": " : "", f->outcome.text);
+    if (result != RESULT_DONE && result != RESULT_UNKNOWN) {
+        step_set(core, m, STEP_IDLE, 0);
+        return;
+    }
+    step_set(core, m, STEP_CONFIRMING,
+             service_settings(core_service(core, m->service))->restart_grace_ms);
+    verdict_ask(core, m->checks, effects);
+}
+
+/* The step whose command this is. */
+static enum step step_of(enum order_kind kind)
+{
+    return kind == ORDER_RESTART                        ? STEP_RESTARTING
+           : kind == ORDER_REJOIN                       ? STEP_REJOINING
+           : kind == ORDER_STOP || kind == ORDER_DEMOTE ? STEP_STOPPING
+                                                        : STEP_IDLE;
+}
+
+bool restart_outcome(struct core *core, int32_t service, const struct fact *f,
+                     struct effects *effects)
+{
+    const struct service *s = core_service(core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *m = core_member(core, i);
+        if (m->step == STEP_IDLE || m->step != step_of(f->outcome.kind) ||
+            core_member_more(core, m)->order != f->outcome.order ||
+            strcmp(core_node(core, m->node)->name, f->outcome.node) != 0)
+            continue;
+        if (m->step == STEP_STOPPING)
+            unconfirmed_stop_outcome(core, i, f, effects);
+        else if (m->step == STEP_REJOINING)
+            rejoin_outcome(core, i, f, effects);
+        else
+            restart_ended(core, i, f, effects);
+        return true;
+    }
+    return false;
+}

@@ -1,0 +1,180 @@
+#include "orchestrator/core/recovery/unconfirmed_stop.h"
+
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/pause.h"
+
+static const struct node *node_of(const struct core *core, const struct member *m)
+{
+    return core_node(core, m->node);
+}
+
+static bool can_be_asked(const struct core *core, const struct member *m)
+{
+    const struct node *node = node_of(core, m);
+    return node->reach == REACH_UP && node->fence != FENCE_RUNNING && node->fence != FENCE_DONE;
+}
+
+static void set_due(struct core *core, struct member *m, int64_t due_ms)
+{
+    if (core_member_more(core, m)->unconfirmed_stop_ms != due_ms)
+        core_change_member(core, m)->unconfirmed_stop_ms = due_ms;
+}
+
+void unconfirmed_stop_count_failure(struct core *core, struct member *m)
+{
+    if (core->rules >= RULES_RESTRAINT &&
+        core_member_more(core, m)->failed_stops < FAILED_STOPS_MAX)
+        core_change_member(core, m)->failed_stops++;
+}
+
+void unconfirmed_stop_forget_failures(struct core *core, struct member *m)
+{
+    if (core_member_more(core, m)->failed_stops > 0)
+        core_change_member(core, m)->failed_stops = 0;
+}
+
+int64_t unconfirmed_stop_delay_ms(const struct core *core, const struct member *m, int64_t first_ms)
+{
+    uint8_t failures = core_member_more(core, m)->failed_stops;
+    if (failures < 2 || first_ms >= STOP_AGAIN_MAX_MS)
+        return first_ms;
+    int64_t delay_ms = first_ms << (failures - 1);
+    return delay_ms < STOP_AGAIN_MAX_MS ? delay_ms : STOP_AGAIN_MAX_MS;
+}
+
+/* Once it is back, or, as it did not do so a moment ago, in a while. */
+static void ask_again(struct core *core, struct member *m)
+{
+    set_due(core, m,
+            core->at_ms + (can_be_asked(core, m)
+                               ? unconfirmed_stop_delay_ms(core, m, LEFTOVER_AGAIN_MS)
+                               : 0));
+}
+
+void unconfirmed_stop_note(struct core *core, int32_t member)
+{
+    if (core->rules >= RULES_SAFE)
+        ask_again(core, core_member(core, member));
+}
+
+void unconfirmed_stop_forget(struct core *core, int32_t member)
+{
+    set_due(core, core_member(core, member), 0);
+    unconfirmed_stop_forget_failures(core, core_member(core, member));
+}
+
+/* What an open move begins and ends is for that to stop. */
+static bool may_run(const struct core *core, const struct service *s, int32_t member)
+{
+    bool is_moving = s->phase != PHASE_STEADY && (member == s->from || member == s->target);
+    return core_member_more(core, core_member(core, member))->unconfirmed_stop_ms != 0 &&
+           service_has_stop(s) && !s->is_spread && !s->is_observed && member != s->active &&
+           !is_moving;
+}
+
+/* Is an idle member to be stopped now? If only time is missing, *wake_ms tells when. */
+static bool is_due(const struct core *core, int32_t member, int64_t *wake_ms)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    struct decision d = {.wake_ms = NEVER_MS};
+    int64_t due_ms = core_member_more(core, m)->unconfirmed_stop_ms;
+    bool is_asked = s->phase != PHASE_STEADY && s->cause == RULE_OPERATOR;
+    bool is_spared = core->rules < RULES_SAFE_MAINTENANCE && node_of(core, m)->in_maintenance;
+    if (!may_run(core, s, member) || !can_be_asked(core, m) || is_spared ||
+        decide_is_held(core, m->node, m->service, NULL, &d) ||
+        (!is_asked && !decide_is_allowed(core, m->service, NULL, &d)))
+        return false;
+    if (due_ms <= core->at_ms)
+        return true;
+    *wake_ms = due_ms;
+    return false;
+}
+
+bool unconfirmed_stop_begin(struct core *core, int32_t member, int64_t *wake_ms,
+                            struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    if (!can_be_asked(core, m)) /* It may come back repaired. */
+        unconfirmed_stop_forget_failures(core, m);
+    if (core_member_more(core, m)->unconfirmed_stop_ms > core->at_ms && !can_be_asked(core, m))
+        ask_again(core, m);
+    if (!is_due(core, member, wake_ms))
+        return false;
+    core_change_member(core, m)->order = core->index;
+    m->step = STEP_STOPPING;
+    m->wake_ms = core->at_ms + (int64_t)service_settings(s)->stop_timeout_ms + ORDER_SLACK_MS;
+    journal_add(effects, SEVERITY_INFO, EVENT_ORDER, service_name(s),
+                "%s it on %s, whose stop was never confirmed",
+                s->run == RUN_ACTIVE ? "stop" : "demote", node_of(core, m)->name);
+    return true;
+}
+
+static void end_stop(struct member *m)
+{
+    m->step = STEP_IDLE;
+    m->wake_ms = NEVER_MS;
+}
+
+static void stop_failed(struct core *core, struct member *m, const char *why,
+                        struct effects *effects)
+{
+    end_stop(m);
+    unconfirmed_stop_count_failure(core, m);
+    ask_again(core, m);
+    journal_add(effects, SEVERITY_ERROR, EVENT_SERVICE,
+                service_name(core_service(core, m->service)),
+                "may still run on %s: %s; stop it there", node_of(core, m)->name, why);
+}
+
+bool unconfirmed_stop_advance(struct core *core, int32_t member, struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    if (!can_be_asked(core, m)) { /* it is asked when it is back */
+        end_stop(m);
+        ask_again(core, m);
+        return true;
+    }
+    if (core->at_ms < m->wake_ms)
+        return false;
+    stop_failed(core, m, "no answer in time", effects);
+    return true;
+}
+
+void unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fact *f,
+                              struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    if (f->outcome.result != RESULT_DONE) {
+        stop_failed(core, m,
+                    f->outcome.text[0] != '\0' ? f->outcome.text : result_name(f->outcome.result),
+                    effects);
+        return;
+    }
+    end_stop(m);
+    unconfirmed_stop_forget(core, member);
+    journal_add(effects, SEVERITY_INFO, EVENT_OUTCOME, service_name(core_service(core, m->service)),
+                "%s on %s: %s", order_kind_name(f->outcome.kind), f->outcome.node,
+                result_name(f->outcome.result));
+}
+
+bool unconfirmed_stop_comes_first(const struct core *core, const struct service *s)
+{
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        int64_t wake_ms = NEVER_MS;
+        uint8_t step = core_member(core, i)->step;
+        if (step == STEP_STOPPING || (step == STEP_IDLE && is_due(core, i, &wake_ms)))
+            return true;
+    }
+    return false;
+}
+
+int32_t unconfirmed_stop_find(const struct core *core, const struct service *s)
+{
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (may_run(core, s, i) && can_be_asked(core, core_member(core, i)))
+            return i;
+    return NONE;
+}

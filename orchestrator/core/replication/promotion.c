@@ -1,0 +1,416 @@
+/* DATA-FIRST: no member is promoted that is known to lack more than max_lag, that lacks anything in
+ * a planned move, or that may lack a write which synchronous replication has acknowledged. What is
+ * unknown proves nothing. */
+#include "orchestrator/core/replication/promotion.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/rules/fit.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+struct judge {
+    const struct core *core;
+    const struct replication *r;
+    const struct promotion_terms *terms;
+    int32_t first, end; /* members */
+    int32_t primary;    /* the old one; NONE: there never was one */
+    bool is_live;       /* it still takes writes, so positions are of different moments */
+    bool has_final;
+};
+
+struct finding { /* about one candidate */
+    uint64_t loss;
+    bool is_acceptable; /* if an operator says so */
+    char why[LINE_SIZE];
+};
+
+static const struct position *position_of(const struct judge *j, int32_t member)
+{
+    return &replication_replica(j->core, j->r, member)->position;
+}
+
+static const char *node_name(const struct core *core, int32_t member)
+{
+    return core_node(core, core_member(core, member)->node)->name;
+}
+
+/* Returns false. */
+static bool reject(struct finding *f, bool is_acceptable, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+static bool reject(struct finding *f, bool is_acceptable, const char *fmt, ...)
+{
+    va_list ap;
+    va_start(ap, fmt);
+    text_vformat_words(f->why, sizeof(f->why), fmt, ap);
+    va_end(ap);
+    f->is_acceptable = is_acceptable;
+    return false;
+}
+
+/* ---------------------------------------------------------------- what there is to lose */
+
+/* Is its data a part, or a continuation, of what the primary wrote? An emptied or diverged copy is
+ * no evidence of that. Writes that the last promotion gave up look like a continuation of `seen`
+ * until that includes a write of the new primary, so its final position has to agree as well:
+ * otherwise each lacks something of the other, and a synchronous loss cannot be accepted. */
+static bool is_witness(const struct judge *j, int32_t member)
+{
+    struct position p;
+    replication_drop_errant(j->core, j->r, member, &p);
+    if (j->core->rules >= RULES_DATA && j->r->synchronous > 0 && j->has_final &&
+        position_has_diverged(&p, position_of(j, j->primary)))
+        return false;
+    return p.is_known && !position_has_diverged(&p, &j->r->seen) &&
+           (!j->r->seen.is_known || position_missing(&p, &j->r->seen) != POSITION_UNKNOWN);
+}
+
+bool promotion_has_final(const struct core *core, const struct replication *r)
+{
+    int32_t primary = replication_primary(core, r);
+    if (primary == NONE)
+        return false;
+    const struct position *p = &replication_replica(core, r, primary)->position;
+    return p->is_known && (!r->seen.is_known || position_missing(p, &r->seen) == 0);
+}
+
+/* The most that the candidate lacks of any other member but `except`. */
+static uint64_t lack_of_others(const struct judge *j, int32_t candidate, int32_t except)
+{
+    uint64_t most = 0;
+    for (int32_t i = j->first; i < j->end && !j->is_live; i++) {
+        struct position other;
+        if (i == candidate || i == except || !is_witness(j, i))
+            continue;
+        replication_drop_errant(j->core, j->r, i, &other);
+        uint64_t missing = position_missing(position_of(j, candidate), &other);
+        most = missing > most ? missing : most;
+    }
+    return most;
+}
+
+static uint64_t known_loss(const struct judge *j, int32_t candidate)
+{
+    uint64_t loss = lack_of_others(j, candidate, NONE);
+    uint64_t lag =
+        j->r->seen.is_known ? position_missing(position_of(j, candidate), &j->r->seen) : 0;
+    return !position_of(j, candidate)->is_known ? POSITION_UNKNOWN : lag > loss ? lag : loss;
+}
+
+static bool reject_loss(const struct judge *j, int32_t candidate, struct finding *f,
+                        bool is_acceptable, const char *limit)
+{
+    char amount[POSITION_AMOUNT_SIZE];
+    if (f->loss == POSITION_UNKNOWN)
+        return reject(f, is_acceptable, _("has no common history with the newest data"));
+    return reject(f, is_acceptable, _("lacks %s (%s)"),
+                  position_amount(position_of(j, candidate)->unit, f->loss, amount), limit);
+}
+
+/* ---------------------------------------------------------------- one candidate */
+
+static int32_t count_copies(const struct replication *r)
+{
+    uint32_t copies = r->has_led                ? r->copies
+                      : r->seen.has_synchronous ? r->seen.synchronous
+                                                : r->synchronous;
+    return (int32_t)(copies < r->synchronous ? copies : r->synchronous);
+}
+
+/* Does the old primary still have all that it wrote? A power cut can shorten its log. A standby
+ * that is ahead proves that it did, and a server that may do so reports synchronous=0. */
+static bool is_final_whole(const struct judge *j)
+{
+    const struct node *node = core_node(j->core, core_member(j->core, j->primary)->node);
+    bool was_away = node->reach_since_ms > j->r->seen_ms;
+    if (j->core->rules < RULES_DATA || j->terms->is_planned)
+        return true;
+    return lack_of_others(j, j->primary, NONE) == 0 && (count_copies(j->r) > 0 || !was_away);
+}
+
+/* Has it shown whether it is ahead of the primary's final position? One that has branched off
+ * earlier is not. An emptied one may have been. */
+static bool has_answered(const struct judge *j, int32_t member)
+{
+    return is_witness(j, member) ||
+           (j->core->rules >= RULES_DATA &&
+            position_missing(position_of(j, member), position_of(j, j->primary)) !=
+                POSITION_UNKNOWN);
+}
+
+/* Each acknowledged write is on k of the n standbys, so any n - k + 1 of them include one that has
+ * it. Which ones confirmed it does not matter: that holds for ANY k as for FIRST k. */
+static bool has_acknowledged(const struct judge *j, int32_t candidate, struct finding *f)
+{
+    const struct replication *r = j->r;
+    int32_t copies = count_copies(r);
+    int32_t needed = j->end - j->first - copies, witnesses = 0;
+    bool is_unanimous = true;
+    for (int32_t i = j->first; i < j->end; i++) {
+        witnesses += i != j->primary && is_witness(j, i);
+        is_unanimous &= i == j->primary || has_answered(j, i);
+    }
+    if (j->has_final && (j->is_live || (f->loss == 0 && (is_unanimous || is_final_whole(j)))))
+        return true;
+    if (copies == 0)
+        return reject(f, false,
+                      _("may lack acknowledged writes: the primary waited for no standby"));
+    if (!r->seen.is_known || candidate == j->primary || !is_witness(j, candidate))
+        return reject(f, false, _("may lack acknowledged writes: its data cannot be verified"));
+    if (witnesses < needed)
+        return reject(f, false,
+                      _("may lack acknowledged writes: %d of %d required standbys answer"),
+                      witnesses, needed);
+    if (lack_of_others(j, candidate, j->primary) > 0 ||
+        (r->floor.is_known && position_missing(position_of(j, candidate), &r->floor) > 0))
+        return reject_loss(j, candidate, f, false, _("possibly acknowledged"));
+    return true;
+}
+
+static bool is_known_loss_allowed(const struct judge *j, int32_t candidate, struct finding *f)
+{
+    char limit[64];
+    text_format(limit, sizeof(limit), _("max_lag is %llu"), (unsigned long long)j->r->max_lag);
+    return f->loss <= j->r->max_lag || reject_loss(j, candidate, f, true, limit);
+}
+
+static bool is_within_max_lag(const struct judge *j, int32_t candidate, struct finding *f)
+{
+    if (!is_known_loss_allowed(j, candidate, f))
+        return false;
+    if (j->has_final || (j->r->seen.is_known && !j->r->is_outdated))
+        return true;
+    return reject(f, true, _("lacks an unknown amount: the last position of %s is not known"),
+                  node_name(j->core, j->primary));
+}
+
+/* Before the stop it only has to be close enough to catch up. */
+static bool has_everything(const struct judge *j, int32_t candidate, struct finding *f)
+{
+    if (!j->has_final)
+        return reject(f, true, _("cannot be compared: the position of %s is unknown"),
+                      node_name(j->core, j->primary));
+    if (replication_drop_errant(j->core, j->r, candidate, NULL))
+        return reject(f, true, _("has writes that the primary never had"));
+    if (j->is_live && replication_replica(j->core, j->r, candidate)->is_stalled)
+        return reject_loss(j, candidate, f, true, _("it has stopped replicating"));
+    if (j->is_live)
+        return is_within_max_lag(j, candidate, f);
+    return f->loss == 0 || reject_loss(j, candidate, f, true, _("a planned move loses nothing"));
+}
+
+/* Without a history, any member that does not answer may be the primary. One that says so itself is
+ * believed, unless others contradict it. */
+static bool is_first_primary(const struct judge *j, int32_t candidate, struct finding *f)
+{
+    const struct position *own = position_of(j, candidate);
+    for (int32_t i = j->first; i < j->end; i++) {
+        if (!position_of(j, i)->is_known && own->role != POSITION_PRIMARY)
+            return reject(f, true, _("may be outdated: the position of %s is unknown"),
+                          node_name(j->core, i));
+        if (position_has_diverged(own, position_of(j, i)))
+            return reject(f, true, _("has other data than %s"), node_name(j->core, i));
+    }
+    if (own->role == POSITION_PRIMARY)
+        f->loss = 0;
+    return f->loss == 0 || reject_loss(j, candidate, f, true, _("another member is newer"));
+}
+
+static bool is_only_primary(const struct judge *j, int32_t candidate, struct finding *f)
+{
+    for (int32_t i = j->first; i < j->end; i++) {
+        bool is_old = i == j->primary;
+        if (i != candidate && position_of(j, i)->role == POSITION_PRIMARY &&
+            (is_old ? !j->is_live : is_witness(j, i)))
+            return reject(f, !is_old && j->core->rules < RULES_DATA,
+                          _("would be a second primary next to %s"), node_name(j->core, i));
+    }
+    return true;
+}
+
+/* What an operator cannot accept comes first. */
+static bool may_promote(const struct judge *j, int32_t candidate, struct finding *f)
+{
+    const struct replica *replica = replication_replica(j->core, j->r, candidate);
+    bool is_synchronous = j->r->synchronous > 0 && j->primary != NONE;
+    f->loss = known_loss(j, candidate);
+    if (!replica->position.is_known)
+        return reject(f, j->terms->pinned != NONE && !is_synchronous,
+                      _("has an unknown position (%s)"), replica->problem);
+    if ((is_synchronous && !has_acknowledged(j, candidate, f)) || !is_only_primary(j, candidate, f))
+        return false;
+    if (j->primary == NONE)
+        return is_first_primary(j, candidate, f);
+    if (j->terms->is_planned)
+        return has_everything(j, candidate, f);
+    if (!is_synchronous)
+        return is_within_max_lag(j, candidate, f);
+    /* A session can opt out of synchronous commits, so max_lag is a second limit if it is set. */
+    return j->core->rules < RULES_DATA || j->r->max_lag == 0 ||
+           is_known_loss_allowed(j, candidate, f);
+}
+
+/* ---------------------------------------------------------------- the best */
+
+/* While the primary writes, every standby has a little to apply, which must not override priority.
+ */
+static uint64_t backlog_of(const struct judge *j, int32_t member)
+{
+    uint64_t unapplied = position_of(j, member)->unapplied;
+    return j->is_live && unapplied <= j->r->max_lag ? 0 : unapplied;
+}
+
+static bool is_better(const struct judge *j, int32_t member, uint64_t loss,
+                      const struct promotion *best)
+{
+    const struct core *core = j->core;
+    if (best->member == NONE)
+        return true;
+    bool is_errant = replication_drop_errant(core, j->r, member, NULL);
+    if (is_errant != replication_drop_errant(core, j->r, best->member, NULL))
+        return !is_errant;
+    if (loss != best->loss)
+        return loss < best->loss;
+    if (fit_is_ready(core, member) != fit_is_ready(core, best->member))
+        return fit_is_ready(core, member);
+    if (backlog_of(j, member) != backlog_of(j, best->member))
+        return backlog_of(j, member) < backlog_of(j, best->member);
+    return core_member(core, member)->priority > core_member(core, best->member)->priority;
+}
+
+/* The old primary may be critical only because it is not promoted. */
+static bool is_candidate(const struct judge *j, int32_t member)
+{
+    if (member == j->terms->except || (j->terms->pinned != NONE && member != j->terms->pinned))
+        return false;
+    return core_is_fit(j->core, member, NULL) ||
+           (member == j->primary && fit_is_again(j->core, member));
+}
+
+/* The advice comes last, and is not what a long list cuts off. */
+static void write_refusal(const struct judge *j, const char *reasons, int32_t acceptable,
+                          char why[LINE_SIZE])
+{
+    const char *service = service_name(core_service(j->core, j->r->service));
+    char advice[LINE_SIZE / 2 + NAME_SIZE] = "";
+    if (acceptable != NONE)
+        text_format(advice, sizeof(advice),
+                    _("; to go on: ephorctl failover %s --to %s --accept-loss"), service,
+                    node_name(j->core, acceptable));
+    text_copy_words(why, LINE_SIZE - strlen(advice),
+                    reasons[0] == '\0' ? _("no member is fit") : reasons);
+    text_copy(why + strlen(why), LINE_SIZE - strlen(why), advice);
+}
+
+void promotion_choose(const struct core *core, const struct replication *r,
+                      const struct promotion_terms *terms, struct promotion *promotion)
+{
+    const struct service *s = core_service(core, r->service);
+    struct judge j = {.core = core,
+                      .r = r,
+                      .terms = terms,
+                      .first = s->member_first,
+                      .end = s->member_first + s->member_count,
+                      .primary = replication_primary(core, r),
+                      .has_final = promotion_has_final(core, r)};
+    struct promotion acceptable = {.member = NONE};
+    char reasons[LINE_SIZE] = "";
+    j.is_live = s->phase == PHASE_STEADY && s->active != NONE &&
+                position_of(&j, s->active)->is_known && !replication_is_read_only(core, r->service);
+    *promotion = (struct promotion){.member = NONE};
+    for (int32_t i = j.first; i < j.end; i++) {
+        struct finding f = {.is_acceptable = false};
+        if (!is_candidate(&j, i))
+            continue;
+        bool may = may_promote(&j, i, &f) || (f.is_acceptable && terms->accepts_loss);
+        struct promotion *best = may ? promotion : &acceptable;
+        if ((may || f.is_acceptable) && is_better(&j, i, f.loss, best)) {
+            best->member = i;
+            best->loss = f.loss;
+        }
+        size_t used = strlen(reasons);
+        if (!may)
+            text_format(reasons + used, sizeof(reasons) - used, "%s%s %s", used > 0 ? "; " : "",
+                        node_name(core, i), f.why);
+    }
+    if (promotion->member == NONE)
+        write_refusal(&j, reasons, acceptable.member, promotion->why);
+}
+
+/* ---------------------------------------------------------------- before a move */
+
+bool promotion_is_planned(const struct core *core, const struct service *s)
+{
+    if (s->active == NONE)
+        return false;
+    const struct member *m = core_member(core, s->active);
+    const struct node *node = core_node(core, m->node);
+    return m->state != STATE_CRITICAL && node->reach == REACH_UP && node->fence != FENCE_DONE &&
+           !replication_is_read_only(core, m->service);
+}
+
+bool promotion_can_stay(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    struct promotion_terms terms = {.pinned = s->active, .except = NONE};
+    struct promotion promotion;
+    if (!replication_is_read_only(core, service) ||
+        core_member(core, s->active)->state == STATE_CRITICAL)
+        return false;
+    promotion_choose(core, replication_of(core, service), &terms, &promotion);
+    return promotion.member != NONE && promotion.loss == 0;
+}
+
+bool promotion_allows(const struct core *core, int32_t service, enum rule cause, int32_t *target,
+                      struct rule_trace *trace, struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    const struct replication *r = replication_of(core, service);
+    struct promotion promotion;
+    char wait[32];
+    if (r == NULL || *target == s->active)
+        return true;
+    struct promotion_terms terms = {.pinned = cause == RULE_FAILBACK ? *target : NONE,
+                                    .except = s->active,
+                                    .is_planned = promotion_is_planned(core, s)};
+    if (terms.is_planned && r->retry_ms > core->at_ms) {
+        rule_wake(d, r->retry_ms);
+        rule_decide(d, trace, RULE_NEWEST_DATA,
+                    "the target of the last planned move did not catch up; the next try is in %s",
+                    rule_time_left(core, r->retry_ms, wait));
+        return false;
+    }
+    if (!r->is_reported && s->is_observed)
+        rule_decide(d, trace, RULE_WAITING, "waiting for the first positions");
+    if (!r->is_reported) /* a real move reads them itself */
+        return !s->is_observed;
+    promotion_choose(core, r, &terms, &promotion);
+    if (promotion.member != NONE)
+        *target = promotion.member;
+    else if (cause == RULE_MOVE && !terms.is_planned && fit_is_again(core, s->active) &&
+             replication_replica(core, r, s->active)->position.role == POSITION_STANDBY)
+        *target = s->active; /* it came back as a standby */
+    else {
+        rule_decide(d, trace, RULE_NEWEST_DATA, "%s", promotion.why);
+        return false;
+    }
+    return true;
+}
+
+int32_t promotion_for_request(const struct core *core, int32_t service, int32_t target,
+                              const struct fact *request, char reply[LINE_SIZE])
+{
+    const struct service *s = core_service(core, service);
+    const struct replication *r = replication_of(core, service);
+    struct promotion promotion;
+    if (r == NULL || !r->is_reported || target == NONE)
+        return target;
+    struct promotion_terms terms = {.pinned = request->request.node[0] != '\0' ? target : NONE,
+                                    .except = s->active,
+                                    .is_planned = promotion_is_planned(core, s),
+                                    .accepts_loss = request->request.accepts_loss};
+    promotion_choose(core, r, &terms, &promotion);
+    text_copy(reply, LINE_SIZE, promotion.why);
+    return promotion.member;
+}

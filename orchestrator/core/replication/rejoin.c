@@ -1,0 +1,118 @@
+#include "orchestrator/core/replication/rejoin.h"
+
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/command_limit.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/verdicts/verdict.h"
+
+static bool is_reachable(const struct node *node)
+{
+    return node->reach == REACH_UP && node->fence != FENCE_RUNNING && node->fence != FENCE_DONE;
+}
+
+/* A rejoin may discard data, so the new primary must have been promoted. */
+static bool has_primary(const struct core *core, const struct service *s)
+{
+    bool is_promoted =
+        s->phase == PHASE_STEADY || s->phase == PHASE_ACQUIRING || s->phase == PHASE_VERIFYING;
+    return is_promoted && s->active != NONE && !s->is_observed &&
+           core_member(core, s->active)->state != STATE_CRITICAL &&
+           is_reachable(core_node(core, core_member(core, s->active)->node));
+}
+
+/* The first try belongs to the move, also if that was a drain or was requested during a pause:
+ * synchronous replication needs its standbys. A rejoin starts and stops the server, so it must not
+ * run next to the command of a roll, which waits for it afterwards. */
+static bool is_allowed(const struct core *core, const struct replication *r, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct node *node = core_node(core, m->node);
+    struct decision d = {.wake_ms = NEVER_MS};
+    bool is_of_move = replication_replica(core, r, member)->rejoin_tries == 0 &&
+                      core->at_ms < r->promoted_ms + REJOIN_OF_MOVE_MS;
+    if (r->lost.is_known) /* the member may have the only copy of that data */
+        return false;
+    if (!is_reachable(node) || core_member_more(core, m)->unconfirmed_stop_ms != 0 ||
+        decide_is_held(core, m->node, m->service, NULL, &d))
+        return false;
+    if (node->roll == NODE_ROLL_COMMAND)
+        return false;
+    bool is_left_alone = node->in_maintenance && node->roll != NODE_ROLL_WAITS;
+    return is_of_move || (!is_left_alone && decide_is_allowed(core, m->service, NULL, &d));
+}
+
+bool rejoin_begin(struct core *core, int32_t member, int64_t *wake_ms, struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct replication *r = replication_of(core, m->service);
+    struct decision d = {.wake_ms = NEVER_MS};
+    char name[ID_SIZE];
+    if (r == NULL || r->rejoin_timeout_ms == 0 || member == s->active)
+        return false;
+    struct replica *replica = replication_replica(core, r, member);
+    if (replica->rejoin_ms == 0 || !has_primary(core, s) || !is_allowed(core, r, member))
+        return false;
+    /* The next reading shows whether the new primary has applied what it had received. */
+    int64_t read_ms = s->since_ms + r->interval_ms + r->position_timeout_ms;
+    if (replication_is_unproven(core, r) && core->at_ms < read_ms) {
+        *wake_ms = read_ms < *wake_ms ? read_ms : *wake_ms;
+        return false;
+    }
+    if (replica->rejoin_ms <= core->at_ms && !command_limit_has_room(core, m->node, NULL, &d))
+        replica->rejoin_ms = core->at_ms + REJOIN_AGAIN_MS;
+    if (replica->rejoin_ms > core->at_ms) {
+        *wake_ms = replica->rejoin_ms < *wake_ms ? replica->rejoin_ms : *wake_ms;
+        return false;
+    }
+    replica->rejoin_ms = 0; /* a promotion in the meantime sets it again */
+    core_change_member(core, m)->order = core->index;
+    m->step = STEP_REJOINING;
+    m->wake_ms = core->at_ms + (int64_t)r->rejoin_timeout_ms + ORDER_SLACK_MS;
+    journal_add(effects, SEVERITY_INFO, EVENT_ORDER, journal_member(core, member, name),
+                "rejoin it as a standby of %s",
+                core_node(core, core_member(core, s->active)->node)->name);
+    return true;
+}
+
+/* failure: NULL if it succeeded. */
+static void end_rejoin(struct core *core, int32_t member, const char *failure,
+                       struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    const struct replication *r = replication_of(core, m->service);
+    char name[ID_SIZE];
+    m->step = STEP_IDLE;
+    m->wake_ms = NEVER_MS;
+    journal_add(effects, failure == NULL ? SEVERITY_INFO : SEVERITY_ERROR, EVENT_OUTCOME,
+                journal_member(core, member, name), "rejoin: %s%s",
+                failure == NULL ? "done" : "failed: ", failure == NULL ? "" : failure);
+    if (failure == NULL) {
+        verdict_ask(core, m->checks, effects);
+    } else if (r != NULL && replication_replica(core, r, member)->rejoin_ms == 0) {
+        struct replica *replica = replication_replica(core, r, member);
+        replica->rejoin_ms = core->at_ms + ((int64_t)REJOIN_AGAIN_MS << replica->rejoin_tries);
+        replica->rejoin_tries += replica->rejoin_tries < REJOIN_DOUBLINGS_MAX;
+    }
+}
+
+bool rejoin_advance(struct core *core, int32_t member, struct effects *effects)
+{
+    const struct member *m = core_member(core, member);
+    const struct replication *r = replication_of(core, m->service);
+    if (r == NULL || r->primary == 0)
+        end_rejoin(core, member, "the policy has changed", effects);
+    else if (!is_reachable(core_node(core, m->node)))
+        end_rejoin(core, member, "its node is unreachable", effects);
+    else if (core->at_ms >= m->wake_ms)
+        end_rejoin(core, member, "no answer in time", effects);
+    return m->step == STEP_IDLE;
+}
+
+void rejoin_outcome(struct core *core, int32_t member, const struct fact *f,
+                    struct effects *effects)
+{
+    const char *why = f->outcome.text[0] != '\0' ? f->outcome.text : result_name(f->outcome.result);
+    end_rejoin(core, member, f->outcome.result == RESULT_DONE ? NULL : why, effects);
+}

@@ -1,0 +1,372 @@
+#include "orchestrator/core/replication/replication.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/state/stale.h"
+
+#include <string.h>
+
+struct replication *replication_of(const struct core *core, int32_t service)
+{
+    uint32_t low = 0, high = core->shape.replications;
+    while (low < high) {
+        uint32_t middle = (low + high) / 2;
+        struct replication *r = replication_at(core, middle);
+        if (r->service == service)
+            return r;
+        if (r->service < service)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return NULL;
+}
+
+struct replica *replication_replica(const struct core *core, const struct replication *r,
+                                    int32_t member)
+{
+    struct replica *first = (void *)((char *)(uintptr_t)core + core->replica_offset);
+    return first + r->replica_first + (member - core_service(core, r->service)->member_first);
+}
+
+int32_t replication_primary(const struct core *core, const struct replication *r)
+{
+    int32_t active = core_service(core, r->service)->active;
+    return active != NONE ? active : r->primary - 1;
+}
+
+static const char *node_name(const struct core *core, int32_t member)
+{
+    return core_node(core, core_member(core, member)->node)->name;
+}
+
+/* ---------------------------------------------------------------- reports */
+
+static void set_unknown(struct replica *replica, const char *why)
+{
+    memset(&replica->position, 0, sizeof(replica->position));
+    text_copy_words(replica->problem, TEXT_SIZE, why);
+}
+
+void replication_forget_positions(struct core *core, struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        set_unknown(replication_replica(core, r, i), "no answer in time");
+        replication_replica(core, r, i)->is_stalled = false;
+    }
+    r->is_reported = true;
+}
+
+static void store_position(const struct core *core, struct replica *replica,
+                           const struct member_position *report)
+{
+    const char *flaw = core->rules >= RULES_DATA
+                           ? position_parse(report->position, &replica->position)
+                           : position_parse_rules_15(report->position, &replica->position);
+    memset(replica->problem, 0, TEXT_SIZE);
+    if (report->problem[0] != '\0')
+        set_unknown(replica, report->problem);
+    else if (flaw != NULL)
+        text_format_words(replica->problem, TEXT_SIZE, "the output is invalid, %s: '%s'", flaw,
+                          report->position);
+}
+
+/* During a move it only advances: a primary that has lost its data must not lower the bar. */
+static void store_seen_rules_15(struct core *core, struct replication *r, int32_t member,
+                                const struct member_position *report, struct effects *effects)
+{
+    const struct service *s = core_service(core, r->service);
+    const struct position *now = &replication_replica(core, r, member)->position;
+    int64_t seen_ms = core->at_ms - report->written_age_ms;
+    struct position seen;
+    if (position_parse_rules_15(report->written, &seen) != NULL || seen_ms < r->seen_ms)
+        return;
+    if (r->seen.is_known && position_missing(&seen, &r->seen) > 0) {
+        if (s->phase != PHASE_STEADY || !now->is_known || position_missing(now, &r->seen) == 0)
+            return;
+        journal_add(effects, SEVERITY_ERROR, EVENT_SERVICE, service_name(s),
+                    "the position of the primary on %s went back: it has lost or replaced data",
+                    node_name(core, member));
+    }
+    r->seen = seen;
+    r->seen_ms = seen_ms;
+    r->is_outdated = false;
+    if (position_missing(&seen, &r->floor) > 0) /* its history no longer reaches back that far */
+        memset(&r->floor, 0, sizeof(r->floor));
+}
+
+/* Transactions arrive whole, but a stream of bytes can end inside a record. */
+static uint64_t record_max(const struct position *p)
+{
+    return p->unit == POSITION_TRANSACTIONS ? 0 : RECORD_BYTES_MAX;
+}
+
+bool replication_is_unproven(const struct core *core, const struct replication *r)
+{
+    if (core->rules < RULES_DATA || r->has_led)
+        return false;
+    bool lacks_known_writes = r->floor.is_known && position_missing(&r->floor, &r->seen) > 0;
+    return lacks_known_writes || r->seen.unapplied > record_max(&r->seen);
+}
+
+/* Until the first reading after a promotion, `seen` is what the member had received as a standby,
+ * unless it was the primary before. */
+static void drop_last_record(const struct core *core, struct replication *r,
+                             const struct position *first, struct effects *effects)
+{
+    char amount[POSITION_AMOUNT_SIZE];
+    uint64_t missing = position_missing(first, &r->seen);
+    if (r->seen.role == POSITION_PRIMARY || missing == 0 || missing > record_max(first))
+        return;
+    journal_add(effects, first->unit == POSITION_BYTES ? SEVERITY_INFO : SEVERITY_WARNING,
+                EVENT_SERVICE, service_name(core_service(core, r->service)),
+                "%s continues %s before the end of what it had received as a standby; that is "
+                "taken for an incomplete record",
+                node_name(core, r->primary - 1), position_amount(first->unit, missing, amount));
+    position_keep_common(&r->seen, first);
+    position_keep_common(&r->floor, first);
+}
+
+/* A stricter setting does not cover earlier writes. They may have been acknowledged without any
+ * standby, so from then on only a member that has all of them is complete. */
+static void note_copies(struct replication *r, const struct position *p)
+{
+    uint8_t copies = p->has_synchronous ? p->synchronous : (uint8_t)r->synchronous;
+    if (r->has_led && copies > r->copies)
+        r->floor = *p;
+    r->copies = copies;
+    r->has_led = true;
+}
+
+/* Returns false if the member was not certainly the primary when it was read. */
+static bool note_reading(const struct core *core, struct replication *r, const struct position *p,
+                         int64_t read_ms, struct effects *effects)
+{
+    const struct service *s = core_service(core, r->service);
+    bool is_promoted = s->phase != PHASE_STARTING && read_ms >= s->since_ms;
+    if (!p->is_known || p->role == POSITION_STANDBY ||
+        (p->role != POSITION_PRIMARY && !is_promoted))
+        return false;
+    if (!r->has_led)
+        drop_last_record(core, r, p, effects);
+    note_copies(r, p);
+    return true;
+}
+
+static void set_seen(struct replication *r, const struct position *p, int64_t read_ms)
+{
+    r->seen = *p;
+    r->seen_ms = read_ms;
+    r->is_outdated = false;
+}
+
+/* Core time stands still from the last entry of one leader to the election of the next, so what
+ * that one has read in between seems older than it is. Only the data shows the order then. Just
+ * after a promotion the reading may also be from the member's previous time as the primary, with
+ * writes that it has given up since; unless it shows that, they count. */
+static bool is_newer_than_it_seems(const struct core *core, const struct replication *r,
+                                   const struct position *written)
+{
+    const struct position *now = &replication_replica(core, r, r->primary - 1)->position;
+    bool is_given_up = !r->has_led && now->is_known && position_missing(now, written) > 0;
+    return r->seen_ms <= core->leads_ms && !is_given_up &&
+           position_missing(written, &r->seen) == 0 && position_missing(&r->seen, written) > 0;
+}
+
+/* It only advances: a primary that has lost its data must not lower the bar unnoticed. */
+static void store_seen(const struct core *core, struct replication *r,
+                       const struct member_position *report, struct effects *effects)
+{
+    int64_t read_ms = core->at_ms - report->written_age_ms;
+    struct position written;
+    if (position_parse(report->written, &written) != NULL)
+        return;
+    if (read_ms < r->seen_ms && is_newer_than_it_seems(core, r, &written))
+        read_ms = r->seen_ms;
+    if (read_ms < r->seen_ms)
+        return;
+    note_reading(core, r, &written, read_ms, effects);
+    if (!r->seen.is_known || position_missing(&written, &r->seen) == 0)
+        set_seen(r, &written, read_ms);
+}
+
+static void forget_errant(const struct core *core, const struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        memset(&replication_replica(core, r, i)->errant, 0, sizeof(struct position));
+}
+
+/* The primary goes on from its lower position, so that becomes the reference for new writes. */
+static void note_loss(const struct core *core, struct replication *r, const struct position *now,
+                      int64_t read_ms, struct effects *effects)
+{
+    char amount[POSITION_AMOUNT_SIZE] = "an unknown amount";
+    uint64_t missing = position_missing(now, &r->seen);
+    if (!r->seen.is_known || missing == 0)
+        return;
+    if (missing != POSITION_UNKNOWN)
+        position_amount(now->unit, missing, amount);
+    journal_add(effects, SEVERITY_ERROR, EVENT_SERVICE,
+                service_name(core_service(core, r->service)),
+                "the position of the primary on %s went back: it has lost or replaced data, and "
+                "lacks %s",
+                node_name(core, r->primary - 1), amount);
+    if (!r->lost.is_known)
+        r->lost = r->seen;
+    set_seen(r, now, read_ms);
+    forget_errant(core, r);
+}
+
+/* Answers of one round are milliseconds apart, so a standby can be ahead of the primary in it. What
+ * it had in the previous report, however, the primary must have by now, unless the primary itself
+ * has lost it or has not committed it yet. */
+static void compare_standby(const struct core *core, const struct replication *r, int32_t member,
+                            const struct position *before)
+{
+    const struct position *primary = &replication_replica(core, r, r->primary - 1)->position;
+    struct replica *replica = replication_replica(core, r, member);
+    const struct position *now = &replica->position;
+    bool may_be_ahead =
+        r->lost.is_known || (primary->has_confirming && primary->confirming < primary->synchronous);
+    replica->is_stalled = position_missing(before, now) == 0 && position_missing(now, &r->seen) > 0;
+    if (position_missing(primary, now) == 0)
+        memset(&replica->errant, 0, sizeof(replica->errant));
+    else if (before->is_known && !may_be_ahead)
+        position_find_surplus(before, primary, &replica->errant);
+}
+
+/* A round that began under the previous leader may be older than what that one has reported. */
+static void compare_members(const struct core *core, struct replication *r, int64_t read_ms,
+                            const struct position before[], struct effects *effects)
+{
+    const struct service *s = core_service(core, r->service);
+    bool is_in_office = s->phase == PHASE_STARTING || s->phase == PHASE_ACQUIRING ||
+                        s->phase == PHASE_VERIFYING || s->phase == PHASE_STEADY;
+    if (s->active == NONE || read_ms < core->leads_ms)
+        return;
+    const struct position *now = &replication_replica(core, r, s->active)->position;
+    if (!note_reading(core, r, now, read_ms, effects) || !is_in_office)
+        return;
+    note_loss(core, r, now, read_ms, effects);
+    position_keep_common(&r->floor, now);
+    for (int32_t i = 0; i < s->member_count; i++)
+        if (s->member_first + i != s->active)
+            compare_standby(core, r, s->member_first + i, &before[i]);
+}
+
+static void apply_member(struct core *core, struct replication *r, const struct fact *f,
+                         const struct member_position *report, struct effects *effects)
+{
+    const struct service *s = core_service(core, r->service);
+    int32_t node = core_find_node(core, report->node);
+    int32_t member = node == NONE ? NONE : dependency_member_on(core, r->service, node);
+    if (member == NONE)
+        return;
+    struct replica *replica = replication_replica(core, r, member);
+    store_position(core, replica, report);
+    if (member != s->active)
+        return;
+    bool is_before_promotion =
+        s->phase == PHASE_STARTING || core->at_ms - f->positions.age_ms < s->since_ms;
+    if (f->positions.order == 0 && is_before_promotion &&
+        replica->position.role == POSITION_STANDBY)
+        replica->position.role = POSITION_ANY_ROLE;
+    r->primary = member + 1;
+    if (core->rules >= RULES_DATA)
+        store_seen(core, r, report, effects);
+    else
+        store_seen_rules_15(core, r, member, report, effects);
+}
+
+/* While a move compares positions, only those count that were read for it. */
+void replication_apply(struct core *core, const struct fact *f, struct effects *effects)
+{
+    int32_t service = core_find_service(core, f->positions.service);
+    struct replication *r = replication_of(core, service);
+    if (r == NULL || f->positions.controller != core->leader)
+        return;
+    const struct service *s = core_service(core, service);
+    if (f->positions.order != (s->phase == PHASE_COMPARING ? s->order : 0))
+        return;
+    struct position before[REPLICAS_MAX] = {{.is_known = false}};
+    for (int32_t i = 0; i < s->member_count; i++)
+        before[i] = replication_replica(core, r, s->member_first + i)->position;
+    replication_forget_positions(core, r);
+    for (uint32_t i = 0; i < f->positions.count; i++)
+        apply_member(core, r, f, &f->positions.members[i], effects);
+    if (core->rules >= RULES_DATA)
+        compare_members(core, r, core->at_ms - f->positions.age_ms, before, effects);
+    r->is_answered = s->phase == PHASE_COMPARING;
+    stale_service(core, service);
+}
+
+void replication_note_promotion(struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    struct replication *r = replication_of(core, service);
+    if (r == NULL)
+        return;
+    struct position *position = &replication_replica(core, r, s->target)->position;
+    bool is_adopted = r->primary == 0 && position->role == POSITION_PRIMARY;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        struct replica *replica = replication_replica(core, r, i);
+        replica->rejoin_ms = i == s->target || is_adopted ? 0 : core->at_ms;
+        replica->rejoin_tries = 0;
+    }
+    if (position->role == POSITION_STANDBY)
+        position->role = POSITION_ANY_ROLE;
+    /* A primary that is promoted again must not hide that way what it has lost. */
+    bool keeps_seen = core->rules >= RULES_DATA && r->primary == s->target + 1 &&
+                      !r->accepts_loss && r->seen.is_known &&
+                      position_missing(position, &r->seen) > 0;
+    r->primary = s->target + 1;
+    r->floor = *position;
+    if (!keeps_seen)
+        r->seen = *position;
+    if (is_adopted) /* it may have writes that it has not acknowledged */
+        memset(&r->floor, 0, sizeof(r->floor));
+    r->seen_ms = r->promoted_ms = core->at_ms;
+    r->is_outdated = r->has_led = false;
+    r->copies = 0;
+    if (is_adopted && core->rules >= RULES_DATA)
+        note_copies(r, position);
+    forget_errant(core, r);
+}
+
+void replication_accept_loss(struct core *core, const struct fact *f, struct effects *effects)
+{
+    int32_t service = core_find_service(core, f->request.service);
+    struct replication *r = replication_of(core, service);
+    if (r == NULL || !r->lost.is_known)
+        return;
+    memset(&r->lost, 0, sizeof(r->lost));
+    stale_service(core, service);
+    journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, f->request.author,
+                "accepted the loss of data of %s%s%s", f->request.service,
+                f->request.reason[0] ? ": " : "", f->request.reason);
+    journal_reply(effects, true, "resumed %s: the loss is accepted, and members may rejoin",
+                  f->request.service);
+}
+
+/* ---------------------------------------------------------------- questions */
+
+bool replication_drop_errant(const struct core *core, const struct replication *r, int32_t member,
+                             struct position *position)
+{
+    const struct replica *replica = replication_replica(core, r, member);
+    struct position unused;
+    if (position == NULL)
+        position = &unused;
+    *position = replica->position;
+    return position_drop_surplus(position, &replica->errant, &r->seen);
+}
+
+uint64_t replication_lag(const struct core *core, int32_t member)
+{
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
+    return r == NULL ? POSITION_UNKNOWN
+                     : position_missing(&replication_replica(core, r, member)->position, &r->seen);
+}

@@ -1,0 +1,111 @@
+/* What the core knows about the data of replicated services. promotion.h decides by it. */
+#ifndef CORE_REPLICATION_REPLICATION_H
+#define CORE_REPLICATION_REPLICATION_H
+
+#include "orchestrator/core/replication/position.h"
+#include "orchestrator/core/rules/rule_trace.h"
+
+struct replica { /* the data of one member */
+    struct position position;
+    char problem[TEXT_SIZE]; /* why the position is unknown */
+    int64_t rejoin_ms;       /* when it has to follow the primary; 0: it need not */
+    uint32_t rejoin_tries;   /* that failed in a row */
+    bool is_stalled;         /* it lags, and has not advanced since the previous report */
+    struct position errant;  /* where it has writes of its own: position_find_surplus */
+    char setup[LINE_SIZE];   /* what replication.verify has found; "": nothing */
+};
+
+struct replication { /* of one service; ordered by service */
+    int32_t service;
+    int32_t replica_first; /* one for each member, in their order */
+    uint64_t max_lag;
+    uint32_t synchronous; /* standbys that have each acknowledged write */
+    uint32_t interval_ms, position_timeout_ms, catch_up_ms;
+    uint32_t rejoin_timeout_ms; /* 0: there is no such command */
+    /* state */
+    bool is_reported;      /* positions were asked for at least once */
+    int32_t primary;       /* the member that was active last, plus 1; 0: none ever was */
+    struct position seen;  /* its last known position; it may have written more */
+    int64_t seen_ms;       /* when it had that */
+    bool is_outdated;      /* that was long before it failed */
+    struct position floor; /* it was promoted there, or began to wait for more standbys */
+    bool has_led;          /* it was read as the primary since its promotion */
+    uint8_t copies;        /* with has_led: the standbys that it waited for at the last reading */
+    struct position lost;  /* if known: a primary went back from there; an operator clears it */
+    int64_t no_writes_ms;  /* since when it is known to take no writes; 0: it takes them */
+    int64_t promoted_ms;
+    int64_t retry_ms; /* a planned move failed: there is no automatic one before this time */
+    /* of the open move */
+    bool is_planned;   /* the old member worked when it began */
+    bool is_pinned;    /* no other target will do */
+    bool accepts_loss; /* an operator said so */
+    bool is_answered;  /* positions have arrived that were not compared yet */
+    bool is_confirmed; /* the target was chosen by positions read after the stop */
+};
+
+static inline struct replication *replication_at(const struct core *core, uint32_t i)
+{
+    return (struct replication *)(void *)((char *)(uintptr_t)core + core->replication_offset) + i;
+}
+
+/* NULL: the service is not replicated. */
+struct replication *replication_of(const struct core *core, int32_t service);
+
+struct replica *replication_replica(const struct core *core, const struct replication *r,
+                                    int32_t member);
+
+/* The member whose writes count: the active one, or the last that was. NONE: there never was one.
+ */
+int32_t replication_primary(const struct core *core, const struct replication *r);
+
+void replication_apply(struct core *core, const struct fact *f, struct effects *effects);
+
+/* No member has answered in time. */
+void replication_forget_positions(struct core *core, struct replication *r);
+
+/* The target of the move is the primary from now on, and the others have to follow it. */
+void replication_note_promotion(struct core *core, int32_t service);
+
+/* An operator has given up what the primary of this service had lost, if there is anything. */
+void replication_accept_loss(struct core *core, const struct fact *f, struct effects *effects);
+
+/* May the new primary lack writes that it once had, so that it must be read before a rejoin? */
+bool replication_is_unproven(const struct core *core, const struct replication *r);
+
+/* The position of a member without its errant writes: those that were made on it while it was a
+ * standby, and never reached the primary. Returns whether it has any; `position` may be NULL. */
+bool replication_drop_errant(const struct core *core, const struct replication *r, int32_t member,
+                             struct position *position);
+
+/* What a standby lacks of the primary's last known position: 0 for the primary itself,
+ * POSITION_UNKNOWN also if the service is not replicated. */
+uint64_t replication_lag(const struct core *core, int32_t member);
+
+/* ---- replication_health.c */
+
+/* Does the data of this member speak against promoting it? Writes the reason if so. */
+bool replication_is_behind(const struct core *core, int32_t member, char reason[TEXT_SIZE]);
+
+/* What is wrong with the replication of a steady service as a whole; NULL: nothing. */
+const char *replication_problem(const struct core *core, int32_t service, char text[LINE_SIZE]);
+
+/* How many standbys have to confirm each commit of a primary with this position. The server's own
+ * setting counts, if it reports one. */
+uint32_t replication_count_required(const struct replication *r, const struct position *primary);
+
+/* Notes whether the primary takes writes. Returns when time alone changes the answers below. */
+int64_t replication_watch(struct core *core, int32_t service);
+
+/* Has the active member been a standby, or unable to commit, for longer than a move explains? */
+bool replication_takes_no_writes(const struct core *core, int32_t service);
+
+/* The first of those two cases. */
+bool replication_is_read_only(const struct core *core, int32_t service);
+
+/* Is its problem one that neither maintenance nor the state of a member explains? */
+bool replication_is_urgent(const struct core *core, int32_t service);
+
+/* One line for each member. */
+void replication_explain(const struct core *core, int32_t service, struct rule_trace *trace);
+
+#endif

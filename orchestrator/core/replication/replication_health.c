@@ -1,0 +1,285 @@
+/* What the positions and replication.verify show to be wrong with a member or a whole service. */
+#include "orchestrator/core/replication/replication.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+
+static const char *node_name(const struct core *core, int32_t member)
+{
+    return core_node(core, core_member(core, member)->node)->name;
+}
+
+static const struct position *position_of(const struct core *core, const struct replication *r,
+                                          int32_t member)
+{
+    return &replication_replica(core, r, member)->position;
+}
+
+/* ---------------------------------------------------------------- a primary without writes */
+
+uint32_t replication_count_required(const struct replication *r, const struct position *primary)
+{
+    return primary->has_synchronous ? primary->synchronous : r->synchronous;
+}
+
+/* After a failure the standbys may be too few without the old primary, as with two members. The
+ * outage then goes on until that one has rejoined. Without a command for it, nothing would ever
+ * mark the rejoin as done. */
+static bool needs_old_primary(const struct core *core, const struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    const struct position *own = position_of(core, r, s->active);
+    if (core->rules < RULES_DATA || r->is_planned || r->rejoin_timeout_ms == 0 ||
+        own->role == POSITION_STANDBY ||
+        (uint32_t)s->member_count >= replication_count_required(r, own) + 2)
+        return false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (replication_replica(core, r, i)->rejoin_ms != 0 ||
+            core_member(core, i)->step == STEP_REJOINING)
+            return true;
+    return false;
+}
+
+/* If the primary does not report it, every standby counts that is not evidently down. What it
+ * reported before its promotion says nothing about that. */
+static uint32_t count_confirming(const struct core *core, const struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    const struct position *primary = position_of(core, r, s->active);
+    uint32_t count = 0;
+    if (!r->has_led && needs_old_primary(core, r))
+        return s->member_count > 2 ? (uint32_t)s->member_count - 2 : 0;
+    if (primary->has_confirming)
+        return primary->confirming;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        count += i != s->active && (position_of(core, r, i)->is_known ||
+                                    core_member(core, i)->state != STATE_CRITICAL);
+    return count;
+}
+
+static bool is_first_rejoin_open(const struct core *core, const struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (core_member(core, i)->step == STEP_REJOINING &&
+            replication_replica(core, r, i)->rejoin_tries == 0)
+            return core->at_ms < r->promoted_ms + REJOIN_EXPECTED_MS;
+    return false;
+}
+
+static int64_t critical_ms(const struct replication *r)
+{
+    return r->no_writes_ms + r->interval_ms + NO_WRITES_SLACK_MS;
+}
+
+/* A service that is only observed may be active elsewhere than Ephor assumes, and so a standby is
+ * no evidence there. */
+static bool shows_no_writes(const struct core *core, const struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    bool is_arriving = s->phase == PHASE_ACQUIRING || s->phase == PHASE_VERIFYING;
+    if (s->active == NONE ||
+        (s->phase != PHASE_STEADY && !(is_arriving && needs_old_primary(core, r))))
+        return false;
+    const struct position *own = position_of(core, r, s->active);
+    if (own->role == POSITION_STANDBY)
+        return !s->is_observed;
+    return own->refuses_writes ||
+           (own->is_known && count_confirming(core, r) < replication_count_required(r, own));
+}
+
+int64_t replication_watch(struct core *core, int32_t service)
+{
+    struct replication *r = replication_of(core, service);
+    if (r == NULL || core->rules < RULES_DATA)
+        return NEVER_MS;
+    bool has_no_writes = shows_no_writes(core, r);
+    if (!has_no_writes ||
+        (is_first_rejoin_open(core, r) && !replication_takes_no_writes(core, service))) {
+        r->no_writes_ms = 0;
+        return has_no_writes ? r->promoted_ms + REJOIN_EXPECTED_MS : NEVER_MS;
+    }
+    if (r->no_writes_ms == 0)
+        r->no_writes_ms = core->at_ms;
+    return critical_ms(r) > core->at_ms ? critical_ms(r) : NEVER_MS;
+}
+
+bool replication_takes_no_writes(const struct core *core, int32_t service)
+{
+    const struct replication *r = replication_of(core, service);
+    return r != NULL && shows_no_writes(core, r) &&
+           ((r->no_writes_ms != 0 && core->at_ms >= critical_ms(r)) || needs_old_primary(core, r));
+}
+
+bool replication_is_read_only(const struct core *core, int32_t service)
+{
+    return replication_takes_no_writes(core, service) &&
+           position_of(core, replication_of(core, service), core_service(core, service)->active)
+                   ->role == POSITION_STANDBY;
+}
+
+bool replication_is_urgent(const struct core *core, int32_t service)
+{
+    const struct replication *r = replication_of(core, service);
+    return r != NULL && (r->lost.is_known || replication_takes_no_writes(core, service));
+}
+
+/* ---------------------------------------------------------------- in words */
+
+bool replication_is_behind(const struct core *core, int32_t member, char reason[TEXT_SIZE])
+{
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
+    char amount[POSITION_AMOUNT_SIZE];
+    if (r == NULL || !r->is_reported)
+        return false;
+    const struct replica *replica = replication_replica(core, r, member);
+    uint64_t lag = replication_lag(core, member);
+    if (!replica->position.is_known)
+        text_format_words(reason, TEXT_SIZE, _("its position is unknown: %s"), replica->problem);
+    else if (!r->seen.is_known || member == replication_primary(core, r))
+        return false;
+    else if (lag == POSITION_UNKNOWN)
+        text_copy(reason, TEXT_SIZE, _("its data has no common history with the primary's"));
+    else if (replication_drop_errant(core, r, member, NULL))
+        text_copy(reason, TEXT_SIZE,
+                  _("it has diverged: it has writes that the primary never had"));
+    else if (position_has_diverged(&replica->position, &r->seen))
+        text_format(reason, TEXT_SIZE, _("its data has diverged from the primary's, and lacks %s"),
+                    position_amount(r->seen.unit, lag, amount));
+    else if (lag > r->max_lag)
+        text_format(reason, TEXT_SIZE, _("it is %s behind the primary (max_lag is %llu)"),
+                    position_amount(r->seen.unit, lag, amount), (unsigned long long)r->max_lag);
+    else
+        return false;
+    return true;
+}
+
+static const char *write_loss(const struct core *core, const struct replication *r,
+                              char text[LINE_SIZE])
+{
+    const struct service *s = core_service(core, r->service);
+    char where[TEXT_SIZE] = "";
+    for (int32_t i = s->member_first + s->member_count; i-- > s->member_first;)
+        if (position_missing(position_of(core, r, i), &r->lost) == 0 &&
+            position_missing(&r->seen, &r->lost) > 0)
+            text_format(where, sizeof(where), _(", which %s still has"), node_name(core, i));
+    text_format(text, LINE_SIZE,
+                _("the position of the primary went back: it has lost data%s; no member rejoins "
+                  "until you run: ephorctl resume %s --accept-loss"),
+                where, service_name(s));
+    return text;
+}
+
+static bool write_no_writes(const struct core *core, const struct replication *r,
+                            char text[LINE_SIZE])
+{
+    int32_t active = core_service(core, r->service)->active;
+    const struct position *own = position_of(core, r, active);
+    if (own->role == POSITION_STANDBY)
+        text_format(text, LINE_SIZE, _("%s is active but reports that it is a standby"),
+                    node_name(core, active));
+    else if (!replication_takes_no_writes(core, r->service))
+        return false;
+    else if (own->refuses_writes)
+        text_copy(text, LINE_SIZE, _("the primary refuses writes"));
+    else
+        text_format(text, LINE_SIZE,
+                    _("the primary cannot commit: %u of %u required standbys can confirm a write"),
+                    count_confirming(core, r), replication_count_required(r, own));
+    return true;
+}
+
+static bool write_second_primary(const struct core *core, const struct replication *r,
+                                 char text[LINE_SIZE])
+{
+    const struct service *s = core_service(core, r->service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        if (i == s->active || position_of(core, r, i)->role != POSITION_PRIMARY)
+            continue;
+        text_format(text, LINE_SIZE, _("%s also reports that it is a primary: make it a standby"),
+                    node_name(core, i));
+        return true;
+    }
+    return false;
+}
+
+static bool write_primary_flaw(const struct core *core, const struct replication *r,
+                               char text[LINE_SIZE])
+{
+    const struct replica *own =
+        replication_replica(core, r, core_service(core, r->service)->active);
+    /* What it reported as a standby does not show its setting as a primary. */
+    bool has_setting = r->has_led || core->rules < RULES_DATA;
+    if (!own->position.is_known)
+        text_format(text, LINE_SIZE, _("the position of the primary is unknown: %s"), own->problem);
+    else if (has_setting && replication_count_required(r, &own->position) < r->synchronous)
+        text_format(text, LINE_SIZE,
+                    _("the primary waits for %u standbys, but replication.synchronous is %u"),
+                    own->position.synchronous, r->synchronous);
+    else if (own->setup[0] != '\0')
+        text_format(text, LINE_SIZE, _("the primary fails replication.verify: %s"), own->setup);
+    else
+        return false;
+    return true;
+}
+
+/* A rejoin that is in progress may discard those writes. */
+static bool write_errant(const struct core *core, const struct replication *r, char text[LINE_SIZE])
+{
+    const struct service *s = core_service(core, r->service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        if (core_member(core, i)->step == STEP_REJOINING ||
+            !replication_drop_errant(core, r, i, NULL))
+            continue;
+        text_format(text, LINE_SIZE,
+                    _("%s has diverged: it has writes that the primary never had; rebuild it"),
+                    node_name(core, i));
+        return true;
+    }
+    return false;
+}
+
+/* The loss comes first, because it may be the reason why no standby can confirm a write. */
+const char *replication_problem(const struct core *core, int32_t service, char text[LINE_SIZE])
+{
+    const struct service *s = core_service(core, service);
+    const struct replication *r = replication_of(core, service);
+    if (r == NULL || !r->is_reported || s->phase != PHASE_STEADY || s->active == NONE)
+        return NULL;
+    if (r->lost.is_known)
+        return write_loss(core, r, text);
+    bool has_problem = write_no_writes(core, r, text) || write_second_primary(core, r, text) ||
+                       write_primary_flaw(core, r, text) || write_errant(core, r, text);
+    return has_problem ? text : NULL;
+}
+
+void replication_explain(const struct core *core, int32_t service, struct rule_trace *trace)
+{
+    const struct service *s = core_service(core, service);
+    const struct replication *r = replication_of(core, service);
+    char text[LINE_SIZE], amount[POSITION_AMOUNT_SIZE], age[32];
+    if (r == NULL)
+        return;
+    if (r->lost.is_known)
+        rule_pass(trace, RULE_NEWEST_DATA, "%s", write_loss(core, r, text));
+    else if (replication_problem(core, service, text) != NULL)
+        rule_pass(trace, RULE_NEWEST_DATA, "%s", text);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (replication_replica(core, r, i)->setup[0] != '\0')
+            rule_pass(trace, RULE_NEWEST_DATA, "%s fails replication.verify: %s",
+                      node_name(core, i), replication_replica(core, r, i)->setup);
+    if (!r->seen.is_known)
+        return;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        if (i == replication_primary(core, r))
+            rule_pass(trace, RULE_NEWEST_DATA, "%s: the primary's position was recorded %s ago",
+                      node_name(core, i),
+                      text_from_age(age, sizeof(age), core->at_ms - r->seen_ms));
+        else if (replication_is_behind(core, i, text))
+            rule_pass(trace, RULE_NEWEST_DATA, "%s: %s", node_name(core, i), text);
+        else if (replication_lag(core, i) != POSITION_UNKNOWN)
+            rule_pass(trace, RULE_NEWEST_DATA, "%s: it is %s behind the primary",
+                      node_name(core, i),
+                      position_amount(r->seen.unit, replication_lag(core, i), amount));
+    }
+}

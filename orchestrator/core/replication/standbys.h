@@ -1,0 +1,22 @@
+/* What maintenance has to know about the members of a replicated service: a synchronous primary
+ * commits nothing while it has too few standbys. */
+#ifndef CORE_REPLICATION_STANDBYS_H
+#define CORE_REPLICATION_STANDBYS_H
+
+#include "orchestrator/core/core.h"
+
+/* How many standbys the primary of this member's service needs to commit; 0: none. */
+uint32_t standbys_needed(const struct core *core, int32_t member);
+
+/* Would the other members be fewer than a primary and `needed` standbys that can confirm a write?
+ * Writes the reason if so. */
+bool standbys_are_too_few(const struct core *core, int32_t member, uint32_t needed,
+                          char why[LINE_SIZE]);
+
+/* Has this member yet to become a standby of the current primary? */
+bool standbys_must_rejoin(const struct core *core, int32_t member);
+
+/* Does a member other than the active one report that it is a primary? */
+bool standbys_include_primary(const struct core *core, int32_t service);
+
+#endif

@@ -1,0 +1,565 @@
+/* The rules for a service, in the order in which they are looked at. */
+#include "orchestrator/core/rules/decide.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/addresses/foreign_address.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/diagnosis/common_cause.h"
+#include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/recovery/spread.h"
+#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/replication/promotion.h"
+#include "orchestrator/core/rules/address_loss.h"
+#include "orchestrator/core/rules/command_limit.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/move_limits.h"
+#include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/target_node.h"
+#include "orchestrator/core/verdicts/verdict.h"
+
+#include <string.h>
+
+static const char *member_node(const struct core *core, int32_t member)
+{
+    return core_node(core, core_member(core, member)->node)->name;
+}
+
+/* Rule 5 in words: nobody is fit, and why not each. */
+static void settle_no_candidate(const struct core *core, int32_t service, int32_t except,
+                                struct rule_trace *trace, struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    char text[LINE_SIZE] = "";
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        char reason[TEXT_SIZE];
+        if (i == except || core_is_fit(core, i, reason))
+            continue;
+        size_t used = strlen(text);
+        text_format(text + used, sizeof(text) - used, "%s%s", used > 0 ? _(", and ") : "", reason);
+    }
+    if (text[0] == '\0')
+        rule_decide(d, trace, RULE_NO_CANDIDATE, "no other member is fit");
+    else
+        rule_decide(d, trace, RULE_NO_CANDIDATE, "no other member is fit, because %s", text);
+}
+
+static void settle_move(const struct core *core, struct rule_trace *trace, struct decision *d,
+                        enum rule rule, int32_t target, const char *why)
+{
+    if (!promotion_allows(core, core_member(core, target)->service, rule, &target, trace, d))
+        return;
+    rule_decide(d, trace, rule, "to %s: %s", member_node(core, target), why);
+    d->acts = true;
+    d->target = target;
+}
+
+/* What may go on where it is active, on a node that cannot be asked: "run", "answer"; NULL: nothing
+ * does. */
+static const char *what_goes_on(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    bool may_run = service_has_stop(s) && s->fencing != FENCING_NONE;
+    if (core_node(core, core_member(core, s->active)->node)->reach != REACH_DOWN)
+        return NULL;
+    return may_run                            ? C_("it may still", "run")
+           : vip_any_is_strict(core, service) ? C_("it may still", "answer")
+                                              : NULL;
+}
+
+/* Rules 16 and 31 before anything is begun. */
+static bool can_leave(const struct core *core, int32_t service, struct rule_trace *trace,
+                      struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    int32_t i = core_member(core, s->active)->node;
+    const char *what = what_goes_on(core, service);
+    if (what != NULL)
+        return fence_frees(core, i, s, what, trace, d);
+    if (foreign_address_settles(core, service, RULE_STOP_FAILED, trace, d))
+        return false;
+    if (common_cause_is_hidden(core, i))
+        rule_pass(trace, RULE_HIDDEN,
+                  "%s may be healthy behind %s, which is down; waiting for that",
+                  core_node(core, i)->name, core_node(core, common_cause_node(core, i))->name);
+    return true;
+}
+
+/* ---------------------------------------------------------------- rules 26 and 27: ties */
+
+/* Is the other one, which an active service requires, about to be stopped, or active nowhere? */
+static bool is_going(const struct service *other)
+{
+    bool is_gone = !other->is_spread && other->phase == PHASE_STEADY && other->active == NONE;
+    return is_gone || other->phase == PHASE_CLEARING;
+}
+
+static bool has_to_stop(const struct core *core, int32_t service)
+{
+    for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
+        if (is_going(core_service(core, i)))
+            return true;
+    return false;
+}
+
+/* An active service that requires another one is stopped before that is moved, or when that is
+ * active nowhere. One that is not active waits for those before it. */
+static bool decide_order(const struct core *core, int32_t service, struct rule_trace *trace,
+                         struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;) {
+        const struct service *other = core_service(core, i);
+        bool is_moved = other->phase == PHASE_CLEARING && pause_of(core, service) == NULL;
+        if (s->active == NONE && !dependency_is_up(core, i)) {
+            rule_decide(d, trace, RULE_ORDERED, "it requires %s, which %s", service_name(other),
+                        other->active == NONE ? _("has no active member") : _("does not work yet"));
+            return true;
+        }
+        if (s->active == NONE || !is_going(other))
+            continue;
+        if (!is_moved && !decide_is_automatic(core, service, trace, d))
+            return true;
+        rule_decide(d, trace, RULE_ORDERED, "stopped: it requires %s, which %s",
+                    service_name(other), is_moved ? _("is moved") : _("has no active member"));
+        d->acts = true;
+        return true;
+    }
+    for (int32_t i = NONE;
+         s->active == NONE && (i = dependency_next(core, service, DEPENDENCY_AFTER, i)) != NONE;) {
+        const struct service *other = core_service(core, i);
+        if (other->phase == PHASE_STEADY &&
+            (other->active != NONE || fit_best(core, i, NONE) == NONE))
+            continue;
+        rule_decide(d, trace, RULE_ORDERED, "%s is started first", service_name(other));
+        return true;
+    }
+    return false;
+}
+
+/* Where its head is. What an operator did with the head goes for it, too. */
+static bool decide_follow(const struct core *core, int32_t service, struct rule_trace *trace,
+                          struct decision *d)
+{
+    int32_t head = dependency_head(core, service);
+    const struct service *s = core_service(core, service), *h = core_service(core, head);
+    char reason[TEXT_SIZE], text[LINE_SIZE];
+    if (head == service)
+        return false;
+    if (h->phase != PHASE_STEADY || h->active == NONE) {
+        rule_decide(d, trace, RULE_TOGETHER, "it follows %s, which %s", service_name(h),
+                    h->phase == PHASE_STEADY ? _("has no active member") : _("is being moved"));
+        return true;
+    }
+    int32_t there = dependency_member_on(core, service, core_member(core, h->active)->node);
+    if (there != NONE && there == s->active) {
+        rule_pass(trace, RULE_TOGETHER, "it is where %s is", service_name(h));
+        return false;
+    }
+    if (h->cause != RULE_OPERATOR && !decide_is_automatic(core, service, trace, d))
+        return true;
+    text_copy(reason, sizeof(reason), _("it has no member there"));
+    if (there == NONE || !core_is_fit(core, there, reason)) {
+        rule_decide(d, trace, RULE_NO_CANDIDATE,
+                    "%s is on %s, where this service is not fit, because %s", service_name(h),
+                    member_node(core, h->active), reason);
+        return true;
+    }
+    text_format(text, sizeof(text), _("%s is there"), service_name(h));
+    if (s->active == NONE || can_leave(core, service, trace, d))
+        settle_move(core, trace, d, RULE_TOGETHER, there, text);
+    return true;
+}
+
+/* One on the same node from which this one is to be apart, since a new policy says so; NONE. */
+static int32_t in_its_way(const struct core *core, int32_t service)
+{
+    int32_t node = core_member(core, core_service(core, service)->active)->node;
+    for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_APART, i)) != NONE;)
+        if (core_service(core, i)->phase == PHASE_STEADY && dependency_is_on(core, i, node))
+            return i;
+    return NONE;
+}
+
+static bool decide_part(const struct core *core, int32_t service, struct rule_trace *trace,
+                        struct decision *d)
+{
+    int32_t other = dependency_head(core, service) == service ? in_its_way(core, service) : NONE;
+    int32_t best =
+        other == NONE ? NONE : fit_best(core, service, core_service(core, service)->active);
+    char text[LINE_SIZE];
+    if (best == NONE)
+        return false;
+    text_format(text, sizeof(text), _("%s is active on this node, and both must be apart"),
+                service_name(core_service(core, other)));
+    if (can_leave(core, service, trace, d) && decide_is_automatic(core, service, trace, d))
+        settle_move(core, trace, d, RULE_TOGETHER, best, text);
+    return true;
+}
+
+/* ---------------------------------------------------------------- where a service belongs */
+
+/* What has no node, or one that is gone, does not wait for rule 21. */
+static bool may_replace(const struct core *core, int32_t service, struct rule_trace *trace,
+                        struct decision *d)
+{
+    return core->rules < RULES_SAFE ? decide_is_automatic(core, service, trace, d)
+                                    : decide_is_allowed(core, service, trace, d);
+}
+
+/* Addresses move at once; what is stopped or started may have to wait. */
+static bool has_turn(const struct core *core, const struct service *s, int32_t target,
+                     struct rule_trace *trace, struct decision *d)
+{
+    return !activity_moves_by_command(s) ||
+           command_limit_has_room(core, core_member(core, target)->node, trace, d);
+}
+
+/* Clients are still served while a planned move waits. */
+static bool may_move_as_planned(const struct core *core, int32_t service, int32_t target,
+                                struct rule_trace *trace, struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    if (!can_leave(core, service, trace, d) || !decide_is_automatic(core, service, trace, d))
+        return false;
+    if (core->rules < RULES_MANY_ADDRESSES)
+        return true;
+    return activity_moves_by_command(s) ? has_turn(core, s, target, trace, d)
+                                        : command_limit_may_hand_over(core, trace, d);
+}
+
+/* Rules 4, 5 and 18: there is no active member. */
+static void decide_place(const struct core *core, int32_t service, struct rule_trace *trace,
+                         struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    int64_t end_ms = fit_waiting_end_ms(core, s);
+    int32_t best = fit_best(core, service, NONE);
+    if (core->at_ms < end_ms) {
+        for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+            const struct member *m = core_member(core, i);
+            const struct node *node = core_node(core, m->node);
+            bool is_pending =
+                !m->is_known || (verdict_needs_reach(core, s) && node->reach == REACH_UNKNOWN);
+            if (is_pending && (best == NONE || m->priority > core_member(core, best)->priority)) {
+                rule_wake(d, end_ms);
+                rule_decide(d, trace, RULE_WAITING, "waiting for the first results from %s",
+                            node->name);
+                return;
+            }
+        }
+    }
+    if (best == NONE) {
+        settle_no_candidate(core, service, NONE, trace, d);
+        return;
+    }
+    rule_pass(trace, RULE_WAITING, "all members have been checked");
+    if (may_replace(core, service, trace, d) && has_turn(core, s, best, trace, d))
+        settle_move(core, trace, d, RULE_PLACE, best, _("the best fit member"));
+}
+
+bool decide_is_stuck(const struct core *core, int32_t service)
+{
+    return what_goes_on(core, service) != NULL &&
+           !fence_can(core, core_member(core, core_service(core, service)->active)->node);
+}
+
+const char *decide_skippable_stop(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    bool is_skippable = s->phase == PHASE_STEADY && s->active != NONE && service_has_stop(s) &&
+                        !s->is_observed && (s->is_stop_failed || decide_is_stuck(core, service));
+    return is_skippable ? core_node(core, core_member(core, s->active)->node)->name : NULL;
+}
+
+/* If there is no other place, what is started and stopped, and has no command to restart it, is
+ * started again where it is, and what leads is promoted again: its node may have come back as a
+ * standby, which no restart changes. */
+static int32_t again_here(const struct core *core, int32_t service, enum rule rule)
+{
+    const struct service *s = core_service(core, service);
+    bool has_start = (s->run == RUN_ACTIVE && !s->can_restart) || s->can_promote;
+    bool is_possible = rule == RULE_MOVE && has_start &&
+                       (core_member(core, s->active)->state == STATE_CRITICAL ||
+                        replication_is_read_only(core, service)) &&
+                       fit_is_again(core, s->active);
+    return is_possible ? s->active : NONE;
+}
+
+/* Rules 5, 10, 11, 16, 29, and 12 or 19 (`rule`): the service has to leave its active member. No
+ * client waits for what is meant for flapping while its node is gone and another one answers. */
+static void decide_failover(const struct core *core, int32_t service, enum rule rule,
+                            const char *why, struct rule_trace *trace, struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    int32_t head = dependency_head(core, service);
+    if (head != service) {
+        rule_decide(d, trace, RULE_TOGETHER, "%s; it moves with %s, if that has another fit member",
+                    why, service_name(core_service(core, head)));
+        return;
+    }
+    bool stays = rule == RULE_MOVE && promotion_can_stay(core, service);
+    int32_t best = stays ? s->active : fit_best(core, service, s->active);
+    int32_t node = core_member(core, s->active)->node;
+    bool is_gone = core->rules >= RULES_SAFE && rule == RULE_OUT_OF_REACH;
+    if (best == NONE)
+        best = again_here(core, service, rule);
+    if (best == NONE) {
+        settle_no_candidate(core, service, s->active, trace, d);
+        return;
+    }
+    rule_pass(trace, RULE_NO_CANDIDATE, "%s is fit", member_node(core, best));
+    if (!can_leave(core, service, trace, d))
+        return;
+    if ((best != s->active && !target_node_has_answered(core, best, node, trace, d)) ||
+        (!is_gone && move_limits_slow_down(core, s, trace, d)) ||
+        !has_turn(core, s, best, trace, d))
+        return;
+    if (best == s->active || is_gone || decide_may_leave(core, node, trace, d))
+        settle_move(core, trace, d, rule, best, why);
+}
+
+/* Rules 7, 13, 14: the active member works; is there a better one? */
+static void decide_failback(const struct core *core, int32_t service, struct rule_trace *trace,
+                            struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    const struct service_more *more = core_service_more(core, s);
+    char wait[32];
+    if (more->better == NONE) {
+        rule_decide(d, trace, RULE_HEALTHY, "%s is %s", member_node(core, s->active),
+                    _(state_name(core_member(core, s->active)->state)));
+        return;
+    }
+    if (!s->failback_auto) {
+        rule_decide(d, trace, RULE_FAILBACK_MANUAL,
+                    "%s has the higher priority and is fit; failback "
+                    "is manual",
+                    member_node(core, more->better));
+        return;
+    }
+    int64_t due_ms = more->better_since_ms + service_settings(s)->failback_after_ms;
+    if (more->moved_ms > 0 && more->moved_ms + service_settings(s)->hold_down_ms > due_ms)
+        due_ms = more->moved_ms + service_settings(s)->hold_down_ms;
+    if (due_ms > core->at_ms) {
+        rule_wake(d, due_ms);
+        rule_decide(d, trace, RULE_HEALTHY,
+                    "%s works; the service returns to %s in %s, if that stays fit",
+                    member_node(core, s->active), member_node(core, more->better),
+                    rule_time_left(core, due_ms, wait));
+        return;
+    }
+    if (move_limits_has_none_left(core, s, trace, d))
+        return;
+    if (may_move_as_planned(core, service, more->better, trace, d))
+        settle_move(core, trace, d, RULE_FAILBACK, more->better, _("it was fit for long enough"));
+}
+
+/* Rule 6: the active member's node is in maintenance. */
+static void decide_drain(const struct core *core, int32_t service, struct rule_trace *trace,
+                         struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    int32_t best = fit_best(core, service, s->active);
+    if (best == NONE)
+        settle_no_candidate(core, service, s->active, trace, d);
+    else if (may_move_as_planned(core, service, best, trace, d))
+        settle_move(core, trace, d, RULE_DRAIN, best, _("its node is in maintenance"));
+}
+
+/* Is it where the one is that it belongs together with, as far as that is anywhere? */
+static bool is_with_head(const struct core *core, int32_t service)
+{
+    int32_t head = dependency_head(core, service);
+    const struct service *h = core_service(core, head);
+    return h->phase != PHASE_STEADY || h->active == NONE ||
+           core_member(core, h->active)->node ==
+               core_member(core, core_service(core, service)->active)->node;
+}
+
+/* Rule 16 ends on evidence: the member works where it is and belongs there, or its node can be
+ * worked on and some time has passed, so that the stop can be tried again, or it is off, or is lost
+ * and can be switched off. */
+static bool is_stop_failed_still(const struct core *core, int32_t service, struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    if (!s->is_stop_failed || s->active == NONE)
+        return false;
+    const struct member *active = core_member(core, s->active);
+    const struct node *node = core_node(core, active->node);
+    uint32_t hold_ms = service_settings(s)->hold_down_ms;
+    int64_t again_ms =
+        core_service_more(core, s)->moved_ms +
+        unconfirmed_stop_delay_ms(core, active, hold_ms > STOP_AGAIN_MS ? hold_ms : STOP_AGAIN_MS);
+    bool works = active->state == STATE_OK || active->state == STATE_WARNING;
+    bool belongs = !node->in_maintenance &&
+                   (core_service_more(core, s)->better == NONE || !s->failback_auto) &&
+                   !has_to_stop(core, service) && is_with_head(core, service) &&
+                   in_its_way(core, service) == NONE;
+    bool can_be_off = node->reach == REACH_DOWN && fence_can(core, active->node);
+    if ((works && belongs) || node->fence == FENCE_DONE || can_be_off)
+        return false;
+    if (node->reach != REACH_UP)
+        return true;
+    if (core->at_ms >= again_ms)
+        return false;
+    rule_wake(d, again_ms);
+    return true;
+}
+
+/* The service leaves with its head, if that has another place. */
+static bool decide_denied(const struct core *core, int32_t service, int32_t head,
+                          struct rule_trace *trace, struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    int32_t i = address_loss_denied_vip(core, s, trace, d);
+    int32_t best = i == NONE ? NONE : fit_best(core, head, core_service(core, head)->active);
+    char why[LINE_SIZE];
+    if (i == NONE)
+        return false;
+    text_format(why, sizeof(why), _("%s cannot have %s"), member_node(core, s->active),
+                core_vip(core, i)->address);
+    if (best == NONE || !fit_is_ready(core, best)) {
+        rule_pass(trace, RULE_DENIED, "%s, and no other member is ready", why);
+        return false;
+    }
+    if (decide_is_automatic(core, head, trace, d))
+        decide_failover(core, head, RULE_DENIED, why, trace, d);
+    return true;
+}
+
+/* A follower that does not work where it is, and cannot be helped there, takes its head along. */
+static bool decide_for_followers(const struct core *core, int32_t head, struct rule_trace *trace,
+                                 struct decision *d)
+{
+    int32_t node = core_member(core, core_service(core, head)->active)->node;
+    for (int32_t i = NONE; (i = dependency_next_follower(core, head, i)) != NONE;) {
+        const struct service *s = core_service(core, i);
+        char why[LINE_SIZE], text[TEXT_SIZE];
+        if (s->phase != PHASE_STEADY || s->active == NONE || s->is_stop_failed ||
+            core_member(core, s->active)->node != node)
+            continue;
+        const struct member *m = core_member(core, s->active);
+        bool is_out = address_loss_is_certain(core, i, trace, d);
+        if (!is_out && m->state != STATE_CRITICAL) {
+            if (decide_denied(core, i, head, trace, d))
+                return true;
+            continue;
+        }
+        struct decision restart;
+        decide_member(core, s->active, NULL, &restart);
+        rule_wake(d, restart.wake_ms);
+        if (m->step != STEP_IDLE || restart.acts || decide_is_general(restart.rule))
+            continue;
+        if (is_out && !may_replace(core, head, trace, d))
+            return true;
+        text_format(why, sizeof(why), _("%s, which belongs with it, is down, because %s"),
+                    service_name(s),
+                    is_out ? _("its addresses expired with their leases")
+                           : verdict_explain_member(core, s->active, text));
+        decide_failover(core, head, is_out ? RULE_OUT_OF_REACH : RULE_MOVE, why, trace, d);
+        return true;
+    }
+    return false;
+}
+
+/* Nothing is under way, and it has an active member. */
+static void decide_active(const struct core *core, int32_t service, struct rule_trace *trace,
+                          struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    const struct member *active = core_member(core, s->active);
+    const struct node *node = core_node(core, active->node);
+    char text[TEXT_SIZE];
+    if (decide_is_held(core, active->node, service, trace, d))
+        return;
+    bool is_gone = core->rules >= RULES_SAFE && address_loss_is_certain(core, service, NULL, d);
+    if (node->in_maintenance && !is_gone && dependency_head(core, service) == service) {
+        decide_drain(core, service, trace, d);
+        return;
+    }
+    rule_pass(trace, RULE_DRAIN, "%s is not in maintenance", node->name);
+    if (address_loss_is_certain(core, service, trace, d)) {
+        if (may_replace(core, service, trace, d))
+            decide_failover(core, service, RULE_OUT_OF_REACH,
+                            _("its addresses expired with their leases"), trace, d);
+        return;
+    }
+    if (active->state == STATE_UNKNOWN) {
+        rule_decide(d, trace, RULE_UNKNOWN, "%s", verdict_explain_member(core, s->active, text));
+        return;
+    }
+    if (active->state != STATE_CRITICAL) {
+        if (replication_is_read_only(core, service)) {
+            if (decide_is_automatic(core, service, trace, d))
+                decide_failover(core, service, RULE_MOVE, _("the primary is read-only"), trace, d);
+            return;
+        }
+        if (!decide_for_followers(core, service, trace, d) &&
+            !decide_part(core, service, trace, d) &&
+            !decide_denied(core, service, service, trace, d))
+            decide_failback(core, service, trace, d);
+        return;
+    }
+    rule_pass(trace, RULE_UNKNOWN, "%s", verdict_explain_member(core, s->active, text));
+    struct decision restart;
+    decide_member(core, s->active, trace, &restart);
+    rule_wake(d, restart.wake_ms);
+    if (restart.acts || decide_is_general(restart.rule)) {
+        int64_t wake_ms = d->wake_ms;
+        *d = restart;
+        d->acts = false; /* the restart is the member's own doing */
+        d->wake_ms = wake_ms;
+        return;
+    }
+    decide_failover(core, service, RULE_MOVE, text, trace, d);
+}
+
+void decide_service(const struct core *core, int32_t service, struct rule_trace *trace,
+                    struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    *d = (struct decision){.target = NONE, .wake_ms = NEVER_MS};
+    if (s->is_spread) {
+        spread_decide(core, service, trace, d);
+        return;
+    }
+    int32_t awaited = fence_awaited(core, service);
+    if (awaited != NONE) {
+        fence_decide(core, awaited, trace, d);
+        d->acts = false; /* that is the node's own doing */
+        return;
+    }
+    if (s->phase != PHASE_STEADY) {
+        if (!foreign_address_settles(core, service, RULE_RECOVERY_OPEN, trace, d))
+            rule_decide(d, trace, RULE_RECOVERY_OPEN, "%s", phase_help(s->phase));
+        return;
+    }
+    if (is_stop_failed_still(core, service, d)) {
+        rule_decide(d, trace, RULE_STOP_FAILED,
+                    "it may still run on %s: stop it there, then "
+                    "'ephorctl failover %s --to NODE'",
+                    member_node(core, s->from), service_name(s));
+        return;
+    }
+    if (s->active != NONE && core_member(core, s->active)->step != STEP_IDLE) {
+        rule_decide(d, trace, RULE_RECOVERY_OPEN, "on %s, %s", member_node(core, s->active),
+                    step_help(core_member(core, s->active)->step));
+        return;
+    }
+    if (decide_order(core, service, trace, d) || decide_follow(core, service, trace, d))
+        return;
+    if (s->active == NONE) {
+        decide_place(core, service, trace, d);
+        return;
+    }
+    int32_t leftover = unconfirmed_stop_find(core, s);
+    if (leftover == NONE)
+        rule_pass(trace, RULE_RECOVERY_OPEN, "no action is in progress");
+    else
+        rule_pass(trace, RULE_STOP_FAILED, "it may also run on %s, whose stop was never confirmed",
+                  member_node(core, leftover));
+    decide_active(core, service, trace, d);
+}

@@ -1,0 +1,45 @@
+/* Decisions: what the policy makes of verdicts. Pure functions of the state: the same ones decide,
+ * explain and simulate. Rules are numbered as in ephord(8), "WHEN EPHOR ACTS". */
+#ifndef CORE_RULES_DECIDE_H
+#define CORE_RULES_DECIDE_H
+
+#include "orchestrator/core/rules/rule_trace.h"
+
+/* Should this member be restarted now? (Rules 1-3, 8, 9.) */
+void decide_member(const struct core *core, int32_t member, struct rule_trace *trace,
+                   struct decision *decision);
+
+/* Where should this service be? For a service whose phase is steady. It acts: move the service to
+ * target, or with NONE stop it where it is. */
+void decide_service(const struct core *core, int32_t service, struct rule_trace *trace,
+                    struct decision *decision);
+
+/* May its active member's node neither be asked nor be switched off, so that it has to stay? */
+bool decide_is_stuck(const struct core *core, int32_t service);
+
+/* The node on which a failover would skip the stop if a person declared the service stopped: the
+ * stop has failed there, or the node can neither be reached nor be switched off. NULL: none. */
+const char *decide_skippable_stop(const struct core *core, int32_t service);
+
+/* May anything be done automatically now, with this service (or NONE)? Otherwise settles the
+ * decision by rule 2, 3, 20 or 22. */
+bool decide_is_allowed(const struct core *core, int32_t service, struct rule_trace *trace,
+                       struct decision *decision);
+
+/* The same while rule 21 may hold, which is for what fails on nodes that can still be asked. */
+bool decide_is_automatic(const struct core *core, int32_t service, struct rule_trace *trace,
+                         struct decision *decision);
+
+/* Has somebody taken all hands off this node, or off the member of this service (or NONE) on it?
+ * Then settles the decision by rule 3 or 22. */
+bool decide_is_held(const struct core *core, int32_t node, int32_t service,
+                    struct rule_trace *trace, struct decision *decision);
+
+/* Is it a rule that holds everything, and not this service alone? */
+bool decide_is_general(enum rule rule);
+
+/* May this node be left because something failed there? Otherwise settles it by rule 29. */
+bool decide_may_leave(const struct core *core, int32_t node, struct rule_trace *trace,
+                      struct decision *decision);
+
+#endif

@@ -1,0 +1,138 @@
+#include "orchestrator/core/rules/dependencies.h"
+
+/* Rule 28: where a service is that is only observed is told, and may not be so. What acts has
+ * nothing to do with it. */
+static bool minds(const struct core *core, int32_t service, int32_t other)
+{
+    return core_service(core, service)->is_observed || !core_service(core, other)->is_observed;
+}
+
+int32_t dependency_next(const struct core *core, int32_t service, enum dependency_kind kind,
+                        int32_t i)
+{
+    const struct service *s = core_service(core, service);
+    bool is_past = i == NONE;
+    for (int t = 0;
+         t < DEPENDENCIES_MAX && core_service_more(core, s)->ties[t].kind != DEPENDENCY_NONE; t++) {
+        if (core_service_more(core, s)->ties[t].kind != kind ||
+            !minds(core, service, core_service_more(core, s)->ties[t].other))
+            continue;
+        if (is_past)
+            return core_service_more(core, s)->ties[t].other;
+        is_past = core_service_more(core, s)->ties[t].other == i;
+    }
+    return NONE;
+}
+
+int32_t dependency_head(const struct core *core, int32_t service)
+{
+    int32_t head = dependency_next(core, service, DEPENDENCY_TOGETHER, NONE);
+    return head == NONE ? service : head;
+}
+
+int32_t dependency_next_follower(const struct core *core, int32_t head, int32_t i)
+{
+    if (!core_service(core, head)->has_followers)
+        return NONE;
+    for (int32_t s = i == NONE ? 0 : i + 1; s < core_service_count(core); s++)
+        if (s != head && core_service(core, s)->is_tied && dependency_head(core, s) == head &&
+            minds(core, head, s))
+            return s;
+    return NONE;
+}
+
+static bool has_tie(const struct core *core, int32_t service, enum dependency_kind kind,
+                    int32_t other)
+{
+    const struct service *s = core_service(core, service);
+    for (int t = 0;
+         t < DEPENDENCIES_MAX && core_service_more(core, s)->ties[t].kind != DEPENDENCY_NONE; t++)
+        if (core_service_more(core, s)->ties[t].kind == kind &&
+            core_service_more(core, s)->ties[t].other == other)
+            return true;
+    return false;
+}
+
+bool dependency_is_apart(const struct core *core, int32_t a, int32_t b)
+{
+    return minds(core, a, b) &&
+           (has_tie(core, a, DEPENDENCY_APART, b) || has_tie(core, b, DEPENDENCY_APART, a));
+}
+
+int32_t dependency_member_on(const struct core *core, int32_t service, int32_t node)
+{
+    const struct service *s = core_service(core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (core_member(core, i)->node == node)
+            return i;
+    return NONE;
+}
+
+bool dependency_is_on(const struct core *core, int32_t service, int32_t node)
+{
+    const struct service *s = core_service(core, service);
+    if (s->active != NONE && core_member(core, s->active)->node == node)
+        return true;
+    if (s->phase != PHASE_STEADY && s->target != NONE && core_member(core, s->target)->node == node)
+        return true;
+    for (int32_t i = s->vips; i != NONE && s->is_spread; i = core_vip(core, i)->next)
+        if (core_vip(core, i)->holder == node)
+            return true;
+    return false;
+}
+
+uint32_t dependency_count_working(const struct core *core, const struct service *s)
+{
+    uint32_t count = 0;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        enum state state = (enum state)core_member(core, i)->state;
+        count += state == STATE_OK || state == STATE_WARNING;
+    }
+    return count;
+}
+
+uint32_t dependency_count_needed(const struct service *s)
+{
+    return service_settings(s)->active_min > 0 ? service_settings(s)->active_min : 1;
+}
+
+bool dependency_is_up(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    if (s->is_spread)
+        return dependency_count_working(core, s) >= dependency_count_needed(s);
+    return s->phase == PHASE_STEADY && s->active != NONE &&
+           core_member(core, s->active)->state != STATE_CRITICAL;
+}
+
+/* The next after `i` that requires this one and is active. */
+static int32_t next_active_user(const struct core *core, int32_t service, int32_t i)
+{
+    if (!core_service(core, service)->is_tied)
+        return NONE;
+    for (int32_t s = i == NONE ? 0 : i + 1; s < core_service_count(core); s++) {
+        const struct service *user = core_service(core, s);
+        bool is_gone =
+            user->phase == PHASE_STEADY && (user->active == NONE || user->is_stop_failed);
+        if (user->is_tied && !is_gone && minds(core, service, s) &&
+            has_tie(core, s, DEPENDENCY_REQUIRES, service))
+            return s;
+    }
+    return NONE;
+}
+
+bool dependency_is_cleared(const struct core *core, int32_t service)
+{
+    return next_active_user(core, service, NONE) == NONE;
+}
+
+int64_t dependency_clear_ms(const struct core *core, int32_t service)
+{
+    int64_t clear_ms = 0;
+    for (int32_t i = NONE; (i = next_active_user(core, service, i)) != NONE;) {
+        int64_t stop_ms =
+            service_settings(core_service(core, i))->stop_timeout_ms + (int64_t)CLEAR_SLACK_MS;
+        clear_ms = stop_ms > clear_ms ? stop_ms : clear_ms;
+    }
+    return clear_ms;
+}

@@ -1,0 +1,47 @@
+/* Ties: what services have to do with one another.
+ *   together  a follower sits where its head sits, and they move as one; a head follows nobody
+ *   apart     never active on one node
+ *   requires  started when the other works, stopped before it is moved
+ *   after     started after the other, if both are to be started
+ *   hangs on  nobody is told of it while the other is down; nothing here asks for that
+ * What acts has no ties with what is only observed (rule 28).
+ * Questions only; what follows from the answers is decided in decide.c and fit.c. */
+#ifndef CORE_RULES_DEPENDENCIES_H
+#define CORE_RULES_DEPENDENCIES_H
+
+#include "orchestrator/core/core.h"
+
+/* The service that decides where this one sits: itself, or its head. */
+int32_t dependency_head(const struct core *core, int32_t service);
+
+/* The followers of a head one by one: the next after `i`, or NONE. Begin with NONE. */
+int32_t dependency_next_follower(const struct core *core, int32_t head, int32_t i);
+
+/* The first service with which this one has a tie of this kind, after `i`; begin with NONE. */
+int32_t dependency_next(const struct core *core, int32_t service, enum dependency_kind kind,
+                        int32_t i);
+
+/* May `a` not go where `b` is? */
+bool dependency_is_apart(const struct core *core, int32_t a, int32_t b);
+
+/* The member of this service on this node, or NONE. */
+int32_t dependency_member_on(const struct core *core, int32_t service, int32_t node);
+
+/* Is it active on this node, or on its way there? */
+bool dependency_is_on(const struct core *core, int32_t service, int32_t node);
+
+/* Is it active, with nothing under way, and not down? */
+bool dependency_is_up(const struct core *core, int32_t service);
+
+/* Of one that is active on several members: how many work, and how many have to. */
+uint32_t dependency_count_working(const struct core *core, const struct service *service);
+uint32_t dependency_count_needed(const struct service *service);
+
+/* Is none active that requires this one? One that may still run, since nobody knows, counts as
+ * gone: it must not hold the others up. */
+bool dependency_is_cleared(const struct core *core, int32_t service);
+
+/* How long those that require it may take to stop; 0: none is active. */
+int64_t dependency_clear_ms(const struct core *core, int32_t service);
+
+#endif

@@ -1,0 +1,310 @@
+/* Fitness, from the inside out: the node, the member itself, what else is on the node, and those
+ * that would have to come along. */
+#include "orchestrator/core/rules/fit.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/rule_trace.h"
+#include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/verdict.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+static const char *name_of(const struct core *core, int32_t service)
+{
+    return service_name(core_service(core, service));
+}
+
+/* reason may be NULL here and below: most who ask want to know only whether it is fit. */
+static bool refuse(char *reason, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static bool refuse(char *reason, const char *fmt, ...)
+{
+    va_list ap;
+    if (reason == NULL)
+        return false;
+    va_start(ap, fmt);
+    text_vformat_words(reason, TEXT_SIZE, _(fmt), ap);
+    va_end(ap);
+    return false;
+}
+
+/* ---------------------------------------------------------------- the member itself */
+
+/* Until when it counts as flapping; 0: it does not. */
+static int64_t flaps_until_ms(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    if (service_settings(s)->flaps_max == 0)
+        return 0;
+    int64_t until_ms =
+        budget_next_ms(&core_member_more(core, m)->falls, core->at_ms,
+                       service_settings(s)->flaps_window_ms, service_settings(s)->flaps_max);
+    return until_ms > core->at_ms ? until_ms : 0;
+}
+
+/* Until when one that could not take over is not tried again; 0: it may be. For the rest of
+ * AVOID_MS others are preferred; before rules 5 it was out for all of it, also when there was no
+ * other. One that refused an address of several may well take the others. */
+static int64_t avoided_until_ms(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    int64_t until_ms = core_member_more(core, m)->avoid_until_ms;
+    bool may_take_others = core_service(core, m->service)->is_spread;
+    bool is_unready =
+        until_ms > 0 && !may_take_others && core_member_more(core, m)->unready[0] != '\0';
+    until_ms += (is_unready ? AVOID_UNREADY_MS : AVOID_ALONE_MS) - AVOID_MS;
+    return until_ms > core->at_ms ? until_ms : 0;
+}
+
+/* Could something begin there, whatever its checks say? */
+static bool can_begin(const struct core *core, int32_t member, char *reason)
+{
+    const struct member *m = core_member(core, member);
+    const struct node *node = core_node(core, m->node);
+    const char *unready = core_member_more(core, m)->unready;
+    const struct pause *pause = pause_on(core, m->node, m->service);
+    int64_t avoided_ms = avoided_until_ms(core, member);
+    char text[TEXT_SIZE], wait[32];
+    if (node->frozen[0] != '\0')
+        return refuse(reason, "%s is frozen: %s", node->name, node->frozen);
+    if (pause != NULL)
+        return refuse(reason, "%s", pause_text(core, pause, text));
+    if (node->in_maintenance)
+        return refuse(reason, "%s is in maintenance", node->name);
+    if (node->fence == FENCE_DONE || node->fence == FENCE_RUNNING)
+        return refuse(reason,
+                      node->fence == FENCE_DONE ? "%s was switched off"
+                                                : N_("%s is being switched off"),
+                      node->name);
+    if (node->state == STATE_CRITICAL)
+        return refuse(reason, "%s is down", node->name);
+    if (verdict_needs_reach(core, core_service(core, m->service)) && node->reach != REACH_UP)
+        return refuse(reason, "%s is unreachable over SSH: %s", node->name,
+                      node->reach == REACH_DOWN ? node->reach_text : _("not reached yet"));
+    if (avoided_ms > 0)
+        return refuse(reason, "%s could not take over and is tried again in %s%s%s", node->name,
+                      rule_time_left(core, avoided_ms, wait), unready[0] == '\0' ? "" : ": ",
+                      unready);
+    return m->step == STEP_IDLE ||
+           refuse(reason,
+                  m->step == STEP_REJOINING ? N_("it is rejoining on %s")
+                                            : N_("it is being restarted on %s"),
+                  node->name);
+}
+
+static bool stands_alone(const struct core *core, int32_t member, char *reason)
+{
+    const struct member *m = core_member(core, member);
+    bool is_everywhere = core_service(core, m->service)->run == RUN_EVERYWHERE;
+    char text[TEXT_SIZE];
+    if (!can_begin(core, member, reason))
+        return false;
+    if (!is_everywhere || (m->state != STATE_CRITICAL && m->state != STATE_UNKNOWN))
+        return true;
+    return reason != NULL && refuse(reason, "%s", verdict_explain_member(core, member, text));
+}
+
+/* ---------------------------------------------------------------- its node, and the others */
+
+static uint32_t size_of_set(const struct core *core, int32_t head)
+{
+    uint32_t size = 1;
+    for (int32_t i = NONE; (i = dependency_next_follower(core, head, i)) != NONE;)
+        size++;
+    return size;
+}
+
+static bool has_room(const struct core *core, int32_t member, char *reason)
+{
+    const struct member *m = core_member(core, member);
+    const struct node *node = core_node(core, m->node);
+    if (node->capacity == 0 && !core_service(core, m->service)->is_apart)
+        return true;
+    int32_t head = dependency_head(core, m->service);
+    uint32_t others = 0;
+    for (int32_t i = node->members; i != NONE; i = core_member(core, i)->next_on_node) {
+        int32_t other = core_member(core, i)->service;
+        if (other == m->service || !dependency_is_on(core, other, m->node))
+            continue;
+        if (dependency_is_apart(core, m->service, other))
+            return refuse(reason, "it must be apart from %s, which is active on %s",
+                          name_of(core, other), node->name);
+        others += dependency_head(core, other) != head;
+    }
+    if (node->capacity == 0 || others + size_of_set(core, head) <= node->capacity)
+        return true;
+    return refuse(reason, "%s is full: %u of %u services", node->name, others, node->capacity);
+}
+
+static bool can_come_along(const struct core *core, int32_t head_member, char *reason)
+{
+    const struct member *m = core_member(core, head_member);
+    for (int32_t i = NONE; (i = dependency_next_follower(core, m->service, i)) != NONE;) {
+        int32_t own = dependency_member_on(core, i, m->node);
+        char why[TEXT_SIZE];
+        text_copy(why, sizeof(why), _("it has no member there"));
+        if (own != NONE && stands_alone(core, own, why) && has_room(core, own, why))
+            continue;
+        return refuse(reason, "%s could not move with it to %s, since %s", name_of(core, i),
+                      core_node(core, m->node)->name, why);
+    }
+    return true;
+}
+
+bool core_is_fit(const struct core *core, int32_t member, char *reason)
+{
+    if (reason != NULL)
+        reason[0] = '\0';
+    return stands_alone(core, member, reason) && has_room(core, member, reason) &&
+           can_come_along(core, member, reason);
+}
+
+bool fit_is_again(const struct core *core, int32_t member)
+{
+    return can_begin(core, member, NULL) && flaps_until_ms(core, member) == 0 &&
+           has_room(core, member, NULL) && can_come_along(core, member, NULL);
+}
+
+/* ---------------------------------------------------------------- the best */
+
+/* A service that is to run once, and that nobody has placed yet: does it run here already? */
+static bool runs_here(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    return s->run == RUN_ACTIVE && s->active == NONE && m->is_known && m->state == STATE_OK;
+}
+
+bool core_is_ready(const struct core *core, int32_t member, char reason[TEXT_SIZE])
+{
+    const struct member *m = core_member(core, member);
+    char wait[32];
+    const struct replication *r = replication_of(core, m->service);
+    text_copy(reason, TEXT_SIZE, core_member_more(core, m)->unready);
+    if (reason[0] == '\0' && flaps_until_ms(core, member) > 0)
+        text_format(reason, TEXT_SIZE, _("it flaps: down %u times; excluded for another %s"),
+                    budget_used(&core_member_more(core, m)->falls, core->at_ms,
+                                service_settings(core_service(core, m->service))->flaps_window_ms),
+                    rule_time_left(core, flaps_until_ms(core, member), wait));
+    if (reason[0] == '\0' && r != NULL)
+        text_copy_words(reason, TEXT_SIZE, replication_replica(core, r, member)->setup);
+    return reason[0] == '\0' && !replication_is_behind(core, member, reason);
+}
+
+bool fit_is_ready(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    char reason[TEXT_SIZE];
+    for (int32_t i = NONE; (i = dependency_next_follower(core, m->service, i)) != NONE;) {
+        int32_t own = dependency_member_on(core, i, m->node);
+        if (own != NONE && !core_is_ready(core, own, reason))
+            return false;
+    }
+    return core_is_ready(core, member, reason) &&
+           core_member_more(core, m)->avoid_until_ms <= core->at_ms;
+}
+
+static bool is_better(const struct core *core, int32_t a, int32_t b)
+{
+    const struct member *x = core_member(core, a), *y = core_member(core, b);
+    if (runs_here(core, a) != runs_here(core, b))
+        return runs_here(core, a);
+    if (fit_is_ready(core, a) != fit_is_ready(core, b))
+        return fit_is_ready(core, a);
+    return x->priority > y->priority;
+}
+
+int32_t fit_best(const struct core *core, int32_t service, int32_t except)
+{
+    const struct service *s = core_service(core, service);
+    int32_t best = NONE;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (i != except && core_is_fit(core, i, NULL) && (best == NONE || is_better(core, i, best)))
+            best = i;
+    return best;
+}
+
+int64_t fit_again_ms(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    int64_t again_ms = NEVER_MS;
+    for (int32_t i = NONE; (i = dependency_next_follower(core, service, i)) != NONE;) {
+        int64_t own_ms = fit_again_ms(core, i);
+        again_ms = own_ms < again_ms ? own_ms : again_ms;
+    }
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        int64_t avoid_ms = avoided_until_ms(core, i);
+        int64_t flap_ms = flaps_until_ms(core, i);
+        if (avoid_ms == 0) /* as ready as the others */
+            avoid_ms = core_member_more(core, core_member(core, i))->avoid_until_ms;
+        if (avoid_ms > core->at_ms && avoid_ms < again_ms)
+            again_ms = avoid_ms;
+        if (flap_ms > 0 && flap_ms < again_ms)
+            again_ms = flap_ms;
+    }
+    return again_ms;
+}
+
+/* ---------------------------------------------------------------- what the nodes say */
+
+/* A flawed setup is stored with the replica, because it does not keep the member from starting.
+ * Returns whether the report was about such a flaw. */
+static bool apply_setup(struct core *core, int32_t member, const struct member_ready *report,
+                        struct effects *effects)
+{
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
+    char object[ID_SIZE], text[LINE_SIZE];
+    if (r == NULL || core->rules < RULES_DATA)
+        return false;
+    char *setup = replication_replica(core, r, member)->setup;
+    text_copy(text, sizeof(text), report->is_of_setup ? report->text : "");
+    if (strcmp(setup, text) == 0)
+        return report->is_of_setup;
+    memset(setup, 0, LINE_SIZE);
+    text_copy(setup, LINE_SIZE, text);
+    stale_service(core, r->service);
+    if (report->is_of_setup)
+        journal_add(effects, SEVERITY_WARNING, EVENT_READY, journal_member(core, member, object),
+                    "fails replication.verify: %s", text);
+    else if (report->text[0] == '\0')
+        journal_add(effects, SEVERITY_INFO, EVENT_READY, journal_member(core, member, object),
+                    "no longer fails replication.verify");
+    return report->is_of_setup;
+}
+
+/* What the actor of an earlier leader found out comes too late: who leads now asks anew. */
+void fit_apply_ready(struct core *core, const struct fact *f, struct effects *effects)
+{
+    int32_t node = core_find_node(core, f->ready.node);
+    if (f->ready.controller != core->leader || node == NONE)
+        return;
+    for (uint32_t i = 0; i < f->ready.count; i++) {
+        char object[ID_SIZE], text[TEXT_SIZE];
+        int32_t service = core_find_service(core, f->ready.members[i].service);
+        int32_t member = service == NONE ? NONE : dependency_member_on(core, service, node);
+        if (member == NONE)
+            continue;
+        bool is_of_setup = apply_setup(core, member, &f->ready.members[i], effects);
+        text_copy(text, sizeof(text), is_of_setup ? "" : f->ready.members[i].text);
+        if (strcmp(core_member_more(core, core_member(core, member))->unready, text) == 0)
+            continue;
+        text_copy(core_change_member(core, core_member(core, member))->unready, TEXT_SIZE, text);
+        stale_service(core, service);
+        journal_add(effects, text[0] != '\0' ? SEVERITY_WARNING : SEVERITY_INFO, EVENT_READY,
+                    journal_member(core, member, object), "%s%s",
+                    text[0] != '\0' ? "not ready to take over: " : "ready to take over", text);
+    }
+}
+
+int64_t fit_waiting_end_ms(const struct core *core, const struct service *s)
+{
+    return s->placing_ms + (core->rules < RULES_MANY_ADDRESSES ? EARLIER_PLACING_MS : PLACING_MS);
+}

@@ -1,0 +1,27 @@
+/* Who is fit to take over a service, and who is the best of them; core_is_fit is in core.h. */
+#ifndef CORE_RULES_FIT_H
+#define CORE_RULES_FIT_H
+
+#include "orchestrator/core/core.h"
+
+/* Does nothing speak against a fit member? One whose node says that it, or what would come along,
+ * could not take over, or that could not a moment ago, comes after all others. */
+bool fit_is_ready(const struct core *core, int32_t member);
+
+/* Could what is down on its active member begin there once more? Like core_is_fit, but for what its
+ * own checks say. */
+bool fit_is_again(const struct core *core, int32_t member);
+
+/* The fit member with the highest priority (the first of equals), without `except`; NONE. */
+int32_t fit_best(const struct core *core, int32_t service, int32_t except);
+
+/* What a node says about its members: could they take over? */
+void fit_apply_ready(struct core *core, const struct fact *f, struct effects *effects);
+
+/* When time alone may change whether a member of this service is fit; NEVER_MS if it cannot. */
+int64_t fit_again_ms(const struct core *core, int32_t service);
+
+/* Until when a service without an active member waits for the first results of its members. */
+int64_t fit_waiting_end_ms(const struct core *core, const struct service *s);
+
+#endif

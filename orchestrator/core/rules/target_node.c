@@ -1,0 +1,39 @@
+#include "orchestrator/core/rules/target_node.h"
+
+#include "orchestrator/core/state/stale.h"
+
+bool target_node_has_answered(const struct core *core, int32_t member, int32_t lost,
+                              struct rule_trace *trace, struct decision *d)
+{
+    int32_t i = core_member(core, member)->node;
+    const struct node *node = core_node(core, i), *other = core_node(core, lost);
+    if (core->rules < RULES_SAFE || other->reach != REACH_DOWN ||
+        node->answered_ms >= other->reach_since_ms)
+        return true;
+    if (node->ask_order == 0 || node->asked_ms < other->reach_since_ms)
+        d->ask = i + 1;
+    rule_decide(d, trace, RULE_OUT_OF_REACH, "checking %s first: it may have failed like %s",
+                node->name, other->name);
+    return false;
+}
+
+void answered_ask(struct core *core, const struct decision *d)
+{
+    if (d->ask == 0)
+        return;
+    struct node *node = core_node(core, d->ask - 1);
+    node->ask_order = core->index;
+    node->asked_ms = core->at_ms;
+}
+
+bool answered_outcome(struct core *core, const struct fact *f)
+{
+    int32_t i = core_find_node(core, f->outcome.node);
+    struct node *node = i == NONE ? NULL : core_node(core, i);
+    if (node == NULL || node->ask_order == 0 || node->ask_order != f->outcome.order)
+        return false;
+    node->answered_ms = node->asked_ms;
+    node->ask_order = 0;
+    stale_node(core, i); /* Whoever waits for the answer has a member there. */
+    return true;
+}

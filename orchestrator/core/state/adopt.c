@@ -1,0 +1,498 @@
+/* Adopting a policy: state goes over by name, so that a changed file loses no attempt, moves no
+ * address and forgets no lease. An address that left the policy while a node holds it stays on as
+ * a retired VIP until its release is certain. */
+#include "orchestrator/core/core.h"
+
+#include "orchestrator/base/contract.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/partners.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/diagnosis/diagnose.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/recovery/recovery.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/verdict.h"
+
+#include <string.h>
+
+static const char *vip_owner(const struct core *core, const struct vip *vip)
+{
+    return vip->service == NONE ? "" : service_name(core_service(core, vip->service));
+}
+
+static bool is_same_vip(const struct core *core, const struct vip *other, const struct core *of,
+                        const struct vip *vip)
+{
+    return !other->is_retired && strcmp(other->address, vip->address) == 0 &&
+           strcmp(other->interface, vip->interface) == 0 &&
+           strcmp(vip_owner(core, other), vip_owner(of, vip)) == 0;
+}
+
+/* The VIP of `fresh` that is the same address in the same hands, also under another name; NONE. */
+static int32_t find_same_vip(const struct core *fresh, const struct core *old,
+                             const struct vip *vip)
+{
+    int32_t named = core_find_vip(fresh, vip->name);
+    if (named != NONE && is_same_vip(fresh, core_vip(fresh, named), old, vip))
+        return named;
+    for (int32_t i = 0; i < core_vip_count(fresh) && old->rules >= RULES_SAFE; i++)
+        if (!vip->is_retired && is_same_vip(fresh, core_vip(fresh, i), old, vip))
+            return i;
+    return NONE;
+}
+
+uint32_t core_retiring(const struct core *old, const struct core *fresh)
+{
+    uint32_t count = 0;
+    for (int32_t i = 0; old != NULL && i < core_vip_count(old); i++) {
+        const struct vip *vip = core_vip(old, i);
+        if (vip->holder != NONE && find_same_vip(fresh, old, vip) == NONE)
+            count++;
+    }
+    return count;
+}
+
+/* Behind one address, each port may lead to another machine. */
+static bool is_same_place(const struct core *old, const struct node *a, const struct node *b)
+{
+    return strcmp(a->address, b->address) == 0 && (old->rules < RULES_SAFE || a->port == b->port);
+}
+
+static void carry_nodes(struct core *fresh, const struct core *old)
+{
+    for (int32_t i = 0; i < core_node_count(fresh); i++) {
+        struct node *to = core_node(fresh, i);
+        int32_t o = core_find_node(old, to->name);
+        if (o == NONE)
+            continue;
+        struct node policy = *to;
+        *to = *core_node(old, o);
+        memcpy(to->address, policy.address, sizeof(to->address));
+        to->port = policy.port;
+        memcpy(to->parents, policy.parents, sizeof(to->parents));
+        if (to->is_local != policy.is_local || to->is_seen_only != policy.is_seen_only ||
+            !is_same_place(old, core_node(old, o), &policy)) {
+            to->reach = REACH_UNKNOWN; /* another machine, perhaps */
+            memset(to->reach_by, REACH_UNKNOWN, sizeof(to->reach_by));
+            to->guard = GUARD_UNTOLD;
+            to->promising = PROMISING_UNTOLD;
+            to->keeping = KEEPING_UNTOLD;
+            to->hosts_leader = false;
+        }
+        to->is_local = policy.is_local;
+        to->is_seen_only = policy.is_seen_only;
+        to->is_unguarded = policy.is_unguarded;
+        to->fence_timeout_ms = policy.fence_timeout_ms;
+        to->capacity = policy.capacity;
+        to->judged_ms = policy.judged_ms;
+    }
+}
+
+/* The member of fresh on the same node in the same service as member `o` of old, or NONE. */
+static int32_t find_member(const struct core *fresh, const struct core *old, int32_t o)
+{
+    if (o == NONE)
+        return NONE;
+    const struct member *m = core_member(old, o);
+    int32_t service = core_find_service(fresh, service_name(core_service(old, m->service)));
+    int32_t node = core_find_node(fresh, core_node(old, m->node)->name);
+    if (service == NONE || node == NONE)
+        return NONE;
+    const struct service *s = core_service(fresh, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (core_member(fresh, i)->node == node)
+            return i;
+    return NONE;
+}
+
+static void carry_members(struct core *fresh, const struct core *old)
+{
+    for (int32_t o = 0; o < core_member_count(old); o++) {
+        int32_t i = find_member(fresh, old, o);
+        if (i == NONE)
+            continue;
+        struct member policy = *core_member(fresh, i);
+        struct member *to = core_member(fresh, i);
+        *to = *core_member(old, o);
+        to->has_more = false;
+        if (core_member(old, o)->has_more)
+            *core_change_member(fresh, to) = *core_member_more(old, core_member(old, o));
+        to->service = policy.service;
+        to->node = policy.node;
+        to->priority = policy.priority;
+        to->capacity = policy.capacity;
+    }
+}
+
+/* Nodes have other numbers now. */
+static void carry_holders(struct core *fresh, struct check *to, const struct core *old)
+{
+    for (uint32_t i = 0; i < CONTROLLERS_MAX && to->asks_holder; i++) {
+        uint16_t holder = core_opinion(fresh, to, i + 1)->holder;
+        if (holder != 0)
+            core_change_opinion(fresh, to, i + 1)->holder =
+                (uint16_t)(core_find_node(fresh, core_node(old, holder - 1)->name) + 1);
+    }
+}
+
+static void carry_checks(struct core *fresh, const struct core *old)
+{
+    for (int32_t i = 0; i < core_check_count(fresh); i++) {
+        struct check *to = core_check(fresh, i);
+        const char *id = core_check_id(fresh, to);
+        bool is_in_place =
+            i < core_check_count(old) && strcmp(core_check_id(old, core_check(old, i)), id) == 0;
+        int32_t o = is_in_place ? i : core_find_check(old, id);
+        if (o == NONE)
+            continue;
+        const struct check *from = core_check(old, o);
+        for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
+            if (core_opinion(old, from, seat)->is_known)
+                *core_change_opinion(fresh, to, seat) = *core_opinion(old, from, seat);
+        carry_holders(fresh, to, old);
+        if (from->has_more) {
+            struct check_more *more = core_change_check(fresh, to);
+            *more = *core_check_more(old, from);
+            if (to->auto_observers != from->auto_observers ||
+                (to->observers == 0 && !to->auto_observers))
+                more->census = (struct census){0};
+        }
+        to->state = from->state;
+        to->told = from->told;
+        to->is_known = from->is_known;
+        to->since_ms = from->since_ms;
+    }
+}
+
+/* Where a service is whose place was only told until now, or was that of each of its addresses: on
+ * the node that holds them, if one holds all. NONE: it is placed anew. */
+static int32_t find_holder(const struct core *fresh, const struct core *old,
+                           const struct service *from)
+{
+    int32_t holder = NONE;
+    for (int32_t i = from->vips; i != NONE; i = core_vip(old, i)->next) {
+        int32_t own = core_vip(old, i)->phase == VIP_HELD ? core_vip(old, i)->holder : NONE;
+        if (own == NONE || (holder != NONE && own != holder))
+            return NONE;
+        holder = own;
+    }
+    int32_t service = (int32_t)(from - core_service(old, 0));
+    return holder == NONE ? NONE
+                          : find_member(fresh, old, dependency_member_on(old, service, holder));
+}
+
+static void carry_more(struct core *fresh, struct service *to, const struct core *old,
+                       const struct service_more *from)
+{
+    struct service_more *more = core_change_service(fresh, to);
+    more->moves = from->moves;
+    more->moved_ms = from->moved_ms;
+    more->better = find_member(fresh, old, from->better);
+    more->better_since_ms = more->better == NONE ? 0 : from->better_since_ms;
+    more->after_member = find_member(fresh, old, from->after_member);
+    bool has_hook = service_settings(to)->after_timeout_ms > 0 && more->after_member != NONE;
+    more->after_order = has_hook ? from->after_order : 0;
+    more->after_ms = from->after_ms;
+}
+
+static void carry_service(struct core *fresh, struct service *to, const struct core *old,
+                          const struct service *from)
+{
+    bool is_other = to->is_spread != from->is_spread || (from->is_observed && !to->is_observed);
+    to->active = is_other ? find_holder(fresh, old, from) : find_member(fresh, old, from->active);
+    if (to->is_spread)
+        to->active = NONE;
+    if (from->has_more)
+        carry_more(fresh, to, old, core_service_more(old, from));
+    to->rule = from->rule;
+    to->state = from->state;
+    to->state_since_ms = from->state_since_ms;
+    to->back_ms = from->back_ms;
+    to->since_ms = from->since_ms;
+    int32_t from_member = find_member(fresh, old, from->from);
+    int32_t target = find_member(fresh, old, from->target);
+    to->from = from_member;
+    to->is_stop_failed = from->is_stop_failed && to->active != NONE && from_member != NONE;
+    if (from->phase == PHASE_STEADY || is_other)
+        return;
+    bool is_whole =
+        (from->from == NONE || from_member != NONE) && (from->target == NONE || target != NONE);
+    if (!is_whole)
+        return; /* steady: decided anew, align_vips takes back what is in the wrong hands */
+    to->phase = from->phase;
+    to->deadline_ms = from->deadline_ms;
+    to->order = from->order;
+    to->cause = from->cause;
+    to->target = target;
+}
+
+static void carry_replication(struct core *fresh, struct replication *to, const struct core *old,
+                              const struct replication *from)
+{
+    const struct service *s = core_service(old, from->service);
+    size_t state_at = offsetof(struct replication, is_reported);
+    memcpy((char *)to + state_at, (const char *)from + state_at, sizeof(*to) - state_at);
+    to->primary = find_member(fresh, old, from->primary - 1) + 1;
+    for (int32_t o = s->member_first; o < s->member_first + s->member_count; o++) {
+        int32_t i = find_member(fresh, old, o);
+        if (i != NONE)
+            *replication_replica(fresh, to, i) = *replication_replica(old, from, o);
+    }
+}
+
+static void carry_services(struct core *fresh, const struct core *old)
+{
+    for (int32_t i = 0; i < core_service_count(fresh); i++) {
+        int32_t o = core_find_service(old, service_name(core_service(fresh, i)));
+        if (o != NONE)
+            carry_service(fresh, core_service(fresh, i), old, core_service(old, o));
+        if (replication_of(fresh, i) != NULL && replication_of(old, o) != NULL)
+            carry_replication(fresh, replication_of(fresh, i), old, replication_of(old, o));
+    }
+}
+
+/* Is node `o` of old the same machine in fresh, and still worked on? Another address may be another
+ * machine, which could confirm a release that the old one knows nothing of. */
+static bool is_same_machine(const struct core *fresh, const struct core *old, int32_t o)
+{
+    const struct node *node = core_node(old, o);
+    int32_t i = core_find_node(fresh, node->name);
+    return i != NONE && core_node(fresh, i)->is_local == node->is_local &&
+           core_node(fresh, i)->is_seen_only == node->is_seen_only &&
+           is_same_place(old, core_node(fresh, i), node);
+}
+
+/* Another machine cannot end the promises of the one that had its name. */
+static void carry_partners(const struct core *fresh, struct vip *to, const struct core *old,
+                           const struct vip *from)
+{
+    partners_forget(to);
+    to->promises = from->promises;
+    for (uint8_t i = 0; i < from->partner_count; i++)
+        if (is_same_machine(fresh, old, from->partners[i]))
+            to->partners[to->partner_count++] =
+                core_find_node(fresh, core_node(old, from->partners[i])->name);
+}
+
+static void carry_vip(struct core *fresh, struct vip *to, const struct core *old,
+                      const struct vip *from)
+{
+    to->phase = from->phase;
+    to->holder =
+        from->holder == NONE ? NONE : core_find_node(fresh, core_node(old, from->holder)->name);
+    to->order = from->order;
+    to->grant_term = from->grant_term;
+    to->is_guarded = from->is_guarded;
+    to->granted_lease_ms = from->granted_lease_ms;
+    to->wait_ms = from->wait_ms;
+    to->put_backs = from->put_backs;
+    to->has_run_out = from->has_run_out;
+    to->stretches = from->stretches;
+    to->moved_ms = from->moved_ms;
+    to->is_proven = from->is_proven;
+    to->is_missed = from->is_missed;
+    to->is_unable = from->is_unable;
+    to->denied_ms = from->denied_ms;
+    to->denied_term = from->denied_term;
+    to->is_foreign = from->is_foreign;
+    to->granted_ms = from->granted_ms;
+    to->since_ms = from->since_ms;
+    carry_partners(fresh, to, old, from);
+}
+
+/* retired: the first slot for VIPs that left the policy. */
+static void carry_vips(struct core *fresh, const struct core *old, uint32_t retired,
+                       struct effects *effects)
+{
+    for (int32_t o = 0; o < core_vip_count(old); o++) {
+        const struct vip *from = core_vip(old, o);
+        int32_t same = find_same_vip(fresh, old, from);
+        if (same != NONE) {
+            carry_vip(fresh, core_vip(fresh, same), old, from);
+        } else if (from->holder != NONE) {
+            PRE(retired < fresh->shape.vips);
+            struct vip *to = core_vip(fresh, (int32_t)retired++);
+            *to = *from;
+            carry_vip(fresh, to, old, from);
+            to->service = NONE;
+            to->is_retired = true;
+            if (to->phase != VIP_RELEASING || from->is_foreign) { /* asked once more */
+                to->phase = VIP_RELEASING;
+                to->order = fresh->index;
+                to->since_ms = fresh->at_ms;
+            }
+            journal_add(effects, SEVERITY_INFO, EVENT_VIP, to->name,
+                        "%s was removed from the policy; %s has to release it", to->address,
+                        core_node(fresh, to->holder)->name);
+        }
+    }
+}
+
+static bool holders_stay(const struct core *fresh, const struct core *old, char *refusal)
+{
+    for (int32_t o = 0; o < core_vip_count(old); o++) {
+        const struct vip *vip = core_vip(old, o);
+        if (vip->holder == NONE || is_same_machine(fresh, old, vip->holder))
+            continue;
+        const char *name = core_node(old, vip->holder)->name;
+        int32_t i = core_find_node(fresh, name);
+        text_format(refusal, LINE_SIZE,
+                    "node '%s' %s but may still hold %s: first run 'ephorctl maintenance %s' and "
+                    "wait until it holds nothing",
+                    name,
+                    i == NONE ? "is not in the new policy"
+                    : core_node(fresh, i)->is_seen_only
+                        ? "is only monitored in the new policy (transport = \"none\")"
+                        : "has another address or port in the new policy",
+                    vip->address, name);
+        return false;
+    }
+    return true;
+}
+
+/* Has a service with a new name a member on this node? It may be one that left. */
+static bool is_renamed(const struct core *fresh, const struct core *old, int32_t node)
+{
+    int32_t place = core_find_node(fresh, core_node(old, node)->name);
+    for (int32_t i = 0; i < core_service_count(fresh) && place != NONE; i++)
+        if (core_find_service(old, service_name(core_service(fresh, i))) == NONE &&
+            dependency_member_on(fresh, i, place) != NONE)
+            return true;
+    return false;
+}
+
+/* A service that is gone is left alone. If it only has another name and its node is out of reach,
+ * it would be started elsewhere before that node was switched off. */
+static bool may_leave(const struct core *fresh, const struct core *old, const struct service *s,
+                      int32_t node)
+{
+    return core_find_service(fresh, service_name(s)) == NONE &&
+           (old->rules < RULES_SAFE || core_node(old, node)->reach != REACH_DOWN ||
+            !is_renamed(fresh, old, node));
+}
+
+/* A service that runs, or leads, on its active member only would be started elsewhere while it
+ * still runs there, if that member left. */
+static bool runners_stay(const struct core *fresh, const struct core *old, char *refusal)
+{
+    for (int32_t o = 0; o < core_service_count(old); o++) {
+        const struct service *s = core_service(old, o);
+        int32_t runner = s->phase == PHASE_STARTING ? s->target : s->active;
+        bool has_runner = (s->run == RUN_ACTIVE || s->can_demote) && !s->is_observed;
+        if (!has_runner || runner == NONE)
+            continue;
+        int32_t node = core_member(old, runner)->node;
+        if (may_leave(fresh, old, s, node))
+            continue;
+        if (find_member(fresh, old, runner) != NONE && is_same_machine(fresh, old, node))
+            continue;
+        text_format(refusal, LINE_SIZE,
+                    "service '%s' may still run on '%s', which %s: first run 'ephorctl failover "
+                    "%s' and wait until it runs elsewhere",
+                    service_name(s), core_node(old, node)->name,
+                    core_find_service(fresh, service_name(s)) == NONE
+                        ? "is unreachable, while a new service has a member there"
+                        : "leaves it",
+                    service_name(s));
+        return false;
+    }
+    return true;
+}
+
+/* What is gone from the policy is not paused any more. */
+static void carry_pauses(struct core *fresh, const struct core *old)
+{
+    for (uint32_t i = 0; i < old->pause_count; i++) {
+        struct pause pause = old->pauses[i];
+        bool has_service = pause.service != NONE, has_node = pause.node != NONE;
+        if (has_service)
+            pause.service =
+                core_find_service(fresh, service_name(core_service(old, pause.service)));
+        if (has_node)
+            pause.node = core_find_node(fresh, core_node(old, pause.node)->name);
+        if (has_service == (pause.service != NONE) && has_node == (pause.node != NONE))
+            fresh->pauses[fresh->pause_count++] = pause;
+    }
+}
+
+static void carry_cluster(struct core *fresh, const struct core *old)
+{
+    fresh->rules = old->rules;
+    fresh->is_board_known = old->is_board_known;
+    fresh->leader = old->leader;
+    fresh->leads_ms = old->leads_ms;
+    memcpy(fresh->leader_name, old->leader_name, sizeof(fresh->leader_name));
+    fresh->is_paused = old->is_paused;
+    fresh->paused_since_ms = old->paused_since_ms;
+    fresh->paused_until_ms = old->paused_until_ms;
+    memcpy(fresh->paused_author, old->paused_author, sizeof(fresh->paused_author));
+    memcpy(fresh->paused_reason, old->paused_reason, sizeof(fresh->paused_reason));
+    memcpy(fresh->controllers, old->controllers, sizeof(fresh->controllers));
+    carry_pauses(fresh, old);
+    fresh->fences = old->fences;
+    if (fresh->calm_ms > 0)
+        fresh->fallback = old->fallback;
+    for (int i = 0, at = 0; i < BUDGET_MAX && old->left[i].node != NONE; i++) {
+        int32_t node = core_find_node(fresh, core_node(old, old->left[i].node)->name);
+        if (node != NONE)
+            fresh->left[at++] = (struct left_node){.node = node, .at_ms = old->left[i].at_ms};
+    }
+}
+
+/* Controllers of the earlier rules refuse one address on two links, and ignore replication. */
+static bool is_for_rules(const struct core *fresh, const struct core *old, char *refusal)
+{
+    if (old->rules < RULES_SAFE && fresh->shape.replications > 0) {
+        text_copy(refusal, LINE_SIZE,
+                  "replication can be configured once all controllers have this version");
+        return false;
+    }
+    for (int32_t i = 0; i < core_vip_count(fresh) && old->rules < RULES_SAFE; i++)
+        for (int32_t k = 0; k < i && text_is_link_local(core_vip(fresh, i)->address); k++)
+            if (strcmp(core_vip(fresh, i)->address, core_vip(fresh, k)->address) == 0) {
+                text_format(refusal, LINE_SIZE,
+                            "%s can be on two links once all controllers have this version",
+                            core_vip(fresh, i)->address);
+                return false;
+            }
+    return true;
+}
+
+bool core_may_adopt(const struct core *fresh, const struct core *old, char *refusal)
+{
+    return old == NULL || (is_for_rules(fresh, old, refusal) && holders_stay(fresh, old, refusal) &&
+                           runners_stay(fresh, old, refusal));
+}
+
+bool core_adopt(struct core *fresh, const struct core *old, uint64_t index, int64_t at_ms,
+                int64_t wall_ms, struct effects *effects, char *refusal)
+{
+    effects_clear(effects);
+    if (!core_may_adopt(fresh, old, refusal))
+        return false;
+    fresh->index = fresh->policy_index = index;
+    fresh->at_ms = old != NULL && old->at_ms > at_ms ? old->at_ms : at_ms;
+    fresh->wall_ms = wall_ms;
+    if (old != NULL && old->rules >= RULES_SAFE)
+        fresh->adopted_ms = fresh->at_ms;
+    journal_add(effects, SEVERITY_INFO, EVENT_POLICY, fresh->name,
+                "adopted: %u nodes, %u services, %u checks, %u addresses", fresh->shape.nodes,
+                fresh->shape.services, fresh->shape.checks,
+                fresh->shape.vips - (old == NULL ? 0 : core_retiring(old, fresh)));
+    if (old != NULL) {
+        uint32_t retiring = core_retiring(old, fresh);
+        carry_cluster(fresh, old);
+        carry_nodes(fresh, old);
+        carry_members(fresh, old);
+        carry_checks(fresh, old);
+        carry_services(fresh, old);
+        carry_vips(fresh, old, fresh->shape.vips - retiring, effects);
+    }
+    stale_link(fresh);
+    verdict_refresh(fresh, effects);
+    recovery_settle(fresh, effects);
+    diagnose_report(fresh, core_is_gathered(fresh, NULL, NULL) ? effects : NULL);
+    return true;
+}

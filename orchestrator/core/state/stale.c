@@ -1,0 +1,243 @@
+#include "orchestrator/core/state/stale.h"
+
+#include "orchestrator/core/recovery/activity.h"
+
+enum mark {
+    MARK_STALE,
+    MARK_BUSY,
+    MARK_CRITICAL,
+    MARK_WORKING,
+    MARK_HANDOVER,
+    MARK_WAITING,
+    MARKS
+};
+
+static size_t words_of(const struct core_shape *shape)
+{
+    return ((size_t)shape->services + 63) / 64;
+}
+
+size_t stale_words(const struct core_shape *shape)
+{
+    return MARKS * words_of(shape);
+}
+
+static uint64_t *marks_of(const struct core *core, enum mark mark)
+{
+    uint64_t *first = (uint64_t *)(void *)((char *)(uintptr_t)core + core->mark_offset);
+    return first + (size_t)mark * words_of(&core->shape);
+}
+
+static void set_mark(struct core *core, enum mark mark, int32_t service, bool is_set)
+{
+    uint64_t *word = &marks_of(core, mark)[service / 64];
+    uint64_t bit = UINT64_C(1) << (service % 64);
+    *word = is_set ? *word | bit : *word & ~bit;
+}
+
+static int32_t next_mark(const struct core *core, enum mark mark, int32_t from)
+{
+    const uint64_t *marks = marks_of(core, mark);
+    for (int32_t i = from; i < core_service_count(core);) {
+        uint64_t rest = marks[i / 64] >> (i % 64);
+        if (rest != 0)
+            return i + __builtin_ctzll(rest);
+        i = (i / 64 + 1) * 64;
+    }
+    return NONE;
+}
+
+int32_t stale_next(const struct core *core, int32_t service)
+{
+    return next_mark(core, MARK_STALE, service);
+}
+
+int32_t stale_next_busy(const struct core *core, int32_t service)
+{
+    return next_mark(core, MARK_BUSY, service);
+}
+
+int32_t stale_next_critical(const struct core *core, int32_t service)
+{
+    return next_mark(core, MARK_CRITICAL, service);
+}
+
+int32_t stale_next_working(const struct core *core, int32_t service)
+{
+    return next_mark(core, MARK_WORKING, service);
+}
+
+int32_t stale_next_handover(const struct core *core, int32_t service)
+{
+    return next_mark(core, MARK_HANDOVER, service);
+}
+
+int32_t stale_next_waiting(const struct core *core, int32_t service)
+{
+    return next_mark(core, MARK_WAITING, service);
+}
+
+void stale_settle(struct core *core, int32_t service)
+{
+    set_mark(core, MARK_STALE, service, false);
+}
+
+static int32_t *list_of(struct core *core, const struct check *check)
+{
+    switch ((enum scope)check->scope) {
+    case SCOPE_MEMBER:
+        return &core_member(core, check->target)->checks;
+    case SCOPE_NODE:
+        return &core_node(core, check->target)->checks;
+    case SCOPE_VIP:
+        break;
+    }
+    return &core_vip(core, check->target)->checks;
+}
+
+/* Nothing is decided by what hangs on what. */
+static void link_ties(struct core *core)
+{
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        struct service *s = core_service(core, i);
+        const struct tie *ties = core_service_more(core, s)->ties;
+        for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++) {
+            struct service *other = core_service(core, ties[t].other);
+            if (ties[t].kind != DEPENDENCY_INHIBITED_BY)
+                s->is_tied = other->is_tied = true;
+            if (ties[t].kind == DEPENDENCY_APART)
+                s->is_apart = other->is_apart = true;
+            other->has_followers |= ties[t].kind == DEPENDENCY_TOGETHER;
+        }
+    }
+}
+
+static void link_parents(struct core *core)
+{
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        core_node(core, i)->is_parent = false;
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        const int32_t *parents = core_node(core, i)->parents;
+        for (int p = 0; p < PARENTS_MAX && parents[p] != NONE; p++)
+            core_node(core, parents[p])->is_parent = true;
+    }
+}
+
+/* Each list is in the order of the policy: they are filled from behind. */
+void stale_link(struct core *core)
+{
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        core_node(core, i)->checks = core_node(core, i)->members = NONE;
+    for (int32_t i = 0; i < core_service_count(core); i++)
+        core_service(core, i)->vips = NONE;
+    for (int32_t i = core_vip_count(core) - 1; i >= 0; i--) {
+        struct vip *vip = core_vip(core, i);
+        vip->checks = vip->next = NONE;
+        if (vip->service == NONE)
+            continue;
+        vip->next = core_service(core, vip->service)->vips;
+        core_service(core, vip->service)->vips = i;
+    }
+    for (int32_t i = core_member_count(core) - 1; i >= 0; i--) {
+        struct member *m = core_member(core, i);
+        m->checks = NONE;
+        m->next_on_node = core_node(core, m->node)->members;
+        core_node(core, m->node)->members = i;
+    }
+    for (int32_t i = core_check_count(core) - 1; i >= 0; i--) {
+        struct check *check = core_check(core, i);
+        int32_t *list = list_of(core, check);
+        check->next = *list;
+        *list = i;
+    }
+    link_ties(core);
+    link_parents(core);
+    for (int32_t i = 0; i < core_service_count(core); i++)
+        stale_note(core, i);
+    core_work_out_anew(core);
+}
+
+void core_work_out_anew(struct core *core)
+{
+    core->is_stale = core->is_many_stale = core->is_fence_stale = true;
+    core->due_ms = 0;
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        core_node(core, i)->is_fallen_stale = true;
+}
+
+void stale_service(struct core *core, int32_t service)
+{
+    if (service != NONE)
+        set_mark(core, MARK_STALE, service, true);
+}
+
+void stale_services(struct core *core)
+{
+    for (int32_t i = 0; i < core_service_count(core); i++)
+        set_mark(core, MARK_STALE, i, true);
+}
+
+void stale_tied(struct core *core)
+{
+    for (int32_t i = 0; i < core_service_count(core); i++)
+        if (core_service(core, i)->is_tied)
+            set_mark(core, MARK_STALE, i, true);
+}
+
+void stale_node(struct core *core, int32_t node)
+{
+    for (int32_t i = core_node(core, node)->members; i != NONE;
+         i = core_member(core, i)->next_on_node)
+        stale_service(core, core_member(core, i)->service);
+}
+
+void stale_shared(struct core *core, int32_t node, int32_t service)
+{
+    if (core_node(core, node)->capacity > 0 || core_service(core, service)->is_tied)
+        stale_node(core, node);
+}
+
+void stale_behind(struct core *core, int32_t node)
+{
+    if (!core_node(core, node)->is_parent)
+        return;
+    stale_services(core);
+    core->is_many_stale = core->is_fence_stale = true;
+}
+
+void stale_note(struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    int64_t next_ms = activity_next_of_all_ms(core, s);
+    core->due_ms = next_ms < core->due_ms ? next_ms : core->due_ms;
+    set_mark(core, MARK_BUSY, service, activity_is_open(core, s));
+    set_mark(core, MARK_CRITICAL, service, s->state == STATE_CRITICAL);
+    set_mark(core, MARK_WORKING, service, activity_has_commands(core, s));
+    set_mark(core, MARK_HANDOVER, service, activity_is_handover(s));
+    set_mark(core, MARK_WAITING, service, activity_awaits_turn(core, s));
+}
+
+/* Some may be due: all are looked at, and then none before the first of the others. */
+static void find_due(struct core *core)
+{
+    core->due_ms = NEVER_MS;
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        int64_t next_ms = activity_next_of_all_ms(core, core_service(core, i));
+        if (core->at_ms >= next_ms)
+            stale_service(core, i);
+        else if (next_ms < core->due_ms)
+            core->due_ms = next_ms;
+    }
+}
+
+void stale_due(struct core *core)
+{
+    if (core->at_ms >= core->due_ms)
+        find_due(core);
+    for (int32_t i = stale_next(core, 0); i != NONE; i = stale_next(core, i + 1)) {
+        if (!core_service(core, i)->is_tied)
+            continue;
+        stale_tied(core);
+        return;
+    }
+}

@@ -1,0 +1,316 @@
+/* What controllers say of themselves, of each other and of the nodes that they reach. */
+#include "orchestrator/core/verdicts/controllers.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/partners.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/rules/profile.h"
+#include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/verdict.h"
+
+#include <string.h>
+
+/* ---------------------------------------------------------------- rules */
+
+/* The newest rules that all members know, but for witnesses, which keep no state. */
+static uint32_t rules_known(const struct core *core)
+{
+    uint32_t known = UINT32_MAX;
+    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++) {
+        const struct controller_state *c = &core->controllers[i];
+        if (c->is_member && c->looks && c->rules < known)
+            known = c->rules;
+    }
+    return known;
+}
+
+/* What every controller knows is followed from now on, and for good. */
+static void follow_rules(struct core *core, struct effects *effects)
+{
+    uint32_t known = rules_known(core);
+    if (known == UINT32_MAX || known <= core->rules)
+        return;
+    journal_add(
+        effects, SEVERITY_INFO, EVENT_POLICY, core->name,
+        "every controller supports decision rules %u: they apply from now on (%u until now)", known,
+        core->rules);
+    core->rules = known;
+    core->is_many_stale = core->is_fence_stale = true;
+}
+
+/* ---------------------------------------------------------------- facts */
+
+static void forget_reach(struct core *core, uint32_t seat)
+{
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        core_node(core, i)->reach_by[seat - 1] = REACH_UNKNOWN;
+}
+
+/* It reports everything again when it learns of this. Its SSH sessions may be gone, and as the
+ * leader it would let leases expire while it logs in. */
+static void forget_reports(struct core *core, uint32_t seat)
+{
+    verdict_forget(core, seat);
+    if (core->rules >= RULES_FRESH_REACH)
+        forget_reach(core, seat);
+}
+
+void controllers_apply(struct core *core, const struct fact *f, struct effects *effects)
+{
+    core->is_board_known = core->is_stale = true;
+    effects->board_changed = true;
+    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++) {
+        struct controller_state *c = &core->controllers[i];
+        const struct seat *seat = &f->board.seats[i];
+        bool is_new = seat->is_taken && (!c->is_member || strcmp(c->name, seat->name) != 0);
+        if (is_new || !seat->is_taken) {
+            bool has_left = c->is_member;
+            if (has_left)
+                journal_add(effects, SEVERITY_INFO, EVENT_CONTROLLER, c->name,
+                            "is no longer a controller");
+            *c = (struct controller_state){.is_member = seat->is_taken};
+            verdict_forget(core, i + 1);
+            forget_reach(core, i + 1);
+        }
+        if (!seat->is_taken)
+            continue;
+        text_copy(c->name, sizeof(c->name), seat->name);
+        if (c->votes && !seat->votes && core->rules >= RULES_PAIR)
+            journal_add(effects, SEVERITY_WARNING, EVENT_CONTROLLER, c->name,
+                        "has no vote until it is back: %s has taken over", core->leader_name);
+        c->looks = seat->looks;
+        c->votes = seat->votes;
+        if (is_new)
+            journal_add(effects, SEVERITY_INFO, EVENT_CONTROLLER, c->name, "is a controller (%s)",
+                        !c->looks   ? "a witness"
+                        : !c->votes ? "without a vote"
+                                    : "with a vote");
+    }
+    follow_rules(core, effects);
+}
+
+static void apply_stop(const struct core *core, struct controller_state *c, const char *name,
+                       const struct fact *f, struct effects *effects)
+{
+    char limit[32];
+    if (core->rules < RULES_STOP_LEASE)
+        return;
+    c->is_stopping = f->presence.is_there && f->presence.is_stopping;
+    uint32_t lease_ms = c->is_stopping ? f->presence.stop_lease_ms : 0;
+    lease_ms = lease_ms < LEASE_MAX_MS ? lease_ms : LEASE_MAX_MS;
+    if (lease_ms > c->stop_lease_ms)
+        journal_add(effects, SEVERITY_WARNING, EVENT_CONTROLLER, name,
+                    "stops, which leaves no leader: addresses get leases of %s",
+                    text_from_duration(limit, sizeof(limit), lease_ms));
+    c->stop_lease_ms = lease_ms;
+}
+
+void controllers_apply_presence(struct core *core, const struct fact *f, struct effects *effects)
+{
+    char text[NAME_SIZE];
+    if (!controllers_have_seat(f->presence.controller, effects))
+        return;
+    struct controller_state *c = &core->controllers[f->presence.controller - 1];
+    const char *name = controllers_name(core, f->presence.controller, text);
+    core->is_stale = true;
+    effects->board_changed |= (c->presence == PRESENCE_ABSENT) == f->presence.is_there;
+    apply_stop(core, c, name, f, effects);
+    if (!f->presence.is_there) {
+        c->presence = PRESENCE_ABSENT;
+        forget_reports(core, f->presence.controller);
+        if (!c->is_missed)
+            journal_add(effects, SEVERITY_WARNING, EVENT_CONTROLLER, name, "is absent%s%s",
+                        f->presence.text[0] ? ": " : "", f->presence.text);
+        c->is_missed = true;
+        return;
+    }
+    if (c->run != f->presence.run) {
+        forget_reports(core, f->presence.controller); /* it began anew: it has to look again */
+        c->is_blind = c->is_lagging = false;
+    }
+    if (c->is_missed)
+        journal_add(effects, SEVERITY_INFO, EVENT_CONTROLLER, name, "is back");
+    if (c->file != f->presence.file && f->presence.text[0] != '\0')
+        journal_add(effects, SEVERITY_INFO, EVENT_CONTROLLER, name, "%s", f->presence.text);
+    c->presence = PRESENCE_THERE;
+    c->is_missed = false;
+    c->run = f->presence.run;
+    c->rules = f->presence.rules;
+    if (core->rules >= RULES_SAFE)
+        c->fresh_ms = f->presence.fresh_ms;
+    c->file = f->presence.file;
+    follow_rules(core, effects);
+}
+
+/* A node may still hold the address of a service of which it is no longer a member. */
+static void stale_held(struct core *core, int32_t node)
+{
+    for (int32_t i = 0; i < core_vip_count(core) && core->rules >= RULES_TRUTHFUL; i++)
+        if (core_vip(core, i)->holder == node)
+            stale_service(core, core_vip(core, i)->service);
+}
+
+static void reach_set(struct core *core, int32_t i, enum reach reach, const char *text,
+                      struct effects *effects)
+{
+    struct node *node = core_node(core, i);
+    if (node->reach == reach && strcmp(node->reach_text, text) == 0)
+        return;
+    if (node->reach != reach) {
+        node->reach_since_ms = core->at_ms;
+        node->has_expired = false;
+        node->keeping = KEEPING_UNTOLD;
+        core->is_many_stale = true;
+        stale_node(core, i);
+        stale_held(core, i);
+    }
+    node->reach = (uint8_t)reach;
+    if (core->rules >= RULES_SAFE) {
+        node->answered_ms = reach == REACH_UP ? core->at_ms : 0;
+        stale_node(core, i); /* it may be a target now (target_node.h) */
+    }
+    if (node->ask_order != 0) /* somebody waits for its answer */
+        stale_node(core, i);
+    node->ask_order = 0;
+    text_copy(node->reach_text, sizeof(node->reach_text), text);
+    journal_add(effects, reach == REACH_UP ? SEVERITY_INFO : SEVERITY_ERROR, EVENT_REACH,
+                node->name, "%s%s%s",
+                reach == REACH_UP ? "reachable over SSH" : "unreachable over SSH",
+                text[0] ? ": " : "", text);
+    if (reach == REACH_UP)
+        fence_came_back(core, i, effects);
+    for (int p = 0; reach == REACH_DOWN && p < PARENTS_MAX && node->parents[p] != NONE; p++)
+        verdict_ask(core, core_node(core, node->parents[p])->checks, effects);
+}
+
+/* Who leads now may reach other nodes than the one before. */
+static void reach_of_leader(struct core *core, struct effects *effects)
+{
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        struct node *node = core_node(core, i);
+        enum reach reach = (enum reach)node->reach_by[core->leader - 1];
+        char text[TEXT_SIZE];
+        text_format(text, sizeof(text), "%s does not reach it", core->leader_name);
+        if (reach != REACH_UNKNOWN && reach != node->reach)
+            reach_set(core, i, reach, reach == REACH_UP ? "" : text, effects);
+    }
+}
+
+void controllers_apply_leader(struct core *core, const struct fact *f, struct effects *effects)
+{
+    if (!controllers_have_seat(f->leader.controller, effects))
+        return;
+    core->leader = f->leader.controller;
+    if (core->rules >= RULES_SAFE)
+        core->leads_ms = core->at_ms;
+    core->is_stale = true;
+    text_copy(core->leader_name, sizeof(core->leader_name), f->leader.name);
+    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++)
+        core->controllers[i].presence = PRESENCE_UNCONFIRMED;
+    journal_add(effects, SEVERITY_INFO, EVENT_LEADER, core->leader_name, "leads in term %llu",
+                (unsigned long long)core->term);
+    reach_of_leader(core, effects);
+}
+
+void controllers_apply_connectivity(struct core *core, const struct fact *f,
+                                    struct effects *effects)
+{
+    char text[NAME_SIZE];
+    if (!controllers_have_seat(f->sight.controller, effects))
+        return;
+    struct controller_state *c = &core->controllers[f->sight.controller - 1];
+    core->is_stale = true;
+    verdict_forget(core, f->sight.controller);
+    text_copy(c->blind_reason, sizeof(c->blind_reason), f->sight.sees ? "" : f->sight.reason);
+    if (c->is_blind == !f->sight.sees)
+        return;
+    c->is_blind = !f->sight.sees;
+    effects->board_changed = true;
+    journal_add(effects, c->is_blind ? SEVERITY_WARNING : SEVERITY_INFO, EVENT_SIGHT,
+                controllers_name(core, f->sight.controller, text), "%s%s%s",
+                c->is_blind ? "cannot see" : "sees again", f->sight.reason[0] ? ": " : "",
+                f->sight.reason);
+}
+
+void controllers_apply_lag(struct core *core, const struct fact *f, struct effects *effects)
+{
+    char text[NAME_SIZE];
+    if (!controllers_have_seat(f->calm.controller, effects))
+        return;
+    struct controller_state *c = &core->controllers[f->calm.controller - 1];
+    if (c->is_lagging == !f->calm.calm)
+        return;
+    c->is_lagging = !f->calm.calm;
+    core->is_stale = true;
+    text_copy(c->reason, sizeof(c->reason), f->calm.reason);
+    journal_add(effects, c->is_lagging ? SEVERITY_WARNING : SEVERITY_INFO, EVENT_CALM,
+                controllers_name(core, f->calm.controller, text), "%s%s%s",
+                c->is_lagging ? "only observes for a while" : "runs normally again",
+                f->calm.reason[0] ? ": " : "", f->calm.reason);
+}
+
+void controllers_apply_freeze(struct core *core, const struct fact *f, struct effects *effects)
+{
+    char name[NAME_SIZE];
+    if (!controllers_have_seat(f->freeze.controller, effects))
+        return;
+    struct controller_state *c = &core->controllers[f->freeze.controller - 1];
+    if (strcmp(c->frozen, f->freeze.text) == 0)
+        return;
+    text_copy(c->frozen, sizeof(c->frozen), f->freeze.text);
+    stale_services(core);
+    journal_add(effects, SEVERITY_WARNING, EVENT_FREEZE,
+                controllers_name(core, f->freeze.controller, name), "%s%s",
+                c->frozen[0] ? "frozen by a file 'freeze': " : "no longer frozen", c->frozen);
+}
+
+static void node_freeze(struct core *core, int32_t i, const char *text, struct effects *effects)
+{
+    struct node *node = core_node(core, i);
+    if (strcmp(node->frozen, text) == 0)
+        return;
+    text_copy(node->frozen, sizeof(node->frozen), text);
+    stale_node(core, i);
+    journal_add(effects, SEVERITY_WARNING, EVENT_FREEZE, node->name, "%s%s",
+                node->frozen[0] ? "frozen by a file 'freeze': " : "no longer frozen", node->frozen);
+}
+
+void controllers_apply_reach(struct core *core, const struct fact *f, struct effects *effects)
+{
+    uint32_t seat = f->reach.controller;
+    if (seat == 0 && !core->is_board_known)
+        seat = core->leader;
+    int32_t i = core_find_node(core, f->reach.node);
+    enum reach reach = f->reach.reachable ? REACH_UP : REACH_DOWN;
+    if (i == NONE) {
+        journal_add(effects, SEVERITY_INFO, EVENT_REFUSED, "reach", "there is no node '%s'",
+                    f->reach.node);
+        return;
+    }
+    bool is_told =
+        seat != 0 || core->is_board_known; /* before there is a leader, it is just taken */
+    if (is_told && !controllers_have_seat(seat, effects))
+        return;
+    if (core->rules >= RULES_SAFE && f->reach.boot != 0)
+        fence_note_boot(core, i, f->reach.boot, effects);
+    if (is_told) /* after what a boot means: nobody reached it then */
+        core_node(core, i)->reach_by[seat - 1] = (uint8_t)reach;
+    core_node(core, i)->is_to_diagnose = true;
+    if (f->reach.guard != GUARD_UNTOLD && f->reach.guard != core_node(core, i)->guard) {
+        core_node(core, i)->guard = f->reach.guard;
+        stale_node(core, i);
+    }
+    if (f->reach.reachable)
+        node_freeze(core, i, f->reach.frozen, effects);
+    if (seat == core->leader) {
+        reach_set(core, i, reach, f->reach.text, effects);
+        stale_held(core, i); /* Whether it keeps them may change while it stays unreachable. */
+    }
+    partners_apply_reach(core, i, seat, f, effects);
+    if (seat == core->leader && reach == REACH_DOWN && f->reach.has_expired &&
+        profile_is_selected(core)) {
+        core_node(core, i)->has_expired = true;
+        stale_node(core, i);
+    }
+}

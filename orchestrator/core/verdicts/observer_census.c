@@ -1,0 +1,83 @@
+#include "orchestrator/core/verdicts/observer_census.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/verdicts/distribution.h"
+#include "orchestrator/core/verdicts/verdict.h"
+
+#include <string.h>
+
+static uint16_t saturated(uint32_t number)
+{
+    return number > UINT16_MAX ? UINT16_MAX : (uint16_t)number;
+}
+
+/* Where nobody looks, nothing is left of what was said. */
+static struct census census_of(const struct census_change *change)
+{
+    struct census census = {.seers = saturated(change->seers)};
+    if (change->seers == 0)
+        return census;
+    census.silent = saturated(change->silent);
+    census.doubters = saturated(change->doubters);
+    for (int state = STATE_OK; state <= STATE_CRITICAL; state++) {
+        census.votes[state] = saturated(change->votes[state]);
+        census.newest[state] = saturated(change->newest[state]);
+        census.answers[state] = saturated(change->answers[state]);
+    }
+    return census;
+}
+
+/* Of a check that asks for observers. */
+static bool is_change_whole(const struct core *core, const struct census_change *change)
+{
+    return change->check < core->shape.checks &&
+           distribution_has_observers(core, core_check(core, (int32_t)change->check));
+}
+
+static void apply_change(struct core *core, const struct census_change *change,
+                         struct effects *effects)
+{
+    struct check *check = core_check(core, (int32_t)change->check);
+    struct census census = census_of(change);
+    enum state before = (enum state)check->state;
+    struct distribution was = {.seats = 0}, is = {.seats = 0};
+    distribution_find(core, check, &was);
+    if (core_check_more(core, check)->census.doubters > 0 || census.doubters > 0)
+        verdict_touch(effects, change->check);
+    core_change_check(core, check)->census = census;
+    verdict_on_opinion(core, (int32_t)change->check, effects);
+    distribution_find(core, check, &is);
+    if (is.observers != was.observers) /* a controller gets a place, or loses one */
+        verdict_touch(effects, change->check);
+    /* No controller's text is the evidence. */
+    if (check->state != before && census.seers > 0 && !check->auto_observers) {
+        char text[LINE_SIZE];
+        core_census_text(&census, text);
+        text_format(core_change_check(core, check)->text, TEXT_SIZE, "observers: %s", text);
+    }
+}
+
+static bool may_count(const struct core *core, const struct fact *f, struct effects *effects)
+{
+    if (f->census.policy_index == core->policy_index)
+        return true;
+    journal_add(effects, SEVERITY_INFO, EVENT_REFUSED, "census",
+                "of another policy (%llu, now %llu)", (unsigned long long)f->census.policy_index,
+                (unsigned long long)core->policy_index);
+    return false;
+}
+
+void observer_census_apply(struct core *core, const struct fact *f, struct effects *effects)
+{
+    if (!may_count(core, f, effects))
+        return;
+    for (uint32_t i = 0; i < f->census.count; i++)
+        if (is_change_whole(core, &f->census.changes[i]))
+            apply_change(core, &f->census.changes[i], effects);
+    for (uint32_t i = 0; i < f->census.count; i++)
+        if (is_change_whole(core, &f->census.changes[i]))
+            verdict_report(core, (int32_t)f->census.changes[i].check, NULL, effects);
+}
+
+/* ---------------------------------------------------------------- in words */

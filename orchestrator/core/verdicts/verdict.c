@@ -1,0 +1,535 @@
+/* Verdicts. A check: CRITICAL if as many of those able to see it, controllers and observers, say so
+ * as `agree` asks for, else what a majority of them says, else UNKNOWN. With `confirm` the newest
+ * answers of all together do for the `fall` or `rise` answers of one. A node: the worst of its node
+ * checks. A member: CRITICAL when a check that may fail over, or its node, is CRITICAL. Checks
+ * without `failover` can make at most a WARNING, and checks of a VIP never count for a member: they
+ * tell, they do not move. */
+#include "orchestrator/core/verdicts/verdict.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/diagnosis/common_cause.h"
+#include "orchestrator/core/diagnosis/diagnose.h"
+#include "orchestrator/core/diagnosis/survey.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/distribution.h"
+#include "orchestrator/core/verdicts/tally.h"
+
+#include <string.h>
+
+void verdict_touch(struct effects *effects, uint32_t check)
+{
+    for (uint32_t i = 0; i < effects->touched_count; i++)
+        if (effects->touched[i] == check)
+            return;
+    if (effects->touched_count == EFFECTS_MAX)
+        effects->touched_all = true;
+    else
+        effects->touched[effects->touched_count++] = check;
+}
+
+void verdict_ask(const struct core *core, int32_t first, struct effects *effects)
+{
+    for (int32_t i = first; i != NONE; i = core_check(core, i)->next)
+        verdict_touch(effects, (uint32_t)i);
+}
+
+struct count { /* of the opinions about a check */
+    uint32_t votes[4];
+    uint32_t answers[4]; /* that speak for each state */
+    uint32_t able;       /* to see it, whether they have looked yet or not */
+    uint32_t silent;     /* those of them who have not */
+    uint32_t seers;      /* that look at it, whether able to see or not */
+    bool is_known;       /* somebody has an opinion */
+    bool has_doubt;      /* somebody's newest answers contradict its opinion */
+};
+
+/* The observers, who are counted already. */
+static void add_census(const struct census *census, bool with_doubt, struct count *count)
+{
+    const uint16_t *votes = with_doubt ? census->newest : census->votes;
+    count->seers += census->seers;
+    count->able += census->silent;
+    count->silent += census->silent;
+    count->has_doubt |= census->doubters > 0;
+    for (int state = STATE_OK; state <= STATE_CRITICAL; state++) {
+        uint32_t settled = (uint32_t)SETTLED * votes[state];
+        count->able += votes[state];
+        count->votes[state] += votes[state];
+        count->answers[state] += with_doubt ? census->answers[state] : settled;
+        count->is_known |= votes[state] > 0;
+    }
+}
+
+/* with_doubt: what the newest answers say; else the opinions, which hold until `fall` or `rise`
+ * answers have contradicted them. UNKNOWN is an abstention. presumes_ok: controllers that stood by
+ * count as OK until they answer, as they would if they had run the check all the time. */
+static struct count count_opinions(const struct core *core, int32_t i, bool with_doubt,
+                                   bool presumes_ok)
+{
+    static const struct opinion presumed = {.is_known = true, .state = STATE_OK};
+    const struct check *check = core_check(core, i);
+    struct count count = {.seers = 0};
+    struct outlook outlook;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct opinion *o = core_opinion(core, check, seat);
+        if ((!core->is_board_known && !o->is_known) || !core_may_run_check(core, i, seat, &outlook))
+            continue;
+        if (!o->is_known && presumes_ok)
+            o = &presumed;
+        count.seers += core->controllers[seat - 1].presence != PRESENCE_ABSENT;
+        if (!core_sees(core, seat))
+            continue;
+        bool doubts = o->is_known && o->attempts > 0;
+        uint8_t state = with_doubt && doubts ? o->suspect : o->state;
+        count.is_known |= o->is_known && !survey_is_elsewhere(check, o);
+        count.has_doubt |= doubts;
+        if (o->is_known && state == STATE_UNKNOWN)
+            continue;
+        count.able++;
+        count.silent += !o->is_known;
+        if (!o->is_known)
+            continue;
+        count.votes[state]++;
+        count.answers[state] += with_doubt && doubts ? o->attempts : SETTLED;
+    }
+    if (!check->auto_observers)
+        add_census(&core_check_more(core, check)->census, with_doubt, &count);
+    return count;
+}
+
+/* How many have to say that it is down. One vantage point alone decides nothing where there are
+ * more, unless the policy says so. */
+static uint32_t needed_for_critical(const struct check *check, const struct count *count)
+{
+    uint32_t needed = check->agree == AGREE_ALL ? count->able : count->able / 2 + 1;
+    if (check->agree == AGREE_ANY)
+        return 1;
+    if (check->agree == AGREE_NUMBER)
+        return check->agree_count;
+    return needed < 2 && count->seers >= 2 ? 2 : needed;
+}
+
+static enum state agreed(const struct check *check, const struct count *count)
+{
+    const uint32_t *votes = count->votes;
+    if (votes[STATE_CRITICAL] > 0 && votes[STATE_CRITICAL] >= needed_for_critical(check, count))
+        return STATE_CRITICAL;
+    if (2 * votes[STATE_OK] > count->able)
+        return STATE_OK;
+    if (2 * (votes[STATE_OK] + votes[STATE_WARNING]) > count->able)
+        return STATE_WARNING;
+    return STATE_UNKNOWN;
+}
+
+/* Did enough answers, of all together, speak for this state in place of the verdict? */
+static bool is_confirmed(const struct check *check, enum state state, const struct count *count)
+{
+    uint32_t answers = count->answers[state];
+    if (state == STATE_UNKNOWN || !check->is_known)
+        return false;
+    if (state == STATE_WARNING)
+        answers += count->answers[STATE_OK];
+    return state == check->state ||
+           answers >= (state_is_worse(state, check->state) ? check->fall : check->rise);
+}
+
+/* Not agreed only because some have not looked yet, such as a controller that has just joined: what
+ * was well and is not contradicted stays so; what nobody could judge so far is not known. */
+static enum state wait_for_silent(const struct check *check, const struct count *count,
+                                  enum state state, bool *is_known)
+{
+    bool was_well = check->state == STATE_OK || check->state == STATE_WARNING;
+    if (state != STATE_UNKNOWN || count->silent == 0 || !count->is_known)
+        return state;
+    if (check->is_known && was_well && count->votes[STATE_CRITICAL] == 0)
+        return check->state;
+    *is_known = check->is_known;
+    return state;
+}
+
+static enum state verdict_of_check(const struct core *core, int32_t i, bool *is_known)
+{
+    const struct check *check = core_check(core, i);
+    struct distribution distribution;
+    bool is_distributed = distribution_find(core, check, &distribution);
+    if (is_distributed && !distribution.is_escalated) { /* OK lasts through a handover */
+        *is_known = check->is_known || distribution_is_ok(core, check, &distribution);
+        return *is_known ? STATE_OK : STATE_UNKNOWN;
+    }
+    bool presumes_ok = is_distributed && check->is_known && check->state == STATE_OK;
+    struct count count = count_opinions(core, i, true, presumes_ok);
+    *is_known = count.is_known;
+    enum state state = agreed(check, &count);
+    if (count.has_doubt && !is_confirmed(check, state, &count)) {
+        count = count_opinions(core, i, false, presumes_ok);
+        state = agreed(check, &count);
+    }
+    return wait_for_silent(check, &count, state, is_known);
+}
+
+static enum severity severity_of(enum state state)
+{
+    return state == STATE_CRITICAL ? SEVERITY_ERROR
+           : state == STATE_OK     ? SEVERITY_INFO
+                                   : SEVERITY_WARNING;
+}
+
+/* Another one looks in its place: what it thought gets old. */
+static void forget_replaced(struct core *core, int32_t i)
+{
+    struct outlook outlook;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
+        if (core_opinion(core, core_check(core, i), seat)->is_known &&
+            !core_runs_check(core, i, seat, &outlook))
+            *core_change_opinion(core, core_check(core, i), seat) = (struct opinion){0};
+}
+
+/* " (node down)" at the end of a verdict that is not OK. */
+static const char *word_of(enum state state, const struct diagnosis *diagnosis,
+                           char word[NAME_SIZE])
+{
+    word[0] = '\0';
+    if (state != STATE_OK && diagnosis->kind > DIAGNOSIS_UNKNOWN)
+        text_format(word, NAME_SIZE, " (%s)", diagnosis_label(diagnosis->kind));
+    return word;
+}
+
+/* Returns whether it is another one than before. */
+static bool work_out(struct core *core, int32_t i)
+{
+    struct check *check = core_check(core, i);
+    bool is_known;
+    enum state state = verdict_of_check(core, i, &is_known);
+    bool is_changed = state != check->state || is_known != check->is_known;
+    check->is_known = is_known;
+    check->state = (uint8_t)state;
+    return is_changed;
+}
+
+/* The checks of a member mostly fail and recover together. There is always room for the verdicts
+ * that change. */
+static void ask_siblings(const struct core *core, const struct check *check,
+                         struct effects *effects)
+{
+    int32_t i = check->scope == SCOPE_MEMBER ? core_member(core, check->target)->checks : NONE;
+    for (; i != NONE && effects->touched_count < EFFECTS_MAX / 2; i = core_check(core, i)->next)
+        verdict_touch(effects, (uint32_t)i);
+}
+
+bool verdict_is_outdated(const struct core *core, int32_t number)
+{
+    const struct check *check = core_check(core, number);
+    if (check->scope != SCOPE_MEMBER || check->since_ms == core->at_ms || !check->is_known)
+        return false;
+    for (int32_t i = core_member(core, check->target)->checks; i != NONE;
+         i = core_check(core, i)->next) {
+        const struct check *other = core_check(core, i);
+        if (other->since_ms == core->at_ms &&
+            (other->state == STATE_CRITICAL ? check->state != STATE_CRITICAL
+                                            : survey_has_bad_opinion(core, number)))
+            return true;
+    }
+    return false;
+}
+
+/* How many answers a doubt needs hangs on the verdict that it contradicts, so that a new one may
+ * not be the last word: else it would come whenever somebody looks at it again. */
+static void refresh_check(struct core *core, int32_t i, struct effects *effects)
+{
+    struct check *check = core_check(core, i);
+    uint8_t before = check->state;
+    if (check->vantage == VANTAGE_NUMBER)
+        forget_replaced(core, i);
+    for (int round = 0; work_out(core, i) && round < 2; round++)
+        continue;
+    if (distribution_is_quiet(core, check))
+        forget_replaced(core, i);
+    if (check->state != before) {
+        verdict_touch(effects, (uint32_t)i);
+        check->since_ms = core->at_ms;
+        if (before == STATE_CRITICAL || check->state == STATE_CRITICAL)
+            ask_siblings(core, check, effects);
+    }
+}
+
+static void report_check(struct core *core, int32_t i, const char *answer, struct effects *effects)
+{
+    struct check *check = core_check(core, i);
+    enum state state = (enum state)check->state;
+    const char *text = core_check_more(core, check)->text;
+    struct diagnosis d;
+    char word[NAME_SIZE];
+    if (!check->is_known || state == check->told)
+        return;
+    if (state == STATE_OK && answer != NULL)
+        text = answer;
+    core_diagnose_check(core, i, &d);
+    journal_add(effects, severity_of(state), EVENT_CHECK, core_check_id(core, check),
+                "%s (was %s)%s%s%s", state_name(state), state_name((enum state)check->told),
+                text[0] ? ": " : "", text, word_of(state, &d, word));
+    check->told = (uint8_t)state;
+}
+
+static bool refresh_node(struct core *core, int32_t i, struct effects *effects)
+{
+    struct node *node = core_node(core, i);
+    struct tally tally = tally_checks(core, node->checks);
+    bool is_changed = tally.state != node->state;
+    if (is_changed) {
+        node->state = (uint8_t)tally.state;
+        node->since_ms = core->at_ms;
+        stale_node(core, i);
+        stale_behind(core, i);
+    }
+    if (tally.is_known && tally.state != node->told) {
+        struct diagnosis d;
+        char word[NAME_SIZE];
+        core_diagnose_node(core, i, &d);
+        journal_add(effects, severity_of(tally.state), EVENT_NODE, node->name, "is %s (was %s)%s",
+                    state_name(tally.state), state_name((enum state)node->told),
+                    word_of(tally.state, &d, word));
+        node->told = (uint8_t)tally.state;
+    }
+    return is_changed;
+}
+
+/* A failure counts where the member should work, and is neither moved nor in maintenance. A verdict
+ * that was UNKNOWN for a while, as when a controller is paused, is still the same failure. */
+static void note_fall(struct core *core, int32_t i, enum state before)
+{
+    struct member *member = core_member(core, i);
+    const struct service *s = core_service(core, member->service);
+    bool is_needed = s->run == RUN_EVERYWHERE || s->active == i;
+    if (core->rules >= RULES_RESTRAINT) {
+        is_needed &= !member->was_down && !core_node(core, member->node)->in_maintenance;
+        member->was_down = before == STATE_CRITICAL && member->state == STATE_UNKNOWN;
+    }
+    if (member->state == STATE_CRITICAL && is_needed && s->phase == PHASE_STEADY &&
+        member->step == STEP_IDLE)
+        budget_spend(&core_change_member(core, member)->falls, core->at_ms);
+}
+
+/* The check that explains the state of a member. NULL: its node does, or nothing is wrong. */
+static const struct check *find_deciding_check(const struct core *core, const struct member *member)
+{
+    struct tally tally = tally_checks(core, member->checks);
+    bool is_node_down = core_node(core, member->node)->state == STATE_CRITICAL;
+    if (tally.worst == NONE || (is_node_down && tally.state != STATE_CRITICAL))
+        return NULL;
+    return core_check(core, tally.worst);
+}
+
+const char *core_member_text(const struct core *core, int32_t i, char text[TEXT_SIZE])
+{
+    const struct node *node = core_node(core, core_member(core, i)->node);
+    const struct check *check = find_deciding_check(core, core_member(core, i));
+    text[0] = '\0';
+    if (check != NULL)
+        text_format(text, TEXT_SIZE, "%s: %s", core_check_name(core, check),
+                    check->is_known ? core_check_more(core, check)->text : _("not checked yet"));
+    else if (node->state == STATE_CRITICAL)
+        text_format(text, TEXT_SIZE, _("node %s is down"), node->name);
+    return text;
+}
+
+/* The failure of a standby does not affect clients, so it is no error and begins no incident. */
+static enum severity severity_of_member(const struct core *core, int32_t i)
+{
+    const struct member *member = core_member(core, i);
+    const struct service *s = core_service(core, member->service);
+    bool is_standby =
+        (s->is_spread ? s->vips != NONE : s->active != NONE) && !core_is_active(core, i);
+    return core->rules >= RULES_STANDBY_WARNING && is_standby && member->state == STATE_CRITICAL
+               ? SEVERITY_WARNING
+               : severity_of((enum state)member->state);
+}
+
+const char *verdict_explain_member(const struct core *core, int32_t i, char text[TEXT_SIZE])
+{
+    const struct member *member = core_member(core, i);
+    const char *node = core_node(core, member->node)->name;
+    const struct check *check = find_deciding_check(core, member);
+    if (check == NULL) {
+        if (core_member_text(core, i, text)[0] == '\0')
+            text_format(text, TEXT_SIZE, _("its state on %s is %s"), node,
+                        _(state_name((enum state)member->state)));
+        return text;
+    }
+    const char *output = core_check_more(core, check)->text;
+    if (check->is_known)
+        text_format_words(text, TEXT_SIZE, _("check %s is %s on %s%s%s"),
+                          core_check_name(core, check), _(state_name((enum state)check->state)),
+                          node, output[0] == '\0' ? "" : ": ", output);
+    else
+        text_format_words(text, TEXT_SIZE, _("check %s has no result on %s yet"),
+                          core_check_name(core, check), node);
+    return text;
+}
+
+static void report_member(const struct core *core, int32_t i, struct effects *effects)
+{
+    const struct member *member = core_member(core, i);
+    enum state state = (enum state)member->state;
+    struct diagnosis d;
+    char name[ID_SIZE], word[NAME_SIZE], text[TEXT_SIZE];
+    const char *link = core_member_text(core, i, text)[0] == '\0'  ? ""
+                       : find_deciding_check(core, member) == NULL ? " because "
+                                                                   : " according to check ";
+    core_diagnose_member(core, i, &d);
+    journal_add(effects, severity_of_member(core, i), EVENT_MEMBER, journal_member(core, i, name),
+                "is %s (was %s)%s%s%s", state_name(state), state_name(member->told), link, text,
+                word_of(state, &d, word));
+}
+
+static void refresh_member(struct core *core, int32_t i, struct effects *effects)
+{
+    struct member *member = core_member(core, i);
+    struct tally tally = tally_checks(core, member->checks);
+    enum state state =
+        core_node(core, member->node)->state == STATE_CRITICAL ? STATE_CRITICAL : tally.state;
+    if (state != member->state || member->is_known != tally.is_known)
+        stale_service(core, member->service);
+    member->is_known = tally.is_known;
+    if (state != member->state) {
+        int64_t fall_ms = common_cause_fall_ms(core, i);
+        enum state before = (enum state)member->state;
+        member->state = (uint8_t)state;
+        member->since_ms = core->at_ms;
+        common_cause_changed(core, i, fall_ms);
+        note_fall(core, i, before);
+    }
+    if (tally.is_known && state != member->told) {
+        report_member(core, i, effects);
+        member->told = (uint8_t)state;
+    }
+}
+
+/* ---------------------------------------------------------------- the whole */
+
+static void refresh_target(struct core *core, const struct check *check, struct effects *effects)
+{
+    if (check->scope == SCOPE_VIP) {
+        stale_service(core, core_vip(core, check->target)->service);
+    } else if (check->scope == SCOPE_MEMBER) {
+        refresh_member(core, check->target, effects);
+    } else if (refresh_node(core, check->target, effects)) {
+        int32_t i = core_node(core, check->target)->members;
+        for (; i != NONE; i = core_member(core, i)->next_on_node)
+            refresh_member(core, i, effects);
+    }
+}
+
+void verdict_on_opinion(struct core *core, int32_t check, struct effects *effects)
+{
+    bool was_quiet = core_check(core, check)->is_quiet;
+    if (core_is_gathered(core, NULL, NULL))
+        refresh_check(core, check, effects);
+    survey_check(core, check);
+    if (core_check(core, check)->is_quiet != was_quiet) /* checkers start or stop running it */
+        verdict_touch(effects, (uint32_t)check);
+}
+
+void verdict_report(struct core *core, int32_t check, const char *answer, struct effects *effects)
+{
+    if (!core_is_gathered(core, NULL, NULL))
+        return;
+    report_check(core, check, answer, effects);
+    refresh_target(core, core_check(core, check), effects);
+}
+
+/* Until rule 20 is satisfied every verdict stays as it was: it would be that of a few. */
+void verdict_refresh(struct core *core, struct effects *effects)
+{
+    bool is_gathered = core_is_gathered(core, NULL, NULL);
+    for (int32_t i = 0; i < core_check_count(core) && core->is_stale && is_gathered; i++)
+        refresh_check(core, i, effects);
+    if (core->is_stale)
+        survey_refresh(core);
+    effects->board_changed |= core->is_stale && core->rules >= RULES_SAFE;
+    if (core->is_stale && is_gathered) {
+        for (int32_t i = 0; i < core_check_count(core); i++)
+            report_check(core, i, NULL, effects);
+        for (int32_t i = 0; i < core_node_count(core); i++)
+            refresh_node(core, i, effects);
+        for (int32_t i = 0; i < core_member_count(core); i++)
+            refresh_member(core, i, effects);
+    }
+    common_cause_refresh(core);
+}
+
+void verdict_forget(struct core *core, uint32_t controller)
+{
+    core->controllers[controller - 1].forgotten_index = core->index;
+    for (int32_t i = 0; i < core_check_count(core); i++)
+        if (core_opinion(core, core_check(core, i), controller)->is_known)
+            *core_change_opinion(core, core_check(core, i), controller) = (struct opinion){0};
+}
+
+/* Was a node behind this one lost by the last fact? */
+static bool may_hide(const struct core *core, int32_t parent)
+{
+    for (int32_t i = 0; core_node(core, parent)->is_parent && i < core_node_count(core); i++) {
+        const struct node *node = core_node(core, i);
+        if (node->reach != REACH_DOWN || node->reach_since_ms != core->at_ms)
+            continue;
+        for (int p = 0; p < PARENTS_MAX && node->parents[p] != NONE; p++)
+            if (node->parents[p] == parent)
+                return true;
+    }
+    return false;
+}
+
+/* Has the target of this check come to another node by the last fact, or was it started anew; or
+ * does it matter whether it failed as well? */
+static bool is_new_there(const struct core *core, const struct check *check)
+{
+    if (check->scope == SCOPE_NODE)
+        return may_hide(core, check->target);
+    if (check->scope == SCOPE_VIP) {
+        const struct vip *vip = core_vip(core, check->target);
+        return vip->phase == VIP_HELD && vip->since_ms == core->at_ms;
+    }
+    if (check->scope != SCOPE_MEMBER)
+        return false;
+    const struct member *m = core_member(core, check->target);
+    const struct service *s = core_service(core, m->service);
+    return (s->phase == PHASE_VERIFYING && s->target == check->target &&
+            s->since_ms == core->at_ms) ||
+           (m->step == STEP_CONFIRMING &&
+            m->wake_ms == core->at_ms + service_settings(s)->restart_grace_ms);
+}
+
+bool core_is_doubted(const struct core *core, int32_t check)
+{
+    const struct check *c = core_check(core, check);
+    if (core_check_more(core, c)->census.doubters > 0 || is_new_there(core, c))
+        return true;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct opinion *o = core_opinion(core, c, seat);
+        if (o->is_known && o->attempts > 0 && o->suspect != c->state && core_sees(core, seat))
+            return true;
+    }
+    return false;
+}
+
+uint32_t verdict_flaps(const struct core *core, const struct service *s, int64_t at_ms)
+{
+    if (s->active == NONE || service_settings(s)->flaps_max == 0)
+        return 0;
+    const struct budget *falls = &core_member_more(core, core_member(core, s->active))->falls;
+    uint32_t count = falls->count == 0 ? 0
+                                       : budget_used(falls, falls->at_ms[0],
+                                                     (int64_t)service_settings(s)->flaps_window_ms);
+    bool is_settled =
+        count > 0 && at_ms - falls->at_ms[0] >= service_settings(s)->flaps_window_ms / 2;
+    return count < service_settings(s)->flaps_max || is_settled ? 0 : count;
+}
+
+bool verdict_needs_reach(const struct core *core, const struct service *service)
+{
+    return service->run == RUN_ACTIVE || service->vips != NONE ||
+           (core->rules >= RULES_RESTRAINT && service->can_promote);
+}

@@ -1,0 +1,206 @@
+/* ephorctl cluster status: the controllers, who leads, and how far each one's log is. */
+#include "orchestrator/base/text.h"
+#include "orchestrator/ctl/output/table.h"
+#include "orchestrator/sys/pki/pki.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static void cell_kind(struct cell *cell)
+{
+    const char *kind = json_text(cell->row, "kind"), *wanted = json_text(cell->row, "wanted");
+    text_format(cell->text, CELL_SIZE, strcmp(kind, wanted) == 0 ? "%s" : "%s, will be %s", kind,
+                wanted);
+}
+
+static void cell_role(struct cell *cell)
+{
+    const json_t *member = cell->row;
+    bool leads = json_flag(member, "leads");
+    cell->colour = leads ? "green" : NULL;
+    cell->value = leads                            ? "leader"
+                  : json_flag(member, "is_this")   ? json_text(member, "role")
+                  : !json_flag(member, "met")      ? "not connected yet"
+                  : json_flag(member, "connected") ? "follower"
+                                                   : "unreachable";
+}
+
+static void cell_link(struct cell *cell)
+{
+    cell->value = json_flag(cell->row, "is_this") ? "this one" : json_text(cell->row, "link");
+    cell->colour = json_is_false(json_object_get(cell->row, "connected")) ? "red" : NULL;
+}
+
+static void cell_log(struct cell *cell)
+{
+    const json_t *member = cell->row;
+    if (json_object_get(member, "behind") == NULL)
+        cell->value = json_flag(member, "is_this") ? "here" : "";
+    else if (json_flag(member, "receiving_snapshot"))
+        cell->value = "receives a snapshot";
+    else if (json_number(member, "match_index") == 0)
+        cell->value = "unknown";
+    else if (json_number(member, "behind") == 0)
+        cell->value = "up to date";
+    else
+        text_format(cell->text, CELL_SIZE, "%lld entries behind", json_number(member, "behind"));
+}
+
+static void cell_certificate(struct cell *cell)
+{
+    const json_t *certificate = json_object_get(cell->row, "certificate");
+    long long days = json_number(certificate, "days_left");
+    if (json_object_get(certificate, "days_left") == NULL)
+        return;
+    if (days < 0)
+        cell->value = "ended";
+    else
+        text_format(cell->text, CELL_SIZE, "%lld days left", days);
+    cell->colour = days < PKI_ALARM_DAYS ? "red" : days < PKI_WARN_DAYS ? "yellow" : NULL;
+}
+
+static const struct column member_columns[] = {
+    {"CONTROLLER", "name", cell_text, 0},
+    {"KIND", "", cell_kind, 0},
+    {"ROLE", "", cell_role, 0},
+    {"ADDRESS", "address", cell_text, 0},
+    {"LINK", "", cell_link, 0},
+    {"LOG", "", cell_log, 0},
+    {"CERTIFICATE", "", cell_certificate, 0},
+    {"VERSION", "version", cell_text, 0},
+    {0},
+};
+
+static void print_members(const struct ctl *ctl, const json_t *cluster)
+{
+    struct table *table = table_new(ctl, member_columns);
+    json_t *member;
+    size_t i;
+    json_array_foreach(json_object_get(cluster, "members"), i, member)
+    {
+        if (json_flag(member, "is_this")) /* which knows what it is */
+            json_object_set(member, "role", json_object_get(cluster, "role"));
+        table_add(table, NULL, member);
+    }
+    table_print(table);
+}
+
+/* "": Raft, which is all that earlier versions have. */
+static const char *external_engine(const json_t *cluster)
+{
+    const char *engine = json_text(json_object_get(cluster, "log"), "engine");
+    return strcmp(engine, "raft") == 0 ? "" : engine;
+}
+
+/* How many voters may fail before the rest can agree on nothing. */
+static void print_tolerance(const json_t *cluster)
+{
+    const json_t *member;
+    size_t i, voters = 0, reached = 0;
+    json_array_foreach(json_object_get(cluster, "members"), i, member)
+    {
+        if (strcmp(json_text(member, "kind"), "learner") == 0)
+            continue;
+        voters++;
+        reached += json_flag(member, "is_this") || json_flag(member, "connected");
+    }
+    if (external_engine(cluster)[0] != '\0') {
+        printf("The log is in %s: one voter that reaches it is enough; %zu of %zu reached from "
+               "here.\n",
+               external_engine(cluster), reached, voters);
+        return;
+    }
+    size_t needed = voters / 2 + 1;
+    printf("%zu voter%s, %zu needed, %zu reached from here: ", voters, voters == 1 ? "" : "s",
+           needed, reached);
+    if (reached < needed)
+        puts("no quorum.");
+    else if (reached == needed && voters > 1)
+        puts("one more failure stops the cluster.");
+    else
+        printf("%zu more may fail.\n", reached - needed);
+}
+
+static void print_pair(const json_t *pair)
+{
+    if (pair == NULL)
+        return;
+    bool has_tie_breaker = json_text(pair, "gateway")[0] != '\0' || json_flag(pair, "fence");
+    if (json_flag(pair, "taken_over"))
+        puts("One controller has taken over; the other one gets its vote back when it has caught "
+             "up.");
+    else if (json_flag(pair, "keeping"))
+        puts("This controller keeps the addresses where they are, but cannot move or restart "
+             "anything.\nIf the other machine is off, run 'ephorctl cluster takeover'.");
+    else if (!has_tie_breaker)
+        puts("Each controller keeps the addresses without the other. There is no tie-breaker: if "
+             "the\nactive machine fails, run 'ephorctl cluster takeover' on the other one.");
+    if (!has_tie_breaker)
+        return;
+    if (json_flag(pair, "fence"))
+        fputs("The tie-breaker is a power-off by the fence devices", stdout);
+    else
+        printf("The tie-breaker is the gateway %s", json_text(pair, "gateway"));
+    if (json_text(pair, "tie_breaker_problem")[0] != '\0') {
+        fputs(", but it does not work: ", stdout);
+        out_text(json_text(pair, "tie_breaker_problem"));
+    }
+    puts(".");
+}
+
+static void print_cluster(const struct ctl *ctl, const json_t *cluster)
+{
+    const json_t *log = json_object_get(cluster, "log");
+    const char *leader = json_text(cluster, "leader");
+    printf("%s leads in term %lld; this controller is %s (%s), at entry %lld of %lld.\n",
+           leader[0] != '\0' ? leader : "no controller", json_number(log, "term"),
+           json_text(cluster, "controller"), json_text(cluster, "role"),
+           json_number(log, "applied_index"), json_number(log, "last_index"));
+    if (!json_flag(log, "storage_ok")) {
+        fputs(external_engine(cluster)[0] != '\0' ? "Its " : "Its disk has a problem: ", stdout);
+        out_text(json_text(log, "storage_text"));
+        putchar('\n');
+    }
+    if (json_object_get(log, "repaired_up_to") != NULL)
+        printf("Its log is damaged and is being repaired from the other controllers, up to entry "
+               "%lld; until then it cannot become the leader.\n",
+               json_number(log, "repaired_up_to"));
+    const char *problem = json_text(json_object_get(cluster, "certificate"), "problem");
+    if (problem[0] != '\0') {
+        fputs("Its newest certificate is not used: ", stdout);
+        out_text(problem);
+        putchar('\n');
+    }
+    if (json_flag(cluster, "file_is_outdated"))
+        puts("Its configuration file is outdated: update it; 'ephorctl config show' prints the "
+             "active policy.");
+    else if (json_flag(cluster, "file_differs"))
+        puts("Its configuration file differs from the active policy; 'ephorctl config diff' shows "
+             "the differences.");
+    putchar('\n');
+    print_members(ctl, cluster);
+    putchar('\n');
+    if (json_flag(cluster, "removed"))
+        puts("This controller was removed from the cluster: run 'systemctl disable --now ephor' "
+             "here.");
+    else
+        print_tolerance(cluster);
+    print_pair(json_object_get(cluster, "pair"));
+    print_observers(ctl, cluster);
+}
+
+int show_cluster(const struct ctl *ctl)
+{
+    json_t *cluster;
+    int code = ctl_get(ctl, "/api/v1/cluster", &cluster);
+    if (code != CTL_OK)
+        return code;
+    if (ctl->is_json)
+        out_json(cluster);
+    else if (wants_rows(ctl))
+        print_members(ctl, cluster);
+    else
+        print_cluster(ctl, cluster);
+    json_decref(cluster);
+    return CTL_OK;
+}

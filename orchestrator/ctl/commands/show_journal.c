@@ -1,0 +1,131 @@
+/* ephorctl journal: what happened; with -f also what happens. */
+#include "orchestrator/base/text.h"
+#include "orchestrator/ctl/output/table.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+static const struct column line_columns[] = {
+    {"AT", "at", cell_text, 0},       {"SEVERITY", "severity", cell_text, 0},
+    {"EVENT", "event", cell_text, 0}, {"OBJECT", "object", cell_text, 0},
+    {"TEXT", "text", cell_text, 0},   {"INDEX", "index", cell_number, 0},
+    {"LINE", "line", cell_number, 0}, {0},
+};
+
+struct follower {
+    const struct ctl *ctl;
+    const char *object; /* NULL: all */
+    struct table *rows; /* NULL: for people, or JSON */
+    char last_id[64];
+};
+
+/* Is the line about the wanted object? The daemon does this for lines of the past; here it is for
+ * those of the stream. */
+static bool is_wanted(const char *object, const json_t *line)
+{
+    return object == NULL || text_has_word(json_text(line, "object"), object) ||
+           text_has_word(json_text(line, "text"), object);
+}
+
+static void print_line(const struct follower *f, const json_t *line)
+{
+    const struct ctl *ctl = f->ctl;
+    static const char *const states[] = {"critical", "warning"};
+    const char *severity = json_text(line, "severity");
+    bool is_error = strcmp(severity, "error") == 0;
+    char clock[32];
+    if (f->rows != NULL) {
+        table_add(f->rows, NULL, line);
+        return;
+    }
+    if (ctl->is_json) {
+        json_dumpf(line, stdout, JSON_COMPACT | JSON_PRESERVE_ORDER);
+        putchar('\n');
+        return;
+    }
+    printf("%s  ", out_clock(json_object_get(line, "at"), clock));
+    if (ctl->has_colour && (is_error || strcmp(severity, "warning") == 0))
+        printf("%s",
+               strcmp(out_state_colour(states[!is_error]), "red") == 0 ? "\033[31m" : "\033[33m");
+    printf("%-8s", json_text(line, "event"));
+    if (ctl->has_colour)
+        printf("\033[0m");
+    printf("  ");
+    out_text(json_text(line, "object"));
+    printf(": ");
+    out_text(json_text(line, "text"));
+    putchar('\n');
+}
+
+static void remember(struct follower *f, const json_t *line)
+{
+    text_format(f->last_id, sizeof(f->last_id), "%lld-%lld",
+                (long long)json_integer_value(json_object_get(line, "index")),
+                (long long)json_integer_value(json_object_get(line, "line")));
+}
+
+static bool on_event(void *data, const char *id, const char *event, const char *text)
+{
+    struct follower *f = data;
+    (void)id;
+    if (strcmp(event, "journal") != 0)
+        return true;
+    json_t *line = ctl_read(text, strlen(text), NULL);
+    if (line == NULL)
+        return true;
+    remember(f, line);
+    if (is_wanted(f->object, line))
+        print_line(f, line);
+    json_decref(line);
+    fflush(stdout);
+    return ferror(stdout) == 0;
+}
+
+/* Goes on for ever: a daemon that is restarted is found again. */
+static int follow(struct follower *f)
+{
+    struct errbuf e = {.text = ""};
+    for (bool was_lost = false;; was_lost = true) {
+        int err = api_stream(&f->ctl->server, "/events?topic=journal", f->last_id, on_event, f, &e);
+        if (err == ERR_OK)
+            return CTL_OK;
+        if (!was_lost || err == ERR_CLOSED)
+            out_error("%s; trying again", e.text);
+        sleep(1);
+    }
+}
+
+int show_journal(const struct ctl *ctl)
+{
+    struct follower follower = {.ctl = ctl, .object = ctl->object, .last_id = ""};
+    char path[512], object[400] = "";
+    json_t *journal;
+    size_t i;
+    const json_t *line;
+    if (ctl->operand_count > 0 && ctl->object != NULL) {
+        out_error("name one object: either '%s' or --object '%s'", ctl->operands[0], ctl->object);
+        return CTL_USAGE;
+    }
+    if (ctl->operand_count > 0)
+        follower.object = ctl->operands[0];
+    if (follower.object != NULL)
+        ctl_encode(object, sizeof(object), follower.object);
+    text_format(path, sizeof(path), "/api/v1/journal?count=%lld&object=%s", (long long)ctl->count,
+                object);
+    int code = ctl_get(ctl, path, &journal);
+    if (code != CTL_OK)
+        return code;
+    if (wants_rows(ctl))
+        follower.rows = table_new(ctl, line_columns);
+    json_array_foreach(json_object_get(journal, "lines"), i, line)
+    {
+        print_line(&follower, line);
+        remember(&follower, line);
+    }
+    json_decref(journal);
+    fflush(stdout);
+    code = ctl->follows ? follow(&follower) : CTL_OK;
+    table_print(follower.rows);
+    return code;
+}

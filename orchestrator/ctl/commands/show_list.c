@@ -1,0 +1,195 @@
+/* ephorctl services, nodes, vips, checks: one kind of thing, the worst first; of a single one that
+ * is named all that is known. */
+#include "orchestrator/base/text.h"
+#include "orchestrator/ctl/output/columns.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { NAMES_MAX = 3, STATE_LIST_SIZE = 128 };
+
+static const struct kind {
+    const char *name; /* of the list, also in JSON */
+    const char *one;
+    const char *names[NAMES_MAX]; /* members of a row by which it can be called, the first best */
+    const struct column *columns;
+    const char *states; /* that there are */
+} kinds[] = {
+    {"services", "service", {"name"}, service_columns, "ok,warning,critical,unknown"},
+    {"nodes", "node", {"name", "address"}, node_columns, "ok,warning,critical,unknown"},
+    {"vips",
+     "address",
+     {"name", "address", "service"},
+     vip_columns,
+     "free,granted,held,lost,releasing"},
+    {"checks", "check", {"id", "name"}, check_columns, "ok,warning,critical,unknown"},
+};
+enum { SERVICES, NODES, VIPS, CHECKS };
+
+/* ---------------------------------------------------------------- which ones */
+
+static bool has_word(const char *list, const char *word)
+{
+    size_t size = strlen(word);
+    for (const char *at = list; *at != '\0'; at += at[0] == ',') {
+        size_t length = strcspn(at, ",");
+        if (length == size && strncmp(at, word, size) == 0)
+            return true;
+        at += length;
+    }
+    return false;
+}
+
+/* "web" is also all that begins with "web/". */
+static bool is_called(const struct kind *kind, const json_t *row, const char *pattern)
+{
+    for (int i = 0; i < NAMES_MAX && kind->names[i] != NULL; i++) {
+        if (fnmatch(pattern, json_text(row, kind->names[i]), FNM_LEADING_DIR) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool is_wanted(const struct ctl *ctl, const struct kind *kind, const json_t *row)
+{
+    const char *states = ctl->states;
+    bool is_named = ctl->operand_count == 0;
+    for (int i = 0; i < ctl->operand_count && !is_named; i++)
+        is_named = is_called(kind, row, ctl->operands[i]);
+    if (!is_named || (ctl->wants_problems && row_is_well(row)))
+        return false;
+    if (states == NULL)
+        return true;
+    return states[0] == '!' ? !has_word(states + 1, row_state(row))
+                            : has_word(states, row_state(row));
+}
+
+/* "ok", "warning,critical" or "!ok". */
+static bool are_states(const struct kind *kind, const char *states)
+{
+    char list[STATE_LIST_SIZE], *rest = NULL;
+    if (states == NULL)
+        return true;
+    bool is_right = text_copy(list, sizeof(list), states + (states[0] == '!'));
+    char *word = strtok_r(list, ",", &rest);
+    is_right = is_right && word != NULL;
+    for (; is_right && word != NULL; word = strtok_r(NULL, ",", &rest))
+        is_right = has_word(kind->states, word);
+    if (!is_right)
+        out_error(
+            "'%s' is not a state of %s: write some of %s, or \"!\" followed by the unwanted ones",
+            states, kind->name, kind->states);
+    return is_right;
+}
+
+/* Those of all services, with the name of theirs. */
+static json_t *collect_vips(const json_t *status)
+{
+    json_t *vips = json_array();
+    const json_t *service;
+    json_t *vip;
+    size_t i, v;
+    json_array_foreach(json_object_get(status, "services"), i, service)
+    {
+        json_array_foreach(json_object_get(service, "vips"), v, vip)
+        {
+            json_t *row = json_copy(vip);
+            json_object_set(row, "service", json_object_get(service, "name"));
+            json_array_append_new(vips, row);
+        }
+    }
+    return vips;
+}
+
+static json_t *choose(const struct ctl *ctl, const struct kind *kind, const json_t *status)
+{
+    json_t *all = kind == &kinds[VIPS] ? collect_vips(status)
+                                       : json_incref(json_object_get(status, kind->name));
+    json_t *chosen = json_array(), *row;
+    size_t i;
+    json_array_foreach(all, i, row)
+    {
+        if (is_wanted(ctl, kind, row))
+            json_array_append(chosen, row);
+    }
+    json_decref(all);
+    return chosen;
+}
+
+/* ---------------------------------------------------------------- the list */
+
+static void print_rows(const struct ctl *ctl, const struct kind *kind, const json_t *chosen)
+{
+    const json_t **rows = wants_rows(ctl) ? NULL : worst_first(chosen);
+    struct table *table = table_new(ctl, kind->columns);
+    for (size_t i = 0; i < json_array_size(chosen); i++)
+        table_add(table, NULL, rows != NULL ? rows[i] : json_array_get(chosen, i));
+    table_print(table);
+    free(rows);
+}
+
+static int print_list(const struct ctl *ctl, const struct kind *kind, json_t *chosen)
+{
+    if (ctl->is_json) {
+        json_t *list = json_pack("{s:O}", kind->name, chosen);
+        out_json(list);
+        json_decref(list);
+        return CTL_OK;
+    }
+    if (json_array_size(chosen) > 0 || wants_rows(ctl)) {
+        print_rows(ctl, kind, chosen);
+        return CTL_OK;
+    }
+    if (ctl->operand_count > 0 && !ctl->wants_problems && ctl->states == NULL) {
+        out_error("there is no %s '%s'; 'ephorctl %s' lists all", kind->one, ctl->operands[0],
+                  kind->name);
+        return CTL_FAILED;
+    }
+    printf(ctl->wants_problems ? "no %s has a problem\n" : "no %s matches\n", kind->one);
+    return CTL_OK;
+}
+
+/* One that is called by its name, by somebody who only wants to look at it? */
+static bool wants_all_of_one(const struct ctl *ctl, const struct kind *kind, const json_t *chosen)
+{
+    return ctl->operand_count == 1 && ctl->format == FORMAT_TABLE && !ctl->is_json &&
+           json_array_size(chosen) == 1 &&
+           json_find(chosen, kind->names[0], ctl->operands[0]) != NULL;
+}
+
+static int show_list(const struct ctl *ctl, const struct kind *kind)
+{
+    json_t *status;
+    if (!are_states(kind, ctl->states))
+        return CTL_USAGE;
+    int code = ctl_get(ctl, "/api/v1/status", &status);
+    if (code != CTL_OK)
+        return code;
+    json_t *chosen = choose(ctl, kind, status);
+    json_decref(status);
+    code = wants_all_of_one(ctl, kind, chosen) ? show_why(ctl) : print_list(ctl, kind, chosen);
+    json_decref(chosen);
+    return code;
+}
+
+int show_services(const struct ctl *ctl)
+{
+    return show_list(ctl, &kinds[SERVICES]);
+}
+
+int show_nodes(const struct ctl *ctl)
+{
+    return show_list(ctl, &kinds[NODES]);
+}
+
+int show_vips(const struct ctl *ctl)
+{
+    return show_list(ctl, &kinds[VIPS]);
+}
+
+int show_checks(const struct ctl *ctl)
+{
+    return show_list(ctl, &kinds[CHECKS]);
+}

@@ -1,0 +1,158 @@
+/* ephorctl config check: every error of a configuration file, without a daemon. */
+#include "orchestrator/config/config.h"
+#include "orchestrator/config/profile.h"
+#include "orchestrator/core/addresses/lease_times.h"
+#include "orchestrator/ctl/failures/failures.h"
+#include "orchestrator/status/notify/delivery.h"
+#include "orchestrator/sys/net/ping.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static const char *requirements_of(const struct conf *conf)
+{
+    return conf != NULL && conf_policy(conf)->fast ? conf_profile_requirements : "";
+}
+
+/* failures may be NULL. */
+static void print_json(const char *path, const struct conf *conf, const struct conf_report *report,
+                       json_t *failures)
+{
+    json_t *errors = json_of_lines(&report->errors), *warnings = json_of_lines(&report->warnings);
+    json_t *json = json_pack("{s:s,s:b,s:o,s:o}", "path", path, "ok", conf != NULL, "errors",
+                             errors, "warnings", warnings);
+    if (failures != NULL)
+        json_object_set(json, "failures", failures);
+    if (requirements_of(conf)[0] != '\0')
+        json_object_set_new(json, "requirements", json_string(requirements_of(conf)));
+    out_json(json);
+    json_decref(json);
+}
+
+void report_config(const struct ctl *ctl, const char *path, const struct conf *conf,
+                   const struct conf_report *report)
+{
+    bool is_ok = conf != NULL;
+    if (ctl->is_json) {
+        print_json(path, conf, report, NULL);
+    } else {
+        fputs(buf_string(&report->errors), stderr);
+        fputs(buf_string(&report->warnings), stderr);
+    }
+    if (!is_ok)
+        out_error("%u error%s in %s", report->error_count, report->error_count == 1 ? "" : "s",
+                  path);
+}
+
+/* Can messages be made for all receivers? What only the status process would find out, at night. A
+ * warning: the file may be meant for another machine, with templates of its own. */
+static void check_receivers(const struct conf *conf, struct conf_report *report)
+{
+    const Ephor__Policy *policy = conf_policy(conf);
+    for (size_t i = 0; i < policy->n_receivers; i++) {
+        const Ephor__Receiver *r = policy->receivers[i];
+        struct errbuf e = {.text = ""};
+        const char *setting = r->kind == EPHOR__RECEIVER_KIND__WEBHOOK ? "template" : "command";
+        int err = r->kind == EPHOR__RECEIVER_KIND__WEBHOOK
+                      ? delivery_template_check(r->template_, &e)
+                  : r->kind == EPHOR__RECEIVER_KIND__COMMAND
+                      ? delivery_command_check(r->command, r->n_command, &e)
+                      : ERR_OK;
+        if (err == ERR_OK)
+            continue;
+        buf_format(&report->warnings, "warning: receivers.%s.%s: %s\n", r->name, setting, e.text);
+        report->warning_count++;
+    }
+}
+
+/* Only the daemon can ping, and its status warns of canaries that do not answer. */
+static void check_canaries(const struct conf *conf, struct conf_report *report)
+{
+    const struct conf_local *local = conf_local(conf);
+    char gateway[64];
+    if (strcmp(local->engine.place.name, "disk") != 0)
+        return;
+    for (uint32_t i = 0; i < local->canary_count; i++)
+        if (strcmp(local->canaries[i], "gateway") != 0 || ping_gateway(gateway, sizeof(gateway)))
+            return;
+    buf_format(&report->warnings,
+               "warning: local.canaries: %s; with shared disks, a controller that runs on a node "
+               "needs a canary to notice that it has lost the network\n",
+               local->canary_count == 0 ? "is empty" : "this machine has no gateway");
+    report->warning_count++;
+}
+
+/* The addresses that each node holds if it is the last member of its services; NULL: no memory. */
+static size_t *count_addresses(const Ephor__Policy *policy)
+{
+    size_t *by_node = calloc(policy->n_nodes + policy->n_services + 1, sizeof(by_node[0]));
+    if (by_node == NULL)
+        return NULL;
+    size_t *by_service = by_node + policy->n_nodes;
+    for (size_t i = 0; i < policy->n_vips; i++)
+        if (policy->vips[i]->service < policy->n_services)
+            by_service[policy->vips[i]->service]++;
+    for (size_t i = 0; i < policy->n_members; i++)
+        by_node[policy->members[i]->node] += by_service[policy->members[i]->service];
+    return by_node;
+}
+
+/* Only the daemon knows which nodes have ephor-node, so it does not log this warning. */
+static void check_address_counts(const struct conf *conf, struct conf_report *report)
+{
+    const Ephor__Policy *policy = conf_policy(conf);
+    size_t *counts = count_addresses(policy), fullest = 0, beyond = 0;
+    for (size_t i = 0; counts != NULL && i < policy->n_nodes; i++) {
+        beyond += counts[i] > SHELL_ADDRESSES_MAX;
+        fullest = counts[i] > counts[fullest] ? i : fullest;
+    }
+    if (beyond > 0) {
+        buf_format(&report->warnings,
+                   "warning: nodes.%s: may hold %zu addresses, but the shell script suits up to %d "
+                   "(nodes beyond that: %zu); install ephor-node there, unless 'ephorctl nodes' "
+                   "shows it already\n",
+                   policy->nodes[fullest]->name, counts[fullest], SHELL_ADDRESSES_MAX, beyond);
+        report->warning_count++;
+    }
+    free(counts);
+}
+
+static int check_failures(const struct ctl *ctl, const char *path, const struct conf *conf,
+                          const struct conf_report *report)
+{
+    json_t *failures = failures_analyse(ctl, conf, FAILURES_CHECK_MS);
+    if (ctl->is_json)
+        print_json(path, conf, report, failures);
+    else
+        failures_print(ctl, failures);
+    bool is_bad = ctl->wants_exit_code ? !failures_are_harmless(failures)
+                                       : json_text(failures, "error")[0] != '\0';
+    json_decref(failures);
+    return is_bad ? CTL_FAILED : CTL_OK;
+}
+
+int check_config(const struct ctl *ctl)
+{
+    const char *path = ctl->operand_count > 1 ? ctl->operands[1] : CONFIG_PATH;
+    struct conf_report report;
+    struct conf *conf = NULL;
+    conf_report_init(&report);
+    conf_load(path, &conf, &report);
+    if (conf != NULL) {
+        check_receivers(conf, &report);
+        check_canaries(conf, &report);
+        check_address_counts(conf, &report);
+    }
+    bool analyses = conf != NULL && ctl->wants_failures;
+    if (!analyses || !ctl->is_json)
+        report_config(ctl, path, conf, &report);
+    if (conf != NULL && !ctl->is_json)
+        printf("%s%s: ok\n", requirements_of(conf), path);
+    int code = conf == NULL ? CTL_FAILED
+               : analyses   ? check_failures(ctl, path, conf, &report)
+                            : CTL_OK;
+    conf_report_close(&report);
+    conf_free(conf);
+    return code;
+}

@@ -1,0 +1,236 @@
+/* ephorctl config: its verbs; and the policies that were in force: history and rollback. */
+#include "orchestrator/base/text.h"
+#include "orchestrator/ctl/complete.h"
+#include "orchestrator/ctl/output/table.h"
+#include "orchestrator/machine/policy_message.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static int64_t number_of(const json_t *policy)
+{
+    return json_integer_value(json_object_get(policy, "number"));
+}
+
+bool read_policy_number(const char *text, int64_t *number)
+{
+    if (text_parse_int(text, 1, INT64_MAX, number))
+        return true;
+    out_error("'%s' is not the number of a policy; see 'ephorctl config history'", text);
+    return false;
+}
+
+Ephor__Policy *fetch_policy(const struct ctl *ctl, int64_t number, char digest[DIGEST_SIZE],
+                            int *code)
+{
+    char path[80] = "/api/v1/config/policy";
+    struct buf bytes;
+    struct errbuf e = {.text = "it cannot be read"};
+    if (number != 0)
+        text_format(path, sizeof(path), "/api/v1/config/policy?number=%lld", (long long)number);
+    *code = ctl_fetch(ctl, path, &bytes);
+    if (*code != CTL_OK)
+        return NULL;
+    const ProtobufCBinaryData packed = {.data = (uint8_t *)(uintptr_t)buf_string(&bytes),
+                                        .len = bytes.size};
+    Ephor__Policy *policy =
+        policy_validate_bytes(&packed, &e) != ERR_OK ? NULL : policy_unpack(&packed, NULL);
+    policy_digest(&packed, digest);
+    buf_close(&bytes);
+    if (policy != NULL)
+        return policy;
+    out_error("cannot read the policy that ephord sent: %s", e.text);
+    *code = CTL_FAILED;
+    return NULL;
+}
+
+void report_in_force(const struct ctl *ctl, const json_t *answer)
+{
+    if (ctl->is_json)
+        out_json(answer);
+    else
+        printf("policy %lld is active (%s)\n",
+               (long long)json_integer_value(json_object_get(answer, "index")),
+               json_text(answer, "message"));
+}
+
+/* ---------------------------------------------------------------- history */
+
+static void cell_kept(struct cell *cell)
+{
+    bool is_in_force = json_flag(cell->row, "in_force");
+    cell->value = is_in_force ? "active" : json_flag(cell->row, "kept") ? "" : "not kept";
+    cell->colour = is_in_force ? "green" : NULL;
+}
+
+static const struct column policy_columns[] = {
+    {"NUMBER", "number", cell_number, 0},
+    {"SINCE", "at", cell_clock, 0},
+    {"STATE", "", cell_kept, 0},
+    {"AUTHOR", "author", cell_text, 0},
+    {"CHANGES", "changes", cell_text, COLUMN_WRAP},
+    {0},
+};
+
+int show_config_history(const struct ctl *ctl)
+{
+    json_t *config, *policy;
+    size_t i;
+    int code = ctl_get(ctl, "/api/v1/config", &config);
+    if (code != CTL_OK)
+        return code;
+    if (ctl->is_json) {
+        out_json(config);
+        json_decref(config);
+        return CTL_OK;
+    }
+    struct table *table = table_new(ctl, policy_columns);
+    json_array_foreach(json_object_get(config, "history"), i, policy)
+        table_add(table, NULL, policy);
+    table_print(table);
+    if (json_flag(config, "file_differs") && !wants_rows(ctl))
+        printf("The file of %s contains another policy: 'ephorctl config diff' shows the "
+               "differences.\n",
+               json_text(config, "controller"));
+    json_decref(config);
+    return CTL_OK;
+}
+
+/* ---------------------------------------------------------------- rollback */
+
+/* Which one is wanted: by number, or the one before that in force. 0: it is said why none. */
+static int64_t choose(const struct ctl *ctl, const json_t *config)
+{
+    const json_t *history = json_object_get(config, "history");
+    int64_t number = 0;
+    if (ctl->operand_count > 1) {
+        read_policy_number(ctl->operands[1], &number);
+        return number;
+    }
+    if (json_array_size(history) > 1)
+        return number_of(json_array_get(history, json_array_size(history) - 2));
+    out_error("there is no policy before the active one");
+    return 0;
+}
+
+static int roll_back(const struct ctl *ctl, int64_t number, const Ephor__Policy *old,
+                     const char *digest)
+{
+    char wanted_digest[DIGEST_SIZE];
+    int code;
+    Ephor__Policy *wanted = fetch_policy(ctl, number, wanted_digest, &code);
+    if (wanted == NULL)
+        return code;
+    if (!ctl->is_json) {
+        printf("Back to policy %lld:\n", (long long)number);
+        report_changes(ctl, old, wanted, NULL);
+    }
+    ephor__policy__free_unpacked(wanted, NULL);
+    if (!ask_yes(ctl, "Activate it on all controllers?"))
+        return CTL_FAILED;
+    json_t *answer,
+        *body = json_pack("{s:I, s:s}", "number", (json_int_t)number, "replaces", digest);
+    if (ctl->forces) /* earlier versions reject the field */
+        json_object_set_new(body, "force", json_true());
+    code = ctl_send(ctl, "/api/v1/config/rollback", body, &answer);
+    if (code == CTL_OK)
+        report_in_force(ctl, answer);
+    if (code == CTL_OK && !ctl->is_json)
+        puts("The controllers' files were not changed: update them to match the active policy.");
+    json_decref(answer);
+    return code;
+}
+
+int rollback_config(const struct ctl *ctl)
+{
+    char digest[DIGEST_SIZE];
+    json_t *config;
+    int code = ctl_get(ctl, "/api/v1/config", &config);
+    if (code != CTL_OK)
+        return code;
+    int64_t number = choose(ctl, config);
+    json_decref(config);
+    if (number == 0)
+        return CTL_USAGE;
+    Ephor__Policy *old = fetch_policy(ctl, 0, digest, &code);
+    if (old == NULL)
+        return code;
+    code = roll_back(ctl, number, old, digest);
+    ephor__policy__free_unpacked(old, NULL);
+    return code;
+}
+
+/* ---------------------------------------------------------------- the verbs */
+
+static const struct config_verb {
+    const char *name, *synopsis;
+    int operands_max;
+    bool may_ask, may_be_consistent; /* does it take --yes and --force, --consistent */
+    int (*run)(const struct ctl *ctl);
+} verbs[] = {
+    {"check", "check [FILE] [--failures] [--time-limit TIME] [--exit-code]", 1, false, false,
+     check_config},
+    {"show", "show [NUMBER] [--consistent]", 1, false, true, show_config},
+    {"diff", "diff [FILE] [--consistent] [--no-failures] [--time-limit TIME]", 1, false, true,
+     diff_config},
+    {"apply", "apply [--yes] [--force] [--no-failures] [--time-limit TIME]", 0, true, false,
+     apply_config},
+    {"history", "history [--consistent]", 0, false, true, show_config_history},
+    {"rollback", "rollback [NUMBER] [--yes] [--force]", 1, true, false, rollback_config},
+    {"gate", "gate NODE [FILE] | --program", 2, false, false, gate_config},
+};
+
+/* The gate's program instead of a node's needs: only there, and without a node. */
+static bool is_program_right(const struct ctl *ctl, const struct config_verb *verb)
+{
+    return verb->run == gate_config ? ctl->wants_program == (ctl->operand_count == 1)
+                                    : !ctl->wants_program;
+}
+
+/* check analyses failures on request, diff and apply unless they are asked not to. */
+static bool are_failure_options_right(const struct ctl *ctl, const struct config_verb *verb)
+{
+    if (verb->run == check_config && ctl->wants_failures)
+        return !ctl->skips_failures;
+    bool is_change = verb->run == diff_config || verb->run == apply_config;
+    return !ctl->wants_failures && !ctl->wants_exit_code &&
+           (is_change || (!ctl->skips_failures && ctl->time_limit_ms == 0));
+}
+
+/* Does it compare with the daemon's own file, and is that on another machine? */
+static bool needs_file_there(const struct ctl *ctl, const struct config_verb *verb)
+{
+    bool is_own =
+        verb->run == apply_config || (verb->run == diff_config && ctl->operand_count == 1);
+    if (!is_own || !api_is_remote(ctl->server.address))
+        return false;
+    out_error("this command uses the file of that controller: run it there%s",
+              verb->run == diff_config ? ", or name a file of this machine" : "");
+    return true;
+}
+
+const char *config_verb_at(size_t i)
+{
+    return i < sizeof(verbs) / sizeof(verbs[0]) ? verbs[i].synopsis : NULL;
+}
+
+int run_config(const struct ctl *ctl)
+{
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+        const struct config_verb *verb = &verbs[i];
+        if (strcmp(verb->name, ctl->operands[0]) != 0)
+            continue;
+        if (ctl->operand_count - 1 <= verb->operands_max &&
+            (verb->may_ask || (!ctl->says_yes && !ctl->forces)) &&
+            (verb->may_be_consistent || !ctl->is_consistent) &&
+            (verb->run == show_config_history || !wants_rows(ctl)) && is_program_right(ctl, verb) &&
+            are_failure_options_right(ctl, verb))
+            return needs_file_there(ctl, verb) ? CTL_USAGE : verb->run(ctl);
+        out_error("usage: ephorctl config %s", verb->synopsis);
+        return CTL_USAGE;
+    }
+    out_error("there is no 'config %s'; there are:", ctl->operands[0]);
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++)
+        fprintf(stderr, "  ephorctl config %s\n", verbs[i].synopsis);
+    return CTL_USAGE;
+}

@@ -1,0 +1,193 @@
+#include "orchestrator/quorum/members/presence.h"
+
+#include "orchestrator/base/log.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/machine/policy_message.h"
+#include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/peers/peers.h"
+#include "orchestrator/quorum/quorum.h"
+#include "orchestrator/sys/now.h"
+
+#include <string.h>
+
+enum {
+    ABSENT_MIN_MS = 1000, /* a controller not heard for so long is given up, at least */
+};
+
+static int64_t absent_ms(const struct quorum *q)
+{
+    return 3 * q->fresh_ms > ABSENT_MIN_MS ? 3 * q->fresh_ms : ABSENT_MIN_MS;
+}
+
+/* ---------------------------------------------------------------- the board */
+
+static bool looks(const Ephor__ClusterMember *member)
+{
+    return member->kind != EPHOR__MEMBER_KIND__WITNESS &&
+           member->wanted != EPHOR__MEMBER_KIND__WITNESS;
+}
+
+static bool is_on_board(const struct core *core, const Ephor__ClusterMember *member)
+{
+    const struct controller_state *c = &core->controllers[member->seat - 1];
+    return c->is_member && strcmp(c->name, member->name) == 0 && c->looks == looks(member) &&
+           c->votes == (member->kind == EPHOR__MEMBER_KIND__VOTER);
+}
+
+/* Who was added and has never been met is not missed yet. */
+static bool has_seat(const Ephor__ClusterMember *member)
+{
+    return member->seat >= 1 && member->seat <= CONTROLLERS_MAX && member->incarnation != 0;
+}
+
+static bool board_is_true(const struct core *core, const Ephor__Membership *m)
+{
+    uint32_t count = 0, listed = 0;
+    for (size_t i = 0; i < m->n_members; i++) {
+        if (!has_seat(m->members[i]))
+            continue;
+        if (!is_on_board(core, m->members[i]))
+            return false;
+        count++;
+    }
+    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++)
+        listed += core->controllers[i].is_member;
+    return count > 0 && count == listed;
+}
+
+static void report_board(struct quorum *q)
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    Ephor__Seat seats[CONTROLLERS_MAX];
+    Ephor__Seat *pointers[CONTROLLERS_MAX];
+    Ephor__Board board = EPHOR__BOARD__INIT;
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    if (q->presence.is_board_proposed || board_is_true(q->machine.core, m))
+        return;
+    for (size_t i = 0; i < m->n_members && board.n_seats < CONTROLLERS_MAX; i++) {
+        Ephor__Seat *seat = &seats[board.n_seats];
+        if (!has_seat(m->members[i]))
+            continue;
+        ephor__seat__init(seat);
+        seat->seat = m->members[i]->seat;
+        seat->name = m->members[i]->name;
+        seat->looks = looks(m->members[i]);
+        seat->votes = m->members[i]->kind == EPHOR__MEMBER_KIND__VOTER;
+        pointers[board.n_seats++] = seat;
+    }
+    if (board.n_seats == 0)
+        return;
+    board.seats = pointers;
+    fact.body_case = EPHOR__FACT__BODY_BOARD;
+    fact.board = &board;
+    proposals_add_state(q, PROPOSAL_OF_LEADER, &fact, &q->presence.is_board_proposed);
+}
+
+/* ---------------------------------------------------------------- presence */
+
+/* The log has forgotten what the checkers told: they tell all they know again. */
+static void report_again(struct quorum *q)
+{
+    uint64_t forgotten_index = q->machine.core->controllers[q->seat - 1].forgotten_index;
+    if (forgotten_index <= q->presence.told_index)
+        return;
+    q->presence.told_index = q->machine.index;
+    peers_send_policy(q);
+}
+
+static void report_own(struct quorum *q)
+{
+    const struct controller_state *c = &q->machine.core->controllers[q->seat - 1];
+    uint64_t file = policy_digest_number(q->file_digest);
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    Ephor__Presence presence = EPHOR__PRESENCE__INIT;
+    bool is_told = c->presence == PRESENCE_THERE && c->run == q->proposals.run &&
+                   c->rules == core_rules_max && c->file == file &&
+                   (q->machine.core->rules < RULES_SAFE || c->fresh_ms == q->fresh_ms) &&
+                   (q->machine.core->rules < RULES_STOP_LEASE ||
+                    (c->is_stopping == q->stop.has_begun && c->stop_lease_ms == q->stop.lease_ms));
+    if (!c->is_member || is_told || q->presence.is_own_proposed || q->leader == 0)
+        return;
+    presence.controller = q->seat;
+    presence.there = true;
+    presence.run = q->proposals.run;
+    presence.rules = core_rules_max;
+    presence.file = file;
+    presence.fresh_ms = (uint32_t)q->fresh_ms;
+    presence.stopping = q->stop.has_begun;
+    presence.stop_lease_ms = q->stop.lease_ms;
+    presence.led_until_wall_ms = q->presence.led_until_wall_ms;
+    presence.text = (char *)(uintptr_t)(file != 0 && file != q->machine.core->policy_file
+                                            ? "its file differs from the active policy"
+                                            : "");
+    fact.body_case = EPHOR__FACT__BODY_PRESENCE;
+    fact.presence = &presence;
+    proposals_add_state(q, PROPOSAL_FORWARDED, &fact, &q->presence.is_own_proposed);
+}
+
+static void on_absent_told(struct quorum *q, int err, uint64_t index)
+{
+    (void)err;
+    (void)index;
+    q->presence.absent_proposed = 0;
+}
+
+/* For how long has this leader not heard the member? */
+static int64_t silence_ms(const struct quorum *q, const Ephor__ClusterMember *member)
+{
+    struct engine_peer peer;
+    int64_t received_ms = q->presence.there_since_ms[member->seat - 1];
+    if (engine_peer(q->engine, member->id, &peer) && peer.answered_ms > received_ms)
+        received_ms = peer.answered_ms;
+    return now_mono_ms() - received_ms;
+}
+
+static void give_up(struct quorum *q, const Ephor__ClusterMember *member)
+{
+    const struct controller_state *c = &q->machine.core->controllers[member->seat - 1];
+    int64_t *since_ms = &q->presence.there_since_ms[member->seat - 1];
+    bool is_counted_on = c->is_member && c->presence != PRESENCE_ABSENT;
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    Ephor__Presence presence = EPHOR__PRESENCE__INIT;
+    char text[TEXT_SIZE];
+    if (!is_counted_on)
+        *since_ms = 0;
+    else if (*since_ms == 0)
+        *since_ms = now_mono_ms();
+    if (!is_counted_on || member->id == q->controller ||
+        (q->presence.absent_proposed >> member->seat & 1) != 0 ||
+        silence_ms(q, member) < absent_ms(q))
+        return;
+    text_format(text, sizeof(text), "%s has received nothing from it for %lld ms",
+                q->controller_name, (long long)silence_ms(q, member));
+    presence.controller = member->seat;
+    presence.text = text;
+    q->presence.absent_proposed |= 1U << member->seat;
+    fact.body_case = EPHOR__FACT__BODY_PRESENCE;
+    fact.presence = &presence;
+    proposals_add(q, PROPOSAL_OF_LEADER, &fact, NULL, 0, on_absent_told);
+}
+
+void presence_work(struct quorum *q)
+{
+    const struct core *core = q->machine.core;
+    if (core == NULL)
+        return;
+    if (q->is_leading && q->reported_term == q->term) {
+        report_board(q);
+        const Ephor__Membership *m = engine_members(q->engine);
+        for (size_t i = 0; i < m->n_members; i++)
+            if (has_seat(m->members[i]))
+                give_up(q, m->members[i]);
+    }
+    report_own(q);
+    report_again(q);
+}
+
+void presence_restart(struct quorum *q)
+{
+    q->presence.is_board_proposed = false;
+    q->presence.absent_proposed = 0;
+    q->handover.better_since_ms = 0;
+    memset(q->presence.there_since_ms, 0, sizeof(q->presence.there_since_ms));
+}

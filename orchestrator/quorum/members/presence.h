@@ -1,0 +1,29 @@
+/* Coming forward: the leader brings the members of the log onto the board and gives up whom it does
+ * not hear; each controller says that it is there. Level-triggered: what the state machine says is
+ * compared with what is, and the difference is proposed. */
+#ifndef QUORUM_MEMBERS_PRESENCE_H
+#define QUORUM_MEMBERS_PRESENCE_H
+
+#include "orchestrator/core/limits.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct quorum;
+
+struct presence_state {
+    bool is_board_proposed, is_own_proposed;
+    uint64_t told_index;       /* the checkers were asked to tell all when this entry was applied */
+    uint32_t absent_proposed;  /* bits of seats */
+    int64_t led_until_wall_ms; /* when the previous leader was lost; 0: there has been none */
+    /* Since when this leader counts on them: one that has just come is not missed yet. 0: not. */
+    int64_t there_since_ms[CONTROLLERS_MAX];
+};
+
+/* Propose what is missing. Called with each entry, each beat and each change of leader. */
+void presence_work(struct quorum *quorum);
+
+/* Another term: what was proposed in the last one may be lost. */
+void presence_restart(struct quorum *quorum);
+
+#endif

@@ -1,0 +1,86 @@
+/* A cluster of two voters; doc/decisions/pair.md has the safety argument.
+ *   pair.c           Without a leader, a controller *keeps* the addresses: it extends their leases.
+ *   pair_gateway.c   The probes of the gateway as the tie-breaker, which gateway_rule.h judges.
+ *   pair_fence.c     Fence devices as the tie-breaker.
+ *   takeover.c       One controller goes on alone, and what happens if both did.
+ * All of it applies only while the members are marked as a pair for this controller; see cluster.c.
+ */
+#ifndef QUORUM_PAIR_PAIR_H
+#define QUORUM_PAIR_PAIR_H
+
+#include "orchestrator/machine/machine.h"
+#include "orchestrator/quorum/pair/gateway_rule.h"
+
+#include <limits.h>
+
+struct quorum;
+
+struct pair_fence {
+    char node[NAME_SIZE];    /* on which the other controller runs; "": not known yet */
+    bool is_node_doubted;    /* The actor is to notice quickly if it no longer answers. */
+    bool is_node_lost;       /* as the actor has reported last */
+    bool has_met;            /* The two have had a leader during this run, and since a takeover. */
+    int64_t heard_ms;        /* when the other controller last sent a message */
+    int64_t since_ms;        /* since when everything speaks for a power-off; 0: it does not */
+    uint64_t order;          /* of the power-off that is under way; 0: none is */
+    char proof[TEXT_SIZE];   /* how a device has confirmed it, until the node is back; "": none */
+    char failure[TEXT_SIZE]; /* of the last attempt */
+};
+
+struct pair {
+    struct timer *timer;
+    bool is_leaderless;      /* and the actor knows which addresses are to be kept */
+    uint64_t term;           /* in which this controller keeps them; 0: it does not */
+    struct machine *ahead;   /* the state at the end of the log; NULL: that is the committed one */
+    struct effects *effects; /* of its entries; they are not used */
+    bool is_ahead_broken;    /* Memory ran out for it. */
+    uint64_t policy_index;   /* that the actor has while is_leaderless */
+    uint64_t orders_index;   /* of the state whose orders it has */
+    bool yields;             /* as the engine was told */
+    bool is_reconnecting;    /* for the next Lead */
+    bool has_report;         /* of the actor, about the holders: */
+    uint32_t holds_reached, holds_unreached;
+    int64_t linked_ms; /* since when the other controller is linked again; 0: it is not */
+    int64_t stand_ms, stand_pause_ms; /* when it may outbid the other controller, and next time */
+
+    struct gateway_view gateway;
+    int64_t probed_ms; /* when the checker was last asked */
+    struct pair_fence fence;
+    char problem[TEXT_SIZE]; /* why the tie-breaker does not work */
+    char warning[LINE_SIZE]; /* for the list of problems, once it has lasted */
+
+    uint64_t unrivalled_term;        /* of a takeover by the tie-breaker */
+    uint64_t rival_term, fork_index; /* of a history that is to be abandoned; 0: there is none */
+    char state_dir[PATH_MAX];
+};
+
+/* ---- pair.c */
+bool pair_open(struct quorum *q, const Ephor__Setup *setup); /* false: out of memory */
+void pair_close(struct quorum *q);
+void pair_work(struct quorum *q);  /* at each beat, and when the leadership has changed */
+void pair_reset(struct quorum *q); /* The members have changed, or a snapshot has come. */
+void pair_on_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard);
+
+/* ---- pair_gateway.c */
+void pair_gateway_work(struct quorum *q);
+void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed);
+
+/* When a controller that blocks the quorum has to stop extending leases, unless it is asked again.
+ */
+int64_t pair_extend_until_ms(const struct quorum *q, int64_t fresh_ms);
+
+/* ---- pair_fence.c */
+void pair_fence_work(struct quorum *q); /* at each beat */
+void pair_fence_cancel(struct quorum *q);
+bool pair_fence_can_work(const struct quorum *q);
+void pair_fence_on_reach(struct quorum *q, const Ephor__Reach *reach);
+
+/* Returns false if the outcome belongs to an order of the core. */
+bool pair_fence_on_outcome(struct quorum *q, const Ephor__Outcome *outcome);
+
+/* ---- takeover.c */
+void takeover_on_request(struct quorum *q, const Ephor__ClusterRequest *request);
+void takeover_work(struct quorum *q);  /* at each beat, and after each probe */
+void takeover_close(struct quorum *q); /* after the engine */
+
+#endif

@@ -1,0 +1,125 @@
+/* Has the checker probe the link for the tie-breaker: at each beat while the other controller is
+ * late, and otherwise now and then, so that a wrong address is reported before it matters. */
+#include "orchestrator/base/log.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/consensus/roster.h"
+#include "orchestrator/quorum/pair/pair.h"
+#include "orchestrator/quorum/quorum.h"
+#include "orchestrator/sys/now.h"
+
+#include <string.h>
+
+enum { TEST_MS = 5000, VIPS_MAX = 8 };
+
+static bool has_gateway(const struct quorum *q)
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    return roster_is_pair_for(m, q->controller) && m->gateway[0] != '\0';
+}
+
+int64_t pair_extend_until_ms(const struct quorum *q, int64_t fresh_ms)
+{
+    int64_t until_ms = now_mono_ms() + fresh_ms;
+    int64_t limit_ms =
+        has_gateway(q) ? gateway_extend_until_ms(&q->pair.gateway, fresh_ms) : until_ms;
+    return limit_ms < until_ms ? limit_ms : until_ms;
+}
+
+static void find_peer(const struct quorum *q, char host[TEXT_SIZE])
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    uint16_t port;
+    host[0] = '\0';
+    for (size_t i = 0; i < m->n_members; i++)
+        if (m->members[i]->id != q->controller && m->members[i]->kind == EPHOR__MEMBER_KIND__VOTER)
+            text_split_port(m->members[i]->address, host, TEXT_SIZE, &port);
+}
+
+static void send_probe(struct quorum *q)
+{
+    const struct core *core = quorum_newest(q)->core;
+    Ephor__LinkProbe probe = EPHOR__LINK_PROBE__INIT;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    char peer[TEXT_SIZE], *vips[VIPS_MAX];
+    find_peer(q, peer);
+    probe.gateway = engine_members(q->engine)->gateway;
+    probe.peer = peer;
+    probe.vips = vips;
+    for (int32_t i = 0; core != NULL && i < core_vip_count(core) && probe.n_vips < VIPS_MAX; i++)
+        if (core_vip(core, i)->holder != NONE && !core_vip(core, i)->is_kept)
+            vips[probe.n_vips++] = core_vip(core, i)->address;
+    probe.wait_ms = (uint32_t)q->fresh_ms / 4;
+    m.body_case = EPHOR__MESSAGE__BODY_LINK_PROBE;
+    m.link_probe = &probe;
+    link_send(q->checkers[0].link, &m, -1);
+    q->pair.probed_ms = now_mono_ms();
+}
+
+/* The silence counts from the first probe, so one missed heartbeat starts the probes. */
+static int64_t late_ms(const struct quorum *q)
+{
+    int64_t missed_ms = 3 * q->heartbeat_ms / 2;
+    return missed_ms < q->fresh_ms / 3 ? missed_ms : q->fresh_ms / 3;
+}
+
+void pair_gateway_work(struct quorum *q)
+{
+    struct pair *pair = &q->pair;
+    struct engine_status status;
+    if (!has_gateway(q)) {
+        pair->gateway = (struct gateway_view){.connected_ms = 0};
+        if (!engine_members(q->engine)->fences)
+            pair->problem[0] = pair->warning[0] = '\0';
+        return;
+    }
+    engine_status(q->engine, &status);
+    int64_t now_ms = now_mono_ms();
+    /* A controller that has yet to apply an entry of this term may have missed a takeover. */
+    if (now_ms - status.proven_ms < q->fresh_ms && q->machine.term == status.term)
+        gateway_note_contact(&pair->gateway, status.proven_ms);
+    bool is_late = pair->gateway.connected_ms != 0 && now_ms - status.proven_ms > late_ms(q);
+    if (is_late || pair->probed_ms == 0 || now_ms - pair->probed_ms >= TEST_MS)
+        send_probe(q);
+}
+
+static void note_problem(struct quorum *q, const Ephor__LinkProbed *probed)
+{
+    char problem[TEXT_SIZE];
+    text_sanitize(problem, sizeof(problem), probed->problem, strlen(probed->problem));
+    if (problem[0] == '\0' && !probed->gateway_answers)
+        text_format(problem, sizeof(problem), "%s does not answer",
+                    engine_members(q->engine)->gateway);
+    /* One lost answer is no problem. */
+    if (problem[0] == '\0') {
+        q->pair.warning[0] = '\0';
+    } else if (q->pair.problem[0] != '\0' && q->pair.warning[0] == '\0') {
+        text_format(
+            q->pair.warning, sizeof(q->pair.warning),
+            "the tie-breaker does not work, so addresses expire if either machine fails: %s",
+            problem);
+        log_warning("pair", "%s", q->pair.warning);
+    }
+    text_copy(q->pair.problem, sizeof(q->pair.problem), problem);
+}
+
+void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed)
+{
+    struct gateway_view *view = &q->pair.gateway;
+    const struct gateway_probe probe = {.asked_ms = probed->asked_ms,
+                                        .ended_ms = probed->ended_ms,
+                                        .gateway_answers = probed->gateway_answers,
+                                        .peer_answers =
+                                            probed->peer_answers || probed->problem[0] != '\0'};
+    bool was_connected = view->connected_ms != 0;
+    if (!has_gateway(q) || probe.asked_ms <= 0 || probe.asked_ms > probe.ended_ms ||
+        probe.ended_ms > now_mono_ms())
+        return;
+    note_problem(q, probed);
+    gateway_note_probe(view, &probe, q->fresh_ms);
+    if (gateway_lacks_one_probe(view, now_mono_ms(), q->fresh_ms))
+        send_probe(q);
+    if (was_connected && view->connected_ms == 0 && q->pair.is_leaderless)
+        log_warning("pair", "the gateway and the other controller did not answer in time: leases "
+                            "are not extended until that one is back, or until "
+                            "'ephorctl cluster takeover'");
+}

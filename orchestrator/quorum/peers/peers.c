@@ -1,0 +1,235 @@
+/* The quorum's links: proposals in; policy, orders, leadership and feeds out. */
+#include "orchestrator/quorum/peers/passive.h"
+#include "orchestrator/quorum/quorum.h"
+
+#include "orchestrator/base/contract.h"
+#include "orchestrator/base/log.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/quorum/connectivity_report.h"
+#include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/peers/message_permissions.h"
+#include "orchestrator/quorum/peers/peers.h"
+#include "orchestrator/quorum/peers/relay.h"
+#include "orchestrator/sys/now.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+void peers_init(struct quorum *q)
+{
+    for (uint32_t i = 0; i < QUORUM_CHECKERS_MAX; i++)
+        q->checkers[i] = (struct peer){.quorum = q, .role = EPHOR__ROLE__CHECKER, .instance = i};
+    q->actor = (struct peer){.quorum = q, .role = EPHOR__ROLE__ACTOR};
+    q->status = (struct peer){.quorum = q, .role = EPHOR__ROLE__STATUS};
+}
+
+static void take_checker_state(struct quorum *q, const Ephor__CheckerState *state)
+{
+    if (state->late_ms > 0)
+        proposals_note_lag(q, state->late_ms, "its checker lagged by");
+    connectivity_on_checker(&q->connectivity, state);
+    connectivity_report(q);
+}
+
+static void take_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard)
+{
+    q->leads_unheard = 0;
+    if (heard->overload[0] != '\0')
+        fast_timing_note_overload(q, heard->overload);
+    pair_on_lead_heard(q, heard);
+}
+
+static void take_link_probed(struct quorum *q, const Ephor__LinkProbed *probed)
+{
+    pair_gateway_on_probed(q, probed);
+    takeover_work(q);
+    peers_renew_lead(q);
+}
+
+/* Others may well look at this machine and call it the node. */
+static int32_t node_of_check(const void *data, uint32_t check)
+{
+    const struct core *core = data;
+    const struct check *c = core_check(core, (int32_t)check);
+    if (!c->failover || c->scope == SCOPE_VIP)
+        return NONE;
+    return c->scope == SCOPE_NODE ? c->target : core_member(core, c->target)->node;
+}
+
+/* What it is about to say to all. */
+static void take_opinions(struct quorum *q, const Ephor__Opinions *opinions)
+{
+    const struct core *core = q->machine.core;
+    if (core == NULL)
+        return;
+    const struct connectivity_view view = {.policy_index = q->machine.policy_index,
+                                           .checks = core->shape.checks,
+                                           .nodes = core->shape.nodes,
+                                           .node_of = node_of_check,
+                                           .data = core};
+    connectivity_on_opinions(&q->connectivity, &view, opinions);
+    connectivity_report(q);
+}
+
+static void refuse(const struct peer *peer, const Ephor__Message *from, char *text)
+{
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    Ephor__Proposed proposed = EPHOR__PROPOSED__INIT;
+    Ephor__ClusterReply cluster = EPHOR__CLUSTER_REPLY__INIT;
+    Ephor__PolicyReply policy = EPHOR__POLICY_REPLY__INIT;
+    log_error("request", "a request of the %s process was rejected: %s",
+              process_role_name(peer->role), text);
+    if (from->body_case == EPHOR__MESSAGE__BODY_PROPOSE) {
+        proposed.sequence = from->propose->sequence;
+        proposed.err = ERR_DENIED;
+        proposed.text = text;
+        m.body_case = EPHOR__MESSAGE__BODY_PROPOSED;
+        m.proposed = &proposed;
+    } else if (from->body_case == EPHOR__MESSAGE__BODY_CLUSTER_REQUEST) {
+        cluster.sequence = from->cluster_request->sequence;
+        cluster.text = text;
+        m.body_case = EPHOR__MESSAGE__BODY_CLUSTER_REPLY;
+        m.cluster_reply = &cluster;
+    } else if (from->body_case == EPHOR__MESSAGE__BODY_POLICY_ROLLBACK) {
+        policy.sequence = from->policy_rollback->sequence;
+        policy.text = text;
+        m.body_case = EPHOR__MESSAGE__BODY_POLICY_REPLY;
+        m.policy_reply = &policy;
+    } else {
+        return;
+    }
+    link_send(peer->link, &m, -1);
+}
+
+static void note_own_host(const struct quorum *q, Ephor__Reach *reach)
+{
+    int32_t own = q->machine.core == NULL ? NONE : connectivity_report_find_own_node(q);
+    reach->own_host =
+        own != NONE && strcmp(core_node(q->machine.core, own)->name, reach->node) == 0;
+}
+
+/* Only to this controller's checkers: each has its own history. */
+static void forward_trends(struct quorum *q, Ephor__Forecasts *trends)
+{
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    m.body_case = EPHOR__MESSAGE__BODY_FORECASTS;
+    m.forecasts = trends;
+    for (uint32_t i = 0; i < QUORUM_CHECKERS_MAX; i++)
+        if (q->checkers[i].link != NULL)
+            link_send(q->checkers[i].link, &m, -1);
+}
+
+/* The outcome of a tie-breaker is no fact, because the core has not ordered it. */
+static void acknowledge(const struct peer *peer, uint64_t sequence)
+{
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    Ephor__Proposed proposed = EPHOR__PROPOSED__INIT;
+    proposed.sequence = sequence;
+    m.body_case = EPHOR__MESSAGE__BODY_PROPOSED;
+    m.proposed = &proposed;
+    link_send(peer->link, &m, -1);
+}
+
+static void take_proposal(struct peer *peer, const Ephor__Propose *propose)
+{
+    struct quorum *q = peer->quorum;
+    Ephor__Fact *fact = propose->fact;
+    if (peer->role == EPHOR__ROLE__CHECKER)
+        take_opinions(q, fact->opinions);
+    if (fact->body_case == EPHOR__FACT__BODY_REACH) {
+        note_own_host(q, fact->reach);
+        pair_fence_on_reach(q, fact->reach);
+    }
+    if (fact->body_case == EPHOR__FACT__BODY_OUTCOME && pair_fence_on_outcome(q, fact->outcome))
+        acknowledge(peer, propose->sequence);
+    else
+        proposals_add(q, PROPOSAL_FORWARDED, fact, peer, propose->sequence, NULL);
+}
+
+static void on_message(void *data, const Ephor__Message *m, int fd)
+{
+    struct peer *peer = data;
+    struct errbuf e = {.text = ""};
+    int err = message_check_permission(&peer->quorum->callers, peer->role, m, fd, &e);
+    if (fd >= 0)
+        close(fd);
+    if (err != ERR_OK) {
+        refuse(peer, m, e.text);
+        return;
+    }
+    if (m->body_case == EPHOR__MESSAGE__BODY_CLUSTER_REQUEST)
+        cluster_on_request(peer->quorum, 0, m->cluster_request);
+    if (m->body_case == EPHOR__MESSAGE__BODY_POLICY_ROLLBACK)
+        policy_proposals_roll_back(peer->quorum, m->policy_rollback);
+    if (m->body_case == EPHOR__MESSAGE__BODY_READ)
+        linearizable_reads_add(peer->quorum, peer, m->read->sequence);
+    if (m->body_case == EPHOR__MESSAGE__BODY_PASSIVE_RESULTS)
+        passive_spread(peer->quorum, m->passive_results);
+    if (m->body_case == EPHOR__MESSAGE__BODY_RELAYED_RESULTS)
+        relay_send(peer->quorum, m->relayed_results);
+    if (m->body_case == EPHOR__MESSAGE__BODY_FORECASTS)
+        forward_trends(peer->quorum, m->forecasts);
+    if (m->body_case == EPHOR__MESSAGE__BODY_CHECKER_STATE)
+        take_checker_state(peer->quorum, m->checker_state);
+    if (m->body_case == EPHOR__MESSAGE__BODY_LEAD_HEARD)
+        take_lead_heard(peer->quorum, m->lead_heard);
+    if (m->body_case == EPHOR__MESSAGE__BODY_LINK_PROBED)
+        take_link_probed(peer->quorum, m->link_probed);
+    if (m->body_case == EPHOR__MESSAGE__BODY_LOGIN_RESULT)
+        login_tests_on_actor(peer->quorum, m->login_result);
+    if (m->body_case == EPHOR__MESSAGE__BODY_PROPOSE)
+        take_proposal(peer, m->propose);
+}
+
+static void on_close(void *data, const char *reason)
+{
+    struct peer *peer = data;
+    struct quorum *q = peer->quorum;
+    log_warning("link", "the %s process has ended: %s", process_role_name(peer->role), reason);
+    link_free(peer->link);
+    peer->link = NULL;
+    if (peer->role == EPHOR__ROLE__CHECKER)
+        connectivity_report(q);
+}
+
+static struct peer *peer_of(struct quorum *q, Ephor__Role role, uint32_t instance)
+{
+    if (role == EPHOR__ROLE__CHECKER && instance < QUORUM_CHECKERS_MAX)
+        return &q->checkers[instance];
+    if (role == EPHOR__ROLE__ACTOR)
+        return &q->actor;
+    return role == EPHOR__ROLE__STATUS ? &q->status : NULL;
+}
+
+void peers_connect(struct quorum *q, Ephor__Role role, uint32_t instance, int fd)
+{
+    static const struct link_ops ops = {on_message, on_close};
+    struct peer *peer = peer_of(q, role, instance);
+    if (peer == NULL)
+        return;
+    link_free(peer->link);
+    peer->generation++;
+    peer->link = link_new(q->loop, fd, &ops, peer);
+    if (role == EPHOR__ROLE__STATUS) {
+        peers_send_journal(q);
+        peers_send_snapshot(q);
+        peers_send_state(q);
+    } else {
+        peers_send_policy_to(q, peer);
+    }
+    if (role == EPHOR__ROLE__ACTOR) {
+        peers_send_lead(q);
+        peers_send_orders(q, true);
+    }
+    if (role == EPHOR__ROLE__CHECKER)
+        connectivity_report(q);
+}
+
+void peers_close(struct quorum *q)
+{
+    for (uint32_t i = 0; i < QUORUM_CHECKERS_MAX; i++)
+        link_free(q->checkers[i].link);
+    link_free(q->actor.link);
+    link_free(q->status.link);
+}

@@ -1,0 +1,450 @@
+/* What the other processes of this ephord are sent: policy, leadership, outlooks, verdicts, and the
+ * whole state for the status process. peers_orders.c sends the orders. */
+#include "orchestrator/quorum/peers/peers.h"
+
+#include "orchestrator/base/contract.h"
+#include "orchestrator/consensus/roster.h"
+#include "orchestrator/core/verdicts/distribution.h"
+#include "orchestrator/core/verdicts/verdict.h"
+#include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/quorum.h"
+#include "orchestrator/sys/now.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+    JOURNAL_FEED = 2000,
+    JOURNAL_BATCH = 200,
+};
+
+/* Is the node down, or the leader's way to it? This controller's actor is to find out for itself at
+ * once, before leadership goes to one that is no better. */
+static char **doubted_nodes(const struct quorum *q, size_t *count)
+{
+    struct core *core = q->machine.core;
+    char **names = NULL;
+    *count = 0;
+    if (q->pair.fence.is_node_doubted && (names = calloc(1, sizeof(*names))) != NULL) {
+        names[(*count)++] = (char *)(uintptr_t)q->pair.fence.node;
+        return names;
+    }
+    if (core == NULL || core->leader == 0 || core->leader == q->seat)
+        return NULL;
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        struct node *node = core_node(core, i);
+        if (node->reach_by[core->leader - 1] != REACH_DOWN ||
+            node->reach_by[q->seat - 1] != REACH_UP)
+            continue;
+        if (names == NULL)
+            names = calloc((size_t)core_node_count(core), sizeof(*names));
+        if (names == NULL)
+            return NULL;
+        names[(*count)++] = node->name;
+    }
+    return names;
+}
+
+/* X of the lease protocol. A new leader waits for the longest one that the log knows of: what this
+ * controller's file says counts once the log knows it. */
+static int64_t fresh_for_ms(const struct quorum *q)
+{
+    const struct core *core = quorum_newest(q)->core;
+    if (core == NULL || core->rules < RULES_SAFE || cluster_is_alone(q))
+        return q->fresh_ms;
+    uint32_t known_ms = core->controllers[q->seat - 1].fresh_ms;
+    return known_ms < q->fresh_ms ? known_ms : q->fresh_ms;
+}
+
+/* The actor of a follower needs no repetition, except while it is to ask doubted nodes. */
+static bool is_news(const Ephor__Lead *lead, const Ephor__Lead *last)
+{
+    return lead->leading || last->leading || lead->n_doubted > 0 || last->n_doubted > 0 ||
+           lead->cluster != last->cluster || lead->rules != last->rules ||
+           lead->longest_fresh_ms != last->longest_fresh_ms;
+}
+
+/* A controller that blocks the quorum of a pair needs no confirmation for extending leases. */
+static void fill_pair(const struct quorum *q, Ephor__Lead *lead)
+{
+    struct engine_status status;
+    lead->unrivalled = lead->leading && q->term == q->pair.unrivalled_term;
+    if (!roster_is_pair_for(engine_members(q->engine), q->controller))
+        return;
+    engine_status(q->engine, &status);
+    if (q->pair.is_leaderless) {
+        *lead = (Ephor__Lead)EPHOR__LEAD__INIT;
+        lead->keeping = true;
+        lead->reconnect = q->pair.is_reconnecting;
+        lead->term = q->pair.term;
+        lead->leading = lead->term != 0 && lead->term == status.own_term;
+        lead->confirmed_ms = now_mono_ms();
+        lead->fence_until_ms = q->pair.fence.order != 0 ? now_mono_ms() + q->fresh_ms : 0;
+    }
+    int64_t until_ms = pair_extend_until_ms(q, fresh_for_ms(q));
+    if (lead->leading && lead->term == status.own_term && until_ms > lead->extend_until_ms)
+        lead->extend_until_ms = until_ms;
+}
+
+static void send_lead(struct quorum *q, bool is_forced)
+{
+    Ephor__Lead lead = EPHOR__LEAD__INIT;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    int64_t since_ms = engine_fresh_since(q->engine);
+    lead.leading = since_ms > 0;
+    lead.term = q->term;
+    lead.fresh_until_ms = lead.extend_until_ms = since_ms > 0 ? since_ms + fresh_for_ms(q) : 0;
+    if (lead.leading)
+        fast_timing_fill_lead(q, since_ms, &lead);
+    /* Alone, nobody else can have led meanwhile: nothing waits for a confirmation. */
+    lead.confirmed_ms = since_ms > 0 && cluster_is_alone(q) ? INT64_MAX : since_ms;
+    fill_pair(q, &lead);
+    lead.cluster = q->change_is_pending ? 0 : engine_members(q->engine)->cluster;
+    lead.doubted = doubted_nodes(q, &lead.n_doubted);
+    lead.rules = q->machine.core == NULL ? 0 : q->machine.core->rules;
+    lead.longest_fresh_ms = q->machine.core == NULL ? 0 : core_longest_fresh_ms(q->machine.core);
+    m.body_case = EPHOR__MESSAGE__BODY_LEAD;
+    m.lead = &lead;
+    if (is_forced || is_news(&lead, &q->last_lead))
+        link_send(q->actor.link, &m, -1);
+    free(lead.doubted);
+    lead.doubted = NULL;
+    q->last_lead = lead;
+    q->leads_unheard = lead.leading ? q->leads_unheard + 1 : 0;
+}
+
+void peers_send_lead(struct quorum *q)
+{
+    send_lead(q, true);
+}
+
+void peers_renew_lead(struct quorum *q)
+{
+    send_lead(q, false);
+}
+
+/* ---------------------------------------------------------------- who looks at what */
+
+struct outlooks {
+    Ephor__Outlook message;
+    Ephor__CheckOutlook *list;
+};
+
+static void outlooks_free(struct outlooks *outlooks)
+{
+    free(outlooks->list);
+    free(outlooks->message.others);
+    free(outlooks->message.duties.data);
+}
+
+/* Left out if no check is distributed. */
+static void list_duties(const struct quorum *q, ProtobufCBinaryData *duties)
+{
+    const struct core *core = q->machine.core;
+    for (int32_t i = 0; i < core_check_count(core); i++) {
+        enum duty duty = distribution_duty(core, core_check(core, i), q->seat);
+        if (duty == DUTY_NONE)
+            continue;
+        duties->data[i] = (uint8_t)duty;
+        duties->len = (size_t)i + 1;
+    }
+}
+
+/* The outlook of most checks is that of the first one on which all look; the others are listed. */
+static bool outlooks_make(const struct quorum *q, struct outlooks *outlooks)
+{
+    const struct core *core = q->machine.core;
+    Ephor__Outlook *m = &outlooks->message;
+    bool has_common = false;
+    ephor__outlook__init(m);
+    outlooks->list = calloc((size_t)core->shape.checks + 1, sizeof(outlooks->list[0]));
+    m->others = calloc((size_t)core->shape.checks + 1, sizeof(m->others[0]));
+    m->duties.data = calloc((size_t)core->shape.checks + 1, 1);
+    if (outlooks->list == NULL || m->others == NULL || m->duties.data == NULL) {
+        outlooks_free(outlooks);
+        return false;
+    }
+    m->policy_index = q->machine.policy_index;
+    list_duties(q, &m->duties);
+    for (int32_t i = 0; i < core_check_count(core); i++) {
+        bool is_common = core_check(core, i)->vantage == VANTAGE_ALL;
+        struct outlook outlook;
+        if (is_common && has_common)
+            continue;
+        core_may_run_check(core, i, q->seat, &outlook);
+        if (is_common) {
+            m->rank = outlook.rank;
+            m->count = outlook.count;
+            has_common = true;
+            continue;
+        }
+        Ephor__CheckOutlook *to = &outlooks->list[m->n_others];
+        ephor__check_outlook__init(to);
+        to->check = (uint32_t)i;
+        to->rank = outlook.rank;
+        to->count = outlook.count;
+        m->others[m->n_others++] = to;
+    }
+    return true;
+}
+
+void peers_send_policy_to(struct quorum *q, struct peer *peer)
+{
+    Ephor__Adopted adopted = EPHOR__ADOPTED__INIT;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    struct outlooks outlooks;
+    const struct machine *machine =
+        peer->role == EPHOR__ROLE__ACTOR ? quorum_newest(q) : &q->machine;
+    const struct shared_bytes *policy = machine->shared_policy;
+    if (machine->core == NULL || peer->link == NULL)
+        return;
+    if (peer->role == EPHOR__ROLE__CHECKER && outlooks_make(q, &outlooks))
+        adopted.outlook = &outlooks.message;
+    adopted.index = machine->policy_index;
+    if (policy->fd < 0)
+        adopted.policy = policy->bytes;
+    m.body_case = EPHOR__MESSAGE__BODY_ADOPTED;
+    m.adopted = &adopted;
+    link_send(peer->link, &m, policy->fd);
+    if (peer->role == EPHOR__ROLE__ACTOR)
+        q->roles_digest = 0; /* it has forgotten them */
+    if (adopted.outlook != NULL)
+        outlooks_free(&outlooks);
+}
+
+void peers_send_outlook(struct quorum *q)
+{
+    struct outlooks outlooks;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    bool is_changed = q->effects->board_changed || q->effects->touched_all;
+    if (q->machine.core == NULL || !is_changed || !outlooks_make(q, &outlooks))
+        return;
+    m.body_case = EPHOR__MESSAGE__BODY_OUTLOOK;
+    m.outlook = &outlooks.message;
+    for (uint32_t i = 0; i < QUORUM_CHECKERS_MAX; i++)
+        link_send(q->checkers[i].link, &m, -1);
+    outlooks_free(&outlooks);
+}
+
+struct verdict_batch {
+    struct quorum *quorum;
+    Ephor__Verdicts message;
+    Ephor__CheckVerdict list[EFFECTS_MAX], *pointers[EFFECTS_MAX];
+};
+
+static void send_verdicts(struct verdict_batch *batch)
+{
+    struct quorum *q = batch->quorum;
+    Ephor__Verdicts *verdicts = &batch->message;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    if (verdicts->n_verdicts == 0 && !verdicts->forget)
+        return;
+    verdicts->policy_index = q->machine.policy_index;
+    verdicts->verdicts = batch->pointers;
+    m.body_case = EPHOR__MESSAGE__BODY_VERDICTS;
+    m.verdicts = verdicts;
+    verdicts->has_duties = true;
+    for (uint32_t i = 0; i < QUORUM_CHECKERS_MAX; i++)
+        link_send(q->checkers[i].link, &m, -1);
+    verdicts->has_duties = false;
+    observers_send_verdicts(q->observers, verdicts);
+    ephor__verdicts__init(verdicts);
+}
+
+static void add_verdict(struct verdict_batch *batch, int32_t check, bool is_outdated)
+{
+    const struct core *core = batch->quorum->machine.core;
+    if (batch->message.n_verdicts == EFFECTS_MAX)
+        send_verdicts(batch);
+    Ephor__CheckVerdict *v = &batch->list[batch->message.n_verdicts];
+    ephor__check_verdict__init(v);
+    v->check = (uint32_t)check;
+    v->state = (Ephor__State)core_check(core, check)->state;
+    v->doubted = core_is_doubted(core, check);
+    v->outdated = is_outdated;
+    v->duty = distribution_duty(core, core_check(core, check), batch->quorum->seat);
+    batch->pointers[batch->message.n_verdicts++] = v;
+}
+
+static void add_recheck(void *data, int32_t check)
+{
+    add_verdict(data, check, true);
+}
+
+/* What the last entry changed of the verdicts, and which checks should run at once. Changes that
+ * did not fit into its effects are left out: the checkers then come to the same by their own
+ * answers. */
+void peers_send_verdicts(struct quorum *q)
+{
+    struct verdict_batch batch;
+    const struct core *core = q->machine.core;
+    if (core == NULL)
+        return;
+    batch.quorum = q;
+    ephor__verdicts__init(&batch.message);
+    batch.message.forget = q->effects->touched_all;
+    for (uint32_t i = 0; i < q->effects->touched_count; i++) {
+        int32_t check = (int32_t)q->effects->touched[i];
+        if (q->effects->touched[i] < core->shape.checks)
+            add_verdict(&batch, check, verdict_is_outdated(core, check));
+    }
+    if (q->effects->has_rechecks)
+        outage_list_rechecks(core, add_recheck, &batch);
+    send_verdicts(&batch);
+}
+
+void peers_send_policy(struct quorum *q)
+{
+    for (uint32_t i = 0; i < QUORUM_CHECKERS_MAX; i++)
+        peers_send_policy_to(q, &q->checkers[i]);
+    peers_send_policy_to(q, &q->actor);
+}
+
+/* ---------------------------------------------------------------- feeds of the status process */
+
+struct journal_batch {
+    struct quorum *quorum;
+    Ephor__JournalLine lines[JOURNAL_BATCH];
+    Ephor__JournalLine *pointers[JOURNAL_BATCH];
+    size_t count;
+};
+
+static void free_line(Ephor__JournalLine *line)
+{
+    free(line->event);
+    free(line->object);
+    free(line->text);
+}
+
+static void flush_batch(struct journal_batch *batch)
+{
+    Ephor__FeedJournal feed = EPHOR__FEED_JOURNAL__INIT;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    feed.lines = batch->pointers;
+    feed.n_lines = batch->count;
+    m.body_case = EPHOR__MESSAGE__BODY_FEED_JOURNAL;
+    m.feed_journal = &feed;
+    link_send(batch->quorum->status.link, &m, -1);
+    for (size_t i = 0; i < batch->count; i++)
+        free_line(&batch->lines[i]);
+    batch->count = 0;
+}
+
+static void add_row(void *data, const struct journal_row *row)
+{
+    struct journal_batch *batch = data;
+    Ephor__JournalLine *line = &batch->lines[batch->count];
+    ephor__journal_line__init(line);
+    line->index = row->index;
+    line->line = row->line;
+    line->term = row->term;
+    line->wall_ms = row->wall_ms;
+    line->severity = row->severity;
+    line->event = strdup(row->event);
+    line->object = strdup(row->object);
+    line->text = strdup(row->text);
+    batch->pointers[batch->count++] = line;
+    if (batch->count == JOURNAL_BATCH)
+        flush_batch(batch);
+}
+
+void peers_send_journal(struct quorum *q)
+{
+    struct journal_batch *batch = calloc(1, sizeof(*batch));
+    if (batch == NULL)
+        return;
+    batch->quorum = q;
+    engine_journal_read(q->engine, JOURNAL_FEED, add_row, batch);
+    flush_batch(batch);
+    free(batch);
+}
+
+void peers_send_snapshot(struct quorum *q)
+{
+    if (q->status.link == NULL)
+        return;
+    Ephor__FeedSnapshot feed = EPHOR__FEED_SNAPSHOT__INIT;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    size_t size = 0;
+    uint8_t *bytes = machine_state(&q->machine, &size);
+    int fd = machine_policy_fd(&q->machine);
+    feed.index = q->machine.index;
+    feed.term = q->machine.term;
+    if (bytes != NULL)
+        feed.snapshot = ephor__snapshot__unpack(NULL, size, bytes);
+    free(bytes);
+    if (feed.snapshot != NULL && fd < 0)
+        feed.snapshot->policy = machine_policy_bytes(&q->machine);
+    m.body_case = EPHOR__MESSAGE__BODY_FEED_SNAPSHOT;
+    m.feed_snapshot = &feed;
+    link_send(q->status.link, &m, fd);
+    if (feed.snapshot == NULL)
+        return;
+    feed.snapshot->policy = (ProtobufCBinaryData){.data = NULL};
+    ephor__snapshot__free_unpacked(feed.snapshot, NULL);
+}
+
+static void send_fact(struct quorum *q, const ProtobufCBinaryData *fact, int fd)
+{
+    Ephor__FeedFact feed = EPHOR__FEED_FACT__INIT;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    feed.index = q->machine.index;
+    feed.term = q->machine.term;
+    feed.fact = *fact;
+    m.body_case = EPHOR__MESSAGE__BODY_FEED_FACT;
+    m.feed_fact = &feed;
+    link_send(q->status.link, &m, fd);
+}
+
+void peers_send_fact(struct quorum *q, const void *bytes, size_t size)
+{
+    const ProtobufCBinaryData fact = {.data = (uint8_t *)(uintptr_t)bytes, .len = size};
+    if (q->status.link != NULL)
+        send_fact(q, &fact, -1);
+}
+
+void peers_send_adopted(struct quorum *q, const Ephor__Fact *fact)
+{
+    Ephor__Fact without = *fact;
+    Ephor__PolicyAdopted adopted = *fact->policy;
+    ProtobufCBinaryData bytes;
+    int fd = machine_policy_fd(&q->machine);
+    if (q->status.link == NULL)
+        return;
+    adopted.policy = (ProtobufCBinaryData){.data = NULL};
+    if (fd < 0)
+        adopted.policy = machine_policy_bytes(&q->machine);
+    without.policy = &adopted;
+    bytes.data = malloc(ephor__fact__get_packed_size(&without) + 1);
+    PRE(bytes.data != NULL);
+    bytes.len = ephor__fact__pack(&without, bytes.data);
+    send_fact(q, &bytes, fd);
+    free(bytes.data);
+}
+
+void peers_send_state(struct quorum *q)
+{
+    Ephor__FeedState feed = EPHOR__FEED_STATE__INIT;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    feed.leading = q->is_leading;
+    feed.keeping = q->last_lead.keeping && q->last_lead.extend_until_ms > now_mono_ms() &&
+                   q->pair.holds_reached > 0 && q->pair.holds_unreached == 0;
+    feed.tie_breaker_problem = q->pair.problem;
+    feed.term = q->term;
+    feed.commit_index = q->engine == NULL ? 0 : engine_commit_index(q->engine);
+    feed.applied_index = q->machine.index;
+    feed.storage_ok = q->is_storage_ok;
+    feed.storage_text = q->storage_text;
+    feed.calm = q->clock_health.is_responsive;
+    feed.calm_text = q->clock_health.text;
+    feed.file_is_outdated = history_replaced(&q->machine.history, q->file_digest) != NULL;
+    feed.file_differs = q->machine.core != NULL && q->file_digest[0] != '\0' &&
+                        strcmp(q->file_digest, q->machine.policy_digest) != 0;
+    if (q->engine != NULL)
+        cluster_feed(q, &feed);
+    m.body_case = EPHOR__MESSAGE__BODY_FEED_STATE;
+    m.feed_state = &feed;
+    link_send(q->status.link, &m, -1);
+    cluster_feed_free(&feed);
+}

@@ -1,0 +1,353 @@
+/* All orders now owed, as messages for the actor: what the core says, with the commands, devices
+ * and providers of the policy. */
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/profile.h"
+#include "orchestrator/machine/policy_replication.h"
+#include "orchestrator/quorum/peers/peers.h"
+#include "orchestrator/quorum/quorum.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <xxhash.h>
+
+enum { FENCES_MAX = 8 /* devices of one node */ };
+
+struct order_list {
+    struct quorum *quorum;
+    struct due_order { /* and what its message points into */
+        Ephor__Order message;
+        Ephor__Service *service;
+        char **argv;
+        char *partners[PARTNERS_MAX];
+    } *orders;
+    size_t count, capacity;
+    bool is_cut;           /* out of memory */
+    Ephor__Fence **fences; /* FENCES_MAX for each node; made when the first is to be fenced */
+};
+
+static const Ephor__Action *action_of(const Ephor__Service *s, enum order_kind kind, bool is_active)
+{
+    switch (kind) {
+    case ORDER_RESTART:
+        return is_active && s->restart_active != NULL ? s->restart_active : s->restart;
+    case ORDER_START:
+        return s->start;
+    case ORDER_STOP:
+        return s->stop;
+    case ORDER_PROMOTE:
+        return s->promote;
+    case ORDER_DEMOTE:
+        return s->demote;
+    case ORDER_BEFORE:
+        return s->before;
+    case ORDER_AFTER:
+        return s->after;
+    case ORDER_HOLD:
+    case ORDER_RELEASE:
+    case ORDER_FENCE:
+    case ORDER_ASK:
+    case ORDER_POSITIONS:
+    case ORDER_REJOIN:
+    case ORDER_KIND_COUNT:
+        break;
+    }
+    return NULL;
+}
+
+static bool is_active_there(const struct order_list *list, const struct order *order)
+{
+    const struct core *core = list->quorum->machine.core;
+    int32_t active = core_service(core, order->service)->active;
+    return active != NONE && core_member(core, active)->node == order->node;
+}
+
+static void fill_command(struct order_list *list, const struct order *order, Ephor__Order *to)
+{
+    Ephor__Service *service = machine_service(&list->quorum->machine, order->service);
+    list->orders[list->count - 1].service = service;
+    list->is_cut |= service == NULL;
+    const Ephor__Action *action =
+        service == NULL ? NULL : action_of(service, order->kind, is_active_there(list, order));
+    if (action == NULL)
+        return;
+    to->argv = action->argv;
+    to->n_argv = action->n_argv;
+    to->params = action->params;
+    to->n_params = action->n_params;
+    to->timeout_ms = action->timeout_ms;
+}
+
+/* Its command, then the name and the address of the primary's node. */
+static void fill_rejoin(struct order_list *list, const struct order *order, Ephor__Order *to)
+{
+    const struct machine *machine = &list->quorum->machine;
+    const struct core *core = machine->core;
+    const Ephor__Action *action =
+        policy_replication_of(machine->policy, (size_t)order->service)->rejoin;
+    int32_t primary = replication_primary(core, replication_of(core, order->service));
+    if (action == NULL || action->n_argv == 0)
+        return;
+    const Ephor__Node *node = machine->policy->nodes[core_member(core, primary)->node];
+    to->argv = list->orders[list->count - 1].argv = calloc(action->n_argv + 2, sizeof(char *));
+    list->is_cut |= to->argv == NULL;
+    if (to->argv == NULL)
+        return;
+    memcpy(to->argv, action->argv, action->n_argv * sizeof(char *));
+    to->n_argv = action->n_argv + 2;
+    to->argv[to->n_argv - 2] = node->name;
+    to->argv[to->n_argv - 1] = node->address;
+    to->timeout_ms = action->timeout_ms;
+}
+
+static void fill_hook(const struct order_list *list, const struct order *order, Ephor__Order *to)
+{
+    const struct core *core = list->quorum->machine.core;
+    const struct service *s = core_service(core, order->service);
+    to->cause = (char *)(uintptr_t)rule_name((enum rule)s->cause);
+    to->beside = order->kind == ORDER_BEFORE && list->orders[list->count - 1].service != NULL &&
+                 list->orders[list->count - 1].service->before_beside;
+    if (s->from != NONE)
+        to->from = core_node(core, core_member(core, s->from)->node)->name;
+}
+
+static void fill_fence(struct order_list *list, const struct order *order, Ephor__Order *to)
+{
+    const Ephor__Policy *policy = quorum_newest(list->quorum)->policy;
+    const Ephor__Node *node = policy->nodes[order->node];
+    if (list->fences == NULL)
+        list->fences = calloc(policy->n_nodes * FENCES_MAX, sizeof(list->fences[0]));
+    if (list->fences == NULL)
+        return;
+    to->fences = &list->fences[(size_t)order->node * FENCES_MAX];
+    for (size_t i = 0; i < node->n_fences && i < FENCES_MAX; i++)
+        to->fences[to->n_fences++] = policy->fences[node->fences[i]];
+}
+
+static Ephor__Provider *provider_of(struct quorum *q, const struct order *order)
+{
+    const Ephor__Provider *provider = NULL;
+    if (core_vip(q->machine.core, order->vip)->is_retired)
+        provider = retired_provider(&q->retired, &q->machine, order->vip);
+    else if (order->kind == ORDER_HOLD)
+        provider = q->machine.policy->vips[order->vip]->provider;
+    return (Ephor__Provider *)(uintptr_t)provider; /* messages know no const */
+}
+
+static Ephor__Order *next_order(struct order_list *list)
+{
+    if (list->count == list->capacity) {
+        size_t capacity = list->capacity == 0 ? 16 : 2 * list->capacity;
+        struct due_order *orders = realloc(list->orders, capacity * sizeof(*orders));
+        if (orders == NULL)
+            return NULL;
+        list->orders = orders;
+        list->capacity = capacity;
+    }
+    struct due_order *next = &list->orders[list->count++];
+    next->service = NULL;
+    next->argv = NULL;
+    ephor__order__init(&next->message);
+    return &next->message;
+}
+
+/* The list may still be moved, so send_orders lets the message point to the names. */
+static void fill_partners(struct due_order *due, const struct core *core, const struct vip *vip)
+{
+    if (due->message.kind == EPHOR__ORDER_KIND__HOLD && vip->promises != PROMISES_USED)
+        return;
+    due->message.n_partners = vip->partner_count;
+    for (uint8_t i = 0; i < vip->partner_count; i++)
+        due->partners[i] = core_node(core, vip->partners[i])->name;
+}
+
+static void add_order(void *data, const struct order *order)
+{
+    struct order_list *list = data;
+    const struct core *core = quorum_newest(list->quorum)->core;
+    if (order->vip == NONE && !list->quorum->is_leading)
+        return; /* nothing new is begun */
+    Ephor__Order *to = next_order(list);
+    if (to == NULL) {
+        list->is_cut = true;
+        return;
+    }
+    to->kind = (Ephor__OrderKind)order->kind;
+    to->id = order->id;
+    to->node = core_node(core, order->node)->name;
+    if (order->service != NONE)
+        to->service = (char *)(uintptr_t)service_name(core_service(core, order->service));
+    if (order->vip != NONE) {
+        struct vip *vip = core_vip(core, order->vip);
+        to->vip = vip->name;
+        to->address = vip->address;
+        to->interface = vip->interface;
+        to->lease_ms = vip->granted_lease_ms;
+        to->guarded = vip->is_guarded;
+        to->short_lease_ms = order->kind == ORDER_HOLD ? profile_short_lease_ms(core, vip) : 0;
+        to->serves = order->serves;
+        to->wait_ms = vip->wait_ms;
+        to->keep = order->kind == ORDER_HOLD && vip->granted_lease_ms == 0;
+        to->acquire = order->acquire;
+        to->missed = order->is_missed;
+        to->probe = order->acquire && !vip->is_proven;
+        to->strict = order->is_strict;
+        fill_partners(&list->orders[list->count - 1], core, vip);
+        to->provider = list->quorum->pair.is_leaderless ? NULL : provider_of(list->quorum, order);
+        if (order->kind == ORDER_RELEASE && order->heir != NONE) {
+            to->heir = core_node(core, order->heir)->name;
+            to->lease_ms = vip->guarded_lease_ms;
+        }
+        return;
+    }
+    if (order->kind == ORDER_ASK)
+        return;
+    to->left_ms = order->deadline_ms -
+                  (list->quorum->is_leading ? quorum_at_ms(list->quorum) : order->deadline_ms);
+    if (order->kind == ORDER_FENCE)
+        fill_fence(list, order, to);
+    else if (order->kind == ORDER_REJOIN)
+        fill_rejoin(list, order, to);
+    else
+        fill_command(list, order, to);
+    if (order->kind == ORDER_BEFORE || order->kind == ORDER_AFTER)
+        fill_hook(list, order, to);
+}
+
+/* Without a leader nothing is acquired or released. A hold line removes what it does not name, so
+ * it also names an address without a lease whose release is in the log. */
+static void add_kept_order(void *data, const struct order *order)
+{
+    const struct order_list *list = data;
+    if (order->vip == NONE)
+        return;
+    const struct vip *vip = core_vip(quorum_newest(list->quorum)->core, order->vip);
+    const struct order extension = {.kind = ORDER_HOLD,
+                                    .id = order->id,
+                                    .node = order->node,
+                                    .service = order->service,
+                                    .vip = order->vip};
+    if (order->kind == ORDER_HOLD || vip->granted_lease_ms == 0)
+        add_order(data, &extension);
+}
+
+/* The Lead limits when it may begin, and the devices have their own timeouts. */
+static void add_tie_breaker(struct order_list *list)
+{
+    const struct pair_fence *fence = &list->quorum->pair.fence;
+    const struct core *core = quorum_newest(list->quorum)->core;
+    const struct order order = {.node = core_find_node(core, fence->node)};
+    if (fence->order == 0 || order.node == NONE)
+        return;
+    Ephor__Order *to = next_order(list);
+    list->is_cut |= to == NULL;
+    if (to == NULL)
+        return;
+    to->kind = EPHOR__ORDER_KIND__FENCE;
+    to->id = fence->order;
+    to->node = core_node(core, order.node)->name;
+    to->left_ms = INT32_MAX;
+    fill_fence(list, &order, to);
+}
+
+/* A digest of what is ordered; the time left is not part of it, and what else the policy says of it
+ * changes with the policy. */
+static uint64_t digest_orders(const struct order_list *list)
+{
+    uint64_t digest = list->quorum->machine.policy_index;
+    for (size_t i = 0; i < list->count; i++) {
+        const Ephor__Order *o = &list->orders[i].message;
+        const uint64_t numbers[] = {(uint64_t)o->kind,    o->id,
+                                    (uint64_t)o->acquire, (uint64_t)o->missed,
+                                    (uint64_t)o->probe,   o->short_lease_ms};
+        digest = XXH3_64bits_withSeed(numbers, sizeof(numbers), digest);
+        digest = XXH3_64bits_withSeed(o->node, strlen(o->node), digest);
+        digest = XXH3_64bits_withSeed(o->vip, strlen(o->vip), digest);
+        digest = XXH3_64bits_withSeed(o->service, strlen(o->service), digest);
+        digest = XXH3_64bits_withSeed(o->heir, strlen(o->heir), digest);
+    }
+    return digest;
+}
+
+static void send_orders(struct quorum *q, const struct order_list *list)
+{
+    Ephor__Orders orders = EPHOR__ORDERS__INIT;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    orders.orders = calloc(list->count + 1, sizeof(orders.orders[0]));
+    if (orders.orders == NULL)
+        return;
+    for (size_t i = 0; i < list->count; i++) {
+        orders.orders[i] = &list->orders[i].message;
+        orders.orders[i]->partners = list->orders[i].partners;
+    }
+    orders.term = q->pair.is_leaderless ? q->pair.term : q->term;
+    orders.n_orders = list->count;
+    m.body_case = EPHOR__MESSAGE__BODY_ORDERS;
+    m.orders = &orders;
+    link_send(q->actor.link, &m, -1);
+    free(orders.orders);
+}
+
+/* A controller that is alone does not lead while its disk fails, and keeps leases all the same: an
+ * actor that starts then has to know them. */
+void peers_send_orders(struct quorum *q, bool always)
+{
+    const struct core *core = quorum_newest(q)->core;
+    bool keeps_leases =
+        q->is_leading || (always && (q->pair.is_leaderless || engine_fresh_since(q->engine) > 0));
+    if (q->actor.link == NULL || !keeps_leases || core == NULL)
+        return;
+    struct order_list list = {.quorum = q};
+    core_orders(core, q->pair.is_leaderless ? add_kept_order : add_order, &list);
+    add_tie_breaker(&list);
+    uint64_t digest = digest_orders(&list);
+    if (!list.is_cut && (always || digest != q->orders_digest)) {
+        send_orders(q, &list);
+        q->orders_digest = digest;
+    }
+    for (size_t i = 0; i < list.count; i++) {
+        if (list.orders[i].service != NULL)
+            ephor__service__free_unpacked(list.orders[i].service, NULL);
+        free(list.orders[i].argv);
+    }
+    free(list.fences);
+    free(list.orders);
+}
+
+/* Does it run, or lead, on its active member alone, and is nothing under way? */
+static bool has_role(const struct service *s)
+{
+    return s->phase == PHASE_STEADY && s->active != NONE && !s->is_observed && !s->is_spread &&
+           (s->run == RUN_ACTIVE || s->can_promote);
+}
+
+/* Followers' actors ask resource agents, too. */
+void peers_send_roles(struct quorum *q)
+{
+    const struct core *core = q->machine.core;
+    Ephor__Roles roles = EPHOR__ROLES__INIT;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    if (q->actor.link == NULL || core == NULL)
+        return;
+    size_t room = (size_t)core_service_count(core) + 1;
+    roles.services = calloc(2 * room, sizeof(roles.services[0]));
+    if (roles.services == NULL)
+        return;
+    roles.nodes = roles.services + room;
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        const struct service *s = core_service(core, i);
+        if (!has_role(s))
+            continue;
+        roles.services[roles.n_services++] = (uint32_t)i;
+        roles.nodes[roles.n_nodes++] = (uint32_t)core_member(core, s->active)->node;
+    }
+    /* with their number: the first service on the first node is all zeros, like none */
+    uint64_t digest = XXH3_64bits_withSeed(roles.services, 2 * room * sizeof(roles.services[0]),
+                                           q->machine.policy_index + roles.n_services) |
+                      1;
+    m.body_case = EPHOR__MESSAGE__BODY_ROLES;
+    m.roles = &roles;
+    if (digest != q->roles_digest)
+        link_send(q->actor.link, &m, -1);
+    q->roles_digest = digest;
+    free(roles.services);
+}

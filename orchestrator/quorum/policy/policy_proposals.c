@@ -1,0 +1,395 @@
+#include "orchestrator/quorum/policy/policy_proposals.h"
+
+#include "orchestrator/base/contract.h"
+#include "orchestrator/base/log.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/machine/policy_diff.h"
+#include "orchestrator/machine/policy_message.h"
+#include "orchestrator/machine/policy_parts.h"
+#include "orchestrator/proto/message_copy.h"
+#include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/quorum.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* ---------------------------------------------------------------- answers */
+
+static void reply(struct quorum *q, bool is_rollback, uint64_t sequence, bool is_accepted,
+                  const char *text)
+{
+    Ephor__PolicyReply answer = EPHOR__POLICY_REPLY__INIT;
+    Ephor__Message m = EPHOR__MESSAGE__INIT;
+    answer.accepted = is_accepted;
+    answer.text = (char *)(uintptr_t)text;
+    answer.index = q->machine.policy_index;
+    answer.sequence = sequence;
+    m.body_case = EPHOR__MESSAGE__BODY_POLICY_REPLY;
+    m.policy_reply = &answer;
+    if (is_rollback)
+        link_send(q->status.link, &m, -1);
+    else /* with the policy in force: if that is the file's, one copy does for all */
+        process_send(q->process, &m, machine_policy_fd(&q->machine));
+}
+
+static void forget_proposed(struct policy_proposals *offers)
+{
+    shared_bytes_drop(offers->proposed);
+    offers->proposed = NULL;
+}
+
+static void drop(struct policy_proposals *offers)
+{
+    if (offers->waiting != NULL)
+        ephor__policy_offer__free_unpacked(offers->waiting, NULL);
+    shared_bytes_drop(offers->policy);
+    offers->waiting = NULL;
+    offers->policy = NULL;
+    offers->is_kept = false;
+}
+
+static void on_applied(struct quorum *q, int err, uint64_t index)
+{
+    struct policy_proposals *offers = &q->offers;
+    (void)index;
+    offers->is_under_way = false;
+    forget_proposed(offers);
+    if (err == ERR_OK && offers->is_kept)
+        drop(offers);
+    if (err == ERR_OK) /* effects are still those of this entry: proposals end right behind it */
+        reply(q, offers->is_rollback, offers->sequence, q->effects->is_accepted, q->effects->reply);
+    else
+        reply(q, offers->is_rollback, offers->sequence, false,
+              err == ERR_REFUSED && offers->refusal[0] != '\0' ? offers->refusal : err_text(err));
+    policy_proposals_propose(q);
+}
+
+/* ---------------------------------------------------------------- proposing */
+
+enum testers { TESTERS_NONE, TESTERS_OTHERS, TESTERS_ALL }; /* of changed logins */
+
+static void on_logins_tested(struct quorum *q, const char *refusal);
+
+/* Judge it; propose it, or say why not. What it replaces is filled in if nobody said it. */
+static void propose(struct quorum *q, Ephor__PolicyAdopted *adopted, bool is_trial,
+                    enum testers testers)
+{
+    struct policy_proposals *offers = &q->offers;
+    char author[TEXT_SIZE], refusal[LINE_SIZE] = "";
+    if (adopted->replaces[0] == '\0')
+        adopted->replaces = q->machine.policy_digest;
+    /* The first one was judged by whoever read the file, and there is nothing that it could upset.
+     */
+    bool is_first = q->machine.core == NULL && !is_trial && !offers->is_rollback;
+    bool may_adopt = is_first || machine_may_adopt(&q->machine, adopted, refusal);
+    if (may_adopt && testers != TESTERS_NONE &&
+        login_tests_start(q, &adopted->policy, testers == TESTERS_ALL, on_logins_tested)) {
+        offers->tested = message_copy(adopted);
+        offers->is_trial = is_trial;
+        offers->is_under_way = true;
+        return;
+    }
+    if (!may_adopt || is_trial) {
+        reply(q, offers->is_rollback, offers->sequence, may_adopt,
+              may_adopt ? "it would be adopted" : refusal);
+        return;
+    }
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    Ephor__PolicyAdopted proposed = *adopted;
+    text_format(author, sizeof(author), "%s on %s", adopted->author, q->controller_name);
+    proposed.author = author;
+    fact.body_case = EPHOR__FACT__BODY_POLICY;
+    fact.policy = &proposed;
+    offers->is_under_way = true;
+    offers->refusal[0] = '\0';
+    proposals_add(q, PROPOSAL_FORWARDED, &fact, NULL, 0, on_applied);
+}
+
+static void on_logins_tested(struct quorum *q, const char *refusal)
+{
+    struct policy_proposals *offers = &q->offers;
+    Ephor__PolicyAdopted *adopted = offers->tested;
+    offers->tested = NULL;
+    offers->is_under_way = false;
+    if (refusal[0] != '\0')
+        reply(q, offers->is_rollback, offers->sequence, false, refusal);
+    else
+        propose(q, adopted, offers->is_trial, TESTERS_NONE);
+    ephor__policy_adopted__free_unpacked(adopted, NULL);
+    if (!offers->is_under_way)
+        forget_proposed(offers);
+    policy_proposals_propose(q);
+}
+
+/* The changes from the policy in force to these bytes, in a line. */
+static void report_changes(const struct quorum *q, const ProtobufCBinaryData *bytes,
+                           char line[LINE_SIZE])
+{
+    struct errbuf e;
+    const struct machine *machine = &q->machine;
+    if (machine->core == NULL) {
+        policy_diff_line(NULL, NULL, line);
+        return;
+    }
+    struct arena arena = {.blocks = NULL};
+    const Ephor__Policy *policy = policy_unpack(bytes, &arena);
+    const Ephor__Policy *old = policy_unpack(&machine->shared_policy->bytes, &arena);
+    line[0] = '\0';
+    if (policy != NULL && old != NULL && policy_validate_bytes(bytes, &e) == ERR_OK)
+        policy_diff_line(old, policy, line);
+    arena_close(&arena);
+}
+
+static void propose_file(struct quorum *q, Ephor__PolicyOffer *offer)
+{
+    Ephor__PolicyAdopted adopted = EPHOR__POLICY_ADOPTED__INIT;
+    char changes[LINE_SIZE];
+    adopted.policy = q->offers.policy->bytes;
+    report_changes(q, &adopted.policy, changes);
+    adopted.author = offer->author;
+    adopted.digest = offer->digest;
+    adopted.replaces = offer->replaces;
+    adopted.changes = changes;
+    q->offers.is_rollback = false;
+    q->offers.sequence = offer->sequence;
+    forget_proposed(&q->offers);
+    q->offers.proposed = shared_bytes_keep(q->offers.policy);
+    propose(q, &adopted, offer->trial,
+            !offer->asked || offer->force ? TESTERS_NONE
+            : offer->is_tested            ? TESTERS_OTHERS
+                                          : TESTERS_ALL);
+    if (!q->offers.is_under_way)
+        forget_proposed(&q->offers);
+}
+
+struct shared_bytes *policy_proposals_share(const struct quorum *q,
+                                            const ProtobufCBinaryData *policy)
+{
+    struct shared_bytes *own = q->offers.proposed;
+    bool is_own = own != NULL && own->bytes.len == policy->len &&
+                  memcmp(own->bytes.data, policy->data, policy->len) == 0;
+    struct shared_bytes *shared = is_own ? shared_bytes_keep(own) : shared_bytes_new(policy);
+    PRE(shared != NULL);
+    return shared;
+}
+
+/* ---------------------------------------------------------------- what the file says */
+
+/* Among several, starting a controller changes nothing for all: only an empty cluster takes the
+ * file of whoever leads first, and otherwise somebody has to ask for it. */
+static bool is_only_a_start(const struct quorum *q, const Ephor__PolicyOffer *offer)
+{
+    return !offer->asked && q->machine.core != NULL && !cluster_is_alone(q);
+}
+
+/* A witness has no policy, and who joins has none yet: neither waits for one. */
+static const char *stands_without(const struct quorum *q)
+{
+    if (engine_members(q->engine)->n_members == 0)
+        return "waiting to join the cluster; it will receive the policy with the log";
+    return cluster_is_witness(q) ? "a witness votes, and runs no policy" : NULL;
+}
+
+/* A file that was forgotten here must not take all controllers back; only who was shown the
+ * difference (PolicyApply) may want that. */
+static bool is_of_old(const struct quorum *q, const Ephor__PolicyOffer *offer, char text[LINE_SIZE])
+{
+    const struct past_policy *past = history_replaced(&q->machine.history, offer->digest);
+    if (past == NULL || offer->sequence != 0)
+        return false;
+    text_format(
+        text, LINE_SIZE,
+        "the file contains policy %llu, which was replaced: update the file ('ephorctl config "
+        "show' prints the active policy), or return to it with 'ephorctl config rollback %llu'",
+        (unsigned long long)past->index, (unsigned long long)past->index);
+    return true;
+}
+
+static bool is_in_force(const struct quorum *q, const Ephor__PolicyOffer *offer)
+{
+    return q->machine.core != NULL && strcmp(offer->digest, q->machine.policy_digest) == 0;
+}
+
+/* True: it was proposed or answered. False: it has to wait. Where there is no policy yet, the
+ * newest file waits for a leader: it has taken the place of the one with which this controller
+ * began. */
+static bool settle(struct quorum *q, Ephor__PolicyOffer *offer)
+{
+    char text[LINE_SIZE];
+    bool is_asked = offer->asked;
+    if (stands_without(q) != NULL) {
+        reply(q, false, offer->sequence, true, stands_without(q));
+    } else if (is_in_force(q, offer)) {
+        reply(q, false, offer->sequence, true, "unchanged");
+    } else if (is_of_old(q, offer, text)) {
+        if (!is_asked)
+            log_warning("config", "the active policy stays: %s", text);
+        reply(q, false, 0, !is_asked, text);
+    } else if (is_only_a_start(q, offer)) {
+        log_warning("config", "this controller's file differs from the active policy, which the "
+                              "cluster keeps; 'ephorctl config diff' shows the differences");
+        reply(q, false, 0, true, "the policy of the cluster stays active; this file differs");
+    } else if (q->is_leading || (is_asked && q->leader != 0)) {
+        /* Nobody would ask again for the first one, if the leader's disk fails now. */
+        q->offers.is_kept = q->machine.core == NULL && offer->sequence == 0;
+        propose_file(q, offer);
+        return !q->offers.is_kept;
+    } else if (offer->sequence != 0 && (q->machine.core != NULL || offer->trial)) {
+        reply(q, false, offer->sequence, false,
+              "there is no leader at the moment; try again in a moment");
+    } else {
+        return false;
+    }
+    return true;
+}
+
+void policy_proposals_propose(struct quorum *q)
+{
+    struct policy_proposals *offers = &q->offers;
+    Ephor__PolicyOffer *offer = offers->waiting;
+    if (offer == NULL || offers->is_under_way)
+        return;
+    offers->waiting = NULL; /* what fails at once comes back here */
+    bool is_settled = settle(q, offer);
+    offers->waiting = offer;
+    if (is_settled)
+        drop(offers);
+}
+
+void policy_proposals_read(struct quorum *q, const Ephor__PolicyOffer *offer, int fd)
+{
+    struct policy_proposals *offers = &q->offers;
+    if (offer->compares) {
+        text_copy(q->file_digest, sizeof(q->file_digest), offer->digest);
+        return;
+    }
+    struct shared_bytes *policy = shared_bytes_take(&offer->policy, fd);
+    Ephor__PolicyOffer without = *offer;
+    const char *obstacle = policy == NULL ? "the policy was not received completely" : NULL;
+    if (offer->trial && (offers->is_under_way || offers->waiting != NULL))
+        obstacle = "another policy is being activated; try again";
+    if (obstacle != NULL) {
+        shared_bytes_drop(policy);
+        reply(q, false, offer->sequence, false, obstacle);
+        return;
+    }
+    /* Without a sequence, the supervisor would take this reply for that to the new offer. */
+    if (offers->waiting != NULL && offers->waiting->sequence != 0)
+        reply(q, false, offers->waiting->sequence, false,
+              "the file was read again in the meantime");
+    drop(offers);
+    without.policy = (ProtobufCBinaryData){.data = NULL};
+    offers->waiting = message_copy(&without);
+    offers->policy = policy;
+    policy->is_valid = true; /* who read the file has made sure of that */
+    if (!offer->trial)
+        text_copy(q->file_digest, sizeof(q->file_digest), offer->digest);
+    policy_proposals_propose(q);
+}
+
+/* ---------------------------------------------------------------- back to an earlier one */
+
+/* A file is checked against its own engine and timing, which may have changed since. Short leases
+ * of the fast profile fit if it may shorten elections too. */
+static bool has_short_lease(const struct quorum *q, const struct past_policy *past,
+                            char text[LINE_SIZE])
+{
+    struct arena arena = {.blocks = NULL};
+    const ProtobufCBinaryData bytes = {.len = past->size, .data = past->bytes};
+    const Ephor__Policy *policy = policy_unpack(&bytes, &arena);
+    uint32_t needed_ms = q->offers.shortest_lease_ms;
+    char lease[32], needed[32];
+    text[0] = '\0';
+    for (size_t i = 0; policy != NULL && i < policy->n_vips && text[0] == '\0'; i++) {
+        const Ephor__Vip *vip = policy->vips[i];
+        uint32_t lease_ms = vip->guarded_lease_ms > 0 ? vip->guarded_lease_ms : vip->lease_ms;
+        if (vip->short_lease_ms > 0 && !q->fast.may_hasten)
+            lease_ms = vip->short_lease_ms;
+        if (!vip->keep && lease_ms < needed_ms)
+            text_format(text, LINE_SIZE,
+                        "policy %llu gives %s a lease of %s, which expires before another "
+                        "controller can become the leader: apply a file with that policy and a "
+                        "lease of at least %s",
+                        (unsigned long long)past->index, vip->name,
+                        text_from_duration(lease, sizeof(lease), lease_ms),
+                        text_from_duration(needed, sizeof(needed), (needed_ms + 99) / 100 * 100LL));
+    }
+    arena_close(&arena);
+    return text[0] != '\0';
+}
+
+/* NULL: it cannot be, and text says why. */
+static const struct past_policy *find_past(const struct quorum *q, uint64_t number,
+                                           char text[LINE_SIZE])
+{
+    const struct history *history = &q->machine.history;
+    const struct past_policy *past = NULL;
+    if (number != 0)
+        past = history_find(history, number);
+    else if (history->count > 1)
+        past = &history->policies[history->count - 2];
+    if (past == NULL && number == 0)
+        text_copy(text, LINE_SIZE, "there is no policy before the active one");
+    else if (past == NULL)
+        text_format(text, LINE_SIZE, "policy %llu no longer exists; see 'ephorctl config history'",
+                    (unsigned long long)number);
+    else if (strcmp(past->digest, q->machine.policy_digest) == 0)
+        text_format(text, LINE_SIZE, "policy %llu is already active",
+                    (unsigned long long)past->index);
+    else if (past->bytes == NULL)
+        text_format(
+            text, LINE_SIZE,
+            "policy %llu is too old: its text is no longer stored; apply a file that contains it",
+            (unsigned long long)past->index);
+    else if (!has_short_lease(q, past, text))
+        return past;
+    return NULL;
+}
+
+void policy_proposals_roll_back(struct quorum *q, const Ephor__PolicyRollback *wanted)
+{
+    Ephor__PolicyAdopted adopted = EPHOR__POLICY_ADOPTED__INIT;
+    char text[LINE_SIZE], changes[LINE_SIZE], line[LINE_SIZE];
+    const struct past_policy *past = find_past(q, wanted->number, text);
+    if (q->offers.is_under_way || q->offers.waiting != NULL)
+        text_copy(text, sizeof(text), "another policy is being activated; try again in a moment");
+    else if (!q->is_leading && q->leader == 0)
+        text_copy(text, sizeof(text), "there is no leader at the moment; try again in a moment");
+    else if (past != NULL)
+        text[0] = '\0';
+    if (past == NULL || text[0] != '\0') {
+        reply(q, true, wanted->sequence, false, text);
+        return;
+    }
+    adopted.policy.data = past->bytes;
+    adopted.policy.len = past->size;
+    report_changes(q, &adopted.policy, changes);
+    text_format(line, sizeof(line), "back to %llu: %s", (unsigned long long)past->index, changes);
+    adopted.author = wanted->author;
+    adopted.digest = (char *)(uintptr_t)past->digest;
+    adopted.replaces = wanted->replaces;
+    adopted.changes = line;
+    q->offers.is_rollback = true;
+    q->offers.sequence = wanted->sequence;
+    propose(q, &adopted, wanted->trial, wanted->force ? TESTERS_NONE : TESTERS_ALL);
+}
+
+/* ---------------------------------------------------------------- between controllers */
+
+void policy_proposals_on_refused(struct quorum *q, uint32_t from,
+                                 const Ephor__ForwardRefused *refused)
+{
+    if (from != q->leader || refused->run != q->proposals.run)
+        return; /* it is not the one to say so, or says it to one who is gone */
+    text_copy(q->offers.refusal, sizeof(q->offers.refusal), refused->text);
+    proposals_refused(q, refused->sequence);
+}
+
+void policy_proposals_close(struct quorum *q)
+{
+    if (q->offers.tested != NULL)
+        ephor__policy_adopted__free_unpacked(q->offers.tested, NULL);
+    q->offers.tested = NULL;
+    drop(&q->offers);
+    forget_proposed(&q->offers);
+}

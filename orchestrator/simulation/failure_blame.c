@@ -1,0 +1,248 @@
+#include "orchestrator/simulation/failure_blame.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/verdicts/verdict.h"
+
+static void blame(struct failure_outcome *o, enum rule rule, enum failure_setting setting,
+                  const char *reason)
+{
+    o->rule = rule;
+    o->setting = setting;
+    text_copy(o->reason, sizeof(o->reason), reason);
+}
+
+static uint32_t count_survivors(const struct failure_world *w, const struct service *s)
+{
+    uint32_t count = 0;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        count += !failure_world_is_hit(w, i);
+    return count;
+}
+
+/* ---------------------------------------------------------------- rule 5: why not that member? */
+
+static bool is_apart_there(const struct core *core, const struct member *m)
+{
+    for (int32_t i = core_node(core, m->node)->members; i != NONE;
+         i = core_member(core, i)->next_on_node) {
+        int32_t other = core_member(core, i)->service;
+        if (other != m->service && dependency_is_apart(core, m->service, other) &&
+            dependency_is_on(core, other, m->node))
+            return true;
+    }
+    return false;
+}
+
+static bool is_full(const struct core *core, const struct member *m)
+{
+    const struct node *node = core_node(core, m->node);
+    int32_t head = dependency_head(core, m->service);
+    uint32_t count = 0;
+    for (int32_t i = node->members; i != NONE; i = core_member(core, i)->next_on_node) {
+        int32_t other = core_member(core, i)->service;
+        count += dependency_head(core, other) == head || dependency_is_on(core, other, m->node);
+    }
+    return node->capacity > 0 && count > node->capacity;
+}
+
+/* In the order of fit.c. NONE: nothing speaks against it. */
+static enum failure_setting obstacle_of(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct node *node = core_node(core, m->node);
+    bool is_broken = s->run == RUN_EVERYWHERE && state_is_worse(m->state, STATE_WARNING);
+    if (node->frozen[0] != '\0')
+        return BLAME_FREEZE;
+    if (pause_on(core, m->node, m->service) != NULL)
+        return BLAME_PAUSE;
+    if (node->in_maintenance)
+        return BLAME_MAINTENANCE;
+    if (node->state == STATE_CRITICAL || (verdict_needs_reach(core, s) && node->reach != REACH_UP))
+        return BLAME_STANDBY;
+    if (core_member_more(core, m)->unready[0] != '\0')
+        return BLAME_READINESS;
+    if (is_broken)
+        return BLAME_STANDBY;
+    if (is_apart_there(core, m))
+        return BLAME_APART;
+    if (is_full(core, m))
+        return BLAME_CAPACITY;
+    if (dependency_head(core, m->service) != m->service)
+        return BLAME_TOGETHER;
+    if (core_is_fit(core, member, NULL))
+        return BLAME_NONE;
+    return dependency_next_follower(core, m->service, NONE) != NONE ? BLAME_TOGETHER : BLAME_OTHER;
+}
+
+/* The first surviving member that cannot take over. False: there is none. */
+static bool blame_survivor(const struct failure_world *w, const struct service *s,
+                           const struct decision *d, struct failure_outcome *o)
+{
+    const struct core *core = w->simulation.core;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        enum failure_setting setting =
+            failure_world_is_hit(w, i) ? BLAME_NONE : obstacle_of(core, i);
+        const struct member *m = core_member(core, i);
+        char why[TEXT_SIZE];
+        if (setting == BLAME_NONE || (i == s->active && setting == BLAME_STANDBY))
+            continue;
+        if (setting == BLAME_READINESS)
+            text_copy(why, sizeof(why), core_member_more(core, m)->unready);
+        else if (setting == BLAME_CAPACITY)
+            text_copy(why, sizeof(why), _("it is full"));
+        else if (core_is_fit(core, i, why))
+            text_copy(why, sizeof(why), d->text);
+        blame(o, RULE_NO_CANDIDATE, setting, "");
+        text_format(o->reason, sizeof(o->reason), _("%s cannot take over: %s"),
+                    core_node(core, m->node)->name, why);
+        return true;
+    }
+    return false;
+}
+
+/* ---------------------------------------------------------------- the other rules */
+
+static void blame_fencing(const struct failure_world *w, int32_t service, const struct decision *d,
+                          struct failure_outcome *o)
+{
+    const struct core *core = w->simulation.core;
+    int32_t awaited = fence_awaited(core, service);
+    if (awaited != NONE && core_node(core, awaited)->fence_tries > 0) {
+        blame(o, RULE_FENCE, BLAME_FENCE, _("the old node cannot be switched off"));
+        o->is_unavoidable = w->scenario->commands == COMMANDS_FENCE_FAILS;
+        return;
+    }
+    bool is_spent = budget_next_ms(&core->fences, core->at_ms, core->fences_window_ms,
+                                   core->fences_max) > core->at_ms;
+    blame(o, RULE_FENCE, is_spent ? BLAME_FENCES_MAX : BLAME_FENCE_AFTER,
+          core->fences_max == 0 ? _("only operators may switch nodes off") : d->text);
+}
+
+/* NONE: the rule alone does not identify it. */
+static enum failure_setting setting_of(enum rule rule)
+{
+    static const enum failure_setting settings[RULE_COUNT] = {
+        [RULE_PAUSED] = BLAME_PAUSE,
+        [RULE_FROZEN] = BLAME_FREEZE,
+        [RULE_MOVE_BUDGET] = BLAME_MOVES_MAX,
+        [RULE_HOLD_DOWN] = BLAME_HOLD_DOWN,
+        [RULE_NODE_BUDGET] = BLAME_FAILED_NODES_MAX,
+        [RULE_STOP_FAILED] = BLAME_FENCE,
+        [RULE_HIDDEN] = BLAME_PARENTS,
+        [RULE_NEWEST_DATA] = BLAME_REPLICATION,
+        [RULE_ORDERED] = BLAME_REQUIRES,
+        [RULE_TOGETHER] = BLAME_TOGETHER,
+    };
+    return settings[rule];
+}
+
+/* Has a member failed that serves, without the core knowing? */
+static bool is_unnoticed(const struct failure_world *w, const struct service *s)
+{
+    const struct core *core = w->simulation.core;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *m = core_member(core, i);
+        bool is_lease_over = core_node(core, m->node)->reach == REACH_DOWN && s->vips != NONE;
+        if (core_is_active(core, i) && failure_world_is_hit(w, i) && m->state != STATE_CRITICAL &&
+            !is_lease_over && s->phase == PHASE_STEADY)
+            return true;
+    }
+    return false;
+}
+
+static void blame_rules(const struct failure_world *w, int32_t service, struct failure_outcome *o)
+{
+    const struct core *core = w->simulation.core;
+    const struct service *s = core_service(core, service);
+    struct explanation list[EXPLANATIONS_MAX];
+    struct rule_trace trace = {.list = list};
+    struct decision d;
+    decide_service(core, service, &trace, &d);
+    /* Failed attempts use up the budget of moves, which is then not the cause. */
+    bool is_retried =
+        d.rule == RULE_MOVE_BUDGET || d.rule == RULE_HOLD_DOWN || d.rule == RULE_RECOVERY_OPEN;
+    char problem[LINE_SIZE];
+    if (is_unnoticed(w, s))
+        blame(o, d.rule, BLAME_CHECKS, _("no check reports the failure"));
+    else if (d.rule == RULE_FENCE)
+        blame_fencing(w, service, &d, o);
+    else if (o->track.has_hook_failed)
+        blame(o, RULE_HOOK, BLAME_HOOK, _("the hook refuses every move"));
+    else if (o->track.has_stop_failed && is_retried && s->from == s->active)
+        blame(o, RULE_STOP_FAILED, BLAME_FENCE,
+              _("it may still run, and its node cannot be fenced"));
+    else if (setting_of(d.rule) != BLAME_NONE)
+        blame(o, d.rule, setting_of(d.rule), d.text);
+    else if (replication_takes_no_writes(core, service) &&
+             replication_problem(core, service, problem) != NULL)
+        blame(o, RULE_NONE, BLAME_STANDBY, problem);
+    else if (blame_survivor(w, s, &d, o))
+        return;
+    else if (s->active != NONE && core_member(core, s->active)->step != STEP_IDLE)
+        blame(o, RULE_RESTART_FIRST, BLAME_RESTART_GRACE, _("it is still being restarted"));
+    else if (d.rule == RULE_NO_CANDIDATE)
+        blame(o, d.rule, BLAME_MEMBERS, d.text);
+    else
+        blame(o, d.rule, s->phase == PHASE_VERIFYING ? BLAME_RESTART_GRACE : BLAME_OTHER, d.text);
+}
+
+static bool loses_lease(const struct failure_world *w, const struct service *s)
+{
+    const struct core *core = w->simulation.core;
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        if (vip_lease_ms(core_vip(core, i)) > 0 && !failure_world_renews(w, core_vip(core, i)))
+            return true;
+    return false;
+}
+
+/* Returns false unless the service is down for want of standbys that confirm its commits. */
+static bool blame_standbys(const struct failure_world *w, int32_t service, uint32_t survivors,
+                           struct failure_outcome *o)
+{
+    const struct core *core = w->simulation.core;
+    const struct service *s = core_service(core, service);
+    uint32_t needed = failure_world_count_needed(w, service);
+    bool has_primary = s->active != NONE && !failure_world_is_hit(w, s->active) &&
+                       core_member(core, s->active)->state != STATE_CRITICAL;
+    if (survivors > needed && !(has_primary && failure_world_lacks_standbys(w, s->active)))
+        return false;
+    blame(o, RULE_NONE, survivors > needed ? BLAME_STANDBY : BLAME_SYNCHRONOUS, "");
+    text_format(o->reason, sizeof(o->reason),
+                _("commits hang, because too few standbys are left to confirm them (%u needed)"),
+                needed);
+    o->is_unavoidable = survivors <= needed && w->happened + (o->track.unstartable != NONE) > 1;
+    return true;
+}
+
+void failure_blame(const struct failure_world *w, int32_t service, struct failure_outcome *o)
+{
+    const struct service *s = core_service(w->simulation.core, service);
+    uint32_t survivors = count_survivors(w, s);
+    if (survivors < (s->is_spread ? dependency_count_needed(s) : 1)) {
+        blame(o, RULE_NO_CANDIDATE, BLAME_MEMBERS,
+              survivors == 0 ? _("no member is left")
+                             : _("fewer than active_min members are left"));
+        /* Several members that one failure takes are a matter of the configuration. */
+        o->is_unavoidable =
+            s->member_count == 1 || w->happened + (o->track.unstartable != NONE) > 1;
+    } else if (s->is_observed) {
+        blame(o, RULE_OBSERVE, BLAME_MODE, _("Ephor only observes it"));
+    } else if (w->quorum_lost_by > 0) {
+        blame(o, RULE_NONE, BLAME_CONTROLLERS,
+              loses_lease(w, s)
+                  ? _("no quorum is left: leases expire, and nothing is restarted or moved")
+                  : _("no quorum is left: nothing is restarted or moved"));
+        o->is_unavoidable = w->quorum_lost_by > 1;
+    } else if (!blame_standbys(w, service, survivors, o)) {
+        blame_rules(w, service, o);
+    }
+}

@@ -1,0 +1,110 @@
+/* The future is a list of inputs with their times: requests, failures (failure_world.c), outcomes
+ * of pending orders (simulation.c), and ticks when the state asks for them. */
+#include "orchestrator/simulation/forecast.h"
+
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/state/stale.h"
+#include "orchestrator/simulation/failure_world.h"
+
+enum {
+    STEPS_MAX = 200000, /* more than COMMANDS_MAX commands at a time need until the horizon */
+    HORIZON_MS = 15 * 60 * 1000,
+};
+
+static void ask(struct simulation *p, const struct forecast *f, enum verb verb, int32_t service,
+                int32_t node)
+{
+    const char *name = service == NONE ? "" : service_name(core_service(p->core, service));
+    const char *node_name = node == NONE ? "" : core_node(p->core, node)->name;
+    simulation_take(p, (struct fact){.kind = FACT_REQUEST,
+                                     .at_ms = p->start_ms,
+                                     .request = {.verb = verb,
+                                                 .service = name,
+                                                 .node = node_name,
+                                                 .author = "you",
+                                                 .reason = "",
+                                                 .is_stopped = !f->is_planned,
+                                                 .allows_outage = f->allows_outage}});
+}
+
+/* What operators ask for comes before what fails. */
+static void begin(struct failure_world *w, const struct forecast *f)
+{
+    struct simulation *p = &w->simulation;
+    struct failure failures[FORECAST_WISHES_MAX];
+    uint32_t count = 0;
+    for (const struct forecast_wish *wish = f->wishes; wish < f->wishes + f->count; wish++) {
+        if (wish->kind == FORECAST_STUCK)
+            w->forecast.wishes[w->forecast.count++] = *wish;
+        else if (wish->kind == FORECAST_DOWN)
+            failures[count++] = (struct failure){FAILURE_NODE, wish->node};
+        else if (wish->kind == FORECAST_FAIL && wish->node != NONE)
+            failures[count++] = (struct failure){
+                FAILURE_MEMBER, dependency_member_on(p->core, wish->service, wish->node)};
+        else if (wish->kind == FORECAST_MAINTENANCE && w->quorum_lost_by == 0)
+            ask(p, f, VERB_MAINTENANCE_ON, NONE, wish->node);
+        else if (wish->kind == FORECAST_FAILOVER && w->quorum_lost_by == 0)
+            ask(p, f, VERB_FAILOVER, wish->service, wish->node);
+    }
+    failure_world_fail(w, failures, count, p->start_ms);
+}
+
+/* The inputs of one moment. False: none comes any more. */
+static bool advance(struct failure_world *w)
+{
+    struct simulation *p = &w->simulation;
+    if (w->quorum_lost_by > 0)
+        return false;
+    core_orders(p->core, simulation_order, p);
+    int64_t order_ms = simulation_next_ms(p);
+    int64_t tick_ms = core_next_deadline(p->core);
+    int64_t next_ms = tick_ms < order_ms ? tick_ms : order_ms;
+    if (next_ms > p->start_ms + HORIZON_MS)
+        return false;
+    failure_world_advance(w, next_ms);
+    return true;
+}
+
+/* The horizon may fall into an attempt that is bound to fail, during which the service counts as
+ * active on its target. Running orders therefore end, while a pause keeps new ones from beginning.
+ */
+static void end_running_orders(struct simulation *p)
+{
+    bool was_paused = p->core->is_paused;
+    if (simulation_next_ms(p) == NEVER_MS)
+        return;
+    p->on_line = NULL;
+    p->core->is_paused = true;
+    while (simulation_next_ms(p) != NEVER_MS)
+        simulation_next(p);
+    p->core->is_paused = was_paused;
+    stale_services(p->core);
+}
+
+bool forecast_play(struct failure_world *w, const struct forecast *forecast,
+                   forecast_line_fn *on_line, void *data)
+{
+    struct simulation *p = &w->simulation;
+    p->on_line = on_line;
+    p->data = data;
+    p->start_ms = p->core->at_ms;
+    begin(w, forecast);
+    for (int step = 0; step < STEPS_MAX && !p->core->is_abandoned; step++) {
+        if (advance(w))
+            continue;
+        if (w->quorum_lost_by == 0)
+            end_running_orders(p);
+        return true;
+    }
+    return false;
+}
+
+bool forecast_run(struct core *copy, const struct forecast *forecast, struct effects *effects,
+                  forecast_line_fn *on_line, void *data)
+{
+    const struct failure_scenario scenario = {
+        .commands = forecast->restart_helps ? COMMANDS_RESTART_HELPS : COMMANDS_SUCCEED};
+    struct failure_world world;
+    failure_world_open(&world, copy, &scenario, effects, NULL);
+    return forecast_play(&world, forecast, on_line, data);
+}

@@ -1,0 +1,302 @@
+#include "orchestrator/simulation/simulation.h"
+#include "orchestrator/simulation/simulation_positions.h"
+
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/verdicts/distribution.h"
+
+enum {
+    ANSWER_MS = 20,    /* of a lease shell */
+    COMMAND_MS = 1000, /* start, stop, restart; nobody knows how long they need */
+    LOOK_MS = 1000,    /* until checks see that something works */
+    UNREACHABLE_MS = 2000,
+};
+
+void simulation_take(struct simulation *p, struct fact fact)
+{
+    struct core *core = p->core;
+    fact.index = core->index + 1;
+    fact.term = core->term;
+    fact.wall_ms = core->wall_ms;
+    if (fact.at_ms < core->at_ms)
+        fact.at_ms = core->at_ms;
+    core_step(core, &fact, p->effects);
+    for (uint32_t i = 0; i < p->effects->count && p->on_line != NULL; i++)
+        p->on_line(p->data, core->at_ms - p->start_ms, effects_line(p->effects, i));
+}
+
+/* ---------------------------------------------------------------- what checks say */
+
+void simulation_report(struct simulation *p, int32_t check, enum state state, enum cause cause,
+                       int64_t at_ms)
+{
+    struct core *core = p->core;
+    struct opinion_change change = {.check = (uint32_t)check,
+                                    .state = state,
+                                    .text = state == STATE_OK ? "it works" : "it fails",
+                                    .cause = cause};
+    /* Controllers that stand by are asked as soon as another one reports a failure. */
+    bool is_quiet = distribution_is_quiet(core, core_check(core, check));
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
+        if (core_opinion(core, core_check(core, check), seat)->is_known ||
+            (is_quiet && core_sees(core, seat)))
+            simulation_take(p, (struct fact){.kind = FACT_OPINIONS,
+                                             .at_ms = at_ms,
+                                             .opinions = {seat, core->policy_index, &change, 1}});
+    struct census_change census = {
+        .check = (uint32_t)check,
+        .seers = core_check_more(core, core_check(core, check))->census.seers};
+    census.votes[state] = census.newest[state] = census.seers;
+    census.answers[state] = census.seers * SETTLED;
+    if (census.seers > 0)
+        simulation_take(p, (struct fact){.kind = FACT_CENSUS,
+                                         .at_ms = at_ms,
+                                         .census = {core->policy_index, &census, 1}});
+}
+
+static void report_list(struct simulation *p, int32_t first, enum state state, enum cause cause,
+                        int64_t at_ms)
+{
+    for (int32_t i = first; i != NONE; i = core_check(p->core, i)->next)
+        simulation_report(p, i, state, cause, at_ms);
+}
+
+void simulation_report_member(struct simulation *p, int32_t service, int32_t node, enum state state,
+                              int64_t at_ms)
+{
+    int32_t member = dependency_member_on(p->core, service, node);
+    if (member != NONE)
+        report_list(p, core_member(p->core, member)->checks, state,
+                    state == STATE_OK ? CAUSE_NONE : CAUSE_WRONG, at_ms);
+}
+
+void simulation_lose_node(struct simulation *p, int32_t node, int64_t at_ms)
+{
+    const struct node *n = core_node(p->core, node);
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
+        if (n->reach_by[seat - 1] == REACH_UP)
+            simulation_take(p, (struct fact){.kind = FACT_REACH,
+                                             .at_ms = at_ms,
+                                             .reach = {.controller = seat,
+                                                       .node = n->name,
+                                                       .guard = GUARD_UNTOLD,
+                                                       .text = "it no longer answers",
+                                                       .frozen = ""}});
+}
+
+void simulation_silence_node(struct simulation *p, int32_t node, int64_t at_ms)
+{
+    const struct core *core = p->core;
+    report_list(p, core_node(core, node)->checks, STATE_CRITICAL, CAUSE_SILENT, at_ms);
+    for (int32_t i = core_node(core, node)->members; i != NONE;
+         i = core_member(core, i)->next_on_node)
+        report_list(p, core_member(core, i)->checks, STATE_CRITICAL, CAUSE_SILENT, at_ms);
+}
+
+/* Whoever asks who answers for this VIP sees it where it is now. */
+static void see_holder(struct simulation *p, int32_t vip, int64_t at_ms)
+{
+    for (int32_t i = core_vip(p->core, vip)->checks; i != NONE; i = core_check(p->core, i)->next)
+        if (core_check(p->core, i)->asks_holder)
+            simulation_report(p, i, STATE_OK, CAUSE_NONE, at_ms);
+}
+
+/* ---------------------------------------------------------------- what is ordered */
+
+static bool is_assumed(const struct simulation *p, enum forecast_kind kind, int32_t service,
+                       int32_t node)
+{
+    for (uint32_t i = 0; i < p->forecast->count; i++) {
+        const struct forecast_wish *w = &p->forecast->wishes[i];
+        if (w->kind == kind && w->node == node && (service == NONE || w->service == service))
+            return true;
+    }
+    return false;
+}
+
+static bool is_silent(const struct simulation *p, int32_t node)
+{
+    return is_assumed(p, FORECAST_DOWN, NONE, node) ||
+           core_node(p->core, node)->reach == REACH_DOWN;
+}
+
+/* The leader does it, not the node. */
+static bool is_of_leader(enum order_kind kind)
+{
+    return kind == ORDER_FENCE || kind == ORDER_BEFORE || kind == ORDER_AFTER;
+}
+
+/* A lease on a silent node ends by itself. One that has just failed was noticed a moment later. */
+static int64_t lease_end_ms(const struct simulation *p, const struct order *order)
+{
+    const struct node *node = core_node(p->core, order->node);
+    bool is_new = is_assumed(p, FORECAST_DOWN, NONE, order->node) &&
+                  (node->reach != REACH_DOWN || node->reach_since_ms > p->start_ms);
+    int64_t since_ms = is_new ? p->start_ms : node->reach_since_ms;
+    return since_ms + core_vip(p->core, order->vip)->wait_ms;
+}
+
+static int64_t due_ms(const struct simulation *p, const struct order *order)
+{
+    int64_t now_ms = p->core->at_ms;
+    if (is_of_leader(order->kind) || order->kind == ORDER_POSITIONS)
+        return now_ms + COMMAND_MS;
+    if (is_silent(p, order->node) && order->kind == ORDER_RELEASE) {
+        int64_t end_ms = lease_end_ms(p, order);
+        return end_ms > now_ms ? end_ms : now_ms;
+    }
+    if (is_silent(p, order->node))
+        return now_ms + UNREACHABLE_MS;
+    return now_ms + (order->vip != NONE ? ANSWER_MS : COMMAND_MS);
+}
+
+static bool goes_on(const struct simulated_order *o)
+{
+    return o->phase == PLAYED_ORDERED || o->phase == PLAYED_STARTED;
+}
+
+static struct simulated_order *find_order(struct simulation *p, const struct order *order)
+{
+    for (uint32_t i = 0; i < p->count; i++) {
+        struct simulated_order *o = &p->orders[i];
+        if (o->id == order->id && o->kind == order->kind && o->node == order->node &&
+            o->vip == order->vip && o->service == order->service)
+            return o;
+    }
+    return NULL;
+}
+
+/* A new place, or that of one that waits for nothing; NULL: there is none. */
+static struct simulated_order *find_room(struct simulation *p)
+{
+    if (p->count < PLAY_ORDERS_MAX)
+        return &p->orders[p->count++];
+    for (uint32_t i = 0; i < PLAY_ORDERS_MAX; i++)
+        if (!goes_on(&p->orders[i]))
+            return &p->orders[i];
+    return NULL;
+}
+
+void simulation_order(void *data, const struct order *order)
+{
+    struct simulation *p = data;
+    bool is_held = order->kind == ORDER_HOLD && !order->acquire;
+    /* It cannot end, and many of its kind would leave no room for the fence that they wait for. */
+    bool is_stuck = order->kind == ORDER_RELEASE && order->is_strict && is_silent(p, order->node);
+    if (is_held || is_stuck)
+        return;
+    struct simulated_order *simulated_order = find_order(p, order);
+    bool is_back = simulated_order != NULL && simulated_order->phase == PLAYED_UNREACHABLE &&
+                   !is_silent(p, order->node);
+    if (simulated_order != NULL && !is_back)
+        return;
+    if (simulated_order == NULL)
+        simulated_order = find_room(p);
+    if (simulated_order != NULL)
+        *simulated_order = (struct simulated_order){.id = order->id,
+                                                    .kind = order->kind,
+                                                    .node = order->node,
+                                                    .service = order->service,
+                                                    .vip = order->vip,
+                                                    .due_ms = due_ms(p, order)};
+}
+
+static enum order_result result_of(const struct simulation *p, const struct simulated_order *o)
+{
+    if (is_of_leader(o->kind))
+        return RESULT_DONE;
+    if (is_silent(p, o->node))
+        return o->kind == ORDER_RELEASE ? RESULT_ENDED : RESULT_UNREACHABLE;
+    bool is_stuck = o->vip == NONE && is_assumed(p, FORECAST_STUCK, NONE, o->node);
+    return is_stuck ? RESULT_FAILED : RESULT_DONE;
+}
+
+static const char *text_of(enum order_result result)
+{
+    return result == RESULT_FAILED        ? "exit 1"
+           : result == RESULT_UNREACHABLE ? "it is unreachable"
+                                          : "";
+}
+
+static bool has_position(const void *data, int32_t member)
+{
+    const struct simulation *p = data;
+    const struct member *m = core_member(p->core, member);
+    return !is_silent(p, m->node) && !is_assumed(p, FORECAST_FAIL, m->service, m->node);
+}
+
+/* They are read again for as long as the move waits for better ones. */
+static void end_positions(struct simulation *p, struct simulated_order *o)
+{
+    const struct service *s = core_service(p->core, o->service);
+    if (s->order == o->id)
+        simulation_positions(p->core, o->service, has_position, p);
+    simulation_take(p, (struct fact){.kind = FACT_TICK, .at_ms = o->due_ms});
+    o->phase = s->phase == PHASE_COMPARING && s->order == o->id ? PLAYED_ORDERED : PLAYED_OVER;
+    o->due_ms = s->deadline_ms;
+}
+
+static void end_order(struct simulation *p, struct simulated_order *o)
+{
+    enum order_result result = result_of(p, o);
+    if (result == RESULT_DONE && p->result_of != NULL)
+        result = p->result_of(p->result_data, o);
+    const char *node = core_node(p->core, o->node)->name;
+    const char *object = o->vip != NONE       ? core_vip(p->core, o->vip)->name
+                         : o->service != NONE ? service_name(core_service(p->core, o->service))
+                                              : node;
+    bool starts =
+        o->kind == ORDER_START || (o->kind == ORDER_RESTART && p->forecast->restart_helps);
+    o->phase = result == RESULT_UNREACHABLE      ? PLAYED_UNREACHABLE
+               : starts && result == RESULT_DONE ? PLAYED_STARTED
+                                                 : PLAYED_OVER;
+    simulation_take(p, (struct fact){.kind = FACT_OUTCOME,
+                                     .at_ms = o->due_ms,
+                                     .outcome = {.kind = o->kind,
+                                                 .order = o->id,
+                                                 .object = object,
+                                                 .node = node,
+                                                 .result = result,
+                                                 .text = text_of(result)}});
+    if (o->kind == ORDER_HOLD && result == RESULT_DONE)
+        see_holder(p, o->vip, p->core->at_ms);
+    o->due_ms = p->core->at_ms + LOOK_MS;
+}
+
+/* ---------------------------------------------------------------- the next step */
+
+static struct simulated_order *next_order(const struct simulation *p)
+{
+    const struct simulated_order *next = NULL;
+    for (uint32_t i = 0; i < p->count; i++) {
+        const struct simulated_order *o = &p->orders[i];
+        if (goes_on(o) && (next == NULL || o->due_ms < next->due_ms))
+            next = o;
+    }
+    return (struct simulated_order *)(uintptr_t)next;
+}
+
+int64_t simulation_next_ms(const struct simulation *p)
+{
+    const struct simulated_order *next = next_order(p);
+    return next == NULL ? NEVER_MS : next->due_ms;
+}
+
+void simulation_next(struct simulation *p)
+{
+    struct simulated_order *next = next_order(p);
+    if (next == NULL)
+        return;
+    if (next->kind == ORDER_POSITIONS) {
+        end_positions(p, next);
+        return;
+    }
+    if (next->phase == PLAYED_ORDERED) {
+        end_order(p, next);
+        return;
+    }
+    next->phase = PLAYED_OVER;
+    if (is_silent(p, next->node))
+        return;
+    if (p->forecast->restart_helps || !is_assumed(p, FORECAST_FAIL, next->service, next->node))
+        simulation_report_member(p, next->service, next->node, STATE_OK, next->due_ms);
+}

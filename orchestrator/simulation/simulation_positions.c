@@ -1,0 +1,38 @@
+/* The positions that a forecast assumes: each member stays where it was last seen, except that
+ * standbys catch up with an old primary that still answers. Without any, all are equal. */
+#include "orchestrator/simulation/simulation_positions.h"
+
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/state/stale.h"
+
+#include <string.h>
+
+void simulation_positions(struct core *core, int32_t service, simulation_answers_fn *answers,
+                          const void *data)
+{
+    const struct service *s = core_service(core, service);
+    struct replication *r = replication_of(core, service);
+    if (r == NULL || s->phase != PHASE_COMPARING)
+        return;
+    int32_t primary = replication_primary(core, r);
+    bool is_assumed = !r->is_reported || (primary != NONE && !r->seen.is_known);
+    bool has_source = primary != NONE && answers(data, primary);
+    if (is_assumed)
+        position_parse("0", &r->seen);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        struct replica *replica = replication_replica(core, r, i);
+        struct position *p = &replica->position;
+        bool follows = has_source && p->is_known && !position_has_diverged(p, &r->seen);
+        if (!answers(data, i)) {
+            memset(p, 0, sizeof(*p));
+            memcpy(replica->problem, "down", sizeof("down"));
+        } else if (is_assumed || follows || i == primary) {
+            *p = r->seen;
+            p->role = POSITION_STANDBY;
+        }
+    }
+    if (s->from != NONE && !r->is_outdated)
+        r->seen_ms = core->at_ms;
+    r->is_reported = r->is_answered = true;
+    stale_service(core, service);
+}

@@ -1,0 +1,13 @@
+#ifndef SIMULATION_SIMULATION_POSITIONS_H
+#define SIMULATION_SIMULATION_POSITIONS_H
+
+#include "orchestrator/core/core.h"
+
+/* Does the position command of this member work in the simulated future? */
+typedef bool simulation_answers_fn(const void *data, int32_t member);
+
+/* Answers the order POSITIONS in the copy of a forecast. The next step compares them. */
+void simulation_positions(struct core *core, int32_t service, simulation_answers_fn *answers,
+                          const void *data);
+
+#endif

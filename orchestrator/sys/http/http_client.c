@@ -1,0 +1,488 @@
+/* The HTTP client over libcurl's multi interface: the options of a call, and its answer. */
+#include "orchestrator/sys/http/http_client.h"
+
+#include "orchestrator/base/buf.h"
+#include "orchestrator/base/mask.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/sys/http/http_names.h"
+#include "orchestrator/sys/http/http_phases.h"
+#include "orchestrator/sys/http/http_sockets.h"
+#include "orchestrator/sys/http/http_steps.h"
+#include "orchestrator/sys/http/http_trust.h"
+
+#include <curl/curl.h>
+#include <errno.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { URL_MAX = 2048, CONNECTIONS_KEPT_MAX = 256, HEADER_SIZE = 4096, SPARE_MAX = 64 };
+enum { URL_SHOWN_SIZE = 200 };
+
+struct http_client {
+    CURLM *multi;
+    struct http_sockets *sockets;
+    struct http_names names;
+    struct tls_trust *trust;
+    CURL *spare[SPARE_MAX]; /* handles of calls that are over: making one costs more than a call */
+    size_t spare_count;
+};
+
+struct http_call {
+    struct http_client *client;
+    CURL *easy;
+    struct curl_slist *headers;
+    struct curl_slist *connect_to;
+    struct buf body;
+    bool is_body_cut;
+    bool is_stranger; /* there is no status */
+    bool has_headers; /* all of them */
+    char error[CURL_ERROR_SIZE];
+    struct http_phases phases;
+    bool wants_certificate;
+    http_answer_cb *cb;
+    void *data;
+    struct http_steps steps;
+};
+
+static void call_free(struct http_call *call)
+{
+    struct http_client *client = call->client;
+    http_phases_close(&call->phases);
+    if (call->easy != NULL && client->spare_count < SPARE_MAX) {
+        curl_easy_setopt(call->easy, CURLOPT_COOKIEFILE, NULL); /* reset loses its list */
+        curl_easy_reset(call->easy);
+        curl_easy_setopt(call->easy, CURLOPT_COOKIELIST, "ALL"); /* forgotten, too */
+        client->spare[client->spare_count++] = call->easy;
+    } else if (call->easy != NULL) {
+        curl_easy_cleanup(call->easy);
+    }
+    curl_slist_free_all(call->headers);
+    curl_slist_free_all(call->connect_to);
+    buf_close(&call->body);
+    free(call);
+}
+
+/* ------------------------------------------------------------------ the answer */
+
+static int err_of_connect(CURL *easy)
+{
+    long errno_value = 0;
+    curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &errno_value);
+    int err = err_from_errno((int)errno_value);
+    return err == ERR_OK ? ERR_REFUSED : err;
+}
+
+static int err_of_curl(const struct http_call *call, CURLcode code)
+{
+    switch ((int)code) {
+    case CURLE_OK:
+        return ERR_OK;
+    case CURLE_COULDNT_RESOLVE_HOST:
+        return ERR_NOT_FOUND;
+    case CURLE_COULDNT_CONNECT:
+        return err_of_connect(call->easy);
+    case CURLE_OPERATION_TIMEDOUT: /* giving up on a name says nothing about the target */
+        return call->phases.phase == CLIENT_RESOLVING ? ERR_NOT_FOUND : ERR_TIMEOUT;
+    case CURLE_TOO_MANY_REDIRECTS:
+        return ERR_LIMIT;
+    case CURLE_PEER_FAILED_VERIFICATION:
+        return ERR_DENIED;
+    case CURLE_GOT_NOTHING:
+    case CURLE_SEND_ERROR:
+    case CURLE_RECV_ERROR:
+    case CURLE_PARTIAL_FILE:
+        return ERR_CLOSED;
+    case CURLE_UNSUPPORTED_PROTOCOL: /* of the URL, or what answers is no HTTP */
+        return call->phases.phase > CLIENT_CONNECTING ? ERR_PROTOCOL : ERR_INVALID;
+    case CURLE_URL_MALFORMAT:
+    case CURLE_SSL_CACERT_BADFILE:
+    case CURLE_SSL_CERTPROBLEM: /* our own one */
+        return ERR_INVALID;
+    case CURLE_OUT_OF_MEMORY:
+        return ERR_NOMEM;
+    default: /* TLS and HTTP that make no sense, in many variants */
+        return ERR_PROTOCOL;
+    }
+}
+
+/* A step that did not happen (no TLS, failed before) has 0. What came before the first one that
+ * is watched is the resolution of the name. */
+static void fill_times(struct http_call *call, struct http_answer *answer)
+{
+    const int64_t *spent_us = call->phases.spent_us;
+    curl_off_t total_us = 0;
+    int64_t rest_us;
+    http_phases_enter(&call->phases, call->phases.phase); /* counts the last one */
+    curl_easy_getinfo(call->easy, CURLINFO_TOTAL_TIME_T, &total_us);
+    answer->total_us = rest_us = (int64_t)total_us;
+    for (int i = CLIENT_CONNECTING; i < CLIENT_PHASES; i++)
+        rest_us -= spent_us[i];
+    answer->resolve_us = rest_us > 0 ? rest_us : 0;
+    answer->connect_us = spent_us[CLIENT_CONNECTING];
+    answer->tls_us = spent_us[CLIENT_SECURING];
+    answer->first_byte_us = spent_us[CLIENT_ASKING] + spent_us[CLIENT_WAITING];
+}
+
+/* Of a server that does not like what it was shown, curl often sees only the end. */
+static const char *words_for(const struct http_call *call, CURLcode code)
+{
+    int alert = call->phases.alert;
+    const char *said =
+        alert == 0
+            ? NULL
+            : ERR_reason_error_string(ERR_PACK(ERR_LIB_SSL, 0, SSL_AD_REASON_OFFSET + alert));
+    if (said != NULL)
+        return said;
+    if (code == CURLE_OPERATION_TIMEDOUT && call->phases.phase == CLIENT_RESOLVING)
+        return "the name does not resolve in time";
+    if (code == CURLE_GOT_NOTHING)
+        return "the server closed the connection without an answer";
+    if (code == CURLE_PARTIAL_FILE)
+        return "the server closed the connection in the middle of the answer";
+    return call->error[0] != '\0' ? call->error : curl_easy_strerror(code);
+}
+
+static void finish(struct http_call *call, CURLcode code)
+{
+    struct http_answer answer = {.err = ERR_OK};
+    long status = 0;
+    if (code == CURLE_WRITE_ERROR && call->is_body_cut)
+        code = CURLE_OK; /* we hung up ourselves */
+    curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &status);
+    answer.err = err_of_curl(call, code);
+    mask_text(call->error); /* libcurl quotes URLs and parts of answers */
+    answer.text = words_for(call, code);
+    if (call->is_stranger) {
+        answer.err = ERR_PROTOCOL;
+        answer.text = "this is not HTTP";
+    } else if (code == CURLE_OK && !call->has_headers) {
+        answer.err = ERR_CLOSED;
+        answer.text = "the server closed the connection in the middle of the headers";
+    }
+    answer.is_stranger = call->is_stranger;
+    answer.status = (int)status;
+    answer.body = buf_string(&call->body);
+    answer.body_size = call->body.size;
+    answer.is_body_cut = call->is_body_cut;
+    answer.phase = call->phases.phase;
+    fill_times(call, &answer);
+    answer.is_connected = http_phases_connected(&call->phases);
+    if (call->wants_certificate)
+        answer.certificate = call->phases.certificate;
+    curl_multi_remove_handle(call->client->multi, call->easy);
+    call->cb(call->data, &answer);
+    call_free(call);
+}
+
+/* Tell every call that is over. A callback may start others, or drop them. */
+static void report_finished(void *data)
+{
+    struct http_client *client = data;
+    CURLMsg *message;
+    int left;
+    while ((message = curl_multi_info_read(client->multi, &left)) != NULL) {
+        struct http_call *call = NULL;
+        if (message->msg != CURLMSG_DONE)
+            continue;
+        curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, (char **)&call);
+        finish(call, message->data.result);
+    }
+}
+
+/* ------------------------------------------------------------------ the client */
+
+struct http_client *http_client_new(struct loop *loop)
+{
+    struct http_client *client = calloc(1, sizeof(*client));
+    if (client == NULL || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
+        free(client);
+        return NULL;
+    }
+    client->multi = curl_multi_init();
+    if (client->multi != NULL)
+        client->sockets = http_sockets_new(loop, client->multi, report_finished, client);
+    client->trust = tls_trust_new();
+    if (client->sockets == NULL || client->trust == NULL) {
+        http_client_free(client);
+        return NULL;
+    }
+    curl_multi_setopt(client->multi, CURLMOPT_MAXCONNECTS, (long)CONNECTIONS_KEPT_MAX);
+    return client;
+}
+
+void http_client_free(struct http_client *client)
+{
+    if (client == NULL)
+        return;
+    while (client->spare_count > 0)
+        curl_easy_cleanup(client->spare[--client->spare_count]);
+    curl_multi_cleanup(client->multi);
+    http_names_close(&client->names);
+    tls_trust_free(client->trust);
+    curl_global_cleanup();
+    http_sockets_free(client->sockets);
+    free(client);
+}
+
+/* ------------------------------------------------------------------ a call */
+
+/* An empty line is behind them. To curl, half of them is an answer as well. */
+static size_t on_header(char *line, size_t one, size_t size, void *data)
+{
+    struct http_call *call = data;
+    (void)one;
+    if (call->phases.phase != CLIENT_READING)
+        http_phases_enter(&call->phases, CLIENT_READING);
+    if (line[0] == '\r' || line[0] == '\n')
+        call->has_headers = true;
+    else if (size > 5 && memcmp(line, "HTTP/", 5) == 0) /* another answer, after a redirect */
+        call->has_headers = false;
+    return size;
+}
+
+static size_t on_body(char *bytes, size_t one, size_t size, void *data)
+{
+    struct http_call *call = data;
+    size_t room = call->body.size_max - call->body.size;
+    long status = 1;
+    (void)one;
+    if (call->body.size == 0)
+        curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &status);
+    call->is_stranger = status == 0;
+    if (size <= room && !call->is_stranger)
+        return buf_append(&call->body, bytes, size) == ERR_OK ? size : 0;
+    buf_append(&call->body, bytes, size < room ? size : room);
+    call->is_body_cut = true;
+    return 0; /* that is enough: hang up */
+}
+
+static void set_plain_options(struct http_call *call, const struct http_request *request)
+{
+    CURL *easy = call->easy;
+    curl_easy_setopt(easy, CURLOPT_PRIVATE, call);
+    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, call->error);
+    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
+    curl_easy_setopt(easy, CURLOPT_WRITEDATA, call);
+    curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
+    curl_easy_setopt(easy, CURLOPT_HEADERDATA, call);
+    curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)request->timeout_ms);
+    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)request->timeout_ms);
+    curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
+    curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* whatever the environment says */
+    curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    curl_easy_setopt(easy, CURLOPT_HTTP09_ALLOWED, 1L); /* on_body refuses it, and has seen it */
+    curl_easy_setopt(easy, CURLOPT_USERAGENT, "ephor");
+    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, request->keepalive_s > 0 ? 0L : 1L);
+    curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, request->keepalive_s > 0 ? 0L : 1L);
+    curl_easy_setopt(easy, CURLOPT_MAXLIFETIME_CONN, (long)request->keepalive_s);
+#if LIBCURL_VERSION_NUM >= 0x075500
+    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+#else
+    curl_easy_setopt(easy, CURLOPT_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
+#endif
+#if LIBCURL_VERSION_NUM >= 0x075700
+    /* without it, giving up on a name waits for the resolver's thread and blocks the loop */
+    curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
+#endif
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, request->tls_verify ? 1L : 0L);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, request->tls_verify ? 2L : 0L);
+    curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L); /* resumed: it shows no certificate */
+    call->wants_certificate = request->wants_certificate;
+    http_phases_watch(&call->phases, easy);
+    if (request->on_step == NULL)
+        return;
+    call->steps = (struct http_steps){request->on_step, request->step_data};
+    curl_easy_setopt(easy, CURLOPT_VERBOSE, 1L);
+    curl_easy_setopt(easy, CURLOPT_DEBUGFUNCTION, http_steps_debug);
+    curl_easy_setopt(easy, CURLOPT_DEBUGDATA, &call->steps);
+}
+
+static bool add_header(struct http_call *call, const char *line)
+{
+    struct curl_slist *headers = curl_slist_append(call->headers, line);
+    if (headers != NULL)
+        call->headers = headers;
+    return headers != NULL;
+}
+
+static bool is_given(const char *text)
+{
+    return text != NULL && text[0] != '\0';
+}
+
+/* After the virtual host: headers are one list. */
+static bool set_headers(struct http_call *call, const struct http_request *request)
+{
+    char line[HEADER_SIZE];
+    const char *at = is_given(request->headers) ? request->headers : "";
+    bool is_set = true, has_type = false;
+    for (; *at != '\0' && is_set; at += strcspn(at, "\n"), at += *at == '\n') {
+        text_format(line, sizeof(line), "%.*s", (int)strcspn(at, "\n"), at);
+        has_type = has_type || strncasecmp(line, "Content-Type:", 13) == 0;
+        is_set = add_header(call, line);
+    }
+    if (request->body != NULL && !has_type)
+        is_set = is_set && add_header(call, "Content-Type: application/json");
+    if (is_given(request->password) && !is_given(request->user)) {
+        text_format(line, sizeof(line), "Authorization: Bearer %s", request->password);
+        is_set = is_set && add_header(call, line);
+        explicit_bzero(line, sizeof(line));
+    }
+    return is_set && curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, call->headers) == CURLE_OK;
+}
+
+static bool set_login(CURL *easy, const char *user, const char *password)
+{
+    curl_easy_setopt(easy, CURLOPT_HTTPAUTH, (long)CURLAUTH_BASIC);
+    return curl_easy_setopt(easy, CURLOPT_USERNAME, user) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_PASSWORD, is_given(password) ? password : "") == CURLE_OK;
+}
+
+static bool set_blob(CURL *easy, CURLoption option, const char *pem)
+{
+    struct curl_blob blob = {(void *)(uintptr_t)pem, strlen(pem), CURL_BLOB_COPY};
+    return curl_easy_setopt(easy, option, &blob) == CURLE_OK;
+}
+
+/* POST and PUT have a body, if need be an empty one: servers want its length (RFC 9110, 8.6). Of a
+ * POST curl has to know itself: after a redirect it becomes a GET, as in browsers. */
+static bool set_method(CURL *easy, const struct http_request *request)
+{
+    const char *method = is_given(request->method) ? request->method : "";
+    bool is_post = strcmp(method, "POST") == 0 || (method[0] == '\0' && request->body != NULL);
+    bool is_set = true;
+    if (request->body != NULL || is_post || strcmp(method, "PUT") == 0) {
+        curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)request->body_size);
+        is_set = curl_easy_setopt(easy, CURLOPT_COPYPOSTFIELDS,
+                                  request->body == NULL ? "" : request->body) == CURLE_OK;
+    }
+    if (strcmp(method, "HEAD") == 0)
+        curl_easy_setopt(easy, CURLOPT_NOBODY, 1L);
+    if (method[0] != '\0' && !is_post)
+        is_set = is_set && curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, method) == CURLE_OK;
+    return is_set;
+}
+
+/* What most requests do not have. */
+static int set_more(struct http_call *call, const struct http_request *request)
+{
+    CURL *easy = call->easy;
+    bool is_set = set_headers(call, request) && set_method(easy, request);
+    if (is_given(request->user))
+        is_set = is_set && set_login(easy, request->user, request->password);
+    if (is_given(request->cert))
+        is_set = is_set && set_blob(easy, CURLOPT_SSLCERT_BLOB, request->cert) &&
+                 set_blob(easy, CURLOPT_SSLKEY_BLOB, request->key);
+    if (request->redirects_max > 0) {
+        curl_easy_setopt(easy, CURLOPT_HTTP09_ALLOWED, 0L); /* on_body sees the first status only */
+        curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 1L);
+        curl_easy_setopt(easy, CURLOPT_MAXREDIRS, (long)request->redirects_max);
+        curl_easy_setopt(easy, CURLOPT_COOKIEFILE, ""); /* keep those of this call */
+    }
+    if (request->http2)
+        curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_2TLS);
+    return is_set ? ERR_OK : ERR_NOMEM;
+}
+
+/* Ask for virtual_host at the address in the URL: the URL gets the name (for SNI and certificate),
+ * CURLOPT_CONNECT_TO the address, and the Host header is exactly what was given. Another host, to
+ * which that one redirects, is looked up. */
+static int set_virtual_host(struct http_call *call, CURLU *url, const char *virtual_host)
+{
+    char header[512], target[800], name[256];
+    char *host = NULL;
+    if (curl_url_get(url, CURLUPART_HOST, &host, 0) != CURLUE_OK)
+        return ERR_INVALID;
+    bool fits = text_format(header, sizeof(header), "Host: %s", virtual_host) &&
+                text_copy(name, sizeof(name), virtual_host);
+    char *colon = strrchr(name, ':');
+    if (colon != NULL && strchr(colon, ']') == NULL) /* not the colons of [::1] */
+        *colon = '\0';
+    fits = text_format(target, sizeof(target), "%s::%s:", name, host) && fits;
+    curl_free(host);
+    if (!fits || curl_url_set(url, CURLUPART_HOST, name, 0) != CURLUE_OK)
+        return ERR_INVALID;
+    call->headers = curl_slist_append(NULL, header);
+    call->connect_to = curl_slist_append(NULL, target);
+    if (call->headers == NULL || call->connect_to == NULL)
+        return ERR_NOMEM;
+    curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, call->headers);
+    curl_easy_setopt(call->easy, CURLOPT_CONNECT_TO, call->connect_to);
+    return ERR_OK;
+}
+
+static int set_url(struct http_call *call, const struct http_request *request, struct errbuf *e)
+{
+    if (!is_given(request->virtual_host) && strlen(request->url) <= URL_MAX) /* curl looks itself */
+        return curl_easy_setopt(call->easy, CURLOPT_URL, request->url) == CURLE_OK ? ERR_OK
+                                                                                   : ERR_NOMEM;
+    CURLU *url = curl_url();
+    char *whole = NULL;
+    if (url == NULL)
+        return ERR_NOMEM;
+    int err = ERR_OK;
+    CURLUcode code = strlen(request->url) > URL_MAX
+                         ? CURLUE_MALFORMED_INPUT
+                         : curl_url_set(url, CURLUPART_URL, request->url, 0);
+    if (code != CURLUE_OK) {
+        char shown[URL_SHOWN_SIZE];
+        mask_sanitize(shown, sizeof(shown), request->url, strlen(request->url));
+        err = err_set(e, ERR_INVALID, "URL '%s': %s", shown, curl_url_strerror(code));
+    }
+    if (err == ERR_OK && request->virtual_host != NULL && request->virtual_host[0] != '\0') {
+        err = set_virtual_host(call, url, request->virtual_host);
+        if (err == ERR_INVALID)
+            err_set(e, err, "'%.200s' is not a host name", request->virtual_host);
+    }
+    if (err == ERR_OK && curl_url_get(url, CURLUPART_URL, &whole, 0) != CURLUE_OK)
+        err = ERR_NOMEM;
+    if (err == ERR_OK && curl_easy_setopt(call->easy, CURLOPT_URL, whole) != CURLE_OK)
+        err = ERR_NOMEM;
+    curl_free(whole);
+    curl_url_cleanup(url);
+    return err;
+}
+
+int http_start(struct http_call **call, struct http_client *client,
+               const struct http_request *request, http_answer_cb *cb, void *data, struct errbuf *e)
+{
+    int err = ERR_NOMEM;
+    *call = NULL;
+    struct http_call *c = calloc(1, sizeof(*c));
+    if (c == NULL)
+        return err_set(e, err, "%s", err_text(err));
+    c->client = client;
+    c->cb = cb;
+    c->data = data;
+    buf_init(&c->body, request->body_max);
+    c->easy = client->spare_count > 0 ? client->spare[--client->spare_count] : curl_easy_init();
+    if (c->easy == NULL)
+        goto fail;
+    set_plain_options(c, request);
+    http_names_use(&client->names, c->easy, request->url);
+    c->phases.cas = http_trust_use(client->trust, c->easy, request);
+    err = set_url(c, request, e);
+    if (err == ERR_OK)
+        err = set_more(c, request);
+    if (err == ERR_OK && curl_multi_add_handle(client->multi, c->easy) != CURLM_OK)
+        err = ERR_NOMEM;
+    if (err != ERR_OK)
+        goto fail;
+    *call = c;
+    return ERR_OK;
+
+fail:
+    if (err == ERR_NOMEM)
+        err_set(e, err, "%s", err_text(err));
+    call_free(c);
+    return err;
+}
+
+void http_drop(struct http_call *call)
+{
+    curl_multi_remove_handle(call->client->multi, call->easy);
+    call_free(call);
+}

@@ -1,0 +1,27 @@
+#include "orchestrator/sys/http/http_names.h"
+
+#include <string.h>
+
+static size_t place_of(const char *url)
+{
+    const char *slashes = strstr(url, "//");
+    size_t sum = 0;
+    for (const char *at = slashes == NULL ? url : slashes + 2; *at != '\0' && *at != '/'; at++)
+        sum = sum * 31 + (unsigned char)*at;
+    return sum % HTTP_NAME_CACHES;
+}
+
+void http_names_use(struct http_names *names, CURL *easy, const char *url)
+{
+    CURLSH **cache = &names->caches[place_of(url)];
+    if (*cache == NULL && (*cache = curl_share_init()) != NULL)
+        curl_share_setopt(*cache, CURLSHOPT_SHARE, CURL_LOCK_DATA_DNS);
+    curl_easy_setopt(easy, CURLOPT_SHARE, *cache);
+}
+
+void http_names_close(struct http_names *names)
+{
+    for (size_t i = 0; i < HTTP_NAME_CACHES; i++)
+        if (names->caches[i] != NULL)
+            curl_share_cleanup(names->caches[i]);
+}

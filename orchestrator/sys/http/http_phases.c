@@ -1,0 +1,113 @@
+#include "orchestrator/sys/http/http_phases.h"
+
+#include "orchestrator/sys/now.h"
+#include "orchestrator/sys/pki/cert.h"
+
+void http_phases_enter(struct http_phases *phases, enum client_phase phase)
+{
+    int64_t now_us = now_mono_us();
+    if (phases->entered_us != 0)
+        phases->spent_us[phases->phase] += now_us - phases->entered_us;
+    phases->entered_us = now_us;
+    phases->phase = phase;
+}
+
+bool http_phases_connected(const struct http_phases *phases)
+{
+    return phases->is_new && phases->phase >= CLIENT_SECURING;
+}
+
+/* Only after a redirect to another host does this follow another phase. */
+static int on_resolve(void *resolver, void *reserved, void *data)
+{
+    (void)resolver, (void)reserved;
+    http_phases_enter(data, CLIENT_RESOLVING);
+    return 0;
+}
+
+/* A name may have several addresses, which curl tries side by side. */
+static int on_socket(void *data, curl_socket_t fd, curlsocktype purpose)
+{
+    struct http_phases *phases = data;
+    (void)fd, (void)purpose;
+    phases->is_new = true;
+    http_phases_enter(phases, CLIENT_CONNECTING);
+    return CURL_SOCKOPT_OK;
+}
+
+static void on_tls(const SSL *ssl, int what, int value)
+{
+    struct http_phases *phases = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
+    bool is_alert = (what & SSL_CB_READ_ALERT) == SSL_CB_READ_ALERT;
+    if (phases != NULL && is_alert && (value & 0xff) != SSL_AD_CLOSE_NOTIFY)
+        phases->alert = value & 0xff;
+}
+
+static void forget_tls(struct http_phases *phases)
+{
+    if (phases->tls == NULL)
+        return;
+    SSL_CTX_set_app_data(phases->tls, NULL);
+    SSL_CTX_free(phases->tls);
+    phases->tls = NULL;
+}
+
+/* The socket is connected, the handshake begins. */
+static CURLcode on_tls_context(CURL *easy, void *context, void *data)
+{
+    struct http_phases *phases = data;
+    (void)easy;
+    forget_tls(phases);
+    SSL_CTX_up_ref(context);
+    phases->tls = context;
+    SSL_CTX_set_app_data(context, phases);
+    SSL_CTX_set_info_callback(context, on_tls);
+    if (phases->cas != NULL) {
+        SSL_CTX_set1_verify_cert_store(context, phases->cas);
+        SSL_CTX_set1_chain_cert_store(context, phases->cas); /* completes a client certificate */
+    }
+    http_phases_enter(phases, CLIENT_SECURING);
+    return CURLE_OK;
+}
+
+/* Of a kept connection, too: CURLINFO_CERTINFO has only what came in this call. */
+static struct server_certificate read_certificate(CURL *easy)
+{
+    struct curl_tlssessioninfo *info = NULL;
+    if (curl_easy_getinfo(easy, CURLINFO_TLS_SSL_PTR, &info) != CURLE_OK || info == NULL ||
+        info->backend != CURLSSLBACKEND_OPENSSL || info->internals == NULL)
+        return cert_describe(NULL);
+    X509 *cert = SSL_get1_peer_certificate(info->internals);
+    struct server_certificate certificate = cert_describe(cert);
+    X509_free(cert);
+    return certificate;
+}
+
+/* The connection is ready, the request follows. */
+static int on_ready(void *data, char *peer, char *own, int peer_port, int own_port)
+{
+    struct http_phases *phases = data;
+    (void)peer, (void)own, (void)peer_port, (void)own_port;
+    http_phases_enter(phases, phases->is_new ? CLIENT_WAITING : CLIENT_ASKING);
+    phases->certificate = read_certificate(phases->easy);
+    return CURL_PREREQFUNC_OK;
+}
+
+void http_phases_watch(struct http_phases *phases, CURL *easy)
+{
+    phases->easy = easy;
+    curl_easy_setopt(easy, CURLOPT_RESOLVER_START_FUNCTION, on_resolve);
+    curl_easy_setopt(easy, CURLOPT_RESOLVER_START_DATA, phases);
+    curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, on_socket);
+    curl_easy_setopt(easy, CURLOPT_SOCKOPTDATA, phases);
+    curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_tls_context);
+    curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, phases);
+    curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_ready);
+    curl_easy_setopt(easy, CURLOPT_PREREQDATA, phases);
+}
+
+void http_phases_close(struct http_phases *phases)
+{
+    forget_tls(phases);
+    X509_STORE_free(phases->cas);
+}

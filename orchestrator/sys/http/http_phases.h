@@ -1,0 +1,37 @@
+/* The phases of an HTTP call: how long each took, which one hung, and what TLS showed. Read from
+ * curl's callbacks, because the times that curl reports for a failed call depend on its version. */
+#ifndef SYS_HTTP_HTTP_PHASES_H
+#define SYS_HTTP_HTTP_PHASES_H
+
+#include "orchestrator/sys/net/client_phase.h"
+#include "orchestrator/sys/tls/server_certificate.h"
+
+#include <curl/curl.h>
+#include <openssl/ssl.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+struct http_phases {
+    CURL *easy;
+    enum client_phase phase;
+    bool is_new;        /* a connection was started for this call */
+    int64_t entered_us; /* 0: still in the first phase */
+    int64_t spent_us[CLIENT_PHASES];
+    X509_STORE *cas; /* for new connections, owned; NULL: those of libcurl */
+    SSL_CTX *tls;    /* of the newest connection, NULL: none yet */
+    int alert;       /* by which the server ended TLS; 0: it did not */
+    struct server_certificate certificate;
+};
+
+/* Sets curl's callbacks. phases is borrowed until http_phases_close. */
+void http_phases_watch(struct http_phases *phases, CURL *easy);
+
+void http_phases_enter(struct http_phases *phases, enum client_phase phase);
+
+/* Something accepted a connection that was started for this call. */
+bool http_phases_connected(const struct http_phases *phases);
+
+/* A connection may outlive its call: its callbacks no longer use phases. */
+void http_phases_close(struct http_phases *phases);
+
+#endif

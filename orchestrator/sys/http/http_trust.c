@@ -1,0 +1,31 @@
+#include "orchestrator/sys/http/http_trust.h"
+
+#include <strings.h>
+
+static bool may_verify(const struct http_request *request)
+{
+    bool is_plain = strncasecmp(request->url, "http:", 5) == 0 && request->redirects_max == 0;
+    return request->tls_verify && !is_plain;
+}
+
+X509_STORE *http_trust_use(struct tls_trust *trust, CURL *easy, const struct http_request *request)
+{
+    if (!may_verify(request))
+        return NULL;
+    const curl_version_info_data *built_in = curl_version_info(CURLVERSION_NOW);
+    bool has_file = request->ca_path != NULL && request->ca_path[0] != '\0';
+    const char *file = has_file ? request->ca_path : built_in->cainfo;
+    X509_STORE *store = file == NULL ? NULL : tls_trust_store(trust, file);
+    if (store == NULL) {
+        if (has_file)
+            curl_easy_setopt(easy, CURLOPT_CAINFO, file);
+        return NULL;
+    }
+    if (built_in->capath != NULL) /* only read on demand, and added once */
+        X509_STORE_load_path(store, built_in->capath);
+    X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN); /* an intermediate CA is enough */
+    curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
+    /* Never read. It keeps libcurl from reusing a connection that other CAs have verified. */
+    curl_easy_setopt(easy, CURLOPT_CAPATH, file);
+    return store;
+}

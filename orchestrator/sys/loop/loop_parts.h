@@ -1,0 +1,48 @@
+/* What loop.c, watch.c, tcp_probe.c and exec.c share and nobody else sees. */
+#ifndef SYS_LOOP_LOOP_PARTS_H
+#define SYS_LOOP_LOOP_PARTS_H
+
+#include "orchestrator/sys/loop/loop.h"
+
+#include <stddef.h>
+#include <uv.h>
+
+struct spawner;
+struct launcher;
+
+/* All watches of a loop. They have an epoll instance of their own, which libuv watches: libuv asks
+ * the kernel five times for each descriptor that comes and goes, and a check has several. */
+struct watches {
+    uv_poll_t uv;
+    int epoll;
+    size_t active; /* those that wait for something keep the loop running */
+    struct watch *first;
+    struct watch *gone; /* freed while ready ones are told */
+    bool is_telling;
+};
+
+/* 0 or ERR_NOMEM. */
+int watches_open(struct watches *watches, uv_loop_t *uv);
+
+/* Frees those that are left. uv is closed, its memory is in use until the loop's next turn. */
+void watches_close(struct watches *watches);
+
+uv_loop_t *loop_uv(struct loop *loop);
+struct watches *loop_watches(struct loop *loop);
+
+struct tcp_probes { /* sockets that can connect again */
+    struct tcp_probe *spare;
+    size_t spare_count;
+};
+
+struct tcp_probes *loop_tcp_probes(struct loop *loop);
+void tcp_probes_close(struct tcp_probes *tcp_probes);
+
+/* Starts programs for everybody on this loop; made when it is first asked for. NULL: no memory. */
+struct spawner *loop_spawner(struct loop *loop);
+
+/* Does it instead; NULL: there is none. */
+struct launcher *loop_launcher(const struct loop *loop);
+void loop_set_launcher(struct loop *loop, struct launcher *launcher);
+
+#endif

@@ -1,0 +1,20 @@
+/* The link of this machine on which an address is reached without a router, by the kernel's routes
+ * (rtnetlink). */
+#ifndef SYS_NET_NETWORK_SEGMENT_H
+#define SYS_NET_NETWORK_SEGMENT_H
+
+#include "orchestrator/sys/net/neighbour_packet.h"
+
+struct segment {
+    int index; /* of the interface */
+    char interface[16];
+    uint8_t mac[MAC_SIZE]; /* of this machine there */
+    uint8_t own[4];        /* its IPv4 address there; 0.0.0.0: none */
+    bool has_address;      /* the address that was looked for is this machine's */
+};
+
+/* 0; ERR_NOT_FOUND: on no link where machines can be asked who has it; ERR_CLOSED: the link is
+ * there, and down; ERR_IO. */
+int segment_find(const struct ip_address *address, struct segment *segment);
+
+#endif

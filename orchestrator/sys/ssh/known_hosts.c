@@ -1,0 +1,226 @@
+/* Which lines are about a host follows match_pattern_list() and hostkeys_foreach_file() of OpenSSH.
+ * libssh2 has a reader of its own, which knows neither markers nor patterns. */
+#include "orchestrator/sys/ssh/known_hosts.h"
+
+#include "orchestrator/base/contract.h"
+#include "orchestrator/base/text.h"
+
+#include <arpa/inet.h>
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { LINE_MAX_BYTES = 16384, NAME_SIZE = 300, HASH_SIZE = 20, HASH_TEXT_SIZE = 32 };
+
+struct known_key {
+    struct known_key *next;
+    enum known_verdict verdict; /* on a server that shows this key */
+    bool has_port;              /* listed for its port, not only its name */
+    size_t size;
+    unsigned char bytes[]; /* its type first, behind four bytes of length */
+};
+
+struct host {
+    char name[NAME_SIZE], with_port[NAME_SIZE + 10];
+    bool is_default_port;
+};
+
+static void lower(char *text)
+{
+    for (; *text != '\0'; text++)
+        if (*text >= 'A' && *text <= 'Z')
+            *text = (char)(*text - 'A' + 'a');
+}
+
+static void describe_host(struct host *host, const char *name, uint16_t port)
+{
+    struct in6_addr address;
+    text_copy(host->name, sizeof(host->name), name);
+    if (inet_pton(AF_INET6, name, &address) == 1) /* one address, many spellings */
+        inet_ntop(AF_INET6, &address, host->name, sizeof(host->name));
+    lower(host->name);
+    text_format(host->with_port, sizeof(host->with_port), "[%s]:%u", host->name, port);
+    host->is_default_port = port == 22;
+}
+
+/* * and ? alone are special: brackets enclose a name with a port. */
+static bool match_pattern(const char *name, const char *pattern)
+{
+    const char *star = NULL, *retry = NULL;
+    while (*name != '\0') {
+        if (*pattern == '*') {
+            star = ++pattern;
+            retry = name;
+        } else if (*pattern == '?' || *pattern == *name) {
+            pattern++;
+            name++;
+        } else if (star != NULL) {
+            pattern = star;
+            name = ++retry;
+        } else {
+            return false;
+        }
+    }
+    return pattern[strspn(pattern, "*")] == '\0';
+}
+
+/* |1|SALT|HASH */
+static bool match_hash(const char *name, const char *hashed)
+{
+    unsigned char salt[HASH_TEXT_SIZE], hash[EVP_MAX_MD_SIZE], text[HASH_TEXT_SIZE];
+    const char *end = text_starts_with(hashed, "|1|") ? strchr(hashed + 3, '|') : NULL;
+    unsigned size = 0;
+    if (end == NULL || end - hashed != 3 + 28) /* base64 of 20 bytes */
+        return false;
+    if (EVP_DecodeBlock(salt, (const unsigned char *)hashed + 3, 28) != HASH_SIZE + 1 ||
+        HMAC(EVP_sha1(), salt, HASH_SIZE, (const unsigned char *)name, strlen(name), hash, &size) ==
+            NULL)
+        return false;
+    EVP_EncodeBlock(text, hash, HASH_SIZE);
+    return strcmp((const char *)text, end + 1) == 0;
+}
+
+/* One "!pattern" that matches excludes the host, whatever else matches. */
+static bool match_names(const char *name, const char *names)
+{
+    char copy[LINE_MAX_BYTES], *save = NULL;
+    bool is_matched = false;
+    if (names[0] == '|')
+        return match_hash(name, names);
+    text_copy(copy, sizeof(copy), names);
+    lower(copy);
+    for (char *p = strtok_r(copy, ",", &save); p != NULL; p = strtok_r(NULL, ",", &save)) {
+        bool is_negated = p[0] == '!';
+        if (!match_pattern(name, p + is_negated))
+            continue;
+        if (is_negated)
+            return false;
+        is_matched = true;
+    }
+    return is_matched;
+}
+
+static bool is_type(const struct known_key *key, const char *type)
+{
+    size_t size = strlen(type);
+    return size < 256 && key->size >= 4 + size && memcmp(key->bytes, "\0\0", 3) == 0 &&
+           key->bytes[3] == size && memcmp(key->bytes + 4, type, size) == 0;
+}
+
+/* NULL: it is not a key of this type. */
+static struct known_key *decode_key(const char *type, const char *base64)
+{
+    size_t size = strlen(base64);
+    struct known_key *key = calloc(1, sizeof(*key) + size + 1);
+    EVP_ENCODE_CTX *decoder = EVP_ENCODE_CTX_new();
+    int decoded = 0, rest = 0;
+    PRE(key != NULL && decoder != NULL);
+    EVP_DecodeInit(decoder);
+    bool is_good = EVP_DecodeUpdate(decoder, key->bytes, &decoded, (const unsigned char *)base64,
+                                    (int)size) >= 0 &&
+                   EVP_DecodeFinal(decoder, key->bytes + decoded, &rest) >= 0;
+    EVP_ENCODE_CTX_free(decoder);
+    key->size = (size_t)(decoded + rest);
+    if (is_good && is_type(key, type))
+        return key;
+    free(key);
+    return NULL;
+}
+
+/* [@MARKER] NAMES TYPE KEY [COMMENT]; NULL: it says nothing about this host. */
+static struct known_key *read_line(char *line, const struct host *host)
+{
+    static const char blanks[] = " \t\r";
+    char *save = NULL;
+    enum known_verdict verdict = KNOWN_KEY;
+    const char *names = strtok_r(line, blanks, &save);
+    if (names != NULL && names[0] == '@') {
+        if (strcmp(names, "@revoked") == 0)
+            verdict = KNOWN_REVOKED;
+        else if (strcmp(names, "@cert-authority") == 0)
+            verdict = KNOWN_AUTHORITY;
+        else
+            return NULL;
+        names = strtok_r(NULL, blanks, &save);
+    }
+    const char *type = strtok_r(NULL, blanks, &save), *base64 = strtok_r(NULL, blanks, &save);
+    if (base64 == NULL || names[0] == '#' || names[0] == '@')
+        return NULL;
+    bool has_port = match_names(host->with_port, names);
+    if (!has_port && !match_names(host->name, names))
+        return NULL;
+    struct known_key *key = decode_key(type, base64);
+    if (key != NULL) {
+        key->verdict = verdict;
+        key->has_port = has_port || host->is_default_port;
+    }
+    return key;
+}
+
+struct known_key *known_hosts_read(const char *content, size_t size, const char *name,
+                                   uint16_t port)
+{
+    struct host host;
+    struct known_key *keys = NULL, **last = &keys;
+    describe_host(&host, name, port);
+    for (size_t at = 0, n; at < size; at += n + 1) {
+        char line[LINE_MAX_BYTES];
+        const char *end = memchr(content + at, '\n', size - at);
+        n = end == NULL ? size - at : (size_t)(end - content) - at;
+        if (n >= sizeof(line))
+            continue;
+        memcpy(line, content + at, n);
+        line[n] = '\0';
+        *last = read_line(line, &host);
+        if (*last != NULL)
+            last = &(*last)->next;
+    }
+    return keys;
+}
+
+void known_hosts_free(struct known_key *keys)
+{
+    while (keys != NULL) {
+        struct known_key *key = keys;
+        keys = key->next;
+        free(key);
+    }
+}
+
+/* What a line says about the key that a server shows. */
+static enum known_verdict check_line(const struct known_key *known, const unsigned char *key,
+                                     size_t size)
+{
+    if (known->verdict == KNOWN_AUTHORITY)
+        return KNOWN_AUTHORITY;
+    if (known->size == size && memcmp(known->bytes, key, size) == 0)
+        return known->verdict;
+    if (known->verdict == KNOWN_REVOKED)
+        return KNOWN_NOT;
+    size_t type_size = 4 + (size_t)known->bytes[3];
+    return size >= type_size && memcmp(known->bytes, key, type_size) == 0 ? KNOWN_CHANGED
+                                                                          : KNOWN_OTHER_TYPE;
+}
+
+enum known_verdict known_hosts_check(const struct known_key *keys, const void *key, size_t size)
+{
+    enum known_verdict verdict = KNOWN_NOT;
+    /* The name without the port counts only if no key is listed for the port. */
+    for (int has_port = 1; has_port >= 0 && verdict <= KNOWN_AUTHORITY; has_port--)
+        for (const struct known_key *known = keys; known != NULL; known = known->next) {
+            enum known_verdict found = check_line(known, key, size);
+            if (known->has_port == has_port && found > verdict)
+                verdict = found;
+        }
+    return verdict;
+}
+
+bool known_hosts_has_type(const struct known_key *keys, const char *type, bool with_port)
+{
+    for (const struct known_key *known = keys; known != NULL; known = known->next)
+        if (known->has_port == with_port && known->verdict == KNOWN_KEY && is_type(known, type) &&
+            known_hosts_check(keys, known->bytes, known->size) != KNOWN_REVOKED)
+            return true;
+    return false;
+}

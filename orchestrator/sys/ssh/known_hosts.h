@@ -1,0 +1,34 @@
+/* Host keys from the content of a known_hosts file, as ssh(1) reads it: sshd(8), "SSH_KNOWN_HOSTS
+ * FILE FORMAT". */
+#ifndef SYS_SSH_KNOWN_HOSTS_H
+#define SYS_SSH_KNOWN_HOSTS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* From the weakest statement about a key to the one that overrules all others. */
+enum known_verdict {
+    KNOWN_NOT,        /* no line is about this host */
+    KNOWN_AUTHORITY,  /* only @cert-authority is */
+    KNOWN_OTHER_TYPE, /* other types of key are listed */
+    KNOWN_CHANGED,    /* another key of this type is listed */
+    KNOWN_KEY,
+    KNOWN_REVOKED,
+};
+
+/* The keys of one host. NULL is an empty list. */
+struct known_key;
+
+struct known_key *known_hosts_read(const char *content, size_t size, const char *host,
+                                   uint16_t port);
+void known_hosts_free(struct known_key *keys);
+
+/* key is as the server shows it. */
+enum known_verdict known_hosts_check(const struct known_key *keys, const void *key, size_t size);
+
+/* Is a key of this type accepted for the host? with_port: listed for its port, not only its name.
+ */
+bool known_hosts_has_type(const struct known_key *keys, const char *type, bool with_port);
+
+#endif

@@ -1,0 +1,76 @@
+/* The size of each block stands in front of it. */
+#include "orchestrator/sys/ssh/ssh_memory.h"
+
+#include "orchestrator/sys/ssh/ssh_hello.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+
+union block {
+    size_t size; /* with this */
+    max_align_t align;
+};
+
+static void *resize(void *bytes, size_t size, void **abstract)
+{
+    struct ssh_memory *memory = *abstract;
+    union block *old = bytes == NULL ? NULL : (union block *)bytes - 1;
+    size_t others = memory->size - (old == NULL ? 0 : old->size);
+    if (size > SSH_MEMORY_MAX || others + sizeof(*old) + size > SSH_MEMORY_MAX) {
+        memory->is_full = true;
+        return NULL;
+    }
+    union block *block = realloc(old, sizeof(*block) + size);
+    if (block == NULL)
+        return NULL;
+    block->size = sizeof(*block) + size;
+    memory->size = others + block->size;
+    return block + 1;
+}
+
+static void *allocate(size_t size, void **abstract)
+{
+    return resize(NULL, size, abstract);
+}
+
+static void give_back(void *bytes, void **abstract)
+{
+    struct ssh_memory *memory = *abstract;
+    if (bytes == NULL)
+        return;
+    union block *block = (union block *)bytes - 1;
+    memory->size -= block->size;
+    free(block);
+}
+
+/* As libssh2 does it, and keep the beginning. */
+static ssize_t receive(libssh2_socket_t fd, void *bytes, size_t size, int flags, void **abstract)
+{
+    struct ssh_memory *memory = *abstract;
+    ssize_t n = recv(fd, bytes, size, flags);
+    size_t room = memory->hello.size_max - memory->hello.size;
+    if (n > 0 && room > 0)
+        buf_append(&memory->hello, bytes, (size_t)n < room ? (size_t)n : room);
+    return n < 0 ? -errno : n;
+}
+
+static void set_receive(LIBSSH2_SESSION *session)
+{
+#if LIBSSH2_VERSION_NUM >= 0x010b01
+    libssh2_session_callback_set2(session, LIBSSH2_CALLBACK_RECV, (libssh2_cb_generic *)receive);
+#else
+    libssh2_session_callback_set(session, LIBSSH2_CALLBACK_RECV, (void *)(uintptr_t)receive);
+#endif
+}
+
+LIBSSH2_SESSION *ssh_memory_session(struct ssh_memory *memory)
+{
+    LIBSSH2_SESSION *session = libssh2_session_init_ex(allocate, give_back, resize, memory);
+    buf_init(&memory->hello, SSH_HELLO_MAX);
+    if (session != NULL) {
+        libssh2_session_set_blocking(session, 0);
+        set_receive(session);
+    }
+    return session;
+}

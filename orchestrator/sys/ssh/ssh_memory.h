@@ -1,0 +1,24 @@
+/* What libssh2 keeps for one session. A node decides how much that is, since packets that nobody
+ * asks for wait as long as the session lives: beyond a limit the session gets no more. */
+#ifndef SYS_SSH_SSH_MEMORY_H
+#define SYS_SSH_SSH_MEMORY_H
+
+#include "orchestrator/base/buf.h"
+
+#include <libssh2.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+enum { SSH_MEMORY_MAX = 32 << 20 }; /* all channels with full windows need 18 MB */
+
+struct ssh_memory {
+    size_t size;
+    bool is_full;     /* something was refused: end the session */
+    struct buf hello; /* what the server says, as long as there is room; close it */
+};
+
+/* A session that does not block and takes from memory, which has to live as long. NULL: no memory.
+ */
+LIBSSH2_SESSION *ssh_memory_session(struct ssh_memory *memory);
+
+#endif

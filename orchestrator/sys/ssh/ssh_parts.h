@@ -1,0 +1,82 @@
+/* The parts of an SSH session: the session itself (ssh.c) and its channels (ssh_channels.c). */
+#ifndef SYS_SSH_SSH_PARTS_H
+#define SYS_SSH_SSH_PARTS_H
+
+#include "orchestrator/base/buf.h"
+#include "orchestrator/sys/ssh/known_hosts.h"
+#include "orchestrator/sys/ssh/ssh.h"
+#include "orchestrator/sys/ssh/ssh_memory.h"
+
+#include <libssh2.h>
+
+enum ssh_phase {
+    SSH_RESOLVING,
+    SSH_CONNECTING,
+    SSH_HANDSHAKE,
+    SSH_AUTHENTICATING,
+    SSH_READY,
+    SSH_CLOSED,
+};
+
+/* ENDED: the command's output has ended, and its exit status may still come. */
+enum channel_phase { CHANNEL_OPENING, CHANNEL_EXEC, CHANNEL_OPEN, CHANNEL_ENDED, CHANNEL_DEAD };
+
+/* What libssh2 was asked when it stopped in the middle of sending a packet. */
+enum channel_call { CALL_NONE, CALL_WRITE, CALL_READ, CALL_READ_ERROR, CALL_WAIT, CALL_FREE };
+
+struct address_search;
+
+struct ssh_channel {
+    struct ssh *ssh;
+    LIBSSH2_CHANNEL *handle;
+    enum channel_phase phase;
+    enum channel_call stopped; /* this call has to be repeated before any other */
+    const struct ssh_channel_ops *ops;
+    void *data;
+    char *command;
+    struct buf input;
+    bool is_requested; /* OPENING: the server was asked, and has not answered */
+    bool is_abandoned; /* by its owner: close it without callbacks */
+};
+
+struct ssh {
+    struct loop *loop;
+    const struct ssh_ops *ops;
+    void *data;
+    char host[256], user[64];
+    uint16_t port;
+    void *key;
+    size_t key_size;
+    char *known_hosts;
+    size_t known_hosts_size;
+    struct known_key *known_keys; /* of this host */
+    struct ssh_host_key *shown_key;
+    enum ssh_phase phase;
+    int fd;
+    struct watch *watch;
+    struct timer *deadline;
+    struct timer *kick; /* runs the pump from the loop after something was queued */
+    LIBSSH2_SESSION *session;
+    struct ssh_memory memory;
+    struct ssh_channel *channels[SSH_CHANNELS_MAX];
+    struct ssh_channel *stuck;
+    bool takes_short_commands, uses_sudo;
+    struct address_search *search;
+    bool is_pumping, is_free_wanted;
+    int64_t full_until_ms; /* the server refused another channel: none is opened before */
+    bool has_progressed;   /* something was read or opened: look at all channels again */
+};
+
+/* What libssh2 says about its last error. */
+const char *ssh_last_error(struct ssh *ssh);
+
+/* Go on with all channels until nothing moves. */
+void ssh_pump_channels(struct ssh *ssh);
+
+/* Without a callback. */
+void ssh_channel_free(struct ssh_channel *channel);
+
+/* With on_end, unless its owner has closed it. */
+void ssh_channel_end(struct ssh_channel *channel, int status, const char *text);
+
+#endif
