@@ -15,5 +15,6 @@ libbase_a_SOURCES = \
 	orchestrator/base/selector.c orchestrator/base/selector.h \
 	orchestrator/base/snappy.c orchestrator/base/snappy.h \
 	orchestrator/base/name.c orchestrator/base/name.h \
+	orchestrator/base/moment.c orchestrator/base/moment.h \
 	orchestrator/base/text.c orchestrator/base/text.h \
 	orchestrator/base/translate.c orchestrator/base/translate.h

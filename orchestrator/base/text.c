@@ -1,6 +1,9 @@
 /* Text helpers. No locale, no allocation. */
 #include "orchestrator/base/text.h"
 
+#include "orchestrator/base/err.h"
+#include "orchestrator/base/moment.h"
+
 #include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -252,21 +255,13 @@ const char *text_from_wall(char *dst, size_t dst_size, int64_t wall_ms)
 
 bool text_parse_wall(const char *text, int64_t *wall_ms)
 {
-    static const char *const forms[] = {"%Y-%m-%dT%H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%d"};
+    struct moment moment;
     if (text_parse_int(text, 0, INT64_C(1) << 42, wall_ms))
         return true;
-    for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
-        struct tm tm = {0};
-        const char *rest = strptime(text, forms[i], &tm);
-        if (rest != NULL && rest[0] == '.') /* parts of a second do not matter */
-            rest += 1 + strspn(rest + 1, "0123456789");
-        if (rest == NULL || (rest[0] != '\0' && strcmp(rest, "Z") != 0))
-            continue;
-        int day = tm.tm_mday;
-        *wall_ms = (int64_t)timegm(&tm) * 1000;
-        return tm.tm_mday == day; /* else there is no such day, as February 30 */
-    }
-    return false;
+    if (moment_parse(text, &moment) != ERR_OK || !moment.has_date)
+        return false;
+    *wall_ms = moment_wall_s(&moment) * 1000;
+    return true;
 }
 
 bool text_parse_size(const char *text, int64_t *bytes)

@@ -46,8 +46,8 @@ const char *text_from_age(char *dst, size_t dst_size, int64_t ms);
  * least 32 bytes. */
 const char *text_from_wall(char *dst, size_t dst_size, int64_t wall_ms);
 
-/* The same back, with less behind it ("2026-11-23T10:00", "2026-11-23") or as milliseconds since
- * 1970. */
+/* Reads milliseconds since 1970, or a moment of moment.h that has a date, to the second. Without an
+ * offset it is in UTC. */
 bool text_parse_wall(const char *text, int64_t *wall_ms);
 
 /* "64KiB" "10MB" "512" to bytes. */

@@ -236,6 +236,7 @@ play 'opinion node/n1/ping 0 fine'
 run 2 'a downtime needs an end' downtime n1
 run 2 'is no time to begin' downtime n1 --at soon --for 1h
 run 2 'is in the past' downtime n1 --at '2020-12-24 22:00' --for 1h
+run 2 'is in the past' downtime n1 --at '2020-12-24T22:00:30+01:00' --for 1h
 run 2 'that month has fewer days' downtime n1 --at '2099-02-30 22:00' --for 1h
 run 0 'no notifications meanwhile' downtime n1 --at 2h --for 1h
 run 0 'downtime of n1 by root via ephorctl, from ' status

@@ -110,6 +110,27 @@ START_TEST(test_durations)
 }
 END_TEST
 
+START_TEST(test_moments)
+{
+    static const char *const same[] = {"2024-02-29T23:30", "2024-02-29 23:30:00.999Z",
+                                       "2024-03-01T00:30:00+01:00", "2024-02-29 18:00 -0530",
+                                       "1709249400000"};
+    static const char *const bad[] = {"",
+                                      "23:30",
+                                      "2024-02-29T",
+                                      "2024-02-29T24:00",
+                                      "2024-02-29 x",
+                                      "2024-02-29T23:30+1",
+                                      "2024-02-30T00:30+01:00"};
+    int64_t ms;
+    for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++)
+        ck_assert_msg(text_parse_wall(same[i], &ms) && ms == INT64_C(1709249400000), "'%s'",
+                      same[i]);
+    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+        ck_assert_msg(!text_parse_wall(bad[i], &ms), "'%s'", bad[i]);
+}
+END_TEST
+
 START_TEST(test_sizes)
 {
     int64_t bytes;
@@ -207,6 +228,7 @@ int main(void)
     tcase_add_test(t, test_any_bytes_become_printable);
     tcase_add_test(t, test_words_are_whole);
     tcase_add_test(t, test_durations);
+    tcase_add_test(t, test_moments);
     tcase_add_test(t, test_sizes);
     tcase_add_test(t, test_integers);
     tcase_add_test(t, test_hosts_and_ports);

@@ -1,50 +1,8 @@
 /* ephorctl ack, downtime, notify: who is told of problems, and who need not be. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/ctl.h"
-#include "orchestrator/sys/now.h"
 
 #include <string.h>
-#include <time.h>
-
-enum { MINUTE_S = 60, DAY_S = 86400 };
-
-bool read_begin(const char *text, int64_t *wall_ms)
-{
-    static const char *const dates[] = {"%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M"};
-    int64_t now_ms = now_wall_ms(), in_ms;
-    time_t now = (time_t)(now_ms / 1000);
-    struct tm tm;
-    if (text_parse_duration(text, &in_ms)) {
-        *wall_ms = now_ms + in_ms;
-        return true;
-    }
-    localtime_r(&now, &tm);
-    tm.tm_sec = 0;
-    tm.tm_isdst = -1;
-    const char *rest = strptime(text, "%H:%M", &tm);
-    for (size_t i = 0; i < 2 && (rest == NULL || *rest != '\0'); i++)
-        rest = strptime(text, dates[i], &tm);
-    if (rest == NULL || *rest != '\0') {
-        out_error("'%s' is no time to begin: write 22:00, \"2026-12-24 22:00\", or 2h for in two "
-                  "hours",
-                  text);
-        return false;
-    }
-    tm.tm_isdst = -1;
-    int day = tm.tm_mday;
-    time_t begin = mktime(&tm);
-    bool has_date = strchr(text, '-') != NULL;
-    if (tm.tm_mday != day) {
-        out_error("'%s' is no date: that month has fewer days", text);
-        return false;
-    }
-    if (has_date && begin + MINUTE_S <= now) {
-        out_error("%s is in the past: leave out --at to begin now", text);
-        return false;
-    }
-    *wall_ms = (int64_t)(begin <= now && !has_date ? begin + DAY_S : begin) * 1000;
-    return true;
-}
 
 static json_t *make_body(const struct ctl *ctl)
 {

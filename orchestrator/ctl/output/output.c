@@ -1,4 +1,5 @@
 /* Words on the terminal. What others wrote (plugins, operators) must not drive the terminal. */
+#include "orchestrator/base/moment.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/sys/now.h"
@@ -81,39 +82,23 @@ void out_state(const struct ctl *ctl, const char *state)
 
 /* ---------------------------------------------------------------- moments */
 
-/* Seconds since the epoch of "2026-11-23T10:00:00.000Z"; -1 if it is not one. */
-static time_t read_moment(const json_t *moment)
-{
-    struct tm tm = {0};
-    const char *text = json_string_value(moment);
-    if (text == NULL || strptime(text, "%Y-%m-%dT%H:%M:%S", &tm) == NULL)
-        return -1;
-    return timegm(&tm);
-}
-
 const char *out_age(const json_t *moment, char dst[32])
 {
-    time_t at = read_moment(moment);
-    if (at < 0)
+    int64_t wall_ms = out_moment_ms(moment);
+    if (wall_ms == 0)
         text_copy(dst, 32, "-");
     else
-        text_from_age(dst, 32, now_wall_ms() - (int64_t)at * 1000);
+        text_from_age(dst, 32, now_wall_ms() - wall_ms / 1000 * 1000);
     return dst;
 }
 
-/* ....-..-..T..:..:..[.mmm]Z */
 int64_t out_moment_ms(const json_t *moment)
 {
     const char *text = json_string_value(moment);
-    time_t at = read_moment(moment);
-    int64_t ms = 0;
-    char digits[4] = "";
-    if (text == NULL || at < 0)
+    struct moment read;
+    if (text == NULL || moment_parse(text, &read) != ERR_OK || !read.has_date)
         return 0;
-    if (strlen(text) >= 24 && text[19] == '.')
-        text_copy(digits, sizeof(digits), text + 20);
-    text_parse_int(digits, 0, 999, &ms);
-    return (int64_t)at * 1000 + ms;
+    return moment_wall_s(&read) * 1000 + read.ms;
 }
 
 const char *out_clock(const json_t *moment, char dst[32])

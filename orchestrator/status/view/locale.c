@@ -1,6 +1,8 @@
 /* Languages, and times as their readers write them. */
 #include "orchestrator/status/view/locale.h"
 
+#include "orchestrator/base/err.h"
+#include "orchestrator/base/moment.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/catalogues.h"
 
@@ -110,9 +112,10 @@ const char *locale_weekday(char text[LOCALE_TIME_SIZE], int64_t wall_ms)
 bool locale_parse_time(const char *zone_name, const char *text, int64_t *wall_ms)
 {
     struct zone zone;
+    struct moment moment;
     if (!text_parse_wall(text, wall_ms))
         return false;
-    if (strchr(text, '-') == NULL || strchr(text, 'Z') != NULL) /* milliseconds, or UTC */
+    if (moment_parse(text, &moment) != ERR_OK || moment.has_offset) /* It needs no zone. */
         return true;
     if (!zone_load(&zone, zone_name))
         return false;

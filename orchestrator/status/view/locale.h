@@ -49,8 +49,8 @@ const char *locale_date(char text[LOCALE_TIME_SIZE], int64_t wall_ms);
 /* "Tuesday 14:05", on a page with the zone. */
 const char *locale_weekday(char text[LOCALE_TIME_SIZE], int64_t wall_ms);
 
-/* text_parse_wall for what a reader types: without "Z", the time is one in that zone. False also if
- * the zone is unknown. */
+/* text_parse_wall for what a reader types: without an offset, the time is one in that zone. False
+ * also if the zone is unknown. */
 bool locale_parse_time(const char *zone, const char *text, int64_t *wall_ms);
 
 #endif
