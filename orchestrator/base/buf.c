@@ -120,3 +120,22 @@ const char *buf_string(const struct buf *b)
 {
     return b->data == NULL ? "" : b->data;
 }
+
+void buf_quote_part(struct buf *b, const char *text, size_t size)
+{
+    buf_text(b, "\"");
+    for (const char *at = text; at < text + size; at++) {
+        if (*at == '"' || *at == '\\')
+            buf_format(b, "\\%c", *at);
+        else if (*at == '\n' || *at == '\t')
+            buf_text(b, *at == '\n' ? "\\n" : "\\t");
+        else
+            buf_append(b, at, 1);
+    }
+    buf_text(b, "\"");
+}
+
+void buf_quote(struct buf *b, const char *text)
+{
+    buf_quote_part(b, text, strlen(text));
+}

@@ -28,6 +28,10 @@ int buf_append(struct buf *b, const void *data, size_t size);
 int buf_text(struct buf *b, const char *text);
 int buf_format(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
+/* Writes the text as a quoted string of the configuration file. */
+void buf_quote(struct buf *b, const char *text);
+void buf_quote_part(struct buf *b, const char *text, size_t size);
+
 /* Room for at least `size` more bytes; returns where to write them, or NULL. Follow with
  * buf_commit() for what was written. */
 char *buf_reserve(struct buf *b, size_t size);

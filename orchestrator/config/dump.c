@@ -40,31 +40,15 @@ static void end_line(struct dump *dump, const struct conf_value *value)
                    value->line);
 }
 
-static void put_string(struct dump *dump, const char *text)
-{
-    buf_text(dump->out, "\"");
-    for (; *text != '\0'; text++) {
-        if (*text == '"' || *text == '\\')
-            buf_format(dump->out, "\\%c", *text);
-        else if (*text == '\n')
-            buf_text(dump->out, "\\n");
-        else if (*text == '\t')
-            buf_text(dump->out, "\\t");
-        else
-            buf_append(dump->out, text, 1);
-    }
-    buf_text(dump->out, "\"");
-}
-
 /* A path of the file, made absolute; of a command, or a word alone, only where its program has a
  * directory. */
 static void put_text(struct dump *dump, enum conf_type type, const struct conf_value *value)
 {
     bool is_program = type == CONF_TYPE_WORD && (value->name != NULL || value->order == 0) &&
                       strchr(value->text, '/') != NULL;
-    put_string(dump, type == CONF_TYPE_PATH || is_program
-                         ? conf_value_absolute(dump->doc->arena, value)
-                         : value->text);
+    buf_quote(dump->out, type == CONF_TYPE_PATH || is_program
+                             ? conf_value_absolute(dump->doc->arena, value)
+                             : value->text);
 }
 
 /* Returns what the last line shown is from: elements that a selector added have one of their own,
@@ -187,7 +171,7 @@ static void dump_params(struct dump *dump, const char *name, const struct conf_v
     for (struct conf_value *param = NULL; (param = conf_value_next(params, param)) != NULL;) {
         indent(dump);
         buf_format(dump->out, "%s = ", param->name);
-        put_string(dump, param->text);
+        buf_quote(dump->out, param->text);
         buf_text(dump->out, ";");
         end_line(dump, param);
     }
@@ -207,7 +191,7 @@ static void dump_action(struct dump *dump, const struct conf_row *row, const cha
     CONF_EACH_TEXT(word, command)
     {
         buf_text(dump->out, word->order == 0 ? " " : ", ");
-        put_string(dump, word->text);
+        buf_quote(dump->out, word->text);
     }
     buf_text(dump->out, " ];");
     end_line(dump, command);

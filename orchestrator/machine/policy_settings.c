@@ -148,9 +148,9 @@ void policy_settings_take_public(struct policy_settings *s, const Ephor__Policy 
     struct buf *out = setting_begin(s, "services");
     for (size_t i = 0; i < page->n_services; i++) {
         buf_text(out, i == 0 ? "( { service = " : ", { service = ");
-        setting_quote(out, page->services[i]->service);
+        buf_quote(out, page->services[i]->service);
         buf_text(out, "; name = ");
-        setting_quote(out, page->services[i]->name);
+        buf_quote(out, page->services[i]->name);
         buf_text(out, i + 1 == page->n_services ? "; } )" : "; }");
     }
 }
@@ -163,7 +163,7 @@ static void add_params(struct policy_settings *s, const char *name, char *const 
     for (size_t i = 0; i < count; i++) {
         size_t size = strcspn(words[i], "=");
         buf_format(out, "%s%.*s = ", i == 0 ? "{ " : " ", (int)size, words[i]);
-        setting_quote(out, words[i] + size + (words[i][size] == '='));
+        buf_quote(out, words[i] + size + (words[i][size] == '='));
         buf_text(out, ";");
     }
     buf_text(out, " }");
@@ -210,7 +210,7 @@ static void add_members(struct policy_settings *s, const struct policy_objects *
     for (size_t m = first == 0 ? p->n_members : first - 1;
          m < p->n_members && p->members[m]->service == i; m++) {
         buf_text(out, m + 1 == first ? " { node = " : ", { node = ");
-        setting_quote(out, p->nodes[p->members[m]->node]->name);
+        buf_quote(out, p->nodes[p->members[m]->node]->name);
         buf_format(out, "; priority = %u; ", p->members[m]->priority);
         if (p->members[m]->capacity > 1)
             buf_format(out, "capacity = %u; ", p->members[m]->capacity);

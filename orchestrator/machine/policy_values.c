@@ -34,23 +34,9 @@ struct buf *setting_begin(struct policy_settings *s, const char *name)
     return &s->text;
 }
 
-void setting_quote(struct buf *out, const char *text)
-{
-    buf_text(out, "\"");
-    for (; *text != '\0'; text++) {
-        if (*text == '"' || *text == '\\')
-            buf_format(out, "\\%c", *text);
-        else if (*text == '\n' || *text == '\t')
-            buf_text(out, *text == '\n' ? "\\n" : "\\t");
-        else
-            buf_append(out, text, 1);
-    }
-    buf_text(out, "\"");
-}
-
 void setting_text(struct policy_settings *s, const char *name, const char *text)
 {
-    setting_quote(setting_begin(s, name), text);
+    buf_quote(setting_begin(s, name), text);
 }
 
 void setting_duration(struct policy_settings *s, const char *name, int64_t ms)
@@ -74,7 +60,7 @@ void setting_array(struct policy_settings *s, const char *name, char *const *wor
     struct buf *out = setting_begin(s, name);
     for (size_t i = 0; i < count; i++) {
         buf_text(out, i == 0 ? "[ " : ", ");
-        setting_quote(out, words[i]);
+        buf_quote(out, words[i]);
     }
     buf_text(out, count == 0 ? "[]" : " ]");
 }
@@ -82,7 +68,7 @@ void setting_array(struct policy_settings *s, const char *name, char *const *wor
 void setting_element(struct buf *out, size_t row_at, const char *name)
 {
     buf_text(out, out->size == row_at ? "[ " : ", ");
-    setting_quote(out, name);
+    buf_quote(out, name);
 }
 
 void setting_end_list(struct buf *out, size_t row_at)

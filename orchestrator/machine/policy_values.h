@@ -5,7 +5,6 @@
 #include "orchestrator/machine/policy_settings.h"
 
 struct buf *setting_begin(struct policy_settings *s, const char *name);
-void setting_quote(struct buf *out, const char *text);
 void setting_text(struct policy_settings *s, const char *name, const char *text);
 void setting_duration(struct policy_settings *s, const char *name, int64_t ms);
 void setting_number(struct policy_settings *s, const char *name, uint32_t number);

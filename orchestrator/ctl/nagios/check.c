@@ -92,7 +92,7 @@ static bool put_passive(struct nagios *nagios, const struct nagios_definition *o
     text_copy(name, sizeof(name), is_host ? "host" : nagios_get(of, "service_description"));
     buf_text(out, is_host ? "type = \"passive\"; scope = \"node\"; alias = "
                           : "type = \"passive\"; alias = ");
-    nagios_put_text(out, name);
+    buf_quote(out, name);
     buf_text(out, ";\n    ");
     put_freshness(nagios, of, out);
     return !out->failed;

@@ -275,22 +275,23 @@ static void report_unused(const struct command *c)
 
 static void put_quoted(struct buf *out, const char *text, size_t size)
 {
-    buf_text(out, "\"");
+    struct buf plain;
+    buf_init(&plain, out->size_max);
     for (size_t i = 0; i < size; i++) {
         if (text[i] == SIGN_ADDRESS)
-            buf_text(out, "$ADDRESS$");
+            buf_text(&plain, "$ADDRESS$");
         else if (text[i] == SIGN_NODE)
-            buf_text(out, "$NODE$");
+            buf_text(&plain, "$NODE$");
         else if (text[i] == SIGN_MACRO)
-            buf_text(out, "$");
+            buf_text(&plain, "$");
         else if (text[i] == '$')
-            buf_text(out, "$$");
-        else if (text[i] == '"' || text[i] == '\\')
-            buf_format(out, "\\%c", text[i]);
+            buf_text(&plain, "$$");
         else
-            buf_append(out, text + i, 1);
+            buf_append(&plain, text + i, 1);
     }
-    buf_text(out, "\"");
+    buf_quote(out, buf_string(&plain));
+    out->failed |= plain.failed;
+    buf_close(&plain);
 }
 
 /* The next word, without its quotes. NULL: only a shell can tell what it is. */

@@ -45,7 +45,7 @@ static bool put_addresses(struct nagios *nagios, const struct nagios_definition 
             continue;
         }
         buf_text(out, before);
-        nagios_put_text(out, address);
+        buf_quote(out, address);
         before = ", ";
     }
     buf_text(out, before[0] == ',' ? " ];" : "");
@@ -103,7 +103,7 @@ static bool put_way(struct nagios *nagios, const struct nagios_definition *conta
     buf_text(out, " ];");
     if (to != NULL) {
         buf_text(out, " to = [ ");
-        nagios_put_text(out, to);
+        buf_quote(out, to);
         buf_text(out, " ];");
     }
     return true;

@@ -320,7 +320,4 @@ bool nagios_check(struct nagios *nagios, const struct nagios_definition *host,
 void nagios_put_flaps(const struct nagios *nagios, const struct nagios_definition *service,
                       struct buf *out);
 
-/* A text of ephor.conf(5) in quotes, for a setting without macros. */
-void nagios_put_text(struct buf *out, const char *text);
-
 #endif

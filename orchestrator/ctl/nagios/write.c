@@ -39,17 +39,6 @@ const char *nagios_take_name(struct nagios *nagios, struct nagios_map *taken, co
     }
 }
 
-void nagios_put_text(struct buf *out, const char *text)
-{
-    buf_text(out, "\"");
-    for (; *text != '\0'; text++)
-        if (*text == '"' || *text == '\\')
-            buf_format(out, "\\%c", *text);
-        else
-            buf_append(out, text, 1);
-    buf_text(out, "\"");
-}
-
 /* ---------------------------------------------------------------- checks */
 
 /* Write a check of that body; its name. */
@@ -177,7 +166,7 @@ static void write_host(struct writer *w, struct nagios_definition *host)
                host->place.file, host->place.line, host->slug, host->address);
     if (strcmp(name, host->slug) != 0 && strlen(name) <= ALIAS_MAX) {
         buf_text(out, " alias = ");
-        nagios_put_text(out, name);
+        buf_quote(out, name);
         buf_text(out, ";");
     }
     if (check != NULL)

@@ -7,18 +7,10 @@
 
 enum { PRIORITY_FIRST = 100, PRIORITY_STEP = 5 };
 
-static void put_string(struct buf *out, const char *text, size_t size)
-{
-    buf_text(out, "\"");
-    for (size_t i = 0; i < size; i++)
-        buf_format(out, strchr("\"\\", text[i]) != NULL ? "\\%c" : "%c", text[i]);
-    buf_text(out, "\"");
-}
-
 static void put_setting(struct buf *out, const char *name, const char *text)
 {
     buf_format(out, " %s = ", name);
-    put_string(out, text, strlen(text));
+    buf_quote(out, text);
     buf_text(out, ";");
 }
 
@@ -27,12 +19,12 @@ static void put_command(struct buf *out, const char *command)
 {
     if (strpbrk(command, "\"'\\|&;<>()$`*?[~#") != NULL || command[strcspn(command, "= ")] == '=') {
         buf_text(out, "[ \"sh\", \"-c\", ");
-        put_string(out, command, strlen(command));
+        buf_quote(out, command);
     } else {
         for (const char *before = "[ "; *(command += strspn(command, " \t")) != '\0';
              before = ", ") {
             buf_text(out, before);
-            put_string(out, command, strcspn(command, " \t"));
+            buf_quote_part(out, command, strcspn(command, " \t"));
             command += strcspn(command, " \t");
         }
     }
