@@ -7,6 +7,7 @@
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/err.h"
 #include "orchestrator/machine/history.h"
+#include "orchestrator/status/api/route_list.h"
 #include "orchestrator/sys/http/api_client.h"
 
 #include <jansson.h>

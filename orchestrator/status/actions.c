@@ -14,6 +14,7 @@
 
 #include <jansson.h>
 #include <pwd.h>
+#include <stddef.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -34,155 +35,117 @@ static void write_author(const struct http_request *request, uid_t uid, char aut
 
 /* ---------------------------------------------------------------- what */
 
-struct body { /* all strings belong to json */
+enum field_type { TYPE_OF_TEXT, TYPE_OF_FLAG, TYPE_OF_NUMBER };
+
+#define MEMBER_TEXT const char *
+#define MEMBER_FLAG bool
+#define MEMBER_NUMBER int64_t
+
+struct body { /* All strings belong to json. */
     json_t *json;
-    const char *service, *node, *reason;
-    const char *object, *receiver;                   /* of attention */
-    const char *name, *address, *fingerprint, *kind; /* of a controller */
-    const char *digest, *replaces;                   /* of policies */
-    int64_t number, for_ms, from_ms;
-    bool on, trial, force, accepts_loss, is_stopped, allows_outage, fences;
+#define FIELD(type, key, size) MEMBER_##type key;
+    REQUEST_FIELD_LIST(FIELD)
+#undef FIELD
 };
 
-struct field { /* with one of the three to be filled in */
-    const char *name;
-    bool is_required;
-    size_t size_max; /* of text */
-    const char **text;
-    bool *flag;
-    int64_t *number; /* from 1 */
+enum {
+#define FIELD(type, key, size) FIELD_##key,
+    REQUEST_FIELD_LIST(FIELD)
+#undef FIELD
+        FIELD_COUNT
 };
 
-enum { FIELDS_MAX = 6, ADDRESS_MAX = 128, FINGERPRINT_MAX = 65 };
+#define HAS(key) (UINT64_C(1) << FIELD_##key)
+_Static_assert(FIELD_COUNT <= 64, "each field has a bit");
 
-static int take_field(const struct field *field, const json_t *value, struct errbuf *e)
+static const struct field {
+    const char *key;
+    enum field_type type;
+    size_t size_max; /* of a text */
+    size_t offset;   /* in struct body */
+} fields[] = {
+#define FIELD(type, key, size) {#key, TYPE_OF_##type, size, offsetof(struct body, key)},
+    REQUEST_FIELD_LIST(FIELD)
+#undef FIELD
+};
+
+/* A request whose sender and body have been checked. */
+struct action {
+    struct routes *routes;
+    struct http_request *request;
+    enum handler handler;
+    int verb;
+    char author[NAME_SIZE];
+    struct body body;
+    json_t *objects; /* of an acknowledgement or a downtime; NULL: there is only body.object */
+};
+
+/* A row of REQUEST_LIST. */
+struct action_kind {
+    enum token_role role;
+    void (*start)(struct action *a);
+    int verb;
+    uint64_t required, optional;
+};
+
+static int take_field(const struct field *field, const json_t *value, struct body *body,
+                      struct errbuf *e)
 {
-    if (field->flag != NULL) {
+    void *to = (char *)body + field->offset;
+    if (field->type == TYPE_OF_FLAG) {
         if (!json_is_boolean(value))
-            return err_set(e, ERR_INVALID, "'%s' has to be true or false", field->name);
-        *field->flag = json_is_true(value);
+            return err_set(e, ERR_INVALID, "'%s' has to be true or false", field->key);
+        *(bool *)to = json_is_true(value);
         return ERR_OK;
     }
-    if (field->number != NULL) {
+    if (field->type == TYPE_OF_NUMBER) {
         if (!json_is_integer(value) || json_integer_value(value) < 1)
-            return err_set(e, ERR_INVALID, "'%s' has to be a number from 1", field->name);
-        *field->number = json_integer_value(value);
+            return err_set(e, ERR_INVALID, "'%s' has to be a number from 1", field->key);
+        *(int64_t *)to = json_integer_value(value);
         return ERR_OK;
     }
     if (!json_is_string(value))
-        return err_set(e, ERR_INVALID, "'%s' has to be a string", field->name);
+        return err_set(e, ERR_INVALID, "'%s' has to be a string", field->key);
     if (json_string_length(value) >= field->size_max)
-        return err_set(e, ERR_INVALID, "'%s' is longer than %zu bytes", field->name,
+        return err_set(e, ERR_INVALID, "'%s' is longer than %zu bytes", field->key,
                        field->size_max - 1);
-    *field->text = json_string_value(value);
+    *(const char **)to = json_string_value(value);
     return ERR_OK;
 }
 
-/* Every key must be one of the fields, every required field there. */
-static int take_fields(const json_t *json, const struct field *fields, struct errbuf *e)
+/* Returns NULL if it is not among the allowed ones. */
+static const struct field *find_field(const char *key, uint64_t allowed)
+{
+    for (int i = 0; i < FIELD_COUNT; i++)
+        if ((allowed >> i & 1) != 0 && strcmp(fields[i].key, key) == 0)
+            return &fields[i];
+    return NULL;
+}
+
+static int read_body(json_t *json, const struct action_kind *kind, struct body *body,
+                     struct errbuf *e)
 {
     const char *key;
     json_t *value;
-    json_object_foreach((json_t *)(uintptr_t)json, key, value)
+    *body = (struct body){.json = json, .kind = "voter", .on = true};
+    if (!json_is_object(json))
+        return err_set(e, ERR_INVALID, "the body has to be a JSON object");
+    json_object_foreach(json, key, value)
     {
-        const struct field *field = fields;
-        while (field->name != NULL && strcmp(field->name, key) != 0)
-            field++;
-        if (field->name == NULL)
-            return err_set(e, ERR_INVALID, "'%.60s' is not known here", key);
-        int err = take_field(field, value, e);
+        const struct field *field = find_field(key, kind->required | kind->optional);
+        int err = field == NULL ? err_set(e, ERR_INVALID, "'%.60s' is not known here", key)
+                                : take_field(field, value, body, e);
         if (err != ERR_OK)
             return err;
     }
-    for (const struct field *field = fields; field->name != NULL; field++)
-        if (field->is_required && json_object_get(json, field->name) == NULL)
-            return err_set(e, ERR_INVALID, "'%s' is missing", field->name);
+    for (int i = 0; i < FIELD_COUNT; i++) {
+        void *member = (char *)body + fields[i].offset;
+        if ((kind->required >> i & 1) != 0 && json_object_get(json, fields[i].key) == NULL)
+            return err_set(e, ERR_INVALID, "'%s' is missing", fields[i].key);
+        if (fields[i].type == TYPE_OF_TEXT && *(const char **)member == NULL)
+            *(const char **)member = "";
+    }
     return ERR_OK;
-}
-
-static bool is_of_cluster(enum handler handler)
-{
-    return handler == HANDLER_CLUSTER_ADD || handler == HANDLER_CLUSTER_REMOVE ||
-           handler == HANDLER_CLUSTER_PROMOTE || handler == HANDLER_CLUSTER_TRANSFER ||
-           handler == HANDLER_CLUSTER_ENGINE || handler == HANDLER_CLUSTER_TAKEOVER ||
-           handler == HANDLER_CLUSTER_TIE_BREAKER;
-}
-
-static bool is_of_policy(enum handler handler)
-{
-    return handler == HANDLER_CONFIG_APPLY || handler == HANDLER_CONFIG_ROLLBACK;
-}
-
-static bool is_of_attention(enum handler handler)
-{
-    return handler == HANDLER_ACKNOWLEDGE || handler == HANDLER_DOWNTIME;
-}
-
-#define TEXT_FIELD(n, required, size, to)                                \
-    (struct field)                                                       \
-    {                                                                    \
-        .name = n, .is_required = required, .size_max = size, .text = to \
-    }
-#define FLAG_FIELD(n, required, to)                    \
-    (struct field)                                     \
-    {                                                  \
-        .name = n, .is_required = required, .flag = to \
-    }
-
-static void choose_fields(enum handler handler, struct body *body, struct field fields[FIELDS_MAX])
-{
-    fields[0] = TEXT_FIELD("reason", false, TEXT_SIZE, &body->reason);
-    if (handler == HANDLER_FAILOVER) {
-        fields[1] = TEXT_FIELD("service", true, NAME_SIZE, &body->service);
-        fields[2] = TEXT_FIELD("node", false, NAME_SIZE, &body->node);
-        fields[3] = FLAG_FIELD("accept_loss", false, &body->accepts_loss);
-        fields[4] = FLAG_FIELD("stopped", false, &body->is_stopped);
-    } else if (handler == HANDLER_MAINTENANCE) {
-        fields[1] = TEXT_FIELD("node", true, NAME_SIZE, &body->node);
-        fields[2] = FLAG_FIELD("on", true, &body->on);
-        fields[3] = (struct field){.name = "for_ms", .number = &body->for_ms};
-        fields[4] = FLAG_FIELD("allow_outage", false, &body->allows_outage);
-    } else if (handler == HANDLER_FENCE) {
-        fields[1] = TEXT_FIELD("node", true, NAME_SIZE, &body->node);
-        fields[2] = FLAG_FIELD("done", true, &body->on);
-    } else if (handler == HANDLER_PAUSE || handler == HANDLER_RESUME) {
-        fields[1] = TEXT_FIELD("object", false, ID_SIZE, &body->service);
-        if (handler == HANDLER_PAUSE)
-            fields[2] = (struct field){.name = "for_ms", .number = &body->for_ms};
-        else
-            fields[2] = FLAG_FIELD("accept_loss", false, &body->accepts_loss);
-    } else if (is_of_attention(handler)) {
-        fields[1] = TEXT_FIELD("object", true, ID_SIZE, &body->object);
-        fields[2] = FLAG_FIELD("on", false, &body->on);
-        fields[3] = (struct field){.name = "for_ms", .number = &body->for_ms};
-        fields[4] = (struct field){.name = "from_ms", .number = &body->from_ms};
-    } else if (handler == HANDLER_NOTIFY_TEST) {
-        fields[0] = TEXT_FIELD("receiver", true, NAME_SIZE, &body->receiver);
-    } else if (handler == HANDLER_CLUSTER_TIE_BREAKER) {
-        fields[1] = TEXT_FIELD("gateway", false, ADDRESS_MAX, &body->address);
-        fields[2] = FLAG_FIELD("fence", false, &body->fences);
-    } else if (is_of_cluster(handler) && handler != HANDLER_CLUSTER_TAKEOVER) {
-        bool is_required = handler != HANDLER_CLUSTER_TRANSFER;
-        fields[1] = TEXT_FIELD("name", is_required, NAME_SIZE, &body->name);
-    } else if (is_of_policy(handler)) {
-        fields[0] = TEXT_FIELD("replaces", true, DIGEST_SIZE, &body->replaces);
-        fields[1] = FLAG_FIELD("trial", false, &body->trial);
-        fields[2] = TEXT_FIELD("digest", true, DIGEST_SIZE, &body->digest);
-        fields[3] = FLAG_FIELD("force", false, &body->force);
-    }
-    if (handler == HANDLER_CONFIG_ROLLBACK)
-        fields[2] = (struct field){.name = "number", .number = &body->number};
-    if (handler == HANDLER_CLUSTER_ADD) {
-        fields[2] = TEXT_FIELD("address", false, ADDRESS_MAX, &body->address);
-        fields[3] = TEXT_FIELD("fingerprint", true, FINGERPRINT_MAX, &body->fingerprint);
-        fields[4] = TEXT_FIELD("kind", false, 16, &body->kind);
-    }
-}
-
-/* They are no members: they have no address, and no kind that the log knows. */
-static bool is_observer(const struct body *body)
-{
-    return strcmp(body->kind, "observer") == 0;
 }
 
 json_t *actions_read_json(const struct http_request *request, struct errbuf *e)
@@ -197,61 +160,18 @@ json_t *actions_read_json(const struct http_request *request, struct errbuf *e)
     return json;
 }
 
-/* json is taken. */
-static int read_body(json_t *json, enum handler handler, struct body *body, struct errbuf *e)
+/* ---------------------------------------------------------------- the message for each */
+
+static void refuse(const struct action *a, uint32_t status, const char *text)
 {
-    struct field fields[FIELDS_MAX] = {{.name = NULL}};
-    *body = (struct body){.json = json,
-                          .service = "",
-                          .node = "",
-                          .reason = "",
-                          .object = "",
-                          .receiver = "",
-                          .name = "",
-                          .address = "",
-                          .fingerprint = "",
-                          .kind = "voter",
-                          .digest = "",
-                          .replaces = "",
-                          .on = true};
-    choose_fields(handler, body, fields);
-    if (!json_is_object(json))
-        return err_set(e, ERR_INVALID, "the body has to be a JSON object");
-    int err = take_fields(body->json, fields, e);
-    bool needs_address = handler == HANDLER_CLUSTER_ADD && !is_observer(body);
-    if (err == ERR_OK && needs_address && json_object_get(body->json, "address") == NULL)
-        return err_set(e, ERR_INVALID, "'address' is missing");
-    return err;
+    context_refuse(a->routes, a->request, a->handler, status,
+                   status == 400 ? "bad_request" : "refused", text);
 }
 
-static Ephor__Verb verb_of(enum handler handler, const struct body *body)
+/* Messages have no const strings, although sending them changes nothing. */
+static char *lend(const char *text)
 {
-    bool on = body->on, has_object = body->service[0] != '\0';
-    if (handler == HANDLER_FAILOVER)
-        return EPHOR__VERB__FAILOVER;
-    if (handler == HANDLER_PAUSE)
-        return has_object ? EPHOR__VERB__PAUSE_OBJECT : EPHOR__VERB__PAUSE;
-    if (handler == HANDLER_RESUME)
-        return has_object ? EPHOR__VERB__RESUME_OBJECT : EPHOR__VERB__RESUME;
-    if (handler == HANDLER_FENCE)
-        return on ? EPHOR__VERB__IS_OFF : EPHOR__VERB__SWITCH_OFF;
-    return on ? EPHOR__VERB__MAINTENANCE_ON : EPHOR__VERB__MAINTENANCE_OFF;
-}
-
-static Ephor__ClusterVerb cluster_verb_of(enum handler handler)
-{
-    if (handler == HANDLER_CLUSTER_ADD)
-        return EPHOR__CLUSTER_VERB__CLUSTER_ADD;
-    if (handler == HANDLER_CLUSTER_ENGINE)
-        return EPHOR__CLUSTER_VERB__CLUSTER_ENGINE;
-    if (handler == HANDLER_CLUSTER_TAKEOVER)
-        return EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER;
-    if (handler == HANDLER_CLUSTER_TIE_BREAKER)
-        return EPHOR__CLUSTER_VERB__CLUSTER_TIE_BREAKER;
-    if (handler == HANDLER_CLUSTER_REMOVE)
-        return EPHOR__CLUSTER_VERB__CLUSTER_REMOVE;
-    return handler == HANDLER_CLUSTER_PROMOTE ? EPHOR__CLUSTER_VERB__CLUSTER_PROMOTE
-                                              : EPHOR__CLUSTER_VERB__CLUSTER_TRANSFER;
+    return (char *)(uintptr_t)text;
 }
 
 static Ephor__MemberKind kind_of(const char *text)
@@ -264,82 +184,99 @@ static Ephor__MemberKind kind_of(const char *text)
                                         : EPHOR__MEMBER_KIND__NO_MEMBER; /* refused by the quorum */
 }
 
-static void start_cluster(struct routes *routes, struct http_request *request, enum handler handler,
-                          const struct body *body, char *author)
+static bool is_observer(const struct body *body)
 {
+    return strcmp(body->kind, "observer") == 0;
+}
+
+static void start_cluster(struct action *a)
+{
+    const struct body *body = &a->body;
     Ephor__ClusterRequest m = EPHOR__CLUSTER_REQUEST__INIT;
     uint8_t fingerprint[32];
-    m.verb = cluster_verb_of(handler);
-    m.name = (char *)(uintptr_t)body->name;
-    m.address = (char *)(uintptr_t)body->address;
+    m.verb = (Ephor__ClusterVerb)a->verb;
+    m.name = lend(body->name);
+    m.address = lend(body->gateway[0] != '\0' ? body->gateway : body->address);
     m.wanted = kind_of(body->kind);
-    m.observer = handler == HANDLER_CLUSTER_ADD && is_observer(body);
-    m.fences = body->fences;
-    m.author = author;
+    m.observer = is_observer(body);
+    m.fences = body->fence;
+    m.author = a->author;
     if (text_parse_hex(body->fingerprint, fingerprint, sizeof(fingerprint))) {
         m.fingerprint.data = fingerprint;
         m.fingerprint.len = sizeof(fingerprint);
     }
-    requests_start_cluster(routes->requests, request, handler, &m);
+    requests_start_cluster(a->routes->requests, a->request, a->handler, &m);
 }
 
-static void start_policy(struct routes *routes, struct http_request *request, enum handler handler,
-                         const struct body *body, char *author)
+/* Nobody connects to an observer, so it needs no address. */
+static void start_add(struct action *a)
 {
-    Ephor__PolicyApply apply = EPHOR__POLICY_APPLY__INIT;
-    Ephor__PolicyRollback rollback = EPHOR__POLICY_ROLLBACK__INIT;
-    if (handler == HANDLER_CONFIG_APPLY) {
-        apply.digest = (char *)(uintptr_t)body->digest;
-        apply.replaces = (char *)(uintptr_t)body->replaces;
-        apply.author = author;
-        apply.trial = body->trial;
-        apply.force = body->force;
-        requests_start_apply(routes->requests, request, handler, &apply);
-    } else {
-        rollback.number = (uint64_t)body->number;
-        rollback.replaces = (char *)(uintptr_t)body->replaces;
-        rollback.author = author;
-        rollback.trial = body->trial;
-        rollback.force = body->force;
-        requests_start_rollback(routes->requests, request, handler, &rollback);
-    }
+    if (!is_observer(&a->body) && json_object_get(a->body.json, "address") == NULL)
+        refuse(a, 400, "'address' is missing");
+    else
+        start_cluster(a);
+}
+
+static void start_apply(struct action *a)
+{
+    Ephor__PolicyApply m = EPHOR__POLICY_APPLY__INIT;
+    m.digest = lend(a->body.digest);
+    m.replaces = lend(a->body.replaces);
+    m.author = a->author;
+    m.trial = a->body.trial;
+    m.force = a->body.force;
+    requests_start_apply(a->routes->requests, a->request, a->handler, &m);
+}
+
+static void start_rollback(struct action *a)
+{
+    Ephor__PolicyRollback m = EPHOR__POLICY_ROLLBACK__INIT;
+    m.number = (uint64_t)a->body.number;
+    m.replaces = lend(a->body.replaces);
+    m.author = a->author;
+    m.trial = a->body.trial;
+    m.force = a->body.force;
+    requests_start_rollback(a->routes->requests, a->request, a->handler, &m);
+}
+
+static void start_notify_test(struct action *a)
+{
+    notifier_try(a->routes->notifier, a->request, a->handler, a->body.receiver, a->author);
 }
 
 /* One printable line. */
-static const char *clean_reason(const struct body *body, char reason[TEXT_SIZE])
+static char *clean_reason(const struct body *body, char reason[TEXT_SIZE])
 {
     text_sanitize(reason, TEXT_SIZE, body->reason, strlen(body->reason));
     reason[strcspn(reason, "\n")] = '\0';
     return reason;
 }
 
-static void start_attention(struct routes *routes, struct http_request *request,
-                            enum handler handler, const struct body *body, const json_t *objects,
-                            char *author)
+static void start_attention(struct action *a)
 {
     enum { LATE_MS = 600000 }; /* it may have been asked for as "now", by another clock */
+    const struct body *body = &a->body;
     Ephor__Attention m = EPHOR__ATTENTION__INIT;
     char reason[TEXT_SIZE], text[ERR_TEXT_SIZE], begin[40];
     if (body->on && body->from_ms != 0 && body->from_ms < now_wall_ms() - LATE_MS) {
         text_format(text, sizeof(text),
                     "%s is in the past: omit the start for a downtime that begins now",
                     text_from_wall(begin, sizeof(begin), body->from_ms));
-        context_refuse(routes, request, handler, 400, "bad_request", text);
+        refuse(a, 400, text);
         return;
     }
-    m.kind = handler == HANDLER_DOWNTIME ? EPHOR__SILENCE_KIND__DOWNTIME
-                                         : EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT;
-    m.object = (char *)(uintptr_t)body->object;
+    m.kind = (Ephor__SilenceKind)a->verb;
+    m.object = lend(body->object);
     char *more[SILENCES_MAX];
-    for (size_t i = 1; i < json_array_size(objects); i++)
-        more[m.n_more_objects++] = (char *)(uintptr_t)json_string_value(json_array_get(objects, i));
+    for (size_t i = 1; i < json_array_size(a->objects); i++)
+        more[m.n_more_objects++] = lend(json_string_value(json_array_get(a->objects, i)));
     m.more_objects = more;
     m.off = !body->on;
-    m.author = author;
-    m.reason = (char *)(uintptr_t)clean_reason(body, reason);
+    m.author = a->author;
+    m.reason = clean_reason(body, reason);
     m.from_wall_ms = body->from_ms;
     m.for_ms = body->for_ms;
-    requests_start_attention(routes->requests, request, handler, &m);
+    requests_start_attention(a->routes->requests, a->request, a->handler, &m);
 }
 
 /* Clients from before the field "stopped" declare it with every failover, as the route has always
@@ -347,7 +284,7 @@ static void start_attention(struct routes *routes, struct http_request *request,
 static bool declares_stopped(const struct body *body)
 {
     if (json_object_get(body->json, "stopped") != NULL)
-        return body->is_stopped;
+        return body->stopped;
     return strcmp(body->reason, "drill") != 0 && !text_starts_with(body->reason, "drill: ");
 }
 
@@ -366,27 +303,57 @@ static bool would_skip_stop(const struct core *core, const char *name, char why[
     return node != NULL;
 }
 
-static void start_request(struct routes *routes, struct http_request *request, enum handler handler,
-                          const struct body *body, char *author)
+static void start_request(struct action *a, Ephor__Verb verb)
 {
+    const struct body *body = &a->body;
     Ephor__Request m = EPHOR__REQUEST__INIT;
-    char reason[TEXT_SIZE], why[LINE_SIZE];
-    m.stopped = handler == HANDLER_FAILOVER && declares_stopped(body);
-    if (handler == HANDLER_FAILOVER && !m.stopped &&
-        would_skip_stop(routes->feed->machine.core, body->service, why)) {
-        context_refuse(routes, request, handler, 409, "refused", why);
-        return;
-    }
-    m.verb = verb_of(handler, body);
-    m.service = (char *)(uintptr_t)body->service;
-    m.node = (char *)(uintptr_t)body->node;
-    m.author = author;
-    m.reason = (char *)(uintptr_t)clean_reason(body, reason);
+    char reason[TEXT_SIZE];
+    m.verb = verb;
+    m.service = lend(body->object[0] != '\0' ? body->object : body->service);
+    m.node = lend(body->node);
+    m.author = a->author;
+    m.reason = clean_reason(body, reason);
     m.for_ms = body->for_ms;
-    m.accept_loss = body->accepts_loss;
-    m.allow_outage = body->allows_outage;
-    requests_start(routes->requests, request, handler, &m);
+    m.stopped = body->stopped;
+    m.accept_loss = body->accept_loss;
+    m.allow_outage = body->allow_outage;
+    requests_start(a->routes->requests, a->request, a->handler, &m);
 }
+
+static void start_failover(struct action *a)
+{
+    char why[LINE_SIZE];
+    a->body.stopped = declares_stopped(&a->body);
+    if (!a->body.stopped && would_skip_stop(a->routes->feed->machine.core, a->body.service, why))
+        refuse(a, 409, why);
+    else
+        start_request(a, (Ephor__Verb)a->verb);
+}
+
+static void start_pause(struct action *a)
+{
+    Ephor__Verb of_object =
+        a->verb == EPHOR__VERB__PAUSE ? EPHOR__VERB__PAUSE_OBJECT : EPHOR__VERB__RESUME_OBJECT;
+    start_request(a, a->body.object[0] != '\0' ? of_object : (Ephor__Verb)a->verb);
+}
+
+static void start_maintenance(struct action *a)
+{
+    start_request(a, a->body.on ? EPHOR__VERB__MAINTENANCE_ON : EPHOR__VERB__MAINTENANCE_OFF);
+}
+
+static void start_fence(struct action *a)
+{
+    start_request(a, a->body.done ? EPHOR__VERB__IS_OFF : EPHOR__VERB__SWITCH_OFF);
+}
+
+/* ---------------------------------------------------------------- from a request to its message */
+
+static const struct action_kind kinds[HANDLER_COUNT] = {
+#define KIND(X, name, text, path, ...) [HANDLER_##name] = {__VA_ARGS__},
+    REQUEST_LIST(KIND, _)
+#undef KIND
+};
 
 bool actions_find_author(struct routes *routes, struct http_request *request, enum handler handler,
                          enum token_role role, char author[NAME_SIZE])
@@ -408,65 +375,45 @@ bool actions_find_author(struct routes *routes, struct http_request *request, en
     return false;
 }
 
-static bool find_author(struct routes *routes, struct http_request *request, enum handler handler,
-                        char author[NAME_SIZE])
-{
-    bool needs_admin = is_of_cluster(handler) || is_of_policy(handler);
-    return actions_find_author(routes, request, handler, needs_admin ? TOKEN_ADMIN : TOKEN_OPERATE,
-                               author);
-}
-
 bool actions_are_open_to(struct routes *routes, struct http_request *request, enum handler handler)
 {
     char author[NAME_SIZE];
-    return find_author(routes, request, handler, author);
+    return actions_find_author(routes, request, handler, TOKEN_OPERATE, author);
 }
 
 /* json is taken; NULL: see e. */
-static void start(struct routes *routes, struct http_request *request, enum handler handler,
-                  json_t *json, struct errbuf *e, char author[NAME_SIZE])
+static void start(struct action *a, json_t *json, struct errbuf *e)
 {
-    struct body body = {.json = NULL};
-    json_t *objects = NULL;
+    const struct action_kind *kind = &kinds[a->handler];
     int err = json == NULL ? ERR_INVALID : ERR_OK;
-    if (is_of_attention(handler) && json_is_object(json)) {
-        err = acknowledge_expand(routes->feed, json, handler == HANDLER_ACKNOWLEDGE, e);
-        objects = json_incref(json_object_get(json, "objects"));
+    a->verb = kind->verb;
+    if (kind->start == start_attention && json_is_object(json)) {
+        err = acknowledge_expand(a->routes->feed, json, a->handler == HANDLER_ACKNOWLEDGE, e);
+        a->objects = json_incref(json_object_get(json, "objects"));
         json_object_del(json, "objects");
     }
-    if (err == ERR_NOT_FOUND)
-        context_refuse(routes, request, handler, 409, "refused", e->text);
-    else if (err != ERR_OK || read_body(json, handler, &body, e) != ERR_OK)
-        context_refuse(routes, request, handler, 400, "bad_request", e->text);
-    else if (is_of_cluster(handler))
-        start_cluster(routes, request, handler, &body, author);
-    else if (is_of_policy(handler))
-        start_policy(routes, request, handler, &body, author);
-    else if (is_of_attention(handler))
-        start_attention(routes, request, handler, &body, objects, author);
-    else if (handler == HANDLER_NOTIFY_TEST)
-        notifier_try(routes->notifier, request, handler, body.receiver, author);
+    if (err == ERR_OK && read_body(json, kind, &a->body, e) == ERR_OK)
+        kind->start(a);
     else
-        start_request(routes, request, handler, &body, author);
-    json_decref(objects);
+        refuse(a, err == ERR_NOT_FOUND ? 409 : 400, e->text);
+    json_decref(a->objects);
     json_decref(json);
 }
 
 void actions_start(struct routes *routes, struct http_request *request, enum handler handler)
 {
+    struct action a = {.routes = routes, .request = request, .handler = handler};
     struct errbuf e = {.text = ""};
-    char author[NAME_SIZE];
-    if (find_author(routes, request, handler, author))
-        start(routes, request, handler, actions_read_json(request, &e), &e, author);
+    if (actions_find_author(routes, request, handler, kinds[handler].role, a.author))
+        start(&a, actions_read_json(request, &e), &e);
 }
 
 void actions_start_form(struct routes *routes, struct http_request *request)
 {
+    struct action a = {.routes = routes, .request = request, .handler = HANDLER_FORM};
     struct errbuf e = {.text = ""};
-    char author[NAME_SIZE];
-    enum handler handler = HANDLER_FORM;
-    if (!find_author(routes, request, handler, author))
+    if (!actions_find_author(routes, request, a.handler, TOKEN_OPERATE, a.author))
         return;
-    json_t *json = form_read(request, &handler, &e);
-    start(routes, request, handler, json, &e, author);
+    json_t *json = form_read(request, &a.handler, &e);
+    start(&a, json, &e);
 }

@@ -23,6 +23,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import needs  # noqa: E402
 from outcome import Late, exit_status  # noqa: E402
 from ports import free_port  # noqa: E402
+from route_list import list_routes  # noqa: E402
 
 needs.require("jsonschema", "yaml", "openssl")
 import jsonschema  # noqa: E402
@@ -376,8 +377,7 @@ def is_documented(path, documented):
 
 
 def all_paths_are_documented(daemon):
-    with open(f"{SOURCE}/orchestrator/status/api/route_list.h", encoding="utf-8") as f:
-        listed = re.findall(r'X\(\w+,\s*"\w+",\s*"([^"]+)",\s*(\w+)', f.read())
+    listed = [(path, way) for _, path, way in list_routes()]
     daemon.api = yaml.safe_load(daemon.get("/api/v1/openapi.yaml")[2])
     documented = daemon.api["paths"]
     missing = [path for path, _ in listed if path.startswith("/api/") and not is_documented(path, documented)]

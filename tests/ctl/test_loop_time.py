@@ -20,10 +20,10 @@ import time
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 from outcome import in_time  # noqa: E402
+from route_list import list_routes  # noqa: E402
 
 SERVICES, SILENCES_MAX = 5000, 1024
 TURN_MAX_MS, TRIES, WAIT_S = 50, 10, 120
-ROUTE_LIST = os.path.join(os.path.dirname(__file__), "../../orchestrator/status/api/route_list.h")
 SERVICE, NODE, CHECK = "customer-00008", "web1", "customer-00008/web1/tcp"
 
 # What follows the path of a route. A route without an entry is requested as it is, a page in all its formats.
@@ -143,10 +143,7 @@ def requests_of(name, path, way):
 
 def walk(stage, incident, names, fact=None):
     """Returns the requests that took too long. The fact keeps a cache from answering a second try."""
-    with open(ROUTE_LIST, encoding="utf-8") as file:
-        text = file.read()
-    routes = re.findall(r'X\(\w+,\s*"(\w+)",\s*"([^"]+)",\s*(\w+),', text)
-    claim(len(routes) == text.count(" X(") > 0, "not all routes of the list were understood")
+    routes = list_routes()
     number = stage.get("/api/v1/incidents")["incidents"][0]["number"]
     graph = stage.get(f"/api/v1/series?node={NODE}&range=1h")["series"][0]["graph"]
     slow = []

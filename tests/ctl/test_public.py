@@ -16,6 +16,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 from outcome import in_time  # noqa: E402
 from ports import free_port  # noqa: E402
+from route_list import list_routes  # noqa: E402
 
 SOURCE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 ATOM = "{http://www.w3.org/2005/Atom}"
@@ -163,7 +164,7 @@ def mistakes_are_refused(d: Daemon) -> None:
 
 
 def nothing_leaks(d: Daemon) -> None:
-    routes = re.findall(r'"(/[^"]*)"', read(f"{SOURCE}/orchestrator/status/api/route_list.h"))
+    routes = [path for _, path, _ in list_routes()]
     assert "/api/v1/status" in routes
     answers = []
     for path in ["/", "/?format=json&view=wall&lang=de", *(f"/{name}" for name in FILES)]:

@@ -5,14 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
-static int post(const struct ctl *ctl, const char *path, const char *name)
+static int post(const struct ctl *ctl, enum handler handler, const char *name)
 {
     json_t *body = json_object();
     if (name != NULL)
         json_object_set_new(body, "name", json_string(name));
     if (ctl->reason != NULL)
         json_object_set_new(body, "reason", json_string(ctl->reason));
-    return ctl_post(ctl, path, body, NULL);
+    return ctl_post(ctl, route_path(handler), body, NULL);
 }
 
 int ask_cluster_remove(const struct ctl *ctl)
@@ -25,12 +25,12 @@ int ask_cluster_remove(const struct ctl *ctl)
         return CTL_FAILED;
     struct ctl patient = *ctl;
     patient.patience_ms = ELECTION_MS; /* it may have been the leader, stopped a moment ago */
-    return post(&patient, "/api/v1/cluster/remove", ctl->operands[1]);
+    return post(&patient, HANDLER_CLUSTER_REMOVE, ctl->operands[1]);
 }
 
 int ask_cluster_promote(const struct ctl *ctl)
 {
-    return post(ctl, "/api/v1/cluster/promote", ctl->operands[1]);
+    return post(ctl, HANDLER_CLUSTER_PROMOTE, ctl->operands[1]);
 }
 
 int ask_cluster_engine(const struct ctl *ctl)
@@ -41,12 +41,12 @@ int ask_cluster_engine(const struct ctl *ctl)
                ctl->operands[1]);
     if (!ask_yes(ctl, "Switch?"))
         return CTL_FAILED;
-    return post(ctl, "/api/v1/cluster/engine", ctl->operands[1]);
+    return post(ctl, HANDLER_CLUSTER_ENGINE, ctl->operands[1]);
 }
 
 int ask_cluster_transfer(const struct ctl *ctl)
 {
-    return post(ctl, "/api/v1/cluster/transfer", ctl->operand_count > 1 ? ctl->operands[1] : NULL);
+    return post(ctl, HANDLER_CLUSTER_TRANSFER, ctl->operand_count > 1 ? ctl->operands[1] : NULL);
 }
 
 int ask_cluster_takeover(const struct ctl *ctl)
@@ -57,7 +57,7 @@ int ask_cluster_takeover(const struct ctl *ctl)
              "otherwise both machines will answer for the addresses.");
     if (!ask_yes(ctl, "Take over?"))
         return CTL_FAILED;
-    return post(ctl, "/api/v1/cluster/takeover", NULL);
+    return post(ctl, HANDLER_CLUSTER_TAKEOVER, NULL);
 }
 
 int ask_cluster_tie_breaker(const struct ctl *ctl)
@@ -67,5 +67,5 @@ int ask_cluster_tie_breaker(const struct ctl *ctl)
         json_object_set_new(body, "fence", json_true());
     else if (strcmp(ctl->operands[1], "none") != 0)
         json_object_set_new(body, "gateway", json_string(ctl->operands[1]));
-    return ctl_post(ctl, "/api/v1/cluster/tie-breaker", body, NULL);
+    return ctl_post(ctl, route_path(HANDLER_CLUSTER_TIE_BREAKER), body, NULL);
 }

@@ -197,7 +197,7 @@ static int ask_to_add(const struct ctl *ctl, const struct cluster_files *own,
                   pki_fingerprint_text(fingerprint, info.fingerprint), "kind", ctl->kind);
     if (address[0] != '\0')
         json_object_set_new(body, "address", json_string(address));
-    int code = ctl_send(ctl, "/api/v1/cluster/add", body, &answer);
+    int code = ctl_send(ctl, route_path(HANDLER_CLUSTER_ADD), body, &answer);
     if (code == CTL_OK)
         code = make_bundle(ctl, own, pair, &info, answer, fd);
     if (code == CTL_OK && ctl->out != NULL && !ctl->is_quiet)

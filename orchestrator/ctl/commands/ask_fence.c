@@ -52,5 +52,5 @@ int ask_fence(const struct ctl *ctl)
     json_t *body = json_pack("{s:s,s:b}", "node", ctl->operands[0], "done", ctl->is_done);
     if (ctl->reason != NULL)
         json_object_set_new(body, "reason", json_string(ctl->reason));
-    return ctl_post(ctl, "/api/v1/fence", body, NULL);
+    return ctl_post(ctl, route_path(HANDLER_FENCE), body, NULL);
 }

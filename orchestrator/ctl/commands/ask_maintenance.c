@@ -15,7 +15,7 @@ int set_maintenance(const struct ctl *ctl)
         json_object_set_new(body, "allow_outage", json_true());
     if (ctl->reason != NULL)
         json_object_set_new(body, "reason", json_string(ctl->reason));
-    return ctl_post(ctl, "/api/v1/maintenance", body, NULL);
+    return ctl_post(ctl, route_path(HANDLER_MAINTENANCE), body, NULL);
 }
 
 /* Is a service active there, which would have to move? */

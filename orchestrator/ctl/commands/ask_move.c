@@ -173,7 +173,7 @@ static int request_move(const struct ctl *ctl, const json_t *status, const json_
         json_object_set_new(body, "accept_loss", json_true());
     int code = ctl->accepts_loss ? ask_for_loss(ctl, service, move) : ask(ctl, service, move);
     if (code == CTL_OK)
-        code = ctl_post(ctl, "/api/v1/failover", json_incref(body), NULL);
+        code = ctl_post(ctl, route_path(HANDLER_FAILOVER), json_incref(body), NULL);
     json_decref(body);
     return code;
 }

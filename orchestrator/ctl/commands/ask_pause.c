@@ -77,7 +77,7 @@ int ask_pause(const struct ctl *ctl)
         return code;
     json_t *body = make_body(ctl);
     ctl_add_span(ctl, body, PAUSE_MS);
-    return ctl_post(ctl, "/api/v1/pause", body, NULL);
+    return ctl_post(ctl, route_path(HANDLER_PAUSE), body, NULL);
 }
 
 int ask_resume(const struct ctl *ctl)
@@ -89,5 +89,5 @@ int ask_resume(const struct ctl *ctl)
     int code = ask_before(ctl, ask_whether_to_resume);
     if (code != CTL_OK)
         return code;
-    return ctl_post(ctl, "/api/v1/resume", make_body(ctl), NULL);
+    return ctl_post(ctl, route_path(HANDLER_RESUME), make_body(ctl), NULL);
 }

@@ -132,7 +132,7 @@ static int roll_back(const struct ctl *ctl, int64_t number, const Ephor__Policy 
         *body = json_pack("{s:I, s:s}", "number", (json_int_t)number, "replaces", digest);
     if (ctl->forces) /* earlier versions reject the field */
         json_object_set_new(body, "force", json_true());
-    code = ctl_send(ctl, "/api/v1/config/rollback", body, &answer);
+    code = ctl_send(ctl, route_path(HANDLER_CONFIG_ROLLBACK), body, &answer);
     if (code == CTL_OK)
         report_in_force(ctl, answer);
     if (code == CTL_OK && !ctl->is_json)

@@ -155,7 +155,7 @@ static bool is_refused(const struct ctl *ctl, const struct sides *sides, char te
 {
     json_t *body = make_body(ctl, sides);
     json_object_set_new(body, "trial", json_true());
-    return ctl_try(ctl, "/api/v1/config/apply", body, text, ERR_TEXT_SIZE) == 409;
+    return ctl_try(ctl, route_path(HANDLER_CONFIG_APPLY), body, text, ERR_TEXT_SIZE) == 409;
 }
 
 /* They follow the changes, which can be many, and never change the exit status. */
@@ -250,9 +250,10 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
     json_t *answer = NULL, *failures = differs ? analyse_failures(ctl, sides) : NULL;
     if (differs && !ctl->is_json && is_outdated(sides))
         puts("THIS FILE IS OUTDATED: it contains an earlier policy, so this undoes later changes.");
-    int code = differs && !ask_yes(ctl, "Apply it on all controllers?")
-                   ? CTL_FAILED
-                   : ctl_send(ctl, "/api/v1/config/apply", make_body(ctl, sides), &answer);
+    int code =
+        differs && !ask_yes(ctl, "Apply it on all controllers?")
+            ? CTL_FAILED
+            : ctl_send(ctl, route_path(HANDLER_CONFIG_APPLY), make_body(ctl, sides), &answer);
     if (code == CTL_OK) {
         json_object_set(answer, "failures", failures != NULL ? failures : json_null());
         json_object_set_new(answer, "warnings", json_of_lines(&sides->report.warnings));

@@ -183,7 +183,7 @@ static void ask_for_move(const struct drill *d, const struct way *way)
     if (ctl_get_about(&d->plain, d->service, &status) == CTL_OK)
         body = make_planned_move(status, d->service, way->to, reason);
     if (body != NULL) /* The state shows what comes of it. */
-        ctl_send(&d->plain, "/api/v1/failover", body, &answer);
+        ctl_send(&d->plain, route_path(HANDLER_FAILOVER), body, &answer);
     json_decref(answer);
     json_decref(status);
 }

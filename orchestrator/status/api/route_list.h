@@ -3,87 +3,75 @@
  * GET: for everybody who reaches a socket. SHOW: likewise, and it shows the state of the cluster,
  * so that ?consistent=1 has a meaning. PAGE: likewise, and the path may end in a format (".json").
  * PLAIN: as GET, but of its view only the feed and the core are there. QUICK: likewise, and asked
- * thousands of times a second. POST: it changes something, and says itself who may.
+ * thousands of times a second. POST: it changes something, and says itself who may; most of
+ * these are in request_list.h.
  *
  * No request may hold the loop for more than 50 ms, which tests/ctl/test_loop_time.py measures for
  * each route. Longer work belongs in view/slices.h or on a worker. */
 #ifndef STATUS_API_ROUTE_LIST_H
 #define STATUS_API_ROUTE_LIST_H
 
-#define ROUTE_LIST(X)                                                                      \
-    X(OVERVIEW, "overview", "/", PAGE, get_page)                                           \
-    X(SERVICES, "services", "/services", PAGE, get_page)                                   \
-    X(SERVICE, "service", "/services/", PAGE, get_page)                                    \
-    X(NODES, "nodes", "/nodes", PAGE, get_page)                                            \
-    X(NODE, "node", "/nodes/", PAGE, get_page)                                             \
-    X(VIPS, "vips", "/vips", PAGE, get_page)                                               \
-    X(VIP, "vip", "/vips/", PAGE, get_page)                                                \
-    X(CHECKS, "checks", "/checks", PAGE, get_page)                                         \
-    X(CHECK, "check", "/checks/", PAGE, get_page)                                          \
-    X(SEARCH, "search", "/search", PAGE, get_page)                                         \
-    X(EVENTS, "events", "/events", PAGE, get_events)                                       \
-    X(REPORTS, "reports", "/reports", PAGE, get_page)                                      \
-    X(REPORT, "report", "/reports/", PAGE, get_page)                                       \
-    X(MAP, "map", "/map", PAGE, get_page)                                                  \
-    X(FORECAST, "forecast", "/forecast/", PAGE, get_page)                                  \
-    X(UPTIMES, "uptimes", "/availability", PAGE, get_availability_page)                    \
-    X(UPTIME, "uptime", "/availability/", PAGE, get_availability_page)                     \
-    X(PUBLIC, "public", "/public", GET, get_public)                                        \
-    X(PUBLIC_FILE, "public_file", "/public/", GET, get_public)                             \
-    X(CONTROLLERS, "controllers", "/cluster", PAGE, get_page)                              \
-    X(POLICY, "policy", "/config", PAGE, get_page)                                         \
-    X(SILENCE, "silence", "/silence/", PAGE, get_page)                                     \
-    X(BULK, "bulk_acknowledge", "/acknowledge", PAGE, get_page)                            \
-    X(STYLE, "style", "/style.css", PLAIN, get_style)                                      \
-    X(SCRIPT, "script", "/app.js", PLAIN, get_script)                                      \
-    X(STATUS, "status", "/api/v1/status", SHOW, get_status)                                \
-    X(ONE_SERVICE, "one_service", "/api/v1/services/", SHOW, get_one_service)              \
-    X(ONE_NODE, "one_node", "/api/v1/nodes/", SHOW, get_one_node)                          \
-    X(ONE_CHECK, "one_check", "/api/v1/checks/", SHOW, get_one_check)                      \
-    X(WHY, "why", "/api/v1/why", SHOW, get_why)                                            \
-    X(SIMULATE, "simulate", "/api/v1/simulate", SHOW, get_simulate)                        \
-    X(JOURNAL, "journal", "/api/v1/journal", SHOW, get_journal)                            \
-    X(HISTORY, "history", "/api/v1/history", PLAIN, get_history)                           \
-    X(SERIES, "series", "/api/v1/series", PLAIN, get_series)                               \
-    X(AVAILABILITY, "availability", "/api/v1/availability", PLAIN, get_availability)       \
-    X(ANNOUNCEMENTS, "announcements", "/api/v1/announcements", SHOW, get_announcements)    \
-    X(INCIDENTS, "incidents", "/api/v1/incidents", SHOW, get_incidents)                    \
-    X(CLUSTER, "cluster", "/api/v1/cluster", SHOW, get_cluster)                            \
-    X(CONFIG, "config", "/api/v1/config", SHOW, get_config)                                \
-    X(CONFIG_POLICY, "config_policy", "/api/v1/config/policy", SHOW, get_policy)           \
-    X(CONFIG_STATE, "config_state", "/api/v1/config/state", SHOW, get_state)               \
-    X(ROLL, "roll", "/api/v1/roll", SHOW, get_roll)                                        \
-    X(INTERNALS, "internals", "/api/v1/internals", PLAIN, get_internals)                   \
-    X(METRICS, "metrics", "/metrics", GET, get_metrics)                                    \
-    X(PROMETHEUS_SD, "prometheus_sd", "/api/v1/prometheus/sd", SHOW, get_prometheus_sd)    \
-    X(LEADER, "leader", "/leader", QUICK, get_leader)                                      \
-    X(SERVICE_HEALTH, "service_health", "/service/", QUICK, get_service_health)            \
-    X(BADGE, "badge", "/badge/service/", QUICK, get_badge)                                 \
-    X(OPENAPI, "openapi", "/api/v1/openapi.yaml", PLAIN, get_openapi)                      \
-    X(HEALTH, "healthz", "/healthz", PLAIN, get_health)                                    \
-    X(READY, "readyz", "/readyz", PLAIN, get_ready)                                        \
-    X(FORM, "form", "/act", POST, post_form)                                               \
-    X(PASSIVE, "passive", "/api/v1/passive", POST, post_passive)                           \
-    X(FAILOVER, "failover", "/api/v1/failover", POST, post_action)                         \
-    X(PAUSE, "pause", "/api/v1/pause", POST, post_action)                                  \
-    X(RESUME, "resume", "/api/v1/resume", POST, post_action)                               \
-    X(MAINTENANCE, "maintenance", "/api/v1/maintenance", POST, post_action)                \
-    X(ROLL_ACTION, "roll_action", "/api/v1/roll/", POST, post_roll)                        \
-    X(FENCE, "fence", "/api/v1/fence", POST, post_action)                                  \
-    X(ACKNOWLEDGE, "acknowledge", "/api/v1/acknowledge", POST, post_action)                \
-    X(DOWNTIME, "downtime", "/api/v1/downtime", POST, post_action)                         \
-    X(ANNOUNCE, "announce", "/api/v1/announce", POST, post_announce)                       \
-    X(NOTIFY_TEST, "notify_test", "/api/v1/notify/test", POST, post_action)                \
-    X(CONFIG_APPLY, "config_apply", "/api/v1/config/apply", POST, post_action)             \
-    X(CONFIG_ROLLBACK, "config_rollback", "/api/v1/config/rollback", POST, post_action)    \
-    X(CLUSTER_ADD, "cluster_add", "/api/v1/cluster/add", POST, post_action)                \
-    X(CLUSTER_REMOVE, "cluster_remove", "/api/v1/cluster/remove", POST, post_action)       \
-    X(CLUSTER_PROMOTE, "cluster_promote", "/api/v1/cluster/promote", POST, post_action)    \
-    X(CLUSTER_ENGINE, "cluster_engine", "/api/v1/cluster/engine", POST, post_action)       \
-    X(CLUSTER_TAKEOVER, "cluster_takeover", "/api/v1/cluster/takeover", POST, post_action) \
-    X(CLUSTER_TIE_BREAKER, "cluster_tie_breaker", "/api/v1/cluster/tie-breaker", POST,     \
-      post_action)                                                                         \
-    X(CLUSTER_TRANSFER, "cluster_transfer", "/api/v1/cluster/transfer", POST, post_action)
+#include "orchestrator/status/api/request_list.h"
+
+#define ROUTE_LIST(X)                                                                   \
+    X(OVERVIEW, "overview", "/", PAGE, get_page)                                        \
+    X(SERVICES, "services", "/services", PAGE, get_page)                                \
+    X(SERVICE, "service", "/services/", PAGE, get_page)                                 \
+    X(NODES, "nodes", "/nodes", PAGE, get_page)                                         \
+    X(NODE, "node", "/nodes/", PAGE, get_page)                                          \
+    X(VIPS, "vips", "/vips", PAGE, get_page)                                            \
+    X(VIP, "vip", "/vips/", PAGE, get_page)                                             \
+    X(CHECKS, "checks", "/checks", PAGE, get_page)                                      \
+    X(CHECK, "check", "/checks/", PAGE, get_page)                                       \
+    X(SEARCH, "search", "/search", PAGE, get_page)                                      \
+    X(EVENTS, "events", "/events", PAGE, get_events)                                    \
+    X(REPORTS, "reports", "/reports", PAGE, get_page)                                   \
+    X(REPORT, "report", "/reports/", PAGE, get_page)                                    \
+    X(MAP, "map", "/map", PAGE, get_page)                                               \
+    X(FORECAST, "forecast", "/forecast/", PAGE, get_page)                               \
+    X(UPTIMES, "uptimes", "/availability", PAGE, get_availability_page)                 \
+    X(UPTIME, "uptime", "/availability/", PAGE, get_availability_page)                  \
+    X(PUBLIC, "public", "/public", GET, get_public)                                     \
+    X(PUBLIC_FILE, "public_file", "/public/", GET, get_public)                          \
+    X(CONTROLLERS, "controllers", "/cluster", PAGE, get_page)                           \
+    X(POLICY, "policy", "/config", PAGE, get_page)                                      \
+    X(SILENCE, "silence", "/silence/", PAGE, get_page)                                  \
+    X(BULK, "bulk_acknowledge", "/acknowledge", PAGE, get_page)                         \
+    X(STYLE, "style", "/style.css", PLAIN, get_style)                                   \
+    X(SCRIPT, "script", "/app.js", PLAIN, get_script)                                   \
+    X(STATUS, "status", "/api/v1/status", SHOW, get_status)                             \
+    X(ONE_SERVICE, "one_service", "/api/v1/services/", SHOW, get_one_service)           \
+    X(ONE_NODE, "one_node", "/api/v1/nodes/", SHOW, get_one_node)                       \
+    X(ONE_CHECK, "one_check", "/api/v1/checks/", SHOW, get_one_check)                   \
+    X(WHY, "why", "/api/v1/why", SHOW, get_why)                                         \
+    X(SIMULATE, "simulate", "/api/v1/simulate", SHOW, get_simulate)                     \
+    X(JOURNAL, "journal", "/api/v1/journal", SHOW, get_journal)                         \
+    X(HISTORY, "history", "/api/v1/history", PLAIN, get_history)                        \
+    X(SERIES, "series", "/api/v1/series", PLAIN, get_series)                            \
+    X(AVAILABILITY, "availability", "/api/v1/availability", PLAIN, get_availability)    \
+    X(ANNOUNCEMENTS, "announcements", "/api/v1/announcements", SHOW, get_announcements) \
+    X(INCIDENTS, "incidents", "/api/v1/incidents", SHOW, get_incidents)                 \
+    X(CLUSTER, "cluster", "/api/v1/cluster", SHOW, get_cluster)                         \
+    X(CONFIG, "config", "/api/v1/config", SHOW, get_config)                             \
+    X(CONFIG_POLICY, "config_policy", "/api/v1/config/policy", SHOW, get_policy)        \
+    X(CONFIG_STATE, "config_state", "/api/v1/config/state", SHOW, get_state)            \
+    X(ROLL, "roll", "/api/v1/roll", SHOW, get_roll)                                     \
+    X(INTERNALS, "internals", "/api/v1/internals", PLAIN, get_internals)                \
+    X(METRICS, "metrics", "/metrics", GET, get_metrics)                                 \
+    X(PROMETHEUS_SD, "prometheus_sd", "/api/v1/prometheus/sd", SHOW, get_prometheus_sd) \
+    X(LEADER, "leader", "/leader", QUICK, get_leader)                                   \
+    X(SERVICE_HEALTH, "service_health", "/service/", QUICK, get_service_health)         \
+    X(BADGE, "badge", "/badge/service/", QUICK, get_badge)                              \
+    X(OPENAPI, "openapi", "/api/v1/openapi.yaml", PLAIN, get_openapi)                   \
+    X(HEALTH, "healthz", "/healthz", PLAIN, get_health)                                 \
+    X(READY, "readyz", "/readyz", PLAIN, get_ready)                                     \
+    X(FORM, "form", "/act", POST, post_form)                                            \
+    X(PASSIVE, "passive", "/api/v1/passive", POST, post_passive)                        \
+    X(ROLL_ACTION, "roll_action", "/api/v1/roll/", POST, post_roll)                     \
+    X(ANNOUNCE, "announce", "/api/v1/announce", POST, post_announce)                    \
+    REQUEST_LIST(REQUEST_ROUTE, X)
+
+#define REQUEST_ROUTE(X, name, text, path, ...) X(name, text, path, POST, post_action)
 
 enum handler {
 #define ROUTE(name, text, path, way, answer) HANDLER_##name,
@@ -92,5 +80,13 @@ enum handler {
         HANDLER_OTHER, /* no such path */
     HANDLER_COUNT
 };
+
+static inline const char *route_path(enum handler handler)
+{
+#define ROUTE(name, text, path, way, answer) path,
+    static const char *const paths[] = {ROUTE_LIST(ROUTE)};
+#undef ROUTE
+    return paths[handler];
+}
 
 #endif
