@@ -254,7 +254,8 @@ static bool read_outranked(struct actor_node *node, char *rest)
     uint64_t epoch = strtoull(text + 1, &end, 10);
     if (*end != ' ')
         return false;
-    if (node->phase == NODE_OPEN) /* else the line is of an earlier time */
+    node->answered_seq = strtoull(rest, NULL, 10); /* A later term must not wait for this line. */
+    if (node->phase == NODE_OPEN)                  /* else the line is of an earlier time */
         node_outranked(node, epoch, end + 1);
     return true;
 }
