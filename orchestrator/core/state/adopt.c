@@ -12,6 +12,8 @@
 #include "orchestrator/core/recovery/recovery.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -491,6 +493,10 @@ bool core_adopt(struct core *fresh, const struct core *old, uint64_t index, int6
         carry_vips(fresh, old, fresh->shape.vips - retiring, effects);
     }
     stale_link(fresh);
+    if (fresh->rules >= RULES_TRUTHFUL) { /* Time passes with this entry as with any other. */
+        pause_end_expired(fresh, effects);
+        profile_end_fallback(fresh, effects);
+    }
     verdict_refresh(fresh, effects);
     recovery_settle(fresh, effects);
     diagnose_report(fresh, core_is_gathered(fresh, NULL, NULL) ? effects : NULL);
