@@ -5,6 +5,8 @@
 for seed in 9902112791 9902033227 9902292102 9902054149 9902045955; do
     ./whole --servers 2 --scenario pair --seed $seed || exit 1
 done
+# The gateway is chosen only after a takeover by hand.
+./whole --servers 2 --scenario pair --seed 10202154356 || exit 1
 # The last line of a keeper is outranked, and then it becomes the leader.
 ./whole --servers 2 --scenario fenced_pair --seed 10202104260 || exit 1
 ./whole --servers 2 --scenario fenced_pair --seeds $((120 / ${SEEDS_DIVISOR:-1})) || exit 1

@@ -27,11 +27,14 @@ void whole_pair_note_own_term(struct whole_controller *c, uint64_t term)
     c->own[0].until_ms = INT64_MAX;
 }
 
-/* With a gateway, the other controller has to have sent its last line by then. */
+/* With a gateway, the other controller has to have sent its last line by then. One that is chosen
+ * only after the takeover does not count: the other controller cannot know of it. */
 void whole_pair_note_leader(struct whole_controller *c, uint64_t term)
 {
     const Ephor__Membership *m = whole_members_of(c);
-    if (m->alone_wall_ms == 0 || m->gateway[0] == '\0')
+    if (m->alone_wall_ms != 0 && m->gateway[0] == '\0')
+        c->whole->alone_by_hand_ms = m->alone_wall_ms;
+    if (m->alone_wall_ms == 0 || m->alone_wall_ms == c->whole->alone_by_hand_ms)
         return;
     c->whole->unrivalled.controller = c->id;
     c->whole->unrivalled.term = term;

@@ -143,3 +143,14 @@ void whole_provider_calm(struct whole *whole)
     whole_trace(whole, "somebody takes v1 out of the cloud");
     whole->places[0] = -1;
 }
+
+/* The actor frees what it knows of a program when that ends, which a killed one does not see. */
+void whole_provider_release(const struct process *actor)
+{
+    struct exec **running = actor->whole->programs[actor->controller->id];
+    for (int32_t v = 0; v < WHOLE_VIPS; v++) {
+        if (running[v] != NULL && running[v]->life == actor->life)
+            free(running[v]->data);
+        running[v] = NULL;
+    }
+}

@@ -52,6 +52,7 @@ static void clear(struct whole *whole)
     whole->link = (struct whole_link){.hides_cable = false};
     whole->memberships[1] = NULL;
     whole->unrivalled.term = 0;
+    whole->alone_by_hand_ms = 0;
     memset(whole->cut_to, 0, sizeof(whole->cut_to));
     memset(whole->cut_from, 0, sizeof(whole->cut_from));
     memset(whole->cut_between, 0, sizeof(whole->cut_between));
