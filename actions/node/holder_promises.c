@@ -9,7 +9,8 @@
 
 enum {
     ASK_AGAIN_MIN_MS = 20,
-    GATHER_MS = 3, /* One transaction serves all answers of a round. */
+    GATHER_MIN_MS = 3,
+    GATHERED_PER_MS = 50, /* addresses, which is about one datagram */
     TEST_MS = 10000,
     TEST_AGAIN_MS = 1000,
     MISSES_MAX = 3,
@@ -150,6 +151,15 @@ static int64_t promised_until_ms(const struct holder *holder, const struct lease
     return asked_ms == 0 ? 0 : asked_ms + lease->promise_ms;
 }
 
+/* One transaction serves all answers of a round. If it served only the first ones, the guards would
+ * get different dates, and could not share their timeout. */
+static int64_t gather_ms(const struct holder *holder, const struct lease *lease)
+{
+    int64_t round_ms = holder->count / GATHERED_PER_MS;
+    int64_t spare_ms = (lease->valid_until_ms - holder->now_ms) / 8;
+    return GATHER_MIN_MS + (round_ms < spare_ms ? round_ms : spare_ms);
+}
+
 static void note_promises(struct holder *holder)
 {
     struct holder_promises *promises = &holder->promises;
@@ -160,7 +170,7 @@ static void note_promises(struct holder *holder)
             continue;
         lease->promised_ms[place] = promises->request.sent_ms;
         if (promises->extend_ms == 0 && promised_until_ms(holder, lease) > lease->valid_until_ms)
-            promises->extend_ms = holder->now_ms + GATHER_MS;
+            promises->extend_ms = holder->now_ms + gather_ms(holder, lease);
     }
 }
 
