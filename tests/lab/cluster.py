@@ -180,7 +180,10 @@ class Cluster:
     def form(self):
         self.found()
         self["c1"].start()
-        wait_for("c1 leads", self["c1"].leads)
+        try:
+            wait_for("c1 leads", self["c1"].leads)
+        except Late as error:  # Benchmarks keep no logs.
+            raise Late(f"{error}; its log ends with: {self['c1'].log()[-600:]!r}") from error
         for controller in self.all[1:]:
             self.add(controller.name).start()
         for controller in self.all[1:]:

@@ -389,11 +389,13 @@ class Lab:
 
     def is_shut(self, n):
         """Is the address there behind a guard that lets nothing through?"""
+        # One listing shows one moment: a guard may move between the sets at any time.
+        table = subprocess.run(["ip", "netns", "exec", self.ns(f"n{n}"), "nft", "list", "table", "inet", "ephor1"],
+                               capture_output=True, text=True, check=False).stdout
+        sets = dict(re.findall(r"\tset (\w+) \{([^}]*)", table))
+
         def elements(name, wanted=VIP):
-            done = subprocess.run(["ip", "netns", "exec", self.ns(f"n{n}"), "nft", "list", "set",
-                                   "inet", "ephor1", name], capture_output=True, text=True,
-                                  check=False)
-            return wanted in done.stdout
+            return wanted in sets.get(name, "")
         return elements("owned4") and not elements("alive4") and \
             not (elements("shared4") and elements("alive4", "0.0.0.0"))
 

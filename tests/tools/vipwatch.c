@@ -207,6 +207,8 @@ static struct found list_answering(const struct node *node, const struct found *
         return found;
     struct found owned = list_set(node, "owned4", none), alive = list_set(node, "alive4", none);
     struct found shared = alive.has_token ? list_set(node, "shared4", none) : *none;
+    if (alive.has_token) /* The sharing may have ended between the two questions. */
+        alive = list_set(node, "alive4", &alive);
     for (uint32_t i = 0; i < found.count; i++)
         found.has[i] &= !owned.has[i] || alive.has[i] || shared.has[i];
     return found;
