@@ -114,6 +114,12 @@ ephorctl_LDADD = libfailures.a libstatus.a libactions.a libconf.a libchecks.a li
 	$(SMARTCOLS_LIBS) $(PROTOBUF_C_LIBS) $(LIBCONFIG_LIBS) $(XXHASH_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
 	$(SSL_LIBS) $(UV_LIBS) $(CURL_LIBS) $(MHD_LIBS) $(SSH2_LIBS) $(CAPNG_LIBS) -lm
 
+check_PROGRAMS += test_times
+TESTS += test_times
+test_times_SOURCES = tests/unit/test_times.c orchestrator/ctl/times.c
+test_times_CPPFLAGS = $(UNIT_CPPFLAGS) $(JANSSON_CFLAGS)
+test_times_LDADD = libbase.a $(CHECK_LIBS)
+
 check_PROGRAMS += test_failure_search
 TESTS += test_failure_search
 test_failure_search_SOURCES = tests/unit/test_failure_search.c

@@ -387,6 +387,17 @@ def test_release_removes_all_addresses_of_ephor(node):
     p.close()
 
 
+def test_a_change_of_the_gate_applies_to_the_next_line(node):
+    run_there("mount -t tmpfs tmpfs /etc")
+    p = Program([*node, "--gate"], "lease.sh")
+    for seq in range(1, 7):
+        allowed = f"10.9.0.{100 + seq % 2}"
+        run_there(f"umask 022; echo address {allowed} eth0 '#' {'x' * seq} >/etc/ephor-gate.conf")
+        p.send(guarded(seq, 1, "^10.9.0.100@eth0 ^10.9.0.101@eth0", **LONG))
+        p.holds(seq, f"{allowed}@eth0")
+    p.close()
+
+
 if __name__ == "__main__":
     shared = {name: test for name, test in vars(scripts).items() if not OF_SHELL.search(name)}
     sys.exit(scripts.main({**shared, **globals()}, [[os.path.abspath("ephor-node")]]))

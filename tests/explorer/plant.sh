@@ -1,6 +1,6 @@
 #!/bin/sh
 # plant.sh FILE OUT SCRIPT...: write FILE to OUT with each sed script applied. Fails if one of them
-# changes nothing: then the code was rewritten and the mistake has to be planted anew.
+# changes nothing: then the code was rewritten and the mistake has to be planted again.
 set -eu
 file=$1 out=$2
 shift 2
