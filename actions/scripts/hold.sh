@@ -69,7 +69,7 @@ parse_words() {
 only_extends() { [ -z "$acquires$opens$leaves" ]; }
 
 # What the gate forbids is treated as if the line did not name it, so it is deleted if it is here. The gate's file
-# is read once a second for extensions, and anew for each acquisition.
+# is read once a second for extensions, and again for each acquisition.
 allowed_for=''
 apply_gate() {
     [ -n "${gate_conf:-}" ] && [ "$named$opens" != ' ' ] || return 0

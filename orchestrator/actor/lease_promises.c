@@ -170,7 +170,7 @@ static bool holds_partnered(const struct actor_node *node)
     return false;
 }
 
-/* A new term or policy has it reported anew, but the attempt to connect may outlast its leases. */
+/* After a new term or policy it is reported again, but connecting may outlast its leases. */
 static bool is_lost(const struct actor_node *node)
 {
     return node->told == REACH_TOLD_DOWN ||

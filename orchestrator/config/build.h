@@ -33,7 +33,7 @@ char **conf_build_texts(struct conf *conf, const struct conf_scope *scope, const
 /* The replicated services, when all services are there. */
 void conf_build_replications(struct conf *conf, Ephor__Policy *policy);
 
-/* Who is told, when all objects are there (receivers.c). */
+/* The receivers of notifications, once all objects exist (receivers.c). */
 void conf_build_receivers(struct conf *conf, Ephor__Policy *policy);
 
 /* The public page (public_page.c). */

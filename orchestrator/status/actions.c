@@ -208,7 +208,7 @@ static void start_cluster(struct action *a)
     requests_start_cluster(a->routes->requests, a->request, a->handler, &m);
 }
 
-/* Nobody connects to an observer, so it needs no address. */
+/* No controller connects to an observer, so it needs no address. */
 static void start_add(struct action *a)
 {
     if (!is_observer(&a->body) && json_object_get(a->body.json, "address") == NULL)
