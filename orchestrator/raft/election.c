@@ -192,13 +192,21 @@ static void count_vote_of(struct raft *raft, struct raft_update *update, uint32_
     count_votes(raft, update);
 }
 
+/* The only voter needs no other vote than its own. If its disk takes longer for that than a timeout
+ * lasts, one new term after the other would keep it from ever leading. */
+static bool awaits_only_its_disk(const struct raft *raft)
+{
+    return raft->role == RAFT_CANDIDATE && raft->durable < raft->hard_write &&
+           membership_quorum(&raft->config.membership) == 1;
+}
+
 /* Ask first whether an election could be won, changing nothing (§9.6): a server that was cut off
  * comes back without a higher term that would unseat a leader who works. */
 void election_tick(struct raft *raft, struct raft_update *update)
 {
     if (raft->yields)
         raft->leader = 0; /* It gives its leader up all the same. */
-    if (!may_campaign(raft) || raft->yields) {
+    if (!may_campaign(raft) || raft->yields || awaits_only_its_disk(raft)) {
         election_arm(raft);
         return;
     }

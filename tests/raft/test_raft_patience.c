@@ -76,6 +76,18 @@ START_TEST(test_a_network_that_became_good_is_trusted_again)
 }
 END_TEST
 
+START_TEST(test_the_only_voter_waits_for_a_slow_disk)
+{
+    struct cluster *c = cluster_new(1);
+    c->disk_is_slow[1] = true;
+    cluster_pass(c, 10 * ELECTION_MS);
+    ck_assert_uint_eq(cluster_term(c, 1), 1); /* The first write has all that it needs. */
+    cluster_persist(c, 1);
+    ck_assert_int_eq(cluster_role(c, 1), RAFT_LEADER);
+    cluster_free(c);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("raft_patience");
@@ -84,6 +96,7 @@ int main(void)
     tcase_add_test(tc, test_a_few_hiccups_delay_no_failover);
     tcase_add_test(tc, test_failovers_do_not_delay_each_other);
     tcase_add_test(tc, test_a_network_that_became_good_is_trusted_again);
+    tcase_add_test(tc, test_the_only_voter_waits_for_a_slow_disk);
     suite_add_tcase(suite, tc);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
