@@ -3,7 +3,7 @@ dnl The version number; CONTRIBUTING.md, "Making a release".
 AC_INIT([ephor], [0.2.0], [], [ephor])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_SRCDIR([orchestrator/ephord.c])
-AM_INIT_AUTOMAKE([1.16 foreign subdir-objects tar-ustar dist-xz no-dist-gzip -Wall])
+AM_INIT_AUTOMAKE([1.16 foreign subdir-objects tar-ustar dist-xz no-dist-gzip -Wall -Wno-portability])
 dnl Automake has no option for a reproducible archive: see packaging/local.mk.
 am__tar='$(REPRODUCIBLE_TAR) -chf - "$$tardir"'
 AM_SILENT_RULES([yes])

@@ -107,7 +107,7 @@ check-shipped:
 	  check_PROGRAMS="made_up_series perfitems resident_c stage test_machine_scale" check_LIBRARIES=
 check-virtual:
 	$(MAKE) $(AM_MAKEFLAGS) check TESTS="$(VIRTUAL_TESTS)" \
-	  check_PROGRAMS="explorer lease_explorer raft_explorer sim whole problems $(PLANTED)"
+	  check_PROGRAMS="explorer lease_explorer raft_explorer sim whole problems"
 
 # Every supported platform, each in a folder of its own; needs root, debootstrap and hours. Only some:
 # PLATFORMS="clang arm64".
@@ -189,9 +189,4 @@ include tests/raft/explorer.mk
 include tests/sim/local.mk
 include tests/problems/local.mk
 include tests/system/local.mk
-
-PLANTED = $(EXPLORER_PLANTED) $(RAFT_PLANTED) $(RAFT_SIM_PLANTED) $(WHOLE_PLANTED) $(PROBLEMS_PLANTED)
-if !SANITIZE # what is found as shipped is found
-check_PROGRAMS += $(PLANTED)
-VIRTUAL_TESTS += $(PLANTED)
-endif
+include tests/planted/local.mk

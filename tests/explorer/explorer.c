@@ -4,18 +4,18 @@
  * the shortest path, which is replayed and printed as a journal.
  *
  * A plan whose states run out is explored completely; one that meets its bound says so. Built with
- * EXPLORER_EXPECTS it runs on a core with a planted mistake and succeeds if the invariant of that
+ * PLANTED_EXPECTS it runs on a core with a planted mistake and succeeds if the invariant of that
  * name was found violated. */
 #include "tests/explorer/search.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#ifndef EXPLORER_EXPECTS
-#define EXPLORER_EXPECTS "" /* no violation */
+#ifndef PLANTED_EXPECTS
+#define PLANTED_EXPECTS "" /* no violation */
 #endif
-#ifndef EXPLORER_ONLY
-#define EXPLORER_ONLY "" /* all plans */
+#ifndef PLANTED_PLAN
+#define PLANTED_PLAN "" /* all plans */
 #endif
 #define TWO .nodes = 2, .controllers = 1
 static const struct plan plans[] = {
@@ -250,8 +250,8 @@ static const struct plan plans[] = {
 /* With an argument: only the plans whose names have it in them. */
 int main(int argc, char **argv)
 {
-    const char *expected = EXPLORER_EXPECTS;
-    const char *only = argc > 1 ? argv[1] : EXPLORER_ONLY;
+    const char *expected = PLANTED_EXPECTS;
+    const char *only = argc > 1 ? argv[1] : PLANTED_PLAN;
 #ifdef __SANITIZE_ADDRESS__
     printf("built with sanitizers: at most %d states a plan\n", EXPLORE_STATES_MAX);
 #endif

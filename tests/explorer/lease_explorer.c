@@ -20,8 +20,8 @@
 #include <string.h>
 #include <xxhash.h>
 
-#ifndef EXPLORER_EXPECTS
-#define EXPLORER_EXPECTS "" /* the invariant that a planted mistake breaks */
+#ifndef PLANTED_EXPECTS
+#define PLANTED_EXPECTS "" /* the invariant that a planted mistake breaks */
 #endif
 
 enum { SESSIONS = 2, CAPACITY = 2, EVENTS_MAX = 10, NEEDS_MAX = 100, SEEN_MAX = 1 << 24 };
@@ -82,7 +82,7 @@ static void check(bool is_true, const char *invariant, const char *what)
                    (f->fault - 1) / FAULT_KINDS);
         fputs(f->answers, stdout);
     }
-    exit(strcmp(invariant, EXPLORER_EXPECTS) == 0 ? EXIT_SUCCESS : EXIT_FAILURE);
+    exit(strcmp(invariant, PLANTED_EXPECTS) == 0 ? EXIT_SUCCESS : EXIT_FAILURE);
 }
 
 /* ---------------------------------------------------------------- the node */
@@ -321,5 +321,5 @@ int main(int argc, char **argv)
     for (int i = 0; i < SESSIONS; i++)
         begin_session(i);
     printf("no invariant is broken in %" PRIu64 " steps\n", search());
-    return EXPLORER_EXPECTS[0] == '\0' ? EXIT_SUCCESS : EXIT_FAILURE;
+    return PLANTED_EXPECTS[0] == '\0' ? EXIT_SUCCESS : EXIT_FAILURE;
 }

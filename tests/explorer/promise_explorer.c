@@ -21,8 +21,8 @@
 #include <string.h>
 #include <xxhash.h>
 
-#ifndef EXPLORER_EXPECTS
-#define EXPLORER_EXPECTS "" /* the invariant that a planted mistake breaks */
+#ifndef PLANTED_EXPECTS
+#define PLANTED_EXPECTS "" /* the invariant that a planted mistake breaks */
 #endif
 
 enum { NODES_MAX = 3, LEADERS = 2, SESSIONS = LEADERS * NODES_MAX };
@@ -100,7 +100,7 @@ static void check(bool is_true, const char *invariant, const char *what)
     printf("%s is broken on %d nodes: %s\n", invariant, node_count, what);
     for (const struct frame *f = frames; f <= frame; f++)
         printf("%" PRId64 " ms: %s\n", f->before.now_ms, f->text);
-    exit(strcmp(invariant, EXPLORER_EXPECTS) == 0 ? EXIT_SUCCESS : EXIT_FAILURE);
+    exit(strcmp(invariant, PLANTED_EXPECTS) == 0 ? EXIT_SUCCESS : EXIT_FAILURE);
 }
 
 /* ---------------------------------------------------------------- the nodes */
@@ -518,7 +518,7 @@ int main(int argc, char **argv)
 {
     int64_t nodes, events;
     if (argc == 1) {
-        search(2, DEFAULT_EVENTS + (EXPLORER_EXPECTS[0] == '\0'));
+        search(2, DEFAULT_EVENTS + (PLANTED_EXPECTS[0] == '\0'));
         search(3, DEFAULT_EVENTS);
     } else if (argc == 3 && text_parse_int(argv[1], 2, NODES_MAX, &nodes) &&
                text_parse_int(argv[2], 1, EVENTS_MAX, &events)) {
@@ -527,5 +527,5 @@ int main(int argc, char **argv)
         fputs("usage: promise_explorer [NODES EVENTS]\n", stderr);
         return 2;
     }
-    return EXPLORER_EXPECTS[0] == '\0' ? EXIT_SUCCESS : EXIT_FAILURE;
+    return PLANTED_EXPECTS[0] == '\0' ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -33,8 +33,9 @@ paxos_planted_CPPFLAGS = $(PAXOS_TEST_CPPFLAGS) -include $(srcdir)/tests/paxos/p
 paxos_planted_CFLAGS = $(PAXOS_TEST_CFLAGS)
 paxos_planted_LDADD = libpaxossim.a libbase.a
 CLEANFILES += $(nodist_paxos_planted_SOURCES)
+plant = $(AM_V_GEN)sh $(srcdir)/tests/planted/plant.sh $< $@
 
-tests/paxos/planted_paxos.c: orchestrator/paxos/paxos.c tests/explorer/plant.sh tests/paxos/local.mk
+tests/paxos/planted_paxos.c: orchestrator/paxos/paxos.c tests/planted/plant.sh tests/paxos/local.mk
 	$(plant) 's/paxos->highest_ballot > paxos->ballot/(planted != IGNORES_HIGHER_BALLOT \&\& &)/' \
 	  's/index = majority_value(paxos, values);/index = planted == MINORITY_COMMITS ? values[0] : majority_value(paxos, values);/' \
 	  's/count += disk->has_promised/count += planted == MINORITY_PROMISES \&\& disk->has_promised; &/' \
@@ -43,7 +44,7 @@ tests/paxos/planted_paxos.c: orchestrator/paxos/paxos.c tests/explorer/plant.sh 
 	  's/(paxos->highest_ballot \//((planted == CAMPAIGNS_BLIND ? 0 : paxos->highest_ballot) \//' \
 	  's/disk->answered_ms - disk->changed_ms < paxos->params.timeout_ms/(planted == TRUSTS_DEAD_LEADER || &)/'
 
-tests/paxos/planted_round.c: orchestrator/paxos/round.c tests/explorer/plant.sh tests/paxos/local.mk
+tests/paxos/planted_round.c: orchestrator/paxos/round.c tests/planted/plant.sh tests/paxos/local.mk
 	$(plant) \
 	  '/^bool paxos_is_older/,/^}/s/    if (a->ballot != b->ballot)/if (planted == LONGEST_IMAGE_WINS \&\& a->last_index != b->last_index) { return a->last_index < b->last_index; }\n&/' \
 	  's/    if (a->is_valid != b->is_valid)/if (planted == BALLOT_CHOOSES_COPY \&\& a->ballot != b->ballot) { return a->ballot > b->ballot; }\n&/' \

@@ -1,5 +1,5 @@
 /* problems [--first SEED] [--seeds N] [--trace]: the properties of site_rules.c in random
- * installations. Built with a planted mistake, it succeeds if the property PROBLEMS_EXPECTS is
+ * installations. Built with a planted mistake, it succeeds if the property PLANTED_EXPECTS is
  * found broken. */
 #include "orchestrator/base/contract.h"
 #include "orchestrator/sys/results.h"
@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#ifndef PROBLEMS_EXPECTS
-#define PROBLEMS_EXPECTS ""
+#ifndef PLANTED_EXPECTS
+#define PLANTED_EXPECTS ""
 #endif
 
 #ifdef __SANITIZE_ADDRESS__
@@ -92,7 +92,7 @@ int main(int argc, char **argv)
 {
     static struct feed feed;
     static struct site site;
-    bool is_traced = strcmp(argv[argc - 1], "--trace") == 0, is_planted = PROBLEMS_EXPECTS[0] != 0;
+    bool is_traced = strcmp(argv[argc - 1], "--trace") == 0, is_planted = PLANTED_EXPECTS[0] != 0;
     uint64_t first = number_after(argc, argv, "--first", 1), failed = 0, played = 0;
     uint64_t seeds = number_after(argc, argv, "--seeds", is_traced ? 1 : SEEDS);
     bool is_found = false;
@@ -101,7 +101,7 @@ int main(int argc, char **argv)
         failed += !play(&site, &feed, rare_seeds[i], false);
     for (; played < seeds && !is_found && (is_planted || failed < SHOWN_MAX); played++) {
         failed += !play(&site, &feed, first + played, is_traced);
-        is_found = site.is_broken && strcmp(site.broken, PROBLEMS_EXPECTS) == 0;
+        is_found = site.is_broken && strcmp(site.broken, PLANTED_EXPECTS) == 0;
     }
     feed_close(&feed);
     printf("%llu seeds from %llu, %llu failed%s\n", (unsigned long long)played,

@@ -4,18 +4,18 @@
  *
  *   raft_explorer [--long | PLAN]
  *
- * Built with RAFT_EXPECTS it runs the plan RAFT_PLAN on a core with a planted mistake, and succeeds
+ * Built with PLANTED_EXPECTS it runs the plan PLANTED_PLAN on a core with a planted mistake, and succeeds
  * if the law of that name was found broken. */
 #include "tests/raft/raft_search.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#ifdef RAFT_EXPECTS
+#ifdef PLANTED_EXPECTS
 enum { IS_PLANTED = true };
 #else
-#define RAFT_EXPECTS "" /* nothing */
-#define RAFT_PLAN ""    /* every plan */
+#define PLANTED_EXPECTS "" /* nothing */
+#define PLANTED_PLAN ""    /* every plan */
 enum { IS_PLANTED = false };
 #endif
 
@@ -193,17 +193,17 @@ static const char *run(const struct plan *some, size_t count, uint32_t states_ma
 static int judge_planted(const char *violated)
 {
     if (violated == NULL)
-        puts("the planted mistake was not found: " RAFT_EXPECTS);
-    else if (strcmp(violated, RAFT_EXPECTS) != 0)
-        printf("%s was found broken, but %s was expected\n", violated, RAFT_EXPECTS);
-    return violated == NULL || strcmp(violated, RAFT_EXPECTS) != 0;
+        puts("the planted mistake was not found: " PLANTED_EXPECTS);
+    else if (strcmp(violated, PLANTED_EXPECTS) != 0)
+        printf("%s was found broken, but %s was expected\n", violated, PLANTED_EXPECTS);
+    return violated == NULL || strcmp(violated, PLANTED_EXPECTS) != 0;
 }
 
 int main(int argc, char **argv)
 {
     uint64_t total = 0;
     const char *violated;
-    const char *only = argc > 1 ? argv[1] : RAFT_PLAN;
+    const char *only = argc > 1 ? argv[1] : PLANTED_PLAN;
     bool is_long = strcmp(only, "--long") == 0;
     if (is_long)
         violated = run(long_plans, sizeof(long_plans) / sizeof(long_plans[0]), LONG_STATES_MAX, "",

@@ -6,13 +6,13 @@
  *   sim --seed S [--servers 3|5] [--seconds V] [--trace] [--scenario NAME]
  *
  * Seeds run in a child, so that a core that aborts costs one seed and not the rest. Built with
- * SIM_EXPECTS it runs a core, or a driver, with a planted mistake, and succeeds if one of those
+ * PLANTED_EXPECTS it runs a core, or a driver, with a planted mistake, and succeeds if one of those
  * invariants is found broken within SIM_WITHIN seeds
  * from SIM_FIRST on. */
 #include "tests/raft/sim_suite.h"
 
-#ifndef SIM_EXPECTS
-#define SIM_EXPECTS "" /* no violation */
+#ifndef PLANTED_EXPECTS
+#define PLANTED_EXPECTS "" /* no violation */
 #endif
 #ifndef SIM_FIRST
 #define SIM_FIRST 1
@@ -23,8 +23,8 @@
 #ifndef SIM_SERVERS
 #define SIM_SERVERS 3
 #endif
-#ifndef SIM_SCENARIO
-#define SIM_SCENARIO NULL
+#ifndef PLANTED_PLAN
+#define PLANTED_PLAN NULL
 #endif
 #ifndef SIM_CONSEQUENCES
 #define SIM_CONSEQUENCES 0
@@ -33,11 +33,11 @@
 /* Compiled for each planted mistake, and therefore all there is. */
 int main(int argc, char **argv)
 {
-    static const struct sim_planted planted = {.expects = SIM_EXPECTS,
+    static const struct sim_planted planted = {.expects = PLANTED_EXPECTS,
                                                .first = SIM_FIRST,
                                                .within = SIM_WITHIN,
                                                .servers = SIM_SERVERS,
-                                               .scenario = SIM_SCENARIO,
+                                               .scenario = PLANTED_PLAN,
                                                .looks_at_consequences = SIM_CONSEQUENCES};
     return sim_run(&sim_suite, &planted, argc, argv);
 }

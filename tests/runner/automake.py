@@ -38,7 +38,7 @@ def make(build: str, *arguments: str) -> dict[str, Result]:
                           stderr=subprocess.STDOUT, encoding="utf-8", errors="replace", check=False)
     results = {}
     for test in VERDICT.findall(done.stdout):
-        with open(os.path.join(build, f"{test}.log"), encoding="utf-8", errors="replace") as file:
+        with open(os.path.join(build, f"{test.removesuffix('.bug')}.log"), encoding="utf-8", errors="replace") as file:
             log = file.read()
         found = EXIT_STATUS.search(log)
         status = status_of(int(found.group(1))) if found else Status.FAILED

@@ -101,7 +101,3 @@ distribution_sim_LDADD = libmachine.a libproto.a libcore.a libbase.a $(PROTOBUF_
 .PHONY: check-distribution
 check-distribution: distribution_sim
 	./distribution_sim $${CHECKS:-1000000}
-
-include tests/sim/plants.mk
-include tests/sim/promise_plants.mk
-include tests/sim/takeover_plants.mk
