@@ -42,16 +42,18 @@ struct job_more { /* what most jobs need only while they run */
     uint32_t found_s;      /* PASSIVE: when the last result was found, by its sender's clock */
 };
 
-/* jobs.c: to be written to. NULL: out of memory. */
+/* job.c: to be written to. NULL: out of memory. */
 struct job_more *job_change_more(struct jobs *jobs, struct job *job);
+void job_more_free(struct job_more *more);
+void job_tidy(struct job *job); /* Frees job.more if it has nothing worth keeping. */
 
-/* jobs.c: it does not run. What is in the results table stays. */
+/* job.c: it does not run. What is in the results table stays. */
 void job_free(struct job *job);
 
-/* jobs.c: the result of its run, if there is one, is not wanted. */
+/* job.c: the result of its run, if there is one, is not wanted. */
 void job_cancel_run(struct job *job);
 
-/* jobs.c: it is not asked any more. */
+/* job.c: it is not asked any more. */
 void job_remove(struct jobs *jobs, struct job *job);
 
 /* jobs.c: start what is due, sleep until the next. */
@@ -74,11 +76,11 @@ bool job_rests(struct jobs *jobs, struct job *job);
  */
 int64_t job_opening(const Ephor__Check *check, int64_t now_ms);
 
-/* jobs.c: an observation of a run that began then; 0: of none, but of what is known. */
+/* job_opinion.c: an observation of a run that began then; 0: of none, but of what is known. */
 void job_learn(struct jobs *jobs, struct job *job, const struct observation *o,
                int64_t started_wall_ms);
 
-/* jobs.c: the part of it that is about the opinion. */
+/* job_opinion.c: the part of it that is about the opinion. */
 void job_judge(struct jobs *jobs, struct job *job, const struct observation *o);
 
 /* jobs_passive.c: is the last result still good? */
@@ -88,17 +90,19 @@ void job_look_at_age(struct jobs *jobs, struct job *job);
  * nobody may tell it again what that one was told. */
 void job_recall(struct jobs *jobs, struct job *job);
 
-/* jobs.c: the opinion changed; tell it. */
+extern const struct report_ops job_report_ops;
+
+/* job_opinion.c: the opinion changed; tell it. */
 void job_report_opinion(struct jobs *jobs, struct job *job);
 
-/* jobs.c: tell the newest answer with it. */
+/* job_opinion.c: tell the newest answer with it. */
 void job_recall_text(struct jobs *jobs, struct job *job);
 
-/* job_verdicts.c: take over the verdict if the newest answer says the same. True: the opinion
+/* job_opinion.c: take over the verdict if the newest answer says the same. True: the opinion
  * changed. */
 bool job_agrees(struct job *job);
 
-/* job_verdicts.c: by the number of its check. NULL: it does not run here. */
+/* job.c: by the number of its check. NULL: it does not run here. */
 struct job *jobs_find(const struct jobs *jobs, uint32_t number);
 
 /* job_duty.c: what a run of it takes. */
@@ -115,6 +119,8 @@ void job_suspend(struct jobs *jobs, struct job *job);
 
 /* job_duty.c: the beat of a dormant job. */
 void job_wait_for_result(struct jobs *jobs, struct job *job);
+
+enum { RELAY_BATCH_SIZE = 32 << 10 }; /* So many bytes of results are sent without a delay. */
 
 /* job_relay.c: 0 or ERR_NOMEM; start once a job is the primary; send its result soon. */
 int jobs_init_relay(struct jobs *jobs);

@@ -1,15 +1,11 @@
 /* Results of distributed checks go from the primary to the controllers that stand by, so that each
  * can show them. They bypass the log and may be lost: the primary therefore repeats those of slow
  * checks, at a limited rate. */
-#include "orchestrator/base/text.h"
 #include "orchestrator/checker/job.h"
 #include "orchestrator/sys/now.h"
 
-#include <string.h>
-
 enum {
     RELAY_DELAY_MS = 200,
-    BATCH_SIZE = 32 << 10, /* bytes that are sent without that delay */
     REPEAT_MS = 10000,     /* at most so often */
     REPEATS_MAX = 200,     /* results at a time, */
     REPEAT_JOBS_MAX = 8192 /* and jobs that are examined for them */
@@ -47,7 +43,7 @@ void job_relay_result(struct jobs *jobs, const struct job *job, struct result *r
     char *bytes = buf_reserve(&jobs->relay.batch, ephor__relayed_list__get_packed_size(&list));
     if (bytes != NULL)
         buf_commit(&jobs->relay.batch, ephor__relayed_list__pack(&list, (uint8_t *)bytes));
-    if (jobs->relay.batch.size >= BATCH_SIZE)
+    if (jobs->relay.batch.size >= RELAY_BATCH_SIZE)
         flush(jobs);
 }
 
@@ -87,7 +83,7 @@ static void on_timer(void *data)
 
 int jobs_init_relay(struct jobs *jobs)
 {
-    buf_init(&jobs->relay.batch, 2 * BATCH_SIZE);
+    buf_init(&jobs->relay.batch, 2 * RELAY_BATCH_SIZE);
     jobs->relay.timer = timer_new(jobs->context.loop, on_timer, jobs);
     return jobs->relay.timer == NULL ? ERR_NOMEM : ERR_OK;
 }
@@ -97,58 +93,4 @@ void jobs_start_relay(struct jobs *jobs)
     if (!jobs->relay.is_started)
         timer_start(jobs->relay.timer, RELAY_DELAY_MS, RELAY_DELAY_MS);
     jobs->relay.is_started = true;
-}
-
-/* ---------------------------------------------------------------- receiving */
-
-/* Clocks of machines differ, and may be set back. */
-static bool is_newer(const struct result *known, uint32_t origin, int64_t started_wall_ms)
-{
-    if (known->origin == origin)
-        return started_wall_ms != known->started_wall_ms;
-    return started_wall_ms > known->started_wall_ms || known->started_wall_ms > now_wall_ms();
-}
-
-static void receive(struct jobs *jobs, struct job *job, uint32_t origin,
-                    const Ephor__RelayedResult *from)
-{
-    struct observation o = {.state = (Ephor__State)(from->state % 4),
-                            .is_truncated = from->truncated,
-                            .duration_us = from->duration_us};
-    struct result known;
-    results_look_numbers(jobs->results, job->entry, &known);
-    if (!is_newer(&known, origin, from->started_wall_ms))
-        return;
-    if (!job->is_dormant)
-        job_suspend(jobs, job);
-    job->silent_beats = 0;
-    job->state = o.state & 3U;
-    text_copy(o.reason, sizeof(o.reason), from->reason);
-    text_copy(o.output, sizeof(o.output), from->output);
-    text_copy(o.perfdata, sizeof(o.perfdata), from->perfdata);
-    job_write_observation(jobs, job, &o, from->started_wall_ms, origin);
-}
-
-/* The hash, because the sender may follow another policy, in which the number is another check. */
-static bool is_expected(const struct job *job, uint32_t origin, const Ephor__RelayedResult *result)
-{
-    return job != NULL && job->duty == DUTY_STANDBY && job->item.hash == result->hash &&
-           (origin <= CONTROLLERS_MAX || job->check->auto_observers) &&
-           result->started_wall_ms > 0 && result->started_wall_ms <= TIME_MAX_MS;
-}
-
-void jobs_take_relayed(struct jobs *jobs, const Ephor__RelayedResults *results)
-{
-    if (results->origin == 0 || results->list.len > 2 * BATCH_SIZE)
-        return;
-    Ephor__RelayedList *list =
-        ephor__relayed_list__unpack(NULL, results->list.len, results->list.data);
-    if (list == NULL)
-        return;
-    for (size_t i = 0; i < list->n_results; i++) {
-        struct job *job = jobs_find(jobs, list->results[i]->check);
-        if (is_expected(job, results->origin, list->results[i]))
-            receive(jobs, job, results->origin, list->results[i]);
-    }
-    ephor__relayed_list__free_unpacked(list, NULL);
 }

@@ -1,35 +1,8 @@
 /* What the cluster says of a job, and what follows here: look at once when somebody doubts a
  * verdict that this controller has no doubts about; take over a verdict that its own newest answer
  * agrees with. */
-#include "orchestrator/base/text.h"
 #include "orchestrator/checker/job.h"
 #include "orchestrator/sys/now.h"
-
-/* Jobs are listed by number. */
-struct job *jobs_find(const struct jobs *jobs, uint32_t number)
-{
-    size_t from = 0, to = jobs->count;
-    while (from < to) {
-        size_t middle = from + (to - from) / 2;
-        if (jobs->list[middle]->report.check == number)
-            return jobs->list[middle];
-        if (jobs->list[middle]->report.check < number)
-            from = middle + 1;
-        else
-            to = middle;
-    }
-    return NULL;
-}
-
-bool job_agrees(struct job *job)
-{
-    if (!job->has_verdict || !job->is_known || job->state != job->verdict ||
-        job->opinion == job->verdict)
-        return false;
-    job->opinion = job->verdict;
-    job->attempt = job->criticals = 0;
-    return true;
-}
 
 /* A distributed check may have been taken over so recently that it has not run here yet. */
 static bool is_unsuspecting(const struct job *job)

@@ -7,8 +7,11 @@ libchecker_a_SOURCES = \
 	orchestrator/checker/job_trends.c \
 	orchestrator/checker/job_hours.c orchestrator/checker/job_results.c \
 	orchestrator/checker/job_duty.c orchestrator/checker/job_relay.c \
+	orchestrator/checker/job_standby.c \
 	orchestrator/checker/job_verdicts.c \
-	orchestrator/checker/jobs.c orchestrator/checker/jobs.h \
+	orchestrator/checker/jobs.c \
+	orchestrator/checker/job_opinion.c \
+	orchestrator/checker/job.c orchestrator/checker/jobs.h \
 	orchestrator/checker/jobs_adopt.c \
 	orchestrator/checker/urgency.c orchestrator/checker/urgency.h \
 	orchestrator/checker/shared_checks.c orchestrator/checker/shared_checks.h \

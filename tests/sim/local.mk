@@ -44,9 +44,12 @@ WHOLE_PRODUCT = \
 	orchestrator/quorum/connectivity.c orchestrator/quorum/policy/login_tests.c orchestrator/quorum/roll_work.c \
 	orchestrator/checker/job_trends.c orchestrator/quorum/orderly_stop.c \
 	orchestrator/checker/job_hours.c orchestrator/checker/job_results.c \
-	orchestrator/checker/job_duty.c orchestrator/checker/job_relay.c orchestrator/quorum/peers/relay.c \
+	orchestrator/checker/job_duty.c orchestrator/checker/job_relay.c \
+	orchestrator/checker/job_standby.c orchestrator/quorum/peers/relay.c \
 	orchestrator/checker/job_verdicts.c \
-	orchestrator/checker/jobs.c orchestrator/checker/jobs_adopt.c orchestrator/checker/jobs_passive.c \
+	orchestrator/checker/jobs.c \
+	orchestrator/checker/job_opinion.c \
+	orchestrator/checker/job.c orchestrator/checker/jobs_adopt.c orchestrator/checker/jobs_passive.c \
 	orchestrator/checker/urgency.c orchestrator/checker/shared_checks.c orchestrator/checker/reporter.c orchestrator/checker/schedule.c checks/cause.c checks/plugin_output.c \
 	orchestrator/sys/results.c
 WHOLE_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DEPHOR_VERSION='"$(PACKAGE_VERSION)"'

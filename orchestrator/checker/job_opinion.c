@@ -1,0 +1,206 @@
+/* Turns the observations of a job into its opinion, and reports what has changed about that. */
+#include "checks/cause.h"
+#include "orchestrator/base/log.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/checker/job.h"
+#include "orchestrator/core/words.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static const char *text_of(const struct job *job)
+{
+    return job->more == NULL || job->more->text == NULL ? "" : job->more->text;
+}
+
+/* The first line, and who holds the VIP. True: the line says something else than before. Without
+ * memory there is none, and the opinion counts all the same. */
+static bool keep_text(struct jobs *jobs, struct job *job, const struct observation *o)
+{
+    char text[TEXT_SIZE];
+    text_format_words(text, sizeof(text), "%.*s", (int)strcspn(o->output, "\n"), o->output);
+    bool is_changed = strcmp(text_of(job), text) != 0;
+    size_t size = strlen(text) + 1, holder_size = strlen(o->holder) + 1;
+    struct job_more *more = job_change_more(jobs, job);
+    if (more == NULL)
+        return is_changed;
+    free(more->text);
+    more->text = malloc(size + holder_size);
+    if (more->text != NULL) {
+        memcpy(more->text, text, size);
+        memcpy(more->text + size, o->holder, holder_size);
+    }
+    return is_changed;
+}
+
+static struct job *job_of(const struct report_item *item)
+{
+    return (struct job *)((uintptr_t)item - offsetof(struct job, report));
+}
+
+static void add_text(const struct report_item *item, Ephor__OpinionChange *change)
+{
+    const struct job *job = job_of(item);
+    if (job->more == NULL || job->more->text == NULL)
+        return;
+    change->text = job->more->text;
+    change->holder = change->text + strlen(change->text) + 1;
+}
+
+/* What is well needs no evidence. Only who holds a VIP is compared with the next answer. */
+static void on_taken(struct report_item *item)
+{
+    struct job *job = job_of(item);
+    if (job->more == NULL || item->state != EPHOR__STATE__STATE_OK || item->attempts > 0 ||
+        job->check->kind == EPHOR__CHECK_KIND__HOLDER)
+        return;
+    free(job->more->text);
+    job->more->text = NULL;
+    job_tidy(job);
+}
+
+const struct report_ops job_report_ops = {add_text, on_taken};
+
+/* Who holds a VIP is not in the table. */
+void job_recall_text(struct jobs *jobs, struct job *job)
+{
+    struct observation o = {.reason = ""};
+    struct result newest;
+    if (jobs->results == NULL || job->check->kind == EPHOR__CHECK_KIND__HOLDER)
+        return;
+    results_look(jobs->results, job->entry, &newest);
+    text_copy(o.output, sizeof(o.output), newest.output);
+    keep_text(jobs, job, &o);
+}
+
+void job_report_opinion(struct jobs *jobs, struct job *job)
+{
+    job->report.cause = job->cause;
+    job->report.state = job->opinion;
+    job->report.attempts = 0;
+    reporter_add(jobs->reporter, &job->report);
+    log_debug("opinion", "%s is %d: %s", job->id, job->opinion, text_of(job));
+}
+
+/* If several controllers run the check, a doubt is reported at once, because together they are sure
+ * sooner. It counts until it is withdrawn, so its end is reported too. */
+static void report_doubt(struct jobs *jobs, struct job *job, const struct observation *o)
+{
+    bool is_shared = job->check->confirm && (job->item.count >= 2 || job->duty != DUTY_NONE);
+    uint16_t attempts = job->state == STATE_CRITICAL ? job->criticals : job->attempt;
+    if (!job->is_known)
+        return;
+    if (job->attempt == 0 || !is_shared)
+        attempts = 0;
+    if (attempts > UINT8_MAX)
+        attempts = UINT8_MAX; /* more than any check asks for */
+    if (attempts == job->report.attempts && (attempts == 0 || job->state == job->report.suspect))
+        return;
+    keep_text(jobs, job, o);
+    job->report.cause = job->cause;
+    job->report.state = job->opinion;
+    job->report.suspect = job->state;
+    job->report.attempts = (uint8_t)attempts;
+    reporter_hasten(jobs->reporter, &job->report);
+    log_debug("opinion", "%s is %d, and has been %u times %d: %s", job->id, job->opinion, attempts,
+              job->state, text_of(job));
+}
+
+/* It is as bad as before, but in another way, twice in a row or when the cluster asked. */
+static void report_cause(struct jobs *jobs, struct job *job, const struct observation *o,
+                         uint8_t cause_before)
+{
+    if (job->attempt > 0 || !job->is_known || job->cause == job->report.cause ||
+        (job->cause != cause_before && !job->is_outdated) || job->report.attempts > 0)
+        return;
+    keep_text(jobs, job, o);
+    job->report.cause = job->cause;
+    reporter_add(jobs->reporter, &job->report);
+}
+
+/* A check of the holder also reports that another node answers, although its state stays OK. */
+static void report_holder(struct jobs *jobs, struct job *job, const struct observation *o)
+{
+    if (job->check->kind != EPHOR__CHECK_KIND__HOLDER || job->attempt > 0 || !job->is_known)
+        return;
+    if (keep_text(jobs, job, o))
+        reporter_add(jobs->reporter, &job->report);
+}
+
+/* "Full in 9 days" must not stay in the problem's text for 9 days. */
+static void report_trend(struct jobs *jobs, struct job *job, const struct observation *o,
+                         const char *forecast)
+{
+    if (forecast == NULL || job->attempt > 0 || !job->is_known ||
+        text_starts_with(text_of(job), forecast))
+        return;
+    if (keep_text(jobs, job, o))
+        job_report_opinion(jobs, job);
+}
+
+static uint16_t cut(uint32_t number)
+{
+    return number > UINT16_MAX ? UINT16_MAX : (uint16_t)number;
+}
+
+/* True: the opinion changed. */
+static bool observe(struct job *job)
+{
+    struct damping opinion = {.state = job->opinion,
+                              .is_known = job->is_known,
+                              .attempt = job->attempt,
+                              .criticals = job->criticals};
+    bool is_changed = opinion_observe(&opinion, job->state, job->check->fall, job->check->rise);
+    job->opinion = opinion.state & 3U;
+    job->is_known = opinion.is_known;
+    job->attempt = cut(opinion.attempt);
+    job->criticals = cut(opinion.criticals);
+    return is_changed;
+}
+
+bool job_agrees(struct job *job)
+{
+    if (!job->has_verdict || !job->is_known || job->state != job->verdict ||
+        job->opinion == job->verdict)
+        return false;
+    job->opinion = job->verdict;
+    job->attempt = job->criticals = 0;
+    return true;
+}
+
+void job_judge(struct jobs *jobs, struct job *job, const struct observation *o)
+{
+    uint8_t cause_before = job->cause;
+    job->cause = (uint8_t)cause_of(o);
+    job->state = o->state & 3U;
+    if (job->is_presumed_ok && job->state != STATE_OK) { /* a doubt, which is reported at once */
+        job->is_known = true;
+        job->opinion = STATE_OK;
+        job->report.attempts = 0;
+    }
+    job->is_presumed_ok = false;
+    if (observe(job) || job_agrees(job)) {
+        keep_text(jobs, job, o);
+        job_report_opinion(jobs, job);
+    } else {
+        report_doubt(jobs, job, o);
+        report_cause(jobs, job, o, cause_before);
+        report_holder(jobs, job, o);
+    }
+    job->is_outdated = false;
+}
+
+void job_learn(struct jobs *jobs, struct job *job, const struct observation *o,
+               int64_t started_wall_ms)
+{
+    struct observation warned;
+    const char *forecast = job_add_trend(jobs, job, o, &warned);
+    o = forecast == NULL ? o : &warned;
+    if (job_awaits_trend(jobs, job, o))
+        job->state = STATE_OK;
+    else
+        job_judge(jobs, job, o);
+    report_trend(jobs, job, o, forecast);
+    job_write_observation(jobs, job, o, started_wall_ms, 0);
+    job_count_duration(jobs, job, o->duration_us);
+}
