@@ -1,55 +1,11 @@
 #include "orchestrator/raft/install.h"
 
+#include "orchestrator/raft/chunks.h"
 #include "orchestrator/raft/log_terms.h"
 #include "orchestrator/raft/membership.h"
 #include "orchestrator/raft/progress.h"
 #include "orchestrator/raft/replication.h"
 #include "orchestrator/raft/update.h"
-
-/* ---- sending */
-
-static void send_chunk(struct raft *raft, struct raft_update *update, uint32_t i, uint64_t offset,
-                       uint32_t size)
-{
-    struct progress *p = &raft->progress[i];
-    struct raft_message *m =
-        update_message(raft, update, RAFT_SNAPSHOT, raft->config.membership.members[i].id);
-    if (m == NULL)
-        return;
-    m->index = p->snapshot.index;
-    m->index_term = p->snapshot.term;
-    m->snapshot = &p->snapshot;
-    m->sent_ms = raft->now_ms;
-    m->commit = raft->commit;
-    m->has_lost = replication_must_remind(raft, p);
-    m->offset = offset;
-    m->size = size;
-    if (size == 0)
-        return;
-    p->sent_ms = raft->now_ms;
-    p->chunk_sent = offset + size;
-}
-
-void install_begin(struct raft *raft, struct raft_update *update, uint32_t i)
-{
-    struct progress *p = &raft->progress[i];
-    PRE(raft->snapshot.index > 0);
-    p->flow = FLOW_SNAPSHOT;
-    p->snapshot = raft->snapshot;
-    p->chunk_acked = p->chunk_sent = 0;
-    p->inflight_bytes = 0;
-    p->is_probing = false;
-    send_chunk(raft, update, i, 0, 0);
-}
-
-void install_heartbeat(struct raft *raft, struct raft_update *update, uint32_t i)
-{
-    struct progress *p = &raft->progress[i];
-    if (raft->now_ms - p->sent_ms >= raft->params.election_ms)
-        p->chunk_acked = p->chunk_sent =
-            0; /* nobody answered: the next answer says where to go on */
-    send_chunk(raft, update, i, p->chunk_acked, 0);
-}
 
 void install_on_reply(struct raft *raft, struct raft_update *update, const struct raft_message *m)
 {
@@ -69,8 +25,8 @@ void install_on_reply(struct raft *raft, struct raft_update *update, const struc
         return;
     uint64_t left = p->snapshot.size - m->offset;
     p->chunk_acked = m->offset;
-    send_chunk(raft, update, i, m->offset,
-               left < raft->params.chunk_bytes ? (uint32_t)left : raft->params.chunk_bytes);
+    chunks_send(raft, update, i, m->offset,
+                left < raft->params.chunk_bytes ? (uint32_t)left : raft->params.chunk_bytes);
 }
 
 /* ---- receiving */

@@ -6,9 +6,6 @@
 
 #include "orchestrator/raft/server.h"
 
-void install_begin(struct raft *raft, struct raft_update *update, uint32_t i);
-void install_heartbeat(struct raft *raft, struct raft_update *update, uint32_t i);
-
 void install_on_snapshot(struct raft *raft, struct raft_update *update,
                          const struct raft_message *m);
 void install_on_reply(struct raft *raft, struct raft_update *update, const struct raft_message *m);

@@ -2,8 +2,10 @@
 noinst_LIBRARIES += libraft.a
 libraft_a_SOURCES = \
 	orchestrator/raft/dating.c orchestrator/raft/dating.h \
-	orchestrator/raft/election.c orchestrator/raft/election.h \
-	orchestrator/raft/install.c orchestrator/raft/install.h \
+	orchestrator/raft/election.c \
+	orchestrator/raft/election_timer.c orchestrator/raft/election_timer.h orchestrator/raft/election.h \
+	orchestrator/raft/install.c \
+	orchestrator/raft/chunks.c orchestrator/raft/chunks.h orchestrator/raft/install.h \
 	orchestrator/raft/membership.c orchestrator/raft/membership.h \
 	orchestrator/raft/progress.c orchestrator/raft/progress.h \
 	orchestrator/raft/raft.c orchestrator/raft/raft.h \

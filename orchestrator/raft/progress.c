@@ -125,3 +125,8 @@ void progress_sent(const struct raft *raft, struct progress *p, uint64_t count)
     p->inflight += count > 0;
     p->next += count;
 }
+
+bool progress_must_remind(const struct raft *raft, const struct progress *p)
+{
+    return p->reverted != 0 && raft->commit >= raft->term_start;
+}

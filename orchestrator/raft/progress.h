@@ -32,4 +32,7 @@ bool progress_may_send(const struct raft *raft, const struct progress *p);
 /* Entries next ... next + count - 1 were sent. */
 void progress_sent(const struct raft *raft, struct progress *p, uint64_t count);
 
+/* Does the member have to be told that it lost entries, and what is committed? */
+bool progress_must_remind(const struct raft *raft, const struct progress *p);
+
 #endif

@@ -1,15 +1,16 @@
 /* The dispatcher: one event, one handler; and the questions that can be asked. */
 #include "orchestrator/raft/raft.h"
 
+#include "orchestrator/raft/chunks.h"
 #include "orchestrator/raft/dating.h"
 #include "orchestrator/raft/election.h"
+#include "orchestrator/raft/election_timer.h"
 #include "orchestrator/raft/install.h"
 #include "orchestrator/raft/log_terms.h"
 #include "orchestrator/raft/membership.h"
 #include "orchestrator/raft/progress.h"
 #include "orchestrator/raft/replication.h"
 #include "orchestrator/raft/transfer.h"
-#include "orchestrator/raft/update.h"
 
 #include <string.h>
 
@@ -212,9 +213,18 @@ static void on_connected(struct raft *raft, struct raft_update *update, uint32_t
         return;
     progress_probe(&raft->progress[i]);
     if (raft->progress[i].flow == FLOW_SNAPSHOT)
-        install_heartbeat(raft, update, i);
+        chunks_heartbeat(raft, update, i);
     else
         replication_send(raft, update, i);
+}
+
+static void on_transfer(struct raft *raft, struct raft_update *update, uint32_t to)
+{
+    update->result = transfer_start(raft, to);
+    if (update->result != RAFT_OK)
+        return;
+    replication_send(raft, update, membership_find(&raft->config.membership, raft->transfer_to));
+    transfer_continue(raft, update);
 }
 
 static void on_storage_failed(struct raft *raft, struct raft_update *update)
@@ -245,7 +255,7 @@ static void dispatch(struct raft *raft, struct raft_update *update, const struct
             replication_change(raft, update, event->change.membership, event->change.size);
         return;
     case RAFT_TRANSFER:
-        update->result = transfer_start(raft, update, event->transfer_to);
+        on_transfer(raft, update, event->transfer_to);
         return;
     case RAFT_SNAPSHOT_TAKEN:
         install_on_taken(raft, update, event);
@@ -400,16 +410,6 @@ const struct raft_membership *raft_membership(const struct raft *raft)
 uint64_t raft_membership_index(const struct raft *raft)
 {
     return raft->config.index;
-}
-
-/* A server that answered a request of this term was not yet in a newer one when that request was
- * sent or later; any newer leader needs the vote of one of a quorum, and loyalty keeps that vote
- * for the minimum election timeout. A transfer ends it at once. */
-int64_t raft_fresh_since(const struct raft *raft, int64_t now_ms)
-{
-    if (raft->role != RAFT_LEADER || raft->transfer_to != 0)
-        return INT64_MIN;
-    return membership_quorum_answered(raft, now_ms);
 }
 
 bool raft_has_own_vote(const struct raft *raft)

@@ -1,10 +1,11 @@
 #include "orchestrator/raft/replication.h"
 
-#include "orchestrator/raft/election.h"
-#include "orchestrator/raft/install.h"
+#include "orchestrator/raft/chunks.h"
+#include "orchestrator/raft/election_timer.h"
 #include "orchestrator/raft/log_terms.h"
 #include "orchestrator/raft/membership.h"
 #include "orchestrator/raft/progress.h"
+#include "orchestrator/raft/raft.h"
 #include "orchestrator/raft/transfer.h"
 #include "orchestrator/raft/update.h"
 
@@ -55,11 +56,6 @@ static uint32_t fitting(const struct raft *raft, uint64_t next)
     return count;
 }
 
-bool replication_must_remind(const struct raft *raft, const struct progress *p)
-{
-    return p->reverted != 0 && raft->commit >= raft->term_start;
-}
-
 static void send_append(struct raft *raft, struct raft_update *update, uint32_t i, uint32_t count)
 {
     struct progress *p = &raft->progress[i];
@@ -72,7 +68,7 @@ static void send_append(struct raft *raft, struct raft_update *update, uint32_t 
     m->commit = raft->commit;
     m->sent_ms = raft->now_ms;
     m->flight = p->flight;
-    m->has_lost = replication_must_remind(raft, p);
+    m->has_lost = progress_must_remind(raft, p);
     m->count = count;
     progress_sent(raft, p, count);
 }
@@ -86,7 +82,7 @@ void replication_send(struct raft *raft, struct raft_update *update, uint32_t i)
         return;
     while (progress_may_send(raft, p) && update_has_room(update)) {
         if (p->next < raft->first) {
-            install_begin(raft, update, i);
+            chunks_begin(raft, update, i);
             return;
         }
         send_append(raft, update, i, fitting(raft, p->next));
@@ -111,9 +107,9 @@ void replication_heartbeat(struct raft *raft, struct raft_update *update)
             update->message_count > before)
             continue;
         if (p->flow == FLOW_SNAPSHOT)
-            install_heartbeat(raft, update, i);
+            chunks_heartbeat(raft, update, i);
         else if (p->next < raft->first)
-            install_begin(raft, update, i);
+            chunks_begin(raft, update, i);
         else
             send_append(raft, update, i, 0);
     }
@@ -268,6 +264,16 @@ void replication_on_append(struct raft *raft, struct raft_update *update,
 
 /* ---- answers */
 
+/* A server that answered a request of this term was not yet in a newer one when that request was
+ * sent or later; any newer leader needs the vote of one of a quorum, and loyalty keeps that vote
+ * for the minimum election timeout. A transfer ends it at once. */
+int64_t raft_fresh_since(const struct raft *raft, int64_t now_ms)
+{
+    if (raft->role != RAFT_LEADER || raft->transfer_to != 0)
+        return INT64_MIN;
+    return membership_quorum_answered(raft, now_ms);
+}
+
 struct progress *replication_answered(struct raft *raft, const struct raft_message *m)
 {
     uint32_t i = membership_find(&raft->config.membership, m->from);
@@ -322,7 +328,7 @@ void replication_on_reply(struct raft *raft, struct raft_update *update,
     if (raft->role != RAFT_LEADER)
         return;
     if (m->wants_snapshot && p->flow == FLOW_REPLICATE && raft->snapshot.index > p->installed)
-        install_begin(raft, update, i);
+        chunks_begin(raft, update, i);
     replication_send(raft, update, i);
     transfer_continue(raft, update);
 }

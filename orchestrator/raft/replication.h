@@ -22,9 +22,6 @@ void replication_send(struct raft *raft, struct raft_update *update, uint32_t i)
 /* Raise the commit index by what a quorum has, and tell what may be applied. */
 void replication_commit(struct raft *raft, struct raft_update *update);
 
-/* Does the member have to be told that it lost entries, and what is committed? */
-bool replication_must_remind(const struct raft *raft, const struct progress *p);
-
 /* A member answered a request of this term, sent at that time. NULL: not a member. */
 struct progress *replication_answered(struct raft *raft, const struct raft_message *m);
 

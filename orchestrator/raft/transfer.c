@@ -1,9 +1,8 @@
 #include "orchestrator/raft/transfer.h"
 
-#include "orchestrator/raft/election.h"
+#include "orchestrator/raft/election_timer.h"
 #include "orchestrator/raft/log_terms.h"
 #include "orchestrator/raft/membership.h"
-#include "orchestrator/raft/replication.h"
 #include "orchestrator/raft/update.h"
 
 static bool may_lead(const struct raft *raft, uint32_t i)
@@ -33,7 +32,7 @@ static void send_timeout_now(struct raft *raft, struct raft_update *update, uint
         raft->transfer_is_sent = true;
 }
 
-enum raft_result transfer_start(struct raft *raft, struct raft_update *update, uint32_t to)
+enum raft_result transfer_start(struct raft *raft, uint32_t to)
 {
     if (raft->role != RAFT_LEADER)
         return RAFT_NOT_LEADER;
@@ -45,8 +44,6 @@ enum raft_result transfer_start(struct raft *raft, struct raft_update *update, u
     raft->transfer_to = raft->config.membership.members[i].id;
     raft->transfer_is_sent = false;
     raft->transfer_deadline_ms = raft->now_ms + raft->params.election_ms;
-    replication_send(raft, update, i);
-    transfer_continue(raft, update);
     return RAFT_OK;
 }
 

@@ -5,7 +5,7 @@
 
 #include "orchestrator/raft/server.h"
 
-enum raft_result transfer_start(struct raft *raft, struct raft_update *update, uint32_t to);
+enum raft_result transfer_start(struct raft *raft, uint32_t to);
 
 /* Somebody's progress changed: tell the target if it has everything now. A witness that leads
  * hands over to the first voter that is up to date. */

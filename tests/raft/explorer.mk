@@ -10,7 +10,9 @@ libraftexplorer_a_SOURCES = \
 	tests/raft/raft_acts.c tests/raft/raft_form.c tests/raft/raft_laws.c \
 	tests/raft/raft_search.c tests/raft/raft_search.h \
 	tests/raft/raft_space.c tests/raft/raft_space.h \
-	orchestrator/raft/election.c orchestrator/raft/install.c orchestrator/raft/membership.c \
+	orchestrator/raft/election.c \
+	orchestrator/raft/election_timer.c orchestrator/raft/install.c \
+	orchestrator/raft/chunks.c orchestrator/raft/membership.c \
 	orchestrator/raft/dating.c \
 	orchestrator/raft/progress.c orchestrator/raft/raft.c orchestrator/raft/replication.c \
 	orchestrator/raft/log_terms.c orchestrator/raft/transfer.c orchestrator/raft/update.c

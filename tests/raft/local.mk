@@ -1,7 +1,9 @@
 # The simulator of the consensus core: whole clusters in virtual time, one seed a history, every
 # invariant looked after in every event. The core is compiled in, so that it can be a wrong one.
 RAFT_SIM_CORE = orchestrator/raft/dating.c \
-	orchestrator/raft/election.c orchestrator/raft/install.c \
+	orchestrator/raft/election.c \
+	orchestrator/raft/election_timer.c orchestrator/raft/install.c \
+	orchestrator/raft/chunks.c \
 	orchestrator/raft/membership.c orchestrator/raft/progress.c orchestrator/raft/raft.c \
 	orchestrator/raft/replication.c orchestrator/raft/log_terms.c orchestrator/raft/transfer.c \
 	orchestrator/raft/update.c
