@@ -298,6 +298,17 @@ void drive_arm(struct raft_engine *engine)
     timer_start(engine->tick, left_ms > 0 ? left_ms : 0, 0);
 }
 
+static void journal_reverted(const struct raft_engine *engine, const struct raft_update *u)
+{
+    const Ephor__ClusterMember *member = roster_find(engine->roster.now, u->reverted);
+    log_warning("storage",
+                "%s lost log entries %llu to %llu, which it had stored, and receives them again; "
+                "check whether its virtual machine was restored from a snapshot or its disk loses "
+                "writes: if another controller fails at such a moment, decisions are lost",
+                member == NULL ? "a controller" : member->name,
+                (unsigned long long)u->reverted_first, (unsigned long long)u->reverted_last);
+}
+
 enum raft_result drive_step(struct raft_engine *engine, struct raft_event *event)
 {
     struct raft_update *u = engine->update;

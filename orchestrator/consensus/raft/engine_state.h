@@ -160,9 +160,6 @@ void report_storage(struct raft_engine *engine, int err, const char *text);
 void report_leadership(struct raft_engine *engine, bool is_leader, uint64_t term);
 void report_members(struct raft_engine *engine);
 
-/* In the log of this process: a member lost entries without knowing. Calls nobody back. */
-void journal_reverted(const struct raft_engine *engine, const struct raft_update *update);
-
 /* That what was proposed failed with that error, or that nobody knows (ERR_CANCELED). */
 void report_given_up(struct raft_engine *engine, int err);
 

@@ -21,6 +21,21 @@ enum {
     SMALL = 64 * 1024, /* an answer that is given whatever others keep */
 };
 
+void http_request_wake(struct http_request *r)
+{
+    if (r->is_suspended) {
+        r->is_suspended = false;
+        r->server->is_woken = true;
+        MHD_resume_connection(r->mhd);
+    }
+    timer_start(r->server->timer, 0, 0);
+}
+
+size_t http_stream_lag(const struct http_request *r)
+{
+    return r->out.size - r->out_sent;
+}
+
 void connection_stage(struct connection *c, enum stage stage)
 {
     c->stage = stage;

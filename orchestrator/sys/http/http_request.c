@@ -154,16 +154,6 @@ bool http_is_private(const struct http_request *r)
 
 /* ---------------------------------------------------------------- answers and streams */
 
-void http_request_wake(struct http_request *r)
-{
-    if (r->is_suspended) {
-        r->is_suspended = false;
-        r->server->is_woken = true;
-        MHD_resume_connection(r->mhd);
-    }
-    timer_start(r->server->timer, 0, 0);
-}
-
 void http_add_header(struct http_request *r, const char *name, const char *value)
 {
     struct extra extra = {.name = ""};
@@ -276,9 +266,4 @@ void http_stream_send(struct http_request *r, const void *bytes, size_t size)
         return;
     }
     http_request_wake(r);
-}
-
-size_t http_stream_lag(const struct http_request *r)
-{
-    return r->out.size - r->out_sent;
 }

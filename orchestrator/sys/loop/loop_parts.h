@@ -28,15 +28,42 @@ int watches_open(struct watches *watches, uv_loop_t *uv);
 void watches_close(struct watches *watches);
 
 uv_loop_t *loop_uv(struct loop *loop);
-struct watches *loop_watches(struct loop *loop);
 
 struct tcp_probes { /* sockets that can connect again */
     struct tcp_probe *spare;
     size_t spare_count;
 };
 
-struct tcp_probes *loop_tcp_probes(struct loop *loop);
 void tcp_probes_close(struct tcp_probes *tcp_probes);
+
+struct call { /* one that may wait in a queue */
+    struct call *next;
+    void (*cb)(void *data);
+    void *data;
+    bool is_waiting;
+};
+
+struct calls {
+    struct call *first, **tail;
+};
+
+struct loop {
+    uv_loop_t uv;
+    struct watches watches;
+    struct tcp_probes tcp_probes;
+    struct spawner *spawner; /* NULL before the first program */
+    struct launcher *launcher;
+    uv_check_t awake; /* after each wait, if there are timers with slack */
+    struct timer *slack_timers;
+    uv_prepare_t end; /* of a turn, while somebody waits for it */
+    struct calls ends;
+    /* Timers without a delay. libuv before 1.45 runs one that starts itself again and again,
+     * without a look at descriptors in between. */
+    uv_idle_t soon;
+    struct calls due, due_now;
+    uint32_t resolving; /* names */
+    uint32_t threads;
+};
 
 /* Starts programs for everybody on this loop; made when it is first asked for. NULL: no memory. */
 struct spawner *loop_spawner(struct loop *loop);

@@ -109,7 +109,7 @@ void watches_close(struct watches *watches)
 
 struct watch *watch_new(struct loop *loop, int fd, watch_cb *cb, void *data)
 {
-    struct watches *all = loop_watches(loop);
+    struct watches *all = &loop->watches;
     struct watch *watch = calloc(1, sizeof(*watch));
     if (watch == NULL)
         return NULL;

@@ -60,7 +60,7 @@ static struct tcp_probe *tcp_probe_new(struct loop *loop, int family)
     struct tcp_probe *k = calloc(1, sizeof(*k));
     if (k == NULL)
         return NULL;
-    k->tcp_probes = loop_tcp_probes(loop);
+    k->tcp_probes = &loop->tcp_probes;
     k->fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (k->fd < 0) {
         free(k);
@@ -93,7 +93,7 @@ int tcp_probe_start(struct tcp_probe **tcp_probe, struct loop *loop, const struc
                     socklen_t size, tcp_probe_cb *cb, void *data)
 {
     const int off = 0;
-    struct tcp_probe *k = take_spare(loop_tcp_probes(loop), address->sa_family);
+    struct tcp_probe *k = take_spare(&loop->tcp_probes, address->sa_family);
     if (k == NULL)
         k = tcp_probe_new(loop, address->sa_family);
     if (k == NULL)

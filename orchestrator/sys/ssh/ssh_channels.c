@@ -309,7 +309,7 @@ struct ssh_channel *ssh_exec(struct ssh *ssh, const char *command,
                              const struct ssh_channel_ops *ops, void *data)
 {
     int place = 0;
-    if (!ssh_is_ready(ssh))
+    if (ssh == NULL || ssh->phase != SSH_READY)
         return NULL;
     while (place < SSH_CHANNELS_MAX && ssh->channels[place] != NULL)
         place++;
