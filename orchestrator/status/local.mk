@@ -6,7 +6,8 @@ libstatus_a_SOURCES = \
 	orchestrator/status/actions.c orchestrator/status/actions.h \
 	orchestrator/status/agent.c orchestrator/status/agent.h \
 	orchestrator/status/api/reply.c orchestrator/status/api/reply.h \
-	orchestrator/status/api/api.c orchestrator/status/api/api.h \
+	orchestrator/status/api/api.c \
+	orchestrator/status/api/api_values.c orchestrator/status/api/api.h \
 	orchestrator/status/api/api_cluster.c \
 	orchestrator/status/api/api_config.c \
 	orchestrator/status/api/api_incidents.c \
@@ -28,7 +29,8 @@ libstatus_a_SOURCES = \
 	orchestrator/status/view/headline.c \
 	orchestrator/status/view/own_problems.c \
 	orchestrator/status/view/problem_attention.c \
-	orchestrator/status/view/problem_causes.c orchestrator/status/view/problem_links.h \
+	orchestrator/status/view/problem_causes.c \
+	orchestrator/status/view/problem_links.c orchestrator/status/view/problem_links.h \
 	orchestrator/status/view/problem_certificates.c orchestrator/status/view/problem_outages.c \
 	orchestrator/status/pages/problem_filter.c orchestrator/status/pages/problem_filter.h \
 	orchestrator/status/view/problem_text.c \
@@ -75,16 +77,20 @@ libstatus_a_SOURCES = \
 	orchestrator/status/simulate.c orchestrator/status/simulate.h \
 	orchestrator/status/api/sse.c orchestrator/status/api/sse.h \
 	orchestrator/status/status.c orchestrator/status/status.h \
-	orchestrator/status/view/view.c orchestrator/status/view/view_ask.c orchestrator/status/view/view_diagnose.c orchestrator/status/view/view_severity.c orchestrator/status/view/view.h \
-	orchestrator/status/archive/archive.c orchestrator/status/archive/archive.h \
+	orchestrator/status/view/view.c orchestrator/status/view/view_ask.c \
+	orchestrator/status/view/view_states.c orchestrator/status/view/view_diagnose.c orchestrator/status/view/view_severity.c orchestrator/status/view/view.h \
+	orchestrator/status/archive/archive.c \
+	orchestrator/status/archive/archive_memory.c orchestrator/status/archive/archive.h \
 	orchestrator/status/archive/archive_ask.c \
+	orchestrator/status/archive/archive_query.c \
 	orchestrator/status/archive/archive_batch.c orchestrator/status/archive/archive_batch.h \
 	orchestrator/status/archive/archive_blocks.c orchestrator/status/archive/archive_blocks.h \
-	orchestrator/status/archive/archive_file.c orchestrator/status/archive/archive_file.h \
+	orchestrator/status/archive/archive_file.c \
+	orchestrator/status/archive/archive_sql.c orchestrator/status/archive/archive_file.h \
 	orchestrator/status/archive/archive_keeper.c \
 	orchestrator/status/archive/archive_lines.c \
 	orchestrator/status/archive/archive_load.c \
-	orchestrator/status/archive/archive_parts.h \
+	orchestrator/status/archive/archive_memory.h \
 	orchestrator/status/archive/archive_query.h \
 	orchestrator/status/archive/archive_results.c \
 	orchestrator/status/archive/archive_salvage.c \
@@ -105,7 +111,8 @@ libstatus_a_SOURCES = \
 	orchestrator/status/series/series_write.c \
 	orchestrator/status/metrics/get_discovery.c \
 	orchestrator/status/metrics/get_metrics.c \
-	orchestrator/status/metrics/metrics.c orchestrator/status/metrics/metrics.h \
+	orchestrator/status/metrics/metrics.c \
+	orchestrator/status/metrics/metrics_samples.c orchestrator/status/metrics/metrics.h \
 	orchestrator/status/metrics/metrics_checks.c \
 	orchestrator/status/metrics/metrics_core.c \
 	orchestrator/status/metrics/metrics_families.h \
@@ -113,14 +120,15 @@ libstatus_a_SOURCES = \
 	orchestrator/status/metrics/metrics_samples.h \
 	orchestrator/status/metrics/metrics_self.c \
 	orchestrator/status/metrics/push.c orchestrator/status/metrics/push.h \
-	orchestrator/status/metrics/push_parts.h \
+	orchestrator/status/metrics/push_target.h \
 	orchestrator/status/metrics/push_target.c \
 	orchestrator/status/metrics/remote_write.c orchestrator/status/metrics/remote_write.h \
 	orchestrator/status/notify/attention_note.c orchestrator/status/notify/attention_note.h \
-	orchestrator/status/notify/delivery.c orchestrator/status/notify/delivery.h \
+	orchestrator/status/notify/delivery.c \
+	orchestrator/status/notify/parcel.c orchestrator/status/notify/delivery.h \
 	orchestrator/status/notify/delivery_command.c \
 	orchestrator/status/notify/delivery_mail.c \
-	orchestrator/status/notify/delivery_parts.h \
+	orchestrator/status/notify/parcel.h \
 	orchestrator/status/notify/delivery_webhook.c \
 	orchestrator/status/notify/heartbeat.c orchestrator/status/notify/heartbeat.h \
 	orchestrator/status/notify/mail_message.c orchestrator/status/notify/mail_message.h \
@@ -149,13 +157,15 @@ libstatus_a_SOURCES = \
 	orchestrator/status/pages/get_pages.c \
 	orchestrator/status/pages/html.c orchestrator/status/pages/html.h \
 	orchestrator/status/pages/page.c orchestrator/status/pages/page.h \
-	orchestrator/status/pages/page_attention.c orchestrator/status/pages/page_banner.c \
+	orchestrator/status/pages/page_attention.c \
+	orchestrator/status/pages/page_forms.c orchestrator/status/pages/page_banner.c \
 	orchestrator/status/pages/page_charts.c orchestrator/status/pages/page_charts.h \
 	orchestrator/status/pages/page_availability.c \
 	orchestrator/status/pages/page_checks.c \
 	orchestrator/status/pages/page_cluster.c \
 	orchestrator/status/pages/page_config.c \
 	orchestrator/status/pages/page_events.c \
+	orchestrator/status/pages/page_journal.c \
 	orchestrator/status/pages/page_forecast.c \
 	orchestrator/status/pages/page_graph.c orchestrator/status/pages/page_graph.h \
 	orchestrator/status/pages/page_links.c \

@@ -2,7 +2,7 @@
  * refused, and what was read makes sense: spans follow each other, shares are shares. For
  * libFuzzer: the input is a list of changes, three bytes each. */
 #include "orchestrator/status/archive/archive_file.h"
-#include "orchestrator/status/archive/archive_parts.h"
+#include "orchestrator/status/archive/archive_memory.h"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* What was: spans and shares of time that nobody looked at, results, and objects that are followed
  * from one policy to the next. The clock is the test's. */
 #include "orchestrator/status/archive/archive.h"
-#include "orchestrator/status/archive/archive_parts.h"
+#include "orchestrator/status/archive/archive_memory.h"
 #include "orchestrator/status/archive/past.h"
 #include "orchestrator/status/view/view.h"
 #include "orchestrator/sys/results.h"

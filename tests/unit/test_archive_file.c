@@ -2,7 +2,7 @@
  * file, and after years. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/archive/archive_file.h"
-#include "orchestrator/status/archive/archive_parts.h"
+#include "orchestrator/status/archive/archive_memory.h"
 #include "tests/unit/feed_fixture.h"
 
 #include <dirent.h>

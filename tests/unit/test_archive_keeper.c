@@ -2,7 +2,7 @@
  * file that is full, and one that cannot be written. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/archive/archive_file.h"
-#include "orchestrator/status/archive/archive_parts.h"
+#include "orchestrator/status/archive/archive_memory.h"
 #include "orchestrator/sys/loop/loop.h"
 #include "orchestrator/sys/now.h"
 

@@ -2,7 +2,7 @@
  * Each controller has an archive with a file of its own. The clock is that of the facts. */
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/status/archive/archive_file.h"
-#include "orchestrator/status/archive/archive_parts.h"
+#include "orchestrator/status/archive/archive_memory.h"
 #include "orchestrator/status/archive/tallies.h"
 #include "orchestrator/status/notify/notify_moves.h"
 #include "orchestrator/status/view/incidents.h"

@@ -1,7 +1,6 @@
 /* JSON from the view. */
 #include "orchestrator/status/api/api.h"
 
-#include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/decide.h"
@@ -15,12 +14,6 @@
 
 #include <string.h>
 
-void api_write_time(struct jsonw *w, const char *key, int64_t wall_ms)
-{
-    char iso[40];
-    jsonw_text(w, key, wall_ms > 0 ? view_iso_time(wall_ms, iso) : NULL);
-}
-
 static void write_at(struct jsonw *w, const char *key, const struct view *view, int64_t at_ms)
 {
     api_write_time(w, key, view_wall_ms(view, at_ms));
@@ -33,21 +26,6 @@ static void write_end(struct jsonw *w, const char *key, const struct view *view,
         jsonw_null(w, key);
     else
         write_at(w, key, view, until_ms);
-}
-
-/* null: nothing is wrong */
-void api_write_diagnosis(struct jsonw *w, const struct diagnosis *diagnosis)
-{
-    if (diagnosis->kind == DIAGNOSIS_NONE) {
-        jsonw_null(w, "diagnosis");
-        return;
-    }
-    jsonw_object(w, "diagnosis");
-    jsonw_text(w, "kind", diagnosis_name(diagnosis->kind));
-    jsonw_text(w, "help", diagnosis_help(diagnosis->kind));
-    jsonw_text(w, "evidence", diagnosis->evidence);
-    jsonw_text(w, "next", diagnosis->next);
-    jsonw_object_end(w);
 }
 
 /* ---------------------------------------------------------------- the cluster */

@@ -1,19 +1,6 @@
 /* Lines of the journal as JSON. */
 #include "orchestrator/status/api/api.h"
 
-void api_line_begin(struct jsonw *w, const struct line *line)
-{
-    jsonw_object(w, NULL);
-    jsonw_int(w, "index", (int64_t)line->index);
-    jsonw_int(w, "line", line->number);
-    api_write_time(w, "at", line->wall_ms);
-    jsonw_text(w, "severity", severity_name(line->severity));
-    jsonw_text(w, "event", line->event);
-    jsonw_text(w, "object", line->object);
-    jsonw_text(w, "text", line->text);
-    jsonw_int(w, "term", (int64_t)line->term);
-}
-
 /* Older lines are asked for where these do not suffice, and there were more of them once. */
 static bool is_enough(const struct view *view, uint32_t found, uint32_t count)
 {

@@ -184,28 +184,10 @@ void routes_answer_confirmed(void *data, struct http_request *request, const cha
     answer_get(&c, refusal);
 }
 
-void routes_answer_older(struct routes *routes, struct http_request *request,
-                         const struct older *older)
+static void resume(struct context *c)
 {
-    struct context c = {.routes = routes, .request = request, .older = older};
-    c.handler = find_route(http_path(request), &c.rest);
-    answer_get(&c, NULL);
-}
-
-void routes_answer_forecast(struct routes *routes, struct http_request *request)
-{
-    struct context c = {.routes = routes, .request = request, .has_forecast = true};
-    c.handler = find_route(http_path(request), &c.rest);
-    answer_get(&c, NULL);
-}
-
-void routes_answer_graphs(struct routes *routes, struct http_request *request,
-                          const struct series_answer *graphs)
-{
-    struct context c = {
-        .routes = routes, .request = request, .graphs = graphs, .has_forecast = true};
-    c.handler = find_route(http_path(request), &c.rest);
-    answer_get(&c, NULL);
+    c->handler = find_route(http_path(c->request), &c->rest);
+    answer_get(c, NULL);
 }
 
 /* At once, or once it is sure that nothing is missed. */
@@ -314,6 +296,7 @@ void routes_answer(void *data, struct http_request *request)
 
 void routes_init(struct routes *routes)
 {
+    routes->resume = resume;
     reply_counts_init(&routes->counts);
     context_tag_assets(routes);
 }

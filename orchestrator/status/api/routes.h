@@ -16,7 +16,12 @@
 
 enum { SERVERS_MAX = 16 };
 
+struct context;
+
 struct routes {
+    /* Answers a request that has waited. The context needs `routes`, `request`, and what it waited
+     * for. */
+    void (*resume)(struct context *c);
     struct feed *feed;
     struct requests *requests;
     struct consistent *consistent;
@@ -50,17 +55,6 @@ void routes_answer_change(void *data, struct http_request *request);
 
 /* The answer of what waited in routes->consistent; refusal NULL: it may be answered. */
 void routes_answer_confirmed(void *data, struct http_request *request, const char *refusal);
-
-/* The answer of what asked for older lines. */
-void routes_answer_older(struct routes *routes, struct http_request *request,
-                         const struct older *older);
-
-/* The answer of a page that waited for its forecast. */
-void routes_answer_forecast(struct routes *routes, struct http_request *request);
-
-/* The answer of a page that waited for its graphs. */
-void routes_answer_graphs(struct routes *routes, struct http_request *request,
-                          const struct series_answer *graphs);
 
 /* The page of metrics, for push.h. */
 void routes_write_metrics(void *data, struct buf *out);

@@ -3,7 +3,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/archive/archive_file.h"
-#include "orchestrator/status/archive/archive_parts.h"
+#include "orchestrator/status/archive/archive_memory.h"
 #include "orchestrator/sys/loop/loop.h"
 #include "orchestrator/sys/now.h"
 
@@ -127,7 +127,7 @@ static struct job *new_job(struct keeper *k)
 
 static void free_job(struct job *job)
 {
-    archive_free(job->loaded);
+    archive_free_memory(job->loaded);
     batch_free(job->batch);
     buf_close(&job->answer);
     free(job);
@@ -198,6 +198,28 @@ static void gather_newest(struct keeper *k, bool is_last)
         return;
     rings_save_newest(&archive->rings, &archive->kinds[ARCHIVE_CHECK].ids, archive->batch);
     k->newest_ms = now_ms;
+}
+
+/* Everything that is known, for a file that may lack some of it. */
+static void save_all(struct archive *archive, const struct core *core)
+{
+    char text[ID_SIZE];
+    for (int kind = 0; kind < ARCHIVE_KINDS; kind++) {
+        const struct objects *objects = &archive->kinds[kind];
+        for (uint32_t i = 0; i < objects->ids.count; i++) {
+            const struct past *past = &objects->pasts[i];
+            batch_add_object(archive->batch, objects->ids.list[i], kind,
+                             archive_name(core, (enum archive_kind)kind, (int32_t)i, text));
+            for (uint32_t c = 0; c < past_count(past); c++) {
+                struct change change = past_change(past, c);
+                save_change(archive, objects->ids.list[i], &change);
+            }
+        }
+    }
+    buf_clear(&archive->batch->times);
+    buf_append(&archive->batch->times, archive->known.list,
+               archive->known.count * sizeof(archive->known.list[0]));
+    save_service_times(archive);
 }
 
 static void gather(struct keeper *k, const struct core *core)

@@ -1,6 +1,6 @@
 /* Reading back what views show at once: the last month of every object, and the newest results. */
 #include "orchestrator/status/archive/archive_file.h"
-#include "orchestrator/status/archive/archive_parts.h"
+#include "orchestrator/status/archive/archive_memory.h"
 
 #include "orchestrator/base/text.h"
 

@@ -3,7 +3,7 @@
  * bytes: 42 bits of time, 2 of state, 20 of duration (up to 17 minutes). Of very many checks fewer
  * are kept. The first places of all checks stand together, then the second ones: places that no
  * check has come to take no memory. */
-#include "orchestrator/status/archive/archive_parts.h"
+#include "orchestrator/status/archive/archive_memory.h"
 #include "orchestrator/sys/results.h"
 
 #include <stdlib.h>

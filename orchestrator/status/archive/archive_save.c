@@ -1,5 +1,5 @@
 /* From the memory into a batch for the file. */
-#include "orchestrator/status/archive/archive_parts.h"
+#include "orchestrator/status/archive/archive_memory.h"
 
 void save_change(struct archive *archive, uint64_t object, const struct change *change)
 {
@@ -29,25 +29,4 @@ void save_service_times(struct archive *archive)
         return;
     buf_clear(&archive->batch->service_times);
     buf_append(&archive->batch->service_times, known->list, known->count * sizeof(known->list[0]));
-}
-
-void save_all(struct archive *archive, const struct core *core)
-{
-    char text[ID_SIZE];
-    for (int kind = 0; kind < ARCHIVE_KINDS; kind++) {
-        const struct objects *objects = &archive->kinds[kind];
-        for (uint32_t i = 0; i < objects->ids.count; i++) {
-            const struct past *past = &objects->pasts[i];
-            batch_add_object(archive->batch, objects->ids.list[i], kind,
-                             archive_name(core, (enum archive_kind)kind, (int32_t)i, text));
-            for (uint32_t c = 0; c < past_count(past); c++) {
-                struct change change = past_change(past, c);
-                save_change(archive, objects->ids.list[i], &change);
-            }
-        }
-    }
-    buf_clear(&archive->batch->times);
-    buf_append(&archive->batch->times, archive->known.list,
-               archive->known.count * sizeof(archive->known.list[0]));
-    save_service_times(archive);
 }

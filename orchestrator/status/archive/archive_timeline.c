@@ -1,7 +1,7 @@
 /* The history of services is copied from the replicated timeline, so that all controllers have the
  * same one, also for the time in which they were away. */
 #include "orchestrator/machine/machine.h"
-#include "orchestrator/status/archive/archive_parts.h"
+#include "orchestrator/status/archive/archive_memory.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,6 @@
 /* Metrics of checks and of their scheduler, from the applied state and the results table. */
 #include "orchestrator/status/metrics/metrics_samples.h"
 
-#include "orchestrator/base/text.h"
 #include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/machine/policy_parts.h"
 
@@ -38,32 +37,6 @@ void metrics_read_results(struct page *page)
 static const char *check_id(const struct page *page, int32_t check)
 {
     return core_check_id(page->view->core, core_check(page->view->core, check));
-}
-
-/* Identities are "service/node/name", "node/NODE/name" and "vip/VIP/name"; only the last part may
- * have a '/' in it. */
-struct check_names metrics_check_names(const struct page *page, int32_t i)
-{
-    const struct core *core = page->view->core;
-    const struct check *check = core_check(core, i);
-    struct check_names names = {.id = check_id(page, i), .name = ""};
-    const char *slash = strchr(names.id, '/');
-    slash = slash == NULL ? NULL : strchr(slash + 1, '/');
-    if (slash != NULL)
-        names.name = slash + 1;
-    if (check->scope == SCOPE_NODE) {
-        names.node = core_node(core, check->target)->name;
-    } else if (check->scope == SCOPE_VIP) {
-        const struct vip *vip = core_vip(core, check->target);
-        names.vip = vip->name;
-        names.service =
-            vip->service == NONE ? NULL : service_name(core_service(core, vip->service));
-    } else {
-        const struct member *member = core_member(core, check->target);
-        names.service = service_name(core_service(core, member->service));
-        names.node = core_node(core, member->node)->name;
-    }
-    return names;
 }
 
 void metric_ephor_check_info(struct page *page)

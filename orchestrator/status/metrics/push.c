@@ -1,8 +1,7 @@
 /* The targets together. */
-#include "orchestrator/status/metrics/push_parts.h"
+#include "orchestrator/status/metrics/push_target.h"
 
 #include "orchestrator/base/log.h"
-#include "orchestrator/base/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -98,34 +97,6 @@ uint32_t push_counts(const struct push *push, struct push_count to[PUSH_TARGETS_
     return count;
 }
 
-/* Not at once: this may be an answer that the client is telling, and the client goes then. */
-static void report_end(struct push *push)
-{
-    if (push->targets == NULL && push->on_end != NULL)
-        timer_start(push->end, 0, 0);
-}
-
-void push_target_gone(struct push_target *target)
-{
-    struct push *push = target->push;
-    struct push_target **at = &push->targets;
-    while (*at != target)
-        at = &(*at)->next;
-    *at = target->next;
-    while (target->first != NULL) {
-        struct batch *batch = target->first;
-        target->first = batch->next;
-        free(batch);
-    }
-    buf_close(&target->before);
-    timer_free(target->timer);
-    timer_free(target->retry);
-    explicit_bzero(target->about->secret, strlen(target->about->secret));
-    ephor__push_target__free_unpacked(target->about, NULL);
-    free(target);
-    report_end(push);
-}
-
 void push_stop(struct push *push, void (*cb)(void *data), void *data)
 {
     push->on_end = cb;
@@ -135,7 +106,7 @@ void push_stop(struct push *push, void (*cb)(void *data), void *data)
         if (!t->is_ending)
             push_target_end(t);
     }
-    report_end(push);
+    push_report_end(push);
 }
 
 void push_free(struct push *push)

@@ -1,9 +1,9 @@
 /* One target. Text is only worth something while it is new: what did not arrive is replaced by the
  * next page. Of remote write, where each sample has its time, batches wait until they are taken. */
+#include "orchestrator/status/metrics/push_target.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/status/metrics/push_parts.h"
 #include "orchestrator/status/metrics/remote_write.h"
 #include "orchestrator/sys/now.h"
 
@@ -22,6 +22,34 @@ enum {
 
 static void send_next(struct push_target *t);
 static void end_now(struct push_target *t);
+
+/* Not at once: this may be an answer that the client is telling, and the client goes then. */
+void push_report_end(struct push *push)
+{
+    if (push->targets == NULL && push->on_end != NULL)
+        timer_start(push->end, 0, 0);
+}
+
+static void remove_target(struct push_target *target)
+{
+    struct push *push = target->push;
+    struct push_target **at = &push->targets;
+    while (*at != target)
+        at = &(*at)->next;
+    *at = target->next;
+    while (target->first != NULL) {
+        struct batch *batch = target->first;
+        target->first = batch->next;
+        free(batch);
+    }
+    buf_close(&target->before);
+    timer_free(target->timer);
+    timer_free(target->retry);
+    explicit_bzero(target->about->secret, strlen(target->about->secret));
+    ephor__push_target__free_unpacked(target->about, NULL);
+    free(target);
+    push_report_end(push);
+}
 
 static void drop_first(struct push_target *t)
 {
@@ -207,7 +235,7 @@ static void on_marked(void *data, const struct http_answer *answer);
 static void send_mark(struct push_target *t)
 {
     if (t->first == NULL || start(t, "POST", t->first, DELETE_MS, on_marked) != ERR_OK)
-        push_target_gone(t);
+        remove_target(t);
 }
 
 static void on_marked(void *data, const struct http_answer *answer)
@@ -215,7 +243,7 @@ static void on_marked(void *data, const struct http_answer *answer)
     struct push_target *t = data;
     t->call = NULL;
     if (answer->err != ERR_OK || answer->status >= 300) {
-        push_target_gone(t);
+        remove_target(t);
         return;
     }
     drop_first(t);
@@ -236,7 +264,7 @@ static void end_series(struct push_target *t)
         start_making(t, &page);
     }
     if (!t->is_making)
-        push_target_gone(t);
+        remove_target(t);
 }
 
 /* ---------------------------------------------------------------- remote write, on a thread */
@@ -398,7 +426,7 @@ static void on_deleted(void *data, const struct http_answer *answer)
     if (answer->err != ERR_OK || answer->status >= 300)
         log_warning("push", "%s keeps the metrics of this controller: deleting them failed",
                     t->about->name);
-    push_target_gone(t);
+    remove_target(t);
 }
 
 /* A Pushgateway never forgets by itself: figures of a controller that is gone would look alive. */
@@ -414,7 +442,7 @@ static void end_now(struct push_target *t)
         return;
     t->call = NULL;
     if (t->about->kind != EPHOR__PUSH_KIND__REMOTE_WRITE)
-        push_target_gone(t);
+        remove_target(t);
     else if (!t->is_making)
         end_series(t);
 }

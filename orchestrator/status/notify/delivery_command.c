@@ -2,9 +2,9 @@
  * environment and, as JSON, on its standard input. */
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/status/notify/delivery_parts.h"
 #include "orchestrator/status/notify/nagios_macros.h"
 #include "orchestrator/status/notify/notice_text.h"
+#include "orchestrator/status/notify/parcel.h"
 #include "orchestrator/sys/process/exec.h"
 
 #include <ctype.h>
@@ -147,6 +147,14 @@ static void write_input(struct parcel *parcel, struct exec *exec)
     exec_close_input(exec);
 }
 
+static void drop(struct parcel *parcel)
+{
+    if (parcel->run == NULL)
+        return;
+    parcel->run->parcel = NULL;
+    exec_cancel(parcel->run->exec);
+}
+
 void delivery_command(struct parcel *parcel)
 {
     struct errbuf e = {.text = ""};
@@ -170,15 +178,10 @@ void delivery_command(struct parcel *parcel)
     free_words(env);
     if (err == ERR_OK) {
         parcel->run = run;
+        parcel->drop = drop;
         write_input(parcel, run->exec);
         return;
     }
     free(run);
     parcel_end(parcel, err, err != ERR_INVALID, "%s", e.text);
-}
-
-void delivery_command_drop(struct run *run)
-{
-    run->parcel = NULL;
-    exec_cancel(run->exec);
 }

@@ -1,7 +1,7 @@
 /* E-mail: to a mail server that takes it from there. */
 #include "orchestrator/base/text.h"
-#include "orchestrator/status/notify/delivery_parts.h"
 #include "orchestrator/status/notify/mail_message.h"
+#include "orchestrator/status/notify/parcel.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,9 +4,9 @@
 #include "orchestrator/base/jsonw.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/attention.h"
-#include "orchestrator/status/notify/delivery_parts.h"
 #include "orchestrator/status/notify/notice_template.h"
 #include "orchestrator/status/notify/notice_text.h"
+#include "orchestrator/status/notify/parcel.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -136,9 +136,10 @@ static void on_read(void *data)
     free(reading);
 }
 
-void delivery_webhook_drop(struct reading *reading)
+static void drop(struct parcel *parcel)
 {
-    reading->parcel = NULL;
+    if (parcel->reading != NULL)
+        parcel->reading->parcel = NULL;
 }
 
 static void read_template(struct parcel *parcel, const char *path)
@@ -151,6 +152,7 @@ static void read_template(struct parcel *parcel, const char *path)
     if (reading != NULL && reading->path != NULL &&
         loop_work(parcel_loop(parcel), on_worker, on_read, reading) == ERR_OK) {
         parcel->reading = reading;
+        parcel->drop = drop;
         return;
     }
     if (reading != NULL)

@@ -20,7 +20,8 @@ static void on_answer(void *data, const struct buf *answer, const char *trouble)
     const struct older older = {.lines = r->routes->feed->lines,
                                 .trouble = trouble,
                                 .tallies = trouble == NULL ? answer : NULL};
-    routes_answer_older(r->routes, r->request, &older);
+    r->routes->resume(
+        &(struct context){.routes = r->routes, .request = r->request, .older = &older});
     free(r);
 }
 

@@ -29,7 +29,8 @@ struct reader {
 static void on_forecast(void *data)
 {
     struct reader *r = data;
-    routes_answer_forecast(r->routes, r->request);
+    r->routes->resume(
+        &(struct context){.routes = r->routes, .request = r->request, .has_forecast = true});
     free(r);
 }
 

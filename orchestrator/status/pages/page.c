@@ -52,29 +52,6 @@ static const struct entry *find_entry(const char *path, const char **name)
     return NULL;
 }
 
-bool page_take_ending(char *path, enum page_format *format)
-{
-    static const struct {
-        const char *ending;
-        enum page_format format;
-    } endings[] = {{".json", PAGE_JSON}, {".csv", PAGE_CSV}, {".txt", PAGE_TEXT}};
-    size_t size = strlen(path);
-    for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
-        size_t ending = strlen(endings[i].ending);
-        if (size <= ending + 1 || strcmp(path + size - ending, endings[i].ending) != 0)
-            continue;
-        path[size - ending] = '\0';
-        *format = endings[i].format;
-        return true;
-    }
-    return false;
-}
-
-int64_t page_until(const struct page_request *request)
-{
-    return request->until[0] == '\0' ? INT64_MAX : request->until_ms;
-}
-
 bool page_asks_older(const struct view *view, const struct page_request *request,
                      struct archive_ask *ask)
 {

@@ -6,31 +6,6 @@
 
 /* ---------------------------------------------------------------- the journal */
 
-static void put_event(struct page *p, const struct line *line)
-{
-    static const char *const tones[] = {"critical", "warning", "plain"};
-    static const char *const shapes[] = {"\xe2\x96\xa0", "\xe2\x96\xb2", "\xc2\xb7"};
-    if (page_is_html(p))
-        html_format(p->out, "<span class=\"state %s\"><i aria-hidden=\"true\">%s</i> ",
-                    tones[line->severity], shapes[line->severity]);
-    put_text(p, _(line->event)); /* a word of EVENT_LIST */
-    if (page_is_html(p))
-        buf_text(p->out, "</span>");
-}
-
-void event_cells(struct page *p, const struct line *line)
-{
-    page_cell(p);
-    put_event(p, line);
-    page_cell_end(p);
-    page_cell(p);
-    put_object(p, line->object);
-    page_cell_end(p);
-    page_cell(p);
-    put_text(p, line->text);
-    page_cell_end(p);
-}
-
 static void line_row(struct page *p, const struct line *line)
 {
     char id[32];
@@ -100,22 +75,6 @@ bool events_ask_older(const struct page_request *request, struct archive_ask *as
     ask->skip = request->from;
     ask->count = 2 * PAGE_ROWS_MAX;
     return request->from > 0 || request->until[0] != '\0';
-}
-
-void put_beginning(struct page *p)
-{
-    const struct older *older = p->view->older;
-    if (older == NULL)
-        return;
-    if (older->trouble != NULL)
-        put(p, "Older events are unknown: %s.", older->trouble);
-    else if (older->is_cut)
-        put(p, "Searching for more takes too long: narrow the selection.");
-    else if (older->begins_ms > 0) {
-        put(p, "The journal of this controller begins at ");
-        put_date(p, older->begins_ms);
-        put_text(p, ".");
-    }
 }
 
 static uint32_t event_rows(struct page *p)

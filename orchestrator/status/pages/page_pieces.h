@@ -42,6 +42,8 @@ void piece_attention(struct page *p, const char *name);
 
 /* In HTML: the fields for the comment and the end of an acknowledgement. */
 void put_acknowledge_fields(struct page *p);
+void put_choice(struct page *p, const char *title, const char *const choices[][2]);
+void put_comment(struct page *p);
 
 /* Without a token no form can work: says so, and names the command instead. */
 bool page_has_forms(struct page *p, const char *command);

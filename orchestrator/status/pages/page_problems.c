@@ -308,6 +308,14 @@ uint32_t piece_object_problems(struct page *p, const struct object *object)
 
 /* ---------------------------------------------------------------- several at once */
 
+void piece_head(struct page *p, const struct object *object, enum state state, const char *name)
+{
+    page_section(p, "head", "");
+    page_title(p, state, name);
+    page_section_end(p);
+    piece_object_problems(p, object);
+}
+
 static void write_filter(struct page *p)
 {
     const struct page_request *r = p->request;

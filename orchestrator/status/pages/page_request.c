@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/accept.h"
+#include "orchestrator/status/pages/page.h"
 
 #include <string.h>
 
@@ -95,4 +96,27 @@ bool page_request_read(struct page_request *page, const struct http_request *req
         return true;
     page->format = accepted(request);
     return format[0] == '\0' || read_format(format, &page->format);
+}
+
+bool page_take_ending(char *path, enum page_format *format)
+{
+    static const struct {
+        const char *ending;
+        enum page_format format;
+    } endings[] = {{".json", PAGE_JSON}, {".csv", PAGE_CSV}, {".txt", PAGE_TEXT}};
+    size_t size = strlen(path);
+    for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
+        size_t ending = strlen(endings[i].ending);
+        if (size <= ending + 1 || strcmp(path + size - ending, endings[i].ending) != 0)
+            continue;
+        path[size - ending] = '\0';
+        *format = endings[i].format;
+        return true;
+    }
+    return false;
+}
+
+int64_t page_until(const struct page_request *request)
+{
+    return request->until[0] == '\0' ? INT64_MAX : request->until_ms;
 }

@@ -45,14 +45,6 @@ static void service_facts(struct page *p, int32_t service)
     page_facts_end(p);
 }
 
-void piece_head(struct page *p, const struct object *object, enum state state, const char *name)
-{
-    page_section(p, "head", "");
-    page_title(p, state, name);
-    page_section_end(p);
-    piece_object_problems(p, object);
-}
-
 void piece_day(struct page *p, enum archive_kind kind, int32_t object)
 {
     struct past_span spans[PAST_SPANS];

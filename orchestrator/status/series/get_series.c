@@ -33,7 +33,8 @@ static void start_fetch(struct context *c, struct series_query *query, bool want
 static void on_page_answer(void *data, const struct series_answer *answer)
 {
     struct waiting *w = data;
-    routes_answer_graphs(w->routes, w->request, answer);
+    w->routes->resume(&(struct context){
+        .routes = w->routes, .request = w->request, .graphs = answer, .has_forecast = true});
     free(w);
 }
 

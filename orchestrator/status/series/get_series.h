@@ -4,7 +4,7 @@
 
 #include "orchestrator/status/context.h"
 
-/* True: the page has graphs, and will be answered with them by routes_answer_graphs. Needs no
+/* True: the page has graphs, and will be answered with them by routes.resume. Needs no
  * view, which is expensive and would be out of date by then. */
 bool series_delay_page(struct context *c);
 

@@ -64,7 +64,8 @@ static void on_answer(void *data, const struct buf *answer, const char *trouble)
     struct older older = {.lines = r->routes->feed->lines, .trouble = trouble};
     struct lines *lines =
         trouble == NULL ? read_found(answer, &older) : find_here(older.lines, &r->ask, &older);
-    routes_answer_older(r->routes, r->request, &older);
+    r->routes->resume(
+        &(struct context){.routes = r->routes, .request = r->request, .older = &older});
     lines_free(lines);
     free(r);
 }

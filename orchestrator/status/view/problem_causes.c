@@ -23,28 +23,6 @@
 
 enum { MANY_MIN = 3 };
 
-static int32_t root_of(const struct links *l, int32_t i)
-{
-    while (i != NONE && links_at(l, i)->cause != NONE)
-        i = links_at(l, i)->cause;
-    return i;
-}
-
-bool links_add(const struct links *l, int32_t i, int32_t cause, enum finding_link link)
-{
-    struct finding *f = links_at(l, i);
-    if (cause == NONE || f->cause != NONE || root_of(l, cause) == i)
-        return false;
-    int32_t c = f->state == STATE_CRITICAL ? cause : NONE;
-    for (; c != NONE && links_at(l, c)->kind == FINDING_REPAIRED; c = links_at(l, c)->cause)
-        links_at(l, c)->state = STATE_CRITICAL;
-    if (f->state == STATE_CRITICAL && links_at(l, cause)->state != STATE_CRITICAL)
-        return false;
-    f->cause = cause;
-    f->link = link;
-    return true;
-}
-
 bool finding_is_behind_parent(const struct view *view, const struct finding *f)
 {
     for (; f->cause != NONE; f = &view->findings[f->cause])
@@ -147,7 +125,7 @@ static int32_t explain_members(const struct links *l, int32_t service, int32_t *
         int32_t cause = explain_member(l, i);
         if (s->state != STATE_CRITICAL && (cause == NONE || found == NONE))
             cause = l->member[i] != NONE ? l->member[i] : cause;
-        bool differs = found != NONE && root_of(l, found) != root_of(l, cause);
+        bool differs = found != NONE && links_root(l, found) != links_root(l, cause);
         if (cause == NONE || (differs && s->state == STATE_CRITICAL))
             return NONE;
         if (found == NONE) {
@@ -358,7 +336,7 @@ static void count_consequences(const struct links *l)
     struct finding *list = l->view->findings;
     int32_t largest = 0, many = find_note(l->view, DIAGNOSIS_MANY, NULL, NONE);
     for (int32_t i = 0; i < (int32_t)l->view->problem_total; i++) {
-        int32_t root = list[i].root = root_of(l, i);
+        int32_t root = list[i].root = links_root(l, i);
         list[root].consequences += root != i;
         if (list[root].state == STATE_CRITICAL &&
             list[root].consequences > list[largest].consequences)

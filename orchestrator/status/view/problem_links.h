@@ -28,6 +28,9 @@ static inline struct finding *links_at(const struct links *l, int32_t i)
     return &l->view->findings[i];
 }
 
+/* Follows the causes of a finding to the one that has none. */
+int32_t links_root(const struct links *l, int32_t i);
+
 /* Returns false if there is no cause, `i` has one already, or that would make a cycle or put
  * something critical under something that is not. */
 bool links_add(const struct links *l, int32_t i, int32_t cause, enum finding_link link);

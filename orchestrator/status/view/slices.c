@@ -131,7 +131,8 @@ static void on_timer(void *data)
         write_slice(s);
     } else if (s->queue != NULL) {
         s->is_resuming = true;
-        routes_answer_confirmed(s->routes, take_waiting(s).request, NULL);
+        s->routes->resume(
+            &(struct context){.routes = s->routes, .request = take_waiting(s).request});
         s->is_resuming = false;
         timer_start(s->timer, 0, 0);
     }

@@ -1,6 +1,6 @@
-/* One target of push.c; push_target.c has what becomes of a page there. */
-#ifndef STATUS_PUSH_PARTS_H
-#define STATUS_PUSH_PARTS_H
+/* One target to which metrics are pushed. */
+#ifndef STATUS_METRICS_PUSH_TARGET_H
+#define STATUS_METRICS_PUSH_TARGET_H
 
 #include "orchestrator/status/metrics/push.h"
 #include "orchestrator/sys/http/http_client.h"
@@ -45,10 +45,10 @@ struct push {
 struct push_target *push_target_new(struct push *push, const Ephor__PushTarget *about,
                                     const char *instance);
 
-/* End it; push_target_gone is called when nothing is under way, maybe from in here. */
+/* It is removed from push.targets once no request is under way, which may be at once. */
 void push_target_end(struct push_target *target);
 
-/* push.c: forget it. */
-void push_target_gone(struct push_target *target);
+/* Has push.on_end called if no target is left. */
+void push_report_end(struct push *push);
 
 #endif

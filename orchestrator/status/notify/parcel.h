@@ -1,11 +1,19 @@
-/* What the files of delivery share. */
-#ifndef STATUS_DELIVERY_PARTS_H
-#define STATUS_DELIVERY_PARTS_H
+/* A message on its way to a receiver, and the ways in which it is sent. */
+#ifndef STATUS_NOTIFY_PARCEL_H
+#define STATUS_NOTIFY_PARCEL_H
 
 #include "orchestrator/base/buf.h"
 #include "orchestrator/status/notify/delivery.h"
 #include "orchestrator/sys/http/http_client.h"
 #include "orchestrator/sys/net/smtp_client.h"
+
+enum { /* of recipients that were refused */
+       REST_PAUSE_MIN_MS = 5000,
+       REST_PAUSE_MAX_MS = 300000,
+       REST_TOLD_MS = 600000, /* greylisting is over by then */
+       REST_KEPT_MS = 86400000,
+       RESTS_MAX = 8, /* of a receiver */
+};
 
 struct run;     /* of a command */
 struct reading; /* of a template's file */
@@ -29,10 +37,34 @@ struct parcel { /* a message on its way */
     struct smtp_call *smtp;
     struct run *run;
     struct reading *reading;
-    struct buf text;                     /* what is sent */
-    char host[256];                      /* of the mail server */
+    void (*drop)(
+        struct parcel *parcel); /* Gives up `run` or `reading` before the parcel is freed. */
+    struct buf text;            /* what is sent */
+    char host[256];             /* of the mail server */
     char *user, *password, *ca, *sender; /* NULL: none; wiped in the end */
 };
+
+struct delivery {
+    struct loop *loop;
+    delivery_cb *done;
+    void *data;
+    struct timer *next; /* begins what may begin */
+    struct http_client *http;
+    struct mail_domain *domain;
+    struct parcel *parcels; /* in the order in which they came */
+    struct secret_text {
+        char *path, *text;
+        size_t size;
+    } *secrets;
+    size_t secret_count;
+};
+
+void parcel_wipe(char *text, size_t size);
+struct parcel *parcel_new(struct delivery *delivery, const Ephor__Receiver *receiver,
+                          const struct notice *notice, uint64_t number);
+void parcel_remove(struct delivery *delivery, const struct parcel *parcel);
+void parcel_free(struct parcel *parcel);
+void parcel_keep_recipients(Ephor__Receiver *receiver, const bool *is_kept);
 
 /* It is over: tell it and free the parcel. Not from inside delivery_start. */
 void parcel_end(struct parcel *parcel, int err, bool may_help, const char *fmt, ...)
@@ -55,9 +87,5 @@ void delivery_mail(struct parcel *parcel);
 void delivery_webhook(struct parcel *parcel);
 void delivery_command(struct parcel *parcel);
 void delivery_alertmanager(struct parcel *parcel);
-
-/* The parcel is gone; what cannot be called off ends by itself. */
-void delivery_command_drop(struct run *run);
-void delivery_webhook_drop(struct reading *reading);
 
 #endif

@@ -1,6 +1,6 @@
-/* The archive's parts among themselves. */
-#ifndef STATUS_ARCHIVE_PARTS_H
-#define STATUS_ARCHIVE_PARTS_H
+/* The part of the archive that is in memory. Only the files of this folder use it. */
+#ifndef STATUS_ARCHIVE_ARCHIVE_MEMORY_H
+#define STATUS_ARCHIVE_ARCHIVE_MEMORY_H
 
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/archive/archive_batch.h"
@@ -53,6 +53,9 @@ uint32_t archive_holder(struct archive *archive, const char *name);
 
 /* The past of an object that is new, or known already; NULL: out of memory. */
 struct past *objects_add(struct objects *objects, uint64_t id);
+int64_t objects_add_id(struct ids *ids, const char *name, enum archive_kind kind);
+void objects_close(struct objects *objects);
+void archive_free_memory(struct archive *archive); /* It has no keeper. NULL is allowed. */
 
 /* What an object of the core is called. */
 uint32_t archive_count(const struct core *core, enum archive_kind kind);
@@ -87,9 +90,6 @@ void archive_copy_timeline(struct archive *archive, const struct machine *machin
 void save_change(struct archive *archive, uint64_t object, const struct change *change);
 void save_times(struct archive *archive);
 void save_service_times(struct archive *archive);
-
-/* Everything that is known, for a file that may lack some of it. */
-void save_all(struct archive *archive, const struct core *core);
 
 /* ---- archive_results.c */
 
