@@ -128,4 +128,6 @@ const char *check_format_us(char *dst, size_t dst_size, int64_t us);
 const char *check_format_violation(char *dst, size_t dst_size, const char *label, double value,
                                    const char *unit, const char *range);
 
+void check_run_free(struct check_run *run); /* The callback is not called. */
+
 #endif

@@ -43,17 +43,36 @@ void kinds_free(struct kinds *kinds)
     free(kinds);
 }
 
+static const struct built_in {
+    const struct ephor_kind *kind;
+    const struct kind_settings *settings;
+} built_in[] = {
+#define KIND(name) {&kind_##name, &settings_##name},
+    KIND_LIST(KIND)
+#undef KIND
+};
+
+const struct ephor_kind *kinds_at(size_t i)
+{
+    return i < sizeof(built_in) / sizeof(built_in[0]) ? built_in[i].kind : NULL;
+}
+
+static struct built_in find_built_in(const char *name)
+{
+    for (size_t i = 0; kinds_at(i) != NULL; i++)
+        if (strcmp(kinds_at(i)->name, name) == 0)
+            return built_in[i];
+    return (struct built_in){NULL, NULL};
+}
+
 const struct ephor_kind *kinds_find(const char *name)
 {
-    static const struct ephor_kind *const list[] = {
-#define KIND(name) &kind_##name,
-        KIND_LIST(KIND)
-#undef KIND
-    };
-    for (size_t i = 0; i < sizeof(list) / sizeof(list[0]); i++)
-        if (strcmp(list[i]->name, name) == 0)
-            return list[i];
-    return NULL;
+    return find_built_in(name).kind;
+}
+
+const struct kind_settings *kinds_settings(const char *name)
+{
+    return find_built_in(name).settings;
 }
 
 static const struct ephor_kind *load(const char *path, struct errbuf *e)

@@ -3,7 +3,7 @@
 #ifndef CHECKS_KINDS_H
 #define CHECKS_KINDS_H
 
-#include "checks/ephor_check.h"
+#include "checks/kinds/list.h"
 
 #include "orchestrator/base/err.h"
 
@@ -14,6 +14,8 @@ void kinds_free(struct kinds *kinds);           /* NULL is fine */
 
 /* The built-in kind of that name, or NULL. */
 const struct ephor_kind *kinds_find(const char *name);
+const struct kind_settings *kinds_settings(const char *name);
+const struct ephor_kind *kinds_at(size_t i); /* NULL behind the last one */
 
 /* The kind in DIRECTORY/name.so, loaded on first use. NULL: see e. */
 const struct ephor_kind *kinds_load(struct kinds *kinds, const char *name, struct errbuf *e);

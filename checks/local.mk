@@ -3,7 +3,8 @@ noinst_LIBRARIES += libchecks.a
 libchecks_a_SOURCES = \
 	checks/agent.c checks/agent.h \
 	checks/cause.c checks/cause.h \
-	checks/check_ops.c checks/check_ops.h \
+	checks/check_ops.c \
+	checks/check_start.c checks/check_ops.h \
 	checks/compare.c \
 	checks/remote_check.c checks/remote_check.h \
 	checks/client_cert.c checks/client_cert.h checks/failure.c checks/failure.h \
@@ -40,7 +41,8 @@ libchecks_a_SOURCES = \
 	checks/plugin_output.c checks/plugin_output.h \
 	checks/range.c checks/range.h \
 	checks/resident.c checks/resident.h \
-	checks/talk.c checks/talk_http.c checks/talk_parts.h \
+	checks/talk.c \
+	checks/talk_run.c checks/talk_http.c checks/talk_run.h \
 	checks/talk_kind.c checks/talk_kind.h
 include_HEADERS = checks/ephor_check.h checks/ephor_resident.h
 libchecks_a_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(JANSSON_CFLAGS)

@@ -1,6 +1,6 @@
 /* Kinds that ask by HTTP: each send is a request, each take has the body of its answer. */
 #include "checks/failure.h"
-#include "checks/talk_parts.h"
+#include "checks/talk_run.h"
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"

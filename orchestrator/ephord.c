@@ -2,7 +2,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/build_id.h"
-#include "orchestrator/config/profile.h"
+#include "orchestrator/config/expand/profile.h"
 #include "orchestrator/supervisor/file_access.h"
 #include "orchestrator/supervisor/secrets.h"
 #include "orchestrator/supervisor/supervisor.h"

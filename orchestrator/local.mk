@@ -2,8 +2,11 @@
 noinst_LIBRARIES += libsupervisor.a
 libsupervisor_a_SOURCES = \
 	orchestrator/supervisor/children.c \
+	orchestrator/supervisor/stop.c \
+	orchestrator/supervisor/report.c \
 	orchestrator/supervisor/setup.c \
-	orchestrator/supervisor/secrets.c orchestrator/supervisor/secrets.h \
+	orchestrator/supervisor/secrets.c \
+	orchestrator/supervisor/secret_files.c orchestrator/supervisor/secrets.h \
 	orchestrator/supervisor/secrets_http.c \
 	orchestrator/supervisor/file_access.c orchestrator/supervisor/file_access.h \
 	orchestrator/supervisor/key_watch.c \

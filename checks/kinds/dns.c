@@ -327,3 +327,5 @@ const struct ephor_kind kind_dns = {
     .begin = begin,
     .take = take,
 };
+
+const struct kind_settings settings_dns = {.takes = "query|record|expect", .needs = "query"};

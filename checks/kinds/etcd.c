@@ -150,3 +150,5 @@ const struct ephor_kind kind_etcd = {
     .begin = begin,
     .take = take,
 };
+
+const struct kind_settings settings_etcd = {.takes = "warning|critical|tls|tls_cert|tls_key"};

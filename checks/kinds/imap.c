@@ -151,3 +151,5 @@ const struct ephor_kind kind_imap = {
     .begin = begin,
     .take = take,
 };
+
+const struct kind_settings settings_imap = {.takes = "user|secret_file|tls|tls_cert|tls_key"};

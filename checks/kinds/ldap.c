@@ -289,3 +289,5 @@ const struct ephor_kind kind_ldap = {
     .begin = begin,
     .take = take,
 };
+
+const struct kind_settings settings_ldap = {.takes = "base|user|secret_file|tls|tls_cert|tls_key"};

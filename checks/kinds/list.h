@@ -1,4 +1,4 @@
-/* All built-in kinds, one line each: kind_NAME in checks/kinds/NAME.c. */
+/* The built-in kinds, one line each. A file in this folder defines kind_NAME and settings_NAME. */
 #ifndef CHECKS_KINDS_LIST_H
 #define CHECKS_KINDS_LIST_H
 
@@ -23,7 +23,17 @@
     X(tls)           \
     X(zookeeper)
 
-#define KIND(name) extern const struct ephor_kind kind_##name;
+/* Every kind has the settings host, port and tls_name, and those that judge a certificate. */
+struct kind_settings {
+    const char *takes; /* further ones of config/schema/check_rows.c, such as "user|tls" */
+    const char *needs; /* the one that must be set, or NULL */
+    const struct conf_row *rows; /* those that only this kind has (config/schema/rows.h), or NULL */
+    uint32_t timeout_ms;         /* its default, or 0 for the usual one */
+};
+
+#define KIND(name)                              \
+    extern const struct ephor_kind kind_##name; \
+    extern const struct kind_settings settings_##name;
 KIND_LIST(KIND)
 #undef KIND
 

@@ -103,3 +103,5 @@ const struct ephor_kind kind_memcached = {
     .take = take,
     .closed = closed,
 };
+
+const struct kind_settings settings_memcached = {.takes = "warning|critical|tls|tls_cert|tls_key"};

@@ -148,3 +148,6 @@ const struct ephor_kind kind_mysql = {
     .begin = begin,
     .take = take,
 };
+
+const struct kind_settings settings_mysql = {
+    .takes = "query|expect|role|database|user|secret_file|warning|critical|tls|tls_cert|tls_key"};

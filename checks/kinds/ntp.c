@@ -110,3 +110,5 @@ const struct ephor_kind kind_ntp = {
     .take = take,
     .begins_again = true,
 };
+
+const struct kind_settings settings_ntp = {.takes = "warning|critical"};

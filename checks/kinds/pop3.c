@@ -133,3 +133,5 @@ const struct ephor_kind kind_pop3 = {
     .begin = begin,
     .take = take,
 };
+
+const struct kind_settings settings_pop3 = {.takes = "user|secret_file|tls|tls_cert|tls_key"};

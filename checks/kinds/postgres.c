@@ -112,3 +112,6 @@ const struct ephor_kind kind_postgres = {
     .begin = begin,
     .take = take,
 };
+
+const struct kind_settings settings_postgres = {
+    .takes = "query|expect|role|database|user|secret_file|warning|critical|tls|tls_cert|tls_key"};

@@ -167,3 +167,7 @@ const struct ephor_kind kind_prometheus = {
     .take = take,
     .is_witness = true,
 };
+
+const struct kind_settings settings_prometheus = {
+    .takes = "trend|query|user|secret_file|path|no_data|warning|critical|tls|tls_cert|tls_key",
+    .needs = "query"};

@@ -151,3 +151,6 @@ const struct ephor_kind kind_redis = {
     .begin = begin,
     .take = take,
 };
+
+const struct kind_settings settings_redis = {
+    .takes = "role|user|secret_file|warning|critical|tls|tls_cert|tls_key"};

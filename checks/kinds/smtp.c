@@ -260,3 +260,7 @@ const struct ephor_kind kind_ftp = {
     .begin = begin_ftp,
     .take = take_ftp,
 };
+
+const struct kind_settings settings_ftp = {.takes = "user|secret_file|tls|tls_cert|tls_key"};
+
+const struct kind_settings settings_smtp = {.takes = "tls|tls_cert|tls_key", .timeout_ms = 10000};

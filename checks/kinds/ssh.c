@@ -122,3 +122,5 @@ const struct ephor_kind kind_ssh = {
     .take = take,
     .closed = closed,
 };
+
+const struct kind_settings settings_ssh = {.takes = "expect|tls"};

@@ -53,3 +53,7 @@ const struct ephor_kind kind_tls = {
     .take = take,
     .closed = closed,
 };
+
+const struct kind_settings settings_tcp = {.takes = "send|expect|tls|tls_cert|tls_key"};
+
+const struct kind_settings settings_tls = {.takes = "send|expect|tls_cert|tls_key"};

@@ -2,6 +2,7 @@
  * who alone knows its followers. It answers one question on each connection, and closes it. */
 #include "checks/kinds/list.h"
 #include "checks/kinds/stranger.h"
+#include "orchestrator/config/schema/rows.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -110,3 +111,15 @@ const struct ephor_kind kind_zookeeper = {
     .take = take,
     .closed = closed,
 };
+
+static const struct conf_row rows[] = {
+    TEXT("checks.*.followers_warning", RANGE, 63, .only = "zookeeper", .flags = CONF_PARAM,
+         .help = "Range for the number of synchronized followers of a leader; outside of it the "
+                 "check is WARNING."),
+    TEXT("checks.*.followers_critical", RANGE, 63, .only = "zookeeper", .flags = CONF_PARAM,
+         .help = "Range outside of which the check is CRITICAL."),
+    END,
+};
+
+const struct kind_settings settings_zookeeper = {.takes = "warning|critical|tls|tls_cert|tls_key",
+                                                 .rows = rows};

@@ -7,12 +7,12 @@
 #include "orchestrator/config/config.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/config/build.h"
-#include "orchestrator/config/load.h"
-#include "orchestrator/config/profile.h"
-#include "orchestrator/config/rules.h"
-#include "orchestrator/config/template.h"
-#include "orchestrator/config/validate.h"
+#include "orchestrator/config/builder/build.h"
+#include "orchestrator/config/expand/profile.h"
+#include "orchestrator/config/expand/template.h"
+#include "orchestrator/config/rules/rules.h"
+#include "orchestrator/config/schema/validate.h"
+#include "orchestrator/config/syntax/load.h"
 #include "orchestrator/machine/policy_message.h"
 #include "orchestrator/proto/message_copy.h"
 

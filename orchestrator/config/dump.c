@@ -5,8 +5,8 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/config/build.h"
-#include "orchestrator/config/rules.h"
+#include "orchestrator/config/builder/build.h"
+#include "orchestrator/config/rules/rules.h"
 
 #include <limits.h>
 #include <string.h>
@@ -195,10 +195,10 @@ static void dump_action(struct dump *dump, const struct conf_row *row, const cha
     }
     buf_text(dump->out, " ];");
     end_line(dump, command);
-    for (size_t i = 0; i < conf_row_count; i++) {
-        const char *own = conf_row_name(&conf_rows[i], prefix);
+    CONF_EACH_ROW (part) {
+        const char *own = conf_row_name(part, prefix);
         if (own != NULL && strcmp(own, "command") != 0)
-            dump_setting(dump, &scope, &conf_rows[i], own);
+            dump_setting(dump, &scope, part, own);
     }
     close_group(dump);
 }
@@ -240,8 +240,7 @@ static bool is_void(const struct conf_scope *scope, const struct conf_row *row)
 
 static void dump_group(struct dump *dump, const struct conf_scope *scope)
 {
-    for (size_t i = 0; i < conf_row_count; i++) {
-        const struct conf_row *row = &conf_rows[i];
+    CONF_EACH_ROW (row) {
         const char *name = conf_row_name(row, scope->prefix);
         if (name == NULL ||
             (row->only != NULL && !conf_row_is_for(row, conf_setting_text(scope, "type"))))
@@ -287,8 +286,9 @@ static void print_choices(const char *choices, struct buf *out)
 
 static void print_types(const struct conf_row *row, struct buf *out)
 {
+    char types[CONF_TYPES_SIZE];
     buf_text(out, "; for checks of type ");
-    print_choices(row->only, out);
+    print_choices(conf_row_types(row, types), out);
 }
 
 static void print_row(const struct conf_row *row, struct buf *out)
@@ -312,6 +312,6 @@ static void print_row(const struct conf_row *row, struct buf *out)
 
 void conf_print_schema(struct buf *out)
 {
-    for (size_t i = 0; i < conf_row_count; i++)
-        print_row(&conf_rows[i], out);
+    CONF_EACH_ROW (row)
+        print_row(row, out);
 }

@@ -1,46 +1,52 @@
 # Floor 3: the configuration, which ephorctl and tests read without a supervisor.
 noinst_LIBRARIES += libconf.a
 libconf_a_SOURCES = \
-	orchestrator/config/apply.c \
 	orchestrator/config/config.c orchestrator/config/config.h \
-	orchestrator/config/build.c orchestrator/config/build.h \
-	orchestrator/config/check_models.c orchestrator/config/check_models.h \
-	orchestrator/config/build_figure.c \
-	orchestrator/config/build_local.c \
-	orchestrator/config/build_recovery.c \
-	orchestrator/config/replication.c \
-	orchestrator/config/build_vip.c \
-	orchestrator/config/validate.c orchestrator/config/validate.h \
-	orchestrator/config/capacity.c \
-	orchestrator/config/profile.c \
-	orchestrator/config/profile.h \
-	orchestrator/config/compare.c \
-	orchestrator/config/placement.c orchestrator/config/placement.h \
-	orchestrator/config/doc.c orchestrator/config/doc.h \
 	orchestrator/config/dump.c \
-	orchestrator/config/format.c orchestrator/config/format.h \
-	orchestrator/config/issues.c orchestrator/config/issues.h \
-	orchestrator/config/lex.c orchestrator/config/lex.h \
-	orchestrator/config/load.c orchestrator/config/load.h \
-	orchestrator/config/macro.c orchestrator/config/macro.h \
-	orchestrator/config/parse.c orchestrator/config/parse.h \
-	orchestrator/config/paths.c \
-	orchestrator/config/quorum_engine.c orchestrator/config/quorum_engine.h \
-	orchestrator/config/public_page.c \
-	orchestrator/config/receivers.c \
-	orchestrator/config/resource_checks.c \
-	orchestrator/config/row.c \
-	orchestrator/config/rules.c orchestrator/config/rules.h \
-	orchestrator/config/rules_check.c \
-	orchestrator/config/rules_recovery.c \
-	orchestrator/config/schema.c orchestrator/config/schema.h \
-	orchestrator/config/schema_receivers.h \
-	orchestrator/config/schema_checks.h orchestrator/config/schema_views.h \
-	orchestrator/config/labels.c orchestrator/config/labels.h \
-	orchestrator/config/template.c orchestrator/config/template.h \
-	orchestrator/config/token.c orchestrator/config/token.h \
 	orchestrator/config/users.c \
-	orchestrator/config/value.c orchestrator/config/value.h
+	orchestrator/config/builder/build.c orchestrator/config/builder/build.h \
+	orchestrator/config/builder/build_figure.c \
+	orchestrator/config/builder/build_local.c \
+	orchestrator/config/builder/build_recovery.c \
+	orchestrator/config/builder/build_values.c \
+	orchestrator/config/builder/build_vip.c \
+	orchestrator/config/builder/check_models.c orchestrator/config/builder/check_models.h \
+	orchestrator/config/builder/placement.c orchestrator/config/builder/placement.h \
+	orchestrator/config/expand/apply.c \
+	orchestrator/config/expand/labels.c orchestrator/config/expand/labels.h \
+	orchestrator/config/expand/macro.c orchestrator/config/expand/macro.h \
+	orchestrator/config/expand/profile.c orchestrator/config/expand/profile.h \
+	orchestrator/config/expand/template.c orchestrator/config/expand/template.h \
+	orchestrator/config/groups/compare.c \
+	orchestrator/config/groups/public_page.c \
+	orchestrator/config/groups/quorum_engine.c orchestrator/config/groups/quorum_engine.h \
+	orchestrator/config/groups/receivers.c \
+	orchestrator/config/groups/replication.c \
+	orchestrator/config/rules/capacity.c \
+	orchestrator/config/rules/lookup.c \
+	orchestrator/config/rules/paths.c \
+	orchestrator/config/rules/resource_checks.c \
+	orchestrator/config/rules/rules.c orchestrator/config/rules/rules.h \
+	orchestrator/config/rules/rules_check.c \
+	orchestrator/config/rules/rules_recovery.c \
+	orchestrator/config/schema/check_rows.c \
+	orchestrator/config/schema/cluster_rows.c \
+	orchestrator/config/schema/controller_rows.c \
+	orchestrator/config/schema/doc.c orchestrator/config/schema/doc.h \
+	orchestrator/config/schema/format.c orchestrator/config/schema/format.h \
+	orchestrator/config/schema/node_rows.c \
+	orchestrator/config/schema/receiver_rows.c \
+	orchestrator/config/schema/rows.h \
+	orchestrator/config/schema/schema.c orchestrator/config/schema/schema.h \
+	orchestrator/config/schema/service_rows.c \
+	orchestrator/config/schema/validate.c orchestrator/config/schema/validate.h \
+	orchestrator/config/schema/view_rows.c \
+	orchestrator/config/syntax/issues.c orchestrator/config/syntax/issues.h \
+	orchestrator/config/syntax/lex.c orchestrator/config/syntax/lex.h \
+	orchestrator/config/syntax/load.c orchestrator/config/syntax/load.h \
+	orchestrator/config/syntax/parse.c orchestrator/config/syntax/parse.h \
+	orchestrator/config/syntax/token.c orchestrator/config/syntax/token.h \
+	orchestrator/config/syntax/value.c orchestrator/config/syntax/value.h
 libconf_a_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(LIBCONFIG_CFLAGS)
 
 # Linked by whatever links libconf.a.
@@ -74,7 +80,8 @@ test_conf_schema_SOURCES = tests/unit/test_conf_schema.c tests/unit/conf_fixture
 test_conf_schema_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
 test_conf_schema_LDADD = $(CONF_LIBS) $(CHECK_LIBS)
 test_conf_template_SOURCES = tests/unit/test_conf_template.c tests/unit/conf_fixture.h \
-	orchestrator/supervisor/secrets.c orchestrator/supervisor/secrets_http.c
+	orchestrator/supervisor/secrets.c \
+	orchestrator/supervisor/secret_files.c orchestrator/supervisor/secrets_http.c
 test_conf_template_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
 test_conf_template_LDADD = $(CONF_LIBS) libsys.a libbase.a $(SSL_LIBS) $(CHECK_LIBS)
 test_policy_diff_SOURCES = tests/unit/test_policy_diff.c tests/unit/conf_fixture.h \

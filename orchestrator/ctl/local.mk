@@ -37,6 +37,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/ctl.h \
 	orchestrator/ctl/directories.c \
 	orchestrator/ctl/ephorctl.c \
+	orchestrator/ctl/subcommands.c \
 	orchestrator/ctl/log_file.c orchestrator/ctl/log_file.h \
 	orchestrator/ctl/options.c orchestrator/ctl/options.h \
 	orchestrator/ctl/server.c \
@@ -78,6 +79,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/config/check_config.c \
 	orchestrator/ctl/config/check_run.c \
 	orchestrator/ctl/config/config.c \
+	orchestrator/ctl/config/active_policy.c \
 	orchestrator/ctl/config/config_diff.c \
 	orchestrator/ctl/config/config_gate.c \
 	orchestrator/ctl/config/config_show.c \

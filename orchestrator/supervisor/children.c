@@ -7,7 +7,6 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/process/privileges.h"
 #include "orchestrator/sys/process/process.h"
 #include "orchestrator/sys/process/program.h"
 
@@ -15,7 +14,6 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -148,13 +146,6 @@ static void connect_peers(struct child *child)
 
 /* ---------------------------------------------------------------- telling the others */
 
-void children_report(struct supervisor *s, Ephor__Role role, const Ephor__Message *m, int fd)
-{
-    for (uint32_t i = 0; i < s->child_count; i++)
-        if (s->children[i].role == role)
-            link_send(s->children[i].control, m, fd);
-}
-
 static void report_process_state(struct child *child)
 {
     Ephor__ProcessState state = EPHOR__PROCESS_STATE__INIT;
@@ -250,11 +241,6 @@ static void on_close(void *data, const char *reason)
     child->control = NULL;
 }
 
-bool children_need_root(const struct supervisor *s, const struct conf *fresh)
-{
-    return geteuid() == 0 && !s->acts_here && conf_has_local_node(fresh);
-}
-
 /* The user to become. An actor that works on this very machine has to stay root; also when that is
  * in the file no more, for the policy in force may still say so. */
 static const char *child_user(const struct child *child)
@@ -332,20 +318,6 @@ void children_start(struct supervisor *s)
     setup_find_operators(s);
     for (uint32_t i = 0; i < s->child_count; i++)
         start_child(&s->children[i]);
-}
-
-void children_setup(struct supervisor *s)
-{
-    setup_find_operators(s);
-    for (uint32_t i = 0; i < s->child_count; i++)
-        setup_send(&s->children[i]);
-}
-
-void children_setup_role(struct supervisor *s, Ephor__Role role)
-{
-    for (uint32_t i = 0; i < s->child_count; i++)
-        if (s->children[i].role == role)
-            setup_send(&s->children[i]);
 }
 
 static void describe_end(struct child *child, int status)
@@ -431,46 +403,6 @@ void children_watch(struct supervisor *s)
         kill(child->pid, SIGKILL);
         child->alive_ms = now_ms;
     }
-}
-
-bool children_prepare_stop(struct supervisor *s)
-{
-    Ephor__Stop stop = EPHOR__STOP__INIT;
-    Ephor__Message m = EPHOR__MESSAGE__INIT;
-    m.body_case = EPHOR__MESSAGE__BODY_PREPARE_STOP;
-    m.prepare_stop = &stop;
-    for (struct child *child = s->children; child < s->children + s->child_count; child++) {
-        if (child->role != EPHOR__ROLE__QUORUM || !child->is_ready || child->control == NULL)
-            continue;
-        link_send(child->control, &m, -1);
-        return true;
-    }
-    return false;
-}
-
-void children_stop(struct supervisor *s)
-{
-    Ephor__Stop stop = EPHOR__STOP__INIT;
-    Ephor__Message m = EPHOR__MESSAGE__INIT;
-    m.body_case = EPHOR__MESSAGE__BODY_STOP;
-    m.stop = &stop;
-    for (uint32_t i = 0; i < s->child_count; i++)
-        link_send(s->children[i].control, &m, -1);
-}
-
-void children_kill(struct supervisor *s)
-{
-    for (uint32_t i = 0; i < s->child_count; i++)
-        if (s->children[i].pid > 0)
-            kill(s->children[i].pid, SIGKILL);
-}
-
-bool children_are_gone(const struct supervisor *s)
-{
-    for (uint32_t i = 0; i < s->child_count; i++)
-        if (s->children[i].pid > 0)
-            return false;
-    return true;
 }
 
 void children_close(struct supervisor *s)

@@ -11,7 +11,10 @@ test_listeners_LDADD = $(CONF_LIBS) $(CHECK_LIBS)
 check_PROGRAMS += test_children
 TESTS += test_children
 test_children_SOURCES = tests/unit/test_children.c orchestrator/supervisor/children.c \
-	orchestrator/supervisor/secrets.c orchestrator/supervisor/secrets_http.c orchestrator/supervisor/setup.c
+	orchestrator/supervisor/stop.c \
+	orchestrator/supervisor/report.c \
+	orchestrator/supervisor/secrets.c \
+	orchestrator/supervisor/secret_files.c orchestrator/supervisor/secrets_http.c orchestrator/supervisor/setup.c
 test_children_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
 test_children_LDADD = $(CONF_LIBS) libsys.a libmachine.a libproto.a libbase.a $(SSL_LIBS) $(UV_LIBS) $(CAPNG_LIBS) \
 	$(CHECK_LIBS)

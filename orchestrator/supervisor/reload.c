@@ -7,29 +7,6 @@
 
 #include <string.h>
 
-void reload_report(struct supervisor *s)
-{
-    Ephor__Reloaded reloaded = EPHOR__RELOADED__INIT;
-    Ephor__Message m = EPHOR__MESSAGE__INIT;
-    reloaded.ok = s->last_reload_ok;
-    reloaded.text = s->last_reload_text;
-    reloaded.wall_ms = s->last_reload_wall_ms;
-    reloaded.file_trouble = s->file_trouble;
-    reloaded.access_trouble = s->access_trouble;
-    m.body_case = EPHOR__MESSAGE__BODY_RELOADED;
-    m.reloaded = &reloaded;
-    children_report(s, EPHOR__ROLE__STATUS, &m, -1);
-}
-
-void reload_note(struct supervisor *s, bool ok, const char *text)
-{
-    s->last_reload_ok = ok;
-    s->has_key_noted = false;
-    s->last_reload_wall_ms = now_wall_ms();
-    text_copy(s->last_reload_text, sizeof(s->last_reload_text), text);
-    reload_report(s);
-}
-
 /* Local settings that only a restart can change, for the warning. */
 static const char *needs_restart(const struct supervisor *s, const struct conf *conf)
 {

@@ -18,7 +18,7 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-enum { ANSWER_SIZE = ERR_TEXT_SIZE + 64, WAIT_S = 60 }; /* systemd ends a reload after 90 s. */
+enum { WAIT_S = 60 }; /* systemd ends a reload after 90 s. */
 
 /* Containers may share a network namespace, and with it these names, but not their process ids. */
 static socklen_t make_address(pid_t pid, struct sockaddr_un *address)
@@ -42,31 +42,6 @@ static struct ucred peer_of(int fd)
 
 /* ---------------------------------------------------------------- the supervisor's side */
 
-static void answer(int fd, int status, const char *prefix, const char *text)
-{
-    char bytes[ANSWER_SIZE] = {(char)status};
-    text_format(bytes + 1, sizeof(bytes) - 1, "%s%s", prefix, text);
-    send(fd, bytes, 1 + strlen(bytes + 1), MSG_NOSIGNAL | MSG_DONTWAIT);
-    close(fd);
-}
-
-void reload_socket_answer(struct supervisor *s)
-{
-    struct reload_socket *r = &s->reload_socket;
-    if (s->logins[LOGIN_FOR_RELOAD].then != NULL || (s->is_reload_open && s->last_reload_ok))
-        return;
-    while (r->client_count > 0) {
-        int fd = r->clients[--r->client_count];
-        if (!s->last_reload_ok)
-            answer(fd, EX_CONFIG, "the reload failed: ", s->last_reload_text);
-        else if (s->cluster_reload_trouble[0] != '\0')
-            answer(fd, EX_CONFIG,
-                   "the file was reloaded, but not the certificates: ", s->cluster_reload_trouble);
-        else
-            answer(fd, EX_OK, "reloaded; policy: ", s->last_reload_text);
-    }
-}
-
 static void on_client(void *data, int events)
 {
     struct supervisor *s = data;
@@ -77,15 +52,17 @@ static void on_client(void *data, int events)
         return;
     uid_t uid = peer_of(fd).uid;
     if (uid != 0 && uid != geteuid()) {
-        answer(fd, EX_NOPERM, "", "only root and the user who started ephord may reload it");
+        reload_answer_client(fd, EX_NOPERM, "",
+                             "only root and the user who started ephord may reload it");
         return;
     }
     if (s->is_stopping) {
-        answer(fd, EX_UNAVAILABLE, "", "not reloaded, because ephord is stopping");
+        reload_answer_client(fd, EX_UNAVAILABLE, "", "not reloaded, because ephord is stopping");
         return;
     }
     if (r->client_count == RELOAD_CLIENTS_MAX) { /* The oldest one has probably given up. */
-        answer(r->clients[0], EX_TEMPFAIL, "", "the file was read again in the meantime");
+        reload_answer_client(r->clients[0], EX_TEMPFAIL, "",
+                             "the file was read again in the meantime");
         memmove(r->clients, r->clients + 1, --r->client_count * sizeof(r->clients[0]));
     }
     supervisor_apply(s, NULL);
@@ -134,7 +111,7 @@ static int send_signal(pid_t pid)
 
 static int await_answer(int fd)
 {
-    char bytes[ANSWER_SIZE + 1] = "";
+    char bytes[RELOAD_ANSWER_SIZE + 1] = "";
     struct pollfd wanted = {.fd = fd, .events = POLLIN};
     if (poll(&wanted, 1, WAIT_S * 1000) == 0) {
         fprintf(stderr,
@@ -143,7 +120,7 @@ static int await_answer(int fd)
                 WAIT_S);
         return EX_TEMPFAIL;
     }
-    if (recv(fd, bytes, ANSWER_SIZE, MSG_DONTWAIT) <= 0) {
+    if (recv(fd, bytes, RELOAD_ANSWER_SIZE, MSG_DONTWAIT) <= 0) {
         fputs("ephord: the process ended before the reload was complete\n", stderr);
         return EX_UNAVAILABLE;
     }

@@ -144,3 +144,22 @@ void setup_send(struct child *child)
         callers_take(&s->callers, &setup);
     secrets_free(&setup);
 }
+
+bool children_need_root(const struct supervisor *s, const struct conf *fresh)
+{
+    return geteuid() == 0 && !s->acts_here && conf_has_local_node(fresh);
+}
+
+void children_setup(struct supervisor *s)
+{
+    setup_find_operators(s);
+    for (uint32_t i = 0; i < s->child_count; i++)
+        setup_send(&s->children[i]);
+}
+
+void children_setup_role(struct supervisor *s, Ephor__Role role)
+{
+    for (uint32_t i = 0; i < s->child_count; i++)
+        if (s->children[i].role == role)
+            setup_send(&s->children[i]);
+}

@@ -14,15 +14,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The unit's TimeoutStopSec has to exceed the sum of the last two. */
-enum { WATCH_MS = 1000, PREPARE_MAX_MS = 5000, STOP_MAX_MS = 10000 };
+enum { WATCH_MS = 1000 };
 
 enum exit_status {
     EXIT_UNAVAILABLE = 69,
@@ -34,88 +32,21 @@ enum exit_status {
 
 /* ---------------------------------------------------------------- telling others */
 
-bool supervisor_observes(const struct supervisor *s)
-{
-    return s->has_cluster && s->cluster.is_observer;
-}
-
-void supervisor_on_change(struct supervisor *s)
-{
-    uint32_t up = 0;
-    for (uint32_t i = 0; i < s->child_count; i++)
-        up += s->children[i].is_ready;
-    notify_send(&s->notify, "STATUS=%u of %u processes up, policy %s", up, s->child_count,
-                s->is_policy_accepted ? "active" : "not adopted yet");
-    reload_report(s);
-    reload_socket_answer(s);
-    if (up == s->child_count && s->is_policy_accepted && !s->is_ready_reported) {
-        s->is_ready_reported = true;
-        notify_send(&s->notify, "READY=1");
-        log_info("ready", "all %u processes are up", up);
-    }
-}
-
 /* ---------------------------------------------------------------- signals */
-
-static void end_if_gone(struct supervisor *s)
-{
-    if (s->is_stopping && children_are_gone(s))
-        loop_stop(s->loop);
-}
-
-void supervisor_stop_children(struct supervisor *s)
-{
-    s->is_preparing_stop = false;
-    children_stop(s);
-    timer_start(s->stop_limit, STOP_MAX_MS, 0);
-    end_if_gone(s);
-}
-
-static void on_stop_limit(void *data)
-{
-    struct supervisor *s = data;
-    if (s->is_preparing_stop) {
-        log_warning("stop", "not all leases were extended in %d s, stopping anyway",
-                    PREPARE_MAX_MS / 1000);
-        supervisor_stop_children(s);
-        return;
-    }
-    log_warning("stop", "not all processes ended in %d s, ending them", STOP_MAX_MS / 1000);
-    children_kill(s);
-}
-
-/* is_orderly: The quorum process may first extend leases (quorum/orderly_stop.h). */
-static void stop(struct supervisor *s, bool is_orderly)
-{
-    s->is_stopping = true;
-    notify_send(&s->notify, "STOPPING=1");
-    s->is_preparing_stop = is_orderly && !supervisor_observes(s) && children_prepare_stop(s);
-    if (s->is_preparing_stop)
-        timer_start(s->stop_limit, PREPARE_MAX_MS, 0);
-    else
-        supervisor_stop_children(s);
-}
-
-void supervisor_give_up(struct supervisor *s, int status)
-{
-    s->status = status;
-    if (!s->is_stopping)
-        stop(s, false);
-}
 
 static void on_signal(void *data, int signo)
 {
     struct supervisor *s = data;
     if (signo == SIGCHLD) {
         children_reap(s);
-        end_if_gone(s);
+        supervisor_end_if_gone(s);
     } else if (signo == SIGHUP) {
         supervisor_apply(s, NULL);
     } else if (s->is_stopping) {
         children_kill(s);
     } else {
         log_info("stop", "signal %d: stopping", signo);
-        stop(s, true);
+        supervisor_stop(s, true);
     }
 }
 
@@ -268,7 +199,7 @@ static void run_loop(struct supervisor *s)
 {
     struct timer *watchdog = timer_new(s->loop, on_watchdog, s);
     s->watch = timer_new(s->loop, on_watch, s);
-    s->stop_limit = timer_new(s->loop, on_stop_limit, s);
+    s->stop_limit = timer_new(s->loop, supervisor_on_stop_limit, s);
     PRE(watchdog != NULL && s->watch != NULL && s->stop_limit != NULL);
     timer_set_slack(s->watch, WATCH_MS / 4);
     timer_start(s->watch, WATCH_MS, WATCH_MS);

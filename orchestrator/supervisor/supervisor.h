@@ -1,9 +1,5 @@
 /* The supervisor: reads and checks the configuration, starts, watches and restarts the other
- * processes, passes descriptors, reloads. It never touches the network itself.
- * Files: supervisor.c (life, signals), reload.c and reload_socket.c (reloads and their results),
- * children.c (processes and their links), programs.c (what they execute), offer.c (the policy's way
- * to the quorum process), secrets.c (the actor's), listeners.c (sockets that the status process
- * serves), file_access.c (whether the processes can use their files). */
+ * processes, passes descriptors, reloads. It never touches the network itself. */
 #ifndef SUPERVISOR_SUPERVISOR_H
 #define SUPERVISOR_SUPERVISOR_H
 
@@ -54,7 +50,7 @@ struct operators { /* who may act over the local socket */
     size_t process_count;
 };
 
-enum { RELOAD_CLIENTS_MAX = 8 };
+enum { RELOAD_CLIENTS_MAX = 8, RELOAD_ANSWER_SIZE = ERR_TEXT_SIZE + 64 };
 
 struct reload_socket {
     int fd;
@@ -128,44 +124,28 @@ struct supervisor {
 /* Run until told to end. Returns the exit status. conf is taken. */
 int supervisor_run(struct conf *conf, const char *conf_path, const char *build);
 
-/* It cannot go on: end with this status. */
-void supervisor_give_up(struct supervisor *supervisor, int status);
-void supervisor_stop_children(struct supervisor *s); /* and kill them after a time limit */
-
 /* Is this ephord one that only looks? */
-bool supervisor_observes(const struct supervisor *supervisor);
-
-/* Something about the children changed: tell systemd and the status process. */
-void supervisor_on_change(struct supervisor *supervisor);
+static inline bool supervisor_observes(const struct supervisor *s)
+{
+    return s->has_cluster && s->cluster.is_observer;
+}
 
 /* reload.c */
 void supervisor_apply(struct supervisor *supervisor,
-                      const Ephor__PolicyApply *apply); /* NULL: SIGHUP */
-void reload_report(struct supervisor *supervisor);      /* the last result, to the status process */
-void reload_note(struct supervisor *supervisor, bool ok, const char *text); /* and report */
-int reload_open_cluster(struct supervisor *supervisor, struct errbuf *e);   /* at the start */
+                      const Ephor__PolicyApply *apply);                   /* NULL: SIGHUP */
+int reload_open_cluster(struct supervisor *supervisor, struct errbuf *e); /* at the start */
 
 /* reload_socket.c */
 void reload_socket_open(struct supervisor *supervisor);
-void reload_socket_answer(struct supervisor *supervisor); /* if the result is known */
 void reload_socket_close(struct supervisor *supervisor);
 int reload_socket_request(pid_t pid); /* Prints the result, and returns the exit status. */
 
 /* children.c */
 void children_init(struct supervisor *supervisor);
 void children_start(struct supervisor *supervisor);
-bool children_need_root(const struct supervisor *supervisor, const struct conf *fresh);
-void children_setup(struct supervisor *supervisor); /* after a reload: Setup anew */
-void children_setup_role(struct supervisor *supervisor, Ephor__Role role);
 void children_reap(struct supervisor *supervisor);
 void children_watch(struct supervisor *supervisor); /* end those that hang */
-bool children_prepare_stop(struct supervisor *s);   /* false: There is no quorum process to ask. */
-void children_stop(struct supervisor *supervisor);
-void children_kill(struct supervisor *supervisor);
-bool children_are_gone(const struct supervisor *supervisor);
 void children_close(struct supervisor *supervisor);
-void children_report(struct supervisor *supervisor, Ephor__Role role, const Ephor__Message *m,
-                     int fd); /* -1: none */
 
 /* key_watch.c */
 void key_watch_reset(struct supervisor *supervisor); /* the actor is about to get the SSH files */
@@ -200,9 +180,28 @@ void offer_share(struct supervisor *supervisor, int fd); /* the policy in force;
 int listeners_open(struct supervisor *supervisor, struct errbuf *e);
 void listeners_close(struct supervisor *supervisor);
 
-/* ---- setup.c */
-
+/* setup.c */
 void setup_find_operators(struct supervisor *supervisor); /* once for each configuration */
 void setup_send(struct child *child);
+void children_setup(struct supervisor *s); /* Sends it to all children, after a reload. */
+void children_setup_role(struct supervisor *s, Ephor__Role role);
+bool children_need_root(const struct supervisor *s, const struct conf *fresh);
+
+/* stop.c. In an orderly stop the quorum process may first extend leases (quorum/orderly_stop.h). */
+void supervisor_stop(struct supervisor *s, bool is_orderly);
+void supervisor_give_up(struct supervisor *s, int status);
+void supervisor_stop_children(struct supervisor *s); /* They are killed after a time limit. */
+void supervisor_on_stop_limit(void *data);
+void supervisor_end_if_gone(struct supervisor *s);
+void children_kill(struct supervisor *s);
+
+/* report.c */
+void children_report(struct supervisor *s, Ephor__Role role, const Ephor__Message *m,
+                     int fd);                    /* -1: none */
+void supervisor_on_change(struct supervisor *s); /* Informs systemd and the status process. */
+void reload_report(struct supervisor *s);        /* Sends the last result to the status process. */
+void reload_note(struct supervisor *s, bool ok, const char *text); /* Records and sends it. */
+void reload_socket_answer(struct supervisor *s); /* Answers all clients if the result is known. */
+void reload_answer_client(int fd, int status, const char *prefix, const char *text);
 
 #endif

@@ -1,8 +1,8 @@
 /* Whatever passes conf_lex() is the same to libconfig piece by piece, as conf_parse() gives it, and
  * at once. For libFuzzer. */
-#include "orchestrator/config/lex.h"
-#include "orchestrator/config/parse.h"
-#include "orchestrator/config/token.h"
+#include "orchestrator/config/syntax/lex.h"
+#include "orchestrator/config/syntax/parse.h"
+#include "orchestrator/config/syntax/token.h"
 
 #include <libconfig.h>
 #include <stdio.h>

@@ -3,6 +3,7 @@
 #define TESTS_CONF_FIXTURE_H
 
 #include "orchestrator/config/config.h"
+#include "orchestrator/config/schema/schema.h"
 
 #include <check.h>
 #include <ftw.h>
@@ -110,6 +111,19 @@ static inline void conf_test_read(const char *path, struct buf *content)
         buf_commit(content, n);
     }
     fclose(file);
+}
+
+enum { CONF_TEST_ROWS_MAX = CONF_INDEX_SIZE };
+
+/* Copies the rows of all tables, and returns their number. */
+static inline size_t conf_test_rows(struct conf_row rows[CONF_TEST_ROWS_MAX])
+{
+    size_t count = 0;
+    CONF_EACH_ROW (row) {
+        ck_assert_uint_lt(count, CONF_TEST_ROWS_MAX);
+        rows[count++] = *row;
+    }
+    return count;
 }
 
 #endif

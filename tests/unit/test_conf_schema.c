@@ -1,10 +1,13 @@
 /* The table of settings, the reference sample and ephor.conf(5) say the same. */
+#include "checks/kinds.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/config/schema.h"
+#include "orchestrator/config/schema/schema.h"
 #include "tests/unit/conf_fixture.h"
 
 enum { SHORT_LINES_MAX = 25 };
 
+static struct conf_row conf_rows[CONF_TEST_ROWS_MAX];
+static size_t conf_row_count;
 static struct conf_test t;
 
 static void set_up(void)
@@ -71,6 +74,22 @@ START_TEST(rows_are_found)
     ck_assert_int_gt(conf_row_choice(row, "tcp"), 0);
     ck_assert_int_eq(conf_row_choice(row, "htt"), -1);
     ck_assert_int_eq(conf_row_choice(row, ""), -1);
+}
+END_TEST
+
+/* A misspelt name would make the type refuse that setting. */
+START_TEST(kinds_take_settings_that_exist)
+{
+    struct conf_index index;
+    char names[CONF_TYPES_SIZE];
+    conf_index_init(&index);
+    for (size_t i = 0; kinds_at(i) != NULL; i++) {
+        const struct kind_settings *settings = kinds_settings(kinds_at(i)->name);
+        text_copy(names, sizeof(names), settings->takes);
+        for (char *rest = names, *name; (name = strsep(&rest, "|")) != NULL && *name != '\0';)
+            ck_assert_msg(conf_row_find(&index, "checks.*", name) != NULL, "%s takes '%s'",
+                          kinds_at(i)->name, name);
+    }
 }
 END_TEST
 
@@ -217,11 +236,13 @@ END_TEST
 
 int main(void)
 {
+    conf_row_count = conf_test_rows(conf_rows);
     Suite *suite = suite_create("conf_schema");
     TCase *tcase = tcase_create("schema");
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, rows_are_whole);
     tcase_add_test(tcase, rows_are_found);
+    tcase_add_test(tcase, kinds_take_settings_that_exist);
     tcase_add_test(tcase, schema_prints_every_setting);
     tcase_add_test(tcase, manual_says_the_same);
     tcase_add_test(tcase, samples_load);

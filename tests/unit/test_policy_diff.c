@@ -2,7 +2,7 @@
 #include "orchestrator/machine/policy_diff.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/config/schema.h"
+#include "orchestrator/config/schema/schema.h"
 #include "tests/unit/big_policy.h"
 #include "tests/unit/conf_fixture.h"
 
@@ -23,6 +23,8 @@ static const char BASE[] =
     "          checks = [ \"http\", \"answers\" ]; vips = [ \"front\" ]; };\n"
     "  mail : { members = ( { node = \"n2\"; } ); checks = [ \"port\" ]; }; };\n";
 
+static struct conf_row conf_rows[CONF_TEST_ROWS_MAX];
+static size_t conf_row_count;
 static struct conf_test old_test, new_test;
 static struct buf told;
 
@@ -338,6 +340,7 @@ END_TEST
 
 int main(void)
 {
+    conf_row_count = conf_test_rows(conf_rows);
     Suite *suite = suite_create("policy diff");
     TCase *tcase = tcase_create("policy diff");
     tcase_add_checked_fixture(tcase, setup, teardown);

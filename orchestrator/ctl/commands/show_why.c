@@ -61,21 +61,6 @@ static void print_checks(const struct ctl *ctl, const json_t *status, const char
 
 /* ---------------------------------------------------------------- a service */
 
-void print_rules(const json_t *rules)
-{
-    size_t i;
-    const json_t *rule;
-    json_array_foreach(rules, i, rule)
-    {
-        printf("%s rule %2lld  %-19s ", json_flag(rule, "decides") ? "->" : "  ",
-               (long long)json_integer_value(json_object_get(rule, "rule")),
-               json_text(rule, "name"));
-        print_text(json_text(rule, "text"));
-        if (json_flag(rule, "decides"))
-            printf("               (%s)\n", json_text(rule, "help"));
-    }
-}
-
 /* Does it serve, or could it, and what is to be said of that. */
 static void print_part(const json_t *member)
 {

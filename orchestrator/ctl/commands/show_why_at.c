@@ -1,6 +1,7 @@
 /* ephorctl why --at: what was known and decided at a moment of the past. The journal has the last
  * word of each thing before it; what the rules made of a service is worked out from the log. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/words.h"
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/ctl/log_file.h"
 
@@ -104,6 +105,22 @@ static void print_json(const struct past *past)
                              past->rules);
     out_json(json);
     json_decref(json);
+}
+
+void print_rules(const json_t *rules)
+{
+    size_t i;
+    const json_t *rule;
+    json_array_foreach(rules, i, rule)
+    {
+        printf("%s rule %2lld  %-19s ", json_flag(rule, "decides") ? "->" : "  ",
+               (long long)json_integer_value(json_object_get(rule, "rule")),
+               json_text(rule, "name"));
+        out_text(json_text(rule, "text"));
+        putchar('\n');
+        if (json_flag(rule, "decides"))
+            printf("               (%s)\n", json_text(rule, "help"));
+    }
 }
 
 static void print_past(const struct past *past)

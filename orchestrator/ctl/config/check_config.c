@@ -1,6 +1,6 @@
 /* ephorctl config check: every error of a configuration file, without a daemon. */
 #include "orchestrator/config/config.h"
-#include "orchestrator/config/profile.h"
+#include "orchestrator/config/expand/profile.h"
 #include "orchestrator/core/addresses/lease_times.h"
 #include "orchestrator/ctl/failures/failures.h"
 #include "orchestrator/status/notify/delivery.h"

@@ -2,8 +2,8 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
-#include "orchestrator/config/profile.h"
-#include "orchestrator/config/schema.h"
+#include "orchestrator/config/expand/profile.h"
+#include "orchestrator/config/schema/schema.h"
 #include "orchestrator/machine/history.h"
 #include "orchestrator/machine/policy_message.h"
 #include "orchestrator/machine/policy_settings.h"

@@ -1,7 +1,7 @@
 /* Commands of Nagios' configuration: macros are replaced in the text, as Nagios does it, and what
  * comes out is split into words, or left to a shell where it needs one. */
 #include "orchestrator/base/text.h"
-#include "orchestrator/config/rules.h"
+#include "orchestrator/config/rules/rules.h"
 #include "orchestrator/ctl/nagios/import.h"
 
 #include <string.h>

@@ -21,7 +21,7 @@
 #define CTL_NAGIOS_IMPORT_H
 
 #include "orchestrator/base/buf.h"
-#include "orchestrator/config/value.h"
+#include "orchestrator/config/syntax/value.h"
 #include "orchestrator/core/limits.h"
 
 #include <regex.h>

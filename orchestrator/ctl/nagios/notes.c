@@ -1,5 +1,6 @@
 /* What an import of Nagios' configuration keeps by name, and what it has to say. */
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/nagios/import.h"
 
@@ -228,4 +229,19 @@ bool nagios_wants(struct nagios *nagios, enum nagios_type type, const struct nag
     else
         nagios_note(nagios, at, "%.60s is not imported", name);
     return false;
+}
+
+const char *nagios_take_name(struct nagios *nagios, struct nagios_map *taken, const char *text)
+{
+    char slug[NAME_SIZE], other[NAME_SIZE];
+    name_from_text(slug, text);
+    struct nagios_entry *first = nagios_add(nagios, taken, slug);
+    if (first->count++ == 0)
+        return first->key;
+    for (;;) {
+        text_format(other, sizeof(other), "%.36s-%u", slug, ++first->count - 1);
+        struct nagios_entry *entry = nagios_add(nagios, taken, other);
+        if (entry->count++ == 0)
+            return entry->key;
+    }
 }

@@ -1,8 +1,7 @@
 /* What Nagios' configuration becomes: a node for each host, and for each service on a host one with
  * that member. Checks that are the same are written once. */
-#include "orchestrator/base/name.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/config/format.h"
+#include "orchestrator/config/schema/format.h"
 #include "orchestrator/ctl/nagios/import.h"
 
 #include <string.h>
@@ -23,21 +22,6 @@ struct writer {
 };
 
 /* ---------------------------------------------------------------- names */
-
-const char *nagios_take_name(struct nagios *nagios, struct nagios_map *taken, const char *text)
-{
-    char slug[NAME_SIZE], other[NAME_SIZE];
-    name_from_text(slug, text);
-    struct nagios_entry *first = nagios_add(nagios, taken, slug);
-    if (first->count++ == 0)
-        return first->key;
-    for (;;) {
-        text_format(other, sizeof(other), "%.36s-%u", slug, ++first->count - 1);
-        struct nagios_entry *entry = nagios_add(nagios, taken, other);
-        if (entry->count++ == 0)
-            return entry->key;
-    }
-}
 
 /* ---------------------------------------------------------------- checks */
 

@@ -1,7 +1,7 @@
 #include "orchestrator/ctl/setup/bundle_files.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/config/build.h"
+#include "orchestrator/config/builder/build.h"
 #include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/sys/pki/pki_file.h"
 

@@ -3,7 +3,7 @@
 #include "actions/channel.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/config/format.h"
+#include "orchestrator/config/schema/format.h"
 #include "orchestrator/ctl/setup/node_program.h"
 #include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/sys/ssh/ssh.h"

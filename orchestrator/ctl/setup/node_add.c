@@ -1,8 +1,8 @@
 /* ephorctl node add: confirm a node's host key and test the login, write both to the configuration,
  * and apply it. The key is part of the policy, so all controllers get it, also later ones. */
 #include "orchestrator/base/text.h"
-#include "orchestrator/config/build.h"
-#include "orchestrator/config/rules.h"
+#include "orchestrator/config/builder/build.h"
+#include "orchestrator/config/rules/rules.h"
 #include "orchestrator/ctl/setup/node_edit.h"
 #include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/sys/now.h"

@@ -1,6 +1,6 @@
 #include "orchestrator/ctl/setup/node_edit.h"
 
-#include "orchestrator/config/token.h"
+#include "orchestrator/config/syntax/token.h"
 
 #include <string.h>
 

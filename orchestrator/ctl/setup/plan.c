@@ -1,7 +1,7 @@
 #include "orchestrator/ctl/setup/plan.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/config/format.h"
+#include "orchestrator/config/schema/format.h"
 #include "orchestrator/sys/net/neighbour_packet.h"
 #include "orchestrator/sys/pki/cluster_files.h"
 

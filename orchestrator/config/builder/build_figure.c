@@ -1,0 +1,22 @@
+/* What nodes are asked about themselves: "disk", "/", "/var". The program there knows these words
+ * (actions/scripts/check.sh), and so does the file of a gate. */
+#include "orchestrator/config/builder/build.h"
+
+#include <string.h>
+
+void conf_build_figure(struct arena *arena, const struct conf_scope *scope, Ephor__Check *check)
+{
+    const char *type = conf_setting_text(scope, "type");
+    const struct conf_value *disks =
+        strcmp(type, "disk") == 0 ? conf_setting(scope, "disks") : NULL;
+    bool is_process = strcmp(type, "process") == 0;
+    check->timeout_state = EPHOR__STATE__STATE_CRITICAL; /* a disk that hangs is no disk */
+    check->argv = conf_arena_take(arena, (2 + (disks == NULL ? 0 : disks->count)) * sizeof(char *));
+    check->argv[check->n_argv++] = conf_borrow(type);
+    CONF_EACH_TEXT(path, disks)
+    check->argv[check->n_argv++] = conf_borrow(path->text);
+    if (is_process || strcmp(type, "file") == 0)
+        check->argv[check->n_argv++] = conf_borrow(conf_setting_text(scope, type));
+    if (is_process && check->n_params == 0)
+        check->params[check->n_params++] = conf_borrow("critical=1:");
+}

@@ -1,0 +1,44 @@
+/* Builds the values that several kinds of objects have: commands, hours and lists of texts. */
+#include "orchestrator/config/builder/build.h"
+#include "orchestrator/machine/hours.h"
+
+Ephor__Action *conf_build_action(struct conf *conf, const char *prefix, struct conf_value *from)
+{
+    if (from == NULL && conf->no_action != NULL)
+        return conf->no_action;
+    Ephor__Action *action = conf_arena_take(&conf->arena, sizeof(*action));
+    ephor__action__init(action);
+    if (from == NULL)
+        return conf->no_action = action;
+    struct conf_scope scope = conf_scope_of(&conf->doc, prefix, from);
+    const struct conf_value *command = conf_action_command(from);
+    action->argv = conf_arena_take(&conf->arena, (command->count + 1) * sizeof(char *));
+    CONF_EACH_TEXT(word, command)
+    action->argv[action->n_argv++] = conf_borrow(word->text);
+    action->timeout_ms = conf_setting_u32(&scope, "timeout");
+    return action;
+}
+
+Ephor__Hours **conf_build_hours(struct arena *arena, const struct conf_scope *scope, size_t *count)
+{
+    const struct conf_value *array = conf_setting(scope, "hours");
+    Ephor__Hours **list = conf_arena_take(arena, (conf_count(array) + 1) * sizeof(list[0]));
+    CONF_EACH_TEXT(text, array)
+    {
+        Ephor__Hours *hours = conf_arena_take(arena, sizeof(*hours));
+        ephor__hours__init(hours);
+        hours_read(text->text, hours);
+        list[(*count)++] = hours;
+    }
+    return list;
+}
+
+char **conf_build_texts(struct conf *conf, const struct conf_scope *scope, const char *name,
+                        size_t *count)
+{
+    const struct conf_value *array = conf_setting(scope, name);
+    char **texts = conf_arena_take(&conf->arena, (array->count + 1) * sizeof(char *));
+    CONF_EACH_TEXT(text, array)
+    texts[(*count)++] = conf_borrow(text->text);
+    return texts;
+}

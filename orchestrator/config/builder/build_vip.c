@@ -1,0 +1,70 @@
+/* The virtual addresses of the policy, and who is told where they are. */
+#include "orchestrator/base/text.h"
+#include "orchestrator/config/builder/build.h"
+#include "orchestrator/config/expand/profile.h"
+#include "orchestrator/config/rules/rules.h"
+#include "orchestrator/config/schema/format.h"
+#include "orchestrator/core/limits.h"
+
+/* Where addresses end by their lifetime: the kernel counts whole seconds, and is late. */
+enum { BARE_LEASE_MIN_MS = 3000 };
+
+static char **take_words(struct conf *conf, const struct conf_value *values)
+{
+    size_t count = values == NULL ? 0 : values->count;
+    return conf_arena_take(&conf->arena, (count + 1) * sizeof(char *));
+}
+
+static Ephor__Provider *build_provider(struct conf *conf, struct conf_value *from)
+{
+    if (from == NULL)
+        return NULL;
+    struct conf_scope scope = conf_scope_of(&conf->doc, "vips.*.provider", from);
+    const struct conf_value *command = conf_action_command(from);
+    const struct conf_value *params = conf_setting(&scope, "params");
+    Ephor__Provider *provider = conf_arena_take(&conf->arena, sizeof(*provider));
+    ephor__provider__init(provider);
+    provider->argv = take_words(conf, command);
+    CONF_EACH_TEXT(word, command)
+    provider->argv[provider->n_argv++] = conf_borrow(word->text);
+    provider->timeout_ms = conf_setting_u32(&scope, "timeout");
+    provider->params = take_words(conf, params);
+    CONF_EACH_TEXT(param, params)
+    provider->params[provider->n_params++] =
+        conf_arena_format(&conf->arena, "%s=%s", param->name, param->text);
+    provider->secret_file = conf_borrow(conf_setting_path(&scope, "secret_file"));
+    return provider;
+}
+
+Ephor__Vip *conf_build_vip(struct conf *conf, const struct conf_value *from)
+{
+    struct conf_scope scope = conf_scope_of(&conf->doc, "vips.*", from);
+    Ephor__Vip *vip = conf_arena_take(&conf->arena, sizeof(*vip));
+    char address[ADDRESS_SIZE] = "";
+    ephor__vip__init(vip);
+    conf_format_address(conf_setting_text(&scope, "address"), address);
+    vip->name = conf_borrow(from->name);
+    vip->address = conf_arena_text(&conf->arena, address);
+    vip->interface = conf_borrow(conf_setting_text(&scope, "interface"));
+    vip->load = conf_setting_u32(&scope, "load");
+    vip->watched = conf_setting_bool(&scope, "watch");
+    vip->no_promises = !conf_setting_bool(&scope, "promises");
+    vip->guarded_lease_ms = conf_setting_u32(&scope, "lease");
+    vip->keep = vip->guarded_lease_ms == 0;
+    if (conf_profile_is_fast(&conf->doc) && !vip->keep &&
+        vip->guarded_lease_ms < CONF_FALLBACK_LEASE_MS) {
+        vip->short_lease_ms = vip->guarded_lease_ms;
+        vip->guarded_lease_ms = CONF_FALLBACK_LEASE_MS;
+    }
+    uint32_t needed_ms = (conf->local.shortest_lease_ms + 99) / 100 * 100;
+    if (conf_lease_may_rely_on_promises(&conf->doc, &scope) &&
+        vip->guarded_lease_ms < conf->local.shortest_lease_ms) {
+        vip->partnered_lease_ms = vip->guarded_lease_ms;
+        vip->guarded_lease_ms = needed_ms;
+    }
+    vip->lease_ms = vip->guarded_lease_ms < BARE_LEASE_MIN_MS
+                        ? BARE_LEASE_MIN_MS
+                        : (vip->guarded_lease_ms + 999) / 1000 * 1000;
+    vip->provider = build_provider(conf, conf_setting(&scope, "provider"));
+    return vip;
+}

@@ -1,0 +1,387 @@
+/* Checks as the policy has them, before they are about somebody: thousands of services have the
+ * same ones, so that each is looked up and put together once, and copied for each target with its
+ * macros replaced. What has none is shared. */
+#include "orchestrator/config/builder/check_models.h"
+
+#include "checks/kinds.h"
+#include "checks/params.h"
+#include "orchestrator/base/contract.h"
+#include "orchestrator/config/rules/rules.h"
+#include "orchestrator/config/schema/format.h"
+#include "orchestrator/core/limits.h"
+#include "orchestrator/machine/policy_message.h"
+
+#include <string.h>
+
+struct conf_model {
+    Ephor__Check check;       /* with its macros */
+    uint64_t expanded_params; /* bits: those in which there are some */
+};
+
+/* Memory for an array of that many pointers. */
+static void *take_array(struct conf_models *models, size_t count)
+{
+    return conf_arena_take(models->arena, (count + 1) * sizeof(void *));
+}
+
+void conf_models_init(struct conf_models *models, struct conf *conf, Ephor__Policy *policy)
+{
+    const struct conf_value *checks = conf_doc_map(&conf->doc, "checks");
+    *models = (struct conf_models){.conf = conf,
+                                   .arena = &conf->arena,
+                                   .doc = &conf->doc,
+                                   .policy = policy,
+                                   .nodes = conf_doc_map(&conf->doc, "nodes"),
+                                   .services = conf_doc_map(&conf->doc, "services"),
+                                   .count = conf_count(checks)};
+    models->list = take_array(models, models->count);
+    CONF_EACH_ROW (row) {
+        if ((row->flags & CONF_PARAM) == 0)
+            continue;
+        PRE(models->n_params < CONF_PARAM_ROWS_MAX);
+        models->params[models->n_params++] = row;
+    }
+}
+
+/* ---------------------------------------------------------------- what a check says */
+
+static void fill_agree(Ephor__Check *check, const char *text)
+{
+    if (conf_format_lookers(text, &check->agree_count))
+        check->agree = EPHOR__AGREE__AGREE_NUMBER;
+    else
+        check->agree_count = 0;
+    if (strcmp(text, "all") == 0)
+        check->agree = EPHOR__AGREE__AGREE_ALL;
+    else if (strcmp(text, "any") == 0)
+        check->agree = EPHOR__AGREE__AGREE_ANY;
+}
+
+/* The place of a controller's name in the policy's list, which gets it if it is new. */
+static uint32_t vantage_name(struct conf_models *models, const char *name)
+{
+    Ephor__Policy *policy = models->policy;
+    for (uint32_t i = 0; i < policy->n_vantage_names; i++)
+        if (strcmp(policy->vantage_names[i], name) == 0)
+            return i;
+    if (policy->vantage_names == NULL)
+        policy->vantage_names = take_array(models, VANTAGE_NAMES_MAX + 1);
+    if (policy->n_vantage_names > VANTAGE_NAMES_MAX)
+        return VANTAGE_NAMES_MAX; /* told at the end */
+    policy->vantage_names[policy->n_vantage_names] = conf_borrow(name);
+    return (uint32_t)policy->n_vantage_names++;
+}
+
+static void fill_vantage(struct conf_models *models, Ephor__Check *check,
+                         const struct conf_value *value)
+{
+    if (conf_value_is_sequence(value)) {
+        check->vantage = EPHOR__VANTAGE__VANTAGE_NAMES;
+        check->vantage_names =
+            conf_arena_take(models->arena, value->count * sizeof(check->vantage_names[0]));
+        CONF_EACH_TEXT(name, value)
+        check->vantage_names[check->n_vantage_names++] = vantage_name(models, name->text);
+    } else if (conf_format_controllers(value->text, &check->vantage_count)) {
+        check->vantage = EPHOR__VANTAGE__VANTAGE_NUMBER;
+    } else {
+        check->vantage_count = 0;
+        if (strcmp(value->text, "auto") == 0) /* placement.c decides for each target */
+            check->placement = EPHOR__PLACEMENT__PLACEMENT_ONCE;
+    }
+}
+
+/* Postfix greets new clients after 6 s (postscreen_greet_wait). */
+static uint32_t check_timeout(const struct conf_scope *scope)
+{
+    const struct kind_settings *kind = kinds_settings(conf_setting_text(scope, "type"));
+    const struct conf_value *value = conf_setting(scope, "timeout");
+    bool is_given = value == NULL || value->file != NULL;
+    return !is_given && kind != NULL && kind->timeout_ms > 0 ? kind->timeout_ms
+                                                             : conf_setting_u32(scope, "timeout");
+}
+
+/* What all types of checks have. */
+static void fill_check(struct conf_models *models, Ephor__Check *check,
+                       const struct conf_value *from)
+{
+    struct conf_scope scope = conf_scope_of(models->doc, "checks.*", from);
+    ephor__check__init(check);
+    check->name = conf_borrow(from->name);
+    check->kind = policy_check_kind(conf_setting_text(&scope, "type"));
+    if (check->kind == EPHOR__CHECK_KIND__PLUGIN && conf_check_is_remote_check(&scope))
+        check->kind = EPHOR__CHECK_KIND__NODE_PLUGIN;
+    check->scope = (Ephor__Scope)conf_setting_choice(&scope, "scope");
+    check->interval_ms = conf_setting_u32(&scope, "interval");
+    check->timeout_ms = check_timeout(&scope);
+    check->slow_ms = conf_setting_u32(&scope, "slow");
+    check->trend_s = (uint32_t)(conf_setting_number(&scope, "trend") / 1000);
+    check->retry_ms = conf_setting_u32(&scope, "retry");
+    if (check->retry_ms > check->interval_ms)
+        check->retry_ms = check->interval_ms;
+    check->fall = conf_setting_u32(&scope, "fall");
+    check->rise = conf_setting_u32(&scope, "rise");
+    check->failover = conf_setting_bool(&scope, "failover");
+    check->hours = conf_build_hours(models->arena, &scope, &check->n_hours);
+    check->confirm = conf_setting_bool(&scope, "confirm");
+    check->stagger = conf_setting_bool(&scope, "stagger");
+    fill_agree(check, conf_setting_text(&scope, "agree"));
+    fill_vantage(models, check, conf_setting(&scope, "vantage"));
+    if (policy_is_remote_check(check)) /* observers have no way to nodes */
+        return;
+    conf_format_observers(conf_setting_text(&scope, "observers"), &check->observers);
+    check->auto_observers = strcmp(conf_setting_text(&scope, "observers"), "auto") == 0;
+}
+
+static void fill_plugin(struct conf_models *models, Ephor__Check *check,
+                        const struct conf_scope *scope)
+{
+    struct errbuf e;
+    const struct conf_value *command = conf_setting(scope, "command");
+    const char *program = policy_is_remote_check(check)
+                              ? command->first->text
+                              : conf_plugin_path(models->doc, command, models->conf->flags, &e);
+    PRE(program != NULL);
+    check->timeout_state = conf_setting_choice(scope, "timeout_state") == 0
+                               ? EPHOR__STATE__STATE_CRITICAL
+                               : EPHOR__STATE__STATE_UNKNOWN;
+    check->is_script = conf_setting_choice(scope, "exit_status") == 1;
+    check->resident = !policy_is_remote_check(check) && conf_setting_bool(scope, "resident");
+    check->new_privileges =
+        !policy_is_remote_check(check) && conf_setting_bool(scope, "new_privileges");
+    check->argv = take_array(models, command->count);
+    check->argv[check->n_argv++] = conf_borrow(program);
+    CONF_EACH_TEXT(word, command)
+    if (word != command->first)
+        check->argv[check->n_argv++] = conf_borrow(word->text);
+}
+
+static void fill_tls(Ephor__Check *check, const struct conf_scope *scope)
+{
+    check->tls_verify = conf_setting_bool(scope, "tls_verify");
+    check->tls_ca = conf_borrow(conf_setting_path(scope, "tls_ca"));
+    check->tls_warning_days = conf_setting_u32(scope, "tls_warning_days");
+    check->tls_critical_days = conf_setting_u32(scope, "tls_critical_days");
+}
+
+/* Who sends results has thought about them: each counts at once. */
+static void fill_passive(Ephor__Check *check, const struct conf_scope *scope)
+{
+    static const Ephor__State states[] = {EPHOR__STATE__STATE_UNKNOWN, EPHOR__STATE__STATE_WARNING,
+                                          EPHOR__STATE__STATE_CRITICAL};
+    check->fresh_ms = conf_setting_u32(scope, "fresh");
+    check->timeout_state = states[conf_setting_choice(scope, "stale_state")];
+    check->fall = check->rise = 1;
+}
+
+/* An array as lines, a duration in milliseconds, a path from the root, everything else as it is
+ * written. */
+static const char *param_text(struct conf_models *models, const struct conf_row *row,
+                              const struct conf_value *value)
+{
+    const char *text = "";
+    if (row->type == CONF_TYPE_PATH)
+        return conf_value_absolute(models->arena, value);
+    if (value->kind == CONF_STRING && row->type != CONF_TYPE_DURATION)
+        return value->text;
+    if (!conf_value_is_sequence(value))
+        return conf_arena_format(models->arena, "%lld", (long long)value->number);
+    CONF_EACH_TEXT(line, value)
+    text =
+        conf_arena_format(models->arena, "%s%s%s", text, text[0] == '\0' ? "" : "\n", line->text);
+    return text;
+}
+
+/* A switch or number that is off by itself. In a text of the user's, "0" and "no" are words. */
+static bool is_off(const struct conf_row *row, const char *text)
+{
+    bool is_word =
+        row->type != CONF_TYPE_BOOL && row->type != CONF_TYPE_INT && row->type != CONF_TYPE_CHOICE;
+    return !is_word && row->fallback != NULL && (strcmp(text, "0") == 0 || strcmp(text, "no") == 0);
+}
+
+/* What has no field of its own goes by name. What is off is left out. */
+static void fill_params(struct conf_models *models, struct conf_model *model,
+                        const struct conf_scope *scope)
+{
+    Ephor__Check *check = &model->check;
+    const char *type = conf_setting_text(scope, "type");
+    const struct conf_value *own = conf_setting(scope, "params");
+    check->params = take_array(models, CONF_PARAM_ROWS_MAX + conf_count(own));
+    for (size_t i = 0; i < models->n_params; i++) {
+        const struct conf_row *row = models->params[i];
+        const char *name = conf_row_name(row, "checks.*");
+        const struct conf_value *value =
+            conf_row_is_for(row, type) ? conf_setting(scope, name) : NULL;
+        const char *text = value == NULL ? "" : param_text(models, row, value);
+        if (text[0] == '\0' || is_off(row, text))
+            continue;
+        if ((row->flags & CONF_HAS_MACROS) != 0 && strchr(text, '$') != NULL)
+            model->expanded_params |= UINT64_C(1) << check->n_params;
+        check->params[check->n_params++] = conf_arena_format(
+            models->arena, "%s=%s", row->formerly == NULL ? name : row->formerly, text);
+    }
+    CONF_EACH_TEXT(param, own)
+    check->params[check->n_params++] =
+        conf_arena_format(models->arena, "%s=%s", param->name, param->text);
+}
+
+static void fill_http(Ephor__Check *check, const struct conf_scope *scope)
+{
+    check->url = conf_borrow(conf_setting_text(scope, "url"));
+    check->http_host = conf_borrow(conf_setting_text(scope, "vhost"));
+    conf_format_status(conf_setting_text(scope, "status"), &check->http_status_min,
+                       &check->http_status_max);
+    check->http_body = conf_borrow(conf_setting_text(scope, "body"));
+    fill_tls(check, scope);
+    check->keepalive = conf_setting_bool(scope, "keepalive");
+    check->secret_file = conf_borrow(conf_setting_path(scope, "secret_file"));
+}
+
+static void fill_talk(Ephor__Check *check, const struct conf_scope *scope)
+{
+    check->type = conf_borrow(conf_setting_text(scope, "type"));
+    check->host = conf_borrow(conf_setting_text(scope, "host"));
+    check->port = conf_setting_u32(scope, "port");
+    check->module = conf_borrow(conf_setting_text(scope, "module"));
+    check->secret_file = conf_borrow(conf_setting_path(scope, "secret_file"));
+    fill_tls(check, scope);
+}
+
+static void fill_model(struct conf_models *models, struct conf_model *model,
+                       const struct conf_scope *scope)
+{
+    Ephor__Check *check = &model->check;
+    switch (check->kind) {
+    case EPHOR__CHECK_KIND__PLUGIN:
+    case EPHOR__CHECK_KIND__NODE_PLUGIN:
+        fill_plugin(models, check, scope);
+        break;
+    case EPHOR__CHECK_KIND__TCP:
+    case EPHOR__CHECK_KIND__TALK:
+        fill_talk(check, scope);
+        fill_params(models, model, scope);
+        break;
+    case EPHOR__CHECK_KIND__HTTP:
+        fill_http(check, scope);
+        fill_params(models, model, scope);
+        break;
+    case EPHOR__CHECK_KIND__PASSIVE:
+        fill_passive(check, scope);
+        fill_params(models, model, scope);
+        break;
+    case EPHOR__CHECK_KIND__HOLDER: /* differs for each VIP */
+        break;
+    case EPHOR__CHECK_KIND__NODE_AGENT: /* and this for each service */
+        check->type = conf_borrow(conf_setting_text(scope, "type"));
+        check->timeout_state = EPHOR__STATE__STATE_CRITICAL;
+        break;
+    case EPHOR__CHECK_KIND__COMPARE: /* what it compares may not be there yet */
+        fill_params(models, model, scope);
+        break;
+    case EPHOR__CHECK_KIND__NODE_FIGURE:
+        check->type = conf_borrow(conf_setting_text(scope, "type"));
+        fill_params(models, model, scope);
+        conf_build_figure(models->arena, scope, check);
+        break;
+    case EPHOR__CHECK_KIND__FENCE_DEVICE: /* in no file */
+    case _EPHOR__CHECK_KIND_IS_INT_SIZE:
+        NEVER("kind of a check");
+    }
+}
+
+static const struct conf_model *model_of(struct conf_models *models, const struct conf_value *from)
+{
+    if (models->list[from->order] != NULL)
+        return models->list[from->order];
+    struct conf_scope scope = conf_scope_of(models->doc, "checks.*", from);
+    struct conf_model *model = conf_arena_take(models->arena, sizeof(*model));
+    fill_check(models, &model->check, from);
+    fill_model(models, model, &scope);
+    return models->list[from->order] = model;
+}
+
+const Ephor__Check *conf_models_find(struct conf_models *models, const struct conf_value *from)
+{
+    return &model_of(models, from)->check;
+}
+
+/* ---------------------------------------------------------------- one target */
+
+static char *expand(struct conf_models *models, const char *text, const struct conf_macros *macros)
+{
+    if (strchr(text, '$') == NULL) {
+        models->expanded += strlen(text) + 1;
+        return conf_borrow(text);
+    }
+    struct conf_macros all = *macros;
+    all.nodes = models->nodes;
+    all.services = models->services;
+    all.flaw = &models->flaw;
+    char *expanded = conf_macro_expand(models->arena, text, &all);
+    models->expanded += strlen(expanded) + 1;
+    return expanded;
+}
+
+/* The program itself has none. */
+static void expand_words(struct conf_models *models, Ephor__Check *check,
+                         const struct conf_macros *macros)
+{
+    char **words = check->argv;
+    size_t first = 1;
+    while (first < check->n_argv && strchr(words[first], '$') == NULL)
+        models->expanded += strlen(words[first++]) + 1;
+    if (first >= check->n_argv)
+        return;
+    check->argv = take_array(models, check->n_argv);
+    memcpy(check->argv, words, first * sizeof(words[0]));
+    for (size_t i = first; i < check->n_argv; i++)
+        check->argv[i] = expand(models, words[i], macros);
+}
+
+static void expand_params(struct conf_models *models, Ephor__Check *check, uint64_t which,
+                          const struct conf_macros *macros)
+{
+    char **params = check->params;
+    if (which != 0) {
+        check->params = take_array(models, check->n_params);
+        memcpy(check->params, params, check->n_params * sizeof(params[0]));
+    }
+    for (size_t i = 0; i < check->n_params; i++)
+        if (i < CONF_PARAM_ROWS_MAX && (which & UINT64_C(1) << i) != 0)
+            check->params[i] = expand(models, params[i], macros);
+        else
+            models->expanded += strlen(params[i]) + 1;
+}
+
+Ephor__Check *conf_models_copy(struct conf_models *models, const struct conf_value *from,
+                               const struct conf_macros *of_target)
+{
+    const struct conf_model *model = model_of(models, from);
+    Ephor__Check *check = conf_arena_take(models->arena, sizeof(*check));
+    struct conf_macros macros = *of_target;
+    macros.args = conf_value_child(from, "args");
+    *check = model->check;
+    if (check->kind == EPHOR__CHECK_KIND__PLUGIN || check->kind == EPHOR__CHECK_KIND__NODE_PLUGIN)
+        expand_words(models, check, &macros);
+    check->host = expand(models, check->host, &macros);
+    check->url = expand(models, check->url, &macros);
+    check->http_host = expand(models, check->http_host, &macros);
+    expand_params(models, check, model->expanded_params, &macros);
+    return check;
+}
+
+void conf_models_list_secrets(const struct conf_models *models)
+{
+    struct conf_local *local = &models->conf->local;
+    local->check_secrets = conf_arena_take(models->arena, (3 * models->count + 1) * sizeof(char *));
+    for (uint32_t i = 0; i < models->count; i++) {
+        const Ephor__Check *check = models->list[i] == NULL ? NULL : &models->list[i]->check;
+        if (check == NULL)
+            continue;
+        const char *const paths[] = {check->secret_file, check_param(check, "tls_cert"),
+                                     check_param(check, "tls_key")};
+        for (size_t j = 0; j < 3; j++)
+            if (paths[j][0] != '\0')
+                local->check_secrets[local->check_secret_count++] = paths[j];
+    }
+}

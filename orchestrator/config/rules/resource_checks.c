@@ -1,0 +1,123 @@
+/* Disks fill up and load rises on all nodes alike. If such a check can fail over, it leaves no
+ * member to take over, and turns a warning into an outage. Because failover = true is the default,
+ * which existing files rely on, the configuration only warns about it. */
+#include "orchestrator/config/rules/rules.h"
+
+#include "orchestrator/base/text.h"
+
+#include <string.h>
+
+enum { COMMAND_SIZE = 2048, PROGRAM_SIZE = 256 };
+
+static const char disk[] = "a full disk", load[] = "a high load", memory[] = "a lack of memory";
+
+struct resource {
+    const char *name, *condition;
+};
+
+static const struct resource types[] = {{"disk", disk}, {"load", load}, {"memory", memory}};
+
+/* Monitoring Plugins, Manubulon's SNMP plugins, NSClient++, and the variables of check_nt. */
+static const struct resource plugins[] = {{"check_disk", disk},      {"check_snmp_storage", disk},
+                                          {"check_drivesize", disk}, {"USEDDISKSPACE", disk},
+                                          {"check_load", load},      {"check_cpu", load},
+                                          {"check_snmp_load", load}, {"CPULOAD", load},
+                                          {"check_mem", memory},     {"check_memory", memory},
+                                          {"check_swap", memory},    {"check_snmp_mem", memory},
+                                          {"MEMUSE", memory}};
+
+/* Returns true if the program runs a plugin that its arguments name. */
+static bool is_wrapper(const char *program)
+{
+    static const char *const wrappers[] = {"check_nrpe", "check_by_ssh", "check_nt", "sudo",
+                                           "env",        "timeout",      "nice",     "ssh",
+                                           "sh",         "bash"};
+    for (size_t i = 0; i < sizeof(wrappers) / sizeof(wrappers[0]); i++)
+        if (text_has_word(program, wrappers[i]))
+            return true;
+    return false;
+}
+
+const char *conf_resource_condition(const char *command)
+{
+    char path[PROGRAM_SIZE];
+    text_format(path, sizeof(path), "%.*s", (int)strcspn(command, " "), command);
+    const char *slash = strrchr(path, '/'), *program = slash == NULL ? path : slash + 1;
+    const char *searched = is_wrapper(program) ? command : program;
+    for (size_t i = 0; i < sizeof(plugins) / sizeof(plugins[0]); i++)
+        if (text_has_word(searched, plugins[i].name))
+            return plugins[i].condition;
+    return NULL;
+}
+
+static void append_words(char command[COMMAND_SIZE], const struct conf_value *words)
+{
+    CONF_EACH_TEXT(word, words)
+    text_format(command + strlen(command), COMMAND_SIZE - strlen(command), "%s ", word->text);
+}
+
+/* Returns NULL if the check measures something else, or if a file sets its failover. */
+static const char *find_undecided(const struct conf_doc *doc, const struct conf_value *check)
+{
+    struct conf_scope scope = conf_scope_of(doc, "checks.*", check);
+    const char *type = conf_setting_text(&scope, "type");
+    char command[COMMAND_SIZE] = "";
+    if (conf_setting(&scope, "failover")->file != NULL)
+        return NULL;
+    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
+        if (strcmp(type, types[i].name) == 0)
+            return types[i].condition;
+    if (strcmp(type, "plugin") != 0)
+        return NULL;
+    append_words(command, conf_setting(&scope, "command"));
+    append_words(command, conf_setting(&scope, "args"));
+    return conf_resource_condition(command);
+}
+
+struct search {
+    struct conf_issues *issues;
+    const struct conf_value *checks;
+    const char **conditions; /* by the order of the checks; NULL: no warning is due */
+};
+
+/* Each check is reported once, with the first node or service that uses it. */
+static void warn_about_checks_of(const struct search *search, const struct conf_value *user,
+                                 const char *before, const char *after)
+{
+    const struct conf_value *names = conf_value_child(user, "checks");
+    CONF_EACH_TEXT(name, names)
+    {
+        const struct conf_value *check = conf_value_child(search->checks, name->text);
+        if (search->conditions[check->order] == NULL)
+            continue;
+        conf_warn(search->issues, check,
+                  "%s would %s '%s'%s; set failover = false to only report it, or failover = true "
+                  "if that is intended",
+                  search->conditions[check->order], before, user->name, after);
+        search->conditions[check->order] = NULL;
+    }
+}
+
+void conf_warn_resource_checks(struct conf_issues *issues, struct conf_doc *doc)
+{
+    struct search search = {.issues = issues, .checks = conf_doc_map(doc, "checks")};
+    bool has_any = false;
+    if (search.checks == NULL)
+        return;
+    search.conditions = conf_arena_take(doc->arena, (search.checks->count + 1) * sizeof(char *));
+    CONF_EACH_GROUP(check, search.checks)
+    {
+        search.conditions[check->order] = find_undecided(doc, check);
+        has_any |= search.conditions[check->order] != NULL;
+    }
+    if (!has_any)
+        return;
+    CONF_EACH_GROUP(node, conf_doc_map(doc, "nodes"))
+    warn_about_checks_of(&search, node, "mark node", " as down and move its services");
+    CONF_EACH_GROUP(service, conf_doc_map(doc, "services"))
+    {
+        struct conf_scope scope = conf_scope_of(doc, "services.*", service);
+        if (strcmp(conf_setting_text(&scope, "mode"), "act") == 0)
+            warn_about_checks_of(&search, service, "restart or move service", "");
+    }
+}

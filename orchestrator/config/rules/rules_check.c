@@ -1,0 +1,284 @@
+/* The rules of checks: each type has settings of its own, some of them required; macros must have a
+ * meaning for what is looked at. */
+#include "orchestrator/config/rules/rules.h"
+
+#include "checks/kinds.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/config/config.h"
+#include "orchestrator/config/expand/macro.h"
+#include "orchestrator/config/schema/format.h"
+#include "orchestrator/machine/policy_message.h"
+
+#include <string.h>
+
+struct check_rules {
+    struct conf_issues *issues;
+    struct conf_doc *doc;
+    unsigned flags;
+};
+
+/* "a|b" as "a" or "b"; the first few do. */
+static void write_types(const char *types, char *text, size_t size)
+{
+    size_t used = 0;
+    for (int i = 0; *types != '\0' && i < 4; i++) {
+        size_t word = strcspn(types, "|");
+        bool is_cut = i == 3 && types[word] == '|';
+        if (is_cut)
+            text_format(text + used, size - used, " and others");
+        else
+            text_format(text + used, size - used, "%s\"%.*s\"", i == 0 ? "" : " or ", (int)word,
+                        types);
+        used += strlen(text + used);
+        types += word + (types[word] == '|');
+    }
+}
+
+/* Settings of other types, which would do nothing. A template may have some: it is for many. */
+static void find_strangers(struct check_rules *rules, struct conf_value *check, const char *type)
+{
+    char all[CONF_TYPES_SIZE], types[CONF_PATH_SIZE];
+    for (struct conf_value *child = check->first; child != NULL; child = child->next) {
+        const struct conf_row *row = conf_row_find(&rules->doc->index, "checks.*", child->name);
+        if (row == NULL || row->only == NULL || conf_row_is_for(row, type))
+            continue;
+        write_types(conf_row_types(row, all), types, sizeof(types));
+        conf_issue(rules->issues, child, NULL,
+                   "applies to checks of type %s; this check has type \"%s\"", types, type);
+    }
+}
+
+static void check_macros(struct check_rules *rules, struct conf_value *check, Ephor__Scope scope)
+{
+    const struct conf_value *all = conf_value_child(check, "args");
+    for (struct conf_value *child = NULL; (child = conf_value_next(check, child)) != NULL;) {
+        const struct conf_row *row = conf_row_find(&rules->doc->index, "checks.*", child->name);
+        const struct conf_value *args = child == all ? NULL : all;
+        if (row == NULL || (row->flags & CONF_HAS_MACROS) == 0)
+            continue;
+        if (child->kind == CONF_STRING && !child->is_bad)
+            conf_macro_check(rules->issues, child, scope, args);
+        if (conf_value_is_sequence(child))
+            CONF_EACH_TEXT(word, child)
+        conf_macro_check(rules->issues, word, scope, args);
+    }
+}
+
+bool conf_check_is_remote_check(const struct conf_scope *check)
+{
+    const char *type = conf_setting_text(check, "type");
+    return policy_check_kind(type) == EPHOR__CHECK_KIND__NODE_FIGURE ||
+           policy_check_kind(type) == EPHOR__CHECK_KIND__NODE_AGENT ||
+           (strcmp(type, "plugin") == 0 && strcmp(conf_setting_text(check, "via"), "ssh") == 0);
+}
+
+static void check_node_path(struct check_rules *rules, struct conf_value *path)
+{
+    if (path->kind == CONF_STRING && !path->is_bad && path->text[0] != '/')
+        conf_issue(rules->issues, path, NULL, "'%.80s' runs on the node: write its absolute path",
+                   path->text);
+}
+
+/* Only controllers have a way to nodes, and only nodes can be asked. */
+static void check_remote_check(struct check_rules *rules, struct conf_value *check, int scope)
+{
+    struct conf_value *observers = conf_value_child(check, "observers");
+    if (scope == EPHOR__SCOPE__VIP)
+        conf_issue(rules->issues, check, "scope", "it runs on a node, and a VIP is not a node");
+    if (observers != NULL && observers->kind == CONF_STRING && strcmp(observers->text, "none") != 0)
+        conf_issue(rules->issues, observers, NULL,
+                   "it runs on the node, and observers have no SSH keys for nodes");
+}
+
+static void check_figure(struct check_rules *rules, struct conf_value *check, const char *type)
+{
+    struct conf_value *disks = conf_value_child(check, "disks");
+    struct conf_value *own = conf_value_child(check, type); /* of type file and process */
+    if (disks != NULL && conf_value_is_sequence(disks))
+        CONF_EACH_TEXT(path, disks)
+    check_node_path(rules, path);
+    if (own == NULL && (strcmp(type, "file") == 0 || strcmp(type, "process") == 0))
+        conf_issue(rules->issues, check, type, "is missing");
+    else if (own != NULL && strcmp(type, "file") == 0)
+        check_node_path(rules, own);
+}
+
+static void check_command(struct check_rules *rules, struct conf_value *check, bool is_remote_check)
+{
+    struct conf_value *command = conf_value_child(check, "command");
+    struct conf_value *resident = conf_value_child(check, "resident");
+    struct errbuf e;
+    if (is_remote_check && resident != NULL && !resident->is_bad && resident->number != 0)
+        conf_issue(rules->issues, resident, NULL,
+                   "only a program that runs on the controller can keep running");
+    if (command == NULL) {
+        conf_issue(rules->issues, check, "command", "is missing");
+        return;
+    }
+    if (command->is_bad || !conf_value_is_sequence(command))
+        return;
+    struct conf_value *program = command->first;
+    if (strchr(program->text, '$') != NULL)
+        conf_issue(rules->issues, program, NULL, "'%.80s': the program cannot be a macro",
+                   program->text);
+    else if (is_remote_check)
+        check_node_path(rules, program);
+    else if (conf_plugin_path(rules->doc, command, rules->flags, &e) == NULL)
+        conf_issue(rules->issues, program, NULL, "%.400s", e.text);
+}
+
+/* Only a user may ask, and one thing. */
+static void check_database(struct check_rules *rules, struct conf_value *check)
+{
+    static const char *const questions[] = {"database", "query", "role"};
+    struct conf_value *tls = conf_value_child(check, "tls");
+    for (size_t i = 0; i < sizeof(questions) / sizeof(questions[0]); i++)
+        if (conf_value_child(check, questions[i]) != NULL &&
+            conf_value_child(check, "user") == NULL)
+            conf_issue(rules->issues, check, questions[i], "needs a user to log in as");
+    if (conf_value_child(check, "query") != NULL && conf_value_child(check, "role") != NULL)
+        conf_issue(rules->issues, check, "query", "cannot be combined with role; use two checks");
+    if (tls != NULL && tls->kind == CONF_STRING && strcmp(tls->text, "yes") == 0)
+        conf_issue(rules->issues, tls, NULL,
+                   "databases switch to TLS after the connection was opened; write \"start\"");
+}
+
+/* Of http the URL says whether there is TLS, of modules themselves. */
+static void check_client_cert(struct check_rules *rules, const struct conf_value *check,
+                              const struct ephor_kind *kind)
+{
+    struct conf_value *cert = conf_value_child(check, "tls_cert");
+    struct conf_value *key = conf_value_child(check, "tls_key");
+    const struct conf_value *tls = conf_value_child(check, "tls");
+    bool has_tls = kind == NULL || kind->way == EPHOR_TLS ||
+                   (tls != NULL && (tls->kind != CONF_STRING || strcmp(tls->text, "no") != 0));
+    if ((cert == NULL) != (key == NULL))
+        conf_issue(rules->issues, cert == NULL ? key : cert, NULL,
+                   "tls_cert and tls_key belong together: set both or neither");
+    else if (cert != NULL && !has_tls)
+        conf_issue(rules->issues, cert, NULL,
+                   "a certificate is used only with TLS: set tls = \"%s\" as well",
+                   kind->starts_tls && kind->tls_port == 0 ? "start" : "yes");
+}
+
+static void check_talk(struct check_rules *rules, struct conf_value *check, const char *type)
+{
+    const struct ephor_kind *kind = kinds_find(type);
+    const char *needs = kind != NULL                  ? kinds_settings(type)->needs
+                        : strcmp(type, "module") == 0 ? "module"
+                                                      : NULL;
+    struct conf_value *tls = conf_value_child(check, "tls");
+    if (kind != NULL && kind->port == 0 && conf_value_child(check, "port") == NULL)
+        conf_issue(rules->issues, check, "port", "is missing");
+    if (needs != NULL && conf_value_child(check, needs) == NULL)
+        conf_issue(rules->issues, check, needs, "is missing");
+    if (kind != NULL && !kind->starts_tls && tls != NULL && tls->kind == CONF_STRING &&
+        strcmp(tls->text, "start") == 0)
+        conf_issue(rules->issues, tls, NULL, "there is no STARTTLS in checks of type \"%s\"", type);
+}
+
+void conf_rules_url(struct conf_issues *issues, struct conf_value *url)
+{
+    char quote[CONF_QUOTE_SIZE];
+    size_t scheme = text_starts_with(url->text, "http://")    ? 7
+                    : text_starts_with(url->text, "https://") ? 8
+                                                              : 0;
+    conf_text_quote(url->text, quote);
+    if (scheme == 0)
+        conf_issue(issues, url, NULL, "'%s' begins with neither http:// nor https://", quote);
+    else if (url->text[scheme] == '\0' || strchr("/:?#", url->text[scheme]) != NULL)
+        conf_issue(issues, url, NULL, "'%s' has no host", quote);
+    else if (strpbrk(url->text, " \t") != NULL)
+        conf_issue(issues, url, NULL, "'%s' has a blank; write %%20", quote);
+}
+
+static void check_http(struct check_rules *rules, struct conf_value *check)
+{
+    struct conf_scope scope = conf_scope_of(rules->doc, "checks.*", check);
+    struct conf_value *url = conf_value_child(check, "url");
+    struct conf_value *warning = conf_setting(&scope, "tls_warning_days");
+    struct conf_value *critical = conf_setting(&scope, "tls_critical_days");
+    if (url == NULL)
+        conf_issue(rules->issues, check, "url", "is missing");
+    else if (!url->is_bad && url->kind == CONF_STRING)
+        conf_rules_url(rules->issues, url);
+    if (warning == NULL || critical == NULL || warning->number == 0 ||
+        warning->number >= critical->number)
+        return;
+    struct conf_value *at = warning->file != NULL ? warning : critical;
+    conf_issue(rules->issues, at, NULL,
+               "tls_warning_days = %lld is less than tls_critical_days = %lld; the warning must "
+               "come first",
+               (long long)warning->number, (long long)critical->number);
+}
+
+/* More must agree than look: that check would never be critical. Observers look, too. */
+static void check_agree(struct check_rules *rules, struct conf_value *check)
+{
+    struct conf_scope scope = conf_scope_of(rules->doc, "checks.*", check);
+    struct conf_value *agree = conf_setting(&scope, "agree");
+    const struct conf_value *vantage = conf_setting(&scope, "vantage");
+    const char *observers = conf_setting_text(&scope, "observers");
+    uint32_t needed, observing, look;
+    if (agree == NULL || !conf_format_lookers(agree->text, &needed) || observers == NULL ||
+        !conf_format_observers(observers, &observing))
+        return;
+    if (conf_check_is_remote_check(&scope))
+        observing = 0;
+    if (vantage != NULL && conf_value_is_sequence(vantage))
+        look = vantage->count;
+    else if (vantage == NULL || !conf_format_controllers(vantage->text, &look))
+        look = CONTROLLERS_MAX;
+    if (needed > look + observing && observing > 0)
+        conf_issue(
+            rules->issues, agree, NULL,
+            "%u can never agree, because %u controllers and at most %u observers run the check",
+            needed, look, observing);
+    else if (needed > look + observing)
+        conf_issue(rules->issues, agree, NULL,
+                   "%u controllers can never agree, because vantage lets %u run the check", needed,
+                   look);
+}
+
+static void check_check(struct check_rules *rules, struct conf_value *check)
+{
+    struct conf_scope settings = conf_scope_of(rules->doc, "checks.*", check);
+    int scope = conf_setting_choice(&settings, "scope");
+    const char *type = conf_setting_text(&settings, "type");
+    Ephor__CheckKind kind = policy_check_kind(type);
+    if (type[0] != '\0')
+        find_strangers(rules, check, type);
+    if (kind == EPHOR__CHECK_KIND__HOLDER && scope >= 0 && scope != EPHOR__SCOPE__VIP)
+        conf_issue(
+            rules->issues, check, "scope",
+            "type \"holder\" checks which machine answers for a VIP; it needs scope = \"vip\"");
+    if (kind == EPHOR__CHECK_KIND__NODE_AGENT && scope == EPHOR__SCOPE__NODE)
+        conf_issue(rules->issues, check, "scope",
+                   "type \"agent\" runs the agent of a service; it needs scope = \"member\"");
+    if (kind == EPHOR__CHECK_KIND__PLUGIN)
+        check_command(rules, check, conf_check_is_remote_check(&settings));
+    else if (kind == EPHOR__CHECK_KIND__NODE_FIGURE)
+        check_figure(rules, check, type);
+    else if ((kind == EPHOR__CHECK_KIND__TCP || kind == EPHOR__CHECK_KIND__TALK) && type[0] != '\0')
+        check_talk(rules, check, type);
+    else if (kind == EPHOR__CHECK_KIND__COMPARE)
+        conf_rules_compare(rules->issues, rules->doc, check);
+    else if (kind == EPHOR__CHECK_KIND__HTTP)
+        check_http(rules, check);
+    if (strcmp(type, "mysql") == 0 || strcmp(type, "postgres") == 0)
+        check_database(rules, check);
+    check_client_cert(rules, check, kinds_find(type));
+    if (conf_check_is_remote_check(&settings))
+        check_remote_check(rules, check, scope);
+    check_agree(rules, check);
+    if (scope >= 0)
+        check_macros(rules, check, (Ephor__Scope)scope);
+}
+
+void conf_rules_checks(struct conf_issues *issues, struct conf_doc *doc, unsigned flags)
+{
+    struct check_rules rules = {issues, doc, flags};
+    const struct conf_value *checks = conf_doc_map(doc, "checks");
+    CONF_EACH_GROUP(check, checks)
+    check_check(&rules, check);
+}

@@ -1,0 +1,60 @@
+/* The settings of the receivers of notifications. */
+#include "orchestrator/config/schema/rows.h"
+
+#include "orchestrator/machine/attention.h"
+#include "orchestrator/machine/hours.h"
+
+const struct conf_row conf_receiver_rows[] = {
+    {.path = "receivers",
+     .type = CONF_TYPE_MAP,
+     .max = RECEIVERS_MAX,
+     .help = "Recipients of notifications."},
+    CHOICE("receivers.*.type", "email|webhook|command|alertmanager", .fallback = "\"email\"",
+           .help = "How notifications are delivered."),
+    ARRAY("receivers.*.to", TEXT, 50, .fallback = "[]",
+          .help = "E-mail addresses. Required for type email."),
+    TEXT("receivers.*.from", TEXT, HOST_MAX, .fallback = "\"\"",
+         .help = "Sender address of e-mails. \"\": ephor at the controller's host name."),
+    TEXT("receivers.*.server", TEXT, TEXT_MAX, .flags = CONF_NO_EMPTY,
+         .fallback = "\"smtp://127.0.0.1:25\"",
+         .help = "Mail server, smtp://HOST:PORT or smtps://HOST:PORT."),
+    TEXT("receivers.*.url", TEXT, TEXT_MAX, .fallback = "\"\"",
+         .help = "URL of the webhook or Alertmanager, http or https. Required for type "
+                 "alertmanager, and for type webhook unless the secret file contains it."),
+    TEXT("receivers.*.template", WORD, 1023, .flags = CONF_NO_EMPTY, .fallback = "\"generic\"",
+         .help = "Format of webhook requests: the name of an included template, or the path of "
+                 "your own."),
+    ARRAY("receivers.*.command", WORD, WORDS_MAX, .fallback = "[]",
+          .help = "Program, with its full path, and its arguments. Required for type command."),
+    TEXT("receivers.*.secret", PATH, 1023, .fallback = "\"\"",
+         .help = "File with credentials such as user, password or token, one name=value per "
+                 "line, mode 0600. Every controller needs it. \"\": none."),
+    DURATION("receivers.*.timeout", SECOND, 10 * MINUTE, .fallback = "\"30s\"",
+             .help = "Time limit for a delivery. After that it has failed and is repeated."),
+    CHOICE("receivers.*.severity", "warning|critical", .fallback = "\"warning\"",
+           .help = "Lowest severity that triggers a notification."),
+    DURATION("receivers.*.after", 0, 7 * DAY, .fallback = "\"30s\"",
+             .help = "How long a problem must last before this receiver is notified. Use a "
+                     "longer time for escalations of problems that are not acknowledged."),
+    DURATION("receivers.*.group_wait", 0, DAY, .fallback = "\"30s\"",
+             .help = "Minimum time between two messages. Problems that occur in this time are "
+                     "combined into one."),
+    CHOICE("receivers.*.acknowledged", "critical|none", .fallback = "\"critical\"",
+           .help = "Notifications about acknowledged problems. \"critical\": only if the problem "
+                   "becomes critical, or another check fails, after the acknowledgement. \"none\": "
+                   "never."),
+    BOOL("receivers.*.moves", .fallback = "false",
+         .help = "If true, the receiver is also notified when a service has moved to another "
+                 "node."),
+    DURATION("receivers.*.repeat", 0, 7 * DAY,
+             .help = "Interval of reminders while a problem lasts. 0s: none. The default is 4h, "
+                     "but 1m for an Alertmanager, because it forgets alerts that are not "
+                     "repeated."),
+    ARRAY("receivers.*.hours", HOURS, HOURS_MAX, .fallback = "[]",
+          .help = "Hours in which notifications are sent, such as \"mon-fri 08:00-18:00\", in "
+                  "the time zone of the controllers; others wait until then. []: always."),
+    ARRAY("receivers.*.select", SELECTOR, SELECTORS_MAX, .fallback = "[]",
+          .help = "Selectors for the labels of services and nodes that this receiver is notified "
+                  "about. []: all."),
+    END,
+};

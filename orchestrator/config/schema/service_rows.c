@@ -1,0 +1,209 @@
+/* The settings of virtual addresses and of services. */
+#include "orchestrator/config/schema/rows.h"
+
+const struct conf_row conf_service_rows[] = {
+    MAP("vips", .help = "Virtual IP addresses. Each belongs to one service."),
+    USE("vips.*.use"),
+    TEXT("vips.*.address", ADDRESS, 63, .flags = CONF_REQUIRED,
+         .help = "IP address, which a node holds as /32 or /128."),
+    TEXT("vips.*.interface", INTERFACE, INTERFACE_MAX, .flags = CONF_REQUIRED | CONF_IN_DEFAULTS,
+         .help = "Network interface on the nodes, for an IPv4 address with at most 14 characters."),
+    {.path = "vips.*.lease",
+     .type = CONF_TYPE_LEASE,
+     .min = 200,
+     .max = MINUTE,
+     .flags = CONF_IN_DEFAULTS,
+     .fallback = "\"1s\"",
+     .help = "Time without renewal after which the kernel of the node drops the address; on "
+             "nodes without nft at least 3s, in whole seconds. \"keep\": it never does."},
+    BOOL("vips.*.promises", .flags = CONF_IN_DEFAULTS, .fallback = "true",
+         .help = "If true, the address stays without a leader while all other members promise not "
+                 "to acquire it. All of them need ephor-node."),
+    INT("vips.*.load", 1, 1000, .flags = CONF_IN_DEFAULTS, .fallback = "1",
+        .help = "Weight of the VIP when VIPs are distributed over several members (active = "
+                "\"all\")."),
+    BOOL("vips.*.watch", .flags = CONF_IN_DEFAULTS, .fallback = "true",
+         .help = "If true, controllers on the same link check which machine answers for the VIP."),
+    ACTION("vips.*.provider", .flags = CONF_IN_DEFAULTS,
+           .help = "Program that the leader runs to update a cloud or router after the VIP has "
+                   "moved. If not set, only the node announces the address."),
+    COMMAND("vips.*.provider.command", .flags = CONF_REQUIRED,
+            .help = "Program, with its full path, and its arguments."),
+    DURATION("vips.*.provider.timeout", SECOND, 10 * MINUTE, .fallback = "\"30s\"",
+             .help = "Time limit for one change including retries."),
+    {.path = "vips.*.provider.params",
+     .type = CONF_TYPE_PARAMS,
+     .max = PARAMS_MAX,
+     .help = "Parameters, which the program receives as environment variables EPHOR_PARAM_name."},
+    TEXT("vips.*.provider.secret_file", PATH, 1023, .flags = CONF_NO_EMPTY,
+         .help = "File that the program receives on standard input, mode 0600. The policy only "
+                 "contains its path: every controller needs the file."),
+
+    {.path = "services",
+     .type = CONF_TYPE_MAP,
+     .max = SERVICES_MAX,
+     .help = "Services that Ephor keeps available."},
+    USE("services.*.use"),
+    LABELS("services.*.labels",
+           .help = "Labels by which selectors find the service. false: the same as no label."),
+    {.path = "services.*.members",
+     .type = CONF_TYPE_LIST,
+     .min = 1,
+     .max = ENTRIES_MAX,
+     .flags = CONF_REQUIRED,
+     .help = "Nodes on which the service can run."},
+    TEXT("services.*.members[].node", NAME, 47, .flags = CONF_REQUIRED, .help = "Name of a node."),
+    ARRAY("services.*.members[].select", SELECTOR, SELECTORS_MAX, .flags = CONF_FOR_OTHERS,
+          .help = "Instead of node: selectors for labels of nodes; each node that matches "
+                  "becomes a member."),
+    INT("services.*.members[].priority", 0, 1000, .fallback = "100",
+        .help = "The fit member with the highest priority is preferred."),
+    INT("services.*.members[].capacity", 1, 1000, .fallback = "1",
+        .help = "Weight of the member when VIPs are distributed (active = \"all\")."),
+    ARRAY("services.*.checks", NAME, ENTRIES_MAX, .fallback = "[]",
+          .help = "Checks of the service, with scope member or vip."),
+    ARRAY("services.*.vips", NAME, ENTRIES_MAX, .fallback = "[]",
+          .help = "VIPs that the active member holds."),
+    CHOICE("services.*.mode", "act|observe", .flags = CONF_IN_DEFAULTS, .fallback = "\"act\"",
+           .help = "act: Ephor restarts and moves the service. observe: it only reports what it "
+                   "would do."),
+    CHOICE("services.*.active", "one|all", .flags = CONF_IN_DEFAULTS, .fallback = "\"one\"",
+           .help = "one: active/passive; one member holds all VIPs. all: active/active; the VIPs "
+                   "are distributed over all fit members."),
+    INT("services.*.active_min", 1, 1000, .flags = CONF_IN_DEFAULTS, .fallback = "1",
+        .help = "Minimum number of working members with active = \"all\". With fewer, the "
+                "service is CRITICAL, and maintenance does not reduce the number below this."),
+    CHOICE("services.*.run", "everywhere|active", .flags = CONF_IN_DEFAULTS,
+           .help = "Whether the service runs on all members or only on the active one. The "
+                   "default is \"active\" with an agent that is not promotable, and otherwise "
+                   "\"everywhere\"."),
+    ACTION("services.*.restart",
+           .help = "Command that restarts the service on a node. If neither this nor agent is "
+                   "set, the service is not restarted. Macros are not expanded."),
+    COMMAND("services.*.restart.command", .flags = CONF_REQUIRED,
+            .help = "Program and its arguments."),
+    DURATION("services.*.restart.timeout", SECOND, HOUR, .fallback = "\"30s\"",
+             .help = "Time after which the command is terminated."),
+    ACTION("services.*.start", .like = "services.*.restart",
+           .help = "Command that starts the service. Required with run = \"active\" unless there "
+                   "is an agent."),
+    ACTION("services.*.stop", .like = "services.*.restart",
+           .help = "Command that stops the service. Required with run = \"active\" unless there "
+                   "is an agent."),
+    ACTION("services.*.promote", .like = "services.*.restart",
+           .help = "Command that runs on the new active member. Only with run = \"everywhere\"."),
+    ACTION("services.*.demote", .like = "services.*.restart",
+           .help = "Command that runs on the previous active member. Only with run = "
+                   "\"everywhere\"."),
+    GROUP("services.*.replication",
+          .help = "Promote the member with the newest data, and only if the loss is acceptable."),
+    ACTION("services.*.replication.position", .flags = CONF_REQUIRED,
+           .help = "Command on the nodes that prints the replication position."),
+    COMMAND("services.*.replication.position.command", .flags = CONF_REQUIRED,
+            .help = "Program, as an absolute path, and its arguments."),
+    DURATION("services.*.replication.position.timeout", SECOND, MINUTE, .fallback = "\"5s\"",
+             .help = "Time after which the position is unknown."),
+    DURATION("services.*.replication.interval", 100 * MS, HOUR, .fallback = "\"2s\"",
+             .help = "Time between two readings of the positions."),
+    INT("services.*.replication.max_lag", 0, INT64_C(1) << 50, .fallback = "0",
+        .help = "Largest known loss that an automatic failover accepts, in the unit of the "
+                "positions. Beyond it an operator decides."),
+    INT("services.*.replication.synchronous", 0, REPLICAS_MAX - 1, .fallback = "0",
+        .help = "Number of standbys that confirm each write before it is acknowledged. If not 0, "
+                "a member that may lack such a write is never promoted."),
+    DURATION("services.*.replication.catch_up", SECOND, HOUR, .fallback = "\"10s\"",
+             .help = "Time that standbys get to catch up with the demoted primary, before that is "
+                     "promoted again."),
+    ACTION("services.*.replication.rejoin",
+           .help = "Command that makes a member follow a new primary. It receives the name and "
+                   "the address of the primary's node as two more arguments."),
+    COMMAND("services.*.replication.rejoin.command", .flags = CONF_REQUIRED,
+            .help = "Program, as an absolute path, and its arguments."),
+    DURATION("services.*.replication.rejoin.timeout", SECOND, HOUR, .fallback = "\"10m\"",
+             .help = "Time after which the command is terminated."),
+    ACTION("services.*.replication.verify",
+           .help = "Command that checks the settings of a member's server. It receives the value "
+                   "of synchronous as one more argument."),
+    COMMAND("services.*.replication.verify.command", .flags = CONF_REQUIRED,
+            .help = "Program, as an absolute path, and its arguments."),
+    DURATION("services.*.replication.verify.timeout", SECOND, MINUTE, .fallback = "\"10s\"",
+             .help = "Time after which the member is not ready."),
+    ACTION("services.*.agent",
+           .help = "OCF resource agent on the nodes, [ \"ocf:heartbeat:nginx\", \"name=value\" "
+                   "]. It performs every action that has no command of its own, and monitors the "
+                   "service."),
+    COMMAND("services.*.agent.command", .flags = CONF_REQUIRED,
+            .help = "Agent and its parameters."),
+    DURATION("services.*.agent.timeout", SECOND, HOUR, .fallback = "\"2m\"",
+             .help = "Time after which an action of the agent is terminated."),
+    BOOL("services.*.promotable", .fallback = "false",
+         .help = "If true, the agent also promotes the service on the active member, and demotes "
+                 "it there before another member becomes active."),
+    BOOL("services.*.vips_first", .flags = CONF_IN_DEFAULTS, .fallback = "false",
+         .help = "If true, a node acquires the VIPs before the service is started or promoted "
+                 "there, for programs that bind to them. If false, it acquires them afterwards."),
+    ACTION("services.*.before_move", .like = "services.*.restart",
+           .help = "Hook that the leader runs on its own machine before a move. If it exits with "
+                   "a status other than 0, the service does not move."),
+    ACTION("services.*.after_move", .like = "services.*.restart",
+           .help = "Hook that the leader runs after a move."),
+    CHOICE("services.*.awaited_hooks", "none|before|after|both", .flags = CONF_IN_DEFAULTS,
+           .fallback = "\"before\"",
+           .help = "Hooks that a move waits for. before_move can only prevent a move that waits "
+                   "for it."),
+    CHOICE("services.*.fencing", "auto|required|none", .flags = CONF_IN_DEFAULTS,
+           .fallback = "\"auto\"",
+           .help = "If the old node does not confirm that the service has stopped, auto: it is "
+                   "switched off if it has fence devices, else the service stays. required: also "
+                   "if it only has to release VIPs. none: the service moves anyway and may run "
+                   "twice."),
+    TEXT("services.*.together", NAME, 47,
+         .help = "Service that must be active on the same node. This service follows it, and "
+                 "both move together."),
+    ARRAY("services.*.apart", NAME, DEPENDENCIES_MAX, .fallback = "[]",
+          .help = "Services that are never active on the same node as this one."),
+    ARRAY("services.*.requires", NAME, DEPENDENCIES_MAX, .fallback = "[]",
+          .help = "Services that must work before this one is started. This one is stopped "
+                  "before them."),
+    ARRAY("services.*.after", NAME, DEPENDENCIES_MAX, .fallback = "[]",
+          .help = "Services that are started before this one, if they have to be started as well."),
+    ARRAY("services.*.inhibited_by", NAME, DEPENDENCIES_MAX, .formerly = "hangs_on",
+          .fallback = "[]",
+          .help = "Services on which this one depends. While one of them is down, receivers that "
+                  "are notified about it are not notified about this service."),
+    TEXT("services.*.availability_target", PERCENT, 15, .flags = CONF_IN_DEFAULTS,
+         .help = "Uptime that the service should reach, such as \"99.9%\". The availability "
+                 "report compares with it; it does not affect any decision."),
+    INT("services.*.restart_tries", 0, 8, .flags = CONF_IN_DEFAULTS, .fallback = "1",
+        .help = "Number of restarts of a member before the service moves."),
+    INT("services.*.restart_budget", 0, 8, .flags = CONF_IN_DEFAULTS, .fallback = "3",
+        .help = "Maximum number of restarts of a member within restart_window."),
+    DURATION("services.*.restart_window", SECOND, 7 * DAY, .flags = CONF_IN_DEFAULTS,
+             .fallback = "\"10m\"", .help = "Period for restart_budget."),
+    DURATION("services.*.restart_grace", 0, HOUR, .flags = CONF_IN_DEFAULTS,
+             .help = "Time in which the checks must confirm that a restart was successful. The "
+                     "default is 10s, or 40s with an agent."),
+    DURATION("services.*.hold_down", 0, DAY, .flags = CONF_IN_DEFAULTS, .fallback = "\"30s\"",
+             .help = "Minimum time between the second and third automatic move within "
+                     "moves_window; it doubles for each further move. It does not apply if the "
+                     "active node is unreachable."),
+    CHOICE("services.*.failback", "manual|auto", .flags = CONF_IN_DEFAULTS,
+           .fallback = "\"manual\"",
+           .help = "auto: the service returns to a preferred member when that is healthy again. "
+                   "manual: an operator moves it back."),
+    DURATION("services.*.failback_after", 0, 7 * DAY, .flags = CONF_IN_DEFAULTS,
+             .fallback = "\"5m\"",
+             .help = "How long the preferred member must be healthy before an automatic failback."),
+    INT("services.*.moves_max", 1, 8, .flags = CONF_IN_DEFAULTS, .fallback = "6",
+        .help = "Maximum number of automatic moves within moves_window; moves away from an "
+                "unreachable node are not limited. Services that belong together share one "
+                "budget."),
+    DURATION("services.*.moves_window", SECOND, 7 * DAY, .flags = CONF_IN_DEFAULTS,
+             .fallback = "\"1h\"", .help = "Period for moves_max."),
+    INT("services.*.flaps_max", 0, 8, .flags = CONF_IN_DEFAULTS, .fallback = "5",
+        .help = "Number of failures within flaps_window after which a member takes over only if "
+                "no other can. 0: no limit."),
+    DURATION("services.*.flaps_window", SECOND, 7 * DAY, .flags = CONF_IN_DEFAULTS,
+             .fallback = "\"10m\"", .help = "Period for flaps_max."),
+    END,
+};

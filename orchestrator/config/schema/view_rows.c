@@ -1,0 +1,118 @@
+/* The settings of the status page, metrics, history and heartbeats. */
+#include "orchestrator/config/schema/rows.h"
+
+#include "orchestrator/machine/announcements.h"
+
+const struct conf_row conf_view_rows[] = {
+    GROUP("http", .help = "The HTTP server of this controller: status page, API and metrics."),
+    ARRAY("http.listen", LISTEN, CONF_LISTEN_MAX, .fallback = "[ \"127.0.0.1:7480\" ]",
+          .help = "IP addresses and ports on which the server listens. []: none."),
+    TEXT("http.url", TEXT, CONF_PAGE_URL_MAX, .fallback = "\"\"",
+         .help = "Public URL of the status page, to which notifications link. \"\": no links."),
+    ARRAY("http.names", WORD, CONF_HTTP_NAMES_MAX, .fallback = "[]",
+          .help = "Further host names by which clients may address this server over the network. "
+                  "[ \"*\" ]: any name."),
+    TEXT("http.passive_secret_file", PATH, 255, .flags = CONF_NO_EMPTY,
+         .help = "File with the secret that clients need to send results of passive checks over "
+                 "the network. If not set, this is not possible."),
+    TEXT("http.tokens_file", PATH, 255, .flags = CONF_NO_EMPTY,
+         .help = "File with hashes of access tokens, written by ephorctl token. If not set, "
+                 "changes over the network are not possible."),
+    CHOICE("http.read", "open|token", .fallback = "\"open\"",
+           .help = "Who may read over the network: every client that can reach the port, or "
+                   "clients with a token."),
+    BOOL("http.insecure_tokens", .fallback = "false",
+         .help = "If true, the server accepts tokens and the secret for passive results from "
+                 "other machines without TLS. They can then be intercepted."),
+    TEXT("http.tls_cert", PATH, 255, .flags = CONF_NO_EMPTY,
+         .help = "Certificate in PEM, followed by its intermediate certificates; http.listen "
+                 "then uses https. A reload activates a renewed certificate."),
+    TEXT("http.tls_key", PATH, 255, .flags = CONF_NO_EMPTY,
+         .help = "Private key of the certificate, without a passphrase."),
+    ARRAY("http.agent_check", LISTEN, CONF_LISTEN_MAX, .fallback = "[]",
+          .help = "IP addresses and ports that respond to HAProxy's agent-check."),
+    ARRAY("http.public_listen", LISTEN, CONF_LISTEN_MAX, .fallback = "[]",
+          .help = "IP addresses and ports that serve only the public page, over http and "
+                  "without tokens."),
+
+    GROUP("public", .help = "The public status page for customers. It is part of the policy."),
+    TEXT("public.title", TEXT, PUBLIC_NAME_SIZE - 1, .flags = CONF_NO_EMPTY,
+         .fallback = "\"Service status\"", .help = "Title of the page and of its feed."),
+    TEXT("public.url", TEXT, CONF_PAGE_URL_MAX, .fallback = "\"\"",
+         .help = "URL at which customers reach the page, for links in the feed. \"\": relative "
+                 "links."),
+    CHOICE("public.language", "en|de", .fallback = "\"en\"", .help = "Language of the page."),
+    {.path = "public.services",
+     .type = CONF_TYPE_LIST,
+     .max = PUBLIC_SERVICES_MAX,
+     .help = "Services on the page, in this order. If there are none, there is no public page."},
+    TEXT("public.services[].service", NAME, 47, .flags = CONF_REQUIRED,
+         .help = "Name of a service. It does not appear on the page."),
+    TEXT("public.services[].name", TEXT, PUBLIC_NAME_SIZE - 1,
+         .flags = CONF_REQUIRED | CONF_NO_EMPTY, .help = "Name that customers see."),
+
+    GROUP("metrics", .help = "Optional contents of the metrics page. All metrics are listed in "
+                             "doc/metrics.md."),
+    INT("metrics.perfdata_series_max", 0, 1000000, .fallback = "20000",
+        .help = "Maximum number of series from the performance data of checks. Further series "
+                "are omitted and counted."),
+    BOOL("metrics.thresholds", .fallback = "false",
+         .help = "If true, the thresholds in performance data are exported as well."),
+
+    {.path = "push",
+     .type = CONF_TYPE_MAP,
+     .max = CONF_PUSHES_MAX,
+     .help = "Targets to which this controller pushes its own metrics, for networks in which "
+             "Prometheus cannot scrape it."},
+    CHOICE("push.*.type", "pushgateway|text|remote_write", .fallback = "\"pushgateway\"",
+           .help = "\"text\": a POST of the metrics page to any server. \"remote_write\": "
+                   "Prometheus, and other servers that support its protocol, with a buffer for "
+                   "outages."),
+    TEXT("push.*.url", TEXT, 1023, .flags = CONF_REQUIRED | CONF_NO_EMPTY,
+         .help = "URL of the target, http or https. For a Pushgateway, omit the path "
+                 "/metrics/job/..."),
+    DURATION("push.*.interval", SECOND, HOUR, .fallback = "\"15s\"",
+             .help = "Time between two pushes."),
+    DURATION("push.*.timeout", 100 * MS, 5 * MINUTE, .fallback = "\"10s\"",
+             .help = "Time after which a push without a response has failed."),
+    TEXT("push.*.job", NAME, 47, .fallback = "\"ephor\"",
+         .help = "Label \"job\" of all series; \"instance\" is the name of the controller."),
+    TEXT("push.*.user", TEXT, 255, .flags = CONF_NO_EMPTY,
+         .help = "User for basic authentication. If not set, the secret is sent as a bearer "
+                 "token."),
+    TEXT("push.*.secret_file", PATH, 1023, .flags = CONF_NO_EMPTY,
+         .help = "File whose first line is the password or token, mode 0600."),
+    TEXT("push.*.tls_ca", PATH, 1023, .flags = CONF_NO_EMPTY,
+         .help = "File of trusted CA certificates, which must be readable by the status process. "
+                 "The default is those of the system."),
+    INT("push.*.buffer_mib", 1, 1024, .fallback = "16",
+        .help = "Memory in MiB for data that a remote_write target has not accepted yet. When it "
+                "is full, the oldest data is dropped."),
+
+    GROUP("history", .help = "History that this controller keeps in local.state_dir."),
+    DURATION("history.keep", DAY, 3660LL * DAY, .fallback = "\"400d\"",
+             .help = "How long to keep states, holders of addresses, the journal, hourly "
+                     "check results, and daily values of graphs."),
+    DURATION("history.keep_results", HOUR, 366LL * DAY, .fallback = "\"8d\"",
+             .help = "How long to keep check results in steps of five minutes."),
+    INT("history.max_mib", 16, 1 << 20, .fallback = "1024",
+        .help = "Maximum size of the history file in MiB. The oldest data is deleted first."),
+    INT("history.max_series", 0, 1000000, .fallback = "20000",
+        .help = "Maximum number of values that are recorded for graphs: the response time and "
+                "each item of performance data of each check. 0: no graphs."),
+    INT("history.max_series_mib", 16, 1 << 20, .fallback = "1024",
+        .help = "Maximum size of the file of these values in MiB. Values for which it has no "
+                "room are not recorded."),
+
+    GROUP("notify",
+          .help = "Requests by which another monitoring system detects that Ephor has failed."),
+    TEXT("notify.heartbeat_url", TEXT, TEXT_MAX, .fallback = "\"\"",
+         .help = "URL that this controller requests periodically while it has a quorum and its "
+                 "checkers run. \"\": none."),
+    DURATION("notify.heartbeat_interval", 5 * SECOND, HOUR, .fallback = "\"1m\"",
+             .help = "Time between two requests."),
+    CHOICE("notify.heartbeat_by", "all|leader", .fallback = "\"all\"",
+           .help = "all: every controller sends the requests, preferably each to its own URL. "
+                   "leader: only the leader does."),
+    END,
+};

@@ -1,0 +1,185 @@
+/* The table of subcommands, with the options that each takes. */
+#include "orchestrator/ctl/complete.h"
+#include "orchestrator/version.h"
+
+#include <locale.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { SERVICES_MAX = 64, OPERANDS_MAX = 1000 };
+
+/* What everything takes that lists one kind of thing. */
+#define LISTS TAKES(HAS(OUTPUT), HAS(WATCH), HAS(CONSISTENT), HAS(STATES), HAS(PROBLEMS))
+
+static const struct subcommand subcommands[] = {
+    {"status", "status [--watch[=SECONDS]] [--exit-code] [--consistent] | [--internals]",
+     "show problems and an overview; or the resources that ephord uses", 0, 0,
+     TAKES(HAS(WATCH), HAS(EXIT_CODE), HAS(CONSISTENT), HAS(INTERNALS), HAS(OUTPUT)), show_status},
+    {"top", "top", "the same, live and with the newest events; ? lists the keys", 0, 0, TAKES_NONE,
+     show_top},
+    {"services", "services [SERVICE]... [--state STATES] [--problems]",
+     "list services, worst first; with a name, show all details", 0, OPERANDS_MAX, LISTS,
+     show_services},
+    {"nodes", "nodes [NODE]... [--state STATES] [--problems]", "list nodes in the same way", 0,
+     OPERANDS_MAX, LISTS, show_nodes},
+    {"vips", "vips [VIP]... [--state STATES] [--problems]",
+     "list virtual IP addresses and their holders", 0, OPERANDS_MAX, LISTS, show_vips},
+    {"checks", "checks [CHECK]... [--state STATES] [--problems]",
+     "list checks with their last results; a name selects all that begin with it", 0, OPERANDS_MAX,
+     LISTS, show_checks},
+    {"why", "why SERVICE|NODE|VIP|CHECK|CONTROLLER [--at TIME] [--consistent]",
+     "explain the state of an object, now or at an earlier time, and name the next step", 1, 1,
+     TAKES(HAS(CONSISTENT), HAS(AT), HAS(STATE_DIR), HAS(WATCH)), show_why},
+    {"journal", "journal [-f] [-n LINES] [OBJECT] [--consistent]",
+     "show past events, all or those of one object; with -f also new ones", 0, 1,
+     TAKES(HAS(FOLLOW), HAS(LINES), HAS(OBJECT), HAS(CONSISTENT), HAS(OUTPUT)), show_journal},
+    {"events", "events [-f] [-n LINES] [OBJECT] [--consistent]", "the same as journal", 0, 1,
+     TAKES(HAS(FOLLOW), HAS(LINES), HAS(OBJECT), HAS(CONSISTENT), HAS(OUTPUT)), show_journal},
+    {"history", "history [OBJECT] [--since TIME] [-n LINES]",
+     "show past states of an object and the actions taken", 0, 1,
+     TAKES(HAS(SINCE), HAS(LINES), HAS(WATCH)), show_history},
+    {"availability", "availability [SERVICE] [--period 30d|2026-11] [--html | -o csv]",
+     "show the uptime of services in a period", 0, 1,
+     TAKES(HAS(PERIOD), HAS(HTML), HAS(OUTPUT), HAS(WATCH)), show_availability},
+    {"simulate",
+     "simulate [--fail SERVICE[@NODE]] [--down NODE] [--stuck NODE] [--drain NODE]\n"
+     "           [--failover SERVICE[@NODE]] [--restart-helps]",
+     "show what Ephor would do in these cases; repeat an option, or use commas", 0, 0,
+     TAKES(HAS(FAIL), HAS(DOWN), HAS(STUCK), HAS(DRAIN), HAS(FAILOVER), HAS(RESTARTS),
+           HAS(CONSISTENT)),
+     simulate},
+    {"replay", "replay [--config FILE] [--log FILE] [--since TIME] [SERVICE]...",
+     "show what another configuration would have done with the events in the log", 0, SERVICES_MAX,
+     TAKES(HAS(CONFIG), HAS(LOG), HAS(SINCE), HAS(STATE_DIR)), replay_log},
+    {"report", "report [NUMBER]",
+     "list the incidents in the journal, or write the timeline of one in Markdown", 0, 1,
+     TAKES(HAS(CONSISTENT), HAS(WATCH)), report},
+    {"switchover", "switchover SERVICE [--to NODE] [--yes] [--reason TEXT]",
+     "move a service to another node and wait for the result", 1, 1,
+     TAKES(HAS(TO), HAS(YES), HAS(REASON)), ask_switchover},
+    {"failover",
+     "failover SERVICE [--to NODE] [--stopped] [--accept-loss] [--wait] [--yes]\n"
+     "           [--reason TEXT]",
+     "move a service, also if it had to be stopped by hand, and return at once", 1, 1,
+     TAKES(HAS(TO), HAS(STOPPED), HAS(ACCEPT_LOSS), HAS(WAIT), HAS(YES), HAS(REASON)),
+     ask_failover},
+    {"failback", "failback SERVICE [--yes] [--reason TEXT]",
+     "move a service back to its best fit member", 1, 1, TAKES(HAS(YES), HAS(REASON)),
+     ask_failback},
+    {"drain", "drain NODE [--for TIME] [--allow-outage] [--yes] [--reason TEXT]",
+     "start maintenance of a node and wait until no service is active on it", 1, 1,
+     TAKES(HAS(FOR), HAS(OUTAGE), HAS(YES), HAS(REASON)), ask_drain},
+    {"drill",
+     "drill SERVICE [--to NODE] [--probe HOST:PORT|URL|none] [--stay] [--yes]\n"
+     "        [--reason TEXT]",
+     "move a service to another node and back, and measure the interruption for clients", 1, 1,
+     TAKES(HAS(TO), HAS(PROBE), HAS(STAY), HAS(YES), HAS(REASON)), ask_drill},
+    {"pause", "pause [OBJECT] [--for TIME] [--yes] [--reason TEXT]",
+     "stop automatic actions, in general or for one object (for 1h; --for forever)", 0, 1,
+     TAKES(HAS(YES), HAS(REASON), HAS(FOR)), ask_pause},
+    {"resume", "resume [OBJECT] [--accept-loss] [--yes] [--reason TEXT]",
+     "resume automatic actions", 0, 1, TAKES(HAS(ACCEPT_LOSS), HAS(YES), HAS(REASON)), ask_resume},
+    {"maintenance",
+     "maintenance NODE [--off] [--for TIME] [--allow-outage] [--yes] [--reason TEXT]",
+     "move all services away from a node (for 4h by default), or end that", 1, 1,
+     TAKES(HAS(REASON), HAS(OFF), HAS(FOR), HAS(OUTAGE), HAS(YES)), ask_maintenance},
+    {"roll",
+     "roll [status|pause|resume|retry|skip|cancel|NODE]... [--run COMMAND] [--reboot]\n"
+     "       [--parallel N|auto] [--except NODE]... [--hours HOURS]... [--timeout TIME]\n"
+     "       [--settle TIME] [--stay] [--allow-outage] [--dry-run] [--wait] [--yes]\n"
+     "       [--reason TEXT]",
+     "with --run, drain each node (all, or by names and labels), run a command there, and wait\n"
+     "          until it is healthy; without, show or change that roll",
+     0, OPERANDS_MAX,
+     TAKES(HAS(RUN), HAS(REBOOT), HAS(PARALLEL), HAS(EXCEPT), HAS(HOURS), HAS(TIMEOUT), HAS(SETTLE),
+           HAS(STAY), HAS(OUTAGE), HAS(DRY_RUN), HAS(WAIT), HAS(YES), HAS(REASON), HAS(WATCH),
+           HAS(CONSISTENT)),
+     ask_roll},
+    {"ack",
+     "ack OBJECT... [--for TIME] [--reason TEXT] [--off]; instead of objects:\n"
+     "      [--all] [--state STATES] [--service NAME] [--node NAME] [--label SELECTOR]",
+     "acknowledge problems and their consequences: no notifications until they are solved", 0,
+     OPERANDS_MAX,
+     TAKES(HAS(REASON), HAS(OFF), HAS(FOR), HAS(ALL), HAS(STATES), HAS(SERVICE), HAS(NODE),
+           HAS(LABEL)),
+     ask_ack},
+    {"downtime", "downtime OBJECT... [--at TIME] --for TIME [--reason TEXT] | --off",
+     "suppress notifications for objects, now or in a planned period", 1, OPERANDS_MAX,
+     TAKES(HAS(REASON), HAS(OFF), HAS(FOR), HAS(AT)), ask_downtime},
+    {"public", "public VERB [ARGUMENT]...",
+     "manage the public page: list, incident, maintenance, update, resolve, remove, export", 1, 3,
+     TAKES(HAS(SERVICE), HAS(STATES), HAS(AT), HAS(FOR), HAS(OUTPUT), HAS(CONSISTENT)), run_public},
+    {"notify", "notify test RECEIVER", "send a test notification to a receiver", 2, 2, TAKES_NONE,
+     ask_notify},
+    {"fence", "fence NODE [--done] [--yes] [--reason TEXT]",
+     "switch a node off by its fence devices, or confirm that it is off", 1, 1,
+     TAKES(HAS(DONE), HAS(YES), HAS(REASON)), ask_fence},
+    {"check", "check run CHECK [NODE] [--debug] [--config FILE]",
+     "run a check once on this machine; --debug shows the network traffic", 2, 3,
+     TAKES(HAS(DEBUG), HAS(CONFIG)), run_check},
+    {"passive", "passive NODE CHECK ok|warning|critical|unknown [TEXT]",
+     "report the result of a passive check, such as a backup", 3, 4, TAKES_NONE, ask_passive},
+    {"setup",
+     "setup [--service NAME] [--node NAME=ADDRESS]... [--vip ADDRESS] [--interface NAME]\n"
+     "        [--check PATH|PORT|URL] [--restart COMMAND] [--controller NAME=ADDRESS]...\n"
+     "        [--tie-breaker GATEWAY]\n"
+     "        [--user USER] [--fingerprint SHA256]... [--copy-ephor-node] [--config FILE]\n"
+     "        [--dry-run] [--yes] | FILE",
+     "set up this controller and a first service; or join a cluster with the bundle FILE", 0, 1,
+     TAKES(HAS(SERVICE), HAS(NODE), HAS(USER), HAS(VIP), HAS(INTERFACE), HAS(CHECK), HAS(RESTART),
+           HAS(CONTROLLER), HAS(TIE_BREAKER), HAS(FINGERPRINT), HAS(COPY), HAS(CONFIG),
+           HAS(STATE_DIR), HAS(DRY_RUN), HAS(YES)),
+     run_setup},
+    {"node",
+     "node add NODE [ADDRESS] [--user USER] [--fingerprint SHA256] [--copy-ephor-node]\n"
+     "        [--config FILE] [--dry-run] [--yes]",
+     "add a node or confirm its new host key, for all controllers, and test the login", 2, 3,
+     TAKES(HAS(USER), HAS(FINGERPRINT), HAS(COPY), HAS(CONFIG), HAS(DRY_RUN), HAS(YES)), run_node},
+    {"config", "config VERB [ARGUMENT]...",
+     "manage the configuration: check, show, diff, apply, history, rollback, gate", 1, 3,
+     TAKES(HAS(YES), HAS(FORCE), HAS(CONSISTENT), HAS(PROGRAM), HAS(OUTPUT), HAS(FAILURES),
+           HAS(NO_FAILURES), HAS(TIME_LIMIT), HAS(EXIT_CODE)),
+     run_config},
+    {"cluster", "cluster VERB [ARGUMENT]...",
+     "manage the controllers: status, init, add, join, promote, remove, transfer, renew,\n"
+     "          trust, engine, takeover, tie-breaker, log, backup, restore, recover",
+     1, 3,
+     TAKES(HAS(YES), HAS(REASON), HAS(LINES), HAS(DIR), HAS(STATE_DIR), HAS(OUT), HAS(LEARNER),
+           HAS(WITNESS), HAS(OBSERVER), HAS(CA_KEY), HAS(DAYS), HAS(NEW_CA), HAS(DROP_OLD),
+           HAS(CONSISTENT), HAS(OUTPUT), HAS(WATCH)),
+     run_cluster},
+    {"disk", "disk VERB [ARGUMENT]...", "manage shared quorum disks: format, show, free, replace",
+     1, 5, TAKES(HAS(YES)), run_disk},
+    {"token", "token new NAME [--role read|operate|admin] [--days N] [--out FILE]",
+     "create a token for a program that uses the API over the network", 2, 2,
+     TAKES(HAS(ROLE), HAS(DAYS), HAS(OUT)), run_token},
+    {"import", "import nagios FILE|DIR... [--out FILE]",
+     "convert a Nagios configuration and report what was left out", 2, OPERANDS_MAX,
+     TAKES(HAS(OUT)), import_nagios},
+    {"prometheus-sd", "prometheus-sd [PORT] [--out FILE]",
+     "list targets for Prometheus: the controllers, or the members of services on a port", 0, 1,
+     TAKES(HAS(OUT), HAS(CONSISTENT)), prometheus_sd},
+    {"version", "version", "print the version", 0, 0, TAKES_NONE, show_version},
+};
+
+int show_version(const struct ctl *ctl)
+{
+    (void)ctl;
+    puts("ephorctl (ephor) " EPHOR_VERSION_TEXT "\nLicence: Apache-2.0");
+    return CTL_OK;
+}
+
+const struct subcommand *subcommand_at(size_t i)
+{
+    return i < sizeof(subcommands) / sizeof(subcommands[0]) ? &subcommands[i] : NULL;
+}
+
+const char *verb_at(const char *subcommand, size_t i)
+{
+    return strcmp(subcommand, "config") == 0    ? config_verb_at(i)
+           : strcmp(subcommand, "cluster") == 0 ? cluster_verb_at(i)
+           : strcmp(subcommand, "public") == 0  ? public_verb_at(i)
+           : strcmp(subcommand, "disk") == 0    ? disk_verb_at(i)
+                                                : NULL;
+}
