@@ -93,7 +93,10 @@ purity() { # OBJECTS...
 # Files of one folder form layers, too: none needs another one that needs it, directly or in a circle.
 cycles() { # OBJECTS...
     nm -A "$@" | awk '
-        { file = $1; sub(":.*", "", file); sub(".*/", "", file); sub("[.]o$", "", file) }
+        {
+            depth = split($1, part, "/"); name = part[depth]; sub("[.]o:.*", "", name); sub(".*-", "", name)
+            file = part[depth - 1] "/" name
+        }
         $(NF - 1) ~ /^[TRDB]$/ { owner[$NF] = file }
         $(NF - 1) == "U" { user[++count] = file; needed[count] = $NF }
         END {
@@ -145,7 +148,7 @@ if [ $self_test = yes ]; then
     two=$(mktemp -d)
     echo 'void b(void); void a(void) { b(); }' | ${CC:-cc} -c -x c -o "$two/a.o" -
     echo 'void a(void); void b(void) { a(); }' | ${CC:-cc} -c -x c -o "$two/b.o" -
-    expect 'cycle: these files need each other: a b' "$(cycles "$two/a.o" "$two/b.o")"
+    expect 'cycle: these files need each other: .*/a .*/b' "$(cycles "$two/a.o" "$two/b.o")"
     rm -rf "$two"
     copy=$(mktemp -d)
     cp -r "$src/orchestrator" "$src/checks" "$src/actions" "$src/etc" "$src/tests" "$copy/"
@@ -180,8 +183,8 @@ tell_all < <(purity $(objects_in core simulation))
 tell_all < <(purity "$build"/orchestrator/raft/*.o)
 tell_all < <(purity "$build"/orchestrator/paxos/*.o)
 tell_all < <(purity "$build"/actions/node/libholder_a-*.o)
-for folder in actor base core machine paxos proto quorum simulation; do
-    tell_all < <(cycles $(objects_in $folder))
+for folder in orchestrator/*/ checks actions; do
+    tell_all < <(cycles $(objects_in "../$folder"))
 done
 tell_all < <(globals $(objects_in .) "$build"/actions/node/*.o)
 if command -v clang-format-19 >/dev/null; then
