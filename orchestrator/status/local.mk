@@ -71,6 +71,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/notify/cut_off_notice.c orchestrator/status/notify/cut_off_notice.h \
 	orchestrator/status/view/quorum_loss.c orchestrator/status/view/quorum_loss.h orchestrator/status/view/engine_trouble.h \
 	orchestrator/status/api/requests.c orchestrator/status/api/requests.h \
+	orchestrator/status/api/page_routes.h \
 	orchestrator/status/api/request_list.h orchestrator/status/api/route_list.h \
 	orchestrator/status/api/routes.c orchestrator/status/api/routes.h \
 	orchestrator/status/api/balancer_state.c orchestrator/status/api/balancer_state.h \

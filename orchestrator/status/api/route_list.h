@@ -1,42 +1,23 @@
 /* Every path that is answered, a line each: its name in the code and in metrics, the path (one that
  * ends in '/' is a prefix, but for "/" itself), how it is asked, and the function that answers.
  * GET: for everybody who reaches a socket. SHOW: likewise, and it shows the state of the cluster,
- * so that ?consistent=1 has a meaning. PAGE: likewise, and the path may end in a format (".json").
- * PLAIN: as GET, but of its view only the feed and the core are there. QUICK: likewise, and asked
- * thousands of times a second. POST: it changes something, and says itself who may; most of
- * these are in request_list.h.
+ * so that ?consistent=1 has a meaning. PAGE (page_routes.h): likewise, and the path may end in a
+ * format (".json"). PLAIN: as GET, but of its view only the feed and the core are there. QUICK:
+ * likewise, and asked thousands of times a second. POST: it changes something, and says itself who
+ * may; most of these are in request_list.h.
  *
  * No request may hold the loop for more than 50 ms, which tests/ctl/test_loop_time.py measures for
  * each route. Longer work belongs in view/slices.h or on a worker. */
 #ifndef STATUS_API_ROUTE_LIST_H
 #define STATUS_API_ROUTE_LIST_H
 
+#include "orchestrator/status/api/page_routes.h"
 #include "orchestrator/status/api/request_list.h"
 
 #define ROUTE_LIST(X)                                                                   \
-    X(OVERVIEW, "overview", "/", PAGE, get_page)                                        \
-    X(SERVICES, "services", "/services", PAGE, get_page)                                \
-    X(SERVICE, "service", "/services/", PAGE, get_page)                                 \
-    X(NODES, "nodes", "/nodes", PAGE, get_page)                                         \
-    X(NODE, "node", "/nodes/", PAGE, get_page)                                          \
-    X(VIPS, "vips", "/vips", PAGE, get_page)                                            \
-    X(VIP, "vip", "/vips/", PAGE, get_page)                                             \
-    X(CHECKS, "checks", "/checks", PAGE, get_page)                                      \
-    X(CHECK, "check", "/checks/", PAGE, get_page)                                       \
-    X(SEARCH, "search", "/search", PAGE, get_page)                                      \
-    X(EVENTS, "events", "/events", PAGE, get_events)                                    \
-    X(REPORTS, "reports", "/reports", PAGE, get_page)                                   \
-    X(REPORT, "report", "/reports/", PAGE, get_page)                                    \
-    X(MAP, "map", "/map", PAGE, get_page)                                               \
-    X(FORECAST, "forecast", "/forecast/", PAGE, get_page)                               \
-    X(UPTIMES, "uptimes", "/availability", PAGE, get_availability_page)                 \
-    X(UPTIME, "uptime", "/availability/", PAGE, get_availability_page)                  \
+    PAGE_LIST(PAGE_ROUTE, X)                                                            \
     X(PUBLIC, "public", "/public", GET, get_public)                                     \
     X(PUBLIC_FILE, "public_file", "/public/", GET, get_public)                          \
-    X(CONTROLLERS, "controllers", "/cluster", PAGE, get_page)                           \
-    X(POLICY, "policy", "/config", PAGE, get_page)                                      \
-    X(SILENCE, "silence", "/silence/", PAGE, get_page)                                  \
-    X(BULK, "bulk_acknowledge", "/acknowledge", PAGE, get_page)                         \
     X(STYLE, "style", "/style.css", PLAIN, get_style)                                   \
     X(SCRIPT, "script", "/app.js", PLAIN, get_script)                                   \
     X(STATUS, "status", "/api/v1/status", SHOW, get_status)                             \
@@ -71,6 +52,7 @@
     X(ANNOUNCE, "announce", "/api/v1/announce", POST, post_announce)                    \
     REQUEST_LIST(REQUEST_ROUTE, X)
 
+#define PAGE_ROUTE(X, name, text, path, answer, ...) X(name, text, path, PAGE, answer)
 #define REQUEST_ROUTE(X, name, text, path, ...) X(name, text, path, POST, post_action)
 
 enum handler {

@@ -10,31 +10,12 @@ static const struct entry {
     const char *path;  /* that ends in '/': of one thing whose name follows */
     const char *title; /* in the navigation; NULL: it is not there */
     page_fn *write;
+    enum { ENTRY_LIVE, ENTRY_REPORT, ENTRY_FORM } kind;
 } entries[] = {
-    /* clang-format off */
-    {"/", N_("Overview"), page_overview},
-    {"/services", N_("Services"), page_services},
-    {"/services/", NULL, page_service},
-    {"/nodes", N_("Nodes"), page_nodes},
-    {"/nodes/", NULL, page_node},
-    {"/vips", N_("Addresses"), page_vips},
-    {"/vips/", NULL, page_vip},
-    {"/checks", N_("Checks"), page_checks},
-    {"/checks/", NULL, page_check},
-    {"/silence/", NULL, page_silence},
-    {"/events", N_("Events"), page_events},
-    {"/reports", NULL, page_reports},
-    {"/reports/", NULL, page_report},
-    {"/map", N_("Map"), page_map},
-    {"/forecast/services/", NULL, page_service_forecast},
-    {"/forecast/nodes/", NULL, page_node_forecast},
-    {"/availability", N_("Availability"), page_availability},
-    {"/availability/", NULL, page_service_availability},
-    {"/cluster", N_("Controllers"), page_cluster},
-    {"/config", N_("Policy"), page_config},
-    {"/acknowledge", NULL, page_acknowledge},
-    {"/search", NULL, page_search},
-    /* clang-format on */
+#define ENTRY(unused, name, text, path, answer, write, title, kind) \
+    {path, title, write, ENTRY_##kind},
+    PAGE_LIST(ENTRY, )
+#undef ENTRY
 };
 
 enum { ENTRIES = sizeof(entries) / sizeof(entries[0]) };
@@ -161,10 +142,8 @@ static void write_head(struct page *p, const struct page_assets *assets, const s
                 "\">\n<link rel=\"stylesheet\" href=\"/style.css?v=%s\">"
                 "<script src=\"/app.js?v=%s\"></script>",
                 assets->style_tag, assets->script_tag);
-    bool is_report = open != NULL && (text_starts_with(open->path, "/forecast/") ||
-                                      text_starts_with(open->path, "/availability"));
-    /* A reload would discard what is being typed, or repeat an expensive report. */
-    if (open != NULL && open->write != page_silence && !is_report)
+    bool is_report = open != NULL && open->kind == ENTRY_REPORT;
+    if (open != NULL && open->kind == ENTRY_LIVE)
         buf_text(p->out, "<noscript><meta http-equiv=\"refresh\" content=\"15\"></noscript>");
     buf_text(p->out, "</head>\n");
     html_format(p->out, "<body class=\"%s%s\" data-version=\"%s\"%s>\n",
@@ -248,6 +227,14 @@ static void write_json_head(struct page *p)
     jsonw_int(&p->json, "problem_count", view->problem_total);
 }
 
+static const char *title_of(const struct entry *entry, const char *name)
+{
+    if (entry->title != NULL)
+        return entry->path[1] == '\0' ? "" : _(entry->title);
+    const char *slash = entry->write == page_forecast ? strchr(name, '/') : NULL;
+    return slash == NULL ? name : slash + 1;
+}
+
 static bool write_content(struct page *p, const struct entry *entry, const char *name)
 {
     if (entry->write != page_overview)
@@ -272,10 +259,7 @@ bool page_write(const struct view *view, const struct page_request *request,
         parts->count = 0;
     page_open(&p, view, request, parts, out);
     if (request->format == PAGE_HTML)
-        write_head(&p, assets, entry,
-                   entry->title == NULL     ? name
-                   : entry->path[1] == '\0' ? ""
-                                            : _(entry->title));
+        write_head(&p, assets, entry, title_of(entry, name));
     else if (request->format == PAGE_JSON)
         write_json_head(&p);
     bool is_found = write_content(&p, entry, name);

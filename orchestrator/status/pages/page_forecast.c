@@ -202,7 +202,7 @@ void piece_node_forecast(struct page *p, int32_t node)
                       false);
 }
 
-bool page_service_forecast(struct page *p, const char *name)
+static bool write_service(struct page *p, const char *name)
 {
     int32_t service = core_find_service(p->view->core, name);
     if (service == NONE || p->view->is_patch)
@@ -212,11 +212,18 @@ bool page_service_forecast(struct page *p, const char *name)
     return true;
 }
 
-bool page_node_forecast(struct page *p, const char *name)
+static bool write_node(struct page *p, const char *name)
 {
     int32_t node = core_find_node(p->view->core, name);
     if (node == NONE || p->view->is_patch)
         return false;
     write_section(p, name, (struct failure){FAILURE_NODE, node}, true);
     return true;
+}
+
+bool page_forecast(struct page *p, const char *name)
+{
+    if (text_starts_with(name, "services/"))
+        return write_service(p, name + strlen("services/"));
+    return text_starts_with(name, "nodes/") && write_node(p, name + strlen("nodes/"));
 }

@@ -3,17 +3,17 @@
 #ifndef STATUS_PAGES_H
 #define STATUS_PAGES_H
 
+#include "orchestrator/status/api/page_routes.h"
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/pages/page_pieces.h"
 
 typedef bool page_fn(struct page *p, const char *name);
 
-page_fn page_overview, page_services, page_service, page_nodes, page_node, page_checks, page_check,
-    page_vips, page_vip, page_cluster, page_events, page_reports, page_report, page_config,
-    page_search, page_silence, page_acknowledge;
+#define PAGE_FUNCTION(unused, name, text, path, answer, write, ...) page_fn write;
+PAGE_LIST(PAGE_FUNCTION, )
+#undef PAGE_FUNCTION
 
-page_fn page_map, page_wall, page_availability, page_service_availability, page_service_forecast,
-    page_node_forecast;
+page_fn page_wall; /* The overview has this form for large screens. */
 
 /* Does a page need lines that are older than the newest? Then also which. */
 bool events_ask_older(const struct page_request *request, struct archive_ask *ask);
