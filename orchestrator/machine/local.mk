@@ -11,7 +11,8 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/fact_message.c orchestrator/machine/fact_message.h \
 	orchestrator/machine/history.c orchestrator/machine/history.h \
 	orchestrator/machine/hours.c orchestrator/machine/hours.h \
-	orchestrator/machine/machine.c orchestrator/machine/machine.h \
+	orchestrator/machine/machine.c \
+	orchestrator/machine/same_numbers.c orchestrator/machine/machine.h \
 	orchestrator/machine/machine_snapshot.c \
 	orchestrator/machine/moves.c orchestrator/machine/moves.h \
 	orchestrator/machine/policy_diff.c orchestrator/machine/policy_diff.h \

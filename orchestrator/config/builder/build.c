@@ -82,7 +82,7 @@ static Ephor__Node *build_node(struct build *build, const struct conf_value *fro
     node->name = conf_borrow(from->name);
     node->address = conf_borrow(conf_setting_text(&scope, "address"));
     node->transport = (Ephor__Transport)conf_setting_choice(&scope, "transport");
-    node->unguarded = conf_setting_choice(&scope, "guard") == 1;
+    node->unguarded = conf_setting_is(&scope, "guard", "none");
     node->capacity = conf_setting_u32(&scope, "capacity");
     node->alias = conf_borrow(conf_setting_text(&scope, "alias"));
     if (node->transport != EPHOR__TRANSPORT__SSH)
@@ -278,7 +278,7 @@ static void fill_limits(Ephor__Service *service, const struct conf_scope *scope)
                                 : conf_value_child(scope->own, "agent") != NULL ? AGENT_GRACE_MS
                                                                                 : GRACE_MS;
     service->hold_down_ms = conf_setting_u32(scope, "hold_down");
-    service->failback_auto = conf_setting_choice(scope, "failback") == 1;
+    service->failback_auto = conf_setting_is(scope, "failback", "auto");
     service->failback_after_ms = conf_setting_u32(scope, "failback_after");
     service->moves_max = conf_setting_u32(scope, "moves_max");
     service->moves_window_ms = conf_setting_u32(scope, "moves_window");

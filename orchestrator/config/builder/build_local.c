@@ -69,7 +69,7 @@ static void build_http_access(struct conf *conf, struct conf_issues *issues,
     copy_path(issues, scope, "tokens_file", local->tokens_path, sizeof(local->tokens_path));
     copy_path(issues, scope, "tls_cert", local->tls_cert_path, sizeof(local->tls_cert_path));
     copy_path(issues, scope, "tls_key", local->tls_key_path, sizeof(local->tls_key_path));
-    local->read_needs_token = conf_setting_choice(scope, "read") == 1;
+    local->read_needs_token = conf_setting_is(scope, "read", "token");
     local->takes_insecure_tokens = conf_setting_bool(scope, "insecure_tokens");
     const struct conf_value *names = conf_setting(scope, "names");
     CONF_EACH_TEXT(name, names)
@@ -156,7 +156,7 @@ static void build_notify(struct conf *conf)
     text_copy(local->heartbeat_url, sizeof(local->heartbeat_url),
               conf_setting_text(&scope, "heartbeat_url"));
     local->heartbeat_interval_ms = conf_setting_u32(&scope, "heartbeat_interval");
-    local->heartbeat_by_leader = conf_setting_choice(&scope, "heartbeat_by") == 1;
+    local->heartbeat_by_leader = conf_setting_is(&scope, "heartbeat_by", "leader");
 }
 
 /* ---------------------------------------------------------------- SSH */

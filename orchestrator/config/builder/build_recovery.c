@@ -24,7 +24,7 @@ static Ephor__Fence *build_fence(struct conf *conf, const struct conf_value *fro
     fence->options[fence->n_options++] = conf_borrow(option->text);
     fence->secret = conf_borrow(conf_setting_path(&scope, "secret"));
     fence->timeout_ms = conf_setting_u32(&scope, "timeout");
-    fence->reboots = conf_setting_choice(&scope, "action") == 1;
+    fence->reboots = conf_setting_is(&scope, "action", "reboot");
     return fence;
 }
 
@@ -63,7 +63,7 @@ static Ephor__Action *build_step(struct conf *conf, const struct conf_value *fro
 static void fill_actions(struct conf *conf, const struct conf_scope *scope, Ephor__Service *service)
 {
     const struct conf_value *from = scope->own;
-    int awaited = conf_setting_choice(scope, "awaited_hooks");
+    bool awaits_both = conf_setting_is(scope, "awaited_hooks", "both");
     bool is_promotable = conf_setting_bool(scope, "promotable");
     bool is_once = service->run == EPHOR__RUN_MODE__ACTIVE_ONLY;
     service->restart = build_step(conf, from, "restart", "restart");
@@ -73,8 +73,8 @@ static void fill_actions(struct conf *conf, const struct conf_scope *scope, Epho
     service->demote = build_step(conf, from, "demote", is_promotable ? "demote" : NULL);
     service->before = build_step(conf, from, "before_move", NULL);
     service->after = build_step(conf, from, "after_move", NULL);
-    service->before_beside = awaited == 0 || awaited == 2;
-    service->after_awaited = awaited >= 2;
+    service->before_beside = !awaits_both && !conf_setting_is(scope, "awaited_hooks", "before");
+    service->after_awaited = awaits_both || conf_setting_is(scope, "awaited_hooks", "after");
     service->vips_first = conf_setting_bool(scope, "vips_first");
     if (is_promotable) /* what an agent starts is a standby at first */
         service->restart_active = build_step(conf, from, "restart", "restart-promoted");
@@ -131,8 +131,8 @@ static void fill_ties(struct conf *conf, const struct conf_value *from, Ephor__S
 void conf_build_steps(struct conf *conf, const struct conf_value *from, Ephor__Service *service)
 {
     struct conf_scope scope = conf_scope_of(&conf->doc, "services.*", from);
-    service->observed = conf_setting_choice(&scope, "mode") == 1;
-    service->spread = conf_setting_choice(&scope, "active") == 1;
+    service->observed = conf_setting_is(&scope, "mode", "observe");
+    service->spread = conf_setting_is(&scope, "active", "all");
     service->active_min = conf_setting_u32(&scope, "active_min");
     service->fencing = (Ephor__Fencing)conf_setting_choice(&scope, "fencing");
     fill_actions(conf, &scope, service);

@@ -141,10 +141,10 @@ static void fill_plugin(struct conf_models *models, Ephor__Check *check,
                               ? command->first->text
                               : conf_plugin_path(models->doc, command, models->conf->flags, &e);
     PRE(program != NULL);
-    check->timeout_state = conf_setting_choice(scope, "timeout_state") == 0
+    check->timeout_state = conf_setting_is(scope, "timeout_state", "critical")
                                ? EPHOR__STATE__STATE_CRITICAL
                                : EPHOR__STATE__STATE_UNKNOWN;
-    check->is_script = conf_setting_choice(scope, "exit_status") == 1;
+    check->is_script = conf_setting_is(scope, "exit_status", "script");
     check->resident = !policy_is_remote_check(check) && conf_setting_bool(scope, "resident");
     check->new_privileges =
         !policy_is_remote_check(check) && conf_setting_bool(scope, "new_privileges");
@@ -166,10 +166,11 @@ static void fill_tls(Ephor__Check *check, const struct conf_scope *scope)
 /* Who sends results has thought about them: each counts at once. */
 static void fill_passive(Ephor__Check *check, const struct conf_scope *scope)
 {
-    static const Ephor__State states[] = {EPHOR__STATE__STATE_UNKNOWN, EPHOR__STATE__STATE_WARNING,
-                                          EPHOR__STATE__STATE_CRITICAL};
     check->fresh_ms = conf_setting_u32(scope, "fresh");
-    check->timeout_state = states[conf_setting_choice(scope, "stale_state")];
+    check->timeout_state =
+        conf_setting_is(scope, "stale_state", "critical")  ? EPHOR__STATE__STATE_CRITICAL
+        : conf_setting_is(scope, "stale_state", "warning") ? EPHOR__STATE__STATE_WARNING
+                                                           : EPHOR__STATE__STATE_UNKNOWN;
     check->fall = check->rise = 1;
 }
 

@@ -179,9 +179,10 @@ static Ephor__Receiver *build_receiver(struct conf *conf, const struct conf_valu
     receiver->name = conf_borrow(from->name);
     receiver->kind = (Ephor__ReceiverKind)conf_setting_choice(&scope, "type");
     fill_way(conf, &scope, receiver);
-    receiver->severity = conf_setting_choice(&scope, "severity") == 1 ? EPHOR__STATE__STATE_CRITICAL
-                                                                      : EPHOR__STATE__STATE_WARNING;
-    receiver->ignores_worse = conf_setting_choice(&scope, "acknowledged") == 1;
+    receiver->severity = conf_setting_is(&scope, "severity", "critical")
+                             ? EPHOR__STATE__STATE_CRITICAL
+                             : EPHOR__STATE__STATE_WARNING;
+    receiver->ignores_worse = conf_setting_is(&scope, "acknowledged", "none");
     receiver->moves = conf_setting_bool(&scope, "moves");
     receiver->after_ms = conf_setting_u32(&scope, "after");
     receiver->group_wait_ms = conf_setting_u32(&scope, "group_wait");

@@ -74,7 +74,7 @@ int conf_service_run(const struct conf_scope *service)
     /* Most agents must not start it twice: a file system, for example. */
     return conf_value_child(service->own, "agent") != NULL &&
                    !conf_setting_bool(service, "promotable") &&
-                   conf_setting_choice(service, "active") != 1
+                   !conf_setting_is(service, "active", "all")
                ? EPHOR__RUN_MODE__ACTIVE_ONLY
                : EPHOR__RUN_MODE__EVERYWHERE;
 }

@@ -59,7 +59,7 @@ static const struct looked *look_at(const struct rules *rules, const struct conf
 static bool is_acting(const struct rules *rules, const struct conf_value *service)
 {
     struct conf_scope scope = conf_scope_of(rules->doc, "services.*", service);
-    return conf_setting_choice(&scope, "mode") == 0;
+    return conf_setting_is(&scope, "mode", "act");
 }
 
 /* Outside of its hours a check stays as it was: nothing may be done because of that. */

@@ -23,14 +23,13 @@ static const struct conf_value *array_of(const struct conf_value *group, const c
     return array != NULL && conf_value_is_sequence(array) ? array : NULL;
 }
 
-static int choice_of(const struct recovery_rules *rules, const struct conf_value *service,
-                     const char *name)
+/* ---------------------------------------------------------------- fences */
+
+static bool is_spread(const struct recovery_rules *rules, const struct conf_value *service)
 {
     struct conf_scope scope = conf_scope_of(rules->doc, "services.*", service);
-    return conf_setting_choice(&scope, name);
+    return conf_setting_is(&scope, "active", "all");
 }
-
-/* ---------------------------------------------------------------- fences */
 
 static bool is_option(const char *text)
 {
@@ -43,7 +42,7 @@ static void check_fence(struct recovery_rules *rules, struct conf_value *fence)
     struct conf_value *agent = conf_value_child(fence, "agent");
     const struct conf_value *options = array_of(fence, "options");
     struct conf_scope scope = conf_scope_of(rules->doc, "fences.*", fence);
-    bool reboots = conf_setting_choice(&scope, "action") == 1;
+    bool reboots = conf_setting_is(&scope, "action", "reboot");
     struct errbuf e;
     if (agent != NULL && !agent->is_bad &&
         conf_fence_path(rules->doc, agent, rules->flags, &e) == NULL)
@@ -115,7 +114,7 @@ static void check_run(struct recovery_rules *rules, struct conf_value *service)
     if (is_started(rules, service))
         refuse(rules, service, roles,
                "belongs to run = \"everywhere\"; with run = \"active\" it is start and stop");
-    if (choice_of(rules, service, "active") != 1)
+    if (!is_spread(rules, service))
         return;
     static const char *const others[] = {"promote",  "demote",   "before_move", "after_move",
                                          "together", "requires", "after",       NULL};
@@ -157,7 +156,7 @@ static void check_promotable(struct recovery_rules *rules, struct conf_value *se
         return;
     if (conf_value_child(service, "agent") == NULL)
         conf_issue(rules->issues, promotable, NULL, "needs an agent that promotes and demotes");
-    else if (is_started(rules, service) || choice_of(rules, service, "active") == 1)
+    else if (is_started(rules, service) || is_spread(rules, service))
         conf_issue(rules->issues, promotable, NULL,
                    "belongs to run = \"everywhere\" and active = \"one\"");
 }
@@ -315,7 +314,7 @@ static void check_together(struct recovery_rules *rules, struct conf_value *serv
         conf_issue(rules->issues, name, NULL,
                    "'%s' itself follows '%.47s': name that service here, too", head->name,
                    next->kind == CONF_STRING ? next->text : "another one");
-    else if (choice_of(rules, head, "active") == 1)
+    else if (is_spread(rules, head))
         conf_issue(rules->issues, name, NULL, "'%s' is active on all its members", head->name);
     CONF_EACH_GROUP(member, members)
     {

@@ -23,9 +23,12 @@ const struct conf_row conf_check_rows[] = {
            .fallback = "\"plugin\"",
            .help = "plugin: runs a Nagios plugin. The other types are built in; see "
                    "ephor.conf(5)."),
-    CHOICE("checks.*.scope", "member|node|vip", .fallback = "\"member\"",
-           .help = "What is checked: a service on each of its nodes, a node, or a service "
-                   "through each of its VIPs."),
+    CHOICE(
+        "checks.*.scope",
+        ENUM3("member", EPHOR__SCOPE__MEMBER, "node", EPHOR__SCOPE__NODE, "vip", EPHOR__SCOPE__VIP),
+        .fallback = "\"member\"",
+        .help = "What is checked: a service on each of its nodes, a node, or a service "
+                "through each of its VIPs."),
     DURATION("checks.*.interval", 100 * MS, DAY, .flags = CONF_IN_DEFAULTS, .fallback = "\"5s\"",
              .help = "Time between the starts of two runs. Runs of a check never overlap."),
     DURATION("checks.*.timeout", 10 * MS, HOUR, .flags = CONF_IN_DEFAULTS, .fallback = "\"5s\"",

@@ -36,8 +36,10 @@ const struct conf_row conf_controller_rows[] = {
           .help = "Users, besides root, who may make changes with ephorctl."),
     TEXT("local.operator_group", USER, 63, .fallback = "\"ephor\"",
          .help = "Group whose members may do the same. \"\": none."),
-    CHOICE("local.log_level", "error|warning|info|debug", .fallback = "\"info\"",
-           .help = "Lowest severity that is logged."),
+    CHOICE("local.log_level",
+           ENUM4("error", CONF_LOG_ERROR, "warning", CONF_LOG_WARNING, "info", CONF_LOG_INFO,
+                 "debug", CONF_LOG_DEBUG),
+           .fallback = "\"info\"", .help = "Lowest severity that is logged."),
     ARRAY("local.canaries", CANARY, CONF_CANARIES_MAX, .fallback = "[ \"gateway\" ]",
           .help = "Hosts that this controller uses to test its own network. If all of them and "
                   "its nodes stop responding together, it considers itself disconnected."),

@@ -75,6 +75,12 @@ int conf_setting_choice(const struct conf_scope *scope, const char *name)
     return conf_row_choice(row, conf_setting_text(scope, name));
 }
 
+bool conf_setting_is(const struct conf_scope *scope, const char *name, const char *word)
+{
+    PRE(conf_row_choice(conf_row_find(&scope->doc->index, scope->prefix, name), word) >= 0);
+    return strcmp(conf_setting_text(scope, name), word) == 0;
+}
+
 const char *conf_value_absolute(struct arena *arena, const struct conf_value *value)
 {
     if (value->text[0] == '/' || value->text[0] == '\0' || value->file == NULL)

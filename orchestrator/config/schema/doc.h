@@ -37,7 +37,10 @@ int64_t conf_setting_number(const struct conf_scope *scope, const char *name);
 uint32_t conf_setting_u32(const struct conf_scope *scope, const char *name);
 bool conf_setting_bool(const struct conf_scope *scope, const char *name);
 const char *conf_setting_text(const struct conf_scope *scope, const char *name);
+
+/* A choice: the value of its enum, for rows that have one (rows.h); or whether it is this word. */
 int conf_setting_choice(const struct conf_scope *scope, const char *name);
+bool conf_setting_is(const struct conf_scope *scope, const char *name, const char *word);
 
 /* Relative to the directory of the file that says so; "" stays "". Lives in the arena. */
 const char *conf_value_absolute(struct arena *arena, const struct conf_value *value);

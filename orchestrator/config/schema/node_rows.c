@@ -8,7 +8,10 @@ const struct conf_row conf_node_rows[] = {
            .help = "Labels by which selectors find the node. false: the same as no label."),
     TEXT("nodes.*.address", HOST, HOST_MAX, .flags = CONF_REQUIRED,
          .help = "Host name or IP address of the node."),
-    CHOICE("nodes.*.transport", "ssh|local|none", .fallback = "\"ssh\"",
+    CHOICE("nodes.*.transport",
+           ENUM3("ssh", EPHOR__TRANSPORT__SSH, "local", EPHOR__TRANSPORT__LOCAL, "none",
+                 EPHOR__TRANSPORT__TRANSPORT_NONE),
+           .fallback = "\"ssh\"",
            .help = "How the leader runs commands on the node. \"local\": directly, on the "
                    "controller's own machine; restart ephord after adding the first such node. "
                    "\"none\": the node is only monitored."),

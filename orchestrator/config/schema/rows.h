@@ -40,6 +40,16 @@ enum {
 #define DURATION(p, lo, hi, ...) \
     {.path = p, .type = CONF_TYPE_DURATION, .min = lo, .max = hi, __VA_ARGS__}
 #define CHOICE(p, c, ...) {.path = p, .type = CONF_TYPE_CHOICE, .choices = c, __VA_ARGS__}
+/* A choice whose position is cast to an enum. Each word is followed by its value, and the compiler
+ * checks that the two agree. */
+#define AT(position, value)                             \
+    (0 * sizeof(struct {                                \
+         _Static_assert((value) == (position), #value); \
+         int unused;                                    \
+     }))
+#define ENUM2(a, x, b, y) (&(a "|" b)[AT(0, x) + AT(1, y)])
+#define ENUM3(a, x, b, y, c, z) (&ENUM2(a, x, b "|" c, y)[AT(2, z)])
+#define ENUM4(a, x, b, y, c, z, d, w) (&ENUM3(a, x, b, y, c "|" d, z)[AT(3, w)])
 #define TEXT(p, t, hi, ...) {.path = p, .type = CONF_TYPE_##t, .max = hi, __VA_ARGS__}
 #define ARRAY(p, e, hi, ...) \
     {.path = p, .type = CONF_TYPE_ARRAY, .element = CONF_TYPE_##e, .max = hi, __VA_ARGS__}

@@ -73,7 +73,9 @@ const struct conf_row conf_service_rows[] = {
     INT("services.*.active_min", 1, 1000, .flags = CONF_IN_DEFAULTS, .fallback = "1",
         .help = "Minimum number of working members with active = \"all\". With fewer, the "
                 "service is CRITICAL, and maintenance does not reduce the number below this."),
-    CHOICE("services.*.run", "everywhere|active", .flags = CONF_IN_DEFAULTS,
+    CHOICE("services.*.run",
+           ENUM2("everywhere", EPHOR__RUN_MODE__EVERYWHERE, "active", EPHOR__RUN_MODE__ACTIVE_ONLY),
+           .flags = CONF_IN_DEFAULTS,
            .help = "Whether the service runs on all members or only on the active one. The "
                    "default is \"active\" with an agent that is not promotable, and otherwise "
                    "\"everywhere\"."),
@@ -151,8 +153,10 @@ const struct conf_row conf_service_rows[] = {
            .fallback = "\"before\"",
            .help = "Hooks that a move waits for. before_move can only prevent a move that waits "
                    "for it."),
-    CHOICE("services.*.fencing", "auto|required|none", .flags = CONF_IN_DEFAULTS,
-           .fallback = "\"auto\"",
+    CHOICE("services.*.fencing",
+           ENUM3("auto", EPHOR__FENCING__FENCING_AUTO, "required", EPHOR__FENCING__FENCING_REQUIRED,
+                 "none", EPHOR__FENCING__FENCING_NONE),
+           .flags = CONF_IN_DEFAULTS, .fallback = "\"auto\"",
            .help = "If the old node does not confirm that the service has stopped, auto: it is "
                    "switched off if it has fence devices, else the service stays. required: also "
                    "if it only has to release VIPs. none: the service moves anyway and may run "

@@ -64,7 +64,10 @@ const struct conf_row conf_view_rows[] = {
      .max = CONF_PUSHES_MAX,
      .help = "Targets to which this controller pushes its own metrics, for networks in which "
              "Prometheus cannot scrape it."},
-    CHOICE("push.*.type", "pushgateway|text|remote_write", .fallback = "\"pushgateway\"",
+    CHOICE("push.*.type",
+           ENUM3("pushgateway", EPHOR__PUSH_KIND__PUSHGATEWAY, "text", EPHOR__PUSH_KIND__PUSH_TEXT,
+                 "remote_write", EPHOR__PUSH_KIND__REMOTE_WRITE),
+           .fallback = "\"pushgateway\"",
            .help = "\"text\": a POST of the metrics page to any server. \"remote_write\": "
                    "Prometheus, and other servers that support its protocol, with a buffer for "
                    "outages."),
