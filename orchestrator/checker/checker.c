@@ -92,8 +92,9 @@ static void on_link_probed(void *data, Ephor__LinkProbed *result)
 static void on_adopted(struct checker *checker, const Ephor__Adopted *adopted, int fd)
 {
     struct shared_bytes *policy = shared_bytes_take(&adopted->policy, fd);
-    int err = policy == NULL ? ERR_NOMEM
-                             : jobs_adopt(&checker->jobs, policy, adopted->index, adopted->outlook);
+    int err = policy == NULL
+                  ? ERR_NOMEM
+                  : jobs_adopt(&checker->jobs, policy, adopted->index, adopted->assignment);
     shared_bytes_drop(policy);
     if (err != ERR_OK)
         log_error("policy", "policy %llu: %s, keeping the old one",
@@ -111,8 +112,8 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         on_adopted(checker, m->adopted, fd);
     else if (fd >= 0)
         close(fd); /* nobody sends one with these */
-    if (m->body_case == EPHOR__MESSAGE__BODY_OUTLOOK)
-        jobs_set_outlook(&checker->jobs, m->outlook);
+    if (m->body_case == EPHOR__MESSAGE__BODY_ASSIGNMENT)
+        jobs_set_assignment(&checker->jobs, m->assignment);
     else if (m->body_case == EPHOR__MESSAGE__BODY_VERDICTS)
         jobs_take_verdicts(&checker->jobs, m->verdicts);
     else if (m->body_case == EPHOR__MESSAGE__BODY_PASSIVE_RESULTS)

@@ -111,7 +111,7 @@ enum schedule_takes job_takes(const struct job *job);
 /* job_duty.c: of a job in the schedule: start or stop running it, as the duty requires. */
 void job_set_duty(struct jobs *jobs, struct job *job, enum duty duty);
 
-/* job_duty.c: the same for all jobs, as an outlook lists them. */
+/* job_duty.c: the same for all jobs, as an assignment lists them. */
 void jobs_take_duties(struct jobs *jobs, const ProtobufCBinaryData *duties);
 
 /* job_duty.c: make it dormant, without an opinion. */

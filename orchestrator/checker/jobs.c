@@ -136,8 +136,8 @@ void jobs_close(struct jobs *jobs)
         ephor__policy__free_unpacked(jobs->compared, NULL);
     buf_close(&jobs->trends);
     shared_checks_free(jobs->questions);
-    if (jobs->outlook != NULL)
-        ephor__outlook__free_unpacked(jobs->outlook, NULL);
+    if (jobs->assignment != NULL)
+        ephor__assignment__free_unpacked(jobs->assignment, NULL);
     *jobs = (struct jobs){.count = 0};
 }
 

@@ -37,11 +37,11 @@ struct jobs {
     struct schedule schedule;
     struct timer *timer;
     struct relay relay;
-    struct shared_bytes *policy; /* packed */
-    struct questions *questions; /* of its checks; NULL before the first one */
-    Ephor__Policy *compared;     /* the policy unpacked, if a check here compares; else NULL */
-    size_t check_count;          /* in it, here or elsewhere */
-    Ephor__Outlook *outlook;     /* which of them run on this controller; NULL: all, alone */
+    struct shared_bytes *policy;   /* packed */
+    struct questions *questions;   /* of its checks; NULL before the first one */
+    Ephor__Policy *compared;       /* the policy unpacked, if a check here compares; else NULL */
+    size_t check_count;            /* in it, here or elsewhere */
+    Ephor__Assignment *assignment; /* which of them run on this controller; NULL: all, alone */
     uint64_t policy_index;
     struct job **list; /* by check number */
     size_t count;
@@ -64,13 +64,13 @@ void jobs_close(struct jobs *jobs);
 int jobs_set_share(struct jobs *jobs, uint32_t checker_index, uint32_t checker_count,
                    uint32_t programs_max);
 
-/* policy is packed, and kept; outlook (which may be NULL) is borrowed. On failure the old policy
+/* policy is packed, and kept; assignment (which may be NULL) is borrowed. On failure the old policy
  * stays: ERR_NOMEM, ERR_CORRUPT: it cannot be read. */
 int jobs_adopt(struct jobs *jobs, struct shared_bytes *policy, uint64_t policy_index,
-               const Ephor__Outlook *outlook);
+               const Ephor__Assignment *assignment);
 
 /* Other controllers have come or gone. Ignored if it is of another policy. 0 or ERR_NOMEM. */
-int jobs_set_outlook(struct jobs *jobs, const Ephor__Outlook *outlook);
+int jobs_set_assignment(struct jobs *jobs, const Ephor__Assignment *assignment);
 
 /* What the cluster says of checks, and where somebody doubts it. */
 void jobs_take_verdicts(struct jobs *jobs, const Ephor__Verdicts *verdicts);

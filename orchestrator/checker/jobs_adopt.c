@@ -113,22 +113,22 @@ static bool is_ours(const struct jobs *jobs, uint64_t hash, size_t number)
 
 /* The place of this controller among those who run a check. `others` goes on with each call, for
  * checks are asked about in order. False: it does not run here. */
-static bool find_place(const Ephor__Outlook *outlook, size_t number, size_t *others, uint16_t *rank,
-                       uint16_t *seers)
+static bool find_place(const Ephor__Assignment *assignment, size_t number, size_t *others,
+                       uint16_t *rank, uint16_t *watchers)
 {
     *rank = 0;
-    *seers = 1;
-    if (outlook == NULL)
+    *watchers = 1;
+    if (assignment == NULL)
         return true;
-    while (*others < outlook->n_others && outlook->others[*others]->check < number)
+    while (*others < assignment->n_others && assignment->others[*others]->check < number)
         (*others)++;
-    const Ephor__CheckOutlook *own =
-        *others < outlook->n_others && outlook->others[*others]->check == number
-            ? outlook->others[*others]
+    const Ephor__CheckAssignment *own =
+        *others < assignment->n_others && assignment->others[*others]->check == number
+            ? assignment->others[*others]
             : NULL;
-    *rank = (uint16_t)(own == NULL ? outlook->rank : own->rank);
-    *seers = (uint16_t)(own == NULL ? outlook->count : own->count);
-    return *seers > 0 && *rank < *seers;
+    *rank = (uint16_t)(own == NULL ? assignment->rank : own->rank);
+    *watchers = (uint16_t)(own == NULL ? assignment->count : own->count);
+    return *watchers > 0 && *rank < *watchers;
 }
 
 /* The old job that goes on as this check, or a new one. NULL: out of memory. */
@@ -148,19 +148,19 @@ static struct job *job_for(struct job_table *table, const ProtobufCBinaryData *i
     return job;
 }
 
-struct assignment { /* what a policy says of a job that runs here */
+struct job_place { /* what a policy says of a job that runs here */
     struct job *job;
     const Ephor__Check *check;
     uint32_t number, target;
-    uint16_t rank, seers;
+    uint16_t rank, watchers;
 };
 
 struct adoption { /* of a policy: what is made before anything changes */
     const ProtobufCBinaryData *policy;
-    const Ephor__Outlook *outlook;
+    const Ephor__Assignment *assignment;
     struct questions *questions;
     struct lanes lanes;
-    struct assignment *work;
+    struct job_place *work;
     struct job **list; /* of these */
     size_t count, room, check_count;
     bool compares; /* one of the list */
@@ -171,7 +171,7 @@ static bool make_room(struct adoption *a)
     if (a->count < a->room)
         return true;
     size_t room = 2 * a->room + 64;
-    struct assignment *work = realloc(a->work, room * sizeof(*work));
+    struct job_place *work = realloc(a->work, room * sizeof(*work));
     if (work == NULL)
         return false;
     a->work = work;
@@ -184,12 +184,13 @@ static bool make_room(struct adoption *a)
 static int add_job(const struct jobs *jobs, struct adoption *a, struct job_table *table,
                    size_t *others, const struct policy_part *part)
 {
-    uint16_t rank, seers;
+    uint16_t rank, watchers;
     size_t number = a->check_count++;
     if (part->name.data == NULL)
         return ERR_CORRUPT;
     uint64_t hash = hash_of(part);
-    if (!is_ours(jobs, hash, number) || !find_place(a->outlook, number, others, &rank, &seers))
+    if (!is_ours(jobs, hash, number) ||
+        !find_place(a->assignment, number, others, &rank, &watchers))
         return ERR_OK;
     const Ephor__Check *check = shared_checks_find_or_add(a->questions, &part->whole);
     if (check == NULL)
@@ -200,7 +201,7 @@ static int add_job(const struct jobs *jobs, struct adoption *a, struct job_table
     if (job == NULL)
         return ERR_NOMEM;
     a->work[a->count++] =
-        (struct assignment){job, check, (uint32_t)number, part->target, rank, seers};
+        (struct job_place){job, check, (uint32_t)number, part->target, rank, watchers};
     a->compares |= check->kind == EPHOR__CHECK_KIND__COMPARE;
     return ERR_OK;
 }
@@ -248,20 +249,20 @@ static void remove_old(struct jobs *jobs)
 }
 
 /* Put a job to work as the policy says, which may be the first one of this process. */
-static void settle(struct jobs *jobs, const struct assignment *to, const struct lanes *lanes,
+static void settle(struct jobs *jobs, const struct job_place *to, const struct lanes *lanes,
                    bool is_first, int64_t now_ms)
 {
     struct job *job = to->job;
     const Ephor__Check *check = to->check;
     uint32_t retry_ms = check->retry_ms > 0 ? check->retry_ms : check->interval_ms;
     uint16_t place = check->stagger ? to->rank : 0;
-    bool is_moved = place != job->item.rank || to->seers != job->item.count;
+    bool is_moved = place != job->item.rank || to->watchers != job->item.count;
     job->is_staying = false;
     job->has_verdict = false;
     job->check = check;
     job->report.check = to->number;
     job->target = to->target;
-    schedule_set_place(&job->item, place, to->seers);
+    schedule_set_place(&job->item, place, to->watchers);
     schedule_set_lane(&jobs->schedule, &job->item, urgency_find(lanes, check, job->target));
     if (is_new(job)) {
         job->state = STATE_UNKNOWN;
@@ -301,16 +302,16 @@ static void report_untold(struct jobs *jobs)
 }
 
 /* Without the duties, which the jobs keep. */
-static Ephor__Outlook *copy_outlook(const Ephor__Outlook *outlook)
+static Ephor__Assignment *copy_assignment(const Ephor__Assignment *assignment)
 {
-    Ephor__Outlook places = *outlook;
+    Ephor__Assignment places = *assignment;
     places.duties.len = 0;
-    size_t size = ephor__outlook__get_packed_size(&places);
+    size_t size = ephor__assignment__get_packed_size(&places);
     uint8_t *bytes = malloc(size + 1);
     if (bytes == NULL)
         return NULL;
-    ephor__outlook__pack(&places, bytes);
-    Ephor__Outlook *copy = ephor__outlook__unpack(NULL, size, bytes);
+    ephor__assignment__pack(&places, bytes);
+    Ephor__Assignment *copy = ephor__assignment__unpack(NULL, size, bytes);
     free(bytes);
     return copy;
 }
@@ -356,14 +357,14 @@ static void free_compared(Ephor__Policy *compared)
 }
 
 static int adopt(struct jobs *jobs, struct shared_bytes *policy, uint64_t policy_index,
-                 const Ephor__Outlook *outlook)
+                 const Ephor__Assignment *assignment)
 {
-    Ephor__Outlook *own = outlook == NULL ? NULL : copy_outlook(outlook);
+    Ephor__Assignment *own = assignment == NULL ? NULL : copy_assignment(assignment);
     struct adoption a = {
-        .policy = &policy->bytes, .outlook = own, .questions = shared_checks_new()};
+        .policy = &policy->bytes, .assignment = own, .questions = shared_checks_new()};
     Ephor__Policy *compared = NULL;
-    int err =
-        a.questions == NULL || (own == NULL) != (outlook == NULL) ? ERR_NOMEM : make_list(jobs, &a);
+    int err = a.questions == NULL || (own == NULL) != (assignment == NULL) ? ERR_NOMEM
+                                                                           : make_list(jobs, &a);
     if (err == ERR_OK)
         err = read_policy(&a, &compared);
     if (err != ERR_OK) {
@@ -372,7 +373,7 @@ static int adopt(struct jobs *jobs, struct shared_bytes *policy, uint64_t policy
         shared_checks_free(a.questions);
         free_compared(compared);
         if (own != NULL)
-            ephor__outlook__free_unpacked(own, NULL);
+            ephor__assignment__free_unpacked(own, NULL);
         return err;
     }
     exchange(jobs, &a, policy_index);
@@ -382,14 +383,14 @@ static int adopt(struct jobs *jobs, struct shared_bytes *policy, uint64_t policy
     shared_bytes_drop(jobs->policy);
     jobs->policy = policy;
     jobs->context.policy = jobs->compared = compared;
-    if (jobs->outlook != NULL)
-        ephor__outlook__free_unpacked(jobs->outlook, NULL);
-    jobs->outlook = own;
+    if (jobs->assignment != NULL)
+        ephor__assignment__free_unpacked(jobs->assignment, NULL);
+    jobs->assignment = own;
     report_untold(jobs);
     return ERR_OK;
 }
 
-static bool is_same_outlook(const Ephor__Outlook *a, const Ephor__Outlook *b)
+static bool is_same_assignment(const Ephor__Assignment *a, const Ephor__Assignment *b)
 {
     if (a->rank != b->rank || a->count != b->count || a->n_others != b->n_others)
         return false;
@@ -401,12 +402,12 @@ static bool is_same_outlook(const Ephor__Outlook *a, const Ephor__Outlook *b)
 }
 
 static bool is_in_force(const struct jobs *jobs, const struct shared_bytes *policy,
-                        uint64_t policy_index, const Ephor__Outlook *outlook)
+                        uint64_t policy_index, const Ephor__Assignment *assignment)
 {
-    bool has_same_outlook = jobs->outlook == NULL || outlook == NULL
-                                ? jobs->outlook == outlook
-                                : is_same_outlook(jobs->outlook, outlook);
-    return jobs->questions != NULL && jobs->policy_index == policy_index && has_same_outlook &&
+    bool has_same_assignment = jobs->assignment == NULL || assignment == NULL
+                                   ? jobs->assignment == assignment
+                                   : is_same_assignment(jobs->assignment, assignment);
+    return jobs->questions != NULL && jobs->policy_index == policy_index && has_same_assignment &&
            shared_bytes_equal(jobs->policy, policy);
 }
 
@@ -421,15 +422,15 @@ static void report_again(struct jobs *jobs)
 }
 
 int jobs_adopt(struct jobs *jobs, struct shared_bytes *policy, uint64_t policy_index,
-               const Ephor__Outlook *outlook)
+               const Ephor__Assignment *assignment)
 {
     int err = ERR_OK;
-    if (is_in_force(jobs, policy, policy_index, outlook))
+    if (is_in_force(jobs, policy, policy_index, assignment))
         report_again(jobs);
     else
-        err = adopt(jobs, policy, policy_index, outlook);
-    if (err == ERR_OK && outlook != NULL)
-        jobs_take_duties(jobs, &outlook->duties);
+        err = adopt(jobs, policy, policy_index, assignment);
+    if (err == ERR_OK && assignment != NULL)
+        jobs_take_duties(jobs, &assignment->duties);
     jobs_start_due(jobs);
     return err;
 }
@@ -446,7 +447,7 @@ int jobs_set_share(struct jobs *jobs, uint32_t checker_index, uint32_t checker_c
     if (jobs->questions == NULL)
         return ERR_OK;
     if (jobs->checker_index != old_index || jobs->checker_count != old_count)
-        err = adopt(jobs, jobs->policy, jobs->policy_index, jobs->outlook);
+        err = adopt(jobs, jobs->policy, jobs->policy_index, jobs->assignment);
     if (err != ERR_OK) {
         jobs->checker_index = old_index;
         jobs->checker_count = old_count;
@@ -455,14 +456,14 @@ int jobs_set_share(struct jobs *jobs, uint32_t checker_index, uint32_t checker_c
     return err;
 }
 
-int jobs_set_outlook(struct jobs *jobs, const Ephor__Outlook *outlook)
+int jobs_set_assignment(struct jobs *jobs, const Ephor__Assignment *assignment)
 {
     int err = ERR_OK;
-    if (jobs->questions == NULL || outlook->policy_index != jobs->policy_index)
+    if (jobs->questions == NULL || assignment->policy_index != jobs->policy_index)
         return ERR_OK;
-    if (jobs->outlook == NULL || !is_same_outlook(jobs->outlook, outlook))
-        err = adopt(jobs, jobs->policy, jobs->policy_index, outlook);
-    jobs_take_duties(jobs, &outlook->duties);
+    if (jobs->assignment == NULL || !is_same_assignment(jobs->assignment, assignment))
+        err = adopt(jobs, jobs->policy, jobs->policy_index, assignment);
+    jobs_take_duties(jobs, &assignment->duties);
     jobs_start_due(jobs);
     return err;
 }

@@ -16,7 +16,7 @@ libconsensus_a_SOURCES = \
 	orchestrator/consensus/external/external_beats.c \
 	orchestrator/consensus/external/external_drive.c \
 	orchestrator/consensus/external/external_state.h \
-	orchestrator/consensus/external/external_tell.c \
+	orchestrator/consensus/external/external_callbacks.c \
 	orchestrator/consensus/external/local_copy.c orchestrator/consensus/external/local_copy.h \
 	orchestrator/consensus/external/records.c orchestrator/consensus/external/records.h \
 	orchestrator/consensus/raft/drive.c \
@@ -26,7 +26,7 @@ libconsensus_a_SOURCES = \
 	orchestrator/consensus/raft/log_cache.c orchestrator/consensus/raft/log_cache.h \
 	orchestrator/consensus/raft/raft_engine.c \
 	orchestrator/consensus/raft/raft_query.c \
-	orchestrator/consensus/raft/tell.c \
+	orchestrator/consensus/raft/callbacks.c \
 	orchestrator/consensus/store/journal_tail.c orchestrator/consensus/store/journal_tail.h \
 	orchestrator/consensus/store/pending.c orchestrator/consensus/store/pending.h \
 	orchestrator/consensus/store/round.c orchestrator/consensus/store/round.h \

@@ -39,12 +39,12 @@ struct opinion { /* of one controller about one check */
 };
 
 struct census { /* of the observers that look at one check: what they say, counted; by enum state */
-    uint16_t seers;      /* whether they are able to see or not */
-    uint16_t silent;     /* able, but without an answer yet */
-    uint16_t doubters;   /* whose newest answers contradict their opinion */
-    uint16_t votes[3];   /* opinions: OK, WARNING, CRITICAL; UNKNOWN is an abstention */
-    uint16_t newest[3];  /* the same by what the newest answers say */
-    uint16_t answers[3]; /* that speak for each of these; of one who is sure: SETTLED */
+    uint16_t watchers;    /* whether they are able to see or not */
+    uint16_t silent;      /* able, but without an answer yet */
+    uint16_t unconfirmed; /* whose newest answers contradict their opinion */
+    uint16_t votes[3];    /* opinions: OK, WARNING, CRITICAL; UNKNOWN is an abstention */
+    uint16_t newest[3];   /* the same by what the newest answers say */
+    uint16_t answers[3];  /* that speak for each of these; of one who is sure: SETTLED */
 };
 
 struct answers { /* to one check, as bits of seats: scratch of survey.c, no state */
@@ -91,7 +91,7 @@ struct check_more {       /* state of those that are not simply well */
                              asks who holds a VIP) the newest */
 };
 
-struct hearing { /* by one controller of a node's checks, and those of its members: scratch of
+struct lost_checks { /* by one controller of a node's checks, and those of its members: scratch of
                     survey.c */
     int32_t asked;
     int32_t lost; /* of these: silent or unreachable */
@@ -144,9 +144,9 @@ struct node {
     uint32_t commands; /* scratch: that run there now */
     bool may_fail;     /* scratch: it counts where nodes that failed are counted */
     bool is_fallen_stale;
-    bool is_parent;                           /* scratch: others are reached through it */
-    int32_t checks, members;                  /* scratch: the first of each */
-    struct hearing hearings[CONTROLLERS_MAX]; /* scratch, by seats that count */
+    bool is_parent;                                  /* scratch: others are reached through it */
+    int32_t checks, members;                         /* scratch: the first of each */
+    struct lost_checks lost_checks[CONTROLLERS_MAX]; /* scratch, by seats that count */
     struct node_outage outage;
     uint8_t diagnosis;   /* scratch of diagnose.c: what the journal tells as long as it lasts */
     bool is_to_diagnose; /* something was seen of it in this step */
@@ -252,7 +252,7 @@ struct core_shape {
 
 struct controller_state {
     char name[NAME_SIZE];
-    bool is_member;   /* of the cluster, as the board says */
+    bool is_member;   /* of the cluster, as the list of controllers says */
     bool looks;       /* it runs checks */
     bool votes;       /* it may lead */
     uint8_t presence; /* enum presence */
@@ -321,8 +321,9 @@ struct core {
     struct budget fences;              /* begun by rule 23 */
     struct left_node left[BUDGET_MAX]; /* newest first */
     uint32_t rules;                    /* that are followed */
-    bool is_board_known; /* who the controllers are; until then everybody who speaks counts */
-    uint64_t index;      /* of the last fact */
+    bool is_controller_list_known;     /* who the controllers are; until then everybody who speaks
+                                          counts */
+    uint64_t index;                    /* of the last fact */
     uint64_t term;
     uint32_t leader; /* controller id, 0 = none yet */
     char leader_name[NAME_SIZE];
@@ -471,7 +472,7 @@ bool core_may_adopt(const struct core *fresh, const struct core *old, char *refu
 void core_step(struct core *core, const struct fact *fact, struct effects *effects);
 
 /* The next step looks at everything, not only at what changes: the state was changed otherwise. */
-void core_work_out_anew(struct core *core);
+void core_mark_all_stale(struct core *core);
 
 /* When the leader has to propose the next tick, in core time; NEVER_MS = not by itself. */
 int64_t core_next_deadline(const struct core *core);

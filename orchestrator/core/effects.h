@@ -36,11 +36,11 @@ struct effects { /* It has to be zeroed before its first use. */
     /* Services that may have changed. If there are more than fit, any service may have. */
     int32_t settled[SETTLED_MAX];
     uint32_t settled_count;
-    bool touched_all;   /* more than fit: any may have been */
-    bool has_rechecks;  /* see outage_list_rechecks */
-    bool board_changed; /* who looks at what may be otherwise now */
-    bool is_muted;      /* no lines are written: see core.is_muted */
-    bool has_reply;     /* to the request in this fact */
+    bool touched_all;             /* more than fit: any may have been */
+    bool has_rechecks;            /* see outage_list_rechecks */
+    bool controller_list_changed; /* who looks at what may be otherwise now */
+    bool is_muted;                /* no lines are written: see core.is_muted */
+    bool has_reply;               /* to the request in this fact */
     bool is_accepted;
     char reply[LINE_SIZE];
 };

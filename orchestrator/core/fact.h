@@ -16,10 +16,10 @@ enum fact_kind {
     FACT_OUTCOME,
     FACT_LEADER,
     FACT_REQUEST,
-    FACT_SIGHT,
+    FACT_CONNECTIVITY,
     FACT_REACH,
     FACT_CALM,
-    FACT_BOARD,
+    FACT_CONTROLLER_LIST,
     FACT_PRESENCE,
     FACT_CENSUS,
     FACT_FREEZE,
@@ -51,7 +51,7 @@ struct opinion_change {
     const char *holder; /* the node that alone answers for a VIP; "" or NULL: not told */
 };
 
-struct seat {      /* one place of the board, by controller id - 1 */
+struct seat {      /* one place of the list of controllers, by controller id - 1 */
     bool is_taken; /* by a member of the cluster */
     bool looks;    /* it runs checks: it is no witness */
     bool votes;    /* it may lead: neither a learner nor a witness */
@@ -60,7 +60,7 @@ struct seat {      /* one place of the board, by controller id - 1 */
 
 struct census_change { /* of what all observers say about one check; see struct census */
     uint32_t check;
-    uint32_t seers, silent, doubters;
+    uint32_t watchers, silent, unconfirmed;
     uint32_t votes[3], newest[3], answers[3]; /* by enum state: OK, WARNING, CRITICAL */
 };
 
@@ -121,7 +121,7 @@ struct fact {
             uint32_t controller;
             bool sees;
             const char *reason;
-        } sight;
+        } connectivity;
         struct {
             uint32_t controller; /* whose actor says it; 0: the leader's */
             const char *node;
@@ -164,7 +164,7 @@ struct fact {
         } positions;
         struct {
             const struct seat *seats; /* CONTROLLERS_MAX of them */
-        } board;
+        } controller_list;
         struct {
             uint32_t controller;
             bool is_there;  /* it says so itself; false: the leader has not heard it for too long */

@@ -9,7 +9,7 @@ void effects_clear(struct effects *effects)
 {
     effects->count = effects->dropped = 0;
     effects->touched_count = effects->moved_count = effects->settled_count = 0;
-    effects->touched_all = effects->has_rechecks = effects->board_changed = false;
+    effects->touched_all = effects->has_rechecks = effects->controller_list_changed = false;
     effects->has_reply = effects->is_muted = false;
 }
 

@@ -276,7 +276,7 @@ void core_step(struct core *core, const struct fact *f, struct effects *effects)
     case FACT_REQUEST:
         apply_request(core, f, effects);
         break;
-    case FACT_SIGHT:
+    case FACT_CONNECTIVITY:
         controllers_apply_connectivity(core, f, effects);
         break;
     case FACT_REACH:
@@ -285,7 +285,7 @@ void core_step(struct core *core, const struct fact *f, struct effects *effects)
     case FACT_CALM:
         controllers_apply_lag(core, f, effects);
         break;
-    case FACT_BOARD:
+    case FACT_CONTROLLER_LIST:
         controllers_apply(core, f, effects);
         break;
     case FACT_PRESENCE:

@@ -80,7 +80,7 @@ enum placement {
     PLACEMENT_COUNT
 };
 
-/* Whether a member of the board is there. */
+/* Whether a member of the list of controllers is there. */
 enum presence { PRESENCE_UNCONFIRMED, PRESENCE_THERE, PRESENCE_ABSENT };
 
 enum scope { SCOPE_MEMBER, SCOPE_NODE, SCOPE_VIP };

@@ -49,7 +49,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/cluster/cluster_store.c \
 	orchestrator/ctl/cluster/show_cluster.c \
 	orchestrator/ctl/cluster/show_observers.c \
-	orchestrator/ctl/commands/ask_attention.c \
+	orchestrator/ctl/commands/ask_silence.c \
 	orchestrator/ctl/commands/ask_fence.c \
 	orchestrator/ctl/commands/ask_maintenance.c \
 	orchestrator/ctl/commands/ask_move.c \
@@ -61,7 +61,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/commands/replay.c \
 	orchestrator/ctl/commands/report.c \
 	orchestrator/ctl/commands/roll.h \
-	orchestrator/ctl/commands/show_attention.c \
+	orchestrator/ctl/commands/show_silences.c \
 	orchestrator/ctl/commands/show_availability.c \
 	orchestrator/ctl/commands/show_history.c \
 	orchestrator/ctl/commands/show_internals.c \

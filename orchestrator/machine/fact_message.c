@@ -100,9 +100,9 @@ static bool census_from_message(const Ephor__Census *m, struct fact *fact,
         const Ephor__CensusCheck *from = m->checks[i];
         struct census_change *to = &changes[i];
         *to = (struct census_change){.check = from->check,
-                                     .seers = from->seers,
+                                     .watchers = from->watchers,
                                      .silent = from->silent,
-                                     .doubters = from->doubters};
+                                     .unconfirmed = from->unconfirmed};
         if (!counts_from_message(from->votes, from->n_votes, to->votes) ||
             !counts_from_message(from->newest, from->n_newest, to->newest) ||
             !counts_from_message(from->answers, from->n_answers, to->answers))
@@ -193,8 +193,8 @@ static bool request_from_message(const Ephor__Request *m, struct fact *fact)
     return true;
 }
 
-static bool board_from_message(const Ephor__Board *m, struct fact *fact,
-                               struct seat seats[CONTROLLERS_MAX])
+static bool controller_list_from_message(const Ephor__ControllerList *m, struct fact *fact,
+                                         struct seat seats[CONTROLLERS_MAX])
 {
     for (uint32_t i = 0; i < CONTROLLERS_MAX; i++)
         seats[i] = (struct seat){.name = ""};
@@ -205,8 +205,8 @@ static bool board_from_message(const Ephor__Board *m, struct fact *fact,
         seats[from->seat - 1] = (struct seat){
             .is_taken = true, .looks = from->looks, .votes = from->votes, .name = from->name};
     }
-    fact->kind = FACT_BOARD;
-    fact->board.seats = seats;
+    fact->kind = FACT_CONTROLLER_LIST;
+    fact->controller_list.seats = seats;
     return true;
 }
 
@@ -252,11 +252,11 @@ bool fact_from_message(const Ephor__Fact *m, uint64_t index, uint64_t term, stru
         fact->kind = FACT_LEADER;
         fact->leader.controller = m->leader->controller;
         fact->leader.name = m->leader->name;
-    } else if (m->body_case == EPHOR__FACT__BODY_SIGHT) {
-        fact->kind = FACT_SIGHT;
-        fact->sight.controller = m->sight->controller;
-        fact->sight.sees = m->sight->sees;
-        fact->sight.reason = m->sight->reason;
+    } else if (m->body_case == EPHOR__FACT__BODY_CONNECTIVITY) {
+        fact->kind = FACT_CONNECTIVITY;
+        fact->connectivity.controller = m->connectivity->controller;
+        fact->connectivity.sees = m->connectivity->sees;
+        fact->connectivity.reason = m->connectivity->reason;
     } else if (m->body_case == EPHOR__FACT__BODY_REACH) {
         fact->kind = FACT_REACH;
         fact->reach.controller = m->reach->controller;
@@ -288,8 +288,8 @@ bool fact_from_message(const Ephor__Fact *m, uint64_t index, uint64_t term, stru
         fact->kind = FACT_OVERLOAD;
         fact->overload.controller = m->overload->controller;
         fact->overload.reason = m->overload->reason;
-    } else if (m->body_case == EPHOR__FACT__BODY_BOARD) {
-        return board_from_message(m->board, fact, seats);
+    } else if (m->body_case == EPHOR__FACT__BODY_CONTROLLER_LIST) {
+        return controller_list_from_message(m->controller_list, fact, seats);
     } else if (m->body_case == EPHOR__FACT__BODY_PRESENCE) {
         fact->kind = FACT_PRESENCE;
         fact->presence.controller = m->presence->controller;

@@ -2,9 +2,9 @@
 noinst_LIBRARIES += libmachine.a
 libmachine_a_SOURCES = \
 	orchestrator/machine/announcements.c orchestrator/machine/announcements.h \
-	orchestrator/machine/attention.c orchestrator/machine/attention.h \
-	orchestrator/machine/attention_quiet.c \
-	orchestrator/machine/attention_snapshot.c \
+	orchestrator/machine/notifications.c orchestrator/machine/notifications.h \
+	orchestrator/machine/notifications_quiet.c \
+	orchestrator/machine/notifications_snapshot.c \
 	orchestrator/machine/weak_points.c orchestrator/machine/weak_points.h \
 	orchestrator/machine/controller_hosts.c orchestrator/machine/controller_hosts.h \
 	orchestrator/machine/decision_diff.c orchestrator/machine/decision_diff.h \

@@ -31,7 +31,7 @@ void machine_close(struct machine *machine)
     history_close(&machine->history);
     rolling_close(&machine->rolling);
     announcements_close(&machine->announcements);
-    attention_close(&machine->attention);
+    notifications_close(&machine->notifications);
     timeline_close(&machine->timeline);
     moves_close(&machine->moves);
     machine_init(machine);
@@ -223,11 +223,11 @@ static bool adopt(struct machine *machine, const Ephor__Fact *fact, struct effec
     timeline_adopt(machine, fresh);
     if (moves_newest_index(&machine->moves) > machine->policy_index &&
         fresh->rules >= RULES_TIMELINE)
-        attention_keep_moves(&machine->attention, machine->policy, machine->policy_index);
+        notifications_keep_moves(&machine->notifications, machine->policy, machine->policy_index);
     bool has_begun = become(machine, fresh, &policy, adopted->digest, &old);
     PRE(has_begun);
     remember(machine, adopted, fact->wall_ms, old);
-    attention_adopt(&machine->attention, machine->policy);
+    notifications_adopt(&machine->notifications, machine->policy);
     if (adopted->changes[0] != '\0')
         journal_add(effects, SEVERITY_INFO, EVENT_POLICY, fresh->name, "by %s: %s", adopted->author,
                     adopted->changes);
@@ -296,19 +296,19 @@ static void change_observers(struct machine *machine, const Ephor__Fact *fact,
 }
 
 /* What people know, and ask for. */
-static void change_attention(struct machine *machine, const Ephor__Fact *fact,
-                             struct effects *effects)
+static void change_silence(struct machine *machine, const Ephor__Fact *fact,
+                           struct effects *effects)
 {
     if (!fact_has_times(fact))
         journal_reply(effects, false, "its times are none");
-    else if (fact->body_case == EPHOR__FACT__BODY_ATTENTION)
-        attention_apply(&machine->attention, machine->core, fact->attention, fact->wall_ms,
-                        effects);
+    else if (fact->body_case == EPHOR__FACT__BODY_SILENCE_REQUEST)
+        notifications_apply(&machine->notifications, machine->core, fact->silence_request,
+                            fact->wall_ms, effects);
     else if (fact->body_case == EPHOR__FACT__BODY_ANNOUNCE)
         announcements_apply(&machine->announcements, machine->policy, fact->announce, fact->wall_ms,
                             effects);
     else
-        attention_report(&machine->attention, fact->told, fact->wall_ms, effects);
+        notifications_report(&machine->notifications, fact->notification, fact->wall_ms, effects);
 }
 
 static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
@@ -340,11 +340,11 @@ static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
         journal_reply(effects, false, "there is no policy yet");
     } else if (message->body_case == EPHOR__FACT__BODY_OBSERVER) {
         change_observers(machine, message, effects);
-    } else if (message->body_case == EPHOR__FACT__BODY_ATTENTION ||
-               message->body_case == EPHOR__FACT__BODY_TOLD ||
+    } else if (message->body_case == EPHOR__FACT__BODY_SILENCE_REQUEST ||
+               message->body_case == EPHOR__FACT__BODY_NOTIFICATION ||
                (message->body_case == EPHOR__FACT__BODY_ANNOUNCE &&
                 machine->core->rules >= RULES_SAFE)) {
-        change_attention(machine, message, effects);
+        change_silence(machine, message, effects);
     } else if (rolling_takes(message)) {
         rolling_apply(&machine->rolling, machine->core, machine->policy, index, term, message,
                       effects);
@@ -354,10 +354,10 @@ static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
         journal_add(effects, SEVERITY_WARNING, EVENT_REFUSED, "log",
                     "entry %llu is not known to this version", (unsigned long long)index);
     }
-    if (machine->attention.silence_count > 0)
-        attention_settle(&machine->attention, machine->core,
-                         fact_has_times(message) ? message->at_ms : machine->core->at_ms,
-                         machine->wall_ms, effects);
+    if (machine->notifications.silence_count > 0)
+        notifications_settle(&machine->notifications, machine->core,
+                             fact_has_times(message) ? message->at_ms : machine->core->at_ms,
+                             machine->wall_ms, effects);
     timeline_end_entry(machine, message, effects);
     moves_note(&machine->moves, machine->core, effects, index, machine->timeline.wall_ms);
 }
@@ -408,7 +408,7 @@ static int restore_history(const Ephor__Snapshot *snapshot, struct history *hist
 
 static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, struct errbuf *e)
 {
-    struct attention attention = {.silences = NULL};
+    struct notifications notifications = {.silences = NULL};
     struct history history;
     struct shared_bytes *old;
     struct core_shape shape;
@@ -444,7 +444,7 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
         err_set(e, ERR_CORRUPT, "the snapshot contains an invalid announcement");
         goto fail;
     }
-    if (!attention_restore(&attention, core, snapshot)) {
+    if (!notifications_restore(&notifications, core, snapshot)) {
         err_set(e, ERR_CORRUPT, "the snapshot contains an invalid record of receivers");
         goto fail;
     }
@@ -456,8 +456,8 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
         shared_bytes_drop(old);
         history_close(&machine->history);
         machine->history = history;
-        attention_close(&machine->attention);
-        machine->attention = attention;
+        notifications_close(&machine->notifications);
+        machine->notifications = notifications;
         rolling_restore(&machine->rolling, snapshot);
         announcements_restore(&machine->announcements, snapshot);
         timeline_restore(machine, snapshot->timeline);
@@ -469,7 +469,7 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
     history_close(&history);
 
 fail:
-    attention_close(&attention);
+    notifications_close(&notifications);
     free(core);
     packed_policy_close(&policy);
     return ERR_CORRUPT;

@@ -7,9 +7,9 @@
 #include "orchestrator/base/err.h"
 #include "orchestrator/core/core.h"
 #include "orchestrator/machine/announcements.h"
-#include "orchestrator/machine/attention.h"
 #include "orchestrator/machine/history.h"
 #include "orchestrator/machine/moves.h"
+#include "orchestrator/machine/notifications.h"
 #include "orchestrator/machine/registry.h"
 #include "orchestrator/machine/roll.h"
 #include "orchestrator/machine/timeline.h"
@@ -38,12 +38,12 @@ struct machine {
                                      as a file: that; else NULL */
     uint64_t policy_index;
     char policy_digest[DIGEST_SIZE];
-    struct history history;     /* its last one is the policy in force */
-    struct registry registry;   /* who observes */
-    struct attention attention; /* who was told of what */
-    struct rolling rolling;     /* rolling maintenance */
-    uint64_t index, term;       /* of the last entry applied */
-    int64_t wall_ms;            /* when it was proposed; 0: not known */
+    struct history history;             /* its last one is the policy in force */
+    struct registry registry;           /* who observes */
+    struct notifications notifications; /* who was told of what */
+    struct rolling rolling;             /* rolling maintenance */
+    uint64_t index, term;               /* of the last entry applied */
+    int64_t wall_ms;                    /* when it was proposed; 0: not known */
     struct announcements announcements;
     struct timeline timeline;
     struct moves moves;

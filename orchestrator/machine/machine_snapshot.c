@@ -69,7 +69,7 @@ static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBina
         snapshot.roll = machine->rolling.roll;
         snapshot.roll_cluster = machine->rolling.cluster;
         announcements_to_snapshot(&machine->announcements, &snapshot);
-        is_whole = attention_to_snapshot(&machine->attention, &snapshot) &&
+        is_whole = notifications_to_snapshot(&machine->notifications, &snapshot) &&
                    add_recent_past(machine, &snapshot);
         snapshot.history = messages->past_pointers;
         snapshot.n_history =
@@ -79,7 +79,7 @@ static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBina
     }
     if (out != NULL)
         ephor__snapshot__pack(&snapshot, out);
-    attention_free_snapshot(&snapshot);
+    notifications_free_snapshot(&snapshot);
     free(snapshot.timeline);
     free(snapshot.moves);
     free(snapshot.core.data);

@@ -2,8 +2,8 @@
 #include "orchestrator/machine/policy_message.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/machine/attention.h"
 #include "orchestrator/machine/hours.h"
+#include "orchestrator/machine/notifications.h"
 #include "orchestrator/machine/policy_parts.h"
 #include "orchestrator/machine/policy_replication.h"
 

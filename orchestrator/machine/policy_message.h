@@ -36,7 +36,7 @@ uint64_t policy_question_hash(const Ephor__Check *check);
 /* Field by field. False also when there is no memory to find out. */
 bool policy_is_same_check(const Ephor__Check *a, const Ephor__Check *b);
 
-/* The digest of a policy as a number, as the board compares it; 0 for "". */
+/* The digest of a policy as a number, as the list of controllers compares it; 0 for "". */
 uint64_t policy_digest_number(const char *digest);
 
 /* What stands for a policy's bytes wherever two policies are compared. */

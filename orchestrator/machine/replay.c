@@ -156,7 +156,7 @@ static void catch_up(struct replay *r, int32_t service)
         if (from->has_more || to->has_more)
             *core_change_check(r->other.core, to) = *core_check_more(r->made.core, from);
     }
-    core_work_out_anew(r->other.core);
+    core_mark_all_stale(r->other.core);
 }
 
 static void look_where_active(struct replay *r)

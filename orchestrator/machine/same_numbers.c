@@ -1,6 +1,6 @@
 /* The pure layers know no messages, and have enums of their own. Values are cast between the two,
  * so their numbers must agree. */
-#include "orchestrator/machine/attention.h"
+#include "orchestrator/machine/notifications.h"
 
 #include "orchestrator/core/fact.h"
 #include "orchestrator/proto/ephor.pb-c.h"

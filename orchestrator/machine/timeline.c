@@ -26,8 +26,8 @@ static bool is_covered(const struct machine *machine, struct object object, int6
 {
     const struct silence *silence;
     object_complete(machine->core, &object);
-    return attention_planned(&machine->attention, machine->core, &object, wall_ms, &silence) !=
-           QUIET_NOT;
+    return notifications_planned(&machine->notifications, machine->core, &object, wall_ms,
+                                 &silence) != QUIET_NOT;
 }
 
 /* What is planned for a standby does not excuse the active member. */
@@ -57,11 +57,11 @@ bool timeline_is_planned(const struct machine *machine, struct object object, in
            (object.vip != NONE && is_covered(machine, object, wall_ms));
 }
 
-int64_t timeline_next_downtime_ms(const struct attention *attention, int64_t wall_ms)
+int64_t timeline_next_downtime_ms(const struct notifications *notifications, int64_t wall_ms)
 {
     int64_t next_ms = NEVER_MS;
-    for (uint32_t i = 0; i < attention->silence_count; i++) {
-        const struct silence *s = &attention->silences[i];
+    for (uint32_t i = 0; i < notifications->silence_count; i++) {
+        const struct silence *s = &notifications->silences[i];
         int64_t at_ms = s->from_wall_ms > wall_ms ? s->from_wall_ms : s->until_wall_ms;
         if (s->kind == SILENCE_DOWNTIME && at_ms > wall_ms && at_ms < next_ms)
             next_ms = at_ms;
@@ -155,11 +155,11 @@ static void note_settled(struct machine *machine, const struct effects *effects,
 /* Downtimes begin and end without an entry. The clocks of authors may also run backwards. */
 static void pass_time(struct machine *machine, uint64_t index, int64_t wall_ms)
 {
-    const struct attention *attention = &machine->attention;
-    for (int64_t at_ms = timeline_next_downtime_ms(attention, machine->timeline.wall_ms);
-         at_ms <= wall_ms; at_ms = timeline_next_downtime_ms(attention, at_ms))
+    const struct notifications *notifications = &machine->notifications;
+    for (int64_t at_ms = timeline_next_downtime_ms(notifications, machine->timeline.wall_ms);
+         at_ms <= wall_ms; at_ms = timeline_next_downtime_ms(notifications, at_ms))
         note_services(machine, index, at_ms);
-    if (timeline_next_downtime_ms(attention, wall_ms) <= machine->timeline.wall_ms)
+    if (timeline_next_downtime_ms(notifications, wall_ms) <= machine->timeline.wall_ms)
         note_services(machine, index, wall_ms);
 }
 
@@ -271,7 +271,7 @@ void timeline_end_entry(struct machine *machine, const Ephor__Fact *fact,
         return;
     if (body == EPHOR__FACT__BODY_LEADER || body == EPHOR__FACT__BODY_PRESENCE)
         note_election(&machine->timeline, fact);
-    if (body == EPHOR__FACT__BODY_POLICY || body == EPHOR__FACT__BODY_ATTENTION ||
+    if (body == EPHOR__FACT__BODY_POLICY || body == EPHOR__FACT__BODY_SILENCE_REQUEST ||
         body == EPHOR__FACT__BODY_REQUEST || rolling_takes(fact) ||
         effects->settled_count > SETTLED_MAX) {
         note_services(machine, machine->index, wall_ms);

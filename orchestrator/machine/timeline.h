@@ -4,7 +4,7 @@
 #ifndef MACHINE_TIMELINE_H
 #define MACHINE_TIMELINE_H
 
-#include "orchestrator/machine/attention.h"
+#include "orchestrator/machine/notifications.h"
 
 enum {
     TIMELINE_MAX = 4096, /* events; then the oldest quarter is dropped */
@@ -68,7 +68,7 @@ bool timeline_is_planned(const struct machine *machine, struct object object, in
 int64_t timeline_lease_ms(const struct core *core, int32_t service);
 
 /* The first beginning or end of a downtime after that time. Returns NEVER_MS if there is none. */
-int64_t timeline_next_downtime_ms(const struct attention *attention, int64_t wall_ms);
+int64_t timeline_next_downtime_ms(const struct notifications *notifications, int64_t wall_ms);
 
 /* The message borrows its texts, and the caller frees it with free(). NULL: out of memory. */
 Ephor__Timeline *timeline_to_message(const struct timeline *timeline);

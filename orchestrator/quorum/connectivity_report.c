@@ -68,11 +68,11 @@ void connectivity_report(struct quorum *q)
     if (can_see == !q->machine.core->controllers[q->seat - 1].is_blind)
         return;
     Ephor__Fact fact = EPHOR__FACT__INIT;
-    Ephor__Sight sight = EPHOR__SIGHT__INIT;
+    Ephor__Connectivity sight = EPHOR__CONNECTIVITY__INIT;
     sight.controller = q->seat;
     sight.sees = can_see;
     sight.reason = reason;
-    fact.body_case = EPHOR__FACT__BODY_SIGHT;
-    fact.sight = &sight;
+    fact.body_case = EPHOR__FACT__BODY_CONNECTIVITY;
+    fact.connectivity = &sight;
     proposals_add_state(q, PROPOSAL_FORWARDED, &fact, &q->is_connectivity_proposed);
 }

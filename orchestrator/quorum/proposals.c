@@ -200,8 +200,8 @@ static void stamp_seat(Ephor__Fact *fact, uint32_t seat)
 {
     if (fact->body_case == EPHOR__FACT__BODY_OPINIONS)
         fact->opinions->controller = seat;
-    else if (fact->body_case == EPHOR__FACT__BODY_SIGHT)
-        fact->sight->controller = seat;
+    else if (fact->body_case == EPHOR__FACT__BODY_CONNECTIVITY)
+        fact->connectivity->controller = seat;
     else if (fact->body_case == EPHOR__FACT__BODY_CALM)
         fact->calm->controller = seat;
     else if (fact->body_case == EPHOR__FACT__BODY_REACH)
@@ -360,7 +360,7 @@ static bool may_forward(const Ephor__Fact *fact, uint32_t from)
     return fact->author == from && fact->sequence > 0 &&
            fact->body_case != EPHOR__FACT__BODY_TICK &&
            fact->body_case != EPHOR__FACT__BODY_LEADER &&
-           fact->body_case != EPHOR__FACT__BODY_BOARD &&
+           fact->body_case != EPHOR__FACT__BODY_CONTROLLER_LIST &&
            fact->body_case != EPHOR__FACT__BODY_OBSERVER &&
            fact->body_case != EPHOR__FACT__BODY_CENSUS &&
            fact->body_case != EPHOR__FACT__BODY_ROLL_CLUSTER &&

@@ -44,10 +44,10 @@ void simulation_report(struct simulation *p, int32_t check, enum state state, en
                                              .opinions = {seat, core->policy_index, &change, 1}});
     struct census_change census = {
         .check = (uint32_t)check,
-        .seers = core_check_more(core, core_check(core, check))->census.seers};
-    census.votes[state] = census.newest[state] = census.seers;
-    census.answers[state] = census.seers * SETTLED;
-    if (census.seers > 0)
+        .watchers = core_check_more(core, core_check(core, check))->census.watchers};
+    census.votes[state] = census.newest[state] = census.watchers;
+    census.answers[state] = census.watchers * SETTLED;
+    if (census.watchers > 0)
         simulation_take(p, (struct fact){.kind = FACT_CENSUS,
                                          .at_ms = at_ms,
                                          .census = {core->policy_index, &census, 1}});

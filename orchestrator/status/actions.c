@@ -252,11 +252,11 @@ static char *clean_reason(const struct body *body, char reason[TEXT_SIZE])
     return reason;
 }
 
-static void start_attention(struct action *a)
+static void start_silence(struct action *a)
 {
     enum { LATE_MS = 600000 }; /* it may have been asked for as "now", by another clock */
     const struct body *body = &a->body;
-    Ephor__Attention m = EPHOR__ATTENTION__INIT;
+    Ephor__SilenceRequest m = EPHOR__SILENCE_REQUEST__INIT;
     char reason[TEXT_SIZE], text[ERR_TEXT_SIZE], begin[40];
     if (body->on && body->from_ms != 0 && body->from_ms < now_wall_ms() - LATE_MS) {
         text_format(text, sizeof(text),
@@ -276,7 +276,7 @@ static void start_attention(struct action *a)
     m.reason = clean_reason(body, reason);
     m.from_wall_ms = body->from_ms;
     m.for_ms = body->for_ms;
-    requests_start_attention(a->routes->requests, a->request, a->handler, &m);
+    requests_start_silence(a->routes->requests, a->request, a->handler, &m);
 }
 
 /* Clients from before the field "stopped" declare it with every failover, as the route has always
@@ -387,7 +387,7 @@ static void start(struct action *a, json_t *json, struct errbuf *e)
     const struct action_kind *kind = &kinds[a->handler];
     int err = json == NULL ? ERR_INVALID : ERR_OK;
     a->verb = kind->verb;
-    if (kind->start == start_attention && json_is_object(json)) {
+    if (kind->start == start_silence && json_is_object(json)) {
         err = acknowledge_expand(a->routes->feed, json, a->handler == HANDLER_ACKNOWLEDGE, e);
         a->objects = json_incref(json_object_get(json, "objects"));
         json_object_del(json, "objects");

@@ -28,7 +28,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/view/findings.c orchestrator/status/view/findings.h \
 	orchestrator/status/view/headline.c \
 	orchestrator/status/view/own_problems.c \
-	orchestrator/status/view/problem_attention.c \
+	orchestrator/status/view/problem_handling.c \
 	orchestrator/status/view/problem_causes.c \
 	orchestrator/status/view/problem_links.c orchestrator/status/view/problem_links.h \
 	orchestrator/status/view/problem_certificates.c orchestrator/status/view/problem_outages.c \
@@ -124,7 +124,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/metrics/push_target.h \
 	orchestrator/status/metrics/push_target.c \
 	orchestrator/status/metrics/remote_write.c orchestrator/status/metrics/remote_write.h \
-	orchestrator/status/notify/attention_note.c orchestrator/status/notify/attention_note.h \
+	orchestrator/status/notify/silence_note.c orchestrator/status/notify/silence_note.h \
 	orchestrator/status/notify/delivery.c \
 	orchestrator/status/notify/parcel.c orchestrator/status/notify/delivery.h \
 	orchestrator/status/notify/delivery_command.c \
@@ -158,7 +158,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/pages/get_pages.c \
 	orchestrator/status/pages/html.c orchestrator/status/pages/html.h \
 	orchestrator/status/pages/page.c orchestrator/status/pages/page.h \
-	orchestrator/status/pages/page_attention.c \
+	orchestrator/status/pages/page_notifications.c \
 	orchestrator/status/pages/page_forms.c orchestrator/status/pages/page_banner.c \
 	orchestrator/status/pages/page_charts.c orchestrator/status/pages/page_charts.h \
 	orchestrator/status/pages/page_availability.c \

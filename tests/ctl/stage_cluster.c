@@ -69,7 +69,7 @@ static char *const seat_names[SEATS_PLAYED] = {(char *)(uintptr_t)"ctl1", (char 
 void stage_seat_board(struct stage *s)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
-    Ephor__Board board = EPHOR__BOARD__INIT;
+    Ephor__ControllerList board = EPHOR__CONTROLLER_LIST__INIT;
     Ephor__Seat seats[SEATS_PLAYED], *list[SEATS_PLAYED];
     for (uint32_t i = 0; i < SEATS_PLAYED; i++) {
         ephor__seat__init(list[i] = &seats[i]);
@@ -79,8 +79,8 @@ void stage_seat_board(struct stage *s)
     }
     board.seats = list;
     board.n_seats = SEATS_PLAYED;
-    fact.body_case = EPHOR__FACT__BODY_BOARD;
-    fact.board = &board;
+    fact.body_case = EPHOR__FACT__BODY_CONTROLLER_LIST;
+    fact.controller_list = &board;
     stage_apply(s, &fact);
     for (uint32_t i = 1; i <= SEATS_PLAYED; i++) {
         Ephor__Presence presence = EPHOR__PRESENCE__INIT;

@@ -76,7 +76,7 @@ static void give_opinion(struct stage *s, const char *id, int state, const char 
 static void follow_rules(struct stage *s)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
-    Ephor__Board board = EPHOR__BOARD__INIT;
+    Ephor__ControllerList board = EPHOR__CONTROLLER_LIST__INIT;
     Ephor__Seat seat = EPHOR__SEAT__INIT, *seats[] = {&seat};
     Ephor__Presence presence = EPHOR__PRESENCE__INIT;
     seat.seat = presence.controller = 1;
@@ -85,8 +85,8 @@ static void follow_rules(struct stage *s)
     presence.rules = core_rules_max;
     board.seats = seats;
     board.n_seats = 1;
-    fact.body_case = EPHOR__FACT__BODY_BOARD;
-    fact.board = &board;
+    fact.body_case = EPHOR__FACT__BODY_CONTROLLER_LIST;
+    fact.controller_list = &board;
     stage_apply(s, &fact);
     fact.body_case = EPHOR__FACT__BODY_PRESENCE;
     fact.presence = &presence;
@@ -103,7 +103,7 @@ static void give_census(struct stage *s, const char *id, int state)
     votes[state] = 200;
     answers[state] = 200 * SETTLED;
     counted.check = find_check(id);
-    counted.seers = 200;
+    counted.watchers = 200;
     counted.n_votes = counted.n_newest = counted.n_answers = 3;
     counted.votes = counted.newest = votes;
     counted.answers = answers;

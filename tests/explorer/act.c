@@ -88,11 +88,11 @@ void act_opinion(struct system sys, uint32_t controller, uint32_t check, enum st
 }
 
 static const struct census_change crowds[CROWD_COUNT] = {
-    [CROWD_SILENT] = {.seers = 2, .silent = 2},
-    [CROWD_OK] = {.seers = 2, .votes = {2}, .newest = {2}, .answers = {2 * SETTLED}},
+    [CROWD_SILENT] = {.watchers = 2, .silent = 2},
+    [CROWD_OK] = {.watchers = 2, .votes = {2}, .newest = {2}, .answers = {2 * SETTLED}},
     [CROWD_DOUBT] =
-        {.seers = 2, .doubters = 2, .votes = {2}, .newest = {0, 0, 2}, .answers = {0, 0, 2}},
-    [CROWD_CRITICAL] = {.seers = 2,
+        {.watchers = 2, .unconfirmed = 2, .votes = {2}, .newest = {0, 0, 2}, .answers = {0, 0, 2}},
+    [CROWD_CRITICAL] = {.watchers = 2,
                         .votes = {0, 0, 2},
                         .newest = {0, 0, 2},
                         .answers = {0, 0, 2 * SETTLED}},
@@ -113,8 +113,9 @@ bool act_is_said(const struct core *core, uint32_t check, enum crowd crowd)
 {
     const struct census *census = &core_check_more(core, core_check(core, (int32_t)check))->census;
     const struct census_change *said = &crowds[crowd];
-    return census->seers == said->seers && census->silent == said->silent &&
-           census->votes[STATE_OK] == said->votes[STATE_OK] && census->doubters == said->doubters;
+    return census->watchers == said->watchers && census->silent == said->silent &&
+           census->votes[STATE_OK] == said->votes[STATE_OK] &&
+           census->unconfirmed == said->unconfirmed;
 }
 
 void act_reach(struct system sys, int32_t node, bool is_up, struct effects *effects)

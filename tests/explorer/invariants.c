@@ -273,7 +273,7 @@ static void check_settled(struct system now, const struct plan *plan, uint8_t *s
     memcpy(scratch, now.world, world_size(plan));
     canonical_form(copy, plan);
     size_t old_size = canonical_bytes(copy, plan, old_bytes, sizeof(old_bytes));
-    core_work_out_anew(copy.core);
+    core_mark_all_stale(copy.core);
     act_tick(copy, copy.core->at_ms, effects);
     canonical_form(copy, plan);
     size_t new_size = canonical_bytes(copy, plan, new_bytes, sizeof(new_bytes));
@@ -285,7 +285,7 @@ static void check_settled(struct system now, const struct plan *plan, uint8_t *s
     act_tick(copy, next_ms - 1, effects); /* just before: nothing is due yet */
     canonical_form(copy, plan);
     old_size = canonical_bytes(copy, plan, old_bytes, sizeof(old_bytes));
-    core_work_out_anew(copy.core);
+    core_mark_all_stale(copy.core);
     act_tick(copy, copy.core->at_ms, effects);
     canonical_form(copy, plan);
     new_size = canonical_bytes(copy, plan, new_bytes, sizeof(new_bytes));

@@ -35,16 +35,16 @@ static struct shared_bytes *make_policy(void)
 static void start(void)
 {
     uint8_t duties[CHECKS] = {DUTY_STANDBY, DUTY_STANDBY, DUTY_ASSIGNED};
-    Ephor__Outlook outlook = EPHOR__OUTLOOK__INIT;
+    Ephor__Assignment assignment = EPHOR__ASSIGNMENT__INIT;
     struct loop *loop = loop_new(); /* it never runs, and so no check does */
     struct shared_bytes *policy = make_policy();
     int fd = results_create();
-    outlook.count = 1;
-    outlook.duties = (ProtobufCBinaryData){.data = duties, .len = CHECKS};
+    assignment.count = 1;
+    assignment.duties = (ProtobufCBinaryData){.data = duties, .len = CHECKS};
     if (reporter_init(&reporter, loop, 1) != 0 || jobs_init(&jobs, loop, NULL, &reporter) != 0)
         abort();
     jobs_set_results(&jobs, results_open(fd, true));
-    if (jobs_adopt(&jobs, policy, 1, &outlook) != 0 || jobs.count != CHECKS)
+    if (jobs_adopt(&jobs, policy, 1, &assignment) != 0 || jobs.count != CHECKS)
         abort();
     for (int i = 0; i < CHECKS; i++)
         jobs.list[i]->item.hash = 0; /* which a fuzzer can guess */

@@ -77,7 +77,7 @@ static void look(struct observer_process *o, enum state state)
     size_t count = 0;
     for (size_t i = 0; o->looks.policy != NULL && i < o->looks.policy->n_checks; i++) {
         const struct observer_check *l = &o->looks.list[i];
-        if (l->outlook.count == 0 || (l->is_known && l->state == state))
+        if (l->assignment.count == 0 || (l->is_known && l->state == state))
             continue;
         checks[count++] = (uint32_t)i;
         if (count == SAID_AT_ONCE) {

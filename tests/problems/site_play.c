@@ -174,7 +174,7 @@ static void gather_controllers(struct site *site)
 {
     static const char *const names[SITE_SEATS] = {"c1", "c2", "c3"};
     Ephor__Leader leader = EPHOR__LEADER__INIT;
-    Ephor__Board board = EPHOR__BOARD__INIT;
+    Ephor__ControllerList board = EPHOR__CONTROLLER_LIST__INIT;
     Ephor__Seat seats[SITE_SEATS], *pointers[SITE_SEATS];
     for (uint32_t i = 0; i < SITE_SEATS; i++) {
         ephor__seat__init(pointers[i] = &seats[i]);
@@ -187,7 +187,7 @@ static void gather_controllers(struct site *site)
     board.seats = pointers;
     board.n_seats = site->seats;
     APPLY(site, LEADER, leader, &leader);
-    APPLY(site, BOARD, board, &board);
+    APPLY(site, CONTROLLER_LIST, controller_list, &board);
     for (uint32_t seat = 1; seat <= site->seats; seat++) {
         Ephor__Presence presence = EPHOR__PRESENCE__INIT;
         presence.controller = seat;
@@ -359,10 +359,10 @@ static void acknowledge(struct site *site, const struct view *view)
             text_copy(names[count++], ID_SIZE, view->problems[i].object);
     }
     for (uint32_t i = 0; i < count; i++) {
-        Ephor__Attention attention = EPHOR__ATTENTION__INIT;
-        attention.object = names[i];
-        attention.author = TEXT("root");
-        APPLY(site, ATTENTION, attention, &attention);
+        Ephor__SilenceRequest silence = EPHOR__SILENCE_REQUEST__INIT;
+        silence.object = names[i];
+        silence.author = TEXT("root");
+        APPLY(site, SILENCE_REQUEST, silence_request, &silence);
     }
 }
 
@@ -373,7 +373,8 @@ static void notify(struct site *site, const struct view *view, enum site_receive
     const Ephor__Receiver *receiver = &site->receiver[to];
     struct notify_due due = {.items = places};
     struct notify_time now = {.wall_ms = view->now_wall_ms};
-    if (!notify_next(receiver, attention_receiver(&site->feed->machine.attention, receiver->name),
+    if (!notify_next(receiver,
+                     notifications_receiver(&site->feed->machine.notifications, receiver->name),
                      site->before.list, site->before.count, now, &due)) {
         if (due.next_wall_ms < SITE_WALL_MS + site->look_s * SECOND)
             site->look_s = (due.next_wall_ms - SITE_WALL_MS) / SECOND;
@@ -383,10 +384,10 @@ static void notify(struct site *site, const struct view *view, enum site_receive
     struct notice notice = {.kind = due.kind, .cluster = "site", .wall_ms = now.wall_ms};
     notify_message_write(&message, &notice, items);
     site_check_message(site, to, &due, &notice);
-    Ephor__Told *told = notify_message_record(&message);
+    Ephor__Notification *told = notify_message_record(&message);
     PRE(told != NULL);
-    APPLY(site, TOLD, told, told);
-    ephor__told__free_unpacked(told, NULL);
+    APPLY(site, NOTIFICATION, notification, told);
+    ephor__notification__free_unpacked(told, NULL);
 }
 
 static bool is_time_to_acknowledge(struct site *site)

@@ -127,7 +127,7 @@ static void check_cause(struct site *site, const struct view *view, const struct
         check_root(site, f, root->finding, row->object);
 }
 
-static void check_attention(struct site *site, const struct problem *row)
+static void check_silence(struct site *site, const struct problem *row)
 {
     const struct finding *f = row->finding;
     const struct fault *fault = &site->faults[0];
@@ -165,7 +165,7 @@ void site_check_view(struct site *site, const struct view *view)
             root = row;
         else if (root != NULL)
             check_cause(site, view, row, root);
-        check_attention(site, row);
+        check_silence(site, row);
     }
 }
 

@@ -139,7 +139,7 @@ static void commit_board(void)
 {
     static char names[CONTROLLERS][3] = {"c1", "c2", "c3"};
     Ephor__Fact fact = EPHOR__FACT__INIT;
-    Ephor__Board board = EPHOR__BOARD__INIT;
+    Ephor__ControllerList board = EPHOR__CONTROLLER_LIST__INIT;
     Ephor__Seat seats[CONTROLLERS], *pointers[CONTROLLERS];
     for (uint32_t m = 0; m < CONTROLLERS; m++) {
         ephor__seat__init(pointers[m] = &seats[m]);
@@ -149,8 +149,8 @@ static void commit_board(void)
     }
     board.seats = pointers;
     board.n_seats = CONTROLLERS;
-    fact.body_case = EPHOR__FACT__BODY_BOARD;
-    fact.board = &board;
+    fact.body_case = EPHOR__FACT__BODY_CONTROLLER_LIST;
+    fact.controller_list = &board;
     commit(&fact);
 }
 
@@ -178,7 +178,7 @@ static bool is_logged(const struct census_change *c)
 {
     const struct core *core = w.machine.core;
     const struct census *told = &core_check_more(core, core_check(core, (int32_t)c->check))->census;
-    return told->seers == c->seers && told->silent == c->silent &&
+    return told->watchers == c->watchers && told->silent == c->silent &&
            told->votes[STATE_OK] == c->votes[STATE_OK];
 }
 
@@ -199,7 +199,7 @@ static void commit_census(void)
                 continue;
             ephor__census_check__init(pointers[n] = &checks[n]);
             checks[n].check = changes[n].check;
-            checks[n].seers = changes[n].seers;
+            checks[n].watchers = changes[n].watchers;
             checks[n].silent = changes[n].silent;
             checks[n].votes = changes[n].votes;
             checks[n].newest = changes[n].newest;
@@ -227,7 +227,7 @@ static void choose_shares(void)
             continue;
         observer_checks_choose(&w.share, id_of(m), present, count);
         for (uint32_t i = 0; i < w.checks; i++) {
-            bool looks = w.share.list[i].outlook.count > 0;
+            bool looks = w.share.list[i].assignment.count > 0;
             if (looks != (w.voices[m].said != NULL && w.voices[m].said[i].looks))
                 census_describe(&w.table, &w.voices[m], i, (struct said){.looks = looks});
         }
@@ -249,9 +249,9 @@ static void run_observer(uint32_t m)
 
 static bool runs(uint32_t check, uint32_t machine)
 {
-    struct outlook outlook;
+    struct assignment assignment;
     return (w.up >> machine & 1) != 0 &&
-           core_runs_check(w.machine.core, (int32_t)check, id_of(machine), &outlook);
+           core_runs_check(w.machine.core, (int32_t)check, id_of(machine), &assignment);
 }
 
 static void run_controller(uint32_t m)

@@ -192,7 +192,7 @@ static void on_link_probed(void *data, Ephor__LinkProbed *result)
 static void adopt(struct checker *checker, const Ephor__Adopted *adopted)
 {
     struct shared_bytes *policy = shared_bytes_take(&adopted->policy, -1);
-    jobs_adopt(&checker->jobs, policy, adopted->index, adopted->outlook);
+    jobs_adopt(&checker->jobs, policy, adopted->index, adopted->assignment);
     shared_bytes_drop(policy);
 }
 
@@ -202,8 +202,8 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
     (void)fd;
     if (m->body_case == EPHOR__MESSAGE__BODY_ADOPTED)
         adopt(checker, m->adopted);
-    else if (m->body_case == EPHOR__MESSAGE__BODY_OUTLOOK)
-        jobs_set_outlook(&checker->jobs, m->outlook);
+    else if (m->body_case == EPHOR__MESSAGE__BODY_ASSIGNMENT)
+        jobs_set_assignment(&checker->jobs, m->assignment);
     else if (m->body_case == EPHOR__MESSAGE__BODY_VERDICTS)
         jobs_take_verdicts(&checker->jobs, m->verdicts);
     else if (m->body_case == EPHOR__MESSAGE__BODY_RELAYED_RESULTS)

@@ -33,7 +33,7 @@ static void apply_opinions(struct whole_board *board, const Ephor__Opinions *m)
     }
 }
 
-static void apply_board(struct whole_board *board, const Ephor__Board *m)
+static void apply_board(struct whole_board *board, const Ephor__ControllerList *m)
 {
     bool is_member[WHOLE_CONTROLLERS + 1] = {false};
     board->is_known = true;
@@ -79,16 +79,18 @@ void whole_board_apply(struct whole *whole, struct whole_board *board, const Eph
     if (fact->body_case == EPHOR__FACT__BODY_OPINIONS) {
         apply_opinions(board, fact->opinions);
         whole->totals->opinions++;
-    } else if (fact->body_case == EPHOR__FACT__BODY_BOARD) {
-        apply_board(board, fact->board);
+    } else if (fact->body_case == EPHOR__FACT__BODY_CONTROLLER_LIST) {
+        apply_board(board, fact->controller_list);
     } else if (fact->body_case == EPHOR__FACT__BODY_PRESENCE) {
         apply_presence(whole, board, fact->presence);
     } else if (fact->body_case == EPHOR__FACT__BODY_LEADER) {
         apply_leader(board, fact->leader);
-    } else if (fact->body_case == EPHOR__FACT__BODY_SIGHT && has_seat(fact->sight->controller)) {
-        whole_trace(whole, "in the log: c%u sees: %d", fact->sight->controller, fact->sight->sees);
-        forget(board, fact->sight->controller);
-        board->is_blind[fact->sight->controller] = !fact->sight->sees;
+    } else if (fact->body_case == EPHOR__FACT__BODY_CONNECTIVITY &&
+               has_seat(fact->connectivity->controller)) {
+        whole_trace(whole, "in the log: c%u sees: %d", fact->connectivity->controller,
+                    fact->connectivity->sees);
+        forget(board, fact->connectivity->controller);
+        board->is_blind[fact->connectivity->controller] = !fact->connectivity->sees;
     } else if (fact->body_case == EPHOR__FACT__BODY_CALM && has_seat(fact->calm->controller)) {
         board->is_lagging[fact->calm->controller] = !fact->calm->calm;
     }
@@ -128,11 +130,11 @@ static bool has_seen(const struct whole *whole, const struct whole_board *board,
 static bool agrees(const struct whole *whole, const struct whole_board *board, uint32_t check,
                    bool by_answers, char *why, size_t size)
 {
-    uint32_t critical = 0, able = 0, seers = 0, unseen = 0;
+    uint32_t critical = 0, able = 0, watchers = 0, unseen = 0;
     for (uint32_t seat = 1; seat <= WHOLE_CONTROLLERS; seat++) {
         const struct whole_opinion *o = &board->opinions[seat][check];
         uint8_t state = by_answers && o->attempts > 0 ? o->suspect : o->state;
-        seers += board->is_member[seat] && board->presence[seat] != PRESENCE_ABSENT;
+        watchers += board->is_member[seat] && board->presence[seat] != PRESENCE_ABSENT;
         if (!counts(board, seat) || (!board->is_known && !o->is_known) ||
             (o->is_known && state == STATE_UNKNOWN))
             continue;
@@ -143,7 +145,7 @@ static bool agrees(const struct whole *whole, const struct whole_board *board, u
         unseen += !has_seen(whole, board, seat, check);
     }
     uint32_t needed = able / 2 + 1;
-    if (needed < 2 && seers >= 2)
+    if (needed < 2 && watchers >= 2)
         needed = 2;
     snprintf(why, size, "of check %u: %u of %u say so, %u of them without an answer, %u are needed",
              check, critical, able, unseen, needed);

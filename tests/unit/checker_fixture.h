@@ -37,7 +37,7 @@ static struct {
     int alive;
     int proposals;
     int states;          /* of itself, that the checker told */
-    uint32_t seers;      /* how many controllers look; 0: it is not told */
+    uint32_t watchers;   /* how many controllers look; 0: it is not told */
     uint32_t retry_ms;   /* of every check; 0: 50 */
     Ephor__Hours *hours; /* likewise; NULL: always */
     uint32_t fresh_ms;   /* likewise, and all are passive; 0: they are plugins */
@@ -293,12 +293,12 @@ static void adopt(uint64_t index, const struct made *made, size_t count)
     adopted.policy.len = ephor__policy__get_packed_size(&policy);
     adopted.policy.data = malloc(adopted.policy.len + 1);
     ephor__policy__pack(&policy, adopted.policy.data);
-    Ephor__Outlook outlook = EPHOR__OUTLOOK__INIT;
-    outlook.policy_index = index;
-    outlook.rank = 0;
-    outlook.count = t.seers;
-    if (t.seers > 0)
-        adopted.outlook = &outlook;
+    Ephor__Assignment assignment = EPHOR__ASSIGNMENT__INIT;
+    assignment.policy_index = index;
+    assignment.rank = 0;
+    assignment.count = t.watchers;
+    if (t.watchers > 0)
+        adopted.assignment = &assignment;
     adopted.index = index;
     t.policy_index = index;
     memset(t.seen, 0, sizeof(t.seen));

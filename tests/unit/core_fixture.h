@@ -211,13 +211,13 @@ static inline void bench_say(struct bench *b, uint32_t controller, uint32_t chec
 }
 
 /* What the observers say of a check, by their newest answers: so many of them OK, WARNING and
- * CRITICAL. All are sure of it but the doubters, who still think otherwise. */
+ * CRITICAL. All are sure of it but the unconfirmed, who still think otherwise. */
 struct crowd {
-    uint32_t seers, silent;
+    uint32_t watchers, silent;
     uint32_t ok, warning, critical;
-    uint32_t doubters;  /* of those who say CRITICAL, or if nobody does, OK */
-    uint32_t answers;   /* that the doubters have given together */
-    enum state thought; /* by the doubters */
+    uint32_t unconfirmed; /* of those who say CRITICAL, or if nobody does, OK */
+    uint32_t answers;     /* that the unconfirmed have given together */
+    enum state thought;   /* by the unconfirmed */
 };
 
 static inline struct census_change bench_census_change(uint32_t check, const struct crowd *crowd)
@@ -225,18 +225,18 @@ static inline struct census_change bench_census_change(uint32_t check, const str
     uint32_t newest[] = {crowd->ok, crowd->warning, crowd->critical};
     enum state said = crowd->critical > 0 ? STATE_CRITICAL : STATE_OK;
     struct census_change change = {.check = check,
-                                   .seers = crowd->seers,
+                                   .watchers = crowd->watchers,
                                    .silent = crowd->silent,
-                                   .doubters = crowd->doubters};
+                                   .unconfirmed = crowd->unconfirmed};
     for (enum state s = STATE_OK; s <= STATE_CRITICAL; s++) {
         change.newest[s] = change.votes[s] = newest[s];
         change.answers[s] = SETTLED * newest[s];
     }
-    if (crowd->doubters > 0) {
-        change.votes[said] -= crowd->doubters;
+    if (crowd->unconfirmed > 0) {
+        change.votes[said] -= crowd->unconfirmed;
         change.answers[said] = SETTLED * change.votes[said] + crowd->answers;
         if (crowd->thought != STATE_UNKNOWN)
-            change.votes[crowd->thought] += crowd->doubters;
+            change.votes[crowd->thought] += crowd->unconfirmed;
     }
     return change;
 }
@@ -335,7 +335,7 @@ static inline void bench_board(struct bench *b, const char *board)
                                  .votes = kind == 'V',
                                  .name = names[i]};
     }
-    bench_take(b, (struct fact){.kind = FACT_BOARD, .board = {seats}});
+    bench_take(b, (struct fact){.kind = FACT_CONTROLLER_LIST, .controller_list = {seats}});
 }
 
 static inline void bench_presence(struct bench *b, uint32_t controller, bool is_there, uint64_t run)
@@ -371,7 +371,8 @@ static inline void bench_ask_for(struct bench *b, enum verb verb, const char *no
 
 static inline void bench_sight(struct bench *b, uint32_t controller, bool sees)
 {
-    bench_take(b, (struct fact){.kind = FACT_SIGHT, .sight = {controller, sees, "no uplink"}});
+    bench_take(b, (struct fact){.kind = FACT_CONNECTIVITY,
+                                .connectivity = {controller, sees, "no uplink"}});
 }
 
 static inline void bench_calm(struct bench *b, uint32_t controller, bool is_responsive)

@@ -34,15 +34,15 @@ static inline void walk_outcome(struct walk *walk, struct bench *b)
 /* Twenty observers, of whom some say this, and some that. */
 static inline void walk_census(struct walk *walk, struct bench *b, uint32_t check)
 {
-    struct crowd crowd = {.seers = walk_number(walk, 4) == 0 ? 0 : 20};
-    uint32_t left = crowd.seers;
+    struct crowd crowd = {.watchers = walk_number(walk, 4) == 0 ? 0 : 20};
+    uint32_t left = crowd.watchers;
     uint32_t *const parts[] = {&crowd.ok, &crowd.critical, &crowd.warning, &crowd.silent};
     for (int i = 0; i < 4; i++) {
         *parts[i] = walk_number(walk, left + 1);
         left -= *parts[i];
     }
-    crowd.doubters = walk_number(walk, (crowd.critical > 0 ? crowd.critical : crowd.ok) + 1);
-    crowd.answers = crowd.doubters * (1 + walk_number(walk, 2));
+    crowd.unconfirmed = walk_number(walk, (crowd.critical > 0 ? crowd.critical : crowd.ok) + 1);
+    crowd.answers = crowd.unconfirmed * (1 + walk_number(walk, 2));
     crowd.thought = (enum state)walk_number(walk, 4);
     bench_census(b, check, crowd);
 }

@@ -184,7 +184,7 @@ static inline void play_census(struct play *play, uint32_t check, uint32_t criti
     Ephor__CensusCheck counted = EPHOR__CENSUS_CHECK__INIT, *checks[] = {&counted};
     uint32_t votes[] = {190 - critical, 1, critical}, answers[] = {60000, 1000, 60000};
     counted.check = check;
-    counted.seers = 200;
+    counted.watchers = 200;
     counted.silent = 2;
     counted.n_votes = counted.n_newest = counted.n_answers = 3;
     counted.votes = counted.newest = votes;
@@ -202,7 +202,7 @@ static inline void play_board(struct play *play)
 {
     static const char *const names[] = {"c1", "c2", "c3"};
     Ephor__Fact fact = EPHOR__FACT__INIT;
-    Ephor__Board board = EPHOR__BOARD__INIT;
+    Ephor__ControllerList board = EPHOR__CONTROLLER_LIST__INIT;
     Ephor__Seat seats[3], *list[3];
     for (uint32_t i = 0; i < 3; i++) {
         ephor__seat__init(list[i] = &seats[i]);
@@ -212,8 +212,8 @@ static inline void play_board(struct play *play)
     }
     board.seats = list;
     board.n_seats = 3;
-    fact.body_case = EPHOR__FACT__BODY_BOARD;
-    fact.board = &board;
+    fact.body_case = EPHOR__FACT__BODY_CONTROLLER_LIST;
+    fact.controller_list = &board;
     play_fact(play, &fact);
     for (uint32_t i = 1; i <= 3; i++) {
         Ephor__Presence presence = EPHOR__PRESENCE__INIT;

@@ -601,7 +601,7 @@ static inline void world_close(void)
 
 static inline void world_open_with(uint32_t rules)
 {
-    Ephor__Board board = EPHOR__BOARD__INIT;
+    Ephor__ControllerList board = EPHOR__CONTROLLER_LIST__INIT;
     Ephor__Seat seat = EPHOR__SEAT__INIT, *seats = &seat;
     memset(&w, 0, sizeof(w));
     machine_init(&w.machine);
@@ -623,7 +623,7 @@ static inline void world_open_with(uint32_t rules)
     seat.looks = seat.votes = true;
     board.seats = &seats;
     board.n_seats = 1;
-    APPLY(BOARD, board, &board);
+    APPLY(CONTROLLER_LIST, controller_list, &board);
     elect(0);
     pass(5000);
 }

@@ -20,9 +20,9 @@ static void teardown(void)
     feed_close(&play.feed);
 }
 
-static const struct attention *attention(void)
+static const struct notifications *notifications(void)
 {
-    return &play.feed.machine.attention;
+    return &play.feed.machine.notifications;
 }
 
 static int64_t now_wall_ms_of_play(void)
@@ -35,7 +35,7 @@ static const char *ask(Ephor__SilenceKind kind, const char *object, int64_t from
                        bool off)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
-    Ephor__Attention m = EPHOR__ATTENTION__INIT;
+    Ephor__SilenceRequest m = EPHOR__SILENCE_REQUEST__INIT;
     m.kind = kind;
     m.object = (char *)(uintptr_t)object;
     m.author = (char *)(uintptr_t)"root";
@@ -43,8 +43,8 @@ static const char *ask(Ephor__SilenceKind kind, const char *object, int64_t from
     m.from_wall_ms = from_ms;
     m.for_ms = for_ms;
     m.off = off;
-    fact.body_case = EPHOR__FACT__BODY_ATTENTION;
-    fact.attention = &m;
+    fact.body_case = EPHOR__FACT__BODY_SILENCE_REQUEST;
+    fact.silence_request = &m;
     play_fact(&play, &fact);
     return play.feed.effects->reply;
 }
@@ -63,23 +63,23 @@ static const char *plan(const char *object, int64_t in_ms, int64_t for_ms)
 static void tell(const char *receiver, uint64_t number, const char *object, Ephor__State state)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
-    Ephor__Told m = EPHOR__TOLD__INIT;
-    Ephor__ToldItem item = EPHOR__TOLD_ITEM__INIT, *items[] = {&item};
+    Ephor__Notification m = EPHOR__NOTIFICATION__INIT;
+    Ephor__NotifiedItem item = EPHOR__NOTIFIED_ITEM__INIT, *items[] = {&item};
     item.object = (char *)(uintptr_t)object;
     item.state = state;
     m.receiver = (char *)(uintptr_t)receiver;
     m.number = number;
     m.items = items;
     m.n_items = 1;
-    fact.body_case = EPHOR__FACT__BODY_TOLD;
-    fact.told = &m;
+    fact.body_case = EPHOR__FACT__BODY_NOTIFICATION;
+    fact.notification = &m;
     play_fact(&play, &fact);
 }
 
 static enum quiet quiet_of(const char *object)
 {
-    return attention_quiet(attention(), play.feed.machine.core, object, now_wall_ms_of_play(),
-                           NULL);
+    return notifications_quiet(notifications(), play.feed.machine.core, object,
+                               now_wall_ms_of_play(), NULL);
 }
 
 static void expect(const char *text, const char *wanted)
@@ -97,9 +97,9 @@ START_TEST(an_acknowledgement_ends_when_all_is_well)
     ck_assert_int_eq(quiet_of("web on n2"), QUIET_ACKNOWLEDGED);
     ck_assert_int_eq(quiet_of("web"), QUIET_NOT);
     play_opinion(&play, WEB_ON_N2, STATE_CRITICAL, "still");
-    ck_assert_uint_eq(attention()->silence_count, 1);
+    ck_assert_uint_eq(notifications()->silence_count, 1);
     play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
-    ck_assert_uint_eq(attention()->silence_count, 0);
+    ck_assert_uint_eq(notifications()->silence_count, 0);
     expect(play.feed.effects->lines[play.feed.effects->count - 1].text,
            "the acknowledgement by root has ended: it is ok again");
 }
@@ -117,10 +117,10 @@ START_TEST(an_acknowledgement_lasts_while_it_flaps)
     play_opinion(&play, WEB_ON_N2, STATE_CRITICAL, "broken");
     acknowledge("web", 0);
     play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
-    ck_assert_uint_eq(attention()->silence_count, 1);
+    ck_assert_uint_eq(notifications()->silence_count, 1);
     play.at_ms += 5 * MINUTE_MS; /* it has settled */
     play_reach(&play, "n3", true, "x");
-    ck_assert_uint_eq(attention()->silence_count, 0);
+    ck_assert_uint_eq(notifications()->silence_count, 0);
 }
 END_TEST
 
@@ -132,13 +132,13 @@ START_TEST(it_ends_at_its_time_or_when_it_is_said)
     ck_assert_int_eq(quiet_of("web-ip"), QUIET_NOT); /* that it holds is another matter */
     ck_assert_int_eq(quiet_of("web"), QUIET_NOT);
     acknowledge("n1", 2 * MINUTE_MS); /* in the place of the first */
-    ck_assert_uint_eq(attention()->silence_count, 1);
+    ck_assert_uint_eq(notifications()->silence_count, 1);
     play.at_ms += MINUTE_MS;
     play_reach(&play, "n3", true, "");
-    ck_assert_uint_eq(attention()->silence_count, 1);
+    ck_assert_uint_eq(notifications()->silence_count, 1);
     play.at_ms += MINUTE_MS;
     play_reach(&play, "n3", true, "x");
-    ck_assert_uint_eq(attention()->silence_count, 0);
+    ck_assert_uint_eq(notifications()->silence_count, 0);
     acknowledge("n1", 0);
     expect(ask(EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, "n1", 0, 0, true), "has ended");
     expect(ask(EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, "n1", 0, 0, true), "there is no");
@@ -186,7 +186,7 @@ START_TEST(earlier_rules_believe_the_clock_at_once)
     plan("web", 2 * DAY_MS, 10 * MINUTE_MS);
     play.ahead_ms = 365 * DAY_MS;
     play_reach(&play, "n3", true, "");
-    ck_assert_uint_eq(attention()->silence_count, 0);
+    ck_assert_uint_eq(notifications()->silence_count, 0);
 }
 END_TEST
 
@@ -196,10 +196,10 @@ START_TEST(a_clock_that_stays_ahead_is_believed)
     plan("web", 7 * DAY_MS, MINUTE_MS);
     play.ahead_ms = 8 * DAY_MS;
     play_reach(&play, "n3", true, "");
-    ck_assert_uint_eq(attention()->silence_count, 1);
+    ck_assert_uint_eq(notifications()->silence_count, 1);
     play.at_ms += DAY_MS;
     play_reach(&play, "n3", true, "");
-    ck_assert_uint_eq(attention()->silence_count, 0);
+    ck_assert_uint_eq(notifications()->silence_count, 0);
 }
 END_TEST
 
@@ -236,16 +236,16 @@ START_TEST(the_log_knows_who_was_told)
     tell("ops", 2, "web", EPHOR__STATE__STATE_CRITICAL);
     tell("ops", 2, "db", EPHOR__STATE__STATE_CRITICAL); /* by a leader of before, too late */
     tell("ops", 3, "batch", EPHOR__STATE__STATE_WARNING);
-    const struct notified_receiver *ops = attention_receiver(attention(), "ops");
+    const struct notified_receiver *ops = notifications_receiver(notifications(), "ops");
     ck_assert_uint_eq(ops->count, 2);
     ck_assert_uint_eq(ops->number, 3);
-    const struct notified_problem *web = attention_notified(ops, "web");
+    const struct notified_problem *web = notifications_notified(ops, "web");
     ck_assert_int_eq(web->state, STATE_CRITICAL);
     ck_assert_uint_eq(web->times, 2);
     ck_assert_uint_eq(web->incident, 1);
-    ck_assert_ptr_null(attention_notified(ops, "db"));
+    ck_assert_ptr_null(notifications_notified(ops, "db"));
     tell("ops", 4, "web", EPHOR__STATE__STATE_OK);
-    ck_assert_ptr_null(attention_notified(ops, "web"));
+    ck_assert_ptr_null(notifications_notified(ops, "web"));
     ck_assert_uint_eq(ops->count, 1);
 }
 END_TEST
@@ -267,13 +267,13 @@ START_TEST(a_snapshot_has_all_of_it)
     uint8_t *bytes = machine_snapshot(&play.feed.machine, &size);
     machine_init(&other);
     ck_assert_msg(machine_restore(&other, play.index, 1, bytes, size, &e) == ERR_OK, "%s", e.text);
-    ck_assert_uint_eq(other.attention.silence_count, 2);
-    ck_assert_str_eq(other.attention.silences[0].reason, "on it");
-    ck_assert_int_eq(other.attention.silences[1].until_at_ms, play.at_ms + 2 * MINUTE_MS);
-    const struct notified_receiver *ops = attention_receiver(&other.attention, "ops");
+    ck_assert_uint_eq(other.notifications.silence_count, 2);
+    ck_assert_str_eq(other.notifications.silences[0].reason, "on it");
+    ck_assert_int_eq(other.notifications.silences[1].until_at_ms, play.at_ms + 2 * MINUTE_MS);
+    const struct notified_receiver *ops = notifications_receiver(&other.notifications, "ops");
     ck_assert_uint_eq(ops->count, 40);
     ck_assert_uint_eq(ops->number, 40);
-    ck_assert_uint_eq(attention_notified(ops, "s39")->times, 1);
+    ck_assert_uint_eq(notifications_notified(ops, "s39")->times, 1);
     size_t again;
     uint8_t *copy = machine_snapshot(&other, &again);
     ck_assert_uint_eq(again, size);
@@ -282,8 +282,8 @@ START_TEST(a_snapshot_has_all_of_it)
     free(bytes);
     machine_close(&other);
     play_policy(&play); /* it has no receiver */
-    ck_assert_uint_eq(attention()->receiver_count, 0);
-    ck_assert_uint_eq(attention()->silence_count, 2);
+    ck_assert_uint_eq(notifications()->receiver_count, 0);
+    ck_assert_uint_eq(notifications()->silence_count, 2);
 }
 END_TEST
 

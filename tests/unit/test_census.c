@@ -54,9 +54,9 @@ START_TEST(opinions_and_doubts_are_counted_apart)
     census_describe(&table, &voices[2], 2, opinion(STATE_UNKNOWN));
     census_describe(&table, &voices[3], 2, (struct said){.looks = true});
     struct census_change c = taken(2);
-    ck_assert_uint_eq(c.seers, 4);
+    ck_assert_uint_eq(c.watchers, 4);
     ck_assert_uint_eq(c.silent, 1);
-    ck_assert_uint_eq(c.doubters, 1);
+    ck_assert_uint_eq(c.unconfirmed, 1);
     ck_assert_uint_eq(c.votes[STATE_OK], 2);
     ck_assert_uint_eq(c.votes[STATE_CRITICAL], 0);
     ck_assert_uint_eq(c.newest[STATE_OK], 1);
@@ -71,7 +71,7 @@ START_TEST(who_cannot_see_counts_as_looking_only)
     census_describe(&table, &voices[0], 0, opinion(STATE_CRITICAL));
     census_mute(&table, &voices[0], true);
     struct census_change c = taken(0);
-    ck_assert_uint_eq(c.seers, 1);
+    ck_assert_uint_eq(c.watchers, 1);
     ck_assert_uint_eq(c.votes[STATE_CRITICAL] + c.newest[STATE_CRITICAL] + c.silent, 0);
     census_mute(&table, &voices[0], false);
     ck_assert_uint_eq(taken(0).votes[STATE_CRITICAL], 1);
@@ -84,7 +84,7 @@ START_TEST(who_leaves_takes_its_word_along)
     census_describe(&table, &voices[1], 1, opinion(STATE_OK));
     census_hush(&table, &voices[0]);
     struct census_change c = taken(1);
-    ck_assert_uint_eq(c.seers, 1);
+    ck_assert_uint_eq(c.watchers, 1);
     ck_assert_uint_eq(c.votes[STATE_OK], 1);
 }
 END_TEST
@@ -116,7 +116,7 @@ static void add(struct census_change *c, const struct voice *voice, const struct
 {
     if (!said->looks)
         return;
-    c->seers++;
+    c->watchers++;
     if (voice->is_mute)
         return;
     if (!said->is_known) {
@@ -126,15 +126,15 @@ static void add(struct census_change *c, const struct voice *voice, const struct
     uint8_t newest = said->attempts > 0 ? said->suspect : said->state;
     if (said->state != STATE_UNKNOWN)
         c->votes[said->state]++;
-    c->doubters += said->attempts > 0;
+    c->unconfirmed += said->attempts > 0;
     if (newest != STATE_UNKNOWN)
         c->newest[newest]++;
 }
 
 static bool is_same(const struct tally *tally, const struct census_change *c)
 {
-    return tally->seers == c->seers && tally->silent == c->silent &&
-           tally->doubters == c->doubters &&
+    return tally->watchers == c->watchers && tally->silent == c->silent &&
+           tally->unconfirmed == c->unconfirmed &&
            memcmp(tally->votes, c->votes, sizeof(c->votes)) == 0 &&
            memcmp(tally->newest, c->newest, sizeof(c->newest)) == 0;
 }

@@ -624,7 +624,7 @@ static const struct made slow[] = {{"a", 3600000, NULL}};
 static void begin_a_doubt(void)
 {
     touch("a");
-    t.seers = 3;
+    t.watchers = 3;
     t.retry_ms = 400;
     adopt(POLICY_A, two, 1);
     WAIT_OPINION(0, OK);
@@ -657,7 +657,7 @@ START_TEST(a_doubt_that_gets_worse_is_told_again)
 {
     static const struct made calm[] = {{"a", 1000, NULL}};
     touch("a");
-    t.seers = 3;
+    t.watchers = 3;
     t.retry_ms = 1000;
     adopt(POLICY_A, calm, 1);
     WAIT_OPINION(0, OK);
@@ -675,7 +675,7 @@ END_TEST
 START_TEST(a_doubt_does_not_outlive_those_who_share_it)
 {
     begin_a_doubt();
-    t.seers = 1;
+    t.watchers = 1;
     adopt(POLICY_B, two, 1);
     WAIT_MOVED(0);
     touch("a");
@@ -699,7 +699,7 @@ END_TEST
 START_TEST(a_doubt_of_others_makes_it_look_at_once)
 {
     touch("a");
-    t.seers = 3;
+    t.watchers = 3;
     t.retry_ms = 3600000;
     adopt(POLICY_A, slow, 1);
     tell_verdict(0, EPHOR__STATE__STATE_OK, false);
@@ -755,24 +755,24 @@ static bool has_told_state(void *data)
 
 START_TEST(what_others_look_at_does_not_run_here)
 {
-    Ephor__Outlook outlook = EPHOR__OUTLOOK__INIT;
-    Ephor__CheckOutlook other = EPHOR__CHECK_OUTLOOK__INIT;
-    Ephor__CheckOutlook *others[] = {&other};
+    Ephor__Assignment assignment = EPHOR__ASSIGNMENT__INIT;
+    Ephor__CheckAssignment other = EPHOR__CHECK_ASSIGNMENT__INIT;
+    Ephor__CheckAssignment *others[] = {&other};
     Ephor__Message m = EPHOR__MESSAGE__INIT;
     touch("a");
     touch("b");
-    t.seers = 2;
+    t.watchers = 2;
     adopt(POLICY_A, two, 2);
     WAIT_OPINION(0, OK);
     WAIT_OPINION(1, OK);
-    outlook.policy_index = POLICY_A;
-    outlook.rank = 1;
-    outlook.count = 2;
+    assignment.policy_index = POLICY_A;
+    assignment.rank = 1;
+    assignment.count = 2;
     other.check = 1; /* not here: count 0 */
-    outlook.others = others;
-    outlook.n_others = 1;
-    m.body_case = EPHOR__MESSAGE__BODY_OUTLOOK;
-    m.outlook = &outlook;
+    assignment.others = others;
+    assignment.n_others = 1;
+    m.body_case = EPHOR__MESSAGE__BODY_ASSIGNMENT;
+    m.assignment = &assignment;
     link_send(t.quorum, &m, -1);
     uint64_t other_runs = runs_of(1);
     for (int i = 0; i < 4; i++) {
@@ -780,7 +780,7 @@ START_TEST(what_others_look_at_does_not_run_here)
         ck_assert(wait_until(t.loop, has_run_more, &runs, 5000));
     }
     ck_assert_uint_le(runs_of(1), other_runs + 1); /* it may have been running */
-    outlook.n_others = 0;
+    assignment.n_others = 0;
     t.seen[1].count = 0;
     link_send(t.quorum, &m, -1);
     WAIT_OPINION(1, OK); /* learned anew */

@@ -26,21 +26,6 @@ int kill(pid_t pid, int signal_)
 
 /* ---- what the rest of the supervisor would do */
 
-bool supervisor_observes(const struct supervisor *supervisor)
-{
-    return supervisor == NULL;
-}
-
-void supervisor_stop_children(struct supervisor *supervisor)
-{
-    (void)supervisor;
-}
-
-void supervisor_on_change(struct supervisor *supervisor)
-{
-    (void)supervisor;
-}
-
 void supervisor_apply(struct supervisor *supervisor, const Ephor__PolicyApply *apply)
 {
     (void)supervisor, (void)apply;
@@ -64,11 +49,6 @@ void offer_refuse(struct supervisor *supervisor, const Ephor__PolicyApply *apply
 {
     (void)supervisor, (void)apply, (void)text;
     refused++;
-}
-
-void supervisor_give_up(struct supervisor *supervisor, int status)
-{
-    (void)supervisor, (void)status;
 }
 
 pid_t programs_start(const struct supervisor *supervisor, Ephor__Role role, uint32_t instance,

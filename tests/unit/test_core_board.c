@@ -123,13 +123,13 @@ START_TEST(test_all_any_and_a_number)
     ck_assert_int_eq(verdict(), STATE_UNKNOWN);
     check_of(0)->agree = AGREE_NUMBER;
     check_of(0)->agree_count = 4;
-    core_work_out_anew(b.core);
+    core_mark_all_stale(b.core);
     bench_wait(&b, 1);
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
     bench_say(&b, 1, 0, STATE_OK);
     ck_assert_int_ne(verdict(), STATE_CRITICAL);
     check_of(0)->agree = AGREE_ANY;
-    core_work_out_anew(b.core);
+    core_mark_all_stale(b.core);
     bench_wait(&b, 1);
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
@@ -324,12 +324,12 @@ END_TEST
 
 /* ---------------------------------------------------------------- who looks */
 
-static uint32_t seers_of(int32_t check)
+static uint32_t watchers_of(int32_t check)
 {
     uint32_t bits = 0;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
-        struct outlook outlook;
-        if (core_runs_check(b.core, check, seat, &outlook))
+        struct assignment assignment;
+        if (core_runs_check(b.core, check, seat, &assignment))
             bits |= 1U << seat;
     }
     return bits;
@@ -337,12 +337,12 @@ static uint32_t seers_of(int32_t check)
 
 START_TEST(test_all_look_each_at_its_turn)
 {
-    struct outlook outlook;
+    struct assignment assignment;
     gather("V-VW");
-    ck_assert_uint_eq(seers_of(0), 1U << 1 | 1U << 3);
-    ck_assert(core_runs_check(b.core, 0, 3, &outlook));
-    ck_assert_uint_eq(outlook.rank, 1);
-    ck_assert_uint_eq(outlook.count, 2);
+    ck_assert_uint_eq(watchers_of(0), 1U << 1 | 1U << 3);
+    ck_assert(core_runs_check(b.core, 0, 3, &assignment));
+    ck_assert_uint_eq(assignment.rank, 1);
+    ck_assert_uint_eq(assignment.count, 2);
 }
 END_TEST
 
@@ -351,16 +351,16 @@ START_TEST(test_some_look_and_another_takes_over)
     gather("VVVVV");
     check_of(0)->vantage = VANTAGE_NUMBER;
     check_of(0)->vantage_count = 2;
-    uint32_t before = seers_of(0);
+    uint32_t before = watchers_of(0);
     ck_assert_int_eq(__builtin_popcount(before), 2);
     uint32_t lost = (uint32_t)__builtin_ctz(before);
     bench_presence(&b, lost, false, 0);
-    uint32_t after = seers_of(0);
+    uint32_t after = watchers_of(0);
     ck_assert_int_eq(__builtin_popcount(after), 2);
     ck_assert_uint_eq(after & (1U << lost), 0);
     ck_assert_int_eq(__builtin_popcount(after & before), 1); /* the other one goes on */
     bench_presence(&b, lost, true, lost);
-    ck_assert_uint_eq(seers_of(0), before);
+    ck_assert_uint_eq(watchers_of(0), before);
 }
 END_TEST
 
@@ -373,7 +373,7 @@ START_TEST(test_some_look_evenly)
     check_of(0)->vantage_count = 2;
     for (uint64_t i = 0; i < 1000; i++) {
         check_of(0)->hash = i * UINT64_C(0x9e3779b97f4a7c15);
-        uint32_t bits = seers_of(0);
+        uint32_t bits = watchers_of(0);
         for (uint32_t seat = 1; seat <= 5; seat++)
             counts[seat] += bits >> seat & 1;
     }
@@ -390,7 +390,7 @@ START_TEST(test_named_controllers_look)
     text_copy(b.core->vantage_names[1], NAME_SIZE, "c9");
     check_of(0)->vantage = VANTAGE_NAMES;
     check_of(0)->vantage_names = 3;
-    ck_assert_uint_eq(seers_of(0), 1U << 3);
+    ck_assert_uint_eq(watchers_of(0), 1U << 3);
     bench_say(&b, 1, 0, STATE_CRITICAL); /* is not asked */
     bench_say(&b, 2, 0, STATE_CRITICAL);
     ck_assert_int_eq(verdict(), STATE_OK);

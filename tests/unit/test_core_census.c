@@ -58,15 +58,15 @@ static void census(struct crowd crowd)
 START_TEST(test_a_majority_is_one_of_all_who_look)
 {
     gather("VVV");
-    census((struct crowd){.seers = 2, .critical = 2});
+    census((struct crowd){.watchers = 2, .critical = 2});
     ck_assert_int_eq(verdict(), STATE_OK); /* three of five */
-    census((struct crowd){.seers = 3, .critical = 3});
+    census((struct crowd){.watchers = 3, .critical = 3});
     ck_assert_int_eq(verdict(), STATE_UNKNOWN);
-    census((struct crowd){.seers = 4, .critical = 4});
+    census((struct crowd){.watchers = 4, .critical = 4});
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
-    census((struct crowd){.seers = 200, .ok = 100, .warning = 100});
+    census((struct crowd){.watchers = 200, .ok = 100, .warning = 100});
     ck_assert_int_eq(verdict(), STATE_OK); /* 103 of 203 */
-    census((struct crowd){.seers = 200, .ok = 95, .warning = 105});
+    census((struct crowd){.watchers = 200, .ok = 95, .warning = 105});
     ck_assert_int_eq(verdict(), STATE_WARNING);
 }
 END_TEST
@@ -77,9 +77,9 @@ START_TEST(test_controllers_are_outvoted_in_both_ways)
     for (uint32_t seat = 1; seat <= 3; seat++)
         bench_say(&b, seat, 0, STATE_CRITICAL);
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
-    census((struct crowd){.seers = 4, .ok = 4});
+    census((struct crowd){.watchers = 4, .ok = 4});
     ck_assert_int_eq(verdict(), STATE_OK);
-    census((struct crowd){.seers = 4, .ok = 3, .critical = 1});
+    census((struct crowd){.watchers = 4, .ok = 3, .critical = 1});
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
 END_TEST
@@ -90,11 +90,11 @@ START_TEST(test_all)
     check_of(0)->agree = AGREE_ALL;
     for (uint32_t seat = 1; seat <= 3; seat++)
         bench_say(&b, seat, 0, STATE_CRITICAL);
-    census((struct crowd){.seers = 5, .critical = 4, .ok = 1});
+    census((struct crowd){.watchers = 5, .critical = 4, .ok = 1});
     ck_assert_int_eq(verdict(), STATE_UNKNOWN);
-    census((struct crowd){.seers = 5, .critical = 4}); /* the fifth abstains */
+    census((struct crowd){.watchers = 5, .critical = 4}); /* the fifth abstains */
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
-    census((struct crowd){.seers = 5, .critical = 4, .silent = 1});
+    census((struct crowd){.watchers = 5, .critical = 4, .silent = 1});
     ck_assert_int_eq(verdict(), STATE_UNKNOWN);
 }
 END_TEST
@@ -105,14 +105,14 @@ START_TEST(test_a_number_and_any)
     check_of(0)->agree = AGREE_NUMBER;
     check_of(0)->agree_count = 3;
     bench_say(&b, 1, 0, STATE_CRITICAL);
-    census((struct crowd){.seers = 90, .ok = 89, .critical = 1});
+    census((struct crowd){.watchers = 90, .ok = 89, .critical = 1});
     ck_assert_int_eq(verdict(), STATE_OK);
-    census((struct crowd){.seers = 90, .ok = 88, .critical = 2});
+    census((struct crowd){.watchers = 90, .ok = 88, .critical = 2});
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
     bench_say(&b, 1, 0, STATE_OK);
     ck_assert_int_eq(verdict(), STATE_OK);
     check_of(0)->agree = AGREE_ANY;
-    census((struct crowd){.seers = 90, .ok = 89, .critical = 1});
+    census((struct crowd){.watchers = 90, .ok = 89, .critical = 1});
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
 END_TEST
@@ -120,13 +120,14 @@ END_TEST
 START_TEST(test_who_cannot_see_is_a_vantage_point_and_has_no_voice)
 {
     gather("V");
-    census((struct crowd){.seers = 50});
+    census((struct crowd){.watchers = 50});
     ck_assert_int_eq(verdict(), STATE_OK);
     bench_say(&b, 1, 0, STATE_CRITICAL); /* one alone decides nothing where others look */
     ck_assert_int_eq(verdict(), STATE_UNKNOWN);
-    census((struct crowd){.seers = 50, .critical = 1});
+    census((struct crowd){.watchers = 50, .critical = 1});
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
-    census((struct crowd){.seers = 0, .ok = 9}); /* nobody looks any more: as if nobody ever had */
+    census(
+        (struct crowd){.watchers = 0, .ok = 9}); /* nobody looks any more: as if nobody ever had */
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
     bench_say(&b, 1, 0, STATE_OK);
     ck_assert_int_eq(verdict(), STATE_OK);
@@ -136,11 +137,11 @@ END_TEST
 START_TEST(test_what_is_well_stays_so_until_they_have_looked)
 {
     gather("VVV");
-    census((struct crowd){.seers = 9, .silent = 9});
+    census((struct crowd){.watchers = 9, .silent = 9});
     ck_assert_int_eq(verdict(), STATE_OK);
-    census((struct crowd){.seers = 9, .silent = 8, .critical = 1});
+    census((struct crowd){.watchers = 9, .silent = 8, .critical = 1});
     ck_assert_int_eq(verdict(), STATE_UNKNOWN);
-    census((struct crowd){.seers = 9, .ok = 8, .critical = 1});
+    census((struct crowd){.watchers = 9, .ok = 8, .critical = 1});
     ck_assert_int_eq(verdict(), STATE_OK);
 }
 END_TEST
@@ -150,11 +151,11 @@ START_TEST(test_observers_alone_make_it_known)
     bench_board(&b, "VVV");
     for (uint32_t seat = 1; seat <= 3; seat++)
         bench_presence(&b, seat, true, seat);
-    census((struct crowd){.seers = 3, .silent = 3});
+    census((struct crowd){.watchers = 3, .silent = 3});
     ck_assert(!check_of(0)->is_known);
-    census((struct crowd){.seers = 3, .ok = 3}); /* three of six, and three have not looked */
+    census((struct crowd){.watchers = 3, .ok = 3}); /* three of six, and three have not looked */
     ck_assert(!check_of(0)->is_known);
-    census((struct crowd){.seers = 4, .ok = 4});
+    census((struct crowd){.watchers = 4, .ok = 4});
     ck_assert(check_of(0)->is_known);
     ck_assert_int_eq(verdict(), STATE_OK);
 }
@@ -166,18 +167,18 @@ START_TEST(test_doubts_of_all_add_up)
 {
     gather("VVV");
     check_of(0)->fall = 4;
-    census((struct crowd){.seers = 2, .ok = 2});
+    census((struct crowd){.watchers = 2, .ok = 2});
     census((struct crowd){
-        .seers = 2, .critical = 2, .doubters = 2, .answers = 2, .thought = STATE_OK});
+        .watchers = 2, .critical = 2, .unconfirmed = 2, .answers = 2, .thought = STATE_OK});
     ck_assert(core_is_doubted(b.core, 0));
     ck_assert_uint_eq(b.effects.touched_count, 1);
     ck_assert_int_eq(verdict(), STATE_OK);
     bench_doubt(&b, 1, 0, STATE_OK, STATE_CRITICAL, 1); /* three of five, and three answers */
     ck_assert_int_eq(verdict(), STATE_OK);
     census((struct crowd){
-        .seers = 2, .critical = 2, .doubters = 2, .answers = 3, .thought = STATE_OK});
+        .watchers = 2, .critical = 2, .unconfirmed = 2, .answers = 3, .thought = STATE_OK});
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
-    census((struct crowd){.seers = 2, .critical = 2}); /* now they are sure */
+    census((struct crowd){.watchers = 2, .critical = 2}); /* now they are sure */
     ck_assert_uint_eq(b.effects.touched_count, 1);
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
@@ -186,18 +187,18 @@ END_TEST
 START_TEST(test_a_doubt_of_few_is_withdrawn)
 {
     gather("VVV");
-    census((struct crowd){.seers = 9, .ok = 9});
+    census((struct crowd){.watchers = 9, .ok = 9});
     ck_assert_uint_eq(b.effects.touched_count, 0);
     ck_assert(!core_is_doubted(b.core, 0));
-    census((struct crowd){.seers = 9,
+    census((struct crowd){.watchers = 9,
                           .ok = 4,
                           .critical = 5,
-                          .doubters = 5,
+                          .unconfirmed = 5,
                           .answers = 50,
                           .thought = STATE_OK}); /* many answers of too few */
     ck_assert_int_eq(verdict(), STATE_OK);
     ck_assert(core_is_doubted(b.core, 0));
-    census((struct crowd){.seers = 9, .ok = 9});
+    census((struct crowd){.watchers = 9, .ok = 9});
     ck_assert_uint_eq(b.effects.touched_count, 1);
     ck_assert(!core_is_doubted(b.core, 0));
 }
@@ -208,10 +209,10 @@ START_TEST(test_doubts_of_observers_alone_need_as_many_answers)
     gather("VVV");
     check_of(0)->fall = 9;
     census((struct crowd){
-        .seers = 8, .critical = 8, .doubters = 8, .answers = 8, .thought = STATE_OK});
+        .watchers = 8, .critical = 8, .unconfirmed = 8, .answers = 8, .thought = STATE_OK});
     ck_assert_int_eq(verdict(), STATE_OK); /* eight of eleven, and what they think is another */
     census((struct crowd){
-        .seers = 8, .critical = 8, .doubters = 8, .answers = 9, .thought = STATE_OK});
+        .watchers = 8, .critical = 8, .unconfirmed = 8, .answers = 9, .thought = STATE_OK});
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
 END_TEST
@@ -229,7 +230,7 @@ static enum state verdict_of_a_first_doubt(void)
 START_TEST(test_a_verdict_stays_when_it_is_worked_out_again)
 {
     ck_assert_int_eq(verdict_of_a_first_doubt(), STATE_CRITICAL);
-    core_work_out_anew(b.core);
+    core_mark_all_stale(b.core);
     bench_wait(&b, 0);
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
@@ -239,7 +240,7 @@ END_TEST
 
 static void check_ignored(const char *refusal)
 {
-    struct census none = {.seers = 0};
+    struct census none = {.watchers = 0};
     ck_assert_int_eq(verdict(), STATE_OK);
     ck_assert_mem_eq(census_of(0), &none, sizeof(none));
     ck_assert_int_eq(b.core->at_ms, b.at_ms); /* but time goes on */
@@ -248,7 +249,7 @@ static void check_ignored(const char *refusal)
 
 static void tell_of_policy(uint64_t policy_index, uint32_t check)
 {
-    struct crowd crowd = {.seers = 9, .critical = 9};
+    struct crowd crowd = {.watchers = 9, .critical = 9};
     struct census_change change = bench_census_change(check, &crowd);
     b.at_ms += 1000;
     bench_take(&b, (struct fact){.kind = FACT_CENSUS, .census = {policy_index, &change, 1}});
@@ -262,7 +263,7 @@ START_TEST(test_of_another_policy_or_no_check)
     b.core->shape.checks = 1; /* as if there were one only, so that nothing else says no */
     tell_of_policy(b.core->policy_index, 1);
     b.core->shape.checks = 2;
-    ck_assert_uint_eq(census_of(1)->seers, 0);
+    ck_assert_uint_eq(census_of(1)->watchers, 0);
     check_ignored(NULL);
     tell_of_policy(b.core->policy_index, UINT32_MAX);
     check_ignored(NULL);
@@ -276,18 +277,18 @@ START_TEST(test_large_numbers_are_cut)
 {
     gather("VVV");
     struct census_change change = {.check = 0,
-                                   .seers = 65536 + 3,
+                                   .watchers = 65536 + 3,
                                    .silent = UINT32_MAX,
-                                   .doubters = 65536,
+                                   .unconfirmed = 65536,
                                    .votes = {0, 0, 70000},
                                    .newest = {0, 65537, 0},
                                    .answers = {0, 0, 512 * SETTLED}};
     bench_take(&b,
                (struct fact){.kind = FACT_CENSUS, .census = {b.core->policy_index, &change, 1}});
     const struct census *kept = census_of(0);
-    ck_assert_uint_eq(kept->seers, UINT16_MAX);
+    ck_assert_uint_eq(kept->watchers, UINT16_MAX);
     ck_assert_uint_eq(kept->silent, UINT16_MAX);
-    ck_assert_uint_eq(kept->doubters, UINT16_MAX);
+    ck_assert_uint_eq(kept->unconfirmed, UINT16_MAX);
     ck_assert_uint_eq(kept->votes[STATE_CRITICAL], UINT16_MAX);
     ck_assert_uint_eq(kept->newest[STATE_WARNING], UINT16_MAX);
     ck_assert_uint_eq(kept->answers[STATE_CRITICAL], UINT16_MAX);
@@ -300,7 +301,7 @@ START_TEST(test_a_service_moves_and_it_is_told_why)
 {
     gather("VVV");
     bench_settle(&b);
-    census((struct crowd){.seers = 9, .critical = 7, .ok = 1});
+    census((struct crowd){.watchers = 9, .critical = 7, .ok = 1});
     ck_assert(bench_told(
         &b, EVENT_CHECK,
         "critical (was ok): observers: 7 of 9 report critical, 1 ok, 1 report no state"));
@@ -312,15 +313,18 @@ END_TEST
 START_TEST(test_in_words)
 {
     char text[LINE_SIZE];
-    struct census few = {.seers = 5, .silent = 5};
-    struct census some = {
-        .seers = 200, .silent = 2, .doubters = 3, .votes = {194, 1, 0}, .newest = {191, 1, 3}};
+    struct census few = {.watchers = 5, .silent = 5};
+    struct census some = {.watchers = 200,
+                          .silent = 2,
+                          .unconfirmed = 3,
+                          .votes = {194, 1, 0},
+                          .newest = {191, 1, 3}};
     core_census_text(&few, text);
     ck_assert_str_eq(text, "5 of 5 have no result yet");
     core_census_text(&some, text);
     ck_assert_str_eq(text, "3 of 200 report critical, 1 warning, 191 ok, 2 have no result yet, 3 "
                            "report no state; 3 are not certain yet");
-    core_census_text(&(struct census){.seers = 0}, text);
+    core_census_text(&(struct census){.watchers = 0}, text);
     ck_assert_str_eq(text, "");
 }
 END_TEST
@@ -331,8 +335,8 @@ START_TEST(test_it_goes_over_to_the_next_policy)
 {
     const char *n1 = draft.node_names[0];
     gather("VVV");
-    bench_census(&b, 0, (struct crowd){.seers = 9, .critical = 9});
-    bench_census(&b, 1, (struct crowd){.seers = 8, .ok = 7});
+    bench_census(&b, 0, (struct crowd){.watchers = 9, .critical = 9});
+    bench_census(&b, 1, (struct crowd){.watchers = 8, .ok = 7});
     draft.node_names[0] = draft.node_names[1]; /* the numbers of both checks change places */
     draft.node_names[1] = n1;
     draft.node_addresses[0] = draft.node_addresses[1] = "10.9.0.7";
@@ -347,7 +351,7 @@ START_TEST(test_it_goes_over_to_the_next_policy)
     ck_assert_int_eq(check_of(1)->state, STATE_CRITICAL);
     draft.observers = 0;
     ck_assert(bench_adopt(&b, &draft));
-    ck_assert_uint_eq(census_of(1)->seers, 0);
+    ck_assert_uint_eq(census_of(1)->watchers, 0);
     ck_assert_int_eq(check_of(1)->state, STATE_OK); /* as the controllers say */
 }
 END_TEST
@@ -365,12 +369,12 @@ START_TEST(test_it_is_in_the_snapshot)
     size_t plain_size, size, again_size;
     gather("VVV");
     uint8_t *plain = write_down(b.core, &plain_size);
-    census((struct crowd){.seers = 300,
+    census((struct crowd){.watchers = 300,
                           .silent = 1,
                           .ok = 4,
                           .warning = 5,
                           .critical = 288,
-                          .doubters = 6,
+                          .unconfirmed = 6,
                           .answers = 7,
                           .thought = STATE_WARNING});
     uint8_t *bytes = write_down(b.core, &size);
@@ -379,14 +383,14 @@ START_TEST(test_it_is_in_the_snapshot)
     ck_assert(snapshot_read(copy, bytes, size));
     ck_assert_mem_eq(&core_check_more(copy, core_check(copy, 0))->census, census_of(0),
                      sizeof(struct census));
-    ck_assert_uint_eq(core_check_more(copy, core_check(copy, 1))->census.seers, 0);
+    ck_assert_uint_eq(core_check_more(copy, core_check(copy, 1))->census.watchers, 0);
     uint8_t *again = write_down(copy, &again_size);
     ck_assert_uint_eq(size, again_size);
     ck_assert_mem_eq(bytes, again, size);
     free(copy);
     copy = draft_core(&draft, 0, 0);
     ck_assert(snapshot_read(copy, plain, plain_size)); /* of an older version */
-    ck_assert_uint_eq(core_check_more(copy, core_check(copy, 0))->census.seers, 0);
+    ck_assert_uint_eq(core_check_more(copy, core_check(copy, 0))->census.watchers, 0);
     bytes[3] = 4;
     ck_assert(!snapshot_read(copy, bytes, size));
     free(copy);
@@ -405,7 +409,7 @@ static void check_worked_out(void)
     struct bench anew = b;
     anew.core = malloc(block);
     memcpy(anew.core, b.core, block);
-    core_work_out_anew(anew.core);
+    core_mark_all_stale(anew.core);
     bench_take(&anew, (struct fact){.kind = FACT_TICK});
     bench_take(&b, (struct fact){.kind = FACT_TICK});
     uint8_t *bytes = write_down(b.core, &size), *anew_bytes = write_down(anew.core, &anew_size);

@@ -119,7 +119,7 @@ START_TEST(test_what_depends_on_the_term_is_looked_at_in_a_new_one)
     b.term++;
     bench_wait(&b, 1); /* before the new leader has said that it leads */
     int64_t next_ms = core_next_deadline(b.core);
-    core_work_out_anew(b.core);
+    core_mark_all_stale(b.core);
     bench_wait(&b, 0);
     ck_assert_int_eq(core_next_deadline(b.core), next_ms);
 }

@@ -38,7 +38,7 @@ static uint32_t count_running(void)
 {
     uint32_t count = 0;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
-        count += core_runs_check(b.core, 0, seat, &(struct outlook){0, 0});
+        count += core_runs_check(b.core, 0, seat, &(struct assignment){0, 0});
     return count;
 }
 
@@ -118,12 +118,12 @@ START_TEST(test_a_lost_controller_hands_over_and_the_verdict_stays)
     else
         bench_sight(&b, lost, false);
     uint32_t heir = seat_with(DUTY_PRIMARY, 0);
-    ck_assert(b.effects.board_changed && heir != 0 && heir != lost);
+    ck_assert(b.effects.controller_list_changed && heir != 0 && heir != lost);
     bench_leader(&b, heir); /* all are unconfirmed now */
     ck_assert_uint_eq(seat_with(DUTY_PRIMARY, 0), heir);
     ck_assert(first()->is_known && first()->state == STATE_OK && first()->since_ms == since_ms);
     bench_presence(&b, lost, true, lost + 10);
-    ck_assert(b.effects.board_changed);
+    ck_assert(b.effects.controller_list_changed);
     ck_assert_uint_eq(seat_with(DUTY_PRIMARY, 0), lost);
 }
 END_TEST
@@ -132,13 +132,13 @@ START_TEST(test_observers_take_places_but_have_no_vote)
 {
     first()->auto_observers = true;
     gather("VVV", PLACEMENT_SEVERAL);
-    bench_census(&b, 0, (struct crowd){.seers = 3, .ok = 3});
+    bench_census(&b, 0, (struct crowd){.watchers = 3, .ok = 3});
     ck_assert(is_touched());
     ck_assert_uint_eq(count_running(), 0);
-    bench_census(&b, 0, (struct crowd){.seers = 3, .ok = 2}); /* one abstains */
+    bench_census(&b, 0, (struct crowd){.watchers = 3, .ok = 2}); /* one abstains */
     ck_assert(is_touched());
     ck_assert_uint_eq(count_running(), 1);
-    bench_census(&b, 0, (struct crowd){.seers = 3, .critical = 3});
+    bench_census(&b, 0, (struct crowd){.watchers = 3, .critical = 3});
     bench_say(&b, 1, 0, STATE_CRITICAL);
     bench_say(&b, 2, 0, STATE_OK);
     bench_say(&b, 3, 0, STATE_OK);

@@ -296,7 +296,7 @@ START_TEST(test_rule_11_ends_when_it_says)
     ck_assert_int_lt(end_ms, core_service_more(b.core, web())->moved_ms + 10000);
     while (b.at_ms < end_ms - 500) {
         bench_wait(&b, 500);
-        core_work_out_anew(b.core);
+        core_mark_all_stale(b.core);
         ck_assert_int_eq(web()->phase, PHASE_STEADY);
     }
     bench_wait(&b, end_ms - b.at_ms);

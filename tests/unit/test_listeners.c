@@ -12,12 +12,6 @@ static struct supervisor supervisor;
 static int before = -1; /* the socket of the ephord before, which is still there */
 static int pauses, pauses_until_its_end;
 
-bool supervisor_observes(const struct supervisor *s)
-{
-    (void)s;
-    return false;
-}
-
 /* Instead of libc's: nothing waits here, and what waiting is for happens meanwhile. */
 int nanosleep(const struct timespec *pause, struct timespec *rest)
 {

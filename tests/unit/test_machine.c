@@ -144,9 +144,9 @@ static void count_up(void)
         counted.checks[i] = &counted.check;
     counted.check = (Ephor__CensusCheck){.base = counted.check.base,
                                          .check = 1,
-                                         .seers = 50,
+                                         .watchers = 50,
                                          .silent = 6,
-                                         .doubters = 7,
+                                         .unconfirmed = 7,
                                          .n_votes = 3,
                                          .votes = counted.votes,
                                          .n_newest = 3,
@@ -245,7 +245,8 @@ START_TEST(test_a_census_reaches_the_core)
     struct census wanted = {50, 6, 7, {30, 4, 5}, {1, 2, 40}, {1, 2, 9}};
     ck_assert_mem_eq(census, &wanted, sizeof(wanted));
     ck_assert_uint_eq(core_check(machine.core, 1)->observers, 60);
-    ck_assert_uint_eq(core_check_more(machine.core, core_check(machine.core, 0))->census.seers, 0);
+    ck_assert_uint_eq(core_check_more(machine.core, core_check(machine.core, 0))->census.watchers,
+                      0);
     counted.check.n_votes = 1; /* what is 0 at the end may be left out */
     counted.check.n_newest = counted.check.n_answers = 0;
     apply_fact(&counted.fact);
@@ -256,7 +257,7 @@ END_TEST
 
 static void check_census_refused(void)
 {
-    struct census none = {.seers = 0};
+    struct census none = {.watchers = 0};
     apply_fact(&counted.fact);
     ck_assert_uint_eq(effects.count, 1);
     ck_assert_ptr_nonnull(strstr(effects.lines[0].text, "is not known to this version"));
@@ -278,7 +279,8 @@ START_TEST(test_a_census_that_is_too_long_is_refused)
     check_census_refused();
     counted.census.n_checks = CENSUS_MAX;
     apply_fact(&counted.fact);
-    ck_assert_uint_eq(core_check_more(machine.core, core_check(machine.core, 1))->census.seers, 50);
+    ck_assert_uint_eq(core_check_more(machine.core, core_check(machine.core, 1))->census.watchers,
+                      50);
 }
 END_TEST
 

@@ -59,7 +59,7 @@ START_TEST(nothing_else_is_taken)
           EPHOR__FACT__BODY_ROLL_REPORT, EPHOR__FACT__BODY_POSITIONS}},
         {EPHOR__ROLE__STATUS,
          {EPHOR__MESSAGE__BODY_READ, EPHOR__MESSAGE__BODY_FORECASTS},
-         {EPHOR__FACT__BODY_TOLD}},
+         {EPHOR__FACT__BODY_NOTIFICATION}},
         {EPHOR__ROLE__LAUNCHER, {0}, {0}},
     };
     for (size_t i = 0; i < sizeof(allowed) / sizeof(allowed[0]); i++) {
@@ -86,7 +86,7 @@ START_TEST(people_are_taken_at_their_word)
         int body, fact;
         const char *takes;
     } cases[] = {{PROPOSE, EPHOR__FACT__BODY_REQUEST, "operate"},
-                 {PROPOSE, EPHOR__FACT__BODY_ATTENTION, "operate"},
+                 {PROPOSE, EPHOR__FACT__BODY_SILENCE_REQUEST, "operate"},
                  {EPHOR__MESSAGE__BODY_PASSIVE_RESULTS, 0, "operate"},
                  {EPHOR__MESSAGE__BODY_PASSIVE_RESULTS, 0, "swordfish"},
                  {EPHOR__MESSAGE__BODY_CLUSTER_REQUEST, 0, "admin"},

@@ -162,7 +162,7 @@ bool requests_report(struct requests *requests, const struct http_request *http,
     ephor__fact__pack(m->propose->fact, bytes);
     Ephor__Fact *fact = ephor__fact__unpack(NULL, size, bytes);
     free(bytes);
-    if (fact->told->sender[0] == '\0') {
+    if (fact->notification->sender[0] == '\0') {
         forget_proposed();
         proposed = fact;
         return true;
@@ -407,7 +407,7 @@ END_TEST
 
 static const char *sender(void)
 {
-    return attention_receiver(&play.feed.machine.attention, "ops")->sender;
+    return notifications_receiver(&play.feed.machine.notifications, "ops")->sender;
 }
 
 /* This process is another controller's from now on. */
@@ -533,7 +533,7 @@ START_TEST(what_does_not_arrive_is_sent_again_and_told_to_others)
             pass(5 << (tries - 1));
     }
     commit();
-    ck_assert_str_eq(attention_receiver(&play.feed.machine.attention, "ops")->trouble,
+    ck_assert_str_eq(notifications_receiver(&play.feed.machine.notifications, "ops")->trouble,
                      "nobody listens there");
     ck_assert_uint_eq(play.feed.notices[0].failed + play.feed.notices[1].failed, 3);
     uint32_t before = sent_count;
@@ -710,9 +710,9 @@ START_TEST(each_of_many_problems_has_its_name)
     ck_assert_uint_eq(sent_count, 1);
     arrive(ERR_OK);
     ck_assert_ptr_nonnull(proposed);
-    ck_assert_uint_ge(proposed->told->n_items, 400);
-    for (size_t i = 0; i < proposed->told->n_items; i++)
-        ck_assert_str_ne(proposed->told->items[i]->object, "");
+    ck_assert_uint_ge(proposed->notification->n_items, 400);
+    for (size_t i = 0; i < proposed->notification->n_items; i++)
+        ck_assert_str_ne(proposed->notification->items[i]->object, "");
     stage_use_policy(NULL);
 }
 END_TEST
@@ -744,12 +744,12 @@ END_TEST
 static void acknowledge(const char *object)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
-    Ephor__Attention m = EPHOR__ATTENTION__INIT;
+    Ephor__SilenceRequest m = EPHOR__SILENCE_REQUEST__INIT;
     m.kind = EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT;
     m.object = (char *)(uintptr_t)object;
     m.author = (char *)(uintptr_t)"root";
-    fact.body_case = EPHOR__FACT__BODY_ATTENTION;
-    fact.attention = &m;
+    fact.body_case = EPHOR__FACT__BODY_SILENCE_REQUEST;
+    fact.silence_request = &m;
     play_fact(&play, &fact);
 }
 
@@ -842,7 +842,8 @@ START_TEST(a_try_that_arrives_ends_the_trouble)
             pass(5 << (tries - 1));
     }
     commit();
-    const struct notified_receiver *ops = attention_receiver(&play.feed.machine.attention, "ops");
+    const struct notified_receiver *ops =
+        notifications_receiver(&play.feed.machine.notifications, "ops");
     ck_assert_str_ne(ops->trouble, "");
     play_opinion(&play, WEB_ON_N2, STATE_OK, "fine"); /* so nothing is owed */
     notifier_try(notifier, http, HANDLER_NOTIFY_TEST, "ops", "root");

@@ -13,7 +13,7 @@ enum { SECOND = 1000, MINUTE = 60 * SECOND, HOUR = 60 * MINUTE, PROBLEMS_ROOM = 
 #define MONDAY INT64_C(1796601600000) /* 2026-12-07 00:00 UTC */
 
 static Ephor__Receiver ops;
-static struct attention attention;
+static struct notifications notifications;
 static struct notify_problem problems[PROBLEMS_ROOM];
 static uint32_t problem_count;
 static struct notify_due owed;
@@ -36,7 +36,7 @@ static void setup(void)
 
 static void teardown(void)
 {
-    attention_close(&attention);
+    notifications_close(&notifications);
 }
 
 static struct notify_problem *problem(const char *object)
@@ -72,17 +72,17 @@ static void follows(struct notify_problem *p, const char *cause, enum dependence
 
 static bool ask(void)
 {
-    return notify_next(&ops, attention_receiver(&attention, "ops"), problems, problem_count,
+    return notify_next(&ops, notifications_receiver(&notifications, "ops"), problems, problem_count,
                        (struct notify_time){.wall_ms = now_ms}, &owed);
 }
 
 /* It arrived. */
 static void tell(void)
 {
-    static Ephor__ToldItem list[PROBLEMS_ROOM], *pointers[PROBLEMS_ROOM];
-    Ephor__Told told = EPHOR__TOLD__INIT;
+    static Ephor__NotifiedItem list[PROBLEMS_ROOM], *pointers[PROBLEMS_ROOM];
+    Ephor__Notification told = EPHOR__NOTIFICATION__INIT;
     for (uint32_t i = 0; i < owed.count; i++) {
-        ephor__told_item__init(pointers[i] = &list[i]);
+        ephor__notified_item__init(pointers[i] = &list[i]);
         list[i].object = problems[items[i]].object;
         if (i < owed.count - owed.ended)
             list[i].state = (Ephor__State)problems[items[i]].state;
@@ -92,7 +92,7 @@ static void tell(void)
     told.incident = owed.incident;
     told.items = pointers;
     told.n_items = owed.count;
-    attention_report(&attention, &told, now_ms, NULL);
+    notifications_report(&notifications, &told, now_ms, NULL);
 }
 
 /* "problem web,db"; "": nothing is owed. What is owed is told. */
@@ -471,7 +471,7 @@ START_TEST(what_inhibited_by_a_service_is_told_to_who_does_not_hear_of_that)
     ck_assert_str_eq(next(), "");
     problem("web")->inhibited_by = NONE;
     ck_assert_str_eq(next(), "problem web");
-    attention_close(&attention);
+    notifications_close(&notifications);
     problem("web")->inhibited_by = 3;
     ops.n_select = 1;
     ops.services = services + 1;
@@ -563,7 +563,8 @@ START_TEST(a_new_leader_says_nothing_twice)
     tell();
     ck_assert(!ask());
     tell(); /* it comes again: nothing changes */
-    ck_assert_uint_eq(attention_notified(attention_receiver(&attention, "ops"), "db")->times, 1);
+    ck_assert_uint_eq(
+        notifications_notified(notifications_receiver(&notifications, "ops"), "db")->times, 1);
 }
 END_TEST
 
@@ -583,12 +584,12 @@ START_TEST(it_is_explained)
     ck_assert_str_eq(text, "ops is not notified: it receives critical problems only");
     told("web", STATE_CRITICAL);
     now.wall_ms = now_ms + 5 * MINUTE;
-    notify_explain(&ops, attention_receiver(&attention, "ops"), problem("web"), now, text);
+    notify_explain(&ops, notifications_receiver(&notifications, "ops"), problem("web"), now, text);
     ck_assert_str_eq(text, "ops was notified 5m ago");
     now_ms += 4 * HOUR;
     ck_assert_str_eq(next(), "reminder web");
     now.wall_ms = now_ms + 2 * MINUTE;
-    notify_explain(&ops, attention_receiver(&attention, "ops"), problem("web"), now, text);
+    notify_explain(&ops, notifications_receiver(&notifications, "ops"), problem("web"), now, text);
     ck_assert_str_eq(text, "ops was notified 2m ago");
 }
 END_TEST

@@ -17,7 +17,7 @@ static const struct mesh_ops *links;
 static int64_t now_ms;
 static bool is_up[CONTROLLERS + 1];
 static int send_error;
-static uint32_t policies_sent, outlooks_sent, verdicts_sent, saved, linked_to;
+static uint32_t policies_sent, assignments_sent, verdicts_sent, saved, linked_to;
 
 static struct sent { /* to one controller */
     uint32_t reports, full;
@@ -185,10 +185,10 @@ void observer_send_policy(struct observer_process *observer)
     policies_sent++;
 }
 
-void observer_send_outlook(struct observer_process *observer)
+void observer_send_assignment(struct observer_process *observer)
 {
     (void)observer;
-    outlooks_sent++;
+    assignments_sent++;
 }
 
 void observer_send_verdicts(struct observer_process *observer, const Ephor__Verdicts *verdicts)
@@ -222,9 +222,9 @@ struct words { /* of a guide */
     const Ephor__Membership *members;
 };
 
-static void guide(uint32_t from, struct words words)
+static void update(uint32_t from, struct words words)
 {
-    Ephor__Guide g = EPHOR__GUIDE__INIT;
+    Ephor__ObserverUpdate g = EPHOR__OBSERVER_UPDATE__INIT;
     Ephor__Watch watch = EPHOR__WATCH__INIT;
     Ephor__Policy *policy = big_policy(1, false);
     for (size_t i = 0; i < policy->n_checks; i++)
@@ -241,8 +241,8 @@ static void guide(uint32_t from, struct words words)
         g.policy.data = malloc(g.policy.len);
         ephor__policy__pack(policy, g.policy.data);
     }
-    watch.body_case = EPHOR__WATCH__BODY_GUIDE;
-    watch.guide = &g;
+    watch.body_case = EPHOR__WATCH__BODY_OBSERVER_UPDATE;
+    watch.observer_update = &g;
     frame(from, &watch);
     free(g.policy.data);
     ephor__policy__free_unpacked(policy, NULL);
@@ -281,7 +281,7 @@ static void setup(void)
     Ephor__Setup s = EPHOR__SETUP__INIT;
     memset(sent, 0, sizeof(sent));
     memset(is_up, 0, sizeof(is_up));
-    policies_sent = outlooks_sent = verdicts_sent = saved = 0;
+    policies_sent = assignments_sent = verdicts_sent = saved = 0;
     timer_count = 0;
     now_ms = 100000;
     send_error = ERR_OK;
@@ -311,12 +311,12 @@ static void teardown(void)
 
 START_TEST(the_newest_leader_is_followed)
 {
-    guide(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
+    update(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
     ck_assert_uint_eq(o->looks.policy_index, 7);
-    guide(2, (struct words){.term = 4, .leads = true, .policy_index = 9, .with_policy = true});
-    guide(3, (struct words){.term = 6, .policy_index = 10, .with_policy = true});
+    update(2, (struct words){.term = 4, .leads = true, .policy_index = 9, .with_policy = true});
+    update(3, (struct words){.term = 6, .policy_index = 10, .with_policy = true});
     ck_assert_uint_eq(o->looks.policy_index, 7);
-    guide(2, (struct words){.term = 6, .leads = true, .policy_index = 9, .with_policy = true});
+    update(2, (struct words){.term = 6, .leads = true, .policy_index = 9, .with_policy = true});
     ck_assert_uint_eq(o->looks.policy_index, 9);
     ck_assert_uint_eq(o->leader, 2);
     ck_assert_uint_eq(policies_sent, 2);
@@ -325,32 +325,32 @@ END_TEST
 
 START_TEST(an_earlier_term_is_followed_when_nobody_speaks_for_the_later)
 {
-    guide(1, (struct words){.term = 50, .leads = true, .policy_index = 7, .with_policy = true});
+    update(1, (struct words){.term = 50, .leads = true, .policy_index = 7, .with_policy = true});
     now_ms += 2000;
-    guide(2, (struct words){.term = 3, .leads = true, .policy_index = 5, .with_policy = true});
+    update(2, (struct words){.term = 3, .leads = true, .policy_index = 5, .with_policy = true});
     ck_assert_uint_eq(o->looks.policy_index, 7);
     now_ms += 2000; /* it was recovered from a backup */
-    guide(2, (struct words){.term = 3, .leads = true, .policy_index = 5, .with_policy = true});
+    update(2, (struct words){.term = 3, .leads = true, .policy_index = 5, .with_policy = true});
     ck_assert_uint_eq(o->looks.policy_index, 5);
 }
 END_TEST
 
 START_TEST(all_is_told_to_who_follows_the_same_policy)
 {
-    guide(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
+    update(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
     ck_assert_uint_eq(sent[1].full, 1);
     ck_assert_uint_eq(sent[1].silent, o->looks.policy->n_checks);
     ck_assert_uint_eq(sent[2].full, 0);
     see(1, STATE_CRITICAL);
     ck_assert_uint_eq(sent[1].full, 1);
     ck_assert_uint_eq(sent[1].changes, 1);
-    guide(2, (struct words){.term = 5, .policy_index = 7});
+    update(2, (struct words){.term = 5, .policy_index = 7});
     ck_assert_uint_eq(sent[2].full, 1);
     ck_assert_uint_eq(sent[2].changes, 1);
-    guide(2, (struct words){.term = 5, .policy_index = 7});
+    update(2, (struct words){.term = 5, .policy_index = 7});
     ck_assert_uint_eq(sent[2].full, 1);
     connect_to(2); /* the link was lost and is there again */
-    guide(2, (struct words){.term = 5, .policy_index = 7});
+    update(2, (struct words){.term = 5, .policy_index = 7});
     ck_assert_uint_eq(sent[2].full, 2);
     see(1, STATE_OK);
     ck_assert_uint_eq(sent[1].changes, 1);
@@ -359,7 +359,7 @@ END_TEST
 
 START_TEST(what_could_not_be_sent_is_told_again_whole)
 {
-    guide(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
+    update(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
     send_error = ERR_LIMIT;
     see(1, STATE_CRITICAL);
     send_error = ERR_OK;
@@ -372,23 +372,24 @@ END_TEST
 
 START_TEST(who_is_present_decides_who_looks)
 {
-    guide(1,
-          (struct words){
-              .term = 5, .leads = true, .policy_index = 7, .with_policy = true, .present = {SELF}});
-    guide(1,
-          (struct words){.term = 5, .leads = true, .policy_index = 7, .present = {SELF - 1, SELF}});
-    ck_assert_uint_eq(outlooks_sent, 1);
-    ck_assert_uint_eq(o->looks.list[0].outlook.rank, 1);
-    ck_assert_uint_eq(o->looks.list[0].outlook.count, 2);
+    update(
+        1,
+        (struct words){
+            .term = 5, .leads = true, .policy_index = 7, .with_policy = true, .present = {SELF}});
+    update(1, (struct words){
+                  .term = 5, .leads = true, .policy_index = 7, .present = {SELF - 1, SELF}});
+    ck_assert_uint_eq(assignments_sent, 1);
+    ck_assert_uint_eq(o->looks.list[0].assignment.rank, 1);
+    ck_assert_uint_eq(o->looks.list[0].assignment.count, 2);
     ck_assert_uint_eq(sent[1].full, 2);
-    guide(2, (struct words){.term = 4, .leads = true, .policy_index = 7, .present = {SELF}});
-    ck_assert_uint_eq(o->looks.list[0].outlook.count, 2);
+    update(2, (struct words){.term = 4, .leads = true, .policy_index = 7, .present = {SELF}});
+    ck_assert_uint_eq(o->looks.list[0].assignment.count, 2);
 }
 END_TEST
 
 START_TEST(who_lags_says_that_it_cannot_see)
 {
-    guide(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
+    update(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
     now_ms += 1000;
     timers[0].cb(timers[0].data);
     ck_assert(!o->sees);
@@ -409,13 +410,13 @@ START_TEST(other_controllers_are_linked_to_and_remembered)
     one.id = 2;
     members.members = list;
     members.n_members = 1;
-    guide(2, (struct words){.term = 5, .leads = true, .policy_index = 7, .members = &members});
+    update(2, (struct words){.term = 5, .leads = true, .policy_index = 7, .members = &members});
     ck_assert_uint_eq(linked_to, 1);
     ck_assert_uint_eq(saved, 1);
-    guide(2, (struct words){.term = 5, .leads = true, .policy_index = 7, .members = &members});
+    update(2, (struct words){.term = 5, .leads = true, .policy_index = 7, .members = &members});
     ck_assert_uint_eq(saved, 1);
     members.n_members = 0; /* nobody to ask any more: not that */
-    guide(2, (struct words){.term = 5, .leads = true, .policy_index = 7, .members = &members});
+    update(2, (struct words){.term = 5, .leads = true, .policy_index = 7, .members = &members});
     ck_assert_uint_eq(linked_to, 1);
 }
 END_TEST
@@ -423,13 +424,13 @@ END_TEST
 START_TEST(garbage_changes_nothing)
 {
     static const uint8_t garbage[] = {0xff, 0x00, 0xfe};
-    Ephor__Guide g = EPHOR__GUIDE__INIT;
+    Ephor__ObserverUpdate g = EPHOR__OBSERVER_UPDATE__INIT;
     Ephor__Watch watch = EPHOR__WATCH__INIT;
-    guide(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
+    update(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
     links->on_frame(o, 1, MESH_WATCH, garbage, sizeof(garbage));
     links->on_frame(o, 77, MESH_WATCH, garbage, sizeof(garbage));
-    watch.body_case = EPHOR__WATCH__BODY_GUIDE;
-    watch.guide = &g;
+    watch.body_case = EPHOR__WATCH__BODY_OBSERVER_UPDATE;
+    watch.observer_update = &g;
     g.term = 6;
     g.leading = true;
     g.policy_index = 8;
@@ -446,7 +447,7 @@ START_TEST(only_the_leader_hurries_it)
     Ephor__Watch watch = EPHOR__WATCH__INIT;
     watch.body_case = EPHOR__WATCH__BODY_VERDICTS;
     watch.verdicts = &verdicts;
-    guide(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
+    update(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
     frame(2, &watch);
     ck_assert_uint_eq(verdicts_sent, 0);
     frame(1, &watch);

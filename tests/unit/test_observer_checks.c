@@ -36,7 +36,7 @@ static uint32_t count_looks(const struct observer_checks *of)
 {
     uint32_t count = 0;
     for (size_t i = 0; i < CHECKS; i++)
-        count += of->list[i].outlook.count > 0;
+        count += of->list[i].assignment.count > 0;
     return count;
 }
 
@@ -68,8 +68,8 @@ START_TEST(where_all_look_they_take_turns)
     adopt(&looks, 5, OBSERVERS_MAX, false);
     ck_assert(observer_checks_choose(&looks, 1004, present, 3));
     for (size_t i = 0; i < CHECKS; i++) {
-        ck_assert_uint_eq(looks.list[i].outlook.count, 3);
-        ck_assert_uint_eq(looks.list[i].outlook.rank, 1);
+        ck_assert_uint_eq(looks.list[i].assignment.count, 3);
+        ck_assert_uint_eq(looks.list[i].assignment.rank, 1);
     }
     ck_assert(!observer_checks_choose(&looks, 1004, present, 3));
     say(0, STATE_OK, ""); /* and goes on knowing when its turn is another */
@@ -91,7 +91,7 @@ START_TEST(as_many_look_as_are_wanted)
     for (size_t i = 0; i < CHECKS; i++) {
         uint32_t ranks = 0, count = 0;
         for (int k = 0; k < OTHERS; k++) {
-            const struct outlook *o = &all[k].list[i].outlook;
+            const struct assignment *o = &all[k].list[i].assignment;
             if (o->count == 0)
                 continue;
             ck_assert_uint_eq(o->count, WANTED);
@@ -122,8 +122,8 @@ START_TEST(who_goes_makes_room_at_its_own_checks_only)
     observer_checks_choose(&after, 1001, present, OTHERS - 1);
     uint32_t more = 0;
     for (size_t i = 0; i < CHECKS; i++) {
-        ck_assert(after.list[i].outlook.count > 0 || before.list[i].outlook.count == 0);
-        more += after.list[i].outlook.count > 0 && before.list[i].outlook.count == 0;
+        ck_assert(after.list[i].assignment.count > 0 || before.list[i].assignment.count == 0);
+        more += after.list[i].assignment.count > 0 && before.list[i].assignment.count == 0;
     }
     ck_assert_uint_gt(more, 0);
     ck_assert_uint_lt(more, CHECKS / 3);

@@ -21,7 +21,7 @@ static uint64_t written; /* entries of the log */
 static int64_t now_ms;
 
 static struct sent { /* to one observer */
-    uint32_t guides, policies, verdicts, memberships, present;
+    uint32_t updates, policies, verdicts, memberships, present;
     bool leading;
     uint64_t policy_index;
 } sent[2];
@@ -82,13 +82,13 @@ int mesh_send(struct mesh *mesh, uint32_t id, enum mesh_channel channel, const v
     struct sent *to = &sent[id - ONE];
     Ephor__Watch *watch = ephor__watch__unpack(NULL, size, bytes);
     ck_assert(mesh == q.mesh && channel == MESH_WATCH && watch != NULL);
-    if (send_error == ERR_OK && watch->body_case == EPHOR__WATCH__BODY_GUIDE) {
-        to->guides++;
-        to->policies += watch->guide->policy.len > 0 ? 1 : 0;
-        to->memberships += watch->guide->members != NULL ? 1 : 0;
-        to->present = (uint32_t)watch->guide->n_present;
-        to->leading = watch->guide->leading;
-        to->policy_index = watch->guide->policy_index;
+    if (send_error == ERR_OK && watch->body_case == EPHOR__WATCH__BODY_OBSERVER_UPDATE) {
+        to->updates++;
+        to->policies += watch->observer_update->policy.len > 0 ? 1 : 0;
+        to->memberships += watch->observer_update->members != NULL ? 1 : 0;
+        to->present = (uint32_t)watch->observer_update->n_present;
+        to->leading = watch->observer_update->leading;
+        to->policy_index = watch->observer_update->policy_index;
     } else if (send_error == ERR_OK) {
         ck_assert_int_eq(watch->body_case, EPHOR__WATCH__BODY_VERDICTS);
         to->verdicts++;
@@ -299,16 +299,16 @@ START_TEST(who_is_let_in_is_in_the_log)
 }
 END_TEST
 
-START_TEST(a_guide_comes_at_once_every_second_and_with_news)
+START_TEST(a_observer_update_comes_at_once_every_second_and_with_news)
 {
     observers_on_linked(q.observers, ONE);
-    ck_assert_uint_eq(sent[0].guides, 1);
+    ck_assert_uint_eq(sent[0].updates, 1);
     ck_assert_uint_eq(sent[0].memberships, 1);
     observers_work(q.observers);
-    ck_assert_uint_eq(sent[0].guides, 1);
+    ck_assert_uint_eq(sent[0].updates, 1);
     now_ms += 1000;
     observers_work(q.observers);
-    ck_assert_uint_eq(sent[0].guides, 2);
+    ck_assert_uint_eq(sent[0].updates, 2);
     ck_assert_uint_eq(sent[0].memberships, 1);
     observers_on_members(q.observers);
     observers_work(q.observers);
@@ -360,7 +360,7 @@ START_TEST(the_leader_proposes_what_changed_once)
     end_proposal(ERR_OK);
     ck_assert_ptr_null(proposed);
     ck_assert_uint_eq(census(1)->votes[STATE_CRITICAL], 1);
-    ck_assert_uint_eq(census(1)->seers, 1);
+    ck_assert_uint_eq(census(1)->watchers, 1);
     say(TWO, false, q.machine.policy_index, 1, STATE_OK);
     gathered();
     ck_assert_uint_eq(proposed->census->n_checks, 1);
@@ -368,7 +368,7 @@ START_TEST(the_leader_proposes_what_changed_once)
     gathered();
     end_proposal(ERR_OK);
     end_proposal(ERR_OK);
-    ck_assert_uint_eq(census(1)->seers, 2);
+    ck_assert_uint_eq(census(1)->watchers, 2);
     ck_assert_uint_eq(census(2)->votes[STATE_OK], 1);
 }
 END_TEST
@@ -422,11 +422,11 @@ START_TEST(who_leads_again_corrects_what_another_one_counted)
     fact.body_case = EPHOR__FACT__BODY_CENSUS;
     fact.census = &counted;
     apply(&fact);
-    ck_assert_uint_eq(census(1)->seers, 0);
+    ck_assert_uint_eq(census(1)->watchers, 0);
     lead(true);
     observers_work(q.observers);
     end_proposal(ERR_OK);
-    ck_assert_uint_eq(census(1)->seers, 1);
+    ck_assert_uint_eq(census(1)->watchers, 1);
 }
 END_TEST
 
@@ -455,7 +455,7 @@ START_TEST(reports_of_another_policy_do_not_count)
     say_nothing(ONE, false, true);
     observers_work(q.observers);
     end_proposal(ERR_OK);
-    ck_assert_uint_eq(census(1)->seers, 1);
+    ck_assert_uint_eq(census(1)->watchers, 1);
     ck_assert_uint_eq(census(1)->votes[STATE_OK], 1);
     adopt(OBSERVERS_MAX);
     say(ONE, true, q.machine.policy_index, 1, STATE_WARNING);
@@ -479,11 +479,11 @@ START_TEST(who_is_silent_or_removed_goes)
     now_ms += 200;
     observers_work(q.observers);
     end_proposal(ERR_OK);
-    ck_assert_uint_eq(census(1)->seers, 1);
+    ck_assert_uint_eq(census(1)->watchers, 1);
     change(NULL, "one");
     observers_work(q.observers);
     end_proposal(ERR_OK);
-    ck_assert_uint_eq(census(1)->seers, 0);
+    ck_assert_uint_eq(census(1)->watchers, 0);
     Ephor__FeedState feed = EPHOR__FEED_STATE__INIT;
     observers_feed(q.observers, &feed);
     ck_assert_uint_eq(feed.n_observers, 0);
@@ -503,7 +503,7 @@ START_TEST(who_cannot_see_abstains)
     gathered();
     end_proposal(ERR_OK);
     ck_assert_uint_eq(census(1)->votes[STATE_CRITICAL], 0);
-    ck_assert_uint_eq(census(1)->seers, 2);
+    ck_assert_uint_eq(census(1)->watchers, 2);
     say_nothing(ONE, false, true);
     gathered();
     end_proposal(ERR_OK);
@@ -590,7 +590,7 @@ int main(void)
     TCase *tcase = tcase_create("observers");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, who_is_let_in_is_in_the_log);
-    tcase_add_test(tcase, a_guide_comes_at_once_every_second_and_with_news);
+    tcase_add_test(tcase, a_observer_update_comes_at_once_every_second_and_with_news);
     tcase_add_test(tcase, the_leader_sends_the_policy_to_who_does_not_follow);
     tcase_add_test(tcase, the_leader_proposes_what_changed_once);
     tcase_add_test(tcase, what_could_not_be_written_is_said_again);

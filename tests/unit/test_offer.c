@@ -8,7 +8,7 @@
 static struct supervisor s;
 static struct conf_test t;
 static int64_t clock_ms;
-static bool was_asked, was_compared, observes;
+static bool was_asked, was_compared;
 static char digest[DIGEST_SIZE];
 
 /* ---- what the rest of the supervisor would do */
@@ -16,12 +16,6 @@ static char digest[DIGEST_SIZE];
 void supervisor_on_change(struct supervisor *supervisor)
 {
     (void)supervisor;
-}
-
-bool supervisor_observes(const struct supervisor *supervisor)
-{
-    (void)supervisor;
-    return observes;
 }
 
 int64_t now_mono_ms(void)
@@ -98,10 +92,10 @@ START_TEST(an_edited_file_is_noticed_without_a_reload)
     was_compared = false;
     offer_compare(&s); /* not all the time */
     ck_assert(!was_compared);
-    observes = true;
+    s.has_cluster = s.cluster.is_observer = true;
     edit("name = \"t\";\n");
     ck_assert(!was_compared);
-    observes = false;
+    s.has_cluster = s.cluster.is_observer = false;
 }
 END_TEST
 

@@ -96,7 +96,8 @@ static void setup(void)
     q.controller = q.seat = 1;
     q.fresh_ms = ABSENT_MS / 3;
     q.is_leading = true;
-    q.presence.is_board_proposed = q.presence.is_own_proposed = true; /* not looked at here */
+    q.presence.is_controller_list_proposed = q.presence.is_own_proposed =
+        true; /* not looked at here */
     core.controllers[OTHER - 1].is_member = true;
     core.controllers[OTHER - 1].presence = PRESENCE_ABSENT;
     now_ms = LONG_MS; /* this one has led for long */
@@ -157,7 +158,7 @@ static void lag_for(int64_t ms)
 static void setup_lag(void)
 {
     setup();
-    core.is_board_known = true;
+    core.is_controller_list_known = true;
     core.leader = 1;
     for (uint32_t seat = 1; seat <= OTHER; seat++)
         core.controllers[seat - 1] = (struct controller_state){

@@ -202,7 +202,8 @@ static bool ask_for_maintenance(char *node, bool allows_outage)
 
 static enum quiet quiet_of_db(void)
 {
-    return attention_quiet(&w.machine.attention, w.machine.core, "db", MONDAY_MS + w.now_ms, NULL);
+    return notifications_quiet(&w.machine.notifications, w.machine.core, "db", MONDAY_MS + w.now_ms,
+                               NULL);
 }
 
 START_TEST(maintenance_of_a_needed_standby_needs_consent)
@@ -236,7 +237,7 @@ END_TEST
 
 START_TEST(a_second_primary_is_never_silenced)
 {
-    Ephor__Attention silence = EPHOR__ATTENTION__INIT;
+    Ephor__SilenceRequest silence = EPHOR__SILENCE_REQUEST__INIT;
     open_database(core_rules_max, 3, 0);
     ask_for_maintenance("n5", false);
     w.nodes[5].is_broken = true;
@@ -245,10 +246,10 @@ START_TEST(a_second_primary_is_never_silenced)
     silence.object = "db";
     silence.for_ms = 3600000;
     silence.kind = EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT;
-    APPLY(ATTENTION, attention, &silence);
+    APPLY(SILENCE_REQUEST, silence_request, &silence);
     silence.kind = EPHOR__SILENCE_KIND__DOWNTIME;
-    APPLY(ATTENTION, attention, &silence);
-    ck_assert_uint_eq(w.machine.attention.silence_count, 2);
+    APPLY(SILENCE_REQUEST, silence_request, &silence);
+    ck_assert_uint_eq(w.machine.notifications.silence_count, 2);
     w.nodes[5].is_broken = false;
     w.nodes[5].db.is_primary = true;
     db_report(0);

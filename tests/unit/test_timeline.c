@@ -130,14 +130,14 @@ static void break_web_for(int64_t ms)
 static void plan(const char *object, int64_t in_ms, int64_t for_ms)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
-    Ephor__Attention m = EPHOR__ATTENTION__INIT;
+    Ephor__SilenceRequest m = EPHOR__SILENCE_REQUEST__INIT;
     m.kind = EPHOR__SILENCE_KIND__DOWNTIME;
     m.object = (char *)(uintptr_t)object;
     m.author = m.reason = (char *)(uintptr_t)"root";
     m.from_wall_ms = now_ms() + in_ms;
     m.for_ms = for_ms;
-    fact.body_case = EPHOR__FACT__BODY_ATTENTION;
-    fact.attention = &m;
+    fact.body_case = EPHOR__FACT__BODY_SILENCE_REQUEST;
+    fact.silence_request = &m;
     play_fact(&play, &fact);
     ck_assert_msg(play.feed.effects->is_accepted, "%s", play.feed.effects->reply);
     follow();
@@ -534,7 +534,7 @@ START_TEST(a_lease_that_becomes_shorter_interrupts_nothing)
     struct vip *vip = core_vip(core, 0);
     budget_spend(&vip->put_backs, core->at_ms);
     vip->stretches = 1;
-    core_work_out_anew(core);
+    core_mark_all_stale(core);
     play_reach(&play, "n1", true, "");
     work();
     ck_assert_uint_eq(vip->granted_lease_ms, UINT64_C(2) * LEASE_MS);

@@ -4,7 +4,7 @@
 #include "orchestrator/config/builder/build.h"
 #include "orchestrator/config/expand/labels.h"
 #include "orchestrator/config/rules/rules.h"
-#include "orchestrator/machine/attention.h"
+#include "orchestrator/machine/notifications.h"
 
 #include <string.h>
 

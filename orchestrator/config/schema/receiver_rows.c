@@ -1,8 +1,8 @@
 /* The settings of the receivers of notifications. */
 #include "orchestrator/config/schema/rows.h"
 
-#include "orchestrator/machine/attention.h"
 #include "orchestrator/machine/hours.h"
+#include "orchestrator/machine/notifications.h"
 
 const struct conf_row conf_receiver_rows[] = {
     {.path = "receivers",

@@ -152,7 +152,7 @@ uint32_t raft_engine_leader(const void *self);
 bool raft_engine_peer(const void *self, uint32_t id, struct engine_peer *peer);
 int raft_engine_journal_read(void *self, uint32_t count, engine_journal_cb *cb, void *data);
 
-/* tell.c: what the user is told. Each calls back. */
+/* callbacks.c: what the user is told. Each calls back. */
 
 void report_answers(struct raft_engine *engine,
                     struct proposal_queue *queue); /* which is empty then */

@@ -4,7 +4,7 @@
  *      storage fails: says so, steps down, tries every RETRY_MS, and starts anew from the file
  *
  * Here: in what order things happen, and when rounds are written. Elections and the log are the
- * core's (drive.c, raft/), the file is the store's; tell.c tells the user. */
+ * core's (drive.c, raft/), the file is the store's; callbacks.c tells the user. */
 #include "orchestrator/consensus/engine_ops.h"
 
 #include "orchestrator/base/contract.h"

@@ -24,7 +24,7 @@ static enum diagnosis_kind kind_of_controller(const struct core *core, uint32_t 
     const struct controller_state *c = &core->controllers[seat - 1];
     const struct dissent *d = &c->dissent;
     *cause = CAUSE_NONE;
-    if (core->is_board_known && !c->is_member)
+    if (core->is_controller_list_known && !c->is_member)
         return DIAGNOSIS_NONE;
     if (c->presence == PRESENCE_ABSENT || c->is_blind)
         return DIAGNOSIS_CUT_OFF;
@@ -299,7 +299,7 @@ static void diagnose_without_bad(const struct core *core, int32_t number,
     if (check->state == STATE_OK || core_is_elsewhere(core, number))
         return;
     bool is_seen =
-        (sight->good | sight->waiting) != 0 || core_check_more(core, check)->census.seers > 0;
+        (sight->good | sight->waiting) != 0 || core_check_more(core, check)->census.watchers > 0;
     diagnosis->kind = !is_seen && sight->unable != 0 ? DIAGNOSIS_CUT_OFF : DIAGNOSIS_UNKNOWN;
     diagnose_write_views(core, sight, &core_check_more(core, check)->census, diagnosis->evidence);
     if (diagnosis->evidence[0] == '\0')

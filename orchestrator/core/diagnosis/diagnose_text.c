@@ -16,7 +16,7 @@ static void add_some(char text[LINE_SIZE], const struct census *census, uint32_t
     if (some == 0)
         return;
     if (text[0] == '\0')
-        text_format(text, LINE_SIZE, _("%u of %u %s%s"), some, census->seers, verb, what);
+        text_format(text, LINE_SIZE, _("%u of %u %s%s"), some, census->watchers, verb, what);
     else
         text_format(text + strlen(text), LINE_SIZE - strlen(text), ", %u %s", some, what);
 }
@@ -31,11 +31,11 @@ void core_census_text(const struct census *census, char text[LINE_SIZE])
         add_some(text, census, census->newest[order[i]], _("report "), _(state_name(order[i])));
     }
     add_some(text, census, census->silent, "", _("have no result yet"));
-    add_some(text, census, census->seers > told ? census->seers - told : 0, "",
+    add_some(text, census, census->watchers > told ? census->watchers - told : 0, "",
              _("report no state"));
-    if (census->doubters > 0)
+    if (census->unconfirmed > 0)
         text_format(text + strlen(text), LINE_SIZE - strlen(text), _("; %u are not certain yet"),
-                    census->doubters);
+                    census->unconfirmed);
 }
 
 void diagnose_add(char line[DIAGNOSIS_SIZE], const char *fmt, ...)

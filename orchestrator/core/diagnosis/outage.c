@@ -88,7 +88,7 @@ static void follow_losses(struct core *core, int32_t i, const struct ground *g,
     struct node_outage *o = &node->outage;
     int32_t lost = (int32_t)survey_count(g->ssh_down);
     for (uint32_t seat = 0; seat < CONTROLLERS_MAX; seat++)
-        lost += node->hearings[seat].lost;
+        lost += node->lost_checks[seat].lost;
     if (lost > o->lost && (!o->is_growing || core->at_ms - o->asked_ms >= AGAIN_MS)) {
         ask(core, i, ASK_ANSWERING, effects);
         ask_parents(core, i, ASK_ANSWERING, effects);

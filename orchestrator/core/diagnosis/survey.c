@@ -23,7 +23,7 @@ uint32_t survey_only(uint32_t seats)
 static bool is_there(const struct core *core, uint32_t seat)
 {
     const struct controller_state *c = &core->controllers[seat - 1];
-    if (!core->is_board_known)
+    if (!core->is_controller_list_known)
         return !c->is_blind;
     return c->is_member && c->looks && c->presence != PRESENCE_ABSENT && !c->is_blind;
 }
@@ -32,7 +32,7 @@ bool survey_counts(const struct core *core, uint32_t seat)
 {
     if (!is_there(core, seat) || !core->controllers[seat - 1].is_lagging)
         return is_there(core, seat);
-    for (uint32_t other = 1; other <= CONTROLLERS_MAX && core->is_board_known; other++)
+    for (uint32_t other = 1; other <= CONTROLLERS_MAX && core->is_controller_list_known; other++)
         if (is_there(core, other) && !core->controllers[other - 1].is_lagging)
             return false;
     return true;
@@ -87,11 +87,12 @@ struct check_views survey_views(const struct core *core, int32_t i)
 {
     const struct check *check = core_check(core, i);
     struct check_views sight = {.good = 0};
-    struct outlook outlook;
+    struct assignment assignment;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(core, check, seat);
         if (!survey_counts(core, seat) || !o->is_known) {
-            bool looks = core->is_board_known && core_runs_check(core, i, seat, &outlook);
+            bool looks =
+                core->is_controller_list_known && core_runs_check(core, i, seat, &assignment);
             if (looks && survey_counts(core, seat))
                 sight.waiting |= SEAT_BIT(seat);
             else if (looks)
@@ -205,7 +206,7 @@ static void count_answers(struct core *core, const struct check *check, int32_t 
 /* Who cannot ask, or does not find the name, says nothing about the node. Controllers that stand by
  * for a check that is OK are presumed to agree: else one filtered port would look like a dead node.
  */
-static void count_hearings(struct core *core, const struct check *check, int32_t by)
+static void count_lost_checks(struct core *core, const struct check *check, int32_t by)
 {
     const struct answers *answers = &check->answers;
     uint32_t asked = answers->known & ~(uint32_t)(answers->name | answers->local);
@@ -215,8 +216,8 @@ static void count_hearings(struct core *core, const struct check *check, int32_t
         asked = SEAT_BIT(CONTROLLERS_MAX + 1) - 1;
     struct node *node = core_node(core, survey_node(core, check));
     for (uint32_t seat = 1; asked >> (seat - 1) != 0; seat++) {
-        node->hearings[seat - 1].asked += (asked & SEAT_BIT(seat)) != 0 ? by : 0;
-        node->hearings[seat - 1].lost += (answers->lost & SEAT_BIT(seat)) != 0 ? by : 0;
+        node->lost_checks[seat - 1].asked += (asked & SEAT_BIT(seat)) != 0 ? by : 0;
+        node->lost_checks[seat - 1].lost += (answers->lost & SEAT_BIT(seat)) != 0 ? by : 0;
     }
     node->is_to_diagnose = true;
 }
@@ -224,7 +225,7 @@ static void count_hearings(struct core *core, const struct check *check, int32_t
 static void count(struct core *core, const struct check *check, int32_t by)
 {
     count_answers(core, check, by);
-    count_hearings(core, check, by);
+    count_lost_checks(core, check, by);
 }
 
 void survey_check(struct core *core, int32_t i)
@@ -242,7 +243,7 @@ void survey_refresh(struct core *core)
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
         core->controllers[seat - 1].dissent = (struct dissent){.asked = 0};
     for (int32_t i = 0; i < core_node_count(core); i++) {
-        memset(core_node(core, i)->hearings, 0, sizeof(core_node(core, i)->hearings));
+        memset(core_node(core, i)->lost_checks, 0, sizeof(core_node(core, i)->lost_checks));
         core_node(core, i)->is_to_diagnose = true;
     }
     for (int32_t i = 0; i < core_check_count(core); i++) {
@@ -272,7 +273,7 @@ struct ground survey_ground(const struct core *core, int32_t i)
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         if (!survey_counts(core, seat))
             continue;
-        struct hearing r = node->hearings[seat - 1];
+        struct lost_checks r = node->lost_checks[seat - 1];
         if (r.asked > 0 ? r.lost == r.asked : has_lost_session(core, i, seat))
             g.lose |= SEAT_BIT(seat);
         else if (r.asked > 0)

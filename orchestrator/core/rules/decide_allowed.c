@@ -8,7 +8,8 @@ static const struct controller_state *frozen_controller(const struct core *core)
 {
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct controller_state *c = &core->controllers[seat - 1];
-        bool is_there = !core->is_board_known || (c->is_member && c->presence != PRESENCE_ABSENT);
+        bool is_there =
+            !core->is_controller_list_known || (c->is_member && c->presence != PRESENCE_ABSENT);
         if (c->frozen[0] != '\0' && is_there)
             return c;
     }

@@ -422,7 +422,7 @@ static void carry_pauses(struct core *fresh, const struct core *old)
 static void carry_cluster(struct core *fresh, const struct core *old)
 {
     fresh->rules = old->rules;
-    fresh->is_board_known = old->is_board_known;
+    fresh->is_controller_list_known = old->is_controller_list_known;
     fresh->leader = old->leader;
     fresh->leads_ms = old->leads_ms;
     memcpy(fresh->leader_name, old->leader_name, sizeof(fresh->leader_name));

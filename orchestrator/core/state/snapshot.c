@@ -102,7 +102,7 @@ static void visit_head(struct visit *v, struct core *core)
     visit_text(v, core->paused_reason, sizeof(core->paused_reason));
     visit_time(v, &core->paused_until_ms);
     visit_u32(v, &core->rules);
-    visit_bool(v, &core->is_board_known);
+    visit_bool(v, &core->is_controller_list_known);
     for (int i = 0; i < CONTROLLERS_MAX; i++)
         visit_controller(v, &core->controllers[i]);
     visit_budget(v, &core->fences);
@@ -215,19 +215,19 @@ static void visit_opinion(struct visit *v, struct opinion *o, uint32_t nodes)
 /* Of a check at which observers look; others have none. */
 static void visit_census(struct visit *v, struct census *census)
 {
-    bool has_census = census->seers > 0;
+    bool has_census = census->watchers > 0;
     visit_bool(v, &has_census);
     if (!has_census)
         return;
-    visit_u16(v, &census->seers);
+    visit_u16(v, &census->watchers);
     visit_u16(v, &census->silent);
-    visit_u16(v, &census->doubters);
+    visit_u16(v, &census->unconfirmed);
     for (int state = STATE_OK; state <= STATE_CRITICAL; state++) {
         visit_u16(v, &census->votes[state]);
         visit_u16(v, &census->newest[state]);
         visit_u16(v, &census->answers[state]);
     }
-    if (census->seers == 0)
+    if (census->watchers == 0)
         v->failed = true;
 }
 
@@ -249,7 +249,7 @@ static void visit_check(struct visit *v, struct core *core, struct check *check)
     visit_bool(v, &check->is_known);
     visit_time(v, &check->since_ms);
     visit_text(v, more.text, sizeof(more.text));
-    if (v->mode == VISIT_READ && (more.census.seers > 0 || more.text[0] != '\0'))
+    if (v->mode == VISIT_READ && (more.census.watchers > 0 || more.text[0] != '\0'))
         *core_change_check(core, check) = more;
 }
 

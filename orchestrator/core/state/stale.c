@@ -154,10 +154,10 @@ void stale_link(struct core *core)
     link_parents(core);
     for (int32_t i = 0; i < core_service_count(core); i++)
         stale_note(core, i);
-    core_work_out_anew(core);
+    core_mark_all_stale(core);
 }
 
-void core_work_out_anew(struct core *core)
+void core_mark_all_stale(struct core *core)
 {
     core->is_stale = core->is_many_stale = core->is_fence_stale = true;
     core->due_ms = 0;

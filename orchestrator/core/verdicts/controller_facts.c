@@ -58,11 +58,11 @@ static void forget_reports(struct core *core, uint32_t seat)
 
 void controllers_apply(struct core *core, const struct fact *f, struct effects *effects)
 {
-    core->is_board_known = core->is_stale = true;
-    effects->board_changed = true;
+    core->is_controller_list_known = core->is_stale = true;
+    effects->controller_list_changed = true;
     for (uint32_t i = 0; i < CONTROLLERS_MAX; i++) {
         struct controller_state *c = &core->controllers[i];
-        const struct seat *seat = &f->board.seats[i];
+        const struct seat *seat = &f->controller_list.seats[i];
         bool is_new = seat->is_taken && (!c->is_member || strcmp(c->name, seat->name) != 0);
         if (is_new || !seat->is_taken) {
             bool has_left = c->is_member;
@@ -114,7 +114,7 @@ void controllers_apply_presence(struct core *core, const struct fact *f, struct 
     struct controller_state *c = &core->controllers[f->presence.controller - 1];
     const char *name = controllers_name(core, f->presence.controller, text);
     core->is_stale = true;
-    effects->board_changed |= (c->presence == PRESENCE_ABSENT) == f->presence.is_there;
+    effects->controller_list_changed |= (c->presence == PRESENCE_ABSENT) == f->presence.is_there;
     apply_stop(core, c, name, f, effects);
     if (!f->presence.is_there) {
         c->presence = PRESENCE_ABSENT;
@@ -217,20 +217,21 @@ void controllers_apply_connectivity(struct core *core, const struct fact *f,
                                     struct effects *effects)
 {
     char text[NAME_SIZE];
-    if (!controllers_have_seat(f->sight.controller, effects))
+    if (!controllers_have_seat(f->connectivity.controller, effects))
         return;
-    struct controller_state *c = &core->controllers[f->sight.controller - 1];
+    struct controller_state *c = &core->controllers[f->connectivity.controller - 1];
     core->is_stale = true;
-    verdict_forget(core, f->sight.controller);
-    text_copy(c->blind_reason, sizeof(c->blind_reason), f->sight.sees ? "" : f->sight.reason);
-    if (c->is_blind == !f->sight.sees)
+    verdict_forget(core, f->connectivity.controller);
+    text_copy(c->blind_reason, sizeof(c->blind_reason),
+              f->connectivity.sees ? "" : f->connectivity.reason);
+    if (c->is_blind == !f->connectivity.sees)
         return;
-    c->is_blind = !f->sight.sees;
-    effects->board_changed = true;
+    c->is_blind = !f->connectivity.sees;
+    effects->controller_list_changed = true;
     journal_add(effects, c->is_blind ? SEVERITY_WARNING : SEVERITY_INFO, EVENT_SIGHT,
-                controllers_name(core, f->sight.controller, text), "%s%s%s",
-                c->is_blind ? "cannot see" : "sees again", f->sight.reason[0] ? ": " : "",
-                f->sight.reason);
+                controllers_name(core, f->connectivity.controller, text), "%s%s%s",
+                c->is_blind ? "cannot see" : "sees again", f->connectivity.reason[0] ? ": " : "",
+                f->connectivity.reason);
 }
 
 void controllers_apply_lag(struct core *core, const struct fact *f, struct effects *effects)
@@ -279,7 +280,7 @@ static void node_freeze(struct core *core, int32_t i, const char *text, struct e
 void controllers_apply_reach(struct core *core, const struct fact *f, struct effects *effects)
 {
     uint32_t seat = f->reach.controller;
-    if (seat == 0 && !core->is_board_known)
+    if (seat == 0 && !core->is_controller_list_known)
         seat = core->leader;
     int32_t i = core_find_node(core, f->reach.node);
     enum reach reach = f->reach.reachable ? REACH_UP : REACH_DOWN;
@@ -288,8 +289,8 @@ void controllers_apply_reach(struct core *core, const struct fact *f, struct eff
                     f->reach.node);
         return;
     }
-    bool is_told =
-        seat != 0 || core->is_board_known; /* before there is a leader, it is just taken */
+    bool is_told = seat != 0 ||
+                   core->is_controller_list_known; /* before there is a leader, it is just taken */
     if (is_told && !controllers_have_seat(seat, effects))
         return;
     if (core->rules >= RULES_SAFE && f->reach.boot != 0)

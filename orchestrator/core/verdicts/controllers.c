@@ -67,7 +67,7 @@ uint32_t controllers_stop_lease_ms(const struct core *core)
 static bool is_able(const struct core *core, uint32_t seat)
 {
     const struct controller_state *c = &core->controllers[seat - 1];
-    if (c->is_blind || !core->is_board_known)
+    if (c->is_blind || !core->is_controller_list_known)
         return !c->is_blind;
     return c->is_member && c->looks && c->presence == PRESENCE_THERE;
 }
@@ -77,7 +77,7 @@ bool core_sees(const struct core *core, uint32_t seat)
 {
     if (!is_able(core, seat) || !core->controllers[seat - 1].is_lagging)
         return is_able(core, seat);
-    for (uint32_t other = 1; other <= CONTROLLERS_MAX && core->is_board_known; other++)
+    for (uint32_t other = 1; other <= CONTROLLERS_MAX && core->is_controller_list_known; other++)
         if (is_able(core, other) && !core->controllers[other - 1].is_lagging)
             return false;
     return true;
@@ -113,7 +113,7 @@ bool core_is_gathered(const struct core *core, uint32_t *there, uint32_t *awaite
         *there = present;
     if (awaited != NULL)
         *awaited = unconfirmed;
-    return !core->is_board_known || 2 * present > all || unconfirmed == 0;
+    return !core->is_controller_list_known || 2 * present > all || unconfirmed == 0;
 }
 
 bool core_file_differs(const struct core *core, uint32_t seat)

@@ -1,6 +1,6 @@
-/* The board: which controllers there are, which of them have come forward, and whose opinions
- * count. What the log's membership says comes in as a fact of the leader; that a controller is
- * there, as a fact of its own. */
+/* The list of controllers: which controllers there are, which of them have come forward, and whose
+ * opinions count. What the log's membership says comes in as a fact of the leader; that a
+ * controller is there, as a fact of its own. */
 #ifndef CORE_VERDICTS_CONTROLLERS_H
 #define CORE_VERDICTS_CONTROLLERS_H
 

@@ -63,7 +63,7 @@ static bool is_escalated(const struct core *core, const struct check *check, con
                          uint32_t count)
 {
     const struct census *census = &core_check_more(core, check)->census;
-    if ((check->is_known && check->state != STATE_OK) || census->doubters > 0 ||
+    if ((check->is_known && check->state != STATE_OK) || census->unconfirmed > 0 ||
         census->votes[STATE_WARNING] > 0 || census->votes[STATE_CRITICAL] > 0)
         return true;
     for (uint32_t i = 0; i < count; i++)
@@ -83,7 +83,7 @@ bool distribution_find(const struct core *core, const struct check *check, struc
 {
     uint32_t seats[CONTROLLERS_MAX];
     if ((check->placement != PLACEMENT_ONCE && check->placement != PLACEMENT_SEVERAL) ||
-        core->rules < RULES_SAFE || !core->is_board_known)
+        core->rules < RULES_SAFE || !core->is_controller_list_known)
         return false;
     uint32_t count = distribution_seats(core, seats);
     uint32_t places = distribution_places((enum placement)check->placement, count);

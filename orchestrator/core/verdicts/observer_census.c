@@ -15,11 +15,11 @@ static uint16_t saturated(uint32_t number)
 /* Where nobody looks, nothing is left of what was said. */
 static struct census census_of(const struct census_change *change)
 {
-    struct census census = {.seers = saturated(change->seers)};
-    if (change->seers == 0)
+    struct census census = {.watchers = saturated(change->watchers)};
+    if (change->watchers == 0)
         return census;
     census.silent = saturated(change->silent);
-    census.doubters = saturated(change->doubters);
+    census.unconfirmed = saturated(change->unconfirmed);
     for (int state = STATE_OK; state <= STATE_CRITICAL; state++) {
         census.votes[state] = saturated(change->votes[state]);
         census.newest[state] = saturated(change->newest[state]);
@@ -43,7 +43,7 @@ static void apply_change(struct core *core, const struct census_change *change,
     enum state before = (enum state)check->state;
     struct distribution was = {.seats = 0}, is = {.seats = 0};
     distribution_find(core, check, &was);
-    if (core_check_more(core, check)->census.doubters > 0 || census.doubters > 0)
+    if (core_check_more(core, check)->census.unconfirmed > 0 || census.unconfirmed > 0)
         verdict_touch(effects, change->check);
     core_change_check(core, check)->census = census;
     verdict_on_opinion(core, (int32_t)change->check, effects);
@@ -51,7 +51,7 @@ static void apply_change(struct core *core, const struct census_change *change,
     if (is.observers != was.observers) /* a controller gets a place, or loses one */
         verdict_touch(effects, change->check);
     /* No controller's text is the evidence. */
-    if (check->state != before && census.seers > 0 && !check->auto_observers) {
+    if (check->state != before && census.watchers > 0 && !check->auto_observers) {
         char text[LINE_SIZE];
         core_census_text(&census, text);
         text_format(core_change_check(core, check)->text, TEXT_SIZE, "observers: %s", text);

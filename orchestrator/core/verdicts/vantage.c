@@ -20,11 +20,11 @@ static bool is_named(const struct core *core, const struct check *check, uint32_
     return false;
 }
 
-/* May it look, as far as the policy and the board say? */
+/* May it look, as far as the policy and the list of controllers say? */
 static bool is_seer(const struct core *core, const struct check *check, uint32_t seat)
 {
     const struct controller_state *c = &core->controllers[seat - 1];
-    if (!core->is_board_known)
+    if (!core->is_controller_list_known)
         return true;
     if (!c->is_member || !c->looks)
         return false;
@@ -55,36 +55,37 @@ static bool is_chosen(const struct core *core, const struct check *check, uint32
 
 static bool looks(const struct core *core, const struct check *check, uint32_t seat)
 {
-    if (check->vantage == VANTAGE_NUMBER && core->is_board_known)
+    if (check->vantage == VANTAGE_NUMBER && core->is_controller_list_known)
         return is_chosen(core, check, seat);
     return is_seer(core, check, seat);
 }
 
 bool core_may_run_check(const struct core *core, int32_t check, uint32_t seat,
-                        struct outlook *outlook)
+                        struct assignment *assignment)
 {
     const struct check *c = core_check(core, check);
-    *outlook = (struct outlook){0, 0};
+    *assignment = (struct assignment){0, 0};
     if (!looks(core, c, seat))
         return false;
-    if (!core->is_board_known) {
-        outlook->count = 1;
+    if (!core->is_controller_list_known) {
+        assignment->count = 1;
         return true;
     }
     for (uint32_t other = 1; other <= CONTROLLERS_MAX; other++) {
         if (!looks(core, c, other))
             continue;
-        outlook->rank += other < seat;
-        outlook->count++;
+        assignment->rank += other < seat;
+        assignment->count++;
     }
     return true;
 }
 
-bool core_runs_check(const struct core *core, int32_t check, uint32_t seat, struct outlook *outlook)
+bool core_runs_check(const struct core *core, int32_t check, uint32_t seat,
+                     struct assignment *assignment)
 {
-    if (core_may_run_check(core, check, seat, outlook) &&
+    if (core_may_run_check(core, check, seat, assignment) &&
         distribution_duty(core, core_check(core, check), seat) != DUTY_STANDBY)
         return true;
-    *outlook = (struct outlook){0, 0};
+    *assignment = (struct assignment){0, 0};
     return false;
 }

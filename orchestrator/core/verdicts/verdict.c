@@ -41,7 +41,7 @@ struct count { /* of the opinions about a check */
     uint32_t answers[4]; /* that speak for each state */
     uint32_t able;       /* to see it, whether they have looked yet or not */
     uint32_t silent;     /* those of them who have not */
-    uint32_t seers;      /* that look at it, whether able to see or not */
+    uint32_t watchers;   /* that look at it, whether able to see or not */
     bool is_known;       /* somebody has an opinion */
     bool has_doubt;      /* somebody's newest answers contradict its opinion */
 };
@@ -50,10 +50,10 @@ struct count { /* of the opinions about a check */
 static void add_census(const struct census *census, bool with_doubt, struct count *count)
 {
     const uint16_t *votes = with_doubt ? census->newest : census->votes;
-    count->seers += census->seers;
+    count->watchers += census->watchers;
     count->able += census->silent;
     count->silent += census->silent;
-    count->has_doubt |= census->doubters > 0;
+    count->has_doubt |= census->unconfirmed > 0;
     for (int state = STATE_OK; state <= STATE_CRITICAL; state++) {
         uint32_t settled = (uint32_t)SETTLED * votes[state];
         count->able += votes[state];
@@ -71,15 +71,16 @@ static struct count count_opinions(const struct core *core, int32_t i, bool with
 {
     static const struct opinion presumed = {.is_known = true, .state = STATE_OK};
     const struct check *check = core_check(core, i);
-    struct count count = {.seers = 0};
-    struct outlook outlook;
+    struct count count = {.watchers = 0};
+    struct assignment assignment;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(core, check, seat);
-        if ((!core->is_board_known && !o->is_known) || !core_may_run_check(core, i, seat, &outlook))
+        if ((!core->is_controller_list_known && !o->is_known) ||
+            !core_may_run_check(core, i, seat, &assignment))
             continue;
         if (!o->is_known && presumes_ok)
             o = &presumed;
-        count.seers += core->controllers[seat - 1].presence != PRESENCE_ABSENT;
+        count.watchers += core->controllers[seat - 1].presence != PRESENCE_ABSENT;
         if (!core_sees(core, seat))
             continue;
         bool doubts = o->is_known && o->attempts > 0;
@@ -109,7 +110,7 @@ static uint32_t needed_for_critical(const struct check *check, const struct coun
         return 1;
     if (check->agree == AGREE_NUMBER)
         return check->agree_count;
-    return needed < 2 && count->seers >= 2 ? 2 : needed;
+    return needed < 2 && count->watchers >= 2 ? 2 : needed;
 }
 
 static enum state agreed(const struct check *check, const struct count *count)
@@ -180,10 +181,10 @@ static enum severity severity_of(enum state state)
 /* Another one looks in its place: what it thought gets old. */
 static void forget_replaced(struct core *core, int32_t i)
 {
-    struct outlook outlook;
+    struct assignment assignment;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
         if (core_opinion(core, core_check(core, i), seat)->is_known &&
-            !core_runs_check(core, i, seat, &outlook))
+            !core_runs_check(core, i, seat, &assignment))
             *core_change_opinion(core, core_check(core, i), seat) = (struct opinion){0};
 }
 
@@ -448,7 +449,7 @@ void verdict_refresh(struct core *core, struct effects *effects)
         refresh_check(core, i, effects);
     if (core->is_stale)
         survey_refresh(core);
-    effects->board_changed |= core->is_stale && core->rules >= RULES_SAFE;
+    effects->controller_list_changed |= core->is_stale && core->rules >= RULES_SAFE;
     if (core->is_stale && is_gathered) {
         for (int32_t i = 0; i < core_check_count(core); i++)
             report_check(core, i, NULL, effects);
@@ -505,7 +506,7 @@ static bool is_new_there(const struct core *core, const struct check *check)
 bool core_is_doubted(const struct core *core, int32_t check)
 {
     const struct check *c = core_check(core, check);
-    if (core_check_more(core, c)->census.doubters > 0 || is_new_there(core, c))
+    if (core_check_more(core, c)->census.unconfirmed > 0 || is_new_there(core, c))
         return true;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(core, c, seat);

@@ -376,7 +376,7 @@ static void copy_cluster(const struct slice *slice)
     core->wall_ms = whole->wall_ms;
     core->adopted_ms = whole->adopted_ms;
     core->rules = whole->rules;
-    core->is_board_known = whole->is_board_known;
+    core->is_controller_list_known = whole->is_controller_list_known;
     core->leader = whole->leader;
     core->leads_ms = whole->leads_ms;
     memcpy(core->leader_name, whole->leader_name, sizeof(core->leader_name));

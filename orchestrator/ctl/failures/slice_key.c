@@ -44,7 +44,7 @@ static void add_node(struct slice_key *key, const struct node *from)
     struct node node;
     memcpy(&node, from, sizeof(node));
     CLEAR(node.name), CLEAR(node.address), CLEAR(node.port), CLEAR(node.boot);
-    CLEAR(node.reach_text), CLEAR(node.fence_text), CLEAR(node.hearings);
+    CLEAR(node.reach_text), CLEAR(node.fence_text), CLEAR(node.lost_checks);
     CLEAR(node.outage), CLEAR(node.maintenance_author), CLEAR(node.maintenance_reason);
     flatten_text(node.frozen);
     node.since_ms = node.answered_ms = node.asked_ms = node.maintenance_since_ms = 0;

@@ -53,7 +53,8 @@ static void seat_controllers(struct simulation *simulation)
         seats[i] = (struct seat){is_taken, is_taken, is_taken,
                                  is_named ? core->vantage_names[i] : names[i]};
     }
-    simulation_take(simulation, (struct fact){.kind = FACT_BOARD, .board = {seats}});
+    simulation_take(simulation,
+                    (struct fact){.kind = FACT_CONTROLLER_LIST, .controller_list = {seats}});
     simulation_take(simulation, (struct fact){.kind = FACT_LEADER, .leader = {1, seats[0].name}});
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX && seats[seat - 1].is_taken; seat++)
         simulation_take(simulation, (struct fact){.kind = FACT_PRESENCE,
@@ -98,10 +99,10 @@ static void answer_new_check(struct core *core, int32_t i)
 {
     struct check *check = core_check(core, i);
     enum state state = healthy_state(core, check);
-    struct outlook outlook;
+    struct assignment assignment;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
         if (core->controllers[seat - 1].looks && core_sees(core, seat) &&
-            core_runs_check(core, i, seat, &outlook))
+            core_runs_check(core, i, seat, &assignment))
             *core_change_opinion(core, check, seat) = (struct opinion){
                 .since_ms = core->at_ms, .state = (uint8_t)state, .is_known = true};
     if (check->observers == 0)
@@ -109,7 +110,7 @@ static void answer_new_check(struct core *core, int32_t i)
     struct census *census = &core_change_check(core, check)->census;
     uint16_t count =
         check->observers < UINT16_MAX / SETTLED ? check->observers : UINT16_MAX / SETTLED;
-    *census = (struct census){.seers = count};
+    *census = (struct census){.watchers = count};
     census->votes[state] = census->newest[state] = count;
     census->answers[state] = (uint16_t)(count * SETTLED);
 }
@@ -120,7 +121,7 @@ static void answer_new_checks(struct simulation *simulation)
     for (int32_t i = 0; i < core_check_count(core); i++)
         if (!core_check(core, i)->is_known)
             answer_new_check(core, i);
-    core_work_out_anew(core);
+    core_mark_all_stale(core);
     simulation_take(simulation, (struct fact){.kind = FACT_TICK});
 }
 

@@ -11,7 +11,7 @@ static void add_opinion(struct tally *tally, const struct said *said, uint32_t s
     uint8_t newest = doubts ? said->suspect : said->state;
     if (said->state < STATE_UNKNOWN)
         tally->votes[said->state] += sign;
-    tally->doubters += doubts ? sign : 0;
+    tally->unconfirmed += doubts ? sign : 0;
     if (newest == STATE_UNKNOWN)
         return;
     tally->newest[newest] += sign;
@@ -24,7 +24,7 @@ static void count(struct tally *tally, const struct voice *voice, const struct s
 {
     if (!said->looks)
         return;
-    tally->seers += sign;
+    tally->watchers += sign;
     if (voice->is_mute)
         return;
     if (said->is_known)
@@ -131,9 +131,9 @@ bool census_take(struct census_table *table, struct census_change *change)
     table->dirty_count--;
     tally->is_dirty = false;
     *change = (struct census_change){.check = check,
-                                     .seers = limited(tally->seers),
+                                     .watchers = limited(tally->watchers),
                                      .silent = limited(tally->silent),
-                                     .doubters = limited(tally->doubters)};
+                                     .unconfirmed = limited(tally->unconfirmed)};
     for (int i = 0; i < 3; i++) {
         change->votes[i] = limited(tally->votes[i]);
         change->newest[i] = limited(tally->newest[i]);

@@ -23,7 +23,7 @@ struct voice {
 };
 
 struct tally { /* as struct census of the core, without its limits */
-    uint32_t seers, silent, doubters;
+    uint32_t watchers, silent, unconfirmed;
     uint32_t votes[3], newest[3], answers[3];
     bool is_dirty; /* it changed and was not taken */
 };

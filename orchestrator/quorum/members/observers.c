@@ -16,7 +16,7 @@
 
 enum {
     SILENT_MAX_MS = 3000, /* an observer says something every second */
-    GUIDE_MS = 1000,
+    OBSERVER_UPDATE_MS = 1000,
     HOLD_MS = 2000,             /* a new leader, or policy, waits so long for the observers */
     GATHER_MS = 20,             /* changes of so long make one fact */
     POLICIES_QUEUED = 32 << 20, /* bytes of policies under way at once */
@@ -32,7 +32,7 @@ struct watcher { /* an observer that is linked */
     uint64_t reported_index; /* policy by which it looks; 0: it has not said */
     uint64_t policy_index;   /* that it was sent last on this link */
     uint64_t news;           /* that it was told */
-    int64_t since_ms, received_ms, guided_ms;
+    int64_t since_ms, received_ms, updated_ms;
 };
 
 struct observers {
@@ -96,46 +96,46 @@ static uint32_t *list_present(const struct observers *o, size_t *count)
     return present;
 }
 
-static void send_guide(struct observers *o, struct watcher *w, bool with_policy)
+static void send_observer_update(struct observers *o, struct watcher *w, bool with_policy)
 {
     const struct quorum *q = o->quorum;
-    Ephor__Guide guide = EPHOR__GUIDE__INIT;
+    Ephor__ObserverUpdate update = EPHOR__OBSERVER_UPDATE__INIT;
     Ephor__Watch watch = EPHOR__WATCH__INIT;
     uint32_t seats[CONTROLLERS_MAX];
-    guide.seats = seats;
+    update.seats = seats;
     if (q->is_leading && q->machine.core != NULL && q->machine.core->rules >= RULES_SAFE)
-        guide.n_seats = distribution_seats(q->machine.core, seats);
-    guide.term = q->leader_term;
-    guide.leading = q->is_leading;
-    guide.policy_index = q->machine.policy_index;
+        update.n_seats = distribution_seats(q->machine.core, seats);
+    update.term = q->leader_term;
+    update.leading = q->is_leading;
+    update.policy_index = q->machine.policy_index;
     if (q->is_leading)
-        guide.present = list_present(o, &guide.n_present);
+        update.present = list_present(o, &update.n_present);
     if (with_policy) {
         const ProtobufCBinaryData policy = machine_policy_bytes(&q->machine);
-        guide.policy = policy_written_out(&policy); /* they may be of any version */
-        guide.digest = (char *)(uintptr_t)q->machine.policy_digest;
+        update.policy = policy_written_out(&policy); /* they may be of any version */
+        update.digest = (char *)(uintptr_t)q->machine.policy_digest;
     }
     if (w->news < o->member_news)
-        guide.members = (Ephor__Membership *)(uintptr_t)engine_members(q->engine);
-    watch.body_case = EPHOR__WATCH__BODY_GUIDE;
-    watch.guide = &guide;
+        update.members = (Ephor__Membership *)(uintptr_t)engine_members(q->engine);
+    watch.body_case = EPHOR__WATCH__BODY_OBSERVER_UPDATE;
+    watch.observer_update = &update;
     if (send_watch(o, w, &watch) == ERR_OK) {
         w->news = o->news;
-        w->guided_ms = now_mono_ms();
+        w->updated_ms = now_mono_ms();
         if (with_policy)
             w->policy_index = q->machine.policy_index;
     }
-    free(guide.present);
-    free(guide.policy.data);
+    free(update.present);
+    free(update.policy.data);
 }
 
-static void guide_all(struct observers *o)
+static void update_all(struct observers *o)
 {
     int64_t now_ms = now_mono_ms();
     for (struct watcher *w = o->watchers; w != NULL; w = w->next) {
         bool with_policy = needs_policy(o, w) && mesh_queued(o->quorum->mesh) <= POLICIES_QUEUED;
-        if (with_policy || w->news != o->news || now_ms - w->guided_ms >= GUIDE_MS)
-            send_guide(o, w, with_policy);
+        if (with_policy || w->news != o->news || now_ms - w->updated_ms >= OBSERVER_UPDATE_MS)
+            send_observer_update(o, w, with_policy);
     }
 }
 
@@ -178,7 +178,8 @@ static bool is_told(const struct core *core, const struct census_change *c)
         if (told->votes[i] != c->votes[i] || told->newest[i] != c->newest[i] ||
             told->answers[i] != c->answers[i])
             return false;
-    return told->seers == c->seers && told->silent == c->silent && told->doubters == c->doubters;
+    return told->watchers == c->watchers && told->silent == c->silent &&
+           told->unconfirmed == c->unconfirmed;
 }
 
 static void propose(struct observers *o);
@@ -213,9 +214,9 @@ static void batch_fill(struct observers *o, struct batch *batch)
             continue;
         ephor__census_check__init(to);
         to->check = c->check;
-        to->seers = c->seers;
+        to->watchers = c->watchers;
         to->silent = c->silent;
-        to->doubters = c->doubters;
+        to->unconfirmed = c->unconfirmed;
         to->votes = c->votes;
         to->newest = c->newest;
         to->answers = c->answers;
@@ -275,7 +276,7 @@ static bool take_opinion(struct observers *o, struct watcher *w, const Ephor__Op
            census_describe(&o->table, &w->voice, c->check, said);
 }
 
-static void take_sight(struct observers *o, struct watcher *w, const Ephor__Report *report)
+static void take_connectivity(struct observers *o, struct watcher *w, const Ephor__Report *report)
 {
     if (w->voice.is_mute == report->sees) {
         o->news++; /* who is present */
@@ -293,7 +294,7 @@ static bool take_report(struct observers *o, struct watcher *w, const Ephor__Rep
     const struct said silent = {.looks = true};
     const Ephor__Opinions *opinions = report->opinions;
     bool makes_sense = opinions != NULL;
-    take_sight(o, w, report);
+    take_connectivity(o, w, report);
     text_copy(w->version, sizeof(w->version), report->version);
     if (report->full)
         census_hush(&o->table, &w->voice);
@@ -368,7 +369,7 @@ void observers_on_linked(struct observers *o, uint32_t id)
     o->watchers = w;
     o->news++;
     log_info("observer", "%s is linked", w->name);
-    send_guide(o, w, false);
+    send_observer_update(o, w, false);
 }
 
 void observers_on_lost(struct observers *o, uint32_t id)
@@ -442,7 +443,7 @@ void observers_work(struct observers *o)
     if (o->quorum->mesh == NULL)
         return;
     drop_silent(o);
-    guide_all(o);
+    update_all(o);
     propose(o);
 }
 

@@ -19,7 +19,7 @@ static int64_t absent_ms(const struct quorum *q)
     return 3 * q->fresh_ms > ABSENT_MIN_MS ? 3 * q->fresh_ms : ABSENT_MIN_MS;
 }
 
-/* ---------------------------------------------------------------- the board */
+/* ---------------------------------------------------------------- the list of controllers */
 
 static bool looks(const Ephor__ClusterMember *member)
 {
@@ -27,7 +27,7 @@ static bool looks(const Ephor__ClusterMember *member)
            member->wanted != EPHOR__MEMBER_KIND__WITNESS;
 }
 
-static bool is_on_board(const struct core *core, const Ephor__ClusterMember *member)
+static bool is_on_controller_list(const struct core *core, const Ephor__ClusterMember *member)
 {
     const struct controller_state *c = &core->controllers[member->seat - 1];
     return c->is_member && strcmp(c->name, member->name) == 0 && c->looks == looks(member) &&
@@ -40,13 +40,13 @@ static bool has_seat(const Ephor__ClusterMember *member)
     return member->seat >= 1 && member->seat <= CONTROLLERS_MAX && member->incarnation != 0;
 }
 
-static bool board_is_true(const struct core *core, const Ephor__Membership *m)
+static bool controller_list_is_true(const struct core *core, const Ephor__Membership *m)
 {
     uint32_t count = 0, listed = 0;
     for (size_t i = 0; i < m->n_members; i++) {
         if (!has_seat(m->members[i]))
             continue;
-        if (!is_on_board(core, m->members[i]))
+        if (!is_on_controller_list(core, m->members[i]))
             return false;
         count++;
     }
@@ -55,17 +55,17 @@ static bool board_is_true(const struct core *core, const Ephor__Membership *m)
     return count > 0 && count == listed;
 }
 
-static void report_board(struct quorum *q)
+static void report_controller_list(struct quorum *q)
 {
     const Ephor__Membership *m = engine_members(q->engine);
     Ephor__Seat seats[CONTROLLERS_MAX];
     Ephor__Seat *pointers[CONTROLLERS_MAX];
-    Ephor__Board board = EPHOR__BOARD__INIT;
+    Ephor__ControllerList controller_list = EPHOR__CONTROLLER_LIST__INIT;
     Ephor__Fact fact = EPHOR__FACT__INIT;
-    if (q->presence.is_board_proposed || board_is_true(q->machine.core, m))
+    if (q->presence.is_controller_list_proposed || controller_list_is_true(q->machine.core, m))
         return;
-    for (size_t i = 0; i < m->n_members && board.n_seats < CONTROLLERS_MAX; i++) {
-        Ephor__Seat *seat = &seats[board.n_seats];
+    for (size_t i = 0; i < m->n_members && controller_list.n_seats < CONTROLLERS_MAX; i++) {
+        Ephor__Seat *seat = &seats[controller_list.n_seats];
         if (!has_seat(m->members[i]))
             continue;
         ephor__seat__init(seat);
@@ -73,14 +73,14 @@ static void report_board(struct quorum *q)
         seat->name = m->members[i]->name;
         seat->looks = looks(m->members[i]);
         seat->votes = m->members[i]->kind == EPHOR__MEMBER_KIND__VOTER;
-        pointers[board.n_seats++] = seat;
+        pointers[controller_list.n_seats++] = seat;
     }
-    if (board.n_seats == 0)
+    if (controller_list.n_seats == 0)
         return;
-    board.seats = pointers;
-    fact.body_case = EPHOR__FACT__BODY_BOARD;
-    fact.board = &board;
-    proposals_add_state(q, PROPOSAL_OF_LEADER, &fact, &q->presence.is_board_proposed);
+    controller_list.seats = pointers;
+    fact.body_case = EPHOR__FACT__BODY_CONTROLLER_LIST;
+    fact.controller_list = &controller_list;
+    proposals_add_state(q, PROPOSAL_OF_LEADER, &fact, &q->presence.is_controller_list_proposed);
 }
 
 /* ---------------------------------------------------------------- presence */
@@ -174,7 +174,7 @@ void presence_work(struct quorum *q)
     if (core == NULL)
         return;
     if (q->is_leading && q->reported_term == q->term) {
-        report_board(q);
+        report_controller_list(q);
         const Ephor__Membership *m = engine_members(q->engine);
         for (size_t i = 0; i < m->n_members; i++)
             if (has_seat(m->members[i]))
@@ -186,7 +186,7 @@ void presence_work(struct quorum *q)
 
 void presence_restart(struct quorum *q)
 {
-    q->presence.is_board_proposed = false;
+    q->presence.is_controller_list_proposed = false;
     q->presence.absent_proposed = 0;
     q->handover.better_since_ms = 0;
     memset(q->presence.there_since_ms, 0, sizeof(q->presence.there_since_ms));

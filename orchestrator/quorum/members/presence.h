@@ -1,6 +1,6 @@
-/* Coming forward: the leader brings the members of the log onto the board and gives up whom it does
- * not hear; each controller says that it is there. Level-triggered: what the state machine says is
- * compared with what is, and the difference is proposed. */
+/* Coming forward: the leader brings the members of the log onto the list of controllers and gives
+ * up whom it does not hear; each controller says that it is there. Level-triggered: what the state
+ * machine says is compared with what is, and the difference is proposed. */
 #ifndef QUORUM_MEMBERS_PRESENCE_H
 #define QUORUM_MEMBERS_PRESENCE_H
 
@@ -12,7 +12,7 @@
 struct quorum;
 
 struct presence_state {
-    bool is_board_proposed, is_own_proposed;
+    bool is_controller_list_proposed, is_own_proposed;
     uint64_t told_index;       /* the checkers were asked to tell all when this entry was applied */
     uint32_t absent_proposed;  /* bits of seats */
     int64_t led_until_wall_ms; /* when the previous leader was lost; 0: there has been none */

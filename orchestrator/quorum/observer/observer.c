@@ -128,34 +128,34 @@ static void choose(struct observer_process *o)
 {
     if (!observer_checks_choose(&o->looks, o->id, o->present, o->present_count))
         return;
-    observer_send_outlook(o);
+    observer_send_assignment(o);
     report_again(o);
 }
 
-static void take_present(struct observer_process *o, const Ephor__Guide *guide)
+static void take_present(struct observer_process *o, const Ephor__ObserverUpdate *update)
 {
-    bool has_same_seats = !observer_checks_set_seats(&o->looks, guide->seats, guide->n_seats);
-    size_t count = guide->n_present < OBSERVERS_MAX ? guide->n_present : OBSERVERS_MAX;
+    bool has_same_seats = !observer_checks_set_seats(&o->looks, update->seats, update->n_seats);
+    size_t count = update->n_present < OBSERVERS_MAX ? update->n_present : OBSERVERS_MAX;
     size_t size = count * sizeof(o->present[0]);
     if (has_same_seats && count == o->present_count &&
-        (count == 0 || memcmp(o->present, guide->present, size) == 0))
+        (count == 0 || memcmp(o->present, update->present, size) == 0))
         return;
     if (count > 0)
-        memcpy(o->present, guide->present, size);
+        memcpy(o->present, update->present, size);
     o->present_count = count;
     choose(o);
 }
 
-static void take_policy(struct observer_process *o, const Ephor__Guide *guide)
+static void take_policy(struct observer_process *o, const Ephor__ObserverUpdate *update)
 {
     struct errbuf e = {.text = ""};
-    if (observer_checks_adopt(&o->looks, guide->policy_index, guide->policy.data, guide->policy.len,
-                              &e) != ERR_OK) {
+    if (observer_checks_adopt(&o->looks, update->policy_index, update->policy.data,
+                              update->policy.len, &e) != ERR_OK) {
         log_error("policy", "policy %llu cannot be used by this version: %s",
-                  (unsigned long long)guide->policy_index, e.text);
+                  (unsigned long long)update->policy_index, e.text);
         return;
     }
-    log_info("policy", "following policy %llu", (unsigned long long)guide->policy_index);
+    log_info("policy", "following policy %llu", (unsigned long long)update->policy_index);
     observer_checks_choose(&o->looks, o->id, o->present, o->present_count);
     observer_send_policy(o);
     report_again(o);
@@ -205,26 +205,27 @@ static bool is_newest_leader(const struct observer_process *o, const struct told
 }
 
 /* The newest leader is followed; of the others only what they know is of interest. */
-static void take_guide(struct observer_process *o, struct told *told, const Ephor__Guide *guide)
+static void take_observer_update(struct observer_process *o, struct told *told,
+                                 const Ephor__ObserverUpdate *update)
 {
-    told->term = guide->term;
-    told->leads = guide->leading;
+    told->term = update->term;
+    told->leads = update->leading;
     told->received_ms = now_mono_ms();
     bool is_newest = is_newest_leader(o, told);
-    if (told->policy_index != guide->policy_index) {
-        told->policy_index = guide->policy_index;
+    if (told->policy_index != update->policy_index) {
+        told->policy_index = update->policy_index;
         told->is_told = false;
     }
     if (is_newest) {
-        o->term = guide->term;
+        o->term = update->term;
         o->leader = told->id;
-        if (guide->policy.len > 0 && guide->policy_index != o->looks.policy_index)
-            take_policy(o, guide);
-        take_present(o, guide);
+        if (update->policy.len > 0 && update->policy_index != o->looks.policy_index)
+            take_policy(o, update);
+        take_present(o, update);
     }
     observer_report_all(o);
-    if (guide->members != NULL && guide->term >= o->term)
-        take_members(o, guide->members);
+    if (update->members != NULL && update->term >= o->term)
+        take_members(o, update->members);
 }
 
 static void on_frame(void *data, uint32_t from, enum mesh_channel channel, const uint8_t *bytes,
@@ -236,8 +237,8 @@ static void on_frame(void *data, uint32_t from, enum mesh_channel channel, const
     (void)channel;
     if (watch == NULL || told == NULL) {
         log_warning("peer", "controller %u sent an invalid message", from);
-    } else if (watch->body_case == EPHOR__WATCH__BODY_GUIDE) {
-        take_guide(o, told, watch->guide);
+    } else if (watch->body_case == EPHOR__WATCH__BODY_OBSERVER_UPDATE) {
+        take_observer_update(o, told, watch->observer_update);
     } else if (watch->body_case == EPHOR__WATCH__BODY_VERDICTS && from == o->leader) {
         observer_send_verdicts(o, watch->verdicts);
     }

@@ -24,7 +24,7 @@ static size_t count_of(const struct observer_checks *looks)
 static void forget(struct observer_check *look)
 {
     free(look->text);
-    *look = (struct observer_check){.outlook = look->outlook, .duty = look->duty};
+    *look = (struct observer_check){.assignment = look->assignment, .duty = look->duty};
 }
 
 /* ---------------------------------------------------------------- the policy */
@@ -94,12 +94,12 @@ int observer_checks_adopt(struct observer_checks *looks, uint64_t index, const u
 /* ---------------------------------------------------------------- which are this one's */
 
 /* Among those who are there, this one too: how many come before it, by `weight` or by id? */
-static struct outlook choose(const Ephor__Check *check, uint32_t self, const uint32_t *present,
-                             size_t count)
+static struct assignment choose(const Ephor__Check *check, uint32_t self, const uint32_t *present,
+                                size_t count)
 {
     uint32_t others = 0, before = 0, above = 0;
     if (check->observers == 0)
-        return (struct outlook){0, 0};
+        return (struct assignment){0, 0};
     uint64_t hash = policy_check_hash(check);
     uint64_t own = core_weight(hash, self);
     for (size_t i = 0; i < count; i++) {
@@ -111,10 +111,10 @@ static struct outlook choose(const Ephor__Check *check, uint32_t self, const uin
         above += weight > own || (weight == own && present[i] < self);
     }
     if (check->observers > others)
-        return (struct outlook){before, others + 1};
+        return (struct assignment){before, others + 1};
     if (above < check->observers)
-        return (struct outlook){above, check->observers};
-    return (struct outlook){0, 0};
+        return (struct assignment){above, check->observers};
+    return (struct assignment){0, 0};
 }
 
 /* Of a distributed check: is this observer among the first of all machines? The first observer
@@ -150,15 +150,15 @@ bool observer_checks_choose(struct observer_checks *looks, uint32_t self, const 
         struct observer_check *look = &looks->list[i];
         const Ephor__Check *check = looks->policy->checks[i];
         enum duty duty = choose_share(check, &looks->seats, self, present, count);
-        struct outlook outlook =
-            duty == DUTY_NONE ? choose(check, self, present, count) : (struct outlook){0, 1};
-        if (outlook.rank == look->outlook.rank && outlook.count == look->outlook.count &&
-            duty == look->duty)
+        struct assignment assignment =
+            duty == DUTY_NONE ? choose(check, self, present, count) : (struct assignment){0, 1};
+        if (assignment.rank == look->assignment.rank &&
+            assignment.count == look->assignment.count && duty == look->duty)
             continue;
         is_changed = true;
-        if (outlook.count == 0)
+        if (assignment.count == 0)
             forget(look);
-        look->outlook = outlook;
+        look->assignment = assignment;
         look->duty = (uint8_t)duty;
     }
     return is_changed;
@@ -184,7 +184,7 @@ bool observer_checks_take(struct observer_checks *looks, const Ephor__Opinions *
         return false;
     for (size_t i = 0; i < opinions->n_changes; i++) {
         uint32_t check = opinions->changes[i]->check;
-        if (check < count_of(looks) && looks->list[check].outlook.count > 0)
+        if (check < count_of(looks) && looks->list[check].assignment.count > 0)
             take_change(&looks->list[check], opinions->changes[i]);
     }
     return true;
@@ -192,35 +192,35 @@ bool observer_checks_take(struct observer_checks *looks, const Ephor__Opinions *
 
 /* ---------------------------------------------------------------- for others */
 
-void observer_checks_outlook(const struct observer_checks *looks, Ephor__Outlook *outlook)
+void observer_checks_assignment(const struct observer_checks *looks, Ephor__Assignment *assignment)
 {
     size_t count = count_of(looks);
-    Ephor__CheckOutlook *list = allocate(count, sizeof(*list));
-    ephor__outlook__init(outlook);
-    outlook->policy_index = looks->policy_index;
-    outlook->others = allocate(count, sizeof(outlook->others[0]));
-    outlook->duties = (ProtobufCBinaryData){.data = allocate(count, 1), .len = count};
+    Ephor__CheckAssignment *list = allocate(count, sizeof(*list));
+    ephor__assignment__init(assignment);
+    assignment->policy_index = looks->policy_index;
+    assignment->others = allocate(count, sizeof(assignment->others[0]));
+    assignment->duties = (ProtobufCBinaryData){.data = allocate(count, 1), .len = count};
     for (size_t i = 0; i < count; i++) {
-        Ephor__CheckOutlook *to = &list[outlook->n_others];
-        if (looks->list[i].outlook.count == 0)
+        Ephor__CheckAssignment *to = &list[assignment->n_others];
+        if (looks->list[i].assignment.count == 0)
             continue;
-        outlook->duties.data[i] = looks->list[i].duty;
-        ephor__check_outlook__init(to);
+        assignment->duties.data[i] = looks->list[i].duty;
+        ephor__check_assignment__init(to);
         to->check = (uint32_t)i;
-        to->rank = looks->list[i].outlook.rank;
-        to->count = looks->list[i].outlook.count;
-        outlook->others[outlook->n_others++] = to;
+        to->rank = looks->list[i].assignment.rank;
+        to->count = looks->list[i].assignment.count;
+        assignment->others[assignment->n_others++] = to;
     }
-    if (outlook->n_others == 0)
+    if (assignment->n_others == 0)
         free(list);
 }
 
-void observer_checks_free_outlook(Ephor__Outlook *outlook)
+void observer_checks_free_assignment(Ephor__Assignment *assignment)
 {
-    if (outlook->n_others > 0)
-        free(outlook->others[0]);
-    free(outlook->others);
-    free(outlook->duties.data);
+    if (assignment->n_others > 0)
+        free(assignment->others[0]);
+    free(assignment->others);
+    free(assignment->duties.data);
 }
 
 void observer_checks_report(const struct observer_checks *looks, Ephor__Report *report)
@@ -237,7 +237,7 @@ void observer_checks_report(const struct observer_checks *looks, Ephor__Report *
     for (size_t i = 0; i < count; i++) {
         const struct observer_check *look = &looks->list[i];
         Ephor__OpinionChange *to = &list[opinions->n_changes];
-        if (look->outlook.count == 0)
+        if (look->assignment.count == 0)
             continue;
         if (!look->is_known) {
             report->silent[report->n_silent++] = (uint32_t)i;
@@ -283,7 +283,7 @@ void observer_checks_feed(const struct observer_checks *looks, Ephor__FeedLooks 
     for (size_t i = 0; i < count_of(looks); i++) {
         const struct observer_check *look = &looks->list[i];
         Ephor__FeedLook *to = &list[feed->n_wrong];
-        if (look->outlook.count == 0)
+        if (look->assignment.count == 0)
             continue;
         feed->silent += !look->is_known;
         if (!look->is_known)

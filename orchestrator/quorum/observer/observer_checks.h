@@ -10,10 +10,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct observer_check {     /* at one check */
-    struct outlook outlook; /* count 0: not from here */
-    uint8_t duty;           /* enum duty */
-    bool is_known;          /* there is an opinion */
+struct observer_check {           /* at one check */
+    struct assignment assignment; /* count 0: not from here */
+    uint8_t duty;                 /* enum duty */
+    bool is_known;                /* there is an opinion */
     uint8_t state, suspect, attempts, cause;
     char *text; /* of what is not OK; NULL: none */
 };
@@ -49,8 +49,8 @@ bool observer_checks_take(struct observer_checks *looks, const Ephor__Opinions *
 
 /* For the checkers, for the controllers, and for the status process. What they point to is heap, or
  * borrowed from looks; give it back with looks_free_*. */
-void observer_checks_outlook(const struct observer_checks *looks, Ephor__Outlook *outlook);
-void observer_checks_free_outlook(Ephor__Outlook *outlook);
+void observer_checks_assignment(const struct observer_checks *looks, Ephor__Assignment *assignment);
+void observer_checks_free_assignment(Ephor__Assignment *assignment);
 void observer_checks_report(const struct observer_checks *looks,
                             Ephor__Report *report); /* opinions, silent, full */
 void observer_checks_free_report(Ephor__Report *report);

@@ -20,18 +20,18 @@ void observer_send_policy_to(const struct observer_process *o, struct link *link
 {
     Ephor__Adopted adopted = EPHOR__ADOPTED__INIT;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
-    Ephor__Outlook outlook;
+    Ephor__Assignment assignment;
     if (link == NULL || o->looks.policy_index == 0)
         return;
-    observer_checks_outlook(&o->looks, &outlook);
+    observer_checks_assignment(&o->looks, &assignment);
     adopted.index = o->looks.policy_index;
     adopted.policy.data = o->looks.bytes;
     adopted.policy.len = o->looks.size;
-    adopted.outlook = &outlook;
+    adopted.assignment = &assignment;
     m.body_case = EPHOR__MESSAGE__BODY_ADOPTED;
     m.adopted = &adopted;
     link_send(link, &m, -1);
-    observer_checks_free_outlook(&outlook);
+    observer_checks_free_assignment(&assignment);
 }
 
 void observer_send_policy(struct observer_process *o)
@@ -40,17 +40,17 @@ void observer_send_policy(struct observer_process *o)
         observer_send_policy_to(o, o->checkers[i].link);
 }
 
-void observer_send_outlook(struct observer_process *o)
+void observer_send_assignment(struct observer_process *o)
 {
     Ephor__Message m = EPHOR__MESSAGE__INIT;
-    Ephor__Outlook outlook;
+    Ephor__Assignment assignment;
     if (o->looks.policy_index == 0)
         return;
-    observer_checks_outlook(&o->looks, &outlook);
-    m.body_case = EPHOR__MESSAGE__BODY_OUTLOOK;
-    m.outlook = &outlook;
+    observer_checks_assignment(&o->looks, &assignment);
+    m.body_case = EPHOR__MESSAGE__BODY_ASSIGNMENT;
+    m.assignment = &assignment;
     send_to_checkers(o, &m);
-    observer_checks_free_outlook(&outlook);
+    observer_checks_free_assignment(&assignment);
 }
 
 void observer_send_verdicts(struct observer_process *o, const Ephor__Verdicts *verdicts)

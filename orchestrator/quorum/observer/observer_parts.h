@@ -74,7 +74,7 @@ void observer_disconnect(struct observer_process *observer);
 /* observer_feeds.c: what these are sent */
 void observer_send_policy(struct observer_process *observer); /* to checkers */
 void observer_send_policy_to(const struct observer_process *observer, struct link *link);
-void observer_send_outlook(struct observer_process *observer); /* to checkers */
+void observer_send_assignment(struct observer_process *observer); /* to checkers */
 void observer_send_verdicts(struct observer_process *observer, const Ephor__Verdicts *verdicts);
 void observer_feed(struct observer_process *observer); /* to the status process */
 

@@ -10,13 +10,14 @@ static int role_for_fact(const Ephor__Fact *fact)
 {
     if (fact == NULL)
         return FORBIDDEN;
-    if (fact->body_case == EPHOR__FACT__BODY_TOLD) /* what it told to whom is its own business */
+    if (fact->body_case ==
+        EPHOR__FACT__BODY_NOTIFICATION) /* what it told to whom is its own business */
         return NO_PROOF;
     if (fact->body_case == EPHOR__FACT__BODY_ROLL_REQUEST)
         return roll_verb_needs_admin(fact->roll_request->verb) ? TOKEN_ADMIN : TOKEN_OPERATE;
     bool is_asked = fact->body_case == EPHOR__FACT__BODY_REQUEST ||
                     fact->body_case == EPHOR__FACT__BODY_ANNOUNCE ||
-                    fact->body_case == EPHOR__FACT__BODY_ATTENTION;
+                    fact->body_case == EPHOR__FACT__BODY_SILENCE_REQUEST;
     return is_asked ? TOKEN_OPERATE : FORBIDDEN;
 }
 

@@ -21,11 +21,11 @@ void peers_send_orders(struct quorum *quorum, bool always);
 void peers_send_roles(struct quorum *quorum);  /* to the actor, if they changed */
 void peers_send_policy(struct quorum *quorum); /* to checkers and actor */
 void peers_send_policy_to(struct quorum *quorum, struct peer *peer);
-void peers_send_journal(struct quorum *quorum);  /* to status: its newest lines */
-void peers_send_outlook(struct quorum *quorum);  /* to checkers: who runs what, if it changed */
-void peers_send_verdicts(struct quorum *quorum); /* to checkers: what the last entry touched */
-void peers_send_snapshot(struct quorum *quorum); /* to status: the whole state */
-void peers_send_state(struct quorum *quorum);    /* to status */
+void peers_send_journal(struct quorum *quorum);    /* to status: its newest lines */
+void peers_send_assignment(struct quorum *quorum); /* to checkers: who runs what, if it changed */
+void peers_send_verdicts(struct quorum *quorum);   /* to checkers: what the last entry touched */
+void peers_send_snapshot(struct quorum *quorum);   /* to status: the whole state */
+void peers_send_state(struct quorum *quorum);      /* to status */
 
 /* To status, the newest entry: as its bytes, or as the fact by which the policy in force came. */
 void peers_send_fact(struct quorum *quorum, const void *bytes, size_t size);

@@ -1,5 +1,5 @@
-/* What the other processes of this ephord are sent: policy, leadership, outlooks, verdicts, and the
- * whole state for the status process. peers_orders.c sends the orders. */
+/* What the other processes of this ephord are sent: policy, leadership, assignments, verdicts, and
+ * the whole state for the status process. peers_orders.c sends the orders. */
 #include "orchestrator/quorum/peers/peers.h"
 
 #include "orchestrator/base/contract.h"
@@ -126,16 +126,16 @@ void peers_renew_lead(struct quorum *q)
 
 /* ---------------------------------------------------------------- who looks at what */
 
-struct outlooks {
-    Ephor__Outlook message;
-    Ephor__CheckOutlook *list;
+struct assignments {
+    Ephor__Assignment message;
+    Ephor__CheckAssignment *list;
 };
 
-static void outlooks_free(struct outlooks *outlooks)
+static void assignments_free(struct assignments *assignments)
 {
-    free(outlooks->list);
-    free(outlooks->message.others);
-    free(outlooks->message.duties.data);
+    free(assignments->list);
+    free(assignments->message.others);
+    free(assignments->message.duties.data);
 }
 
 /* Left out if no check is distributed. */
@@ -151,39 +151,40 @@ static void list_duties(const struct quorum *q, ProtobufCBinaryData *duties)
     }
 }
 
-/* The outlook of most checks is that of the first one on which all look; the others are listed. */
-static bool outlooks_make(const struct quorum *q, struct outlooks *outlooks)
+/* The assignment of most checks is that of the first one on which all look; the others are listed.
+ */
+static bool assignments_make(const struct quorum *q, struct assignments *assignments)
 {
     const struct core *core = q->machine.core;
-    Ephor__Outlook *m = &outlooks->message;
+    Ephor__Assignment *m = &assignments->message;
     bool has_common = false;
-    ephor__outlook__init(m);
-    outlooks->list = calloc((size_t)core->shape.checks + 1, sizeof(outlooks->list[0]));
+    ephor__assignment__init(m);
+    assignments->list = calloc((size_t)core->shape.checks + 1, sizeof(assignments->list[0]));
     m->others = calloc((size_t)core->shape.checks + 1, sizeof(m->others[0]));
     m->duties.data = calloc((size_t)core->shape.checks + 1, 1);
-    if (outlooks->list == NULL || m->others == NULL || m->duties.data == NULL) {
-        outlooks_free(outlooks);
+    if (assignments->list == NULL || m->others == NULL || m->duties.data == NULL) {
+        assignments_free(assignments);
         return false;
     }
     m->policy_index = q->machine.policy_index;
     list_duties(q, &m->duties);
     for (int32_t i = 0; i < core_check_count(core); i++) {
         bool is_common = core_check(core, i)->vantage == VANTAGE_ALL;
-        struct outlook outlook;
+        struct assignment assignment;
         if (is_common && has_common)
             continue;
-        core_may_run_check(core, i, q->seat, &outlook);
+        core_may_run_check(core, i, q->seat, &assignment);
         if (is_common) {
-            m->rank = outlook.rank;
-            m->count = outlook.count;
+            m->rank = assignment.rank;
+            m->count = assignment.count;
             has_common = true;
             continue;
         }
-        Ephor__CheckOutlook *to = &outlooks->list[m->n_others];
-        ephor__check_outlook__init(to);
+        Ephor__CheckAssignment *to = &assignments->list[m->n_others];
+        ephor__check_assignment__init(to);
         to->check = (uint32_t)i;
-        to->rank = outlook.rank;
-        to->count = outlook.count;
+        to->rank = assignment.rank;
+        to->count = assignment.count;
         m->others[m->n_others++] = to;
     }
     return true;
@@ -193,14 +194,14 @@ void peers_send_policy_to(struct quorum *q, struct peer *peer)
 {
     Ephor__Adopted adopted = EPHOR__ADOPTED__INIT;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
-    struct outlooks outlooks;
+    struct assignments assignments;
     const struct machine *machine =
         peer->role == EPHOR__ROLE__ACTOR ? quorum_newest(q) : &q->machine;
     const struct shared_bytes *policy = machine->shared_policy;
     if (machine->core == NULL || peer->link == NULL)
         return;
-    if (peer->role == EPHOR__ROLE__CHECKER && outlooks_make(q, &outlooks))
-        adopted.outlook = &outlooks.message;
+    if (peer->role == EPHOR__ROLE__CHECKER && assignments_make(q, &assignments))
+        adopted.assignment = &assignments.message;
     adopted.index = machine->policy_index;
     if (policy->fd < 0)
         adopted.policy = policy->bytes;
@@ -209,22 +210,22 @@ void peers_send_policy_to(struct quorum *q, struct peer *peer)
     link_send(peer->link, &m, policy->fd);
     if (peer->role == EPHOR__ROLE__ACTOR)
         q->roles_digest = 0; /* it has forgotten them */
-    if (adopted.outlook != NULL)
-        outlooks_free(&outlooks);
+    if (adopted.assignment != NULL)
+        assignments_free(&assignments);
 }
 
-void peers_send_outlook(struct quorum *q)
+void peers_send_assignment(struct quorum *q)
 {
-    struct outlooks outlooks;
+    struct assignments assignments;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
-    bool is_changed = q->effects->board_changed || q->effects->touched_all;
-    if (q->machine.core == NULL || !is_changed || !outlooks_make(q, &outlooks))
+    bool is_changed = q->effects->controller_list_changed || q->effects->touched_all;
+    if (q->machine.core == NULL || !is_changed || !assignments_make(q, &assignments))
         return;
-    m.body_case = EPHOR__MESSAGE__BODY_OUTLOOK;
-    m.outlook = &outlooks.message;
+    m.body_case = EPHOR__MESSAGE__BODY_ASSIGNMENT;
+    m.assignment = &assignments.message;
     for (uint32_t i = 0; i < QUORUM_CHECKERS_MAX; i++)
         link_send(q->checkers[i].link, &m, -1);
-    outlooks_free(&outlooks);
+    assignments_free(&assignments);
 }
 
 struct verdict_batch {

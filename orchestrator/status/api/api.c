@@ -7,7 +7,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/status/api/api_roll.h"
-#include "orchestrator/status/notify/attention_note.h"
+#include "orchestrator/status/notify/silence_note.h"
 #include "orchestrator/status/view/placement.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/process/process.h"
@@ -224,7 +224,7 @@ static void write_service(struct jsonw *w, const struct view *view, int32_t i)
                decide_skippable_stop(view->core, dependency_head(view->core, i)));
     view_diagnose_service(view, i, &diagnosis);
     api_write_diagnosis(w, &diagnosis);
-    attention_write(w, view, service_name(s));
+    notifications_write(w, view, service_name(s));
     write_vips(w, view, i);
     jsonw_array(w, "members");
     for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++)
@@ -270,7 +270,7 @@ static void write_node(struct jsonw *w, const struct view *view, int32_t i)
     api_write_logins(w, view, i);
     view_diagnose_node(view, i, &diagnosis);
     api_write_diagnosis(w, &diagnosis);
-    attention_write(w, view, node->name);
+    notifications_write(w, view, node->name);
     jsonw_array(w, "parents");
     for (int p = 0; p < PARENTS_MAX && node->parents[p] != NONE; p++)
         jsonw_text(w, NULL, view_node_name(view, node->parents[p]));
@@ -308,7 +308,7 @@ static void write_check(struct jsonw *w, const struct view *view, int32_t i)
                    view_state_since(view, state, (enum state)check->state, check->since_ms));
     core_diagnose_check(view->core, i, &diagnosis);
     api_write_diagnosis(w, &diagnosis);
-    attention_write(w, view, core_check_id(view->core, check));
+    notifications_write(w, view, core_check_id(view->core, check));
     if (has_result && r.origin != 0)
         jsonw_text(w, "result_from", view_result_origin(view, &r));
     api_write_vantage(w, view, i);
@@ -398,7 +398,7 @@ static void write_rest(struct jsonw *w, const struct view *view, const struct ab
     write_processes(w, feed);
     write_schedule(w, feed);
     api_write_problems(w, view, about->name);
-    attention_write_silences(w, view);
+    notifications_write_silences(w, view);
     jsonw_object(w, "config");
     jsonw_text(w, "path", feed->config_path);
     jsonw_bool(w, "last_reload_ok", !feed->has_reloaded || feed->is_reload_ok);

@@ -2,7 +2,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/status/api/api.h"
-#include "orchestrator/status/notify/attention_note.h"
+#include "orchestrator/status/notify/silence_note.h"
 #include "orchestrator/status/view/findings.h"
 
 #include <stdlib.h>
@@ -116,8 +116,8 @@ static void write_problem(struct jsonw *w, const struct view *view, uint32_t i)
     jsonw_text(w, "group_state", state_name(root->group_state));
     jsonw_bool(w, "group_handled", root->is_group_handled);
     api_write_diagnosis(w, &problem->diagnosis);
-    attention_write_problem(w, view, problem);
-    attention_write_recipients(w, view, i);
+    notifications_write_problem(w, view, problem);
+    notifications_write_recipients(w, view, i);
     jsonw_object_end(w);
 }
 

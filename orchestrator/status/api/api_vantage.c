@@ -9,9 +9,9 @@ static void write_opinions(struct jsonw *w, const struct view *view, int32_t che
     jsonw_array(w, "opinions");
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(view->core, core_check(view->core, check), seat);
-        struct outlook outlook;
-        if (!core_runs_check(view->core, check, seat, &outlook) ||
-            (!view->core->is_board_known && !o->is_known))
+        struct assignment assignment;
+        if (!core_runs_check(view->core, check, seat, &assignment) ||
+            (!view->core->is_controller_list_known && !o->is_known))
             continue;
         jsonw_object(w, NULL);
         jsonw_text(w, "controller", view->core->controllers[seat - 1].name);
@@ -46,15 +46,15 @@ static void write_placement(struct jsonw *w, const struct view *view, int32_t ch
 static void write_census(struct jsonw *w, const struct census *census)
 {
     char text[LINE_SIZE];
-    if (census->seers == 0)
+    if (census->watchers == 0)
         return;
     core_census_text(census, text);
     jsonw_object(w, "census");
-    jsonw_int(w, "seers", census->seers);
+    jsonw_int(w, "seers", census->watchers);
     for (enum state s = STATE_OK; s <= STATE_CRITICAL; s++)
         jsonw_int(w, state_name(s), census->newest[s]);
     jsonw_int(w, "silent", census->silent);
-    jsonw_int(w, "doubters", census->doubters);
+    jsonw_int(w, "doubters", census->unconfirmed);
     jsonw_text(w, "text", text);
     jsonw_object_end(w);
 }

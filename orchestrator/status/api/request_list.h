@@ -30,10 +30,10 @@
     R(X, FENCE, "fence", "/api/v1/fence", TOKEN_OPERATE, \
       start_fence, 0, HAS(node) | HAS(done), HAS(reason)) \
     R(X, ACKNOWLEDGE, "acknowledge", "/api/v1/acknowledge", TOKEN_OPERATE, \
-      start_attention, EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, \
+      start_silence, EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, \
       HAS(object), HAS(on) | HAS(for_ms) | HAS(from_ms) | HAS(reason)) \
     R(X, DOWNTIME, "downtime", "/api/v1/downtime", TOKEN_OPERATE, \
-      start_attention, EPHOR__SILENCE_KIND__DOWNTIME, \
+      start_silence, EPHOR__SILENCE_KIND__DOWNTIME, \
       HAS(object), HAS(on) | HAS(for_ms) | HAS(from_ms) | HAS(reason)) \
     R(X, NOTIFY_TEST, "notify_test", "/api/v1/notify/test", TOKEN_OPERATE, \
       start_notify_test, 0, HAS(receiver), 0) \

@@ -234,12 +234,12 @@ void requests_start(struct requests *q, struct http_request *http, enum handler 
     requests_start_fact(q, http, handler, &fact);
 }
 
-void requests_start_attention(struct requests *q, struct http_request *http, enum handler handler,
-                              Ephor__Attention *m)
+void requests_start_silence(struct requests *q, struct http_request *http, enum handler handler,
+                            Ephor__SilenceRequest *m)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
-    fact.body_case = EPHOR__FACT__BODY_ATTENTION;
-    fact.attention = m;
+    fact.body_case = EPHOR__FACT__BODY_SILENCE_REQUEST;
+    fact.silence_request = m;
     requests_start_fact(q, http, handler, &fact);
 }
 

@@ -34,8 +34,8 @@ void requests_start_fact(struct requests *requests, struct http_request *http, e
                          Ephor__Fact *fact);
 
 /* Likewise an acknowledgement or a downtime. */
-void requests_start_attention(struct requests *requests, struct http_request *http,
-                              enum handler handler, Ephor__Attention *m);
+void requests_start_silence(struct requests *requests, struct http_request *http,
+                            enum handler handler, Ephor__SilenceRequest *m);
 
 /* The same for a change of the cluster itself, which is not a fact: the quorum process answers. */
 void requests_start_cluster(struct requests *requests, struct http_request *http,

@@ -239,7 +239,8 @@ void archive_look(struct archive *archive, const struct machine *machine,
     if (core != NULL && !archive->is_loading) {
         begin_look(archive, machine, wall_ms);
         /* A downtime begins and ends without an entry in the log. */
-        int64_t downtime_ms = timeline_next_downtime_ms(&machine->attention, archive->looked_ms);
+        int64_t downtime_ms =
+            timeline_next_downtime_ms(&machine->notifications, archive->looked_ms);
         if (downtime_ms <= wall_ms && wall_ms - downtime_ms <= GAP_MS)
             see_all(archive, machine, downtime_ms);
         else if (downtime_ms <= wall_ms || archive->seen_index != machine->index)

@@ -75,8 +75,8 @@ void metric_ephor_check_observers(struct page *page)
     for (int32_t i = 0; i < core_check_count(page->view->core); i++) {
         const struct census *census =
             &core_check_more(page->view->core, core_check(page->view->core, i))->census;
-        uint32_t left = census->seers;
-        for (enum state s = STATE_OK; s <= STATE_UNKNOWN && census->seers > 0; s++) {
+        uint32_t left = census->watchers;
+        for (enum state s = STATE_OK; s <= STATE_UNKNOWN && census->watchers > 0; s++) {
             uint32_t some = s == STATE_UNKNOWN ? left : census->newest[s];
             left -= some < left ? some : left;
             metrics_sample(page,
@@ -175,8 +175,8 @@ void metric_ephor_check_stale(struct page *page)
         begin_ms = adopted->wall_ms;
     for (int32_t i = 0; i < core_check_count(core) && part_next(&walk, &check); i++) {
         const struct figures *result = &page->figures[i];
-        struct outlook outlook;
-        if (!core_may_run_check(core, i, seat, &outlook))
+        struct assignment assignment;
+        if (!core_may_run_check(core, i, seat, &assignment))
             continue;
         int64_t received_ms =
             result->started_wall_ms > begin_ms ? result->started_wall_ms : begin_ms;
@@ -216,9 +216,9 @@ void metric_ephor_checks_assigned(struct page *page)
     const struct core *core = page->view->core;
     uint32_t seat = own_seat(page->view->feed);
     uint64_t counts[DUTY_COUNT] = {0};
-    struct outlook outlook;
+    struct assignment assignment;
     for (int32_t i = 0; i < core_check_count(core); i++)
-        if (core_may_run_check(core, i, seat, &outlook))
+        if (core_may_run_check(core, i, seat, &assignment))
             counts[distribution_duty(core, core_check(core, i), seat)]++;
     metrics_sample(page, &(struct labels){{"duty"}, {"run"}},
                    counts[DUTY_NONE] + counts[DUTY_ASSIGNED] + counts[DUTY_PRIMARY]);

@@ -320,11 +320,11 @@ void metric_ephor_notifications_total(struct page *page)
 
 void metric_ephor_silences(struct page *page)
 {
-    const struct attention *attention = &page->view->feed->machine.attention;
+    const struct notifications *notifications = &page->view->feed->machine.notifications;
     uint64_t counts[2] = {0, 0};
-    for (uint32_t i = 0; i < attention->silence_count; i++)
-        counts[attention->silences[i].kind] +=
-            !silence_has_expired(&attention->silences[i], page->view->now_wall_ms);
+    for (uint32_t i = 0; i < notifications->silence_count; i++)
+        counts[notifications->silences[i].kind] +=
+            !silence_has_expired(&notifications->silences[i], page->view->now_wall_ms);
     metrics_sample(page, &(struct labels){{"kind"}, {"acknowledgement"}},
                    counts[SILENCE_ACKNOWLEDGEMENT]);
     metrics_sample(page, &(struct labels){{"kind"}, {"downtime"}}, counts[SILENCE_DOWNTIME]);

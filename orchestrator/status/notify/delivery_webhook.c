@@ -3,7 +3,7 @@
 #include "orchestrator/base/charset.h"
 #include "orchestrator/base/jsonw.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/machine/attention.h"
+#include "orchestrator/machine/notifications.h"
 #include "orchestrator/status/notify/notice_template.h"
 #include "orchestrator/status/notify/notice_text.h"
 #include "orchestrator/status/notify/parcel.h"

@@ -41,7 +41,7 @@ static struct courier *courier_of(struct notifier *n, const char *receiver)
 static void let_go(struct courier *courier)
 {
     if (courier->told != NULL)
-        ephor__told__free_unpacked(courier->told, NULL);
+        ephor__notification__free_unpacked(courier->told, NULL);
     free(courier->notice);
     courier->told = NULL;
     courier->notice = NULL;
@@ -122,7 +122,7 @@ static void pause_courier(struct notifier *n, struct courier *courier, const cha
     n->looked_ms = 0; /* to find out when that is over */
     log_warning("notice", "%s was not notified: %s", courier->receiver, text);
     const struct notified_receiver *known =
-        attention_receiver(&n->feed->machine.attention, courier->receiver);
+        notifications_receiver(&n->feed->machine.notifications, courier->receiver);
     if (courier->failures >= FAILURES_TOLD && (known == NULL || known->trouble[0] == '\0'))
         notifier_record_trouble(n, courier->receiver, text);
 }
@@ -155,13 +155,13 @@ static void finish(struct notifier *n, struct courier *courier, int err, bool is
 static void end_trouble(struct notifier *n, const char *receiver)
 {
     const struct notified_receiver *known =
-        attention_receiver(&n->feed->machine.attention, receiver);
+        notifications_receiver(&n->feed->machine.notifications, receiver);
     struct courier *courier = courier_of(n, receiver);
     if (known == NULL || known->trouble[0] == '\0' || courier == NULL ||
         (courier->step != COURIER_FREE && courier->step != COURIER_PAUSES) ||
         notifier_must_wait(n, receiver))
         return;
-    Ephor__Told told = EPHOR__TOLD__INIT;
+    Ephor__Notification told = EPHOR__NOTIFICATION__INIT;
     told.receiver = courier->receiver;
     told.number = known->number + 1;
     told.reminder = true;
@@ -260,7 +260,7 @@ static struct notice *copy_notice(const struct notice *notice)
 }
 
 /* told is taken; NULL: out of memory. */
-static void announce(struct notifier *n, struct courier *courier, Ephor__Told *told,
+static void announce(struct notifier *n, struct courier *courier, Ephor__Notification *told,
                      const struct notice *notice)
 {
     courier->told = told;
@@ -289,7 +289,7 @@ static int64_t send_moves(struct notifier *n, struct courier *courier,
                           const Ephor__Receiver *receiver, const struct view *view, uint64_t number)
 {
     struct notice notice = new_notice(n, NOTICE_MOVE);
-    Ephor__Told told = EPHOR__TOLD__INIT;
+    Ephor__Notification told = EPHOR__NOTIFICATION__INIT;
     int64_t next_ms;
     told.moves_index = notify_moves_next(view, receiver, notify_local_time(view->now_wall_ms),
                                          &notice, n->items, &next_ms);
@@ -360,7 +360,7 @@ static void look_at(struct notifier *n, struct view *view, const struct notify_p
         if (receiver == NULL || !is_free(courier) || waits_for_other(n, receiver, now.wall_ms))
             continue;
         if (notify_next(receiver,
-                        attention_receiver(&n->feed->machine.attention, courier->receiver),
+                        notifications_receiver(&n->feed->machine.notifications, courier->receiver),
                         problems->list, problems->count, now, &due)) {
             send_due(n, courier, receiver, view, problems, &due);
             continue;

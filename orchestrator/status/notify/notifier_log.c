@@ -13,14 +13,14 @@ enum {
 
 #define PROPOSAL_MARK (UINT64_C(1) << 63) /* apart from the numbers of requests.c */
 
-static void propose(struct notifier *n, Ephor__Told *told)
+static void propose(struct notifier *n, Ephor__Notification *told)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
     Ephor__Propose proposal = EPHOR__PROPOSE__INIT;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
     fact.wall_ms = now_wall_ms();
-    fact.body_case = EPHOR__FACT__BODY_TOLD;
-    fact.told = told;
+    fact.body_case = EPHOR__FACT__BODY_NOTIFICATION;
+    fact.notification = told;
     proposal.sequence = PROPOSAL_MARK | ++n->proposals;
     proposal.fact = &fact;
     m.body_case = EPHOR__MESSAGE__BODY_PROPOSE;
@@ -30,14 +30,14 @@ static void propose(struct notifier *n, Ephor__Told *told)
 
 static const struct notified_receiver *known_of(const struct notifier *n, const char *receiver)
 {
-    return attention_receiver(&n->feed->machine.attention, receiver);
+    return notifications_receiver(&n->feed->machine.notifications, receiver);
 }
 
 /* ---------------------------------------------------------------- on its way */
 
 static void propose_sender(struct notifier *n, const struct courier *courier, bool has_ended)
 {
-    Ephor__Told told = EPHOR__TOLD__INIT;
+    Ephor__Notification told = EPHOR__NOTIFICATION__INIT;
     told.receiver = (char *)(uintptr_t)courier->receiver;
     told.sender = n->feed->controller_name;
     told.ended = has_ended;
@@ -107,7 +107,7 @@ bool notifier_is_recorded(struct notifier *n, struct courier *courier)
 
 void notifier_record_trouble(struct notifier *n, const char *receiver, const char *text)
 {
-    Ephor__Told told = EPHOR__TOLD__INIT;
+    Ephor__Notification told = EPHOR__NOTIFICATION__INIT;
     char trouble[TEXT_SIZE];
     text_copy(trouble, sizeof(trouble), text[0] == '\0' ? "it was not delivered" : text);
     told.receiver = (char *)(uintptr_t)receiver;

@@ -21,7 +21,8 @@ struct courier { /* what is under way to one receiver */
     uint64_t delivery;     /* COURIER_SENDS: its number */
     int64_t until_ms;      /* of the step; monotonic */
     struct notice *notice; /* COURIER_ANNOUNCES: what will be sent */
-    Ephor__Told *told;  /* to be written down once it arrived; NULL: it is no matter of the log */
+    Ephor__Notification
+        *told;          /* to be written down once it arrived; NULL: it is no matter of the log */
     uint32_t failures;  /* in a row */
     bool knows_cut_off; /* it was told that this controller is */
     bool tells_cut_off; /* COURIER_SENDS: that, or its end */

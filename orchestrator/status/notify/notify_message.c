@@ -22,8 +22,9 @@ static bool is_over(const struct notify_message *m, uint32_t i)
 static const struct notified_problem *told_of(const struct notify_message *m,
                                               const struct notify_problem *problem)
 {
-    return attention_notified(
-        attention_receiver(&m->view->feed->machine.attention, m->receiver->name), problem->object);
+    return notifications_notified(
+        notifications_receiver(&m->view->feed->machine.notifications, m->receiver->name),
+        problem->object);
 }
 
 /* NULL: it has no row. */
@@ -213,8 +214,8 @@ void notify_message_write(const struct notify_message *m, struct notice *notice,
 /* ---------------------------------------------------------------- the record */
 
 struct record_item {
-    Ephor__ToldItem item;
-    Ephor__ToldDetails details;
+    Ephor__NotifiedItem item;
+    Ephor__NotifiedDetails details;
     char text[TEXT_SIZE];
 };
 
@@ -223,12 +224,12 @@ static void fill_record(const struct notify_message *m, uint32_t i, struct recor
 {
     const struct notify_problem *problem = problem_at(m, i);
     const char *name = name_of(m, problem);
-    ephor__told_item__init(&to->item);
+    ephor__notified_item__init(&to->item);
     to->item.object = (char *)(uintptr_t)problem->object;
     to->item.state = is_over(m, i) ? EPHOR__STATE__STATE_OK : (Ephor__State)problem->state;
     if (is_over(m, i) || m->view->core->rules < RULES_TRUTHFUL)
         return;
-    ephor__told_details__init(to->item.details = &to->details);
+    ephor__notified_details__init(to->item.details = &to->details);
     if (strcmp(name, problem->object) != 0)
         to->details.name = (char *)(uintptr_t)name;
     if (i < NOTICE_ITEMS_MAX && row_of(m, problem) != NULL)
@@ -239,11 +240,11 @@ static void fill_record(const struct notify_message *m, uint32_t i, struct recor
 }
 
 /* What is handled is only mentioned: if it has become worse, that is still news later. */
-Ephor__Told *notify_message_record(const struct notify_message *m)
+Ephor__Notification *notify_message_record(const struct notify_message *m)
 {
-    Ephor__Told told = EPHOR__TOLD__INIT, *copy = NULL;
+    Ephor__Notification told = EPHOR__NOTIFICATION__INIT, *copy = NULL;
     struct record_item *items = calloc(m->due->count + 1, sizeof(*items));
-    told.items = calloc(m->due->count + 1, sizeof(Ephor__ToldItem *));
+    told.items = calloc(m->due->count + 1, sizeof(Ephor__NotifiedItem *));
     for (uint32_t i = 0; items != NULL && told.items != NULL && i < m->due->count; i++) {
         const struct notify_problem *problem = problem_at(m, i);
         if (!is_over(m, i) && (notify_is_handled(m->receiver, problem) || notify_is_mute(problem)))

@@ -16,6 +16,6 @@ void notify_message_write(const struct notify_message *message, struct notice *n
                           struct notice_item items[NOTICE_ITEMS_MAX]);
 
 /* What is recorded once it has arrived; the caller frees it. NULL: out of memory. */
-Ephor__Told *notify_message_record(const struct notify_message *message);
+Ephor__Notification *notify_message_record(const struct notify_message *message);
 
 #endif

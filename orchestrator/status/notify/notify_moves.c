@@ -8,8 +8,8 @@ static bool is_wanted(const struct view *view, const Ephor__Receiver *receiver,
     struct notify_problem about = {.service = core_find_service(view->core, move->service),
                                    .node = NONE};
     return about.service != NONE && notify_is_selected(receiver, &about) &&
-           attention_quiet(&view->feed->machine.attention, view->core, move->service,
-                           view->now_wall_ms, NULL) != QUIET_DOWNTIME;
+           notifications_quiet(&view->feed->machine.notifications, view->core, move->service,
+                               view->now_wall_ms, NULL) != QUIET_DOWNTIME;
 }
 
 static void write_item(const struct move *move, struct notice_item *item)
@@ -29,7 +29,7 @@ uint64_t notify_moves_next(const struct view *view, const Ephor__Receiver *recei
 {
     const struct feed *feed = view->feed;
     const struct notified_receiver *record =
-        attention_receiver(&feed->machine.attention, receiver->name);
+        notifications_receiver(&feed->machine.notifications, receiver->name);
     /* A receiver that has just been configured does not get earlier moves. */
     uint64_t sent = record != NULL && record->moves_index != 0 ? record->moves_index
                                                                : feed->machine.policy_index;

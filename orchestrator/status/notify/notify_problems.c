@@ -236,8 +236,8 @@ static bool only_checks_warn(const struct view *view, const struct object *about
                         ? NONE
                         : view_main_check(core, core_member(core, about->member)->checks);
     return check == NONE || !core_check(core, check)->failover ||
-           attention_find_notified(&view->feed->machine.attention,
-                                   core_check_id(core, core_check(core, check))) != NULL;
+           notifications_find_notified(&view->feed->machine.notifications,
+                                       core_check_id(core, core_check(core, check))) != NULL;
 }
 
 /* What is no problem of its own any more may still not be well, under another key. */
@@ -261,10 +261,10 @@ static void judge_ended(const struct view *view, struct notify_problem *ended)
 /* Of which somebody was told, and which are no problems any more. */
 static void add_ended(struct notify_problems *problems, const struct view *view, uint32_t room)
 {
-    const struct attention *attention = &view->feed->machine.attention;
+    const struct notifications *notifications = &view->feed->machine.notifications;
     uint32_t count = problems->count;
-    for (uint32_t r = 0; r < attention->receiver_count; r++) {
-        const struct notified_receiver *receiver = &attention->receivers[r];
+    for (uint32_t r = 0; r < notifications->receiver_count; r++) {
+        const struct notified_receiver *receiver = &notifications->receivers[r];
         for (uint32_t i = 0; i < receiver->count && problems->count < room; i++) {
             const char *object = receiver->problems[i].object;
             if (find(problems, count, object) != NULL)
@@ -345,20 +345,20 @@ static void add_problem(struct notify_problems *problems, const struct view *vie
     text_copy(problem->object, sizeof(problem->object), from->object);
 }
 
-static uint32_t count_told(const struct attention *attention)
+static uint32_t count_told(const struct notifications *notifications)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < attention->receiver_count; i++)
-        count += attention->receivers[i].count;
+    for (uint32_t i = 0; i < notifications->receiver_count; i++)
+        count += notifications->receivers[i].count;
     return count;
 }
 
 bool notify_problems_init(struct notify_problems *problems, struct view *view,
                           const struct notify_problems *before)
 {
-    const struct attention *attention = &view->feed->machine.attention;
+    const struct notifications *notifications = &view->feed->machine.notifications;
     add_certificate(view);
-    uint32_t room = view->problem_count + count_told(attention);
+    uint32_t room = view->problem_count + count_told(notifications);
     *problems = (struct notify_problems){.list = calloc(room + 1, sizeof(problems->list[0]))};
     if (problems->list == NULL)
         return false;

@@ -204,7 +204,7 @@ struct look { /* at all problems, for one receiver */
 
 static const struct notified_problem *reported_to(const struct look *look, uint32_t i)
 {
-    return attention_notified(look->record, look->problems[i].object);
+    return notifications_notified(look->record, look->problems[i].object);
 }
 
 static void add(struct look *look, uint32_t i)
@@ -378,9 +378,9 @@ static uint64_t find_incident(const struct look *look)
     const struct notify_problem *root = notify_root(first);
     const struct notified_problem *told = reported_to(look, look->due->items[0]);
     if (told == NULL)
-        told = attention_notified(look->record, root->object);
+        told = notifications_notified(look->record, root->object);
     if (told == NULL && first->lost_holder != NULL) /* only a warning, and so not its cause */
-        told = attention_notified(look->record, first->lost_holder);
+        told = notifications_notified(look->record, first->lost_holder);
     for (uint32_t i = 0; i < look->count && told == NULL; i++)
         if (!notify_is_mute(&look->problems[i]) && notify_root(&look->problems[i]) == root)
             told = reported_to(look, i);
@@ -456,7 +456,7 @@ void notify_explain(const Ephor__Receiver *receiver, const struct notified_recei
                     const struct notify_problem *problem, struct notify_time now,
                     char text[LINE_SIZE])
 {
-    const struct notified_problem *told = attention_notified(record, problem->object);
+    const struct notified_problem *told = notifications_notified(record, problem->object);
     int64_t due_ms, open_ms = opening(receiver, now);
     char age[32];
     enum news news = judge(receiver, told, problem, now.wall_ms, &due_ms);

@@ -25,7 +25,7 @@
 #ifndef STATUS_NOTIFY_RULES_H
 #define STATUS_NOTIFY_RULES_H
 
-#include "orchestrator/machine/attention.h"
+#include "orchestrator/machine/notifications.h"
 #include "orchestrator/status/notify/delivery.h"
 
 enum dependence { /* is a consequence news to a receiver that hears of one of its causes? */

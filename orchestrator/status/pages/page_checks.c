@@ -34,7 +34,7 @@ static void put_answer(struct page *p, int32_t i)
 {
     const struct check *check = core_check(p->view->core, i);
     const struct check_more *more = core_check_more(p->view->core, check);
-    bool is_theirs = more->census.seers > 0 && text_starts_with(more->text, "observers: ");
+    bool is_theirs = more->census.watchers > 0 && text_starts_with(more->text, "observers: ");
     char text[LINE_SIZE];
     struct observed result;
     if (!view_result(p->view, i, &result)) {
@@ -146,10 +146,10 @@ static void sight_cell(struct page *p, int32_t i, uint32_t seat)
     const struct core *core = p->view->core;
     const struct opinion *o = core_opinion(core, core_check(core, i), seat);
     enum state state = (enum state)(o->attempts > 0 ? o->suspect : o->state);
-    struct outlook outlook;
+    struct assignment assignment;
     page_cell(p);
-    if (!core_runs_check(core, i, seat, &outlook)) {
-        bool stands_by = core_may_run_check(core, i, seat, &outlook);
+    if (!core_runs_check(core, i, seat, &assignment)) {
+        bool stands_by = core_may_run_check(core, i, seat, &assignment);
         put_dim(p, "%s", stands_by ? _("stands by") : _("does not run it"));
     } else if (!o->is_known) {
         put_dim(p, "%s", core_sees(core, seat) ? _("not yet") : _("cannot see"));
@@ -163,7 +163,7 @@ static void sight_cell(struct page *p, int32_t i, uint32_t seat)
     page_cell_end(p);
 }
 
-static bool is_on_board(const struct core *core, uint32_t seat)
+static bool is_on_controller_list(const struct core *core, uint32_t seat)
 {
     return core->controllers[seat - 1].is_member && core->controllers[seat - 1].looks;
 }
@@ -177,7 +177,7 @@ static void sights_row(struct page *p, int32_t i, bool is_observed)
     put_check(p, i);
     page_cell_end(p);
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
-        if (is_on_board(p->view->core, seat))
+        if (is_on_controller_list(p->view->core, seat))
             sight_cell(p, i, seat);
     if (is_observed) {
         core_census_text(&core_check_more(p->view->core, core_check(p->view->core, i))->census,
@@ -201,9 +201,9 @@ void table_sights(struct page *p, const int32_t *checks, uint32_t count)
     bool is_observed = false;
     for (uint32_t i = 0; i < count; i++)
         is_observed =
-            is_observed || core_check_more(core, core_check(core, checks[i]))->census.seers > 0;
+            is_observed || core_check_more(core, core_check(core, checks[i]))->census.watchers > 0;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
-        if (is_on_board(core, seat))
+        if (is_on_controller_list(core, seat))
             columns[used++] =
                 (struct column){core->controllers[seat - 1].name, core->controllers[seat - 1].name};
     if (is_observed)

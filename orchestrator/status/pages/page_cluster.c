@@ -157,7 +157,7 @@ static const Ephor__FeedPeer *peer_of(const Ephor__FeedState *state, uint32_t id
     return NULL;
 }
 
-/* By the log where it is known, by the board of the core otherwise. */
+/* By the log where it is known, by the list of controllers of the core otherwise. */
 static void controller_rows(struct page *p, const Ephor__FeedState *state)
 {
     static const char *const kinds[] = {N_("voter"), N_("witness"), N_("learner")};

@@ -38,7 +38,7 @@ bool page_finding_concerns(const struct view *view, const struct finding *findin
 void piece_roll(struct page *p);
 
 /* Who is told of a service's or node's problem, and the way to end or begin that. */
-void piece_attention(struct page *p, const char *name);
+void piece_notifications(struct page *p, const char *name);
 
 /* In HTML: the fields for the comment and the end of an acknowledgement. */
 void put_acknowledge_fields(struct page *p);

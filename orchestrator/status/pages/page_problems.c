@@ -2,7 +2,7 @@
  * acknowledges several at once. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
-#include "orchestrator/status/notify/attention_note.h"
+#include "orchestrator/status/notify/silence_note.h"
 #include "orchestrator/status/pages/pages.h"
 #include "orchestrator/status/pages/problem_filter.h"
 
@@ -34,7 +34,7 @@ static void put_problem(struct page *p, const struct problem *problem)
         put_text(p, ". ");
         put_dim(p, "%s", diagnosis->evidence);
     }
-    if (attention_note_problem(p->view, problem, note)[0] != '\0') {
+    if (silence_note_problem(p->view, problem, note)[0] != '\0') {
         put_text(p, ". ");
         put_dim(p, "%s", note);
     }

@@ -249,7 +249,7 @@ bool page_service(struct page *p, const char *name)
     if (p->request->format != PAGE_CSV) /* its only table is that of the members */
         piece_checks(p, &checks);
     service_members(p, service);
-    piece_attention(p, name);
+    piece_notifications(p, name);
     piece_charts(p);
     piece_service_forecast(p, service);
     service_why(p, service);
@@ -370,7 +370,7 @@ bool page_node(struct page *p, const char *name)
         piece_nodes_behind(p, node);
     }
     node_members(p, node);
-    piece_attention(p, name);
+    piece_notifications(p, name);
     piece_charts(p);
     piece_node_forecast(p, node);
     piece_sights(p, &checks);

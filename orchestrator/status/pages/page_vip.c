@@ -64,7 +64,7 @@ bool page_vip(struct page *p, const char *name)
     page_section_end(p);
     checks_add_list(&checks, core, vip->checks);
     piece_checks(p, &checks);
-    piece_attention(p, name);
+    piece_notifications(p, name);
     piece_sights(p, &checks);
     graph_history(p, ARCHIVE_VIP, i);
     piece_journal(p, (const char *const[]){vip->name, vip->address, NULL});

@@ -1,7 +1,7 @@
 /* The overview for a wall display: one screen, worst first. Frozen data must never look current,
  * so the style covers the page after a while unless a reload or the script prevents that. */
 #include "orchestrator/base/text.h"
-#include "orchestrator/status/notify/attention_note.h"
+#include "orchestrator/status/notify/silence_note.h"
 #include "orchestrator/status/pages/pages.h"
 #include "orchestrator/status/view/findings.h"
 
@@ -60,7 +60,7 @@ static void write_group(struct page *p, const struct problem *cause)
                 cause->text);
     buf_text(p->out, f->is_group_handled ? " <span class=\"dim what\">" : " <span class=\"dim\">");
     if (f->is_group_handled)
-        put_text(p, attention_note_problem(p->view, cause, note));
+        put_text(p, silence_note_problem(p->view, cause, note));
     else if (f->consequences > 0)
         put(p, P_("and %u consequence", "and %u consequences", f->consequences), f->consequences);
     buf_text(p->out, "</span></li>\n");

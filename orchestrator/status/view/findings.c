@@ -95,17 +95,17 @@ const char *finding_name(const struct view *view, const struct finding *f, char 
 
 const char *finding_key(const struct view *view, const struct finding *f, char key[ID_SIZE])
 {
-    const struct attention *attention = &view->feed->machine.attention;
+    const struct notifications *notifications = &view->feed->machine.notifications;
     finding_name(view, f, key);
     if (!f->is_of_check)
         return key;
     const struct check *check = core_check(view->core, f->check);
     const char *id = core_check_id(view->core, check);
-    const struct notified_problem *of_target = attention_find_notified(attention, key);
+    const struct notified_problem *of_target = notifications_find_notified(notifications, key);
     /* Earlier versions recorded no beginning, and each problem under the name of its row. */
     bool is_apart = check->failover ? of_target == NULL && check->state == STATE_WARNING
                                     : of_target == NULL || of_target->since_wall_ms != 0;
-    if (is_apart || attention_find_notified(attention, id) != NULL)
+    if (is_apart || notifications_find_notified(notifications, id) != NULL)
         text_copy(key, ID_SIZE, id);
     return key;
 }

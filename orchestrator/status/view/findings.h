@@ -1,7 +1,7 @@
 /* Everything that is wrong, in a few bytes each, so that thousands of problems can be grouped,
  * counted and sorted; only those that are shown get a text (problem_text.c).
  *
- *   own_problems.c, findings.c → problem_causes.c → problem_attention.c → view.c sorts them
+ *   own_problems.c, findings.c → problem_causes.c → problem_handling.c → view.c sorts them
  *
  * The result depends on the state, the latest results and the time alone. tests/problems/ checks
  * its rules with random installations and faults. */
@@ -47,7 +47,7 @@ struct finding {
     int32_t root;          /* the end of that chain; itself if it has no cause */
     uint32_t consequences; /* of a root */
     bool is_recovering;    /* FINDING_REPAIRED, or a consequence of one */
-    /* problem_attention.c */
+    /* problem_handling.c */
     enum quiet quiet;
     const struct silence *silence; /* NULL: none, maintenance, or a summary of handled problems */
     bool is_new_since_ack;         /* it began or became critical after the acknowledgement */
@@ -69,7 +69,7 @@ void findings_add_of_cluster(struct view *view);  /* controllers, receivers, pau
 void findings_add_of_objects(struct view *view);  /* services, addresses, nodes, checks */
 
 void findings_link_causes(struct view *view);
-void findings_judge_attention(struct view *view);
+void findings_judge_handling(struct view *view);
 
 static inline bool finding_is_handled(const struct finding *finding)
 {

@@ -120,9 +120,9 @@ static void find_controller_problems(struct view *view)
 /* The receivers that work are notified of those that do not. */
 static void find_receiver_problems(struct view *view)
 {
-    const struct attention *attention = &view->feed->machine.attention;
-    for (uint32_t i = 0; i < attention->receiver_count; i++) {
-        const struct notified_receiver *receiver = &attention->receivers[i];
+    const struct notifications *notifications = &view->feed->machine.notifications;
+    for (uint32_t i = 0; i < notifications->receiver_count; i++) {
+        const struct notified_receiver *receiver = &notifications->receivers[i];
         char object[ID_SIZE];
         text_format(object, sizeof(object), "receiver %s", receiver->name);
         if (receiver->trouble[0] != '\0')
@@ -144,7 +144,7 @@ static void find_freezes(struct view *view)
 {
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct controller_state *c = &view->core->controllers[seat - 1];
-        if (c->frozen[0] != '\0' && (c->is_member || !view->core->is_board_known))
+        if (c->frozen[0] != '\0' && (c->is_member || !view->core->is_controller_list_known))
             view_add_note(view, STATE_WARNING, c->name, "frozen by a file 'freeze': %s", c->frozen);
     }
     for (int32_t i = 0; i < core_node_count(view->core); i++) {

@@ -43,7 +43,7 @@ static bool has_several_machines(const struct view *view)
     uint32_t count = view->feed->machine.registry.count;
     for (uint32_t i = 0; i < CONTROLLERS_MAX; i++)
         count += view->core->controllers[i].is_member && view->core->controllers[i].looks;
-    return view->core->is_board_known && count > 1;
+    return view->core->is_controller_list_known && count > 1;
 }
 
 static void explain(const struct core *core, const struct check *check,
@@ -72,12 +72,12 @@ bool view_placement(const struct view *view, int32_t i, struct check_placement *
     const struct core *core = view->core;
     const struct check *check = core_check(core, i);
     struct distribution distribution;
-    struct outlook outlook;
+    struct assignment assignment;
     if (!has_several_machines(view))
         return false;
     to->count = 0;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
-        if (!core->controllers[seat - 1].is_missed && core_runs_check(core, i, seat, &outlook))
+        if (!core->controllers[seat - 1].is_missed && core_runs_check(core, i, seat, &assignment))
             to->names[to->count++] = core->controllers[seat - 1].name;
     bool is_distributed = distribution_find(core, check, &distribution);
     if (is_distributed && distribution.observers > 0)

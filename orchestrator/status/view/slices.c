@@ -16,8 +16,8 @@ struct waiting { /* their number is limited by that of the connections */
 
 struct frozen { /* what facts change, as it was when the answer began */
     struct core *core;
-    struct attention attention; /* owns its silences only */
-    struct feed feed;           /* the live feed with these two, renewed for each slice */
+    struct notifications notifications; /* owns its silences only */
+    struct feed feed;                   /* the live feed with these two, renewed for each slice */
 };
 
 struct slices {
@@ -39,7 +39,7 @@ static void close_answer(struct slices *s)
         s->answer->close(s->state);
     if (s->frozen != NULL) {
         free(s->frozen->core);
-        free(s->frozen->attention.silences);
+        free(s->frozen->notifications.silences);
     }
     free(s->frozen);
     free(s->state);
@@ -63,22 +63,22 @@ static void restart_answer(struct slices *s)
 /* Returns false when out of memory. */
 static bool freeze(struct slices *s)
 {
-    const struct attention *live = &s->routes->feed->machine.attention;
+    const struct notifications *live = &s->routes->feed->machine.notifications;
     struct view *view = &s->context.view;
     struct frozen *f = s->frozen = malloc(sizeof(*f));
     if (f == NULL)
         return false;
     f->core = malloc(core_size(&view->core->shape));
-    f->attention = *live;
-    f->attention.silences = calloc(live->silence_count + 1, sizeof(struct silence));
-    if (f->core == NULL || f->attention.silences == NULL)
+    f->notifications = *live;
+    f->notifications.silences = calloc(live->silence_count + 1, sizeof(struct silence));
+    if (f->core == NULL || f->notifications.silences == NULL)
         return false;
     view->core = memcpy(f->core, view->core, core_size(&view->core->shape));
     for (uint32_t i = 0; i < live->silence_count; i++)
-        f->attention.silences[i] = live->silences[i];
+        f->notifications.silences[i] = live->silences[i];
     for (struct finding *p = view->findings; p < view->findings + view->problem_total; p++)
         if (p->silence != NULL)
-            p->silence = &f->attention.silences[p->silence - live->silences];
+            p->silence = &f->notifications.silences[p->silence - live->silences];
     view->feed = &f->feed;
     return true;
 }
@@ -95,11 +95,11 @@ static void before_change(void *data, bool keeps_policy)
 
 static void renew_feed(struct frozen *f, const struct feed *live)
 {
-    f->attention.receivers = live->machine.attention.receivers;
-    f->attention.receiver_count = live->machine.attention.receiver_count;
+    f->notifications.receivers = live->machine.notifications.receivers;
+    f->notifications.receiver_count = live->machine.notifications.receiver_count;
     f->feed = *live;
     f->feed.machine.core = f->core;
-    f->feed.machine.attention = f->attention;
+    f->feed.machine.notifications = f->notifications;
 }
 
 /* ---------------------------------------------------------------- turns */

@@ -79,7 +79,7 @@ static int find_problems(struct view *view)
         findings_add_of_objects(view);
     }
     findings_link_causes(view);
-    findings_judge_attention(view);
+    findings_judge_handling(view);
     view->order = calloc(view->problem_total + 1, sizeof(*view->order));
     if (view->has_failed || view->order == NULL)
         return ERR_NOMEM;

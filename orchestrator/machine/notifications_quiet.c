@@ -1,5 +1,5 @@
 /* What a problem is about, and whether somebody wants to hear nothing of it. */
-#include "orchestrator/machine/attention.h"
+#include "orchestrator/machine/notifications.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/diagnosis/diagnose.h"
@@ -206,53 +206,54 @@ static int32_t bucket_at(const struct object *object, enum level level)
                                   : (indexes[level] * LEVELS + (int32_t)level) % SILENCE_BUCKETS;
 }
 
-void attention_index(struct attention *attention)
+void notifications_index(struct notifications *notifications)
 {
-    if (attention->silence_count > 0)
-        memset(attention->buckets, 0, sizeof(attention->buckets));
-    for (uint32_t i = 0; i < attention->silence_count; i++) {
-        struct silence *silence = &attention->silences[i];
+    if (notifications->silence_count > 0)
+        memset(notifications->buckets, 0, sizeof(notifications->buckets));
+    for (uint32_t i = 0; i < notifications->silence_count; i++) {
+        struct silence *silence = &notifications->silences[i];
         int32_t bucket = NONE;
         for (enum level level = 0; level < LEVELS && bucket == NONE; level++)
             bucket = bucket_at(&silence->about, level);
         if (bucket == NONE)
             continue;
-        silence->next = attention->buckets[bucket];
-        attention->buckets[bucket] = (uint16_t)(i + 1);
+        silence->next = notifications->buckets[bucket];
+        notifications->buckets[bucket] = (uint16_t)(i + 1);
     }
 }
 
 /* The newest one of it, or of what it belongs to. */
-static const struct silence *find_silence(const struct attention *attention, enum silence_kind kind,
-                                          const struct object *object, int64_t wall_ms)
+static const struct silence *find_silence(const struct notifications *notifications,
+                                          enum silence_kind kind, const struct object *object,
+                                          int64_t wall_ms)
 {
     uint32_t newest = 0;
-    if (attention->silence_count == 0 || !object_exists(object))
+    if (notifications->silence_count == 0 || !object_exists(object))
         return NULL;
     for (enum level level = 0; level < LEVELS; level++) {
         int32_t bucket = bucket_at(object, level);
-        for (uint32_t i = bucket == NONE ? 0 : attention->buckets[bucket]; i > newest;
-             i = attention->silences[i - 1].next) {
-            const struct silence *silence = &attention->silences[i - 1];
+        for (uint32_t i = bucket == NONE ? 0 : notifications->buckets[bucket]; i > newest;
+             i = notifications->silences[i - 1].next) {
+            const struct silence *silence = &notifications->silences[i - 1];
             if (silence->kind == kind && covers(&silence->about, object) &&
                 is_current(silence, wall_ms))
                 newest = i;
         }
     }
-    return newest == 0 ? NULL : &attention->silences[newest - 1];
+    return newest == 0 ? NULL : &notifications->silences[newest - 1];
 }
 
 /* Is nothing of this node to be heard? An acknowledgement of the node says nothing of what ran
  * there. */
-static enum quiet quiet_node(const struct attention *attention, const struct core *core, int32_t i,
-                             int64_t wall_ms, const struct silence **silence)
+static enum quiet quiet_node(const struct notifications *notifications, const struct core *core,
+                             int32_t i, int64_t wall_ms, const struct silence **silence)
 {
     struct object node = OBJECT_NONE;
     node.node = i;
     *silence = NULL;
     if (core_node(core, i)->in_maintenance)
         return QUIET_MAINTENANCE;
-    *silence = find_silence(attention, SILENCE_DOWNTIME, &node, wall_ms);
+    *silence = find_silence(notifications, SILENCE_DOWNTIME, &node, wall_ms);
     return *silence == NULL ? QUIET_NOT : QUIET_DOWNTIME;
 }
 
@@ -268,20 +269,21 @@ static bool has_own_problem(const struct core *core, int32_t i)
 
 /* Is all of its trouble on nodes of which nothing is to be heard? Maintenance alone, where the
  * member works, explains no more than that nobody could take over. */
-static enum quiet quiet_service(const struct attention *attention, const struct core *core,
+static enum quiet quiet_service(const struct notifications *notifications, const struct core *core,
                                 int32_t i, int64_t wall_ms, const struct silence **silence)
 {
     const struct service *s = core_service(core, i);
     enum quiet quiet = QUIET_NOT;
-    if (has_own_problem(core, i) && quiet_node(attention, core, core_member(core, s->active)->node,
-                                               wall_ms, silence) == QUIET_NOT)
+    if (has_own_problem(core, i) &&
+        quiet_node(notifications, core, core_member(core, s->active)->node, wall_ms, silence) ==
+            QUIET_NOT)
         return QUIET_NOT;
     for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++) {
         const struct member *member = core_member(core, m);
         bool is_away = core_node(core, member->node)->in_maintenance && s->state == STATE_WARNING;
         if (member->state == STATE_OK && !is_away)
             continue;
-        quiet = quiet_node(attention, core, member->node, wall_ms, silence);
+        quiet = quiet_node(notifications, core, member->node, wall_ms, silence);
         if (quiet == QUIET_NOT)
             return QUIET_NOT;
     }
@@ -294,28 +296,28 @@ bool object_cannot_be_silenced(const struct core *core, const struct object *obj
            standbys_include_primary(core, object->service);
 }
 
-enum quiet attention_planned(const struct attention *attention, const struct core *core,
-                             const struct object *object, int64_t wall_ms,
-                             const struct silence **silence)
+enum quiet notifications_planned(const struct notifications *notifications, const struct core *core,
+                                 const struct object *object, int64_t wall_ms,
+                                 const struct silence **silence)
 {
-    *silence = find_silence(attention, SILENCE_DOWNTIME, object, wall_ms);
+    *silence = find_silence(notifications, SILENCE_DOWNTIME, object, wall_ms);
     if (*silence != NULL)
         return QUIET_DOWNTIME;
     if (object->node != NONE)
-        return quiet_node(attention, core, object->node, wall_ms, silence);
+        return quiet_node(notifications, core, object->node, wall_ms, silence);
     return object->service == NONE
                ? QUIET_NOT
-               : quiet_service(attention, core, object->service, wall_ms, silence);
+               : quiet_service(notifications, core, object->service, wall_ms, silence);
 }
 
-const struct silence *attention_acknowledged(const struct attention *attention,
-                                             const struct object *object, int64_t wall_ms)
+const struct silence *notifications_acknowledged(const struct notifications *notifications,
+                                                 const struct object *object, int64_t wall_ms)
 {
-    return find_silence(attention, SILENCE_ACKNOWLEDGEMENT, object, wall_ms);
+    return find_silence(notifications, SILENCE_ACKNOWLEDGEMENT, object, wall_ms);
 }
 
-enum quiet attention_quiet(const struct attention *attention, const struct core *core,
-                           const char *name, int64_t wall_ms, const struct silence **silence)
+enum quiet notifications_quiet(const struct notifications *notifications, const struct core *core,
+                               const char *name, int64_t wall_ms, const struct silence **silence)
 {
     const struct silence *unused;
     struct object object;
@@ -325,9 +327,9 @@ enum quiet attention_quiet(const struct attention *attention, const struct core 
     *silence = NULL;
     if (object_cannot_be_silenced(core, &object))
         return QUIET_NOT;
-    enum quiet quiet = attention_planned(attention, core, &object, wall_ms, silence);
+    enum quiet quiet = notifications_planned(notifications, core, &object, wall_ms, silence);
     if (quiet != QUIET_NOT)
         return quiet;
-    *silence = attention_acknowledged(attention, &object, wall_ms);
+    *silence = notifications_acknowledged(notifications, &object, wall_ms);
     return *silence == NULL ? QUIET_NOT : QUIET_ACKNOWLEDGED;
 }

@@ -2,7 +2,7 @@
  * object, to which others lead. The forms stand outside of what is replaced while somebody types.
  */
 #include "orchestrator/base/text.h"
-#include "orchestrator/status/notify/attention_note.h"
+#include "orchestrator/status/notify/silence_note.h"
 #include "orchestrator/status/pages/pages.h"
 
 #include <string.h>
@@ -15,9 +15,9 @@ static bool is_of(const char *object, const char *name)
            (object[size] == '\0' || text_starts_with(object + size, " on "));
 }
 
-static const struct attention *attention_of(const struct page *p)
+static const struct notifications *notifications_of(const struct page *p)
 {
-    return &p->view->feed->machine.attention;
+    return &p->view->feed->machine.notifications;
 }
 
 /* ---------------------------------------------------------------- on other pages */
@@ -40,14 +40,14 @@ static bool write_recipients(struct page *p, const char *name)
                     !page_finding_concerns(view, view->problems[i].finding, &object);)
             i++;
     if (i < view->problem_count)
-        attention_each_recipient(view, i, say_sentence, p);
+        notifications_each_recipient(view, i, say_sentence, p);
     return i < view->problem_count;
 }
 
-void piece_attention(struct page *p, const char *name)
+void piece_notifications(struct page *p, const char *name)
 {
     char note[LINE_SIZE], command[2 * NAME_SIZE];
-    bool is_quiet = attention_note(p->view, name, note)[0] != '\0';
+    bool is_quiet = silence_note(p->view, name, note)[0] != '\0';
     page_section(p, "attention", "Notifications");
     page_paragraph(p, "");
     if (is_quiet)
@@ -124,7 +124,7 @@ static void say_silence(struct page *p, const struct silence *silence, const cha
 {
     char text[LINE_SIZE];
     page_paragraph(p, "answer");
-    put(p, "%s: %s", silence->object, attention_describe(p->view, silence, text));
+    put(p, "%s: %s", silence->object, notifications_describe(p->view, silence, text));
     page_paragraph_end(p);
     if (!page_is_html(p) || !p->view->feed->has_tokens)
         return;
@@ -138,9 +138,9 @@ static void say_silence(struct page *p, const struct silence *silence, const cha
 static void say_silences(struct page *p, const char *name, const struct object *object)
 {
     const struct silence *now;
-    attention_quiet_of(p->view, name, &now);
-    for (uint32_t i = 0; i < attention_of(p)->silence_count; i++) {
-        const struct silence *silence = &attention_of(p)->silences[i];
+    notifications_quiet_of(p->view, name, &now);
+    for (uint32_t i = 0; i < notifications_of(p)->silence_count; i++) {
+        const struct silence *silence = &notifications_of(p)->silences[i];
         if (!silence_has_expired(silence, p->view->now_wall_ms) &&
             (silence == now || is_same(&silence->about, object)))
             say_silence(p, silence, name);

@@ -16,12 +16,13 @@ enum known { KNOWN_NOT, KNOWN_BELOW_CRITICAL, KNOWN_AS_CRITICAL };
  * core time stands still without a leader, so that its moments appear later than they were. */
 static enum known known_at(const struct view *view, const struct finding *f, int64_t wall_ms)
 {
-    const struct attention *attention = &view->feed->machine.attention;
+    const struct notifications *notifications = &view->feed->machine.notifications;
     enum known known = KNOWN_NOT;
     char name[ID_SIZE];
     finding_key(view, f, name);
-    for (uint32_t i = 0; i < attention->receiver_count; i++) {
-        const struct notified_problem *told = attention_notified(&attention->receivers[i], name);
+    for (uint32_t i = 0; i < notifications->receiver_count; i++) {
+        const struct notified_problem *told =
+            notifications_notified(&notifications->receivers[i], name);
         if (told == NULL || told->first_wall_ms > wall_ms)
             continue;
         if (told->state == STATE_CRITICAL && told->last_wall_ms <= wall_ms)
@@ -65,8 +66,8 @@ static enum quiet find_planned(const struct view *view, const struct finding *f,
                                const struct silence **silence)
 {
     for (;; f = &view->findings[f->cause]) {
-        enum quiet quiet = attention_planned(&view->feed->machine.attention, view->core, &f->about,
-                                             view->now_wall_ms, silence);
+        enum quiet quiet = notifications_planned(&view->feed->machine.notifications, view->core,
+                                                 &f->about, view->now_wall_ms, silence);
         if (quiet != QUIET_NOT || f->cause == NONE || f->link == LINK_ALIKE)
             return quiet;
     }
@@ -74,11 +75,12 @@ static enum quiet find_planned(const struct view *view, const struct finding *f,
 
 static void judge_all(struct view *view)
 {
-    const struct attention *attention = &view->feed->machine.attention;
+    const struct notifications *notifications = &view->feed->machine.notifications;
     const struct silence **own = calloc(view->problem_total + 1, sizeof(const struct silence *));
     view->has_failed |= own == NULL;
     for (uint32_t i = 0; own != NULL && i < view->problem_total; i++)
-        own[i] = attention_acknowledged(attention, &view->findings[i].about, view->now_wall_ms);
+        own[i] =
+            notifications_acknowledged(notifications, &view->findings[i].about, view->now_wall_ms);
     for (int32_t i = 0; own != NULL && i < (int32_t)view->problem_total; i++) {
         struct finding *f = &view->findings[i];
         if (object_cannot_be_silenced(view->core, &f->about))
@@ -107,7 +109,7 @@ static void judge_summary(struct view *view)
         many->quiet = QUIET_ACKNOWLEDGED;
 }
 
-void findings_judge_attention(struct view *view)
+void findings_judge_handling(struct view *view)
 {
     if (view->core != NULL && view->problem_total > 0) {
         judge_all(view);

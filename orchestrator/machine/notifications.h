@@ -1,8 +1,8 @@
 /* What people know and have asked for: who was told of which problem, what is acknowledged, and
  * planned downtimes. Replicated state beside the core, which decides nothing by it: so a new leader
  * tells nobody twice, and forgets nobody. */
-#ifndef MACHINE_ATTENTION_H
-#define MACHINE_ATTENTION_H
+#ifndef MACHINE_NOTIFICATIONS_H
+#define MACHINE_NOTIFICATIONS_H
 
 #include "orchestrator/core/core.h"
 #include "orchestrator/proto/ephor.pb-c.h"
@@ -75,7 +75,7 @@ struct notified_receiver {
     uint32_t count;
 };
 
-struct attention { /* all zero: never used */
+struct notifications { /* all zero: never used */
     struct silence *silences;
     uint32_t silence_count;
     struct notified_receiver *receivers;
@@ -84,46 +84,47 @@ struct attention { /* all zero: never used */
     uint16_t buckets[SILENCE_BUCKETS]; /* by object: the newest silence, plus 1 */
 };
 
-void attention_close(struct attention *attention);
+void notifications_close(struct notifications *notifications);
 
 /* ---- changes; effects may be NULL */
 
 /* What an operator asks for. The reply says what became of it. */
-void attention_apply(struct attention *attention, const struct core *core,
-                     const Ephor__Attention *asked, int64_t wall_ms, struct effects *effects);
+void notifications_apply(struct notifications *notifications, const struct core *core,
+                         const Ephor__SilenceRequest *asked, int64_t wall_ms,
+                         struct effects *effects);
 
 /* A receiver was told something, or cannot be. A message that it had already changes nothing. */
-void attention_report(struct attention *attention, const Ephor__Told *told, int64_t wall_ms,
-                      struct effects *effects);
+void notifications_report(struct notifications *notifications, const Ephor__Notification *told,
+                          int64_t wall_ms, struct effects *effects);
 
 /* The core or the time went on: what is over by itself ends. */
-void attention_settle(struct attention *attention, const struct core *core, int64_t at_ms,
-                      int64_t wall_ms, struct effects *effects);
+void notifications_settle(struct notifications *notifications, const struct core *core,
+                          int64_t at_ms, int64_t wall_ms, struct effects *effects);
 
 /* Another policy: forget receivers that it does not have. */
-void attention_adopt(struct attention *attention, const Ephor__Policy *policy);
+void notifications_adopt(struct notifications *notifications, const Ephor__Policy *policy);
 
 /* Runs before a policy is replaced. A receiver that has never been notified of a move gets those
  * since the adoption of the active policy, so that index has to be stored for it. */
-void attention_keep_moves(struct attention *attention, const Ephor__Policy *policy,
-                          uint64_t policy_index);
+void notifications_keep_moves(struct notifications *notifications, const Ephor__Policy *policy,
+                              uint64_t policy_index);
 
 /* Fills the buckets. Whatever changes the silences or their objects calls it. */
-void attention_index(struct attention *attention);
+void notifications_index(struct notifications *notifications);
 
 /* ---- questions */
 
 /* NULL: it was never told anything. */
-const struct notified_receiver *attention_receiver(const struct attention *attention,
-                                                   const char *name);
+const struct notified_receiver *notifications_receiver(const struct notifications *notifications,
+                                                       const char *name);
 
 /* NULL: it does not know of this problem. receiver may be NULL. */
-const struct notified_problem *attention_notified(const struct notified_receiver *receiver,
-                                                  const char *object);
+const struct notified_problem *notifications_notified(const struct notified_receiver *receiver,
+                                                      const char *object);
 
 /* The same of any receiver. */
-const struct notified_problem *attention_find_notified(const struct attention *attention,
-                                                       const char *object);
+const struct notified_problem *
+notifications_find_notified(const struct notifications *notifications, const char *object);
 
 /* By the name of a service, node, VIP or controller, by the identity of a check, or "web/n1" (also
  * "web on n1") for a member. False: there is none. */
@@ -150,28 +151,29 @@ enum quiet { QUIET_NOT, QUIET_ACKNOWLEDGED, QUIET_DOWNTIME, QUIET_MAINTENANCE };
 /* silence (may be NULL): what does it; NULL for maintenance. An acknowledgement comes last, for it
  * does not cover that the problem gets worse. A downtime or maintenance of a node
  * also covers what runs there, and a service whose trouble is all on such nodes. */
-enum quiet attention_quiet(const struct attention *attention, const struct core *core,
-                           const char *name, int64_t wall_ms, const struct silence **silence);
+enum quiet notifications_quiet(const struct notifications *notifications, const struct core *core,
+                               const char *name, int64_t wall_ms, const struct silence **silence);
 
 /* A service with a second primary is reported whatever operators have planned or acknowledged. */
 bool object_cannot_be_silenced(const struct core *core, const struct object *object);
 
-/* Otherwise the two parts of attention_quiet: downtime or maintenance; the newest acknowledgement,
- * or NULL. */
-enum quiet attention_planned(const struct attention *attention, const struct core *core,
-                             const struct object *object, int64_t wall_ms,
-                             const struct silence **silence);
-const struct silence *attention_acknowledged(const struct attention *attention,
-                                             const struct object *object, int64_t wall_ms);
+/* Otherwise the two parts of notifications_quiet: downtime or maintenance; the newest
+ * acknowledgement, or NULL. */
+enum quiet notifications_planned(const struct notifications *notifications, const struct core *core,
+                                 const struct object *object, int64_t wall_ms,
+                                 const struct silence **silence);
+const struct silence *notifications_acknowledged(const struct notifications *notifications,
+                                                 const struct object *object, int64_t wall_ms);
 
 /* ---- snapshots */
 
 /* Messages that borrow everything but themselves; false: out of memory. */
-bool attention_to_snapshot(const struct attention *attention, Ephor__Snapshot *snapshot);
-void attention_free_snapshot(Ephor__Snapshot *snapshot);
+bool notifications_to_snapshot(const struct notifications *notifications,
+                               Ephor__Snapshot *snapshot);
+void notifications_free_snapshot(Ephor__Snapshot *snapshot);
 
 /* False: what the snapshot says of it makes no sense, or out of memory; attention is empty then. */
-bool attention_restore(struct attention *attention, const struct core *core,
-                       const Ephor__Snapshot *snapshot);
+bool notifications_restore(struct notifications *notifications, const struct core *core,
+                           const Ephor__Snapshot *snapshot);
 
 #endif

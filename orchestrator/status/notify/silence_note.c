@@ -1,4 +1,4 @@
-#include "orchestrator/status/notify/attention_note.h"
+#include "orchestrator/status/notify/silence_note.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/api/api.h"
@@ -8,19 +8,19 @@
 
 #include <string.h>
 
-static const struct attention *attention_of(const struct view *view)
+static const struct notifications *notifications_of(const struct view *view)
 {
-    return &view->feed->machine.attention;
+    return &view->feed->machine.notifications;
 }
 
-enum quiet attention_quiet_of(const struct view *view, const char *object,
-                              const struct silence **silence)
+enum quiet notifications_quiet_of(const struct view *view, const char *object,
+                                  const struct silence **silence)
 {
     *silence = NULL;
-    if (view->core == NULL || attention_of(view)->silence_count == 0)
+    if (view->core == NULL || notifications_of(view)->silence_count == 0)
         return QUIET_NOT;
     enum quiet quiet =
-        attention_quiet(attention_of(view), view->core, object, view->now_wall_ms, silence);
+        notifications_quiet(notifications_of(view), view->core, object, view->now_wall_ms, silence);
     for (uint32_t i = 0; quiet == QUIET_NOT && i < view->problem_count; i++) {
         const struct finding *f = view->problems[i].finding;
         if (f->cause != NONE && finding_is_handled(f) &&
@@ -42,8 +42,8 @@ static const char *write_minute(char text[LOCALE_TIME_SIZE], int64_t wall_ms)
     return text;
 }
 
-const char *attention_describe(const struct view *view, const struct silence *silence,
-                               char text[LINE_SIZE])
+const char *notifications_describe(const struct view *view, const struct silence *silence,
+                                   char text[LINE_SIZE])
 {
     char minute[LOCALE_TIME_SIZE], from[TEXT_SIZE] = "", until[TEXT_SIZE];
     if (silence->from_wall_ms > view->now_wall_ms)
@@ -60,41 +60,41 @@ const char *attention_describe(const struct view *view, const struct silence *si
     return text;
 }
 
-const char *attention_note(const struct view *view, const char *object, char text[LINE_SIZE])
+const char *silence_note(const struct view *view, const char *object, char text[LINE_SIZE])
 {
     const struct silence *silence;
     text[0] = '\0';
-    attention_quiet_of(view, object, &silence);
+    notifications_quiet_of(view, object, &silence);
     if (silence != NULL)
-        attention_describe(view, silence, text);
+        notifications_describe(view, silence, text);
     return text;
 }
 
-void attention_write(struct jsonw *w, const struct view *view, const char *object)
+void notifications_write(struct jsonw *w, const struct view *view, const char *object)
 {
     const struct silence *silence;
     char text[LINE_SIZE] = "";
-    enum quiet quiet = attention_quiet_of(view, object, &silence);
+    enum quiet quiet = notifications_quiet_of(view, object, &silence);
     if (silence != NULL)
-        attention_describe(view, silence, text);
+        notifications_describe(view, silence, text);
     jsonw_bool(w, "acknowledged", quiet == QUIET_ACKNOWLEDGED);
     jsonw_bool(w, "downtime", quiet == QUIET_DOWNTIME);
     jsonw_text(w, "attention", text);
 }
 
-const char *attention_note_problem(const struct view *view, const struct problem *problem,
-                                   char text[LINE_SIZE])
+const char *silence_note_problem(const struct view *view, const struct problem *problem,
+                                 char text[LINE_SIZE])
 {
     text[0] = '\0';
     if (finding_is_handled(problem->finding) && problem->finding->silence != NULL)
-        attention_describe(view, problem->finding->silence, text);
+        notifications_describe(view, problem->finding->silence, text);
     else if (problem->finding->is_recovering && problem->finding->cause != NONE)
         text_copy(text, LINE_SIZE, _("being checked again"));
     return text;
 }
 
-void attention_write_problem(struct jsonw *w, const struct view *view,
-                             const struct problem *problem)
+void notifications_write_problem(struct jsonw *w, const struct view *view,
+                                 const struct problem *problem)
 {
     const struct finding *f = problem->finding;
     char text[LINE_SIZE];
@@ -102,11 +102,11 @@ void attention_write_problem(struct jsonw *w, const struct view *view,
     jsonw_bool(w, "acknowledged", finding_is_handled(f) && f->quiet == QUIET_ACKNOWLEDGED);
     jsonw_bool(w, "downtime", f->quiet == QUIET_DOWNTIME);
     jsonw_bool(w, "recovering", f->is_recovering);
-    jsonw_text(w, "attention", attention_note_problem(view, problem, text));
+    jsonw_text(w, "attention", silence_note_problem(view, problem, text));
 }
 
-void attention_each_recipient(const struct view *view, uint32_t i, attention_recipient_cb *cb,
-                              void *data)
+void notifications_each_recipient(const struct view *view, uint32_t i,
+                                  notifications_recipient_cb *cb, void *data)
 {
     const Ephor__Policy *policy = view->feed->machine.policy;
     struct notify_time now = notify_local_time(view->now_wall_ms);
@@ -117,8 +117,8 @@ void attention_each_recipient(const struct view *view, uint32_t i, attention_rec
         chain[0].since_wall_ms = view->now_wall_ms;
     for (size_t r = 0; policy != NULL && r < policy->n_receivers; r++) {
         const Ephor__Receiver *receiver = policy->receivers[r];
-        notify_explain(receiver, attention_receiver(attention_of(view), receiver->name), chain, now,
-                       text);
+        notify_explain(receiver, notifications_receiver(notifications_of(view), receiver->name),
+                       chain, now, text);
         cb(data, text);
     }
 }
@@ -128,19 +128,19 @@ static void write_sentence(void *data, const char *sentence)
     jsonw_text(data, NULL, sentence);
 }
 
-void attention_write_recipients(struct jsonw *w, const struct view *view, uint32_t i)
+void notifications_write_recipients(struct jsonw *w, const struct view *view, uint32_t i)
 {
     jsonw_array(w, "told");
-    attention_each_recipient(view, i, write_sentence, w);
+    notifications_each_recipient(view, i, write_sentence, w);
     jsonw_array_end(w);
 }
 
-void attention_write_silences(struct jsonw *w, const struct view *view)
+void notifications_write_silences(struct jsonw *w, const struct view *view)
 {
-    const struct attention *attention = attention_of(view);
+    const struct notifications *notifications = notifications_of(view);
     jsonw_array(w, "silences");
-    for (uint32_t i = 0; i < attention->silence_count; i++) {
-        const struct silence *silence = &attention->silences[i];
+    for (uint32_t i = 0; i < notifications->silence_count; i++) {
+        const struct silence *silence = &notifications->silences[i];
         if (silence_has_expired(silence, view->now_wall_ms))
             continue;
         jsonw_object(w, NULL);

@@ -1,6 +1,6 @@
 /* Attention in snapshots. What was never used leaves no trace there, so that older versions can
  * read them. */
-#include "orchestrator/machine/attention.h"
+#include "orchestrator/machine/notifications.h"
 
 #include "orchestrator/base/text.h"
 
@@ -20,16 +20,16 @@ static void *allocate(size_t count, size_t size)
 
 /* ---------------------------------------------------------------- out */
 
-static bool add_silences(const struct attention *attention, Ephor__Snapshot *snapshot)
+static bool add_silences(const struct notifications *notifications, Ephor__Snapshot *snapshot)
 {
-    size_t count = attention->silence_count;
+    size_t count = notifications->silence_count;
     Ephor__Silence **pointers = allocate(count, sizeof(**pointers));
     snapshot->silences = pointers;
     if (pointers == NULL)
         return false;
     Ephor__Silence *messages = (Ephor__Silence *)(void *)(pointers + count + 1);
     for (size_t i = 0; i < count; i++) {
-        const struct silence *from = &attention->silences[i];
+        const struct silence *from = &notifications->silences[i];
         Ephor__Silence *to = pointers[i] = &messages[i];
         ephor__silence__init(to);
         to->kind = (Ephor__SilenceKind)from->kind;
@@ -45,18 +45,18 @@ static bool add_silences(const struct attention *attention, Ephor__Snapshot *sna
     return true;
 }
 
-static bool add_problems(const struct notified_receiver *receiver, Ephor__ToldReceiver *message)
+static bool add_problems(const struct notified_receiver *receiver, Ephor__NotifiedReceiver *message)
 {
     size_t count = receiver->count;
-    Ephor__ToldProblem **pointers = allocate(count, sizeof(**pointers));
+    Ephor__NotifiedProblem **pointers = allocate(count, sizeof(**pointers));
     message->problems = pointers;
     if (pointers == NULL)
         return false;
-    Ephor__ToldProblem *messages = (Ephor__ToldProblem *)(void *)(pointers + count + 1);
+    Ephor__NotifiedProblem *messages = (Ephor__NotifiedProblem *)(void *)(pointers + count + 1);
     for (size_t i = 0; i < count; i++) {
         const struct notified_problem *from = &receiver->problems[i];
-        Ephor__ToldProblem *to = pointers[i] = &messages[i];
-        ephor__told_problem__init(to);
+        Ephor__NotifiedProblem *to = pointers[i] = &messages[i];
+        ephor__notified_problem__init(to);
         to->object = borrow(from->object);
         to->state = (Ephor__State)from->state;
         to->incident = from->incident;
@@ -72,18 +72,18 @@ static bool add_problems(const struct notified_receiver *receiver, Ephor__ToldRe
     return true;
 }
 
-static bool add_receivers(const struct attention *attention, Ephor__Snapshot *snapshot)
+static bool add_receivers(const struct notifications *notifications, Ephor__Snapshot *snapshot)
 {
-    size_t count = attention->receiver_count;
-    Ephor__ToldReceiver **pointers = allocate(count, sizeof(**pointers));
+    size_t count = notifications->receiver_count;
+    Ephor__NotifiedReceiver **pointers = allocate(count, sizeof(**pointers));
     snapshot->told = pointers;
     if (pointers == NULL)
         return false;
-    Ephor__ToldReceiver *messages = (Ephor__ToldReceiver *)(void *)(pointers + count + 1);
+    Ephor__NotifiedReceiver *messages = (Ephor__NotifiedReceiver *)(void *)(pointers + count + 1);
     for (size_t i = 0; i < count; i++) {
-        const struct notified_receiver *from = &attention->receivers[i];
-        Ephor__ToldReceiver *to = pointers[i] = &messages[i];
-        ephor__told_receiver__init(to);
+        const struct notified_receiver *from = &notifications->receivers[i];
+        Ephor__NotifiedReceiver *to = pointers[i] = &messages[i];
+        ephor__notified_receiver__init(to);
         snapshot->n_told++;
         to->name = borrow(from->name);
         to->number = from->number;
@@ -97,13 +97,13 @@ static bool add_receivers(const struct attention *attention, Ephor__Snapshot *sn
     return true;
 }
 
-bool attention_to_snapshot(const struct attention *attention, Ephor__Snapshot *snapshot)
+bool notifications_to_snapshot(const struct notifications *notifications, Ephor__Snapshot *snapshot)
 {
-    return (attention->silence_count == 0 || add_silences(attention, snapshot)) &&
-           (attention->receiver_count == 0 || add_receivers(attention, snapshot));
+    return (notifications->silence_count == 0 || add_silences(notifications, snapshot)) &&
+           (notifications->receiver_count == 0 || add_receivers(notifications, snapshot));
 }
 
-void attention_free_snapshot(Ephor__Snapshot *snapshot)
+void notifications_free_snapshot(Ephor__Snapshot *snapshot)
 {
     for (size_t i = 0; i < snapshot->n_told; i++)
         free(snapshot->told[i]->problems);
@@ -129,7 +129,7 @@ static bool read_silence(const Ephor__Silence *from, struct silence *to)
            text_copy(to->reason, sizeof(to->reason), from->reason);
 }
 
-static bool read_problem(const Ephor__ToldProblem *from, struct notified_problem *to)
+static bool read_problem(const Ephor__NotifiedProblem *from, struct notified_problem *to)
 {
     *to = (struct notified_problem){.state = (enum state)from->state,
                                     .incident = from->incident,
@@ -144,13 +144,13 @@ static bool read_problem(const Ephor__ToldProblem *from, struct notified_problem
            text_copy(to->object, sizeof(to->object), from->object);
 }
 
-/* Arrays have room for whole steps (attention.c). */
+/* Arrays have room for whole steps (notifications.c). */
 static void *room_for(size_t count, size_t size)
 {
     return calloc((count / 16 + 1) * 16, size);
 }
 
-static bool read_receiver(const Ephor__ToldReceiver *from, struct notified_receiver *to)
+static bool read_receiver(const Ephor__NotifiedReceiver *from, struct notified_receiver *to)
 {
     to->number = from->number;
     to->last_wall_ms = from->last_wall_ms;
@@ -170,35 +170,37 @@ static bool read_receiver(const Ephor__ToldReceiver *from, struct notified_recei
     return to->problems != NULL;
 }
 
-static bool restore(struct attention *attention, const Ephor__Snapshot *snapshot)
+static bool restore(struct notifications *notifications, const Ephor__Snapshot *snapshot)
 {
     if (snapshot->n_silences > SILENCES_MAX || snapshot->n_told > TOLD_RECEIVERS_MAX)
         return false;
-    attention->silences = room_for(snapshot->n_silences, sizeof(attention->silences[0]));
-    attention->receivers = room_for(snapshot->n_told, sizeof(attention->receivers[0]));
-    if (attention->silences == NULL || attention->receivers == NULL)
+    notifications->silences = room_for(snapshot->n_silences, sizeof(notifications->silences[0]));
+    notifications->receivers = room_for(snapshot->n_told, sizeof(notifications->receivers[0]));
+    if (notifications->silences == NULL || notifications->receivers == NULL)
         return false;
     for (size_t i = 0; i < snapshot->n_silences; i++)
-        if (!read_silence(snapshot->silences[i], &attention->silences[attention->silence_count++]))
+        if (!read_silence(snapshot->silences[i],
+                          &notifications->silences[notifications->silence_count++]))
             return false;
     for (size_t i = 0; i < snapshot->n_told; i++)
-        if (!read_receiver(snapshot->told[i], &attention->receivers[attention->receiver_count++]))
+        if (!read_receiver(snapshot->told[i],
+                           &notifications->receivers[notifications->receiver_count++]))
             return false;
     return true;
 }
 
-bool attention_restore(struct attention *attention, const struct core *core,
-                       const Ephor__Snapshot *snapshot)
+bool notifications_restore(struct notifications *notifications, const struct core *core,
+                           const Ephor__Snapshot *snapshot)
 {
-    *attention = (struct attention){.silences = NULL};
+    *notifications = (struct notifications){.silences = NULL};
     if (snapshot->n_silences == 0 && snapshot->n_told == 0)
         return true;
-    if (!restore(attention, snapshot)) {
-        attention_close(attention);
+    if (!restore(notifications, snapshot)) {
+        notifications_close(notifications);
         return false;
     }
-    for (uint32_t i = 0; i < attention->silence_count; i++)
-        object_find(core, attention->silences[i].object, &attention->silences[i].about);
-    attention_index(attention);
+    for (uint32_t i = 0; i < notifications->silence_count; i++)
+        object_find(core, notifications->silences[i].object, &notifications->silences[i].about);
+    notifications_index(notifications);
     return true;
 }

@@ -1,4 +1,4 @@
-#include "orchestrator/machine/attention.h"
+#include "orchestrator/machine/notifications.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
@@ -13,13 +13,13 @@ static void *grown(void *array, uint32_t count, size_t size)
     return count % STEP != 0 ? array : realloc(array, (count + STEP) * size);
 }
 
-void attention_close(struct attention *attention)
+void notifications_close(struct notifications *notifications)
 {
-    for (uint32_t i = 0; i < attention->receiver_count; i++)
-        free(attention->receivers[i].problems);
-    free(attention->receivers);
-    free(attention->silences);
-    *attention = (struct attention){.silences = NULL};
+    for (uint32_t i = 0; i < notifications->receiver_count; i++)
+        free(notifications->receivers[i].problems);
+    free(notifications->receivers);
+    free(notifications->silences);
+    *notifications = (struct notifications){.silences = NULL};
 }
 
 /* ---------------------------------------------------------------- silences */
@@ -35,8 +35,9 @@ static const char *minute_of(int64_t wall_ms, char text[40])
     return text;
 }
 
-static const char *why_not(const struct attention *attention, const struct core *core,
-                           const Ephor__Attention *asked, int64_t wall_ms, char text[LINE_SIZE])
+static const char *why_not(const struct notifications *notifications, const struct core *core,
+                           const Ephor__SilenceRequest *asked, int64_t wall_ms,
+                           char text[LINE_SIZE])
 {
     struct object object;
     if ((unsigned)asked->kind > EPHOR__SILENCE_KIND__DOWNTIME || strlen(asked->object) >= ID_SIZE)
@@ -62,32 +63,34 @@ static const char *why_not(const struct attention *attention, const struct core 
     uint32_t max = core->rules >= RULES_BULK_SILENCES ? SILENCES_MAX : SILENCES_FIRST_MAX;
     text_format(text, LINE_SIZE,
                 "there are already %u acknowledgements and downtimes; end some with --off", max);
-    return attention->silence_count >= max ? text : NULL;
+    return notifications->silence_count >= max ? text : NULL;
 }
 
-static void keep(struct attention *attention, uint32_t place, const struct silence *silence)
+static void keep(struct notifications *notifications, uint32_t place, const struct silence *silence)
 {
-    if (silence != &attention->silences[place])
-        attention->silences[place] = *silence;
+    if (silence != &notifications->silences[place])
+        notifications->silences[place] = *silence;
 }
 
 /* How many there were. */
-static uint32_t take_out(struct attention *attention, enum silence_kind kind, const char *object)
+static uint32_t take_out(struct notifications *notifications, enum silence_kind kind,
+                         const char *object)
 {
-    uint32_t kept = 0, count = attention->silence_count;
+    uint32_t kept = 0, count = notifications->silence_count;
     for (uint32_t i = 0; i < count; i++) {
-        const struct silence *silence = &attention->silences[i];
+        const struct silence *silence = &notifications->silences[i];
         if (silence->kind != kind || strcmp(silence->object, object) != 0)
-            keep(attention, kept++, silence);
+            keep(notifications, kept++, silence);
     }
-    attention->silence_count = kept;
+    notifications->silence_count = kept;
     return count - kept;
 }
 
-static void end(struct attention *attention, const Ephor__Attention *asked, struct effects *effects)
+static void end(struct notifications *notifications, const Ephor__SilenceRequest *asked,
+                struct effects *effects)
 {
     const char *word = kind_words[asked->kind];
-    if (take_out(attention, (enum silence_kind)asked->kind, asked->object) == 0) {
+    if (take_out(notifications, (enum silence_kind)asked->kind, asked->object) == 0) {
         journal_reply(effects, false, "there is no %s of %.100s", word, asked->object);
         return;
     }
@@ -114,8 +117,8 @@ static void report_begin(const struct silence *silence, int64_t wall_ms, struct 
                   silence->kind == SILENCE_DOWNTIME ? "meanwhile" : "unless it gets worse");
 }
 
-static void begin(struct attention *attention, const struct core *core,
-                  const Ephor__Attention *asked, int64_t wall_ms, struct effects *effects)
+static void begin(struct notifications *notifications, const struct core *core,
+                  const Ephor__SilenceRequest *asked, int64_t wall_ms, struct effects *effects)
 {
     int64_t for_ms = asked->for_ms > SWITCH_MAX_MS ? SWITCH_MAX_MS : asked->for_ms;
     struct silence silence = {.kind = (enum silence_kind)asked->kind, .since_wall_ms = wall_ms};
@@ -127,48 +130,49 @@ static void begin(struct attention *attention, const struct core *core,
     silence.from_wall_ms = is_planned ? asked->from_wall_ms : wall_ms;
     silence.until_wall_ms = for_ms > 0 ? silence.from_wall_ms + for_ms : 0;
     if (silence.kind == SILENCE_ACKNOWLEDGEMENT)
-        take_out(attention, silence.kind, silence.object);
+        take_out(notifications, silence.kind, silence.object);
     struct silence *silences =
-        grown(attention->silences, attention->silence_count, sizeof(*silences));
+        grown(notifications->silences, notifications->silence_count, sizeof(*silences));
     if (silences == NULL) {
         journal_reply(effects, false, "out of memory");
         return;
     }
-    attention->silences = silences;
-    silences[attention->silence_count++] = silence;
+    notifications->silences = silences;
+    silences[notifications->silence_count++] = silence;
     report_begin(&silence, wall_ms, effects);
 }
 
-static void apply_one(struct attention *attention, const struct core *core,
-                      const Ephor__Attention *asked, int64_t wall_ms, struct effects *effects)
+static void apply_one(struct notifications *notifications, const struct core *core,
+                      const Ephor__SilenceRequest *asked, int64_t wall_ms, struct effects *effects)
 {
     char text[LINE_SIZE];
     if (asked->off && (unsigned)asked->kind <= EPHOR__SILENCE_KIND__DOWNTIME) {
-        end(attention, asked, effects);
+        end(notifications, asked, effects);
         return;
     }
-    const char *refusal = why_not(attention, core, asked, wall_ms, text);
+    const char *refusal = why_not(notifications, core, asked, wall_ms, text);
     if (refusal == NULL)
-        begin(attention, core, asked, wall_ms, effects);
+        begin(notifications, core, asked, wall_ms, effects);
     else
         journal_reply(effects, false, "%s", refusal);
 }
 
 /* Each object by itself: one that has recovered in the meantime does not stop the others. */
-void attention_apply(struct attention *attention, const struct core *core,
-                     const Ephor__Attention *asked, int64_t wall_ms, struct effects *effects)
+void notifications_apply(struct notifications *notifications, const struct core *core,
+                         const Ephor__SilenceRequest *asked, int64_t wall_ms,
+                         struct effects *effects)
 {
     size_t count = 1 + (core->rules >= RULES_BULK_SILENCES ? asked->n_more_objects : 0), done = 0;
-    Ephor__Attention one = *asked;
+    Ephor__SilenceRequest one = *asked;
     char refusal[LINE_SIZE] = "";
     for (size_t i = 0; i < count; i++) {
         one.object = i == 0 ? asked->object : asked->more_objects[i - 1];
-        apply_one(attention, core, &one, wall_ms, effects);
+        apply_one(notifications, core, &one, wall_ms, effects);
         done += effects != NULL && effects->is_accepted;
         if (effects != NULL && !effects->is_accepted)
             text_copy(refusal, sizeof(refusal), effects->reply);
     }
-    attention_index(attention);
+    notifications_index(notifications);
     if (count == 1 || done == 0)
         return;
     const char *what = asked->off                                     ? "ended"
@@ -218,39 +222,39 @@ static const char *why_over(struct silence *silence, const struct core *core, in
                : NULL;
 }
 
-void attention_settle(struct attention *attention, const struct core *core, int64_t at_ms,
-                      int64_t wall_ms, struct effects *effects)
+void notifications_settle(struct notifications *notifications, const struct core *core,
+                          int64_t at_ms, int64_t wall_ms, struct effects *effects)
 {
     uint32_t kept = 0;
     bool has_changed = false;
-    for (uint32_t i = 0; i < attention->silence_count; i++) {
-        struct silence *silence = &attention->silences[i];
+    for (uint32_t i = 0; i < notifications->silence_count; i++) {
+        struct silence *silence = &notifications->silences[i];
         /* Under one policy, only controllers and the holders of addresses change. */
-        bool is_stale = attention->policy_index != core->policy_index || silence->about.seat > 0 ||
-                        silence->about.vip != NONE;
+        bool is_stale = notifications->policy_index != core->policy_index ||
+                        silence->about.seat > 0 || silence->about.vip != NONE;
         const char *why = why_over(silence, core, at_ms, wall_ms, is_stale);
         has_changed |= is_stale || why != NULL;
         if (why == NULL)
-            keep(attention, kept++, silence);
+            keep(notifications, kept++, silence);
         else
             journal_add(effects, SEVERITY_INFO, EVENT_OPERATOR, silence->object,
                         "the %s by %s has ended: %s", kind_words[silence->kind], silence->author,
                         why);
     }
-    attention->silence_count = kept;
-    attention->policy_index = core->policy_index;
+    notifications->silence_count = kept;
+    notifications->policy_index = core->policy_index;
     if (has_changed)
-        attention_index(attention);
+        notifications_index(notifications);
 }
 
 /* ---------------------------------------------------------------- who was told */
 
-const struct notified_receiver *attention_receiver(const struct attention *attention,
-                                                   const char *name)
+const struct notified_receiver *notifications_receiver(const struct notifications *notifications,
+                                                       const char *name)
 {
-    for (uint32_t i = 0; i < attention->receiver_count; i++)
-        if (strcmp(attention->receivers[i].name, name) == 0)
-            return &attention->receivers[i];
+    for (uint32_t i = 0; i < notifications->receiver_count; i++)
+        if (strcmp(notifications->receivers[i].name, name) == 0)
+            return &notifications->receivers[i];
     return NULL;
 }
 
@@ -272,36 +276,36 @@ static uint32_t place_of(const struct notified_receiver *receiver, const char *o
     return *is_there ? high : low;
 }
 
-const struct notified_problem *attention_notified(const struct notified_receiver *receiver,
-                                                  const char *object)
+const struct notified_problem *notifications_notified(const struct notified_receiver *receiver,
+                                                      const char *object)
 {
     bool is_there = false;
     uint32_t place = receiver == NULL ? 0 : place_of(receiver, object, &is_there);
     return is_there ? &receiver->problems[place] : NULL;
 }
 
-const struct notified_problem *attention_find_notified(const struct attention *attention,
-                                                       const char *object)
+const struct notified_problem *
+notifications_find_notified(const struct notifications *notifications, const char *object)
 {
     const struct notified_problem *found = NULL;
-    for (uint32_t i = 0; i < attention->receiver_count && found == NULL; i++)
-        found = attention_notified(&attention->receivers[i], object);
+    for (uint32_t i = 0; i < notifications->receiver_count && found == NULL; i++)
+        found = notifications_notified(&notifications->receivers[i], object);
     return found;
 }
 
 /* NULL: out of memory, or there are too many. */
-static struct notified_receiver *receiver_of(struct attention *attention, const char *name)
+static struct notified_receiver *receiver_of(struct notifications *notifications, const char *name)
 {
     struct notified_receiver *receiver =
-        (struct notified_receiver *)(uintptr_t)attention_receiver(attention, name);
-    if (receiver != NULL || attention->receiver_count == TOLD_RECEIVERS_MAX ||
+        (struct notified_receiver *)(uintptr_t)notifications_receiver(notifications, name);
+    if (receiver != NULL || notifications->receiver_count == TOLD_RECEIVERS_MAX ||
         strlen(name) >= NAME_SIZE || name[0] == '\0')
         return receiver;
-    receiver = grown(attention->receivers, attention->receiver_count, sizeof(*receiver));
+    receiver = grown(notifications->receivers, notifications->receiver_count, sizeof(*receiver));
     if (receiver == NULL)
         return NULL;
-    attention->receivers = receiver;
-    receiver += attention->receiver_count++;
+    notifications->receivers = receiver;
+    receiver += notifications->receiver_count++;
     *receiver = (struct notified_receiver){.number = 0};
     text_copy(receiver->name, sizeof(receiver->name), name);
     return receiver;
@@ -334,9 +338,9 @@ static bool is_worse(enum state a, enum state b)
     return rank[a & 3] > rank[b & 3];
 }
 
-static void note_details(struct notified_problem *told, const Ephor__ToldItem *item)
+static void note_details(struct notified_problem *told, const Ephor__NotifiedItem *item)
 {
-    const Ephor__ToldDetails *details = item->details;
+    const Ephor__NotifiedDetails *details = item->details;
     if (details == NULL || !is_worse((enum state)item->state, told->state))
         return;
     if (told->times == 0) {
@@ -347,7 +351,8 @@ static void note_details(struct notified_problem *told, const Ephor__ToldItem *i
     told->is_consequence = details->consequence;
 }
 
-static void note(struct notified_receiver *receiver, const Ephor__ToldItem *item, uint64_t incident)
+static void note(struct notified_receiver *receiver, const Ephor__NotifiedItem *item,
+                 uint64_t incident)
 {
     bool is_there;
     uint32_t place = place_of(receiver, item->object, &is_there);
@@ -369,7 +374,7 @@ static void note(struct notified_receiver *receiver, const Ephor__ToldItem *item
 }
 
 /* "was told: web critical, db ok, and 48 more" */
-static void journal_told(const Ephor__Told *m, struct effects *effects)
+static void journal_told(const Ephor__Notification *m, struct effects *effects)
 {
     char text[LINE_SIZE] = "was notified: ";
     size_t i = 0, used = strlen(text), room = sizeof(text) - 24;
@@ -387,7 +392,7 @@ static void journal_told(const Ephor__Told *m, struct effects *effects)
 }
 
 /* Only who began can end it: another one may have begun meanwhile. */
-static void note_sender(struct notified_receiver *receiver, const Ephor__Told *m)
+static void note_sender(struct notified_receiver *receiver, const Ephor__Notification *m)
 {
     if (!m->ended)
         text_copy(receiver->sender, sizeof(receiver->sender), m->sender);
@@ -395,10 +400,10 @@ static void note_sender(struct notified_receiver *receiver, const Ephor__Told *m
         receiver->sender[0] = '\0';
 }
 
-void attention_report(struct attention *attention, const Ephor__Told *m, int64_t wall_ms,
-                      struct effects *effects)
+void notifications_report(struct notifications *notifications, const Ephor__Notification *m,
+                          int64_t wall_ms, struct effects *effects)
 {
-    struct notified_receiver *receiver = receiver_of(attention, m->receiver);
+    struct notified_receiver *receiver = receiver_of(notifications, m->receiver);
     if (receiver == NULL)
         return;
     if (m->sender[0] != '\0') {
@@ -435,28 +440,29 @@ static const Ephor__Receiver *find_receiver(const Ephor__Policy *policy, const c
     return NULL;
 }
 
-void attention_keep_moves(struct attention *attention, const Ephor__Policy *policy,
-                          uint64_t policy_index)
+void notifications_keep_moves(struct notifications *notifications, const Ephor__Policy *policy,
+                              uint64_t policy_index)
 {
     for (size_t i = 0; i < policy->n_receivers; i++) {
         struct notified_receiver *receiver =
-            policy->receivers[i]->moves ? receiver_of(attention, policy->receivers[i]->name) : NULL;
+            policy->receivers[i]->moves ? receiver_of(notifications, policy->receivers[i]->name)
+                                        : NULL;
         if (receiver != NULL && receiver->moves_index == 0)
             receiver->moves_index = policy_index;
     }
 }
 
-void attention_adopt(struct attention *attention, const Ephor__Policy *policy)
+void notifications_adopt(struct notifications *notifications, const Ephor__Policy *policy)
 {
     uint32_t kept = 0;
-    for (uint32_t i = 0; i < attention->receiver_count; i++) {
-        const Ephor__Receiver *receiver = find_receiver(policy, attention->receivers[i].name);
+    for (uint32_t i = 0; i < notifications->receiver_count; i++) {
+        const Ephor__Receiver *receiver = find_receiver(policy, notifications->receivers[i].name);
         if (receiver != NULL && !receiver->moves)
-            attention->receivers[i].moves_index = 0;
+            notifications->receivers[i].moves_index = 0;
         if (receiver != NULL)
-            attention->receivers[kept++] = attention->receivers[i];
+            notifications->receivers[kept++] = notifications->receivers[i];
         else
-            free(attention->receivers[i].problems);
+            free(notifications->receivers[i].problems);
     }
-    attention->receiver_count = kept;
+    notifications->receiver_count = kept;
 }
