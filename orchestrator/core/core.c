@@ -72,15 +72,15 @@ struct core *core_init_zeroed(void *block, const struct core_shape *shape)
         struct service *s = core_service(core, i);
         s->active = s->from = s->target = NONE;
         s->deadline_ms = s->wake_ms = NEVER_MS;
-        s->state = STATE_UNKNOWN;
+        s->verdict = STATE_UNKNOWN;
     }
     for (int32_t i = 0; i < core_member_count(core); i++) {
         struct member *m = core_member(core, i);
         m->wake_ms = NEVER_MS;
-        m->state = m->told = STATE_UNKNOWN;
+        m->verdict = m->told = STATE_UNKNOWN;
     }
     for (int32_t i = 0; i < core_check_count(core); i++)
-        core_check(core, i)->state = core_check(core, i)->told = STATE_UNKNOWN;
+        core_check(core, i)->verdict = core_check(core, i)->told = STATE_UNKNOWN;
     for (int32_t i = 0; i < core_vip_count(core); i++) {
         core_vip(core, i)->holder = NONE;
         core_vip(core, i)->service = NONE;

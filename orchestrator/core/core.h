@@ -5,244 +5,21 @@
  * is in arrays of its own, for memory that is never written costs nothing. The same state and the
  * same fact give the same new state and the same effects on every controller. No I/O, no clock.
  *
- * Of each noun the first fields are the policy (set when it is adopted, never by a step), the rest
- * is state, or scratch where it says so: what can be worked out anew. Indexes are int32_t, NONE is
- * "none of them". What there are many of has its fields in the order that leaves no gaps. */
+ * objects.h describes what the arrays contain. */
 #ifndef CORE_CORE_H
 #define CORE_CORE_H
 
-#include "orchestrator/core/addresses/vip_state.h"
-#include "orchestrator/core/diagnosis/outage.h"
 #include "orchestrator/core/effects.h"
 #include "orchestrator/core/fact.h"
 #include "orchestrator/core/limits.h"
+#include "orchestrator/core/objects.h"
 #include "orchestrator/core/recovery/order.h"
-#include "orchestrator/core/rules/budget_state.h"
 #include "orchestrator/core/verdicts/vantage.h"
 #include "orchestrator/core/words.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-
-enum { NONE = -1 };
-#define NEVER_MS INT64_MAX /* a deadline that does not come */
-
-struct opinion { /* of one controller about one check */
-    int64_t since_ms;
-    uint8_t state;
-    bool is_known;
-    uint8_t suspect;  /* with attempts > 0: what its newest answers say instead */
-    uint8_t attempts; /* how many of them in a row */
-    uint8_t cause;    /* enum cause, of the newest answer that was told */
-    uint16_t holder;  /* the node that alone answers for a VIP, plus 1; 0: not told */
-};
-
-struct census { /* of the observers that look at one check: what they say, counted; by enum state */
-    uint16_t watchers;    /* whether they are able to see or not */
-    uint16_t silent;      /* able, but without an answer yet */
-    uint16_t unconfirmed; /* whose newest answers contradict their opinion */
-    uint16_t votes[3];    /* opinions: OK, WARNING, CRITICAL; UNKNOWN is an abstention */
-    uint16_t newest[3];   /* the same by what the newest answers say */
-    uint16_t answers[3];  /* that speak for each of these; of one who is sure: SETTLED */
-};
-
-struct answers { /* to one check, as bits of seats: scratch of survey.c, no state */
-    uint16_t known, lost, name, local;
-};
-
-struct dissent {         /* of a controller from the others: scratch of survey.c, no state */
-    int32_t asked;       /* checks that others look at, too */
-    int32_t lost;        /* of these: silent or unreachable from here only */
-    int32_t local, name; /* could not be asked, or whose name does not resolve, from here only */
-};
-
-struct check {
-    uint32_t id;                    /* its place among the identities: core_check_id */
-    int32_t target;                 /* member, node or VIP by scope */
-    uint8_t scope;                  /* enum scope */
-    bool failover;                  /* may it move or restart anything */
-    bool confirm;                   /* may answers of several controllers do for one's `fall` */
-    bool asks_holder;               /* who answers for a VIP, not what */
-    uint8_t agree;                  /* enum agree */
-    uint8_t vantage, vantage_count; /* enum vantage; of VANTAGE_NUMBER */
-    uint8_t placement;              /* enum placement */
-    uint16_t agree_count;           /* of AGREE_NUMBER */
-    uint16_t observers;             /* how many of them look, too; 0: none */
-    uint32_t vantage_names;         /* of VANTAGE_NAMES: bits of core.vantage_names */
-    uint16_t fall, rise;
-    int32_t next;  /* scratch: the next check of the same target */
-    uint64_t hash; /* of the identity: the same on every controller */
-    /* state; core_opinion tells what each controller thinks */
-    int64_t since_ms; /* of the verdict */
-    uint8_t state;    /* verdict: enum state */
-    uint8_t told;     /* the last verdict that the journal tells */
-    bool is_known;    /* somebody has had an opinion under this policy */
-    bool has_more;    /* scratch: see core_check_more */
-    uint16_t said;    /* seats that have an opinion, as bits: see core_opinion */
-    struct answers answers;
-    bool is_quiet;       /* scratch of survey.c: distribution_is_quiet, when it counted `answers` */
-    bool auto_observers; /* policy: observers get a share of it, without a vote */
-};
-
-struct check_more {       /* state of those that are not simply well */
-    struct census census; /* of the observers */
-    char text[TEXT_SIZE]; /* evidence: the newest text that speaks for more than OK, or (of one that
-                             asks who holds a VIP) the newest */
-};
-
-struct lost_checks { /* by one controller of a node's checks, and those of its members: scratch of
-                    survey.c */
-    int32_t asked;
-    int32_t lost; /* of these: silent or unreachable */
-};
-
-struct node {
-    char name[NAME_SIZE];
-    char address[TEXT_SIZE];
-    uint16_t port; /* of SSH */
-    bool is_local;
-    bool is_seen_only;            /* checks look at it, and nobody works on it */
-    bool is_unguarded;            /* the policy wants no guard there */
-    uint32_t fence_timeout_ms;    /* of all its fence devices together; 0: it has none */
-    uint32_t capacity;            /* services that may be active on it; 0: any number */
-    int32_t parents[PARENTS_MAX]; /* nodes through which it is reached; NONE ends */
-    uint32_t judged_ms; /* when its checks are asked, its failure is known so much later */
-    /* state */
-    uint8_t state; /* verdict of its node checks; OK when it has none */
-    uint8_t told;  /* the last verdict that the journal tells */
-    int64_t since_ms;
-    uint8_t guard;                     /* enum guard: what it can do, as the actors say */
-    uint8_t reach;                     /* enum reach: can the leader's actor work on it */
-    uint8_t reach_by[CONTROLLERS_MAX]; /* enum reach: can this controller's */
-    int64_t reach_since_ms;
-    bool has_expired;    /* it is unreachable, and its short leases have expired */
-    uint8_t promising;   /* enum promising */
-    uint8_t keeping;     /* enum keeping, while it is unreachable */
-    bool hosts_leader;   /* The leader runs on this machine. */
-    int64_t answered_ms; /* it answered the leader after this time: target_node.h */
-    uint64_t ask_order;  /* it is being asked, since asked_ms; 0: it is not */
-    int64_t asked_ms;
-    char reach_text[TEXT_SIZE];
-    char frozen[TEXT_SIZE];       /* what its file "freeze" says; "": there is none */
-    uint8_t fence;                /* enum fence */
-    uint8_t fence_rule;           /* why it is not begun, as the journal tells: enum rule */
-    uint64_t fence_order;         /* of the running one */
-    uint64_t boot;                /* digest of its boot_id when it was reached last; 0: unknown */
-    int64_t fence_ms;             /* when to look again; of DONE: since when */
-    uint32_t fence_tries;         /* that failed in a row */
-    char fence_author[NAME_SIZE]; /* who asked for it; "": nobody did, or it is over */
-    char fence_text[TEXT_SIZE];   /* how it ended last */
-    bool in_maintenance;
-    uint8_t roll; /* enum node_roll */
-    int64_t maintenance_since_ms;
-    int64_t maintenance_until_ms; /* when it ends by itself; 0: it does not */
-    char maintenance_author[NAME_SIZE];
-    char maintenance_reason[TEXT_SIZE];
-    int64_t fallen_ms; /* scratch: when something that should run on it failed last; 0: never */
-    int64_t failed_ms; /* scratch: the same of all for which it is to blame (common_cause.h) */
-    uint32_t commands; /* scratch: that run there now */
-    bool may_fail;     /* scratch: it counts where nodes that failed are counted */
-    bool is_fallen_stale;
-    bool is_parent;                                  /* scratch: others are reached through it */
-    int32_t checks, members;                         /* scratch: the first of each */
-    struct lost_checks lost_checks[CONTROLLERS_MAX]; /* scratch, by seats that count */
-    struct node_outage outage;
-    uint8_t diagnosis;   /* scratch of diagnose.c: what the journal tells as long as it lasts */
-    bool is_to_diagnose; /* something was seen of it in this step */
-};
-
-struct member {
-    int32_t service;
-    int32_t node;
-    int32_t priority;
-    uint32_t capacity; /* its share of the addresses, beside that of the others */
-    /* state */
-    uint8_t state;
-    uint8_t told;                 /* the last verdict that the journal tells */
-    bool is_known;                /* all of its failover checks have been answered */
-    uint8_t step;                 /* enum step */
-    uint8_t rule;                 /* what was last decided about it: enum rule */
-    bool has_more;                /* scratch: see core_member_more */
-    bool was_down;                /* it is UNKNOWN, and was CRITICAL before */
-    int32_t checks, next_on_node; /* scratch */
-    int64_t since_ms;             /* of the state */
-    int64_t wake_ms;              /* when to look at it again; of an open step, its deadline */
-};
-
-struct member_more { /* state of those with a history */
-    struct budget restarts;
-    uint32_t tries;              /* restarts in this incident */
-    uint8_t failed_stops;        /* in a row, up to FAILED_STOPS_MAX */
-    uint64_t order;              /* of the newest restart, or of the stop of a leftover */
-    struct budget falls;         /* when it went down: does it flap? */
-    int64_t avoid_until_ms;      /* it failed to take over: not a candidate until then */
-    int64_t unconfirmed_stop_ms; /* when it is to be stopped (unconfirmed_stop.h); 0: never */
-    char unready[TEXT_SIZE];     /* why it could not take over, as its node says; "": it could */
-};
-
-struct tie {
-    uint8_t kind;  /* enum dependency_kind; DEPENDENCY_NONE ends a list */
-    int32_t other; /* service */
-};
-
-struct service_settings { /* of the policy, shared by all services that have the same */
-    uint32_t active_min;  /* fewer working members than this are CRITICAL */
-    uint32_t flaps_max, flaps_window_ms; /* one that falls so often is not ready; 0: any number */
-    uint32_t before_timeout_ms, after_timeout_ms; /* of the hooks of a move; 0: there is none */
-    uint32_t restart_timeout_ms, start_timeout_ms, stop_timeout_ms;
-    uint32_t restart_tries, restart_budget, restart_window_ms, restart_grace_ms;
-    uint32_t hold_down_ms;
-    uint32_t failback_after_ms;
-    uint32_t moves_max, moves_window_ms;
-};
-
-struct service {
-    int32_t name_at, settings_at; /* see service_name and service_settings */
-    int32_t member_first, member_count;
-    uint8_t run;                  /* enum run_mode */
-    bool is_spread;               /* active/active: its addresses are on all fit members */
-    bool is_observed;             /* nothing is done, and what would be is told */
-    bool can_promote, can_demote; /* with run = everywhere, by start_ and stop_timeout_ms */
-    uint8_t fencing;              /* enum fencing */
-    bool awaits_after;            /* a move is not over before the hook behind it */
-    bool takes_vips_first;        /* it is started where its addresses are already */
-    bool can_restart;
-    bool failback_auto;
-    /* state */
-    uint8_t phase;        /* enum phase */
-    uint8_t cause;        /* rule that began the open move */
-    uint8_t rule;         /* what was last decided: enum rule */
-    uint8_t state;        /* for views: verdict of the service */
-    bool is_stop_failed;  /* from may still run: see rule 16 */
-    bool is_tied;         /* scratch: it has ties, or others have some with it */
-    bool has_followers;   /* scratch: others are `together` with it */
-    bool is_apart;        /* scratch: it is `apart` from another one */
-    bool has_more;        /* scratch: see core_service_more */
-    int32_t active;       /* member */
-    int32_t from, target; /* members, of the open move */
-    int32_t vips;         /* scratch: the first */
-    int64_t since_ms;     /* of the phase */
-    int64_t deadline_ms;  /* of the phase; NEVER_MS while steady or releasing */
-    uint64_t order;       /* of the open start or stop */
-    int64_t placing_ms;   /* when it was first seen without an active member */
-    int64_t wake_ms;      /* when to decide again */
-    int64_t state_since_ms;
-    int64_t back_ms; /* scratch: when it last ceased to be critical; 0: never */
-};
-
-struct service_more {
-    struct tie ties[DEPENDENCIES_MAX]; /* policy */
-    uint32_t provider_ms; /* likewise: how long the slowest provider of its addresses takes */
-    /* state */
-    struct budget moves;
-    int64_t moved_ms;        /* last move; 0 = never */
-    int32_t after_member;    /* where the last move had gone, while its hook runs */
-    int32_t better;          /* member that has been fit since better_since_ms */
-    uint64_t after_order;    /* of the hook after the last move while it runs; 0: it does not */
-    int64_t after_ms;        /* its deadline */
-    int64_t better_since_ms; /* 0: none is better */
-};
 
 struct core_shape {
     uint32_t nodes, services, members, checks, vips;
@@ -307,38 +84,38 @@ struct fallback {               /* from the fast profile to the default timing *
 
 struct core {
     struct core_shape shape;
-    char name[NAME_SIZE]; /* of the cluster */
-    uint64_t policy_index;
-    uint64_t policy_file; /* its digest, to be compared with those of the controllers' files */
-    char vantage_names[VANTAGE_NAMES_MAX][NAME_SIZE];
-    uint32_t fence_after_ms; /* a node is out of reach for so long before it is fenced */
-    uint32_t fences_max, fences_window_ms; /* of all nodes */
-    /* Nodes that may be left: rule 29; 0: any number. */
-    uint32_t failed_nodes_max, failed_nodes_window_ms;
-    uint32_t calm_ms; /* see profile.h; 0: the profile is not fast */
-    /* state */
-    struct fallback fallback;
-    struct budget fences;              /* begun by rule 23 */
+    STRUCT_GROUP(policy, {
+        char name[NAME_SIZE]; /* of the cluster */
+        uint64_t policy_index;
+        uint64_t policy_file; /* The digests of the controllers' files are compared with it. */
+        char vantage_names[VANTAGE_NAMES_MAX][NAME_SIZE];
+        uint32_t fence_after_ms; /* A node is unreachable for so long before it is fenced. */
+        uint32_t fences_max, fences_window_ms;             /* of all nodes */
+        uint32_t failed_nodes_max, failed_nodes_window_ms; /* rule 29; 0: any number */
+        uint32_t calm_ms; /* see profile.h; 0: The profile is not fast. */
+    });
+    STRUCT_GROUP(state, {
+        struct fallback fallback;
+        struct budget fences;          /* begun by rule 23 */
+        uint32_t rules;                /* the version that the cluster follows */
+        bool is_controller_list_known; /* Until then, every controller that reports counts. */
+        uint32_t leader;               /* its id; 0: There is none yet. */
+        char leader_name[NAME_SIZE];
+        int64_t leads_ms; /* when the leader began to lead */
+        bool is_paused;
+        int64_t paused_since_ms;
+        int64_t paused_until_ms; /* when the pause ends by itself; 0: never */
+        char paused_author[NAME_SIZE];
+        char paused_reason[TEXT_SIZE];
+        struct controller_state controllers[CONTROLLERS_MAX];
+    });
+    /* These lists have indexes, so a new policy takes them over entry by entry. */
     struct left_node left[BUDGET_MAX]; /* newest first */
-    uint32_t rules;                    /* that are followed */
-    bool is_controller_list_known;     /* who the controllers are; until then everybody who speaks
-                                          counts */
-    uint64_t index;                    /* of the last fact */
-    uint64_t term;
-    uint32_t leader; /* controller id, 0 = none yet */
-    char leader_name[NAME_SIZE];
-    int64_t at_ms;
-    int64_t wall_ms;
-    int64_t adopted_ms; /* the policy */
-    int64_t leads_ms;   /* when the leader began to lead */
-    bool is_paused;
-    int64_t paused_since_ms;
-    int64_t paused_until_ms; /* when it ends by itself; 0: it does not */
-    char paused_author[NAME_SIZE];
-    char paused_reason[TEXT_SIZE];
     struct pause pauses[PAUSES_MAX];
     uint32_t pause_count;
-    struct controller_state controllers[CONTROLLERS_MAX];
+    uint64_t index, term; /* of the last fact */
+    int64_t at_ms, wall_ms;
+    int64_t adopted_ms; /* when the policy was adopted */
     /* scratch, no state (stale.h); nodes that failed at once, and until when that holds */
     bool is_stale, is_many_stale;
     bool is_fence_stale;

@@ -51,7 +51,7 @@ static void report_opinion(struct core *core, const struct opinion_change *chang
 {
     struct check *check = core_check(core, (int32_t)change->check);
     verdict_report(core, (int32_t)change->check, is_well(change) ? change->text : NULL, effects);
-    if (check->has_more && check->state == STATE_OK && is_well(change) && !check->asks_holder)
+    if (check->has_more && check->verdict == STATE_OK && is_well(change) && !check->asks_holder)
         memset(core_change_check(core, check)->text, 0, TEXT_SIZE);
 }
 
@@ -60,8 +60,8 @@ static bool is_outvoted(const struct core *core, const struct check *check,
                         const struct opinion_change *change)
 {
     enum state newest = change->attempts > 0 ? change->suspect : change->state;
-    return core->rules >= RULES_TRUTHFUL && newest != check->state &&
-           (check->state == STATE_WARNING || check->state == STATE_CRITICAL) &&
+    return core->rules >= RULES_TRUTHFUL && newest != check->verdict &&
+           (check->verdict == STATE_WARNING || check->verdict == STATE_CRITICAL) &&
            core_check_more(core, check)->text[0] != '\0' && core_is_gathered(core, NULL, NULL);
 }
 

@@ -100,13 +100,13 @@ int64_t object_since_ms(const struct core *core, const struct object *o)
     if (o->member != NONE)
         return core_member(core, o->member)->since_ms;
     if (o->service != NONE)
-        return core_service(core, o->service)->state == STATE_OK
+        return core_service(core, o->service)->verdict == STATE_OK
                    ? 0
                    : core_service(core, o->service)->state_since_ms;
     if (o->node == NONE)
         return 0;
     const struct node *node = core_node(core, o->node);
-    return node->state != STATE_OK     ? node->since_ms
+    return node->verdict != STATE_OK   ? node->since_ms
            : node->reach == REACH_DOWN ? node->reach_since_ms
                                        : 0;
 }
@@ -115,9 +115,10 @@ static enum state state_of_service(const struct core *core, int32_t i)
 {
     const struct service *s = core_service(core, i);
     char reason[TEXT_SIZE];
-    int32_t best = s->state != STATE_OK || s->active == NONE ? NONE : fit_best(core, i, s->active);
+    int32_t best =
+        s->verdict != STATE_OK || s->active == NONE ? NONE : fit_best(core, i, s->active);
     return best != NONE && !core_is_ready(core, best, reason) ? STATE_WARNING
-                                                              : (enum state)s->state;
+                                                              : (enum state)s->verdict;
 }
 
 static enum state state_of_node(const struct core *core, int32_t i)
@@ -125,7 +126,7 @@ static enum state state_of_node(const struct core *core, int32_t i)
     const struct node *node = core_node(core, i);
     bool is_lame = node->fence != FENCE_IDLE || node->frozen[0] != '\0' ||
                    (node->reach == REACH_DOWN && survey_has_member(core, i));
-    return node->state == STATE_OK && is_lame ? STATE_WARNING : (enum state)node->state;
+    return node->verdict == STATE_OK && is_lame ? STATE_WARNING : (enum state)node->verdict;
 }
 
 enum state object_state(const struct core *core, const struct object *object)
@@ -138,11 +139,11 @@ enum state object_state(const struct core *core, const struct object *object)
                    ? STATE_OK
                    : STATE_WARNING;
     if (object->check != NONE)
-        return (enum state)core_check(core, object->check)->state;
+        return (enum state)core_check(core, object->check)->verdict;
     if (object->vip != NONE)
         return core_vip(core, object->vip)->phase == VIP_HELD ? STATE_OK : STATE_WARNING;
     if (object->member != NONE)
-        return (enum state)core_member(core, object->member)->state;
+        return (enum state)core_member(core, object->member)->verdict;
     return object->service != NONE ? state_of_service(core, object->service)
                                    : state_of_node(core, object->node);
 }
@@ -263,7 +264,7 @@ static bool has_own_problem(const struct core *core, int32_t i)
     const struct service *s = core_service(core, i);
     char text[LINE_SIZE];
     return s->phase == PHASE_STEADY && s->active != NONE &&
-           (s->state == STATE_CRITICAL || replication_problem(core, i, text) != NULL ||
+           (s->verdict == STATE_CRITICAL || replication_problem(core, i, text) != NULL ||
             unconfirmed_stop_find(core, s) != NONE);
 }
 
@@ -280,8 +281,8 @@ static enum quiet quiet_service(const struct notifications *notifications, const
         return QUIET_NOT;
     for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++) {
         const struct member *member = core_member(core, m);
-        bool is_away = core_node(core, member->node)->in_maintenance && s->state == STATE_WARNING;
-        if (member->state == STATE_OK && !is_away)
+        bool is_away = core_node(core, member->node)->in_maintenance && s->verdict == STATE_WARNING;
+        if (member->verdict == STATE_OK && !is_away)
             continue;
         quiet = quiet_node(notifications, core, member->node, wall_ms, silence);
         if (quiet == QUIET_NOT)

@@ -115,7 +115,7 @@ static bool lacks_standbys(const struct core *core, int32_t member, int64_t sinc
 {
     const struct member *m = core_member(core, member);
     uint32_t needed = standbys_needed(core, member) - roll_member_blocks_commits(core, member);
-    return knows_replication(core) && (m->state != STATE_CRITICAL || m->since_ms >= since_ms) &&
+    return knows_replication(core) && (m->verdict != STATE_CRITICAL || m->since_ms >= since_ms) &&
            standbys_are_too_few(core, member, needed, why);
 }
 
@@ -198,7 +198,7 @@ static bool is_moving(const struct core *core, int32_t member, char why[LINE_SIZ
 static bool is_reliable(const struct core *core, int32_t member, char reason[TEXT_SIZE])
 {
     const struct member *m = core_member(core, member);
-    if (roll_member_serves(core, member) && !is_bad(m->state) &&
+    if (roll_member_serves(core, member) && !is_bad(m->verdict) &&
         !core_node(core, m->node)->in_maintenance)
         return true;
     if (!core_is_fit(core, member, reason) || !core_is_ready(core, member, reason))
@@ -262,7 +262,7 @@ static bool may_recover(const struct roll_view *view, int32_t member)
     const struct core *core = view->core;
     const struct service *s = service_of(core, member);
     return core->rules >= RULES_SAFE_MAINTENANCE && s->active != NONE &&
-           !is_bad(core_member(core, s->active)->state) &&
+           !is_bad(core_member(core, s->active)->verdict) &&
            (standbys_needed(core, member) > 0 || view->at_ms < s->since_ms + ANNOUNCED_MS);
 }
 
@@ -289,8 +289,8 @@ bool roll_is_undrained(const struct roll_view *view, const Ephor__RollNode *entr
                                 service_name(s), entry->name,
                                 s->active == NONE ? "it has no active member"
                                                   : verdict_explain_member(core, s->active, text));
-        if (s->state == STATE_CRITICAL && s->state_since_ms >= entry->began_ms && !entry->has_run &&
-            may_recover(view, m))
+        if (s->verdict == STATE_CRITICAL && s->state_since_ms >= entry->began_ms &&
+            !entry->has_run && may_recover(view, m))
             return roll_because(why, "%s has become critical during the drain of %s",
                                 service_name(s), entry->name);
     }
@@ -305,9 +305,9 @@ bool roll_is_needed(const struct roll_view *view, const Ephor__RollNode *entry, 
     {
         const struct member *member = core_member(core, m);
         const struct service *s = service_of(core, m);
-        bool could_serve = s->active != m && (s->run == RUN_ACTIVE || !is_bad(member->state));
+        bool could_serve = s->active != m && (s->run == RUN_ACTIVE || !is_bad(member->verdict));
         if (entry->owns_maintenance && could_serve && !may_recover(view, m) &&
-            s->phase == PHASE_STEADY && s->state == STATE_CRITICAL &&
+            s->phase == PHASE_STEADY && s->verdict == STATE_CRITICAL &&
             s->state_since_ms >= entry->began_ms && !roll_member_is_essential(core, m) &&
             (s->is_spread || fit_best(core, member->service, s->active) == NONE))
             return roll_because(why, "%s is down, and only %s can take it over", service_name(s),
@@ -324,9 +324,9 @@ static bool has_failed_check(const struct core *core, int32_t first, int64_t sin
 {
     for (int32_t i = first; i != NONE; i = core_check(core, i)->next) {
         const struct check *check = core_check(core, i);
-        if (check->is_known && is_bad(check->state) && check->since_ms >= since_ms)
+        if (check->is_known && is_bad(check->verdict) && check->since_ms >= since_ms)
             return roll_because(why, "%s is %s: %s", core_check_id(core, check),
-                                state_name((enum state)check->state),
+                                state_name((enum state)check->verdict),
                                 core_check_more(core, check)->text);
     }
     return false;
@@ -346,9 +346,9 @@ static bool is_member_down(const struct core *core, int32_t member, char why[LIN
 {
     const struct member *m = core_member(core, member);
     char text[TEXT_SIZE];
-    return should_run(core, member) && is_bad(m->state) &&
+    return should_run(core, member) && is_bad(m->verdict) &&
            roll_because(why, "%s on %s is %s, because %s", service_name(service_of(core, member)),
-                        core_node(core, m->node)->name, state_name((enum state)m->state),
+                        core_node(core, m->node)->name, state_name((enum state)m->verdict),
                         verdict_explain_member(core, member, text));
 }
 
@@ -365,7 +365,7 @@ bool roll_is_unhealthy(const struct roll_view *view, const Ephor__RollNode *entr
     {
         const struct member *member = core_member(core, m);
         const char *unready = core_member_more(core, member)->unready;
-        if (is_kept && is_bad(member->state) && member->since_ms < entry->began_ms)
+        if (is_kept && is_bad(member->verdict) && member->since_ms < entry->began_ms)
             continue;
         if (is_member_down(core, m, why) ||
             (should_run(core, m) && has_failed_check(core, member->checks, entry->began_ms, why)))
@@ -388,7 +388,7 @@ bool roll_is_unhealthy(const struct roll_view *view, const Ephor__RollNode *entr
 static bool has_failed(const struct core *core, int32_t node, char why[LINE_SIZE])
 {
     const struct node *n = core_node(core, node);
-    if (n->state == STATE_CRITICAL)
+    if (n->verdict == STATE_CRITICAL)
         return roll_because(why, "%s is down", n->name);
     ROLL_EACH_MEMBER(m, core, node)
     {

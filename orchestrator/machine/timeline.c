@@ -42,7 +42,7 @@ static bool service_is_planned(const struct machine *machine, int32_t service, i
             continue;
         if (is_covered(machine, member, wall_ms))
             is_planned = true;
-        else if (!s->is_spread || core_member(machine->core, i)->state == STATE_CRITICAL)
+        else if (!s->is_spread || core_member(machine->core, i)->verdict == STATE_CRITICAL)
             return false;
     }
     return is_planned;
@@ -106,10 +106,10 @@ static struct service_status status_of(const struct machine *machine, int32_t se
 {
     const struct core *core = machine->core;
     const struct service *s = core_service(core, service);
-    bool matters = s->state == STATE_CRITICAL || timeline_lease_ms(core, service) > 0;
+    bool matters = s->verdict == STATE_CRITICAL || timeline_lease_ms(core, service) > 0;
     return (struct service_status){
         .node = s->active == NONE ? NONE : core_member(core, s->active)->node,
-        .state = s->state,
+        .state = s->verdict,
         .is_planned = matters && service_is_planned(machine, service, wall_ms)};
 }
 

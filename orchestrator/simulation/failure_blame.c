@@ -59,14 +59,15 @@ static enum failure_setting obstacle_of(const struct core *core, int32_t member)
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     const struct node *node = core_node(core, m->node);
-    bool is_broken = s->run == RUN_EVERYWHERE && state_is_worse(m->state, STATE_WARNING);
+    bool is_broken = s->run == RUN_EVERYWHERE && state_is_worse(m->verdict, STATE_WARNING);
     if (node->frozen[0] != '\0')
         return BLAME_FREEZE;
     if (pause_on(core, m->node, m->service) != NULL)
         return BLAME_PAUSE;
     if (node->in_maintenance)
         return BLAME_MAINTENANCE;
-    if (node->state == STATE_CRITICAL || (verdict_needs_reach(core, s) && node->reach != REACH_UP))
+    if (node->verdict == STATE_CRITICAL ||
+        (verdict_needs_reach(core, s) && node->reach != REACH_UP))
         return BLAME_STANDBY;
     if (core_member_more(core, m)->unready[0] != '\0')
         return BLAME_READINESS;
@@ -152,7 +153,7 @@ static bool is_unnoticed(const struct failure_world *w, const struct service *s)
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(core, i);
         bool is_lease_over = core_node(core, m->node)->reach == REACH_DOWN && s->vips != NONE;
-        if (core_is_active(core, i) && failure_world_is_hit(w, i) && m->state != STATE_CRITICAL &&
+        if (core_is_active(core, i) && failure_world_is_hit(w, i) && m->verdict != STATE_CRITICAL &&
             !is_lease_over && s->phase == PHASE_STEADY)
             return true;
     }
@@ -212,7 +213,7 @@ static bool blame_standbys(const struct failure_world *w, int32_t service, uint3
     const struct service *s = core_service(core, service);
     uint32_t needed = failure_world_count_needed(w, service);
     bool has_primary = s->active != NONE && !failure_world_is_hit(w, s->active) &&
-                       core_member(core, s->active)->state != STATE_CRITICAL;
+                       core_member(core, s->active)->verdict != STATE_CRITICAL;
     if (survivors > needed && !(has_primary && failure_world_lacks_standbys(w, s->active)))
         return false;
     blame(o, RULE_NONE, survivors > needed ? BLAME_STANDBY : BLAME_SYNCHRONOUS, "");

@@ -32,7 +32,7 @@ static bool is_cut_off(const struct failure_world *w, int32_t i, int depth)
     for (int p = 0; p < PARENTS_MAX && node->parents[p] != NONE && depth < PARENT_DEPTH_MAX; p++) {
         if (is_cut_off(w, node->parents[p], depth + 1))
             is_behind = true;
-        else if (core_node(core, node->parents[p])->state != STATE_CRITICAL)
+        else if (core_node(core, node->parents[p])->verdict != STATE_CRITICAL)
             return false;
     }
     return is_behind;
@@ -52,7 +52,7 @@ bool failure_world_is_hit(const struct failure_world *w, int32_t member)
 
 static bool works(const struct failure_world *w, int32_t member)
 {
-    return member != NONE && core_member(w->simulation.core, member)->state != STATE_CRITICAL &&
+    return member != NONE && core_member(w->simulation.core, member)->verdict != STATE_CRITICAL &&
            !failure_world_is_hit(w, member);
 }
 

@@ -156,7 +156,7 @@ static uint64_t digest_service(const struct failure_world *world, int32_t servic
     char nodes[LINE_SIZE] = "";
     core_active_nodes(core, service, nodes);
     return XXH3_64bits_withSeed(nodes, strlen(nodes),
-                                2U * core_service(core, service)->state +
+                                2U * core_service(core, service)->verdict +
                                     failure_world_is_up(world, service));
 }
 
@@ -170,7 +170,7 @@ static void write_service(struct jsonw *w, const struct failure_world *world, in
     char nodes[LINE_SIZE] = "";
     bool has_quorum = world->quorum_lost_by == 0;
     bool is_unnoticed =
-        !failure_world_is_up(world, i) && (s->state != STATE_CRITICAL || !has_quorum);
+        !failure_world_is_up(world, i) && (s->verdict != STATE_CRITICAL || !has_quorum);
     uint32_t count = core_explain(core, i, list);
     enum rule rule = count == 0 ? RULE_NONE : list[count - 1].rule;
     const char *reason = count == 0 ? "" : list[count - 1].text;
@@ -182,7 +182,7 @@ static void write_service(struct jsonw *w, const struct failure_world *world, in
     bool is_nowhere = is_unnoticed && (!has_quorum || s->is_observed);
     jsonw_object(w, NULL);
     jsonw_text(w, "name", service_name(s));
-    jsonw_text(w, "state", state_name(is_unnoticed ? STATE_CRITICAL : (enum state)s->state));
+    jsonw_text(w, "state", state_name(is_unnoticed ? STATE_CRITICAL : (enum state)s->verdict));
     jsonw_text(w, "active", is_nowhere ? NULL : core_active_nodes(core, i, nodes));
     jsonw_text(w, "phase", core_service_phase(core, i));
     jsonw_bool(w, "has_spare", has_quorum && fit_best(core, i, s->active) != NONE);

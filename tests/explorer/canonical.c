@@ -97,7 +97,7 @@ static void service_form(struct core *core, struct service *s, int64_t now_ms, s
                       ? past(s->since_ms, now_ms, FENCE_SPAN_MS, 1)
                       : 0;
     s->state_since_ms = s->back_ms = 0;
-    s->state = STATE_OK;
+    s->verdict = STATE_OK;
     s->rule = RULE_NONE;
     s->cause = cause_form(s);
     s->order = has_command ? rename_order(names, s->order) : 0;
@@ -119,7 +119,7 @@ static int64_t since_form(const struct core *core, const struct member *m, const
                           int64_t now_ms)
 {
     int64_t span_ms = s->is_spread ? service_settings(s)->hold_down_ms : 0;
-    if (m->state == STATE_CRITICAL && core_node_count(core) >= MANY_NODES_MIN)
+    if (m->verdict == STATE_CRITICAL && core_node_count(core) >= MANY_NODES_MIN)
         span_ms = MANY_WINDOW_MS + MANY_HOLD_MS;
     return past(m->since_ms, now_ms, span_ms, 0);
 }

@@ -326,7 +326,7 @@ static void end_phase(const char *name, uint64_t moved, uint64_t changes_max, ui
     uint32_t wrong = 0, misplaced = 0;
     for (uint32_t i = 0; i < w.checks; i++) {
         const struct check *check = core_check(w.machine.core, (int32_t)i);
-        wrong += !check->is_known || check->state != truth(i);
+        wrong += !check->is_known || check->verdict != truth(i);
         misplaced += truth(i) == STATE_OK ? count_bits(w.runners[i]) != (check->failover ? 3U : 1U)
                                           : (~w.runners[i] & ((1U << CONTROLLERS) - 1)) != 0;
     }

@@ -454,7 +454,7 @@ static void run_going_back(struct drill *d)
     whole_database_go_back(d->active, db->copies[d->active->index].count - 1);
     watch(d, NOTICED_S);
     const struct whole_controller *leader = await_leader(d);
-    if (leader != NULL && core_service(whole_machine_of(leader)->core, 0)->state == STATE_OK)
+    if (leader != NULL && core_service(whole_machine_of(leader)->core, 0)->verdict == STATE_OK)
         sim_broken(d->whole->world, "TRUTHFUL", "s1 is OK although its primary has lost data");
     d->active->leads[0] = false;
     whole_database_set_role(d->active, false);

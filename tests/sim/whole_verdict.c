@@ -169,13 +169,14 @@ bool whole_board_is_distributed(const struct whole *whole, const struct whole_bo
     int32_t places = whole->profile.placement == PLACEMENT_ONCE ? 1 : all < 3 ? all : 3;
     for (int32_t i = 0; i < core_check_count(core); i++) {
         const struct check *check = core_check(core, i);
-        int32_t running = 0, wanted = check->state == STATE_OK ? places : all;
+        int32_t running = 0, wanted = check->verdict == STATE_OK ? places : all;
         for (int32_t seat = 1; seat <= all; seat++)
             running += whole->world->now_us - board->answer_us[seat][i] < LATELY_US;
         if (running == wanted && check->is_known)
             continue;
         snprintf(trouble, size, "%.20s is %s and runs on %d controllers, not on %d",
-                 core_check_id(core, check), state_name((enum state)check->state), running, wanted);
+                 core_check_id(core, check), state_name((enum state)check->verdict), running,
+                 wanted);
         return false;
     }
     return true;
@@ -197,6 +198,6 @@ void whole_board_tell(const struct whole *whole, const struct whole_board *board
                 state_name((enum state)o->state), o->attempts, state_name((enum state)o->suspect));
         }
         whole_trace(whole, "%s is %s:%s", core_check_id(core, core_check(core, i)),
-                    state_name((enum state)core_check(core, i)->state), text);
+                    state_name((enum state)core_check(core, i)->verdict), text);
     }
 }

@@ -109,11 +109,11 @@ START_TEST(customers_see_outages_but_no_warnings_and_no_frozen_state)
 {
     struct service *web = core_service(play.feed.machine.core, 0);
     ck_assert(announce(0, "maintenance", 0, 60000));
-    web->state = STATE_CRITICAL;
+    web->verdict = STATE_CRITICAL;
     ck_assert_int_eq(state_of_web(), PUBLIC_MAINTENANCE);
     play.at_ms += 60000;
     ck_assert_int_eq(state_of_web(), PUBLIC_OUTAGE);
-    web->state = STATE_WARNING;
+    web->verdict = STATE_WARNING;
     ck_assert_int_eq(state_of_web(), PUBLIC_OPERATIONAL);
     play_quorum_loss(&play, 60000);
     ck_assert_int_eq(state_of_web(), PUBLIC_UNKNOWN);

@@ -32,7 +32,7 @@ START_TEST(test_the_same_policy_again_changes_nothing)
     ck_assert_uint_eq(bench_order(&b, ORDER_HOLD, "n1"), grant);
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_HELD);
     ck_assert_str_eq(bench_active(&b), "n1");
-    ck_assert_int_eq(core_member(b.core, 0)->state, STATE_OK);
+    ck_assert_int_eq(core_member(b.core, 0)->verdict, STATE_OK);
     ck_assert_uint_eq(b.core->leader, 1);
     ck_assert_uint_eq(b.effects.count, 1); /* that it was adopted */
 }

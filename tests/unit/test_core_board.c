@@ -24,7 +24,7 @@ static struct check *check_of(int32_t i)
 
 static enum state verdict(void)
 {
-    return (enum state)check_of(0)->state;
+    return (enum state)check_of(0)->verdict;
 }
 
 /* Everybody on this board is there, and thinks that all is well. */

@@ -149,7 +149,7 @@ START_TEST(test_rule_33_a_drain_takes_turns)
     ck_assert_uint_eq(obey(), _i == 0 ? SERVICES : COMMANDS_NODE_MAX);
     bench_ask(&b, VERB_MAINTENANCE_ON, NULL, "n1");
     ck_assert_int_eq(core_service(b.core, SERVICES - 1)->rule, RULE_BUSY);
-    ck_assert_int_eq(core_service(b.core, SERVICES - 1)->state, STATE_OK);
+    ck_assert_int_eq(core_service(b.core, SERVICES - 1)->verdict, STATE_OK);
     ck_assert_uint_eq(obey(), _i == 0 ? HANDOVERS_MAX : COMMANDS_NODE_MAX);
     for (int32_t i = 0; i < SERVICES; i++)
         ck_assert_int_eq(core_vip(b.core, i)->holder, 1);

@@ -18,7 +18,7 @@ static const struct census *census_of(int32_t i)
 
 static enum state verdict(void)
 {
-    return (enum state)check_of(0)->state;
+    return (enum state)check_of(0)->verdict;
 }
 
 static void setup(void)
@@ -348,11 +348,11 @@ START_TEST(test_it_goes_over_to_the_next_policy)
     ck_assert_str_eq(core_check_id(b.core, check_of(1)), "web/n1/http");
     ck_assert_uint_eq(census_of(1)->newest[STATE_CRITICAL], 9);
     ck_assert_uint_eq(census_of(0)->newest[STATE_OK], 7);
-    ck_assert_int_eq(check_of(1)->state, STATE_CRITICAL);
+    ck_assert_int_eq(check_of(1)->verdict, STATE_CRITICAL);
     draft.observers = 0;
     ck_assert(bench_adopt(&b, &draft));
     ck_assert_uint_eq(census_of(1)->watchers, 0);
-    ck_assert_int_eq(check_of(1)->state, STATE_OK); /* as the controllers say */
+    ck_assert_int_eq(check_of(1)->verdict, STATE_OK); /* as the controllers say */
 }
 END_TEST
 

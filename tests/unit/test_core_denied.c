@@ -57,7 +57,7 @@ START_TEST(test_rule_32_a_service_leaves_a_node_that_cannot_have_its_address)
 {
     lose(RESULT_DECLINED);
     ck_assert(bench_told(&b, EVENT_OUTCOME, "10.0.0.1 was not acquired by n1"));
-    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
     ck_assert_int_eq(core_next_deadline(b.core), b.at_ms + DENIED_MS);
     ck_assert(stays(DENIED_MS - 1000));
     ck_assert(!stays(1000));
@@ -65,7 +65,7 @@ START_TEST(test_rule_32_a_service_leaves_a_node_that_cannot_have_its_address)
     bench_done(&b, ORDER_RELEASE, "n1");
     ck_assert(!vip()->is_proven); /* whoever took it away may have it */
     bench_done(&b, ORDER_HOLD, "n2");
-    ck_assert_int_eq(web()->state, STATE_OK);
+    ck_assert_int_eq(web()->verdict, STATE_OK);
 }
 END_TEST
 
@@ -89,10 +89,10 @@ END_TEST
 START_TEST(test_it_stays_while_somebody_else_has_its_address)
 {
     lose(RESULT_REFUSED);
-    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
     ck_assert(stays(600000));
     bench_done(&b, ORDER_HOLD, "n1");
-    ck_assert_int_eq(web()->state, STATE_OK);
+    ck_assert_int_eq(web()->verdict, STATE_OK);
 }
 END_TEST
 
@@ -103,7 +103,7 @@ START_TEST(test_a_new_leader_asks_first)
     bench_wait(&b, DENIED_MS - 1000);
     bench_leader(&b, 1);
     ck_assert(stays(60000));
-    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
     bench_end(&b, ORDER_HOLD, "n1", RESULT_DECLINED);
     ck_assert(!bench_told(&b, EVENT_OUTCOME, "was not acquired by")); /* that is known */
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
@@ -174,7 +174,7 @@ START_TEST(test_a_planned_move_ends_where_somebody_put_the_address)
     bench_end(&b, ORDER_HOLD, "n1", RESULT_REFUSED);
     ck_assert_str_eq(bench_active(&b), "n1");
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
-    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
     bench_say(&b, 1, 0, STATE_CRITICAL); /* it would only come back */
     ck_assert(stays(600000));
     ck_assert_int_eq(bench_rule(&b), RULE_STOP_FAILED);
@@ -263,9 +263,9 @@ START_TEST(test_a_service_goes_on_without_what_nobody_can_have)
     }
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
     ck_assert_int_eq(web()->active, N2);
-    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
     bench_done(&b, ORDER_HOLD, "n2");
-    ck_assert_int_eq(web()->state, STATE_WARNING); /* n1 is still down */
+    ck_assert_int_eq(web()->verdict, STATE_WARNING); /* n1 is still down */
 }
 END_TEST
 

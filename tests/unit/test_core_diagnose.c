@@ -499,7 +499,7 @@ START_TEST(a_member_suffers_from_its_node)
     look_at_nodes();
     all_see(4, STATE_CRITICAL, CAUSE_WRONG); /* its load, perhaps */
     ASSERT_NODE(0, WRONG, "checks from c1, c2 and c3 get an unexpected result");
-    ck_assert_int_eq(core_member(b.core, 0)->state, STATE_CRITICAL);
+    ck_assert_int_eq(core_member(b.core, 0)->verdict, STATE_CRITICAL);
     ASSERT_MEMBER(0, WRONG, "checks from c1, c2 and c3 get an unexpected result");
 }
 END_TEST

@@ -60,7 +60,7 @@ static void gather(const char *board, enum placement placement)
     for (uint32_t seat = 1; seat <= strlen(board); seat++)
         if (duty(seat) != DUTY_STANDBY)
             bench_say(&b, seat, 0, STATE_OK);
-    ck_assert(first()->is_known && first()->state == STATE_OK);
+    ck_assert(first()->is_known && first()->verdict == STATE_OK);
 }
 
 START_TEST(test_failover_checks_run_on_three_or_half_of_the_controllers)
@@ -81,11 +81,11 @@ START_TEST(test_one_broken_network_changes_no_verdict)
     bench_say(&b, primary, 0, (enum state)_i);
     ck_assert(is_touched());
     ck_assert_int_eq(duty(one), DUTY_CONFIRMING);
-    ck_assert_int_eq(first()->state, STATE_OK);
+    ck_assert_int_eq(first()->verdict, STATE_OK);
     bench_say(&b, one, 0, STATE_OK);
-    ck_assert_int_eq(first()->state, STATE_OK);
+    ck_assert_int_eq(first()->verdict, STATE_OK);
     bench_say(&b, two, 0, STATE_OK);
-    ck_assert_int_eq(first()->state, STATE_OK);
+    ck_assert_int_eq(first()->verdict, STATE_OK);
     ck_assert_uint_eq(count_running(), 3);
     bench_say(&b, primary, 0, STATE_OK);
     ck_assert(is_touched());
@@ -100,9 +100,9 @@ START_TEST(test_a_failure_needs_a_majority_of_all_controllers)
     uint32_t standby = seat_with(DUTY_STANDBY, 0);
     bench_say(&b, seat_with(DUTY_PRIMARY, 0), 0, STATE_CRITICAL);
     bench_say(&b, seat_with(DUTY_ASSIGNED, 0), 0, STATE_CRITICAL);
-    ck_assert_int_eq(first()->state, STATE_OK); /* two of the three that run it */
+    ck_assert_int_eq(first()->verdict, STATE_OK); /* two of the three that run it */
     bench_doubt(&b, standby, 0, STATE_OK, STATE_CRITICAL, 1);
-    ck_assert_int_eq(first()->state, STATE_CRITICAL);
+    ck_assert_int_eq(first()->verdict, STATE_CRITICAL);
     ck_assert_uint_eq(count_running(), 5);
 }
 END_TEST
@@ -121,7 +121,7 @@ START_TEST(test_a_lost_controller_hands_over_and_the_verdict_stays)
     ck_assert(b.effects.controller_list_changed && heir != 0 && heir != lost);
     bench_leader(&b, heir); /* all are unconfirmed now */
     ck_assert_uint_eq(seat_with(DUTY_PRIMARY, 0), heir);
-    ck_assert(first()->is_known && first()->state == STATE_OK && first()->since_ms == since_ms);
+    ck_assert(first()->is_known && first()->verdict == STATE_OK && first()->since_ms == since_ms);
     bench_presence(&b, lost, true, lost + 10);
     ck_assert(b.effects.controller_list_changed);
     ck_assert_uint_eq(seat_with(DUTY_PRIMARY, 0), lost);
@@ -142,9 +142,9 @@ START_TEST(test_observers_take_places_but_have_no_vote)
     bench_say(&b, 1, 0, STATE_CRITICAL);
     bench_say(&b, 2, 0, STATE_OK);
     bench_say(&b, 3, 0, STATE_OK);
-    ck_assert_int_eq(first()->state, STATE_OK);
+    ck_assert_int_eq(first()->verdict, STATE_OK);
     bench_say(&b, 2, 0, STATE_CRITICAL);
-    ck_assert_int_eq(first()->state, STATE_CRITICAL);
+    ck_assert_int_eq(first()->verdict, STATE_CRITICAL);
 }
 END_TEST
 

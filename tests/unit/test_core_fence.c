@@ -736,7 +736,7 @@ START_TEST(test_one_failure_counts_once_although_its_controller_pauses)
     for (int i = 0; i < 3; i++) {
         bench_say(&b, 1, 1, STATE_CRITICAL);
         bench_sight(&b, 1, false);
-        ck_assert_int_eq(core_member(b.core, 1)->state, STATE_UNKNOWN);
+        ck_assert_int_eq(core_member(b.core, 1)->verdict, STATE_UNKNOWN);
         bench_sight(&b, 1, true);
     }
     ck_assert_uint_eq(falls_of_n2(), 1);

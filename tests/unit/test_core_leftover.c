@@ -46,10 +46,10 @@ START_TEST(test_a_node_that_is_back_is_told_to_stop_what_was_left_there)
     ck_assert_uint_eq(bench_order(&b, ORDER_STOP, "n1"), 0);
     bench_reach(&b, "n1", true);
     ck_assert(bench_told(&b, EVENT_ORDER, "stop it on n1"));
-    ck_assert_int_eq(web()->state, STATE_WARNING);
+    ck_assert_int_eq(web()->verdict, STATE_WARNING);
     bench_done(&b, ORDER_STOP, "n1");
     ck_assert_uint_eq(bench_order(&b, ORDER_STOP, "n1"), 0);
-    ck_assert_int_eq(web()->state, STATE_OK);
+    ck_assert_int_eq(web()->verdict, STATE_OK);
     ck_assert_str_eq(bench_active(&b), "n2");
     bench_reach(&b, "n1", false);
     bench_reach(&b, "n1", true);
@@ -75,7 +75,7 @@ START_TEST(test_a_stop_that_fails_is_told_and_tried_again)
     bench_reach(&b, "n1", true);
     bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
     ck_assert(bench_told(&b, EVENT_SERVICE, "may still run on n1"));
-    ck_assert_int_eq(web()->state, STATE_WARNING);
+    ck_assert_int_eq(web()->verdict, STATE_WARNING);
     ck_assert_uint_eq(bench_order(&b, ORDER_STOP, "n1"), 0);
     bench_wait(&b, core_next_deadline(b.core) - b.at_ms);
     while (bench_order(&b, ORDER_STOP, "n1") == 0 && b.at_ms < BENCH_START_MS + 100000)

@@ -134,7 +134,7 @@ START_TEST(test_an_unreachable_holder_is_left_alone_while_it_keeps_the_address)
     ck_assert(bench_told(&b, EVENT_REACH, "keeps its addresses"));
     bench_wait(&b, 60000);
     ck_assert_int_eq(vip()->phase, VIP_HELD);
-    ck_assert_int_ne(core_service(b.core, 0)->state, STATE_CRITICAL);
+    ck_assert_int_ne(core_service(b.core, 0)->verdict, STATE_CRITICAL);
     if (_i == 0)
         lose("n1", KEEPING_NO);
     else
@@ -155,9 +155,9 @@ START_TEST(test_unseen_promises_count_while_checks_show_the_partner_at_work)
     bench_say(&b, 1, 1, STATE_WARNING);
     ck_assert(!vip_is_missing(b.core, vip()));
     bench_say(&b, 1, 1, STATE_CRITICAL);
-    ck_assert_int_eq(core_service(b.core, 0)->state, STATE_CRITICAL);
+    ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_CRITICAL);
     bench_say(&b, 1, 1, STATE_OK); /* That brings no address back. */
-    ck_assert_int_eq(core_service(b.core, 0)->state, STATE_CRITICAL);
+    ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_CRITICAL);
 }
 END_TEST
 

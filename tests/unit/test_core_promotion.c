@@ -118,7 +118,7 @@ START_TEST(test_rule_34_a_position_from_long_before_the_failure_proves_nothing)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     report("", "standby 100", "standby 100");
-    ck_assert_int_eq(web()->state, STATE_WARNING);
+    ck_assert_int_eq(web()->verdict, STATE_WARNING);
     bench_wait(&b, 40000);
     lose_node();
     confirm("", "standby 100", "standby 100");

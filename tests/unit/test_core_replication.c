@@ -218,10 +218,10 @@ START_TEST(test_errant_writes_are_divergence_and_not_progress)
 {
     max_lag = 0;
     begin(errant_cases[_i].copies, "primary a/1:100", "standby a/1:100", errant_cases[_i].errant);
-    ck_assert_int_eq(web()->state, STATE_OK); /* n3 may have been read later than n1 */
+    ck_assert_int_eq(web()->verdict, STATE_OK); /* n3 may have been read later than n1 */
     report("primary a/1:100", "standby a/1:100", errant_cases[_i].errant);
     restore_snapshot();
-    ck_assert_int_eq(web()->state, STATE_WARNING);
+    ck_assert_int_eq(web()->verdict, STATE_WARNING);
     ck_assert_has(problem(), "n3 has diverged: it has writes that the primary never had");
     ck_assert_has(unready(2), "it has diverged");
     bench_ask(&b, VERB_FAILOVER, "web", "n3");
@@ -248,9 +248,9 @@ START_TEST(test_errant_writes_end_when_the_primary_has_them)
 {
     begin(0, "primary a/1:100", "standby a/1:100", "standby a/1:100 c/1:1");
     report("primary a/1:100", "standby a/1:100", "standby a/1:100 c/1:1");
-    ck_assert_int_eq(web()->state, STATE_WARNING);
+    ck_assert_int_eq(web()->verdict, STATE_WARNING);
     report("primary a/1:100 c/1:1", "standby a/1:100 c/1:1", "standby a/1:100 c/1:1");
-    ck_assert_int_eq(web()->state, STATE_OK);
+    ck_assert_int_eq(web()->verdict, STATE_OK);
 }
 END_TEST
 
@@ -287,10 +287,10 @@ START_TEST(test_a_loss_stays_a_problem_after_the_standbys_have_copied_it)
     report("primary unit=bytes old:1 new:9", "standby old:1 new:9", "standby old:1 new:9");
     bench_wait(&b, 700000);
     report("primary unit=bytes old:1 new:9", "standby old:1 new:9", "standby old:1 new:9");
-    ck_assert_int_eq(web()->state, STATE_WARNING);
+    ck_assert_int_eq(web()->verdict, STATE_WARNING);
     ck_assert_has(problem(), "it has lost data; no member");
     resume(true);
-    ck_assert_int_eq(web()->state, STATE_OK);
+    ck_assert_int_eq(web()->verdict, STATE_OK);
 }
 END_TEST
 
@@ -393,17 +393,17 @@ START_TEST(test_a_read_only_primary_is_critical_and_promoted_again)
 {
     begin((uint32_t)_i, "primary 100", "standby 100", "standby 100");
     report("standby synchronous=0 120", "standby 120", "standby 120");
-    ck_assert_int_eq(web()->state, STATE_WARNING);
+    ck_assert_int_eq(web()->verdict, STATE_WARNING);
     ck_assert_int_le(core_next_deadline(b.core), b.core->at_ms + GRACE_MS);
     bench_ask(&b, VERB_PAUSE, "", "");
     bench_wait(&b, GRACE_MS);
-    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
     bench_ask(&b, VERB_RESUME, "", "");
     ck_assert(bench_told(&b, EVENT_DECISION, "promote it again: to n1: the primary is read-only"));
     bench_done(&b, ORDER_DEMOTE, "n1");
     confirm("standby synchronous=0 120", "standby 120", "standby 120");
     bench_done(&b, ORDER_PROMOTE, "n1");
-    ck_assert_int_eq(web()->state, STATE_OK);
+    ck_assert_int_eq(web()->verdict, STATE_OK);
 }
 END_TEST
 
@@ -431,13 +431,13 @@ START_TEST(test_a_primary_that_cannot_commit_is_critical_and_stays)
     }
     restore_snapshot();
     bench_wait(&b, GRACE_MS);
-    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
     ck_assert_str_eq(problem(),
                      "the primary cannot commit: 0 of 1 required standbys can confirm a write");
     bench_wait(&b, 700000);
     ck_assert_uint_eq(bench_orders(&b).count, 0);
     report("primary synchronous=1 100\nconfirming=1", "standby 100", "standby 100");
-    ck_assert_int_ne(web()->state, STATE_CRITICAL);
+    ck_assert_int_ne(web()->verdict, STATE_CRITICAL);
 }
 END_TEST
 
@@ -446,11 +446,11 @@ START_TEST(test_a_primary_that_refuses_writes_is_critical_and_stays)
     begin(0, "primary 100\nwritable=0", "standby 100\nwritable=0", "standby 100");
     restore_snapshot();
     bench_wait(&b, GRACE_MS);
-    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
     ck_assert_str_eq(problem(), "the primary refuses writes");
     ck_assert_uint_eq(bench_orders(&b).count, 0);
     report("primary 100\nwritable=1", "standby 100\nwritable=0", "standby 100");
-    ck_assert_int_eq(web()->state, STATE_OK);
+    ck_assert_int_eq(web()->verdict, STATE_OK);
 }
 END_TEST
 
@@ -463,12 +463,12 @@ START_TEST(test_the_wait_for_the_first_rejoin_is_no_alarm)
     bench_done(&b, ORDER_PROMOTE, "n2");
     report("standby 100", "primary synchronous=1 100\nconfirming=0", "standby 100");
     bench_wait(&b, GRACE_MS + 1000);
-    ck_assert_int_eq(web()->state, STATE_OK);
+    ck_assert_int_eq(web()->verdict, STATE_OK);
     bench_done(&b, ORDER_REJOIN, "n1");
     bench_done(&b, ORDER_REJOIN, "n3");
-    ck_assert_int_eq(web()->state, STATE_OK);
+    ck_assert_int_eq(web()->verdict, STATE_OK);
     bench_wait(&b, GRACE_MS);
-    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
 }
 END_TEST
 
@@ -479,12 +479,12 @@ START_TEST(test_a_failover_without_enough_standbys_does_not_end_the_outage)
     crash();
     confirm("standby 100", "standby 100", "standby 100");
     bench_done(&b, ORDER_PROMOTE, "n2");
-    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
     report("standby 100", "primary synchronous=2 100\nconfirming=1", "standby 100");
-    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
     ck_assert_has(problem(), "cannot commit: 1 of 2");
     report("standby 100", "primary synchronous=2 100\nconfirming=2", "standby 100");
-    ck_assert_int_ne(web()->state, STATE_CRITICAL);
+    ck_assert_int_ne(web()->verdict, STATE_CRITICAL);
 }
 END_TEST
 
@@ -499,10 +499,10 @@ START_TEST(test_a_late_rejoin_does_not_withdraw_the_alarm)
     bench_done(&b, ORDER_PROMOTE, "n2");
     report("", "primary synchronous=1 100\nconfirming=0", "");
     bench_wait(&b, GRACE_MS);
-    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
     bench_reach(&b, "n3", true);
     ck_assert_uint_ne(bench_order(&b, ORDER_REJOIN, "n3"), 0);
-    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
 }
 END_TEST
 
@@ -549,12 +549,12 @@ START_TEST(test_a_flawed_setup_is_shown_and_other_members_are_preferred)
     restore_snapshot();
     ck_assert_str_eq(unready(1), "set fsync = on");
     ck_assert(is_explained("n2 fails replication.verify: set fsync = on"));
-    ck_assert_int_eq(web()->state, STATE_OK);
+    ck_assert_int_eq(web()->verdict, STATE_OK);
     report_setup("n1", "set wal_log_hints = on");
-    ck_assert_int_eq(web()->state, STATE_WARNING);
+    ck_assert_int_eq(web()->verdict, STATE_WARNING);
     ck_assert_str_eq(problem(), "the primary fails replication.verify: set wal_log_hints = on");
     report_setup("n1", "");
-    ck_assert_int_eq(web()->state, STATE_OK);
+    ck_assert_int_eq(web()->verdict, STATE_OK);
     crash();
     confirm("", "standby 100", "standby 100");
     ck_assert_str_eq(promoted(), "n3");
@@ -575,7 +575,7 @@ START_TEST(test_rules_15_decide_as_they_were_released)
     bench_wait(&b, GRACE_MS);
     report_setup("n2", "set fsync = on");
     restore_snapshot();
-    ck_assert_int_eq(web()->state, STATE_OK);
+    ck_assert_int_eq(web()->verdict, STATE_OK);
     ck_assert_str_eq(unready(1), "set fsync = on");
     crash();
     confirm("", "standby 900", "standby 900 c/:1");

@@ -144,11 +144,11 @@ START_TEST(test_rule_07_healthy)
 {
     open_settled();
     ck_assert_int_eq(bench_rule(&b), RULE_HEALTHY);
-    ck_assert_int_eq(web()->state, STATE_OK);
+    ck_assert_int_eq(web()->verdict, STATE_OK);
     ck_assert_int_eq(core_next_deadline(b.core), NEVER_MS); /* nothing to come back for */
     bench_say(&b, 1, 1, STATE_CRITICAL);                    /* the other one: told, not acted on */
     ck_assert_int_eq(bench_rule(&b), RULE_HEALTHY);
-    ck_assert_int_eq(web()->state, STATE_WARNING);
+    ck_assert_int_eq(web()->verdict, STATE_WARNING);
 }
 END_TEST
 

@@ -78,7 +78,7 @@ static void open_settled(void)
     bench_reach(&b, "n3", true);
     carry_out();
     ck_assert_str_eq(places(), "1231");
-    ck_assert_int_eq(web()->state, STATE_OK);
+    ck_assert_int_eq(web()->verdict, STATE_OK);
     bench_wait(&b, 700000);
 }
 
@@ -99,7 +99,7 @@ START_TEST(test_rule_24_only_what_has_to_move_does)
                    "10.0.0.1 leaves n1: check http is critical on n1: refused (rule 12, move)"));
     carry_out();
     ck_assert_str_eq(places(), "2233");
-    ck_assert_int_eq(web()->state, STATE_WARNING);
+    ck_assert_int_eq(web()->verdict, STATE_WARNING);
     ck_assert_uint_eq(core_service_more(b.core, web())->moves.count, 1); /* one incident */
 }
 END_TEST
@@ -194,7 +194,7 @@ START_TEST(test_too_few_are_critical)
     carry_out();
     bench_say(&b, 1, 1, STATE_CRITICAL);
     carry_out();
-    ck_assert_int_eq(web()->state, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
     ck_assert_str_eq(places(), "2333"); /* rule 11: the first was moved a moment ago */
     bench_wait(&b, 5000);
     carry_out();

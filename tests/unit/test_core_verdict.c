@@ -36,7 +36,7 @@ static enum state verdict_of(const char *opinions)
     for (uint32_t c = 0; opinions[c] != '\0'; c++)
         if (opinions[c] != '-')
             bench_say(&b, c + 1, 0, (enum state)(strchr(letters, opinions[c]) - letters));
-    return (enum state)core_check(b.core, 0)->state;
+    return (enum state)core_check(b.core, 0)->verdict;
 }
 
 START_TEST(test_majorities)
@@ -53,7 +53,7 @@ START_TEST(test_majorities)
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
         ck_assert_msg(verdict_of(rows[i].opinions) == rows[i].verdict, "%s: %s", rows[i].opinions,
-                      state_name((enum state)core_check(b.core, 0)->state));
+                      state_name((enum state)core_check(b.core, 0)->verdict));
 }
 END_TEST
 
@@ -61,11 +61,11 @@ START_TEST(test_blind_controllers_abstain)
 {
     ck_assert_int_eq(verdict_of("CCO"), STATE_CRITICAL);
     bench_sight(&b, 1, false);
-    ck_assert_int_eq(core_check(b.core, 0)->state, STATE_UNKNOWN); /* one against one */
-    bench_say(&b, 1, 0, STATE_CRITICAL);                           /* does not count */
-    ck_assert_int_eq(core_check(b.core, 0)->state, STATE_UNKNOWN);
+    ck_assert_int_eq(core_check(b.core, 0)->verdict, STATE_UNKNOWN); /* one against one */
+    bench_say(&b, 1, 0, STATE_CRITICAL);                             /* does not count */
+    ck_assert_int_eq(core_check(b.core, 0)->verdict, STATE_UNKNOWN);
     bench_sight(&b, 2, false);
-    ck_assert_int_eq(core_check(b.core, 0)->state, STATE_OK);
+    ck_assert_int_eq(core_check(b.core, 0)->verdict, STATE_OK);
 }
 END_TEST
 
@@ -82,8 +82,8 @@ START_TEST(test_a_check_without_failover_makes_a_warning)
 {
     core_check(b.core, 0)->failover = false;
     bench_say(&b, 1, 0, STATE_CRITICAL);
-    ck_assert_int_eq(core_check(b.core, 0)->state, STATE_CRITICAL);
-    ck_assert_int_eq(core_member(b.core, 0)->state, STATE_WARNING);
+    ck_assert_int_eq(core_check(b.core, 0)->verdict, STATE_CRITICAL);
+    ck_assert_int_eq(core_member(b.core, 0)->verdict, STATE_WARNING);
 }
 END_TEST
 
@@ -91,9 +91,9 @@ START_TEST(test_a_check_of_an_address_tells_but_moves_nothing)
 {
     bench_settle(&b);
     bench_say(&b, 1, 3, STATE_CRITICAL);
-    ck_assert_int_eq(core_member(b.core, 0)->state, STATE_OK);
+    ck_assert_int_eq(core_member(b.core, 0)->verdict, STATE_OK);
     ck_assert_int_eq(core_service(b.core, 0)->phase, PHASE_STEADY);
-    ck_assert_int_eq(core_service(b.core, 0)->state, STATE_CRITICAL);
+    ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_CRITICAL);
 }
 END_TEST
 
@@ -101,8 +101,8 @@ START_TEST(test_a_node_that_is_down_takes_its_members_with_it)
 {
     bench_settle(&b);
     bench_say(&b, 1, 2, STATE_CRITICAL);
-    ck_assert_int_eq(core_node(b.core, 0)->state, STATE_CRITICAL);
-    ck_assert_int_eq(core_member(b.core, 0)->state, STATE_CRITICAL);
+    ck_assert_int_eq(core_node(b.core, 0)->verdict, STATE_CRITICAL);
+    ck_assert_int_eq(core_member(b.core, 0)->verdict, STATE_CRITICAL);
     ck_assert(bench_told(&b, EVENT_MEMBER, "node n1 is down"));
     ck_assert(bench_told(&b, EVENT_DECISION, "rule 12, move"));
 }
@@ -137,7 +137,7 @@ START_TEST(test_a_waiting_member_of_an_active_only_service_is_no_warning)
     bench_settle(&b);
     core_service(b.core, 0)->run = RUN_ACTIVE;
     bench_say(&b, 1, 1, STATE_CRITICAL);
-    ck_assert_int_eq(core_service(b.core, 0)->state, STATE_OK);
+    ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_OK);
 }
 END_TEST
 
@@ -163,7 +163,7 @@ START_TEST(test_an_address_on_no_link_is_no_problem)
     ck_assert(!check->is_known);
     ck_assert(core_is_elsewhere(b.core, 3));
     ck_assert(!core_is_elsewhere(b.core, 0));
-    ck_assert_int_eq(core_service(b.core, 0)->state, STATE_OK);
+    ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_OK);
     core_diagnose_check(b.core, 3, &diagnosis);
     ck_assert_int_eq(diagnosis.kind, DIAGNOSIS_NONE);
     bench_doubt(&b, 2, 3, STATE_UNKNOWN, STATE_OK, 1); /* it has come to the link */
@@ -182,12 +182,12 @@ START_TEST(test_one_on_the_link_tells_who_answers)
     bench_see(&b, 1, 3, STATE_UNKNOWN, CAUSE_NONE);
     bench_see(&b, 3, 3, STATE_UNKNOWN, CAUSE_NONE);
     ck_assert(check->is_known);
-    ck_assert_int_eq(check->state, STATE_OK);
+    ck_assert_int_eq(check->verdict, STATE_OK);
     ck_assert_str_eq(core_check_more(b.core, check)->text, "n1 answers");
     core_diagnose_check(b.core, 3, &diagnosis);
     ck_assert_int_eq(diagnosis.kind, DIAGNOSIS_NONE);
     bench_see(&b, 2, 3, STATE_CRITICAL, CAUSE_WRONG);
-    ck_assert_int_eq(check->state, STATE_CRITICAL);
+    ck_assert_int_eq(check->verdict, STATE_CRITICAL);
     ck_assert(bench_told(&b, EVENT_CHECK, "(address conflict)"));
     core_diagnose_check(b.core, 3, &diagnosis);
     ck_assert_ptr_nonnull(strstr(diagnosis.next, "ip addr show to 10.0.0.1"));

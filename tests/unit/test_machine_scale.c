@@ -118,7 +118,7 @@ START_TEST(test_a_large_policy_is_adopted_in_no_time)
     ck_assert_int_gt(found, 7);
     ck_assert_str_eq(core_check_more(machine.core, core_check(machine.core, found))->text,
                      "evidence 7");
-    ck_assert_int_eq(core_check(machine.core, found)->state, STATE_WARNING);
+    ck_assert_int_eq(core_check(machine.core, found)->verdict, STATE_WARNING);
     ASSERT_IN_TIME(same_ms < ADOPTION_MAX_MS);
     ASSERT_IN_TIME(turned_ms < ADOPTION_MAX_MS);
 }

@@ -81,7 +81,7 @@ END_TEST
 START_TEST(one_failed_service_of_10000_has_its_own_box)
 {
     struct core *core = open_shop(10000);
-    core_service(core, core_find_service(core, "customer-04711"))->state = STATE_WARNING;
+    core_service(core, core_find_service(core, "customer-04711"))->verdict = STATE_WARNING;
     struct map *map = arrange(&(struct page_request){.path = "/map"});
     ck_assert_uint_le(map->box_count, 40);
     ck_assert_uint_eq(map->boxes[find(map, "customer-04711")->box].count, 1);
@@ -102,7 +102,7 @@ START_TEST(any_graph_fits)
             core_change_service(core, s)->ties[k] =
                 (struct tie){(uint8_t)(1 + (seed >> 8) % 5), (int32_t)((seed >> 12) % count)};
         }
-        s->state = (uint8_t)(seed >> 30);
+        s->verdict = (uint8_t)(seed >> 30);
     }
     map_free(arrange(&(struct page_request){.path = "/map"}));
     map_free(arrange(&(struct page_request){.node = "db1"}));

@@ -369,11 +369,11 @@ START_TEST(what_inhibited_by_another_service_waits_for_it)
     play_opinion(&play, BATCH_ON_N2, STATE_CRITICAL, "no queue");
     result.started_wall_ms = NOW_WALL_MS + play.at_ms;
     results_write(play.feed.results, BATCH_ON_N2, &result);
-    web->state = STATE_CRITICAL;
+    web->verdict = STATE_CRITICAL;
     pass_and_deliver(AFTER_S + 60);
     ck_assert_uint_eq(sent_count, 1);
     ck_assert_str_eq(last()->object, "web");
-    web->state = STATE_OK;
+    web->verdict = STATE_OK;
     web->state_since_ms = web->back_ms = core->at_ms = play.at_ms;
     core->wall_ms = NOW_WALL_MS + play.at_ms;
     pass_and_deliver(60);
@@ -655,12 +655,12 @@ END_TEST
 START_TEST(a_relapse_is_told_when_it_lasts)
 {
     struct service *web = core_service(play.feed.machine.core, 0);
-    web->state = STATE_CRITICAL;
+    web->verdict = STATE_CRITICAL;
     pass_and_deliver(AFTER_S + 20);
     ck_assert_uint_eq(sent_count, 1);
-    web->state = STATE_WARNING;
+    web->verdict = STATE_WARNING;
     pass_and_deliver(3600);
-    web->state = STATE_CRITICAL;
+    web->verdict = STATE_CRITICAL;
     pass_and_deliver(AFTER_S - 1);
     ck_assert_uint_eq(sent_count, 1);
     pass_and_deliver(600);
@@ -703,7 +703,7 @@ START_TEST(each_of_many_problems_has_its_name)
     begin();
     const struct core *core = play.feed.machine.core;
     for (int32_t i = 0; i < core_service_count(core); i++) {
-        core_service(core, i)->state = STATE_CRITICAL;
+        core_service(core, i)->verdict = STATE_CRITICAL;
         core_service(core, i)->state_since_ms = core->at_ms;
     }
     pass(AFTER_S + 60);
@@ -793,7 +793,7 @@ START_TEST(checks_without_failover_have_their_own_severity)
 {
     core_check(play.feed.machine.core, PING_OF_N1)->failover = false;
     play_opinion(&play, PING_OF_N1, STATE_CRITICAL, "/ is full");
-    ck_assert_int_eq(core_node(play.feed.machine.core, 0)->state, STATE_WARNING);
+    ck_assert_int_eq(core_node(play.feed.machine.core, 0)->verdict, STATE_WARNING);
     pass(AFTER_S + 5);
     ck_assert_uint_eq(sent_count, 1);
     ck_assert_str_eq(last()->object, "n1");
@@ -823,7 +823,7 @@ START_TEST(a_service_on_all_members_names_the_failing_check)
     core_check(play.feed.machine.core, WEB_ON_N2)->failover = false;
     play_opinion(&play, WEB_ON_N2, STATE_CRITICAL, "/ is full");
     core_service(play.feed.machine.core, 0)->is_spread = true;
-    core_service(play.feed.machine.core, 0)->state = STATE_WARNING;
+    core_service(play.feed.machine.core, 0)->verdict = STATE_WARNING;
     ck_assert_int_eq(view_init(&view, &play.feed, now_wall_ms()), ERR_OK);
     const struct problem *web = &view.problems[strcmp(view.problems[0].object, "web") != 0];
     ck_assert_int_eq(web->state, STATE_CRITICAL);

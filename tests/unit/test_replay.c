@@ -209,7 +209,7 @@ START_TEST(test_the_record_is_silent_about_what_ran_elsewhere)
     SAYS("+ 61 web: move from n1 to n2");
     SAYS_NOT("move from n2");
     ck_assert_str_eq(active(replay.other.core), "n2");
-    ck_assert_int_eq(core_member(replay.other.core, 1)->state, STATE_OK);
+    ck_assert_int_eq(core_member(replay.other.core, 1)->verdict, STATE_OK);
 }
 END_TEST
 

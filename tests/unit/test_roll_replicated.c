@@ -263,7 +263,7 @@ START_TEST(maintenance_of_a_standby_does_not_silence_the_primary)
     ask_for_maintenance("n5", false);
     w.nodes[3].db.is_primary = false;
     pass(BEAT_MS);
-    ck_assert_int_ne(core_service(w.machine.core, NODES)->state, STATE_OK);
+    ck_assert_int_ne(core_service(w.machine.core, NODES)->verdict, STATE_OK);
     ck_assert_int_eq(quiet_of_db(), QUIET_NOT);
 }
 END_TEST

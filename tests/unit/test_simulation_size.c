@@ -146,7 +146,7 @@ START_TEST(test_a_forecast_ends_without_a_standby)
     bench_reach(&b, "n2", false);
     ck_assert(forecast_losing_n1());
     for (int32_t i = 0; i < sites[_i].services; i++)
-        ck_assert_int_eq(core_service(b.core, i)->state, STATE_CRITICAL);
+        ck_assert_int_eq(core_service(b.core, i)->verdict, STATE_CRITICAL);
 }
 END_TEST
 

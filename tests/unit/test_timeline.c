@@ -117,7 +117,7 @@ static void judge(uint32_t check, enum state state)
     play_opinion(&play, check, (int)state, "so");
     play.controller = 0;
     follow();
-    ck_assert_int_eq(core_check(play.feed.machine.core, (int32_t)check)->state, state);
+    ck_assert_int_eq(core_check(play.feed.machine.core, (int32_t)check)->verdict, state);
 }
 
 static void break_web_for(int64_t ms)

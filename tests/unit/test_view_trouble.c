@@ -150,11 +150,11 @@ START_TEST(without_a_quorum_a_service_can_recover)
 {
     struct play play;
     open_leaderless(&play);
-    core_service(play.feed.machine.core, 0)->state = STATE_CRITICAL;
+    core_service(play.feed.machine.core, 0)->verdict = STATE_CRITICAL;
     observe(&play, WEB_ON_N1, STATE_OK, 0);
     observe(&play, ADDRESS, STATE_OK, 0);
     expect_web(&play, "critical", "it was down when", "1 of 2 services is down");
-    core_member(play.feed.machine.core, 0)->state = STATE_CRITICAL;
+    core_member(play.feed.machine.core, 0)->verdict = STATE_CRITICAL;
     expect_web(&play, "warning", "it still works", "1 service is unknown");
     feed_close(&play.feed);
 }

@@ -14,7 +14,7 @@ static bool works_there(const struct core *core, const struct service *s)
     bool is_planned = s->cause != RULE_MOVE && s->cause != RULE_OUT_OF_REACH;
     return core_node(core, m->node)->reach == REACH_UP && (s->target == NONE || is_planned) &&
            s->cause != RULE_DENIED && s->cause != RULE_ORDERED &&
-           (s->run == RUN_ACTIVE || m->state == STATE_OK || m->state == STATE_WARNING);
+           (s->run == RUN_ACTIVE || m->verdict == STATE_OK || m->verdict == STATE_WARNING);
 }
 
 /* One of its addresses that somebody else has put on this node; NONE. */

@@ -22,8 +22,8 @@ static bool is_dead(const struct core *core, const struct member *m)
 {
     const struct node *node = core_node(core, m->node);
     return node->reach == REACH_DOWN &&
-           (node->state == STATE_CRITICAL || node->fence == FENCE_DONE ||
-            (m->state == STATE_CRITICAL && is_checked_by_service(core, m)));
+           (node->verdict == STATE_CRITICAL || node->fence == FENCE_DONE ||
+            (m->verdict == STATE_CRITICAL && is_checked_by_service(core, m)));
 }
 
 /* All other candidates or none: whichever is to take over must be able to end the holder's right.
@@ -141,8 +141,8 @@ static bool has_failed_since(const struct core *core, const struct member *m, in
     const struct budget *falls = &core_member_more(core, m)->falls;
     const struct node *node = core_node(core, m->node);
     if (!is_checked_by_service(core, m))
-        return node->checks == NONE || node->state == STATE_CRITICAL;
-    return m->state == STATE_CRITICAL || m->was_down ||
+        return node->checks == NONE || node->verdict == STATE_CRITICAL;
+    return m->verdict == STATE_CRITICAL || m->was_down ||
            budget_used(falls, core->at_ms, core->at_ms - since_ms + 1) > 0;
 }
 

@@ -3,6 +3,7 @@
 #define CORE_ADDRESSES_VIP_STATE_H
 
 #include "orchestrator/core/rules/budget_state.h"
+#include "orchestrator/core/struct_group.h"
 
 #include <stdbool.h>
 
@@ -13,43 +14,47 @@ enum promises {
 };
 
 struct vip {
-    char name[NAME_SIZE];
-    char address[ADDRESS_SIZE];
-    char interface[INTERFACE_SIZE];
-    int32_t service;             /* NONE when retired */
-    uint32_t lease_ms;           /* where the address alone ends by time */
-    uint32_t guarded_lease_ms;   /* where nft guards it; 0: never */
-    uint32_t short_lease_ms;     /* the same with the fast profile (profile.h); 0: none */
-    uint32_t partnered_lease_ms; /* likewise while promises are known to work; 0: no other one */
-    uint32_t load;               /* what it weighs where addresses are spread */
-    bool is_kept;                /* its holder has it until it lets go of it: no lease */
-    bool has_no_promises;        /* The policy has switched them off. */
-    bool is_retired;             /* gone from the policy, still to be let go of */
-    /* state */
-    uint8_t phase;  /* enum vip_phase */
-    int32_t holder; /* node; set from the grant until the release is certain */
-    uint64_t order; /* id of the grant, or of the release while releasing */
-    uint64_t grant_term;
-    bool is_guarded;           /* the lease under this grant */
-    uint32_t granted_lease_ms; /* likewise; 0: it is kept */
-    uint32_t wait_ms;          /* after R, until any lease that the holder may have has ended, or
-                                  WAIT_NEVER_MS */
-    uint8_t promises;          /* enum promises */
-    uint8_t partner_count;
-    int32_t partners[PARTNERS_MAX]; /* Its holder cannot keep it without each of these nodes. */
-    bool is_proven; /* a node has held it under this policy: nobody else answers for it */
-    bool is_missed; /* the journal tells that it is not seen on its holder */
-    int64_t granted_ms;
-    struct budget put_backs; /* when it had vanished and was granted anew: rule 15 */
-    bool has_run_out;        /* LOST: its lease did; else somebody took it away */
-    int64_t denied_ms;       /* since when its holder cannot have it; 0: it did not say so */
-    uint64_t denied_term;    /* in which it said so last */
-    bool is_unable;          /* for a reason that other nodes need not have */
-    bool is_foreign;         /* it let go of it, and somebody else has put it there */
-    uint8_t stretches;       /* how often its lease was doubled since */
-    int64_t moved_ms;        /* last move of it alone, where addresses are spread; 0: never */
-    int64_t since_ms;        /* of the phase */
-    int32_t checks, next;    /* scratch: its first check, the next VIP of the service */
+    STRUCT_GROUP(policy, {
+        char name[NAME_SIZE];
+        char address[ADDRESS_SIZE];
+        char interface[INTERFACE_SIZE];
+        int32_t service;           /* NONE when retired */
+        uint32_t lease_ms;         /* where the address alone ends by time */
+        uint32_t guarded_lease_ms; /* where nft guards it; 0: never */
+        uint32_t short_lease_ms;   /* the same with the fast profile (profile.h); 0: none */
+        uint32_t
+            partnered_lease_ms; /* likewise while promises are known to work; 0: no other one */
+        uint32_t load;          /* what it weighs where addresses are spread */
+        bool is_kept;           /* its holder has it until it lets go of it: no lease */
+        bool has_no_promises;   /* The policy has switched them off. */
+        bool is_retired;        /* gone from the policy, still to be let go of */
+    });
+    STRUCT_GROUP(state, {
+        uint8_t phase;  /* enum vip_phase */
+        int32_t holder; /* node; set from the grant until the release is certain */
+        uint64_t order; /* id of the grant, or of the release while releasing */
+        uint64_t grant_term;
+        bool is_guarded;           /* the lease under this grant */
+        uint32_t granted_lease_ms; /* likewise; 0: it is kept */
+        uint32_t wait_ms; /* after R, until any lease that the holder may have has ended, or
+                             WAIT_NEVER_MS */
+        uint8_t promises; /* enum promises */
+        uint8_t partner_count;
+        int32_t partners[PARTNERS_MAX]; /* Its holder cannot keep it without each of these nodes. */
+        bool is_proven; /* a node has held it under this policy: nobody else answers for it */
+        bool is_missed; /* the journal tells that it is not seen on its holder */
+        int64_t granted_ms;
+        struct budget put_backs; /* when it had vanished and was granted anew: rule 15 */
+        bool has_run_out;        /* LOST: its lease did; else somebody took it away */
+        int64_t denied_ms;       /* since when its holder cannot have it; 0: it did not say so */
+        uint64_t denied_term;    /* in which it said so last */
+        bool is_unable;          /* for a reason that other nodes need not have */
+        bool is_foreign;         /* it let go of it, and somebody else has put it there */
+        uint8_t stretches;       /* how often its lease was doubled since */
+        int64_t moved_ms;        /* last move of it alone, where addresses are spread; 0: never */
+        int64_t since_ms;        /* of the phase */
+    });
+    int32_t checks, next; /* scratch: its first check, the next VIP of the service */
 };
 
 #endif

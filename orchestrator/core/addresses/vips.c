@@ -207,7 +207,7 @@ bool vip_any_is_strict(const struct core *core, int32_t service)
 bool vip_is_down(const struct core *core, const struct vip *vip)
 {
     for (int32_t i = vip->checks; i != NONE; i = core_check(core, i)->next)
-        if (core_check(core, i)->state == STATE_CRITICAL)
+        if (core_check(core, i)->verdict == STATE_CRITICAL)
             return true;
     return false;
 }
@@ -231,7 +231,7 @@ bool vip_is_missing(const struct core *core, const struct vip *vip)
     if (core->rules < RULES_TRUTHFUL || s->is_observed)
         return false;
     return core->at_ms >= vip_expiry_ms(core, vip) || vip->phase == VIP_LOST ||
-           (vip->phase != VIP_HELD && s->state == STATE_CRITICAL);
+           (vip->phase != VIP_HELD && s->verdict == STATE_CRITICAL);
 }
 
 bool vip_is_same_address(const struct core *core, const struct vip *a, const struct vip *b)

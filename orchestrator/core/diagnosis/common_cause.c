@@ -12,7 +12,7 @@ bool common_cause_is_hidden(const struct core *core, int32_t node)
     if (n->parents[0] == NONE || n->reach == REACH_UP)
         return false;
     for (int i = 0; i < PARENTS_MAX && n->parents[i] != NONE; i++)
-        if (core_node(core, n->parents[i])->state != STATE_CRITICAL)
+        if (core_node(core, n->parents[i])->verdict != STATE_CRITICAL)
             return false;
     return true;
 }
@@ -49,7 +49,7 @@ int64_t common_cause_known_ms(const struct core *core, int32_t node)
         return 0;
     for (int i = 0; i < PARENTS_MAX && n->parents[i] != NONE; i++) {
         const struct node *parent = core_node(core, n->parents[i]);
-        if (parent->state == STATE_CRITICAL)
+        if (parent->verdict == STATE_CRITICAL)
             continue;
         if (parent->judged_ms == 0)
             return 0; /* nothing tells that it fails, so nothing is hidden */
@@ -73,7 +73,7 @@ int64_t common_cause_fall_ms(const struct core *core, int32_t member)
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     bool should_run = s->run == RUN_EVERYWHERE || s->active == member;
-    return m->state == STATE_CRITICAL && should_run ? m->since_ms : 0;
+    return m->verdict == STATE_CRITICAL && should_run ? m->since_ms : 0;
 }
 
 /* Only what was the newest on its node may have left another one to be that. */

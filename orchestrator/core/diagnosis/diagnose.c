@@ -84,7 +84,7 @@ void core_diagnose_controller(const struct core *core, uint32_t seat, struct dia
 static bool is_down(const struct core *core, int32_t node)
 {
     struct ground g = survey_ground(core, node);
-    return core_node(core, node)->state == STATE_CRITICAL || survey_is_dead(&g) ||
+    return core_node(core, node)->verdict == STATE_CRITICAL || survey_is_dead(&g) ||
            outage_is_open(&core_node(core, node)->outage);
 }
 
@@ -190,9 +190,9 @@ void core_diagnose_node(const struct core *core, int32_t i, struct diagnosis *di
     const struct node *node = core_node(core, i);
     core_diagnose_reach(core, i, diagnosis);
     bool is_explained = diagnosis->kind == DIAGNOSIS_SSH
-                            ? node->state == STATE_UNKNOWN /* its checks run over SSH */
+                            ? node->verdict == STATE_UNKNOWN /* its checks run over SSH */
                             : diagnosis->kind != DIAGNOSIS_NONE;
-    if (!is_explained && node->state != STATE_OK && tally_worst(core, node->checks) != NONE)
+    if (!is_explained && node->verdict != STATE_OK && tally_worst(core, node->checks) != NONE)
         core_diagnose_check(core, tally_worst(core, node->checks), diagnosis);
 }
 
@@ -296,7 +296,7 @@ static void diagnose_without_bad(const struct core *core, int32_t number,
 {
     const struct check *check = core_check(core, number);
     struct concern concern = {.check = NONE, .node = NONE, .seat = survey_only(sight->unable)};
-    if (check->state == STATE_OK || core_is_elsewhere(core, number))
+    if (check->verdict == STATE_OK || core_is_elsewhere(core, number))
         return;
     bool is_seen =
         (sight->good | sight->waiting) != 0 || core_check_more(core, check)->census.watchers > 0;
@@ -344,11 +344,11 @@ void core_diagnose_member(const struct core *core, int32_t i, struct diagnosis *
     const struct member *member = core_member(core, i);
     int32_t worst = tally_worst(core, member->checks);
     *diagnosis = (struct diagnosis){.kind = DIAGNOSIS_NONE};
-    if (member->state == STATE_OK || core_is_idle(core, i))
+    if (member->verdict == STATE_OK || core_is_idle(core, i))
         return;
     core_diagnose_node(core, member->node, diagnosis);
     bool is_of_node = diagnosis->kind == DIAGNOSIS_DEAD || diagnosis->kind == DIAGNOSIS_PARENT ||
-                      (core_node(core, member->node)->state == STATE_CRITICAL &&
+                      (core_node(core, member->node)->verdict == STATE_CRITICAL &&
                        tally_checks(core, member->checks).state != STATE_CRITICAL);
     if (!is_of_node && worst != NONE)
         core_diagnose_check(core, worst, diagnosis);
@@ -359,13 +359,13 @@ typedef int64_t fallen_fn(const struct core *core, int32_t i); /* since when; NE
 static int64_t node_fallen_ms(const struct core *core, int32_t i)
 {
     const struct node *node = core_node(core, i);
-    return node->state == STATE_CRITICAL ? node->since_ms : NEVER_MS;
+    return node->verdict == STATE_CRITICAL ? node->since_ms : NEVER_MS;
 }
 
 static int64_t service_fallen_ms(const struct core *core, int32_t i)
 {
     const struct service *s = core_service(core, i);
-    return s->state == STATE_CRITICAL ? s->state_since_ms : NEVER_MS;
+    return s->verdict == STATE_CRITICAL ? s->state_since_ms : NEVER_MS;
 }
 
 static bool is_many(uint32_t fallen, int32_t count)
@@ -415,7 +415,8 @@ static bool is_seen_otherwise(const struct core *core)
 {
     uint32_t critical[CONTROLLERS_MAX] = {0}, good[CONTROLLERS_MAX] = {0};
     for (int32_t i = 0; i < core_check_count(core); i++) {
-        if (core_check(core, i)->state != STATE_CRITICAL || core_check(core, i)->scope == SCOPE_VIP)
+        if (core_check(core, i)->verdict != STATE_CRITICAL ||
+            core_check(core, i)->scope == SCOPE_VIP)
             continue;
         struct check_views sight = survey_views(core, i);
         for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {

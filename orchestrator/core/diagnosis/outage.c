@@ -10,7 +10,8 @@ enum { AGAIN_MS = 5000 }; /* a request makes further checks fail, each of which 
 int32_t outage_find_lost_check(const struct core *core, int32_t node)
 {
     for (int32_t i = core_node(core, node)->checks; i != NONE; i = core_check(core, i)->next)
-        if (core_check(core, i)->state == STATE_CRITICAL && core_check(core, i)->answers.lost != 0)
+        if (core_check(core, i)->verdict == STATE_CRITICAL &&
+            core_check(core, i)->answers.lost != 0)
             return i;
     return NONE;
 }
@@ -28,7 +29,7 @@ static bool awaits_results(const struct core *core, int32_t node)
 static bool is_down(const struct core *core, int32_t i, const struct ground *g)
 {
     const struct node *node = core_node(core, i);
-    int32_t worst = node->state == STATE_CRITICAL ? tally_worst(core, node->checks) : NONE;
+    int32_t worst = node->verdict == STATE_CRITICAL ? tally_worst(core, node->checks) : NONE;
     if (worst != NONE &&
         !diagnose_is_measured(core_check_more(core, core_check(core, worst))->text))
         return true;
@@ -45,7 +46,7 @@ static int64_t guess_down_ms(const struct core *core, int32_t node)
     int64_t newest_ms = 0;
     for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i)) {
         const struct check *check = core_check(core, i);
-        if (check->state != STATE_OK && check->since_ms > newest_ms)
+        if (check->verdict != STATE_OK && check->since_ms > newest_ms)
             newest_ms = check->since_ms;
     }
     return newest_ms != 0 ? newest_ms : core->at_ms;
@@ -121,7 +122,7 @@ void outage_track(struct core *core, int32_t node, struct effects *effects)
 static bool is_asked(const struct core *core, int32_t i, uint8_t asks)
 {
     const struct check *check = core_check(core, i);
-    bool is_failing = check->state != STATE_OK || survey_has_bad_opinion(core, i);
+    bool is_failing = check->verdict != STATE_OK || survey_has_bad_opinion(core, i);
     bool is_lost = check->answers.lost != 0 && check->answers.lost == check->answers.known;
     return check->is_known &&
            (((asks & ASK_FAILING) != 0 && is_failing) || ((asks & ASK_ANSWERING) != 0 && !is_lost));

@@ -68,7 +68,7 @@ int32_t survey_node(const struct core *core, const struct check *check)
 static bool is_bad(const struct check *check, const struct opinion *o)
 {
     uint8_t newest = o->attempts > 0 ? o->suspect : o->state;
-    return newest != STATE_OK && (check->state != STATE_OK || o->state != STATE_OK);
+    return newest != STATE_OK && (check->verdict != STATE_OK || o->state != STATE_OK);
 }
 
 bool survey_has_bad_opinion(const struct core *core, int32_t i)

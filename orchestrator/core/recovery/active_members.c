@@ -12,8 +12,8 @@ bool core_is_idle(const struct core *core, int32_t member)
     const struct service *s = core_service(core, m->service);
     const struct node *node = core_node(core, m->node);
     return s->run == RUN_ACTIVE && s->active != NONE && s->active != member &&
-           s->phase == PHASE_STEADY && m->state == STATE_CRITICAL &&
-           node->state != STATE_CRITICAL && node->reach != REACH_DOWN;
+           s->phase == PHASE_STEADY && m->verdict == STATE_CRITICAL &&
+           node->verdict != STATE_CRITICAL && node->reach != REACH_DOWN;
 }
 
 bool core_is_active(const struct core *core, int32_t member)
@@ -24,7 +24,7 @@ bool core_is_active(const struct core *core, int32_t member)
         if (core_vip(core, i)->holder == m->node)
             return true;
     return s->active == member ||
-           (s->is_spread && s->vips == NONE && m->is_known && m->state != STATE_CRITICAL);
+           (s->is_spread && s->vips == NONE && m->is_known && m->verdict != STATE_CRITICAL);
 }
 
 const char *core_active_nodes(const struct core *core, int32_t service, char text[LINE_SIZE])

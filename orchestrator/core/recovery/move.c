@@ -460,7 +460,7 @@ static bool advance_acquiring(struct core *core, int32_t service, struct effects
 static bool advance_hook(struct core *core, struct service *s)
 {
     if (core_service_more(core, s)->after_order != 0 &&
-        core_member(core, s->target)->state != STATE_CRITICAL)
+        core_member(core, s->target)->verdict != STATE_CRITICAL)
         return false;
     phase_set(core, s, PHASE_STEADY, NEVER_MS);
     return true;
@@ -474,13 +474,13 @@ static bool advance_verifying(struct core *core, int32_t service, struct effects
     char text[TEXT_SIZE];
     if (s->awaits_after && s->deadline_ms == core_service_more(core, s)->after_ms)
         return advance_hook(core, s);
-    if (m->state == STATE_OK || m->state == STATE_WARNING) {
+    if (m->verdict == STATE_OK || m->verdict == STATE_WARNING) {
         end_move(core, service, effects);
         return true;
     }
     if (core->at_ms < s->deadline_ms)
         return false;
-    if (m->state == STATE_CRITICAL && fit_best(core, service, s->target) != NONE &&
+    if (m->verdict == STATE_CRITICAL && fit_best(core, service, s->target) != NONE &&
         move_may_try_another(core, s)) {
         budget_spend(&core_change_service(core, s)->moves, core->at_ms);
         move_give_up(core, service, verdict_explain_member(core, s->target, text), effects);

@@ -53,7 +53,7 @@ static bool is_outdated(const struct core *core, const struct replication *r,
     const struct member *m = core_member(core, s->from);
     const struct node *node = node_of(core, s->from);
     int64_t failed_ms = s->since_ms;
-    if (m->state == STATE_CRITICAL && m->since_ms < failed_ms)
+    if (m->verdict == STATE_CRITICAL && m->since_ms < failed_ms)
         failed_ms = m->since_ms;
     if (node->reach == REACH_DOWN && node->reach_since_ms < failed_ms)
         failed_ms = node->reach_since_ms;
@@ -160,7 +160,7 @@ static void choose_member(const struct core *core, const struct replication *r,
 {
     const struct service *s = core_service(core, r->service);
     bool stays = core->rules >= RULES_DATA && s->target == s->from &&
-                 core_member(core, s->from)->state != STATE_CRITICAL;
+                 core_member(core, s->from)->verdict != STATE_CRITICAL;
     struct promotion_terms terms = {.pinned = s->target,
                                     .except = stays ? NONE : s->from,
                                     .is_planned = r->is_planned,

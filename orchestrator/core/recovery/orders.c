@@ -37,7 +37,7 @@ static bool still_serves(const struct core *core, const struct vip *vip)
 {
     const struct service *s = core_service(core, vip->service);
     return s->from != NONE && !service_has_stop(s) &&
-           core_member(core, s->from)->state != STATE_CRITICAL;
+           core_member(core, s->from)->verdict != STATE_CRITICAL;
 }
 
 static void vip_orders(const struct core *core, core_order_fn *emit, void *data)

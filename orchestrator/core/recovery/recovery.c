@@ -170,7 +170,7 @@ static enum state state_of_service(const struct core *core, int32_t service)
     if (s->active == NONE)
         return s->rule == RULE_WAITING || s->rule == RULE_NONE ? STATE_UNKNOWN : STATE_CRITICAL;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (s->run == RUN_EVERYWHERE && core_member(core, i)->state == STATE_CRITICAL)
+        if (s->run == RUN_EVERYWHERE && core_member(core, i)->verdict == STATE_CRITICAL)
             state = STATE_WARNING;
     char problem[LINE_SIZE];
     if (s->phase != PHASE_STEADY || unconfirmed_stop_find(core, s) != NONE ||
@@ -186,7 +186,7 @@ static enum state state_of_service(const struct core *core, int32_t service)
     }
     if (replication_takes_no_writes(core, service))
         return STATE_CRITICAL;
-    enum state active = core_member(core, s->active)->state;
+    enum state active = core_member(core, s->active)->verdict;
     return active == STATE_OK ? state : active;
 }
 
@@ -236,10 +236,10 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
             s->wake_ms = expiry_ms;
     }
     enum state state = state_of_service(core, service);
-    if (state != s->state) {
-        if (s->state == STATE_CRITICAL)
+    if (state != s->verdict) {
+        if (s->verdict == STATE_CRITICAL)
             s->back_ms = core->at_ms;
-        s->state = (uint8_t)state;
+        s->verdict = (uint8_t)state;
         s->state_since_ms = core->at_ms;
     }
     return moved;

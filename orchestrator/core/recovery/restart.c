@@ -53,7 +53,7 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
 {
     struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
-    bool works = m->state == STATE_OK || m->state == STATE_WARNING;
+    bool works = m->verdict == STATE_OK || m->verdict == STATE_WARNING;
     bool is_over = core->at_ms >= m->wake_ms;
     switch ((enum step)m->step) {
     case STEP_IDLE: {

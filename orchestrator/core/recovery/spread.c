@@ -21,7 +21,7 @@ enum state spread_state(const struct core *core, int32_t service)
     bool is_known = false, is_whole = true;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         is_known |= core_member(core, i)->is_known;
-        is_whole &= core_member(core, i)->state == STATE_OK;
+        is_whole &= core_member(core, i)->verdict == STATE_OK;
     }
     if (!dependency_is_up(core, service))
         return is_known ? STATE_CRITICAL : STATE_UNKNOWN;
@@ -115,7 +115,7 @@ static enum rule reason_to_leave(const struct core *core, const struct vip *vip,
             return RULE_OUT_OF_REACH;
         rule_wake(d, node->reach_since_ms + patience_ms);
     }
-    if (m->state != STATE_CRITICAL)
+    if (m->verdict != STATE_CRITICAL)
         return RULE_NONE;
     struct decision restart;
     decide_member(core, member, NULL, &restart);

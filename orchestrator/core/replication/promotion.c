@@ -346,7 +346,7 @@ bool promotion_is_planned(const struct core *core, const struct service *s)
         return false;
     const struct member *m = core_member(core, s->active);
     const struct node *node = core_node(core, m->node);
-    return m->state != STATE_CRITICAL && node->reach == REACH_UP && node->fence != FENCE_DONE &&
+    return m->verdict != STATE_CRITICAL && node->reach == REACH_UP && node->fence != FENCE_DONE &&
            !replication_is_read_only(core, m->service);
 }
 
@@ -356,7 +356,7 @@ bool promotion_can_stay(const struct core *core, int32_t service)
     struct promotion_terms terms = {.pinned = s->active, .except = NONE};
     struct promotion promotion;
     if (!replication_is_read_only(core, service) ||
-        core_member(core, s->active)->state == STATE_CRITICAL)
+        core_member(core, s->active)->verdict == STATE_CRITICAL)
         return false;
     promotion_choose(core, replication_of(core, service), &terms, &promotion);
     return promotion.member != NONE && promotion.loss == 0;

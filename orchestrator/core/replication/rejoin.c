@@ -17,7 +17,7 @@ static bool has_primary(const struct core *core, const struct service *s)
     bool is_promoted =
         s->phase == PHASE_STEADY || s->phase == PHASE_ACQUIRING || s->phase == PHASE_VERIFYING;
     return is_promoted && s->active != NONE && !s->is_observed &&
-           core_member(core, s->active)->state != STATE_CRITICAL &&
+           core_member(core, s->active)->verdict != STATE_CRITICAL &&
            is_reachable(core_node(core, core_member(core, s->active)->node));
 }
 

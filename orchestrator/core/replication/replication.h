@@ -16,31 +16,34 @@ struct replica { /* the data of one member */
 };
 
 struct replication { /* of one service; ordered by service */
-    int32_t service;
-    int32_t replica_first; /* one for each member, in their order */
-    uint64_t max_lag;
-    uint32_t synchronous; /* standbys that have each acknowledged write */
-    uint32_t interval_ms, position_timeout_ms, catch_up_ms;
-    uint32_t rejoin_timeout_ms; /* 0: there is no such command */
-    /* state */
-    bool is_reported;      /* positions were asked for at least once */
-    int32_t primary;       /* the member that was active last, plus 1; 0: none ever was */
-    struct position seen;  /* its last known position; it may have written more */
-    int64_t seen_ms;       /* when it had that */
-    bool is_outdated;      /* that was long before it failed */
-    struct position floor; /* it was promoted there, or began to wait for more standbys */
-    bool has_led;          /* it was read as the primary since its promotion */
-    uint8_t copies;        /* with has_led: the standbys that it waited for at the last reading */
-    struct position lost;  /* if known: a primary went back from there; an operator clears it */
-    int64_t no_writes_ms;  /* since when it is known to take no writes; 0: it takes them */
-    int64_t promoted_ms;
-    int64_t retry_ms; /* a planned move failed: there is no automatic one before this time */
-    /* of the open move */
-    bool is_planned;   /* the old member worked when it began */
-    bool is_pinned;    /* no other target will do */
-    bool accepts_loss; /* an operator said so */
-    bool is_answered;  /* positions have arrived that were not compared yet */
-    bool is_confirmed; /* the target was chosen by positions read after the stop */
+    STRUCT_GROUP(policy, {
+        int32_t service;
+        int32_t replica_first; /* one for each member, in their order */
+        uint64_t max_lag;
+        uint32_t synchronous; /* standbys that have each acknowledged write */
+        uint32_t interval_ms, position_timeout_ms, catch_up_ms;
+        uint32_t rejoin_timeout_ms; /* 0: there is no such command */
+    });
+    STRUCT_GROUP(state, {
+        bool is_reported;      /* positions were asked for at least once */
+        int32_t primary;       /* the member that was active last, plus 1; 0: none ever was */
+        struct position seen;  /* its last known position; it may have written more */
+        int64_t seen_ms;       /* when it had that */
+        bool is_outdated;      /* that was long before it failed */
+        struct position floor; /* it was promoted there, or began to wait for more standbys */
+        bool has_led;          /* it was read as the primary since its promotion */
+        uint8_t copies; /* with has_led: the standbys that it waited for at the last reading */
+        struct position lost; /* if known: a primary went back from there; an operator clears it */
+        int64_t no_writes_ms; /* since when it is known to take no writes; 0: it takes them */
+        int64_t promoted_ms;
+        int64_t retry_ms; /* a planned move failed: there is no automatic one before this time */
+        /* of the open move */
+        bool is_planned;   /* the old member worked when it began */
+        bool is_pinned;    /* no other target will do */
+        bool accepts_loss; /* an operator said so */
+        bool is_answered;  /* positions have arrived that were not compared yet */
+        bool is_confirmed; /* the target was chosen by positions read after the stop */
+    });
 };
 
 static inline struct replication *replication_at(const struct core *core, uint32_t i)

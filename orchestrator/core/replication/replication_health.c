@@ -53,7 +53,7 @@ static uint32_t count_confirming(const struct core *core, const struct replicati
         return primary->confirming;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         count += i != s->active && (position_of(core, r, i)->is_known ||
-                                    core_member(core, i)->state != STATE_CRITICAL);
+                                    core_member(core, i)->verdict != STATE_CRITICAL);
     return count;
 }
 

@@ -26,8 +26,8 @@ bool standbys_must_rejoin(const struct core *core, int32_t member)
 static const char *flaw_of(const struct core *core, int32_t member, char text[TEXT_SIZE])
 {
     const struct member *m = core_member(core, member);
-    if (m->state == STATE_CRITICAL || m->state == STATE_UNKNOWN)
-        return m->state == STATE_CRITICAL ? "it is critical" : "its state is unknown";
+    if (m->verdict == STATE_CRITICAL || m->verdict == STATE_UNKNOWN)
+        return m->verdict == STATE_CRITICAL ? "it is critical" : "its state is unknown";
     if (member == core_service(core, m->service)->active)
         return NULL;
     if (m->step != STEP_IDLE || standbys_must_rejoin(core, member))

@@ -282,7 +282,7 @@ static int32_t again_here(const struct core *core, int32_t service, enum rule ru
     const struct service *s = core_service(core, service);
     bool has_start = (s->run == RUN_ACTIVE && !s->can_restart) || s->can_promote;
     bool is_possible = rule == RULE_MOVE && has_start &&
-                       (core_member(core, s->active)->state == STATE_CRITICAL ||
+                       (core_member(core, s->active)->verdict == STATE_CRITICAL ||
                         replication_is_read_only(core, service)) &&
                        fit_is_again(core, s->active);
     return is_possible ? s->active : NONE;
@@ -330,7 +330,7 @@ static void decide_failback(const struct core *core, int32_t service, struct rul
     char wait[32];
     if (more->better == NONE) {
         rule_decide(d, trace, RULE_HEALTHY, "%s is %s", member_node(core, s->active),
-                    _(state_name(core_member(core, s->active)->state)));
+                    _(state_name(core_member(core, s->active)->verdict)));
         return;
     }
     if (!s->failback_auto) {
@@ -393,7 +393,7 @@ static bool is_stop_failed_still(const struct core *core, int32_t service, struc
     int64_t again_ms =
         core_service_more(core, s)->moved_ms +
         unconfirmed_stop_delay_ms(core, active, hold_ms > STOP_AGAIN_MS ? hold_ms : STOP_AGAIN_MS);
-    bool works = active->state == STATE_OK || active->state == STATE_WARNING;
+    bool works = active->verdict == STATE_OK || active->verdict == STATE_WARNING;
     bool belongs = !node->in_maintenance &&
                    (core_service_more(core, s)->better == NONE || !s->failback_auto) &&
                    !has_to_stop(core, service) && is_with_head(core, service) &&
@@ -443,7 +443,7 @@ static bool decide_for_followers(const struct core *core, int32_t head, struct r
             continue;
         const struct member *m = core_member(core, s->active);
         bool is_out = address_loss_is_certain(core, i, trace, d);
-        if (!is_out && m->state != STATE_CRITICAL) {
+        if (!is_out && m->verdict != STATE_CRITICAL) {
             if (decide_denied(core, i, head, trace, d))
                 return true;
             continue;
@@ -487,11 +487,11 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
                             _("its addresses expired with their leases"), trace, d);
         return;
     }
-    if (active->state == STATE_UNKNOWN) {
+    if (active->verdict == STATE_UNKNOWN) {
         rule_decide(d, trace, RULE_UNKNOWN, "%s", verdict_explain_member(core, s->active, text));
         return;
     }
-    if (active->state != STATE_CRITICAL) {
+    if (active->verdict != STATE_CRITICAL) {
         if (replication_is_read_only(core, service)) {
             if (decide_is_automatic(core, service, trace, d))
                 decide_failover(core, service, RULE_MOVE, _("the primary is read-only"), trace, d);

@@ -91,7 +91,7 @@ static const char *restart_obstacle(const struct core *core, int32_t member, str
     }
     if (node->in_maintenance)
         return _("its node is in maintenance");
-    if (node->state == STATE_CRITICAL)
+    if (node->verdict == STATE_CRITICAL)
         return _("its node is down");
     if (node->reach != REACH_UP) {
         text_format(text, LINE_SIZE, _("%s is unreachable over SSH: %s"), node->name,
@@ -147,13 +147,13 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
                     step_help(m->step));
         return;
     }
-    if (m->state != STATE_CRITICAL) {
-        bool is_unknown = m->state == STATE_UNKNOWN;
+    if (m->verdict != STATE_CRITICAL) {
+        bool is_unknown = m->verdict == STATE_UNKNOWN;
         d->rule = is_unknown ? RULE_UNKNOWN : RULE_HEALTHY;
         if (trace !=
             NULL) /* else nobody reads it, and it is so for nearly all at nearly any time */
             rule_decide(d, trace, d->rule, "%s is %s%s%s", member_node(core, member),
-                        _(state_name(m->state)), is_unknown ? _(", because ") : "",
+                        _(state_name(m->verdict)), is_unknown ? _(", because ") : "",
                         is_unknown ? verdict_explain_member(core, member, evidence) : "");
         return;
     }

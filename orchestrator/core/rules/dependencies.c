@@ -85,7 +85,7 @@ uint32_t dependency_count_working(const struct core *core, const struct service 
 {
     uint32_t count = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        enum state state = (enum state)core_member(core, i)->state;
+        enum state state = (enum state)core_member(core, i)->verdict;
         count += state == STATE_OK || state == STATE_WARNING;
     }
     return count;
@@ -102,7 +102,7 @@ bool dependency_is_up(const struct core *core, int32_t service)
     if (s->is_spread)
         return dependency_count_working(core, s) >= dependency_count_needed(s);
     return s->phase == PHASE_STEADY && s->active != NONE &&
-           core_member(core, s->active)->state != STATE_CRITICAL;
+           core_member(core, s->active)->verdict != STATE_CRITICAL;
 }
 
 /* The next after `i` that requires this one and is active. */

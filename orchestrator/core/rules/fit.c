@@ -84,7 +84,7 @@ static bool can_begin(const struct core *core, int32_t member, char *reason)
                       node->fence == FENCE_DONE ? "%s was switched off"
                                                 : N_("%s is being switched off"),
                       node->name);
-    if (node->state == STATE_CRITICAL)
+    if (node->verdict == STATE_CRITICAL)
         return refuse(reason, "%s is down", node->name);
     if (verdict_needs_reach(core, core_service(core, m->service)) && node->reach != REACH_UP)
         return refuse(reason, "%s is unreachable over SSH: %s", node->name,
@@ -107,7 +107,7 @@ static bool stands_alone(const struct core *core, int32_t member, char *reason)
     char text[TEXT_SIZE];
     if (!can_begin(core, member, reason))
         return false;
-    if (!is_everywhere || (m->state != STATE_CRITICAL && m->state != STATE_UNKNOWN))
+    if (!is_everywhere || (m->verdict != STATE_CRITICAL && m->verdict != STATE_UNKNOWN))
         return true;
     return reason != NULL && refuse(reason, "%s", verdict_explain_member(core, member, text));
 }
@@ -180,7 +180,7 @@ static bool runs_here(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
-    return s->run == RUN_ACTIVE && s->active == NONE && m->is_known && m->state == STATE_OK;
+    return s->run == RUN_ACTIVE && s->active == NONE && m->is_known && m->verdict == STATE_OK;
 }
 
 bool core_is_ready(const struct core *core, int32_t member, char reason[TEXT_SIZE])

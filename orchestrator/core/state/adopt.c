@@ -69,13 +69,10 @@ static void carry_nodes(struct core *fresh, const struct core *old)
         int32_t o = core_find_node(old, to->name);
         if (o == NONE)
             continue;
-        struct node policy = *to;
-        *to = *core_node(old, o);
-        memcpy(to->address, policy.address, sizeof(to->address));
-        to->port = policy.port;
-        memcpy(to->parents, policy.parents, sizeof(to->parents));
-        if (to->is_local != policy.is_local || to->is_seen_only != policy.is_seen_only ||
-            !is_same_place(old, core_node(old, o), &policy)) {
+        const struct node *from = core_node(old, o);
+        to->state = from->state;
+        if (from->is_local != to->is_local || from->is_seen_only != to->is_seen_only ||
+            !is_same_place(old, from, to)) {
             to->reach = REACH_UNKNOWN; /* another machine, perhaps */
             memset(to->reach_by, REACH_UNKNOWN, sizeof(to->reach_by));
             to->guard = GUARD_UNTOLD;
@@ -83,12 +80,6 @@ static void carry_nodes(struct core *fresh, const struct core *old)
             to->keeping = KEEPING_UNTOLD;
             to->hosts_leader = false;
         }
-        to->is_local = policy.is_local;
-        to->is_seen_only = policy.is_seen_only;
-        to->is_unguarded = policy.is_unguarded;
-        to->fence_timeout_ms = policy.fence_timeout_ms;
-        to->capacity = policy.capacity;
-        to->judged_ms = policy.judged_ms;
     }
 }
 
@@ -115,16 +106,11 @@ static void carry_members(struct core *fresh, const struct core *old)
         int32_t i = find_member(fresh, old, o);
         if (i == NONE)
             continue;
-        struct member policy = *core_member(fresh, i);
         struct member *to = core_member(fresh, i);
-        *to = *core_member(old, o);
+        to->state = core_member(old, o)->state;
         to->has_more = false;
         if (core_member(old, o)->has_more)
             *core_change_member(fresh, to) = *core_member_more(old, core_member(old, o));
-        to->service = policy.service;
-        to->node = policy.node;
-        to->priority = policy.priority;
-        to->capacity = policy.capacity;
     }
 }
 
@@ -150,6 +136,9 @@ static void carry_checks(struct core *fresh, const struct core *old)
         if (o == NONE)
             continue;
         const struct check *from = core_check(old, o);
+        to->state = from->state;
+        to->said = 0; /* These two are set when the other arrays are written. */
+        to->has_more = to->is_quiet = false;
         for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
             if (core_opinion(old, from, seat)->is_known)
                 *core_change_opinion(fresh, to, seat) = *core_opinion(old, from, seat);
@@ -161,10 +150,6 @@ static void carry_checks(struct core *fresh, const struct core *old)
                 (to->observers == 0 && !to->auto_observers))
                 more->census = (struct census){0};
         }
-        to->state = from->state;
-        to->told = from->told;
-        to->is_known = from->is_known;
-        to->since_ms = from->since_ms;
     }
 }
 
@@ -189,53 +174,48 @@ static void carry_more(struct core *fresh, struct service *to, const struct core
                        const struct service_more *from)
 {
     struct service_more *more = core_change_service(fresh, to);
-    more->moves = from->moves;
-    more->moved_ms = from->moved_ms;
+    more->state = from->state;
     more->better = find_member(fresh, old, from->better);
     more->better_since_ms = more->better == NONE ? 0 : from->better_since_ms;
     more->after_member = find_member(fresh, old, from->after_member);
     bool has_hook = service_settings(to)->after_timeout_ms > 0 && more->after_member != NONE;
     more->after_order = has_hook ? from->after_order : 0;
-    more->after_ms = from->after_ms;
 }
 
+/* A move cannot go on without its members. The service is then steady and is decided again, and
+ * align_vips takes back addresses that are on the wrong node. */
 static void carry_service(struct core *fresh, struct service *to, const struct core *old,
                           const struct service *from)
 {
+    const struct service blank = *to;
     bool is_other = to->is_spread != from->is_spread || (from->is_observed && !to->is_observed);
+    to->state = from->state;
+    to->placing_ms = blank.placing_ms;
+    to->wake_ms = blank.wake_ms;
     to->active = is_other ? find_holder(fresh, old, from) : find_member(fresh, old, from->active);
     if (to->is_spread)
         to->active = NONE;
     if (from->has_more)
         carry_more(fresh, to, old, core_service_more(old, from));
-    to->rule = from->rule;
-    to->state = from->state;
-    to->state_since_ms = from->state_since_ms;
-    to->back_ms = from->back_ms;
-    to->since_ms = from->since_ms;
-    int32_t from_member = find_member(fresh, old, from->from);
-    int32_t target = find_member(fresh, old, from->target);
-    to->from = from_member;
-    to->is_stop_failed = from->is_stop_failed && to->active != NONE && from_member != NONE;
-    if (from->phase == PHASE_STEADY || is_other)
+    to->from = find_member(fresh, old, from->from);
+    to->target = find_member(fresh, old, from->target);
+    to->is_stop_failed = from->is_stop_failed && to->active != NONE && to->from != NONE;
+    bool has_members =
+        (from->from == NONE || to->from != NONE) && (from->target == NONE || to->target != NONE);
+    if (from->phase != PHASE_STEADY && !is_other && has_members)
         return;
-    bool is_whole =
-        (from->from == NONE || from_member != NONE) && (from->target == NONE || target != NONE);
-    if (!is_whole)
-        return; /* steady: decided anew, align_vips takes back what is in the wrong hands */
-    to->phase = from->phase;
-    to->deadline_ms = from->deadline_ms;
-    to->order = from->order;
-    to->cause = from->cause;
-    to->target = target;
+    to->phase = blank.phase;
+    to->deadline_ms = blank.deadline_ms;
+    to->order = blank.order;
+    to->cause = blank.cause;
+    to->target = blank.target;
 }
 
 static void carry_replication(struct core *fresh, struct replication *to, const struct core *old,
                               const struct replication *from)
 {
     const struct service *s = core_service(old, from->service);
-    size_t state_at = offsetof(struct replication, is_reported);
-    memcpy((char *)to + state_at, (const char *)from + state_at, sizeof(*to) - state_at);
+    to->state = from->state;
     to->primary = find_member(fresh, old, from->primary - 1) + 1;
     for (int32_t o = s->member_first; o < s->member_first + s->member_count; o++) {
         int32_t i = find_member(fresh, old, o);
@@ -281,26 +261,9 @@ static void carry_partners(const struct core *fresh, struct vip *to, const struc
 static void carry_vip(struct core *fresh, struct vip *to, const struct core *old,
                       const struct vip *from)
 {
-    to->phase = from->phase;
+    to->state = from->state;
     to->holder =
         from->holder == NONE ? NONE : core_find_node(fresh, core_node(old, from->holder)->name);
-    to->order = from->order;
-    to->grant_term = from->grant_term;
-    to->is_guarded = from->is_guarded;
-    to->granted_lease_ms = from->granted_lease_ms;
-    to->wait_ms = from->wait_ms;
-    to->put_backs = from->put_backs;
-    to->has_run_out = from->has_run_out;
-    to->stretches = from->stretches;
-    to->moved_ms = from->moved_ms;
-    to->is_proven = from->is_proven;
-    to->is_missed = from->is_missed;
-    to->is_unable = from->is_unable;
-    to->denied_ms = from->denied_ms;
-    to->denied_term = from->denied_term;
-    to->is_foreign = from->is_foreign;
-    to->granted_ms = from->granted_ms;
-    to->since_ms = from->since_ms;
     carry_partners(fresh, to, old, from);
 }
 
@@ -316,7 +279,7 @@ static void carry_vips(struct core *fresh, const struct core *old, uint32_t reti
         } else if (from->holder != NONE) {
             PRE(retired < fresh->shape.vips);
             struct vip *to = core_vip(fresh, (int32_t)retired++);
-            *to = *from;
+            to->policy = from->policy;
             carry_vip(fresh, to, old, from);
             to->service = NONE;
             to->is_retired = true;
@@ -421,21 +384,10 @@ static void carry_pauses(struct core *fresh, const struct core *old)
 
 static void carry_cluster(struct core *fresh, const struct core *old)
 {
-    fresh->rules = old->rules;
-    fresh->is_controller_list_known = old->is_controller_list_known;
-    fresh->leader = old->leader;
-    fresh->leads_ms = old->leads_ms;
-    memcpy(fresh->leader_name, old->leader_name, sizeof(fresh->leader_name));
-    fresh->is_paused = old->is_paused;
-    fresh->paused_since_ms = old->paused_since_ms;
-    fresh->paused_until_ms = old->paused_until_ms;
-    memcpy(fresh->paused_author, old->paused_author, sizeof(fresh->paused_author));
-    memcpy(fresh->paused_reason, old->paused_reason, sizeof(fresh->paused_reason));
-    memcpy(fresh->controllers, old->controllers, sizeof(fresh->controllers));
+    fresh->state = old->state;
     carry_pauses(fresh, old);
-    fresh->fences = old->fences;
-    if (fresh->calm_ms > 0)
-        fresh->fallback = old->fallback;
+    if (fresh->calm_ms == 0)
+        fresh->fallback = (struct fallback){.until_ms = 0};
     for (int i = 0, at = 0; i < BUDGET_MAX && old->left[i].node != NONE; i++) {
         int32_t node = core_find_node(fresh, core_node(old, old->left[i].node)->name);
         if (node != NONE)

@@ -119,7 +119,7 @@ static void visit_head(struct visit *v, struct core *core)
 
 static void visit_node(struct visit *v, struct node *node)
 {
-    visit_u8(v, &node->state, STATE_UNKNOWN + 1);
+    visit_u8(v, &node->verdict, STATE_UNKNOWN + 1);
     visit_u8(v, &node->told, STATE_UNKNOWN + 1);
     visit_time(v, &node->since_ms);
     visit_u8(v, &node->reach, REACH_DOWN + 1);
@@ -167,7 +167,7 @@ static void visit_gone_text(struct visit *v)
 static void visit_member(struct visit *v, struct core *core, struct member *m)
 {
     struct member_more more = *core_member_more(core, m);
-    visit_u8(v, &m->state, STATE_UNKNOWN + 1);
+    visit_u8(v, &m->verdict, STATE_UNKNOWN + 1);
     visit_u8(v, &m->told, STATE_UNKNOWN + 1);
     visit_bool(v, &m->is_known);
     visit_time(v, &m->since_ms);
@@ -244,7 +244,7 @@ static void visit_check(struct visit *v, struct core *core, struct check *check)
     }
     struct check_more more = *core_check_more(core, check);
     visit_census(v, &more.census);
-    visit_u8(v, &check->state, STATE_UNKNOWN + 1);
+    visit_u8(v, &check->verdict, STATE_UNKNOWN + 1);
     visit_u8(v, &check->told, STATE_UNKNOWN + 1);
     visit_bool(v, &check->is_known);
     visit_time(v, &check->since_ms);
@@ -326,7 +326,7 @@ static void visit_service(struct visit *v, struct core *core, struct service *s)
     visit_index(v, &more.better, members);
     visit_u8(v, &s->rule, RULE_COUNT);
     visit_deadline(v, &s->wake_ms);
-    visit_u8(v, &s->state, STATE_UNKNOWN + 1);
+    visit_u8(v, &s->verdict, STATE_UNKNOWN + 1);
     visit_time(v, &s->state_since_ms);
     visit_u64(v, &more.after_order);
     visit_time(v, &more.after_ms);

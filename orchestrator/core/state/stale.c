@@ -211,7 +211,7 @@ void stale_note(struct core *core, int32_t service)
     int64_t next_ms = activity_next_of_all_ms(core, s);
     core->due_ms = next_ms < core->due_ms ? next_ms : core->due_ms;
     set_mark(core, MARK_BUSY, service, activity_is_open(core, s));
-    set_mark(core, MARK_CRITICAL, service, s->state == STATE_CRITICAL);
+    set_mark(core, MARK_CRITICAL, service, s->verdict == STATE_CRITICAL);
     set_mark(core, MARK_WORKING, service, activity_has_commands(core, s));
     set_mark(core, MARK_HANDOVER, service, activity_is_handover(s));
     set_mark(core, MARK_WAITING, service, activity_awaits_turn(core, s));

@@ -63,7 +63,7 @@ static bool is_escalated(const struct core *core, const struct check *check, con
                          uint32_t count)
 {
     const struct census *census = &core_check_more(core, check)->census;
-    if ((check->is_known && check->state != STATE_OK) || census->unconfirmed > 0 ||
+    if ((check->is_known && check->verdict != STATE_OK) || census->unconfirmed > 0 ||
         census->votes[STATE_WARNING] > 0 || census->votes[STATE_CRITICAL] > 0)
         return true;
     for (uint32_t i = 0; i < count; i++)

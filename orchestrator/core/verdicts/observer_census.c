@@ -40,7 +40,7 @@ static void apply_change(struct core *core, const struct census_change *change,
 {
     struct check *check = core_check(core, (int32_t)change->check);
     struct census census = census_of(change);
-    enum state before = (enum state)check->state;
+    enum state before = (enum state)check->verdict;
     struct distribution was = {.seats = 0}, is = {.seats = 0};
     distribution_find(core, check, &was);
     if (core_check_more(core, check)->census.unconfirmed > 0 || census.unconfirmed > 0)
@@ -51,7 +51,7 @@ static void apply_change(struct core *core, const struct census_change *change,
     if (is.observers != was.observers) /* a controller gets a place, or loses one */
         verdict_touch(effects, change->check);
     /* No controller's text is the evidence. */
-    if (check->state != before && census.watchers > 0 && !check->auto_observers) {
+    if (check->verdict != before && census.watchers > 0 && !check->auto_observers) {
         char text[LINE_SIZE];
         core_census_text(&census, text);
         text_format(core_change_check(core, check)->text, TEXT_SIZE, "observers: %s", text);

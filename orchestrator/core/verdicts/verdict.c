@@ -133,8 +133,8 @@ static bool is_confirmed(const struct check *check, enum state state, const stru
         return false;
     if (state == STATE_WARNING)
         answers += count->answers[STATE_OK];
-    return state == check->state ||
-           answers >= (state_is_worse(state, check->state) ? check->fall : check->rise);
+    return state == check->verdict ||
+           answers >= (state_is_worse(state, check->verdict) ? check->fall : check->rise);
 }
 
 /* Not agreed only because some have not looked yet, such as a controller that has just joined: what
@@ -142,11 +142,11 @@ static bool is_confirmed(const struct check *check, enum state state, const stru
 static enum state wait_for_silent(const struct check *check, const struct count *count,
                                   enum state state, bool *is_known)
 {
-    bool was_well = check->state == STATE_OK || check->state == STATE_WARNING;
+    bool was_well = check->verdict == STATE_OK || check->verdict == STATE_WARNING;
     if (state != STATE_UNKNOWN || count->silent == 0 || !count->is_known)
         return state;
     if (check->is_known && was_well && count->votes[STATE_CRITICAL] == 0)
-        return check->state;
+        return check->verdict;
     *is_known = check->is_known;
     return state;
 }
@@ -160,7 +160,7 @@ static enum state verdict_of_check(const struct core *core, int32_t i, bool *is_
         *is_known = check->is_known || distribution_is_ok(core, check, &distribution);
         return *is_known ? STATE_OK : STATE_UNKNOWN;
     }
-    bool presumes_ok = is_distributed && check->is_known && check->state == STATE_OK;
+    bool presumes_ok = is_distributed && check->is_known && check->verdict == STATE_OK;
     struct count count = count_opinions(core, i, true, presumes_ok);
     *is_known = count.is_known;
     enum state state = agreed(check, &count);
@@ -204,9 +204,9 @@ static bool work_out(struct core *core, int32_t i)
     struct check *check = core_check(core, i);
     bool is_known;
     enum state state = verdict_of_check(core, i, &is_known);
-    bool is_changed = state != check->state || is_known != check->is_known;
+    bool is_changed = state != check->verdict || is_known != check->is_known;
     check->is_known = is_known;
-    check->state = (uint8_t)state;
+    check->verdict = (uint8_t)state;
     return is_changed;
 }
 
@@ -229,8 +229,8 @@ bool verdict_is_outdated(const struct core *core, int32_t number)
          i = core_check(core, i)->next) {
         const struct check *other = core_check(core, i);
         if (other->since_ms == core->at_ms &&
-            (other->state == STATE_CRITICAL ? check->state != STATE_CRITICAL
-                                            : survey_has_bad_opinion(core, number)))
+            (other->verdict == STATE_CRITICAL ? check->verdict != STATE_CRITICAL
+                                              : survey_has_bad_opinion(core, number)))
             return true;
     }
     return false;
@@ -241,17 +241,17 @@ bool verdict_is_outdated(const struct core *core, int32_t number)
 static void refresh_check(struct core *core, int32_t i, struct effects *effects)
 {
     struct check *check = core_check(core, i);
-    uint8_t before = check->state;
+    uint8_t before = check->verdict;
     if (check->vantage == VANTAGE_NUMBER)
         forget_replaced(core, i);
     for (int round = 0; work_out(core, i) && round < 2; round++)
         continue;
     if (distribution_is_quiet(core, check))
         forget_replaced(core, i);
-    if (check->state != before) {
+    if (check->verdict != before) {
         verdict_touch(effects, (uint32_t)i);
         check->since_ms = core->at_ms;
-        if (before == STATE_CRITICAL || check->state == STATE_CRITICAL)
+        if (before == STATE_CRITICAL || check->verdict == STATE_CRITICAL)
             ask_siblings(core, check, effects);
     }
 }
@@ -259,7 +259,7 @@ static void refresh_check(struct core *core, int32_t i, struct effects *effects)
 static void report_check(struct core *core, int32_t i, const char *answer, struct effects *effects)
 {
     struct check *check = core_check(core, i);
-    enum state state = (enum state)check->state;
+    enum state state = (enum state)check->verdict;
     const char *text = core_check_more(core, check)->text;
     struct diagnosis d;
     char word[NAME_SIZE];
@@ -278,9 +278,9 @@ static bool refresh_node(struct core *core, int32_t i, struct effects *effects)
 {
     struct node *node = core_node(core, i);
     struct tally tally = tally_checks(core, node->checks);
-    bool is_changed = tally.state != node->state;
+    bool is_changed = tally.state != node->verdict;
     if (is_changed) {
-        node->state = (uint8_t)tally.state;
+        node->verdict = (uint8_t)tally.state;
         node->since_ms = core->at_ms;
         stale_node(core, i);
         stale_behind(core, i);
@@ -306,9 +306,9 @@ static void note_fall(struct core *core, int32_t i, enum state before)
     bool is_needed = s->run == RUN_EVERYWHERE || s->active == i;
     if (core->rules >= RULES_RESTRAINT) {
         is_needed &= !member->was_down && !core_node(core, member->node)->in_maintenance;
-        member->was_down = before == STATE_CRITICAL && member->state == STATE_UNKNOWN;
+        member->was_down = before == STATE_CRITICAL && member->verdict == STATE_UNKNOWN;
     }
-    if (member->state == STATE_CRITICAL && is_needed && s->phase == PHASE_STEADY &&
+    if (member->verdict == STATE_CRITICAL && is_needed && s->phase == PHASE_STEADY &&
         member->step == STEP_IDLE)
         budget_spend(&core_change_member(core, member)->falls, core->at_ms);
 }
@@ -317,7 +317,7 @@ static void note_fall(struct core *core, int32_t i, enum state before)
 static const struct check *find_deciding_check(const struct core *core, const struct member *member)
 {
     struct tally tally = tally_checks(core, member->checks);
-    bool is_node_down = core_node(core, member->node)->state == STATE_CRITICAL;
+    bool is_node_down = core_node(core, member->node)->verdict == STATE_CRITICAL;
     if (tally.worst == NONE || (is_node_down && tally.state != STATE_CRITICAL))
         return NULL;
     return core_check(core, tally.worst);
@@ -331,7 +331,7 @@ const char *core_member_text(const struct core *core, int32_t i, char text[TEXT_
     if (check != NULL)
         text_format(text, TEXT_SIZE, "%s: %s", core_check_name(core, check),
                     check->is_known ? core_check_more(core, check)->text : _("not checked yet"));
-    else if (node->state == STATE_CRITICAL)
+    else if (node->verdict == STATE_CRITICAL)
         text_format(text, TEXT_SIZE, _("node %s is down"), node->name);
     return text;
 }
@@ -343,9 +343,9 @@ static enum severity severity_of_member(const struct core *core, int32_t i)
     const struct service *s = core_service(core, member->service);
     bool is_standby =
         (s->is_spread ? s->vips != NONE : s->active != NONE) && !core_is_active(core, i);
-    return core->rules >= RULES_STANDBY_WARNING && is_standby && member->state == STATE_CRITICAL
+    return core->rules >= RULES_STANDBY_WARNING && is_standby && member->verdict == STATE_CRITICAL
                ? SEVERITY_WARNING
-               : severity_of((enum state)member->state);
+               : severity_of((enum state)member->verdict);
 }
 
 const char *verdict_explain_member(const struct core *core, int32_t i, char text[TEXT_SIZE])
@@ -356,13 +356,13 @@ const char *verdict_explain_member(const struct core *core, int32_t i, char text
     if (check == NULL) {
         if (core_member_text(core, i, text)[0] == '\0')
             text_format(text, TEXT_SIZE, _("its state on %s is %s"), node,
-                        _(state_name((enum state)member->state)));
+                        _(state_name((enum state)member->verdict)));
         return text;
     }
     const char *output = core_check_more(core, check)->text;
     if (check->is_known)
         text_format_words(text, TEXT_SIZE, _("check %s is %s on %s%s%s"),
-                          core_check_name(core, check), _(state_name((enum state)check->state)),
+                          core_check_name(core, check), _(state_name((enum state)check->verdict)),
                           node, output[0] == '\0' ? "" : ": ", output);
     else
         text_format_words(text, TEXT_SIZE, _("check %s has no result on %s yet"),
@@ -373,7 +373,7 @@ const char *verdict_explain_member(const struct core *core, int32_t i, char text
 static void report_member(const struct core *core, int32_t i, struct effects *effects)
 {
     const struct member *member = core_member(core, i);
-    enum state state = (enum state)member->state;
+    enum state state = (enum state)member->verdict;
     struct diagnosis d;
     char name[ID_SIZE], word[NAME_SIZE], text[TEXT_SIZE];
     const char *link = core_member_text(core, i, text)[0] == '\0'  ? ""
@@ -390,14 +390,14 @@ static void refresh_member(struct core *core, int32_t i, struct effects *effects
     struct member *member = core_member(core, i);
     struct tally tally = tally_checks(core, member->checks);
     enum state state =
-        core_node(core, member->node)->state == STATE_CRITICAL ? STATE_CRITICAL : tally.state;
-    if (state != member->state || member->is_known != tally.is_known)
+        core_node(core, member->node)->verdict == STATE_CRITICAL ? STATE_CRITICAL : tally.state;
+    if (state != member->verdict || member->is_known != tally.is_known)
         stale_service(core, member->service);
     member->is_known = tally.is_known;
-    if (state != member->state) {
+    if (state != member->verdict) {
         int64_t fall_ms = common_cause_fall_ms(core, i);
-        enum state before = (enum state)member->state;
-        member->state = (uint8_t)state;
+        enum state before = (enum state)member->verdict;
+        member->verdict = (uint8_t)state;
         member->since_ms = core->at_ms;
         common_cause_changed(core, i, fall_ms);
         note_fall(core, i, before);
@@ -510,7 +510,7 @@ bool core_is_doubted(const struct core *core, int32_t check)
         return true;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(core, c, seat);
-        if (o->is_known && o->attempts > 0 && o->suspect != c->state && core_sees(core, seat))
+        if (o->is_known && o->attempts > 0 && o->suspect != c->verdict && core_sees(core, seat))
             return true;
     }
     return false;

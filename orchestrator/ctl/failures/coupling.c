@@ -101,7 +101,7 @@ static bool is_behind(const struct core *core, int32_t node, int32_t parent, int
 static bool is_at_rest(const struct core *core, const struct service *s)
 {
     return s->active != NONE && s->phase == PHASE_STEADY &&
-           core_member(core, s->active)->state != STATE_CRITICAL &&
+           core_member(core, s->active)->verdict != STATE_CRITICAL &&
            (!s->failback_auto || core_service_more(core, s)->better == NONE);
 }
 

@@ -196,7 +196,7 @@ static void write_member(struct jsonw *w, const struct view *view, int32_t i)
         jsonw_int(w, "lag", (int64_t)replication_lag(view->core, i));
     core_diagnose_member(view->core, i, &diagnosis);
     api_write_diagnosis(w, &diagnosis);
-    api_write_time(w, "since", view_state_since(view, state, (enum state)m->state, m->since_ms));
+    api_write_time(w, "since", view_state_since(view, state, (enum state)m->verdict, m->since_ms));
     jsonw_array(w, "checks");
     for (int32_t c = view->member_check[i]; c != NONE; c = view->next_check[c])
         jsonw_text(w, NULL, core_check_id(view->core, core_check(view->core, c)));
@@ -305,7 +305,7 @@ static void write_check(struct jsonw *w, const struct view *view, int32_t i)
     api_write_time(w, "not_asked_until",
                    has_result && view_rests(view, &r) ? r.asked_from_wall_ms : 0);
     api_write_time(w, "since",
-                   view_state_since(view, state, (enum state)check->state, check->since_ms));
+                   view_state_since(view, state, (enum state)check->verdict, check->since_ms));
     core_diagnose_check(view->core, i, &diagnosis);
     api_write_diagnosis(w, &diagnosis);
     notifications_write(w, view, core_check_id(view->core, check));

@@ -21,7 +21,7 @@ static enum cause cause_of(const struct core *core, int32_t service)
     const struct service *s = core_service(core, service);
     int32_t worst = NONE;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count && worst == NONE; i++)
-        if (core_member(core, i)->state != STATE_OK && (s->active == NONE || s->active == i))
+        if (core_member(core, i)->verdict != STATE_OK && (s->active == NONE || s->active == i))
             worst = tally_worst(core, core_member(core, i)->checks);
     for (uint32_t seat = 1; worst != NONE && seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(core, core_check(core, worst), seat);

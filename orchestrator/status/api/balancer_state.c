@@ -34,7 +34,8 @@ static bool is_alone(const struct core *core, int32_t member)
 {
     const struct service *s = core_service(core, core_member(core, member)->service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (i != member && core_is_active(core, i) && core_member(core, i)->state <= STATE_WARNING)
+        if (i != member && core_is_active(core, i) &&
+            core_member(core, i)->verdict <= STATE_WARNING)
             return false;
     return true;
 }
@@ -77,8 +78,8 @@ enum balancer_state balancer_state_of_member(const struct core *core, const char
         report_maintenance(core_node(core, place), why);
         return BALANCER_MAINTENANCE;
     }
-    if (m->state > STATE_WARNING) {
-        text_format(why, LINE_SIZE, "%s: %s", state_name((enum state)m->state),
+    if (m->verdict > STATE_WARNING) {
+        text_format(why, LINE_SIZE, "%s: %s", state_name((enum state)m->verdict),
                     core_member_text(core, member, text));
         return BALANCER_DOWN;
     }
@@ -110,9 +111,9 @@ enum balancer_state balancer_state_of_service(const struct core *core, const cha
     if (i == NONE)
         return BALANCER_UNKNOWN;
     const struct service *s = core_service(core, i);
-    if (s->state <= STATE_WARNING)
+    if (s->verdict <= STATE_WARNING)
         return BALANCER_UP;
-    text_format(why, LINE_SIZE, "%s%s", state_name((enum state)s->state),
+    text_format(why, LINE_SIZE, "%s%s", state_name((enum state)s->verdict),
                 s->active == NONE && !s->is_spread ? ": it has no active member" : "");
     return BALANCER_DOWN;
 }

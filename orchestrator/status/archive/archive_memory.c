@@ -102,15 +102,15 @@ static struct change look_at(struct archive *archive, const struct machine *mach
         c = look_at_vip(archive, core, object.vip = i);
     } else if (kind == ARCHIVE_SERVICE) {
         const struct service *s = core_service(core, object.service = i);
-        c.state = s->state;
+        c.state = s->verdict;
         c.holder =
             s->active == NONE ? 0 : holder_of(archive, core, core_member(core, s->active)->node);
     } else if (kind == ARCHIVE_NODE) {
-        c.state = core_node(core, object.node = i)->state;
+        c.state = core_node(core, object.node = i)->verdict;
     } else if (kind == ARCHIVE_CHECK) {
-        c.state = core_check(core, object.check = i)->state;
+        c.state = core_check(core, object.check = i)->verdict;
     } else {
-        c.state = core_member(core, object.member = i)->state;
+        c.state = core_member(core, object.member = i)->verdict;
     }
     c.is_planned =
         c.state == STATE_CRITICAL && timeline_is_planned(machine, object, archive->wall_ms);

@@ -59,7 +59,7 @@ void metric_ephor_check_state(struct page *page)
     for (int32_t i = 0; i < core_check_count(page->view->core); i++)
         if (!core_is_elsewhere(page->view->core, i))
             metrics_states(page, "check", check_id(page, i),
-                           (enum state)core_check(page->view->core, i)->state);
+                           (enum state)core_check(page->view->core, i)->verdict);
 }
 
 void metric_ephor_check_state_code(struct page *page)
@@ -67,7 +67,7 @@ void metric_ephor_check_state_code(struct page *page)
     for (int32_t i = 0; i < core_check_count(page->view->core); i++)
         if (!core_is_elsewhere(page->view->core, i))
             metrics_sample(page, &(struct labels){{"check"}, {check_id(page, i)}},
-                           core_check(page->view->core, i)->state);
+                           core_check(page->view->core, i)->verdict);
 }
 
 void metric_ephor_check_observers(struct page *page)

@@ -16,7 +16,7 @@ void metric_ephor_node_state(struct page *page)
 {
     for (int32_t i = 0; i < core_node_count(page->view->core); i++) {
         const struct node *node = core_node(page->view->core, i);
-        metrics_states(page, "node", node->name, (enum state)node->state);
+        metrics_states(page, "node", node->name, (enum state)node->verdict);
     }
 }
 
@@ -99,7 +99,7 @@ void metric_ephor_service_healthy_members(struct page *page)
         const struct service *s = core_service(page->view->core, i);
         uint64_t healthy = 0;
         for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++)
-            healthy += core_member(page->view->core, m)->state == STATE_OK;
+            healthy += core_member(page->view->core, m)->verdict == STATE_OK;
         metrics_sample(page, &(struct labels){{"service"}, {service_name(s)}}, healthy);
     }
 }

@@ -35,7 +35,7 @@ int32_t notify_check_of(const struct core *core, const struct object *o)
     const struct service *s = core_service(core, o->service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         int32_t check = worst_check(core, core_member(core, i)->checks);
-        if (check != NONE && core_check(core, check)->state != STATE_OK)
+        if (check != NONE && core_check(core, check)->verdict != STATE_OK)
             return check;
         found = found == NONE ? check : found;
     }
@@ -53,7 +53,8 @@ static int32_t cause_of(const struct view *view, int32_t service, int64_t since_
         int64_t changed_ms = view_wall_ms(view, other->back_ms);
         bool is_over = newest == NULL || changed_ms <= since_wall_ms ||
                        (newest->started_wall_ms > changed_ms && newest->state != STATE_OK);
-        if (ties[t].kind == DEPENDENCY_INHIBITED_BY && (other->state == STATE_CRITICAL || !is_over))
+        if (ties[t].kind == DEPENDENCY_INHIBITED_BY &&
+            (other->verdict == STATE_CRITICAL || !is_over))
             return ties[t].other;
     }
     return NONE;
@@ -93,7 +94,7 @@ static enum dependence dependence_of(const struct view *view, const struct findi
         return DEPENDENCE_NONE;
     if (f->link == LINK_IMPLIED)
         return f->about.member == NONE ||
-                       core_member(view->core, f->about.member)->state == STATE_CRITICAL
+                       core_member(view->core, f->about.member)->verdict == STATE_CRITICAL
                    ? DEPENDENCE_MUTE
                    : DEPENDENCE_FULL;
     if (finding_is_behind_parent(view, f))

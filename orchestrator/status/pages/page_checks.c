@@ -118,7 +118,7 @@ static enum state urgency_of(const struct core *core, int32_t i)
 {
     const struct check *check = core_check(core, i);
     bool is_idle = check->scope == SCOPE_MEMBER && core_is_idle(core, check->target);
-    return is_idle ? STATE_OK : (enum state)check->state;
+    return is_idle ? STATE_OK : (enum state)check->verdict;
 }
 
 void checks_add_list(struct checks *checks, const struct core *core, int32_t first)

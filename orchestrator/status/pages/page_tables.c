@@ -63,7 +63,7 @@ static void put_standby(struct page *p, int32_t service)
         put_dim(p, "not known without a leader");
     } else if (s->is_spread) {
         for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-            working += core_member(core, i)->state <= STATE_WARNING;
+            working += core_member(core, i)->verdict <= STATE_WARNING;
         put(p, "%d of %d members work", working, s->member_count);
     } else if (s->member_count < 2) {
         put_dim(p, "has only one member");

@@ -64,7 +64,7 @@ static enum public_state measure(const struct feed *feed, const char *name)
     quorum_loss_read(feed, &loss);
     if (service == NONE || loss.is_lost || !feed->is_linked || feed->trouble[0] != '\0')
         return PUBLIC_UNKNOWN;
-    enum state state = (enum state)core_service(feed->machine.core, service)->state;
+    enum state state = (enum state)core_service(feed->machine.core, service)->verdict;
     return state == STATE_CRITICAL  ? PUBLIC_OUTAGE
            : state == STATE_UNKNOWN ? PUBLIC_UNKNOWN
                                     : PUBLIC_OPERATIONAL;

@@ -386,7 +386,7 @@ enum series_gap series_store_find_gap(const struct series_store *s, const struct
     /* Until the next result shows it, a warning of the last run continues. Otherwise each restart
      * would end the problem and begin it again. */
     return !progress->is_collected && collector_is_full(&s->collector) &&
-                   core_check(core, check)->state == STATE_WARNING
+                   core_check(core, check)->verdict == STATE_WARNING
                ? SERIES_NO_SLOT
                : SERIES_NO_GAP;
 }

@@ -104,7 +104,7 @@ static void judge(struct trend_alerts *f, const struct target *target,
     const struct check *check = core_check(f->feed->machine.core, target->check);
     double days = (double)target->trend_s / SERIES_DAY_S;
     struct warning warning = {.text = ""};
-    if (check->is_known && check->state != STATE_OK)
+    if (check->is_known && check->verdict != STATE_OK)
         days *= HYSTERESIS;
     for (const struct series_chart *chart = answer->charts;
          chart != NULL && chart < answer->charts + answer->chart_count; chart++) {

@@ -32,8 +32,8 @@ int32_t findings_add(struct view *view, enum finding_kind kind, enum state state
     view->findings = list;
     if (kind != FINDING_NOTE)
         object_complete(view->core, &about);
-    if (named != NULL && !named->failover && view_is_worse((enum state)named->state, state))
-        state = (enum state)named->state; /* the core caps it at warning */
+    if (named != NULL && !named->failover && view_is_worse((enum state)named->verdict, state))
+        state = (enum state)named->verdict; /* the core caps it at warning */
     list[view->problem_total] = (struct finding){
         .kind = kind,
         .state = state,
@@ -103,7 +103,7 @@ const char *finding_key(const struct view *view, const struct finding *f, char k
     const char *id = core_check_id(view->core, check);
     const struct notified_problem *of_target = notifications_find_notified(notifications, key);
     /* Earlier versions recorded no beginning, and each problem under the name of its row. */
-    bool is_apart = check->failover ? of_target == NULL && check->state == STATE_WARNING
+    bool is_apart = check->failover ? of_target == NULL && check->verdict == STATE_WARNING
                                     : of_target == NULL || of_target->since_wall_ms != 0;
     if (is_apart || notifications_find_notified(notifications, id) != NULL)
         text_copy(key, ID_SIZE, id);
@@ -124,7 +124,8 @@ int64_t finding_since_ms(const struct view *view, const struct finding *f)
     const struct core *core = view->core;
     if (f->kind == FINDING_REPAIRED)
         return view_back_ms(core, &f->about);
-    if (f->kind == FINDING_SERVICE && core_service(core, f->about.service)->state == STATE_CRITICAL)
+    if (f->kind == FINDING_SERVICE &&
+        core_service(core, f->about.service)->verdict == STATE_CRITICAL)
         return core_service(core, f->about.service)->state_since_ms;
     if (f->check != NONE)
         return core_check(core, f->check)->since_ms;
@@ -163,7 +164,7 @@ static int32_t find_failing_check(const struct core *core, int32_t member)
 {
     int32_t check = view_main_check(core, core_member(core, member)->checks);
     const struct check *found = check == NONE ? NULL : core_check(core, check);
-    return found != NULL && found->failover && found->state != STATE_WARNING ? check : NONE;
+    return found != NULL && found->failover && found->verdict != STATE_WARNING ? check : NONE;
 }
 
 /* What flaps is critical also while it is up, or it would be a new problem each time. */
@@ -178,7 +179,7 @@ static void find_services(struct view *view)
         int32_t member = view->loss.is_lost ? NONE : view_failing_member(core, i);
         int32_t check = member == NONE ? NONE : find_failing_check(core, member);
         bool is_own = has_own_trouble(view, i);
-        if (member != NONE && core_member(core, member)->state == STATE_WARNING &&
+        if (member != NONE && core_member(core, member)->verdict == STATE_WARNING &&
             state != STATE_CRITICAL && !is_own)
             check = view_main_check(core, core_member(core, member)->checks);
         if (is_own)
@@ -206,16 +207,16 @@ static void find_members(struct view *view)
     for (int32_t i = 0; i < core_member_count(view->core); i++) {
         const struct member *m = core_member(view->core, i);
         struct object about = OBJECT_NONE;
-        if (m->state == STATE_OK || core_is_active(view->core, i) ||
+        if (m->verdict == STATE_OK || core_is_active(view->core, i) ||
             core_service(view->core, m->service)->run == RUN_ACTIVE ||
-            (m->state == STATE_UNKNOWN && !m->is_known))
+            (m->verdict == STATE_UNKNOWN && !m->is_known))
             continue;
         about.member = i;
-        if (m->state == STATE_CRITICAL)
+        if (m->verdict == STATE_CRITICAL)
             findings_add(view, FINDING_MEMBER, STATE_WARNING, about,
                          find_failing_check(view->core, i));
         else
-            findings_add(view, FINDING_MEMBER, (enum state)m->state, about,
+            findings_add(view, FINDING_MEMBER, (enum state)m->verdict, about,
                          view_main_check(view->core, m->checks));
     }
 }
@@ -272,7 +273,7 @@ static bool lacks_session(const struct core *core, int32_t node)
     if (core_node(core, node)->reach != REACH_DOWN)
         return false;
     for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i))
-        if (core_check(core, i)->is_known && core_check(core, i)->state == STATE_UNKNOWN)
+        if (core_check(core, i)->is_known && core_check(core, i)->verdict == STATE_UNKNOWN)
             return true;
     return false;
 }
@@ -285,11 +286,11 @@ static void find_nodes(struct view *view)
         struct object about = OBJECT_NONE;
         bool is_down = view_is_down(core, i);
         about.node = i;
-        if (is_down && node->state != STATE_CRITICAL)
+        if (is_down && node->verdict != STATE_CRITICAL)
             add_of_target(view, FINDING_NODE, STATE_CRITICAL, about,
                           outage_find_lost_check(core, i));
-        else if (node->state != STATE_OK)
-            findings_add(view, FINDING_NODE, (enum state)node->state, about,
+        else if (node->verdict != STATE_OK)
+            findings_add(view, FINDING_NODE, (enum state)node->verdict, about,
                          view_main_check(core, node->checks));
         if (is_down ? node->reach == REACH_DOWN && survey_has_member(core, i)
                     : view_is_hard_to_reach(core, i) || lacks_session(core, i))
@@ -332,7 +333,8 @@ static bool has_dissent(const struct view *view, int32_t i)
     const struct check *check = core_check(core, i);
     struct diagnosis d;
     if (!survey_has_bad_opinion(core, i) || awaits_other_controllers(view, check) ||
-        (check->scope == SCOPE_MEMBER && core_member(core, check->target)->state == STATE_CRITICAL))
+        (check->scope == SCOPE_MEMBER &&
+         core_member(core, check->target)->verdict == STATE_CRITICAL))
         return false;
     core_diagnose_check(core, i, &d);
     if (d.kind == DIAGNOSIS_NONE || d.kind == DIAGNOSIS_CUT_OFF || d.kind == DIAGNOSIS_ILL)
@@ -355,17 +357,17 @@ static void find_checks(struct view *view)
         const struct check *check = core_check(core, i);
         struct object about = OBJECT_NONE;
         about.check = i;
-        if (check->state == STATE_OK && has_dissent(view, i))
+        if (check->verdict == STATE_OK && has_dissent(view, i))
             findings_add(view, FINDING_DISSENT, STATE_WARNING, about, NONE);
-        if (check->state == STATE_OK || !check->is_known || is_named[i] ||
+        if (check->verdict == STATE_OK || !check->is_known || is_named[i] ||
             is_expected_to_fail(core, check))
             continue;
         bool is_of_standby =
-            check->scope == SCOPE_MEMBER && check->failover && check->state == STATE_CRITICAL &&
+            check->scope == SCOPE_MEMBER && check->failover && check->verdict == STATE_CRITICAL &&
             (!core_is_active(core, check->target) ||
              view_service_state(view, core_member(core, check->target)->service) != STATE_CRITICAL);
-        findings_add(view, FINDING_CHECK, is_of_standby ? STATE_WARNING : (enum state)check->state,
-                     about, i);
+        findings_add(view, FINDING_CHECK,
+                     is_of_standby ? STATE_WARNING : (enum state)check->verdict, about, i);
     }
     free(is_named);
 }

@@ -116,9 +116,9 @@ static struct evidence judge_service(const struct view *view, int32_t service)
 static bool is_still_down(const struct view *view, int32_t service, enum sighting sighting)
 {
     int32_t member = view_failing_member(view->core, service);
-    return core_service(view->core, service)->state == STATE_CRITICAL &&
+    return core_service(view->core, service)->verdict == STATE_CRITICAL &&
            (sighting != SIGHTING_WORKS || member == NONE ||
-            core_member(view->core, member)->state != STATE_CRITICAL);
+            core_member(view->core, member)->verdict != STATE_CRITICAL);
 }
 
 enum state leaderless_state(const struct view *view, int32_t service)

@@ -46,8 +46,9 @@ static void index_findings(const struct links *l)
             l->member[f->about.member] = i;
         if (f->kind == FINDING_REACH)
             l->reach[f->about.node] = i;
-        if (f->kind == FINDING_NODE && (view_is_down(l->core, f->about.node) ||
-                                        core_node(l->core, f->about.node)->state == STATE_CRITICAL))
+        if (f->kind == FINDING_NODE &&
+            (view_is_down(l->core, f->about.node) ||
+             core_node(l->core, f->about.node)->verdict == STATE_CRITICAL))
             l->node[f->about.node] = i;
     }
 }
@@ -59,7 +60,7 @@ static int32_t explain_check(const struct links *l, int32_t node, struct symptom
 {
     int32_t cause = links_explain_by_node(l, node, symptom);
     bool was_not_run =
-        symptom.check != NONE && core_check(l->core, symptom.check)->state == STATE_UNKNOWN;
+        symptom.check != NONE && core_check(l->core, symptom.check)->verdict == STATE_UNKNOWN;
     return cause == NONE && was_not_run ? l->reach[node] : cause;
 }
 
@@ -95,7 +96,7 @@ static int32_t explain_member(const struct links *l, int32_t member)
 {
     const struct member *m = core_member(l->core, member);
     int32_t check = view_main_check(l->core, m->checks);
-    if (core_node(l->core, m->node)->state == STATE_CRITICAL)
+    if (core_node(l->core, m->node)->verdict == STATE_CRITICAL)
         return l->node[m->node];
     return explain_check(l, m->node,
                          (struct symptom){check, check == NONE
@@ -110,7 +111,7 @@ static bool is_failing(const struct core *core, int32_t member)
     const struct service *s = core_service(core, m->service);
     if (s->run == RUN_ACTIVE && s->active != member)
         return view_is_down(core, m->node);
-    return m->state == STATE_CRITICAL || m->state == STATE_UNKNOWN;
+    return m->verdict == STATE_CRITICAL || m->verdict == STATE_UNKNOWN;
 }
 
 /* The finding that explains all members that fail, and in `node` where the first of them is. NONE
@@ -123,10 +124,10 @@ static int32_t explain_members(const struct links *l, int32_t service, int32_t *
         if (!is_failing(l->core, i))
             continue;
         int32_t cause = explain_member(l, i);
-        if (s->state != STATE_CRITICAL && (cause == NONE || found == NONE))
+        if (s->verdict != STATE_CRITICAL && (cause == NONE || found == NONE))
             cause = l->member[i] != NONE ? l->member[i] : cause;
         bool differs = found != NONE && links_root(l, found) != links_root(l, cause);
-        if (cause == NONE || (differs && s->state == STATE_CRITICAL))
+        if (cause == NONE || (differs && s->verdict == STATE_CRITICAL))
             return NONE;
         if (found == NONE) {
             found = cause;
@@ -168,7 +169,7 @@ static bool stands_alone(const struct links *l, int32_t service)
     return core_service(l->core, service)->rule == RULE_NEWEST_DATA ||
            replication_is_urgent(l->core, service) || view_flaps(l->view, service, text) ||
            (replication_problem(l->core, service, text) != NULL &&
-            core_service(l->core, service)->state != STATE_CRITICAL);
+            core_service(l->core, service)->verdict != STATE_CRITICAL);
 }
 
 /* Whether it fails in a way that the loss of another service can cause. The checks of a member
@@ -176,13 +177,13 @@ static bool stands_alone(const struct links *l, int32_t service)
 static bool may_depend(const struct core *core, const struct finding *f, int32_t member)
 {
     const struct service *s = core_service(core, f->about.service);
-    if (member != NONE && core_member(core, member)->state == STATE_CRITICAL &&
-        core_node(core, core_member(core, member)->node)->state == STATE_CRITICAL)
+    if (member != NONE && core_member(core, member)->verdict == STATE_CRITICAL &&
+        core_node(core, core_member(core, member)->node)->verdict == STATE_CRITICAL)
         return true;
     if (f->check == NONE)
         return s->active == NONE || s->phase != PHASE_STEADY;
     return core_check(core, f->check)->failover &&
-           core_check(core, f->check)->state != STATE_WARNING;
+           core_check(core, f->check)->verdict != STATE_WARNING;
 }
 
 static void link_service(const struct links *l, int32_t i)
@@ -190,7 +191,7 @@ static void link_service(const struct links *l, int32_t i)
     const struct finding f = *links_at(l, i);
     const struct service *s = core_service(l->core, f.about.service);
     int32_t member = view_failing_member(l->core, f.about.service), node = NONE, cause = NONE;
-    bool only_warns = member == NONE || core_member(l->core, member)->state == STATE_WARNING;
+    bool only_warns = member == NONE || core_member(l->core, member)->verdict == STATE_WARNING;
     if (f.cause != NONE || stands_alone(l, f.about.service))
         return;
     if (only_warns && f.check != NONE) {
@@ -198,7 +199,7 @@ static void link_service(const struct links *l, int32_t i)
         cause = explain_check(l, node, symptom_of(l, i));
         if (cause == NONE)
             cause = links_explain_by_restart(l, member, symptom_of(l, i));
-    } else if (!only_warns || s->state != STATE_CRITICAL) {
+    } else if (!only_warns || s->verdict != STATE_CRITICAL) {
         cause = explain_members(l, f.about.service, &node);
     }
     if (cause == NONE && only_warns && f.check == NONE)
@@ -223,7 +224,7 @@ static void link_standby(const struct links *l, int32_t i)
     int32_t cause = explain_member(l, f.about.member);
     if (cause == NONE)
         cause = links_explain_by_restart(l, f.about.member, symptom_of(l, i));
-    if (cause == NONE && core_member(l->core, f.about.member)->state == STATE_CRITICAL)
+    if (cause == NONE && core_member(l->core, f.about.member)->verdict == STATE_CRITICAL)
         cause = links_explain_by_dependency(l, f.about.service, symptom_of(l, i));
     if (cause != NONE && f.state == STATE_CRITICAL)
         links_at(l, i)->state = STATE_WARNING; /* as if its other checks failed, too */
@@ -236,18 +237,19 @@ static void link_member_check(const struct links *l, int32_t i)
     const struct finding f = *links_at(l, i);
     const struct check *check = core_check(l->core, f.check);
     struct symptom symptom = symptom_of(l, i);
-    bool is_member_down = core_member(l->core, f.about.member)->state == STATE_CRITICAL;
-    bool is_unconnected = check->state != STATE_WARNING && (view_cannot_connect(l->view, f.check) ||
-                                                            view_is_improving(l->view, f.check));
+    bool is_member_down = core_member(l->core, f.about.member)->verdict == STATE_CRITICAL;
+    bool is_unconnected =
+        check->verdict != STATE_WARNING &&
+        (view_cannot_connect(l->view, f.check) || view_is_improving(l->view, f.check));
     int32_t owner =
         l->member[f.about.member] != NONE ? l->member[f.about.member] : l->service[f.about.service];
     int32_t cause = explain_check(l, f.about.node, symptom);
     if (cause == NONE && is_member_down &&
-        (is_unconnected || (check->failover && check->state == STATE_CRITICAL)))
+        (is_unconnected || (check->failover && check->verdict == STATE_CRITICAL)))
         cause = owner;
     if (cause == NONE)
         cause = links_explain_by_restart(l, f.about.member, symptom);
-    if (cause != NONE && check->state == STATE_CRITICAL &&
+    if (cause != NONE && check->verdict == STATE_CRITICAL &&
         (owner == NONE || links_at(l, owner)->state != STATE_CRITICAL))
         links_at(l, i)->state = STATE_WARNING;
     if (!links_add(l, i, cause, is_unconnected ? LINK_IMPLIED : LINK_RESULT))
@@ -261,8 +263,9 @@ static void link_to_service(const struct links *l, int32_t i)
     const struct service *s = core_service(l->core, f->about.service);
     bool is_taken = f->check != NONE && core_check(l->core, f->check)->asks_holder &&
                     !view_has_no_answer(l->view, f->check);
-    if (f->about.vip != NONE ? (s->state == STATE_CRITICAL || s->phase != PHASE_STEADY) && !is_taken
-                             : s->state == STATE_CRITICAL && is_failing(l->core, f->about.member))
+    if (f->about.vip != NONE
+            ? (s->verdict == STATE_CRITICAL || s->phase != PHASE_STEADY) && !is_taken
+            : s->verdict == STATE_CRITICAL && is_failing(l->core, f->about.member))
         links_add(l, i, l->service[f->about.service], LINK_RESULT);
 }
 

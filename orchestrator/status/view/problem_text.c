@@ -48,9 +48,9 @@ static const char *write_output(const struct view *view, int32_t i, char text[LI
     const char *logged = core_check_more(view->core, check)->text;
     struct observed result;
     text_copy(text, LINE_SIZE,
-              logged[0] == '\0' ? _(state_name((enum state)check->state)) : logged);
+              logged[0] == '\0' ? _(state_name((enum state)check->verdict)) : logged);
     if (diagnose_is_measured(logged) && view_result(view, i, &result) &&
-        result.state == check->state && diagnose_is_measured(result.output))
+        result.state == check->verdict && diagnose_is_measured(result.output))
         text_format_words(text, LINE_SIZE, "%.*s", (int)strcspn(result.output, "\n"),
                           result.output);
     drop_state_word(text);
@@ -77,16 +77,16 @@ static const char *write_member(const struct view *view, int32_t member, int32_t
     char output[LINE_SIZE], place[2 * NAME_SIZE] = "";
     if (node != NULL)
         text_format(place, sizeof(place), _(" on %s"), node);
-    if (host->state == STATE_CRITICAL && outage_is_open(&host->outage))
+    if (host->verdict == STATE_CRITICAL && outage_is_open(&host->outage))
         text_format(text, LINE_SIZE, _("its node %s is down"), host->name);
-    else if (host->state == STATE_CRITICAL)
+    else if (host->verdict == STATE_CRITICAL)
         text_format(text, LINE_SIZE, _("its node %s is critical"), host->name);
     else if (check == NONE)
         text_format(text, LINE_SIZE, _("its checks have no result yet%s"), place);
     else
         text_format_words(text, LINE_SIZE,
-                          core_check(core, check)->state == STATE_CRITICAL ? _("%s fails%s: %s")
-                          : core_check(core, check)->state == STATE_WARNING
+                          core_check(core, check)->verdict == STATE_CRITICAL ? _("%s fails%s: %s")
+                          : core_check(core, check)->verdict == STATE_WARNING
                               ? _("%s warns%s: %s")
                               : _("%s has no result%s: %s"),
                           core_check_name(core, core_check(core, check)), place,
@@ -99,7 +99,7 @@ static void diagnose_named_check(const struct view *view, const struct finding *
                                  struct diagnosis *diagnosis)
 {
     const struct check *check = f->is_of_check ? core_check(view->core, f->check) : NULL;
-    if (check != NULL && !check->failover && check->state != STATE_UNKNOWN &&
+    if (check != NULL && !check->failover && check->verdict != STATE_UNKNOWN &&
         (f->cause == NONE || f->link == LINK_ALIKE))
         core_diagnose_check(view->core, f->check, diagnosis);
 }
@@ -124,10 +124,10 @@ static const struct failed_action *action_of_member(const struct view *view, int
 {
     char name[ID_SIZE];
     const struct member *m = core_member(view->core, member);
-    return m->state == STATE_OK ? NULL
-                                : failed_actions_find(&view->feed->failed_actions,
-                                                      journal_member(view->core, member, name),
-                                                      since_wall_ms(view, m->since_ms));
+    return m->verdict == STATE_OK ? NULL
+                                  : failed_actions_find(&view->feed->failed_actions,
+                                                        journal_member(view->core, member, name),
+                                                        since_wall_ms(view, m->since_ms));
 }
 
 static const struct failed_action *action_of_service(const struct view *view, int32_t service)
@@ -169,7 +169,7 @@ static void append_failing_member(const struct view *view, const struct finding 
     int32_t i = view_failing_member(view->core, f->about.service);
     const struct member *member = i == NONE ? NULL : core_member(view->core, i);
     char text[LINE_SIZE];
-    if (member != NULL && (f->check != NONE || member->state != STATE_WARNING))
+    if (member != NULL && (f->check != NONE || member->verdict != STATE_WARNING))
         append(problem, write_member(view, i, f->check, view_node_name(view, member->node), text));
 }
 
@@ -206,7 +206,7 @@ static void write_spread(const struct view *view, const struct service *s, const
     char text[LINE_SIZE];
     int32_t working = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        working += core_member(view->core, i)->state <= STATE_WARNING;
+        working += core_member(view->core, i)->verdict <= STATE_WARNING;
     text_format(text, sizeof(text), _("%d of %d members work"), working, s->member_count);
     if (!text_starts_with(why, text)) /* else the rule says so, too */
         append(problem, text);
@@ -221,8 +221,8 @@ static void write_service(const struct view *view, const struct finding *f, stru
     char why[LINE_SIZE], nodes[LINE_SIZE], text[2 * LINE_SIZE];
     const char *node = core_active_nodes(view->core, i, nodes);
     enum rule rule = view_service_rule(view, i, why);
-    if (s->state == STATE_CRITICAL && (s->is_spread || s->active != NONE) &&
-        (member == NONE || core_member(view->core, member)->state != STATE_CRITICAL))
+    if (s->verdict == STATE_CRITICAL && (s->is_spread || s->active != NONE) &&
+        (member == NONE || core_member(view->core, member)->verdict != STATE_CRITICAL))
         append_lost_vip(view, i, problem);
     append_failing_member(view, f, problem);
     if (s->is_spread) {

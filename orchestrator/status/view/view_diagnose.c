@@ -187,7 +187,7 @@ void view_diagnose_vip(const struct view *view, int32_t i, struct diagnosis *dia
     *diagnosis = (struct diagnosis){.kind = DIAGNOSIS_NONE};
     for (int32_t c = vip->checks; c != NONE; c = core_check(view->core, c)->next) {
         const struct check *check = core_check(view->core, c);
-        if (!check->asks_holder || check->state != STATE_CRITICAL)
+        if (!check->asks_holder || check->verdict != STATE_CRITICAL)
             continue;
         core_diagnose_check(view->core, c, diagnosis);
         text_copy_words(diagnosis->evidence, sizeof(diagnosis->evidence),
@@ -219,7 +219,7 @@ void view_diagnose_service(const struct view *view, int32_t service, struct diag
     const struct service *s = core_service(view->core, service);
     int32_t member = view_failing_member(view->core, service);
     int32_t lost = view_lost_vip(view->core, service);
-    bool only_warns = member == NONE || core_member(view->core, member)->state == STATE_WARNING;
+    bool only_warns = member == NONE || core_member(view->core, member)->verdict == STATE_WARNING;
     quorum_loss_diagnose(view->feed, &view->loss, diagnosis);
     if (diagnosis->kind == DIAGNOSIS_NONE && lost != NONE && only_warns &&
         view->core->at_ms >= vip_expiry_ms(view->core, core_vip(view->core, lost)))
@@ -229,7 +229,7 @@ void view_diagnose_service(const struct view *view, int32_t service, struct diag
         view_diagnose_vip(view, i, diagnosis);
     if (diagnosis->kind != DIAGNOSIS_NONE)
         return;
-    if (s->state == STATE_CRITICAL && only_warns) { /* a warning does not explain that */
+    if (s->verdict == STATE_CRITICAL && only_warns) { /* a warning does not explain that */
         if (lost != NONE)
             diagnose_lost_vip(view, core_vip(view->core, lost), diagnosis);
         return;

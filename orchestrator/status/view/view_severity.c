@@ -9,7 +9,7 @@
 
 static bool is_bad(const struct check *check)
 {
-    return check->is_known && check->state != STATE_OK;
+    return check->is_known && check->verdict != STATE_OK;
 }
 
 /* What may move something comes first, and the worst of that. Of the others the oldest: so an
@@ -18,8 +18,8 @@ static bool comes_before(const struct check *a, const struct check *b)
 {
     if (a->failover != b->failover)
         return a->failover;
-    bool is_worse = view_is_worse((enum state)a->state, (enum state)b->state);
-    if (a->failover ? a->state != b->state : a->since_ms == b->since_ms)
+    bool is_worse = view_is_worse((enum state)a->verdict, (enum state)b->verdict);
+    if (a->failover ? a->verdict != b->verdict : a->since_ms == b->since_ms)
         return is_worse;
     return a->since_ms < b->since_ms;
 }
@@ -40,7 +40,7 @@ int32_t view_failing_member(const struct core *core, int32_t service)
     int32_t worst = NONE;
     enum state state = STATE_OK;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        enum state own = (enum state)core_member(core, i)->state;
+        enum state own = (enum state)core_member(core, i)->verdict;
         if ((s->is_spread || s->active == NONE || s->active == i) && view_is_worse(own, state)) {
             worst = i;
             state = own;
@@ -55,10 +55,10 @@ bool view_is_hard_to_reach(const struct core *core, int32_t i)
     struct diagnosis d;
     if (node->reach == REACH_DOWN && survey_has_member(core, i))
         return true;
-    if (node->state == STATE_CRITICAL)
+    if (node->verdict == STATE_CRITICAL)
         return false;
     core_diagnose_reach(core, i, &d);
-    return d.kind == DIAGNOSIS_SSH || (node->state == STATE_OK && d.kind != DIAGNOSIS_NONE);
+    return d.kind == DIAGNOSIS_SSH || (node->verdict == STATE_OK && d.kind != DIAGNOSIS_NONE);
 }
 
 int64_t view_back_ms(const struct core *core, const struct object *object)
@@ -71,13 +71,13 @@ int64_t view_back_ms(const struct core *core, const struct object *object)
 bool view_has_no_answer(const struct view *view, int32_t i)
 {
     const struct check *check = core_check(view->core, i);
-    return check->state == STATE_UNKNOWN ||
-           (check->state == STATE_CRITICAL && check->answers.lost != 0);
+    return check->verdict == STATE_UNKNOWN ||
+           (check->verdict == STATE_CRITICAL && check->answers.lost != 0);
 }
 
 bool view_cannot_connect(const struct view *view, int32_t i)
 {
-    if (core_check(view->core, i)->state != STATE_CRITICAL || view_has_no_answer(view, i))
+    if (core_check(view->core, i)->verdict != STATE_CRITICAL || view_has_no_answer(view, i))
         return view_has_no_answer(view, i);
     struct check_views views = survey_views(view->core, i);
     return (views.by_cause[CAUSE_REFUSED] | views.by_cause[CAUSE_HUNG] |
@@ -88,7 +88,7 @@ bool view_cannot_connect(const struct view *view, int32_t i)
 bool view_is_improving(const struct view *view, int32_t i)
 {
     const struct check *check = core_check(view->core, i);
-    enum state verdict = (enum state)check->state;
+    enum state verdict = (enum state)check->verdict;
     struct observed result;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(view->core, check, seat);
@@ -114,11 +114,11 @@ int32_t view_lost_vip(const struct core *core, int32_t service)
 enum state view_node_state(const struct view *view, int32_t i)
 {
     const struct node *node = core_node(view->core, i);
-    enum state state = view_is_down(view->core, i) ? STATE_CRITICAL : (enum state)node->state;
+    enum state state = view_is_down(view->core, i) ? STATE_CRITICAL : (enum state)node->verdict;
     for (int32_t c = node->checks; c != NONE && state != STATE_OK;) {
         const struct check *check = core_check(view->core, c);
-        if (is_bad(check) && view_is_worse((enum state)check->state, state))
-            state = (enum state)check->state;
+        if (is_bad(check) && view_is_worse((enum state)check->verdict, state))
+            state = (enum state)check->verdict;
         c = check->next;
     }
     if (state != STATE_OK)
@@ -132,7 +132,7 @@ enum state view_node_state(const struct view *view, int32_t i)
 
 enum state view_member_state(const struct view *view, int32_t i)
 {
-    enum state state = (enum state)core_member(view->core, i)->state;
+    enum state state = (enum state)core_member(view->core, i)->verdict;
     return view->loss.is_lost && state == STATE_OK ? STATE_UNKNOWN : state;
 }
 
@@ -141,7 +141,7 @@ static bool is_outdated(const struct view *view, int32_t i)
 {
     const struct check *check = core_check(view->core, i);
     struct observed result;
-    if (check->state != STATE_OK || check->scope == SCOPE_VIP)
+    if (check->verdict != STATE_OK || check->scope == SCOPE_VIP)
         return false;
     const struct node *node = core_node(view->core, survey_node(view->core, check));
     return outage_is_open(&node->outage) &&
@@ -151,7 +151,7 @@ static bool is_outdated(const struct view *view, int32_t i)
 
 enum state view_check_state(const struct view *view, int32_t i)
 {
-    enum state state = (enum state)core_check(view->core, i)->state;
+    enum state state = (enum state)core_check(view->core, i)->verdict;
     struct observed result;
     if (!view->loss.is_lost)
         return is_outdated(view, i) ? STATE_UNKNOWN : state;

@@ -10,13 +10,13 @@
 enum state view_service_state(const struct view *view, int32_t service)
 {
     return view->loss.is_lost ? leaderless_state(view, service)
-                              : (enum state)core_service(view->core, service)->state;
+                              : (enum state)core_service(view->core, service)->verdict;
 }
 
 int64_t view_service_since(const struct view *view, int32_t service)
 {
     const struct service *s = core_service(view->core, service);
-    return view_state_since(view, view_service_state(view, service), (enum state)s->state,
+    return view_state_since(view, view_service_state(view, service), (enum state)s->verdict,
                             s->state_since_ms);
 }
 

@@ -1,0 +1,258 @@
+/* The nodes, services, members and checks of a core. Their fields are of three kinds:
+ * - `policy` is set when a policy is adopted, and never by a step.
+ * - `state` is changed by steps, and is carried over whole to the next policy (state/adopt.c).
+ * - Scratch can be computed from the other two, and is not part of snapshots.
+ *
+ * Indexes are int32_t, and NONE stands for no object. There may be very many members and checks, so
+ * the order of their fields leaves no gaps. */
+#ifndef CORE_OBJECTS_H
+#define CORE_OBJECTS_H
+
+#include "orchestrator/core/addresses/vip_state.h"
+#include "orchestrator/core/diagnosis/outage.h"
+#include "orchestrator/core/limits.h"
+#include "orchestrator/core/rules/budget_state.h"
+#include "orchestrator/core/struct_group.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { NONE = -1 };
+#define NEVER_MS INT64_MAX /* a deadline that does not come */
+
+struct opinion { /* of one controller about one check */
+    int64_t since_ms;
+    uint8_t state;
+    bool is_known;
+    uint8_t suspect;  /* With attempts > 0, its newest results have this state instead. */
+    uint8_t attempts; /* the number of those results in a row */
+    uint8_t cause;    /* enum cause, of the newest result that was reported */
+    uint16_t holder;  /* the only node that answers for a VIP, plus 1; 0: not reported */
+};
+
+struct census {        /* The opinions of all observers about one check, counted by enum state. */
+    uint16_t watchers; /* They run the check, whether or not they can judge it. */
+    uint16_t silent;   /* They can judge it, but have no result yet. */
+    uint16_t unconfirmed; /* Their newest results contradict their opinion. */
+    uint16_t votes[3];    /* opinions: OK, WARNING, CRITICAL; UNKNOWN is an abstention */
+    uint16_t newest[3];   /* the same by the newest results */
+    uint16_t answers[3];  /* results in favour of each; a settled opinion counts as SETTLED */
+};
+
+struct answers { /* The results of one check, as bits of seats. Scratch of survey.c. */
+    uint16_t known, lost, name, local;
+};
+
+struct dissent {         /* How one controller differs from the others. Scratch of survey.c. */
+    int32_t asked;       /* checks that others run, too */
+    int32_t lost;        /* those that are silent or unreachable only from here */
+    int32_t local, name; /* those that cannot run, or whose name does not resolve, only here */
+};
+
+struct check {
+    STRUCT_GROUP(policy, {
+        uint64_t hash;          /* of the identity, and the same on every controller */
+        uint32_t id;            /* its place among the identities: core_check_id */
+        int32_t target;         /* a member, node or VIP, by its scope */
+        int32_t next;           /* the next check of the same target, set by stale_link */
+        uint32_t vantage_names; /* of VANTAGE_NAMES: bits of core.vantage_names */
+        uint16_t agree_count;   /* of AGREE_NUMBER */
+        uint16_t observers;     /* So many observers run it, too. */
+        uint16_t fall, rise;
+        uint8_t scope;                  /* enum scope */
+        uint8_t agree;                  /* enum agree */
+        uint8_t vantage, vantage_count; /* enum vantage; of VANTAGE_NUMBER */
+        uint8_t placement;              /* enum placement */
+        bool failover;                  /* It may move or restart a service. */
+        bool confirm;            /* The results of several controllers are added up for `fall`. */
+        bool asks_holder : 1;    /* It asks which machine answers for a VIP. */
+        bool auto_observers : 1; /* Observers get a share of it, without a vote. */
+    });
+    STRUCT_GROUP(
+        state,
+        {                   /* The opinions are elsewhere: core_opinion. */
+          int64_t since_ms; /* of the verdict */
+          uint8_t verdict;  /* enum state */
+          uint8_t told;     /* the last verdict in the journal */
+          bool is_known;    /* A controller has had an opinion under this policy. */
+          bool has_more;    /* scratch: see core_check_more */
+          uint16_t said;    /* the seats that have an opinion, as bits */
+          bool is_quiet; /* scratch of survey.c: distribution_is_quiet, when it counted `answers` */
+        });
+    struct answers answers;
+};
+
+struct check_more { /* More state, for checks that are not simply OK. */
+    struct census census;
+    char text[TEXT_SIZE]; /* the newest output that was not OK; of a holder check, the newest */
+};
+
+struct lost_checks { /* The checks of a node and its members from one controller. Scratch of
+                        survey.c. */
+    int32_t asked;
+    int32_t lost; /* those that are silent or unreachable */
+};
+
+struct node {
+    STRUCT_GROUP(policy, {
+        char name[NAME_SIZE];
+        char address[TEXT_SIZE];
+        uint16_t port; /* of SSH */
+        bool is_local;
+        bool is_seen_only;            /* It is checked, but nothing is done on it. */
+        bool is_unguarded;            /* The policy wants no guard there. */
+        uint32_t fence_timeout_ms;    /* of all its fence devices together; 0: It has none. */
+        uint32_t capacity;            /* services that may be active on it; 0: any number */
+        int32_t parents[PARENTS_MAX]; /* It is reached through these nodes. NONE ends the list. */
+        uint32_t judged_ms;           /* Its checks need so long to find that it has failed. */
+    });
+    STRUCT_GROUP(state, {
+        uint8_t verdict; /* of its own checks; OK if it has none */
+        uint8_t told;    /* the last verdict in the journal */
+        int64_t since_ms;
+        uint8_t guard;                     /* enum guard, as the actors report it */
+        uint8_t reach;                     /* enum reach, of the leader's actor */
+        uint8_t reach_by[CONTROLLERS_MAX]; /* the same of each controller */
+        int64_t reach_since_ms;
+        bool has_expired;    /* It is unreachable, and its short leases have expired. */
+        uint8_t promising;   /* enum promising */
+        uint8_t keeping;     /* enum keeping, while it is unreachable */
+        bool hosts_leader;   /* The leader runs on this machine. */
+        int64_t answered_ms; /* It has answered the leader after this time: target_node.h. */
+        uint64_t ask_order;  /* It is being asked, since asked_ms; 0: It is not. */
+        int64_t asked_ms;
+        char reach_text[TEXT_SIZE];
+        char frozen[TEXT_SIZE]; /* the text of its file "freeze"; "": There is none. */
+        uint8_t fence;          /* enum fence */
+        uint8_t fence_rule;     /* enum rule: why fencing has not begun, as the journal says */
+        uint64_t fence_order;   /* of the running attempt */
+        uint64_t boot;          /* a digest of its last known boot_id; 0: unknown */
+        int64_t fence_ms;       /* when to decide again; with FENCE_DONE, since when it is off */
+        uint32_t fence_tries;   /* that have failed in a row */
+        char fence_author[NAME_SIZE]; /* who has asked for the running attempt, or "" */
+        char fence_text[TEXT_SIZE];   /* how the last attempt ended */
+        bool in_maintenance;
+        uint8_t roll; /* enum node_roll */
+        int64_t maintenance_since_ms;
+        int64_t maintenance_until_ms; /* when it ends by itself; 0: never */
+        char maintenance_author[NAME_SIZE];
+        char maintenance_reason[TEXT_SIZE];
+        /* The rest is scratch. It is carried over, too, because outages span policies. */
+        int64_t fallen_ms; /* when something that should run on it failed last; 0: never */
+        int64_t failed_ms; /* the same of everything that it is to blame for (common_cause.h) */
+        uint32_t commands; /* that run there now */
+        bool may_fail;     /* It is among the nodes whose failures are counted. */
+        bool is_fallen_stale;
+        bool is_parent;                                  /* Others are reached through it. */
+        int32_t checks, members;                         /* the first of each */
+        struct lost_checks lost_checks[CONTROLLERS_MAX]; /* by the seats that count */
+        struct node_outage outage;
+        uint8_t diagnosis;   /* the last one in the journal (diagnose.c) */
+        bool is_to_diagnose; /* This step has observed something about it. */
+    });
+};
+
+struct member {
+    STRUCT_GROUP(policy, {
+        int32_t service;
+        int32_t node;
+        int32_t priority;
+        uint32_t capacity; /* its share of the addresses, relative to that of the others */
+    });
+    STRUCT_GROUP(state, {
+        uint8_t verdict;
+        uint8_t told;     /* the last verdict in the journal */
+        bool is_known;    /* All of its failover checks have a result. */
+        uint8_t step;     /* enum step */
+        uint8_t rule;     /* enum rule, of the last decision about it */
+        bool has_more;    /* scratch: see core_member_more */
+        bool was_down;    /* It is UNKNOWN, and was CRITICAL before. */
+        int64_t since_ms; /* of the verdict */
+        int64_t wake_ms;  /* when to decide again; during a step, its deadline */
+    });
+    int32_t checks, next_on_node; /* scratch */
+};
+
+struct member_more { /* More state, for members that have failed or were restarted. */
+    struct budget restarts;
+    uint32_t tries;              /* restarts in this incident */
+    uint8_t failed_stops;        /* in a row, up to FAILED_STOPS_MAX */
+    uint64_t order;              /* of the newest restart, or of the stop of a leftover */
+    struct budget falls;         /* when it went down, to detect flapping */
+    int64_t avoid_until_ms;      /* It has failed to take over, and is no candidate until then. */
+    int64_t unconfirmed_stop_ms; /* when it is to be stopped (unconfirmed_stop.h); 0: never */
+    char unready[TEXT_SIZE]; /* why it could not take over, as its node reports; "": It could. */
+};
+
+struct tie {
+    uint8_t kind;  /* enum dependency_kind; DEPENDENCY_NONE ends a list */
+    int32_t other; /* a service */
+};
+
+struct service_settings { /* Policy that all services with the same values share. */
+    uint32_t active_min;  /* With fewer working members the service is CRITICAL. */
+    uint32_t flaps_max,
+        flaps_window_ms; /* A member that fails so often is not ready; 0: no limit. */
+    uint32_t before_timeout_ms, after_timeout_ms; /* of the hooks of a move; 0: There is none. */
+    uint32_t restart_timeout_ms, start_timeout_ms, stop_timeout_ms;
+    uint32_t restart_tries, restart_budget, restart_window_ms, restart_grace_ms;
+    uint32_t hold_down_ms;
+    uint32_t failback_after_ms;
+    uint32_t moves_max, moves_window_ms;
+};
+
+struct service {
+    STRUCT_GROUP(policy, {
+        int32_t name_at, settings_at; /* see service_name and service_settings */
+        int32_t member_first, member_count;
+        uint8_t run;      /* enum run_mode */
+        bool is_spread;   /* It is active/active: its addresses are on all fit members. */
+        bool is_observed; /* Actions are only reported, and not carried out. */
+        bool can_promote, can_demote; /* These use start_timeout_ms and stop_timeout_ms. */
+        uint8_t fencing;              /* enum fencing */
+        bool awaits_after;            /* A move lasts until the hook after it has ended. */
+        bool takes_vips_first;        /* It is started after its addresses have arrived. */
+        bool can_restart;
+        bool failback_auto;
+    });
+    /* scratch */
+    bool is_tied;       /* It has ties, or others have some with it. */
+    bool has_followers; /* Others are `together` with it. */
+    bool is_apart;      /* It is `apart` from another one. */
+    bool has_more;      /* see core_service_more */
+    STRUCT_GROUP(state, {
+        uint8_t phase;        /* enum phase */
+        uint8_t cause;        /* enum rule, which began the open move */
+        uint8_t rule;         /* enum rule, of the last decision */
+        uint8_t verdict;      /* for views */
+        bool is_stop_failed;  /* It may still run on `from`: see rule 16. */
+        int32_t active;       /* a member */
+        int32_t from, target; /* the members of the open move */
+        int32_t vips;         /* scratch: the first one */
+        int64_t since_ms;     /* of the phase */
+        int64_t deadline_ms;  /* of the phase; NEVER_MS while it is steady or releasing */
+        uint64_t order;       /* of the open start or stop */
+        int64_t placing_ms;   /* when it was first seen without an active member */
+        int64_t wake_ms;      /* when to decide again */
+        int64_t state_since_ms;
+        int64_t back_ms; /* scratch: when it last ceased to be critical; 0: never */
+    });
+};
+
+struct service_more {
+    STRUCT_GROUP(policy, {
+        struct tie ties[DEPENDENCIES_MAX];
+        uint32_t provider_ms; /* The slowest provider of its addresses takes so long. */
+    });
+    STRUCT_GROUP(state, {
+        struct budget moves;
+        int64_t moved_ms;        /* of the last move; 0: never */
+        int32_t after_member;    /* the target of the last move, while its hook runs */
+        int32_t better;          /* a preferred member that has been fit since better_since_ms */
+        uint64_t after_order;    /* of the hook after the last move; 0: It does not run. */
+        int64_t after_ms;        /* its deadline */
+        int64_t better_since_ms; /* 0: No member is better. */
+    });
+};
+
+#endif
