@@ -4,7 +4,9 @@
 
 #include "checks/ephor_check.h"
 
+/* Error messages name the first ones as examples. */
 #define KIND_LIST(X) \
+    X(tcp)           \
     X(dns)           \
     X(etcd)          \
     X(ftp)           \
@@ -19,7 +21,6 @@
     X(redis)         \
     X(smtp)          \
     X(ssh)           \
-    X(tcp)           \
     X(tls)           \
     X(zookeeper)
 

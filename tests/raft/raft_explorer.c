@@ -4,8 +4,8 @@
  *
  *   raft_explorer [--long | PLAN]
  *
- * Built with PLANTED_EXPECTS it runs the plan PLANTED_PLAN on a core with a planted mistake, and succeeds
- * if the law of that name was found broken. */
+ * Built with PLANTED_EXPECTS it runs the plan PLANTED_PLAN on a core with a planted mistake, and
+ * succeeds if the law of that name was found broken. */
 #include "tests/raft/raft_search.h"
 
 #include <stdio.h>

@@ -2,6 +2,7 @@
 #ifndef TESTS_CONF_FIXTURE_H
 #define TESTS_CONF_FIXTURE_H
 
+#include "orchestrator/base/contract.h"
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/schema/schema.h"
 
@@ -120,7 +121,7 @@ static inline size_t conf_test_rows(struct conf_row rows[CONF_TEST_ROWS_MAX])
 {
     size_t count = 0;
     CONF_EACH_ROW (row) {
-        ck_assert_uint_lt(count, CONF_TEST_ROWS_MAX);
+        PRE(count < CONF_TEST_ROWS_MAX);
         rows[count++] = *row;
     }
     return count;

@@ -405,9 +405,9 @@ START_TEST(what_the_last_leader_sent_and_did_not_record_has_the_same_key)
 }
 END_TEST
 
-static const char *sender(void)
+static const struct notified_receiver *ops(void)
 {
-    return notifications_receiver(&play.feed.machine.notifications, "ops")->sender;
+    return notifications_receiver(&play.feed.machine.notifications, "ops");
 }
 
 /* This process is another controller's from now on. */
@@ -431,7 +431,7 @@ START_TEST(the_next_leader_waits_for_what_the_last_one_sends)
 {
     seat_two();
     tell_problem();
-    ck_assert_str_eq(sender(), "c1");
+    ck_assert_str_eq(ops()->sender, "c1");
     arrive(ERR_OK); /* which the log has not yet */
     change_to("c2");
     pass(30);
@@ -439,7 +439,7 @@ START_TEST(the_next_leader_waits_for_what_the_last_one_sends)
     commit();
     pass(120);
     ck_assert_uint_eq(sent_count, 1);
-    ck_assert_str_eq(sender(), "");
+    ck_assert_str_eq(ops()->sender, "");
 }
 END_TEST
 
@@ -451,7 +451,7 @@ START_TEST(nobody_waits_for_ever)
     pass(60); /* nothing was heard of it */
     ck_assert_uint_eq(sent_count, 2);
     ck_assert_str_eq(sent[0].key, sent[1].key);
-    ck_assert_str_eq(sender(), "c2");
+    ck_assert_str_eq(ops()->sender, "c2");
     play.feed.machine.core->controllers[1].presence = PRESENCE_ABSENT;
     change_to("c1");
     pass(20);
@@ -468,10 +468,10 @@ START_TEST(others_learn_that_nothing_is_sent)
     state.storage_ok = state.calm = true;
     play_message(&play, EPHOR__MESSAGE__BODY_FEED_STATE, &state.base);
     pass(5);
-    ck_assert_str_eq(sender(), "c1"); /* it is still at it */
+    ck_assert_str_eq(ops()->sender, "c1"); /* it is still at it */
     done(done_data, last()->number, ERR_REFUSED, true, "nobody listens there");
     pass(1);
-    ck_assert_str_eq(sender(), "");
+    ck_assert_str_eq(ops()->sender, "");
 }
 END_TEST
 
@@ -533,8 +533,7 @@ START_TEST(what_does_not_arrive_is_sent_again_and_told_to_others)
             pass(5 << (tries - 1));
     }
     commit();
-    ck_assert_str_eq(notifications_receiver(&play.feed.machine.notifications, "ops")->trouble,
-                     "nobody listens there");
+    ck_assert_str_eq(ops()->trouble, "nobody listens there");
     ck_assert_uint_eq(play.feed.notices[0].failed + play.feed.notices[1].failed, 3);
     uint32_t before = sent_count;
     pass(2 * AFTER_S + 5);

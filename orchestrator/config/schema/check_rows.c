@@ -7,8 +7,8 @@
 #include "orchestrator/machine/hours.h"
 
 #define NODE_FIGURES "load|memory|disk|process|file" /* checks/figure.h */
-#define OR_KIND(name) "|" #name
-#define TALKS "module" KIND_LIST(OR_KIND)
+#define KIND_OR(name) #name "|"
+#define TALKS KIND_LIST(KIND_OR) "module"
 #define HOSTS TALKS "|icmp"
 #define TLS_TYPES "http|" TALKS
 

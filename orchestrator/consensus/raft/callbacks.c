@@ -3,6 +3,7 @@
 #include "orchestrator/consensus/raft/engine_state.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/log.h"
 
 enum { APPLY_MAX = 512 }; /* entries handed on before the loop gets its turn */
 
@@ -46,6 +47,17 @@ void report_members(struct raft_engine *engine)
     engine->is_calling_back = true;
     engine->callbacks->on_members(engine->data, engine->roster.now);
     engine->is_calling_back = false;
+}
+
+void journal_reverted(const struct raft_engine *engine, const struct raft_update *u)
+{
+    const Ephor__ClusterMember *member = roster_find(engine->roster.now, u->reverted);
+    log_warning("storage",
+                "%s lost log entries %llu to %llu, which it had stored, and receives them again; "
+                "check whether its virtual machine was restored from a snapshot or its disk loses "
+                "writes: if another controller fails at such a moment, decisions are lost",
+                member == NULL ? "a controller" : member->name,
+                (unsigned long long)u->reverted_first, (unsigned long long)u->reverted_last);
 }
 
 /* What was proposed and is in the log may still be committed by others; alone, it is not. */

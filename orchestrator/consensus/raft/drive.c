@@ -8,7 +8,6 @@
 #include "orchestrator/consensus/raft/engine_state.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/base/log.h"
 #include "orchestrator/proto/raft_message.h"
 #include "orchestrator/sys/now.h"
 
@@ -31,12 +30,6 @@ bool drive_is_alone(const struct raft_engine *engine)
         has_vote = true;
     }
     return has_vote;
-}
-
-bool drive_is_witness(const struct raft_engine *engine)
-{
-    const Ephor__ClusterMember *self = roster_find(engine->roster.now, engine->controller);
-    return self != NULL && self->wanted == EPHOR__MEMBER_KIND__WITNESS; /* from its first day on */
 }
 
 static Ephor__Membership *unpack_membership(const struct log_entry *entry)
@@ -296,17 +289,6 @@ void drive_arm(struct raft_engine *engine)
     }
     int64_t left_ms = deadline_ms - now_mono_ms();
     timer_start(engine->tick, left_ms > 0 ? left_ms : 0, 0);
-}
-
-static void journal_reverted(const struct raft_engine *engine, const struct raft_update *u)
-{
-    const Ephor__ClusterMember *member = roster_find(engine->roster.now, u->reverted);
-    log_warning("storage",
-                "%s lost log entries %llu to %llu, which it had stored, and receives them again; "
-                "check whether its virtual machine was restored from a snapshot or its disk loses "
-                "writes: if another controller fails at such a moment, decisions are lost",
-                member == NULL ? "a controller" : member->name,
-                (unsigned long long)u->reverted_first, (unsigned long long)u->reverted_last);
 }
 
 enum raft_result drive_step(struct raft_engine *engine, struct raft_event *event)

@@ -126,7 +126,12 @@ void drive_storage_failed(struct raft_engine *engine);
 
 /* Is this controller the only one with a vote? */
 bool drive_is_alone(const struct raft_engine *engine);
-bool drive_is_witness(const struct raft_engine *engine);
+
+static inline bool drive_is_witness(const struct raft_engine *engine)
+{
+    const Ephor__ClusterMember *self = roster_find(engine->roster.now, engine->controller);
+    return self != NULL && self->wanted == EPHOR__MEMBER_KIND__WITNESS; /* from its first day on */
+}
 
 /* When this controller took over without the other voter; 0: it is not alone for that reason. */
 static inline int64_t drive_alone_wall_ms(const struct raft_engine *engine)
@@ -152,13 +157,14 @@ uint32_t raft_engine_leader(const void *self);
 bool raft_engine_peer(const void *self, uint32_t id, struct engine_peer *peer);
 int raft_engine_journal_read(void *self, uint32_t count, engine_journal_cb *cb, void *data);
 
-/* callbacks.c: what the user is told. Each calls back. */
+/* callbacks.c: the calls to the user of the engine. */
 
 void report_answers(struct raft_engine *engine,
                     struct proposal_queue *queue); /* which is empty then */
 void report_storage(struct raft_engine *engine, int err, const char *text);
 void report_leadership(struct raft_engine *engine, bool is_leader, uint64_t term);
 void report_members(struct raft_engine *engine);
+void journal_reverted(const struct raft_engine *engine, const struct raft_update *update);
 
 /* That what was proposed failed with that error, or that nobody knows (ERR_CANCELED). */
 void report_given_up(struct raft_engine *engine, int err);
