@@ -8,7 +8,7 @@ import subprocess
 import threading
 import time
 
-from lab import Failed, Late, claim, in_time, stays, wait_for
+from lab import Failed, Late, claim, claim_kept, in_time, stays, wait_for
 from scenario import scenario
 
 
@@ -112,8 +112,12 @@ def check_history(cluster, clerk):
 def one_controller_becomes_three(lab):
     """State kept, nothing moved; the leader is killed, and the address stays where it is."""
     cluster = lab.cluster
-    changes = len([line for line in cluster["c1"].journal() if line["event"] == "vip"])
-    claim(changes <= 2, "the address was moved when the others came")
+    changes = [line["text"].split(" ", 1)[1] for line in cluster["c1"].journal() if line["event"] == "vip"]
+    # If n2 answers only after the first grant, a second one names it as the partner.
+    claim(set(changes) == {"granted to n1", "is held by n1"} and changes.count("granted to n1") <= 2,
+          f"the address was moved when the others came: {changes}")
+    claim_kept(lab.watched()[1], "the address was interrupted when the others came")
+    lab.restart_sampler()
     lab.poll()
     for _ in range(3):
         leader = cluster.leader()
@@ -607,7 +611,8 @@ def strangers_are_refused_and_counted(lab):
     def knock(command):
         subprocess.run(["ip", "netns", "exec", lab.ns("cli"), "timeout", "3", "sh", "-c", command],
                        check=False, capture_output=True)
-    knock(f"bash -c 'head -c 4000 /dev/urandom >/dev/tcp/{address}/7473'")
+    # Random bytes alone sometimes begin like a record of TLS, whose rest the server then waits for.
+    knock(f"bash -c '(echo garbage; head -c 4000 /dev/urandom) >/dev/tcp/{address}/7473'")
     knock(f"curl -s http://{address}:7473/")
     knock(f"openssl s_client -connect {address}:7473 -alpn ephor-log/1 </dev/null")
     knock(f"openssl s_client -connect {address}:7473 -alpn ephor-log/1 -cert {other}/controller.crt "
