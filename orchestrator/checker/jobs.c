@@ -1,5 +1,5 @@
-/* The jobs of one checker: the running of them. job_results.c writes what they find, jobs_adopt.c
- * exchanges them when the policy changes. */
+/* Runs the jobs of one checker. job_opinion.c judges what they find, job_results.c records it, and
+ * jobs_adopt.c replaces the jobs when the policy changes. */
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/checker/job.h"

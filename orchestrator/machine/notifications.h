@@ -172,7 +172,7 @@ bool notifications_to_snapshot(const struct notifications *notifications,
                                Ephor__Snapshot *snapshot);
 void notifications_free_snapshot(Ephor__Snapshot *snapshot);
 
-/* False: what the snapshot says of it makes no sense, or out of memory; attention is empty then. */
+/* False: what the snapshot says of it makes no sense, or out of memory; it is empty then. */
 bool notifications_restore(struct notifications *notifications, const struct core *core,
                            const Ephor__Snapshot *snapshot);
 

@@ -1,5 +1,5 @@
-/* Attention in snapshots. What was never used leaves no trace there, so that older versions can
- * read them. */
+/* Notifications and silences in snapshots. What was never used leaves no trace there, so that older
+ * versions can read them. */
 #include "orchestrator/machine/notifications.h"
 
 #include "orchestrator/base/text.h"

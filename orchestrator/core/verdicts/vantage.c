@@ -1,5 +1,5 @@
 /* Who looks at a check. Every controller works it out by itself, from what all agree on: the same
- * board and the same identity give the same answer everywhere. */
+ * list of controllers and the same identity give the same answer everywhere. */
 #include "orchestrator/core/core.h"
 
 #include "orchestrator/core/verdicts/distribution.h"
