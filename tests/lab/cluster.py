@@ -208,9 +208,9 @@ class Cluster:
             return max(indices.values()) - min(indices.values()) <= 3 and min(indices.values()) > 0
         wait_for("the logs are alike", look, seconds)
 
-    def held_by(self):
+    def held_by(self, asked=None):
         """The node on which the service is steady and holds its addresses; None."""
-        for service in self.leader().json("status").get("services", [])[:1]:
+        for service in (asked or self.leader()).json("status").get("services", [])[:1]:
             node = service["active"]
             if service["phase"] == "steady" and \
                     all(v["holder"] == node and v["phase"] == "held" for v in service["vips"]):
@@ -219,6 +219,11 @@ class Cluster:
 
     def service_is(self, node, seconds=40):
         wait_for(f"web is steady on {node}", lambda: self.held_by() == node, seconds)
+
+    def all_show_service_on(self, node):
+        """A follower applies the log up to a heartbeat after the leader."""
+        for controller in self.all:
+            wait_for(f"{controller.name} shows web steady on {node}", lambda c=controller: self.held_by(c) == node)
 
     def close(self, cleanly):
         for controller in self.running() + [o for o in self.observers if o.process is not None]:

@@ -57,6 +57,7 @@ class Scenario:
         if self.controllers > 1 and self.settle:
             lab.cluster.form()
             lab.cluster.service_is("n1")
+            lab.cluster.all_show_service_on("n1")
         elif self.settle:
             lab.start()
             lab.settled()
