@@ -1,6 +1,7 @@
 /* What the commands of the stage do: facts, observations, words of other processes. */
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/machine/policy_pack.h"
 #include "orchestrator/sys/now.h"
 #include "tests/ctl/stage_parts.h"
 
@@ -13,11 +14,7 @@ void stage_adopt_policy(struct stage *s)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
     Ephor__PolicyAdopted adopted = EPHOR__POLICY_ADOPTED__INIT;
-    const Ephor__Policy *policy = stage_policy();
-    adopted.policy.len = ephor__policy__get_packed_size(policy);
-    adopted.policy.data = malloc(adopted.policy.len + 1);
-    PRE(adopted.policy.data != NULL);
-    ephor__policy__pack(policy, adopted.policy.data);
+    adopted.policy = policy_pack(stage_policy());
     adopted.digest = (char *)(uintptr_t)"0123456789abcdef";
     adopted.author = (char *)(uintptr_t)"stage";
     fact.body_case = EPHOR__FACT__BODY_POLICY;
