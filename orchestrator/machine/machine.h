@@ -38,7 +38,7 @@ struct machine {
                                      as a file: that; else NULL */
     uint64_t policy_index;
     char policy_digest[DIGEST_SIZE];
-    struct history history;             /* its last one is the policy in force */
+    struct history history;             /* its last one is the active policy */
     struct registry registry;           /* who observes */
     struct notifications notifications; /* who was told of what */
     struct rolling rolling;             /* rolling maintenance */

@@ -41,7 +41,6 @@ void chunks_heartbeat(struct raft *raft, struct raft_update *update, uint32_t i)
 {
     struct progress *p = &raft->progress[i];
     if (raft->now_ms - p->sent_ms >= raft->params.election_ms)
-        p->chunk_acked = p->chunk_sent =
-            0; /* nobody answered: the next answer says where to go on */
+        p->chunk_acked = p->chunk_sent = 0; /* The next answer says where to go on. */
     chunks_send(raft, update, i, p->chunk_acked, 0);
 }

@@ -52,7 +52,7 @@ static int64_t margin_ms(const struct raft *raft)
     return raft->params.election_ms / 50 + 1;
 }
 
-/* Timeouts are drawn anew each time from a range as wide as the minimum, so that split votes are
+/* Timeouts are drawn again each time from a range as wide as the minimum, so that split votes are
  * rare and soon resolved (§3.4). */
 void election_arm(struct raft *raft)
 {
@@ -95,7 +95,7 @@ void election_follow(struct raft *raft, struct raft_update *update, uint64_t ter
 }
 
 /* A leader that is alive is not to be disturbed: who heard from one within the minimum election
- * timeout gives nobody its vote (§4.2.3). One percent more, for clocks that run at different
+ * timeout grants no vote (§4.2.3). One percent more, for clocks that run at different
  * rates: leadership that was confirmed less than that timeout ago is then the only one. */
 bool election_is_loyal(const struct raft *raft)
 {

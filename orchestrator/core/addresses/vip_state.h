@@ -25,9 +25,9 @@ struct vip {
         uint32_t
             partnered_lease_ms; /* likewise while promises are known to work; 0: no other one */
         uint32_t load;          /* what it weighs where addresses are spread */
-        bool is_kept;           /* its holder has it until it lets go of it: no lease */
+        bool is_kept;           /* It has no lease, and stays until it is released. */
         bool has_no_promises;   /* The policy has switched them off. */
-        bool is_retired;        /* gone from the policy, still to be let go of */
+        bool is_retired;        /* It has left the policy, but is not released yet. */
     });
     STRUCT_GROUP(state, {
         uint8_t phase;  /* enum vip_phase */
@@ -41,15 +41,15 @@ struct vip {
         uint8_t promises; /* enum promises */
         uint8_t partner_count;
         int32_t partners[PARTNERS_MAX]; /* Its holder cannot keep it without each of these nodes. */
-        bool is_proven; /* a node has held it under this policy: nobody else answers for it */
+        bool is_proven; /* A node has held it under this policy, so it is not foreign. */
         bool is_missed; /* the journal tells that it is not seen on its holder */
         int64_t granted_ms;
-        struct budget put_backs; /* when it had vanished and was granted anew: rule 15 */
-        bool has_run_out;        /* LOST: its lease did; else somebody took it away */
+        struct budget put_backs; /* when it was missing and was granted again: rule 15 */
+        bool has_run_out;        /* With LOST: its lease expired; else it was removed. */
         int64_t denied_ms;       /* since when its holder cannot have it; 0: it did not say so */
         uint64_t denied_term;    /* in which it said so last */
         bool is_unable;          /* for a reason that other nodes need not have */
-        bool is_foreign;         /* it let go of it, and somebody else has put it there */
+        bool is_foreign;         /* It was released, but another program has added it. */
         uint8_t stretches;       /* how often its lease was doubled since */
         int64_t moved_ms;        /* last move of it alone, where addresses are spread; 0: never */
         int64_t since_ms;        /* of the phase */

@@ -94,7 +94,7 @@ void parcel_end(struct parcel *parcel, int err, bool may_help, const char *fmt, 
     vsnprintf(raw, sizeof(raw), fmt, ap);
     va_end(ap);
     text_sanitize(text, sizeof(text), raw, strlen(raw));
-    for (char *c = text; *c != '\0'; c++) /* one line, whoever wrote it */
+    for (char *c = text; *c != '\0'; c++) /* The text of a server may have several lines. */
         *c = (char)(*c == '\n' || *c == '\t' ? ' ' : *c);
     parcel_remove(delivery, parcel);
     bool is_rest = parcel->is_rest;

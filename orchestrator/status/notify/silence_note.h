@@ -10,8 +10,8 @@
 enum quiet notifications_quiet_of(const struct view *view, const char *object,
                                   const struct silence **silence);
 
-/* Why nobody is told of this object's problems now: "acknowledged by root until it is ok: on it";
- * "" if somebody is. */
+/* Why this object's problems are not notified now: "acknowledged by root until it is ok: on it";
+ * "" if they are. */
 const char *silence_note(const struct view *view, const char *object, char text[LINE_SIZE]);
 
 /* "in downtime by root from 2026-12-24 22:00Z until ...", without the object. */

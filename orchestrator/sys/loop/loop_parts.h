@@ -55,7 +55,7 @@ struct loop {
     struct launcher *launcher;
     uv_check_t awake; /* after each wait, if there are timers with slack */
     struct timer *slack_timers;
-    uv_prepare_t end; /* of a turn, while somebody waits for it */
+    uv_prepare_t end; /* of a turn, while a call waits for it */
     struct calls ends;
     /* Timers without a delay. libuv before 1.45 runs one that starts itself again and again,
      * without a look at descriptors in between. */
