@@ -86,10 +86,11 @@ paths:
       description: Requires a token over the network. At least one of the lists is required.
       security: [{token: []}]
       parameters:
-        - {name: down, in: query, schema: {type: string}, example: n1, description: 'Nodes that are down, separated by commas'}
+        - {name: down, in: query, schema: {type: string}, example: n1, description: 'Nodes, site/SITE or link/SITE/SITE that are down, separated by commas'}
         - {name: fail, in: query, schema: {type: string}, description: Services that fail, as SERVICE or SERVICE@NODE}
         - {name: stuck, in: query, schema: {type: string}, description: Nodes that respond but carry out no command}
-        - {name: maintenance, in: query, schema: {type: string}, description: Nodes that are put into maintenance}
+        - {name: maintenance, in: query, schema: {type: string}, description: Nodes or site/SITE that are put into maintenance}
+        - {name: return, in: query, schema: {type: string}, description: 'Sites whose drain ends, as site/SITE'}
         - {name: failover, in: query, schema: {type: string}, description: 'Services that are moved, as SERVICE or SERVICE@NODE'}
         - {name: stopped, in: query, schema: {type: string, enum: ['0', '1'], default: '1'}, description: 'As in the request /api/v1/failover'}
         - {name: allow_outage, in: query, schema: {type: string, enum: ['0', '1']}, description: 'As in the request /api/v1/maintenance'}
@@ -287,7 +288,7 @@ paths:
       tags: [act]
       summary: Start or end the maintenance of a node
       security: *needed
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [node, 'on'], properties: {node: {type: string}, 'on': {type: boolean}, for_ms: {$ref: '#/components/schemas/Span'}, allow_outage: {type: boolean, description: 'Also if a service needs the node as a synchronous standby'}, reason: {type: string}}, additionalProperties: false}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [node, 'on'], properties: {node: {type: string, description: 'Or site/SITE, whose services return when the maintenance is ended'}, 'on': {type: boolean}, for_ms: {$ref: '#/components/schemas/Span'}, allow_outage: {type: boolean, description: 'Also if a service needs the node as a synchronous standby'}, reason: {type: string}}, additionalProperties: false}}}}
       responses: *done
   /api/v1/roll:
     get:
@@ -572,7 +573,7 @@ components:
     Vip:
       type: object
       required: [name, address, interface, holder, phase, lease_ms, since]
-      properties: {name: {type: string}, address: {type: string}, interface: {type: string}, holder: {type: [string, 'null']}, phase: {type: string}, lease_ms: {type: integer}, short_lease_ms: {type: integer, description: 'Used instead while the fast profile is active'}, kept: {type: boolean}, guarded: {type: boolean}, since: {$ref: '#/components/schemas/Moment'}}
+      properties: {name: {type: string}, address: {type: string}, interface: {type: string}, holder: {type: [string, 'null']}, site: {type: string}, phase: {type: string}, lease_ms: {type: integer}, short_lease_ms: {type: integer, description: 'Used instead while the fast profile is active'}, kept: {type: boolean}, guarded: {type: boolean}, since: {$ref: '#/components/schemas/Moment'}}
     Member:
       type: object
       required: [node, priority, state, active, idle, step, text, fit, unfit_reason, unready_reason, diagnosis, since, checks]
@@ -581,6 +582,7 @@ components:
         priority: {type: integer}
         state: {$ref: '#/components/schemas/State'}
         active: {type: boolean}
+        site: {type: string}
         idle: {type: boolean, description: 'It is stopped as intended, because the service runs on its active member only'}
         step: {type: string}
         text: {type: string}
@@ -604,6 +606,8 @@ components:
         rule: {type: integer, description: 'The number of the rule that decides; see ephord(8)'}
         rule_name: {type: string}
         reason: {type: string}
+        site: {type: string, description: 'In which it is, or was until its move began'}
+        returns_to: {type: string, description: The drained site to which it returns}
         unconfirmed_stop: {type: [string, 'null'], description: 'The node on which Ephor cannot confirm a stop; a failover with stopped skips it'}
         diagnosis: {$ref: '#/components/schemas/Diagnosis'}
         acknowledged: {type: boolean, description: No notifications until the problem is over}
@@ -626,6 +630,7 @@ components:
         rtt_us: {type: integer}
         fence: {type: string}
         fence_text: {type: string}
+        site: {type: string}
         fenceable: {type: boolean}
         maintenance: {type: boolean}
         maintenance_author: {type: string}

@@ -8,6 +8,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/machine/policy/policy_logins.h"
+#include "orchestrator/machine/policy/policy_sites.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/sys/now.h"
 
@@ -187,6 +188,19 @@ static const struct identity *identities_of(const struct login_test *test)
     return test->identities != NULL ? test->identities : test->actor->identities;
 }
 
+/* Returns this VIP if the node may hold it, or else another one of its service, or NULL. */
+static const Ephor__Vip *find_in_site(const Ephor__Policy *policy, const Ephor__Vip *vip,
+                                      const Ephor__Node *node)
+{
+    if (vip == NULL || policy_sites_allow_vip(vip, node))
+        return vip;
+    for (size_t i = 0; i < policy->n_vips; i++)
+        if (policy->vips[i]->service == vip->service &&
+            policy_sites_allow_vip(policy->vips[i], node))
+            return policy->vips[i];
+    return NULL;
+}
+
 static void find_vips(struct login_test *test, const ProtobufCBinaryData *bytes, size_t services)
 {
     const Ephor__Policy *policy = test->policy;
@@ -202,7 +216,7 @@ static void find_vips(struct login_test *test, const ProtobufCBinaryData *bytes,
         uint64_t service = field_value(&field.data, MEMBER_SERVICE);
         uint64_t node = field_value(&field.data, MEMBER_NODE);
         if (service < services && node < policy->n_nodes && test->vips[node] == NULL)
-            test->vips[node] = by_service[service];
+            test->vips[node] = find_in_site(policy, by_service[service], policy->nodes[node]);
     }
     free(by_service);
 }

@@ -18,6 +18,7 @@
 #include "orchestrator/core/core.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/policy/policy_fields.h"
+#include "orchestrator/machine/policy/policy_sites.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -131,7 +132,8 @@ static bool ask_member(struct actor_node *node)
     char line[CHANNEL_LINE_MAX];
     bool fits = true;
     for (size_t i = 0; i < policy->n_vips && fits; i++) {
-        if (policy->vips[i]->service != number)
+        if (policy->vips[i]->service != number ||
+            !policy_sites_allow_vip(policy->vips[i], policy->nodes[node->number]))
             continue;
         node->inquiry.address_count++;
         text_format(line, sizeof(line), "address %s %s", policy->vips[i]->address,

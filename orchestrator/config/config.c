@@ -10,6 +10,7 @@
 #include "orchestrator/config/builder/build.h"
 #include "orchestrator/config/expand/profile.h"
 #include "orchestrator/config/expand/template.h"
+#include "orchestrator/config/groups/sites.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/config/schema/validate.h"
 #include "orchestrator/config/syntax/load.h"
@@ -37,10 +38,12 @@ static void check_and_build(struct conf *conf, struct conf_issues *issues)
 {
     if (conf->doc.is_partial || !conf_template_link(issues, &conf->doc))
         return;
+    conf_label_sites(issues, &conf->doc);
     conf_apply(issues, &conf->doc);
     conf_profile_apply(issues, &conf->doc);
     conf_validate_required(issues, &conf->doc);
     conf_rules(issues, &conf->doc, conf->flags);
+    conf_rules_sites(issues, &conf->doc);
     if (issues->errors > 0)
         return;
     conf_warn_resource_checks(issues, &conf->doc);

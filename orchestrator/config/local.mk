@@ -22,6 +22,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/groups/public_page.c \
 	orchestrator/config/groups/quorum_engine.c orchestrator/config/groups/quorum_engine.h \
 	orchestrator/config/groups/receivers.c \
+	orchestrator/config/groups/sites.c orchestrator/config/groups/sites.h \
 	orchestrator/config/groups/replication.c \
 	orchestrator/config/rules/capacity.c \
 	orchestrator/config/rules/lookup.c \

@@ -62,6 +62,7 @@ struct controller_state {
 extern const uint32_t core_rules_first, core_rules_max;
 enum { RULES_SAFE = 15, RULES_TWO_CLOCKS = 16, RULES_TRUTHFUL = 16, RULES_STOP_LEASE = 16 };
 enum { RULES_DATA = 16, RULES_ISOLATED_LEADER = 16, RULES_FRESH_REACH = 16 };
+enum { RULES_SITES = 16 };
 enum { RULES_STANDBY_WARNING = 16, RULES_MANY_ADDRESSES = 16, RULES_PROMISES = 16 };
 enum { RULES_DECLARED_STOP = 16, RULES_SAFE_MAINTENANCE = 16, RULES_RESTRAINT = 16 };
 enum { RULES_PAIR = 16 };
@@ -84,6 +85,15 @@ struct fallback {               /* The default timing replaces the fast profile 
     char reason[TEXT_SIZE];
 };
 
+struct sites { /* See sites.h. */
+    uint8_t count, controller_count;
+    char names[SITES_MAX][NAME_SIZE];
+    struct site_controller {
+        char name[NAME_SIZE];
+        uint8_t site;
+    } controllers[CONTROLLERS_MAX];
+};
+
 struct core {
     struct core_shape shape;
     STRUCT_GROUP(policy, {
@@ -91,6 +101,7 @@ struct core {
         uint64_t policy_index;
         uint64_t policy_file; /* The digests of the controllers' files are compared with it. */
         char vantage_names[VANTAGE_NAMES_MAX][NAME_SIZE];
+        struct sites sites;
         uint32_t fence_after_ms; /* A node is unreachable for so long before it is fenced. */
         uint32_t fences_max, fences_window_ms;             /* They limit all nodes together. */
         uint32_t failed_nodes_max, failed_nodes_window_ms; /* See rule 29; 0 is no limit. */
@@ -275,7 +286,8 @@ int64_t core_next_look(const struct core *core);
  * verdict, or if the target has just been moved or started. */
 bool core_is_doubted(const struct core *core, int32_t check);
 
-/* Is the check's address on no link of any controller that ran it? That is not a failure. */
+/* Is the check's address on no link of any controller that ran it, or in a site in which its
+ * service is not? That is not a failure. */
 bool core_is_elsewhere(const struct core *core, int32_t check);
 
 /* Do the opinions of this seat count at present? */

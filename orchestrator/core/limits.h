@@ -30,6 +30,10 @@ enum {
 #ifndef PARENTS_MAX
 #define PARENTS_MAX 4 /* a machine hangs on two switches, perhaps on a host or two */
 #endif
+#ifndef SITES_MAX
+#define SITES_MAX 16 /* The failure analysis cuts the link between each two of them. */
+#endif
+#define SITE_NAME_MAX 40 /* With SITE_PREFIX, it fits where requests have the name of a node. */
 #ifndef VANTAGE_NAMES_MAX
 #define VANTAGE_NAMES_MAX 32 /* controllers that `vantage` lists of one policy may name */
 #endif
@@ -157,6 +161,9 @@ enum {
 #define CATCH_UP_BRIEFLY_MS 2000
 /* A planned move whose target did not catch up was an outage: no automatic one for this long. */
 #define PLANNED_AGAIN_MS 3600000
+/* A service returns to a drained site within this time after the request, or not at all: a much
+ * later interruption would surprise the operator. */
+#define SITE_RETURN_MS 900000
 /* A failed rejoin is repeated after this long, then twice as long, up to ten minutes. */
 #define REJOIN_AGAIN_MS 5000
 #define REJOIN_DOUBLINGS_MAX 7

@@ -44,6 +44,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/rules/dependencies.c orchestrator/core/rules/dependencies.h \
 	orchestrator/core/rules/explain.c \
 	orchestrator/core/rules/fit.c orchestrator/core/rules/fit.h \
+	orchestrator/core/rules/sites.c orchestrator/core/rules/sites.h \
 	orchestrator/core/rules/move_limits.c orchestrator/core/rules/move_limits.h \
 	orchestrator/core/rules/pause.c orchestrator/core/rules/pause.h \
 	orchestrator/core/rules/profile.c orchestrator/core/rules/profile.h \

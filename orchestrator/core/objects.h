@@ -17,7 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { NONE = -1 };
+enum { NONE = -1, NO_SITE = 0 };
 #define NEVER_MS INT64_MAX /* a deadline that does not come */
 
 struct opinion { /* of one controller about one check */
@@ -109,6 +109,7 @@ struct node {
         char address[TEXT_SIZE];
         uint16_t port; /* of SSH */
         bool is_local;
+        uint8_t site;                 /* see sites.h */
         bool is_seen_only;            /* It is checked, but nothing is done on it. */
         bool is_unguarded;            /* The policy wants no guard there. */
         uint32_t fence_timeout_ms;    /* of all its fence devices together; 0: It has none. */
@@ -142,7 +143,8 @@ struct node {
         char fence_author[NAME_SIZE]; /* who has asked for the running attempt, or "" */
         char fence_text[TEXT_SIZE];   /* how the last attempt ended */
         bool in_maintenance;
-        uint8_t roll; /* enum node_roll */
+        bool is_drained_with_site; /* Its maintenance ends with that of its site. */
+        uint8_t roll;              /* enum node_roll */
         int64_t maintenance_since_ms;
         int64_t maintenance_until_ms; /* when it ends by itself; 0: never */
         char maintenance_author[NAME_SIZE];
@@ -237,6 +239,14 @@ struct service {
     });
 };
 
+struct site_state {          /* of a service; see sites.h */
+    struct budget moves;     /* automatic ones to another site */
+    int64_t failing_ms;      /* since when it fails in its site; 0: It does not. */
+    int64_t return_until_ms; /* It is to return to `drained` before this time. */
+    uint8_t origin;          /* the site in which its move began, until a member has taken over */
+    uint8_t drained;         /* the site in which it was when that was drained */
+};
+
 struct service_more {
     STRUCT_GROUP(policy, {
         struct tie ties[DEPENDENCIES_MAX];
@@ -250,6 +260,7 @@ struct service_more {
         uint64_t after_order;    /* of the hook after the last move; 0: It does not run. */
         int64_t after_ms;        /* its deadline */
         int64_t better_since_ms; /* 0: No member is better. */
+        struct site_state site;
     });
 };
 

@@ -32,6 +32,11 @@
               "unreachable node are not limited. Services that belong together share one budget.") \
     X(moves_window_ms, DURATION, "moves_window", SECOND, 7 * DAY, .fallback = "\"1h\"",            \
       .help = "Period for moves_max.")                                                             \
+    X(site_wait_ms, DURATION, "site_wait", 0, DAY, .fallback = "\"30s\"",                          \
+      .help = "How long the service must fail before it moves to another site.")                   \
+    X(site_moves_max, INT, "site_moves_max", 0, 8, .fallback = "2",                                \
+      .help = "Maximum number of automatic moves to another site within moves_window; it never "   \
+              "keeps a service on an unreachable node. 0: only operators move it there.")          \
     X(flaps_max, INT, "flaps_max", 0, 8, .fallback = "5",                                          \
       .help = "Number of failures within flaps_window after which a member takes over only if no " \
               "other can. 0: no limit.")                                                           \

@@ -149,12 +149,14 @@ enum dependency_kind {
       "it may run here although it is active elsewhere, and is being stopped")                    \
     X(REJOINING, "rejoining", "it is being made a standby of the new primary")
 
+/* UNUSED is never stored: views show it in place of FREE. */
 #define VIP_PHASE_LIST(X)                                                                \
     X(FREE, "free", "no node may hold it")                                               \
     X(GRANTED, "granted", "a node was granted the address and has not confirmed it yet") \
     X(HELD, "held", "its holder confirmed that it has the address")                      \
     X(LOST, "lost", "its holder reports that the address is missing; it is added again") \
-    X(RELEASING, "releasing", "its holder has to release it, or its lease expires")
+    X(RELEASING, "releasing", "its holder has to release it, or its lease expires")      \
+    X(UNUSED, "unused", "it is not needed, because the service is not active in its site")
 
 #define ORDER_KIND_LIST(X)    \
     X(HOLD, "hold")           \
@@ -244,7 +246,12 @@ enum dependency_kind {
     X(33, BUSY, "busy",                                                                            \
       "the number of commands and of planned moves that run at once is limited")             \
     X(34, NEWEST_DATA, "newest-data",                                                              \
-      "the member with the newest data is promoted, and only if the loss is acceptable")
+      "the member with the newest data is promoted, and only if the loss is acceptable")           \
+    X(35, SITE_WAIT, "site-wait",                                                                  \
+      "a service prefers its site, and leaves it only after it has failed there for a while")      \
+    X(36, SITE_BUDGET, "site-budget", "the number of automatic moves between sites is limited")    \
+    X(37, SITE_RETURN, "site-return",                                                              \
+      "when an operator ends the drain of a site, the services that have left it return")
 #define EVENT_LIST(X)                                                                              \
     X(POLICY, "policy")                                                                            \
     X(LEADER, "leader")                                                                            \

@@ -75,7 +75,7 @@ struct ctl {
     const char *label; /* a selector; NULL = not given */
     bool wants_internals;
     bool accepts_loss, is_stopped, forces;
-    bool wants_exit_code, follows, waits, says_yes, is_off, is_done;
+    bool wants_exit_code, follows, waits, says_yes, is_off, is_done, is_site;
     bool is_consistent; /* what is read may not be old */
     bool wants_program, wants_debug;
     int64_t count;
@@ -240,6 +240,8 @@ int print_forecast(const struct ctl *ctl, const char *query);
 
 /* Take a node into maintenance, or out of it, as the options say. */
 int set_maintenance(const struct ctl *ctl);
+int drain_site(const struct ctl *ctl);
+bool rejects_site(const struct ctl *ctl); /* True: A site stands in place of a node, as reported. */
 
 /* The body of a request to move `service` of `status` that does not declare it stopped; `to` and
  * `reason` may be NULL. Returns NULL, with the error printed, if an earlier ephord would take the

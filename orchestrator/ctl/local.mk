@@ -52,6 +52,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/cluster/show_observers.c \
 	orchestrator/ctl/commands/ask_silence.c \
 	orchestrator/ctl/commands/ask_fence.c \
+	orchestrator/ctl/commands/drain_site.c \
 	orchestrator/ctl/commands/ask_maintenance.c \
 	orchestrator/ctl/commands/ask_move.c \
 	orchestrator/ctl/commands/ask_passive.c \
@@ -92,6 +93,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/drill/drill_result.c \
 	orchestrator/ctl/failures/failures.c orchestrator/ctl/failures/failures.h \
 	orchestrator/ctl/failures/print.c \
+	orchestrator/ctl/failures/site_votes.c orchestrator/ctl/failures/site_votes.h \
 	orchestrator/ctl/failures/report.c orchestrator/ctl/failures/report.h \
 	orchestrator/ctl/nagios/import.c \
 	orchestrator/ctl/output/columns.c orchestrator/ctl/output/columns.h \

@@ -35,6 +35,7 @@
     X(ALL, "all", 0, FLAG, wants_all, 0)                           \
     X(LABEL, "label", 0, TERMS, label, 0)                          \
     X(OFF, "off", 0, FLAG, is_off, 0)                              \
+    X(SITE, "site", 0, FLAG, is_site, 0)                           \
     X(CONSISTENT, "consistent", 0, FLAG, is_consistent, 0)         \
     X(DIR, "dir", 0, TEXT, dir, 0)                                 \
     X(STATE_DIR, "state-dir", 0, TEXT, state_dir, 0)               \

@@ -66,9 +66,11 @@ static const struct subcommand subcommands[] = {
     {"failback", "failback SERVICE [--yes] [--reason TEXT]",
      "move a service back to its best fit member", 1, 1, TAKES(HAS(YES), HAS(REASON)),
      ask_failback},
-    {"drain", "drain NODE [--for TIME] [--allow-outage] [--yes] [--reason TEXT]",
-     "start maintenance of a node and wait until no service is active on it", 1, 1,
-     TAKES(HAS(FOR), HAS(OUTAGE), HAS(YES), HAS(REASON)), ask_drain},
+    {"drain",
+     "drain NODE | --site SITE [--off] [--for TIME] [--allow-outage] [--yes]\n"
+     "        [--reason TEXT]",
+     "start maintenance of a node or site and wait until no service is active there", 1, 1,
+     TAKES(HAS(FOR), HAS(OUTAGE), HAS(YES), HAS(REASON), HAS(SITE), HAS(OFF)), ask_drain},
     {"drill",
      "drill SERVICE [--to NODE] [--probe HOST:PORT|URL|none] [--stay] [--yes]\n"
      "        [--reason TEXT]",

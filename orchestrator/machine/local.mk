@@ -19,6 +19,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/policy/policy_diff.c orchestrator/machine/policy/policy_diff.h \
 	orchestrator/machine/policy/policy_digest.c \
 	orchestrator/machine/policy/policy_fill.c \
+	orchestrator/machine/policy/policy_sites.c orchestrator/machine/policy/policy_sites.h \
 	orchestrator/machine/policy/policy_replication.c orchestrator/machine/policy/policy_replication.h \
 	orchestrator/machine/policy/policy_message.c orchestrator/machine/policy/policy_message.h \
 	orchestrator/machine/policy/policy_logins.c orchestrator/machine/policy/policy_logins.h \

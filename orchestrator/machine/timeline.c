@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/names.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/machine/fact_message.h"
@@ -76,7 +77,8 @@ int64_t timeline_lease_ms(const struct core *core, int32_t service)
     int64_t shortest_ms = 0;
     for (int32_t i = s->vips; i != NONE && !s->is_observed; i = core_vip(core, i)->next) {
         int64_t lease_ms = vip_lease_ms(core_vip(core, i));
-        if (partners_would_keep(core, core_vip(core, i)))
+        if (partners_would_keep(core, core_vip(core, i)) ||
+            site_vip_is_unused(core, core_vip(core, i)))
             continue;
         if (lease_ms > 0 && (shortest_ms == 0 || lease_ms < shortest_ms))
             shortest_ms = lease_ms;

@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/partners.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/machine/controller_hosts.h"
 
@@ -92,7 +93,8 @@ static bool has_lease(const struct vip *vip)
 static const struct vip *find_unpromised(const struct core *core, const struct service *s)
 {
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
-        if (has_lease(core_vip(core, i)) && !partners_would_keep(core, core_vip(core, i)))
+        if (has_lease(core_vip(core, i)) && !partners_would_keep(core, core_vip(core, i)) &&
+            !site_vip_is_unused(core, core_vip(core, i)))
             return core_vip(core, i);
     return NULL;
 }

@@ -9,6 +9,7 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 static void blame(struct failure_outcome *o, enum rule rule, enum failure_setting setting,
@@ -136,6 +137,8 @@ static enum failure_setting setting_of(enum rule rule)
         [RULE_FROZEN] = BLAME_FREEZE,
         [RULE_MOVE_BUDGET] = BLAME_MOVES_MAX,
         [RULE_HOLD_DOWN] = BLAME_HOLD_DOWN,
+        [RULE_SITE_WAIT] = BLAME_SITE_WAIT,
+        [RULE_SITE_BUDGET] = BLAME_SITE_MOVES_MAX,
         [RULE_NODE_BUDGET] = BLAME_FAILED_NODES_MAX,
         [RULE_STOP_FAILED] = BLAME_FENCE,
         [RULE_HIDDEN] = BLAME_PARENTS,
@@ -200,7 +203,8 @@ static bool loses_lease(const struct failure_world *w, const struct service *s)
 {
     const struct core *core = w->simulation.core;
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
-        if (vip_lease_ms(core_vip(core, i)) > 0 && !failure_world_renews(w, core_vip(core, i)))
+        if (vip_lease_ms(core_vip(core, i)) > 0 && !failure_world_renews(w, core_vip(core, i)) &&
+            !site_vip_is_unused(core, core_vip(core, i)))
             return true;
     return false;
 }
@@ -232,13 +236,14 @@ void failure_blame(const struct failure_world *w, int32_t service, struct failur
         blame(o, RULE_NO_CANDIDATE, BLAME_MEMBERS,
               survivors == 0 ? _("no member is left")
                              : _("fewer than active_min members are left"));
-        /* Several members that one failure takes are a matter of the configuration. */
-        o->is_unavoidable =
-            s->member_count == 1 || w->happened + (o->track.unstartable != NONE) > 1;
+        /* Several members that one failure takes are a matter of the configuration, but a service
+         * may be meant for one site. */
+        o->is_unavoidable = s->member_count == 1 || w->unreached_sites != 0 ||
+                            w->happened + (o->track.unstartable != NONE) > 1;
     } else if (s->is_observed) {
         blame(o, RULE_OBSERVE, BLAME_MODE, _("Ephor only observes it"));
     } else if (w->quorum_lost_by > 0) {
-        blame(o, RULE_NONE, BLAME_CONTROLLERS,
+        blame(o, RULE_NONE, w->unreached_sites != 0 ? BLAME_SITE_VOTES : BLAME_CONTROLLERS,
               loses_lease(w, s)
                   ? _("no quorum is left: leases expire, and nothing is restarted or moved")
                   : _("no quorum is left: nothing is restarted or moved"));

@@ -20,6 +20,8 @@ enum failure_kind {
     FAILURE_NODE,       /* with the nodes behind it, and the controllers on them */
     FAILURE_CONTROLLER, /* index: its seat */
     FAILURE_MEMBER,     /* a service on one node */
+    FAILURE_SITE,       /* with its nodes and controllers; see site_failures.h */
+    FAILURE_LINK,       /* between two sites */
 };
 
 struct failure {
@@ -55,6 +57,9 @@ struct failure {
     X(MODE, "services.*.mode", "set mode = \"act\"")                                              \
     X(MOVES_MAX, "services.*.moves_max", "raise moves_max or shorten moves_window")               \
     X(HOLD_DOWN, "services.*.hold_down", "shorten hold_down")                                     \
+    X(SITE_WAIT, "services.*.site_wait", "shorten site_wait, or add a member in its site")        \
+    X(SITE_MOVES_MAX, "services.*.site_moves_max", "raise site_moves_max")                        \
+    X(SITE_VOTES, "sites.*.controllers", "give no site half of the votes or more")                \
     X(RESTART_GRACE, "services.*.restart_grace", "lower restart_grace or restart_tries")          \
     X(FAILBACK, "services.*.failback", "set failback = \"manual\"")                               \
     X(REQUIRES, "services.*.requires", "let the required service survive this, or use 'after'")   \
@@ -116,6 +121,7 @@ struct failure_outcome { /* of one service */
         int32_t origin, unstartable; /* members */
         uint32_t place;
         bool is_down, was_up, has_stop_failed, has_hook_failed;
+        bool is_self_reliant; /* Its site is cut off, but it needs nothing from outside. */
     } track;
 };
 

@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/verdicts/controllers.h"
+#include "orchestrator/simulation/site_failures.h"
 
 #include <string.h>
 
@@ -47,8 +48,10 @@ static void append_failure(const struct core *core, const struct failure *f, cha
 {
     size_t used = strlen(text);
     const char *then = used > 0 ? ", then " : "";
-    char name[NAME_SIZE];
-    if (f->kind == FAILURE_MEMBER) {
+    char name[LINE_SIZE];
+    if (f->kind >= FAILURE_SITE) {
+        text_format(text + used, LINE_SIZE - used, "%s%s", then, site_failure_text(core, f, name));
+    } else if (f->kind == FAILURE_MEMBER) {
         const struct member *m = core_member(core, f->index);
         text_format(text + used, LINE_SIZE - used, "%s%s fails on %s", then,
                     service_name(core_service(core, m->service)), core_node(core, m->node)->name);

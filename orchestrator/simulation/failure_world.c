@@ -4,8 +4,10 @@
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/distribution.h"
+#include "orchestrator/simulation/site_failures.h"
 
 enum { PARENT_DEPTH_MAX = 16 };
 
@@ -27,7 +29,7 @@ static bool is_cut_off(const struct failure_world *w, int32_t i, int depth)
     const struct core *core = w->simulation.core;
     const struct node *node = core_node(core, i);
     bool is_behind = false;
-    if (has_failed(w, FAILURE_NODE, i))
+    if (has_failed(w, FAILURE_NODE, i) || (w->unreached_sites & site_bit(node->site)) != 0)
         return true;
     for (int p = 0; p < PARENTS_MAX && node->parents[p] != NONE && depth < PARENT_DEPTH_MAX; p++) {
         if (is_cut_off(w, node->parents[p], depth + 1))
@@ -98,6 +100,8 @@ static bool has_addresses(const struct failure_world *w, int32_t service)
     const struct core *core = w->simulation.core;
     for (int32_t i = core_service(core, service)->vips; i != NONE; i = core_vip(core, i)->next) {
         const struct vip *vip = core_vip(core, i);
+        if (site_vip_is_unused(core, vip))
+            continue;
         /* A holder keeps its address while it is granted again with a different lease. */
         bool is_held = vip->phase == VIP_HELD ||
                        (vip->phase == VIP_GRANTED && w->outcomes[service].track.was_up);
@@ -115,6 +119,14 @@ uint32_t failure_world_count_needed(const struct failure_world *w, int32_t servi
     return r == NULL ? 0 : replication_count_required(r, &r->seen);
 }
 
+static bool are_connected(const struct failure_world *w, int32_t member, int32_t other)
+{
+    const struct core *core = w->simulation.core;
+    struct failure link =
+        site_failure(core_node_of(core, member)->site, core_node_of(core, other)->site);
+    return !has_failed(w, FAILURE_LINK, link.index);
+}
+
 bool failure_world_lacks_standbys(const struct failure_world *w, int32_t member)
 {
     int32_t service = core_member(w->simulation.core, member)->service;
@@ -122,7 +134,7 @@ bool failure_world_lacks_standbys(const struct failure_world *w, int32_t member)
     uint32_t needed = failure_world_count_needed(w, service), standbys = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count && standbys < needed;
          i++)
-        standbys += i != member && works(w, i);
+        standbys += i != member && works(w, i) && are_connected(w, member, i);
     return standbys < needed;
 }
 
@@ -133,9 +145,24 @@ static bool serves(const struct failure_world *w, int32_t member)
            !replication_takes_no_writes(core, core_member(core, member)->service);
 }
 
+static bool is_only_cut_off(const struct failure_world *w, const struct service *s)
+{
+    const struct core *core = w->simulation.core;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct node *node = core_node_of(core, i);
+        if ((w->unreached_sites & ~w->failed_sites & site_bit(node->site)) == 0 ||
+            node->fence == FENCE_DONE || has_failed(w, FAILURE_MEMBER, i) ||
+            has_failed(w, FAILURE_NODE, core_member(core, i)->node))
+            return false;
+    }
+    return true;
+}
+
 bool failure_world_is_up(const struct failure_world *w, int32_t service)
 {
     const struct service *s = core_service(w->simulation.core, service);
+    if (w->outcomes[service].track.is_self_reliant && is_only_cut_off(w, s))
+        return true;
     if (s->is_spread) {
         uint32_t working = 0;
         for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
@@ -291,7 +318,9 @@ static void report_lost_quorum(const struct failure_world *w, uint32_t seats)
     const struct simulation *simulation = &w->simulation;
     struct journal_line line = {.severity = SEVERITY_ERROR, .event = EVENT_CONTROLLER};
     char name[NAME_SIZE];
-    text_copy(line.text, sizeof(line.text), "fails with its node: no quorum is left");
+    text_copy(line.text, sizeof(line.text),
+              w->unreached_sites != 0 ? "is lost with its site: no quorum is left"
+                                      : "fails with its node: no quorum is left");
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX && simulation->on_line != NULL; seat++) {
         if ((seats >> seat & 1) == 0)
             continue;
@@ -337,10 +366,11 @@ static void fail_controllers(struct failure_world *w, uint32_t seats)
 static uint32_t seats_on_lost_nodes(const struct failure_world *w)
 {
     const struct core *core = w->simulation.core;
-    uint32_t seats = 0;
+    uint32_t seats = 0, in_sites = site_failure_seats(core, w->unreached_sites);
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         int32_t node = is_running(w, seat) ? controllers_node(core, seat) : NONE;
-        if (node != NONE && is_node_lost(w, node))
+        if ((node != NONE && is_node_lost(w, node)) ||
+            (is_running(w, seat) && (in_sites >> seat & 1) != 0))
             seats |= 1U << seat;
     }
     return seats;
@@ -359,11 +389,36 @@ static void silence_nodes(struct failure_world *w, int64_t at_ms)
             simulation_silence_node(&w->simulation, i, at_ms + SIMULATED_SILENT_MS);
 }
 
+/* A service whose members are all beyond a cut goes on there if its addresses need no leader. */
+static void note_self_reliant(struct failure_world *w)
+{
+    const struct core *core = w->simulation.core;
+    for (int32_t i = 0; w->outcomes != NULL && i < core_service_count(core); i++) {
+        bool goes_on = failure_world_is_up(w, i);
+        for (int32_t v = core_service(core, i)->vips; v != NONE; v = core_vip(core, v)->next)
+            goes_on &= core_vip(core, v)->granted_lease_ms == 0 ||
+                       partners_would_keep(core, core_vip(core, v));
+        w->outcomes[i].track.is_self_reliant = goes_on;
+    }
+}
+
+static void lose_site(struct failure_world *w, const struct failure *f)
+{
+    if (f->kind == FAILURE_LINK)
+        note_self_reliant(w);
+    else
+        w->failed_sites |= (uint32_t)f->index;
+    w->unreached_sites |= site_failure_unreached(w->simulation.core, f, w->failed_seats,
+                                                 w->scenario->has_external_quorum);
+}
+
 static void add_failure(struct failure_world *w, const struct failure *f)
 {
     struct forecast *forecast = &w->forecast;
     w->failures[w->happened++] = *f;
-    if (f->kind == FAILURE_NODE) {
+    if (f->kind >= FAILURE_SITE) {
+        lose_site(w, f);
+    } else if (f->kind == FAILURE_NODE) {
         forecast->wishes[forecast->count++] = (struct forecast_wish){FORECAST_DOWN, NONE, f->index};
     } else if (f->kind == FAILURE_MEMBER) {
         const struct member *m = core_member(w->simulation.core, f->index);
@@ -380,7 +435,7 @@ void failure_world_fail(struct failure_world *w, const struct failure *failures,
     for (const struct failure *f = failures; f < failures + count; f++) {
         add_failure(w, f);
         seats |= f->kind == FAILURE_CONTROLLER ? 1U << f->index : 0;
-        has_node |= f->kind == FAILURE_NODE;
+        has_node |= f->kind == FAILURE_NODE || f->kind >= FAILURE_SITE;
     }
     if (w->quorum_lost_by > 0)
         return; /* nothing is committed */

@@ -15,6 +15,8 @@ struct failure_world {
     bool is_cured[FORECAST_WISHES_MAX];
     uint32_t happened; /* of them so far */
     uint32_t failed_seats;
+    uint32_t unreached_sites; /* as bits; they have failed, or are cut off from the leader */
+    uint32_t failed_sites;
     uint32_t quorum_lost_by; /* how many failures that took; 0: there is a quorum */
     int32_t fenced;          /* a node whose checks have not noticed yet; NONE */
     int64_t recovered_ms;    /* when the outage of a service last ended */

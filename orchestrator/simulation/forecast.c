@@ -2,7 +2,9 @@
  * of pending orders (simulation.c), and ticks when the state asks for them. */
 #include "orchestrator/simulation/forecast.h"
 
+#include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/simulation/failure_world.h"
 
@@ -11,11 +13,19 @@ enum {
     HORIZON_MS = 15 * 60 * 1000,
 };
 
-static void ask(struct simulation *p, const struct forecast *f, enum verb verb, int32_t service,
-                int32_t node)
+static void ask(struct simulation *p, const struct forecast *f, const struct forecast_wish *wish)
 {
-    const char *name = service == NONE ? "" : service_name(core_service(p->core, service));
-    const char *node_name = node == NONE ? "" : core_node(p->core, node)->name;
+    const char *name =
+        wish->service == NONE ? "" : service_name(core_service(p->core, wish->service));
+    enum verb verb = wish->kind == FORECAST_FAILOVER      ? VERB_FAILOVER
+                     : wish->kind == FORECAST_SITE_RETURN ? VERB_MAINTENANCE_OFF
+                                                          : VERB_MAINTENANCE_ON;
+    char node_name[NAME_SIZE] = "";
+    if (wish->kind >= FORECAST_SITE_DRAIN)
+        text_format(node_name, sizeof(node_name), SITE_PREFIX "%s",
+                    site_name(p->core, (uint8_t)__builtin_ctz((uint32_t)wish->node)));
+    else if (wish->node != NONE)
+        text_copy(node_name, sizeof(node_name), core_node(p->core, wish->node)->name);
     simulation_take(p, (struct fact){.kind = FACT_REQUEST,
                                      .at_ms = p->start_ms,
                                      .request = {.verb = verb,
@@ -41,10 +51,12 @@ static void begin(struct failure_world *w, const struct forecast *f)
         else if (wish->kind == FORECAST_FAIL && wish->node != NONE)
             failures[count++] = (struct failure){
                 FAILURE_MEMBER, dependency_member_on(p->core, wish->service, wish->node)};
-        else if (wish->kind == FORECAST_MAINTENANCE && w->quorum_lost_by == 0)
-            ask(p, f, VERB_MAINTENANCE_ON, NONE, wish->node);
-        else if (wish->kind == FORECAST_FAILOVER && w->quorum_lost_by == 0)
-            ask(p, f, VERB_FAILOVER, wish->service, wish->node);
+        else if (wish->kind == FORECAST_SITE_DOWN)
+            failures[count++] = (struct failure){FAILURE_SITE, wish->node};
+        else if (wish->kind == FORECAST_LINK_DOWN)
+            failures[count++] = (struct failure){FAILURE_LINK, wish->node};
+        else if (wish->kind != FORECAST_FAIL && w->quorum_lost_by == 0)
+            ask(p, f, wish);
     }
     failure_world_fail(w, failures, count, p->start_ms);
 }

@@ -2,6 +2,7 @@
 libcore_a_SOURCES += \
 	orchestrator/simulation/failure_blame.c orchestrator/simulation/failure_blame.h \
 	orchestrator/simulation/failure_outcome.c orchestrator/simulation/failure_outcome.h \
+	orchestrator/simulation/site_failures.c orchestrator/simulation/site_failures.h \
 	orchestrator/simulation/failure_text.c \
 	orchestrator/simulation/failure_world.c orchestrator/simulation/failure_world.h \
 	orchestrator/simulation/forecast.c orchestrator/simulation/forecast.h \

@@ -7,6 +7,7 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/simulation/failure_blame.h"
 #include "orchestrator/simulation/forecast.h"
+#include "orchestrator/simulation/site_failures.h"
 #include "orchestrator/status/view/simulator.h"
 
 #include <stdlib.h>
@@ -69,9 +70,30 @@ static int find_service(const struct core *core, char *word, struct forecast_wis
     return ERR_OK;
 }
 
+static int find_sites(const struct core *core, const char *word, struct forecast_wish *wish,
+                      struct errbuf *e)
+{
+    struct failure failure;
+    bool is_down = wish->kind == FORECAST_DOWN;
+    if (!site_failure_parse(core, word, &failure) || (!is_down && failure.kind == FAILURE_LINK))
+        return err_set(
+            e, ERR_INVALID,
+            "there is no '%.100s': expected site/SITE%s, with names from the setting 'sites'", word,
+            is_down ? " or link/SITE/SITE" : "");
+    wish->node = failure.index;
+    if (is_down)
+        wish->kind = failure.kind == FAILURE_LINK ? FORECAST_LINK_DOWN : FORECAST_SITE_DOWN;
+    else if (wish->kind == FORECAST_MAINTENANCE)
+        wish->kind = FORECAST_SITE_DRAIN;
+    return ERR_OK;
+}
+
 static int fill_wish(const struct core *core, char *word, struct forecast_wish *wish,
                      struct errbuf *e)
 {
+    bool takes_sites = wish->kind == FORECAST_DOWN || wish->kind == FORECAST_MAINTENANCE;
+    if (wish->kind == FORECAST_SITE_RETURN || (takes_sites && strchr(word, '/') != NULL))
+        return find_sites(core, word, wish, e);
     bool is_of_service = wish->kind == FORECAST_FAIL || wish->kind == FORECAST_FAILOVER;
     int err =
         is_of_service ? find_service(core, word, wish, e) : find_node(core, word, &wish->node, e);
@@ -129,11 +151,9 @@ static int read_wishes(const struct core *core, const struct http_request *reque
     static const struct {
         const char *name;
         enum forecast_kind kind;
-    } lists[] = {{"fail", FORECAST_FAIL},
-                 {"down", FORECAST_DOWN},
-                 {"stuck", FORECAST_STUCK},
-                 {"maintenance", FORECAST_MAINTENANCE},
-                 {"failover", FORECAST_FAILOVER}};
+    } lists[] = {{"fail", FORECAST_FAIL},          {"down", FORECAST_DOWN},
+                 {"stuck", FORECAST_STUCK},        {"maintenance", FORECAST_MAINTENANCE},
+                 {"return", FORECAST_SITE_RETURN}, {"failover", FORECAST_FAILOVER}};
     *forecast = (struct forecast){.restart_helps = has_value(request, "restart_helps", "1"),
                                   .is_planned = has_value(request, "stopped", "0"),
                                   .allows_outage = has_value(request, "allow_outage", "1")};

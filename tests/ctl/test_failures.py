@@ -2,6 +2,7 @@
 """ephorctl config check --failures without a daemon. Run from the build directory."""
 import json
 import os
+import re
 import socket
 import subprocess
 import tempfile
@@ -119,6 +120,56 @@ class Failures(unittest.TestCase):
             advice = "nodes.n2: may hold 201 addresses, but the shell script suits up to 200 (nodes beyond that: 1)"
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertEqual([advice in done.stderr, "ephor-node" in done.stderr], [count > 200] * 2, done.stderr)
+
+    def write_sites(self, services: str, votes: tuple[str, str, str] = ("1", "2", "3"), more: str = "") -> None:
+        """n1 and n2 are in the east, n3 and n4 in the west. `votes` has the controllers of these and a third site."""
+        self.write(services, FENCE)
+        with open(self.path, encoding="utf-8") as file:
+            text = re.sub(r"n(\d) : {", lambda m: f'{m[0]} use = [ "{"east" if m[1] < "3" else "west"}" ];',
+                          file.read())
+        sites = "".join(f'{name} : {{ controllers = {json.dumps([f"c{n}" for n in numbers])}; }};'
+                        for name, numbers in zip(("east", "west", "third"), votes))
+        with open(self.path, "w", encoding="utf-8") as file:
+            file.write(f'''{text} sites : {{ {sites} }}; {more} templates : {{ nodes : {{
+                east : {{ site = "east"; labels : {{ big = true; }}; }}; west : {{ site = "west"; }}; }}; }};''')
+
+    def scenarios(self) -> set[tuple[str, str]]:
+        return {(f["setting"], f["example"]["scenario"]) for f in self.report()["findings"]}
+
+    def test_the_third_vote_belongs_in_a_third_site(self) -> None:
+        for votes, advice in ((("1", "2", "3"), "the quorum survives"), (("1", "2", ""), "add a witness in a third"),
+                              (("13", "2", ""), "give east and west the same number"),
+                              (("12", "", "3"), "only controllers in east can lead"),
+                              (("", "", ""), "list it in sites.*.controllers")):
+            self.write_sites(service("web", "13"), votes)
+            self.assertIn(advice, self.ctl("check", self.path, "--failures").stdout)
+            self.assertEqual(("sites.*.controllers", "site east fails") in self.scenarios(),
+                             votes not in (("1", "2", "3"), ("", "", "")), votes)
+
+    def test_what_keeps_a_service_in_a_lost_site_is_named(self) -> None:
+        self.write_sites(service("a", "123", "site_moves_max = 0;") + service("b", "123", 'site_wait = "10m";') +
+                         service("c", "123", ONCE))
+        self.assertLessEqual({("services.*.site_moves_max", "site east fails"),
+                              ("services.*.site_wait", "site east fails"),
+                              ("nodes.*.fence", "site east fails, and the fence devices fail")}, self.scenarios())
+
+    def test_a_site_is_also_a_label(self) -> None:
+        self.write_sites('web : { members = ( { select = [ "site=east big" ]; } ); checks = [ "port" ]; };')
+        self.assertIn(("services.*.members", "site east fails"), self.scenarios())
+        self.write(service("web", "12"), 'labels : { site = "east"; };')
+        self.assertNotIn("sites", self.report())
+
+    def test_mistakes_with_sites_are_explained(self) -> None:
+        vip = 'vips : { v : { address = "192.0.2.50"; interface = "eth0"; site = "%s"; }; };'
+        for nodes, settings, site, error in (("12", "", "eats", "did you mean 'east'"),
+                                             ("13", "", "east", "would have no address on 'n3'"),
+                                             ("12", 'active = "all";', "east", 'needs active = "one"')):
+            self.write_sites(service("web", nodes, f'vips = [ "v" ]; {settings}'), more=vip % site)
+            self.assertIn(error, self.ctl("check", self.path).stderr)
+        self.write_sites(service("web", "13"), ("1", "1", ""))
+        self.assertIn("'c1' is already in site 'east'", self.ctl("check", self.path).stderr)
+        self.write(service("web", "12"), 'site = "east"; labels : { site = "west"; };')
+        self.assertIn("remove this label", self.ctl("check", self.path).stderr)
 
     def test_options_that_do_not_fit(self) -> None:
         for args in (("check", "--exit-code"), ("check", "--failures", "--no-failures"), ("diff", "--failures"),

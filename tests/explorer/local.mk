@@ -1,7 +1,7 @@
 # The explorer: every state that a small cluster can reach, checked for what must never happen. The
 # core is compiled anew with small texts, so that states are small.
 EXPLORER_CPPFLAGS = $(AM_CPPFLAGS) -DNAME_SIZE=8 -DID_SIZE=24 -DTEXT_SIZE=8 -DADDRESS_SIZE=8 \
-	-DINTERFACE_SIZE=8 -DCONTROLLERS_MAX=3 -DBUDGET_MAX=3 -DEFFECTS_MAX=16 -DFAILED_STOPS_MAX=2 \
+	-DSITES_MAX=1 -DINTERFACE_SIZE=8 -DCONTROLLERS_MAX=3 -DBUDGET_MAX=3 -DEFFECTS_MAX=16 -DFAILED_STOPS_MAX=2 \
 	-DSTRETCH_MS=10000 -DPAUSES_MAX=1 -DPOSITION_PARTS_MAX=3
 EXPLORER_CFLAGS = $(AM_CFLAGS) -O2
 
@@ -31,6 +31,7 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/state/snapshot.c orchestrator/core/addresses/partners.c \
 	orchestrator/core/rules/profile.c \
 	orchestrator/core/state/snapshot_whole.c orchestrator/core/rules/target_node.c orchestrator/core/addresses/foreign_address.c \
+	orchestrator/core/rules/sites.c \
 	orchestrator/core/rules/address_loss.c orchestrator/core/rules/command_limit.c orchestrator/core/rules/move_limits.c \
 	orchestrator/core/recovery/spread.c orchestrator/core/state/stale.c orchestrator/core/step.c \
 	orchestrator/diagnosis/outage.c \

@@ -5,6 +5,7 @@
 #include "tests/sim/whole_database.h"
 
 #include "orchestrator/base/text.h"
+#include "tests/sim/whole_sites.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -83,7 +84,7 @@ static void begin_branch(struct whole_node *node)
 static bool is_connected(const struct whole_node *standby, const struct whole_node *source)
 {
     return runs(standby) && runs(source) && !standby->is_unplugged && !source->is_unplugged &&
-           !copy_of(standby)->is_stalled;
+           !copy_of(standby)->is_stalled && !whole_sites_separate(standby, source);
 }
 
 static bool is_streaming(const struct whole_node *standby)

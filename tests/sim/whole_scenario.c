@@ -8,11 +8,13 @@
  * - traps: coincidences that are too rare among random faults.
  * - removal: the holder of an address leaves the policy, and comes back.
  * - promises: drills and traps for the promises between nodes.
+ * - sites: drills and random faults of two sites and a third one with a controller.
  * - pair: one of two machines fails, takeovers, and other traps of two controllers.
  * - fenced_pair: the takeovers of a pair whose tie-breaker is a power-off.
  * - crowd, crowd_failover: many addresses. */
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_ports.h"
+#include "tests/sim/whole_sites.h"
 
 #include <string.h>
 
@@ -76,6 +78,8 @@ void whole_scenario_choose(struct whole *whole)
         whole_removal_choose(whole);
     else if (scenario == WHOLE_PROMISES)
         whole_promises_choose(whole);
+    else if (scenario == WHOLE_SITES)
+        whole_sites_choose(whole);
     else if (scenario == WHOLE_PAIR || scenario == WHOLE_FENCED_PAIR)
         whole_pair_choose(whole);
     else if (scenario == WHOLE_CROWD || scenario == WHOLE_CROWD_FAILOVER)

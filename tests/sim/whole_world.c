@@ -5,6 +5,7 @@
 #include "tests/sim/whole_check.h"
 #include "tests/sim/whole_database.h"
 #include "tests/sim/whole_ports.h"
+#include "tests/sim/whole_sites.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -193,7 +194,7 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
         whole_pair_run(whole);
     else if (whole->crowd != NULL)
         whole_crowd_run(whole);
-    else
+    else if (scenario != WHOLE_SITES || whole_sites_run(whole))
         run_accidents(whole, seconds);
     if (world->violated == NULL && whole->crowd == NULL) {
         sim_world_calm(world);
@@ -232,6 +233,9 @@ static const struct sim_total removal_totals[] = {TOTAL(moves, true), TOTAL(prom
                                                   TOTAL(live_ms, true)};
 static const struct sim_total promises_totals[] = {TOTAL(moves, true), TOTAL(promised, true),
                                                    TOTAL(live_ms, true)};
+static const struct sim_total sites_totals[] = {TOTAL(moves, true),       TOTAL(cuts, true),
+                                                TOTAL(predictions, true), TOTAL(promotions, true),
+                                                TOTAL(fences, true),      TOTAL(live_ms, true)};
 static const struct sim_total pair_totals[] = {TOTAL(lines, true),     TOTAL(unplugged, true),
                                                TOTAL(takeovers, true), TOTAL(pauses, true),
                                                TOTAL(moves, true),     TOTAL(live_ms, true)};
@@ -253,6 +257,7 @@ SCENARIO(drills, WHOLE_DRILLS)
 SCENARIO(traps, WHOLE_TRAPS)
 SCENARIO(removal, WHOLE_REMOVAL)
 SCENARIO(promises, WHOLE_PROMISES)
+SCENARIO(sites, WHOLE_SITES)
 SCENARIO(pair, WHOLE_PAIR)
 SCENARIO(fenced_pair, WHOLE_FENCED_PAIR)
 SCENARIO(crowd, WHOLE_CROWD)
@@ -264,8 +269,9 @@ SCENARIO(crowd_failover, WHOLE_CROWD_FAILOVER)
     .total_count = sizeof(list##_totals) / sizeof(list##_totals[0])
 static const struct sim_suite failover = {SUITE(crowd_failover, crowd), .is_scripted = true};
 static const struct sim_suite crowd = {SUITE(crowd, crowd), .is_scripted = true, .next = &failover};
+static const struct sim_suite sites = {SUITE(sites, sites), .is_scripted = true, .next = &crowd};
 static const struct sim_suite promises = {SUITE(promises, promises), .is_scripted = true,
-                                          .next = &crowd};
+                                          .next = &sites};
 static const struct sim_suite fenced = {SUITE(fenced_pair, fenced), .is_scripted = true,
                                         .next = &promises};
 static const struct sim_suite pair = {SUITE(pair, pair), .is_scripted = true, .next = &fenced};

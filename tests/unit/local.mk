@@ -5,6 +5,7 @@ UNIT_CORE_LIBS = libcore.a libbase.a $(CHECK_LIBS)
 UNIT_CORE_TESTS = test_core_adopt test_core_board test_core_busy test_core_calm test_core_census test_core_denied test_core_diagnose test_core_distribution test_core_fence test_core_vips_first test_core_leftover test_core_profile test_core_ready test_core_rules test_core_spread test_core_ties test_core_words test_vips test_forecast \
 	test_core_partners test_core_promotion test_core_replication \
 	test_core_step test_core_stop test_core_verdict \
+	test_core_sites \
 	test_failure_outcome \
 	test_simulation_size \
 	test_doubt test_snapshot
@@ -80,6 +81,9 @@ test_forecast_SOURCES = tests/unit/test_forecast.c
 test_forecast_CPPFLAGS = $(UNIT_CPPFLAGS)
 test_forecast_LDADD = $(UNIT_CORE_LIBS)
 
+test_core_sites_SOURCES = tests/unit/test_core_sites.c
+test_core_sites_CPPFLAGS = $(UNIT_CPPFLAGS)
+test_core_sites_LDADD = $(UNIT_CORE_LIBS)
 test_failure_outcome_SOURCES = tests/unit/test_failure_outcome.c
 test_failure_outcome_CPPFLAGS = $(UNIT_CPPFLAGS)
 test_failure_outcome_LDADD = $(UNIT_CORE_LIBS)

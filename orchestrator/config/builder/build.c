@@ -7,6 +7,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/config/builder/check_models.h"
 #include "orchestrator/config/builder/placement.h"
+#include "orchestrator/config/groups/sites.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/core/limits.h"
 #include "orchestrator/machine/policy/policy_pack.h"
@@ -430,6 +431,7 @@ void conf_build_policy(struct conf_issues *issues, struct conf *conf)
     add_node_checks(&build, node);
     conf_build_placement(policy);
     conf_build_recovery(conf, policy);
+    conf_build_sites(conf, policy);
     conf_build_replications(conf, policy);
     conf_build_receivers(conf, policy);
     conf_build_public(conf, policy);

@@ -1,4 +1,4 @@
-/* The settings of nodes and of their fence devices. */
+/* The settings of nodes, of their sites and of their fence devices. */
 #include "orchestrator/config/schema/rows.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 
@@ -29,6 +29,8 @@ const struct conf_row conf_node_rows[] = {
                  "ssh.known_hosts. ephorctl node add writes it."),
     ARRAY("nodes.*.checks", NAME, ENTRIES_MAX, .fallback = "[]",
           .help = "Checks of the node, with scope node."),
+    TEXT("nodes.*.site", NAME, 47, FIELD(Node, site),
+         .help = "Site in which the node is. It is also the node's label \"site\"."),
     ARRAY("nodes.*.parents", NAME, PARENTS_MAX, .fallback = "[]",
           .help = "Nodes (switches, routers, hosts) through which this one is reached. If all of "
                   "them are down, the node may still be healthy and is not switched off."),
@@ -40,6 +42,14 @@ const struct conf_row conf_node_rows[] = {
     TEXT("nodes.*.alias", TEXT, 159, .fallback = "\"\"", FIELD(Node, alias),
          .help = "Name that other programs use for this node when they send passive check "
                  "results. \"\": its name."),
+
+    {.path = "sites",
+     .type = CONF_TYPE_MAP,
+     .max = SITES_MAX,
+     .help = "Places that can fail as a whole, such as data centres or availability zones."},
+    ARRAY("sites.*.controllers", NAME, CONTROLLERS_MAX, .fallback = "[]",
+          .help = "Controllers and witnesses in the site, for simulations and the failure "
+                  "analysis. One that is not listed is in the site of the node on which it runs."),
 
     MAP("fences", .help = "Fence devices, which switch nodes off."),
     TEXT("fences.*.agent", WORD, 255, .flags = CONF_REQUIRED,

@@ -26,6 +26,9 @@ const struct conf_row conf_service_rows[] = {
     BOOL("vips.*.promises", .flags = CONF_IN_DEFAULTS, .fallback = "true",
          .help = "If true, the address stays without a leader while all other members promise not "
                  "to acquire it. All of them need ephor-node."),
+    TEXT("vips.*.site", NAME, 47, FIELD(Vip, site),
+         .help = "Site to which the address belongs. It is held only while its service is active "
+                 "there. If not set, it follows the service to every site."),
     INT("vips.*.load", 1, 1000, .flags = CONF_IN_DEFAULTS, .fallback = "1", FIELD(Vip, load),
         .help = "Weight of the VIP when VIPs are distributed over several members (active = "
                 "\"all\")."),

@@ -24,6 +24,7 @@ struct vip {
         uint32_t short_lease_ms;   /* the same with the fast profile (profile.h); 0: none */
         uint32_t
             partnered_lease_ms; /* likewise while promises are known to work; 0: no other one */
+        uint8_t site;           /* Only nodes of this site hold it; see sites.h. */
         uint32_t load;          /* what it weighs where addresses are spread */
         bool is_kept;           /* It has no lease, and stays until it is released. */
         bool has_no_promises;   /* The policy has switched them off. */
@@ -51,8 +52,8 @@ struct vip {
         bool is_unable;          /* for a reason that other nodes need not have */
         bool is_foreign;         /* It was released, but another program has added it. */
         uint8_t stretches;       /* how often its lease was doubled since */
-        int64_t moved_ms;        /* last move of it alone, where addresses are spread; 0: never */
-        int64_t since_ms;        /* of the phase */
+        int64_t moved_ms; /* its last move alone (spread.h), or the end of being unused (sites.h) */
+        int64_t since_ms; /* of the phase */
     });
     int32_t checks, next; /* scratch: its first check, the next VIP of the service */
 };

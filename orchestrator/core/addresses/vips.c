@@ -9,6 +9,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/profile.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -122,6 +123,8 @@ static void look_around(struct core *core, const struct vip *vip)
 void vip_grant(struct core *core, struct vip *vip, int32_t node, struct effects *effects)
 {
     PRE(vip->holder == NONE || vip->holder == node);
+    if (vip->site != NO_SITE && vip->holder == NONE)
+        vip->moved_ms = core->at_ms;
     vip->holder = node;
     look_around(core, vip);
     choose_lease(core, vip);
@@ -207,7 +210,8 @@ bool vip_any_is_strict(const struct core *core, int32_t service)
 bool vip_is_down(const struct core *core, const struct vip *vip)
 {
     for (int32_t i = vip->checks; i != NONE; i = core_check(core, i)->next)
-        if (core_check(core, i)->verdict == STATE_CRITICAL)
+        if (core_check(core, i)->verdict == STATE_CRITICAL &&
+            !site_excuses_check(core, core_check(core, i)))
             return true;
     return false;
 }
@@ -228,7 +232,7 @@ int64_t vip_expiry_ms(const struct core *core, const struct vip *vip)
 bool vip_is_missing(const struct core *core, const struct vip *vip)
 {
     const struct service *s = core_service(core, vip->service);
-    if (core->rules < RULES_TRUTHFUL || s->is_observed)
+    if (core->rules < RULES_TRUTHFUL || s->is_observed || site_vip_is_unused(core, vip))
         return false;
     return core->at_ms >= vip_expiry_ms(core, vip) || vip->phase == VIP_LOST ||
            (vip->phase != VIP_HELD && s->verdict == STATE_CRITICAL);

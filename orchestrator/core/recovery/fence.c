@@ -8,6 +8,7 @@
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
 
@@ -172,6 +173,8 @@ const char *core_vip_help(const struct core *core, int32_t i, char text[LINE_SIZ
         text_copy(text, LINE_SIZE, d.text);
         return text;
     }
+    if (site_vip_is_unused(core, vip))
+        return vip_phase_help(VIP_UNUSED);
     if (vip->is_foreign)
         return _("Ephor did not add it there: remove it there");
     if (vip->denied_ms > 0)

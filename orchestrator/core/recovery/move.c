@@ -24,6 +24,7 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -203,6 +204,7 @@ void move_begin(struct core *core, int32_t service, int32_t target, enum rule ca
         s->is_stop_failed = true;
     else if (cause != RULE_OPERATOR)
         s->is_stop_failed = false;
+    site_note_move(core, s, cause);
     s->from = s->active;
     s->target = target;
     s->cause = (uint8_t)cause;
@@ -439,6 +441,8 @@ static bool advance_acquiring(struct core *core, int32_t service, struct effects
     bool granted = false;
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
         struct vip *vip = core_vip(core, i);
+        if (site_vip_is_unused(core, vip))
+            continue;
         if ((vip->phase == VIP_FREE && vip_address_is_free(core, vip)) ||
             vip_wants_regrant(core, vip)) {
             vip_grant(core, vip, core_member(core, s->target)->node, effects);

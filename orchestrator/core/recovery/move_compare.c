@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/replication/promotion.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 
 void move_compare_prepare(struct core *core, int32_t service, const struct fact *request)
@@ -14,7 +15,7 @@ void move_compare_prepare(struct core *core, int32_t service, const struct fact 
     r->primary = replication_primary(core, r) + 1;
     r->is_planned = promotion_is_planned(core, s);
     r->is_pinned = request != NULL ? request->request.node[0] != '\0'
-                                   : r->is_planned && s->rule == RULE_FAILBACK;
+                                   : r->is_planned && promotion_is_pinned((enum rule)s->rule);
     r->is_pinned |= r->is_planned && core->rules < RULES_DATA;
     r->accepts_loss = request != NULL && request->request.accepts_loss;
 }
@@ -168,6 +169,8 @@ static void choose_member(const struct core *core, const struct replication *r,
     }
     terms.pinned = NONE;
     terms.except = s->from;
+    terms.keeps_site =
+        !site_is_other(core, s->target) && !site_may_be_left(core, s, (enum rule)s->cause);
     promotion_choose(core, r, &terms, best);
 }
 

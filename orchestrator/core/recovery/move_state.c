@@ -4,11 +4,14 @@
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/move.h"
 #include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/sites.h"
 
 bool move_has_vips(const struct core *core, int32_t service)
 {
     for (int32_t i = core_service(core, service)->vips; i != NONE; i = core_vip(core, i)->next) {
         const struct vip *vip = core_vip(core, i);
+        if (site_vip_is_unused(core, vip))
+            continue;
         if (vip->phase != VIP_HELD && !(vip->phase == VIP_GRANTED && vip->denied_ms > 0))
             return false;
     }

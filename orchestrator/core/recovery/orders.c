@@ -52,6 +52,7 @@ static void vip_orders(const struct core *core, core_order_fn *emit, void *data)
                               .deadline_ms = NEVER_MS};
         switch ((enum vip_phase)vip->phase) {
         case VIP_FREE:
+        case VIP_UNUSED:
         case VIP_LOST:
             continue;
         case VIP_GRANTED:

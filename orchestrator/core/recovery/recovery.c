@@ -19,6 +19,7 @@
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 
 #include <string.h>
@@ -52,10 +53,11 @@ static int64_t align_vips(struct core *core, int32_t service, bool *grants, stru
             }
         } else if (!is_automatic) {
             continue;
-        } else if (vip->phase != VIP_FREE && vip->holder != node) {
+        } else if (vip->phase != VIP_FREE &&
+                   (vip->holder != node || !site_allows_vip(core, vip, node))) {
             vip_release(core, vip, effects);
         } else if (vip->phase == VIP_FREE) {
-            if (vip_address_is_free(core, vip)) {
+            if (vip_address_is_free(core, vip) && site_allows_vip(core, vip, node)) {
                 vip_grant(core, vip, node, effects);
                 *grants = true;
             }
@@ -69,7 +71,8 @@ static int64_t align_vips(struct core *core, int32_t service, bool *grants, stru
 static int64_t watch_better(struct core *core, int32_t service)
 {
     struct service *s = core_service(core, service);
-    int32_t best = s->active == NONE ? NONE : fit_best(core, service, s->active);
+    uint8_t site = service_settings(s)->site_moves_max == 0 ? site_of_service(core, s) : NO_SITE;
+    int32_t best = s->active == NONE ? NONE : fit_best_near(core, service, s->active, site);
     if (best != NONE && (!fit_is_ready(core, best) || core_member(core, best)->priority <=
                                                           core_member(core, s->active)->priority))
         best = NONE;
@@ -87,7 +90,8 @@ static void report_hold(const struct service *s, const struct decision *d, struc
         d->rule == RULE_WAITING || d->rule == RULE_BUSY || d->acts)
         return;
     bool is_planned = d->rule == RULE_FAILBACK_MANUAL || d->rule == RULE_ORDERED ||
-                      d->rule == RULE_SPREAD || d->rule == RULE_REBALANCE;
+                      d->rule == RULE_SPREAD || d->rule == RULE_REBALANCE ||
+                      d->rule == RULE_SITE_RETURN;
     journal_add(effects, is_planned ? SEVERITY_INFO : SEVERITY_WARNING, EVENT_HOLD, service_name(s),
                 "nothing is done (rule %d, %s): %s", d->rule, rule_name(d->rule), d->text);
 }
@@ -98,6 +102,7 @@ static bool advance_steady(struct core *core, int32_t service, struct effects *e
     struct decision d;
     if (s->active == NONE && s->placing_ms == 0)
         s->placing_ms = core->at_ms;
+    site_note_steady(core, s, effects);
     int64_t better_ms = watch_better(core, service);
     decide_service(core, service, NULL, &d);
     report_hold(s, &d, effects);
@@ -178,6 +183,8 @@ static enum state state_of_service(const struct core *core, int32_t service)
         state = STATE_WARNING;
     for (int32_t v = s->vips; v != NONE; v = core_vip(core, v)->next) {
         const struct vip *vip = core_vip(core, v);
+        if (site_vip_is_unused(core, vip))
+            continue;
         bool is_withheld = vip->denied_ms > 0 || vip->is_foreign;
         if (vip_is_down(core, vip) || vip_is_missing(core, vip) || (is_withheld && !s->is_observed))
             return STATE_CRITICAL;
@@ -242,6 +249,9 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
         s->verdict = (uint8_t)state;
         s->state_since_ms = core->at_ms;
     }
+    int64_t site_ms = site_watch(core, s);
+    if (site_ms < s->wake_ms)
+        s->wake_ms = site_ms;
     return moved;
 }
 

@@ -6,6 +6,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/sites.h"
 
 #include <stdarg.h>
 #include <string.h>
@@ -257,6 +258,15 @@ static uint64_t backlog_of(const struct judge *j, int32_t member)
     return j->is_live && unapplied <= j->r->max_lag ? 0 : unapplied;
 }
 
+/* A member of the same site comes first if the policy allows its loss. A loss that an operator has
+ * to accept has no limit, so that the data decides. */
+static bool is_near(const struct judge *j, int32_t member)
+{
+    struct finding f;
+    return !site_is_other(j->core, member) && fit_is_ready(j->core, member) &&
+           may_promote(j, member, &f);
+}
+
 static bool is_better(const struct judge *j, int32_t member, uint64_t loss,
                       const struct promotion *best)
 {
@@ -266,6 +276,9 @@ static bool is_better(const struct judge *j, int32_t member, uint64_t loss,
     bool is_errant = replication_drop_errant(core, j->r, member, NULL);
     if (is_errant != replication_drop_errant(core, j->r, best->member, NULL))
         return !is_errant;
+    if (site_is_other(core, member) != site_is_other(core, best->member) &&
+        is_near(j, member) != is_near(j, best->member))
+        return is_near(j, member);
     if (loss != best->loss)
         return loss < best->loss;
     if (fit_is_ready(core, member) != fit_is_ready(core, best->member))
@@ -279,6 +292,8 @@ static bool is_better(const struct judge *j, int32_t member, uint64_t loss,
 static bool is_candidate(const struct judge *j, int32_t member)
 {
     if (member == j->terms->except || (j->terms->pinned != NONE && member != j->terms->pinned))
+        return false;
+    if (j->terms->keeps_site && site_is_other(j->core, member))
         return false;
     return core_is_fit(j->core, member, NULL) ||
            (member == j->primary && fit_is_again(j->core, member));
@@ -367,7 +382,7 @@ bool promotion_allows(const struct core *core, int32_t service, enum rule cause,
     char wait[32];
     if (r == NULL || *target == s->active)
         return true;
-    struct promotion_terms terms = {.pinned = cause == RULE_FAILBACK ? *target : NONE,
+    struct promotion_terms terms = {.pinned = promotion_is_pinned(cause) ? *target : NONE,
                                     .except = s->active,
                                     .is_planned = promotion_is_planned(core, s)};
     if (terms.is_planned && r->retry_ms > core->at_ms) {

@@ -10,6 +10,7 @@ struct promotion_terms {
     int32_t pinned;    /* the only member that will do; NONE: any fit one */
     int32_t except;    /* a member that will not; NONE */
     bool is_planned;   /* nothing may be lost */
+    bool keeps_site;   /* members of other sites will not do */
     bool accepts_loss; /* beyond max_lag, or of unknown size; never of acknowledged writes */
 };
 
@@ -27,6 +28,12 @@ bool promotion_has_final(const struct core *core, const struct replication *r);
 
 /* Does the active member work, so that a move away from it is a planned one? */
 bool promotion_is_planned(const struct core *core, const struct service *s);
+
+/* Is a move for this cause of use only if it goes to the intended member? */
+static inline bool promotion_is_pinned(enum rule cause)
+{
+    return cause == RULE_FAILBACK || cause == RULE_SITE_RETURN;
+}
 
 /* Is the active member read-only, and so complete that it is best promoted again? */
 bool promotion_can_stay(const struct core *core, int32_t service);

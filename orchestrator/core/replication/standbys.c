@@ -58,6 +58,12 @@ static bool reports_too_few(const struct core *core, int32_t member, uint32_t ne
 bool standbys_are_too_few(const struct core *core, int32_t member, uint32_t needed,
                           char why[LINE_SIZE])
 {
+    return standbys_are_too_few_outside(core, member, NO_SITE, needed, why);
+}
+
+bool standbys_are_too_few_outside(const struct core *core, int32_t member, uint8_t site,
+                                  uint32_t needed, char why[LINE_SIZE])
+{
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     char text[TEXT_SIZE], example[LINE_SIZE] = "it has too few members";
@@ -69,6 +75,8 @@ bool standbys_are_too_few(const struct core *core, int32_t member, uint32_t need
             continue;
         const char *flaw =
             core_node_of(core, i)->in_maintenance ? "it is in maintenance" : flaw_of(core, i, text);
+        if (site != NO_SITE && core_node_of(core, i)->site == site)
+            flaw = "it is in the same site";
         others += flaw == NULL;
         if (flaw != NULL)
             text_format(example, sizeof(example), "%s: %s", core_node_of(core, i)->name, flaw);

@@ -13,6 +13,10 @@ uint32_t standbys_needed(const struct core *core, int32_t member);
 bool standbys_are_too_few(const struct core *core, int32_t member, uint32_t needed,
                           char why[LINE_SIZE]);
 
+/* Does the same without counting on the members in this site. */
+bool standbys_are_too_few_outside(const struct core *core, int32_t member, uint8_t site,
+                                  uint32_t needed, char why[LINE_SIZE]);
+
 /* Has this member yet to become a standby of the current primary? */
 bool standbys_must_rejoin(const struct core *core, int32_t member);
 

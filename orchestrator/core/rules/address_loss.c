@@ -3,6 +3,7 @@
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/sites.h"
 
 bool address_loss_is_certain(const struct core *core, int32_t service, struct rule_trace *trace,
                              struct decision *d)
@@ -12,7 +13,8 @@ bool address_loss_is_certain(const struct core *core, int32_t service, struct ru
     int64_t patience_ms = 0;
     /* An address that expires is a reason to move, also if promises keep the others. */
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
-        if (!partners_keep(core, core_vip(core, i)) &&
+        if (!site_vip_is_unused(core, core_vip(core, i)) &&
+            !partners_keep(core, core_vip(core, i)) &&
             vip_patience_ms(core, core_vip(core, i)) > patience_ms)
             patience_ms = vip_patience_ms(core, core_vip(core, i));
     if (node->fence == FENCE_DONE)

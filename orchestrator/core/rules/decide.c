@@ -17,6 +17,7 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/rules/target_node.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -44,7 +45,8 @@ static void settle_no_candidate(const struct core *core, int32_t service, int32_
 static void settle_move(const struct core *core, struct rule_trace *trace, struct decision *d,
                         enum rule rule, int32_t target, const char *why)
 {
-    if (!promotion_allows(core, core_member(core, target)->service, rule, &target, trace, d))
+    if (!promotion_allows(core, core_member(core, target)->service, rule, &target, trace, d) ||
+        !site_allows_move(core, target, rule, trace, d))
         return;
     rule_decide(d, trace, rule, "to %s: %s", core_node_of(core, target)->name, why);
     d->acts = true;
@@ -352,6 +354,23 @@ static void decide_failback(const struct core *core, int32_t service, struct rul
         settle_move(core, trace, d, RULE_FAILBACK, more->better, _("it was fit for long enough"));
 }
 
+/* Rule 37: an operator has ended the drain of the site that it had to leave. */
+static bool decide_return(const struct core *core, int32_t service, struct rule_trace *trace,
+                          struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    uint8_t site = site_of_return(core, s);
+    if (site == NO_SITE || dependency_head(core, service) != service)
+        return false;
+    int32_t best = fit_best_near(core, service, s->active, site);
+    if (best == NONE || core_node_of(core, best)->site != site || !fit_is_ready(core, best))
+        rule_decide(d, trace, RULE_SITE_RETURN,
+                    "it returns to site %s when a member there is ready", site_name(core, site));
+    else if (may_move_as_planned(core, service, best, trace, d))
+        settle_move(core, trace, d, RULE_SITE_RETURN, best, _("the drain of its site has ended"));
+    return true;
+}
+
 /* Rule 6: the active member's node is in maintenance. */
 static void decide_drain(const struct core *core, int32_t service, struct rule_trace *trace,
                          struct decision *d)
@@ -494,7 +513,8 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
         }
         if (!decide_for_followers(core, service, trace, d) &&
             !decide_part(core, service, trace, d) &&
-            !decide_denied(core, service, service, trace, d))
+            !decide_denied(core, service, service, trace, d) &&
+            !decide_return(core, service, trace, d))
             decide_failback(core, service, trace, d);
         return;
     }

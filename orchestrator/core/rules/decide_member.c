@@ -9,6 +9,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 bool decide_is_general(enum rule rule)
@@ -59,7 +60,9 @@ static bool has_elsewhere(const struct core *core, int32_t member)
         return fit_best(core, service, member) != NONE;
     if (s->active != member)
         return true;
-    return fit_best(core, head, core_service(core, head)->active) != NONE;
+    int32_t best = fit_best(core, head, core_service(core, head)->active);
+    return best != NONE && (!site_is_other(core, best) ||
+                            service_settings(core_service(core, head))->site_moves_max > 0);
 }
 
 /* What forbids a restart that the member would need; NULL if nothing does. */

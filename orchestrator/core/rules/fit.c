@@ -10,6 +10,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/rule_trace.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -212,22 +213,31 @@ bool fit_is_ready(const struct core *core, int32_t member)
            core_member_more(core, m)->avoid_until_ms <= core->at_ms;
 }
 
-static bool is_better(const struct core *core, int32_t a, int32_t b)
+static bool is_better(const struct core *core, int32_t a, int32_t b, uint8_t site)
 {
     const struct member *x = core_member(core, a), *y = core_member(core, b);
     if (runs_here(core, a) != runs_here(core, b))
         return runs_here(core, a);
     if (fit_is_ready(core, a) != fit_is_ready(core, b))
         return fit_is_ready(core, a);
+    bool is_near = core_node(core, x->node)->site == site;
+    if (site != NO_SITE && is_near != (core_node(core, y->node)->site == site))
+        return is_near;
     return x->priority > y->priority;
 }
 
 int32_t fit_best(const struct core *core, int32_t service, int32_t except)
 {
+    return fit_best_near(core, service, except, site_of_service(core, core_service(core, service)));
+}
+
+int32_t fit_best_near(const struct core *core, int32_t service, int32_t except, uint8_t site)
+{
     const struct service *s = core_service(core, service);
     int32_t best = NONE;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (i != except && core_is_fit(core, i, NULL) && (best == NONE || is_better(core, i, best)))
+        if (i != except && core_is_fit(core, i, NULL) &&
+            (best == NONE || is_better(core, i, best, site)))
             best = i;
     return best;
 }

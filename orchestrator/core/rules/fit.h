@@ -12,8 +12,12 @@ bool fit_is_ready(const struct core *core, int32_t member);
  * own checks say. */
 bool fit_is_again(const struct core *core, int32_t member);
 
-/* The fit member with the highest priority (the first of equals), without `except`; NONE. */
+/* Returns the fit member with the highest priority (the first of equals), without `except`, or
+ * NONE. Members in the site of the service come first. */
 int32_t fit_best(const struct core *core, int32_t service, int32_t except);
+
+/* Does the same with a preference for this site, or for none. */
+int32_t fit_best_near(const struct core *core, int32_t service, int32_t except, uint8_t site);
 
 /* What a node says about its members: could they take over? */
 void fit_apply_ready(struct core *core, const struct fact *f, struct effects *effects);

@@ -5,6 +5,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/replication/standbys.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 
 #include <string.h>
@@ -193,16 +194,16 @@ static void end_pauses(struct core *core, struct effects *effects)
 /* ---------------------------------------------------------------- the use of a node */
 
 /* Maintenance is the step before a member is stopped, and commits would hang from then on. */
-static bool refuses_maintenance(const struct core *core, int32_t i, const struct fact *f,
-                                struct effects *effects)
+static bool refuses_maintenance(const struct core *core, int32_t i, uint8_t site,
+                                const struct fact *f, struct effects *effects)
 {
     const struct node *node = core_node(core, i);
     char why[LINE_SIZE];
-    if (core->rules < RULES_SAFE_MAINTENANCE || f->request.allows_outage || node->in_maintenance)
+    if (core->rules < RULES_SAFE_MAINTENANCE || f->request.allows_outage)
         return false;
     for (int32_t m = node->members; m != NONE; m = core_member(core, m)->next_on_node) {
         if (core_member(core, m)->verdict == STATE_CRITICAL || node->fence == FENCE_DONE ||
-            !standbys_are_too_few(core, m, standbys_needed(core, m), why))
+            !standbys_are_too_few_outside(core, m, site, standbys_needed(core, m), why))
             continue;
         journal_add(effects, SEVERITY_INFO, EVENT_REFUSED, node->name,
                     "maintenance without --allow-outage, requested by %s: %s", f->request.author,
@@ -213,26 +214,88 @@ static bool refuses_maintenance(const struct core *core, int32_t i, const struct
     return false;
 }
 
+static void switch_maintenance(struct core *core, int32_t i, const struct fact *f)
+{
+    struct node *node = core_node(core, i);
+    bool on = f->request.verb == VERB_MAINTENANCE_ON;
+    node->is_drained_with_site = false;
+    node->in_maintenance = on;
+    core->is_many_stale = true;
+    stale_node(core, i);
+    node->maintenance_since_ms = core->at_ms;
+    node->maintenance_until_ms = on ? until_ms(core, f) : 0;
+    text_copy(node->maintenance_author, sizeof(node->maintenance_author), f->request.author);
+    text_copy(node->maintenance_reason, sizeof(node->maintenance_reason), f->request.reason);
+}
+
+static bool refuses_site(const struct core *core, uint8_t site, const struct fact *f,
+                         struct effects *effects)
+{
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        if (core_node(core, i)->site == site && !core_node(core, i)->in_maintenance &&
+            refuses_maintenance(core, i, site, f, effects))
+            return true;
+    return false;
+}
+
+/* A maintenance of the node alone outlasts that of its site. */
+static void switch_with_site(struct core *core, int32_t i, const struct fact *f)
+{
+    struct node *node = core_node(core, i);
+    bool on = f->request.verb == VERB_MAINTENANCE_ON;
+    int64_t end_ms = until_ms(core, f);
+    if (node->in_maintenance ? node->is_drained_with_site : on) {
+        switch_maintenance(core, i, f);
+        node->is_drained_with_site = on;
+    } else if (on && node->maintenance_until_ms != 0 &&
+               (end_ms == 0 || end_ms > node->maintenance_until_ms)) {
+        node->maintenance_until_ms = end_ms;
+    }
+}
+
+/* All nodes change in one step, so that no service moves to a neighbour that is drained next. */
+static void set_site_maintenance(struct core *core, const char *name, const struct fact *f,
+                                 struct effects *effects)
+{
+    bool on = f->request.verb == VERB_MAINTENANCE_ON;
+    uint8_t site = site_find(core, name);
+    char words[48];
+    if (site == NO_SITE)
+        journal_reply(effects, false, "there is no site '%s'", name);
+    if (site == NO_SITE || (on && refuses_site(core, site, f, effects)))
+        return;
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        if (core_node(core, i)->site == site)
+            switch_with_site(core, i, f);
+    uint32_t count = on ? site_begin_drain(core, site) : site_begin_return(core, site);
+    for_words(core, on ? until_ms(core, f) : 0, words);
+    journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, f->request.author,
+                "maintenance of site %s %s%s%s%s", name, on ? "begins" : "ends", words,
+                f->request.reason[0] ? ": " : "", f->request.reason);
+    journal_reply(effects, true, "maintenance of site %s %s%s: %u %s to %s", name,
+                  on ? "begins" : "has ended", words, count,
+                  count == 1 ? "service is" : "services are", on ? "leave" : "return");
+}
+
 void pause_set_maintenance(struct core *core, const struct fact *f, struct effects *effects)
 {
     bool on = f->request.verb == VERB_MAINTENANCE_ON;
     int32_t i = core_find_node(core, f->request.node);
     char words[48] = "";
+    if (text_starts_with(f->request.node, SITE_PREFIX)) {
+        set_site_maintenance(core, f->request.node + strlen(SITE_PREFIX), f, effects);
+        return;
+    }
     if (i == NONE) {
         journal_reply(effects, false, "there is no node '%s'", f->request.node);
         return;
     }
-    if (on && refuses_maintenance(core, i, f, effects))
+    if (on && !core_node(core, i)->in_maintenance &&
+        refuses_maintenance(core, i, NO_SITE, f, effects))
         return;
     struct node *node = core_node(core, i);
     if (node->in_maintenance || on) {
-        node->in_maintenance = on;
-        core->is_many_stale = true;
-        stale_node(core, i);
-        node->maintenance_since_ms = core->at_ms;
-        node->maintenance_until_ms = on ? until_ms(core, f) : 0;
-        text_copy(node->maintenance_author, sizeof(node->maintenance_author), f->request.author);
-        text_copy(node->maintenance_reason, sizeof(node->maintenance_reason), f->request.reason);
+        switch_maintenance(core, i, f);
         for_words(core, node->maintenance_until_ms, words);
         journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, f->request.author,
                     "maintenance of %s %s%s%s%s", node->name, on ? "begins" : "ends", words,

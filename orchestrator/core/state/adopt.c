@@ -13,6 +13,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/profile.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/names.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -71,6 +72,7 @@ static void carry_nodes(struct core *fresh, const struct core *old)
             continue;
         const struct node *from = core_node(old, o);
         to->state = from->state;
+        to->is_drained_with_site &= to->site != NO_SITE;
         if (from->is_local != to->is_local || from->is_seen_only != to->is_seen_only ||
             !is_same_place(old, from, to)) {
             to->reach = REACH_UNKNOWN; /* another machine, perhaps */
@@ -149,6 +151,8 @@ static int32_t find_holder(const struct core *fresh, const struct core *old,
 {
     int32_t holder = NONE;
     for (int32_t i = from->vips; i != NONE; i = core_vip(old, i)->next) {
+        if (core_vip(old, i)->site != NO_SITE && core_vip(old, i)->phase == VIP_FREE)
+            continue;
         int32_t own = core_vip(old, i)->phase == VIP_HELD ? core_vip(old, i)->holder : NONE;
         if (own == NONE || (holder != NONE && own != holder))
             return NONE;
@@ -164,6 +168,10 @@ static void carry_more(struct core *fresh, struct service *to, const struct core
 {
     struct service_more *more = core_change_service(fresh, to);
     more->state = from->state;
+    more->site.origin = site_find(fresh, site_name(old, from->site.origin));
+    more->site.drained = site_find(fresh, site_name(old, from->site.drained));
+    if (fresh->sites.count == 0)
+        memset(&more->site, 0, sizeof(more->site));
     more->better = find_member(fresh, old, from->better);
     more->better_since_ms = more->better == NONE ? 0 : from->better_since_ms;
     more->after_member = find_member(fresh, old, from->after_member);
@@ -271,6 +279,7 @@ static void carry_vips(struct core *fresh, const struct core *old, uint32_t reti
             to->policy = from->policy;
             carry_vip(fresh, to, old, from);
             to->service = NONE;
+            to->site = NO_SITE;
             to->is_retired = true;
             if (to->phase != VIP_RELEASING || from->is_foreign) { /* asked once more */
                 to->phase = VIP_RELEASING;
@@ -387,6 +396,11 @@ static void carry_cluster(struct core *fresh, const struct core *old)
 /* Controllers of the earlier rules refuse one address on two links, and ignore replication. */
 static bool is_for_rules(const struct core *fresh, const struct core *old, char *refusal)
 {
+    if (old->rules < RULES_SITES && fresh->sites.count > 0 && old->sites.count == 0) {
+        text_copy(refusal, LINE_SIZE,
+                  "sites can be configured once all controllers have this version");
+        return false;
+    }
     if (old->rules < RULES_SAFE && fresh->shape.replications > 0) {
         text_copy(refusal, LINE_SIZE,
                   "replication can be configured once all controllers have this version");

@@ -154,6 +154,8 @@ static void visit_node(struct visit *v, struct node *node)
         visit_u8(v, &node->keeping, KEEPING_UNSEEN + 1);
         visit_bool(v, &node->hosts_leader);
     }
+    if (node->site != NO_SITE)
+        visit_bool(v, &node->is_drained_with_site);
 }
 
 /* What earlier versions kept here, and others work out. */
@@ -305,6 +307,20 @@ static void visit_vip(struct visit *v, const struct core *core, struct vip *vip)
         visit_partners(v, core, vip);
 }
 
+/* Only policies with sites have this part. Returns whether anything is set. */
+static bool visit_site(struct visit *v, const struct core *core, struct site_state *site)
+{
+    if (core->sites.count == 0)
+        return false;
+    visit_budget(v, &site->moves);
+    visit_time(v, &site->failing_ms);
+    visit_time(v, &site->return_until_ms);
+    visit_u8(v, &site->origin, (uint8_t)(core->sites.count + 1));
+    visit_u8(v, &site->drained, (uint8_t)(core->sites.count + 1));
+    return site->moves.count > 0 || site->failing_ms != 0 || site->return_until_ms != 0 ||
+           site->origin != NO_SITE || site->drained != NO_SITE;
+}
+
 static void visit_service(struct visit *v, struct core *core, struct service *s)
 {
     struct service_more more = *core_service_more(core, s);
@@ -332,6 +348,7 @@ static void visit_service(struct visit *v, struct core *core, struct service *s)
     visit_index(v, &more.after_member, members);
     bool has_more = more.moves.count > 0 || more.moved_ms != 0 || more.better != NONE ||
                     more.after_member != NONE || more.after_ms != 0;
+    has_more |= visit_site(v, core, &more.site);
     if (v->mode == VISIT_READ && has_more)
         *core_change_service(core, s) = more;
 }

@@ -1,5 +1,6 @@
 #include "orchestrator/core/verdicts/survey.h"
 
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/distribution.h"
 
 #include <string.h>
@@ -321,6 +322,8 @@ bool core_is_elsewhere(const struct core *core, int32_t i)
 {
     const struct check *check = core_check(core, i);
     bool has_looked = false;
+    if (site_excuses_check(core, check))
+        return true;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(core, check, seat);
         if (o->is_known && !survey_is_elsewhere(check, o))

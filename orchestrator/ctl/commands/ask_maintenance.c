@@ -1,8 +1,10 @@
 /* ephorctl maintenance: take the services from a node, or give it back. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/ctl/ctl.h"
 
 #include <stdio.h>
+#include <string.h>
 
 enum { QUERY_SIZE = 512 };
 
@@ -41,8 +43,19 @@ int ask_to_empty(const struct ctl *ctl)
     return code == CTL_OK && !ask_yes(ctl, "Move its services away?") ? CTL_FAILED : code;
 }
 
+bool rejects_site(const struct ctl *ctl)
+{
+    bool is_site = text_starts_with(ctl->operands[0], SITE_PREFIX);
+    if (is_site)
+        out_error("that is not a node: use 'ephorctl drain --site %s'",
+                  ctl->operands[0] + strlen(SITE_PREFIX));
+    return is_site;
+}
+
 int ask_maintenance(const struct ctl *ctl)
 {
+    if (rejects_site(ctl))
+        return CTL_USAGE;
     bool is_used = false;
     int code = ctl->is_off || ctl->says_yes ? CTL_OK : find_services(ctl, &is_used);
     if (code == CTL_OK && is_used)

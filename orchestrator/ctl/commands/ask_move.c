@@ -270,6 +270,12 @@ static int wait_for_drain(const struct ctl *ctl)
 
 int ask_drain(const struct ctl *ctl)
 {
+    if (ctl->is_site)
+        return drain_site(ctl);
+    if (rejects_site(ctl))
+        return CTL_USAGE;
+    if (ctl->is_off)
+        return set_maintenance(ctl);
     int code = ask_to_empty(ctl);
     if (code == CTL_OK)
         code = set_maintenance(ctl);

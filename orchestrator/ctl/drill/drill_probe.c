@@ -62,7 +62,8 @@ static int choose_own(struct probe *probe, const Ephor__Policy *policy, const ch
 {
     uint32_t vip = 0;
     while (vip < policy->n_vips &&
-           strcmp(policy->services[policy->vips[vip]->service]->name, service) != 0)
+           (strcmp(policy->services[policy->vips[vip]->service]->name, service) != 0 ||
+            policy->vips[vip]->site[0] != '\0')) /* The drill may leave that site. */
         vip++;
     const Ephor__Check *check = vip == policy->n_vips ? NULL : find_check(policy, vip);
     if (check == NULL)

@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/failures/start_state.h"
+#include "orchestrator/simulation/site_failures.h"
 #include "orchestrator/sys/now.h"
 
 #include <pthread.h>
@@ -267,6 +268,14 @@ static uint32_t play_shared(struct search *s, const struct failure_scenario *sce
     return relevant;
 }
 
+static void play_shared_variants(struct search *s, struct failure_scenario scenario)
+{
+    uint32_t relevant = play_shared(s, &scenario);
+    while (++scenario.commands < FAILURE_COMMANDS_COUNT)
+        if ((relevant >> scenario.commands & 1) != 0)
+            play_shared(s, &scenario);
+}
+
 static void search_shared(struct search *s, bool are_pairs, struct progress *progress)
 {
     if (!s->coupling.is_budget_tight && !s->coupling.is_capacity_tight)
@@ -276,10 +285,25 @@ static void search_shared(struct search *s, bool are_pairs, struct progress *pro
     progress->total += count;
     for (uint64_t n = s->thread; n < count && !must_stop(s); n += THREADS, progress->done++) {
         struct failure_scenario scenario = combine(s, are_pairs, n);
-        uint32_t relevant = play_shared(s, &scenario);
-        while (++scenario.commands < FAILURE_COMMANDS_COUNT)
-            if ((relevant >> scenario.commands & 1) != 0)
-                play_shared(s, &scenario);
+        play_shared_variants(s, scenario);
+    }
+}
+
+static void search_sites(struct search *s, struct progress *progress)
+{
+    struct failure_scenario scenario = {.count = 1,
+                                        .has_external_quorum = s->analysis->has_external_quorum};
+    int count = s->coupling.core->sites.count;
+    /* One thread plays all sites before the links, so that a site is the example of a finding. */
+    for (int distance = 0; distance < count; distance++) {
+        for (int site = 1; site + distance <= count; site++) {
+            progress->total++;
+            if (s->thread != 0 || must_stop(s))
+                continue;
+            scenario.failures[0] = site_failure((uint8_t)site, (uint8_t)(site + distance));
+            play_shared_variants(s, scenario);
+            progress->done++;
+        }
     }
 }
 
@@ -309,6 +333,8 @@ static void *run_share(void *data)
             bool are_pairs = stage >= STAGE_PAIRS;
             if (stage == STAGE_SINGLES || stage == STAGE_PAIRS)
                 search_groups(&searches[i], are_pairs, &a->progress[stage]);
+            else if (stage == STAGE_SITES)
+                search_sites(&searches[i], &a->progress[stage]);
             else
                 search_shared(&searches[i], are_pairs, &a->progress[stage]);
         }

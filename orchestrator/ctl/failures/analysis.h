@@ -6,6 +6,7 @@
  * 3. Commands are made to fail only in scenarios that run them.
  * 4. If two failures can exhaust a capacity or a budget of the cluster, services compete. Then the
  *    failures that use such a limit are also played together, on all services that they move.
+ * 5. The loss of each site, and of each link between two, is played alone and on all services.
  *
  * tests/unit/test_failure_search.c compares this with playing everything on the whole state. */
 #ifndef CTL_FAILURES_ANALYSIS_H
@@ -15,7 +16,14 @@
 #include "orchestrator/ctl/failures/findings.h"
 
 /* In the order in which they run. */
-enum stage { STAGE_SINGLES, STAGE_SHARED_SINGLES, STAGE_PAIRS, STAGE_SHARED_PAIRS, STAGE_COUNT };
+enum stage {
+    STAGE_SINGLES,
+    STAGE_SHARED_SINGLES,
+    STAGE_SITES,
+    STAGE_PAIRS,
+    STAGE_SHARED_PAIRS,
+    STAGE_COUNT
+};
 
 struct progress { /* of a stage: in services, or of the shared ones in combinations of failures */
     uint64_t done, total;

@@ -123,7 +123,9 @@ void coupling_select_scenario(const struct coupling *c, const struct failure_sce
 {
     const struct core *core = c->core;
     slice_clear(slice);
-    for (int32_t i = 0; i < core_service_count(core) && core->shape.services <= FEW_SERVICES; i++)
+    bool takes_all =
+        core->shape.services <= FEW_SERVICES || scenario->failures[0].kind >= FAILURE_SITE;
+    for (int32_t i = 0; i < core_service_count(core) && takes_all; i++)
         slice_add_service(slice, i);
     for (uint32_t i = 0; i < scenario->count; i++) {
         const struct failure *f = &scenario->failures[i];

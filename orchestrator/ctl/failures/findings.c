@@ -28,6 +28,11 @@ bool finding_has_failing_commands(const struct finding *finding)
     return commands != COMMANDS_SUCCEED && commands != COMMANDS_RESTART_HELPS;
 }
 
+bool finding_is_of_sites(const struct finding *finding)
+{
+    return finding->scenario.count > 0 && finding->scenario.failures[0].kind >= FAILURE_SITE;
+}
+
 uint32_t finding_faults(const struct finding *finding)
 {
     return 2 * finding->scenario.count + finding_has_failing_commands(finding);
@@ -39,7 +44,8 @@ const struct finding *findings_find(const struct findings *findings, int32_t ser
     for (int32_t i = findings->first[service]; i != NONE; i = findings->items[i].next) {
         const struct finding *f = &findings->items[i];
         if (f->result == like->result && f->setting == like->setting &&
-            f->is_unavoidable == like->is_unavoidable)
+            f->is_unavoidable == like->is_unavoidable &&
+            finding_is_of_sites(f) == finding_is_of_sites(like))
             return f;
     }
     return NULL;

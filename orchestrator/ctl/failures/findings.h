@@ -43,6 +43,9 @@ void findings_add_outcome(struct findings *findings, int32_t service,
 const struct finding *findings_find(const struct findings *findings, int32_t service,
                                     const struct finding *like);
 
+/* The failures of sites and links are reported apart from those of single machines. */
+bool finding_is_of_sites(const struct finding *finding);
+
 /* Ranks scenarios: one failure, one with failing commands, two failures, and so on. */
 uint32_t finding_faults(const struct finding *finding);
 bool finding_has_failing_commands(const struct finding *finding);

@@ -2,7 +2,7 @@
 #include "orchestrator/ctl/failures/failures.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/ctl/failures/start_state.h"
+#include "orchestrator/core/words.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -79,8 +79,8 @@ static bool print_summary(FILE *out, const json_t *report)
     else
         fprintf(out,
                 "The current state is not used: %s\n"
-                "Failure analysis from a healthy state with %d controllers: ",
-                json_text(report, "start_reason"), ASSUMED_CONTROLLERS);
+                "Failure analysis from a healthy state with %lld controllers: ",
+                json_text(report, "start_reason"), json_number(report, "controllers"));
     if (count == 0)
         fprintf(out, "no findings%s\n", json_flag(report, "complete") ? "" : " so far");
     else
@@ -97,6 +97,17 @@ static void print_gaps(FILE *out, const json_t *report)
             text_from_duration(limit, sizeof(limit), json_number(report, "time_limit_ms")));
     FOR_EACH_JSON (gap, json_object_get(report, "gaps"))
         fprintf(out, "  %s\n", json_string_value(gap));
+}
+
+static void print_votes(const json_t *sites)
+{
+    const char *before = "\nVotes by site: ";
+    FOR_EACH_JSON (site, json_object_get(sites, "votes")) {
+        printf("%s%s %lld", before, json_text(site, "site"), json_number(site, "votes"));
+        before = ", ";
+    }
+    if (sites != NULL)
+        printf("\n  %s\n", json_text(sites, "advice"));
 }
 
 void failures_print(const struct ctl *ctl, const json_t *report)
@@ -117,6 +128,7 @@ void failures_print(const struct ctl *ctl, const json_t *report)
         print_heading(stdout, ctl->has_colour, finding);
         printf("    if %s\n", json_text(json_object_get(finding, "example"), "scenario"));
     }
+    print_votes(json_object_get(report, "sites"));
     if (json_array_size(json_object_get(report, "weak_points")) > 0)
         putchar('\n');
     print_weak_points(json_object_get(report, "weak_points"));

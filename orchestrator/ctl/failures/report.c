@@ -1,5 +1,7 @@
 #include "orchestrator/ctl/failures/report.h"
 
+#include "orchestrator/ctl/failures/site_votes.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -43,6 +45,8 @@ static int compare_ranks(const struct entry *x, const struct entry *y)
         return a->result == OUTCOME_REPEATED ? 1 : -1;
     if (finding_faults(a) != finding_faults(b))
         return finding_faults(a) < finding_faults(b) ? -1 : 1;
+    if (finding_is_of_sites(a) != finding_is_of_sites(b))
+        return finding_is_of_sites(a) ? 1 : -1;
     if (x->is_new != y->is_new)
         return y->is_new - x->is_new;
     if (x->count != y->count)
@@ -123,6 +127,7 @@ static json_t *gaps_to_json(const struct analysis *a, const struct analysis *bef
     static const char *const subjects[STAGE_COUNT][2] = {
         [STAGE_SINGLES] = {"single failures", "services"},
         [STAGE_SHARED_SINGLES] = {"competition for capacity and budgets", "single failures"},
+        [STAGE_SITES] = {"failures of sites", "sites and links"},
         [STAGE_PAIRS] = {"pairs of failures", "services"},
         [STAGE_SHARED_PAIRS] = {"competition for capacity and budgets", "pairs of failures"},
     };
@@ -147,7 +152,11 @@ json_t *failures_report(const struct analysis *a, const struct analysis *before)
 {
     json_t *gaps = gaps_to_json(a, before);
     bool is_complete = json_array_size(gaps) == 0;
-    return json_pack("{s:i, s:I, s:b, s:o, s:o}", "services", core_service_count(a->core),
-                     "scenarios", (json_int_t)a->played, "complete", is_complete, "gaps", gaps,
-                     "findings", findings_to_json(a, before));
+    int controllers = 0;
+    for (int i = 0; i < CONTROLLERS_MAX; i++)
+        controllers += a->core->controllers[i].is_member;
+    return json_pack("{s:i, s:i, s:I, s:b, s:o, s:o, s:o*}", "controllers", controllers, "services",
+                     core_service_count(a->core), "scenarios", (json_int_t)a->played, "complete",
+                     is_complete, "gaps", gaps, "findings", findings_to_json(a, before), "sites",
+                     site_votes_report(a->core, a->has_external_quorum));
 }

@@ -118,7 +118,7 @@ static struct failure_scenario translate(struct failure_scenario scenario, const
 {
     for (uint32_t i = 0; i < scenario.count; i++) {
         struct failure *f = &scenario.failures[i];
-        if (f->kind != FAILURE_CONTROLLER)
+        if (f->kind == FAILURE_NODE || f->kind == FAILURE_MEMBER)
             f->index = (f->kind == FAILURE_NODE ? nodes : members)[f->index];
     }
     return scenario;
@@ -364,6 +364,7 @@ static void copy_cluster(const struct slice *slice)
     struct core *core = slice->core;
     memcpy(core->name, whole->name, sizeof(core->name));
     memcpy(core->vantage_names, whole->vantage_names, sizeof(core->vantage_names));
+    core->sites = whole->sites;
     core->policy_index = whole->policy_index;
     core->fence_after_ms = whole->fence_after_ms;
     core->fences_max = whole->fences_max;

@@ -72,6 +72,7 @@ static void add_service(struct slice_key *key, const struct core *core, const st
         s.cause = s.cause == RULE_OPERATOR ? RULE_OPERATOR : RULE_NONE;
     }
     drop_expired(core, &more.moves, settings->moves_window_ms);
+    drop_expired(core, &more.site.moves, settings->moves_window_ms);
     if (more.moves.count == 0)
         more.moved_ms = unless_older(core, more.moved_ms, settings->hold_down_ms);
     if (!s.failback_auto)

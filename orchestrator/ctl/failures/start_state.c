@@ -40,6 +40,31 @@ static int adopt(struct machine *machine, const ProtobufCBinaryData *policy,
     return is_adopted ? ERR_OK : err_set(e, ERR_REFUSED, "%s", scratch->reply);
 }
 
+static bool has_members(const struct core *core, uint8_t site)
+{
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        if (core_node(core, i)->site == site && core_node(core, i)->members != NONE)
+            return true;
+    return false;
+}
+
+/* The controllers that the sites list replace the assumed ones. The file does not say which are
+ * witnesses, so those in sites without members are, unless that leaves no leader. Returns the seat
+ * of the leader. */
+static uint32_t seat_by_sites(const struct core *core, struct seat seats[CONTROLLERS_MAX])
+{
+    const struct sites *sites = &core->sites;
+    uint32_t leader = 0;
+    for (uint32_t seat = sites->controller_count; seat > 0; seat--)
+        leader = has_members(core, sites->controllers[seat - 1].site) ? seat : leader;
+    for (uint32_t i = 0; i < CONTROLLERS_MAX && sites->controller_count > 0; i++) {
+        bool is_taken = i < sites->controller_count;
+        bool may_lead = is_taken && (leader == 0 || has_members(core, sites->controllers[i].site));
+        seats[i] = (struct seat){is_taken, may_lead, may_lead, sites->controllers[i].name};
+    }
+    return leader == 0 ? 1 : leader;
+}
+
 /* Those that the policy names as vantage points, and others up to the assumed number. */
 static void seat_controllers(struct simulation *simulation)
 {
@@ -53,9 +78,11 @@ static void seat_controllers(struct simulation *simulation)
         seats[i] = (struct seat){is_taken, is_taken, is_taken,
                                  is_named ? core->vantage_names[i] : names[i]};
     }
+    uint32_t leader = seat_by_sites(core, seats);
     simulation_take(simulation,
                     (struct fact){.kind = FACT_CONTROLLER_LIST, .controller_list = {seats}});
-    simulation_take(simulation, (struct fact){.kind = FACT_LEADER, .leader = {1, seats[0].name}});
+    simulation_take(simulation,
+                    (struct fact){.kind = FACT_LEADER, .leader = {leader, seats[leader - 1].name}});
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX && seats[seat - 1].is_taken; seat++)
         simulation_take(simulation, (struct fact){.kind = FACT_PRESENCE,
                                                   .presence = {.controller = seat,

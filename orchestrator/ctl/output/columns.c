@@ -154,7 +154,8 @@ const struct column node_columns[] = {TERMINAL_COLUMNS(NODE_COLUMNS)};
 static void cell_phase(struct cell *cell)
 {
     cell_text(cell);
-    cell->colour = strcmp(cell->value, "held") == 0   ? COLOUR_GREEN
+    cell->colour = strcmp(cell->value, "held") == 0 || strcmp(cell->value, "unused") == 0
+                       ? COLOUR_GREEN
                    : strcmp(cell->value, "lost") == 0 ? COLOUR_RED
                                                       : COLOUR_YELLOW;
 }

@@ -2,8 +2,10 @@
 #include "orchestrator/machine/policy/policy_message.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/machine/policy/policy_replication.h"
+#include "orchestrator/machine/policy/policy_sites.h"
 
 /* Bytes of the names of all parts of a kind, terminated. */
 static uint32_t names_size(const struct packed_policy *p, uint32_t number)
@@ -175,6 +177,7 @@ static void fill_nodes(const Ephor__Policy *p, struct core *core, size_t first)
         to->is_seen_only = p->nodes[i]->transport == EPHOR__TRANSPORT__TRANSPORT_NONE;
         to->is_unguarded = p->nodes[i]->unguarded;
         to->fence_timeout_ms = fence_timeout_ms(p, p->nodes[i]);
+        to->site = site_find(core, p->nodes[i]->site);
         to->capacity = p->nodes[i]->capacity;
         for (size_t k = 0; k < p->nodes[i]->n_parents; k++)
             to->parents[k] = (int32_t)p->nodes[i]->parents[k];
@@ -199,6 +202,7 @@ static void fill_vips(const Ephor__Policy *p, struct core *core)
         to->lease_ms = p->vips[i]->lease_ms;
         to->guarded_lease_ms = p->vips[i]->guarded_lease_ms;
         to->short_lease_ms = p->vips[i]->short_lease_ms;
+        to->site = site_find(core, p->vips[i]->site);
         to->load = p->vips[i]->load > 0 ? p->vips[i]->load : 1;
         to->partnered_lease_ms = p->vips[i]->partnered_lease_ms;
         to->has_no_promises = p->vips[i]->no_promises;
@@ -226,6 +230,7 @@ bool policy_fill(const struct packed_policy *policy, struct core *core)
     core->calm_ms = p->fast ? p->calm_ms : 0;
     for (size_t i = 0; i < p->n_vantage_names; i++)
         text_copy(core->vantage_names[i], NAME_SIZE, p->vantage_names[i]);
+    policy_sites_fill(p, &core->sites);
     fill_nodes(p, core, 0);
     if (!fill_services(policy, core) || !fill_members(policy, core) ||
         !fill_checks(policy, core, 0))

@@ -6,6 +6,7 @@
 #include "orchestrator/machine/notifications.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/machine/policy/policy_replication.h"
+#include "orchestrator/machine/policy/policy_sites.h"
 #include "orchestrator/proto/compressed.h"
 
 #include <stdlib.h>
@@ -281,7 +282,8 @@ static int check_service(const Ephor__Service *s, struct errbuf *e)
 {
     if (check_name("service", s->name, NAME_SIZE, e) != ERR_OK)
         return ERR_INVALID;
-    if (s->restart_budget > BUDGET_MAX || s->moves_max > BUDGET_MAX || s->flaps_max > BUDGET_MAX)
+    if (s->restart_budget > BUDGET_MAX || s->moves_max > BUDGET_MAX || s->flaps_max > BUDGET_MAX ||
+        s->site_moves_max > BUDGET_MAX)
         return err_set(e, ERR_INVALID, "service %s: budgets end at %d", s->name, BUDGET_MAX);
     if ((unsigned)s->fencing > EPHOR__FENCING__FENCING_NONE)
         return err_set(e, ERR_INVALID, "service %s: its fencing mode is unknown", s->name);
@@ -418,6 +420,8 @@ static int check_few(const struct packed_policy *policy, struct errbuf *e)
     int err = check_parents(p, e);
     if (err == ERR_OK)
         err = check_fences(p, e);
+    if (err == ERR_OK)
+        err = policy_sites_validate(p, e);
     return err != ERR_OK ? err : check_receivers(policy, e);
 }
 

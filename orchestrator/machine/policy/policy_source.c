@@ -7,7 +7,7 @@
 #include <string.h>
 
 const char *const source_groups[] = {"",     "recovery", "roll",   "public",    "nodes", "checks",
-                                     "vips", "services", "fences", "receivers", NULL};
+                                     "vips", "services", "fences", "receivers", "sites", NULL};
 
 void source_open_text(struct policy_source *source, char *text, const struct source_filter *filter)
 {

@@ -6,6 +6,7 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/profile.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/status/api/api_roll.h"
 #include "orchestrator/status/notify/silence_note.h"
 #include "orchestrator/status/view/placement.h"
@@ -150,6 +151,13 @@ static void write_controllers(struct jsonw *w, const struct view *view)
 
 /* ---------------------------------------------------------------- services */
 
+/* Answers about a cluster without sites have no such fields. */
+static void write_site(struct jsonw *w, const struct view *view, const char *key, uint8_t site)
+{
+    if (site != NO_SITE)
+        jsonw_text(w, key, site_name(view->core, site));
+}
+
 static void write_vips(struct jsonw *w, const struct view *view, int32_t service)
 {
     jsonw_array(w, "vips");
@@ -160,6 +168,7 @@ static void write_vips(struct jsonw *w, const struct view *view, int32_t service
         jsonw_text(w, "name", vip->name);
         jsonw_text(w, "address", vip->address);
         jsonw_text(w, "interface", vip->interface);
+        write_site(w, view, "site", vip->site);
         jsonw_text(w, "holder", view_node_name(view, vip->holder));
         jsonw_text(w, "phase", vip_phase_name(view_vip_phase(view, vip)));
         jsonw_int(w, "lease_ms", vip_lease_ms(vip));
@@ -185,6 +194,7 @@ static void write_member(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_int(w, "priority", m->priority);
     jsonw_text(w, "state", state_name(state));
     jsonw_bool(w, "active", core_is_active(view->core, i));
+    write_site(w, view, "site", core_node_of(view->core, i)->site);
     jsonw_bool(w, "idle", core_is_idle(view->core, i));
     jsonw_text(w, "step", step_name(m->step));
     jsonw_text(w, "text", core_member_text(view->core, i, text));
@@ -217,6 +227,8 @@ static void write_service(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_text(w, "phase", core_service_phase(view->core, i));
     jsonw_text(w, "mode", s->is_observed ? "observe" : "act");
     jsonw_text(w, "active", core_active_nodes(view->core, i, nodes));
+    write_site(w, view, "site", site_of_service(view->core, s));
+    write_site(w, view, "returns_to", core_service_more(view->core, s)->site.drained);
     jsonw_int(w, "rule", rule);
     jsonw_text(w, "rule_name", rule_name(rule));
     jsonw_text(w, "reason", why);
@@ -243,6 +255,7 @@ static void write_node(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_object(w, NULL);
     jsonw_text(w, "name", node->name);
     jsonw_text(w, "address", node->address);
+    write_site(w, view, "site", node->site);
     jsonw_text(w, "state", state_name(view_node_state(view, i)));
     jsonw_text(w, "transport", node->is_local ? "local" : node->is_seen_only ? "none" : "ssh");
     if (view_node_reach(view, i) == REACH_UNKNOWN)

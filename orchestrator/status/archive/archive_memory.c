@@ -1,6 +1,7 @@
 /* The past of each object in memory, and how a change is added to it. */
 #include "orchestrator/status/archive/archive_memory.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/machine/machine.h"
 #include "orchestrator/status/archive/archive.h"
 
@@ -87,8 +88,8 @@ static struct change look_at_vip(struct archive *archive, const struct core *cor
         return (struct change){.state = PAST_GONE};
     if (vip->phase == VIP_HELD)
         return (struct change){.holder = holder_of(archive, core, vip->holder)};
-    return (struct change){.state = core_service(core, vip->service)->is_observed ? STATE_UNKNOWN
-                                                                                  : STATE_CRITICAL};
+    bool is_unused = core_service(core, vip->service)->is_observed || site_vip_is_unused(core, vip);
+    return (struct change){.state = is_unused ? STATE_UNKNOWN : STATE_CRITICAL};
 }
 
 /* What an object is now. */

@@ -38,8 +38,8 @@ static void add_edge(struct map *map, int32_t to, enum map_relation relation)
 static void add_vip(struct map *map, int32_t i)
 {
     const struct vip *vip = core_vip(map->view->core, i);
-    bool is_held = view_vip_phase(map->view, vip) == VIP_HELD;
-    add_object(map, MAP_VIP, i, vip->name, is_held ? STATE_OK : STATE_WARNING);
+    bool is_well = view_vip_is_in_place(map->view, vip);
+    add_object(map, MAP_VIP, i, vip->name, is_well ? STATE_OK : STATE_WARNING);
     if (vip->service != NONE)
         add_edge(map, service_object(map->view->core, vip->service), MAP_ADDRESS_OF);
 }

@@ -181,12 +181,12 @@ void metric_ephor_member_ready(struct page *page)
     }
 }
 
-/* One series for each node that may hold the address. */
+/* One series for each node that may hold the address. An unused one must not raise an alert. */
 void metric_ephor_vip_assigned(struct page *page)
 {
     for (int32_t i = 0; i < core_vip_count(page->view->core); i++) {
         const struct vip *vip = core_vip(page->view->core, i);
-        if (vip->service == NONE)
+        if (vip->service == NONE || view_vip_phase(page->view, vip) == VIP_UNUSED)
             continue;
         const struct service *s = core_service(page->view->core, vip->service);
         for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++) {

@@ -1,6 +1,7 @@
 #include "orchestrator/status/notify/notify_problems.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/view/findings.h"
 #include "orchestrator/sys/now.h"
@@ -256,6 +257,8 @@ static void judge_ended(const struct view *view, struct notify_problem *ended)
         ended->state = STATE_OK;
     if (about.check != NONE && about.member != NONE && core_is_idle(view->core, about.member))
         ended->state = STATE_OK; /* the service has moved, and is stopped there */
+    if (about.check != NONE && site_excuses_check(view->core, core_check(view->core, about.check)))
+        ended->state = STATE_OK;
     ended->dependence = ended->state == STATE_OK ? DEPENDENCE_NONE : DEPENDENCE_MUTE;
 }
 

@@ -1,6 +1,7 @@
 /* Checks: as rows, who sees what of them, and one of them in full. */
 #include "checks/perfdata.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/status/pages/chart_scale.h"
 #include "orchestrator/status/pages/page_charts.h"
 #include "orchestrator/status/pages/page_graph.h"
@@ -90,7 +91,7 @@ static enum state urgency_of(const struct core *core, int32_t i)
 {
     const struct check *check = core_check(core, i);
     bool is_idle = check->scope == SCOPE_MEMBER && core_is_idle(core, check->target);
-    return is_idle ? STATE_OK : (enum state)check->verdict;
+    return is_idle || site_excuses_check(core, check) ? STATE_OK : (enum state)check->verdict;
 }
 
 void checks_add_list(struct checks *checks, const struct core *core, int32_t first)

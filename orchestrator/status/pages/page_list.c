@@ -109,7 +109,7 @@ static bool take_vip(const struct page *p, int32_t i, struct listed *item)
 {
     const struct core *core = p->view->core;
     const struct vip *vip = core_vip(core, i);
-    *item = (struct listed){i, view_vip_phase(p->view, vip) == VIP_HELD ? STATE_OK : STATE_WARNING,
+    *item = (struct listed){i, view_vip_is_in_place(p->view, vip) ? STATE_OK : STATE_WARNING,
                             vip->since_ms, vip->name};
     return vip->name[0] != '\0' &&
            list_fits(p->request->service,

@@ -1,10 +1,17 @@
 /* One service: where it is, why, who could take over, what its checks see. One node likewise. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/status/pages/page_charts.h"
 #include "orchestrator/status/pages/page_graph.h"
 #include "orchestrator/status/pages/pages.h"
 
 #include <string.h>
+
+static void put_site(struct page *p, uint8_t site)
+{
+    if (site != NO_SITE)
+        put_text(page_fact(p, "site", "Site"), site_name(p->view->core, site));
+}
 
 enum { NAMES_MAX = 16 };
 
@@ -16,6 +23,7 @@ static void service_facts(struct page *p, int32_t service)
     const char *phase = core_service_phase(p->view->core, service);
     page_facts(p, "service");
     put_active(page_fact(p, "active", "Active on"), service);
+    put_site(p, site_of_service(p->view->core, core_service(p->view->core, service)));
     put_vips(page_fact(p, "addresses", "Addresses"), service, 8);
     put_time(page_fact(p, "since", "Since"), view_service_since(p->view, service));
     page_fact(p, "phase", "In progress");
@@ -258,6 +266,7 @@ static void node_facts(struct page *p, int32_t i)
     const struct channel *channel = feed_channel(p->view->feed, i);
     page_facts(p, "node");
     put_node_address(page_fact(p, "address", "Address"), i);
+    put_site(p, node->site);
     put_reach(page_fact(p, "reach", "Reach"), i, true);
     fact_parents(p, node);
     page_fact(p, "holds", "Holds");

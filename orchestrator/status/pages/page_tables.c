@@ -44,8 +44,8 @@ void put_vips(struct page *p, int32_t service, uint32_t max)
         if (view_vip_phase(p->view, vip) == VIP_HELD)
             continue;
         put(p, " ");
-        put_chip(p, "busy", _(vip_phase_name(view_vip_phase(p->view, vip))),
-                 view_vip_help(p->view, i, help));
+        put_chip(p, view_vip_is_in_place(p->view, vip) ? "calm" : "busy",
+                 _(vip_phase_name(view_vip_phase(p->view, vip))), view_vip_help(p->view, i, help));
     }
     if (count > max)
         put(p, " and %u more", count - max);
@@ -238,8 +238,11 @@ void put_phase(struct page *p, int32_t i)
     const struct vip *vip = core_vip(p->view->core, i);
     char help[LINE_SIZE];
     enum vip_phase phase = view_vip_phase(p->view, vip);
-    put_chip(p, phase == VIP_HELD ? "good" : "busy", _(vip_phase_name(phase)),
-             view_vip_help(p->view, i, help));
+    put_chip(p,
+             phase == VIP_HELD     ? "good"
+             : phase == VIP_UNUSED ? "calm"
+                                   : "busy",
+             _(vip_phase_name(phase)), view_vip_help(p->view, i, help));
 }
 
 void put_vip_service(struct page *p, const struct vip *vip)
@@ -253,7 +256,7 @@ void put_vip_service(struct page *p, const struct vip *vip)
 static void vip_row(struct page *p, int32_t i)
 {
     const struct vip *vip = core_vip(p->view->core, i);
-    page_row(p, "vip", i, view_vip_phase(p->view, vip) == VIP_HELD ? "ok" : "warning");
+    page_row(p, "vip", i, view_vip_is_in_place(p->view, vip) ? "ok" : "warning");
     PAGE_CELLS(VIP_COLUMNS);
 }
 

@@ -22,7 +22,7 @@ static void vip_facts(struct page *p, int32_t i)
 static enum state vip_state(const struct view *view, int32_t i)
 {
     const struct vip *vip = core_vip(view->core, i);
-    bool is_well = view_vip_phase(view, vip) == VIP_HELD && !vip_is_down(view->core, vip);
+    bool is_well = view_vip_is_in_place(view, vip) && !vip_is_down(view->core, vip);
     enum state state = is_well ? STATE_OK : STATE_WARNING;
     for (uint32_t k = 0; k < view->problem_total; k++)
         if (view->findings[k].about.vip == i && state_is_worse(view->findings[k].state, state))

@@ -7,6 +7,7 @@
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/survey.h"
 
 #include <stdarg.h>
@@ -153,7 +154,8 @@ static bool has_own_trouble(const struct view *view, int32_t i)
     const struct service *s = core_service(view->core, i);
     char text[LINE_SIZE];
     for (int32_t v = s->vips; v != NONE && !s->is_observed; v = core_vip(view->core, v)->next)
-        if (core_vip(view->core, v)->phase != VIP_HELD)
+        if (core_vip(view->core, v)->phase != VIP_HELD &&
+            !site_vip_is_unused(view->core, core_vip(view->core, v)))
             return true;
     return s->phase != PHASE_STEADY || unconfirmed_stop_find(view->core, s) != NONE ||
            replication_problem(view->core, i, text) != NULL || view_flaps(view, i, text);
@@ -236,6 +238,7 @@ static void find_vips(struct view *view)
                           "%s was removed from the policy but is still on %s", vip->address,
                           node == NULL ? _("its old node") : node);
         else if (vip->phase != VIP_HELD && !view->loss.is_lost &&
+                 !site_vip_is_unused(view->core, vip) &&
                  !core_service(view->core, vip->service)->is_observed)
             findings_add(view, FINDING_VIP,
                          vip->denied_ms > 0 || vip->is_foreign ? STATE_CRITICAL : STATE_WARNING,
@@ -360,7 +363,7 @@ static void find_checks(struct view *view)
         if (check->verdict == STATE_OK && has_dissent(view, i))
             findings_add(view, FINDING_DISSENT, STATE_WARNING, about, NONE);
         if (check->verdict == STATE_OK || !check->is_known || is_named[i] ||
-            is_expected_to_fail(core, check))
+            is_expected_to_fail(core, check) || site_excuses_check(core, check))
             continue;
         bool is_of_standby =
             check->scope == SCOPE_MEMBER && check->failover && check->verdict == STATE_CRITICAL &&

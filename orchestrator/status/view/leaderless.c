@@ -4,6 +4,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/rules/sites.h"
 
 /* The worst that was observed of a service, and where. */
 struct evidence {
@@ -105,6 +106,8 @@ static struct evidence judge_service(const struct view *view, int32_t service)
     struct evidence found = judge_members(view, service);
     for (int32_t i = s->vips; i != NONE; i = core_vip(view->core, i)->next) {
         const struct vip *vip = core_vip(view->core, i);
+        if (site_vip_is_unused(view->core, vip))
+            continue;
         enum sighting sighting = leaderless_vip(view, vip);
         if (sighting > found.sighting && !(s->is_observed && sighting == SIGHTING_UNKNOWN))
             found = (struct evidence){sighting, vip, NONE};

@@ -167,6 +167,7 @@ static bool stands_alone(const struct links *l, int32_t service)
 {
     char text[LINE_SIZE];
     return core_service(l->core, service)->rule == RULE_NEWEST_DATA ||
+           core_service(l->core, service)->rule == RULE_SITE_BUDGET ||
            replication_is_urgent(l->core, service) || view_flaps(l->view, service, text) ||
            (replication_problem(l->core, service, text) != NULL &&
             core_service(l->core, service)->verdict != STATE_CRITICAL);

@@ -227,6 +227,8 @@ static void write_service(const struct view *view, const struct finding *f, stru
     append_failing_member(view, f, problem);
     if (s->is_spread) {
         write_spread(view, s, why, problem);
+    } else if (rule == RULE_SITE_WAIT || rule == RULE_SITE_BUDGET) {
+        append(problem, why);
     } else if (node == NULL || s->phase != PHASE_STEADY || rule == RULE_NEWEST_DATA) {
         text_format_words(text, sizeof(text),
                           node == NULL               ? _("it has no active member (%s)")

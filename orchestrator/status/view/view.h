@@ -101,6 +101,7 @@ void view_diagnose_service(const struct view *view, int32_t service, struct diag
 enum state view_service_state(const struct view *view, int32_t service);
 int64_t view_service_since(const struct view *view, int32_t service); /* It is wall time. */
 enum vip_phase view_vip_phase(const struct view *view, const struct vip *vip);
+bool view_vip_is_in_place(const struct view *view, const struct vip *vip); /* held, or unused */
 const char *view_vip_help(const struct view *view, int32_t vip, char text[LINE_SIZE]);
 
 /* Reads this controller's latest result of a check. Returns false if there is none under this

@@ -2,6 +2,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/status/view/leaderless.h"
 #include "orchestrator/status/view/view.h"
 
@@ -27,6 +28,8 @@ static bool has_expired(const struct view *view, const struct vip *vip)
 
 enum vip_phase view_vip_phase(const struct view *view, const struct vip *vip)
 {
+    if (site_vip_is_unused(view->core, vip))
+        return VIP_UNUSED;
     enum sighting sighting =
         view->loss.is_lost && vip->holder != NONE ? leaderless_vip(view, vip) : SIGHTING_UNKNOWN;
     bool is_lost =
@@ -34,10 +37,16 @@ enum vip_phase view_vip_phase(const struct view *view, const struct vip *vip)
     return is_lost ? VIP_LOST : (enum vip_phase)vip->phase;
 }
 
+bool view_vip_is_in_place(const struct view *view, const struct vip *vip)
+{
+    enum vip_phase phase = view_vip_phase(view, vip);
+    return phase == VIP_HELD || phase == VIP_UNUSED;
+}
+
 const char *view_vip_help(const struct view *view, int32_t i, char text[LINE_SIZE])
 {
     const struct vip *vip = core_vip(view->core, i);
-    if (view_vip_phase(view, vip) == vip->phase)
+    if (view_vip_phase(view, vip) == vip->phase || vip->phase == VIP_FREE)
         return core_vip_help(view->core, i, text);
     if (!view->loss.is_lost)
         return _("its lease has expired, because its holder is unreachable over SSH");
