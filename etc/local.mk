@@ -25,9 +25,13 @@ install-exec-hook:
 
 # Told where an address is; the manual says how, ephor.conf(5).
 providersdir = $(prefix)/lib/ephor/providers
-dist_providers_SCRIPTS = etc/providers/route
+dist_providers_SCRIPTS = etc/providers/aws etc/providers/hetzner etc/providers/openstack \
+	etc/providers/rfc2136 etc/providers/route
+dist_providers_DATA = etc/providers/ephor_provider.py
 TESTS += tests/actor/test_route.py
 dist_check_SCRIPTS += tests/actor/test_route.py
+EXTRA_DIST += tests/lab/clouds.py tests/providers/cloud_api.py tests/providers/name_server.py \
+	tests/providers/test_included.py
 
 # The commands of replicated services, for the nodes; doc/databases.md.
 databasesdir = $(prefix)/lib/ephor/databases

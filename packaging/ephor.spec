@@ -38,6 +38,7 @@ BuildRequires:  pkgconfig(zlib)
 Requires:       openssh-clients
 Requires(post): systemd
 Requires(preun): systemd
+Recommends:     python3-dns
 Suggests:       %{name}-database-checks
 
 %description

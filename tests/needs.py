@@ -12,6 +12,7 @@ PACKAGES = {
     "busybox": "busybox-static",
     "curl": "curl",
     "debootstrap": "debootstrap",
+    "dig": "bind9-dnsutils",
     "dnsmasq": "dnsmasq-base",
     "etcd": "etcd-server",
     "fence_ipmilan": "fence-agents",
@@ -21,7 +22,9 @@ PACKAGES = {
     "ipmi_sim": "openipmi",
     "ipmitool": "ipmitool",
     "kcat": "kcat",
+    "knotd": "knot",
     "mosquitto": "mosquitto",
+    "named": "bind9",
     "nft": "nftables",
     "nginx": "nginx-light",
     "openssl": "openssl",
@@ -40,6 +43,7 @@ PACKAGES = {
     "/usr/lib/ocf/resource.d/heartbeat/Stateful": "resource-agents",
     "/usr/lib/ocf/resource.d/heartbeat/nginx": "resource-agents",
     "/usr/lib/python3/dist-packages/aiosmtpd": "python3-aiosmtpd",
+    "/usr/lib/python3/dist-packages/dns": "python3-dnspython",
     "/usr/lib/python3/dist-packages/grpc": "python3-grpcio",
 }
 MODULES = {"aiosmtpd": "python3-aiosmtpd", "jsonschema": "python3-jsonschema", "yaml": "python3-yaml"}

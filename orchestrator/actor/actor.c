@@ -339,6 +339,7 @@ static void on_stop(void *data)
     actor->is_resting = false;
     actor->is_leading = false; /* no line is sent any more; addresses end by themselves */
     pending_orders_close(actor);
+    providers_close(actor);
     positions_close(actor);
     remote_checks_close(actor);
     roll_commands_close(actor);

@@ -35,6 +35,9 @@ struct actor {
     Ephor__Secret **secrets; /* files that the policy names */
     size_t secret_count;
     struct provider_run *provider_runs;
+    struct provider_account *provider_accounts;
+    struct validation *validations;
+    size_t validation_count;
     Ephor__Policy *policy; /* in force, but for services, members and checks; NULL: none yet */
     struct shared_bytes *shared_policy; /* all of it; NULL: there is none yet */
     ProtobufCBinaryData policy_bytes;   /* what is in there */

@@ -82,7 +82,8 @@ static void judge_held(struct outcomes *outcomes, struct actor_node *node,
 {
     if (!pending->is_held)
         leases_confirm(node, pending);
-    if (pending->provider == NULL && (!pending->is_held || pending->announced == 0))
+    if (pending->provider == NULL && !pending->is_marker &&
+        (!pending->is_held || pending->announced == 0))
         announce_now(node, pending);
     pending->is_held = true;
     pending->held_ms = node->received_ms;

@@ -38,6 +38,12 @@ libactor_a_SOURCES = \
 	orchestrator/actor/pending_order.h \
 	orchestrator/actor/node_orders.c orchestrator/actor/pending_orders.c \
 	orchestrator/actor/local_programs.c \
+	orchestrator/actor/provider_call.c \
+	orchestrator/actor/provider_call.h \
+	orchestrator/actor/provider_reply.c \
+	orchestrator/actor/provider_reply.h \
+	orchestrator/actor/provider_validation.c \
+	orchestrator/actor/provider_validation.h \
 	orchestrator/actor/providers.c \
 	orchestrator/actor/providers.h \
 	orchestrator/actor/positions.c \

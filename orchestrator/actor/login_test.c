@@ -3,6 +3,7 @@
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
@@ -101,8 +102,8 @@ static void on_ready(void *data)
         return;
     }
     if (attempt->vip != NULL) {
-        text_format(line, sizeof(line), "address %s %s", attempt->vip->address,
-                    attempt->vip->interface);
+        struct lease_name name = lease_name_of(attempt->vip->address, attempt->vip->interface);
+        text_format(line, sizeof(line), "address %s %s", name.address, name.interface);
         channel_send(attempt->channel, line);
     }
     channel_send(attempt->channel, "end");

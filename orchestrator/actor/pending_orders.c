@@ -7,6 +7,7 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/providers.h"
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/sys/now.h"
@@ -103,8 +104,9 @@ static struct pending_order *add_pending(struct actor *actor, const Ephor__Order
     text_copy(pending->node, sizeof(pending->node), order->node);
     text_copy(pending->service, sizeof(pending->service), order->service);
     text_copy(pending->vip, sizeof(pending->vip), order->vip);
-    text_format(pending->address, sizeof(pending->address), "%s@%s", order->address,
-                order->interface);
+    struct lease_name name = lease_name_of(order->address, order->interface);
+    text_format(pending->address, sizeof(pending->address), "%s@%s", name.address, name.interface);
+    pending->is_marker = lease_is_marker(order->interface);
     take_terms(pending, order);
     pending->first_version = actor->orders_version + 1;
     pending->since_ms = now_mono_ms();
@@ -184,12 +186,12 @@ void pending_orders_take(struct actor *actor, const Ephor__Orders *orders)
         if (order->kind == EPHOR__ORDER_KIND__ASK && !pending->is_reported)
             wait_for_next_answer(pending);
         pending->acquire = order->acquire;
-        pending->probe = order->probe;
+        pending->probe = order->probe && !pending->is_marker;
         pending->short_lease_ms = order->short_lease_ms;
         pending->serves = order->serves;
         text_copy(pending->heir, sizeof(pending->heir), order->heir);
         announce_missed(pending, order->missed);
-        provider_take(pending, order->provider);
+        provider_take(pending, order);
     }
     free(table.slots);
     actor->orders_version++;

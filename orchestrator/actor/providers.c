@@ -1,294 +1,265 @@
-/* Providers: programs that tell others where an address is, where nobody would hear the node
- * announce it (a cloud, a router). The lease alone decides who holds it; the provider comes after
- * it.
- *   - `acquire`, when a node has confirmed a new grant: only then the outcome is DONE. It is tried
- *     again within its time; after that the outcome is FAILED.
- *   - `status`, when this controller begins to lead, soon after each change and now and then: what
- *     somebody else moved is acquired again.
- *   - `release`, when a node has let go of an address that left the policy. Not on a move: there
- * the new place replaces the old one, and a late release cannot undo it.
+/* Providers are programs that update a cloud, a router or DNS, where announcements of the node have
+ * no effect. The lease alone decides which node holds an address; the provider follows it.
+ *   - `acquire` runs when a node has confirmed a new grant, and is repeated until it succeeds.
+ *   - `status` runs when this controller begins to lead, soon after each change, and periodically.
+ *     An address that leads elsewhere is acquired again.
+ *   - `release` runs when a node has released an address that left the policy. It does not run in a
+ *     move, where a late release could undo the acquisition.
  *
- * Programs are begun by a fresh leader only, one at a time for each address; one that is not
- * pending any more is ended before the next begins. What an earlier leader asked for may still come
- * late, to a cloud that is slow: EPHOR_EPOCH lets it refuse that, and `status` finds it. */
+ * The log learns of `acquire` by these results:
+ *   DONE      It has succeeded.
+ *   DECLINED  It cannot succeed for this node, so another one should be tried.
+ *   UNKNOWN   It has not succeeded in time, and would not for another node.
+ *   FAILED    It has not succeeded in time, and a program of the first contract cannot say why.
+ *
+ * Only a fresh leader starts programs, one at a time for each address. A request of an earlier
+ * leader may still arrive late: EPHOR_EPOCH lets the remote side refuse it, and `status` finds it.
+ */
 #include "orchestrator/actor/providers.h"
 
 #include "orchestrator/actor/actor.h"
-#include "orchestrator/actor/fence_devices.h"
-#include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
+#include "orchestrator/actor/provider_call.h"
+#include "orchestrator/actor/provider_validation.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/sys/process/exec.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum {
-    RUNNING_MAX = 32, /* programs at once; half of them for changes alone */
+    RUNNING_MAX = 32, /* Half of these programs are reserved for changes. */
     AGAIN_MIN_MS = 500,
     AGAIN_MAX_MS = 15000,
-    SETTLE_MS = 5000, /* from a change to the first look at what came of it */
-    WATCH_MS = 30000, /* between looks */
-    OUTPUT_MAX = 16 << 10,
-    ARGS_MAX = 256,
+    PROGRESS_MS = 1000, /* An operation in progress is polled so often. */
+    SETTLE_MS = 5000,   /* The first `status` follows a change after this time. */
+    WATCH_MS = 30000,
+    TRY_MIN_MS = 1000, /* A change gets this time even if the deadline of its move is nearer. */
     EXIT_ELSEWHERE = 7,
 };
 
-enum verb { REST, ACQUIRE, RELEASE, STATUS };
+enum provider_verb { REST, ACQUIRE, RELEASE, STATUS };
 static const char *const verbs[] = {"", "acquire", "release", "status"};
 
-struct provider { /* of an order */
-    Ephor__Provider *program;
-    struct provider_run *run; /* NULL: it does not run */
-    enum verb verb;           /* what is to be asked of it next */
-    int64_t due_ms;           /* not before */
-    int64_t until_ms;         /* then it has failed; 0: it is tried for as long as it is pending */
-    int64_t pause_ms;         /* before the next try */
-    Ephor__Result result;     /* of the node, which has done its part */
-    char problem[TEXT_SIZE];  /* how it ended last; "": well */
+struct provider {
+    Ephor__Order *order; /* This copy has the program. */
+    uint64_t account;
+    struct provider_run *run; /* This is NULL between calls. */
+    enum provider_verb verb;  /* It is called next, or is running. */
+    int64_t due_ms;
+    int64_t until_ms;       /* A failure is reported then; 0: never, or it has been. */
+    int64_t move_until_ms;  /* The log abandons the move soon after this; 0: never. */
+    int64_t pause_ms;       /* This follows the next failure. */
+    bool is_paced;          /* The next call waits for its account. */
+    Ephor__Result result;   /* The node has done its part with this result. */
+    Ephor__Result reported; /* This failure was reported since the last success; DONE: none. */
+    char problem[TEXT_SIZE];
+    char operation[PROVIDER_OPERATION_SIZE];
 };
 
-struct provider_run { /* a program; it may outlive its order for a moment */
-    struct provider_run *next;
-    struct actor *actor;
-    struct pending_order *pending; /* NULL: nobody waits for it any more */
-    enum verb verb;
-    char address[ADDRESS_SIZE];
-    struct exec *exec;
-};
+static int64_t later(int64_t a_ms, int64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
 
-/* ---------------------------------------------------------------- how it went */
+/* ---------------------------------------------------------------- outcomes */
 
-static void rest_until(struct provider *p, enum verb verb, int64_t pause_ms)
+static void rest_until(struct provider *p, enum provider_verb verb, int64_t pause_ms)
 {
     p->verb = verb;
     p->due_ms = now_mono_ms() + pause_ms;
     p->until_ms = 0;
     p->pause_ms = AGAIN_MIN_MS;
+    p->is_paced = verb == STATUS;
+    p->operation[0] = '\0';
 }
 
-static void failed(struct pending_order *pending, const char *problem)
+/* Do both the program and all controllers know the outcomes of the second contract? */
+static bool has_outcomes(const struct pending_order *pending)
+{
+    return pending->actor->rules >= RULES_PROVIDERS &&
+           provider_account_find(pending->actor, pending->provider->account) != NULL;
+}
+
+static void report_failure(struct pending_order *pending, Ephor__Result result)
 {
     struct provider *p = pending->provider;
-    char text[TEXT_SIZE];
-    text_copy(text, sizeof(text), problem);
-    if (strcmp(p->problem, text) != 0) /* once, not with each try */
-        log_warning("provider", "%s: %s of %s on %s: %s", pending->vip, verbs[p->verb],
-                    pending->address, pending->node, problem);
-    memcpy(p->problem, text, sizeof(text));
-    if (p->verb == STATUS) { /* it does not know: nothing is done by guess */
-        rest_until(p, STATUS, WATCH_MS);
-        return;
-    }
-    p->due_ms = now_mono_ms() + p->pause_ms;
-    p->pause_ms = p->pause_ms * 2 > AGAIN_MAX_MS ? AGAIN_MAX_MS : p->pause_ms * 2;
+    char text[LINE_SIZE];
+    text_format(text, sizeof(text), "%s: %s",
+                p->verb == RELEASE ? "the provider did not release it" : "provider",
+                p->problem[0] == '\0' ? "out of time" : p->problem);
+    if (p->verb == RELEASE || p->reported != result)
+        outbox_outcome(pending->actor, pending, result, text);
+    p->reported = result;
+    p->until_ms = 0;
 }
 
-/* Does the log wait for it? */
+/* A node has released its address whatever the provider says. An acquisition is repeated, because
+ * the log may leave the address where it is. */
+static void give_up(struct pending_order *pending)
+{
+    struct provider *p = pending->provider;
+    if (p->verb == RELEASE) {
+        report_failure(pending, p->result);
+        rest_until(p, REST, 0);
+    } else if (has_outcomes(pending)) {
+        report_failure(pending, EPHOR__RESULT__RESULT_UNKNOWN);
+    } else {
+        report_failure(pending, EPHOR__RESULT__RESULT_FAILED);
+    }
+}
+
+static void failed(struct pending_order *pending, const struct provider_end *end)
+{
+    struct provider *p = pending->provider;
+    enum provider_outcome outcome = end->reply.outcome;
+    if (strcmp(p->problem, end->problem) != 0 && outcome != PROVIDER_IN_PROGRESS)
+        log_warning("provider", "%s: %s of %s@%s on %s: %s", pending->vip, verbs[p->verb],
+                    p->order->address, p->order->interface, pending->node, end->problem);
+    text_copy(p->problem, sizeof(p->problem), end->problem);
+    if (p->verb == STATUS) { /* An error does not mean that the address leads elsewhere. */
+        rest_until(p, STATUS, later(WATCH_MS, end->reply.after_ms));
+        return;
+    }
+    if (end->code >= 0)
+        text_copy(p->operation, sizeof(p->operation), end->reply.operation);
+    bool is_final = outcome == PROVIDER_PERMANENT || outcome == PROVIDER_NOT_THIS_NODE;
+    int64_t pause_ms = is_final ? WATCH_MS : p->pause_ms;
+    if (outcome == PROVIDER_IN_PROGRESS && p->until_ms > 0)
+        pause_ms = PROGRESS_MS;
+    else
+        p->pause_ms = p->pause_ms * 2 > AGAIN_MAX_MS ? AGAIN_MAX_MS : p->pause_ms * 2;
+    p->due_ms = now_mono_ms() + later(pause_ms, end->reply.after_ms);
+    p->is_paced = is_final;
+    if (outcome == PROVIDER_NOT_THIS_NODE && p->verb == ACQUIRE && has_outcomes(pending) &&
+        actor_may_act(pending->actor))
+        report_failure(pending, EPHOR__RESULT__RESULT_DECLINED);
+    else if (is_final && p->until_ms > 0)
+        p->until_ms = now_mono_ms();
+}
+
+/* Does the log wait for the success of the program? */
 static bool is_awaited(const struct pending_order *pending)
 {
+    const struct provider *p = pending->provider;
     if (pending->kind == EPHOR__ORDER_KIND__RELEASE)
         return !pending->is_reported || pending_was_denied(pending);
-    return pending->acquire &&
+    if (!pending->acquire)
+        return p->order->unpublished || p->reported == EPHOR__RESULT__RESULT_UNKNOWN;
+    return p->verb == ACQUIRE &&
            (!pending->is_reported || pending->told != EPHOR__RESULT__RESULT_DONE);
 }
 
-static void succeeded(struct pending_order *pending)
+static void succeeded(struct pending_order *pending, const struct provider_end *end)
 {
     struct provider *p = pending->provider;
-    p->problem[0] = '\0';
-    if (p->verb == STATUS) {
-        rest_until(p, STATUS, WATCH_MS);
-        return;
-    }
-    log_info("provider", "%s: %s of %s on %s is done", pending->vip, verbs[p->verb],
-             pending->address, pending->node);
-    rest_until(p, p->verb == ACQUIRE ? STATUS : REST, SETTLE_MS);
     if (is_awaited(pending))
         outbox_outcome(pending->actor, pending, p->result, "");
+    p->problem[0] = '\0';
+    p->reported = EPHOR__RESULT__RESULT_DONE;
+    if (p->verb == STATUS) {
+        rest_until(p, STATUS, later(WATCH_MS, end->reply.after_ms));
+        return;
+    }
+    log_info("provider", "%s: %s of %s@%s on %s is done", pending->vip, verbs[p->verb],
+             p->order->address, p->order->interface, pending->node);
+    rest_until(p, p->verb == ACQUIRE ? STATUS : REST, later(SETTLE_MS, end->reply.after_ms));
+    p->is_paced = false; /* A late request is most likely now. */
 }
 
-static void on_done(void *data, const struct exec_result *result)
+static void on_end(void *owner, const struct provider_end *end)
 {
-    struct provider_run *run = data, **at = &run->actor->provider_runs;
-    struct pending_order *pending = run->pending;
-    enum verb verb = run->verb;
-    char problem[TEXT_SIZE];
-    while (*at != run)
-        at = &(*at)->next;
-    *at = run->next;
-    free(run);
-    if (pending == NULL)
-        return;
+    struct pending_order *pending = owner;
     struct provider *p = pending->provider;
-    int code = result->end == EXEC_EXITED ? result->code : -1;
     p->run = NULL;
-    if (result->end == EXEC_CANCELED || p->verb != verb) /* what is wanted now begins anew */
+    if (end->is_canceled)
         return;
-    if (code == 0) {
-        succeeded(pending);
-    } else if (code == EXIT_ELSEWHERE && p->verb == STATUS) {
-        log_warning("provider", "%s: the provider does not report %s on %s: acquiring it again",
-                    pending->vip, pending->address, pending->node);
+    if (end->code == 0) {
+        succeeded(pending, end);
+    } else if (end->code == EXIT_ELSEWHERE && p->verb == STATUS) {
+        log_warning("provider", "%s: the provider does not report %s@%s on %s: acquiring it again",
+                    pending->vip, p->order->address, p->order->interface, pending->node);
         rest_until(p, ACQUIRE, 0);
+        if (has_outcomes(pending))
+            p->until_ms = p->due_ms + p->order->provider->timeout_ms;
     } else {
-        program_result_write(problem, result);
-        failed(pending, problem);
+        failed(pending, end);
     }
-}
-
-/* ---------------------------------------------------------------- a program */
-
-struct variables {
-    char *texts[EXEC_ENV_MAX + 1];
-    size_t count;
-};
-
-static void add_variable(struct variables *v, const char *name, const char *value)
-{
-    if (v->count == EXEC_ENV_MAX)
-        return;
-    PRE(asprintf(&v->texts[v->count++], "EPHOR_%s%s", name, value) >= 0);
-}
-
-static void fill_variables(struct variables *v, const struct pending_order *pending,
-                           const char *address)
-{
-    const struct actor_node *node = actor_find_node(pending->actor, pending->node);
-    const struct provider *p = pending->provider;
-    char epoch[24];
-    text_format(epoch, sizeof(epoch), "%llu", (unsigned long long)pending_epoch(pending));
-    add_variable(v, "EPOCH=", epoch);
-    add_variable(v, "VIP=", address);
-    add_variable(v, "VIP_NAME=", pending->vip);
-    add_variable(v, "INTERFACE=", pending->address + strlen(address) + 1);
-    add_variable(v, "NODE=", pending->node);
-    add_variable(v, "NODE_ADDRESS=", node == NULL ? "" : node->address);
-    add_variable(v, "SERVICE=", pending->service);
-    for (size_t i = 0; i < p->program->n_params; i++)
-        add_variable(v, "PARAM_", p->program->params[i]);
-}
-
-static int start(struct provider_run *run, const Ephor__Secret *secret, struct errbuf *e)
-{
-    const struct provider *p = run->pending->provider;
-    const char *argv[ARGS_MAX + 2] = {NULL};
-    struct variables variables = {.count = 0};
-    size_t count = 0;
-    for (; count < p->program->n_argv && count < ARGS_MAX; count++)
-        argv[count] = p->program->argv[count];
-    argv[count] = verbs[p->verb];
-    fill_variables(&variables, run->pending, run->address);
-    int64_t left_ms = p->until_ms - now_mono_ms();
-    struct exec_params params = {.argv = argv,
-                                 .env = (const char *const *)variables.texts,
-                                 .timeout_ms = p->until_ms > 0 ? left_ms : p->program->timeout_ms,
-                                 .out_max = OUTPUT_MAX,
-                                 .err_max = OUTPUT_MAX,
-                                 .has_input = secret != NULL,
-                                 .on_done = on_done,
-                                 .data = run};
-    int err = exec_start(&run->exec, run->actor->loop, &params, NULL, e);
-    for (size_t i = 0; i < variables.count; i++)
-        free(variables.texts[i]);
-    if (err != ERR_OK || secret == NULL)
-        return err;
-    exec_write(run->exec, secret->bytes.data, secret->bytes.len); /* it need not read it */
-    exec_close_input(run->exec);
-    return ERR_OK;
-}
-
-static void begin(struct pending_order *pending)
-{
-    struct actor *actor = pending->actor;
-    struct provider *p = pending->provider;
-    const char *path = p->program->secret_file;
-    const Ephor__Secret *secret = *path == '\0' ? NULL : actor_find_secret(actor, path);
-    struct errbuf e = {.text = ""};
-    if (*path != '\0' &&
-        (secret == NULL || secret->bytes.len == 0 || secret->bytes.len > EXEC_INPUT_MAX)) {
-        text_format(e.text, sizeof(e.text), "%s on %s %s", path, actor->name,
-                    secret == NULL           ? "is not in the configuration there"
-                    : secret->bytes.len == 0 ? "is empty or cannot be read"
-                                             : "is larger than 64 KiB");
-        failed(pending, e.text);
-        return;
-    }
-    struct provider_run *run = calloc(1, sizeof(*run));
-    PRE(run != NULL);
-    *run = (struct provider_run){
-        .next = actor->provider_runs, .actor = actor, .pending = pending, .verb = p->verb};
-    text_format(run->address, sizeof(run->address), "%.*s", (int)strcspn(pending->address, "@"),
-                pending->address);
-    if (start(run, secret, &e) != ERR_OK) {
-        free(run);
-        failed(pending, e.text);
-        return;
-    }
-    p->run = actor->provider_runs = run;
 }
 
 /* ---------------------------------------------------------------- what is pending */
 
-/* How many programs run. Those that nobody may want any more are ended. */
-static int look_over(struct actor *actor)
-{
-    int count = 0;
-    for (struct provider_run *run = actor->provider_runs; run != NULL; run = run->next, count++)
-        if (run->pending == NULL || !actor_may_act(actor))
-            exec_cancel(run->exec);
-    return count;
-}
-
-static bool is_busy(const struct actor *actor, const char *address)
-{
-    size_t size = strcspn(address, "@");
-    for (const struct provider_run *run = actor->provider_runs; run != NULL; run = run->next)
-        if (strlen(run->address) == size && memcmp(run->address, address, size) == 0)
-            return true;
-    return false;
-}
-
-/* Its time is over. A node that has let go has done so, whatever its provider says. An address that
- * the log leaves where it is all the same still needs its place. */
-static void give_up(struct pending_order *pending)
+static void begin(struct pending_order *pending)
 {
     struct provider *p = pending->provider;
-    bool is_release = p->verb == RELEASE;
-    char text[TEXT_SIZE];
-    text_format(text, sizeof(text), "%s: %s",
-                is_release ? "the provider did not release it" : "provider",
-                p->problem[0] == '\0' ? "out of time" : p->problem);
-    rest_until(p, is_release ? REST : ACQUIRE, p->pause_ms);
-    outbox_outcome(pending->actor, pending, is_release ? p->result : EPHOR__RESULT__RESULT_FAILED,
-                   text);
+    struct provider_end end = {.code = -1};
+    const struct provider_call call = {.program = p->order->provider,
+                                       .verb = verbs[p->verb],
+                                       .vip = pending->vip,
+                                       .address = p->order->address,
+                                       .interface = p->order->interface,
+                                       .service = pending->service,
+                                       .node = pending->node,
+                                       .previous = p->order->from,
+                                       .operation = p->operation,
+                                       .epoch = pending_epoch(pending),
+                                       .timeout_ms = p->until_ms > 0
+                                                         ? later(1, p->until_ms - now_mono_ms())
+                                                         : p->order->provider->timeout_ms,
+                                       .on_end = on_end,
+                                       .owner = pending};
+    p->run = provider_call_start(pending->actor, &call, end.problem);
+    if (p->run == NULL)
+        failed(pending, &end);
+}
+
+static bool is_busy(const struct pending_order *pending)
+{
+    return provider_runs_have(pending->actor, pending->provider->order->address);
+}
+
+/* Paced calls run in the order in which they became due, and take turns with validations, so that a
+ * rate limit starves none. */
+static void begin_paced(struct actor *actor, struct pending_order *first)
+{
+    if (first == NULL || !provider_account_find(actor, first->provider->account)->has_validated)
+        provider_validations_run(actor);
+    if (first != NULL && !is_busy(first) &&
+        !provider_account_is_quiet(actor, first->provider->account))
+        begin(first);
 }
 
 void providers_run(struct actor *actor)
 {
     int64_t now_ms = now_mono_ms();
-    int running = look_over(actor);
+    int running = provider_runs_sweep(actor);
+    struct pending_order *first = NULL;
     for (struct pending_order *pending = actor->pending; pending != NULL && actor_may_act(actor);
          pending = pending->next) {
         struct provider *p = pending->provider;
         if (p == NULL || p->verb == REST || p->run != NULL)
             continue;
-        int64_t next_ms = p->due_ms > now_ms ? p->due_ms : now_ms;
-        if (p->until_ms > 0 && next_ms >= p->until_ms) {
+        if (p->until_ms > 0 && later(p->due_ms, now_ms) >= p->until_ms) {
             give_up(pending);
-        } else if (now_ms >= p->due_ms &&
-                   running < (p->verb == STATUS ? RUNNING_MAX / 2 : RUNNING_MAX) &&
-                   !is_busy(actor, pending->address)) {
+        } else if (now_ms < p->due_ms || is_busy(pending)) {
+            if (now_ms >= p->due_ms && !p->is_paced)
+                provider_runs_make_way(actor, p->order->address);
+        } else if (p->is_paced && provider_account_find(actor, p->account) != NULL) {
+            if ((first == NULL || p->due_ms < first->provider->due_ms) &&
+                !provider_account_is_quiet(actor, p->account))
+                first = pending;
+        } else if (running < (p->verb == STATUS ? RUNNING_MAX / 2 : RUNNING_MAX)) {
             begin(pending);
             running += p->run != NULL;
         }
     }
+    if (running < RUNNING_MAX / 2 && actor_may_act(actor))
+        begin_paced(actor, first);
 }
 
 bool provider_report(struct pending_order *pending, Ephor__Result result)
@@ -296,21 +267,26 @@ bool provider_report(struct pending_order *pending, Ephor__Result result)
     struct provider *p = pending->provider;
     if (p == NULL)
         return false;
-    pending->since_ms = now_mono_ms(); /* its node is there, however long this takes */
-    enum verb verb = pending->kind == EPHOR__ORDER_KIND__HOLD ? ACQUIRE : RELEASE;
+    pending->since_ms = now_mono_ms(); /* Its node is reachable, however long this takes. */
+    enum provider_verb verb = pending->kind == EPHOR__ORDER_KIND__HOLD ? ACQUIRE : RELEASE;
     if (p->verb == verb)
         return true;
+    provider_run_abandon(p->run);
+    p->run = NULL;
     rest_until(p, verb, 0);
-    p->until_ms = p->due_ms + p->program->timeout_ms;
+    p->until_ms = p->due_ms + p->order->provider->timeout_ms;
+    /* An earlier leader may have used most of the time of the move. */
+    if (p->move_until_ms > 0 && p->move_until_ms < p->until_ms)
+        p->until_ms = later(p->move_until_ms, p->due_ms + TRY_MIN_MS);
     p->result = result;
     providers_run(pending->actor);
     return true;
 }
 
-void provider_take(struct pending_order *pending, const Ephor__Provider *program)
+void provider_take(struct pending_order *pending, const Ephor__Order *order)
 {
     struct provider *p = pending->provider;
-    if (program == NULL) {
+    if (order->provider == NULL) {
         provider_forget(pending);
         return;
     }
@@ -319,9 +295,11 @@ void provider_take(struct pending_order *pending, const Ephor__Provider *program
         PRE(p != NULL);
     }
     if (p->verb == REST && pending->kind == EPHOR__ORDER_KIND__HOLD && !pending->acquire)
-        rest_until(p, STATUS, 0);
-    ephor__provider__free_unpacked(p->program, NULL);
-    p->program = message_copy(program);
+        rest_until(p, order->unpublished ? ACQUIRE : STATUS, 0);
+    ephor__order__free_unpacked(p->order, NULL);
+    p->order = message_copy(order);
+    p->account = provider_account_key(order->provider);
+    p->move_until_ms = order->left_ms > 0 ? now_mono_ms() + order->left_ms - ORDER_SLACK_MS : 0;
 }
 
 void provider_forget(struct pending_order *pending)
@@ -329,11 +307,14 @@ void provider_forget(struct pending_order *pending)
     struct provider *p = pending->provider;
     if (p == NULL)
         return;
-    if (p->run != NULL) {
-        p->run->pending = NULL;
-        exec_cancel(p->run->exec);
-    }
-    ephor__provider__free_unpacked(p->program, NULL);
+    provider_run_abandon(p->run);
+    ephor__order__free_unpacked(p->order, NULL);
     free(p);
     pending->provider = NULL;
+}
+
+void providers_close(struct actor *actor)
+{
+    provider_validations_cancel(actor);
+    provider_accounts_close(actor);
 }

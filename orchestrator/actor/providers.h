@@ -5,8 +5,8 @@
 #include "orchestrator/actor/pending_order.h"
 
 void providers_run(struct actor *actor); /* begin what is due, end what is not pending any more */
-void provider_take(struct pending_order *pending,
-                   const Ephor__Provider *program); /* copied; NULL: none */
+void providers_close(struct actor *actor);
+void provider_take(struct pending_order *pending, const Ephor__Order *order); /* It is copied. */
 void provider_forget(struct pending_order *pending);
 
 /* The node has done its part, with this result. True: a provider is told now, and the outcome

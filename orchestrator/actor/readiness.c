@@ -9,8 +9,10 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
+#include "orchestrator/actor/provider_validation.h"
 #include "orchestrator/actor/verify.h"
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/ocf.h"
@@ -136,8 +138,9 @@ static bool ask_member(struct actor_node *node)
             !policy_sites_allow_vip(policy->vips[i], policy->nodes[node->number]))
             continue;
         node->inquiry.address_count++;
-        text_format(line, sizeof(line), "address %s %s", policy->vips[i]->address,
-                    policy->vips[i]->interface);
+        struct lease_name name =
+            lease_name_of(policy->vips[i]->address, policy->vips[i]->interface);
+        text_format(line, sizeof(line), "address %s %s", name.address, name.interface);
         fits = channel_send(node->inquiry.channel, line);
     }
     for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]) && fits; i++)
@@ -190,8 +193,10 @@ static void note(struct finding *finding, const char *why, bool is_of_setup)
 static void take_answer(struct actor_node *node, const char *why)
 {
     bool is_of_setup = node->inquiry.verify != NULL && why[0] != '\0';
-    note(&node->actor->findings[node->inquiry.member], why, is_of_setup);
     node->inquiry.is_amiss |= why[0] != '\0';
+    if (why[0] == '\0')
+        why = provider_validation_problem(node->actor, node->inquiry.member);
+    note(&node->actor->findings[node->inquiry.member], why, is_of_setup);
     verify_end(node->inquiry.verify);
     node->inquiry.verify = NULL;
     go_on(node, next_member(node, node->inquiry.member + 1));
@@ -305,8 +310,10 @@ void readiness_adopt(struct actor *actor, Ephor__Policy *few, struct shared_byte
     readiness_restart(actor);
     forget_policy(actor);
     actor->policy = few;
-    if (few == NULL)
+    if (few == NULL) {
+        provider_validations_adopt(actor);
         return;
+    }
     actor->shared_policy = policy;
     actor->policy_bytes = policy->bytes;
     actor->service_places = policy_service_places(&policy->bytes);
@@ -314,6 +321,7 @@ void readiness_adopt(struct actor *actor, Ephor__Policy *few, struct shared_byte
     actor->findings = calloc(actor->member_count + 1, sizeof(actor->findings[0]));
     PRE(actor->findings != NULL && actor->service_places != NULL);
     list_members(actor);
+    provider_validations_adopt(actor);
 }
 
 static void run_node(struct actor_node *node)

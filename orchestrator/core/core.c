@@ -98,7 +98,7 @@ struct core *core_init_zeroed(void *block, const struct core_shape *shape)
         m->verdict = m->told = STATE_UNKNOWN;
     }
     for (int32_t i = 0; i < core_vip_count(core); i++) {
-        core_vip(core, i)->holder = NONE;
+        core_vip(core, i)->holder = core_vip(core, i)->previous = NONE;
         core_vip(core, i)->service = NONE;
     }
     return core;

@@ -20,6 +20,7 @@ FUZZ_TARGETS = \
 	fuzz_passive \
 	fuzz_peer \
 	fuzz_plugin \
+	fuzz_provider \
 	fuzz_relay \
 	fuzz_position \
 	fuzz_replay \
@@ -158,6 +159,11 @@ fuzz_relay_SOURCES = tests/fuzz/fuzz_relay.c $(FUZZ_MAIN)
 fuzz_relay_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/relay"'
 fuzz_relay_LDFLAGS = $(FUZZ_LINK)
 fuzz_relay_LDADD = libchecker.a $(CHECKS_TEST_LIBS)
+
+fuzz_provider_SOURCES = tests/fuzz/fuzz_provider.c orchestrator/actor/provider_reply.c $(FUZZ_MAIN)
+fuzz_provider_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/provider"'
+fuzz_provider_LDFLAGS = $(FUZZ_LINK)
+fuzz_provider_LDADD = $(fuzz_mask_LDADD)
 
 fuzz_mask_SOURCES = tests/fuzz/fuzz_mask.c $(FUZZ_MAIN)
 fuzz_mask_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/mask"'

@@ -230,11 +230,12 @@ if command -v shellcheck >/dev/null; then
     tell_all < <(scripts "$src" | grep -v '^actions/scripts/' | xargs shellcheck -S warning -f gcc 2>&1)
 fi
 mapfile -t linted < <(find checks etc orchestrator tests -name '*.py' | sort | grep -vxF -f "$here/unannotated.txt")
+mapfile -t -O ${#linted[@]} linted < <(grep -ls '^#!/usr/bin/python3' etc/providers/*)
 # Tests need no type annotations; those that have some are checked.
 mapfile -t annotated < <({ printf '%s\n' "${linted[@]}" | grep -v '^tests/'; grep -l ') -> ' "${linted[@]}"; } | sort -u)
 if command -v mypy >/dev/null; then
     tell_all < <(mypy --strict --allow-untyped-calls --allow-untyped-decorators --follow-imports=silent --cache-dir=/dev/null \
-        "${annotated[@]}" 2>&1 | grep -v '^Success: ')
+        --scripts-are-modules "${annotated[@]}" 2>&1 | grep -v '^Success: ')
 fi
 if command -v flake8 >/dev/null; then
     tell_all < <(flake8 --max-line-length 120 "${linted[@]}")

@@ -48,6 +48,9 @@ def list_parts(build: str) -> dict[str, list[Job]]:
             "contracts": list_contracts(build),
             "mongodb": [Job("real_database_mongodb_checks",
                             ["env", "-C", build, sys.executable, f"{TESTS}/protocols/test_mongodb.py"], 40, limit=600)],
+            "providers": [Job(f"providers_{side.lower()}",
+                              [sys.executable, f"{TESTS}/providers/test_included.py", side],
+                              20, limit=600) for side in ("StandIn", "Bind", "Knot", "Moto")],
             "archive": [Job("distcheck", distcheck, 170, limit=1800, alone=True)]}
 
 

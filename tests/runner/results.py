@@ -35,6 +35,7 @@ def expected_skips() -> dict[str, str]:
     if platform.freedesktop_os_release().get("VERSION_CODENAME") != "bookworm":
         expected["an_upgrade_from_2adab6d"] = "that release compiles on Debian 12 only"
     if not shutil.which("micromamba"):
+        expected["providers_moto"] = "moto needs micromamba, which is not installed"
         for server in ("mongodb", "mysql", "postgres18", "valkey"):
             expected[f"real_database_{server}_*"] = "its server needs micromamba, which is not installed"
     return expected

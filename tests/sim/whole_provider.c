@@ -31,6 +31,11 @@ static const char *value_of(const char *const *env, const char *name)
     return "";
 }
 
+static bool has_contract(const struct whole *whole)
+{
+    return whole->world->seed % 8 == 7;
+}
+
 static void on_effect(struct whole_call *call)
 {
     const struct exec *exec = call->data;
@@ -45,13 +50,37 @@ static void on_end(struct whole_call *call)
     struct exec **running = &whole->programs[exec->process->controller->id][exec->vip];
     if (*running == exec)
         *running = NULL;
-    exec->result.out = exec->result.err = "";
     if (exec->is_canceled)
         exec->result.end = EXEC_CANCELED;
     else if (exec->verb == 's' && exec->result.code == 0 && whole->places[exec->vip] != exec->node)
         exec->result.code = 7;
     whole->totals->told += exec->result.code == 0 && exec->verb == 'a';
     exec->on_done(exec->data, &exec->result);
+}
+
+/* Half of the providers follow the second contract, and their cloud has longer outages. */
+static void draw_reply(struct exec *exec)
+{
+    static const char *const failures[] = {
+        "ephor-contract: 2\n",
+        "ephor-contract: 2\nephor-after: 8s\n",
+        "ephor-contract: 2\nephor-outcome: in-progress\nephor-operation: 1\n",
+        "ephor-contract: 2\nephor-outcome: permanent\n",
+        "ephor-contract: 2\nephor-outcome: not-this-node\n",
+    };
+    struct whole *whole = exec->process->whole;
+    struct sim_random *random = &whole->world->random;
+    exec->result.out = exec->result.err = "";
+    if (!has_contract(whole))
+        return;
+    if (sim_percent(random, 5))
+        whole->outage_calls = 8;
+    if (whole->outage_calls > 0 && !whole->is_responsive) {
+        whole->outage_calls--;
+        exec->result.code = 1;
+    }
+    exec->result.out = exec->result.code == 0 ? "ephor-contract: 2\nephor-pace: 500ms\n"
+                                              : failures[sim_between(random, 0, 4)];
 }
 
 /* How long it takes, whether it works, and when the cloud does it, if at all. */
@@ -72,6 +101,7 @@ static void draw_history(struct exec *exec, int64_t timeout_us)
         exec->result.end = EXEC_TIMEOUT;
     else if (is_rough && sim_percent(random, 10))
         exec->result.code = 1;
+    draw_reply(exec);
     bool is_received = exec->result.code == 0 || sim_percent(random, 50);
     if (exec->verb == 'a' && is_received)
         exec->effect = whole_call_in(whole, effect_us, NULL, NULL, on_effect, exec);
@@ -101,6 +131,8 @@ int exec_start(struct exec **out, struct loop *loop, const struct exec_params *p
     if (*running != NULL && (*running)->life == process->life)
         sim_broken(whole->world, "ONE-PROVIDER", "%u runs two programs for v%d at once",
                    process->controller->id, exec->vip + 1);
+    if (exec->verb == 'v' && !has_contract(whole))
+        sim_broken(whole->world, "NO-HARM", "a provider of the first contract is validated");
     whole_check_fresh(process->controller, "a program");
     *running = exec;
     draw_history(exec, params->timeout_ms * 1000);

@@ -329,6 +329,21 @@ START_TEST(test_what_was_put_back_stays_when_its_provider_fails)
 }
 END_TEST
 
+START_TEST(test_an_address_stays_during_an_api_outage)
+{
+    open_settled();
+    struct vip *vip = core_vip(b.core, 0);
+    vip->has_provider = true;
+    bench_say(&b, 1, 0, STATE_CRITICAL);
+    bench_tell(&b, ORDER_RELEASE, vip->order, "v1", "n1", RESULT_DONE);
+    bench_tell(&b, ORDER_HOLD, vip->order, "v1", "n2", RESULT_UNKNOWN);
+    bench_wait(&b, ACQUIRE_MS);
+    ck_assert_int_eq(vip->phase, VIP_HELD);
+    ck_assert_int_eq(vip->holder, 1);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
+}
+END_TEST
+
 START_TEST(test_a_slow_provider_gets_its_time)
 {
     open_settled();
@@ -382,6 +397,7 @@ int main(void)
         test_rule_25_a_paused_node_keeps_what_it_has,
         test_a_lost_address_is_put_back,
         test_what_was_put_back_stays_when_its_provider_fails,
+        test_an_address_stays_during_an_api_outage,
         test_a_slow_provider_gets_its_time,
         test_a_policy_may_change_its_mind,
     };

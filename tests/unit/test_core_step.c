@@ -100,6 +100,60 @@ START_TEST(test_a_slow_provider_gets_its_time)
 }
 END_TEST
 
+static const struct vip *move_with_provider(enum order_result result)
+{
+    core_vip(b.core, 0)->has_provider = true;
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    bench_done(&b, ORDER_RELEASE, "n1");
+    bench_end(&b, ORDER_HOLD, "n2", result);
+    return core_vip(b.core, 0);
+}
+
+START_TEST(test_an_api_outage_is_critical_and_causes_no_second_move)
+{
+    const struct vip *vip = move_with_provider(RESULT_UNKNOWN);
+    bench_wait(&b, 3600000);
+    ck_assert_int_eq(vip->phase, VIP_HELD);
+    ck_assert_int_eq(vip->holder, 1);
+    ck_assert_int_eq(vip->previous, 0);
+    ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_CRITICAL);
+    bench_done(&b, ORDER_HOLD, "n2");
+    ck_assert(bench_told(&b, EVENT_VIP, "is routed to n2"));
+    ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_OK);
+}
+END_TEST
+
+START_TEST(test_an_api_outage_does_not_affect_a_routed_address)
+{
+    const struct vip *vip = move_with_provider(RESULT_DONE);
+    bench_end(&b, ORDER_HOLD, "n2", RESULT_ENDED);
+    ck_assert_int_eq(vip->phase, VIP_GRANTED);
+    bench_end(&b, ORDER_HOLD, "n2", RESULT_UNKNOWN);
+    ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_OK);
+}
+END_TEST
+
+START_TEST(test_a_node_that_the_provider_declines_after_an_outage_is_left)
+{
+    const struct vip *vip = move_with_provider(RESULT_UNKNOWN);
+    bench_end(&b, ORDER_HOLD, "n2", RESULT_DECLINED);
+    bench_end(&b, ORDER_HOLD, "n2", RESULT_DECLINED);
+    bench_wait(&b, 600000);
+    bench_done(&b, ORDER_RELEASE, "n2");
+    ck_assert_int_eq(vip->holder, 0);
+    ck_assert_int_eq(vip->publication, PUBLICATION_NONE);
+}
+END_TEST
+
+START_TEST(test_earlier_rules_do_not_track_providers)
+{
+    b.core->rules = RULES_SAFE;
+    const struct vip *vip = move_with_provider(RESULT_UNKNOWN);
+    ck_assert_int_eq(vip->phase, VIP_RELEASING);
+    ck_assert_int_eq(vip->previous, NONE);
+}
+END_TEST
+
 START_TEST(test_what_is_said_of_a_release_is_journaled)
 {
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
@@ -304,6 +358,10 @@ int main(void)
     tcase_add_test(t, test_only_done_and_ended_release_an_address);
     tcase_add_test(t, test_a_target_that_does_not_take_over_is_left_and_avoided);
     tcase_add_test(t, test_a_slow_provider_gets_its_time);
+    tcase_add_test(t, test_an_api_outage_is_critical_and_causes_no_second_move);
+    tcase_add_test(t, test_an_api_outage_does_not_affect_a_routed_address);
+    tcase_add_test(t, test_a_node_that_the_provider_declines_after_an_outage_is_left);
+    tcase_add_test(t, test_earlier_rules_do_not_track_providers);
     tcase_add_test(t, test_what_is_said_of_a_release_is_journaled);
     tcase_add_test(t, test_time_never_runs_backwards);
     tcase_add_test(t, test_budget_window_slides);

@@ -6,7 +6,9 @@
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/providers.h"
 
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "tests/unit/checks_fixture.h"
 
 #include <stdio.h>
@@ -26,6 +28,7 @@ static struct actor_node nodes[2];
 static struct pending_order pending, other; /* of one address */
 static char *argv[2];
 static Ephor__Provider provider;
+static Ephor__Order message;
 
 static const char *in_directory(const char *name)
 {
@@ -61,7 +64,7 @@ static void order(struct pending_order *to, Ephor__OrderKind kind, int node, boo
     text_copy(to->vip, sizeof(to->vip), "front");
     text_copy(to->address, sizeof(to->address), "10.0.0.9@eth0");
     to->acquire = acquire;
-    provider_take(to, &provider);
+    provider_take(to, &message);
     actor.pending = to;
 }
 
@@ -90,6 +93,11 @@ static void set_up(void)
     provider.argv = argv;
     provider.n_argv = 2;
     provider.timeout_ms = 10000;
+    ephor__order__init(&message);
+    message.address = "10.0.0.9";
+    message.interface = "eth0";
+    message.provider = &provider;
+    actor.rules = RULES_PROVIDERS;
 }
 
 static bool is_quiet(void *data)
@@ -105,6 +113,7 @@ static void tear_down(void)
     provider_forget(&other);
     actor.pending = NULL;
     ck_assert(wait_until(actor.loop, is_quiet, NULL, LIMIT_MS));
+    providers_close(&actor);
     outbox_close(&actor);
     loop_free(actor.loop);
     free(argv[0]);
@@ -176,7 +185,8 @@ END_TEST
 START_TEST(without_a_provider_nobody_waits)
 {
     order(&pending, EPHOR__ORDER_KIND__HOLD, 0, true);
-    provider_take(&pending, NULL);
+    message.provider = NULL;
+    provider_take(&pending, &message);
     ck_assert(!provider_report(&pending, EPHOR__RESULT__RESULT_DONE));
 }
 END_TEST
@@ -385,6 +395,106 @@ START_TEST(only_a_fresh_leader_says_that_it_failed)
 }
 END_TEST
 
+/* ---------------------------------------------------------------- the second contract */
+
+#define CONTRACT "echo ephor-contract: 2; "
+
+static const struct {
+    const char *script;
+    uint32_t rules;
+    Ephor__Result result;
+} endings[] = {
+    {CONTRACT "echo ephor-after: 1h; exit 1", 16, EPHOR__RESULT__RESULT_UNKNOWN},
+    {CONTRACT "echo ephor-outcome: permanent; exit 1", 16, EPHOR__RESULT__RESULT_UNKNOWN},
+    {CONTRACT "echo ephor-outcome: not-this-node; exit 1", 16, EPHOR__RESULT__RESULT_DECLINED},
+    {CONTRACT "echo ephor-outcome: permanent; exit 1", 15, EPHOR__RESULT__RESULT_FAILED},
+    {CONTRACT "echo ephor-outcome: not-this-node; exit 1", 15, EPHOR__RESULT__RESULT_FAILED},
+};
+
+START_TEST(what_no_retry_can_fix_is_reported_at_once)
+{
+    provider.timeout_ms = 300000;
+    actor.rules = endings[_i].rules;
+    write_file("acquire", endings[_i].script, 0644);
+    order(&pending, EPHOR__ORDER_KIND__HOLD, 0, true);
+    must_tell(endings[_i].result, "provider: exit 1");
+    ck_assert_str_eq(content("asked"), "acquire 10.0.0.9 on n1\n");
+}
+END_TEST
+
+START_TEST(a_new_leader_reports_a_silent_api_before_the_move_is_abandoned)
+{
+    provider.timeout_ms = 300000;
+    message.left_ms = ORDER_SLACK_MS;
+    write_file("acquire", CONTRACT "exec sleep 60", 0644);
+    order(&pending, EPHOR__ORDER_KIND__HOLD, 0, true);
+    must_tell(EPHOR__RESULT__RESULT_UNKNOWN, "provider: out of time");
+}
+END_TEST
+
+START_TEST(a_new_leader_completes_an_overdue_change)
+{
+    message.unpublished = true;
+    write_file("acquire",
+               CONTRACT "[ \"$EPHOR_OPERATION\" = job-7 ] && exit\n"
+                        "echo ephor-outcome: in-progress; echo ephor-operation: job-7; exit 1",
+               0644);
+    order(&pending, EPHOR__ORDER_KIND__HOLD, 0, false);
+    must_tell(EPHOR__RESULT__RESULT_DONE, "");
+    ck_assert_str_eq(content("asked"), "acquire 10.0.0.9 on n1\nacquire 10.0.0.9 on n1\n");
+}
+END_TEST
+
+START_TEST(a_failed_repair_is_reported)
+{
+    write_file("status", CONTRACT "exit 7", 0644);
+    write_file("acquire", CONTRACT "echo ephor-outcome: permanent; echo denied >&2; exit 1", 0644);
+    order(&pending, EPHOR__ORDER_KIND__HOLD, 0, false);
+    must_tell(EPHOR__RESULT__RESULT_UNKNOWN, "provider: exit 1: denied");
+}
+END_TEST
+
+START_TEST(the_pace_delays_status_of_other_addresses_but_no_change)
+{
+    write_file("status", CONTRACT "echo ephor-pace: 5m", 0644);
+    order(&pending, EPHOR__ORDER_KIND__HOLD, 0, false);
+    ck_assert(wait_until(actor.loop, is_quiet, NULL, LIMIT_MS));
+    message.address = "10.0.0.8";
+    order(&other, EPHOR__ORDER_KIND__HOLD, 1, false);
+    ck_assert(is_quiet(NULL));
+    other.acquire = true;
+    must_tell(EPHOR__RESULT__RESULT_DONE, "");
+    ck_assert_str_eq(content("asked"), "status 10.0.0.9 on n1\nacquire 10.0.0.8 on n2\n");
+}
+END_TEST
+
+START_TEST(it_gets_labels_and_the_previous_holder)
+{
+    char *labels[] = {"vm-id=i-1", "vm-id=i-2"};
+    Ephor__Node n1 = {.name = "n1", .n_labels = 1, .labels = &labels[0]};
+    Ephor__Node n2 = {.name = "n2", .n_labels = 1, .labels = &labels[1]};
+    Ephor__Node *list[] = {&n1, &n2};
+    Ephor__Policy policy = {.n_nodes = 2, .nodes = list};
+    actor.policy = &policy;
+    message.from = "n2";
+    write_file("acquire", "env | grep -E 'LABEL|PREVIOUS' | sort >env\n", 0644);
+    order(&pending, EPHOR__ORDER_KIND__HOLD, 0, true);
+    must_tell(EPHOR__RESULT__RESULT_DONE, "");
+    actor.policy = NULL;
+    ck_assert_str_eq(content("env"),
+                     "EPHOR_LABEL_vm_id=i-1\nEPHOR_PREVIOUS_LABEL_vm_id=i-2\n"
+                     "EPHOR_PREVIOUS_NODE=n2\nEPHOR_PREVIOUS_NODE_ADDRESS=10.1.2.1\n");
+}
+END_TEST
+
+START_TEST(markers_never_change)
+{
+    struct lease_name name = lease_name_of("db.example.org", "none");
+    ck_assert_str_eq(name.address, "127.209.20.199");
+    ck_assert_str_eq(name.interface, "lo");
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("providers");
@@ -406,6 +516,14 @@ int main(void)
     tcase_add_test(all, the_next_one_waits_for_the_end_of_the_last);
     tcase_add_test(all, only_a_fresh_leader_tells_anybody);
     tcase_add_test(all, only_a_fresh_leader_says_that_it_failed);
+    tcase_add_loop_test(all, what_no_retry_can_fix_is_reported_at_once, 0,
+                        sizeof(endings) / sizeof(endings[0]));
+    tcase_add_test(all, a_new_leader_reports_a_silent_api_before_the_move_is_abandoned);
+    tcase_add_test(all, a_new_leader_completes_an_overdue_change);
+    tcase_add_test(all, a_failed_repair_is_reported);
+    tcase_add_test(all, the_pace_delays_status_of_other_addresses_but_no_change);
+    tcase_add_test(all, it_gets_labels_and_the_previous_holder);
+    tcase_add_test(all, markers_never_change);
     suite_add_tcase(suite, all);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -49,6 +49,9 @@ void conf_build_compare(Ephor__Policy *policy, size_t first, uint32_t members);
 /* What a node is asked by a check of kind NODE_FIGURE, whose params are there. */
 void conf_build_figure(struct arena *arena, const struct conf_scope *scope, Ephor__Check *check);
 
+/* Adds the labels of a node, which providers receive. */
+void conf_build_provider_labels(struct conf *conf, Ephor__Node *node);
+
 /* A VIP, without the service that it belongs to. */
 Ephor__Vip *conf_build_vip(struct conf *conf, const struct conf_value *from);
 

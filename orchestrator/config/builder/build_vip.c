@@ -1,4 +1,5 @@
 /* The virtual addresses of the policy, and who is told where they are. */
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/config/builder/build.h"
 #include "orchestrator/config/expand/profile.h"
 #include "orchestrator/config/rules/rules.h"
@@ -28,16 +29,36 @@ static Ephor__Provider *build_provider(struct conf *conf, struct conf_value *fro
     return provider;
 }
 
+void conf_build_provider_labels(struct conf *conf, Ephor__Node *node)
+{
+    if (node->labels != NULL)
+        return;
+    const struct conf_value *from = conf_value_child(conf_doc_map(&conf->doc, "nodes"), node->name);
+    const struct conf_value *labels = conf_value_child(from, "labels");
+    if (labels == NULL)
+        return;
+    size_t count = 1;
+    const struct conf_value *label = NULL;
+    while ((label = conf_value_next(labels, label)) != NULL)
+        count++;
+    node->labels = conf_arena_take(&conf->arena, count * sizeof(char *));
+    while ((label = conf_value_next(labels, label)) != NULL)
+        if (label->kind == CONF_STRING)
+            node->labels[node->n_labels++] =
+                conf_arena_format(&conf->arena, "%s=%s", label->name, label->text);
+}
+
 Ephor__Vip *conf_build_vip(struct conf *conf, const struct conf_value *from)
 {
     struct conf_scope scope = conf_scope_of(&conf->doc, "vips.*", from);
     Ephor__Vip *vip = conf_arena_take(&conf->arena, sizeof(*vip));
     char address[ADDRESS_SIZE] = "";
     ephor__vip__init(vip);
-    conf_format_address(conf_setting_text(&scope, "address"), address);
+    conf_format_vip(conf_setting_text(&scope, "address"), address);
     vip->name = conf_borrow(from->name);
     vip->address = conf_arena_text(&conf->arena, address);
     conf_build_fields(&scope, "vips", vip);
+    vip->watched = vip->watched && !lease_is_marker(vip->interface);
     vip->no_promises = !conf_setting_bool(&scope, "promises");
     vip->guarded_lease_ms = conf_setting_u32(&scope, "lease");
     vip->keep = vip->guarded_lease_ms == 0;

@@ -5,6 +5,7 @@
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/config/builder/build.h"
 
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/expand/profile.h"
@@ -314,7 +315,7 @@ static bool read_address(const struct conf_value *object, char text[ADDRESS_SIZE
 {
     const struct conf_value *address = conf_value_child(object, "address");
     return address != NULL && !address->is_bad && address->kind == CONF_STRING &&
-           conf_format_address(address->text, text);
+           conf_format_vip(address->text, text);
 }
 
 /* Note whose it is: `owners` has a child for each address, whose text is a name. */
@@ -326,6 +327,20 @@ static void note_owner(const struct rules *rules, struct conf_value *owners, con
     conf_value_append(rules->doc->arena, owners, owner);
 }
 
+static void check_marker(struct rules *rules, const struct conf_value *vip, struct conf_value *vips,
+                         const char *address)
+{
+    struct lease_name marker = lease_name_of(address, INTERFACE_NONE);
+    const struct conf_value *before = conf_value_own(vips, marker.address);
+    if (before == NULL)
+        note_owner(rules, vips, marker.address, vip->name);
+    else
+        conf_issue(rules->issues, conf_value_child(vip, "address"), NULL,
+                   "%s happens to have the same marker (%s) as VIP '%s'; choose another name, or "
+                   "for an IP address the interface \"lo\"",
+                   address, marker.address, before->text);
+}
+
 static void check_address(struct rules *rules, struct conf_value *vip, struct conf_value *vips,
                           const struct conf_value *nodes)
 {
@@ -335,6 +350,12 @@ static void check_address(struct rules *rules, struct conf_value *vip, struct co
     char own[ADDRESS_SIZE + INTERFACE_SIZE];
     if (!read_address(vip, own))
         return;
+    bool is_marker = interface != NULL && lease_is_marker(interface);
+    if (!is_marker && !conf_format_is_ip(own))
+        conf_issue(rules->issues, address, NULL,
+                   "'%s' is not an IP address; a DNS name needs interface = \"none\"", own);
+    if (is_marker && conf_value_own(vips, own) == NULL)
+        check_marker(rules, vip, vips, own);
     if (text_is_link_local(own) && interface != NULL) { /* every link has its own */
         size_t size = strlen(own);
         text_format(own + size, sizeof(own) - size, "%%%s", interface);

@@ -85,6 +85,18 @@ bool conf_format_address(const char *text, char address[ADDRESS_SIZE])
     return parse_ip(ip, address);
 }
 
+bool conf_format_vip(const char *text, char address[ADDRESS_SIZE])
+{
+    if (conf_format_address(text, address))
+        return true;
+    if (!has_only(text, "-_.") || !is_host(text) || !text_copy(address, ADDRESS_SIZE, text))
+        return false;
+    for (char *at = address; *at != '\0'; at++)
+        *at = (char)(strcmp(at, ".") == 0 ? '\0' : tolower((unsigned char)*at));
+    const char *dot = strrchr(address, '.');
+    return dot != NULL && isalpha((unsigned char)dot[1]);
+}
+
 bool conf_format_status(const char *text, uint32_t *min, uint32_t *max)
 {
     char first[8];
@@ -105,7 +117,9 @@ static const char *address_flaw(const char *text)
     char ip[ADDRESS_SIZE];
     const char *slash = strchr(text, '/');
     if (!conf_format_address(text, ip))
-        return "is not an IP address; a VIP cannot be a host name";
+        return conf_format_vip(text, ip)
+                   ? NULL
+                   : "is not an IP address, or a DNS name of at most 47 bytes";
     bool is_v6 = strchr(ip, ':') != NULL;
     if (slash != NULL && strcmp(slash, is_v6 ? "/128" : "/32") != 0)
         return "has a prefix length; a VIP is one address, held as /32 or /128: leave it out";

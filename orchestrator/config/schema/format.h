@@ -15,6 +15,9 @@ bool conf_format_listen(const char *text, struct conf_listen *listen);
 /* An address of a VIP in its shortest form, without prefix length. */
 bool conf_format_address(const char *text, char address[ADDRESS_SIZE]);
 
+/* The same, or a DNS name, which it writes in lower case and without the last dot. */
+bool conf_format_vip(const char *text, char address[ADDRESS_SIZE]);
+
 bool conf_format_is_ip(const char *text);
 
 /* "none", "all" (OBSERVERS_MAX) or how many, 1 to OBSERVERS_MAX. */

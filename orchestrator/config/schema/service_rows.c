@@ -10,11 +10,12 @@ const struct conf_row conf_service_rows[] = {
     MAP("vips", .help = "Virtual IP addresses. Each belongs to one service."),
     USE("vips.*.use"),
     TEXT("vips.*.address", ADDRESS, 63, .flags = CONF_REQUIRED,
-         .help = "IP address, which a node holds as /32 or /128."),
+         .help = "IP address, which a node holds as /32 or /128. With interface = \"none\" it may "
+                 "be a DNS name."),
     TEXT("vips.*.interface", INTERFACE, INTERFACE_MAX, .flags = CONF_REQUIRED | CONF_IN_DEFAULTS,
          FIELD(Vip, interface),
-         .help =
-             "Network interface on the nodes. For IPv4, a name of 15 characters needs Linux 4.18."),
+         .help = "Network interface on the nodes. For IPv4, a name of 15 characters needs Linux "
+                 "4.18. \"none\": no node configures the address."),
     {.path = "vips.*.lease",
      .type = CONF_TYPE_LEASE,
      .min = 200,

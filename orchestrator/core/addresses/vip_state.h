@@ -13,6 +13,12 @@ enum promises {
     PROMISES_ENDING, /* The grant names no partners, but its holder has not confirmed it yet. */
 };
 
+enum publication { /* Has its provider routed it to the holder? */
+                   PUBLICATION_NONE,
+                   PUBLICATION_DONE,
+                   PUBLICATION_OVERDUE,
+};
+
 struct vip {
     STRUCT_GROUP(policy, {
         char name[NAME_SIZE];
@@ -28,7 +34,8 @@ struct vip {
         uint32_t load;          /* what it weighs where addresses are spread */
         bool is_kept;           /* It has no lease, and stays until it is released. */
         bool has_no_promises;   /* The policy has switched them off. */
-        bool is_retired;        /* It has left the policy, but is not released yet. */
+        bool has_provider;
+        bool is_retired; /* It has left the policy, but is not released yet. */
     });
     STRUCT_GROUP(state, {
         uint8_t phase;  /* enum vip_phase */
@@ -51,6 +58,8 @@ struct vip {
         uint64_t denied_term;    /* in which it said so last */
         bool is_unable;          /* for a reason that other nodes need not have */
         bool is_foreign;         /* It was released, but another program has added it. */
+        uint8_t publication;     /* enum publication */
+        int32_t previous;        /* With a provider: the node that released it last, or NONE. */
         uint8_t stretches;       /* how often its lease was doubled since */
         int64_t moved_ms; /* its last move alone (spread.h), or the end of being unused (sites.h) */
         int64_t since_ms; /* of the phase */

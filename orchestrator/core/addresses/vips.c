@@ -125,6 +125,9 @@ void vip_grant(struct core *core, struct vip *vip, int32_t node, struct effects 
     PRE(vip->holder == NONE || vip->holder == node);
     if (vip->site != NO_SITE && vip->holder == NONE)
         vip->moved_ms = core->at_ms;
+    if (vip_tracks_provider(core, vip) && vip->phase == VIP_HELD &&
+        vip->publication == PUBLICATION_NONE)
+        vip->publication = PUBLICATION_DONE; /* It was acquired under earlier rules. */
     vip->holder = node;
     look_around(core, vip);
     choose_lease(core, vip);
@@ -146,6 +149,26 @@ int64_t vip_acquire_ms(const struct core *core, const struct service *s)
     int64_t more_ms = core->rules < RULES_MANY_ADDRESSES ? 0 : core_vip_count(core) / 100 * 1000;
     more_ms = more_ms < ACQUIRE_MORE_MAX_MS ? more_ms : ACQUIRE_MORE_MAX_MS;
     return ACQUIRE_MS + more_ms + (int64_t)core_service_more(core, s)->provider_ms;
+}
+
+int64_t vip_acquire_deadline_ms(const struct core *core, const struct vip *vip)
+{
+    if (vip->phase != VIP_GRANTED)
+        return NEVER_MS;
+    const struct service *s = core_service(core, vip->service);
+    if (s->phase == PHASE_ACQUIRING || s->phase == PHASE_ACQUIRING_FIRST)
+        return s->deadline_ms;
+    return s->is_spread ? vip->granted_ms + vip_acquire_ms(core, s) : NEVER_MS;
+}
+
+bool vip_tracks_provider(const struct core *core, const struct vip *vip)
+{
+    return vip->has_provider && core->rules >= RULES_PROVIDERS;
+}
+
+bool vip_is_unpublished(const struct vip *vip)
+{
+    return vip->publication == PUBLICATION_OVERDUE && vip->phase != VIP_RELEASING;
 }
 
 bool vip_may_put_back(const struct vip *vip, bool is_automatic)
@@ -235,7 +258,7 @@ bool vip_is_missing(const struct core *core, const struct vip *vip)
     if (core->rules < RULES_TRUTHFUL || s->is_observed || site_vip_is_unused(core, vip))
         return false;
     return core->at_ms >= vip_expiry_ms(core, vip) || vip->phase == VIP_LOST ||
-           (vip->phase != VIP_HELD && s->verdict == STATE_CRITICAL);
+           vip_is_unpublished(vip) || (vip->phase != VIP_HELD && s->verdict == STATE_CRITICAL);
 }
 
 bool vip_is_same_address(const struct core *core, const struct vip *a, const struct vip *b)
@@ -309,6 +332,8 @@ void vip_freed(struct core *core, struct vip *vip, const char *how, struct effec
     journal_add(effects, SEVERITY_INFO, EVENT_VIP, vip->name, "%s is free: %s %s", vip->address,
                 core_node(core, vip->holder)->name, how);
     look_around(core, vip);
+    vip->previous = vip_tracks_provider(core, vip) ? vip->holder : NONE;
+    vip->publication = PUBLICATION_NONE;
     vip->holder = NONE;
     vip->order = 0;
     vip->is_guarded = false;

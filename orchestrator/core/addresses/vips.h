@@ -9,6 +9,8 @@
 
 #include "orchestrator/core/core.h"
 
+enum { RULES_PROVIDERS = 16 };
+
 void vip_set(struct core *core, struct vip *vip, enum vip_phase phase);
 
 /* To this node, which has it or nobody. Granting it anew to its holder is always safe. */
@@ -22,6 +24,15 @@ void vip_release(struct core *core, struct vip *vip, struct effects *effects);
 
 /* How long a node, and then a provider, may take to confirm a grant of this service. */
 int64_t vip_acquire_ms(const struct core *core, const struct service *s);
+
+/* When an unconfirmed grant is abandoned; NEVER_MS if it is not. */
+int64_t vip_acquire_deadline_ms(const struct core *core, const struct vip *vip);
+
+/* Does the log track what its provider has done? */
+bool vip_tracks_provider(const struct core *core, const struct vip *vip);
+
+/* Has its provider failed to route it to the holder, for a reason that no move would remove? */
+bool vip_is_unpublished(const struct vip *vip);
 
 /* Outcomes: its holder confirmed it; it is certain that nobody holds it any more. how: "released
  * it", of the holder. */

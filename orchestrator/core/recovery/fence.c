@@ -179,6 +179,8 @@ const char *core_vip_help(const struct core *core, int32_t i, char text[LINE_SIZ
         return _("Ephor did not add it there: remove it there");
     if (vip->denied_ms > 0)
         return _("this node cannot acquire it: see the journal for the reason");
+    if (vip_is_unpublished(vip))
+        return _("its provider has not routed it there yet, and keeps trying");
     if (vip->phase == VIP_RELEASING && vip_is_strict(core, vip))
         return _("its holder has to release it and confirm that");
     return vip_phase_help((enum vip_phase)vip->phase);

@@ -21,6 +21,7 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/verdict.h"
 
 #include <string.h>
 
@@ -305,7 +306,8 @@ static bool stays_put(const struct vip *vip, const struct fact *f)
     return f->outcome.result == RESULT_FAILED && vip->put_backs.count > 0;
 }
 
-/* Its own word, and not that of a provider. What is spread goes elsewhere at once. */
+/* The node cannot have it, or its provider declines this node. What is spread goes elsewhere at
+ * once. */
 static bool is_denied(const struct service *s, const struct fact *f)
 {
     return s != NULL && !s->is_spread &&
@@ -364,6 +366,52 @@ static void hold_failed(struct core *core, struct vip *vip, const struct fact *f
         vip_set(core, vip, VIP_LOST); /* rule 15 puts it back */
 }
 
+/* The node holds the address, and the provider would fail for any other node too. If only the lease
+ * has changed, the address still leads to the node. */
+static void provider_overdue(struct core *core, struct vip *vip, const struct fact *f,
+                             struct effects *effects)
+{
+    bool is_routed = vip->phase == VIP_GRANTED && vip->publication == PUBLICATION_DONE;
+    if (vip->phase == VIP_GRANTED)
+        vip_held(core, vip, effects);
+    if (!is_routed)
+        vip->publication = PUBLICATION_OVERDUE;
+    journal_add(effects, is_routed ? SEVERITY_WARNING : SEVERITY_ERROR, EVENT_OUTCOME, vip->name,
+                "%s stays on %s: %s", vip->address, f->outcome.node, f->outcome.text);
+}
+
+static void provider_done(struct core *core, struct vip *vip, struct effects *effects)
+{
+    if (vip->phase == VIP_GRANTED) {
+        vip_held(core, vip, effects);
+    } else if (vip_is_unpublished(vip)) {
+        verdict_ask(core, vip->checks, effects);
+        journal_add(effects, SEVERITY_INFO, EVENT_VIP, vip->name, "%s is routed to %s",
+                    vip->address, core_node(core, vip->holder)->name);
+    }
+    vip->publication = PUBLICATION_DONE;
+}
+
+/* actor/providers.c explains the results. Returns false for those that need no special handling. */
+static bool provider_outcome(struct core *core, struct vip *vip, const struct fact *f,
+                             struct effects *effects)
+{
+    if (!vip_tracks_provider(core, vip) || (vip->phase != VIP_GRANTED && vip->phase != VIP_HELD))
+        return false;
+    if (f->outcome.result == RESULT_DONE && f->outcome.text[0] == '\0') {
+        provider_done(core, vip, effects);
+    } else if (f->outcome.result == RESULT_UNKNOWN) {
+        provider_overdue(core, vip, f, effects);
+    } else if (f->outcome.result == RESULT_DECLINED && vip->phase == VIP_HELD) {
+        /* It declines the new grant too, and the rules for a denied address apply. */
+        vip->publication = PUBLICATION_OVERDUE;
+        vip_grant(core, vip, vip->holder, effects);
+    } else {
+        return false;
+    }
+    return true;
+}
+
 static void release_outcome(struct core *core, struct vip *vip, const struct fact *f,
                             struct effects *effects)
 {
@@ -405,6 +453,8 @@ static bool vip_outcome(struct core *core, const struct fact *f, struct effects 
     }
     if (f->outcome.kind != ORDER_HOLD)
         return false;
+    if (provider_outcome(core, vip, f, effects))
+        return true;
     if (vip->phase == VIP_GRANTED && result == RESULT_DONE)
         vip_held(core, vip, effects);
     else if (vip->phase == VIP_HELD && result == RESULT_DONE && f->outcome.text[0] != '\0')

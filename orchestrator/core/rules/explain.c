@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/decide.h"
 
@@ -24,8 +25,8 @@ static void explain_vips(const struct core *core, int32_t service, struct rule_t
 {
     for (int32_t i = 0; i < core_vip_count(core); i++) {
         const struct vip *vip = core_vip(core, i);
-        if (vip->service == service &&
-            (vip->phase == VIP_LOST || (vip->phase == VIP_GRANTED && vip->denied_ms > 0)))
+        if (vip->service == service && (vip->phase == VIP_LOST || vip_is_unpublished(vip) ||
+                                        (vip->phase == VIP_GRANTED && vip->denied_ms > 0)))
             add_regrant(core, i, trace);
     }
 }

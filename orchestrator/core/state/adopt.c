@@ -261,6 +261,10 @@ static void carry_vip(struct core *fresh, struct vip *to, const struct core *old
     to->state = from->state;
     to->holder =
         from->holder == NONE ? NONE : core_find_node(fresh, core_node(old, from->holder)->name);
+    to->previous =
+        from->previous == NONE ? NONE : core_find_node(fresh, core_node(old, from->previous)->name);
+    if (!to->has_provider)
+        to->publication = PUBLICATION_NONE;
     carry_partners(fresh, to, old, from);
 }
 

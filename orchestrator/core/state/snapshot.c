@@ -303,8 +303,11 @@ static void visit_vip(struct visit *v, const struct core *core, struct vip *vip)
     visit_bool(v, &vip->is_foreign);
     visit_time(v, &vip->denied_ms);
     visit_u64(v, &vip->denied_term);
-    if (v->version >= VERSION_DATA)
-        visit_partners(v, core, vip);
+    if (v->version < VERSION_DATA)
+        return;
+    visit_partners(v, core, vip);
+    visit_u8(v, &vip->publication, PUBLICATION_OVERDUE + 1);
+    visit_index(v, &vip->previous, core_node_count(core));
 }
 
 /* Only policies with sites have this part. Returns whether anything is set. */

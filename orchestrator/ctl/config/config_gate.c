@@ -2,6 +2,7 @@
  * the policy asks for, and nothing else; and the program that sees to it. See
  * actions/scripts/gate.sh. */
 #include "actions/channel.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
 #include "orchestrator/ctl/ctl.h"
@@ -107,7 +108,9 @@ static void add_addresses(json_t *lines, const Ephor__Policy *policy, uint32_t s
         if (policy->vips[i]->service != service)
             continue;
         buf_clear(&line);
-        buf_format(&line, "address %s %s", policy->vips[i]->address, policy->vips[i]->interface);
+        struct lease_name name =
+            lease_name_of(policy->vips[i]->address, policy->vips[i]->interface);
+        buf_format(&line, "address %s %s", name.address, name.interface);
         add_line(lines, &line);
     }
     buf_close(&line);

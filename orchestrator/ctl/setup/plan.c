@@ -65,7 +65,11 @@ static bool set_vip(struct plan *plan, const char *text)
     char address[ADDRESS_SIZE];
     if (strcmp(text, "none") == 0)
         return true;
-    if (!keep(plan->vip, CONF_TYPE_ADDRESS, text) || !conf_format_address(text, address))
+    if (!conf_format_address(text, address)) {
+        out_error("'%s' is not an IP address", text);
+        return false;
+    }
+    if (!keep(plan->vip, CONF_TYPE_ADDRESS, text))
         return false;
     for (int i = 0; i < plan->node_count; i++) {
         if (strcmp(plan->nodes[i].host, address) == 0) {

@@ -1,5 +1,6 @@
 /* Has the checker probe the link for the tie-breaker: at each beat while the other controller is
  * late, and otherwise now and then, so that a wrong address is reported before it matters. */
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/roster.h"
@@ -46,7 +47,8 @@ static void send_probe(struct quorum *q)
     probe.peer = peer;
     probe.vips = vips;
     for (int32_t i = 0; core != NULL && i < core_vip_count(core) && probe.n_vips < VIPS_MAX; i++)
-        if (core_vip(core, i)->holder != NONE && !core_vip(core, i)->is_kept)
+        if (core_vip(core, i)->holder != NONE && !core_vip(core, i)->is_kept &&
+            !lease_is_marker(core_vip(core, i)->interface))
             vips[probe.n_vips++] = core_vip(core, i)->address;
     probe.wait_ms = (uint32_t)q->fresh_ms / 4;
     link_send(q->checkers[0].link, MESSAGE_OF(LINK_PROBE, link_probe, &probe), -1);

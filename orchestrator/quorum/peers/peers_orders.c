@@ -1,5 +1,6 @@
 /* All orders now owed, as messages for the actor: what the core says, with the commands, devices
  * and providers of the policy. */
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/machine/policy/policy_replication.h"
@@ -134,6 +135,21 @@ static Ephor__Provider *provider_of(struct quorum *q, const struct order *order)
     return (Ephor__Provider *)(uintptr_t)provider; /* messages know no const */
 }
 
+static void fill_provider(struct quorum *q, const struct order *order, Ephor__Order *to)
+{
+    to->provider = q->pair.is_leaderless ? NULL : provider_of(q, order);
+    if (to->provider == NULL || order->kind != ORDER_HOLD)
+        return;
+    const struct core *core = q->machine.core;
+    const struct vip *vip = core_vip(core, order->vip);
+    int64_t deadline_ms = vip_acquire_deadline_ms(core, vip);
+    to->unpublished = vip_is_unpublished(vip);
+    if (vip->previous != NONE)
+        to->from = core_node(core, vip->previous)->name;
+    if (deadline_ms != NEVER_MS && q->is_leading && core->rules >= RULES_PROVIDERS)
+        to->left_ms = deadline_ms - quorum_at_ms(q);
+}
+
 static Ephor__Order *next_order(struct order_list *list)
 {
     if (list->count == list->capacity) {
@@ -193,7 +209,7 @@ static void add_order(void *data, const struct order *order)
         to->probe = order->acquire && !vip->is_proven;
         to->strict = order->is_strict;
         fill_partners(&list->orders[list->count - 1], core, vip);
-        to->provider = list->quorum->pair.is_leaderless ? NULL : provider_of(list->quorum, order);
+        fill_provider(list->quorum, order, to);
         if (order->kind == ORDER_RELEASE && order->heir != NONE) {
             to->heir = core_node(core, order->heir)->name;
             to->lease_ms = vip->guarded_lease_ms;
@@ -257,9 +273,10 @@ static uint64_t digest_orders(const struct order_list *list)
     uint64_t digest = list->quorum->machine.policy_index;
     for (size_t i = 0; i < list->count; i++) {
         const Ephor__Order *o = &list->orders[i].message;
-        const uint64_t numbers[] = {(uint64_t)o->kind,    o->id,
-                                    (uint64_t)o->acquire, (uint64_t)o->missed,
-                                    (uint64_t)o->probe,   o->short_lease_ms};
+        const uint64_t numbers[] = {(uint64_t)o->kind,       o->id,
+                                    (uint64_t)o->acquire,    (uint64_t)o->missed,
+                                    (uint64_t)o->probe,      o->short_lease_ms,
+                                    (uint64_t)o->unpublished};
         digest = XXH3_64bits_withSeed(numbers, sizeof(numbers), digest);
         digest = XXH3_64bits_withSeed(o->node, strlen(o->node), digest);
         digest = XXH3_64bits_withSeed(o->vip, strlen(o->vip), digest);

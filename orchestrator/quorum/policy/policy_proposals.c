@@ -1,8 +1,10 @@
 #include "orchestrator/quorum/policy/policy_proposals.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/machine/policy/policy_diff.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/machine/policy/policy_message.h"
@@ -85,6 +87,18 @@ static void add_proposal(struct quorum *q, const Ephor__PolicyAdopted *adopted,
     proposals_add(q, PROPOSAL_FORWARDED, FACT_OF(POLICY, policy, &proposed), NULL, 0, then);
 }
 
+/* An earlier leader would look for an interface named "none". */
+static bool has_marker(const ProtobufCBinaryData *bytes)
+{
+    struct policy_counts counts;
+    Ephor__Policy *policy = policy_unpack_few(bytes, &counts);
+    bool has_one = false;
+    for (size_t i = 0; policy != NULL && i < policy->n_vips; i++)
+        has_one |= lease_is_marker(policy->vips[i]->interface);
+    ephor__policy__free_unpacked(policy, NULL);
+    return has_one;
+}
+
 /* ONE-HOLDER: an earlier leader finds IPv4 addresses by a label, for which such a name has no room.
  */
 static bool has_long_interface(const ProtobufCBinaryData *bytes)
@@ -113,6 +127,11 @@ static bool judge(const struct quorum *q, const Ephor__PolicyAdopted *adopted, b
         text_format(refusal, LINE_SIZE, "%s can be applied once all controllers have this version",
                     is_large ? "a policy of this size"
                              : "an IPv4 address on an interface of 15 characters");
+        return false;
+    }
+    if (core != NULL && core->rules < RULES_PROVIDERS && has_marker(&adopted->policy)) {
+        text_copy(refusal, LINE_SIZE,
+                  "interface = \"none\" can be applied once all controllers have this version");
         return false;
     }
     return machine_may_adopt(&q->machine, adopted, is_trial ? NULL : patch, refusal);

@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
@@ -237,11 +238,13 @@ static void find_vips(struct view *view)
             view_add_note(view, STATE_WARNING, vip->name,
                           "%s was removed from the policy but is still on %s", vip->address,
                           node == NULL ? _("its old node") : node);
-        else if (vip->phase != VIP_HELD && !view->loss.is_lost &&
+        else if ((vip->phase != VIP_HELD || vip_is_unpublished(vip)) && !view->loss.is_lost &&
                  !site_vip_is_unused(view->core, vip) &&
                  !core_service(view->core, vip->service)->is_observed)
             findings_add(view, FINDING_VIP,
-                         vip->denied_ms > 0 || vip->is_foreign ? STATE_CRITICAL : STATE_WARNING,
+                         vip->denied_ms > 0 || vip->is_foreign || vip_is_unpublished(vip)
+                             ? STATE_CRITICAL
+                             : STATE_WARNING,
                          about, NONE);
         if (vip->service != NONE && view_vip_holders(view, vip, nodes) > 1)
             view_diagnose_vip(

@@ -180,7 +180,7 @@ static void append_lost_vip(const struct view *view, int32_t service, struct pro
     char text[2 * LINE_SIZE], why[LINE_SIZE];
     if (vip == NULL)
         return;
-    int32_t check = view_main_check(view->core, vip->checks);
+    int32_t check = vip_is_unpublished(vip) ? NONE : view_main_check(view->core, vip->checks);
     if (view->core->at_ms >= vip_expiry_ms(view->core, vip))
         text_format_words(text, sizeof(text),
                           _("its address %s has expired, because %s is unreachable over SSH (%s)"),

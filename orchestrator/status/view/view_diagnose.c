@@ -1,4 +1,5 @@
 /* What is wrong with a thing: what the core says, and what only this controller knows. */
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/verdicts/tally.h"
@@ -166,12 +167,13 @@ static bool holds(const struct view *view, int32_t node, const char *address)
 uint32_t view_vip_holders(const struct view *view, const struct vip *vip, char text[LINE_SIZE])
 {
     const struct service *s = core_service(view->core, vip->service);
+    struct lease_name name = lease_name_of(vip->address, vip->interface);
     uint32_t count = 0;
     text[0] = '\0';
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         int32_t node = core_member(view->core, i)->node;
         size_t used = strlen(text);
-        if (holds(view, node, vip->address))
+        if (holds(view, node, name.address))
             text_format_words(text + used, LINE_SIZE - used, "%s%s", count++ > 0 ? _(" and ") : "",
                               view_node_name(view, node));
     }
