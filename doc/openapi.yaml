@@ -91,6 +91,7 @@ paths:
         - {name: stuck, in: query, schema: {type: string}, description: Nodes that respond but carry out no command}
         - {name: maintenance, in: query, schema: {type: string}, description: Nodes or site/SITE that are put into maintenance}
         - {name: return, in: query, schema: {type: string}, description: 'Sites whose drain ends, as site/SITE'}
+        - {name: restart, in: query, schema: {type: string}, description: 'Services that an operator restarts, as SERVICE or SERVICE@NODE'}
         - {name: failover, in: query, schema: {type: string}, description: 'Services that are moved, as SERVICE or SERVICE@NODE'}
         - {name: stopped, in: query, schema: {type: string, enum: ['0', '1'], default: '1'}, description: 'As in the request /api/v1/failover'}
         - {name: allow_outage, in: query, schema: {type: string, enum: ['0', '1']}, description: 'As in the request /api/v1/maintenance'}
@@ -335,6 +336,20 @@ paths:
       security: *needed
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [node, done], properties: {node: {type: string}, done: {type: boolean, description: 'Confirm that the node is off'}, reason: {type: string}}, additionalProperties: false}}}}
       responses: *done
+  /api/v1/restart:
+    post:
+      tags: [act]
+      summary: Restart a service on one node
+      security: *needed
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [service], properties: {service: {type: string}, node: {type: string, description: By default the active one}, reason: {type: string}}, additionalProperties: false}}}}
+      responses: *done
+  /api/v1/recheck:
+    post:
+      tags: [act]
+      summary: Run the checks of an object now
+      security: *needed
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [object], properties: {object: {type: string, description: 'A service, node, VIP, check, or SERVICE/NODE'}}, additionalProperties: false}}}}
+      responses: *done
   /api/v1/acknowledge:
     post:
       tags: [act]
@@ -348,7 +363,7 @@ paths:
       tags: [act]
       summary: Schedule a downtime, during which problems of the object cause no notifications
       security: *needed
-      requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {object: {type: string}, objects: {type: array, items: {type: string}, minItems: 1, maxItems: 1024, description: Instead of object}, 'on': {type: boolean, default: true}, from_ms: {type: integer, description: 'Milliseconds since 1970; by default now'}, for_ms: {$ref: '#/components/schemas/Span'}, reason: {type: string}}, additionalProperties: false}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {object: {type: string}, objects: {type: array, items: {type: string}, minItems: 1, maxItems: 1024, description: Instead of object}, hours: {type: string, description: 'Instead of from_ms and for_ms, for a downtime that recurs every week, such as sun 02:00-04:00; also needed to end it'}, zone: {type: string, default: UTC, description: 'Of the hours, such as Europe/Berlin'}, 'on': {type: boolean, default: true}, from_ms: {type: integer, description: 'Milliseconds since 1970; by default now'}, for_ms: {$ref: '#/components/schemas/Span'}, reason: {type: string}}, additionalProperties: false}}}}
       responses: *done
   /api/v1/announce:
     post:
@@ -670,7 +685,7 @@ components:
     Problem:
       type: object
       required: [state, object, text, diagnosis]
-      properties: {state: {$ref: '#/components/schemas/State'}, object: {type: string}, text: {type: string}, since: {$ref: '#/components/schemas/Moment'}, check: {type: [string, 'null'], description: The failing check that the text names}, recovering: {type: boolean, description: 'Its cause was repaired, and it has not been checked again yet'}, failed_action: {type: [string, 'null']}, cause: {type: [string, 'null'], description: 'The object of the problem from which this one results; null: it is a cause itself'}, consequences: {type: integer}, group_state: {$ref: '#/components/schemas/State'}, group_handled: {type: boolean, description: Its cause and all consequences are handled}, diagnosis: {$ref: '#/components/schemas/Diagnosis'}, handled: {type: boolean, description: 'Acknowledged, in downtime or in maintenance'}, acknowledged: {type: boolean}, downtime: {type: boolean}, attention: {type: string}, told: {type: array, items: {type: string}, description: 'For each receiver, whether it was notified, or why not'}}
+      properties: {state: {$ref: '#/components/schemas/State'}, object: {type: string}, text: {type: string}, since: {$ref: '#/components/schemas/Moment'}, check: {type: [string, 'null'], description: The failing check that the text names}, description: {type: string}, runbook: {type: string}, recovering: {type: boolean, description: 'Its cause was repaired, and it has not been checked again yet'}, failed_action: {type: [string, 'null']}, cause: {type: [string, 'null'], description: 'The object of the problem from which this one results; null: it is a cause itself'}, consequences: {type: integer}, group_state: {$ref: '#/components/schemas/State'}, group_handled: {type: boolean, description: Its cause and all consequences are handled}, diagnosis: {$ref: '#/components/schemas/Diagnosis'}, handled: {type: boolean, description: 'Acknowledged, in downtime or in maintenance'}, acknowledged: {type: boolean}, downtime: {type: boolean}, attention: {type: string}, told: {type: array, items: {type: string}, description: 'For each receiver, whether it was notified, or why not'}}
     Status:
       type: object
       required: [cluster, controllers, state, headline, services, nodes, checks, processes, schedule, problems, config]
@@ -690,7 +705,7 @@ components:
         processes: {type: array, items: {type: object, required: [role, instance, pid, up, restarts, reason]}}
         schedule: {type: object, required: [running, waiting, late_failover_ms, late_other_ms, lack]}
         problems: {type: array, items: {$ref: '#/components/schemas/Problem'}, description: 'Each cause is followed by its consequences; new ones first, and of these the worst'}
-        silences: {type: array, items: {type: object, required: [kind, object, author, reason, since, from, until]}, description: 'Acknowledgements and downtimes, including scheduled ones'}
+        silences: {type: array, items: {type: object, required: [kind, object, author, reason, since, from, until]}, description: 'Acknowledgements and downtimes, including scheduled ones. One that recurs also has hours and zone; from and until are then its current or next period'}
         config: {type: object, required: [path, last_reload_ok, last_reload_text]}
     Roll:
       type: [object, 'null']

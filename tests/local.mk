@@ -37,7 +37,7 @@ EXTRA_DIST += tests/browser/made_up_history.py tests/browser/overviews.js
 EXTRA_DIST += tests/browser/browser.js tests/browser/package.json tests/browser/package-lock.json \
 	tests/browser/pages.js tests/browser/pages.sh tests/browser/pictures.js tests/browser/stage.js
 
-EXTRA_DIST += tests/browser/graphs.js tests/browser/racks.js
+EXTRA_DIST += tests/browser/actions.js tests/browser/graphs.js tests/browser/racks.js
 check_PROGRAMS += made_up_series
 made_up_series_SOURCES = tests/browser/made_up_series.c
 made_up_series_CPPFLAGS = $(AM_CPPFLAGS) $(SQLITE_CFLAGS)

@@ -19,6 +19,7 @@ libbase_a_SOURCES = \
 	orchestrator/base/shorten.c orchestrator/base/shorten.h \
 	orchestrator/base/snappy.c orchestrator/base/snappy.h \
 	orchestrator/base/name.c orchestrator/base/name.h \
+	orchestrator/base/zone.c orchestrator/base/zone.h \
 	orchestrator/base/moment.c orchestrator/base/moment.h \
 	orchestrator/base/text.c orchestrator/base/text.h \
 	orchestrator/base/translate.c orchestrator/base/translate.h

@@ -117,6 +117,9 @@ void conf_settle(struct conf *conf)
     PRE(conf->settled != NULL);
     conf->local.ssh = copy_ssh(&arena, &conf->local);
     conf->local.check_secrets = copy_secrets(&arena, &conf->local);
+    struct conf_logo *logo = &conf->local.logo;
+    if (logo->size > 0)
+        logo->bytes = memcpy(conf_arena_take(&arena, logo->size), logo->bytes, logo->size);
     arena_close(&conf->arena);
     conf->arena = arena;
     conf->doc = (struct conf_doc){.arena = &conf->arena};

@@ -63,6 +63,12 @@ struct conf_engine {   /* an external one */
 
 enum { CONF_ROLES = 6, CONF_USER_SIZE = 64 }; /* by Ephor__Role */
 
+struct conf_logo {    /* It belongs to the configuration. */
+    const char *type; /* NULL = none */
+    uint8_t *bytes;
+    size_t size;
+};
+
 struct conf_local {
     char state_dir[256];
     char cluster_dir[256];
@@ -83,6 +89,7 @@ struct conf_local {
     bool read_needs_token, takes_insecure_tokens;
     char http_names[CONF_HTTP_NAMES_MAX][256]; /* "*": any */
     uint32_t http_name_count;
+    struct conf_logo logo;
     struct conf_listen agent_check[CONF_LISTEN_MAX]; /* for HAProxy */
     uint32_t agent_check_count;
     struct conf_listen public_listen[CONF_LISTEN_MAX];

@@ -39,7 +39,11 @@ enum fact_kind {
     X(FENCE, SWITCH_OFF)                \
     X(FENCED, IS_OFF)                   \
     X(PAUSE_OBJECT, PAUSE_OBJECT)       \
-    X(RESUME_OBJECT, RESUME_OBJECT)
+    X(RESUME_OBJECT, RESUME_OBJECT)     \
+    X(RESTART, RESTART_MEMBER)          \
+    X(RECHECK, RECHECK)
+
+enum { RULES_RESTART_RECHECK = 16 };
 
 #define WORD(name, sent) VERB_##name,
 enum verb { VERB_LIST(WORD) VERB_COUNT };

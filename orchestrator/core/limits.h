@@ -186,4 +186,6 @@ enum {
 /* No time lies beyond (300 000 years): one that does is damage, and sums could overflow. */
 #define TIME_MAX_MS (INT64_C(1) << 53)
 
+enum { NOTE_SIZE = 401 }; /* of a description, and of the URL of a runbook */
+
 #endif

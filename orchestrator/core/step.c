@@ -9,6 +9,7 @@
 #include "orchestrator/core/recovery/move.h"
 #include "orchestrator/core/recovery/move_compare.h"
 #include "orchestrator/core/recovery/recovery.h"
+#include "orchestrator/core/recovery/restart.h"
 #include "orchestrator/core/replication/promotion.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
@@ -238,6 +239,10 @@ static void apply_request(struct core *core, const struct fact *f, struct effect
     case VERB_FENCED:
         fence_request(core, f, effects);
         break;
+    case VERB_RESTART:
+        restart_request(core, f, effects);
+        break;
+    case VERB_RECHECK: /* It changes no state; see machine/recheck.h. */
     case VERB_COUNT:
         break;
     }

@@ -256,6 +256,9 @@ int ask_to_empty(const struct ctl *ctl);
  * error was printed. */
 bool read_begin(const char *text, int64_t *wall_ms);
 
+/* Writes the name of the local time zone. False: the error was printed. */
+bool find_local_zone(char *name, size_t size);
+
 /* Replace a file atomically: a reader finds the old one or the new one. Returns an exit status. */
 int replace_file(const char *path, const struct buf *bytes);
 
@@ -282,6 +285,8 @@ int report(const struct ctl *ctl);
 int ask_failover(const struct ctl *ctl);
 int ask_switchover(const struct ctl *ctl);
 int ask_failback(const struct ctl *ctl);
+int ask_restart(const struct ctl *ctl);
+int ask_recheck(const struct ctl *ctl);
 int ask_drain(const struct ctl *ctl);
 int ask_drill(const struct ctl *ctl);
 int ask_pause(const struct ctl *ctl);

@@ -57,6 +57,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/commands/ask_move.c \
 	orchestrator/ctl/commands/ask_passive.c \
 	orchestrator/ctl/commands/ask_pause.c \
+	orchestrator/ctl/commands/ask_restart.c \
 	orchestrator/ctl/commands/ask_roll.c \
 	orchestrator/ctl/commands/prometheus_sd.c \
 	orchestrator/ctl/commands/public.c \

@@ -4,7 +4,10 @@
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/sys/now.h"
 
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { MINUTE_MS = 60000 };
 
@@ -78,5 +81,26 @@ bool read_begin(const char *text, int64_t *wall_ms)
         out_error("%s is in the past: leave out --at to begin now", text);
     else
         return true;
+    return false;
+}
+
+/* The name is in TZ, or in the target of /etc/localtime; see localtime(5). */
+bool find_local_zone(char *name, size_t size)
+{
+    char path[PATH_MAX] = "";
+    const char *given = getenv("TZ");
+    given = given == NULL ? "/etc/localtime" : given + (given[0] == ':');
+    if (given[0] == '/' && strstr(given, "zoneinfo/") == NULL &&
+        readlink(given, path, sizeof(path) - 1) > 0)
+        given = path;
+    const char *folder = strstr(given, "zoneinfo/");
+    tzset();
+    if (strcmp(tzname[0], "UTC") == 0)
+        given = "UTC";
+    else if (folder != NULL)
+        given = folder + strlen("zoneinfo/");
+    if (given[0] != '/' && text_copy(name, size, given))
+        return true;
+    out_error("the name of the local time zone is unknown: set TZ, such as TZ=Europe/Berlin");
     return false;
 }

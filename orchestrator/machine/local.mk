@@ -11,6 +11,8 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/decision_diff.c orchestrator/machine/decision_diff.h \
 	orchestrator/machine/fact_message.c orchestrator/machine/fact_message.h \
 	orchestrator/machine/history.c orchestrator/machine/history.h \
+	orchestrator/machine/recheck.c orchestrator/machine/recheck.h \
+	orchestrator/machine/recurrence.c orchestrator/machine/recurrence.h \
 	orchestrator/machine/hours.c orchestrator/machine/hours.h \
 	orchestrator/machine/machine.c \
 	orchestrator/machine/same_numbers.c orchestrator/machine/machine.h \

@@ -146,6 +146,18 @@ static void change_silence(struct machine *machine, const Ephor__Fact *fact,
         notifications_report(&machine->notifications, fact->notification, fact->wall_ms, effects);
 }
 
+static bool has_verb(const Ephor__Fact *message, Ephor__Verb verb)
+{
+    return message->body_case == EPHOR__FACT__BODY_REQUEST && message->request->verb == verb;
+}
+
+/* All controllers have to skip what those of an earlier version skip. */
+static bool is_too_new(const struct core *core, const Ephor__Fact *message)
+{
+    return core->rules < RULES_RESTART_RECHECK && (has_verb(message, EPHOR__VERB__RESTART_MEMBER) ||
+                                                   has_verb(message, EPHOR__VERB__RECHECK));
+}
+
 static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
                       const Ephor__Fact *message, struct effects *effects, bool *adopted)
 {
@@ -183,9 +195,12 @@ static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
     } else if (rolling_takes(message)) {
         rolling_apply(&machine->rolling, machine->core, machine->policy, index, term, message,
                       effects);
-    } else if (fact_from_message(message, index, term, &fact, &parts)) {
+    } else if (!is_too_new(machine->core, message) &&
+               fact_from_message(message, index, term, &fact, &parts)) {
         renumber_opinions(machine, &fact, &parts);
         core_step(machine->core, &fact, effects);
+        if (has_verb(message, EPHOR__VERB__RECHECK))
+            recheck_apply(&machine->recheck, machine->core, message->request, effects);
     } else {
         journal_add(effects, SEVERITY_WARNING, EVENT_REFUSED, "log",
                     "entry %llu is not known to this version", (unsigned long long)index);

@@ -11,6 +11,7 @@
 #include "orchestrator/machine/moves.h"
 #include "orchestrator/machine/notifications.h"
 #include "orchestrator/machine/policy/renumbering.h"
+#include "orchestrator/machine/recheck.h"
 #include "orchestrator/machine/registry.h"
 #include "orchestrator/machine/roll.h"
 #include "orchestrator/machine/timeline.h"
@@ -57,6 +58,7 @@ struct machine {
     struct announcements announcements;
     struct timeline timeline;
     struct moves moves;
+    struct recheck recheck;
     struct journal_line *more_lines; /* for the effects of an entry; NULL: none were needed */
     struct author authors[AUTHORS_MAX];
     struct author last; /* of the last entry applied; id 0: none */

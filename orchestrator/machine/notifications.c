@@ -49,7 +49,13 @@ static const char *why_not(const struct notifications *notifications, const stru
                     asked->object);
         return text;
     }
-    if (asked->kind == EPHOR__SILENCE_KIND__DOWNTIME && asked->for_ms <= 0)
+    struct recurrence recurrence;
+    bool recurs = asked->hours[0] != '\0';
+    if (!recurrence_set(&recurrence, asked->hours, asked->zone, asked->zone_rules))
+        return "its hours or its time zone cannot be used";
+    if (recurs && (asked->for_ms != 0 || asked->from_wall_ms != 0))
+        return "a recurring downtime has hours instead of a start and a length";
+    if (asked->kind == EPHOR__SILENCE_KIND__DOWNTIME && asked->for_ms <= 0 && !recurs)
         return "a downtime needs an end: specify its length";
     if (asked->from_wall_ms > wall_ms + SWITCH_MAX_MS)
         return "a downtime begins within a year";
@@ -72,26 +78,43 @@ static void keep(struct notifications *notifications, uint32_t place, const stru
         notifications->silences[place] = *silence;
 }
 
-/* How many there were. */
-static uint32_t take_out(struct notifications *notifications, enum silence_kind kind,
-                         const char *object)
+/* Returns how many there were. A recurring downtime is only meant if its hours are named. */
+static uint32_t take_out(struct notifications *notifications, const Ephor__SilenceRequest *asked)
 {
     uint32_t kept = 0, count = notifications->silence_count;
     for (uint32_t i = 0; i < count; i++) {
         const struct silence *silence = &notifications->silences[i];
-        if (silence->kind != kind || strcmp(silence->object, object) != 0)
+        if (silence->kind != (enum silence_kind)asked->kind ||
+            strcmp(silence->object, asked->object) != 0 ||
+            strcmp(silence->recurrence.hours, asked->hours) != 0)
             keep(notifications, kept++, silence);
     }
     notifications->silence_count = kept;
     return count - kept;
 }
 
+static void refuse_end(const struct notifications *notifications,
+                       const Ephor__SilenceRequest *asked, struct effects *effects)
+{
+    journal_reply(effects, false, "there is no %s%s of %.100s",
+                  asked->hours[0] != '\0' ? "recurring " : "", kind_words[asked->kind],
+                  asked->object);
+    for (uint32_t i = 0; i < notifications->silence_count; i++) {
+        const struct silence *s = &notifications->silences[i];
+        if (silence_recurs(s) && s->kind == (enum silence_kind)asked->kind &&
+            strcmp(s->object, asked->object) == 0)
+            journal_reply(effects, false,
+                          "the downtime of %.100s recurs: end it with --off --hours '%s'",
+                          s->object, s->recurrence.hours);
+    }
+}
+
 static void end(struct notifications *notifications, const Ephor__SilenceRequest *asked,
                 struct effects *effects)
 {
-    const char *word = kind_words[asked->kind];
-    if (take_out(notifications, (enum silence_kind)asked->kind, asked->object) == 0) {
-        journal_reply(effects, false, "there is no %s of %.100s", word, asked->object);
+    const char *word = asked->hours[0] != '\0' ? "recurring downtime" : kind_words[asked->kind];
+    if (take_out(notifications, asked) == 0) {
+        refuse_end(notifications, asked, effects);
         return;
     }
     journal_add(effects, SEVERITY_INFO, EVENT_OPERATOR, asked->object, "%s ended by %s", word,
@@ -104,7 +127,10 @@ static void report_begin(const struct silence *silence, int64_t wall_ms, struct 
     char from[40], until[40] = "it is ok", times[120];
     if (silence->until_wall_ms > 0)
         minute_of(silence->until_wall_ms, until);
-    if (silence->from_wall_ms > wall_ms)
+    if (silence_recurs(silence))
+        text_format(times, sizeof(times), "recurring %s (%s)", silence->recurrence.hours,
+                    silence->recurrence.zone);
+    else if (silence->from_wall_ms > wall_ms)
         text_format(times, sizeof(times), "from %s until %s",
                     minute_of(silence->from_wall_ms, from), until);
     else
@@ -129,8 +155,9 @@ static void begin(struct notifications *notifications, const struct core *core,
     bool is_planned = silence.kind == SILENCE_DOWNTIME && asked->from_wall_ms > wall_ms;
     silence.from_wall_ms = is_planned ? asked->from_wall_ms : wall_ms;
     silence.until_wall_ms = for_ms > 0 ? silence.from_wall_ms + for_ms : 0;
-    if (silence.kind == SILENCE_ACKNOWLEDGEMENT)
-        take_out(notifications, silence.kind, silence.object);
+    recurrence_set(&silence.recurrence, asked->hours, asked->zone, asked->zone_rules);
+    if (silence.kind == SILENCE_ACKNOWLEDGEMENT || silence_recurs(&silence))
+        take_out(notifications, asked);
     struct silence *silences =
         grown(notifications->silences, notifications->silence_count, sizeof(*silences));
     if (silences == NULL) {
@@ -164,7 +191,9 @@ void notifications_apply(struct notifications *notifications, const struct core 
 {
     size_t count = 1 + (core->rules >= RULES_BULK_SILENCES ? asked->n_more_objects : 0), done = 0;
     Ephor__SilenceRequest one = *asked;
-    char refusal[LINE_SIZE] = "";
+    char refusal[LINE_SIZE] = "", none[] = "";
+    if (core->rules < RULES_RECURRENCE || one.kind != EPHOR__SILENCE_KIND__DOWNTIME)
+        one.hours = none;
     for (size_t i = 0; i < count; i++) {
         one.object = i == 0 ? asked->object : asked->more_objects[i - 1];
         apply_one(notifications, core, &one, wall_ms, effects);
@@ -233,6 +262,7 @@ void notifications_settle(struct notifications *notifications, const struct core
         bool is_stale = notifications->policy_index != core->policy_index ||
                         silence->about.seat > 0 || silence->about.vip != NONE;
         const char *why = why_over(silence, core, at_ms, wall_ms, is_stale);
+        recurrence_cache(&silence->recurrence, wall_ms);
         has_changed |= is_stale || why != NULL;
         if (why == NULL)
             keep(notifications, kept++, silence);

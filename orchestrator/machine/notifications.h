@@ -5,6 +5,7 @@
 #define MACHINE_NOTIFICATIONS_H
 
 #include "orchestrator/core/core.h"
+#include "orchestrator/machine/recurrence.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 
 #include <stdbool.h>
@@ -41,10 +42,19 @@ struct silence { /* no messages about an object; nothing is moved by it */
     char reason[TEXT_SIZE];
     int64_t since_wall_ms; /* when it was asked for */
     int64_t from_wall_ms;
-    int64_t until_wall_ms; /* 0: until the object is well again */
-    int64_t until_at_ms;   /* the same in core time, as far as it is known */
-    uint16_t next;         /* the next older one of its bucket, plus 1; not in snapshots */
+    int64_t until_wall_ms;        /* 0: until the object is well again */
+    int64_t until_at_ms;          /* the same in core time, as far as it is known */
+    struct recurrence recurrence; /* A downtime that recurs has no end. */
+    uint16_t next;                /* the next older one of its bucket, plus 1; not in snapshots */
 };
+
+static inline bool silence_recurs(const struct silence *silence)
+{
+    return silence->recurrence.hours[0] != '\0';
+}
+
+/* Returns its period; of one that recurs, the current or next one. */
+struct occurrence silence_period(const struct silence *silence, int64_t wall_ms);
 
 /* Such a silence is kept for a while if the clock may be wrong. Views leave it out. */
 static inline bool silence_has_expired(const struct silence *silence, int64_t wall_ms)
@@ -133,6 +143,7 @@ bool object_find(const struct core *core, const char *name, struct object *objec
 /* Fill in to what a check, VIP or member belongs. */
 void object_complete(const struct core *core, struct object *object);
 bool object_exists(const struct object *object);
+bool object_is_part_of(const struct object *part, const struct object *whole); /* or is it */
 
 /* Since when it is in its state, in core time; 0: the state does not date it. */
 int64_t object_since_ms(const struct core *core, const struct object *object);

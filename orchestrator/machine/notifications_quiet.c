@@ -78,6 +78,17 @@ bool object_find(const struct core *core, const char *name, struct object *objec
     return true;
 }
 
+bool object_is_part_of(const struct object *part, const struct object *whole)
+{
+    if (whole->seat > 0)
+        return part->seat == whole->seat;
+    return whole->check != NONE     ? part->check == whole->check
+           : whole->vip != NONE     ? part->vip == whole->vip
+           : whole->member != NONE  ? part->member == whole->member
+           : whole->service != NONE ? part->service == whole->service
+                                    : part->node == whole->node;
+}
+
 bool object_exists(const struct object *object)
 {
     return object->service != NONE || object->node != NONE || object->vip != NONE ||
@@ -170,10 +181,21 @@ bool object_has_problem(const struct core *core, const struct object *object)
 
 /* ---------------------------------------------------------------- silence */
 
+struct occurrence silence_period(const struct silence *silence, int64_t wall_ms)
+{
+    int64_t first_ms = silence->from_wall_ms;
+    if (!silence_recurs(silence))
+        return (struct occurrence){first_ms, silence->until_wall_ms};
+    struct occurrence next =
+        recurrence_next(&silence->recurrence, wall_ms > first_ms ? wall_ms : first_ms);
+    next.from_ms = next.from_ms > first_ms ? next.from_ms : first_ms;
+    return next;
+}
+
 static bool is_current(const struct silence *silence, int64_t wall_ms)
 {
-    return silence->from_wall_ms <= wall_ms &&
-           (silence->until_wall_ms == 0 || wall_ms < silence->until_wall_ms);
+    struct occurrence period = silence_period(silence, wall_ms);
+    return period.from_ms <= wall_ms && (period.until_ms == 0 || wall_ms < period.until_ms);
 }
 
 /* Does what is said about `about` hold for the object, too? */

@@ -40,6 +40,9 @@ static bool add_silences(const struct notifications *notifications, Ephor__Snaps
         to->from_wall_ms = from->from_wall_ms;
         to->until_wall_ms = from->until_wall_ms;
         to->until_at_ms = from->until_at_ms;
+        to->hours = borrow(from->recurrence.hours);
+        to->zone = borrow(from->recurrence.zone);
+        to->zone_rules = borrow(from->recurrence.zone_rules);
     }
     snapshot->n_silences = count;
     return true;
@@ -125,6 +128,8 @@ static bool read_silence(const Ephor__Silence *from, struct silence *to)
                            .until_at_ms = from->until_at_ms};
     return (unsigned)from->kind <= EPHOR__SILENCE_KIND__DOWNTIME && from->object[0] != '\0' &&
            text_copy(to->object, sizeof(to->object), from->object) &&
+           recurrence_set(&to->recurrence, from->hours, from->zone, from->zone_rules) &&
+           (!silence_recurs(to) || to->from_wall_ms <= TIME_MAX_MS) &&
            text_copy(to->author, sizeof(to->author), from->author) &&
            text_copy(to->reason, sizeof(to->reason), from->reason);
 }

@@ -13,11 +13,26 @@ enum {
     HORIZON_MS = 15 * 60 * 1000,
 };
 
+/* Some refusals are only a reply, but a preview has to show them all. */
+static void report_refusal(const struct simulation *p, const char *name)
+{
+    struct journal_line line = {.severity = SEVERITY_INFO, .event = EVENT_REFUSED};
+    if (p->on_line == NULL || !p->effects->has_reply || p->effects->is_accepted)
+        return;
+    for (uint32_t i = 0; i < p->effects->count; i++)
+        if (effects_line(p->effects, i)->event == EVENT_REFUSED)
+            return;
+    text_copy(line.object, sizeof(line.object), name);
+    text_copy(line.text, sizeof(line.text), p->effects->reply);
+    p->on_line(p->data, 0, &line);
+}
+
 static void ask(struct simulation *p, const struct forecast *f, const struct forecast_wish *wish)
 {
     const char *name =
         wish->service == NONE ? "" : service_name(core_service(p->core, wish->service));
     enum verb verb = wish->kind == FORECAST_FAILOVER      ? VERB_FAILOVER
+                     : wish->kind == FORECAST_RESTART     ? VERB_RESTART
                      : wish->kind == FORECAST_SITE_RETURN ? VERB_MAINTENANCE_OFF
                                                           : VERB_MAINTENANCE_ON;
     char node_name[NAME_SIZE] = "";
@@ -35,6 +50,8 @@ static void ask(struct simulation *p, const struct forecast *f, const struct for
                                                  .reason = "",
                                                  .is_stopped = !f->is_planned,
                                                  .allows_outage = f->allows_outage}});
+    if (wish->service != NONE)
+        report_refusal(p, name);
 }
 
 /* What operators ask for comes before what fails. */

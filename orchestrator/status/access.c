@@ -237,3 +237,13 @@ bool access_may_read(struct routes *routes, struct http_request *request, enum h
     refuse(routes, request, handler, &why, true);
     return false;
 }
+
+bool access_may_preview(struct routes *routes, struct http_request *request, enum handler handler)
+{
+    struct refusal why;
+    if (http_local_connection(request) >= 0 ||
+        judge(&routes->access, request, TOKEN_OPERATE, true, &why) != NULL)
+        return true;
+    refuse(routes, request, handler, &why, true);
+    return false;
+}

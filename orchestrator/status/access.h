@@ -49,4 +49,7 @@ bool access_is_given(struct routes *routes, struct http_request *request, enum h
 /* May this be read by whoever asks? If not, the request is answered and gone. */
 bool access_may_read(struct routes *routes, struct http_request *request, enum handler handler);
 
+/* The same for a page that only those may open who can confirm its action. */
+bool access_may_preview(struct routes *routes, struct http_request *request, enum handler handler);
+
 #endif

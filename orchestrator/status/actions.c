@@ -6,10 +6,12 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/machine/hours.h"
 #include "orchestrator/status/api/acknowledge.h"
 #include "orchestrator/status/api/form.h"
 #include "orchestrator/status/context.h"
 #include "orchestrator/status/notify/notifier.h"
+#include "orchestrator/status/public/announce.h"
 #include "orchestrator/sys/now.h"
 
 #include <jansson.h>
@@ -252,6 +254,40 @@ static char *clean_reason(const struct body *body, char reason[TEXT_SIZE])
     return reason;
 }
 
+/* Returns false after it has refused the request. */
+static bool require_rules(const struct action *a, uint32_t rules)
+{
+    const struct core *core = a->routes->feed->machine.core;
+    if (core == NULL || core->rules >= rules)
+        return true;
+    refuse(a, 409, "this is possible once all controllers have been upgraded");
+    return false;
+}
+
+/* The message borrows from `zone`. Returns false after it has refused the request. */
+static bool add_recurrence(const struct action *a, struct zone *zone, Ephor__SilenceRequest *m)
+{
+    char text[LINE_SIZE];
+    Ephor__Hours hours;
+    m->hours = lend(a->body.hours);
+    m->zone = lend(a->body.zone[0] == '\0' ? "UTC" : a->body.zone);
+    m->zone_rules = zone->rules;
+    if (!hours_read(m->hours, &hours))
+        text_format(text, sizeof(text),
+                    "'%s' is not a time of the week: write \"sun 02:00-04:00\", \"sat,sun\" or "
+                    "\"22:00-06:00\"",
+                    m->hours);
+    else if (!zone_load(zone, m->zone))
+        text_format(text, sizeof(text),
+                    "the time zone '%s' is unknown on this controller: use a name such as "
+                    "Europe/Berlin, or install tzdata",
+                    m->zone);
+    else
+        return require_rules(a, RULES_RECURRENCE);
+    refuse(a, 400, text);
+    return false;
+}
+
 static void start_silence(struct action *a)
 {
     enum { LATE_MS = 600000 }; /* it may have been asked for as "now", by another clock */
@@ -265,6 +301,9 @@ static void start_silence(struct action *a)
         refuse(a, 400, text);
         return;
     }
+    struct zone zone = {.count = 0};
+    if (body->hours[0] != '\0' && !add_recurrence(a, &zone, &m))
+        return;
     m.kind = (Ephor__SilenceKind)a->verb;
     m.object = lend(body->object);
     char *more[SILENCES_MAX];
@@ -318,6 +357,12 @@ static void start_request(struct action *a)
     m.accept_loss = body->accept_loss;
     m.allow_outage = body->allow_outage;
     requests_start(a->routes->requests, a->request, a->handler, &m);
+}
+
+static void start_new_verb(struct action *a)
+{
+    if (require_rules(a, RULES_RESTART_RECHECK))
+        start_request(a);
 }
 
 static void start_failover(struct action *a)
@@ -418,5 +463,21 @@ void actions_start_form(struct routes *routes, struct http_request *request)
     if (!actions_find_author(routes, request, a.handler, TOKEN_OPERATE, a.author))
         return;
     json_t *json = form_read(request, &a.handler, &e);
-    start(&a, json, &e);
+    if (json != NULL && a.handler == HANDLER_ANNOUNCE)
+        announce_start(routes, request, a.author, json);
+    else
+        start(&a, json, &e);
+}
+
+void post_announce(struct context *c)
+{
+    struct errbuf e = {.text = ""};
+    char author[NAME_SIZE];
+    if (!actions_find_author(c->routes, c->request, c->handler, TOKEN_OPERATE, author))
+        return;
+    json_t *json = actions_read_json(c->request, &e);
+    if (json == NULL)
+        context_error(c, 400, "bad_request", e.text);
+    else
+        announce_start(c->routes, c->request, author, json);
 }

@@ -18,6 +18,7 @@ struct context {
     struct view view;          /* not for POST; of PLAIN and QUICK only feed, core and time */
     const struct older *older; /* lines that the view is to have; NULL: the newest */
     const struct series_answer *graphs; /* likewise; NULL: none */
+    const struct json_t *preview;       /* likewise */
     bool has_forecast;                  /* it has waited for that of its page */
     struct buf body;                    /* to be filled and sent; not for POST */
 };

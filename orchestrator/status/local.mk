@@ -57,7 +57,6 @@ libstatus_a_SOURCES = \
 	orchestrator/status/view/lines.c orchestrator/status/view/lines.h \
 	orchestrator/status/view/locale.c orchestrator/status/view/locale.h \
 	orchestrator/status/view/search.c orchestrator/status/view/search.h \
-	orchestrator/status/view/zone.c orchestrator/status/view/zone.h \
 	orchestrator/status/api/long_poll.c orchestrator/status/api/long_poll.h \
 	orchestrator/status/view/archived_lines.c orchestrator/status/view/archived_lines.h \
 	orchestrator/status/view/placement.c orchestrator/status/view/placement.h \
@@ -160,6 +159,9 @@ libstatus_a_SOURCES = \
 	orchestrator/status/pages/html.c orchestrator/status/pages/html.h \
 	orchestrator/status/pages/page.c orchestrator/status/pages/page.h \
 	orchestrator/status/pages/page_notifications.c \
+	orchestrator/status/pages/page_actions.c orchestrator/status/pages/page_actions.h \
+	orchestrator/status/pages/page_about.c orchestrator/status/pages/page_announcements.c \
+	orchestrator/status/public/announce.h \
 	orchestrator/status/pages/page_forms.c orchestrator/status/pages/page_banner.c \
 	orchestrator/status/pages/page_charts.c orchestrator/status/pages/page_charts.h \
 	orchestrator/status/pages/page_availability.c \
@@ -224,8 +226,9 @@ orchestrator/status/public_assets.h: $(PUBLIC_ASSETS)
 	  done; } > $@.tmp && mv $@.tmp $@
 
 # Templates of messages, likewise; they are installed for people to copy.
-TEMPLATES = etc/templates/mattermost.json etc/templates/ntfy.json etc/templates/pagerduty.json \
-	etc/templates/slack.json etc/templates/teams.json
+TEMPLATES = etc/templates/discord.json \
+	etc/templates/mattermost.json etc/templates/ntfy.json etc/templates/pagerduty.json \
+	etc/templates/slack.json etc/templates/teams.json etc/templates/telegram.json
 BUILT_SOURCES += orchestrator/status/templates.h
 CLEANFILES += orchestrator/status/templates.h
 templatesdir = $(pkgdatadir)/templates

@@ -10,6 +10,7 @@
 #include "orchestrator/simulation/site_failures.h"
 #include "orchestrator/status/view/simulator.h"
 
+#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <xxhash.h>
@@ -94,7 +95,8 @@ static int fill_wish(const struct core *core, char *word, struct forecast_wish *
     bool takes_sites = wish->kind == FORECAST_DOWN || wish->kind == FORECAST_MAINTENANCE;
     if (wish->kind == FORECAST_SITE_RETURN || (takes_sites && strchr(word, '/') != NULL))
         return find_sites(core, word, wish, e);
-    bool is_of_service = wish->kind == FORECAST_FAIL || wish->kind == FORECAST_FAILOVER;
+    bool is_of_service = wish->kind == FORECAST_FAIL || wish->kind == FORECAST_FAILOVER ||
+                         wish->kind == FORECAST_RESTART;
     int err =
         is_of_service ? find_service(core, word, wish, e) : find_node(core, word, &wish->node, e);
     if (err != ERR_OK || wish->kind != FORECAST_FAIL || wish->node != NONE)
@@ -153,7 +155,8 @@ static int read_wishes(const struct core *core, const struct http_request *reque
         enum forecast_kind kind;
     } lists[] = {{"fail", FORECAST_FAIL},          {"down", FORECAST_DOWN},
                  {"stuck", FORECAST_STUCK},        {"maintenance", FORECAST_MAINTENANCE},
-                 {"return", FORECAST_SITE_RETURN}, {"failover", FORECAST_FAILOVER}};
+                 {"return", FORECAST_SITE_RETURN}, {"restart", FORECAST_RESTART},
+                 {"failover", FORECAST_FAILOVER}};
     *forecast = (struct forecast){.restart_helps = has_value(request, "restart_helps", "1"),
                                   .is_planned = has_value(request, "stopped", "0"),
                                   .allows_outage = has_value(request, "allow_outage", "1")};
@@ -257,6 +260,8 @@ struct job {
     struct routes *routes; /* these two are not for the worker */
     struct http_request *request;
     struct plan plan;
+    enum forecast_kind kind; /* of a preview */
+    char wish[LIST_SIZE];    /* likewise */
     int err;
     struct errbuf e;
     struct buf body;
@@ -309,16 +314,64 @@ static void on_done(void *data, const char *trouble)
     free(j);
 }
 
-void simulate_start(struct context *c)
+/* Returns NULL after it has answered with an error. */
+static struct job *new_job(struct context *c)
 {
     struct job *j = malloc(sizeof(*j));
     if (j == NULL) {
         context_error(c, 503, "unavailable", "out of memory");
-        return;
+        return NULL;
     }
     *j = (struct job){.job = {.begin = begin, .play = play, .done = on_done, .data = j},
                       .routes = c->routes,
                       .request = c->request};
     buf_init(&j->body, ANSWER_MAX);
+    return j;
+}
+
+void simulate_start(struct context *c)
+{
+    struct job *j = new_job(c);
+    if (j != NULL)
+        simulator_add(c->routes->simulator, &j->job);
+}
+
+/* ---------------------------------------------------------------- for a page */
+
+static bool begin_preview(void *data, const struct machine *machine)
+{
+    struct job *j = data;
+    j->plan.first =
+        (struct forecast){.is_planned = true, .restart_helps = j->kind == FORECAST_RESTART};
+    j->err = add_wishes(machine->core, j->wish, j->kind, &j->plan.first, &j->e);
+    return j->err == ERR_OK;
+}
+
+static void on_previewed(void *data, const char *trouble)
+{
+    struct job *j = data;
+    json_t *preview = json_loadb(buf_string(&j->body), j->body.size, 0, NULL);
+    if (j->err == ERR_INVALID)
+        context_refuse(j->routes, j->request, HANDLER_ACTION, 404, "not_found", j->e.text);
+    else if (preview == NULL || trouble != NULL)
+        context_refuse(j->routes, j->request, HANDLER_ACTION, 503, "unavailable",
+                       trouble != NULL ? trouble : "out of memory");
+    else
+        j->routes->resume(
+            &(struct context){.routes = j->routes, .request = j->request, .preview = preview});
+    json_decref(preview);
+    buf_close(&j->body);
+    free(j);
+}
+
+void simulate_preview(struct context *c, enum forecast_kind kind, const char *wish)
+{
+    struct job *j = new_job(c);
+    if (j == NULL)
+        return;
+    j->job.begin = begin_preview;
+    j->job.done = on_previewed;
+    j->kind = kind;
+    text_copy(j->wish, sizeof(j->wish), wish);
     simulator_add(c->routes->simulator, &j->job);
 }

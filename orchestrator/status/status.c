@@ -245,6 +245,7 @@ static void on_setup(void *data, const Ephor__Setup *setup)
     s->routes.perfdata_series_max = setup->perfdata_series_max;
     s->routes.perfdata_thresholds = setup->perfdata_thresholds;
     push_setup(s->routes.push, setup);
+    public_site_set_logo(s->routes.public_site, setup);
     if (!s->is_stopping) {
         notifier_set_secrets(s->routes.notifier, setup->secrets, setup->n_secrets);
         notifier_set_dir(s->routes.notifier, setup->history_dir);

@@ -123,6 +123,8 @@ void setup_send(struct child *child)
     if (child->role == EPHOR__ROLE__STATUS) {
         setup.heartbeat_url = (char *)(uintptr_t)local->heartbeat_url;
         setup.source = policy_sections(conf_packed(s->conf)).source;
+        setup.logo = (ProtobufCBinaryData){.data = local->logo.bytes, .len = local->logo.size};
+        setup.logo_type = (char *)(uintptr_t)local->logo.type;
     }
     setup.heartbeat_interval_ms = local->heartbeat_interval_ms;
     setup.heartbeat_by_leader = local->heartbeat_by_leader;

@@ -1,7 +1,7 @@
 #!/bin/sh
 # The status page in a browser: pages.js. Run from the build directory. With "pictures" behind it,
 # pictures of all pages instead (PATH... for some of them); with "cost", the processor time
-# of the live overview.
+# of the live overview; with "actions", the forms with a real ephord.
 set -u
 here=$(dirname "$0")
 modules=$PWD/npm-modules
@@ -36,6 +36,12 @@ run() { # SECONDS SCRIPT
     [ $status = 0 ] || exit $status
 }
 
+if [ "${1:-}" = actions ]; then
+    [ "$(id -u)" = 0 ] || skip "local nodes need root, and a /run of their own"
+    [ -n "${LAB_CONTAINED:-}" ] || exec "$here/../lab/contained.sh" $PPID "$0" actions
+    run 300 actions.js
+    exit
+fi
 run 90 graphs.js
 run 90 racks.js
 run 120 overviews.js

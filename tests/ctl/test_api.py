@@ -169,7 +169,7 @@ def forms_are_taken_from_pages_of_here(daemon):
     password = base64.b64encode(f"me:{daemon.tokens['admin']}".encode()).decode()
     claim(daemon.ask("POST", "/api/v1/resume", **here, Authorization=f"Basic {password}")[0] in (401, 429),
           "what a browser adds by itself is taken by the API")
-    for form in ("", "what=pause", "what=downtime&for=long", "what=downtime&from=now&for=1h", "&=&%&=%zz&what=",
+    for form in ("", "what=fence", "what=downtime&for=long", "what=downtime&from=now&for=1h", "&=&%&=%zz&what=",
                  f"what=downtime&for=1h&reason={'x' * 5000}", "what=downtime&object=%00%ff&for=1h&on=2"):
         refused(ask(form, **here), 400, "bad_request")
     refused(ask("what=downtime&for=1h&object=none", **here), 409, "refused")
@@ -434,6 +434,7 @@ POSTS = {
     "downtime": {"object": "n2", "for_ms": 60000}, "passive": "n1\thttp\t0\tfine\n", "config/apply": {"digest": "x", "replaces": "x"},
     "config/rollback": {"replaces": "x"}, "cluster/add": {"name": "c9", "fingerprint": "00", "address": "127.0.0.1:1"},
     "cluster/remove": {"name": "c9"}, "cluster/promote": {"name": "c9"}, "cluster/transfer": {"name": "c9"},
+    "restart": {"service": "web", "node": "none"}, "recheck": {"object": "web"},
     "announce": {"title": "Outage", "text": "We are looking into it."},
     "roll/{action}": {}, "cluster/engine": {"name": "etcd"}, "cluster/takeover": {},
     "cluster/tie-breaker": {"gateway": "192.0.2.1"}}

@@ -28,7 +28,7 @@ SERVICE, NODE, CHECK = "customer-00008", "web1", "customer-00008/web1/tcp"
 
 # What follows the path of a route. A route without an entry is requested as it is, a page in all its formats.
 ENDINGS = {
-    "overview": ["", "?view=wall", "?lang=de"],
+    "overview": ["", "?view=wall", "?lang=de", "?label=!db"],
     "services": ["", "?sort=state", "?service=*9", "?label=os%3Dlinux"],
     "service": [SERVICE, "web"],
     "node": [f"{NODE}?range=6h", NODE + "?range=6h&graph={graph}", "switch1"],
@@ -42,6 +42,7 @@ ENDINGS = {
     "forecast": [f"nodes/{NODE}", "nodes/web3", "nodes/switch1", f"services/{SERVICE}"],
     "uptime": [SERVICE],
     "public_file": ["status.json"],
+    "action": [f"switchover/{SERVICE}", f"drain/{NODE}", "pause"],
     "silence": [SERVICE],
     "status": ["", "?rows=1000", f"?about={NODE}"],
     "one_service": [SERVICE],
@@ -60,6 +61,7 @@ ENDINGS = {
 BODIES = {
     "passive": ["".join(f"[0] PROCESS_SERVICE_CHECK_RESULT;web1;{name};0;fine\n" for name in names) for names in
                 ([f"customer-{i:05}/web1/tcp" for i in range(1, SERVICES, 7)], ["no such check"] * 1000)],
+    "recheck": [{"object": NODE}],
     "failover": [{"service": "customer-00003"}],
     "maintenance": [{"node": "web3", "on": True}, {"node": "web3", "on": False}],
     "acknowledge": [{"all": True}, {"service": "customer-00*"}, {"all": True, "on": False}],

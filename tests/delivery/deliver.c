@@ -109,6 +109,9 @@ static void fill_notice(char **args, struct notice *notice, struct notice_item *
                            kind == NOTICE_RECOVERY ? "is ok again after 4m"
                                                    : "refused: nothing listens on the port"));
         text_copy(items[i].advice, sizeof(items[i].advice), "on n1: systemctl status web");
+        text_copy(items[i].description, sizeof(items[i].description),
+                  value_of(args, "description", ""));
+        text_copy(items[i].runbook, sizeof(items[i].runbook), value_of(args, "runbook", ""));
     }
 }
 

@@ -16,6 +16,7 @@ import sys
 import tempfile
 import threading
 import time
+import xml.etree.ElementTree
 import urllib.request
 
 sys.dont_write_bytecode = True
@@ -400,6 +401,33 @@ def test_shipped_templates_are_what_their_readers_want():
     claim(ntfy["topic"] == "alarms" and ntfy["priority"] == 5, str(ntfy))
     claim(len(ntfy["message"].encode()) < 4096, "ntfy would make a file of it")
     fails("no line 'topic=...'", False, url=url, template="ntfy")
+
+
+def test_telegram_and_discord_get_what_their_references_allow():
+    """The limits are those of Telegram's sendMessage, and of Discord's Execute Webhook and its embeds."""
+    secret = write("bot", f"url=http://127.0.0.1:{serve_web()}/200/bot1:AB/sendMessage\nchat_id=-1001234567890\n")
+    text = "@everyone <b> & [x](y) a_b ü" * 8
+    for settings in ({"kind": TEST, "items": "0"}, {"kind": RECOVERY}, {"items": "50", "total": "80", "text": text}):
+        arrives(url="", secret=secret, template="telegram", **settings)
+        telegram = last_json()
+        markup = xml.etree.ElementTree.fromstring(f"<text>{telegram['text']}</text>")
+        shown = "".join(markup.itertext())
+        claim([tag.tag for tag in markup] == ["b"] and 0 < len(shown) <= 4096, str(telegram))
+        claim(telegram["chat_id"] == "-1001234567890" and telegram["parse_mode"] == "HTML", str(telegram))
+        arrives(url="", secret=secret, template="discord", **settings)
+        (embed,) = last_json()["embeds"]
+        claim(0 < len(embed["title"]) <= 256 and 0 < len(embed["description"]) <= 4096, str(embed))
+        claim(0 <= embed["color"] <= 0xffffff and last_json()["allowed_mentions"] == {"parse": []}, str(embed))
+    claim(text in shown and r"\<b> & \[x](y) a\_b" in embed["description"], str(embed))
+
+
+def test_every_template_has_description_and_runbook():
+    secret = write("all", f"url=http://127.0.0.1:{serve_web()}/200\nchat_id=12345\ntoken=0123456789\ntopic=alarms\n")
+    notes = {"description": "Takes the orders", "runbook": "https://wiki.example.org/web_down"}
+    for template in ("generic", "slack", "mattermost", "teams", "pagerduty", "ntfy", "telegram", "discord"):
+        arrives(url="", secret=secret, template=template, items="3", **notes)
+        body = json.dumps(last_json())
+        claim(notes["runbook"] in body and body.count(notes["description"]) == (3 if template == "generic" else 1), body)
 
 
 def test_templates_of_ones_own():

@@ -36,8 +36,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (char *line = strtok_r(text, "\n", &rest); line != NULL;
          line = strtok_r(NULL, "\n", &rest)) {
         try_target(line);
-        if (announce_request_read(&asked, line, strlen(line), NOW_MS, &e) == ERR_OK)
+        json_t *json = json_loads(line, 0, NULL);
+        if (json != NULL && announce_request_read(&asked, json, NOW_MS, &e) == ERR_OK)
             announcements_apply(&all, &policy, &asked.m, NOW_MS, NULL);
+        json_decref(json);
     }
     announcements_to_snapshot(&all, &snapshot);
     if (!announcements_are_valid(&snapshot))

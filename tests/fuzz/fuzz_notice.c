@@ -49,7 +49,8 @@ static void fill(const struct template *template, const struct notice *notice, b
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const char *const ours[] = {"mattermost", "ntfy", "pagerduty", "slack", "teams"};
+    static const char *const ours[] = {"mattermost", "ntfy",     "pagerduty", "slack",
+                                       "teams",      "telegram", "discord"};
     struct notice_item items[3] = {{.state = STATE_CRITICAL}, {.state = STATE_OK}};
     struct notice notice = {.items = items, .item_total = 7, .wall_ms = 1};
     Ephor__Receiver receiver = EPHOR__RECEIVER__INIT;

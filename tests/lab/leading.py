@@ -280,3 +280,30 @@ def who_reaches_the_nodes_gets_to_lead(lab):
     wait_for("its session is warm again", lambda: len(lease_shells(lab)) == 3, 20)
     changes, totals = lab.watched()
     claim_kept(totals, f"the address: {totals} {changes}")
+
+
+HOURLY = (("checks : {", 'checks : { hourly : { type = "tcp"; port = 80; interval = "1h"; vantage = "all"; failover = false; };'),
+          ('checks = [ "http" ]', 'checks = [ "http", "hourly" ]'))
+
+
+@scenario(tier="slow", controllers=3, seconds=25, edits=(COUNTED, *HOURLY))
+def requests_of_operators_reach_all_controllers(lab):
+    """A recheck, a recurring downtime and a restart are asked of a follower, and the leader dies during the restart."""
+    cluster, orders = lab.cluster, Orders(lab)
+    leader, follower = cluster.leader(), cluster.follower()
+
+    def runs():
+        return [c.json("why", "web/n1/hourly")["runs"] for c in cluster.running()]
+    for _ in range(2):
+        before = runs()
+        follower.ctl("recheck", "web/n1")
+        wait_for("each controller has run the check", lambda: all(new > old for new, old in zip(runs(), before)))
+    follower.ctl("downtime", "n2", "--hours", "mon-sun")
+    follower.ctl("restart", "web", "--yes")
+    wait_for("the restart has begun", lambda: orders.counted("begin") == 1)
+    leader.kill()
+    heir = another_leads(cluster, leader)
+    wait_for("it works again", lambda: any("works again" in line["text"] for line in heir.journal()), 40)
+    claim(orders.counted("begin") == orders.counted("end") == 1, "it was not restarted exactly once")
+    claim(heir.json("why", "n2")["downtime"], "the downtime is gone")
+    cluster.service_is("n1")

@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/budget.h"
+#include "orchestrator/proto/envelope.h"
 
 enum { MINUTE_MS = 60000, WEB_ON_N1 = 0, WEB_ON_N2 = 1, PING_OF_N1 = 4 };
 
@@ -287,6 +288,89 @@ START_TEST(a_snapshot_has_all_of_it)
 }
 END_TEST
 
+/* ---------------------------------------------------------------- recurring downtimes */
+
+#define BERLIN "CET-1CEST,M3.5.0,M10.5.0/3"
+
+/* The hours, the zone, a moment, and the start and end of the next occurrence, all in UTC. */
+static const char *const occurrences[][5] = {
+    {"sun 02:00-04:00", BERLIN, "2027-01-04T00:00", "2027-01-10T01:00", "2027-01-10T03:00"},
+    {"sun 02:00-04:00", BERLIN, "2027-07-04T01:59", "2027-07-04T00:00", "2027-07-04T02:00"},
+    {"sun 02:00-04:00", BERLIN, "2027-07-04T02:00", "2027-07-11T00:00", "2027-07-11T02:00"},
+    {"sun 02:30-03:00", BERLIN, "2027-03-27T00:00", "2027-03-28T01:30", "2027-03-28T02:00"},
+    {"sun 02:00-04:00", BERLIN, "2027-10-30T00:00", "2027-10-31T00:00", "2027-10-31T03:00"},
+    {"fri 23:00-22:00", "HST10", "2027-01-10T07:00", "2027-01-09T09:00", "2027-01-10T08:00"},
+    {"mon", "<+14>-14", "2027-01-03T10:00", "2027-01-03T10:00", "2027-01-04T10:00"},
+};
+
+START_TEST(occurrences_follow_the_zone)
+{
+    struct recurrence r;
+    int64_t ms[3];
+    for (int i = 0; i < 3; i++)
+        ck_assert(text_parse_wall(occurrences[_i][2 + i], &ms[i]));
+    ck_assert(recurrence_set(&r, occurrences[_i][0], "there", occurrences[_i][1]));
+    for (int64_t days = 9; days >= -9; days--) {
+        recurrence_cache(&r, ms[0] + days * 1440 * MINUTE_MS);
+        ck_assert_int_eq(recurrence_next(&r, ms[0]).from_ms, ms[1]);
+        ck_assert_int_eq(recurrence_next(&r, ms[0]).until_ms, ms[2]);
+    }
+}
+END_TEST
+
+static const char *repeat(const char *hours, bool off)
+{
+    Ephor__SilenceRequest m = EPHOR__SILENCE_REQUEST__INIT;
+    m.kind = EPHOR__SILENCE_KIND__DOWNTIME;
+    m.object = (char *)(uintptr_t)"web";
+    m.hours = (char *)(uintptr_t)hours;
+    m.zone_rules = (char *)(uintptr_t)BERLIN;
+    m.off = off;
+    play_fact(&play, FACT_OF(SILENCE_REQUEST, silence_request, &m));
+    return play.feed.effects->reply;
+}
+
+START_TEST(a_recurring_downtime_lasts_until_it_is_ended)
+{
+    const struct core *core = play.feed.machine.core;
+    Ephor__Snapshot snapshot = EPHOR__SNAPSHOT__INIT;
+    struct notifications copy;
+    expect(repeat("sunday", false), "cannot be used");
+    repeat("sun 04:00-05:00", false);
+    expect(repeat("sun 04:00-05:00", false), "recurring sun 04:00-05:00");
+    plan("web", 0, MINUTE_MS);
+    expect(repeat("", true), "has ended");
+    expect(repeat("", true), "--off --hours 'sun 04:00-05:00'");
+    ck_assert_uint_eq(notifications()->silence_count, 1);
+    ck_assert(notifications_to_snapshot(notifications(), &snapshot));
+    ck_assert(notifications_restore(&copy, core, &snapshot));
+    for (int64_t week = 0, at_ms = now_wall_ms_of_play(); week < 60; week++) {
+        int64_t from_ms = timeline_next_downtime_ms(&copy, at_ms);
+        at_ms = timeline_next_downtime_ms(&copy, from_ms);
+        ck_assert_int_eq(at_ms - from_ms, INT64_C(60) * MINUTE_MS);
+        ck_assert_int_eq(notifications_quiet(&copy, core, "web/n1", from_ms, NULL), QUIET_DOWNTIME);
+        ck_assert_int_eq(notifications_quiet(&copy, core, "web/n1", at_ms, NULL), QUIET_NOT);
+    }
+    notifications_free_snapshot(&snapshot);
+    notifications_close(&copy);
+    play.at_ms += INT64_C(3650) * 1440 * MINUTE_MS;
+    play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
+    expect(repeat("sun 04:00-05:00", true), "the recurring downtime of web has ended");
+}
+END_TEST
+
+START_TEST(earlier_rules_know_neither_recurrence_nor_the_new_verbs)
+{
+    Ephor__Request m = EPHOR__REQUEST__INIT;
+    play.feed.machine.core->rules = RULES_RECURRENCE - 1;
+    expect(repeat("sun", false), "needs an end");
+    m.service = (char *)(uintptr_t)"web";
+    m.verb = _i == 0 ? EPHOR__VERB__RECHECK : EPHOR__VERB__RESTART_MEMBER;
+    play_fact(&play, FACT_OF(REQUEST, request, &m));
+    expect(play.feed.effects->lines[0].text, "not known to this version");
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("attention");
@@ -303,6 +387,10 @@ int main(void)
     tcase_add_test(t, maintenance_silences_as_well);
     tcase_add_test(t, the_log_knows_who_was_told);
     tcase_add_test(t, a_snapshot_has_all_of_it);
+    tcase_add_loop_test(t, occurrences_follow_the_zone, 0,
+                        sizeof(occurrences) / sizeof(occurrences[0]));
+    tcase_add_test(t, a_recurring_downtime_lasts_until_it_is_ended);
+    tcase_add_loop_test(t, earlier_rules_know_neither_recurrence_nor_the_new_verbs, 0, 2);
     suite_add_tcase(suite, t);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -284,6 +284,75 @@ START_TEST(test_every_open_step_has_its_order)
 }
 END_TEST
 
+/* ---------------------------------------------------------------- restarts by operators */
+
+static void open_restartable(void)
+{
+    struct draft draft = draft_pair();
+    draft.run = RUN_ACTIVE;
+    draft.can_restart = true;
+    bench_close(&b);
+    bench_open(&b, &draft);
+    bench_settle(&b);
+}
+
+static void expect_restart(const char *node, const char *reply)
+{
+    bench_ask(&b, VERB_RESTART, "web", node);
+    ck_assert_msg(strstr(b.effects.reply, reply) != NULL, "%s", b.effects.reply);
+}
+
+START_TEST(test_a_requested_restart_gets_its_grace)
+{
+    open_restartable();
+    expect_restart("", "restarting web on n1");
+    expect_restart("", "in progress");
+    bench_done(&b, ORDER_RESTART, "n1");
+    bench_wait(&b, 1);
+    bench_say(&b, 1, 0, STATE_CRITICAL);
+    ck_assert_int_eq(core_member(b.core, 0)->step, STEP_CONFIRMING);
+    if (_i == 0)
+        bench_say(&b, 1, 0, STATE_OK);
+    else /* The rules still have all their tries. */
+        bench_wait(&b, service_settings(core_service(b.core, 0))->restart_grace_ms);
+    ck_assert_int_eq(core_member(b.core, 0)->step, _i == 0 ? STEP_IDLE : STEP_RESTARTING);
+}
+END_TEST
+
+START_TEST(test_a_requested_restart_starts_no_second_instance)
+{
+    expect_restart("n9", "no member on a node 'n9'");
+    open_restartable();
+    expect_restart("n2", "active member only");
+    bench_freeze_node(&b, "n1", "by hand");
+    expect_restart("n1", "frozen");
+    bench_freeze_node(&b, "n1", "");
+    bench_ask(&b, VERB_FAILOVER, "web", "");
+    expect_restart("n1", "in progress");
+}
+END_TEST
+
+START_TEST(test_requested_restarts_meet_all_other_facts)
+{
+    struct walk walk = {.state = 0x7654321 + (uint64_t)_i};
+    struct draft draft = walk_draft(_i % 2 == 0 ? RUN_EVERYWHERE : RUN_ACTIVE);
+    uint32_t accepted = 0;
+    bench_close(&b);
+    walk_open(&b, &draft);
+    for (int i = 0; i < 5000; i++) {
+        walk_step(&walk, &b);
+        bench_ask(&b, VERB_RESTART, i % 5 == 0 ? "web" : "", core_node(b.core, i % 3)->name);
+        accepted += b.effects.is_accepted;
+        check_orders(&b);
+        const struct service *s = core_service(b.core, 0);
+        for (int32_t m = 0; draft.run == RUN_ACTIVE && m < s->member_count; m++)
+            ck_assert(core_member(b.core, m)->step != STEP_RESTARTING ||
+                      (s->active == m && s->phase == PHASE_STEADY));
+    }
+    ck_assert_uint_gt(accepted, 0);
+}
+END_TEST
+
 /* ---------------------------------------------------------------- a failover, as it is told */
 
 static char trace[8192];
@@ -366,6 +435,9 @@ int main(void)
     tcase_add_test(t, test_time_never_runs_backwards);
     tcase_add_test(t, test_budget_window_slides);
     tcase_add_test(t, test_requests_and_their_replies);
+    tcase_add_loop_test(t, test_a_requested_restart_gets_its_grace, 0, 2);
+    tcase_add_test(t, test_a_requested_restart_starts_no_second_instance);
+    tcase_add_loop_test(t, test_requested_restarts_meet_all_other_facts, 0, 4);
     tcase_add_loop_test(t, test_every_open_step_has_its_order, 0, 8);
     tcase_add_test(t, test_a_whole_failover_as_its_journal);
     tcase_add_test(t, test_a_service_that_runs_once_is_stopped_and_started);

@@ -37,6 +37,7 @@ void conf_build_replications(struct conf *conf, Ephor__Policy *policy);
 void conf_build_receivers(struct conf *conf, Ephor__Policy *policy);
 
 /* The public page (public_page.c). */
+void conf_build_logo(struct conf *conf, struct conf_issues *issues);
 void conf_build_public(struct conf *conf, Ephor__Policy *policy);
 
 /* What a service does when it moves, and its ties; from may be NULL: one that says nothing. */

@@ -110,6 +110,7 @@ static void build_http(struct conf *conf, struct conf_issues *issues)
     conf_format_listen(address->text, &conf->local.http[conf->local.http_count++]);
     build_http_access(conf, issues, &scope);
     judge_passive(&conf->local, issues, &scope);
+    conf_build_logo(conf, issues);
 }
 
 static void build_metrics(struct conf *conf, struct conf_issues *issues)

@@ -20,6 +20,7 @@ const struct conf_row conf_check_rows[] = {
     MAP("checks",
         .help = "Checks. Services and nodes list their checks, and apply adds checks by label."),
     USE("checks.*.use"),
+    NOTES("checks.*"),
     ARRAY("checks.*.apply", SELECTOR, SELECTORS_MAX, .flags = CONF_FOR_OTHERS, .fallback = "[]",
           .help = "Selectors for the labels of nodes (with scope node) or services. The check "
                   "applies to them in addition to those that list it."),

@@ -245,6 +245,14 @@ static const char *host_key_flaw(const char *text)
            "'ephorctl node add' fetches it";
 }
 
+static const char *link_flaw(const char *text)
+{
+    bool is_web = text_starts_with(text, "https://") || text_starts_with(text, "http://");
+    if (text[0] == '\0' || (is_web && strpbrk(text, " \t\n") == NULL))
+        return NULL;
+    return "is not a URL that begins with https:// or http://; write a blank as %20";
+}
+
 const char *conf_format_flaw(enum conf_type type, const char *text)
 {
     uint32_t from, to;
@@ -254,6 +262,8 @@ const char *conf_format_flaw(enum conf_type type, const char *text)
         return selector_flaw(text);
     if (type == CONF_TYPE_LABEL && !selector_is_value(text))
         return "is not the value of a label: at most 63 letters, digits and any of -_.:/@+";
+    if (type == CONF_TYPE_LINK)
+        return link_flaw(text);
     if (type == CONF_TYPE_HOST_KEY)
         return host_key_flaw(text);
     if (type == CONF_TYPE_ADDRESS)

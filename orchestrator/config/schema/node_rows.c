@@ -5,6 +5,7 @@
 const struct conf_row conf_node_rows[] = {
     MAP("nodes", .help = "Machines on which services run, and others that are only monitored."),
     USE("nodes.*.use"),
+    NOTES("nodes.*"),
     LABELS("nodes.*.labels",
            .help = "Labels by which selectors find the node. false: the same as no label."),
     TEXT("nodes.*.address", HOST, HOST_MAX, .flags = CONF_REQUIRED, FIELD(Node, address),

@@ -64,6 +64,12 @@ enum {
     ARRAY(p, NAME, 32, .flags = CONF_FOR_OTHERS | CONF_NOT_IN_SOURCE, .fallback = "[]",         \
           .help = "Templates that provide the settings missing here. If several have one, the " \
                   "first is used.")
+#define NOTES(p)                                                                                   \
+    TEXT(p ".description", TEXT, NOTE_SIZE - 1, .fallback = "\"\"",                                \
+         .help = "What it is for. Its page and its notifications show this text."),                \
+        TEXT(p ".runbook", LINK, NOTE_SIZE - 1, .fallback = "\"\"",                                \
+             .help = "URL of the instructions for its problems, to which pages and notifications " \
+                     "link.")
 #define LABELS(p, ...) {.path = p, .type = CONF_TYPE_LABELS, .max = LABELS_MAX, __VA_ARGS__}
 #define ACTION(p, ...) \
     {.path = p, .type = CONF_TYPE_ACTION, .min = 1, .max = WORDS_MAX, __VA_ARGS__}

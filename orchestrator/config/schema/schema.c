@@ -169,6 +169,7 @@ const char *conf_type_text(enum conf_type type)
         [CONF_TYPE_INTERFACE] = "the name of a network interface",
         [CONF_TYPE_HOST_KEY] = "an SSH host key such as \"ssh-ed25519 AAAA...\"",
         [CONF_TYPE_HOURS] = "a time of the week such as \"mon-fri 08:00-18:00\"",
+        [CONF_TYPE_LINK] = "a URL",
         [CONF_TYPE_CANARY] = "\"gateway\", an IP address or a \"host:port\"",
         [CONF_TYPE_AGREE] = "\"majority\", \"all\", \"any\" or a number",
         [CONF_TYPE_VANTAGE] = "\"auto\", \"all\", a number or an array [ ] of names",

@@ -30,6 +30,7 @@ enum conf_type {
     CONF_TYPE_RANGE,     /* of the plugin interface: "10", "5:20", "@10:20" */
     CONF_TYPE_PERCENT,   /* "99.9%" */
     CONF_TYPE_HOURS,     /* of the week: "mon-fri 08:00-18:00" */
+    CONF_TYPE_LINK,      /* a URL for browsers, or "" */
     CONF_TYPE_CANARY,
     CONF_TYPE_AGREE,
     CONF_TYPE_VANTAGE, /* a text, or an array of names */

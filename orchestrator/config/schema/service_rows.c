@@ -55,6 +55,7 @@ const struct conf_row conf_service_rows[] = {
      .max = SERVICES_MAX,
      .help = "Services that Ephor keeps available."},
     USE("services.*.use"),
+    NOTES("services.*"),
     LABELS("services.*.labels",
            .help = "Labels by which selectors find the service. false: the same as no label."),
     {.path = "services.*.members",

@@ -35,6 +35,9 @@ const struct conf_row conf_view_rows[] = {
     ARRAY("http.public_listen", LISTEN, CONF_LISTEN_MAX, .fallback = "[]",
           .help = "IP addresses and ports that serve only the public page, over http and "
                   "without tokens."),
+    TEXT("http.public_logo", PATH, 255, .flags = CONF_NO_EMPTY,
+         .help = "Image next to the title of the public page: an SVG, PNG or JPEG file of at most "
+                 "64 KiB."),
 
     GROUP("public", .help = "The public status page for customers. It is part of the policy."),
     TEXT("public.title", TEXT, PUBLIC_NAME_SIZE - 1, .flags = CONF_NO_EMPTY,
@@ -53,6 +56,8 @@ const struct conf_row conf_view_rows[] = {
          .help = "Name of a service. It does not appear on the page."),
     TEXT("public.services[].name", TEXT, PUBLIC_NAME_SIZE - 1,
          .flags = CONF_REQUIRED | CONF_NO_EMPTY, .help = "Name that customers see."),
+    TEXT("public.services[].group", TEXT, PUBLIC_NAME_SIZE - 1, .fallback = "\"\"",
+         .help = "Heading under which the service is listed."),
 
     GROUP("metrics", .help = "Optional contents of the metrics page. All metrics are listed in "
                              "doc/metrics.md."),

@@ -1,6 +1,6 @@
 /* The restart of one member: RESTARTING until the command has ended or its time is over, then
  * CONFIRMING until the checks agree or the grace is over. A restart that did not help is over all
- * the same; what then is for the rules to decide. Called by recovery.c alone. */
+ * the same; what then is for the rules to decide. */
 #include "orchestrator/core/recovery/restart.h"
 
 #include "orchestrator/base/contract.h"
@@ -9,7 +9,10 @@
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/rejoin.h"
 #include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 #include <string.h>
@@ -49,6 +52,15 @@ static void end_restart(struct core *core, int32_t member, enum severity severit
     journal_add(effects, severity, EVENT_MEMBER, journal_member(core, member, name), "%s", text);
 }
 
+/* A member that an operator restarts may have worked all along, so its verdict proves nothing yet.
+ * It gets the whole grace, lest a slow start count as a new failure. Only the rules count tries. */
+static bool is_verdict_from_before(const struct core *core, const struct member *m)
+{
+    int64_t grace_ms = service_settings(core_service(core, m->service))->restart_grace_ms;
+    return core->rules >= RULES_RESTART_RECHECK && core_member_more(core, m)->tries == 0 &&
+           m->since_ms < m->wake_ms - grace_ms;
+}
+
 bool restart_advance(struct core *core, int32_t member, struct effects *effects)
 {
     struct member *m = core_member(core, member);
@@ -81,7 +93,7 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
             return false;
         return true;
     case STEP_CONFIRMING:
-        if (works)
+        if (works && (is_over || !is_verdict_from_before(core, m)))
             end_restart(core, member, SEVERITY_INFO, "works again after the restart", effects);
         else if (is_over)
             end_restart(core, member, SEVERITY_WARNING, "the restart did not help", effects);
@@ -144,4 +156,82 @@ bool restart_outcome(struct core *core, int32_t service, const struct fact *f,
         return true;
     }
     return false;
+}
+
+/* ---------------------------------------------------------------- requests of operators */
+
+/* Pauses and budgets restrain only the rules. ONE-PRIMARY: a restart also starts what was stopped,
+ * so it is refused wherever the service must not run. Returns NULL if nothing forbids it. */
+static const char *find_obstacle(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct node *node = core_node(core, m->node);
+    struct decision d = {.wake_ms = NEVER_MS};
+    if (!s->can_restart)
+        return "no restart command is configured";
+    if (s->is_observed)
+        return "it is only observed (mode = \"observe\")";
+    if (s->phase != PHASE_STEADY || m->step != STEP_IDLE)
+        return "a recovery is in progress; try again in a moment";
+    if (s->run == RUN_ACTIVE && s->active != member)
+        return "it runs on the active member only";
+    if (s->is_stop_failed || unconfirmed_stop_find(core, s) != NONE)
+        return "a stop of the service has not been confirmed";
+    if (node->frozen[0] != '\0')
+        return "its node is frozen by a file 'freeze'";
+    if (node->in_maintenance)
+        return "its node is in maintenance";
+    if (node->reach != REACH_UP || node->fence != FENCE_IDLE)
+        return "its node is unreachable over SSH, or is being switched off";
+    if (!command_limit_has_room(core, m->node, NULL, &d))
+        return "too many commands are running; try again in a moment";
+    return NULL;
+}
+
+/* Returns NONE after it has replied why there is none. */
+static int32_t find_requested(const struct core *core, const struct fact *f,
+                              struct effects *effects)
+{
+    const char *name = f->request.service, *node = f->request.node;
+    int32_t service = core_find_service(core, name);
+    if (service == NONE) {
+        journal_reply(effects, false, "there is no service '%s'", name);
+        return NONE;
+    }
+    const struct service *s = core_service(core, service);
+    int32_t member = node[0] != '\0'
+                         ? dependency_member_on(core, service, core_find_node(core, node))
+                     : s->member_count == 1 ? s->member_first
+                     : s->is_spread         ? NONE
+                                            : s->active;
+    if (member == NONE && node[0] != '\0')
+        journal_reply(effects, false, "%s has no member on a node '%s'", name, node);
+    else if (member == NONE)
+        journal_reply(effects, false, "%s has no single active member: name the node", name);
+    return member;
+}
+
+void restart_request(struct core *core, const struct fact *f, struct effects *effects)
+{
+    char name[ID_SIZE];
+    int32_t member = find_requested(core, f, effects);
+    if (member == NONE)
+        return;
+    const char *obstacle = find_obstacle(core, member);
+    journal_member(core, member, name);
+    if (obstacle != NULL) {
+        journal_reply(effects, false, "%s cannot be restarted: %s", name, obstacle);
+        return;
+    }
+    struct member *m = core_member(core, member);
+    int64_t timeout_ms = service_settings(core_service(core, m->service))->restart_timeout_ms;
+    core_change_member(core, m)->order = core->index;
+    step_set(core, m, STEP_RESTARTING, timeout_ms + ORDER_SLACK_MS);
+    stale_note(core, m->service);
+    stale_service(core, m->service);
+    stale_tied(core);
+    journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, name, "restart requested by %s%s%s",
+                f->request.author, f->request.reason[0] ? ": " : "", f->request.reason);
+    journal_reply(effects, true, "restarting %s", name);
 }

@@ -11,4 +11,7 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
 bool restart_outcome(struct core *core, int32_t service, const struct fact *fact,
                      struct effects *effects);
 
+/* An operator restarts a member: that on the node of the request, or the active one. */
+void restart_request(struct core *core, const struct fact *fact, struct effects *effects);
+
 #endif

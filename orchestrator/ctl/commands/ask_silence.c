@@ -1,5 +1,6 @@
 /* ephorctl ack, downtime, notify: who is told of problems, and who need not be. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/zone.h"
 #include "orchestrator/ctl/ctl.h"
 
 #include <string.h>
@@ -44,9 +45,28 @@ int ask_ack(const struct ctl *ctl)
     return ctl_request(ctl, HANDLER_ACKNOWLEDGE, body);
 }
 
+static int ask_recurring(const struct ctl *ctl)
+{
+    char zone[ZONE_NAME_SIZE] = "UTC";
+    if (ctl->roll.hours.count > 1 || ctl->roll.hours.items[0][0] == '\0' || ctl->span_ms != 0 ||
+        ctl->at != NULL) {
+        out_error("a recurring downtime takes one --hours, such as 'sun 02:00-04:00', and neither "
+                  "--at nor --for");
+        return CTL_USAGE;
+    }
+    if (!ctl->is_off && !find_local_zone(zone, sizeof(zone)))
+        return CTL_FAILED;
+    json_t *body = make_body(ctl);
+    json_object_set_new(body, "hours", json_string(ctl->roll.hours.items[0]));
+    json_object_set_new(body, "zone", json_string(zone));
+    return ctl_request(ctl, HANDLER_DOWNTIME, body);
+}
+
 int ask_downtime(const struct ctl *ctl)
 {
     int64_t from_ms = 0;
+    if (ctl->roll.hours.count > 0)
+        return ask_recurring(ctl);
     if (!ctl->is_off && ctl->span_ms <= 0) {
         out_error("a downtime needs an end: add --for TIME, such as --for 2h");
         return CTL_USAGE;

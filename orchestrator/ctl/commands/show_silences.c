@@ -12,16 +12,19 @@ void print_silences(const json_t *status, size_t max)
     json_array_foreach(json_object_get(status, "silences"), i, silence)
     {
         const json_t *until = json_object_get(silence, "until");
-        char from[32], to[32];
+        char from[32], to[32], hours[128] = "";
         if (i == max) {
             printf("and %zu more; 'ephorctl status -o wide' lists all\n",
                    json_array_size(json_object_get(status, "silences")) - max);
             return;
         }
-        out_line("%s of %s by %s, from %s until %s%s%s", json_text(silence, "kind"),
+        if (json_text(silence, "hours")[0] != '\0')
+            text_format(hours, sizeof(hours), ", recurring %s (%s)", json_text(silence, "hours"),
+                        json_text(silence, "zone"));
+        out_line("%s of %s by %s, from %s until %s%s%s%s", json_text(silence, "kind"),
                  json_text(silence, "object"), json_text(silence, "author"),
                  out_clock(json_object_get(silence, "from"), from),
-                 json_is_string(until) ? out_clock(until, to) : "it is ok",
+                 json_is_string(until) ? out_clock(until, to) : "it is ok", hours,
                  json_text(silence, "reason")[0] != '\0' ? ": " : "", json_text(silence, "reason"));
     }
 }
@@ -73,6 +76,10 @@ static bool print_receivers(const json_t *status, const char *name)
         const json_t *told = json_object_get(problem, "told");
         if (!is_of(problem, name))
             continue;
+        if (json_text(problem, "description")[0] != '\0')
+            out_line("About: %s", json_text(problem, "description"));
+        if (json_text(problem, "runbook")[0] != '\0')
+            out_line("Runbook: %s", json_text(problem, "runbook"));
         fputs("\nRecipients for ", stdout);
         out_line("%s:", json_text(problem, "object"));
         if (json_text(problem, "attention")[0] != '\0')

@@ -264,6 +264,17 @@ static void add_recheck(void *data, int32_t check)
     add_verdict(data, check, true);
 }
 
+static void add_requested(struct verdict_batch *batch, const struct object *object)
+{
+    const struct core *core = batch->quorum->machine.core;
+    for (int32_t i = 0; i < core_check_count(core); i++) {
+        if (!recheck_includes(core, object, i))
+            continue;
+        add_verdict(batch, i, true);
+        batch->list[batch->message.n_verdicts - 1].requested = true;
+    }
+}
+
 /* What the last entry changed of the verdicts, and which checks should run at once. Changes that
  * did not fit into its effects are left out: the checkers then come to the same by their own
  * answers. */
@@ -283,6 +294,8 @@ void peers_send_verdicts(struct quorum *q)
     }
     if (q->effects->has_rechecks)
         outage_list_rechecks(core, add_recheck, &batch);
+    if (q->machine.recheck.index == q->machine.index)
+        add_requested(&batch, &q->machine.recheck.object);
     send_verdicts(&batch);
 }
 

@@ -99,6 +99,18 @@ static bool has_marker(const ProtobufCBinaryData *bytes)
     return has_one;
 }
 
+static bool has_public_groups(const ProtobufCBinaryData *bytes)
+{
+    struct policy_counts counts;
+    Ephor__Policy *policy = policy_unpack_few(bytes, &counts);
+    const Ephor__PublicPage *page = policy == NULL ? NULL : policy->public_page;
+    bool has_one = false;
+    for (size_t i = 0; page != NULL && i < page->n_services; i++)
+        has_one |= page->services[i]->group[0] != '\0';
+    ephor__policy__free_unpacked(policy, NULL);
+    return has_one;
+}
+
 /* ONE-HOLDER: an earlier leader finds IPv4 addresses by a label, for which such a name has no room.
  */
 static bool has_long_interface(const ProtobufCBinaryData *bytes)
@@ -132,6 +144,12 @@ static bool judge(const struct quorum *q, const Ephor__PolicyAdopted *adopted, b
     if (core != NULL && core->rules < RULES_PROVIDERS && has_marker(&adopted->policy)) {
         text_copy(refusal, LINE_SIZE,
                   "interface = \"none\" can be applied once all controllers have this version");
+        return false;
+    }
+    if (core != NULL && core->rules < RULES_SOURCE && has_public_groups(&adopted->policy)) {
+        text_copy(
+            refusal, LINE_SIZE,
+            "groups on the public page can be applied once all controllers have this version");
         return false;
     }
     return machine_may_adopt(&q->machine, adopted, is_trial ? NULL : patch, refusal);

@@ -116,6 +116,9 @@ static void write_problem(struct jsonw *w, const struct view *view, uint32_t i)
     jsonw_text(w, "group_state", state_name(root->group_state));
     jsonw_bool(w, "group_handled", root->is_group_handled);
     api_write_diagnosis(w, &problem->diagnosis);
+    struct notes notes = finding_notes(view, f);
+    jsonw_text(w, "description", notes.description);
+    jsonw_text(w, "runbook", notes.runbook);
     notifications_write_problem(w, view, problem);
     notifications_write_recipients(w, view, i);
     jsonw_object_end(w);

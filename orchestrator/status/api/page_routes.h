@@ -27,6 +27,8 @@
       NULL, REPORT)                                                                               \
     P(X, CONTROLLERS, "controllers", "/cluster", get_page, page_cluster, N_("Controllers"), LIVE) \
     P(X, POLICY, "policy", "/config", get_page, page_config, N_("Policy"), LIVE)                  \
+    P(X, ACTION, "action", "/actions/", get_action_page, page_action, NULL, FORM)                 \
+    P(X, NEWS, "news", "/announcements", get_page, page_announcements, NULL, FORM)                \
     P(X, SILENCE, "silence", "/silence/", get_page, page_silence, NULL, FORM)                     \
     P(X, BULK, "bulk_acknowledge", "/acknowledge", get_page, page_acknowledge, NULL, LIVE)
 

@@ -10,6 +10,7 @@
     X(TEXT, object, ID_SIZE)       X(TEXT, receiver, NAME_SIZE)   X(TEXT, name, NAME_SIZE) \
     X(TEXT, address, 128)          X(TEXT, gateway, 128)          X(TEXT, fingerprint, 65) \
     X(TEXT, kind, 16)              X(TEXT, replaces, DIGEST_SIZE) X(TEXT, digest, DIGEST_SIZE) \
+    X(TEXT, hours, RECURRENCE_HOURS_SIZE)                         X(TEXT, zone, ZONE_NAME_SIZE)    \
     X(FLAG, on, 0)                 X(FLAG, done, 0)               X(FLAG, stopped, 0) \
     X(FLAG, accept_loss, 0)        X(FLAG, allow_outage, 0)       X(FLAG, fence, 0) \
     X(FLAG, trial, 0)              X(FLAG, force, 0) \
@@ -21,6 +22,10 @@
     R(X, FAILOVER, "failover", "/api/v1/failover", TOKEN_OPERATE, \
       start_failover, EPHOR__VERB__FAILOVER, \
       HAS(service), HAS(node) | HAS(accept_loss) | HAS(stopped) | HAS(reason)) \
+    R(X, RESTART, "restart", "/api/v1/restart", TOKEN_OPERATE,                                     \
+      start_new_verb, EPHOR__VERB__RESTART_MEMBER, HAS(service), HAS(node) | HAS(reason))          \
+    R(X, RECHECK, "recheck", "/api/v1/recheck", TOKEN_OPERATE,                                     \
+      start_new_verb, EPHOR__VERB__RECHECK, HAS(object), 0)                                        \
     R(X, PAUSE, "pause", "/api/v1/pause", TOKEN_OPERATE, \
       start_pause, EPHOR__VERB__PAUSE, 0, HAS(object) | HAS(for_ms) | HAS(reason)) \
     R(X, RESUME, "resume", "/api/v1/resume", TOKEN_OPERATE, \
@@ -34,7 +39,7 @@
       HAS(object), HAS(on) | HAS(for_ms) | HAS(from_ms) | HAS(reason)) \
     R(X, DOWNTIME, "downtime", "/api/v1/downtime", TOKEN_OPERATE, \
       start_silence, EPHOR__SILENCE_KIND__DOWNTIME, \
-      HAS(object), HAS(on) | HAS(for_ms) | HAS(from_ms) | HAS(reason)) \
+      HAS(object), HAS(on) | HAS(for_ms) | HAS(from_ms) | HAS(reason) | HAS(hours) | HAS(zone))    \
     R(X, NOTIFY_TEST, "notify_test", "/api/v1/notify/test", TOKEN_OPERATE, \
       start_notify_test, 0, HAS(receiver), 0) \
     R(X, CONFIG_APPLY, "config_apply", "/api/v1/config/apply", TOKEN_ADMIN, \

@@ -141,6 +141,7 @@ static void answer_from_view(struct context *c, const char *refusal)
     }
     c->view.older = c->older;
     c->view.graphs = c->graphs;
+    c->view.preview = c->preview;
     c->view.lines = c->older == NULL ? c->view.lines : c->older->lines;
     buf_init(&c->body, limit_of(c->handler));
     if (refusal != NULL)

@@ -26,6 +26,7 @@ struct notice_item { /* a problem; state OK: it is over */
     int64_t since_wall_ms;
     char text[2 * LINE_SIZE];
     char advice[2 * LINE_SIZE]; /* what may help; "" */
+    char description[NOTE_SIZE], runbook[NOTE_SIZE];
     /* What object is about, where that is known; otherwise "" and read out of it: "web on n1". */
     char service[NAME_SIZE], node[NAME_SIZE];
 };

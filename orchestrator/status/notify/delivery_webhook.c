@@ -244,6 +244,10 @@ static void write_alert(struct jsonw *w, const struct notice *notice,
     jsonw_object(w, "annotations");
     jsonw_text(w, "summary", item->text);
     jsonw_text(w, "description", item->advice);
+    if (item->description[0] != '\0')
+        jsonw_text(w, "about", item->description);
+    if (item->runbook[0] != '\0')
+        jsonw_text(w, "runbook_url", item->runbook);
     jsonw_object_end(w);
     write_times(w, notice, item, kept_ms);
     if (notice->url[0] != '\0')

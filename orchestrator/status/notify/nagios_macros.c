@@ -92,6 +92,8 @@ MACRO(LASTSERVICESTATE) { add_upper(out, state_name(a->notice->past.before)); }
 MACRO(LASTHOSTSTATE) { buf_text(out, is_down(a, a->notice->past.before) ? "DOWN" : "UP"); }
 MACRO(NOTIFICATIONNUMBER) { buf_format(out, "%u", a->notice->past.times + (a->notice->past.times == 0)); }
 MACRO(NOTIFICATIONCOMMENT) { add_word(out, a, "advice"); }
+MACRO(SERVICENOTES) { add_word(out, a, "description"); }
+MACRO(SERVICENOTESURL) { add_word(out, a, "runbook"); }
 MACRO(SERVICENOTIFICATIONID) { add_word(out, a, "key"); }
 MACRO(SERVICEPROBLEMID) { add_word(out, a, "incident"); }
 MACRO(TOTALSERVICEPROBLEMS) { add_word(out, a, "count"); }
@@ -127,6 +129,10 @@ MACRO(CONTACTEMAIL)
 /* X(name, function): several names may mean the same. */
 #define MACRO_LIST(X)                               \
     X(HOSTNAME, HOSTNAME)                           \
+    X(HOSTNOTES, SERVICENOTES)                      \
+    X(HOSTNOTESURL, SERVICENOTESURL)                \
+    X(SERVICENOTES, SERVICENOTES)                   \
+    X(SERVICENOTESURL, SERVICENOTESURL)             \
     X(HOSTALIAS, HOSTNAME)                          \
     X(HOSTDISPLAYNAME, HOSTNAME)                    \
     X(HOSTADDRESS, HOSTADDRESS)                     \

@@ -90,12 +90,25 @@ static const char *entity(char c)
     return c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : NULL;
 }
 
+enum escaping { ESCAPE_NOTHING, ESCAPE_HTML, ESCAPE_MARKDOWN };
+
+/* Returns the end of the URL that begins here, or `at`. A backslash would become part of it. */
+static const char *skip_url(const char *at)
+{
+    bool is_url = text_starts_with(at, "https://") || text_starts_with(at, "http://");
+    return is_url ? at + strcspn(at, " \t\n<[`") : at;
+}
+
 /* Entities, and at most `max` bytes with them; never a part of a character or of an entity. */
-static void shape(const char *value, size_t max, bool escapes, struct buf *out)
+static void shape(const char *value, size_t max, enum escaping escapes, struct buf *out)
 {
     size_t begin = out->size, whole = begin;
-    for (const char *at = value; *at != '\0';) {
-        const char *as = escapes ? entity(*at) : NULL;
+    for (const char *at = value, *url_end = value; *at != '\0';) {
+        const char quoted[] = {'\\', *at, '\0'};
+        const char *as = escapes == ESCAPE_HTML ? entity(*at) : NULL;
+        url_end = at < url_end ? url_end : skip_url(at);
+        if (escapes == ESCAPE_MARKDOWN && at == url_end && strchr("\\*_~`|[<", *at) != NULL)
+            as = quoted;
         size_t size = 1;
         while (as == NULL && ((unsigned char)at[size] & 0xc0) == 0x80)
             size++;
@@ -112,19 +125,23 @@ static void shape(const char *value, size_t max, bool escapes, struct buf *out)
     }
 }
 
-/* "escape" and numbers, each behind a '|'. */
+/* "escape", "markdown" and numbers, each behind a '|'. */
 static int read_filters(const struct fill *f, const char *at, char *filters, size_t *max,
-                        bool *escapes)
+                        enum escaping *escapes)
 {
     for (char *rest = filters, *filter; (filter = strsep(&rest, "|")) != NULL;) {
         int64_t number;
         if (strcmp(filter, "escape") == 0)
-            *escapes = true;
+            *escapes = ESCAPE_HTML;
+        else if (strcmp(filter, "markdown") == 0)
+            *escapes = ESCAPE_MARKDOWN;
         else if (text_parse_int(filter, 4, VALUE_MAX, &number))
             *max = (size_t)number;
         else
-            return fail(f, at, "'|%s' is neither '|escape' nor a number of bytes from 4 to %d",
-                        filter, VALUE_MAX);
+            return fail(
+                f, at,
+                "'|%s' is neither '|escape' nor a number of bytes from 4 to %d, nor '|markdown'",
+                filter, VALUE_MAX);
     }
     return ERR_OK;
 }
@@ -151,7 +168,7 @@ static int put_word(struct fill *f, const struct section *in, const char *at, ch
 {
     struct buf raw, value;
     size_t max = VALUE_MAX;
-    bool escapes = false;
+    enum escaping escapes = ESCAPE_NOTHING;
     char *filters = strchr(tag, '|');
     if (filters != NULL)
         *filters++ = '\0';

@@ -1,6 +1,7 @@
 /* Texts with gaps, for webhooks:
  *   {{word}}                     a word of notice_text.h; in JSON as the inside of a string
  *   {{word|150}} {{word|escape}} at most so many bytes; &, < and > as entities
+ *   {{word|markdown}}            with a backslash before what Markdown would interpret
  *   {{secret.name}}              from the receiver's secret file
  *   {{#items}}..{{/items}}       for each problem; {{,}} in it: a comma, but not behind the last
  *   {{#x}}..{{/x}} {{^x}}..{{/x}} if x is so, or is not: a kind of notice, a state, a word that is

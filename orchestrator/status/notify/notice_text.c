@@ -202,6 +202,21 @@ static void add_since(struct buf *out, const struct notice *notice, const struct
     buf_format(out, "%s %.5s UTC, %s%s", before, time + 11, ago, after); /* hours and minutes */
 }
 
+/* Omits what an earlier item of the message has said. */
+static void add_notes(struct buf *out, const struct notice *notice, const struct notice_item *item,
+                      const char *indent)
+{
+    bool has_description = item->description[0] != '\0', has_runbook = item->runbook[0] != '\0';
+    for (uint32_t i = 0; i < notice->item_count && &notice->items[i] != item; i++) {
+        has_description &= strcmp(notice->items[i].description, item->description) != 0;
+        has_runbook &= strcmp(notice->items[i].runbook, item->runbook) != 0;
+    }
+    if (has_runbook)
+        buf_format(out, "%sRunbook: %s\n", indent, item->runbook);
+    if (has_description)
+        buf_format(out, "%sAbout: %s\n", indent, item->description);
+}
+
 /* said: the advice that was given last. */
 static void add_item(struct buf *out, const struct notice *notice, const struct notice_item *item,
                      const char *said)
@@ -214,6 +229,8 @@ static void add_item(struct buf *out, const struct notice *notice, const struct 
     buf_text(out, "\n");
     if (item->advice[0] != '\0' && strcmp(item->advice, said) != 0)
         buf_format(out, "  %s\n", item->advice);
+    if (item != news_of(notice))
+        add_notes(out, notice, item, "  ");
 }
 
 /* For a phone: what is wrong, what to do, the list, the link. One problem needs no list. */
@@ -228,6 +245,7 @@ static void write_details(const struct notice *notice, struct buf *out)
     buf_format(out, "%s\n", summary);
     if (has_advice)
         buf_format(out, "What to do: %s\n", first->advice);
+    add_notes(out, notice, first, "");
     if (!has_list && first->state != STATE_OK)
         add_since(out, notice, first, "Since", " ago\n");
     if (has_list && notice->item_count > 0)
@@ -276,6 +294,8 @@ WORD(service) { add_place(out, item_of(n, i), false); }
 WORD(node) { add_place(out, item_of(n, i), true); }
 WORD(text) { buf_text(out, item_of(n, i)->text); }
 WORD(advice) { buf_text(out, item_of(n, i)->advice); }
+WORD(description) { buf_text(out, item_of(n, i)->description); }
+WORD(runbook) { buf_text(out, item_of(n, i)->runbook); }
 WORD(since) { add_time(out, item_of(n, i)->since_wall_ms); }
 WORD(count) { UNUSED(i); buf_format(out, "%u", n->item_total); }
 WORD(cluster) { UNUSED(i); buf_text(out, n->cluster); }
@@ -305,6 +325,8 @@ WORD(severity)
     X(node)          \
     X(text)          \
     X(advice)        \
+    X(description)   \
+    X(runbook)       \
     X(since)         \
     X(count)         \
     X(cluster)       \
@@ -355,8 +377,9 @@ void notice_json(const struct notice *notice, uint32_t item_max, struct buf *out
     static const char *const of_all[] = {"kind",     "title",    "summary",    "state",
                                          "severity", "cluster",  "url",        "time",
                                          "key",      "incident", "controller", NULL};
-    static const char *const of_each[] = {"object", "service", "node",  "state", "severity",
-                                          "text",   "advice",  "since", NULL};
+    static const char *const of_each[] = {"object",      "service", "node",   "state",
+                                          "severity",    "text",    "advice", "since",
+                                          "description", "runbook", NULL};
     struct jsonw w;
     jsonw_init(&w, out);
     jsonw_object(&w, NULL);

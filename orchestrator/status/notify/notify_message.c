@@ -115,6 +115,13 @@ static void write_lasting(const struct notify_message *m, const struct notify_pr
         add_consequences(m->view, row->finding, item);
     text_copy_words(item->advice, sizeof(item->advice),
                     (root->diagnosis.next[0] != '\0' ? root : row)->diagnosis.next);
+    if (row->finding == NULL)
+        return;
+    struct notes notes = finding_notes(m->view, row->finding);
+    if (notes.runbook[0] == '\0' && root->finding != NULL)
+        notes.runbook = finding_notes(m->view, root->finding).runbook;
+    text_copy(item->description, sizeof(item->description), notes.description);
+    text_copy(item->runbook, sizeof(item->runbook), notes.runbook);
 }
 
 static void write_ended(const struct notify_message *m, const struct notify_problem *problem,

@@ -46,11 +46,15 @@ const char *notifications_describe(const struct view *view, const struct silence
                                    char text[LINE_SIZE])
 {
     char minute[LOCALE_TIME_SIZE], from[TEXT_SIZE] = "", until[TEXT_SIZE];
-    if (silence->from_wall_ms > view->now_wall_ms)
-        text_format(from, sizeof(from), _(" from %s"), write_minute(minute, silence->from_wall_ms));
-    if (silence->until_wall_ms > 0)
-        text_format(until, sizeof(until), _(" until %s"),
-                    write_minute(minute, silence->until_wall_ms));
+    struct occurrence period = silence_period(silence, view->now_wall_ms);
+    if (period.from_ms > view->now_wall_ms)
+        text_format(from, sizeof(from), _(" from %s"), write_minute(minute, period.from_ms));
+    if (silence_recurs(silence))
+        text_format(until, sizeof(until), _(" until %s, recurring %s (%s)"),
+                    write_minute(minute, period.until_ms), silence->recurrence.hours,
+                    silence->recurrence.zone);
+    else if (period.until_ms > 0)
+        text_format(until, sizeof(until), _(" until %s"), write_minute(minute, period.until_ms));
     else
         text_copy(until, sizeof(until), _(" until it is ok"));
     text_format(text, LINE_SIZE,
@@ -149,8 +153,13 @@ void notifications_write_silences(struct jsonw *w, const struct view *view)
         jsonw_text(w, "author", silence->author);
         jsonw_text(w, "reason", silence->reason);
         api_write_time(w, "since", silence->since_wall_ms);
-        api_write_time(w, "from", silence->from_wall_ms);
-        api_write_time(w, "until", silence->until_wall_ms);
+        struct occurrence period = silence_period(silence, view->now_wall_ms);
+        api_write_time(w, "from", period.from_ms);
+        api_write_time(w, "until", period.until_ms);
+        if (silence_recurs(silence)) {
+            jsonw_text(w, "hours", silence->recurrence.hours);
+            jsonw_text(w, "zone", silence->recurrence.zone);
+        }
         jsonw_object_end(w);
     }
     jsonw_array_end(w);

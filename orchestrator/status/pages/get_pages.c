@@ -2,7 +2,9 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/assets.h"
 #include "orchestrator/status/context.h"
+#include "orchestrator/status/pages/page_actions.h"
 #include "orchestrator/status/pages/page_request.h"
+#include "orchestrator/status/simulate.h"
 #include "orchestrator/status/view/archived_lines.h"
 #include "orchestrator/status/view/forecasts.h"
 
@@ -58,6 +60,22 @@ void get_page(struct context *c)
         context_not_found(c, N_("there is no object of that name"));
     else
         context_send(c, 200, types[page.format]);
+}
+
+void get_action_page(struct context *c)
+{
+    const struct feed *feed = c->routes->feed;
+    struct page_request page;
+    struct action_wish wish;
+    bool is_due = c->preview == NULL && feed->has_tokens && c->view.core != NULL;
+    if (is_due && !access_may_preview(c->routes, c->request, c->handler))
+        return;
+    if (is_due && feed_leader(feed) != NULL &&
+        page_request_read(&page, c->request, http_path(c->request)) &&
+        page_action_wish(c->view.core, &page, &wish))
+        simulate_preview(c, wish.kind, wish.text);
+    else
+        get_page(c);
 }
 
 void get_events(struct context *c)

@@ -231,7 +231,10 @@ static const char *title_of(const struct entry *entry, const char *name)
 {
     if (entry->title != NULL)
         return entry->path[1] == '\0' ? "" : _(entry->title);
-    const char *slash = entry->write == page_forecast ? strchr(name, '/') : NULL;
+    if (entry->write == page_announcements)
+        return _("Announcements");
+    const char *slash =
+        entry->write == page_forecast || entry->write == page_action ? strchr(name, '/') : NULL;
     return slash == NULL ? name : slash + 1;
 }
 

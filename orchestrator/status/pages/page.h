@@ -26,7 +26,7 @@ struct page_request {
     char state[48];        /* "critical,warning", "!ok"; "": any */
     char service[ID_SIZE]; /* with '*'; likewise */
     char node[ID_SIZE];
-    char label[128];      /* a selector; only on /acknowledge */
+    char label[128];      /* a selector */
     char search[ID_SIZE]; /* words that all occur in a name, address or label */
     char sort[16];        /* name, state or since; with '-' the other way round */
     char theme[8];        /* dark, light; "": as the reader's system has it */
@@ -37,6 +37,7 @@ struct page_request {
     struct locale locale;
     bool has_language, has_zone; /* the address names them, so links keep them */
     char period[16];             /* "30d", "2026-11"; "": the usual one */
+    bool is_rechecked;           /* The reader has just asked for that. */
     bool is_compact;
     bool is_wall; /* for a screen that nobody sits at */
 };

@@ -338,6 +338,8 @@ bool page_check(struct page *p, const char *id)
     page_section_end(p);
     bool has_problem = piece_object_problems(p, &object) > 0;
     check_answer(p, i, has_result ? &result : NULL, has_problem);
+    piece_actions(p, &object, id);
+    piece_about(p, &object);
     page_section(p, "facts", "");
     check_facts(p, i, has_result ? &result : NULL);
     graph_durations(p, i);

@@ -18,8 +18,7 @@ static void list_choices(const struct page_request *r, struct parameter choices[
     choices[2] = (struct parameter){"tz", r->has_zone ? r->locale.zone : ""};
 }
 
-/* The slashes of a check's identity stay. */
-static void write_path(struct buf *out, const char *name)
+void page_write_path(struct buf *out, const char *name)
 {
     char part[ID_SIZE];
     for (size_t size; *name != '\0'; name += size) {
@@ -68,7 +67,7 @@ void put_link(struct page *p, const char *folder, const char *name, const char *
 {
     if (page_is_html(p)) {
         html_format(p->out, "<a href=\"%s", folder);
-        write_path(p->out, name);
+        page_write_path(p->out, name);
         page_keep_choices(p, strchr(folder, '?') != NULL);
         buf_text(p->out, "\">");
     }
@@ -110,7 +109,7 @@ void put_turn(struct page *p, const char *key, const char *value, const char *te
         return;
     list_choices(r, choices);
     buf_text(p->out, "<a href=\"");
-    write_path(p->out, r->path);
+    page_write_path(p->out, r->path);
     buf_text(p->out, "?");
     add_query(p, filters, sizeof(filters) / sizeof(filters[0]), key);
     add_query(p, choices, CHOICES, key);

@@ -135,15 +135,30 @@ static uint32_t count_all(const struct core *core, enum list_kind kind)
     return totals[kind];
 }
 
+static bool has_labels(const struct view *view, enum list_kind kind, int32_t i,
+                       const struct selector *selector)
+{
+    struct object o = OBJECT_NONE;
+    *(kind == LIST_SERVICES ? &o.service
+      : kind == LIST_NODES  ? &o.node
+      : kind == LIST_CHECKS ? &o.check
+                            : &o.vip) = i;
+    object_complete(view->core, &o);
+    return labels_match_either(feed_labels(view->feed), view->core, o.service, o.node, selector);
+}
+
 /* Fills items with at most max that the address asks for; returns how many. */
 static uint32_t collect(const struct page *p, enum list_kind kind, struct listed *items,
                         uint32_t max)
 {
     uint32_t total = count_all(p->view->core, kind), count = 0;
     struct search search;
+    struct selector selector;
+    bool has_selector = selector_read(p->request->label, &selector);
     search_init(&search, p->request->search);
     for (int32_t i = 0; i < (int32_t)total && count < max; i++)
         count += (search_is_empty(&search) || kinds[kind].matches(&search, p->view, i)) &&
+                 (!has_selector || has_labels(p->view, kind, i, &selector)) &&
                  kinds[kind].take(p, i, &items[count]) &&
                  list_fits(p->request->state, state_name(items[count].state));
     return count;
@@ -277,6 +292,8 @@ static void form_names(struct page *p, bool is_of_objects)
         return;
     }
     form_text(p, "q", _("Contains"), r->search, "");
+    if (r->label[0] != '\0')
+        form_text(p, "label", _("Label"), r->label, "");
     if (r->service[0] != '\0')
         form_text(p, "service", _("Service"), r->service, "");
     if (r->node[0] != '\0')

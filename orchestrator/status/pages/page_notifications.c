@@ -69,21 +69,11 @@ void piece_notifications(struct page *p, const char *name)
 
 /* ---------------------------------------------------------------- its own page */
 
-static void put_hidden(struct page *p, const char *name, const char *value)
-{
-    html_format(p->out, "<input type=\"hidden\" name=\"%s\" value=\"%s\">", name, value);
-}
-
 /* back: the page of what it was opened for. */
 static void begin_form(struct page *p, const char *what, const char *object, const char *back)
 {
-    buf_text(p->out, "<form class=\"ask\" method=\"post\" action=\"/act\">");
-    put_hidden(p, "what", what);
+    page_form(p, "ask", what, "/silence/", back);
     put_hidden(p, "object", object);
-    buf_text(p->out, "<input type=\"hidden\" name=\"back\" value=\"/silence/");
-    html_path(p->out, back);
-    page_keep_choices(p, false);
-    buf_text(p->out, "\">\n");
 }
 
 static void form_acknowledge(struct page *p, const char *name)
@@ -92,26 +82,34 @@ static void form_acknowledge(struct page *p, const char *name)
     html_format(p->out, "<h2>%s</h2><p>%s</p>\n", _("Acknowledge"),
                 _("You handle the problem and its consequences: no further notifications."));
     put_acknowledge_fields(p);
-    html_format(p->out, "<button>%s</button></form>\n", _("Acknowledge"));
+    page_form_end(p, _("Acknowledge"));
 }
 
 static void form_downtime(struct page *p, const char *name)
 {
-    static const char *const choices[][2] = {{"30m", N_("30 minutes")}, {"1h", N_("1 hour")},
-                                             {"2h", N_("2 hours")},     {"4h", N_("4 hours")},
-                                             {"8h", N_("8 hours")},     {"1d", N_("1 day")},
-                                             {"7d", N_("7 days")},      {NULL, NULL}};
     begin_form(p, "downtime", name, name);
     html_format(
         p->out, "<h2>%s</h2><p>%s</p>\n", _("Plan a downtime"),
         _("You work on it: no notifications during that time. Automatic actions continue."));
     put_comment(p);
-    buf_text(p->out, "<label>");
-    put(p, "From, in %s; empty: now", page_zone(p));
-    buf_text(p->out, " <input type=\"datetime-local\" name=\"from\"></label>\n");
-    page_form_choices(p, true);
-    put_choice(p, C_("duration", "For"), choices);
-    html_format(p->out, "<button>%s</button></form>\n", _("Plan"));
+    put_period_fields(p);
+    page_form_end(p, _("Plan"));
+}
+
+static void form_recurring(struct page *p, const char *name)
+{
+    begin_form(p, "downtime", name, name);
+    html_format(p->out, "<h2>%s</h2><p>%s</p>\n", _("Recurring downtime"),
+                _("For regular work such as backups. Write \"sun 02:00-04:00\", \"mon-fri "
+                  "22:00-06:00\", or \"03:00-03:30\" for every day."));
+    put_comment(p);
+    html_format(p->out,
+                "<label>%s <input name=\"hours\" maxlength=\"%d\" autocapitalize=\"none\" "
+                "required></label>\n",
+                _("Days and hours"), RECURRENCE_HOURS_SIZE - 1);
+    html_format(p->out, "<label>%s <input name=\"zone\" value=\"%s\" required></label>\n",
+                _("Time zone"), page_zone(p));
+    page_form_end(p, _("Repeat every week"));
 }
 
 static bool is_same(const struct object *a, const struct object *b)
@@ -130,7 +128,9 @@ static void say_silence(struct page *p, const struct silence *silence, const cha
     begin_form(p, silence->kind == SILENCE_DOWNTIME ? "downtime" : "acknowledge", silence->object,
                name);
     put_hidden(p, "on", "0");
-    html_format(p->out, "<button>%s</button></form>\n", _("End it"));
+    if (silence_recurs(silence))
+        put_hidden(p, "hours", silence->recurrence.hours);
+    page_form_end(p, _("End it"));
 }
 
 /* What was said of it, or of what it belongs to, also what is still to come. */
@@ -182,6 +182,7 @@ bool page_silence(struct page *p, const char *name)
     if (has_problem)
         form_acknowledge(p, name);
     form_downtime(p, name);
+    form_recurring(p, name);
     buf_text(p->out, "</div>\n");
     return true;
 }

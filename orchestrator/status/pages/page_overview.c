@@ -15,6 +15,10 @@ bool page_overview(struct page *p, const char *name)
         piece_processes(p);
         return true;
     }
+    page_markup(p, "<div class=\"toolbar\">");
+    piece_label_filter(p);
+    piece_actions(p, &OBJECT_NONE, "");
+    page_markup(p, "</div>\n");
     piece_roll(p);
     page_section(p, "services", "Services");
     list_table(p, &service_listing, OVERVIEW_ROWS);

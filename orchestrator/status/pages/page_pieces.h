@@ -42,8 +42,27 @@ void piece_notifications(struct page *p, const char *name);
 
 /* In HTML: the fields for the comment and the end of an acknowledgement. */
 void put_acknowledge_fields(struct page *p);
-void put_choice(struct page *p, const char *title, const char *const choices[][2]);
+void put_choice(struct page *p, const char *name, const char *title, const char *const choices[][2],
+                const char *chosen);
 void put_comment(struct page *p);
+void put_length(struct page *p, const char *usual);
+void put_period_fields(struct page *p); /* a start and a length */
+void put_hidden(struct page *p, const char *name, const char *value);
+
+/* Begins a form for api/form.h, which returns to the page at this folder and name. */
+void page_form(struct page *p, const char *classes, const char *what, const char *folder,
+               const char *name);
+void page_form_end(struct page *p, const char *button);
+
+/* A section with the buttons for an object, or for the cluster if the name is "". */
+void piece_actions(struct page *p, const struct object *object, const char *name);
+
+/* A section with its description, runbook and labels. */
+void piece_about(struct page *p, const struct object *object);
+void put_runbook(struct page *p, const char *url, const char *text);
+
+/* On the overview: the form that chooses problems, services and nodes by label. */
+void piece_label_filter(struct page *p);
 
 /* Without a token no form can work: says so, and names the command instead. */
 bool page_has_forms(struct page *p, const char *command);

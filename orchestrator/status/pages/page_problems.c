@@ -115,6 +115,11 @@ static void cell_next(struct page *p, const struct problem *cause, const char *a
         put_text(p, " ");
     }
     put_advice(p, cause->diagnosis.next);
+    const char *runbook = finding_notes(p->view, f).runbook;
+    if (runbook[0] != '\0') {
+        put_text(p, " ");
+        put_runbook(p, runbook, _("Runbook"));
+    }
 }
 
 /* ---------------------------------------------------------------- on the overview */
@@ -132,7 +137,7 @@ static void write_group(struct page *p, const struct problem *cause, uint32_t ke
     cell_next(p, cause, _("Acknowledge"));
 }
 
-void piece_problems(struct page *p)
+static void write_all_problems(struct page *p)
 {
     const struct view *view = p->view;
     uint32_t groups = view->group_count, rows = 0;
@@ -162,24 +167,13 @@ void piece_problems(struct page *p)
 
 /* ---------------------------------------------------------------- of one object */
 
-static bool is_part_of(const struct object *part, const struct object *whole)
-{
-    if (whole->seat > 0)
-        return part->seat == whole->seat;
-    return whole->check != NONE     ? part->check == whole->check
-           : whole->vip != NONE     ? part->vip == whole->vip
-           : whole->member != NONE  ? part->member == whole->member
-           : whole->service != NONE ? part->service == whole->service
-                                    : part->node == whole->node;
-}
-
 bool page_finding_concerns(const struct view *view, const struct finding *finding,
                            const struct object *object)
 {
     struct object named = OBJECT_NONE;
     named.check = finding->check;
     object_complete(view->core, &named);
-    return is_part_of(&finding->about, object) || is_part_of(&named, object);
+    return object_is_part_of(&finding->about, object) || object_is_part_of(&named, object);
 }
 
 /* The row of an object whose problem is a consequence. Only its cause can be repaired. */
@@ -252,6 +246,15 @@ static void write_own(struct page *p, const int32_t *group, uint32_t size,
         write_consequence(p, list, kept, total);
 }
 
+/* Returns the size of the group that begins at this place of the order. */
+static uint32_t group_size(const struct view *view, uint32_t i)
+{
+    uint32_t size = 1;
+    while (i + size < view->problem_total && view->findings[view->order[i + size]].cause != NONE)
+        size++;
+    return size;
+}
+
 /* Counts the groups that concern the object, and writes the first rows_max of them. */
 static uint32_t write_object_rows(struct page *p, const struct object *object, uint32_t rows_max)
 {
@@ -259,8 +262,7 @@ static uint32_t write_object_rows(struct page *p, const struct object *object, u
     uint32_t rows = 0;
     for (uint32_t i = 0, size; i < view->problem_total; i += size) {
         const int32_t *group = &view->order[i];
-        for (size = 1; i + size < view->problem_total && view->findings[group[size]].cause != NONE;)
-            size++;
+        size = group_size(view, i);
         const struct finding *own = find_own(view, group, size, object);
         if (own != NULL && rows++ < rows_max)
             write_own(p, group, size, object, own);
@@ -284,6 +286,55 @@ uint32_t piece_object_problems(struct page *p, const struct object *object)
     return rows;
 }
 
+/* ---------------------------------------------------------------- by label */
+
+/* A cause is also shown to those who have only one of its consequences. Returns the number of rows.
+ */
+static uint32_t write_matching(struct page *p, const struct selector *selector,
+                               const struct search *search)
+{
+    const struct view *view = p->view;
+    uint32_t rows = 0;
+    for (uint32_t i = 0, size; i < view->problem_total; i += size) {
+        const int32_t *group = &view->order[i];
+        bool is_shown = false;
+        size = group_size(view, i);
+        for (uint32_t k = 0; k < size && !is_shown; k++)
+            is_shown = problem_filter_shows(view, selector, search, &view->findings[group[k]]);
+        if (is_shown && rows == 0)
+            page_table(p, "problems", "Problems, worst first", problem_columns);
+        if (is_shown && rows++ < PAGE_ROWS_MAX)
+            write_own(p, group, size, &OBJECT_NONE, &view->findings[group[0]]);
+    }
+    if (rows == 0 && p->request->format >= PAGE_JSON) /* Programs expect the table. */
+        page_table(p, "problems", "Problems, worst first", problem_columns);
+    if (rows > 0 || p->request->format >= PAGE_JSON)
+        page_table_end(p);
+    return rows;
+}
+
+void piece_problems(struct page *p)
+{
+    struct selector selector;
+    struct search search;
+    search_init(&search, p->request->search);
+    if (!selector_read(p->request->label, &selector))
+        selector.count = 0;
+    if (p->view->core == NULL || p->view->group_count == 0 ||
+        (selector.count == 0 && search_is_empty(&search))) {
+        write_all_problems(p);
+        return;
+    }
+    page_section(p, "problems", "Problems");
+    uint32_t rows = write_matching(p, &selector, &search), hidden = p->view->group_count - rows;
+    page_more(p, rows, PAGE_ROWS_MAX);
+    if (hidden > 0)
+        page_note(p, "rest",
+                  P_("The filter hides %u problem.", "The filter hides %u problems.", hidden),
+                  hidden);
+    page_section_end(p);
+}
+
 /* ---------------------------------------------------------------- several at once */
 
 void piece_head(struct page *p, const struct object *object, enum state state, const char *name)
@@ -292,6 +343,8 @@ void piece_head(struct page *p, const struct object *object, enum state state, c
     page_title(p, state, name);
     page_section_end(p);
     piece_object_problems(p, object);
+    piece_actions(p, object, name);
+    piece_about(p, object);
 }
 
 static void write_filter(struct page *p)

@@ -90,6 +90,7 @@ bool page_request_read(struct page_request *page, const struct http_request *req
         text_copy(page->until, sizeof(page->until), query(request, "until"));
     if (text_parse_int(query(request, "from"), 0, INT32_MAX, &from))
         page->from = (uint32_t)from;
+    page->is_rechecked = strcmp(query(request, "rechecked"), "1") == 0;
     page->is_compact = strcmp(query(request, "compact"), "1") == 0;
     page->is_wall = strcmp(query(request, "view"), "wall") == 0;
     if (page_take_ending(page->path, &page->format))

@@ -111,6 +111,9 @@ void put_code(struct page *p, const char *text);
 void put_chip(struct page *p, const char *tone, const char *text, const char *help);
 void put_link(struct page *p, const char *folder, const char *name, const char *text);
 
+/* Encodes a name for an address. The slashes of a check's identity stay. */
+void page_write_path(struct buf *out, const char *name);
+
 /* For an address or a GET form that the caller writes itself: ?lang=, ?tz= and ?theme= as the
  * reader chose them. A form in which times are typed always names its zone. */
 void page_keep_choices(struct page *p, bool has_query);

@@ -4,21 +4,34 @@
 
 #include <stdlib.h>
 
+static int32_t find_node(const struct core *core, const struct finding *f)
+{
+    int32_t member =
+        f->kind == FINDING_SERVICE ? view_failing_member(core, f->about.service) : NONE;
+    return member == NONE ? f->about.node : core_member(core, member)->node;
+}
+
+bool problem_filter_shows(const struct view *view, const struct selector *selector,
+                          const struct search *search, const struct finding *f)
+{
+    int32_t service = f->about.service, node = find_node(view->core, f);
+    if (service == NONE && node == NONE)
+        return f->consequences == 0;
+    return labels_match_either(feed_labels(view->feed), view->core, service, node, selector) &&
+           ((service != NONE && search_service(search, view, service)) ||
+            (node != NONE && search_node(search, view, node)));
+}
+
 static bool matches(const struct view *view, const struct problem_filter *filter,
                     const struct selector *selector, const struct finding *f)
 {
     const struct core *core = view->core;
-    const struct label_index *labels = feed_labels(view->feed);
-    int32_t member =
-        f->kind == FINDING_SERVICE ? view_failing_member(core, f->about.service) : NONE;
-    int32_t place = member == NONE ? f->about.node : core_member(core, member)->node;
+    int32_t place = find_node(core, f);
     const char *node = place == NONE ? "" : core_node(core, place)->name;
     const char *service =
         f->about.service == NONE ? "" : service_name(core_service(core, f->about.service));
-    bool has_label =
-        selector == NULL ||
-        (node[0] != '\0' && labels_match(labels, LABELLED_NODE, node, selector)) ||
-        (service[0] != '\0' && labels_match(labels, LABELLED_SERVICE, service, selector));
+    bool has_label = selector == NULL || labels_match_either(feed_labels(view->feed), core,
+                                                             f->about.service, place, selector);
     return has_label && list_fits(filter->service, service) && list_fits(filter->node, node) &&
            list_fits(filter->state, state_name(f->cause == NONE ? f->group_state : f->state)) &&
            (filter->before_wall_ms == 0 ||

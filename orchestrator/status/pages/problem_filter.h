@@ -3,6 +3,7 @@
 #define STATUS_PROBLEM_FILTER_H
 
 #include "orchestrator/status/view/findings.h"
+#include "orchestrator/status/view/search.h"
 
 struct problem_filter {
     const char *state, *service, *node; /* patterns as list_fits reads them; "": any */
@@ -20,5 +21,9 @@ struct problem_choice {
  * ERR_INVALID: the label is not a selector; ERR_NOMEM. */
 int problem_filter_choose(const struct view *view, const struct problem_filter *filter,
                           struct problem_choice *choice, struct errbuf *e);
+
+/* Does a filtered overview show the finding? Problems of Ephor itself concern every team. */
+bool problem_filter_shows(const struct view *view, const struct selector *selector,
+                          const struct search *search, const struct finding *f);
 
 #endif

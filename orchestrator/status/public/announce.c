@@ -1,31 +1,28 @@
 /* The API of announcements, for operators. */
+#include "orchestrator/status/public/announce.h"
+
 #include "orchestrator/base/jsonw.h"
 #include "orchestrator/proto/envelope.h"
-#include "orchestrator/status/actions.h"
 #include "orchestrator/status/context.h"
 #include "orchestrator/status/public/announce_request.h"
 #include "orchestrator/sys/now.h"
 
-void post_announce(struct context *c)
+void announce_start(struct routes *routes, struct http_request *request, char *author, json_t *body)
 {
-    const struct core *core = c->routes->feed->machine.core;
+    const struct core *core = routes->feed->machine.core;
     struct announce_request asked;
     struct errbuf e = {.text = ""};
-    char author[NAME_SIZE];
-    size_t size;
-    if (!actions_find_author(c->routes, c->request, c->handler, TOKEN_OPERATE, author))
-        return;
-    const char *bytes = http_body(c->request, &size);
-    int err = announce_request_read(&asked, bytes, size, now_wall_ms(), &e);
+    int err = announce_request_read(&asked, body, now_wall_ms(), &e);
+    json_decref(body);
     asked.m.author = author;
-    Ephor__Fact *fact = FACT_OF(ANNOUNCE, announce, &asked.m);
     if (err != ERR_OK)
-        context_error(c, 400, "bad_request", e.text);
+        context_refuse(routes, request, HANDLER_ANNOUNCE, 400, "bad_request", e.text);
     else if (core != NULL && core->rules < RULES_SAFE)
-        context_error(c, 409, "refused",
-                      "announcements are possible once all controllers have been upgraded");
+        context_refuse(routes, request, HANDLER_ANNOUNCE, 409, "refused",
+                       "announcements are possible once all controllers have been upgraded");
     else
-        requests_start_fact(c->routes->requests, c->request, c->handler, fact);
+        requests_start_fact(routes->requests, request, HANDLER_ANNOUNCE,
+                            FACT_OF(ANNOUNCE, announce, &asked.m));
 }
 
 /* ---------------------------------------------------------------- the list */

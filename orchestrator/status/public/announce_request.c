@@ -81,16 +81,10 @@ static int read_asked(json_t *json, struct announce_request *asked, struct errbu
     return ERR_OK;
 }
 
-int announce_request_read(struct announce_request *asked, const char *bytes, size_t size,
-                          int64_t now_ms, struct errbuf *e)
+int announce_request_read(struct announce_request *asked, json_t *json, int64_t now_ms,
+                          struct errbuf *e)
 {
-    json_error_t error;
-    json_t *json = json_loadb(size == 0 ? "" : bytes, size, JSON_REJECT_DUPLICATES, &error);
     ephor__announce__init(&asked->m);
-    if (json == NULL)
-        return err_set(e, ERR_INVALID, "the body is not JSON: %s (line %d)", error.text,
-                       error.line);
     int err = read_asked(json, asked, e);
-    json_decref(json);
     return err != ERR_OK ? err : check_complete(&asked->m, now_ms, e);
 }

@@ -5,6 +5,8 @@
 #include "orchestrator/base/err.h"
 #include "orchestrator/machine/announcements.h"
 
+#include <jansson.h>
+
 struct announce_request {
     Ephor__Announce m; /* without an author; points into the fields below */
     char title[3 * ANNOUNCEMENT_TITLE_SIZE], text[3 * ANNOUNCEMENT_TEXT_SIZE];
@@ -12,7 +14,7 @@ struct announce_request {
 };
 
 /* 0 or ERR_INVALID. */
-int announce_request_read(struct announce_request *asked, const char *bytes, size_t size,
-                          int64_t now_ms, struct errbuf *e);
+int announce_request_read(struct announce_request *asked, json_t *json, int64_t now_ms,
+                          struct errbuf *e);
 
 #endif

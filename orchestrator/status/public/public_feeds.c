@@ -135,6 +135,7 @@ static void json_service(struct jsonw *w, const struct public_service *service)
 {
     jsonw_object(w, NULL);
     jsonw_text(w, "name", service->name);
+    jsonw_text(w, "group", service->group[0] == '\0' ? NULL : service->group);
     jsonw_text(w, "state", public_state_name(service->state));
     json_uptime(w, "uptime", service->total.uptime);
     jsonw_array(w, "days");

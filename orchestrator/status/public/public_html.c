@@ -5,6 +5,8 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/pages/html.h"
 
+#include <string.h>
+
 enum { BAR = 8, BAR_HEIGHT = 32, PAST_DAYS = 30 };
 
 static const struct {
@@ -186,6 +188,21 @@ static void write_service(const struct public_status *status, const struct publi
     buf_text(out, bad > 0 ? "</ul></details></li>\n" : "</li>\n");
 }
 
+/* Writes the group of this service, if it is the first one in it. */
+static void write_group(const struct public_status *status, uint32_t first, struct buf *out)
+{
+    const char *group = status->services[first].group;
+    for (uint32_t i = 0; i < first; i++)
+        if (strcmp(status->services[i].group, group) == 0)
+            return;
+    html_format(out, "<section><h2>%s</h2><ul class=\"card services\">\n",
+                group[0] != '\0' ? group : _("Services"));
+    for (uint32_t i = first; i < status->service_count; i++)
+        if (strcmp(status->services[i].group, group) == 0)
+            write_service(status, &status->services[i], out);
+    buf_text(out, "</ul></section>\n");
+}
+
 /* ---------------------------------------------------------------- the page */
 
 static void write_head(const struct public_status *status, struct buf *out)
@@ -198,8 +215,15 @@ static void write_head(const struct public_status *status, struct buf *out)
         "<link rel=\"stylesheet\" href=\"style.css\"><script src=\"app.js\" defer></script>\n"
         "<link rel=\"alternate\" type=\"application/atom+xml\" href=\"feed.atom\">\n"
         "<noscript><meta http-equiv=\"refresh\" content=\"60\"></noscript></head>\n"
-        "<body><header class=\"row\"><h1>%s</h1> <a href=\"feed.atom\">%s</a></header>\n",
-        status->language, status->title, status->title, _("Subscribe to the feed"));
+        "<body><header class=\"row\"><h1>",
+        status->language, status->title);
+    if (status->logo[0] != '\0') {
+        buf_text(out, "<img alt=\"\" src=\"");
+        html_text(out, status->logo);
+        buf_text(out, "\">");
+    }
+    html_format(out, "%s</h1> <a href=\"feed.atom\">%s</a></header>\n", status->title,
+                _("Subscribe to the feed"));
 }
 
 static void write_summary(const struct public_status *status, struct buf *out)
@@ -223,10 +247,8 @@ void public_write_html(const struct public_status *status, struct buf *out)
     write_section(status, INCIDENTS, _("Current incidents"), out);
     write_section(status, IN_PROGRESS, _("Maintenance in progress"), out);
     write_section(status, UPCOMING, _("Scheduled maintenance"), out);
-    html_format(out, "<section><h2>%s</h2><ul class=\"card services\">\n", _("Services"));
     for (uint32_t i = 0; i < status->service_count; i++)
-        write_service(status, &status->services[i], out);
-    buf_text(out, "</ul></section>\n");
+        write_group(status, i, out);
     write_section(status, PAST, _("Past incidents and maintenance"), out);
     html_format(out,
                 "</main>\n<footer class=\"row dim\"><span>%s</span> "

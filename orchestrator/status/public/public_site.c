@@ -9,6 +9,7 @@
 #include "orchestrator/status/public/public_status.h"
 #include "orchestrator/status/public_assets.h"
 #include "orchestrator/status/view/locale.h"
+#include "orchestrator/sys/base64.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -61,6 +62,7 @@ struct public_site {
     uint32_t server_count;
     struct rendered rendered[FILES];
     struct buf days; /* a struct tallies; empty: there is none */
+    struct buf logo; /* a data URL, so that an export needs no further file */
     uint64_t days_policy;
     int64_t days_due_ms; /* monotonic */
     bool is_asking;
@@ -124,6 +126,7 @@ static const struct buf *render(struct public_site *site, const struct file *fil
         return NULL;
     public_status_read(status, site->feed,
                        site->days.size == 0 ? NULL : (const void *)site->days.data, now_wall_ms());
+    status->logo = buf_string(&site->logo);
     for (enum language i = 0; i < LANGUAGE_COUNT; i++)
         if (strcmp(status->language, language_tag(i)) == 0)
             locale.language = i;
@@ -213,10 +216,20 @@ struct public_site *public_site_new(const struct feed *feed)
     site->limits.body_max = 1024;
     site->limits.serves_any_host = true; /* a proxy passes on the public name */
     site->limits.answers_max = 32 << 20;
+    buf_init(&site->logo, FILE_MAX);
     buf_init(&site->days, FILE_MAX);
     for (size_t i = 0; i < FILES; i++)
         buf_init(&site->rendered[i].bytes, FILE_MAX);
     return site;
+}
+
+void public_site_set_logo(struct public_site *site, const Ephor__Setup *setup)
+{
+    buf_clear(&site->logo);
+    if (setup->logo.len == 0)
+        return;
+    buf_format(&site->logo, "data:%s;base64,", setup->logo_type);
+    base64_encode(&site->logo, setup->logo.data, setup->logo.len);
 }
 
 void public_site_listen(struct public_site *site, struct loop *loop, int fd)
@@ -241,6 +254,7 @@ void public_site_free(struct public_site *site)
         http_server_free(site->servers[i]);
     for (size_t i = 0; i < FILES; i++)
         buf_close(&site->rendered[i].bytes);
+    buf_close(&site->logo);
     buf_close(&site->days);
     free(site);
 }

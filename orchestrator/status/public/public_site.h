@@ -11,6 +11,8 @@ struct public_site;
 struct public_site *public_site_new(const struct feed *feed); /* NULL: out of memory */
 void public_site_free(struct public_site *site);              /* after archive_end */
 
+void public_site_set_logo(struct public_site *site, const Ephor__Setup *setup);
+
 /* fd is taken. */
 void public_site_listen(struct public_site *site, struct loop *loop, int fd);
 

@@ -105,6 +105,7 @@ void public_status_read(struct public_status *status, const struct feed *feed,
     const Ephor__PublicPage *page = feed->machine.policy->public_page;
     status->title = page->title;
     status->url = page->url;
+    status->logo = "";
     status->language = strcmp(page->language, "de") == 0 ? "de" : "en";
     status->now_ms = now_ms;
     status->first_day_ms = days != NULL
@@ -121,6 +122,7 @@ void public_status_read(struct public_status *status, const struct feed *feed,
     for (int32_t i = 0; i < (int32_t)status->service_count; i++) {
         struct public_service *service = &status->services[i];
         service->name = page->services[i]->name;
+        service->group = page->services[i]->group;
         service->state = judge(status, i, measure(feed, page->services[i]->service));
         read_days(service, days, page->services[i]->service);
         status->state = service->state > status->state ? service->state : status->state;

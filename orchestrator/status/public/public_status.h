@@ -22,7 +22,7 @@ struct public_period {
 };
 
 struct public_service {
-    const char *name;
+    const char *name, *group;
     enum public_state state;
     struct public_period total, days[PUBLIC_DAYS]; /* oldest first */
 };
@@ -38,7 +38,7 @@ struct public_announcement {
 };
 
 struct public_status { /* texts are borrowed from the policy and the announcements */
-    const char *title, *url, *language;
+    const char *title, *url, *language, *logo;
     int64_t now_ms, first_day_ms;
     enum public_state state;
     struct public_service services[PUBLIC_SERVICES_MAX];

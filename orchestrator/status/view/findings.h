@@ -102,4 +102,9 @@ void finding_describe(const struct view *view, const struct finding *finding,
 /* Needs the sorted problems. */
 void view_write_headline(struct view *view);
 
+static inline struct notes finding_notes(const struct view *view, const struct finding *f)
+{
+    return labels_find_notes(feed_labels(view->feed), view->core, &f->about, f->check);
+}
+
 #endif

@@ -15,10 +15,35 @@ void labels_close(struct label_index *labels)
     *labels = (struct label_index){.text = NULL};
 }
 
-/* A line is "nodes.n1", a NUL, and its labels. */
+/* A line is "nodes.n1", a NUL, and its labels; or "nodes.n1.runbook", a NUL, and that note. */
 static int compare_lines(const void *a, const void *b)
 {
     return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+static void write_unquoted(struct buf *out, const char *value)
+{
+    for (const char *c = value + 1; *c != '"' && *c != '\0'; c++) {
+        bool is_escaped = *c == '\\' && c[1] != '\0';
+        c += is_escaped;
+        buf_append(out, is_escaped && strchr("nrt", *c) != NULL ? " " : c, 1);
+    }
+}
+
+/* Returns the number of lines. */
+static size_t write_notes(struct buf *out, const struct source_object *object)
+{
+    size_t count = 0;
+    for (struct source_setting s = {.value = NULL}; source_next_setting(object, &s);) {
+        if (s.value[0] != '"' ||
+            (strcmp(s.name, "description") != 0 && strcmp(s.name, "runbook") != 0))
+            continue;
+        buf_format(out, "%s.%s ", object->path, s.name);
+        write_unquoted(out, s.value);
+        buf_text(out, "\n");
+        count++;
+    }
+    return count;
 }
 
 static bool write_line(struct buf *out, const struct source_object *object)
@@ -30,8 +55,7 @@ static bool write_line(struct buf *out, const struct source_object *object)
             continue;
         buf_format(out, "%s %s=", out->size == start ? object->path : "",
                    s.name + strlen("labels."));
-        for (const char *c = s.value + 1; *c != '"' && *c != '\0'; c++)
-            buf_append(out, *c == '\\' && c[1] != '\0' ? ++c : c, 1);
+        write_unquoted(out, s.value);
     }
     return out->size > start && buf_text(out, "\n") == 0;
 }
@@ -41,12 +65,15 @@ void labels_load(struct label_index *labels, const ProtobufCBinaryData *compress
     struct policy_source source;
     struct buf text;
     size_t count = 1;
-    buf_init(&text, SOURCE_MAX);
+    buf_init(&text, 3 * (size_t)SOURCE_MAX);
     source_open(&source, compressed, NULL);
     for (size_t i = 0; i < source.count; i++)
         count += write_line(&text, &source.objects[i]);
-    source_close(&source);
     labels_close(labels);
+    labels->has_labels = count > 1;
+    for (size_t i = 0; i < source.count; i++)
+        count += write_notes(&text, &source.objects[i]);
+    source_close(&source);
     labels->text = text.data;
     labels->lines = calloc(count, sizeof(*labels->lines));
     PRE(labels->lines != NULL && !text.failed); /* Without labels, "!db" would select everything. */
@@ -62,14 +89,20 @@ void labels_load(struct label_index *labels, const ProtobufCBinaryData *compress
         qsort(labels->lines, labels->count, sizeof(*labels->lines), compare_lines);
 }
 
-const char *labels_of(const struct label_index *labels, enum labelled kind, const char *name)
+static const char *find_line(const struct label_index *labels, const char *group, const char *name,
+                             const char *ending)
 {
     char path[ID_SIZE], *key = path;
     if (labels->count == 0)
         return "";
-    text_format(path, sizeof(path), "%s.%s", kind == LABELLED_NODE ? "nodes" : "services", name);
+    text_format(path, sizeof(path), "%s.%s%s", group, name, ending);
     char **line = bsearch(&key, labels->lines, labels->count, sizeof(key), compare_lines);
     return line == NULL ? "" : *line + strlen(*line) + 1;
+}
+
+const char *labels_of(const struct label_index *labels, enum labelled kind, const char *name)
+{
+    return find_line(labels, kind == LABELLED_NODE ? "nodes" : "services", name, "");
 }
 
 static void find_label(const void *data, const char *name, char value[LABEL_SIZE])
@@ -87,4 +120,40 @@ bool labels_match(const struct label_index *labels, enum labelled kind, const ch
                   const struct selector *selector)
 {
     return selector_matches(selector, find_label, labels_of(labels, kind, name));
+}
+
+bool labels_match_either(const struct label_index *labels, const struct core *core, int32_t service,
+                         int32_t node, const struct selector *selector)
+{
+    return (node != NONE &&
+            labels_match(labels, LABELLED_NODE, core_node(core, node)->name, selector)) ||
+           (service != NONE && labels_match(labels, LABELLED_SERVICE,
+                                            service_name(core_service(core, service)), selector));
+}
+
+static void add_notes(const struct label_index *labels, const char *group, const char *name,
+                      struct notes *notes)
+{
+    if (notes->description[0] == '\0')
+        notes->description = find_line(labels, group, name, ".description");
+    if (notes->runbook[0] == '\0')
+        notes->runbook = find_line(labels, group, name, ".runbook");
+}
+
+struct notes labels_find_notes(const struct label_index *labels, const struct core *core,
+                               const struct object *object, int32_t check)
+{
+    struct notes notes = {"", ""};
+    struct object whole = *object;
+    if (core == NULL || labels->count == 0)
+        return notes;
+    object_complete(core, &whole);
+    check = whole.check != NONE ? whole.check : check;
+    if (check != NONE)
+        add_notes(labels, "checks", core_check_name(core, core_check(core, check)), &notes);
+    if (whole.service != NONE)
+        add_notes(labels, "services", service_name(core_service(core, whole.service)), &notes);
+    else if (whole.node != NONE)
+        add_notes(labels, "nodes", core_node(core, whole.node)->name, &notes);
+    return notes;
 }

@@ -1,8 +1,9 @@
-/* The labels of nodes and services, for searching and selecting. */
+/* The labels of nodes and services, for searching and selecting, and the notes of objects. */
 #ifndef STATUS_VIEW_LABELS_H
 #define STATUS_VIEW_LABELS_H
 
 #include "orchestrator/base/selector.h"
+#include "orchestrator/machine/notifications.h"
 
 #include <protobuf-c/protobuf-c.h>
 #include <stddef.h>
@@ -13,6 +14,7 @@ struct label_index { /* all zero: there are none */
     char *text;
     char **lines; /* in text, sorted */
     size_t count;
+    bool has_labels;
 };
 
 /* Replaces all by those in the source of a policy. */
@@ -24,5 +26,18 @@ const char *labels_of(const struct label_index *labels, enum labelled kind, cons
 
 bool labels_match(const struct label_index *labels, enum labelled kind, const char *name,
                   const struct selector *selector);
+
+/* Does the selector match the service or the node? Each may be NONE. */
+bool labels_match_either(const struct label_index *labels, const struct core *core, int32_t service,
+                         int32_t node, const struct selector *selector);
+
+struct notes {
+    const char *description, *runbook; /* borrowed; "": there is none */
+};
+
+/* Each note is that of the check, or else of the service, or without a service that of the node.
+ * `check` is the one that reports a problem of the object, or NONE. */
+struct notes labels_find_notes(const struct label_index *labels, const struct core *core,
+                               const struct object *object, int32_t check);
 
 #endif

@@ -5,7 +5,7 @@
 #define STATUS_VIEW_LOCALE_H
 
 #include "orchestrator/base/translate.h"
-#include "orchestrator/status/view/zone.h"
+#include "orchestrator/base/zone.h"
 
 #include <time.h>
 

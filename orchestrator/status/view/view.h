@@ -27,6 +27,7 @@ struct view {
     const struct lines *lines;          /* These are the journal lines to show. */
     const struct older *older;          /* It is their source, or NULL for the newest. */
     const struct series_answer *graphs; /* It is NULL unless the page shows graphs. */
+    const struct json_t *preview;       /* It is NULL unless the page confirms an action. */
     int64_t now_wall_ms;
     struct quorum_loss loss;  /* The state is outdated while there is no leader. */
     bool is_patch;            /* The page's script fills in ages, so time alone changes nothing. */

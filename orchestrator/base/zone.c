@@ -1,5 +1,5 @@
 /* TZif files of version 2 and later (RFC 8536), with the POSIX TZ string at their end. */
-#include "orchestrator/status/view/zone.h"
+#include "orchestrator/base/zone.h"
 
 #include "orchestrator/base/text.h"
 
@@ -19,6 +19,7 @@ static bool set_utc(struct zone *zone, bool result)
     zone->count = 0;
     zone->first = zone->standard = (struct zone_time){0, "UTC"};
     zone->begins.month = 0;
+    text_copy(zone->rules, sizeof(zone->rules), "UTC0");
     return result;
 }
 
@@ -75,18 +76,33 @@ static bool read_rule(const char **at, struct zone_rule *rule)
            rule->weekday <= 6;
 }
 
+static bool read_rules(struct zone *zone, const char *at)
+{
+    if (!text_copy(zone->rules, sizeof(zone->rules), at) || !read_time(&at, &zone->standard, 0))
+        return false;
+    return *at == '\0' || (read_time(&at, &zone->summer, zone->standard.offset_s + HOUR_S) &&
+                           read_rule(&at, &zone->begins) && read_rule(&at, &zone->ends));
+}
+
+bool zone_from_rules(struct zone *zone, const char *rules)
+{
+    set_utc(zone, true);
+    return (read_rules(zone, rules) && abs(zone->standard.offset_s) < DAY_S &&
+            (zone->begins.month == 0 || abs(zone->summer.offset_s) < DAY_S)) ||
+           set_utc(zone, false);
+}
+
 /* Without a usable one, the last change stays valid. */
 static void read_footer(struct zone *zone, const unsigned char *bytes, size_t size)
 {
     char text[128];
-    const char *at = text;
     text_format(text, sizeof(text), "%.*s", (int)size, (const char *)bytes);
-    bool is_read = skip(&at, '\n') && read_time(&at, &zone->standard, 0);
-    if (is_read && *at != '\n')
-        is_read = read_time(&at, &zone->summer, zone->standard.offset_s + HOUR_S) &&
-                  read_rule(&at, &zone->begins) && read_rule(&at, &zone->ends);
-    if (is_read)
+    char *end = text[0] == '\n' ? strchr(text + 1, '\n') : NULL;
+    if (end != NULL)
+        *end = '\0';
+    if (end != NULL && read_rules(zone, text + 1))
         return;
+    zone->rules[0] = '\0';
     zone->begins.month = 0;
     zone->standard = zone->count > 0 ? zone->changes[zone->count - 1].time : zone->first;
 }

@@ -1,13 +1,18 @@
 /* Time zones of the tz database. The C library knows only the one zone of the process, which the
  * hours of checks and notifications depend on; each reader of a page may have another. */
-#ifndef STATUS_VIEW_ZONE_H
-#define STATUS_VIEW_ZONE_H
+#ifndef BASE_ZONE_H
+#define BASE_ZONE_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-enum { ZONE_NAME_SIZE = 48, ZONE_ABBREVIATION_SIZE = 12, ZONE_CHANGES_MAX = 512 };
+enum {
+    ZONE_NAME_SIZE = 48,
+    ZONE_RULES_SIZE = 64,
+    ZONE_ABBREVIATION_SIZE = 12,
+    ZONE_CHANGES_MAX = 512
+};
 
 struct zone_time {
     int32_t offset_s; /* east of UTC */
@@ -28,6 +33,7 @@ struct zone {
     struct zone_time first;            /* before the first change */
     struct zone_time standard, summer; /* after the last change */
     struct zone_rule begins, ends;     /* month 0: there is no daylight saving time */
+    char rules[ZONE_RULES_SIZE];       /* these four as a POSIX TZ string; "": the file has none */
 };
 
 /* "Europe/Berlin"; "" and "UTC" need no database. False: there is no such zone; it is then UTC. */
@@ -35,6 +41,9 @@ bool zone_load(struct zone *zone, const char *name);
 
 /* From the bytes of a TZif file, with the same result. */
 bool zone_parse(struct zone *zone, const unsigned char *bytes, size_t size);
+
+/* From `rules` of another zone, with the same result. It reads no file. */
+bool zone_from_rules(struct zone *zone, const char *rules);
 
 const struct zone_time *zone_at(const struct zone *zone, int64_t wall_s);
 

@@ -1,0 +1,36 @@
+#include "orchestrator/machine/recheck.h"
+
+#include "orchestrator/core/journal.h"
+
+bool recheck_includes(const struct core *core, const struct object *object, int32_t check)
+{
+    struct object part = OBJECT_NONE;
+    part.check = check;
+    object_complete(core, &part);
+    return object_is_part_of(&part, object);
+}
+
+void recheck_apply(struct recheck *recheck, const struct core *core, const Ephor__Request *asked,
+                   struct effects *effects)
+{
+    const char *name = asked->service;
+    struct object object;
+    uint32_t count = 0;
+    if (!object_find(core, name, &object)) {
+        journal_reply(effects, false,
+                      "there is no service, node, VIP or check '%.100s'; a member is SERVICE/NODE",
+                      name);
+        return;
+    }
+    for (int32_t i = 0; i < core_check_count(core); i++)
+        count += recheck_includes(core, &object, i);
+    if (count == 0) {
+        journal_reply(effects, false, "%s has no checks", name);
+        return;
+    }
+    *recheck = (struct recheck){core->index, object};
+    journal_add(effects, SEVERITY_INFO, EVENT_OPERATOR, name, "recheck requested by %s",
+                asked->author);
+    journal_reply(effects, true, "%s: %u %s due now", name, count,
+                  count == 1 ? "check is" : "checks are");
+}
