@@ -84,7 +84,7 @@ def parse_settings(text: str) -> dict[str, str]:
     """Reads NAME=VALUE as in INI files and in scripts that export variables. Names become lower case."""
     settings: dict[str, str] = {}
     for line in text.splitlines():
-        found = re.fullmatch(r"""(?:export\s+)?(\w+)\s*=\s*(["']?)(.*)\2""", line.strip())
+        found = re.fullmatch(r"""(?:export\s+)?(\w+)\s*=\s*(["']?)(.*?)\2(?:\s+[#;].*)?""", line.strip())
         if found and settings.setdefault(found[1].lower(), found[3]) != found[3]:
             raise Permanent(f"secret_file sets {found[1]} twice; keep one set of credentials")
     return settings

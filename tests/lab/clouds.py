@@ -159,10 +159,13 @@ def a_name_follows_the_holder(lab, daemon):
     wait_for("the name server", server.is_up)
     use_provider(lab, "rfc2136", {"server": ROUTER, "site_west": "192.0.2.2"}, KEY, "none")
     lab.edit((VIP, f"{NAME.upper()}."), ("n2 : {", 'n2 : { use = [ "west" ]; labels : { rack = "7"; };'),
+             ("\nchecks : {", '\nchecks : { who : { type = "holder"; scope = "vip"; };'),
+             ('checks = [ "http" ]', 'checks = [ "http", "who" ]'),
              ("\nnodes : {", '\ntemplates : { nodes : { west : { labels : { site = "west"; }; }; }; };\nnodes : {'))
     lab.start()
     lab.settled()
     leads_to("10.77.0.11")
+    claim("/who" not in lab.page("/api/v1/checks")[1], "a holder check asks for the name")
     claim(marked(lab) == [1], f"the marker is on {marked(lab)}")
     lab.lab("cut", 1)
     leads_to("192.0.2.2")

@@ -135,7 +135,7 @@ class StandIn(Calls):
 
     def test_forms_of_secrets(self):
         self.use("hetzner")
-        self.call("validate", 1, secret=f"\ufeffHCLOUD_TOKEN='{TOKEN}' \r\n")
+        self.call("validate", 1, secret=f"\ufeffHCLOUD_TOKEN='{TOKEN}' # for Ephor\r\n")
         self.call("validate", 1, "permanent", secret=f"{TOKEN}\nmore")
         self.call("validate", 1, "permanent", secret="")
         self.use("openstack")

@@ -5,6 +5,7 @@
 
 #include "orchestrator/base/availability.h"
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/config/builder/check_models.h"
 #include "orchestrator/config/builder/placement.h"
 #include "orchestrator/config/groups/sites.h"
@@ -160,6 +161,9 @@ static void add_vip_checks(struct build *build, const Ephor__Service *service,
     {
         uint32_t i = conf_value_child(build->vips, name->text)->order;
         const Ephor__Vip *vip = build->policy->vips[i];
+        if (lease_is_marker(vip->interface) &&
+            conf_models_find(&build->models, check)->kind == EPHOR__CHECK_KIND__HOLDER)
+            continue; /* No machine answers for it on any link. */
         const char *id = id_of(build, "vip", vip->name, check->name);
         struct conf_macros macros = {
             .address = vip->address, .service = service->name, .vip = vip->name};

@@ -40,7 +40,7 @@ enum vip_phase view_vip_phase(const struct view *view, const struct vip *vip)
 bool view_vip_is_in_place(const struct view *view, const struct vip *vip)
 {
     enum vip_phase phase = view_vip_phase(view, vip);
-    return phase == VIP_HELD || phase == VIP_UNUSED;
+    return (phase == VIP_HELD && !vip_is_unpublished(vip)) || phase == VIP_UNUSED;
 }
 
 const char *view_vip_help(const struct view *view, int32_t i, char text[LINE_SIZE])
