@@ -1,4 +1,6 @@
-/* Any bytes as the file of a time zone, as the header Accept-Language, and as a typed time. */
+/* Any bytes as the file or the rules of a time zone, as the header Accept-Language, and as a typed
+ * time. */
+#include "orchestrator/machine/recurrence.h"
 #include "orchestrator/status/accept.h"
 #include "orchestrator/status/view/locale.h"
 
@@ -20,6 +22,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (llabs(shift_s) > 1100 * 3600 || (!is_zone && shift_s != 0))
             abort();
     }
+    struct recurrence recurrence;
+    bool recurs = recurrence_set(&recurrence, "sat,sun 02:30-02:00", "", text);
+    for (int64_t ms = 0; recurs && ms < INT64_C(2000000000000); ms += INT64_C(310000000000))
+        if (recurrence_next(&recurrence, ms).until_ms - ms > INT64_C(10) * 86400000)
+            abort();
     accept_language(text, "de");
     locale_parse_time("Europe/Berlin", text, &wall_ms);
     free(text);

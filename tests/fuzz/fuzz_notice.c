@@ -41,7 +41,7 @@ static void fill(const struct template *template, const struct notice *notice, b
     struct errbuf e = {.text = ""};
     struct buf out;
     buf_init(&out, FILLED_MAX);
-    int err = notice_template_fill(template, notice, "token=x\ntopic=y\n", &out, &e);
+    int err = notice_template_fill(template, notice, "token=x\nchat_id=1\ntopic=y\n", &out, &e);
     if ((err == ERR_OK) != (e.text[0] == '\0') || (is_ours && err != ERR_OK))
         abort();
     buf_close(&out);

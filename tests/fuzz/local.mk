@@ -137,7 +137,7 @@ fuzz_nagios_LDADD = $(CONF_LIBS)
 fuzz_locale_SOURCES = tests/fuzz/fuzz_locale.c $(FUZZ_MAIN)
 fuzz_locale_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/locale"'
 fuzz_locale_LDFLAGS = $(FUZZ_LINK)
-fuzz_locale_LDADD = libstatus.a libbase.a
+fuzz_locale_LDADD = libstatus.a libmachine.a libbase.a
 
 fuzz_neighbour_SOURCES = tests/fuzz/fuzz_neighbour.c $(FUZZ_MAIN)
 fuzz_neighbour_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/neighbour"'
