@@ -54,6 +54,13 @@ PKG_CHECK_MODULES([MARIADB], [libmariadb >= 3.3], [have_mariadb=yes],
 AM_CONDITIONAL([HAVE_PQ], [test "$have_pq" = yes])
 AM_CONDITIONAL([HAVE_MARIADB], [test "$have_mariadb" = yes])
 
+AC_ARG_WITH([jose], [AS_HELP_STRING([--without-jose], [omit logins with OpenID Connect])])
+have_jose=no
+AS_IF([test "x$with_jose" != xno],
+  [PKG_CHECK_MODULES([JOSE], [jose >= 11], [have_jose=yes], [have_jose="no; install libjose-dev"])])
+AS_IF([test "$have_jose" = yes], [AC_DEFINE([HAVE_JOSE], [1], [libjose verifies ID tokens.])],
+  [test "x$with_jose" = xyes], [AC_MSG_ERROR([jose not found; install libjose-dev])])
+
 dnl For ephor-quorum-zookeeper alone. The library has no pkg-config file.
 AC_CHECK_LIB([zookeeper_mt], [zookeeper_init2], [have_zookeeper=yes],
   [have_zookeeper="no; install libzookeeper-mt-dev"])
@@ -130,3 +137,4 @@ AC_OUTPUT
 AC_MSG_NOTICE([checks that log in to PostgreSQL: $have_pq])
 AC_MSG_NOTICE([checks that log in to MySQL and MariaDB: $have_mariadb])
 AC_MSG_NOTICE([ZooKeeper as the quorum: $have_zookeeper])
+AC_MSG_NOTICE([logins with OpenID Connect: $have_jose])

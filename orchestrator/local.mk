@@ -34,7 +34,7 @@ ephor_actor_LDADD = libactor.a libactions.a libchecks.a libsys.a libmachine.a li
 	$(UV_LIBS) $(SSH2_LIBS) $(SSL_LIBS) $(PROTOBUF_C_LIBS) $(CAPNG_LIBS) $(XXHASH_LIBS) -lm -lpthread
 ephor_status_SOURCES = orchestrator/ephor_status.c
 ephor_status_LDADD = libstatus.a libchecks.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) \
-	$(UV_LIBS) $(CURL_LIBS) $(MHD_LIBS) $(SSL_LIBS) $(ZLIB_LIBS) $(JANSSON_LIBS) $(SQLITE_LIBS) \
+	$(UV_LIBS) $(CURL_LIBS) $(JOSE_LIBS) $(MHD_LIBS) $(SSL_LIBS) $(ZLIB_LIBS) $(JANSSON_LIBS) $(SQLITE_LIBS) \
 	$(PROTOBUF_C_LIBS) $(CAPNG_LIBS) $(XXHASH_LIBS) -lm -lpthread
 ephor_launcher_SOURCES = orchestrator/ephor_launcher.c
 ephor_launcher_LDADD = libsys.a libmachine.a libproto.a libbase.a $(UV_LIBS) $(PROTOBUF_C_LIBS) $(CAPNG_LIBS)

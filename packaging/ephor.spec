@@ -29,6 +29,7 @@ BuildRequires:  pkgconfig(libprotobuf-c) >= 1.3
 BuildRequires:  pkgconfig(libssh2) >= 1.10
 BuildRequires:  pkgconfig(libuv) >= 1.40
 BuildRequires:  pkgconfig(libidn2) >= 2.2
+BuildRequires:  pkgconfig(jose) >= 11
 BuildRequires:  pkgconfig(libnghttp2) >= 1.41
 BuildRequires:  pkgconfig(libxxhash) >= 0.8
 BuildRequires:  pkgconfig(openssl) >= 3.0

@@ -38,6 +38,9 @@ EXTRA_DIST += tests/browser/browser.js tests/browser/package.json tests/browser/
 	tests/browser/pages.js tests/browser/pages.sh tests/browser/pictures.js tests/browser/stage.js
 
 EXTRA_DIST += tests/browser/actions.js tests/browser/graphs.js tests/browser/racks.js
+EXTRA_DIST += tests/browser/logins.js tests/browser/login_cluster.js tests/browser/login_provider.js
+EXTRA_DIST += tests/ctl/test_tokens.py
+TESTS += tests/ctl/test_tokens.py
 check_PROGRAMS += made_up_series
 made_up_series_SOURCES = tests/browser/made_up_series.c
 made_up_series_CPPFLAGS = $(AM_CPPFLAGS) $(SQLITE_CFLAGS)

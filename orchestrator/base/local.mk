@@ -21,5 +21,6 @@ libbase_a_SOURCES = \
 	orchestrator/base/name.c orchestrator/base/name.h \
 	orchestrator/base/zone.c orchestrator/base/zone.h \
 	orchestrator/base/moment.c orchestrator/base/moment.h \
+	orchestrator/base/url.c orchestrator/base/url.h \
 	orchestrator/base/text.c orchestrator/base/text.h \
 	orchestrator/base/translate.c orchestrator/base/translate.h

@@ -85,6 +85,7 @@ void conf_free(struct conf *conf)
         return;
     arena_close(&conf->arena);
     ephor__policy__free_unpacked(conf->settled, NULL);
+    ephor__login_setup__free_unpacked(conf->local.login, NULL);
     shared_bytes_drop(conf->packed);
     free(conf);
 }

@@ -18,7 +18,8 @@ enum {
     CONF_CANARIES_MAX = 16,
     CONF_PUSHES_MAX = 8,
     CONF_HTTP_NAMES_MAX = 16,
-    CONF_PAGE_URL_MAX = 180, /* a link has a name behind it, and 255 bytes */
+    CONF_LOGIN_GROUPS_MAX = 64, /* of one role */
+    CONF_PAGE_URL_MAX = 180,    /* a link has a name behind it, and 255 bytes */
 };
 
 struct conf_listen {
@@ -90,6 +91,7 @@ struct conf_local {
     char http_names[CONF_HTTP_NAMES_MAX][256]; /* "*": any */
     uint32_t http_name_count;
     struct conf_logo logo;
+    Ephor__LoginSetup *login;                        /* without its secrets; NULL: none */
     struct conf_listen agent_check[CONF_LISTEN_MAX]; /* for HAProxy */
     uint32_t agent_check_count;
     struct conf_listen public_listen[CONF_LISTEN_MAX];

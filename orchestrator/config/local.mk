@@ -19,6 +19,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/expand/profile.c orchestrator/config/expand/profile.h \
 	orchestrator/config/expand/template.c orchestrator/config/expand/template.h \
 	orchestrator/config/groups/compare.c \
+	orchestrator/config/groups/login.c orchestrator/config/groups/login.h \
 	orchestrator/config/groups/public_page.c \
 	orchestrator/config/groups/quorum_engine.c orchestrator/config/groups/quorum_engine.h \
 	orchestrator/config/groups/receivers.c \

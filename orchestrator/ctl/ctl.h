@@ -89,6 +89,7 @@ struct ctl {
     const char *ca_key; /* NULL = the cluster directory's */
     int64_t days;       /* 0 = as many as usual */
     bool wants_new_ca, drops_old;
+    bool wants_unique; /* no second token of a name */
     struct wishes wishes;
     char joined[JOINED_SIZE]; /* the values of repeated options */
     size_t joined_size;
@@ -303,7 +304,6 @@ int show_version(const struct ctl *ctl);
 int run_check(const struct ctl *ctl);
 int run_setup(const struct ctl *ctl);
 int run_node(const struct ctl *ctl);
-int run_token(const struct ctl *ctl);
 int import_nagios(const struct ctl *ctl);
 
 /* ---- subcommands with verbs; operands[0] is the verb. The last row of a table has no name. */
@@ -312,7 +312,7 @@ struct ctl_verb {
     int operands_min, operands_max; /* after the verb */
     int (*run)(const struct ctl *ctl);
 };
-extern const struct ctl_verb cluster_verbs[], disk_verbs[], public_verbs[];
+extern const struct ctl_verb cluster_verbs[], disk_verbs[], public_verbs[], token_verbs[];
 int run_verb(const struct ctl *ctl);
 
 /* ---- the verbs of "config"; operands[0] is the verb */

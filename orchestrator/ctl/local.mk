@@ -76,6 +76,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/commands/show_why.c \
 	orchestrator/ctl/commands/show_why_at.c \
 	orchestrator/ctl/commands/simulate.c \
+	orchestrator/ctl/setup/https_setup.c orchestrator/ctl/setup/https_setup.h \
 	orchestrator/ctl/commands/token.c \
 	orchestrator/ctl/commands/top.c \
 	orchestrator/ctl/commands/top_feed.c orchestrator/ctl/commands/top_feed.h \

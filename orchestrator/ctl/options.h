@@ -45,6 +45,7 @@
     X(OBSERVER, "observer", 0, IS, kind, 0)                        \
     X(CA_KEY, "ca-key", 0, TEXT, ca_key, 0)                        \
     X(ROLE, "role", 0, TEXT, role, 0)                              \
+    X(UNIQUE, "unique", 0, FLAG, wants_unique, 0)                  \
     X(DAYS, "days", 0, NUMBER, days, 7300)                         \
     X(NEW_CA, "new-ca", 0, FLAG, wants_new_ca, 0)                  \
     X(DROP_OLD, "drop-old", 0, FLAG, drops_old, 0)                 \

@@ -11,6 +11,7 @@ static const struct ctl_verb *find_verbs(const char *subcommand)
     return strcmp(subcommand, "cluster") == 0  ? cluster_verbs
            : strcmp(subcommand, "public") == 0 ? public_verbs
            : strcmp(subcommand, "disk") == 0   ? disk_verbs
+           : strcmp(subcommand, "token") == 0  ? token_verbs
                                                : none;
 }
 

@@ -130,6 +130,21 @@ static void change_observers(struct machine *machine, const Ephor__Fact *fact,
     journal_reply(effects, false, "its times are none");
 }
 
+/* Two controllers may accept the same link at once, so only the log can decide which was first. */
+static void request_silence(struct machine *machine, const Ephor__Fact *fact,
+                            struct effects *effects)
+{
+    uint64_t ticket = machine->core->rules >= RULES_TICKETS ? fact->silence_request->ticket : 0;
+    if (ticket != 0 && spent_tickets_have(&machine->spent_tickets, ticket)) {
+        journal_reply(effects, false, "this link has already been used");
+        return;
+    }
+    if (ticket != 0)
+        spent_tickets_add(&machine->spent_tickets, ticket);
+    notifications_apply(&machine->notifications, machine->core, fact->silence_request,
+                        fact->wall_ms, effects);
+}
+
 /* What people know, and ask for. */
 static void change_silence(struct machine *machine, const Ephor__Fact *fact,
                            struct effects *effects)
@@ -137,8 +152,7 @@ static void change_silence(struct machine *machine, const Ephor__Fact *fact,
     if (!fact_has_times(fact))
         journal_reply(effects, false, "its times are none");
     else if (fact->body_case == EPHOR__FACT__BODY_SILENCE_REQUEST)
-        notifications_apply(&machine->notifications, machine->core, fact->silence_request,
-                            fact->wall_ms, effects);
+        request_silence(machine, fact, effects);
     else if (fact->body_case == EPHOR__FACT__BODY_ANNOUNCE)
         announcements_apply(&machine->announcements, machine->policy, fact->announce, fact->wall_ms,
                             effects);
@@ -192,6 +206,10 @@ static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
                (message->body_case == EPHOR__FACT__BODY_ANNOUNCE &&
                 machine->core->rules >= RULES_SAFE)) {
         change_silence(machine, message, effects);
+    } else if (message->body_case == EPHOR__FACT__BODY_LOGOUT &&
+               machine->core->rules >= RULES_TICKETS) {
+        spent_tickets_add(&machine->spent_tickets, message->logout->ticket);
+        journal_reply(effects, true, "logged out");
     } else if (rolling_takes(message)) {
         rolling_apply(&machine->rolling, machine->core, machine->policy, index, term, message,
                       effects);

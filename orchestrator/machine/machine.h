@@ -14,6 +14,7 @@
 #include "orchestrator/machine/recheck.h"
 #include "orchestrator/machine/registry.h"
 #include "orchestrator/machine/roll.h"
+#include "orchestrator/machine/spent_tickets.h"
 #include "orchestrator/machine/timeline.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/proto/shared_bytes.h"
@@ -56,6 +57,7 @@ struct machine {
     uint64_t index, term;               /* of the last entry applied */
     int64_t wall_ms;                    /* when it was proposed; 0: not known */
     struct announcements announcements;
+    struct spent_tickets spent_tickets;
     struct timeline timeline;
     struct moves moves;
     struct recheck recheck;

@@ -77,6 +77,8 @@ static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBina
         snapshot.roll = machine->rolling.roll;
         snapshot.roll_cluster = machine->rolling.cluster;
         announcements_to_snapshot(&machine->announcements, &snapshot);
+        snapshot.spent_tickets = (uint64_t *)(uintptr_t)machine->spent_tickets.ids;
+        snapshot.n_spent_tickets = machine->spent_tickets.count;
         is_whole = notifications_to_snapshot(&machine->notifications, &snapshot) &&
                    add_recent_past(machine, &snapshot);
         snapshot.history = messages->past_pointers;
@@ -157,6 +159,9 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
                     snapshot->n_previous_checks);
     rolling_restore(&machine->rolling, snapshot);
     announcements_restore(&machine->announcements, snapshot);
+    machine->spent_tickets.count = 0;
+    for (size_t i = 0; i < snapshot->n_spent_tickets; i++)
+        spent_tickets_add(&machine->spent_tickets, snapshot->spent_tickets[i]);
     timeline_restore(machine, snapshot->timeline);
     moves_restore(&machine->moves, snapshot);
     registry_restore(&machine->registry, snapshot->observers, snapshot->n_observers,

@@ -5,6 +5,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/context.h"
+#include "orchestrator/status/credentials.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>
@@ -19,11 +20,20 @@ void access_take(struct access *access, const Ephor__Setup *setup)
 {
     callers_take(&access->callers, setup);
     hosts_take(&access->hosts, setup);
+    people_configure(&access->people, setup);
     access->read_needs_token = setup->http != NULL && setup->http->read_needs_token;
     access->takes_insecure = setup->http != NULL && setup->http->insecure_tokens;
 }
 
-int access_prove(const struct http_request *request, struct proof *proof, Ephor__Message *m)
+void access_add_way(char author[NAME_SIZE], const char *way)
+{
+    char name[NAME_SIZE + 1 - sizeof(" via page")];
+    text_copy(name, sizeof(name), author);
+    text_format(author, NAME_SIZE, "%s via %s", name, way);
+}
+
+int access_prove(const struct routes *routes, const struct http_request *request,
+                 struct proof *proof, Ephor__Message *m)
 {
     const char *header = http_header(request, "Authorization");
     ephor__caller__init(&proof->caller);
@@ -31,6 +41,9 @@ int access_prove(const struct http_request *request, struct proof *proof, Ephor_
     int fd = http_local_connection(request);
     if (fd < 0 && header != NULL && token_from_header(header, true, proof->token))
         proof->caller.token = proof->token;
+    struct person person;
+    if (credentials_find_person(routes, request, &person) && person.has_role)
+        proof->caller.login_roles = person.role + 1;
     return fd;
 }
 
@@ -81,15 +94,25 @@ static void count_guess(struct access *access, const struct http_request *reques
               "too many wrong tokens from this address: try again in a minute");
 }
 
+/* Strangers can make logins fail, and must not fill the log. */
+void access_note_failed_login(struct access *access, const char *text)
+{
+    enum { PAUSE_MS = 5000 };
+    if (now_mono_ms() - access->login_warning_ms < PAUSE_MS)
+        return;
+    access->login_warning_ms = now_mono_ms();
+    log_warning("login", "%s", text);
+}
+
 /* ---------------------------------------------------------------- the token */
 
 /* NULL: why is filled in. */
-static const struct token *judge(struct access *access, const struct http_request *request,
-                                 enum token_role role, bool takes_password, struct refusal *why)
+static const struct token *judge_token(struct access *access, const struct http_request *request,
+                                       enum token_role role, bool takes_password,
+                                       struct refusal *why)
 {
-    char text[TOKEN_TEXT_SIZE];
     const char *header = http_header(request, "Authorization");
-    if (!access->takes_insecure && !http_is_private(request)) {
+    if (!credentials_are_private(access, request)) {
         *why = (struct refusal){.status = 403, .code = "insecure"};
         text_copy(why->text, sizeof(why->text),
                   header == NULL
@@ -110,10 +133,7 @@ static const struct token *judge(struct access *access, const struct http_reques
         return NULL;
     why->code = "wrong_token";
     text_copy(why->text, sizeof(why->text), "this token is not in http.tokens_file");
-    const struct token *token = token_from_header(header, takes_password, text)
-                                    ? callers_find_token(&access->callers, text)
-                                    : NULL;
-    explicit_bzero(text, sizeof(text));
+    const struct token *token = credentials_find_token(access, request, takes_password);
     if (token == NULL) {
         count_guess(access, request, why);
     } else if (token->until_wall_s != 0 && now_wall_ms() / 1000 >= token->until_wall_s) {
@@ -132,14 +152,69 @@ static const struct token *judge(struct access *access, const struct http_reques
     return token;
 }
 
+/* Does a person or a token with this role ask? Writes the name, or why not. */
+static bool judge(struct routes *routes, const struct http_request *request, enum token_role role,
+                  bool takes_password, char name[NAME_SIZE], struct refusal *why)
+{
+    struct person person;
+    if (!credentials_find_person(routes, request, &person)) {
+        const struct token *token =
+            judge_token(&routes->access, request, role, takes_password, why);
+        text_copy(name, NAME_SIZE, token == NULL ? "" : token->name);
+        return token != NULL;
+    }
+    text_copy(name, NAME_SIZE, person.name);
+    *why = (struct refusal){.status = 403, .code = "not_allowed"};
+    text_format(why->text, sizeof(why->text), "%s has the role '%s', and this needs '%s'",
+                person.name, person.has_role ? token_role_name(person.role) : "none",
+                token_role_name(role));
+    return person.has_role && person.role >= role;
+}
+
+/* The browser's dialog for a password would hide the page that offers the login. */
 static void refuse(struct routes *routes, struct http_request *request, enum handler handler,
                    const struct refusal *why, bool takes_password)
 {
+    bool offers_login =
+        why->status == 401 && routes->access.people.has_oidc && handler != HANDLER_LOGIN &&
+        http_header(request, "Authorization") == NULL &&
+        (context_wants_html(request) || http_header(request, "Sec-Fetch-Site") != NULL);
     if (why->status == 401)
         http_add_header(request, "WWW-Authenticate",
-                        takes_password ? "Basic realm=\"ephor\", charset=\"UTF-8\""
-                                       : "Bearer realm=\"ephor\"");
-    context_refuse(routes, request, handler, why->status, why->code, why->text);
+                        takes_password && !offers_login ? "Basic realm=\"ephor\", charset=\"UTF-8\""
+                                                        : "Bearer realm=\"ephor\"");
+    context_refuse(routes, request, handler, why->status, why->code,
+                   offers_login ? N_("log in to continue") : why->text);
+}
+
+bool access_ask_for_token(struct routes *routes, struct http_request *request, enum handler handler)
+{
+    struct refusal why;
+    if (judge_token(&routes->access, request, TOKEN_READ, true, &why) != NULL)
+        return true;
+    refuse(routes, request, handler, &why, true);
+    return false;
+}
+
+bool access_takes_tickets(struct routes *routes, struct http_request *request, enum handler handler)
+{
+    const char *obstacle = people_find_obstacle(&routes->feed->machine);
+    if (!credentials_are_private(&routes->access, request))
+        context_refuse(routes, request, handler, 403, "insecure",
+                       "others could read logins and links on the way: use https (http.tls_cert)");
+    else if (obstacle != NULL)
+        context_refuse(routes, request, handler, 503, "unavailable", obstacle);
+    else
+        return true;
+    return false;
+}
+
+bool access_may_follow(void *data, const struct http_request *request)
+{
+    struct refusal why;
+    char name[NAME_SIZE];
+    return http_local_connection(request) >= 0 ||
+           judge(data, request, TOKEN_READ, true, name, &why);
 }
 
 /* People choose it, so that it can be guessed: who has tried too often has to wait, also with the
@@ -151,7 +226,7 @@ enum secret access_knows_passive_secret(struct access *access, const struct http
     if (access->callers.passive_secret[0] == '\0' || given == NULL ||
         !text_starts_with(given, scheme))
         return SECRET_NONE;
-    if (!access->takes_insecure && !http_is_private(request))
+    if (!credentials_are_private(access, request))
         return SECRET_IN_THE_CLEAR;
     if (count_guesses(access, request, 0, "") >= GUESSES_MAX)
         return SECRET_TOO_OFTEN;
@@ -182,37 +257,47 @@ static bool is_of_here(const struct http_request *request)
     return name != NULL && host != NULL && strcasecmp(name + strlen("://"), host) == 0;
 }
 
+bool access_is_same_origin(struct routes *routes, struct http_request *request,
+                           enum handler handler)
+{
+    if (is_of_here(request))
+        return true;
+    context_refuse(routes, request, handler, 403, "other_origin",
+                   "this request comes from a page of another site, which is not allowed");
+    return false;
+}
+
 bool access_is_given(struct routes *routes, struct http_request *request, enum handler handler,
                      enum token_role role, char author[NAME_SIZE])
 {
     struct access *access = &routes->access;
     struct refusal why;
     bool is_form = context_is_form(request);
-    if (!is_of_here(request)) {
-        context_refuse(routes, request, handler, 403, "other_origin",
-                       "this request comes from a page of another site, which is not allowed");
+    char name[NAME_SIZE] = "";
+    if (!access_is_same_origin(routes, request, handler))
         return false;
-    }
-    if (access->callers.token_count == 0) {
+    if (access->callers.token_count == 0 && access->callers.login_roles == 0) {
         context_refuse(routes, request, handler, 403, "local_only",
                        "use ephorctl on this machine for this; over the network it needs a token, "
                        "and no tokens are configured (http.tokens_file)");
         return false;
     }
-    const struct token *token = judge(access, request, role, is_form, &why);
-    if (token == NULL)
+    if (!judge(routes, request, role, is_form, author == NULL ? name : author, &why)) {
         refuse(routes, request, handler, &why, is_form);
-    else if (author != NULL)
-        text_format(author, NAME_SIZE, "%.*s via %s", NAME_SIZE - (int)sizeof(" via page"),
-                    token->name, is_form ? "page" : "api");
-    return token != NULL;
+        return false;
+    }
+    if (author != NULL)
+        access_add_way(author, is_form ? "page" : "api");
+    return true;
 }
 
-/* What says no more than that somebody is there, and style and script of the page. */
+/* What says no more than that somebody is there, style and script of the page, and the routes that
+ * check a ticket themselves. */
 static bool is_for_all(enum handler handler)
 {
     return handler == HANDLER_HEALTH || handler == HANDLER_READY || handler == HANDLER_LEADER ||
-           handler == HANDLER_STYLE || handler == HANDLER_SCRIPT;
+           handler == HANDLER_STYLE || handler == HANDLER_SCRIPT || handler == HANDLER_LOGIN ||
+           handler == HANDLER_CALLBACK || handler == HANDLER_ACK_LINK;
 }
 
 bool access_may_read(struct routes *routes, struct http_request *request, enum handler handler)
@@ -232,7 +317,8 @@ bool access_may_read(struct routes *routes, struct http_request *request, enum h
                        "foreign page: add it to http.names");
         return false;
     }
-    if (judge(&routes->access, request, TOKEN_READ, true, &why) != NULL)
+    char name[NAME_SIZE];
+    if (judge(routes, request, TOKEN_READ, true, name, &why))
         return true;
     refuse(routes, request, handler, &why, true);
     return false;
@@ -241,8 +327,9 @@ bool access_may_read(struct routes *routes, struct http_request *request, enum h
 bool access_may_preview(struct routes *routes, struct http_request *request, enum handler handler)
 {
     struct refusal why;
+    char name[NAME_SIZE];
     if (http_local_connection(request) >= 0 ||
-        judge(&routes->access, request, TOKEN_OPERATE, true, &why) != NULL)
+        judge(routes, request, TOKEN_OPERATE, true, name, &why))
         return true;
     refuse(routes, request, handler, &why, true);
     return false;

@@ -1,11 +1,12 @@
-/* Who may ask what over the network: tokens with roles. Over the local socket the kernel says who
- * it is (actions.c). */
+/* Who may ask what over the network: tokens and people with roles. Over the local socket the kernel
+ * says who it is (actions.c). */
 #ifndef STATUS_ACCESS_H
 #define STATUS_ACCESS_H
 
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/status/api/reply.h"
 #include "orchestrator/status/hosts.h"
+#include "orchestrator/status/login/people.h"
 #include "orchestrator/sys/callers.h"
 
 enum { GUESSERS_MAX = 64, GUESSES_MAX = 10, GUESSES_MS = 60000 };
@@ -19,6 +20,8 @@ struct guesser { /* an address that showed wrong tokens */
 struct access {
     struct callers callers;
     struct hosts hosts;
+    struct people people;
+    int64_t login_warning_ms; /* when a failed login was last logged */
     bool read_needs_token, takes_insecure;
     struct guesser guessers[GUESSERS_MAX];
 };
@@ -33,7 +36,25 @@ struct proof {
     Ephor__Caller caller;
     char token[TOKEN_TEXT_SIZE];
 };
-int access_prove(const struct http_request *request, struct proof *proof, Ephor__Message *m);
+int access_prove(const struct routes *routes, const struct http_request *request,
+                 struct proof *proof, Ephor__Message *m);
+
+/* Turns a name into "NAME via WAY". */
+void access_add_way(char author[NAME_SIZE], const char *way);
+
+void access_note_failed_login(struct access *access, const char *text);
+
+/* These three answer the request before they return false. The last makes a browser ask for a
+ * token, which it then sends with later requests. */
+bool access_is_same_origin(struct routes *routes, struct http_request *request,
+                           enum handler handler);
+bool access_takes_tickets(struct routes *routes, struct http_request *request,
+                          enum handler handler);
+bool access_ask_for_token(struct routes *routes, struct http_request *request,
+                          enum handler handler);
+
+/* May a stream go on, although its token or session may have ended? data is a struct routes. */
+bool access_may_follow(void *data, const struct http_request *request);
 
 /* Does whoever asks know the secret of passive results? NONE: it does not say so. WRONG: or it is a
  * token; if it is none, that is to be noted. */

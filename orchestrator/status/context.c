@@ -2,6 +2,7 @@
 #include "orchestrator/status/context.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/credentials.h"
 #include "orchestrator/status/pages/page_request.h"
 #include "orchestrator/sys/now.h"
 
@@ -27,18 +28,62 @@ void context_error(struct context *c, uint32_t status, const char *code, const c
     reply_error(&c->routes->counts, c->handler, c->request, status, code, message);
 }
 
-void context_problem(struct context *c, uint32_t status, const char *code, const char *message)
+bool context_wants_html(const struct http_request *request)
 {
-    const char *accept = http_header(c->request, "Accept");
-    if (accept == NULL || strstr(accept, "text/html") == NULL) {
-        context_error(c, status, code, message);
-        return;
+    const char *accept = http_header(request, "Accept");
+    return accept != NULL && strstr(accept, "text/html") != NULL;
+}
+
+struct page_visitor context_visitor(const struct context *c)
+{
+    struct page_visitor visitor = {.back = "/"};
+    struct person person;
+    if (credentials_find_person(c->routes, c->request, &person)) {
+        text_copy(visitor.name, sizeof(visitor.name), person.name);
+        visitor.role = person.has_role ? token_role_name(person.role) : "none";
+        visitor.can_log_out = person.session != 0;
+        return visitor;
     }
+    visitor.can_log_in = c->routes->access.people.has_oidc;
+    if (http_method(c->request) == HTTP_POST)
+        http_form(c->request, "back", visitor.back, sizeof(visitor.back));
+    else if (c->handler != HANDLER_LOGIN && c->handler != HANDLER_CALLBACK)
+        text_copy(visitor.back, sizeof(visitor.back), http_path(c->request));
+    if (strcmp(visitor.back, "/ack") == 0 || text_starts_with(visitor.back, "/ack?"))
+        text_copy(visitor.back, sizeof(visitor.back), "/");
+    return visitor;
+}
+
+void context_show_alone(struct context *c, const char *title, page_body_fn *body, const void *data)
+{
+    struct view view = {
+        .feed = c->routes->feed, .state = STATE_UNKNOWN, .now_wall_ms = now_wall_ms()};
     struct page_assets assets = context_assets(c);
+    struct page_visitor visitor = context_visitor(c);
     struct page_request page;
     struct locale_scope scope;
     page_request_read(&page, c->request, "/");
     page.format = PAGE_HTML;
+    page.visitor = &visitor;
+    locale_begin(&scope, &page.locale);
+    page_alone(&view, &page, &assets, title, body, data, &c->body);
+    context_send(c, 200, TYPE_HTML);
+    locale_end(&scope);
+}
+
+void context_problem(struct context *c, uint32_t status, const char *code, const char *message)
+{
+    if (!context_wants_html(c->request)) {
+        context_error(c, status, code, message);
+        return;
+    }
+    struct page_assets assets = context_assets(c);
+    struct page_visitor visitor = context_visitor(c);
+    struct page_request page;
+    struct locale_scope scope;
+    page_request_read(&page, c->request, "/");
+    page.format = PAGE_HTML;
+    page.visitor = &visitor;
     locale_begin(&scope, &page.locale);
     page_error(&c->view, &page, &assets, status, message, &c->body);
     context_send(c, status, TYPE_HTML);

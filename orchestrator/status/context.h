@@ -33,6 +33,12 @@ void context_error(struct context *c, uint32_t status, const char *code, const c
 void context_problem(struct context *c, uint32_t status, const char *code, const char *message);
 void context_not_found(struct context *c, const char *message);
 
+bool context_wants_html(const struct http_request *request);
+struct page_visitor context_visitor(const struct context *c);
+
+/* Sends a page that reveals nothing of the cluster but its body. */
+void context_show_alone(struct context *c, const char *title, page_body_fn *body, const void *data);
+
 /* Reads an optional number from the query. Returns false after it has answered with an error. */
 bool context_read_number(struct context *c, const char *key, int64_t min, int64_t max,
                          int64_t *number);

@@ -3,6 +3,12 @@ noinst_LIBRARIES += libstatus.a
 libstatus_a_SOURCES = \
 	orchestrator/status/accept.c orchestrator/status/accept.h \
 	orchestrator/status/access.c orchestrator/status/access.h \
+	orchestrator/status/credentials.c orchestrator/status/credentials.h \
+	orchestrator/status/login/link_routes.c \
+	orchestrator/status/login/login_routes.c \
+	orchestrator/status/login/oidc.c orchestrator/status/login/oidc.h \
+	orchestrator/status/login/people.c orchestrator/status/login/people.h \
+	orchestrator/status/pages/page_login.c orchestrator/status/pages/page_login.h \
 	orchestrator/status/actions.c orchestrator/status/actions.h \
 	orchestrator/status/agent.c orchestrator/status/agent.h \
 	orchestrator/status/api/reply.c orchestrator/status/api/reply.h \
@@ -258,7 +264,7 @@ orchestrator/status/openapi.h: doc/openapi.yaml
 
 # The status process on a stage: see tests/ctl/stage.h.
 STATUS_LIBS = libstatus.a libchecks.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) $(ZLIB_LIBS) \
-	$(UV_LIBS) $(CURL_LIBS) $(MHD_LIBS) $(SSL_LIBS) $(JANSSON_LIBS) $(PROTOBUF_C_LIBS) $(XXHASH_LIBS) $(SQLITE_LIBS)
+	$(UV_LIBS) $(CURL_LIBS) $(JOSE_LIBS) $(MHD_LIBS) $(SSL_LIBS) $(JANSSON_LIBS) $(PROTOBUF_C_LIBS) $(XXHASH_LIBS) $(SQLITE_LIBS)
 STAGE_SOURCES = tests/ctl/stage.c tests/ctl/stage.h tests/ctl/stage_cluster.c \
 	tests/ctl/stage_commands.c tests/ctl/stage_state.h tests/ctl/stage_policy.c \
 	tests/ctl/stage_shop.c

@@ -10,6 +10,7 @@
 #include "orchestrator/status/api/routes.h"
 #include "orchestrator/status/api/sse.h"
 #include "orchestrator/status/archive/archive.h"
+#include "orchestrator/status/login/oidc.h"
 #include "orchestrator/status/notify/heartbeat.h"
 #include "orchestrator/status/notify/notifier.h"
 #include "orchestrator/status/public/public_site.h"
@@ -251,7 +252,10 @@ static void on_setup(void *data, const Ephor__Setup *setup)
         notifier_set_dir(s->routes.notifier, setup->history_dir);
     }
     access_take(&s->routes.access, setup);
-    s->feed.has_tokens = s->routes.access.callers.token_count > 0;
+    s->feed.has_tokens =
+        s->routes.access.callers.token_count > 0 || s->routes.access.callers.login_roles > 0;
+    if (!s->is_stopping)
+        notifier_set_link_key(s->routes.notifier, &s->routes.access.people.links);
     take_certificate(s, setup->http);
     heartbeat_set(s->heartbeat, setup);
     struct archive_limits limits = {.keep_ms = setup->history_keep_ms,
@@ -275,6 +279,8 @@ static void on_look(void *data)
     series_store_tick(s->feed.series, &s->feed, now_wall_ms());
     trend_alerts_tick(s->trend_alerts, s->quorum);
     public_site_refresh(s->routes.public_site);
+    if (s->routes.access.read_needs_token)
+        sse_review(s->routes.sse, access_may_follow, &s->routes);
 }
 
 static void on_forecast(void *sse)
@@ -298,6 +304,7 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
     s->routes.long_poll = long_poll_new(s->loop, &s->feed, routes_answer_change, &s->routes);
     s->routes.sse = sse_new(s->loop, &s->feed);
     s->routes.loop = s->loop;
+    s->routes.oidc = oidc_new(s->loop);
     s->routes.slices = slices_new(&s->routes);
     s->routes.simulator = simulator_new(s->loop, &s->feed);
     s->routes.push = push_new(s->loop, routes_write_metrics, &s->routes);
@@ -313,6 +320,7 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
         s->look == NULL || s->routes.notifier == NULL || s->heartbeat == NULL ||
         s->certificate == NULL || s->feed.series == NULL || s->trend_alerts == NULL ||
         s->routes.public_site == NULL || s->routes.slices == NULL || s->routes.simulator == NULL ||
+        s->routes.oidc == NULL ||
         forecasts_start(s->feed.forecasts, s->loop, on_forecast, s->routes.sse) != ERR_OK)
         return err_set(e, ERR_NOMEM, "out of memory");
     timer_set_slack(s->look, LOOK_MS / 12);
@@ -339,6 +347,7 @@ static void on_stop(void *data)
     timer_free(s->look);
     notifier_free(s->routes.notifier);
     heartbeat_free(s->heartbeat);
+    oidc_free(s->routes.oidc);
     requests_free(s->routes.requests);
     long_poll_free(s->routes.long_poll); /* may hand on to what follows */
     consistent_free(s->routes.consistent);
@@ -371,6 +380,7 @@ int status_main(uint32_t instance, int control_fd)
     if (s != NULL) {
         series_store_free(s->feed.series);
         feed_close(&s->feed);
+        people_close(&s->routes.access.people);
     }
     free(s);
     return status;

@@ -3,6 +3,8 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
+#include "orchestrator/proto/message_copy.h"
+#include "orchestrator/sys/pki/pki_file.h"
 #include "orchestrator/sys/token.h"
 
 #include <stdlib.h>
@@ -47,6 +49,54 @@ static void read_tokens(const char *path, Ephor__HttpAccess *http)
     free(text);
 }
 
+/* A secret that others can read or guess stays empty, which turns its feature off. */
+static void read_login_secret(const char *path, size_t length_min, char **secret)
+{
+    ProtobufCBinaryData bytes;
+    struct errbuf e;
+    if (path[0] == '\0')
+        return;
+    if (pki_file_is_secret(path, &e) != ERR_OK) {
+        log_error("login", "%s; this secret is not used", e.text);
+        return;
+    }
+    bytes.data = secrets_read_file(path, &bytes.len);
+    size_t length = bytes.len == 0 ? 0 : strcspn((char *)bytes.data, "\r\n");
+    while (length > 0 && bytes.data[length - 1] <= ' ')
+        length--;
+    if (length >= length_min) {
+        bytes.data[length] = '\0';
+        message_set_text(secret, (char *)bytes.data);
+    } else {
+        log_error("login",
+                  "%s:1: the secret has %zu characters, and needs at least %zu; it is not used",
+                  path, length, length_min);
+    }
+    secrets_wipe(&bytes);
+}
+
+static Ephor__LoginSetup *read_login(const Ephor__LoginSetup *settings, bool serves)
+{
+    enum { RANDOM_MIN = 32 };
+    Ephor__LoginSetup *login = message_copy(settings);
+    if (serves) {
+        read_login_secret(login->key_file, RANDOM_MIN, &login->key);
+        read_login_secret(login->client_secret_file, 1, &login->client_secret);
+        read_login_secret(login->proxy_secret_file, RANDOM_MIN, &login->proxy_secret);
+    }
+    return login;
+}
+
+static void free_login(Ephor__LoginSetup *login)
+{
+    if (login == NULL)
+        return;
+    explicit_bzero(login->key, strlen(login->key));
+    explicit_bzero(login->client_secret, strlen(login->client_secret));
+    explicit_bzero(login->proxy_secret, strlen(login->proxy_secret));
+    ephor__login_setup__free_unpacked(login, NULL);
+}
+
 Ephor__HttpAccess *secrets_read_http(const struct conf_local *local, bool serves)
 {
     Ephor__HttpAccess *http = calloc(1, sizeof(*http));
@@ -61,6 +111,8 @@ Ephor__HttpAccess *secrets_read_http(const struct conf_local *local, bool serves
     PRE(http->names != NULL);
     for (uint32_t i = 0; i < local->http_name_count; i++)
         http->names[http->n_names++] = (char *)(uintptr_t)local->http_names[i];
+    if (local->login != NULL)
+        http->login = read_login(local->login, serves);
     if (http->secure && serves) {
         http->cert.data = secrets_read_file(local->tls_cert_path, &http->cert.len);
         http->key.data = secrets_read_file(local->tls_key_path, &http->key.len);
@@ -77,6 +129,7 @@ void secrets_free_http(Ephor__HttpAccess *http)
         free(http->tokens[i]->hash.data);
         free(http->tokens[i]);
     }
+    free_login(http->login);
     free(http->tokens);
     free(http->names);
     free(http->cert.data);

@@ -24,6 +24,14 @@ static void take_tokens(struct callers *callers, const Ephor__HttpAccess *http)
     }
 }
 
+static void take_login(struct callers *callers, const Ephor__LoginSetup *login)
+{
+    callers->has_links = login->link_lifetime_ms > 0;
+    for (size_t i = 0; i < login->n_groups; i++)
+        if (login->groups[i]->role >= callers->login_roles)
+            callers->login_roles = login->groups[i]->role + 1;
+}
+
 void callers_take(struct callers *callers, const Ephor__Setup *setup)
 {
     *callers = (struct callers){.gid = setup->operator_gid};
@@ -35,6 +43,8 @@ void callers_take(struct callers *callers, const Ephor__Setup *setup)
     text_copy(callers->passive_secret, sizeof(callers->passive_secret), setup->passive_secret);
     if (setup->http != NULL)
         take_tokens(callers, setup->http);
+    if (setup->http != NULL && setup->http->login != NULL)
+        take_login(callers, setup->http->login);
 }
 
 static bool has_uid(const uid_t *uids, uint32_t count, uid_t uid)
@@ -113,6 +123,8 @@ int callers_judge(const struct callers *callers, const Ephor__Caller *caller, in
 {
     if (fd >= 0)
         return judge_connection(callers, fd, waits, e);
+    if (caller != NULL && role < caller->login_roles && role < callers->login_roles)
+        return ERR_OK;
     const struct token *token = caller == NULL ? NULL : callers_find_token(callers, caller->token);
     if (token == NULL)
         return err_set(e, ERR_DENIED, "the request has no valid token");

@@ -22,6 +22,10 @@ struct callers {
     char socket_path[108];
     struct token tokens[TOKENS_MAX];
     uint32_t token_count;
+    /* Only the status process can identify people and links. It is believed as far as the
+     * configuration gives them rights. */
+    uint32_t login_roles; /* the highest role of a group plus 1; 0: there are no logins */
+    bool has_links;
     char passive_secret[256]; /* who shows it may send results of passive checks; "": nobody */
 };
 

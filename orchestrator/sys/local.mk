@@ -3,9 +3,11 @@ noinst_LIBRARIES += libsys.a
 libsys_a_SOURCES = \
 	orchestrator/sys/base64.c orchestrator/sys/base64.h \
 	orchestrator/sys/callers.c orchestrator/sys/callers.h \
+	orchestrator/sys/id_token.c orchestrator/sys/id_token.h \
 	orchestrator/sys/link.c orchestrator/sys/link.h \
 	orchestrator/sys/now.c orchestrator/sys/now.h \
 	orchestrator/sys/results.c orchestrator/sys/results.h \
+	orchestrator/sys/ticket.c orchestrator/sys/ticket.h \
 	orchestrator/sys/token.c orchestrator/sys/token.h \
 	orchestrator/sys/http/api_client.c orchestrator/sys/http/api_client.h \
 	orchestrator/sys/http/gzip.c orchestrator/sys/http/gzip.h \
@@ -73,7 +75,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/tls/tls_socket.c orchestrator/sys/tls/tls_socket.h \
 	orchestrator/sys/tls/tls_trust.c orchestrator/sys/tls/tls_trust.h \
 	orchestrator/sys/tls/tls_words.c orchestrator/sys/tls/tls_words.h
-libsys_a_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS) $(UV_CFLAGS) $(CURL_CFLAGS) $(SSH2_CFLAGS) $(CAPNG_CFLAGS) $(MHD_CFLAGS) $(SSL_CFLAGS)
+libsys_a_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS) $(JOSE_CFLAGS) $(UV_CFLAGS) $(CURL_CFLAGS) $(SSH2_CFLAGS) $(CAPNG_CFLAGS) $(MHD_CFLAGS) $(SSL_CFLAGS)
 
 check_PROGRAMS += test_link test_loop test_neighbours test_ping test_systemd
 TESTS += test_link test_loop test_neighbours test_ping test_systemd
@@ -139,3 +141,9 @@ TESTS += test_own_dir
 test_own_dir_SOURCES = tests/unit/test_own_dir.c
 test_own_dir_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 test_own_dir_LDADD = libsys.a libbase.a $(CHECK_LIBS)
+
+check_PROGRAMS += test_ticket
+TESTS += test_ticket
+test_ticket_SOURCES = tests/unit/test_ticket.c
+test_ticket_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
+test_ticket_LDADD = libsys.a libmachine.a libbase.a $(SSL_LIBS) $(CHECK_LIBS)

@@ -1,7 +1,7 @@
 #!/bin/sh
 # The status page in a browser: pages.js. Run from the build directory. With "pictures" behind it,
 # pictures of all pages instead (PATH... for some of them); with "cost", the processor time
-# of the live overview; with "actions", the forms with a real ephord.
+# of the live overview; with "actions", the forms with a real ephord; with "logins", logins.js.
 set -u
 here=$(dirname "$0")
 modules=$PWD/npm-modules
@@ -19,6 +19,10 @@ export NODE_PATH="$modules/node_modules"
 if [ "${1:-}" = overviews ]; then
     shift
     exec node "$here/overviews.js" "$@"
+fi
+if [ "${1:-}" = logins ]; then
+    grep -q 'define HAVE_JOSE' config.h || skip "this build lacks libjose"
+    exec node "$here/logins.js"
 fi
 if [ "${1:-}" = cost ]; then
     exec node "$here/racks.js" cost

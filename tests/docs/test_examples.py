@@ -24,7 +24,7 @@ from ports import free_port  # noqa: E402
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 USAGE = 2
 SETTINGS = {"name", "nodes", "checks", "vips", "services", "receivers", "notify", "templates", "fences", "http",
-            "sites", "quorum", "defaults", "public", "roll", "recovery", "include"}
+            "sites", "quorum", "defaults", "public", "roll", "recovery", "include", "login"}
 STUBS = {
     "node": ("nodes", 'address = "192.0.2.{}";'),
     "check": ("checks", 'type = "tcp"; port = 80; # {}'),
@@ -33,7 +33,7 @@ STUBS = {
 }
 # They would change this machine, never end, or have a word to be replaced.
 NOT_RUN = re.compile(r"ephorctl (cluster (init|join|add|renew|trust|backup|restore|recover)|disk|setup|node add|top|"
-                     r"import|replay --config FILE)")
+                     r"token invite|import|replay --config FILE)")
 
 
 @dataclasses.dataclass

@@ -30,6 +30,7 @@ FUZZ_TARGETS = \
 	fuzz_store \
 	fuzz_tls \
 	fuzz_token \
+	fuzz_login \
 	fuzz_watch \
 	fuzz_web \
 	fuzz_syntax
@@ -169,6 +170,11 @@ fuzz_mask_SOURCES = tests/fuzz/fuzz_mask.c $(FUZZ_MAIN)
 fuzz_mask_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/mask"'
 fuzz_mask_LDFLAGS = $(FUZZ_LINK)
 fuzz_mask_LDADD = libbase.a
+
+fuzz_login_SOURCES = tests/fuzz/fuzz_login.c $(FUZZ_MAIN)
+fuzz_login_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/login"'
+fuzz_login_LDFLAGS = $(FUZZ_LINK)
+fuzz_login_LDADD = libsys.a libbase.a $(JOSE_LIBS) $(JANSSON_LIBS) $(SSL_LIBS)
 
 fuzz_token_SOURCES = tests/fuzz/fuzz_token.c $(FUZZ_MAIN)
 fuzz_token_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/token"'

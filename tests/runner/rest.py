@@ -53,6 +53,8 @@ def list_parts(build: str) -> dict[str, list[Job]]:
                               20, limit=600) for side in ("StandIn", "Bind", "Knot", "Moto")],
             "forms": [Job("actions_in_a_browser", ["env", "-C", build, f"{TESTS}/browser/pages.sh", "actions"],
                           60, limit=600)],
+            "logins": [Job("logins_in_a_browser", ["env", "-C", build, f"{TESTS}/browser/pages.sh", "logins"], 40,
+                           limit=600)],
             "archive": [Job("distcheck", distcheck, 170, limit=1800, alone=True)]}
 
 

@@ -1,5 +1,6 @@
 /* Announcements in the state machine, and what the public page makes of the state. */
 #include "orchestrator/base/availability.h"
+#include "orchestrator/proto/envelope.h"
 #include "orchestrator/status/public/public_status.h"
 #include "tests/unit/feed_fixture.h"
 
@@ -105,6 +106,31 @@ START_TEST(a_snapshot_has_them)
 }
 END_TEST
 
+START_TEST(a_snapshot_also_has_the_spent_tickets)
+{
+    Ephor__SilenceRequest silence = EPHOR__SILENCE_REQUEST__INIT;
+    Ephor__Logout logout = EPHOR__LOGOUT__INIT;
+    struct machine copy;
+    struct errbuf e;
+    size_t size;
+    for (logout.ticket = RULES_TICKETS - 1; logout.ticket <= RULES_TICKETS; logout.ticket++) {
+        play.feed.machine.core->rules = (uint32_t)logout.ticket;
+        play_fact(&play, FACT_OF(LOGOUT, logout, &logout));
+    }
+    silence.ticket = 1;
+    play_fact(&play, FACT_OF(SILENCE_REQUEST, silence_request, &silence));
+    play_fact(&play, FACT_OF(SILENCE_REQUEST, silence_request, &silence));
+    ck_assert_str_eq(feed_reply(&play.feed, play.index)->text, "this link has already been used");
+    uint8_t *bytes = machine_snapshot(&play.feed.machine, &size);
+    machine_init(&copy);
+    ck_assert_int_eq(machine_restore(&copy, play.index, 1, bytes, size, &e), ERR_OK);
+    for (uint64_t id = 0; id <= RULES_TICKETS; id++)
+        ck_assert(spent_tickets_have(&copy.spent_tickets, id) == (id == 1 || id == RULES_TICKETS));
+    machine_close(&copy);
+    free(bytes);
+}
+END_TEST
+
 START_TEST(customers_see_outages_but_no_warnings_and_no_frozen_state)
 {
     struct service *web = core_service(play.feed.machine.core, 0);
@@ -143,6 +169,7 @@ int main(void)
     tcase_add_test(tcase, only_ended_ones_make_room);
     tcase_add_test(tcase, the_first_and_the_newest_updates_are_kept);
     tcase_add_test(tcase, a_snapshot_has_them);
+    tcase_add_test(tcase, a_snapshot_also_has_the_spent_tickets);
     tcase_add_test(tcase, customers_see_outages_but_no_warnings_and_no_frozen_state);
     tcase_add_test(tcase, targets_are_exact);
     suite_add_tcase(suite, tcase);

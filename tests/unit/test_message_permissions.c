@@ -121,6 +121,30 @@ START_TEST(only_an_admin_makes_a_roll_advance)
 }
 END_TEST
 
+START_TEST(logins_and_links_have_only_the_configured_rights)
+{
+    Ephor__SilenceRequest silence = {.ticket = 1};
+    Ephor__Fact fact = {.body_case = EPHOR__FACT__BODY_SILENCE_REQUEST,
+                        .silence_request = &silence};
+    Ephor__Propose propose = {.fact = &fact};
+    Ephor__Caller caller = EPHOR__CALLER__INIT;
+    Ephor__Message m = {
+        .body_case = EPHOR__MESSAGE__BODY_PROPOSE, .propose = &propose, .caller = &caller};
+    struct errbuf e;
+    for (uint32_t i = 0; i < 64; i++) {
+        callers.login_roles = i % 4;
+        caller.login_roles = i / 4 % 4;
+        callers.has_links = i / 16 % 2 == 1;
+        silence.kind =
+            i < 32 ? EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT : EPHOR__SILENCE_KIND__DOWNTIME;
+        bool may = (callers.login_roles > TOKEN_OPERATE && caller.login_roles > TOKEN_OPERATE) ||
+                   (callers.has_links && i < 32);
+        ck_assert_int_eq(message_check_permission(&callers, EPHOR__ROLE__STATUS, &m, -1, &e),
+                         may ? ERR_OK : ERR_DENIED);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("authority");
@@ -129,6 +153,7 @@ int main(void)
     tcase_add_test(tests, nothing_else_is_taken);
     tcase_add_test(tests, people_are_taken_at_their_word);
     tcase_add_test(tests, only_an_admin_makes_a_roll_advance);
+    tcase_add_test(tests, logins_and_links_have_only_the_configured_rights);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

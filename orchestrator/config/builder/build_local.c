@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/expand/profile.h"
+#include "orchestrator/config/groups/login.h"
 #include "orchestrator/config/groups/quorum_engine.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/config/schema/format.h"
@@ -222,6 +223,7 @@ void conf_build_local(struct conf_issues *issues, struct conf *conf)
     local->checks_running_max = conf_setting_u32(&scope, "checks_running_max");
     local->stop_lease_ms = conf_setting_u32(&scope, "stop_lease");
     build_http(conf, issues);
+    local->login = conf_build_login(&conf->doc);
     build_metrics(conf, issues);
     build_history(conf);
     build_notify(conf);

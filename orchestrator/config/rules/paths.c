@@ -187,6 +187,20 @@ static void check_secret(struct conf_issues *issues, struct conf_doc *doc,
         conf_issue(issues, value, NULL, "%.200s: %s", path, flaw);
 }
 
+/* Services are guarded without logins, so the supervisor only leaves such a secret out. */
+static void warn_secret(struct conf_issues *issues, struct conf_doc *doc,
+                        const struct conf_value *group, const char *name)
+{
+    char text[256];
+    const struct conf_value *value = conf_value_child(group, name);
+    if (value == NULL || value->is_bad || value->kind != CONF_STRING)
+        return;
+    const char *path = conf_value_absolute(doc->arena, value);
+    const char *flaw = secret_flaw(path, HOW_TO_HIDE, text);
+    if (flaw != NULL)
+        conf_warn(issues, value, "%.200s: %s", path, flaw);
+}
+
 /* ---------------------------------------------------------------- providers */
 
 /* Of one VIP, or of defaults. */
@@ -232,6 +246,11 @@ void conf_rules_files(struct conf_issues *issues, struct conf_doc *doc)
     warn_missing(issues, doc, http, "tls_cert");
     warn_missing(issues, doc, http, "tls_key");
     warn_missing(issues, doc, http, "passive_secret_file");
+    const struct conf_value *login = conf_doc_map(doc, "login");
+    warn_secret(issues, doc, login, "key_file");
+    warn_secret(issues, doc, conf_value_child(login, "oidc"), "secret_file");
+    warn_missing(issues, doc, conf_value_child(login, "oidc"), "tls_ca");
+    warn_secret(issues, doc, conf_value_child(login, "proxy"), "secret_file");
     CONF_EACH_GROUP(receiver, conf_doc_map(doc, "receivers"))
     warn_missing(issues, doc, receiver, "secret");
     CONF_EACH_GROUP(push, conf_doc_map(doc, "push"))

@@ -9,6 +9,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/expand/profile.h"
+#include "orchestrator/config/groups/login.h"
 #include "orchestrator/config/groups/quorum_engine.h"
 #include "orchestrator/config/schema/format.h"
 
@@ -445,11 +446,13 @@ static void check_access(struct rules *rules)
     struct conf_value *cert = conf_value_child(http, "tls_cert");
     struct conf_value *key = conf_value_child(http, "tls_key");
     struct conf_value *read = conf_value_child(http, "read");
+    const struct conf_value *login = conf_doc_map(rules->doc, "login");
     if ((cert == NULL) != (key == NULL))
         conf_issue(rules->issues, cert == NULL ? key : cert, NULL,
                    "tls_cert and tls_key belong together: set both or neither");
     if (read != NULL && !read->is_bad && strcmp(read->text, "token") == 0 &&
-        conf_value_child(http, "tokens_file") == NULL)
+        conf_value_child(http, "tokens_file") == NULL && conf_value_child(login, "oidc") == NULL &&
+        conf_value_child(login, "proxy") == NULL)
         conf_issue(rules->issues, read, NULL,
                    "no client could read anything over the network: set tokens_file as well");
 }
@@ -507,6 +510,7 @@ void conf_rules(struct conf_issues *issues, struct conf_doc *doc, unsigned flags
     check_listen(&rules);
     check_pushes(&rules);
     check_access(&rules);
+    conf_rules_login(issues, doc, flags);
     check_url(&rules, "http", "url");
     check_url(&rules, "public", "url");
     conf_rules_public(issues, doc);

@@ -21,7 +21,7 @@ const struct conf_row conf_view_rows[] = {
                  "changes over the network are not possible."),
     CHOICE("http.read", "open|token", .fallback = "\"open\"",
            .help = "Who may read over the network: every client that can reach the port, or "
-                   "clients with a token."),
+                   "clients with a token or a login."),
     BOOL("http.insecure_tokens", .fallback = "false",
          .help = "If true, the server accepts tokens and the secret for passive results from "
                  "other machines without TLS. They can then be intercepted."),
@@ -38,6 +38,49 @@ const struct conf_row conf_view_rows[] = {
     TEXT("http.public_logo", PATH, 255, .flags = CONF_NO_EMPTY,
          .help = "Image next to the title of the public page: an SVG, PNG or JPEG file of at most "
                  "64 KiB."),
+
+    GROUP("login", .help = "Personal logins, and acknowledgement links in notifications."),
+    TEXT("login.key_file", PATH, 1023, .flags = CONF_NO_EMPTY,
+         .help = "File whose first line signs sessions and links: at least 32 random characters, "
+                 "mode 0600, the same on all controllers. If not set, there are no links."),
+    DURATION("login.lifetime", SECOND, 7 * DAY, .fallback = "\"12h\"",
+             .help = "Time after which a person has to log in again."),
+    DURATION("login.link_lifetime", 0, 7 * DAY, .fallback = "\"1d\"",
+             .help = "Time after which an acknowledgement link expires. 0s: no links."),
+    ARRAY("login.read", WORD, CONF_LOGIN_GROUPS_MAX, .fallback = "[]",
+          .help = "Groups whose members get the role read. \"*\": every person who can log in."),
+    ARRAY("login.operate", WORD, CONF_LOGIN_GROUPS_MAX, .fallback = "[]",
+          .help = "Groups whose members get the role operate. \"*\": every person who can log in."),
+    ARRAY("login.admin", WORD, CONF_LOGIN_GROUPS_MAX, .fallback = "[]",
+          .help = "Groups whose members get the role admin. \"*\": every person who can log in."),
+    GROUP("login.oidc", .help = "Logins with OpenID Connect."),
+    TEXT("login.oidc.issuer", TEXT, 255, .flags = CONF_REQUIRED | CONF_NO_EMPTY,
+         .help = "URL of the provider, exactly as it appears in its tokens."),
+    TEXT("login.oidc.client_id", TEXT, 255, .flags = CONF_REQUIRED | CONF_NO_EMPTY,
+         .help = "Name under which Ephor is registered at the provider."),
+    TEXT("login.oidc.secret_file", PATH, 1023, .flags = CONF_NO_EMPTY,
+         .help = "File whose first line is the client secret, mode 0600. If not set, Ephor is a "
+                 "public client."),
+    TEXT("login.oidc.tls_ca", PATH, 1023, .flags = CONF_NO_EMPTY,
+         .help = "File of trusted CA certificates, which must be readable by the status process. "
+                 "The default is those of the system."),
+    TEXT("login.oidc.scope", TEXT, 1023, .fallback = "\"openid profile email\"",
+         .help = "Scopes to request. Some providers send groups only with the scope groups."),
+    TEXT("login.oidc.name_claim", TEXT, 255, .flags = CONF_NO_EMPTY,
+         .fallback = "\"preferred_username\"",
+         .help = "Claim that names the person in the journal. If it is missing, sub is used."),
+    TEXT("login.oidc.groups_claim", TEXT, 255, .flags = CONF_NO_EMPTY, .fallback = "\"groups\"",
+         .help = "Claim with the groups of the person, or a path such as realm_access.roles."),
+    GROUP("login.proxy", .help = "Logins at a reverse proxy, which names the person in a header."),
+    TEXT("login.proxy.secret_file", PATH, 1023, .flags = CONF_REQUIRED | CONF_NO_EMPTY,
+         .help = "File whose first line the proxy sends in the header X-Ephor-Proxy-Secret: at "
+                 "least 32 random characters, mode 0600."),
+    TEXT("login.proxy.user_header", NAME, 47, .fallback = "\"X-Forwarded-User\"",
+         .help = "Header with the name of the person."),
+    TEXT("login.proxy.groups_header", NAME, 47, .fallback = "\"X-Forwarded-Groups\"",
+         .help = "Header with the groups of the person."),
+    TEXT("login.proxy.separator", TEXT, 1, .flags = CONF_NO_EMPTY, .fallback = "\",\"",
+         .help = "Character between two groups in that header."),
 
     GROUP("public", .help = "The public status page for customers. It is part of the policy."),
     TEXT("public.title", TEXT, PUBLIC_NAME_SIZE - 1, .flags = CONF_NO_EMPTY,

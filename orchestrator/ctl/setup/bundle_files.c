@@ -77,6 +77,8 @@ void bundle_files_pack(const struct ctl *ctl, struct buf *bundle)
         fputs("The new controller also needs the SSH key and known_hosts\n", stderr);
     else
         pack_ssh(bundle, config, conf_local(conf));
+    if (conf != NULL && conf_local(conf)->login != NULL)
+        pack_sibling(bundle, config, "login_key", conf_local(conf)->login->key_file);
     if (conf == NULL || conf->doc.file_count > 1 || json_flag(daemon, "file_differs") ||
         !pack(bundle, "ephor.conf", config))
         fputs("The new controller also needs the current ephor.conf, with the files that it "
@@ -126,5 +128,6 @@ bool bundle_files_unpack(const char *bundle, const char *config)
     char path[PATH_MAX];
     return unpack(bundle, "ssh_key", system_sibling(path, config, "ssh_key")) &&
            unpack(bundle, "known_hosts", system_sibling(path, config, "known_hosts")) &&
+           unpack(bundle, "login_key", system_sibling(path, config, "login_key")) &&
            unpack(bundle, "ephor.conf", config);
 }

@@ -102,3 +102,27 @@ bool node_edit(const struct buf *text, const struct login *node, const struct us
     buf_append(out, cut.end, (size_t)(all.end - cut.end));
     return !out->failed;
 }
+
+bool group_edit(const struct buf *text, const char *group, const char *name, const char *value,
+                struct buf *out)
+{
+    const struct span all = {buf_string(text), buf_string(text) + text->size};
+    const char *newline = strstr(all.begin, "\r\n") != NULL ? "\r\n" : "\n";
+    if (strlen(all.begin) != text->size) /* UTF-16 */
+        return false;
+    struct span inside = find_group(all, group);
+    struct span cut = inside.begin == NULL ? inside : find_value(inside, name);
+    bool is_set = cut.begin != NULL, is_inline = false;
+    if (!is_set)
+        cut.begin = cut.end = inside.begin != NULL ? find_end(inside, &is_inline) : all.end;
+    buf_append(out, all.begin, (size_t)(cut.begin - all.begin));
+    if (is_set)
+        buf_text(out, value);
+    else if (inside.begin != NULL)
+        buf_format(out, "%s  %s = %s;%s", is_inline ? newline : "", name, value, newline);
+    else
+        buf_format(out, "%s%s : {%s  %s = %s;%s};%s", newline, group, newline, name, value, newline,
+                   newline);
+    buf_append(out, cut.end, (size_t)(all.end - cut.end));
+    return !out->failed;
+}

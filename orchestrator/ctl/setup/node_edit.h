@@ -21,4 +21,9 @@ void node_edit_write(struct buf *out, const struct login *node, const struct usu
 bool node_edit(const struct buf *text, const struct login *node, const struct usual_login *usual,
                struct buf *out);
 
+/* Likewise with a setting of a group at the top of the file, which is added or replaced. The value
+ * is in the syntax of the file. */
+bool group_edit(const struct buf *text, const char *group, const char *name, const char *value,
+                struct buf *out);
+
 #endif

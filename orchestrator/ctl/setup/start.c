@@ -117,6 +117,33 @@ static int start_by_hand(const struct ctl *ctl, bool is_running)
     return CTL_NO_LEADER;
 }
 
+static bool has_active_policy(const struct ctl *ctl, const struct conf *conf)
+{
+    char digest[DIGEST_SIZE];
+    int code;
+    Ephor__Policy *active = fetch_policy(ctl, 0, digest, &code);
+    json_t *changes = json_array();
+    bool is_same = active != NULL && report_changes(ctl, active, conf_policy(conf), changes) == 0;
+    ephor__policy__free_unpacked(active, NULL);
+    json_decref(changes);
+    return is_same;
+}
+
+int start_refresh(const struct ctl *ctl, const struct conf *conf, bool needs_restart)
+{
+    const char *argv[] = {"systemctl", needs_restart ? "restart" : "reload", "ephor", NULL};
+    if (!has_unit(ctl) || !holds(ctl, "/api/v1/cluster", NULL))
+        fprintf(stderr, "This is not active yet: %s ephord.\n", argv[1]);
+    else if (!has_active_policy(ctl, conf))
+        fprintf(stderr,
+                "This is not active yet, because the file has other changes: see 'ephorctl config "
+                "diff', then run 'systemctl %s ephor'.\n",
+                argv[1]);
+    else if (system_run(argv, SYSTEM_QUIET) != 0)
+        return CTL_FAILED;
+    return CTL_OK;
+}
+
 static bool has_leader(const json_t *cluster)
 {
     return json_text(cluster, "leader")[0] != '\0';

@@ -13,6 +13,8 @@ static int role_for_fact(const Ephor__Fact *fact)
     if (fact->body_case ==
         EPHOR__FACT__BODY_NOTIFICATION) /* what it told to whom is its own business */
         return NO_PROOF;
+    if (fact->body_case == EPHOR__FACT__BODY_LOGOUT)
+        return TOKEN_READ;
     if (fact->body_case == EPHOR__FACT__BODY_ROLL_REQUEST)
         return roll_verb_needs_admin(fact->roll_request->verb) ? TOKEN_ADMIN : TOKEN_OPERATE;
     bool is_asked = fact->body_case == EPHOR__FACT__BODY_REQUEST ||
@@ -39,12 +41,22 @@ static int role_for(const Ephor__Message *m)
     }
 }
 
+static bool is_acknowledgement_by_link(const Ephor__Message *m)
+{
+    const Ephor__Fact *fact =
+        m->body_case == EPHOR__MESSAGE__BODY_PROPOSE ? m->propose->fact : NULL;
+    if (fact == NULL || fact->body_case != EPHOR__FACT__BODY_SILENCE_REQUEST)
+        return false;
+    const Ephor__SilenceRequest *asked = fact->silence_request;
+    return asked->ticket != 0 && asked->kind == EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT && !asked->off;
+}
+
 static int judge_status(const struct callers *callers, const Ephor__Message *m, int fd,
                         struct errbuf *e)
 {
     int role = role_for(m);
     bool is_passive = m->body_case == EPHOR__MESSAGE__BODY_PASSIVE_RESULTS; /* answered at once */
-    if (role == NO_PROOF ||
+    if (role == NO_PROOF || (callers->has_links && is_acknowledgement_by_link(m)) ||
         (is_passive && m->caller != NULL && callers_know_passive_secret(callers, m->caller->token)))
         return ERR_OK;
     if (role == FORBIDDEN)

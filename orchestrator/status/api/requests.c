@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/url.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/status/api/api.h"
 #include "orchestrator/status/context.h"
@@ -57,9 +58,8 @@ static void fail(struct requests *q, struct waiting *w, uint32_t status, const c
 static void answer_form(struct requests *q, struct http_request *http, enum handler handler)
 {
     char back[BACK_SIZE];
-    bool is_ours = http_form(http, "back", back, sizeof(back)) && back[0] == '/' &&
-                   strchr("/\\", back[1]) == NULL && strpbrk(back, " \r\n\t") == NULL;
-    reply_redirect(&q->routes->counts, handler, http, is_ours ? back : "/");
+    bool fits = http_form(http, "back", back, sizeof(back));
+    reply_redirect(&q->routes->counts, handler, http, url_local_path(fits ? back : NULL));
 }
 
 static void answer(struct requests *q, struct waiting *w, const struct reply *reply)
@@ -151,7 +151,7 @@ bool requests_report(struct requests *q, const struct http_request *http, Ephor_
 {
     struct proof proof;
     if (q->link != NULL)
-        link_send(q->link, m, http == NULL ? -1 : access_prove(http, &proof, m));
+        link_send(q->link, m, http == NULL ? -1 : access_prove(q->routes, http, &proof, m));
     return q->link != NULL;
 }
 
@@ -274,7 +274,7 @@ void requests_start_apply(struct requests *q, struct http_request *http, enum ha
     struct proof proof;
     m->sequence = w->sequence;
     Ephor__Message *message = MESSAGE_OF(POLICY_APPLY, policy_apply, m);
-    process_send(q->process, message, access_prove(http, &proof, message));
+    process_send(q->process, message, access_prove(q->routes, http, &proof, message));
 }
 
 void requests_start_rollback(struct requests *q, struct http_request *http, enum handler handler,

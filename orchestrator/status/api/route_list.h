@@ -47,6 +47,11 @@
     X(OPENAPI, "openapi", "/api/v1/openapi.yaml", PLAIN, get_openapi)                   \
     X(HEALTH, "healthz", "/healthz", PLAIN, get_health)                                 \
     X(READY, "readyz", "/readyz", PLAIN, get_ready)                                     \
+    X(LOGIN, "login", "/login", PLAIN, get_login)                                       \
+    X(CALLBACK, "login_callback", "/login/callback", PLAIN, get_login_callback)         \
+    X(LOGOUT, "logout", "/logout", POST, post_logout)                                   \
+    X(ACK_LINK, "ack_link", "/ack", PLAIN, get_ack_link)                                \
+    X(ACK_CONFIRM, "ack_confirm", "/ack/confirm", POST, post_ack_link)                  \
     X(FORM, "form", "/act", POST, post_form)                                            \
     X(PASSIVE, "passive", "/api/v1/passive", POST, post_passive)                        \
     X(ROLL_ACTION, "roll_action", "/api/v1/roll/", POST, post_roll)                     \

@@ -41,6 +41,7 @@ struct routes {
     struct notifier *notifier;
     struct http_counts counts;
     struct access access;
+    struct oidc *oidc;
     struct recent_results recent_results;
     struct http_server *servers[SERVERS_MAX]; /* for their counters */
     uint32_t server_count;

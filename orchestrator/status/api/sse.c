@@ -439,6 +439,14 @@ bool sse_add(struct sse *sse, struct http_request *request)
     return true;
 }
 
+void sse_review(struct sse *sse,
+                bool (*is_permitted)(void *data, const struct http_request *request), void *data)
+{
+    for (struct client *c = sse->clients; c != NULL; c = c->next)
+        if (!is_permitted(data, c->request))
+            http_stream_end(c->request);
+}
+
 uint32_t sse_count(const struct sse *sse)
 {
     return sse->count;

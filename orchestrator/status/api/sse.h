@@ -30,4 +30,8 @@ bool sse_add(struct sse *sse, struct http_request *request);
 /* Something in the feed changed: clients hear of it within a moment. */
 void sse_changed(struct sse *sse);
 
+/* Ends the streams whose readers are no longer permitted. */
+void sse_review(struct sse *sse,
+                bool (*is_permitted)(void *data, const struct http_request *request), void *data);
+
 #endif

@@ -248,6 +248,8 @@ static void write_details(const struct notice *notice, struct buf *out)
     add_notes(out, notice, first, "");
     if (!has_list && first->state != STATE_OK)
         add_since(out, notice, first, "Since", " ago\n");
+    if (notice->ack_url[0] != '\0') /* It precedes the list, which chats cut off. */
+        buf_format(out, "Acknowledge: %s\n", notice->ack_url);
     if (has_list && notice->item_count > 0)
         buf_text(out, "\n");
     for (uint32_t i = 0; has_list && i < notice->item_count; i++)
@@ -301,6 +303,7 @@ WORD(count) { UNUSED(i); buf_format(out, "%u", n->item_total); }
 WORD(cluster) { UNUSED(i); buf_text(out, n->cluster); }
 WORD(controller) { UNUSED(i); buf_text(out, n->controller); }
 WORD(url) { UNUSED(i); buf_text(out, n->url); }
+WORD(ack_url) { UNUSED(i); buf_text(out, n->ack_url); }
 WORD(time) { UNUSED(i); add_time(out, n->wall_ms); }
 WORD(key) { UNUSED(i); buf_text(out, n->key); }
 WORD(incident) { UNUSED(i); buf_text(out, n->incident); }
@@ -332,6 +335,7 @@ WORD(severity)
     X(cluster)       \
     X(controller)    \
     X(url)           \
+    X(ack_url)       \
     X(time)          \
     X(key)           \
     X(incident)
@@ -384,6 +388,8 @@ void notice_json(const struct notice *notice, uint32_t item_max, struct buf *out
     jsonw_init(&w, out);
     jsonw_object(&w, NULL);
     json_words(&w, notice, NULL, of_all);
+    if (notice->ack_url[0] != '\0')
+        jsonw_text(&w, "ack_url", notice->ack_url);
     jsonw_int(&w, "count", notice->item_total);
     jsonw_array(&w, "items");
     for (uint32_t i = 0; i < notice->item_count && i < item_max; i++) {

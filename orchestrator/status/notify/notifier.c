@@ -274,6 +274,7 @@ static void send_due(struct notifier *n, struct courier *courier, const Ephor__R
     struct notice notice = new_notice(n, due->kind);
     struct notify_message message = {view, problems, receiver, due};
     notify_message_write(&message, &notice, n->items);
+    notify_message_link(&message, &n->link_key, &notice);
     notice_link(&notice);
     sign(&notice, hash_of(n, receiver->name, due->incident),
          hash_of(n, receiver->name, due->number));
@@ -535,6 +536,11 @@ void notifier_try(struct notifier *n, struct http_request *http, enum handler ha
 void notifier_set_secrets(struct notifier *n, Ephor__Secret *const *secrets, size_t count)
 {
     delivery_set_secrets(n->delivery, secrets, count);
+}
+
+void notifier_set_link_key(struct notifier *n, const struct ticket_key *key)
+{
+    n->link_key = *key;
 }
 
 void notifier_set_dir(struct notifier *n, const char *dir)

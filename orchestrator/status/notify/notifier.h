@@ -8,6 +8,7 @@
 
 #include "orchestrator/status/api/requests.h"
 #include "orchestrator/status/view/feed.h"
+#include "orchestrator/sys/ticket.h"
 
 struct notifier;
 
@@ -24,6 +25,9 @@ void notifier_set_secrets(struct notifier *notifier, Ephor__Secret *const *secre
 
 /* Sets the folder in which it remembers which receivers await a recovery; see cut_off_mark. */
 void notifier_set_dir(struct notifier *notifier, const char *dir);
+
+/* Sets the key that signs acknowledgement links. */
+void notifier_set_link_key(struct notifier *notifier, const struct ticket_key *key);
 
 /* Send a receiver of the policy something to try whether it arrives, from this controller, and
  * answer when that is known. Takes the HTTP request. */

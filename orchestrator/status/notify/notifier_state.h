@@ -4,6 +4,7 @@
 
 #include "orchestrator/status/notify/notifier.h"
 #include "orchestrator/status/notify/notify_problems.h"
+#include "orchestrator/sys/ticket.h"
 
 enum { TRIES_MAX = 8 /* of operators, at once */ };
 
@@ -59,6 +60,7 @@ struct notifier {
     uint64_t policy_index; /* of the receivers that delivery knows */
     int64_t next_wall_ms;  /* when the first message is owed by time */
     char dir[256];         /* see cut_off_mark */
+    struct ticket_key link_key;
     struct notice_item items[NOTICE_ITEMS_MAX];
 };
 

@@ -1,6 +1,7 @@
 #include "orchestrator/status/notify/notify_message.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/base/url.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/status/view/findings.h"
 
@@ -216,6 +217,33 @@ void notify_message_write(const struct notify_message *m, struct notice *notice,
         if (i >= lasting || notice->item_count < NOTICE_ITEMS_MAX - reserved)
             write_item(m, i, &items[notice->item_count++]);
     notice->past = write_past(m);
+}
+
+/* A reminder may cover several incidents. login/link_routes.c serves the link. */
+void notify_message_link(const struct notify_message *m, const struct ticket_key *key,
+                         struct notice *notice)
+{
+    const struct core *core = m->view->core;
+    char path[TICKET_TEXT_SIZE + 16] = "/ack?link=";
+    uint64_t first = UINT64_MAX, last = 0;
+    if (key->lifetime_ms == 0 || core->rules < RULES_TICKETS)
+        return;
+    for (uint32_t i = 0; i < m->due->count - m->due->ended && i < NOTICE_ITEMS_MAX; i++) {
+        const char *name = problem_at(m, i)->object;
+        const struct notified_problem *told = told_of(m, problem_at(m, i));
+        uint64_t incident = told == NULL ? m->due->incident : told->incident;
+        struct object object;
+        if (!object_find(core, name, &object) || !object_has_problem(core, &object))
+            continue;
+        first = incident < first ? incident : first;
+        last = incident > last ? incident : last;
+    }
+    if (last == 0)
+        return;
+    struct ticket ticket = {.id = ticket_new_id(notice->wall_ms), .number = first << 32 | last};
+    text_copy(ticket.subject, sizeof(ticket.subject), m->receiver->name);
+    ticket_write(key, &ticket, path + strlen(path));
+    url_join(notice->ack_url, sizeof(notice->ack_url), m->view->feed->page_url, path);
 }
 
 /* ---------------------------------------------------------------- the record */

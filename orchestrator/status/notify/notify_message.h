@@ -3,6 +3,7 @@
 #define STATUS_NOTIFY_MESSAGE_H
 
 #include "orchestrator/status/notify/notify_problems.h"
+#include "orchestrator/sys/ticket.h"
 
 struct notify_message {
     const struct view *view;
@@ -17,5 +18,9 @@ void notify_message_write(const struct notify_message *message, struct notice *n
 
 /* What is recorded once it has arrived; the caller frees it. NULL: out of memory. */
 Ephor__Notification *notify_message_record(const struct notify_message *message);
+
+/* Writes notice->ack_url, if the message has a problem that can be acknowledged. */
+void notify_message_link(const struct notify_message *m, const struct ticket_key *key,
+                         struct notice *notice);
 
 #endif

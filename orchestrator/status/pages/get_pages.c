@@ -52,7 +52,10 @@ void get_page(struct context *c)
     struct page_assets assets = context_assets(c);
     struct page_request page;
     struct archive_ask ask;
-    if (!page_request_read(&page, c->request, http_path(c->request)))
+    struct page_visitor visitor = context_visitor(c);
+    bool has_format = page_request_read(&page, c->request, http_path(c->request));
+    page.visitor = &visitor;
+    if (!has_format)
         context_problem(c, 400, "bad_request", "'format' has to be html, txt, json or csv");
     else if (c->view.older == NULL && page_asks_older(&c->view, &page, &ask))
         archived_lines_fetch(c, &ask);

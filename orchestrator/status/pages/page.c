@@ -2,6 +2,7 @@
 #include "orchestrator/status/pages/page.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/status/pages/page_login.h"
 #include "orchestrator/status/pages/pages.h"
 
 #include <string.h>
@@ -116,10 +117,12 @@ static void write_tools(struct page *p)
                 "<button id=\"hold\" type=\"button\" data-pause=\"%s\" data-resume=\"%s\" "
                 "hidden>%s</button> "
                 "<button id=\"theme\" type=\"button\" hidden>%s</button> "
-                "<button id=\"help\" type=\"button\" hidden>%s</button></div>\n",
+                "<button id=\"help\" type=\"button\" hidden>%s</button> ",
                 p->view->feed->is_linked ? _("as of page load")
                                          : _("as of the time of the last contact"),
                 _("Pause"), _("Resume"), _("Pause"), _("Light or dark"), _("Keys"));
+    put_visitor(p);
+    buf_text(p->out, "</div>\n");
 }
 
 static void write_head(struct page *p, const struct page_assets *assets, const struct entry *open,
@@ -278,6 +281,18 @@ bool page_write(const struct view *view, const struct page_request *request,
     return is_found;
 }
 
+void page_alone(const struct view *view, const struct page_request *request,
+                const struct page_assets *assets, const char *title, page_body_fn *body,
+                const void *data, struct buf *out)
+{
+    struct page p;
+    page_open(&p, view, request, NULL, out);
+    write_head(&p, assets, NULL, _(title));
+    body(&p, data);
+    write_foot(&p);
+    page_close(&p);
+}
+
 void page_error(const struct view *view, const struct page_request *request,
                 const struct page_assets *assets, uint32_t status, const char *message,
                 struct buf *out)
@@ -287,6 +302,8 @@ void page_error(const struct view *view, const struct page_request *request,
     write_head(&p, assets, NULL, _(message));
     html_format(out, "<section class=\"banner unknown\"><h1>%u</h1><p>%s</p><p>", status,
                 _(message));
+    if (status != 404)
+        put_login_choices(&p);
     put_link(&p, "/", "", _("To the overview"));
     buf_text(out, "</p></section>\n");
     write_foot(&p);

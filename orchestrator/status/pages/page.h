@@ -19,6 +19,13 @@ enum {
 
 enum page_format { PAGE_HTML, PAGE_TEXT, PAGE_JSON, PAGE_CSV };
 
+struct page_visitor {
+    char name[NAME_SIZE]; /* "": anonymous */
+    const char *role;
+    char back[256]; /* the path to show after a login */
+    bool can_log_in, can_log_out;
+};
+
 /* What an address asks for. All bytes that are not used are zero, so that two can be compared. */
 struct page_request {
     char path[ID_SIZE + 16]; /* without the ending of a format */
@@ -39,7 +46,8 @@ struct page_request {
     char period[16];             /* "30d", "2026-11"; "": the usual one */
     bool is_rechecked;           /* The reader has just asked for that. */
     bool is_compact;
-    bool is_wall; /* for a screen that nobody sits at */
+    bool is_wall;                       /* for a screen that nobody sits at */
+    const struct page_visitor *visitor; /* NULL in live updates, which readers share */
 };
 
 struct page_assets { /* versions in the addresses of style and script */
@@ -73,6 +81,13 @@ bool page_asks_older(const struct view *view, const struct page_request *request
 
 /* The moment that the address names; INT64_MAX: none. */
 int64_t page_until(const struct page_request *request);
+
+/* A page that is not in page_routes.h, and has only this body. */
+struct page;
+typedef void page_body_fn(struct page *p, const void *data);
+void page_alone(const struct view *view, const struct page_request *request,
+                const struct page_assets *assets, const char *title, page_body_fn *body,
+                const void *data, struct buf *out);
 
 /* A page that says why there is none. */
 void page_error(const struct view *view, const struct page_request *request,

@@ -63,6 +63,13 @@ const char *http_header(const struct http_request *r, const char *name)
     return MHD_lookup_connection_value(r->mhd, MHD_HEADER_KIND, name);
 }
 
+const char *http_single_header(const struct http_request *r, const char *name)
+{
+    struct query_search second = {.key = name, .skip = 1};
+    MHD_get_connection_values(r->mhd, MHD_HEADER_KIND, search_query, &second);
+    return second.value == NULL ? http_header(r, name) : NULL;
+}
+
 const char *http_cookie(const struct http_request *r, const char *name)
 {
     return MHD_lookup_connection_value(r->mhd, MHD_COOKIE_KIND, name);
@@ -266,4 +273,10 @@ void http_stream_send(struct http_request *r, const void *bytes, size_t size)
         return;
     }
     http_request_wake(r);
+}
+
+void http_stream_end(struct http_request *r)
+{
+    if (!r->is_lost)
+        connection_cut(r->connection);
 }

@@ -68,6 +68,8 @@ const char *http_query(const struct http_request *request, const char *key);
 const char *http_query_at(const struct http_request *request, const char *key, size_t n);
 const char *http_header(const struct http_request *request, const char *name); /* NULL: none */
 const char *http_cookie(const struct http_request *request, const char *name); /* likewise */
+/* Also NULL if the header is repeated, as when a proxy adds its own to that of a client. */
+const char *http_single_header(const struct http_request *request, const char *name);
 const char *http_body(const struct http_request *request, size_t *size);
 
 /* A field of a form that was posted as browsers do; "" if it is not there. False: it does not fit.
@@ -115,6 +117,9 @@ bool http_stream_start(struct http_request *request, const char *type, const cha
 /* Queue bytes (copied). A reader that lags too far behind is cut off, and so is one that takes
  * nothing for answer_max_ms. */
 void http_stream_send(struct http_request *request, const void *bytes, size_t size);
+
+/* Disconnects the reader; on_close runs later. */
+void http_stream_end(struct http_request *request);
 
 /* Bytes that are queued. */
 size_t http_stream_lag(const struct http_request *request);

@@ -135,6 +135,8 @@ struct draft {
     EVP_PKEY *key;
     X509 *issuer; /* NULL: itself */
     EVP_PKEY *issuer_key;
+    const struct extension *extensions; /* NULL: those of a CA or a member */
+    size_t extension_count;
 };
 
 static X509 *make_cert(const struct draft *d)
@@ -144,6 +146,10 @@ static X509 *make_cert(const struct draft *d)
     const struct extension *list = d->issuer == NULL ? ca_extensions : member_extensions;
     size_t count = d->issuer == NULL ? sizeof(ca_extensions) / sizeof(ca_extensions[0])
                                      : sizeof(member_extensions) / sizeof(member_extensions[0]);
+    if (d->extensions != NULL) {
+        list = d->extensions;
+        count = d->extension_count;
+    }
     if (cert != NULL && X509_set_version(cert, X509_VERSION_3) == 1 && set_serial(cert) &&
         set_name(cert, d->name) && set_times(cert, d->from_s, d->until_s) &&
         X509_set_pubkey(cert, d->key) == 1 &&
@@ -197,6 +203,44 @@ int pki_create_ca(const char *name, struct pki_pair *ca, struct errbuf *e)
     err = make_pair(&draft, ca, e);
     EVP_PKEY_free(key);
     return err;
+}
+
+int pki_create_server(const char *host, struct pki_pair *pair, struct errbuf *e)
+{
+    enum { SERVER_DAYS = 820 }; /* Apple's systems reject more than 825. */
+    char name[PKI_NAME_SIZE], names[320];
+    bool is_address = strchr(host, ':') != NULL || host[strspn(host, "0123456789.")] == '\0';
+    text_copy(name, sizeof(name), host);
+    text_format(names, sizeof(names), "%s:%s,DNS:localhost", is_address ? "IP" : "DNS", host);
+    const struct extension extensions[] = {{NID_basic_constraints, "critical,CA:FALSE"},
+                                           {NID_ext_key_usage, "serverAuth"},
+                                           {NID_subject_key_identifier, "hash"},
+                                           {NID_subject_alt_name, names}};
+    *pair = (struct pki_pair){0};
+    EVP_PKEY *key = EVP_EC_gen("P-256");
+    if (key == NULL)
+        return cert_err(e, ERR_NOMEM, "cannot make a key");
+    int64_t now_s = now_wall_ms() / 1000;
+    struct draft draft = {.name = name,
+                          .from_s = now_s - BACKDATE_S,
+                          .until_s = now_s + (int64_t)SERVER_DAYS * DAY_S,
+                          .key = key,
+                          .issuer_key = key,
+                          .extensions = extensions,
+                          .extension_count = sizeof(extensions) / sizeof(extensions[0])};
+    int err = make_pair(&draft, pair, e);
+    EVP_PKEY_free(key);
+    return err;
+}
+
+int pki_digest(const char *cert_pem, uint8_t digest[PKI_FINGERPRINT_SIZE], struct errbuf *e)
+{
+    X509 *cert = cert_from_pem(cert_pem, e);
+    if (cert == NULL)
+        return ERR_INVALID;
+    bool is_done = X509_digest(cert, EVP_sha256(), digest, NULL) == 1;
+    X509_free(cert);
+    return is_done ? ERR_OK : cert_err(e, ERR_NOMEM, "cannot hash the certificate");
 }
 
 /* Fill in the validity of request, within that of the CA. */

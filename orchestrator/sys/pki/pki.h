@@ -32,6 +32,12 @@ void pki_pair_close(struct pki_pair *pair); /* wipes the key */
 /* A CA for 20 years (name is copied: "<cluster> CA"). On failure *ca is empty. */
 int pki_create_ca(const char *name, struct pki_pair *ca, struct errbuf *e);
 
+/* A self-signed certificate for https at this host name or IP address. */
+int pki_create_server(const char *host, struct pki_pair *pair, struct errbuf *e);
+
+/* The SHA-256 of the whole first certificate, which browsers show. */
+int pki_digest(const char *cert_pem, uint8_t digest[PKI_FINGERPRINT_SIZE], struct errbuf *e);
+
 struct pki_request {
     const char *name;           /* the controller's name, 1 to 63 bytes */
     const char *key_pem;        /* NULL: make a new key; else renew for this one */

@@ -137,6 +137,12 @@ static void register_secrets(Ephor__Role role, const Ephor__Setup *setup)
     for (size_t i = 0; i < setup->n_pushes; i++)
         mask_add(setup->pushes[i]->secret, strlen(setup->pushes[i]->secret));
     mask_add(setup->passive_secret, strlen(setup->passive_secret));
+    const Ephor__LoginSetup *login = setup->http == NULL ? NULL : setup->http->login;
+    if (login != NULL) {
+        mask_add(login->key, strlen(login->key));
+        mask_add(login->client_secret, strlen(login->client_secret));
+        mask_add(login->proxy_secret, strlen(login->proxy_secret));
+    }
     if (setup->engine != NULL)
         mask_add(setup->engine->password, strlen(setup->engine->password));
     if (setup->heartbeat_url[0] != '\0')

@@ -1,0 +1,59 @@
+#include "orchestrator/base/url.h"
+
+#include "orchestrator/base/text.h"
+
+#include <ctype.h>
+#include <string.h>
+
+void url_encode(struct buf *out, const char *value)
+{
+    for (const unsigned char *c = (const unsigned char *)value; *c != '\0'; c++) {
+        if (*c < 0x80 && (isalnum(*c) || strchr("-._~", *c) != NULL))
+            buf_append(out, c, 1);
+        else
+            buf_format(out, "%%%02X", *c);
+    }
+}
+
+void url_join(char *url, size_t size, const char *base, const char *path)
+{
+    size_t length = strlen(base);
+    while (length > 0 && base[length - 1] == '/')
+        length--;
+    text_format(url, size, "%.*s%s", (int)length, base, path);
+}
+
+bool url_is_https(const char *url)
+{
+    return strncasecmp(url, "https://", strlen("https://")) == 0;
+}
+
+/* Browsers drop tabs and line ends from a URL, which may change its meaning. */
+static bool has_blank(const char *url)
+{
+    while ((unsigned char)*url > ' ')
+        url++;
+    return *url != '\0';
+}
+
+bool url_is_private(const char *url)
+{
+    static const char *const own[] = {"http://localhost", "http://127.0.0.1", "http://[::1]"};
+    if (has_blank(url))
+        return false;
+    for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++) {
+        if (!text_starts_with(url, own[i]))
+            continue;
+        const char *rest = url + strlen(own[i]);
+        if (*rest == ':')
+            rest += 1 + strspn(rest + 1, "0123456789");
+        return *rest == '\0' || *rest == '/';
+    }
+    return url_is_https(url);
+}
+
+const char *url_local_path(const char *path)
+{
+    bool is_local = path != NULL && path[0] == '/' && path[1] != '/' && path[1] != '\\';
+    return is_local && !has_blank(path) ? path : "/";
+}

@@ -1,0 +1,21 @@
+/* Builds and classifies URLs. */
+#ifndef BASE_URL_H
+#define BASE_URL_H
+
+#include "orchestrator/base/buf.h"
+
+/* Appends a value for a query or a form, with percent-encoding. */
+void url_encode(struct buf *out, const char *value);
+
+/* The base may end with a slash, and the path begins with one. */
+void url_join(char *url, size_t size, const char *base, const char *path);
+
+bool url_is_https(const char *url);
+
+/* Returns true for https, and for http to this machine. */
+bool url_is_private(const char *url);
+
+/* Returns the path if a redirect to it stays on the same site, otherwise "/". It may be NULL. */
+const char *url_local_path(const char *path);
+
+#endif

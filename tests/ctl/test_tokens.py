@@ -1,0 +1,66 @@
+#!/usr/bin/env python3
+"""The verbs of "ephorctl token" on files; tests/browser/logins.js uses their results. Run from the build directory."""
+import hashlib
+import json
+import pathlib
+import ssl
+import subprocess
+import tempfile
+import unittest
+
+POLICY = '# a comment\nname = "shop";\n'
+
+
+class Tokens(unittest.TestCase):
+    def setUp(self):
+        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.conf, self.tokens = self.dir / "ephor.conf", self.dir / "tokens"
+        self.conf.write_text(POLICY)
+
+    def token(self, *words, status=0):
+        where = ["--out", self.tokens] if words[0] == "new" else ["--config", self.conf]
+        done = subprocess.run(["./ephorctl", "-s", self.dir / "none", "token", *words, *where, "--json"],
+                              capture_output=True, text=True, stdin=subprocess.DEVNULL, start_new_session=True)
+        self.assertEqual(done.returncode, status, done.stderr)
+        return json.loads(done.stdout) if status == 0 else None
+
+    def test_an_invitation_sets_up_https_once(self):
+        self.token("invite", "anna", "ctl.example.org", status=4)
+        self.token("invite", "anna", "https://ctl.example.org", "--yes", status=2)
+        self.assertEqual((list(self.dir.iterdir()), self.conf.read_text()), ([self.conf], POLICY))
+        anna = self.token("invite", "anna", "ctl.example.org", "--yes")
+        self.assertEqual(anna["url"], "https://ctl.example.org:7480/")
+        certificate = ssl.PEM_cert_to_DER_cert((self.dir / "https.crt").read_text())
+        self.assertEqual(anna["fingerprint"], hashlib.sha256(certificate).hexdigest())
+        self.assertEqual((self.dir / "https.key").stat().st_mode & 0o077, 0)
+        text = self.conf.read_text()
+        for part in (POLICY, 'read = "token"', '"0.0.0.0:7480"'):
+            self.assertIn(part, text)
+        self.assertEqual(self.token("invite", "ben")["fingerprint"], anna["fingerprint"])
+        self.token("invite", "anna", status=4)
+        self.assertEqual(self.conf.read_text(), text)
+
+    def test_an_invitation_keeps_the_port_and_a_proxy(self):
+        self.conf.write_text(POLICY + 'http : { listen = [ "127.0.0.1:81" ]; read = "open" };')
+        self.assertEqual(self.token("invite", "anna", "2001:db8::1", "--yes")["url"], "https://[2001:db8::1]:81/")
+        self.assertIn('listen = [ "[::]:81" ]; read = "token"', self.conf.read_text())
+        self.conf.write_text(POLICY + 'http : { url = "https://proxy.example.org"; };')
+        self.token("invite", "ben", "--yes")
+        self.assertNotRegex(self.conf.read_text(), "listen|tls")
+
+    def test_tokens_are_revoked_by_name_or_id(self):
+        self.conf.write_text(POLICY + 'http : { tokens_file = "tokens"; };')
+        others = f"# a comment\r\nbroken line\ndeploy2 admin {'0' * 64} 2020-02-29\n".encode()
+        self.tokens.write_bytes(others)
+        for _ in range(3):
+            self.token("new", "deploy")
+        self.token("new", "deploy", "--unique", status=4)
+        old, first, _, _ = self.token("list")["tokens"]
+        self.assertEqual((old["state"], old["last_day"], first["state"]), ("expired", "2020-02-29", "valid"))
+        self.assertEqual(self.token("revoke", first["id"]), {"changed": True, "revoked": [first]})
+        self.assertEqual(len(self.token("revoke", "deploy")["revoked"]), 2)
+        self.assertFalse(self.token("revoke", "deploy")["changed"])
+        self.assertEqual(self.tokens.read_bytes(), others)
+
+
+unittest.main()
