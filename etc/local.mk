@@ -71,4 +71,5 @@ check-templates: ephorctl
 
 samplesdir = $(datadir)/ephor/examples
 dist_samples_DATA = etc/samples/ephor.conf etc/samples/three-controllers.conf \
-	etc/samples/fifty-nodes.conf etc/samples/examples.conf etc/samples/reference.conf
+	etc/samples/fifty-nodes.conf etc/samples/examples.conf etc/samples/reference.conf \
+	etc/bgp/bird.conf etc/bgp/frr.conf

@@ -77,6 +77,7 @@ EXTRA_DIST += tests/needs.py tests/needs.sh \
 	tests/lab/observers.py \
 	tests/lab/operate.py tests/lab/outages.py tests/lab/partitions.py tests/lab/policy.py tests/lab/quorum.py tests/lab/replay.py tests/lab/run.py \
 	tests/lab/replicated_mysql.py tests/lab/replicated_redis.py tests/lab/scripted_server.py \
+	tests/lab/balancer.py tests/lab/bgp.py tests/lab/holder_faults.py tests/lab/sticky_client.py \
 	tests/lab/rolling.py tests/lab/routed.py tests/lab/scenario.py tests/lab/stopping.py tests/lab/told.py \
 	tests/lab/replicated.py \
 	tests/lab/database_rounds.py tests/lab/postgres_moves.py tests/lab/postgres_rounds.py tests/lab/postgres_script.py \

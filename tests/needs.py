@@ -9,6 +9,7 @@ EXIT_SKIP = 77
 PACKAGES = {
     "amtool": "prometheus-alertmanager",
     "arping": "iputils-arping",
+    "bird": "bird2",
     "busybox": "busybox-static",
     "curl": "curl",
     "debootstrap": "debootstrap",
@@ -38,6 +39,7 @@ PACKAGES = {
     "sshd": "openssh-server",
     "sudo": "sudo",
     "zsh": "zsh",
+    "/usr/lib/frr/bgpd": "frr",
     "/usr/lib/nagios/plugins/check_icmp": "monitoring-plugins-basic",
     "/usr/lib/nagios/plugins/check_snmp": "monitoring-plugins-standard",
     "/usr/lib/ocf/resource.d/heartbeat/Stateful": "resource-agents",

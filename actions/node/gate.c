@@ -1,6 +1,7 @@
-/* The lines "address ADDRESS INTERFACE" of the gate's file; gate.sh has the syntax. */
+/* The lines "address" and "port" of the gate's file; gate.sh has the syntax. */
 #include "actions/node/system.h"
 
+#include "actions/node/holder_ports.h"
 #include "orchestrator/base/text.h"
 
 #include <stdio.h>
@@ -37,11 +38,13 @@ static const char *take_word(const char *at, char word[ADDRESS_SIZE])
 static void read_line(struct system *system, const char *at)
 {
     char words[WORDS][ADDRESS_SIZE], allowed[HOLDER_WORD_SIZE] = "";
-    for (int i = 0; i < WORDS && at != NULL; i++)
-        at = take_word(at + strspn(at, " \t"), words[i]);
-    if (at != NULL && strchr("#\n", at[strspn(at, " \t")]) != NULL &&
-        strcmp(words[0], "address") == 0 &&
-        text_format(allowed, sizeof(allowed), "%s@%s", words[1], words[2]))
+    int count = 0;
+    while (at != NULL && strchr("#\n", at[strspn(at, " \t")]) == NULL)
+        at = count == WORDS ? NULL : take_word(at + strspn(at, " \t"), words[count++]);
+    bool is_address = at != NULL && count == 3 && strcmp(words[0], "address") == 0;
+    bool is_port = at != NULL && count == 2 && strcmp(words[0], "port") == 0;
+    if ((is_address && text_format(allowed, sizeof(allowed), "%s@%s", words[1], words[2])) ||
+        (is_port && text_format(allowed, sizeof(allowed), "port %s", words[1])))
         buf_append(&system->gate.words, allowed, sizeof(allowed));
 }
 
@@ -76,21 +79,53 @@ static bool is_stale(struct system *system)
     return !is_same || system->holder.now_ms - system->gate.read_ms >= READ_EVERY_MS;
 }
 
-void gate_judge_leases(struct system *system)
+static void refresh(struct system *system)
 {
     struct holder *holder = &system->holder;
     struct buf *words = &system->gate.words;
+    if (!is_stale(system))
+        return;
+    system->gate.read_ms = holder->now_ms;
+    buf_clear(words);
+    text_copy(holder->gate_problem, sizeof(holder->gate_problem), read_file(system));
+    if (words->size > 0)
+        qsort(words->data, words->size / HOLDER_WORD_SIZE, HOLDER_WORD_SIZE, by_text);
+}
+
+static bool allows(const struct system *system, const char *word)
+{
+    const struct buf *words = &system->gate.words;
+    return words->size > 0 && bsearch(word, words->data, words->size / HOLDER_WORD_SIZE,
+                                      HOLDER_WORD_SIZE, by_text) != NULL;
+}
+
+void gate_judge_leases(struct system *system)
+{
     if (!system->gate.is_used)
         return;
-    if (is_stale(system)) {
-        system->gate.read_ms = holder->now_ms;
-        buf_clear(words);
-        text_copy(holder->gate_problem, sizeof(holder->gate_problem), read_file(system));
-        if (words->size > 0)
-            qsort(words->data, words->size / HOLDER_WORD_SIZE, HOLDER_WORD_SIZE, by_text);
+    refresh(system);
+    FOR_EACH_LEASE (&system->holder, lease)
+        lease->is_forbidden = !allows(system, lease->word);
+}
+
+static void judge_port(const struct system *system, struct port_group *group, uint16_t port)
+{
+    char word[HOLDER_WORD_SIZE];
+    text_format(word, sizeof(word), "port %u", port);
+    if (group->forbidden == 0 && !allows(system, word))
+        group->forbidden = port;
+}
+
+void gate_judge_ports(struct system *system)
+{
+    if (!system->gate.is_used)
+        return;
+    refresh(system);
+    FOR_EACH_PORT_GROUP (system->holder.ports, group) {
+        group->forbidden = 0;
+        for (int i = 0; i < group->port_count; i++)
+            judge_port(system, group, group->ports[i]);
+        if (group->probe != 0)
+            judge_port(system, group, group->target);
     }
-    for (struct lease *lease = holder->leases; lease < holder->leases + holder->count; lease++)
-        lease->is_forbidden =
-            words->size == 0 || bsearch(lease->word, words->data, words->size / HOLDER_WORD_SIZE,
-                                        HOLDER_WORD_SIZE, by_text) == NULL;
 }

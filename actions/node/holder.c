@@ -7,6 +7,7 @@
 #include "actions/node/holder_lifetimes.h"
 #include "actions/node/holder_packets.h"
 #include "actions/node/holder_peers.h"
+#include "actions/node/holder_ports.h"
 #include "actions/node/holder_promises.h"
 #include "orchestrator/base/text.h"
 
@@ -162,6 +163,8 @@ static enum holder_need hold_as_new_leader(struct holder *holder)
     holder->epoch = holder->line.epoch;
     holder->is_leader = true;
     holder->has_rules = false;
+    if (holder->ports != NULL)
+        holder->ports->has_rules = holder->ports->has_failed = false;
     holder->share.state = SHARING_UNKNOWN;
     holder->listed_ms = 0;
     FOR_EACH_LEASE (holder, lease)
@@ -331,6 +334,8 @@ enum holder_need holder_read_line(struct holder *holder, char *line, int64_t now
         return read_serve(holder, line);
     if (strcmp(verb, "key") == 0)
         holder_say(holder, "key %s", holder->promises.key);
+    else if (strcmp(verb, "ports") == 0 && holder->ports != NULL)
+        holder_read_ports(holder, line);
     else if (strcmp(verb, "resident") != 0) /* It prepares lease.sh for short leases. */
         holder_say(holder, "error unknown line");
     return NEED_NOTHING;

@@ -33,6 +33,7 @@ enum holder_need {
     NEED_GUARD_CHANGES, /* Carry out share.change and all lease.guard_change in one transaction. */
     NEED_OPEN_GUARDS,   /* Call holder_note_open_guard and holder_note_shared_guard. */
     NEED_PACKETS,       /* Send each lease.packet. */
+    NEED_PORTS,         /* Carry out holder.ports in one transaction. */
 };
 
 struct node_address {
@@ -208,6 +209,7 @@ struct holder {
     bool is_ended;                              /* The controller does not speak the protocol. */
     struct share share;
     struct holder_promises promises;
+    struct holder_ports *ports; /* It is borrowed for life. With NULL the node guards no ports. */
     /* These fields carry a step from one need to the next. */
     holder_stage *then;
     /* This is the node's uptime now, and when the pending need was returned. */

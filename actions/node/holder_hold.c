@@ -3,7 +3,7 @@
  *   2. Renew the lifetimes of bare addresses.
  *   3. Delete what the line does not name, and what could not be extended.
  *   4. Acquire: open the guard, add the address, announce it.
- *   5. Answer.
+ *   5. Open and close the ports that follow leases, and answer.
  * Steps 3 and 4 work in batches, and leave what takes too long to the next line. The leader sends
  * that at once, so leases are extended in between, and the first clients do not wait for the last.
  */
@@ -13,14 +13,14 @@
 #include "actions/node/holder_leases.h"
 #include "actions/node/holder_lifetimes.h"
 #include "actions/node/holder_packets.h"
+#include "actions/node/holder_ports.h"
 #include "actions/node/holder_share.h"
 #include "orchestrator/base/text.h"
 
 #include <string.h>
 
 enum {
-    WORK_MS = 40,       /* for deleting and acquiring, after one batch of each */
-    GUARD_LATE_MS = 50, /* The margin E has room for so much delay on the way to the kernel. */
+    WORK_MS = 40, /* for deleting and acquiring, after one batch of each */
     BARE_LATE_MS = 500,
     TRIES_MAX = 3,
     MANY_LEASES = 64,
@@ -173,7 +173,7 @@ static enum holder_need end_batch(struct holder *holder)
             return delete_batch(holder);
         goes_on |= lease->is_here && awaits_acquiring(lease);
     }
-    return goes_on ? acquire_batch(holder) : answer(holder);
+    return goes_on ? acquire_batch(holder) : holder_adjust_ports(holder, answer);
 }
 
 static enum holder_need announce_batch(struct holder *holder)
@@ -323,7 +323,7 @@ static enum holder_need acquire_batch(struct holder *holder)
         count++;
     }
     holder->tries = 0;
-    return count > 0 ? open_guards(holder) : answer(holder);
+    return count > 0 ? open_guards(holder) : holder_adjust_ports(holder, answer);
 }
 
 /* ---------------------------------------------------------------- 3: delete */

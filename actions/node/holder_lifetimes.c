@@ -126,15 +126,37 @@ enum holder_need holder_renew_lifetimes(struct holder *holder)
 
 /* ---------------------------------------------------------------- after the last line */
 
+/* A routing daemon may announce it, so it must not outlive its guard; see routed.sh. */
+static bool is_routed(const struct lease *lease)
+{
+    const struct node_address *address = &lease->address;
+    return lease->kind == LEASE_GUARDED && strcmp(address->device, "lo") == 0 &&
+           (address->is_v6 || address->bytes[0] != 127);
+}
+
+/* Returns when this session deletes the address, or INT64_MAX if it leaves that to the kernel. */
+static int64_t deletion_ms(const struct lease *lease)
+{
+    if (!lease->is_here || lease->valid_until_ms == INT64_MAX)
+        return INT64_MAX;
+    if (lease->valid_until_ms > 0 && is_routed(lease))
+        return lease->valid_until_ms;
+    return lease->extra_ms > 0 ? lease->valid_until_ms + BEHIND_S * 1000 : INT64_MAX;
+}
+
+static void cancel_deletion(struct lease *lease)
+{
+    lease->extra_ms = 0;
+    if (is_routed(lease))
+        lease->valid_until_ms = 0;
+}
+
 int64_t holder_next_cleanup_ms(const struct holder *holder)
 {
     int64_t next_ms = INT64_MAX;
     FOR_EACH_LEASE (holder, lease)
-        if (lease->is_here && lease->extra_ms > 0 && lease->valid_until_ms < next_ms)
-            next_ms = lease->valid_until_ms;
-    if (next_ms == INT64_MAX)
-        return next_ms;
-    next_ms += BEHIND_S * 1000;
+        if (deletion_ms(lease) < next_ms)
+            next_ms = deletion_ms(lease);
     return next_ms > holder->cleanup_ms ? next_ms : holder->cleanup_ms;
 }
 
@@ -143,7 +165,7 @@ static enum holder_need end_cleanup(struct holder *holder)
     FOR_EACH_LEASE (holder, lease) {
         if (lease->address_change == ADDRESS_DELETE) {
             lease->is_here = lease->error != NULL;
-            lease->extra_ms = 0;
+            cancel_deletion(lease);
         }
         lease->address_change = ADDRESS_STAYS;
     }
@@ -161,9 +183,8 @@ static enum holder_need delete_expired(struct holder *holder)
     bool is_replaced = holder_standing(holder, why) != STANDING_LEADS;
     FOR_EACH_LEASE (holder, lease) {
         if (is_replaced) /* The new leader has deleted it or set its own lifetime. */
-            lease->extra_ms = 0;
-        if (count == HOLDER_BATCH || !lease->is_here || lease->extra_ms == 0 ||
-            lease->valid_until_ms > holder->now_ms - BEHIND_S * 1000)
+            cancel_deletion(lease);
+        if (count == HOLDER_BATCH || deletion_ms(lease) > holder->now_ms)
             continue;
         lease->address_change = ADDRESS_DELETE;
         count++;

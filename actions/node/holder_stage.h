@@ -8,6 +8,8 @@
 #include <string.h>
 
 enum { HOLDER_BATCH = 32 }; /* addresses that change between two readings of the clock */
+/* The margin E has room for so much delay on the way to the kernel. */
+enum { GUARD_LATE_MS = 50 };
 
 #define FOR_EACH_LEASE(holder, lease)                                                        \
     for (struct lease *lease = (holder)->leases; lease < (holder)->leases + (holder)->count; \

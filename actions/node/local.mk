@@ -9,6 +9,7 @@ libholder_a_SOURCES = \
 	actions/node/holder_lifetimes.c actions/node/holder_lifetimes.h \
 	actions/node/holder_packets.c actions/node/holder_packets.h \
 	actions/node/holder_peers.c actions/node/holder_peers.h \
+	actions/node/holder_ports.c actions/node/holder_ports.h \
 	actions/node/holder_promises.c actions/node/holder_promises.h \
 	actions/node/holder_share.c actions/node/holder_share.h \
 	actions/node/holder_stage.h
@@ -18,6 +19,7 @@ pkglibexec_PROGRAMS += ephor-node
 ephor_node_SOURCES = actions/node/addresses.c actions/node/gate.c actions/node/guard.c \
 	actions/node/guard_rules.c actions/node/main.c actions/node/memory.c actions/node/neighbours.c \
 	actions/node/netlink.c actions/node/netlink.h actions/node/port.c actions/node/privileges.c \
+	actions/node/nftables.c actions/node/nftables.h actions/node/port_guard.c \
 	actions/node/system.h orchestrator/sys/now.c
 ephor_node_CFLAGS = $(AM_CFLAGS) $(NFTNL_CFLAGS)
 ephor_node_LDADD = libholder.a libbase.a $(NFTNL_LIBS) $(NETTLE_LIBS)
@@ -28,5 +30,5 @@ test_promise_rounds_SOURCES = tests/unit/test_promise_rounds.c tests/sim/kernel.
 test_promise_rounds_CPPFLAGS = $(UNIT_CPPFLAGS)
 test_promise_rounds_LDADD = libholder.a libbase.a $(NETTLE_LIBS) $(CHECK_LIBS)
 
-TESTS += tests/actor/test_node.py
-EXTRA_DIST += tests/actor/test_node.py
+TESTS += tests/actor/test_node.py tests/actor/test_ports.py
+EXTRA_DIST += tests/actor/test_node.py tests/actor/test_ports.py

@@ -2,6 +2,7 @@
  * outlives that channel for as long as it keeps or promises addresses. */
 #include "actions/node/system.h"
 
+#include "actions/node/holder_ports.h"
 #include "config.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
@@ -90,6 +91,9 @@ static void perform(struct system *system, enum holder_need need)
         break;
     case NEED_OPEN_GUARDS:
         guard_list_open(system);
+        break;
+    case NEED_PORTS:
+        port_guard_change(system);
         break;
     case NEED_PACKETS:
         neighbours_send(system);
@@ -297,6 +301,8 @@ static int run(int (*work)(struct program *program), bool uses_gate)
     uint64_t bits = (uint64_t)getpid();
     PRE(leases != NULL && buckets != NULL);
     holder_init(holder, leases, buckets, LEASES_MAX);
+    holder->ports = calloc(1, sizeof(*holder->ports));
+    PRE(holder->ports != NULL);
     holder->emit = add_output;
     holder->send = send_datagram;
     holder->data = &program;
@@ -316,6 +322,7 @@ static int run(int (*work)(struct program *program), bool uses_gate)
     buf_close(&program.system.gate.words);
     buf_close(&program.input);
     buf_close(&program.output);
+    free(holder->ports);
     free(leases);
     free(buckets);
     return status;

@@ -83,6 +83,9 @@ void guard_list_open(struct system *system);
 
 #define GUARD_TABLE "ephor1"
 
+/* ---- port_guard.c */
+void port_guard_change(struct system *system);
+
 /* ---- neighbours.c */
 void neighbours_open(struct system *system);
 void neighbours_send(struct system *system);
@@ -96,8 +99,9 @@ void port_send(struct port *port, const struct holder_peer *to, const char *byte
 /* Returns the size of the next datagram, which is followed by a zero; -1: there is none. */
 ssize_t port_receive(struct port *port, char bytes[HOLDER_DATAGRAM_SIZE + 1], int64_t now_ms);
 
-/* ---- gate.c: sets lease.is_forbidden by /etc/ephor-gate.conf. */
+/* ---- gate.c: sets lease.is_forbidden and port_group.forbidden by /etc/ephor-gate.conf. */
 void gate_judge_leases(struct system *system);
+void gate_judge_ports(struct system *system);
 
 /* ---- privileges.c */
 void privileges_raise_priority(void);

@@ -5,6 +5,7 @@
 # of one of the programs at the end of this file, with the version of what it will say to them.
 # They ask here before they hold an address or run a command; /etc/ephor-gate.conf has what may be:
 #   address ADDRESS INTERFACE
+#   port NUMBER                 a TCP port that may follow a lease, or answer probes
 #   command WORD...             exactly these words; a last * stands for any further ones, or none
 #   check WORD...               likewise, to look at something
 #   roll 'SHELL COMMAND'        exactly this, for rolling maintenance; * stands for any
@@ -71,6 +72,8 @@ gate_judge() {
     case $gate_line in
     *"$gate_nl*$gate_nl"*) gate_why="a * can only be the last word; or put it in quotes" ;;
     "$gate_nl command$gate_nl"* | "$gate_nl check$gate_nl"* | "$gate_nl roll$gate_nl"*) return 0 ;;
+    "$gate_nl port$gate_nl "*[!0-9]*) gate_why="write 'port NUMBER'" ;;
+    "$gate_nl port$gate_nl "?*) return 0 ;;
     "$gate_nl address$gate_nl "*"$gate_nl "*)
         case ${gate_line#"$gate_nl address$gate_nl "} in
         *[!0-9A-Fa-f.:]*"$gate_nl "* | *"$gate_nl "*[!0-9A-Za-z._-]*) ;;
@@ -192,6 +195,8 @@ ephor-lease-1)
     @addresses.sh@
     @guard.sh@
     @neighbours.sh@
+    @ports.sh@
+    @routed.sh@
     @hold.sh@
     @renew.sh@
     @lease.sh@

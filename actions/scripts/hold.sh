@@ -3,7 +3,7 @@
 #   2. Delete what the line does not name.
 #   3. Acquire one batch of addresses. The leader sends the next line at once, so leases are extended between
 #      batches, and every batch is confirmed.
-#   4. Answer.
+#   4. Open and close the ports that follow leases, and answer.
 # In a planned move step 3 comes first. The previous line has just extended all leases and opened the guards, and
 # clients are waiting.
 # The number of programs that a line starts does not grow with the number of its addresses.
@@ -24,6 +24,7 @@ forget_node_state() {
     opened=' '        # the set whose guards the previous line has opened in advance
     unguarded=' '     # foreign addresses that the guard no longer blocks
     vacant=' '        # see pick_vacant
+    has_port_rules='' open_keys='' ports_set_at=0 # see ports.sh
 }
 
 # ---------------------------------------------------------------- the words of a line
@@ -53,6 +54,7 @@ parse_word() { # WORD
     *) return 1 ;;
     esac
     named="$named$name " named_count=$((named_count + 1))
+    case $item in 127.*) ;; *@lo/[0-9]*) routed="$routed $item" ;; esac
     case $sign in "?"*) probes_first="$probes_first$name " ;; esac
 }
 
@@ -61,6 +63,7 @@ parse_word() { # WORD
 parse_words() {
     extends='' bare_extends='' acquires='' opens='' leaves='' probes_first=' '
     named=' ' named_count=0 has_bare='' dates=' ' latest=$base_until is_filtered=''
+    routed='' parsed_count=$((parsed_count + 1))
     for word in $words; do
         parse_word "$word" || say "error malformed address $word"
     done
@@ -367,6 +370,7 @@ finish_after_answer() {
     pick out "$released" "$opened"
     shut_guards "$picked"
     [ -z "$nft" ] || [ -z "$has_guarded" ] || [ -n "$has_own_rules" ] || ! install_rules || has_own_rules=yes
+    watch_routed
     run_queues
 }
 
@@ -400,12 +404,14 @@ hold() { # with the lock
     fi
     check_guard
     plan_lifetimes
+    note_routed_dates
     [ "$opened" = ' ' ] || acquire
     extend_guarded
     [ -z "$bare_extends" ] || extend_bare
     [ -z "$has_new_listing" ] || release_unnamed
     [ "$opened" != ' ' ] || acquire
     [ -n "$is_listed" ] || { refuse "the addresses cannot be listed"; return; }
+    adjust_ports || { refuse "the ports cannot be closed"; return; }
     opened=' '
     [ -z "$opens" ] || open_in_advance
     report_foreign

@@ -6,6 +6,7 @@
 #   lists.sh       lists of addresses              neighbours.sh  announcements and probes
 #   leader.sh      epochs, clusters and the lock   hold.sh        the steps of a "hold" line
 #   addresses.sh   ip                              renew.sh       short leases
+#   ports.sh       ports that follow a lease       routed.sh      addresses that a routing daemon announces
 #
 # THE PROTOCOL, which ephor-node speaks too. NAME is ADDRESS@DEVICE. UPTIME, UNTIL, DATE and CAP are centiseconds of
 # the node's /proc/uptime, and BOOT is its boot_id. Values are checked by patterns and never evaluated. A line has at
@@ -48,6 +49,10 @@
 #     -> contested NAME MAC                   The node holds it, and another machine answers for it too.
 #     -> guardless WHY...                     The node can no longer guard addresses.
 #   announce NAME...            The node announces the addresses that it has to its neighbours, at a limited rate.
+#   ports NAME/PROBE/TARGET/PORT,.../NETWORK,...  ...
+#       From the next "hold" or "repeat" on, the PORTs and PROBE are open only while the node has a guarded lease of
+#       NAME. PROBE leads to TARGET, or both are 0. The NETWORKs always reach the PORTs. A session starts without ports.
+#     -> ports NAME [WHY...]      The rules are installed, or cannot be. This precedes the answer to that line.
 #   resident                    Short leases will follow; see renew.sh.
 #
 # Only ephor-node gets and sends what promises need (actions/node/holder_promises.c):
@@ -163,10 +168,11 @@ find_ip || { say "error this node has no ip command (install iproute2)"; exit 1;
 probe_guard
 find_memory || { say "error $why"; exit 1; }
 forget_node_state
-seq=0 base_seq='' error_seq='' named_count=0
+seq=0 base_seq='' error_seq='' named_count=0 parsed_count=0
 while read -r verb argument rest; do
     case $verb in
     hold | repeat) handle_hold ;;
+    ports) port_words=${argument:+$argument $rest} has_port_rules='' ;;
     announce) handle_announce "$argument" $rest ;;
     clock)
         check_freeze

@@ -72,6 +72,33 @@ list_foreign() { # -> $foreign: ADDR@DEV of the addresses that Ephor has not add
     IFS=$blanks
     set +f
 }
+# Guest agents of clouds make a node answer for an address without a lease. Google's adds a local route, which
+# "ip addr" does not show.
+has_local_routes=unknown
+local_routes() { # OPTION...: those that do not belong to an address
+    $ip "$@" table local type local 2>/dev/null | while read -r route; do
+        case $route in *" proto kernel "*) ;; *) say "$route" ;; esac
+    done
+}
+lacks_local_route() { # ADDR
+    [ "$has_local_routes" != unknown ] || has_local_routes=$(local_routes -4 route show; local_routes -6 route show)
+    [ -n "$has_local_routes" ] || return 0
+    case $1 in 127.*) return 0 ;; *:*) family=-6 ;; *) family=-4 ;; esac
+    case $(local_routes $family route show match "$1") in
+    '') return 0 ;;
+    *" proto 66 "*) why="Google's guest agent adds $1 without a lease: turn off its ip_forwarding" ;;
+    *) why="a local route accepts $1 without a lease: see 'ip $family route show table local'" ;;
+    esac
+    return 1
+}
+# amazon-ec2-net-utils writes each secondary IPv4 address of an interface into a drop-in of systemd-networkd, some
+# time after AWS has assigned it. A file of the same name in /etc overrides that. Such addresses are in the subnet.
+lacks_ec2_aliases() { # ADDR DEV
+    drop_ins=systemd/network/70-$2.network.d
+    [ -e "/run/$drop_ins/eni.conf" ] && [ ! -e "/etc/$drop_ins/ec2net_alias.conf" ] || return 0
+    why="ec2-net-utils would add it without a lease: create an empty /etc/$drop_ins/ec2net_alias.conf"
+    [ -z "$($ip -4 route show match "$1" dev "$2" scope link 2>/dev/null)" ]
+}
 can_hold() { # ADDR DEV
     allowed_address "$1" "$2" && can_use_device "$2" || return 1
     [ -n "$foreign" ] || list_foreign
@@ -80,6 +107,7 @@ can_hold() { # ADDR DEV
     fe[89ab]?:*) case $foreign in *" $1@$2 "*) return 1 ;; esac ;; # Other links may have it, too.
     *) case $foreign in *" $1@"*) return 1 ;; esac ;;
     esac
+    lacks_local_route "$1" && lacks_ec2_aliases "$1" "$2"
 }
 has_program() { # PROGRAM, where order.sh would find it
     case $1 in */*) [ -f "$1" ] && [ -x "$1" ]; return ;; esac

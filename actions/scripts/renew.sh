@@ -113,7 +113,8 @@ can_renew() {
 
 renew_unlocked() { # OWNED_GROUPS
     is_leader || return 1
-    set_guards "$extended_groups" "$1" && return
+    note_routed_dates
+    if set_guards "$extended_groups" "$1"; then renew_ports; return; fi
     [ $tries -eq 1 ] || shut_guards "$extended" # They would end too late.
     return 1
 }
@@ -135,6 +136,7 @@ renew() {
         remember "looked.$controller" "asked $asked_at"
         say "look $line_epoch $asked_at $base_until $moved_cs $words" >&6
     fi
+    watch_routed
     run_queues
     [ $resident_bytes -lt $RESIDENT_BYTES ] || resident_start
     return 0

@@ -301,6 +301,7 @@ power() { # N off|on|cycle|status
     off)
         if pid=$(node_pid "$1"); then end_process "$pid"; fi
         ip -n "$prefix-n$1" addr flush dev eth0
+        ip -n "$prefix-n$1" addr flush dev lo dynamic
         ip netns exec "$prefix-n$1" nft flush ruleset
         ;;
     on)

@@ -4,6 +4,7 @@
 #include "orchestrator/actor/beat.h"
 #include "orchestrator/actor/commands.h"
 #include "orchestrator/actor/lease.h"
+#include "orchestrator/actor/lease_ports.h"
 #include "orchestrator/actor/login_test.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
@@ -65,6 +66,7 @@ static void on_adopted(struct actor *actor, const Ephor__Adopted *adopted, int f
     positions_close(actor);
     nodes_adopt(actor, policy);
     readiness_adopt(actor, policy, shared, counts.members);
+    lease_ports_adopt(actor);
     nodes_adopt_duties(actor);
     remote_checks_adopt(actor);
     positions_adopt(actor);

@@ -3,6 +3,7 @@
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/beat.h"
+#include "orchestrator/actor/lease_ports.h"
 #include "orchestrator/actor/lease_promises.h"
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
@@ -61,6 +62,7 @@ bool lease_channel_open(struct actor_node *node)
             pending->first_seq = pending->foreign_seq = 0; /* numbers begin anew */
     node->short_leases.busy_ms = now_mono_ms();
     node->short_leases.is_prepared = false;
+    lease_ports_note_new_channel(node);
     node->is_watched = !needs_lease_loop(node);
     node->lease =
         channel_open(actor->loop, node->ssh, node->is_watched ? CHANNEL_WATCH : CHANNEL_LEASE,

@@ -2,6 +2,7 @@
 #include "orchestrator/actor/lease.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/lease_ports.h"
 #include "orchestrator/actor/lease_promises.h"
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
@@ -153,6 +154,15 @@ static void refuse_holds(struct actor_node *node, const char *address, Ephor__Re
             outbox_outcome(actor, pending, result, text);
 }
 
+static void refuse_unguarded_ports(struct actor_node *node)
+{
+    FOR_EACH_ORDER (node, pending) {
+        const char *problem = pending->acquire ? lease_ports_problem(node, pending) : NULL;
+        if (problem != NULL && pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD))
+            refuse_holds(node, pending->address, EPHOR__RESULT__RESULT_REFUSED, problem);
+    }
+}
+
 /* held SEQ UPTIME BOOT EPOCH ADDR@DEV ...; "same" stands for the addresses of the previous one. */
 static bool read_held(struct actor_node *node, char *rest, bool is_same)
 {
@@ -182,6 +192,7 @@ static bool read_held(struct actor_node *node, char *rest, bool is_same)
     node->answered_seq = (uint64_t)seq;
     node_obeys(node);
     judge_orders(node, (uint64_t)seq);
+    refuse_unguarded_ports(node);
     /* After a line of an earlier term, another session may have led there and given promises. */
     if (is_last && text_parse_int(words[3], 0, INT64_MAX, &epoch) &&
         (uint64_t)epoch == node->actor->term)
@@ -406,6 +417,12 @@ static void read_error(struct actor_node *node, const char *text)
     log_warning("lease", "%s: %s", node->name, node->problem);
 }
 
+static void read_unknown(struct actor_node *node)
+{
+    if (!lease_ports_note_unknown_line(node)) /* Then it was the line that names the cluster. */
+        node_has_old_gate(node);
+}
+
 void lease_reply_parse(struct actor_node *node, const char *line)
 {
     char *copy = strdup(line);
@@ -449,8 +466,10 @@ void lease_reply_parse(struct actor_node *node, const char *line)
         promises_read_unheard(node, copy + 7);
     else if (text_starts_with(copy, "guardless "))
         node_guardless(node, copy + 10);
-    else if (strcmp(copy, "error unknown line") == 0) /* the one that names the cluster */
-        node_has_old_gate(node);
+    else if (text_starts_with(copy, "ports "))
+        lease_ports_read_reply(node, copy + 6);
+    else if (strcmp(copy, "error unknown line") == 0)
+        read_unknown(node);
     else if (text_starts_with(copy, "error "))
         read_error(node, copy + 6);
     else if (node->uses_sudo && node->phase == NODE_OPENING && channel_is_from_sudo(copy))

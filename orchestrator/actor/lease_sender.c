@@ -9,6 +9,7 @@
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/beat.h"
+#include "orchestrator/actor/lease_ports.h"
 #include "orchestrator/actor/lease_promises.h"
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
@@ -184,6 +185,11 @@ void lease_sender_doubt(struct actor_node *node, bool is_doubted)
         lease_sender_ask(node);
 }
 
+static bool may_acquire(const struct actor_node *node, const struct pending_order *pending)
+{
+    return node_boot_is_logged(node) && lease_ports_allow(node, pending);
+}
+
 /* " +ADDRESS@DEV", " +ADDRESS@DEV/keep", or " ^ADDRESS@DEV/UNTIL" where it is guarded; with "?" in
  * front it has to ask first whether somebody else has it; " !ADDRESS@DEV/UNTIL" opens the guard;
  * " -ADDRESS@DEV" is to be gone. */
@@ -198,7 +204,7 @@ static void hold_word(const struct actor_node *node, const struct pending_order 
         text_format(word, HOLD_WORD_SIZE, " !%s/%" PRId64, pending->address, until_cs);
         return;
     }
-    bool acquires = pending->acquire && !pending->is_held && node_boot_is_logged(node);
+    bool acquires = pending->acquire && !pending->is_held && may_acquire(node, pending);
     const char *probe = acquires && pending->probe ? "?" : "";
     if (pending->guarded)
         text_format(word, HOLD_WORD_SIZE, " %s%c%s/%" PRId64, probe, acquires ? '^' : '~',
@@ -270,7 +276,7 @@ static bool note_hold(struct actor_node *node, bool is_short)
         }
         pending->sent_lease_ms = lease_ms;
         /* A word that extends finds what an earlier grant has left, and cannot confirm this one. */
-        bool is_withheld = turn_of(pending, node) == TURN_COMES && !node_boot_is_logged(node);
+        bool is_withheld = turn_of(pending, node) == TURN_COMES && !may_acquire(node, pending);
         if (pending->first_seq == 0 && !is_withheld)
             pending->first_seq = node->seq;
         if (pending->kind == EPHOR__ORDER_KIND__HOLD)
@@ -326,6 +332,7 @@ static void send_hold(struct actor_node *node, bool is_short)
     buf_init(&text, CHANNEL_LEASE_LINE_MAX - HOLD_WORD_SIZE);
     buf_init(&line, CHANNEL_LEASE_LINE_MAX);
     introduce_cluster(node);
+    lease_ports_send(node);
     node->has_news = false;
     node->seq++;
     node->promises.line_version = node->actor->orders_version;

@@ -21,6 +21,8 @@ libactor_a_SOURCES = \
 	orchestrator/actor/lease_expiry.c \
 	orchestrator/actor/lease_reply.c \
 	orchestrator/actor/lease_sender.c \
+	orchestrator/actor/lease_ports.c \
+	orchestrator/actor/lease_ports.h \
 	orchestrator/actor/lease_promises.c \
 	orchestrator/actor/lease_promises.h \
 	orchestrator/actor/lease_short.c \

@@ -9,6 +9,7 @@
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/lease.h"
+#include "orchestrator/actor/lease_ports.h"
 #include "orchestrator/actor/lease_promises.h"
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/remote_check.h"
@@ -112,6 +113,7 @@ static void free_node(struct actor_node *node)
 {
     node_close_session(node);
     promises_forget_node(node);
+    lease_ports_close(node);
     timer_free(node->retry);
     timer_free(node->beat);
     free(node->held);

@@ -125,6 +125,12 @@ struct actor_node {
     bool awaits_heir;        /* a line that releases waits until the next holder is prepared */
     struct short_leases short_leases;
     struct node_promises promises;
+    struct { /* See lease_ports.h. */
+        struct vip_ports *list;
+        size_t count;
+        bool is_due;     /* The node has not received the present ones. */
+        int64_t sent_ms; /* It is 0 until this channel has had a line "ports". */
+    } ports;
     /* what was reported about it */
     enum { REACH_UNTOLD, REACH_TOLD_UP, REACH_TOLD_DOWN } told;
     bool was_reachable; /* in the newest report, which is repeated for other news */

@@ -6,6 +6,7 @@
 #include "orchestrator/actor/readiness.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/lease_ports.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
@@ -207,7 +208,11 @@ static void on_line(void *data, const char *line)
     struct actor_node *node = data;
     if (node->inquiry.verify != NULL) /* no question is open on the channel */
         return;
-    if (strcmp(line, "ready") == 0) {
+    const char *ports_problem =
+        lease_ports_service_problem(node, node->actor->findings[node->inquiry.member].service);
+    if (strcmp(line, "ready") == 0 && ports_problem != NULL) {
+        take_answer(node, ports_problem);
+    } else if (strcmp(line, "ready") == 0) {
         node->inquiry.verify = verify_begin(node, node->inquiry.member);
         if (node->inquiry.verify == NULL)
             take_answer(node, "");

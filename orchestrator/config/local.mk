@@ -25,6 +25,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/groups/receivers.c \
 	orchestrator/config/groups/sites.c orchestrator/config/groups/sites.h \
 	orchestrator/config/groups/replication.c \
+	orchestrator/config/groups/vip_ports.c orchestrator/config/groups/vip_ports.h \
 	orchestrator/config/rules/capacity.c \
 	orchestrator/config/rules/lookup.c \
 	orchestrator/config/rules/paths.c \

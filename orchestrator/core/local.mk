@@ -11,6 +11,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/words.c orchestrator/core/words.h \
 	orchestrator/core/addresses/foreign_address.c orchestrator/core/addresses/foreign_address.h \
 	orchestrator/core/addresses/lease_times.c orchestrator/core/addresses/lease_times.h \
+	orchestrator/core/addresses/port_limits.h \
 	orchestrator/core/addresses/partners.c orchestrator/core/addresses/partners.h \
 	orchestrator/core/addresses/vip_state.h \
 	orchestrator/core/addresses/vip_visibility.c orchestrator/core/addresses/vip_visibility.h \

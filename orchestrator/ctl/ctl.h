@@ -30,6 +30,7 @@ struct texts { /* of an option that can be repeated */
 
 struct setup_options { /* NULL = not given */
     const char *service, *vip, *interface, *check, *restart, *user;
+    const char *reach;
     struct texts nodes, controllers;
     const char *tie_breaker;
     bool copies_program; /* ephor-node */

@@ -112,6 +112,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/setup/node_program.c orchestrator/ctl/setup/node_program.h \
 	orchestrator/ctl/setup/plan.c orchestrator/ctl/setup/plan.h \
 	orchestrator/ctl/setup/plan_text.c \
+	orchestrator/ctl/setup/reach.c orchestrator/ctl/setup/reach.h \
 	orchestrator/ctl/setup/setup.c \
 	orchestrator/ctl/setup/start.c orchestrator/ctl/setup/start.h \
 	orchestrator/ctl/setup/system.c orchestrator/ctl/setup/system.h

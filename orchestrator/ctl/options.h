@@ -83,6 +83,7 @@
     X(NODE, "node", 0, TEXTS, setup.nodes, 0)                      \
     X(USER, "user", 0, TEXT, setup.user, 0)                        \
     X(VIP, "vip", 0, TEXT, setup.vip, 0)                           \
+    X(REACH, "reach", 0, TEXT, setup.reach, 0)                     \
     X(INTERFACE, "interface", 0, TEXT, setup.interface, 0)         \
     X(CHECK, "check", 0, TEXT, setup.check, 0)                     \
     X(RESTART, "restart", 0, TEXT, setup.restart, 0)               \

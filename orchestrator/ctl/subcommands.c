@@ -131,12 +131,12 @@ static const struct subcommand subcommands[] = {
     {"setup",
      "setup [--service NAME] [--node NAME=ADDRESS]... [--vip ADDRESS] [--interface NAME]\n"
      "        [--check PATH|PORT|URL] [--restart COMMAND] [--controller NAME=ADDRESS]...\n"
-     "        [--tie-breaker GATEWAY]\n"
+     "        [--tie-breaker GATEWAY] [--reach lan|bgp|balancer|provider|dns]\n"
      "        [--user USER] [--fingerprint SHA256]... [--copy-ephor-node] [--config FILE]\n"
      "        [--dry-run] [--yes] | FILE",
      "set up this controller and a first service; or join a cluster with the bundle FILE", 0, 1,
      TAKES(HAS(SERVICE), HAS(NODE), HAS(USER), HAS(VIP), HAS(INTERFACE), HAS(CHECK), HAS(RESTART),
-           HAS(CONTROLLER), HAS(TIE_BREAKER), HAS(FINGERPRINT), HAS(COPY), HAS(CONFIG),
+           HAS(CONTROLLER), HAS(TIE_BREAKER), HAS(FINGERPRINT), HAS(COPY), HAS(CONFIG), HAS(REACH),
            HAS(STATE_DIR), HAS(DRY_RUN), HAS(YES)),
      run_setup},
     {"node",

@@ -252,7 +252,7 @@ def test_a_bad_line_is_told_with_its_number(shell):
     for line, why in (("adress 10.9.0.1 eth0", "write 'address"), ("address 10.9.0.1/32 eth0", "write"),
                       ("address 10.9.0.1", "write"), ("address 10.9.0.1 eth0 eth1", "write"),
                       ("address 10.9.0.1 *", "write"), ("command", "write"), ("*", "write"),
-                      ("command echo 'one", "quote"), ("command echo * two", "last word")):
+                      ("command echo 'one", "quote"), ("command echo * two", "last word"), ("port 80 443", "port NUMBER")):
         install(shell, "# comment", line, "command true")
         told = f"this node's {CONF} is wrong in line 2: "
         got = ask("ephor-lease-1")

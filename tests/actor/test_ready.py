@@ -67,6 +67,22 @@ def test_one_service_after_the_other(shell):
     p.close()
 
 
+def test_guest_agents_are_detected(shell):
+    scripts.here("ip", "route", "add", "local", "10.7.0.0/28", "dev", "eth0", "proto", "66")
+    scripts.here("ip", "route", "add", "local", "fd07::5", "dev", "eth0")
+    for address, answer in (("10.7.0.5", "unready Google's guest agent adds 10.7.0.5"), ("10.7.0.50", "ready"),
+                            ("fd07::5", "unready a local route accepts fd07::5"), ("10.9.0.100", "ready")):
+        got = ask(shell, f"{address} eth0")
+        claim(got.startswith(answer), f"{address}: {got}")
+    drop_ins = "systemd/network/70-eth0.network.d"
+    scripts.run_there(f"mount -t tmpfs tmpfs /run && install -D /dev/null /run/{drop_ins}/eni.conf")
+    claim("ec2-net-utils would add" in ask(shell, "10.9.0.100 eth0"), "a secondary address")
+    claim(ask(shell, "10.6.0.1 eth0", "fd00::5 eth0") == "ready", "an address that only a route can lead to")
+    scripts.run_there("cp /etc/passwd /run && mount -t tmpfs tmpfs /etc && cp /run/passwd /etc")
+    scripts.run_there(f"install -D /dev/null /etc/{drop_ins}/ec2net_alias.conf")
+    claim(ask(shell, "10.9.0.100 eth0") == "ready", "the advice does not help")
+
+
 def test_addresses_of_others_are_told(shell):
     free = ["10.9.0.100 eth0", "fd00::5 eth0"]
     claim(ask(shell, *free) == "ready", "an address that is free")

@@ -16,8 +16,8 @@ from outcome import Late, exit_status, in_time  # noqa: E402
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 NS = f"ephor-script-{os.getpid()}"
 STATE = "/run/ephor"
-PARTS = {"lease.sh": ["memory.sh", "lists.sh", "leader.sh", "addresses.sh", "guard.sh", "neighbours.sh", "hold.sh",
-                      "renew.sh", "lease.sh"],  # as in actions/local.mk
+PARTS = {"lease.sh": ["memory.sh", "lists.sh", "leader.sh", "addresses.sh", "guard.sh", "neighbours.sh", "ports.sh",
+                      "routed.sh", "hold.sh", "renew.sh", "lease.sh"],  # as in actions/local.mk
          "order.sh": ["memory.sh", "agent.sh", "order.sh"],
          "ready.sh": ["memory.sh", "agent.sh", "ready.sh"], "check.sh": ["agent.sh", "check.sh"]}
 BOOT = open("/proc/sys/kernel/random/boot_id", encoding="ascii").read().strip()

@@ -28,6 +28,12 @@ bench-failover: all
 	python3 $(srcdir)/tests/bench/failover.py --build $(builddir) --runs $${RUNS:-20} \
 	  $${BENCH_BRIEF:+--runs 1 --partition 1}
 
+# Outages with BGP, compared with a LAN; needs root, bird2, frr and an idle machine; 8 minutes.
+EXTRA_DIST += tests/bench/bench_bgp.py
+.PHONY: bench-bgp
+bench-bgp: all
+	python3 $(srcdir)/tests/bench/bench_bgp.py --build $(builddir) --runs $${RUNS:-10} $${BENCH_BRIEF:+--brief}
+
 # What clients notice when Ephor itself or one machine of a pair fails, compared with Keepalived; needs root and an
 # idle machine; 25 minutes, of which the controllers are off for OFF seconds.
 EXTRA_DIST += tests/bench/failsafe.py

@@ -140,6 +140,8 @@ MEASURES = (
     *compare_failovers("holder's link cut", 0.5),
     *compare_failovers("planned switchover"),
     *compare_failovers("on two nodes during a partition", 0, "s"),
+    *(Measure("bench-bgp", f"{daemon}: {what}", "ms", f"{daemon} {what}", "Ephor on a LAN", f"LAN {what}", 1.3)
+      for daemon in ("BIRD", "FRR") for what in ("link cut", "holder cut off", "service failure")),
     *compare_failsafe(),
     *compare_addresses(4),
     *compare_addresses(6),

@@ -92,6 +92,9 @@ def whole(text: str, folder: str) -> str:
     """The example with the group around it, and with files that are there."""
     text = text.replace("/usr/share/ephor/check-templates.conf", f"{TOP}/etc/check-templates.conf")
     names = outer_names(text)
+    if names == ["vips"]:
+        vip = re.findall(r"[\w-]+", text)[1]
+        text += f'\nservices : {{ app : {{ members = ( {{ node = "web1"; }} ); vips = [ "{vip}" ]; }}; }};'
     if not set(names) <= SETTINGS:
         if names == ["agent"]:
             text = f'services : {{ app : {{ members = ( {{ node = "web1"; }} ); promotable = true; {text} }}; }};'

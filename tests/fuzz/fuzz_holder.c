@@ -6,8 +6,9 @@
  *                    acquires it.
  *   ONE-HOLDER       It promises only what the newest line says, and only for a signed request.
  *   WAIT-OUT         "held" and "same" name every address of Ephor's that the kernel has.
+ *   Ports are open only while an answer names their address, and no longer than it may answer.
  *   An address that an operator has added is never changed. */
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_ports.h"
 #include "orchestrator/base/text.h"
 #include "tests/sim/kernel.h"
 
@@ -27,6 +28,7 @@ static const char *const keys[NODES] = {"k0", "k1", "k2"};
 
 struct played_address {
     bool is_reported;
+    int64_t open_until_ms;   /* Its ports are open until then. */
     int64_t allowed_ms;      /* by all lines so far */
     int64_t named_ms;        /* by the newest "hold"; 0: it is not named there, or has no date */
     int64_t margin_ms;       /* of that */
@@ -42,6 +44,7 @@ static struct world {
     struct lease leases[CAPACITY];
     int32_t buckets[CAPACITY];
     struct holder_peer peers[NODES];
+    struct holder_ports ports;
     unsigned asker; /* of the valid request that is being read; 0: there is none */
     struct played_address addresses[ADDRESSES];
     struct kernel_address kernel_addresses[ADDRESSES];
@@ -71,6 +74,8 @@ static void check_answer(void)
         text_format(word, sizeof(word), " 10.0.0.%d@eth0", i);
         a->is_reported = is_held ? strstr(world.answer, word) != NULL : a->is_reported;
         check(a->is_reported || !kernel_has(&world.kernel, i));
+        check(world.ports.has_failed || a->open_until_ms <= world.kernel.now_ms ||
+              (a->is_reported && a->open_until_ms <= a->allowed_ms));
     }
 }
 
@@ -118,6 +123,8 @@ static void perform(enum holder_need need)
     world.kernel.now_ms += luck % 16 == 2 ? 5 * (int64_t)luck : luck % 4;
     check_changes(need);
     kernel_perform(&world.kernel, &world.holder, need, luck % 32 == 1);
+    for (int i = 0; i < ADDRESSES && need == NEED_PORTS && !holder_has_failed(&world.holder); i++)
+        world.addresses[i].open_until_ms = world.kernel.now_ms + world.ports.groups[i].open_ms;
 }
 
 static void finish(enum holder_need need)
@@ -322,6 +329,7 @@ static void play_event(unsigned event)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char serve[] = "serve c1 1";
+    char ports[] = "ports 10.0.0.0@eth0/1/2/2,3/10.0.0.0/8,::1/128 10.0.0.1@eth0/0/0/4/";
     world = (struct world){.kernel = {world.kernel_addresses, ADDRESSES, .now_ms = 100000},
                            .is_checked = true};
     holder_init(&world.holder, world.leases, world.buckets, CAPACITY);
@@ -332,6 +340,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .peers = world.peers, .peer_capacity = NODES, .key = "k0", .run = RUN};
     world.holder.share.least = 1 + (int32_t)(size % 3);
     send_line(serve);
+    if (size % 5 == 1) { /* Ports use up bytes of the input, which would change what seeds mean. */
+        world.holder.ports = &world.ports;
+        send_line(ports);
+    }
     world.input = data;
     world.end = data + size;
     while (world.input < world.end)

@@ -112,7 +112,7 @@ fuzz_remote_check_LDADD = libmachine.a libproto.a libcore.a libbase.a $(PROTOBUF
 
 fuzz_hold_SOURCES = tests/fuzz/fuzz_hold.c $(FUZZ_MAIN) orchestrator/actor/lease_reply.c \
 	orchestrator/actor/lease_sender.c orchestrator/actor/lease_channel.c \
-	orchestrator/actor/lease_short.c orchestrator/actor/lease_promises.c \
+	orchestrator/actor/lease_short.c orchestrator/actor/lease_promises.c orchestrator/actor/lease_ports.c \
 	orchestrator/actor/lease_expiry.c orchestrator/actor/node_clocks.c orchestrator/actor/state.c
 fuzz_hold_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/hold"'
 fuzz_hold_LDFLAGS = $(FUZZ_LINK)

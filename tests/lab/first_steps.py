@@ -149,6 +149,7 @@ def setup_asks_and_installs_its_key(lab: Lab) -> None:
     login = (("Is this its key?", "y"), ("ssh-copy-id)?", "y"), ("as root works", None))
     for words, answer in (("Name of the service [web]", ""), ("Node:", "10.77.0.11"), ("is not NAME=ADDRESS", None),
                           ("Node:", "n1 10.77.0.11"), ("Node:", "n2=10.77.0.12"), ("Node:", ""),
+                          ("Clients use [lan]", "radio"), ("is not lan, bgp", ""),
                           ("Unused address", "10.77.0.11"), ("has to be unused", "10.77.0.100"), ("Check", ""),
                           ("restarts it", "cd /run/node && ./nginx-ctl restart"), ("Controller:", ""),
                           *login, ("Copy ephor-node there?", "y"), *login, ("Copy ephor-node there?", ""),

@@ -4,6 +4,7 @@ import os
 import shutil
 import subprocess
 
+from holder_faults import drilled
 from lab import TOP, VIP, claim, in_time, wait_for
 from scenario import scenario
 
@@ -64,7 +65,7 @@ def configure(lab):
              ('interface = "eth0";', f'interface = "eth0"; {PROVIDER.replace("@DIR@", lab.dir)}'))
 
 
-@scenario(tier="slow", settle=False, seconds=45)
+@scenario(tier="slow", settle=False, seconds=55)
 def router_leads_the_client_to_the_holder(lab):
     def leads_to(n):
         return f" via 10.77.{n}.1 " in ip(lab, "sw", "route", "show", VIP)
@@ -90,6 +91,10 @@ def router_leads_the_client_to_the_holder(lab):
     wait_for("the router leads to n2 again", lambda: leads_to(2))
     lab.client_reaches("n2")
     claim(lab.is_settled("n2"), "the service moved for that")
+
+    lab.mend(1)
+    lab.settled("n2")
+    drilled(lab, "provider")
 
     lab.edit((VIP, "10.77.0.101"))
     lab.reload()

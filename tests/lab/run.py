@@ -24,6 +24,8 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import bad_disk  # noqa: E402,F401  adds its scenarios
 import bad_input  # noqa: E402,F401
+import balancer  # noqa: E402,F401
+import bgp  # noqa: E402,F401
 import certificates  # noqa: E402,F401
 import clouds  # noqa: E402,F401
 import dashboards  # noqa: E402,F401

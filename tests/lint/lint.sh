@@ -90,7 +90,7 @@ purity() { # OBJECTS...
         done < <(nm -u "$object" | awk '{ print $2 }' | grep -vxF "$own" |
             grep -vxE '(__)?(bcmp|mem(set|cpy|move|cmp|chr)|str(n?len|n?cmp|r?chr|str|spn|cspn))(_chk)?|inet_(pton|ntop)' |
             grep -vxE '(__)?vs?nprintf(_chk)?|(__)?snprintf(_chk)?|__stack_chk_fail|contract_broken|_GLOBAL_OFFSET_TABLE_' |
-            grep -vE '^(text_|nettle_(hmac_|memeql_)|__asan_|__ubsan_)')
+            grep -vE '^(text_|ip_network_|nettle_(hmac_|memeql_)|__asan_|__ubsan_)')
     done
 }
 

@@ -23,7 +23,7 @@ WHOLE_PRODUCT = \
 	orchestrator/actor/commands.c orchestrator/actor/program_result.c \
 	orchestrator/actor/remote_check_node.c orchestrator/actor/remote_checks.c \
 	orchestrator/actor/lease_channel.c orchestrator/actor/lease_reply.c orchestrator/actor/lease_sender.c \
-	orchestrator/actor/lease_promises.c \
+	orchestrator/actor/lease_promises.c orchestrator/actor/lease_ports.c \
 	orchestrator/actor/lease_expiry.c orchestrator/actor/lease_short.c orchestrator/quorum/fast_timing.c \
 	orchestrator/actor/node.c orchestrator/actor/node_clocks.c orchestrator/actor/node_reach.c \
 	orchestrator/actor/node_session.c orchestrator/actor/node_standing.c orchestrator/actor/outbox.c \

@@ -62,6 +62,33 @@ START_TEST(clients_ask_at_the_address_what_checks_ask_the_members)
 }
 END_TEST
 
+static const char *mechanism(const char *address, const char *interface)
+{
+    static struct probe probe;
+    struct errbuf e = {.text = ""};
+    make_policy(address, "http://10.0.0.1/");
+    vip.interface = TEXT(interface);
+    ck_assert_int_eq(probe_choose(&probe, NULL, &policy, "web", &e), ERR_OK);
+    ck_assert((probe.moving_name != NULL) == (probe.mechanism == BY_DNS));
+    return probe_mechanism_word(&probe);
+}
+
+START_TEST(the_settings_of_a_vip_show_its_mechanism)
+{
+    static Ephor__Provider provider = EPHOR__PROVIDER__INIT;
+    static Ephor__VipPorts ports = EPHOR__VIP_PORTS__INIT;
+    ck_assert_str_eq(mechanism("192.0.2.100", "eth0"), "arp");
+    ck_assert_str_eq(mechanism("fd00::100", "lo"), "routing");
+    ck_assert_str_eq(mechanism("lb.example", "none"), "balancer");
+    vip.provider = &provider;
+    vip.ports = &ports;
+    ck_assert_str_eq(mechanism("192.0.2.100", "none"), "provider");
+    ck_assert_str_eq(mechanism("db.example", "none"), "dns");
+    ports.probe = 61000;
+    ck_assert_str_eq(mechanism("192.0.2.100", "lo"), "balancer");
+}
+END_TEST
+
 START_TEST(operators_know_better)
 {
     make_policy("192.0.2.100", "http://10.0.0.1/");
@@ -138,6 +165,7 @@ int main(void)
     tcase_set_timeout(t, 60);
     tcase_add_test(t, clients_ask_at_the_address_what_checks_ask_the_members);
     tcase_add_test(t, operators_know_better);
+    tcase_add_test(t, the_settings_of_a_vip_show_its_mechanism);
     tcase_add_test(t, tries_that_hang_hold_up_no_others);
     suite_add_tcase(suite, t);
     SRunner *runner = srunner_create(suite);

@@ -2,6 +2,7 @@
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/config/builder/build.h"
 #include "orchestrator/config/expand/profile.h"
+#include "orchestrator/config/groups/vip_ports.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/config/schema/format.h"
 #include "orchestrator/core/limits.h"
@@ -59,6 +60,7 @@ Ephor__Vip *conf_build_vip(struct conf *conf, const struct conf_value *from)
     vip->address = conf_arena_text(&conf->arena, address);
     conf_build_fields(&scope, "vips", vip);
     vip->watched = vip->watched && !lease_is_marker(vip->interface);
+    vip->ports = conf_build_vip_ports(conf, from);
     vip->no_promises = !conf_setting_bool(&scope, "promises");
     vip->guarded_lease_ms = conf_setting_u32(&scope, "lease");
     vip->keep = vip->guarded_lease_ms == 0;

@@ -11,6 +11,7 @@
 #include "orchestrator/config/expand/profile.h"
 #include "orchestrator/config/groups/login.h"
 #include "orchestrator/config/groups/quorum_engine.h"
+#include "orchestrator/config/groups/vip_ports.h"
 #include "orchestrator/config/schema/format.h"
 
 #include <string.h>
@@ -423,6 +424,7 @@ static void check_vips(struct rules *rules)
         check_vip(rules, vip);
         check_provider(rules, vip);
     }
+    conf_rules_vip_ports(rules->issues, rules->doc);
 }
 
 /* ---------------------------------------------------------------- the whole */

@@ -4,6 +4,7 @@
 
 #include "checks/range.h"
 #include "orchestrator/base/availability.h"
+#include "orchestrator/base/ip_network.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/expand/labels.h"
 #include "orchestrator/machine/hours.h"
@@ -257,6 +258,8 @@ const char *conf_format_flaw(enum conf_type type, const char *text)
 {
     uint32_t from, to;
     struct range range;
+    struct ip_network network;
+    int64_t port;
     Ephor__Hours hours;
     if (type == CONF_TYPE_SELECTOR)
         return selector_flaw(text);
@@ -288,6 +291,10 @@ const char *conf_format_flaw(enum conf_type type, const char *text)
         return "is not a name: at most 47 letters, digits, '-' and '_', the first a letter";
     if (type == CONF_TYPE_INTERFACE && (!has_only(text, "-_.") || *text == '-'))
         return "is not the name of a network interface";
+    if (type == CONF_TYPE_PORT && !text_parse_int(text, 1, UINT16_MAX, &port))
+        return "is not a port from 1 to 65535";
+    if (type == CONF_TYPE_NETWORK && !ip_network_parse(text, &network))
+        return "is not an IP address or a network such as \"192.0.2.0/28\"";
     if (type == CONF_TYPE_RANGE && !range_parse(text, &range))
         return "is not a range such as \"10\", \"5:20\", \"~:0\" or \"@10:20\"";
     if (type == CONF_TYPE_PERCENT && !availability_parse_target(text, &from))

@@ -167,6 +167,8 @@ const char *conf_type_text(enum conf_type type)
         [CONF_TYPE_LISTEN] = "an \"IP address:port\"",
         [CONF_TYPE_ADDRESS] = "an IP address",
         [CONF_TYPE_INTERFACE] = "the name of a network interface",
+        [CONF_TYPE_PORT] = "a port number",
+        [CONF_TYPE_NETWORK] = "an IP address or network",
         [CONF_TYPE_HOST_KEY] = "an SSH host key such as \"ssh-ed25519 AAAA...\"",
         [CONF_TYPE_HOURS] = "a time of the week such as \"mon-fri 08:00-18:00\"",
         [CONF_TYPE_LINK] = "a URL",

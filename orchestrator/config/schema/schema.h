@@ -25,6 +25,8 @@ enum conf_type {
     CONF_TYPE_LISTEN,    /* IP address:port */
     CONF_TYPE_ADDRESS,   /* IP address of a VIP */
     CONF_TYPE_INTERFACE, /* of the network */
+    CONF_TYPE_PORT,      /* of TCP, as an element of an array */
+    CONF_TYPE_NETWORK,   /* an IP address, perhaps with a prefix length */
     CONF_TYPE_HOST_KEY,  /* of SSH: type and base64 */
     CONF_TYPE_STATUS,    /* "200" or "200-399" */
     CONF_TYPE_RANGE,     /* of the plugin interface: "10", "5:20", "@10:20" */

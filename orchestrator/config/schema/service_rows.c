@@ -1,5 +1,6 @@
 /* The settings of virtual addresses and of services. */
 #include "orchestrator/config/schema/rows.h"
+#include "orchestrator/core/addresses/port_limits.h"
 #include "orchestrator/core/service_settings.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 
@@ -35,6 +36,15 @@ const struct conf_row conf_service_rows[] = {
                 "\"all\")."),
     BOOL("vips.*.watch", .flags = CONF_IN_DEFAULTS, .fallback = "true", FIELD(Vip, watched),
          .help = "If true, controllers on the same link check which machine answers for the VIP."),
+    GROUP("vips.*.ports", .help = "TCP ports that are open only on the node that holds the lease."),
+    INT("vips.*.ports.probe", 1, 65535,
+        .help = "Port for the health probes of a load balancer. No program has to listen on it."),
+    INT("vips.*.ports.probe_target", 1, 65535,
+        .help = "Port of the program that answers the probes. If not set, the first guarded port."),
+    ARRAY("vips.*.ports.guarded", PORT, GUARDED_PORTS_MAX,
+          .help = "Ports of the service. Without the lease, a node resets their connections."),
+    ARRAY("vips.*.ports.exempt", NETWORK, EXEMPT_NETWORKS_MAX,
+          .help = "Controllers and members, which reach the guarded ports of all nodes."),
     ACTION("vips.*.provider", .flags = CONF_IN_DEFAULTS,
            .help = "Program that the leader runs to update a cloud or router after the VIP has "
                    "moved. If not set, only the node announces the address."),

@@ -155,7 +155,7 @@ static void make_text(struct conf_issues *issues, enum conf_type type, struct co
     if (value->kind != CONF_INT ||
         (type != CONF_TYPE_USER && type != CONF_TYPE_STATUS && type != CONF_TYPE_AGREE &&
          type != CONF_TYPE_VANTAGE && type != CONF_TYPE_OBSERVERS && type != CONF_TYPE_RANGE &&
-         type != CONF_TYPE_LABEL))
+         type != CONF_TYPE_LABEL && type != CONF_TYPE_PORT))
         return;
     value->kind = CONF_STRING;
     value->text = conf_arena_format(issues->arena, "%lld", (long long)value->number);

@@ -100,6 +100,24 @@ static void add_command(json_t *lines, const Ephor__Action *action)
     buf_close(&line);
 }
 
+static void add_port(json_t *lines, struct buf *line, uint32_t port)
+{
+    buf_clear(line);
+    buf_format(line, "port %u", port);
+    if (port != 0)
+        add_line(lines, line);
+}
+
+static void add_ports(json_t *lines, struct buf *line, const Ephor__VipPorts *ports)
+{
+    if (ports == NULL)
+        return;
+    add_port(lines, line, ports->probe);
+    add_port(lines, line, ports->probe_target);
+    for (size_t i = 0; i < ports->n_guarded; i++)
+        add_port(lines, line, ports->guarded[i]);
+}
+
 static void add_addresses(json_t *lines, const Ephor__Policy *policy, uint32_t service)
 {
     struct buf line;
@@ -112,6 +130,7 @@ static void add_addresses(json_t *lines, const Ephor__Policy *policy, uint32_t s
             lease_name_of(policy->vips[i]->address, policy->vips[i]->interface);
         buf_format(&line, "address %s %s", name.address, name.interface);
         add_line(lines, &line);
+        add_ports(lines, &line, policy->vips[i]->ports);
     }
     buf_close(&line);
 }

@@ -16,12 +16,13 @@
 
 enum {
     LOOK_MS = 50,
-    WELL_MS = 2000,       /* for so long it has to be well where it came to */
-    PATIENCE_MS = 30000,  /* to become well once it is steady; for the daemon to answer */
-    WAIT_MAX_MS = 180000, /* for a whole way */
-    ASK_AGAIN_MS = 1000,  /* while ephord does not answer */
-    ANSWER_MAX_MS = 3000, /* for the client's first answer */
-    HOME_AGAIN_MS = 5000, /* after a way back that failed */
+    WELL_MS = 2000,           /* for so long it has to be well where it came to */
+    PATIENCE_MS = 30000,      /* to become well once it is steady; for the daemon to answer */
+    SLOW_CLIENTS_MS = 120000, /* Balancers, clouds and DNS caches may take so long to follow. */
+    WAIT_MAX_MS = 180000,     /* for a whole way */
+    ASK_AGAIN_MS = 1000,      /* while ephord does not answer */
+    ANSWER_MAX_MS = 3000,     /* for the client's first answer */
+    HOME_AGAIN_MS = 5000,     /* after a way back that failed */
     HOME_TRIES = 6,
     QUERY_SIZE = 1024,
 };
@@ -188,8 +189,21 @@ static void ask_for_move(const struct drill *d, const struct way *way)
 struct service_view { /* of the service, since when */
     int64_t reported_ms, restless_ms,
         ill_ms; /* the last time that it was so; told: by the daemon */
-    bool is_steady;
+    bool is_steady, is_healthy;
 };
+
+/* The old node may go on answering this machine, so answers do not show that a name has moved. */
+static bool is_name_stale(const struct way *way)
+{
+    return way->old_addresses != 0 && way->resolved_ms < 0;
+}
+
+static void resolve_name(const struct drill *d, struct way *way, int64_t start_ms)
+{
+    uint64_t addresses = is_name_stale(way) ? probe_resolve(&d->probe) : 0;
+    if (addresses != 0 && addresses != way->old_addresses)
+        way->resolved_ms = now_mono_ms() - start_ms;
+}
 
 static void read_status(struct drill *d, const struct way *way, struct service_view *s)
 {
@@ -204,8 +218,9 @@ static void read_status(struct drill *d, const struct way *way, struct service_v
     }
     if (!s->is_steady)
         s->restless_ms = now_ms;
-    if (!s->is_steady || strcmp(json_text(service, "state"), "ok") != 0 ||
-        strcmp(d->active, way->to) != 0 || !client_is_answered(&d->client))
+    s->is_healthy = strcmp(json_text(service, "state"), "ok") == 0;
+    if (!s->is_steady || !s->is_healthy || is_name_stale(way) || strcmp(d->active, way->to) != 0 ||
+        !client_is_answered(&d->client))
         s->ill_ms = now_ms;
     json_decref(status);
     if (code != CTL_OK)
@@ -225,20 +240,24 @@ static const char *flaw_of(const struct drill *d, const struct way *way,
         return "it took too long";
     if (s->is_steady && strcmp(d->active, way->to) != 0)
         return "it was not moved there";
-    if (s->is_steady && now_ms - s->restless_ms > PATIENCE_MS)
-        return client_is_answered(&d->client) ? "it is not healthy there"
-                                              : "clients get no answer there";
-    return NULL;
+    bool is_slow = s->is_healthy && d->probe.mechanism >= BY_BALANCER;
+    if (!s->is_steady || now_ms - s->restless_ms <= (is_slow ? SLOW_CLIENTS_MS : PATIENCE_MS))
+        return NULL;
+    if (s->is_healthy && is_name_stale(way))
+        return "its name still leads to the old node";
+    return client_is_answered(&d->client) ? "it is not healthy there"
+                                          : "clients get no answer there";
 }
 
 /* NULL: it came there, steady and well; else why not. */
-static const char *move(struct drill *d, const struct way *way)
+static const char *move(struct drill *d, struct way *way)
 {
     int64_t start_ms = now_mono_ms();
     struct service_view service_view = {
         .reported_ms = start_ms, .restless_ms = start_ms, .ill_ms = start_ms};
     ask_for_move(d, way);
     for (;; rest(d, LOOK_MS)) {
+        resolve_name(d, way, start_ms);
         read_status(d, way, &service_view);
         if (service_view.is_steady && now_mono_ms() - service_view.ill_ms > WELL_MS)
             return NULL;
@@ -254,6 +273,9 @@ static void go(struct drill *d, const char *to)
     text_copy(way->from, sizeof(way->from), d->active);
     text_copy(way->to, sizeof(way->to), to);
     way->after = last_entry(d);
+    way->resolved_ms = -1;
+    if (d->way_count == 0 || d->ways[0].resolved_ms >= 0) /* Otherwise it still leads home. */
+        way->old_addresses = probe_resolve(&d->probe);
     client_go(&d->client, d->way_count++);
     if (!d->ctl->is_json)
         printf("%s goes to %s ...\n", d->service, to);

@@ -20,16 +20,27 @@ uint32_t drill_obstacles(const json_t *status, const json_t *service, const char
 
 /* ---- drill_probe.c */
 
+/* This leads clients to the holder of a VIP. */
+enum mechanism { BY_NOTHING, BY_ARP, BY_ROUTING, BY_BALANCER, BY_PROVIDER, BY_DNS };
+
 struct probe { /* what a client tries */
     Ephor__Check check;
     char name[2048]; /* of it, for people; "": nothing */
     char host[256], url[2048];
+    enum mechanism mechanism;
+    const char
+        *moving_name; /* Each move has to change the addresses of this name, or it is NULL. */
 };
 
-/* As `wanted` says ("host:port", a URL, "none"); NULL: the first address of the service, and what
- * its first tcp or http check asks for. Parts of the policy are borrowed. */
+/* As `wanted` says ("host:port", a URL, "none"); NULL: the DNS name or else the first address of
+ * the service, and what its first tcp or http check asks for. Parts of the policy are borrowed. */
 int probe_choose(struct probe *probe, const char *wanted, const Ephor__Policy *policy,
                  const char *service, struct errbuf *e);
+
+const char *probe_mechanism_word(const struct probe *probe);
+
+/* Returns a digest of the addresses that this machine gets for the moving name, or 0 for none. */
+uint64_t probe_resolve(const struct probe *probe);
 
 /* ---- drill_client.c */
 
@@ -66,7 +77,9 @@ struct way { /* one move */
     bool is_done;  /* it was steady and well there */
     char flaw[TEXT_SIZE];
     struct tally tally;
-    int64_t active_ms; /* from the decision until it was active there; -1: not known */
+    int64_t active_ms;      /* from the decision until it was active there; -1: not known */
+    uint64_t old_addresses; /* probe_resolve returned this before the move. */
+    int64_t resolved_ms;    /* The name had other addresses so long after the request, or -1. */
 };
 
 struct drill {

@@ -122,6 +122,7 @@ static void live(struct book *book, const Ephor__Check *check, int end_fd)
     t.context.http = t.context.loop == NULL ? NULL : http_client_new(t.context.loop);
     if (t.context.http == NULL)
         _exit(1);
+    http_client_disable_name_cache(t.context.http);
     t.pace = timer_new(t.context.loop, on_pace, &t);
     t.end = watch_new(t.context.loop, end_fd, on_end, &t);
     if (t.pace == NULL || t.end == NULL)

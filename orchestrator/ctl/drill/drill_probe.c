@@ -1,9 +1,13 @@
 /* What a client of a service tries: a connection, or a request. The policy knows how its checks ask
  * the members; a client asks the same at the service's own address. */
+#include "orchestrator/base/ip_network.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/drill/drill.h"
 
+#include <netdb.h>
 #include <string.h>
+#include <xxhash.h>
 
 static int read_wanted(struct probe *probe, const char *wanted, struct errbuf *e)
 {
@@ -57,14 +61,43 @@ static bool set_host(char *dst, size_t size, const char *url, const char *addres
                        is_v6 ? "]" : "", rest);
 }
 
-static int choose_own(struct probe *probe, const Ephor__Policy *policy, const char *service,
-                      struct errbuf *e)
+static enum mechanism mechanism_of(const Ephor__Vip *vip)
 {
-    uint32_t vip = 0;
-    while (vip < policy->n_vips &&
-           (strcmp(policy->services[policy->vips[vip]->service]->name, service) != 0 ||
-            policy->vips[vip]->site[0] != '\0')) /* The drill may leave that site. */
-        vip++;
+    struct ip_network address;
+    if (vip->ports != NULL && vip->ports->probe != 0)
+        return BY_BALANCER;
+    if (vip->provider != NULL)
+        return ip_network_parse(vip->address, &address) ? BY_PROVIDER : BY_DNS;
+    if (lease_is_marker(vip->interface)) /* A balancer can probe a guarded port, too. */
+        return BY_BALANCER;
+    return strcmp(vip->interface, "lo") == 0 ? BY_ROUTING : BY_ARP;
+}
+
+/* Returns the VIP that clients use, or n_vips. A name next to other VIPs may point at one of them,
+ * and then need not change. */
+static uint32_t choose_vip(struct probe *probe, const Ephor__Policy *policy, const char *service)
+{
+    uint32_t chosen = (uint32_t)policy->n_vips, count = 0;
+    for (uint32_t i = 0; i < policy->n_vips; i++) {
+        if (strcmp(policy->services[policy->vips[i]->service]->name, service) != 0)
+            continue;
+        count++;
+        if (policy->vips[i]->site[0] != '\0') /* The drill may leave that site. */
+            continue;
+        enum mechanism mechanism = mechanism_of(policy->vips[i]);
+        if (chosen == policy->n_vips || (mechanism == BY_DNS && probe->mechanism != BY_DNS)) {
+            chosen = i;
+            probe->mechanism = mechanism;
+        }
+    }
+    if (count == 1 && probe->mechanism == BY_DNS)
+        probe->moving_name = policy->vips[chosen]->address;
+    return chosen;
+}
+
+static int choose_own(struct probe *probe, const Ephor__Policy *policy, const char *service,
+                      uint32_t vip, struct errbuf *e)
+{
     const Ephor__Check *check = vip == policy->n_vips ? NULL : find_check(policy, vip);
     if (check == NULL)
         return err_set(e, ERR_NOT_FOUND,
@@ -89,8 +122,11 @@ int probe_choose(struct probe *probe, const char *wanted, const Ephor__Policy *p
                  const char *service, struct errbuf *e)
 {
     *probe = (struct probe){.check = EPHOR__CHECK__INIT};
+    uint32_t vip = choose_vip(probe, policy, service);
     int err =
-        wanted != NULL ? read_wanted(probe, wanted, e) : choose_own(probe, policy, service, e);
+        wanted != NULL ? read_wanted(probe, wanted, e) : choose_own(probe, policy, service, vip, e);
+    if (probe->moving_name != NULL && strstr(probe->name, probe->moving_name) == NULL)
+        probe->moving_name = NULL;
     probe->check.host = probe->host;
     probe->check.url = probe->url;
     probe->check.timeout_ms = TRY_MAX_MS;
@@ -99,4 +135,25 @@ int probe_choose(struct probe *probe, const char *wanted, const Ephor__Policy *p
     probe->check.tls_verify = false;
     probe->check.tls_warning_days = probe->check.tls_critical_days = probe->check.slow_ms = 0;
     return err;
+}
+
+const char *probe_mechanism_word(const struct probe *probe)
+{
+    static const char *const words[] = {
+        [BY_NOTHING] = "none",      [BY_ARP] = "arp",           [BY_ROUTING] = "routing",
+        [BY_BALANCER] = "balancer", [BY_PROVIDER] = "provider", [BY_DNS] = "dns"};
+    return words[probe->mechanism];
+}
+
+uint64_t probe_resolve(const struct probe *probe)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *list = NULL;
+    uint64_t digest = 0;
+    if (probe->moving_name == NULL || getaddrinfo(probe->moving_name, NULL, &hints, &list) != 0)
+        return 0;
+    for (const struct addrinfo *at = list; at != NULL; at = at->ai_next)
+        digest += XXH3_64bits(at->ai_addr, at->ai_addrlen); /* A sum ignores their order. */
+    freeaddrinfo(list);
+    return digest;
 }

@@ -64,6 +64,9 @@ static void print_way(const struct drill *d, const struct way *way, const json_t
     printf("\n%s to %s: %s", way->from, way->to, way->is_done ? "done" : way->flaw);
     if (way->active_ms >= 0)
         printf(", active %.3f s after the decision", seconds(way->active_ms));
+    if (way->resolved_ms >= 0)
+        printf("; %s led there %.3f s after the request", d->probe.moving_name,
+               seconds(way->resolved_ms));
     if (d->probe.name[0] != '\0')
         printf("; clients were without an answer for %.3f s (%u of %u tries failed)",
                seconds(outage_ms(d, way)), way->tally.failed, way->tally.tries);
@@ -97,19 +100,21 @@ static void print_summary(const struct drill *d)
         printf(" %s=%s %s_active_ms=%lld %s_outage_ms=%lld %s_failed=%u", names[i], way->to,
                names[i], (long long)way->active_ms, names[i], (long long)outage_ms(d, way),
                names[i], way->tally.failed);
+        if (d->probe.moving_name != NULL)
+            printf(" %s_resolved_ms=%lld", names[i], (long long)way->resolved_ms);
     }
-    putchar('\n');
+    printf(" mechanism=%s\n", probe_mechanism_word(&d->probe));
 }
 
 /* ---------------------------------------------------------------- for machines */
 
 static json_t *way_as_json(const struct drill *d, const struct way *way, json_t *steps)
 {
-    return json_pack("{s:s, s:s, s:b, s:s, s:I, s:I, s:i, s:i, s:O}", "from", way->from, "to",
+    return json_pack("{s:s, s:s, s:b, s:s, s:I, s:I, s:I, s:i, s:i, s:O}", "from", way->from, "to",
                      way->to, "done", way->is_done, "text", way->flaw, "active_ms",
                      (json_int_t)way->active_ms, "outage_ms", (json_int_t)outage_ms(d, way),
-                     "tries", (int)way->tally.tries, "failed", (int)way->tally.failed, "steps",
-                     steps);
+                     "resolved_ms", (json_int_t)way->resolved_ms, "tries", (int)way->tally.tries,
+                     "failed", (int)way->tally.failed, "steps", steps);
 }
 
 void drill_report(struct drill *d)
@@ -125,9 +130,9 @@ void drill_report(struct drill *d)
         json_decref(steps);
     }
     if (d->ctl->is_json) {
-        json_t *result =
-            json_pack("{s:s, s:b, s:s, s:s, s:O}", "service", d->service, "done", d->is_done,
-                      "active", d->active, "probe", d->probe.name, "ways", ways);
+        json_t *result = json_pack("{s:s, s:b, s:s, s:s, s:s, s:O}", "service", d->service, "done",
+                                   d->is_done, "active", d->active, "probe", d->probe.name,
+                                   "mechanism", probe_mechanism_word(&d->probe), "ways", ways);
         out_json(result);
         json_decref(result);
     } else {

@@ -63,13 +63,9 @@ static bool add_node(struct plan *plan, const char *text)
 static bool set_vip(struct plan *plan, const char *text)
 {
     char address[ADDRESS_SIZE];
-    if (strcmp(text, "none") == 0)
+    if (strcmp(text, "none") == 0 && plan->reach == REACH_LAN)
         return true;
-    if (!conf_format_address(text, address)) {
-        out_error("'%s' is not an IP address", text);
-        return false;
-    }
-    if (!keep(plan->vip, CONF_TYPE_ADDRESS, text))
+    if (!reach_read_address(plan, text, address) || !keep(plan->vip, CONF_TYPE_ADDRESS, text))
         return false;
     for (int i = 0; i < plan->node_count; i++) {
         if (strcmp(plan->nodes[i].host, address) == 0) {
@@ -205,9 +201,10 @@ bool plan_read_service(const struct ctl *ctl, struct plan *plan)
     }
     text_format(restart, sizeof(restart), "systemctl restart %s",
                 strcmp(plan->service, "web") == 0 ? "nginx" : plan->service);
-    return read_one(plan, given->vip,
-                    asks ? "Unused address for its clients, which moves between the nodes" : NULL,
-                    "none", set_vip) &&
+    return read_one(plan, given->reach, asks && given->reach == NULL ? reach_explain() : NULL,
+                    "lan", reach_set) &&
+           read_one(plan, given->vip, asks ? reach_address_question(plan) : NULL, "none",
+                    set_vip) &&
            read_one(plan, given->check, asks ? "Check: an HTTP path, or a TCP port" : NULL, "/",
                     set_check) &&
            read_one(plan, given->restart, asks ? "Command that restarts it, or none" : NULL,
@@ -261,6 +258,8 @@ bool plan_read_controllers(const struct ctl *ctl, bool may_ask, struct plan *pla
 
 const char *plan_interface_command(const struct plan *plan, char command[ANSWER_SIZE])
 {
+    if (reach_guards_ports(plan))
+        return REACH_PEERS_COMMAND;
     text_format(command, ANSWER_SIZE, "ip -o route get %s", plan->vip);
     return plan->vip[0] == '\0' ? NULL : command;
 }
@@ -283,8 +282,8 @@ bool plan_find_interface(struct plan *plan)
         text_format(name, sizeof(name), "%.*s",
                     device == NULL ? 0 : (int)strcspn(device + 5, " \n"),
                     device == NULL ? "" : device + 5);
-        if (strstr(node->output, " via ") != NULL || name[0] == '\0' ||
-            conf_format_flaw(CONF_TYPE_INTERFACE, name) != NULL) {
+        if ((plan->reach == REACH_LAN && strstr(node->output, " via ") != NULL) ||
+            name[0] == '\0' || conf_format_flaw(CONF_TYPE_INTERFACE, name) != NULL) {
             out_error(
                 "%s is not in a network of %s; correct it, or name the interface with --interface",
                 plan->vip, node->node);

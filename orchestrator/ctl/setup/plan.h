@@ -3,6 +3,7 @@
 #define CTL_SETUP_PLAN_H
 
 #include "orchestrator/ctl/setup/login.h"
+#include "orchestrator/ctl/setup/reach.h"
 
 enum { ANSWER_SIZE = 1024, PLAN_CONTROLLERS_MAX = 9 };
 
@@ -14,6 +15,7 @@ struct plan {
     char interface[ANSWER_SIZE]; /* "": the nodes are asked */
     char check[ANSWER_SIZE];     /* a URL with $ADDRESS$, or a port */
     char restart[ANSWER_SIZE];   /* "": it is only moved */
+    enum reach reach;
     struct plan_controller {
         char name[ANSWER_SIZE], address[ANSWER_SIZE];
     } controllers[PLAN_CONTROLLERS_MAX]; /* this one first; none: it runs alone */

@@ -115,14 +115,17 @@ void plan_write(const struct ctl *ctl, const struct plan *plan, struct buf *out)
         buf_format(out, "  tcp : { type = \"tcp\"; port = %s;", plan->check);
     }
     buf_text(out, " interval = \"1s\"; timeout = \"2s\"; };\n};\n");
-    if (plan->vip[0] != '\0')
+    if (plan->vip[0] != '\0') {
         buf_format(
             out,
             "\n# The address for clients, on one node at a time. If all nodes run ephor-node, "
             "it stays\n"
             "# when Ephor fails; 'ephorctl status' names the failures that would interrupt "
             "it.\n"
-            "vips : {\n  %s : { address = \"%s\"; interface = \"%s\"; };\n};\n",
+            "vips : {\n  %s : { address = \"%s\"; interface = \"%s\";",
             plan->service, plan->vip, plan->interface);
+        reach_write_settings(plan, out);
+        buf_text(out, " };\n};\n");
+    }
     put_service(plan, out);
 }

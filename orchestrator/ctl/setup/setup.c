@@ -98,6 +98,8 @@ static bool write_config(const struct ctl *ctl, const struct plan *plan)
     buf_init(&text, CONFIG_SIZE_MAX);
     plan_write(ctl, plan, &text);
     bool is_written = write_text(ctl, &text);
+    if (is_written)
+        reach_print_steps(plan);
     buf_close(&text);
     return is_written;
 }

@@ -1,7 +1,9 @@
 /* The policy between its message and the core. */
 #include "orchestrator/machine/policy/policy_message.h"
 
+#include "orchestrator/base/ip_network.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/port_limits.h"
 #include "orchestrator/machine/hours.h"
 #include "orchestrator/machine/notifications.h"
 #include "orchestrator/machine/policy/policy_fields.h"
@@ -383,11 +385,27 @@ static int check_checks(const struct packed_policy *p, struct errbuf *e)
     return end_walk(&walk, err, e);
 }
 
+/* They become words of the lease protocol. */
+static bool are_ports_valid(const Ephor__VipPorts *ports)
+{
+    struct ip_network network;
+    bool is_valid = ports->probe <= UINT16_MAX && ports->probe_target <= UINT16_MAX &&
+                    (ports->probe > 0 ? ports->probe_target > 0 : ports->n_guarded > 0) &&
+                    ports->n_guarded <= GUARDED_PORTS_MAX && ports->n_exempt <= EXEMPT_NETWORKS_MAX;
+    for (size_t i = 0; i < ports->n_guarded; i++)
+        is_valid &= ports->guarded[i] > 0 && ports->guarded[i] <= UINT16_MAX;
+    for (size_t i = 0; i < ports->n_exempt; i++)
+        is_valid &= ip_network_parse(ports->exempt[i], &network);
+    return is_valid;
+}
+
 static int check_vip(const struct packed_policy *p, const Ephor__Vip *v, struct errbuf *e)
 {
     const Ephor__Provider *provider = v->provider;
     if (check_name("VIP", v->name, NAME_SIZE, e) != ERR_OK)
         return ERR_INVALID;
+    if (v->ports != NULL && !are_ports_valid(v->ports))
+        return err_set(e, ERR_INVALID, "the ports of VIP %s are not valid", v->name);
     if (v->service >= p->services || strlen(v->address) >= ADDRESS_SIZE ||
         strlen(v->interface) >= INTERFACE_SIZE || v->lease_ms == 0 || v->lease_ms > LEASE_MAX_MS ||
         v->guarded_lease_ms > LEASE_MAX_MS || v->partnered_lease_ms > v->guarded_lease_ms ||

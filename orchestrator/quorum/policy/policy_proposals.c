@@ -126,6 +126,18 @@ static bool has_long_interface(const ProtobufCBinaryData *bytes)
     return has_one;
 }
 
+/* An earlier leader would neither open nor close them. */
+static bool has_ports(const ProtobufCBinaryData *bytes)
+{
+    struct policy_counts counts;
+    Ephor__Policy *policy = policy_unpack_few(bytes, &counts);
+    bool has_some = false;
+    for (size_t i = 0; policy != NULL && i < policy->n_vips; i++)
+        has_some |= policy->vips[i]->ports != NULL;
+    ephor__policy__free_unpacked(policy, NULL);
+    return has_some;
+}
+
 static bool judge(const struct quorum *q, const Ephor__PolicyAdopted *adopted, bool is_trial,
                   Ephor__PolicyPatch **patch, char refusal[LINE_SIZE])
 {
@@ -150,6 +162,11 @@ static bool judge(const struct quorum *q, const Ephor__PolicyAdopted *adopted, b
         text_copy(
             refusal, LINE_SIZE,
             "groups on the public page can be applied once all controllers have this version");
+        return false;
+    }
+    if (core != NULL && core->rules < RULES_SOURCE && has_ports(&adopted->policy)) {
+        text_copy(refusal, LINE_SIZE,
+                  "the ports of a VIP can be applied once all controllers have this version");
         return false;
     }
     return machine_may_adopt(&q->machine, adopted, is_trial ? NULL : patch, refusal);

@@ -208,6 +208,11 @@ static void report_finished(void *data)
 
 /* ------------------------------------------------------------------ the client */
 
+void http_client_disable_name_cache(struct http_client *client)
+{
+    client->names.is_disabled = true;
+}
+
 struct http_client *http_client_new(struct loop *loop)
 {
     struct http_client *client = calloc(1, sizeof(*client));

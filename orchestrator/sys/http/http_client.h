@@ -20,6 +20,9 @@ struct http_call;
 struct http_client *http_client_new(struct loop *loop);
 void http_client_free(struct http_client *client); /* NULL is fine */
 
+/* Each later call resolves its host again. Otherwise libcurl keeps addresses for a minute. */
+void http_client_disable_name_cache(struct http_client *client);
+
 /* Sets how many idle connections stay open. Beyond that, the oldest one is closed. */
 void http_client_keep(struct http_client *client, size_t connections);
 

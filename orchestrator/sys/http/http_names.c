@@ -17,6 +17,8 @@ void http_names_use(struct http_names *names, CURL *easy, const char *url)
     if (*cache == NULL && (*cache = curl_share_init()) != NULL)
         curl_share_setopt(*cache, CURLSHOPT_SHARE, CURL_LOCK_DATA_DNS);
     curl_easy_setopt(easy, CURLOPT_SHARE, *cache);
+    if (names->is_disabled)
+        curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
 }
 
 void http_names_close(struct http_names *names)

@@ -5,11 +5,13 @@
 #define SYS_HTTP_HTTP_NAMES_H
 
 #include <curl/curl.h>
+#include <stdbool.h>
 
 enum { HTTP_NAME_CACHES = 128 };
 
 struct http_names { /* zeroed at first */
     CURLSH *caches[HTTP_NAME_CACHES];
+    bool is_disabled;
 };
 
 /* Let the call use the cache of the URL's host; libcurl's own if memory is short. */

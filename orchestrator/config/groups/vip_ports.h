@@ -1,0 +1,12 @@
+/* vips.*.ports: its rules, and its part of the policy. */
+#ifndef CONFIG_GROUPS_VIP_PORTS_H
+#define CONFIG_GROUPS_VIP_PORTS_H
+
+#include "orchestrator/config/builder/build.h"
+
+void conf_rules_vip_ports(struct conf_issues *issues, struct conf_doc *doc);
+
+/* Returns NULL if the VIP has no ports. */
+Ephor__VipPorts *conf_build_vip_ports(struct conf *conf, const struct conf_value *vip);
+
+#endif
