@@ -288,7 +288,9 @@ static void add(struct quorum *q, Ephor__Fact *fact, struct proposal end)
     PRE(p != NULL);
     if (fact->wall_ms == 0)
         fact->wall_ms = now_wall_ms();
-    stamp_seat(fact, q->seat);
+    /* The leader also reports the presence of witnesses. */
+    if (end.kind != PROPOSAL_OF_LEADER || fact->body_case != EPHOR__FACT__BODY_PRESENCE)
+        stamp_seat(fact, q->seat);
     fact->author = q->controller;
     fact->run = all->run;
     fact->sequence = ++all->sequence;
@@ -354,7 +356,8 @@ static bool may_forward(const Ephor__Fact *fact, uint32_t from)
            fact->body_case != EPHOR__FACT__BODY_CENSUS &&
            fact->body_case != EPHOR__FACT__BODY_ROLL_CLUSTER &&
            fact->body_case != EPHOR__FACT__BODY_ROLL_STEP &&
-           (fact->body_case != EPHOR__FACT__BODY_PRESENCE || fact->presence->there) &&
+           (fact->body_case != EPHOR__FACT__BODY_PRESENCE ||
+            (fact->presence->there && fact->presence->rules != 0)) &&
            fact->body_case != EPHOR__FACT__BODY__NOT_SET;
 }
 

@@ -162,6 +162,25 @@ static void give_up(struct quorum *q, const Ephor__ClusterMember *member)
     proposals_add(q, PROPOSAL_OF_LEADER, fact, NULL, 0, on_absent_told);
 }
 
+/* A witness has no state machine and cannot report itself, so the leader does while it answers.
+ * The fact names no rules, by which a later leader rejects it if it is forwarded. Older versions
+ * would apply it to the seat of its sender. */
+static void report_witness(struct quorum *q, const Ephor__ClusterMember *member)
+{
+    const struct controller_state *c = &q->machine.core->controllers[member->seat - 1];
+    Ephor__Presence presence = EPHOR__PRESENCE__INIT;
+    struct engine_peer peer;
+    if (q->machine.core->rules < RULES_SITES || !c->is_member || c->looks ||
+        c->presence == PRESENCE_THERE || q->presence.is_witness_proposed ||
+        !engine_peer(q->engine, member->id, &peer) || peer.answered_ms <= 0 ||
+        now_mono_ms() - peer.answered_ms >= absent_ms(q) / 2)
+        return;
+    presence.controller = member->seat;
+    presence.there = true;
+    Ephor__Fact *fact = FACT_OF(PRESENCE, presence, &presence);
+    proposals_add_state(q, PROPOSAL_OF_LEADER, fact, &q->presence.is_witness_proposed);
+}
+
 void presence_work(struct quorum *q)
 {
     const struct core *core = q->machine.core;
@@ -170,9 +189,12 @@ void presence_work(struct quorum *q)
     if (q->is_leading && q->reported_term == q->term) {
         report_controller_list(q);
         const Ephor__Membership *m = engine_members(q->engine);
-        for (size_t i = 0; i < m->n_members; i++)
-            if (has_seat(m->members[i]))
-                give_up(q, m->members[i]);
+        for (size_t i = 0; i < m->n_members; i++) {
+            if (!has_seat(m->members[i]))
+                continue;
+            give_up(q, m->members[i]);
+            report_witness(q, m->members[i]);
+        }
     }
     report_own(q);
     report_again(q);
@@ -180,7 +202,7 @@ void presence_work(struct quorum *q)
 
 void presence_restart(struct quorum *q)
 {
-    q->presence.is_controller_list_proposed = false;
+    q->presence.is_controller_list_proposed = q->presence.is_witness_proposed = false;
     q->presence.absent_proposed = 0;
     q->handover.better_since_ms = 0;
     memset(q->presence.there_since_ms, 0, sizeof(q->presence.there_since_ms));

@@ -13,7 +13,8 @@ struct quorum;
 
 struct presence_state {
     bool is_controller_list_proposed, is_own_proposed;
-    uint64_t told_index;       /* the checkers were asked to tell all when this entry was applied */
+    uint64_t told_index; /* the checkers were asked to tell all when this entry was applied */
+    bool is_witness_proposed;
     uint32_t absent_proposed;  /* bits of seats */
     int64_t led_until_wall_ms; /* when the previous leader was lost; 0: there has been none */
     /* Since when this leader counts on them: one that has just come is not missed yet. 0: not. */
