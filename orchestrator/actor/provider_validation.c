@@ -5,6 +5,7 @@
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/machine/policy/policy_sites.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -71,9 +72,13 @@ static size_t list_validations(struct actor *actor, struct validation *list)
         if (vip->provider == NULL)
             continue;
         for (size_t m = find_first_member(actor, vip->service);
-             m < actor->member_count && actor->findings[m].service == vip->service; m++, count++)
+             m < actor->member_count && actor->findings[m].service == vip->service; m++) {
+            if (!policy_sites_allow_vip(vip, actor->policy->nodes[actor->findings[m].node]))
+                continue;
             if (list != NULL)
                 list[count] = make_validation(actor, vip, m);
+            count++;
+        }
     }
     return count;
 }

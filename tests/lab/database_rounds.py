@@ -159,10 +159,13 @@ class Client(Loop):
         self.session = None
         super().__init__(server.lab, 0.03)
 
+    def find_address(self):
+        return VIP
+
     def step(self):
         session, self.session = self.session, None
         try:
-            session = session or self.server.connect("cli", VIP, 1.5)
+            session = session or self.server.connect("cli", self.find_address(), 1.5)
             row = next(self.numbers)
             self.server.insert(session, row)
         except OSError:
@@ -225,9 +228,9 @@ class PowerStrip(Loop):
         os.chmod(lab.path("strip", "agent"), 0o755)
         devices = "".join(f'plug{n} : {{ agent = "{lab.path("strip", "agent")}"; options = [ "plug=n{n}" ]; }};\n'
                           for n in NODES)
-        lab.edit(("services : {", f"fences : {{ {devices} }};\n"
-                  'recovery : { fence_after = "1s"; fences_max = 8; fences_window = "1s"; };\nservices : {'),
-                 *((f'"10.77.0.1{n}";', f'"10.77.0.1{n}"; fence = [ "plug{n}" ];') for n in NODES))
+        lab.edit_all(("services : {", f"fences : {{ {devices} }};\n"
+                      'recovery : { fence_after = "1s"; fences_max = 8; fences_window = "1s"; };\nservices : {'),
+                     *((f'"10.77.0.1{n}";', f'"10.77.0.1{n}"; fence = [ "plug{n}" ];') for n in NODES))
         super().__init__(lab, 0.05)
 
     def step(self):

@@ -11,6 +11,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/core/verdicts/survey.h"
@@ -268,9 +269,13 @@ static void report_check(struct core *core, int32_t i, const char *answer, struc
         return;
     if (state == STATE_OK && answer != NULL)
         text = answer;
-    journal_add(effects, severity_of(state), EVENT_CHECK, core_check_id(core, check),
-                "%s (was %s)%s%s%s", state_name(state), state_name((enum state)check->told),
-                text[0] ? ": " : "", text, word_of(core, EVENT_CHECK, i, state, effects, word));
+    bool is_expected = state != STATE_OK && site_excuses_check(core, check);
+    if (is_expected)
+        text = "as expected, because the address is unused";
+    journal_add(effects, is_expected ? SEVERITY_INFO : severity_of(state), EVENT_CHECK,
+                core_check_id(core, check), "%s (was %s)%s%s%s", state_name(state),
+                state_name((enum state)check->told), text[0] ? ": " : "", text,
+                word_of(core, EVENT_CHECK, i, state, effects, word));
     check->told = (uint8_t)state;
 }
 

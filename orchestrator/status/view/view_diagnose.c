@@ -2,6 +2,7 @@
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
 #include "orchestrator/status/view/engine_trouble.h"
@@ -187,7 +188,8 @@ void view_diagnose_vip(const struct view *view, int32_t i, struct diagnosis *dia
     *diagnosis = (struct diagnosis){.kind = DIAGNOSIS_NONE};
     for (int32_t c = vip->checks; c != NONE; c = core_check(view->core, c)->next) {
         const struct check *check = core_check(view->core, c);
-        if (!check->asks_holder || check->verdict != STATE_CRITICAL)
+        if (!check->asks_holder || check->verdict != STATE_CRITICAL ||
+            site_excuses_check(view->core, check))
             continue;
         diagnose_check(view->core, c, diagnosis);
         text_copy_words(diagnosis->evidence, sizeof(diagnosis->evidence),
