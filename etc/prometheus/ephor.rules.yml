@@ -78,7 +78,8 @@ groups:
       - alert: EphorControllerBlind
         expr: |-
           min by (cluster, controller) (
-            (ephor_controller_sees == 0 and on (cluster, instance, controller) ephor_controller_there == 1)
+            (ephor_controller_sees == 0 and on (cluster, instance, controller) ephor_controller_there == 1
+              unless on (cluster, instance, controller) ephor_controller_witness == 1)
             and on (cluster, instance)
             (ephor_raft_has_leader == 1 or on (cluster) ephor_raft_has_leader)) == 0
         for: 5m

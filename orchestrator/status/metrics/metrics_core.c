@@ -309,6 +309,16 @@ void metric_ephor_controller_sees(struct page *page)
     sample_controllers(page, core_sees);
 }
 
+static bool is_witness(const struct core *core, uint32_t seat)
+{
+    return !core->controllers[seat - 1].looks;
+}
+
+void metric_ephor_controller_witness(struct page *page)
+{
+    sample_controllers(page, is_witness);
+}
+
 void metric_ephor_controller_file_differs(struct page *page)
 {
     sample_controllers(page, core_file_differs);

@@ -55,6 +55,8 @@ X(ephor_controller_there, GAUGE, "controller", CORE, \
   "1 if the controller has reported to the leader.") \
 X(ephor_controller_sees, GAUGE, "controller", CORE, \
   "1 if the controller is able to check, so that its opinions count.") \
+X(ephor_controller_witness, GAUGE, "controller", CORE, \
+  "1 if the controller is a witness, which votes but runs no checks.") \
 X(ephor_controller_file_differs, GAUGE, "controller", CORE, \
   "1 if the controller's configuration file differs from the active policy.") \
 X(ephor_certificate_expiry_timestamp_seconds, GAUGE, "controller", NOTHING, \
