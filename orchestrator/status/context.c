@@ -41,6 +41,7 @@ struct page_visitor context_visitor(const struct context *c)
     if (credentials_find_person(c->routes, c->request, &person)) {
         text_copy(visitor.name, sizeof(visitor.name), person.name);
         visitor.role = person.has_role ? token_role_name(person.role) : "none";
+        visitor.cannot_act = !person.has_role || person.role < TOKEN_OPERATE;
         visitor.can_log_out = person.session != 0;
         return visitor;
     }

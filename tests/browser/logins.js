@@ -119,6 +119,8 @@ async function peopleActWithinTheirRoles() {
   await expect(c2.ask("/api/v1/config/rollback", { cookie }, "{}"), 403, "this needs 'admin'");
   const reader = await logIn(await newPage({ javaScriptEnabled: false }), "<i>zoë");
   await sees(reader, "<i>zoë (read)");
+  await alice.waitForSelector("#actions");
+  assert.equal(await reader.isVisible("#actions"), false);
   await reader.click("form:has([value=downtime]) button");
   await sees(reader, "this needs 'operate'");
   await expect(c1.ask("/actions/pause/web", { cookie: await sessionOf(reader) }), 403, "this needs 'operate'");

@@ -134,6 +134,8 @@ static void write_head(struct page *p, const struct page_assets *assets, const s
         html_format(p->out, " data-zone=\"%s\"", r->locale.zone);
     if (r->is_wall) /* :has() would make the browser restyle the page after each update */
         html_format(p->out, " data-view=\"%s\"", open == entries ? "wall" : "large");
+    if (r->visitor != NULL && r->visitor->cannot_act)
+        buf_text(p->out, " data-reader");
     if (r->theme[0] != '\0')
         html_format(p->out, " data-theme=\"%s\"", r->theme);
     buf_text(p->out, "><head><meta charset=\"utf-8\"><meta name=\"viewport\" "

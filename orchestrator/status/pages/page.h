@@ -24,6 +24,7 @@ struct page_visitor {
     const char *role;
     char back[256]; /* the path to show after a login */
     bool can_log_in, can_log_out;
+    bool cannot_act; /* The style hides the buttons, because all readers share the live updates. */
 };
 
 /* What an address asks for. All bytes that are not used are zero, so that two can be compared. */
