@@ -120,6 +120,12 @@ static void dump_map(struct dump *dump, const struct conf_row *row, const struct
     }
 }
 
+/* Selectors cannot be replaced by what they match if there are nodes to be discovered. */
+static bool keeps_selectors(const struct dump *dump)
+{
+    return conf_count(conf_doc_map(dump->doc, "discover")) > 0;
+}
+
 static void dump_list(struct dump *dump, const struct conf_row *row, const char *name,
                       const struct conf_value *list)
 {
@@ -129,8 +135,10 @@ static void dump_list(struct dump *dump, const struct conf_row *row, const char 
     buf_format(dump->out, "%s = (", name);
     end_line(dump, list);
     dump->depth++;
-    CONF_EACH_GROUP(element, list)
-    {
+    struct conf_value **written = keeps_selectors(dump) ? list->bases : NULL;
+    for (const struct conf_value *element = written != NULL ? *written : list->first, *next;
+         element != NULL; element = next) {
+        next = written != NULL ? *++written : element->next;
         struct conf_scope scope = conf_scope_of(dump->doc, prefix, element);
         indent(dump);
         buf_text(dump->out, "{");
@@ -139,7 +147,7 @@ static void dump_list(struct dump *dump, const struct conf_row *row, const char 
         dump_group(dump, &scope);
         dump->depth--;
         indent(dump);
-        buf_text(dump->out, element == list->last ? "}\n" : "},\n");
+        buf_text(dump->out, next == NULL ? "}\n" : "},\n");
     }
     dump->depth--;
     indent(dump);
@@ -232,7 +240,9 @@ static void dump_group(struct dump *dump, const struct conf_scope *scope)
 {
     CONF_EACH_ROW (row) {
         const char *name = conf_row_name(row, scope->prefix);
-        if (name != NULL && (row->flags & CONF_FOR_OTHERS) == 0 &&
+        if (name != NULL &&
+            ((row->flags & CONF_FOR_OTHERS) == 0 ||
+             (row->element == CONF_TYPE_SELECTOR && keeps_selectors(dump))) &&
             conf_row_takes_effect(scope, row))
             dump_setting(dump, scope, row, name);
     }

@@ -15,6 +15,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/builder/placement.c orchestrator/config/builder/placement.h \
 	orchestrator/config/expand/apply.c \
 	orchestrator/config/expand/labels.c orchestrator/config/expand/labels.h \
+	orchestrator/config/expand/model_nodes.c orchestrator/config/expand/model_nodes.h \
 	orchestrator/config/expand/macro.c orchestrator/config/expand/macro.h \
 	orchestrator/config/expand/profile.c orchestrator/config/expand/profile.h \
 	orchestrator/config/expand/template.c orchestrator/config/expand/template.h \
@@ -23,6 +24,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/groups/public_page.c \
 	orchestrator/config/groups/quorum_engine.c orchestrator/config/groups/quorum_engine.h \
 	orchestrator/config/groups/receivers.c \
+	orchestrator/config/groups/discovery.c orchestrator/config/groups/discovery.h \
 	orchestrator/config/groups/sites.c orchestrator/config/groups/sites.h \
 	orchestrator/config/groups/replication.c \
 	orchestrator/config/groups/vip_ports.c orchestrator/config/groups/vip_ports.h \
@@ -39,6 +41,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/schema/controller_rows.c \
 	orchestrator/config/schema/doc.c orchestrator/config/schema/doc.h \
 	orchestrator/config/schema/format.c orchestrator/config/schema/format.h \
+	orchestrator/config/schema/discovery_rows.c \
 	orchestrator/config/schema/node_rows.c \
 	orchestrator/config/schema/receiver_rows.c \
 	orchestrator/config/schema/rows.h \
@@ -98,6 +101,12 @@ test_policy_diff_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
 test_policy_diff_LDADD = $(CONF_LIBS) $(CHECK_LIBS)
 
 FLEET_LIBS = $(CONF_LIBS) libcore.a libbase.a $(XXHASH_LIBS)
+check_PROGRAMS += test_discovery
+TESTS += test_discovery
+test_discovery_SOURCES = tests/unit/test_discovery.c tests/unit/fleet_fixture.h
+test_discovery_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
+test_discovery_LDADD = $(FLEET_LIBS) $(CHECK_LIBS)
+
 check_PROGRAMS += test_policy_changes
 TESTS += test_policy_changes
 test_policy_changes_SOURCES = tests/unit/test_policy_changes.c tests/unit/fleet_fixture.h

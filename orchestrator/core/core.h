@@ -62,7 +62,7 @@ struct controller_state {
 extern const uint32_t core_rules_first, core_rules_max;
 enum { RULES_SAFE = 15, RULES_TWO_CLOCKS = 16, RULES_TRUTHFUL = 16, RULES_STOP_LEASE = 16 };
 enum { RULES_DATA = 16, RULES_ISOLATED_LEADER = 16, RULES_FRESH_REACH = 16 };
-enum { RULES_SITES = 16 };
+enum { RULES_SITES = 16, RULES_DISCOVERY = 16 };
 enum { RULES_STANDBY_WARNING = 16, RULES_MANY_ADDRESSES = 16, RULES_PROMISES = 16 };
 enum { RULES_DECLARED_STOP = 16, RULES_SAFE_MAINTENANCE = 16, RULES_RESTRAINT = 16 };
 enum { RULES_PAIR = 16 };
@@ -105,6 +105,7 @@ struct core {
         uint32_t fence_after_ms; /* A node is unreachable for so long before it is fenced. */
         uint32_t fences_max, fences_window_ms;             /* They limit all nodes together. */
         uint32_t failed_nodes_max, failed_nodes_window_ms; /* See rule 29; 0 is no limit. */
+        bool has_sources;                                  /* of discovered nodes */
         uint32_t calm_ms; /* See profile.h. It is 0 unless the profile is fast. */
     });
     STRUCT_GROUP(state, {

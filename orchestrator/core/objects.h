@@ -109,8 +109,9 @@ struct node {
         char address[TEXT_SIZE];
         uint16_t port; /* of SSH */
         bool is_local;
-        uint8_t site;                 /* see sites.h */
-        bool is_seen_only;            /* It is checked, but nothing is done on it. */
+        uint8_t site;      /* see sites.h */
+        bool is_seen_only; /* It is checked, but nothing is done on it. */
+        bool is_discovered;
         bool is_unguarded;            /* The policy wants no guard there. */
         uint32_t fence_timeout_ms;    /* of all its fence devices together; 0: It has none. */
         uint32_t capacity;            /* services that may be active on it; 0: any number */

@@ -276,7 +276,8 @@ enum dependency_kind {
     X(DIAGNOSIS, "diagnosis")                                                                      \
     X(READY, "ready")                                                                              \
     X(ROLL, "roll")                                                                                \
-    X(NOTICE, "notice")
+    X(NOTICE, "notice") \
+    X(DISCOVERY, "discovery")
 /* clang-format on */
 
 enum phase {

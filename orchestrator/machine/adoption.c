@@ -5,6 +5,8 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/diagnosis/diagnose.h"
+#include "orchestrator/machine/discovery/discovery.h"
+#include "orchestrator/machine/discovery/graft.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/machine/policy/policy_patch.h"
@@ -45,6 +47,7 @@ void successor_close(struct successor *s)
 {
     packed_policy_close(&s->packed);
     shared_bytes_drop(s->shared);
+    shared_bytes_drop(s->written);
     free(s->core);
     *s = (struct successor){.core = NULL};
 }
@@ -65,7 +68,7 @@ static size_t find_appended(const struct machine *machine, struct packed_policy 
     const struct core_shape *old = &machine->core->shape;
     const ProtobufCBinaryData *many = &machine->many;
     size_t nodes = policy.few->n_nodes;
-    if (nodes <= old->nodes || nodes > old->nodes + old->spare_nodes ||
+    if (policy.few->n_sources > 0 || nodes <= old->nodes || nodes > old->nodes + old->spare_nodes ||
         policy.few->n_vips != old->vips || policy.services != old->services ||
         policy.members != old->members || policy.checks > old->checks + old->spare_checks ||
         many->len == 0 || policy.many.len < many->len ||
@@ -108,6 +111,12 @@ int successor_restore(struct successor *s, const struct machine *machine,
     struct core_shape shape;
     if (successor_open(s, share(machine, &snapshot->policy), NULL, e) != ERR_OK)
         return ERR_CORRUPT;
+    if (snapshot->written_policy.len > 0) {
+        s->written = share(machine, &snapshot->written_policy);
+        if (policy_validate_bytes(&s->written->bytes, e) != ERR_OK ||
+            field_count(&s->written->bytes, POLICY_SERVICES) != s->packed.services)
+            return err_set(e, ERR_CORRUPT, "the snapshot contains a damaged policy");
+    }
     s->appended = (struct appended){snapshot->appended_nodes, snapshot->appended_checks};
     size_t vips = s->packed.few->n_vips;
     if (!snapshot_shape(snapshot->core.data, snapshot->core.len, &shape) || shape.vips < vips ||
@@ -126,6 +135,11 @@ struct shared_bytes *successor_activate(struct machine *machine, struct successo
                                         const char *digest)
 {
     struct shared_bytes *old = machine->shared_policy;
+    if (machine->written_policy != NULL) {
+        shared_bytes_drop(old);
+        old = machine->written_policy;
+    }
+    machine->written_policy = s->written;
     if (s->core != machine->core)
         free(machine->core);
     ephor__policy__free_unpacked(machine->policy, NULL);
@@ -143,10 +157,13 @@ struct shared_bytes *successor_activate(struct machine *machine, struct successo
     return old;
 }
 
+/* A patch has to fit even if nodes are discovered while it is on its way. */
 static struct policy_version active_version(const struct machine *machine)
 {
     if (machine->core == NULL)
         return (struct policy_version){.core = NULL};
+    if (machine->written_policy != NULL)
+        return (struct policy_version){machine->written_policy->bytes, NULL};
     return (struct policy_version){machine->shared_policy->bytes, machine->core};
 }
 
@@ -186,6 +203,53 @@ static bool fill_successor(struct successor *s, struct shared_bytes *policy,
     return err == ERR_OK;
 }
 
+/* Replaces the policy of a successor by one with more nodes. */
+static bool refill_successor(struct successor *s, struct shared_bytes *policy, char *refusal)
+{
+    struct shared_bytes *written = s->written;
+    s->written = NULL;
+    successor_close(s);
+    text_format(refusal, LINE_SIZE, "with the discovered nodes there would be more than %d checks",
+                GRAFTED_CHECKS_MAX);
+    bool is_valid = policy != NULL && fill_successor(s, policy, NULL, refusal);
+    s->written = written;
+    return is_valid;
+}
+
+static bool keep_retired(struct successor *s, const struct machine *machine, char *refusal)
+{
+    struct shared_bytes *policy =
+        s->core == NULL ? NULL : retired_nodes_append(machine, s->core, &s->shared->bytes);
+    return policy == NULL || refill_successor(s, policy, refusal);
+}
+
+/* Discovered nodes stay if the new policy would admit them. */
+static bool keep_discovered(struct successor *s, const struct machine *machine, char *refusal)
+{
+    if (s->packed.few->n_sources == 0)
+        return true;
+    s->written = shared_bytes_keep(s->shared);
+    if (machine->core == NULL)
+        return true;
+    struct instance *instances = calloc(machine->policy->n_nodes + 1, sizeof(*instances));
+    size_t count = 0;
+    PRE(instances != NULL);
+    for (size_t i = 0; i < machine->policy->n_nodes; i++) {
+        const Ephor__Node *node = machine->policy->nodes[i];
+        if (node->discovered == NULL || core_find_node(s->core, node->name) != NONE)
+            continue;
+        const struct instance instance = {
+            discovery_find_source(s->packed.few, node->discovered->source),
+            discovery_target_of(node)};
+        if (instance.source != NULL && discovery_admits(instance.source, &instance.target, refusal))
+            instances[count++] = instance;
+    }
+    bool is_valid =
+        count == 0 || refill_successor(s, graft(&s->written->bytes, instances, count), refusal);
+    free(instances);
+    return is_valid;
+}
+
 static bool make_successor(struct successor *s, const struct machine *machine,
                            const Ephor__PolicyAdopted *adopted, char *refusal)
 {
@@ -194,7 +258,7 @@ static bool make_successor(struct successor *s, const struct machine *machine,
         text_format(
             refusal, LINE_SIZE,
             "another policy became active in the meantime (number %llu): compare with that one",
-            (unsigned long long)machine->policy_index);
+            (unsigned long long)machine_policy_number(machine));
         return false;
     }
     bool is_patch =
@@ -202,13 +266,8 @@ static bool make_successor(struct successor *s, const struct machine *machine,
     struct shared_bytes *policy =
         is_patch ? policy_patch_apply(&old, adopted->patch) : share(machine, &adopted->policy);
     text_copy(refusal, LINE_SIZE, "the change does not fit the active policy: apply it again");
-    if (policy == NULL || !fill_successor(s, policy, machine, refusal))
-        return false;
-    policy = s->core == NULL ? NULL : retired_nodes_append(machine, s->core, &policy->bytes);
-    if (policy == NULL)
-        return true;
-    successor_close(s);
-    return fill_successor(s, policy, NULL, refusal);
+    return policy != NULL && fill_successor(s, policy, machine, refusal) &&
+           keep_discovered(s, machine, refusal) && keep_retired(s, machine, refusal);
 }
 
 bool machine_may_adopt(const struct machine *machine, const Ephor__PolicyAdopted *adopted,
@@ -219,7 +278,7 @@ bool machine_may_adopt(const struct machine *machine, const Ephor__PolicyAdopted
     if (changes_nothing(machine, adopted))
         return true;
     bool may_adopt = make_successor(&s, machine, adopted, refusal) &&
-                     (s.core == NULL || core_may_adopt(s.core, old.core, refusal));
+                     (s.core == NULL || core_may_adopt(s.core, machine->core, refusal));
     if (may_adopt && patch != NULL && (old.core == NULL || old.core->rules >= RULES_PATCHES))
         *patch = policy_patch_make(&old, &(struct policy_version){adopted->policy, s.core});
     successor_close(&s);
@@ -260,14 +319,18 @@ static bool carry_state(struct successor *s, const struct machine *machine, cons
         s->core = make_core(s, retiring);
     }
     s->core->term = machine->term;
-    s->core->policy_file = policy_digest_number(fact->policy->digest);
+    s->core->policy_file =
+        policy_digest_number(fact->body_case == EPHOR__FACT__BODY_POLICY ? fact->policy->digest
+                                                                         : machine->policy_digest);
     return core_adopt(s->core, machine->core, machine->index, fact->at_ms, fact->wall_ms, effects,
                       refusal);
 }
 
 static void activate(struct machine *machine, struct successor *s, const Ephor__Fact *fact)
 {
-    bool is_same = is_active(machine, fact->policy);
+    char digest[DIGEST_SIZE];
+    bool is_same = fact->body_case != EPHOR__FACT__BODY_POLICY || is_active(machine, fact->policy);
+    text_copy(digest, sizeof(digest), is_same ? machine->policy_digest : fact->policy->digest);
     if (s->core != machine->core)
         timeline_adopt(machine, s->core);
     if (moves_newest_index(&machine->moves) > machine->policy_index &&
@@ -277,14 +340,27 @@ static void activate(struct machine *machine, struct successor *s, const Ephor__
         machine->previous_policy_index = machine->policy_index;
         renumbering_make(&machine->previous_checks, s->core, machine->core, NOUN_CHECK);
     }
-    struct shared_bytes *old = successor_activate(machine, s, fact->policy->digest);
-    if (is_same) { /* Only a retired node is gone, which is nothing to roll back. */
-        machine->history.policies[machine->history.count - 1].index = machine->policy_index;
+    struct shared_bytes *old = successor_activate(machine, s, digest);
+    if (is_same) { /* Only discovered or retired nodes differ, which is nothing to roll back. */
         shared_bytes_drop(old);
     } else {
         remember(machine, fact->policy, fact->wall_ms, old);
+        source_states_adopt(&machine->sources, machine->policy, machine->core);
     }
     notifications_adopt(&machine->notifications, machine->policy);
+}
+
+bool adoption_graft(struct machine *machine, const struct instance *instances, size_t count,
+                    const Ephor__Fact *fact, struct effects *effects, char *refusal)
+{
+    struct successor s = {.written = shared_bytes_keep(machine->written_policy)};
+    if (!refill_successor(&s, graft(&s.written->bytes, instances, count), refusal) ||
+        !keep_retired(&s, machine, refusal) || !carry_state(&s, machine, fact, effects, refusal)) {
+        successor_close(&s);
+        return false;
+    }
+    activate(machine, &s, fact);
+    return true;
 }
 
 bool adoption_apply(struct machine *machine, const Ephor__Fact *fact, struct effects *effects)

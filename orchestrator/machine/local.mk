@@ -33,6 +33,13 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/policy/policy_patch.c orchestrator/machine/policy/policy_patch.h \
 	orchestrator/machine/policy/policy_source.c orchestrator/machine/policy/policy_source.h \
 	orchestrator/machine/policy/renumbering.c orchestrator/machine/policy/renumbering.h \
+	orchestrator/machine/discovery/blanks.c orchestrator/machine/discovery/blanks.h \
+	orchestrator/machine/discovery/comparison.c orchestrator/machine/discovery/comparison.h \
+	orchestrator/machine/discovery/discovery.c orchestrator/machine/discovery/discovery.h \
+	orchestrator/machine/discovery/graft.c orchestrator/machine/discovery/graft.h \
+	orchestrator/machine/discovery/limits.h \
+	orchestrator/machine/discovery/source_facts.c orchestrator/machine/discovery/source_facts.h \
+	orchestrator/machine/discovery/source_states.c orchestrator/machine/discovery/source_states.h \
 	orchestrator/machine/retired_nodes.c orchestrator/machine/retired_nodes.h \
 	orchestrator/machine/registry.c orchestrator/machine/registry.h \
 	orchestrator/machine/roll.c orchestrator/machine/roll.h \

@@ -3,6 +3,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/diagnosis/diagnose.h"
 #include "orchestrator/machine/adoption.h"
+#include "orchestrator/machine/discovery/source_facts.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/proto/message_copy.h"
@@ -21,6 +22,8 @@ void machine_close(struct machine *machine)
     free(machine->core);
     ephor__policy__free_unpacked(machine->policy, NULL);
     shared_bytes_drop(machine->shared_policy);
+    shared_bytes_drop(machine->written_policy);
+    source_states_close(&machine->sources);
     free(machine->service_places);
     free(machine->more_lines);
     history_close(&machine->history);
@@ -36,6 +39,20 @@ ProtobufCBinaryData machine_policy_bytes(const struct machine *machine)
 {
     const ProtobufCBinaryData none = {.data = NULL};
     return machine->core == NULL ? none : machine->shared_policy->bytes;
+}
+
+ProtobufCBinaryData machine_written_policy(const struct machine *machine)
+{
+    const ProtobufCBinaryData active = machine_policy_bytes(machine);
+    return machine->written_policy != NULL ? machine->written_policy->bytes
+                                           : policy_sections(&active).proposed;
+}
+
+uint64_t machine_policy_number(const struct machine *machine)
+{
+    const struct history *history = &machine->history;
+    return history->count == 0 ? machine->policy_index
+                               : history->policies[history->count - 1].index;
 }
 
 int machine_policy_fd(const struct machine *machine)
@@ -210,6 +227,10 @@ static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
                machine->core->rules >= RULES_TICKETS) {
         spent_tickets_add(&machine->spent_tickets, message->logout->ticket);
         journal_reply(effects, true, "logged out");
+    } else if (source_facts_include(message) && machine->core->rules >= RULES_DISCOVERY) {
+        bool is_new = source_facts_apply(machine, message, effects);
+        if (adopted != NULL)
+            *adopted = is_new;
     } else if (rolling_takes(message)) {
         rolling_apply(&machine->rolling, machine->core, machine->policy, index, term, message,
                       effects);
@@ -236,7 +257,8 @@ static void lend_lines(struct machine *machine, struct effects *effects)
 {
     const struct core *core = machine->core;
     if (machine->more_lines == NULL && core != NULL &&
-        core->shape.members + core->shape.vips > EFFECTS_MAX / 8)
+        (core->shape.members + core->shape.vips > EFFECTS_MAX / 8 ||
+         machine->written_policy != NULL))
         machine->more_lines = malloc(ENTRY_LINES_MAX * sizeof(*machine->more_lines));
     effects->more_lines = machine->more_lines;
     effects->more_max = machine->more_lines == NULL ? 0 : ENTRY_LINES_MAX - EFFECTS_MAX - 1;

@@ -7,6 +7,7 @@
 #include "orchestrator/base/err.h"
 #include "orchestrator/core/core.h"
 #include "orchestrator/machine/announcements.h"
+#include "orchestrator/machine/discovery/source_states.h"
 #include "orchestrator/machine/history.h"
 #include "orchestrator/machine/moves.h"
 #include "orchestrator/machine/notifications.h"
@@ -40,7 +41,9 @@ struct machine {
     Ephor__Policy *policy;    /* as adopted, but without services, members and checks: the core has
                                  what    is needed of them (or machine_service); NULL until then */
     uint32_t *service_places; /* in shared_policy: policy_service_at */
-    struct shared_bytes *shared_policy; /* all of it */
+    struct shared_bytes *shared_policy;  /* all of it */
+    struct shared_bytes *written_policy; /* without discovered nodes; NULL: It has no sources. */
+    struct source_states sources;
     struct shared_bytes *at_hand; /* while something is taken whose policy was left out, for it came
                                      as a file: that; else NULL */
     ProtobufCBinaryData many,
@@ -82,7 +85,14 @@ void machine_take(struct machine *machine, uint64_t index, uint64_t term,
 /* The policy in force as bytes, borrowed; none while there is none. */
 ProtobufCBinaryData machine_policy_bytes(const struct machine *machine);
 
-/* The file that they are in, to be sent; -1: there is none. */
+/* The active policy as it was proposed, without discovered and retired nodes. It is borrowed. */
+ProtobufCBinaryData machine_written_policy(const struct machine *machine);
+
+/* The number by which operators know that policy. Unlike policy_index, discovery does not change
+ * it. */
+uint64_t machine_policy_number(const struct machine *machine);
+
+/* The file with the bytes of the active policy, to be sent; -1: there is none. */
 int machine_policy_fd(const struct machine *machine);
 
 /* All of it unpacked, for the caller to free. NULL: there is none, or out of memory. */

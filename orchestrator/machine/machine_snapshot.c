@@ -66,6 +66,10 @@ static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBina
     snapshot.previous_policy_index = machine->previous_policy_index;
     snapshot.previous_checks = (uint32_t *)(uintptr_t)machine->previous_checks.pairs;
     snapshot.n_previous_checks = machine->previous_checks.size;
+    snapshot.sources = (Ephor__SourceState **)(uintptr_t)machine->sources.list;
+    snapshot.n_sources = machine->sources.count;
+    if (machine->written_policy != NULL)
+        snapshot.written_policy = machine->written_policy->bytes;
     snapshot.policy = *policy;
     snapshot.policy_digest = (char *)(uintptr_t)machine->policy_digest;
     snapshot.core.len = snapshot_size(machine->core);
@@ -157,6 +161,9 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
     machine->previous_policy_index = snapshot->previous_policy_index;
     renumbering_set(&machine->previous_checks, snapshot->previous_checks,
                     snapshot->n_previous_checks);
+    source_states_close(&machine->sources);
+    for (size_t i = 0; i < snapshot->n_sources; i++)
+        source_states_store(&machine->sources, snapshot->sources[i]);
     rolling_restore(&machine->rolling, snapshot);
     announcements_restore(&machine->announcements, snapshot);
     machine->spent_tickets.count = 0;

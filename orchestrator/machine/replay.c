@@ -3,6 +3,7 @@
  * time since the entry before. */
 #include "orchestrator/machine/replay.h"
 
+#include "orchestrator/machine/discovery/source_facts.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/replay_policy.h"
 
@@ -336,8 +337,9 @@ static int go_on(struct replay *r, uint64_t index, uint64_t term, Ephor__Fact *m
     add_lines(r, COMPARED_GONE, r->effects);
     add_lines(r, COMPARED_NEW, r->simulation.effects);
     bool is_told = r->effects->count > 0 || r->simulation.effects->count > 0;
-    int err = is_adopted && r->policy != NULL ? adopt(r, e) : ERR_OK;
-    if (err == ERR_OK && is_adopted)
+    bool is_discovery = source_facts_include(message); /* It may change either history alone. */
+    int err = is_adopted && !is_discovery && r->policy != NULL ? adopt(r, e) : ERR_OK;
+    if (err == ERR_OK && (is_adopted || is_discovery))
         err = link_both(r, e);
     if (err == ERR_OK)
         follow_up(r, is_told);

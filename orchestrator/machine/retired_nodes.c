@@ -53,6 +53,7 @@ static void append_node(struct buf *out, Ephor__Node node)
     Ephor__Policy more = EPHOR__POLICY__INIT;
     Ephor__Node *nodes[] = {&node};
     node.retired = true;
+    node.discovered = NULL;
     node.n_parents = node.n_fences = 0;
     more.nodes = nodes;
     more.n_nodes = 1;

@@ -284,7 +284,8 @@ void timeline_end_entry(struct machine *machine, const Ephor__Fact *fact,
         return;
     if (body == EPHOR__FACT__BODY_LEADER || body == EPHOR__FACT__BODY_PRESENCE)
         note_election(&machine->timeline, fact);
-    if ((body == EPHOR__FACT__BODY_POLICY && machine->appended.nodes == 0) ||
+    if (((body == EPHOR__FACT__BODY_POLICY || machine->policy_index == machine->index) &&
+         machine->appended.nodes == 0) ||
         body == EPHOR__FACT__BODY_SILENCE_REQUEST || body == EPHOR__FACT__BODY_REQUEST ||
         rolling_takes(fact) || effects->settled_count > SETTLED_MAX) {
         note_services(machine, machine->index, wall_ms);

@@ -13,6 +13,7 @@ WHOLE_WORLD = \
 	tests/sim/whole_ports.c tests/sim/whole_ports.h tests/sim/whole_promises.c \
 	tests/sim/whole_cost.c tests/sim/whole_pair.c tests/sim/whole_traps.c \
 	tests/sim/whole_members.c tests/sim/whole_neighbours.c tests/sim/whole_pair.h \
+	tests/sim/whole_discovery.c tests/sim/whole_discovery.h \
 	tests/sim/whole_sites.c tests/sim/whole_sites.h tests/sim/whole_takeover.c \
 	tests/sim/whole_verdict.c tests/sim/whole_world.c \
 	orchestrator/core/rules/rules.c
@@ -78,7 +79,7 @@ EXTRA_DIST += tests/sim/whole.sh tests/sim/whole-1.sh tests/sim/whole-2.sh tests
 # runs only then.
 .PHONY: check-whole
 check-whole: whole
-	@for s in $${SCENARIOS:-general rolls databases drills traps removal promises sites pair fenced_pair}; do for n in 1 2 3 5; do \
+	@for s in $${SCENARIOS:-general rolls databases drills traps removal promises sites discovery pair fenced_pair}; do for n in 1 2 3 5; do \
 	  test $${s#fenced_} != pair || test $$n = 2 || continue; \
 	  began=$$(date +%s); \
 	  ./whole --scenario $$s --servers $$n --seeds $${SEEDS:-20000} --first $${FIRST:-1} \

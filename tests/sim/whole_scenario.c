@@ -8,11 +8,13 @@
  * - traps: coincidences that are too rare among random faults.
  * - removal: the holder of an address leaves the policy, and comes back.
  * - promises: drills and traps for the promises between nodes.
+ * - discovery: a member comes from a source that lies, first without and then with random faults.
  * - sites: drills and random faults of two sites and a third one with a controller.
  * - pair: one of two machines fails, takeovers, and other traps of two controllers.
  * - fenced_pair: the takeovers of a pair whose tie-breaker is a power-off.
  * - crowd, crowd_failover: many addresses. */
 #include "tests/sim/whole.h"
+#include "tests/sim/whole_discovery.h"
 #include "tests/sim/whole_ports.h"
 #include "tests/sim/whole_sites.h"
 
@@ -78,6 +80,8 @@ void whole_scenario_choose(struct whole *whole)
         whole_removal_choose(whole);
     else if (scenario == WHOLE_PROMISES)
         whole_promises_choose(whole);
+    else if (scenario == WHOLE_DISCOVERY)
+        whole_discovery_choose(whole);
     else if (scenario == WHOLE_SITES)
         whole_sites_choose(whole);
     else if (scenario == WHOLE_PAIR || scenario == WHOLE_FENCED_PAIR)

@@ -4,6 +4,7 @@
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
 #include "tests/sim/whole_database.h"
+#include "tests/sim/whole_discovery.h"
 #include "tests/sim/whole_ports.h"
 #include "tests/sim/whole_sites.h"
 
@@ -163,6 +164,17 @@ static void run_accidents(struct whole *whole, int64_t seconds)
     sim_world_run_until(whole->world, seconds * 1000000);
 }
 
+static void run_lies(struct whole *whole, int64_t seconds)
+{
+    whole_discovery_settle(whole);
+    whole_get_well(whole);
+    whole_discovery_lie(whole, 3, false);
+    sim_fault_next(whole->world);
+    whole_fault_next(whole);
+    whole_operator_next(whole);
+    whole_discovery_lie(whole, seconds, true);
+}
+
 static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed, uint32_t servers,
                 int64_t seconds)
 {
@@ -192,6 +204,8 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
         whole_promises_run(whole);
     else if (scenario == WHOLE_PAIR || scenario == WHOLE_FENCED_PAIR)
         whole_pair_run(whole);
+    else if (scenario == WHOLE_DISCOVERY)
+        run_lies(whole, seconds);
     else if (whole->crowd != NULL)
         whole_crowd_run(whole);
     else if (scenario != WHOLE_SITES || whole_sites_run(whole))
@@ -199,6 +213,8 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
     if (world->violated == NULL && whole->crowd == NULL) {
         sim_world_calm(world);
         whole_fault_end_all(whole);
+        if (scenario == WHOLE_DISCOVERY)
+            whole_discovery_settle(whole);
         whole_get_well(whole);
     }
     world->totals->seeds++;
@@ -236,6 +252,8 @@ static const struct sim_total promises_totals[] = {TOTAL(moves, true), TOTAL(pro
 static const struct sim_total sites_totals[] = {TOTAL(moves, true),       TOTAL(cuts, true),
                                                 TOTAL(predictions, true), TOTAL(promotions, true),
                                                 TOTAL(fences, true),      TOTAL(live_ms, true)};
+static const struct sim_total discovery_totals[] = {TOTAL(removals, true), TOTAL(moves, true),
+                                                    TOTAL(live_ms, true)};
 static const struct sim_total pair_totals[] = {TOTAL(lines, true),     TOTAL(unplugged, true),
                                                TOTAL(takeovers, true), TOTAL(pauses, true),
                                                TOTAL(moves, true),     TOTAL(live_ms, true)};
@@ -258,6 +276,7 @@ SCENARIO(traps, WHOLE_TRAPS)
 SCENARIO(removal, WHOLE_REMOVAL)
 SCENARIO(promises, WHOLE_PROMISES)
 SCENARIO(sites, WHOLE_SITES)
+SCENARIO(discovery, WHOLE_DISCOVERY)
 SCENARIO(pair, WHOLE_PAIR)
 SCENARIO(fenced_pair, WHOLE_FENCED_PAIR)
 SCENARIO(crowd, WHOLE_CROWD)
@@ -269,7 +288,10 @@ SCENARIO(crowd_failover, WHOLE_CROWD_FAILOVER)
     .total_count = sizeof(list##_totals) / sizeof(list##_totals[0])
 static const struct sim_suite failover = {SUITE(crowd_failover, crowd), .is_scripted = true};
 static const struct sim_suite crowd = {SUITE(crowd, crowd), .is_scripted = true, .next = &failover};
-static const struct sim_suite sites = {SUITE(sites, sites), .is_scripted = true, .next = &crowd};
+static const struct sim_suite discovery = {SUITE(discovery, discovery), .is_scripted = true,
+                                           .next = &crowd};
+static const struct sim_suite sites = {SUITE(sites, sites), .is_scripted = true,
+                                       .next = &discovery};
 static const struct sim_suite promises = {SUITE(promises, promises), .is_scripted = true,
                                           .next = &sites};
 static const struct sim_suite fenced = {SUITE(fenced_pair, fenced), .is_scripted = true,

@@ -192,7 +192,8 @@ START_TEST(a_removed_holder_stays_until_its_lease_has_ended)
     ck_assert(fleet_adopt(&fleet, WEB("", "moves_max = 7;")));
     ck_assert_int_eq(core_node_count(fleet.machine.core), 1);
     ck_assert_uint_eq(fleet.machine.history.count, 3);
-    ck_assert_ptr_nonnull(history_find(&fleet.machine.history, fleet.machine.policy_index));
+    ck_assert_ptr_nonnull(
+        history_find(&fleet.machine.history, machine_policy_number(&fleet.machine)));
 }
 END_TEST
 

@@ -8,9 +8,12 @@
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/config/builder/check_models.h"
 #include "orchestrator/config/builder/placement.h"
+#include "orchestrator/config/expand/model_nodes.h"
+#include "orchestrator/config/groups/discovery.h"
 #include "orchestrator/config/groups/sites.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/core/limits.h"
+#include "orchestrator/machine/discovery/blanks.h"
 #include "orchestrator/machine/policy/policy_pack.h"
 
 #include <stdlib.h>
@@ -93,9 +96,8 @@ static Ephor__Node *build_node(struct build *build, const struct conf_value *fro
 }
 
 /* When all nodes are there, for a parent may stand behind its child. */
-static void fill_parents(struct build *build, const struct conf_value *from)
+static void fill_parents(struct build *build, const struct conf_value *from, Ephor__Node *node)
 {
-    Ephor__Node *node = build->policy->nodes[from->order];
     const struct conf_value *names = conf_value_child(from, "parents");
     if (conf_count(names) == 0)
         return;
@@ -308,10 +310,9 @@ static void add_members(struct build *build, const struct conf_value *from)
 
 /* One of its own that asks the same, or has the same name, stands for an implied one. */
 static void add_service_checks(struct build *build, const Ephor__Service *service,
-                               const struct conf_value *from)
+                               const struct conf_value *from, const struct conf_value *vips)
 {
     const struct conf_value *names = conf_value_child(from, "checks");
-    const struct conf_value *vips = conf_value_child(from, "vips");
     bool has_own = false, has_monitor = conf_value_child(from, "agent") == NULL;
     CONF_EACH_TEXT(name, names)
     {
@@ -376,8 +377,89 @@ static void add_service(struct build *build, const struct conf_value *from)
     CONF_EACH_TEXT(name, vips)
     assign_vip(build, name->text, from->order);
     size_t first = build->policy->n_checks;
-    add_service_checks(build, service, from);
+    add_service_checks(build, service, from, vips);
     conf_build_compare(build->policy, first, (uint32_t)build->policy->n_members - build->member_at);
+}
+
+/* ---------------------------------------------------------------- discovered nodes */
+
+/* The checks of a pattern are built like all others, in a policy whose only node is the model.
+ * `from` is the service of the member, or else the check of the node. */
+static void fill_pattern(struct build *build, Ephor__Source *source, Ephor__Pattern *pattern,
+                         const struct conf_value *from)
+{
+    Ephor__Policy *whole = build->policy, part = *whole;
+    const struct conf_macros macros = {.address = BLANK_ADDRESS, .node = BLANK_NODE};
+    part.nodes = &source->node;
+    part.members = &pattern->member;
+    part.n_members = 1;
+    part.checks = pattern->checks = take_array(build, conf_count(conf_value_child(from, "checks")));
+    part.n_checks = build->member_at = 0;
+    build->policy = &part;
+    if (pattern->member != NULL)
+        add_service_checks(build, whole->services[from->order], from, NULL);
+    else
+        add_check(build, from, 0, id_of(build, "node", BLANK_NODE, from->name), &macros);
+    build->policy = whole;
+    conf_build_placement(&part);
+    for (size_t i = 0; i < part.n_checks; i++)
+        if (part.checks[i]->kind != EPHOR__CHECK_KIND__COMPARE)
+            pattern->checks[pattern->n_checks++] = part.checks[i];
+    size_t count = source->n_patterns++;
+    if ((count & (count - 1)) == 0) { /* The array is full at each power of two. */
+        Ephor__Pattern **longer = take_array(build, 2 * count);
+        source->patterns =
+            count == 0 ? longer : memcpy(longer, source->patterns, count * sizeof(void *));
+    }
+    source->patterns[count] = pattern;
+}
+
+static Ephor__Pattern *new_pattern(struct build *build, const struct conf_value *model,
+                                   const struct conf_value *selectors)
+{
+    Ephor__Pattern *pattern = conf_arena_take(build->arena, sizeof(*pattern));
+    ephor__pattern__init(pattern);
+    pattern->select = conf_model_selectors(build->arena, model, selectors, &pattern->n_select);
+    return pattern;
+}
+
+static void add_member_patterns(struct build *build, Ephor__Source *source,
+                                const struct conf_value *model, const struct conf_value *service)
+{
+    const struct conf_value *members = conf_value_child(service, "members");
+    if (!members->may_grow || !conf_model_may_join(build->doc, model, service))
+        return;
+    for (struct conf_value **written = members->bases; *written != NULL; written++) {
+        Ephor__Pattern *pattern = new_pattern(build, model, conf_value_own(*written, "select"));
+        if (pattern->n_select == 0)
+            continue;
+        pattern->member = build_member(build, *written);
+        pattern->member->service = service->order;
+        pattern->member->node = 0;
+        fill_pattern(build, source, pattern, service);
+    }
+}
+
+static Ephor__Source *build_source(struct build *build, const struct conf_value *from)
+{
+    const struct conf_value *model = conf_model_node(from);
+    Ephor__Source *source = conf_build_discovery(build->conf, from);
+    source->node = build_node(build, model);
+    source->node->name = conf_borrow(BLANK_NODE);
+    source->node->address = conf_borrow(BLANK_ADDRESS);
+    fill_parents(build, model, source->node);
+    CONF_EACH_GROUP(service, conf_doc_map(build->doc, "services"))
+    add_member_patterns(build, source, model, service);
+    CONF_EACH_GROUP(check, build->checks)
+    {
+        const struct conf_scope scope = conf_scope_of(build->doc, "checks.*", check);
+        bool is_named = has_text(conf_value_child(model, "checks"), check->name);
+        Ephor__Pattern *pattern =
+            new_pattern(build, model, is_named ? NULL : conf_value_child(check, "apply"));
+        if (is_named || (pattern->n_select > 0 && conf_setting_is(&scope, "scope", "node")))
+            fill_pattern(build, source, pattern, check);
+    }
+    return source;
 }
 
 /* ---------------------------------------------------------------- the whole */
@@ -435,13 +517,16 @@ void conf_build_policy(struct conf_issues *issues, struct conf *conf)
     CONF_EACH_GROUP(node, build.nodes)
     policy->nodes[policy->n_nodes++] = build_node(&build, node);
     CONF_EACH_GROUP(node, build.nodes)
-    fill_parents(&build, node);
+    fill_parents(&build, node, policy->nodes[node->order]);
     CONF_EACH_GROUP(vip, build.vips)
     policy->vips[policy->n_vips++] = conf_build_vip(conf, vip);
     CONF_EACH_GROUP(service, services)
     add_service(&build, service);
     CONF_EACH_GROUP(node, build.nodes)
     add_node_checks(&build, node);
+    policy->sources = take_array(&build, conf_count(conf_doc_map(build.doc, "discover")));
+    CONF_EACH_GROUP(source, conf_doc_map(build.doc, "discover"))
+    policy->sources[policy->n_sources++] = build_source(&build, source);
     conf_build_placement(policy);
     conf_build_recovery(conf, policy);
     conf_build_sites(conf, policy);
@@ -457,6 +542,9 @@ void conf_build_policy(struct conf_issues *issues, struct conf *conf)
         conf_issue(issues, conf->doc.root, "checks",
                    "one uses $LABEL:%s$, but there is no such label on %s", build.models.flaw.label,
                    build.models.flaw.target);
+    if (build.models.without_port != NULL)
+        conf_issue(issues, conf_value_child(build.checks, build.models.without_port), "port",
+                   "is missing; only discovered nodes bring their own");
     if (build.too_long != NULL)
         conf_issue(issues, conf->doc.root, "checks",
                    "with its macros filled in, a text of '%s' is longer than %d KiB",

@@ -50,6 +50,10 @@ void conf_build_compare(Ephor__Policy *policy, size_t first, uint32_t members);
 /* What a node is asked by a check of kind NODE_FIGURE, whose params are there. */
 void conf_build_figure(struct arena *arena, const struct conf_scope *scope, Ephor__Check *check);
 
+/* Returns the labels of a node as "name=value", sorted so that their order in the file does not
+ * matter. */
+char **conf_build_labels(struct conf *conf, const struct conf_value *node, size_t *count);
+
 /* Adds the labels of a node, which providers receive. */
 void conf_build_provider_labels(struct conf *conf, Ephor__Node *node);
 

@@ -2,6 +2,7 @@
 #include "orchestrator/config/builder/build.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/config/expand/model_nodes.h"
 #include "orchestrator/config/expand/profile.h"
 #include "orchestrator/config/groups/login.h"
 #include "orchestrator/config/groups/quorum_engine.h"
@@ -177,8 +178,7 @@ static void build_ssh(struct conf *conf)
     size_t count = nodes == NULL ? 0 : nodes->count;
     bool has_default = false;
     conf->local.ssh = conf_arena_take(&conf->arena, (count + 1) * sizeof(*conf->local.ssh));
-    CONF_EACH_GROUP(node, nodes)
-    {
+    CONF_EACH_NODE_AND_MODEL (node, &conf->doc) {
         struct conf_scope scope = conf_scope_ssh(&conf->doc, node);
         bool is_own = conf_value_child(scope.own, "key") != NULL ||
                       conf_value_child(scope.own, "known_hosts") != NULL;

@@ -5,6 +5,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/builder/build.h"
+#include "orchestrator/config/expand/model_nodes.h"
 #include "orchestrator/config/expand/profile.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/machine/policy/policy_pack.h"
@@ -128,7 +129,7 @@ static void put_value(struct writer *w, const struct conf_scope *scope, const st
 
 /* ---------------------------------------------------------------- settings */
 
-static void put_labels(struct writer *w, const struct conf_value *labels)
+static void put_labels(struct writer *w, const struct conf_value *labels, const char *path)
 {
     for (const char *last = "";;) {
         const struct conf_value *next = NULL;
@@ -137,7 +138,7 @@ static void put_labels(struct writer *w, const struct conf_value *labels)
                 next = v;
         if (next == NULL)
             return;
-        begin_setting(w, "labels.", next->name);
+        begin_setting(w, path[0] == '\0' ? "labels." : "node.labels.", next->name);
         buf_quote(&w->text, next->text);
         last = next->name;
     }
@@ -164,12 +165,14 @@ static void put_selected(struct writer *w, const struct conf_scope *scope,
     }
 }
 
-/* The fast profile and some types of checks have defaults of their own. */
+/* The fast profile, some types of checks and discovered nodes have defaults of their own. */
 static bool is_default(const struct writer *w, const struct conf_scope *scope,
                        const struct conf_row *row, const char *value)
 {
     if (row->fallback == NULL || strcmp(row->fallback, value) != 0)
         return false;
+    if (strcmp(row->path, "nodes.*.transport") == 0)
+        return scope->own->parent == conf_doc_map(w->doc, "nodes");
     const struct kind_settings *kind = strcmp(row->path, "checks.*.timeout") == 0
                                            ? kinds_settings(conf_setting_text(scope, "type"))
                                            : NULL;
@@ -198,7 +201,8 @@ static void put_setting(struct writer *w, const struct conf_scope *scope,
 {
     const struct conf_row *row = w->doc->index.places[setting->place];
     if (row->type == CONF_TYPE_LABELS) {
-        put_labels(w, setting->value);
+        PRE(path != NULL);
+        put_labels(w, setting->value, path);
     } else if (row->type == CONF_TYPE_GROUP || row->type == CONF_TYPE_ACTION) {
         put_inner_group(w, row, setting->value, path);
     } else {
@@ -268,9 +272,10 @@ static void put_objects(struct writer *w, const struct conf_row *map)
         buf_text(&w->text, object->name);
         scope.own = object;
         put_group(w, &scope, "");
-        if (are_nodes && conf_node_transport(w->doc, object) == EPHOR__TRANSPORT__SSH) {
-            const struct conf_scope ssh = conf_scope_ssh(w->doc, object);
-            put_group(w, &ssh, "ssh.");
+        const struct conf_value *node = are_nodes ? object : conf_model_node(object);
+        if (node != NULL && conf_node_transport(w->doc, node) == EPHOR__TRANSPORT__SSH) {
+            const struct conf_scope ssh = conf_scope_ssh(w->doc, node);
+            put_group(w, &ssh, are_nodes ? "ssh." : "node.ssh.");
         }
         buf_text(&w->text, "\n");
     }

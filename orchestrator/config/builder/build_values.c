@@ -2,6 +2,9 @@
 #include "orchestrator/config/builder/build.h"
 #include "orchestrator/machine/hours.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 Ephor__Action *conf_build_action(struct conf *conf, const char *prefix, struct conf_value *from)
 {
     if (from == NULL && conf->no_action != NULL)
@@ -60,4 +63,25 @@ void conf_build_fields(const struct conf_scope *scope, const char *group, void *
                                      ? (uint32_t)conf_setting_choice(scope, name)
                                      : conf_setting_u32(scope, name);
     }
+}
+
+static int compare_texts(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+char **conf_build_labels(struct conf *conf, const struct conf_value *node, size_t *count)
+{
+    const struct conf_value *labels = conf_value_child(node, "labels"), *label = NULL;
+    size_t room = 1;
+    if (labels == NULL)
+        return NULL;
+    while ((label = conf_value_next(labels, label)) != NULL)
+        room++;
+    char **texts = conf_arena_take(&conf->arena, room * sizeof(char *));
+    while ((label = conf_value_next(labels, label)) != NULL)
+        if (label->kind == CONF_STRING)
+            texts[(*count)++] = conf_arena_format(&conf->arena, "%s=%s", label->name, label->text);
+    qsort(texts, *count, sizeof(char *), compare_texts);
+    return texts;
 }

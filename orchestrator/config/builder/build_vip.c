@@ -35,18 +35,7 @@ void conf_build_provider_labels(struct conf *conf, Ephor__Node *node)
     if (node->labels != NULL)
         return;
     const struct conf_value *from = conf_value_child(conf_doc_map(&conf->doc, "nodes"), node->name);
-    const struct conf_value *labels = conf_value_child(from, "labels");
-    if (labels == NULL)
-        return;
-    size_t count = 1;
-    const struct conf_value *label = NULL;
-    while ((label = conf_value_next(labels, label)) != NULL)
-        count++;
-    node->labels = conf_arena_take(&conf->arena, count * sizeof(char *));
-    while ((label = conf_value_next(labels, label)) != NULL)
-        if (label->kind == CONF_STRING)
-            node->labels[node->n_labels++] =
-                conf_arena_format(&conf->arena, "%s=%s", label->name, label->text);
+    node->labels = conf_build_labels(conf, from, &node->n_labels);
 }
 
 Ephor__Vip *conf_build_vip(struct conf *conf, const struct conf_value *from)

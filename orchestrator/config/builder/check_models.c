@@ -9,6 +9,7 @@
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/config/schema/format.h"
 #include "orchestrator/core/limits.h"
+#include "orchestrator/machine/discovery/blanks.h"
 #include "orchestrator/machine/policy/policy_message.h"
 
 #include <string.h>
@@ -193,21 +194,20 @@ static const char *list_text(struct arena *arena, const struct conf_row *row,
 
 /* An array as lines, a duration in milliseconds, a path from the root, everything else as it is
  * written. */
-static const char *param_text(struct conf_models *models, const struct conf_row *row,
-                              const struct conf_value *value)
+const char *conf_param_text(struct arena *arena, const struct conf_row *row,
+                            const struct conf_value *value)
 {
     const char *text = "";
     if (row->type == CONF_TYPE_LIST)
-        return list_text(models->arena, row, value);
+        return list_text(arena, row, value);
     if (row->type == CONF_TYPE_PATH)
-        return conf_value_absolute(models->arena, value);
+        return conf_value_absolute(arena, value);
     if (value->kind == CONF_STRING && row->type != CONF_TYPE_DURATION)
         return value->text;
     if (!conf_value_is_sequence(value))
-        return conf_arena_format(models->arena, "%lld", (long long)value->number);
+        return conf_arena_format(arena, "%lld", (long long)value->number);
     CONF_EACH_TEXT(line, value)
-    text =
-        conf_arena_format(models->arena, "%s%s%s", text, text[0] == '\0' ? "" : "\n", line->text);
+    text = conf_arena_format(arena, "%s%s%s", text, text[0] == '\0' ? "" : "\n", line->text);
     return text;
 }
 
@@ -232,7 +232,7 @@ static void fill_params(struct conf_models *models, struct conf_model *model,
         const char *name = conf_row_name(row, "checks.*");
         const struct conf_value *value =
             conf_row_is_for(row, type) ? conf_setting(scope, name) : NULL;
-        const char *text = value == NULL ? "" : param_text(models, row, value);
+        const char *text = value == NULL ? "" : conf_param_text(models->arena, row, value);
         if (text[0] == '\0' || is_off(row, text))
             continue;
         if ((row->flags & CONF_HAS_MACROS) != 0 && strchr(text, '$') != NULL)
@@ -373,6 +373,18 @@ static void expand_params(struct conf_models *models, Ephor__Check *check, uint6
             models->expanded += strlen(params[i]) + 1;
 }
 
+/* The port of a target is that of its service, so the checks of the node keep their default. */
+static void fill_port(struct conf_models *models, Ephor__Check *check,
+                      const struct conf_macros *macros)
+{
+    const struct ephor_kind *kind = check->port == 0 ? kinds_find(check->type) : NULL;
+    bool is_discovered = macros->node != NULL && strcmp(macros->node, BLANK_NODE) == 0;
+    if (kind != NULL && is_discovered && (kind->port == 0 || check->scope == EPHOR__SCOPE__MEMBER))
+        check->port = kind->port == 0 ? BLANK_PORT : BLANK_PORT_IF_ANY;
+    else if (kind != NULL && kind->port == 0)
+        models->without_port = check->name;
+}
+
 Ephor__Check *conf_models_copy(struct conf_models *models, const struct conf_value *from,
                                const struct conf_macros *of_target)
 {
@@ -383,6 +395,8 @@ Ephor__Check *conf_models_copy(struct conf_models *models, const struct conf_val
     *check = model->check;
     if (check->kind == EPHOR__CHECK_KIND__PLUGIN || check->kind == EPHOR__CHECK_KIND__NODE_PLUGIN)
         expand_words(models, check, &macros);
+    if (check->kind == EPHOR__CHECK_KIND__TCP || check->kind == EPHOR__CHECK_KIND__TALK)
+        fill_port(models, check, &macros);
     check->host = expand(models, check->host, &macros);
     check->url = expand(models, check->url, &macros);
     check->http_host = expand(models, check->http_host, &macros);

@@ -16,6 +16,7 @@ struct conf_models {
     struct conf_doc *doc;
     Ephor__Policy *policy; /* gets the names of controllers */
     const struct conf_value *nodes, *services;
+    const char *without_port; /* This check has none, and a configured target. */
     struct conf_macro_flaw flaw;
     const struct conf_row *params[CONF_PARAM_ROWS_MAX];
     size_t n_params;
@@ -36,5 +37,8 @@ Ephor__Check *conf_models_copy(struct conf_models *models, const struct conf_val
 
 /* At the end: the files of secrets that they name, for the local half. */
 void conf_models_list_secrets(const struct conf_models *models);
+
+const char *conf_param_text(struct arena *arena, const struct conf_row *row,
+                            const struct conf_value *value);
 
 #endif

@@ -5,6 +5,7 @@
 #include "orchestrator/config/expand/template.h"
 
 #include "orchestrator/config/expand/labels.h"
+#include "orchestrator/config/expand/model_nodes.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 
@@ -145,7 +146,8 @@ static void apply_check(struct apply *apply, const struct conf_value *check)
             continue;
         for (; !text->is_bad && (object = next_match(targets, &selector, &at)) != NULL; found++)
             add_check(apply, check, text, object);
-        if (found == 0)
+        if (found == 0 &&
+            (targets != &apply->nodes || !conf_models_may_match(apply->doc, &selector)))
             conf_warn(apply->issues, text, "'%s' matches no %s", text->text, targets->noun);
     }
 }
@@ -176,7 +178,9 @@ static void add_members(struct apply *apply, struct conf_value *list, struct con
         member->bases[0] = from;
         conf_value_append(arena, list, member);
     }
-    if (found == 0)
+    if (conf_models_may_match(apply->doc, &selector))
+        list->may_grow = true;
+    else if (found == 0)
         conf_warn(apply->issues, text, "'%s' matches no node", text->text);
 }
 

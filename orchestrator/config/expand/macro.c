@@ -5,6 +5,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/schema/doc.h"
+#include "orchestrator/machine/discovery/blanks.h"
 
 #include <string.h>
 
@@ -18,6 +19,7 @@ enum macro {
     MACRO_NODE,
     MACRO_SERVICE,
     MACRO_VIP,
+    MACRO_PORT,
     MACRO_LABEL,
     MACRO_ARG,
     MACRO_DOLLAR
@@ -35,6 +37,7 @@ static const struct {
     {"SERVICE", MACRO_SERVICE, 1 << EPHOR__SCOPE__MEMBER | 1 << EPHOR__SCOPE__VIP},
     {"SERVICEDESC", MACRO_SERVICE, 1 << EPHOR__SCOPE__MEMBER | 1 << EPHOR__SCOPE__VIP},
     {"VIP", MACRO_VIP, 1 << EPHOR__SCOPE__VIP},
+    {"PORT", MACRO_PORT, 7},
     {LABEL, MACRO_LABEL, 7},
     {ARG, MACRO_ARG, 7},
     {"", MACRO_DOLLAR, 7},
@@ -136,7 +139,10 @@ static void append_label(struct buf *out, const struct conf_macros *values, cons
     const struct conf_value *label = conf_value_child(conf_value_child(node, "labels"), name);
     if (label == NULL)
         label = conf_value_child(conf_value_child(service, "labels"), name);
-    if (label != NULL && label->kind == CONF_STRING) {
+    bool has_label = label != NULL && label->kind == CONF_STRING;
+    if (values->node != NULL && strcmp(values->node, BLANK_NODE) == 0) {
+        buf_format(out, BLANK("%s=%s"), name, has_label ? label->text : "");
+    } else if (has_label) {
         buf_text(out, label->text);
     } else if (values->flaw->label[0] == '\0') {
         text_copy(values->flaw->label, sizeof(values->flaw->label), name);
@@ -165,7 +171,9 @@ static void append(struct buf *out, const struct conf_macros *values, enum macro
     switch (macro) {
     case MACRO_ADDRESS:
         PRE(values->address != NULL);
-        if (is_in_url && strchr(values->address, ':') != NULL)
+        if (is_in_url && strcmp(values->address, BLANK_ADDRESS) == 0)
+            buf_text(out, BLANK_URL_HOST);
+        else if (is_in_url && strchr(values->address, ':') != NULL)
             buf_format(out, "[%s]", values->address);
         else
             buf_text(out, values->address);
@@ -181,6 +189,9 @@ static void append(struct buf *out, const struct conf_macros *values, enum macro
     case MACRO_VIP:
         PRE(values->vip != NULL);
         buf_text(out, values->vip);
+        break;
+    case MACRO_PORT:
+        append_label(out, values, "port");
         break;
     case MACRO_LABEL:
         append_label(out, values, name + strlen(LABEL));

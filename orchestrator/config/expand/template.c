@@ -5,6 +5,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/config/expand/model_nodes.h"
 #include "orchestrator/config/rules/rules.h"
 
 #include <string.h>
@@ -136,6 +137,7 @@ bool conf_template_link(struct conf_issues *issues, struct conf_doc *doc)
 {
     uint32_t errors = issues->errors;
     const struct conf_value *templates = conf_doc_map(doc, "templates");
+    conf_model_nodes_add(issues, doc);
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         struct link link = {.issues = issues,
                             .arena = doc->arena,
@@ -149,6 +151,10 @@ bool conf_template_link(struct conf_issues *issues, struct conf_doc *doc)
         }
         CONF_EACH_GROUP(object, conf_doc_map(doc, kinds[i].map))
         link_object(&link, object);
+        CONF_EACH_GROUP(source, conf_doc_map(doc, "discover"))
+        if (strcmp(kinds[i].map, "nodes") == 0)
+            link_object(&link, conf_model_node(source));
     }
+    conf_model_nodes_complete(doc);
     return issues->errors == errors;
 }

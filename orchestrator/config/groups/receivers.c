@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/builder/build.h"
 #include "orchestrator/config/expand/labels.h"
+#include "orchestrator/config/expand/model_nodes.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/machine/notifications.h"
 
@@ -87,7 +88,8 @@ static void check_selector(struct conf_issues *issues, const struct conf_doc *do
 {
     static const char *const maps[] = {"services", "nodes"};
     struct selector selector;
-    if (text->is_bad || !selector_read(text->text, &selector))
+    if (text->is_bad || !selector_read(text->text, &selector) ||
+        conf_models_may_match(doc, &selector))
         return;
     for (size_t i = 0; i < 2; i++)
         CONF_EACH_GROUP(object, conf_doc_map(doc, maps[i]))

@@ -1,5 +1,6 @@
 #include "orchestrator/config/groups/sites.h"
 
+#include "orchestrator/config/expand/model_nodes.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/core/limits.h"
 
@@ -29,8 +30,7 @@ static struct conf_value *own_labels(struct arena *arena, struct conf_value *nod
 
 void conf_label_sites(struct conf_issues *issues, struct conf_doc *doc)
 {
-    CONF_EACH_GROUP(node, conf_doc_map(doc, "nodes"))
-    {
+    CONF_EACH_NODE_AND_MODEL (node, doc) {
         struct conf_value *site = text_of(node, "site");
         const struct conf_value *labels = site == NULL ? NULL : conf_value_child(node, "labels");
         if (site == NULL || (labels != NULL && labels->is_bad))

@@ -78,3 +78,15 @@ int conf_service_run(const struct conf_scope *service)
                ? EPHOR__RUN_MODE__ACTIVE_ONLY
                : EPHOR__RUN_MODE__EVERYWHERE;
 }
+
+struct conf_value *conf_service_action(const struct conf_value *service)
+{
+    static const char *const names[] = {"restart", "start", "stop", "promote",
+                                        "demote",  "agent", "vips"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        struct conf_value *value = conf_value_child(service, names[i]);
+        if (conf_count(value) > 0)
+            return value;
+    }
+    return NULL;
+}

@@ -5,6 +5,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
+#include "orchestrator/config/expand/model_nodes.h"
 
 #include <errno.h>
 #include <string.h>
@@ -123,10 +124,8 @@ static void check_path(struct conf_issues *issues, struct conf_scope *scope,
 
 static void check_keys(struct conf_issues *issues, struct conf_doc *doc)
 {
-    const struct conf_value *nodes = conf_doc_map(doc, "nodes");
     bool is_key_seen = false, are_hosts_seen = false; /* those of all nodes */
-    CONF_EACH_GROUP(node, nodes)
-    {
+    CONF_EACH_NODE_AND_MODEL (node, doc) {
         struct conf_scope scope = conf_scope_ssh(doc, node);
         bool has_key = conf_value_child(scope.own, "key") != NULL;
         bool has_hosts = conf_value_child(scope.own, "known_hosts") != NULL;

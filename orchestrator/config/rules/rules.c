@@ -8,6 +8,7 @@
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
+#include "orchestrator/config/expand/model_nodes.h"
 #include "orchestrator/config/expand/profile.h"
 #include "orchestrator/config/groups/login.h"
 #include "orchestrator/config/groups/quorum_engine.h"
@@ -184,7 +185,9 @@ static void check_node(struct rules *rules, struct conf_value *node)
         struct conf_value *check = conf_refer(rules->issues, name, rules->checks, "check");
         if (check == NULL || conf_is_repeated(rules->issues, names, name))
             continue;
-        rules->check_used[check->order] = rules->node_used[node->order] = true;
+        rules->check_used[check->order] = true;
+        if (node->parent == rules->nodes)
+            rules->node_used[node->order] = true;
         rules->instances++;
         int scope = look_at(rules, check)->scope;
         if (scope >= 0 && scope != EPHOR__SCOPE__NODE)
@@ -522,8 +525,9 @@ void conf_rules(struct conf_issues *issues, struct conf_doc *doc, unsigned flags
     conf_rules_receivers(issues, doc);
     CONF_EACH_GROUP(service, rules.services)
     check_service(&rules, service, seen);
-    CONF_EACH_GROUP(node, rules.nodes)
-    check_node(&rules, node);
+    conf_rules_discovery(issues, doc);
+    CONF_EACH_NODE_AND_MODEL (node, doc)
+        check_node(&rules, node);
     check_vips(&rules);
     if (rules.instances > INSTANCES_MAX)
         conf_issue(issues, doc->root, "checks",

@@ -30,6 +30,12 @@ void conf_rules_recovery(struct conf_issues *issues, struct conf_doc *doc, unsig
 void conf_rules_replication(struct conf_issues *issues, struct conf_doc *doc,
                             struct conf_value *service);
 
+/* Those of sources (discovery.c). */
+void conf_rules_discovery(struct conf_issues *issues, struct conf_doc *doc);
+
+/* Returns the first setting of a service that needs commands on its nodes, or NULL. */
+struct conf_value *conf_service_action(const struct conf_value *service);
+
 /* Those of receivers (receivers.c). */
 void conf_rules_receivers(struct conf_issues *issues, struct conf_doc *doc);
 

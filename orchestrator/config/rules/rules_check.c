@@ -197,7 +197,8 @@ static void check_talk(struct check_rules *rules, struct conf_value *check, cons
                         : strcmp(type, "module") == 0 ? "module"
                                                       : NULL;
     struct conf_value *tls = conf_value_child(check, "tls");
-    if (kind != NULL && kind->port == 0 && conf_value_child(check, "port") == NULL)
+    if (kind != NULL && kind->port == 0 && conf_value_child(check, "port") == NULL &&
+        conf_count(conf_doc_map(rules->doc, "discover")) == 0)
         conf_issue(rules->issues, check, "port", "is missing");
     if (needs != NULL && conf_value_child(check, needs) == NULL)
         conf_issue(rules->issues, check, needs, "is missing");

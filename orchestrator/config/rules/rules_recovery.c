@@ -127,15 +127,9 @@ static void check_run(struct recovery_rules *rules, struct conf_value *service)
 /* What is done on nodes, where one of them is only looked at. */
 static void check_reach(struct recovery_rules *rules, const struct conf_value *service)
 {
-    static const char *const names[] = {"restart", "start", "stop", "promote",
-                                        "demote",  "agent", "vips"};
     const struct conf_value *nodes = conf_doc_map(rules->doc, "nodes");
     const struct conf_value *members = array_of(service, "members");
-    struct conf_value *done = NULL;
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && done == NULL; i++) {
-        struct conf_value *value = conf_value_child(service, names[i]);
-        done = value != NULL && value->count > 0 ? value : NULL;
-    }
+    struct conf_value *done = conf_service_action(service);
     CONF_EACH_GROUP(member, members)
     {
         const struct conf_value *name = conf_value_child(member, "node");

@@ -81,6 +81,7 @@ enum {
 #define END {.path = NULL}
 
 extern const struct conf_row conf_controller_rows[], conf_view_rows[], conf_cluster_rows[],
-    conf_node_rows[], conf_receiver_rows[], conf_check_rows[], conf_service_rows[];
+    conf_node_rows[], conf_discovery_rows[], conf_receiver_rows[], conf_check_rows[],
+    conf_service_rows[];
 
 #endif

@@ -10,8 +10,8 @@ const struct conf_row *conf_table_at(size_t i)
 {
     static const struct conf_row none[] = {END};
     static const struct conf_row *const tables[] = {
-        conf_controller_rows, conf_view_rows,  conf_cluster_rows, conf_node_rows,
-        conf_receiver_rows,   conf_check_rows, conf_service_rows};
+        conf_controller_rows, conf_view_rows,     conf_cluster_rows, conf_node_rows,
+        conf_discovery_rows,  conf_receiver_rows, conf_check_rows,   conf_service_rows};
     const size_t count = sizeof(tables) / sizeof(tables[0]);
     if (i < count)
         return tables[i];
@@ -111,7 +111,8 @@ bool conf_row_is_for(const struct conf_row *row, const char *type)
     if (row->only == NULL || is_among(row->only, type))
         return true;
     const struct kind_settings *kind = kinds_settings(type);
-    return kind != NULL && is_among(kind->takes, conf_row_name(row, "checks.*"));
+    const char *name = conf_row_name(row, "checks.*");
+    return kind != NULL && name != NULL && is_among(kind->takes, name);
 }
 
 const char *conf_row_types(const struct conf_row *row, char types[CONF_TYPES_SIZE])

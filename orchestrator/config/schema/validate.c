@@ -448,11 +448,12 @@ static void require_below(const struct requiring *r, struct need *need, struct c
     if ((row->flags & CONF_FOR_OTHERS) != 0)
         return; /* what they lack, others have */
     if (row->type == CONF_TYPE_MAP || row->type == CONF_TYPE_LIST) {
-        if (!value->is_bad && !check_count(r->issues, row, value))
+        if (!value->is_bad && !(value->may_grow && value->count == 0) &&
+            !check_count(r->issues, row, value))
             return;
         CONF_EACH_GROUP(child, value)
         require_in(r, needs_below(r, need), child);
-    } else if (value->kind == CONF_GROUP) {
+    } else if (value->kind == CONF_GROUP && strcmp(row->path, "discover.*.node") != 0) {
         require_in(r, needs_below(r, need), value);
     }
 }

@@ -60,6 +60,7 @@ struct conf_value {
     uint8_t initials; /* of the children's names, as bits: mostly nobody has the name asked for */
     bool is_bad : 1;  /* told already, not to be used */
     bool is_applied : 1; /* element that a selector added; its place is that selector's */
+    bool may_grow : 1;   /* A selector in this list may match discovered nodes. */
     bool is_renamed : 1; /* the file calls it by an earlier name */
 };
 

@@ -116,6 +116,8 @@ static void note_failures(struct core *core)
         const struct node *own = core_node(core, i);
         if (own->members == NONE || (own->in_maintenance && core->rules >= RULES_SAFE_MAINTENANCE))
             continue;
+        if (own->is_discovered && own->is_seen_only)
+            continue; /* A source must not stop all failovers by listing dead nodes. */
         struct node *node = core_node(core, common_cause_node(core, i));
         node->may_fail = true;
         if (own->fallen_ms > node->failed_ms)

@@ -405,6 +405,11 @@ static bool is_for_rules(const struct core *fresh, const struct core *old, char 
                   "sites can be configured once all controllers have this version");
         return false;
     }
+    if (old->rules < RULES_DISCOVERY && fresh->has_sources && !old->has_sources) {
+        text_copy(refusal, LINE_SIZE,
+                  "discovery can be configured once all controllers have this version");
+        return false;
+    }
     if (old->rules < RULES_SAFE && fresh->shape.replications > 0) {
         text_copy(refusal, LINE_SIZE,
                   "replication can be configured once all controllers have this version");
@@ -457,9 +462,12 @@ bool core_adopt(struct core *fresh, const struct core *old, uint64_t index, int6
     fresh->index = fresh->policy_index = index;
     fresh->at_ms = old != NULL && old->at_ms > at_ms ? old->at_ms : at_ms;
     fresh->wall_ms = wall_ms;
+    /* Discovery changes the nodes under the same file, and must not delay decisions each time. */
+    bool is_same_file = old != NULL && fresh->has_sources && fresh->policy_file == old->policy_file;
     if (old != NULL && old->rules >= RULES_SAFE)
-        fresh->adopted_ms = fresh->at_ms;
-    report_adoption(fresh, core_retiring(old, fresh), effects);
+        fresh->adopted_ms = is_same_file ? old->adopted_ms : fresh->at_ms;
+    if (!is_same_file)
+        report_adoption(fresh, core_retiring(old, fresh), effects);
     if (old != NULL) {
         uint32_t retiring = core_retiring(old, fresh);
         carry_cluster(fresh, old);

@@ -45,6 +45,8 @@ static void describe_fact(const struct store_entry *entry, char text[128])
         [EPHOR__FACT__BODY_OVERLOAD] = "overload",
         [EPHOR__FACT__BODY_ROLL_REQUEST] = "roll request",
         [EPHOR__FACT__BODY_ROLL_REPORT] = "roll report",
+        [EPHOR__FACT__BODY_SOURCE_CHANGE] = "source change",
+        [EPHOR__FACT__BODY_ACCEPT_ABSENCE] = "accept absence",
         [EPHOR__FACT__BODY_ROLL_CLUSTER] = "roll cluster",
         [EPHOR__FACT__BODY_ROLL_STEP] = "roll step",
     };

@@ -174,6 +174,7 @@ static void fill_nodes(const Ephor__Policy *p, struct core *core, size_t first)
         text_copy(to->address, sizeof(to->address), p->nodes[i]->address);
         to->port = (uint16_t)p->nodes[i]->port;
         to->is_local = p->nodes[i]->transport == EPHOR__TRANSPORT__LOCAL;
+        to->is_discovered = p->nodes[i]->discovered != NULL;
         to->is_seen_only = p->nodes[i]->transport == EPHOR__TRANSPORT__TRANSPORT_NONE;
         to->is_unguarded = p->nodes[i]->unguarded;
         to->fence_timeout_ms = fence_timeout_ms(p, p->nodes[i]);
@@ -228,6 +229,7 @@ bool policy_fill(const struct packed_policy *policy, struct core *core)
     core->fences_window_ms = p->fences_window_ms;
     core->failed_nodes_max = p->failed_nodes_max;
     core->failed_nodes_window_ms = p->failed_nodes_window_ms;
+    core->has_sources = p->n_sources > 0;
     core->calm_ms = p->fast ? p->calm_ms : 0;
     for (size_t i = 0; i < p->n_vantage_names; i++)
         text_copy(core->vantage_names[i], NAME_SIZE, p->vantage_names[i]);

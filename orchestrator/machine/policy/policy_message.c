@@ -4,6 +4,7 @@
 #include "orchestrator/base/ip_network.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/port_limits.h"
+#include "orchestrator/machine/discovery/graft.h"
 #include "orchestrator/machine/hours.h"
 #include "orchestrator/machine/notifications.h"
 #include "orchestrator/machine/policy/policy_fields.h"
@@ -16,7 +17,7 @@
 
 enum {
     VIPS_MAX = 10000,
-    NODES_MAX = 10000,
+    NODES_MAX = 60000, /* Opinions name a holder with 16 bits. */
     MEMBERS_MAX = 100000,
     CHECKS_MAX = 1 << 20,
     PROVIDER_MAX_MS = 3600000,
@@ -440,6 +441,8 @@ static int check_few(const struct packed_policy *policy, struct errbuf *e)
         err = check_fences(p, e);
     if (err == ERR_OK)
         err = policy_sites_validate(p, e);
+    if (err == ERR_OK)
+        err = graft_validate_sources(policy, e);
     return err != ERR_OK ? err : check_receivers(policy, e);
 }
 

@@ -6,8 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-const char *const source_groups[] = {"",     "recovery", "roll",   "public",    "nodes", "checks",
-                                     "vips", "services", "fences", "receivers", "sites", NULL};
+const char *const source_groups[] = {"",       "recovery", "roll",     "public", "nodes",
+                                     "checks", "vips",     "services", "fences", "receivers",
+                                     "sites",  "discover", NULL};
 
 void source_open_text(struct policy_source *source, char *text, const struct source_filter *filter)
 {

@@ -15,10 +15,13 @@ static int role_for_fact(const Ephor__Fact *fact)
         return NO_PROOF;
     if (fact->body_case == EPHOR__FACT__BODY_LOGOUT)
         return TOKEN_READ;
+    if (fact->body_case == EPHOR__FACT__BODY_SOURCE_CHANGE) /* It can do no more than a source. */
+        return NO_PROOF;
     if (fact->body_case == EPHOR__FACT__BODY_ROLL_REQUEST)
         return roll_verb_needs_admin(fact->roll_request->verb) ? TOKEN_ADMIN : TOKEN_OPERATE;
     bool is_asked = fact->body_case == EPHOR__FACT__BODY_REQUEST ||
                     fact->body_case == EPHOR__FACT__BODY_ANNOUNCE ||
+                    fact->body_case == EPHOR__FACT__BODY_ACCEPT_ABSENCE ||
                     fact->body_case == EPHOR__FACT__BODY_SILENCE_REQUEST;
     return is_asked ? TOKEN_OPERATE : FORBIDDEN;
 }

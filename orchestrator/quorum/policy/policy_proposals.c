@@ -26,7 +26,7 @@ static void reply(struct quorum *q, bool is_rollback, uint64_t sequence, bool is
     Ephor__PolicyReply answer = EPHOR__POLICY_REPLY__INIT;
     answer.accepted = is_accepted;
     answer.text = (char *)(uintptr_t)text;
-    answer.index = q->machine.policy_index;
+    answer.index = machine_policy_number(&q->machine);
     answer.sequence = sequence;
     Ephor__Message *m = MESSAGE_OF(POLICY_REPLY, policy_reply, &answer);
     if (is_rollback)
@@ -487,7 +487,7 @@ void policy_proposals_drop_retired(struct quorum *q)
     Ephor__PolicyPatch *patch = NULL;
     char changes[LINE_SIZE], refusal[LINE_SIZE], author[] = "ephord";
     text_format(changes, sizeof(changes), "the removed node %s holds no address any more", node);
-    adopted.policy = policy_sections(&q->machine.shared_policy->bytes).proposed;
+    adopted.policy = machine_written_policy(&q->machine);
     adopted.digest = adopted.replaces = q->machine.policy_digest;
     adopted.author = author;
     adopted.changes = changes;

@@ -106,7 +106,7 @@ static void write_cluster(struct jsonw *w, const struct view *view)
     write_quorum(w, view);
     write_weak_points(w, view);
     jsonw_int(w, "rules", core == NULL ? 0 : core->rules);
-    jsonw_int(w, "policy_index", (int64_t)feed->machine.policy_index);
+    jsonw_int(w, "policy_index", (int64_t)machine_policy_number(&feed->machine));
     jsonw_text(w, "policy_digest", feed->machine.policy_digest);
     write_paused(w, view);
     write_pauses(w, view);

@@ -5,7 +5,7 @@
 static void write_policy(struct jsonw *w, const struct machine *machine,
                          const struct past_policy *policy)
 {
-    bool is_in_force = policy->index == machine->policy_index;
+    bool is_in_force = policy->index == machine_policy_number(machine);
     jsonw_object(w, NULL);
     jsonw_int(w, "number", (int64_t)policy->index);
     api_write_time(w, "at", policy->wall_ms);
@@ -29,7 +29,7 @@ void api_config(const struct view *view, struct buf *out)
     if (machine->core == NULL)
         jsonw_null(&w, "number");
     else
-        jsonw_int(&w, "number", (int64_t)machine->policy_index);
+        jsonw_int(&w, "number", (int64_t)machine_policy_number(machine));
     jsonw_text(&w, "digest", machine->policy_digest);
     jsonw_array(&w, "history");
     for (uint32_t i = 0; i < machine->history.count; i++)

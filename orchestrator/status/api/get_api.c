@@ -160,7 +160,7 @@ void get_config(struct context *c)
 void get_policy(struct context *c)
 {
     const struct machine *machine = &c->routes->feed->machine;
-    int64_t number = (int64_t)machine->policy_index;
+    int64_t number = (int64_t)machine_policy_number(machine);
     if (!actions_are_open_to(c->routes, c->request, c->handler))
         return;
     if (!context_read_number(c, "number", 1, INT64_MAX, &number))
@@ -171,12 +171,12 @@ void get_policy(struct context *c)
     else if (past == NULL)
         context_error(c, 404, "not_found",
                       "there is no policy of that number, or it is no longer stored");
-    else if ((uint64_t)number != machine->policy_index && past->bytes == NULL)
+    else if ((uint64_t)number != machine_policy_number(machine) && past->bytes == NULL)
         context_error(c, 404, "not_found", "the text of that policy is no longer stored");
     else {
         ProtobufCBinaryData bytes = {.data = past->bytes, .len = past->size};
-        if ((uint64_t)number == machine->policy_index)
-            bytes = machine_policy_bytes(machine);
+        if ((uint64_t)number == machine_policy_number(machine))
+            bytes = machine_written_policy(machine);
         bytes = policy_export(&bytes);
         buf_append(&c->body, bytes.data, bytes.len);
         free(bytes.data);

@@ -166,7 +166,7 @@ void metric_ephor_check_stale(struct page *page)
     const struct core *core = page->view->core;
     const ProtobufCBinaryData policy = machine_policy_bytes(&feed->machine);
     const struct past_policy *adopted =
-        history_find(&feed->machine.history, feed->machine.policy_index);
+        history_find(&feed->machine.history, machine_policy_number(&feed->machine));
     struct part_walk walk = part_walk(&policy, POLICY_CHECKS);
     struct policy_part check;
     uint32_t seat = own_seat(feed);

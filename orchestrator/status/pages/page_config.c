@@ -4,7 +4,7 @@
 
 static void policy_row(struct page *p, const struct past_policy *policy)
 {
-    bool is_in_force = policy->index == p->view->feed->machine.policy_index;
+    bool is_in_force = policy->index == machine_policy_number(&p->view->feed->machine);
     char digest[16];
     text_format(digest, sizeof(digest), "%.8s", policy->digest);
     page_row(p, "policy", (int64_t)policy->index, is_in_force ? "active" : "");

@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/machine/discovery/source_facts.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/view/forecasts.h"
@@ -72,7 +73,7 @@ void feed_end(struct feed *feed)
 static void note_policy(struct feed *feed)
 {
     counts_adopt(&feed->counts, feed->machine.core);
-    labels_load(&feed->labels, &feed->machine.source);
+    labels_load_policy(&feed->labels, &feed->machine.source, feed->machine.policy);
 }
 
 static void take_snapshot(struct feed *feed, const Ephor__FeedSnapshot *m,
@@ -147,7 +148,8 @@ static void take_fact(struct feed *feed, const Ephor__FeedFact *m, struct shared
         return;
     Ephor__Fact *fact = ephor__fact__unpack(NULL, m->fact.len, m->fact.data);
     feed->has_missed |= is_lost(fact, policy);
-    announce_change(feed, fact == NULL || fact->body_case != EPHOR__FACT__BODY_POLICY);
+    announce_change(feed, fact == NULL || (fact->body_case != EPHOR__FACT__BODY_POLICY &&
+                                           !source_facts_include(fact)));
     feed->machine.at_hand = policy;
     machine_take(&feed->machine, m->index, m->term, fact, feed->effects, &adopted);
     feed->machine.at_hand = NULL;

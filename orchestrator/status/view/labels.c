@@ -3,6 +3,8 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/limits.h"
+#include "orchestrator/machine/discovery/blanks.h"
+#include "orchestrator/machine/discovery/discovery.h"
 #include "orchestrator/machine/policy/policy_source.h"
 
 #include <stdlib.h>
@@ -60,7 +62,29 @@ static bool write_line(struct buf *out, const struct source_object *object)
     return out->size > start && buf_text(out, "\n") == 0;
 }
 
+static bool write_discovered(struct buf *out, const Ephor__Policy *policy, const Ephor__Node *node)
+{
+    if (node->discovered == NULL)
+        return false;
+    const struct instance instance = {discovery_find_source(policy, node->discovered->source),
+                                      discovery_target_of(node)};
+    const char *label;
+    buf_text(out, "nodes.");
+    buf_text(out, node->name);
+    for (size_t at = 0; (label = instance_next_label(&instance, &at)) != NULL;) {
+        buf_text(out, " ");
+        buf_text(out, label);
+    }
+    return buf_text(out, "\n") == 0;
+}
+
 void labels_load(struct label_index *labels, const ProtobufCBinaryData *compressed)
+{
+    labels_load_policy(labels, compressed, NULL);
+}
+
+void labels_load_policy(struct label_index *labels, const ProtobufCBinaryData *compressed,
+                        const Ephor__Policy *policy)
 {
     struct policy_source source;
     struct buf text;
@@ -69,6 +93,8 @@ void labels_load(struct label_index *labels, const ProtobufCBinaryData *compress
     source_open(&source, compressed, NULL);
     for (size_t i = 0; i < source.count; i++)
         count += write_line(&text, &source.objects[i]);
+    for (size_t i = 0; policy != NULL && i < policy->n_nodes; i++)
+        count += write_discovered(&text, policy, policy->nodes[i]);
     labels_close(labels);
     labels->has_labels = count > 1;
     for (size_t i = 0; i < source.count; i++)

@@ -19,6 +19,9 @@ struct label_index { /* all zero: there are none */
 
 /* Replaces all by those in the source of a policy. */
 void labels_load(struct label_index *labels, const ProtobufCBinaryData *compressed);
+/* The same, with the labels of the discovered nodes of a policy. */
+void labels_load_policy(struct label_index *labels, const ProtobufCBinaryData *compressed,
+                        const Ephor__Policy *policy);
 void labels_close(struct label_index *labels);
 
 /* "os=linux db=true"; "": it has none. */
