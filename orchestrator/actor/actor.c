@@ -18,6 +18,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/policy/policy_fields.h"
+#include "orchestrator/machine/policy/policy_source.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/sys/now.h"
 
@@ -63,6 +64,7 @@ static void on_adopted(struct actor *actor, const Ephor__Adopted *adopted, int f
         log_error("policy", "policy %llu cannot be read", (unsigned long long)adopted->index);
         return;
     }
+    source_label_nodes(&counts.source, policy);
     positions_close(actor);
     nodes_adopt(actor, policy);
     readiness_adopt(actor, policy, shared, counts.members);

@@ -3,7 +3,9 @@
 #include "orchestrator/config/config.h"
 #include "orchestrator/ctl/config/policy_text.h"
 #include "orchestrator/ctl/setup/node_edit.h"
+#include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/machine/policy/policy_message.h"
+#include "orchestrator/machine/policy/policy_source.h"
 
 #include <check.h>
 #include <stdlib.h>
@@ -86,6 +88,31 @@ END_TEST
     "name = \"t\"; nodes : { a : { address = \"10.0.0.1\"; labels : { port = \"1\"; }; }; " \
     "b : { address = \"fd00::1\"; labels : { port = \"2\"; }; }; };"                        \
     "services : { s : { members = ({ node = \"a\"; }, { node = \"b\"; }); checks = [\"c\"]; }; };"
+
+START_TEST(sources_are_shown_exactly_and_providers_get_labels)
+{
+    char digest[DIGEST_SIZE];
+    struct policy_counts counts;
+    struct conf *conf = load_text(
+        "name = \"t\"; ssh : { port = 2222; }; checks : { c : { type = \"tcp\"; port = 1; }; };"
+        "nodes : { a : { address = \"10.0.0.1\"; labels : { id = \"i-1\"; }; }; };"
+        "templates : { nodes : { t : { transport = \"ssh\"; labels : { a = true; }; }; }; };"
+        "discover : { x : { type = \"file\"; path = \"/x\"; networks = [ \"10.0.0.0/8\" ]; };"
+        "y : { type = \"file\"; path = \"/y\"; networks = [ \"::/0\" ];"
+        "node : { use = [ \"t\" ]; parents = [ \"a\" ]; }; }; };"
+        "vips : { v : { address = \"10.0.0.9\"; interface = \"e\"; provider = [ \"/p\" ]; }; };"
+        "services : { s : { members = ({ select = [ \"*\" ]; }); checks = [\"c\"];"
+        "vips = [ \"v\" ]; }; };");
+    policy_digest(conf_packed(conf), digest);
+    assert_text(conf_policy(conf), digest, true, "transport = \"ssh\";");
+    Ephor__Policy *few = policy_unpack_few(conf_packed(conf), &counts);
+    source_label_nodes(&counts.source, few);
+    ck_assert_uint_eq(few->nodes[0]->n_labels, 1);
+    ck_assert_str_eq(few->nodes[0]->labels[0], "id=i-1");
+    ephor__policy__free_unpacked(few, NULL);
+    conf_free(conf);
+}
+END_TEST
 
 START_TEST(the_fast_profile_changes_defaults_only)
 {
@@ -224,6 +251,7 @@ int main(void)
     tcase_add_test(tc, macros_are_recognised);
     tcase_add_test(tc, steps_are_shown);
     tcase_add_test(tc, the_fast_profile_changes_defaults_only);
+    tcase_add_test(tc, sources_are_shown_exactly_and_providers_get_labels);
     tcase_add_test(tc, what_depends_on_labels_is_not_exact);
     tcase_add_loop_test(tc, a_node_is_edited_in_place, 0, (int)(sizeof(edits) / sizeof(edits[0])));
     suite_add_tcase(suite, tc);

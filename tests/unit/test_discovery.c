@@ -272,6 +272,17 @@ START_TEST(a_new_policy_keeps_the_nodes_that_it_admits)
 }
 END_TEST
 
+START_TEST(a_service_that_never_gets_a_member_is_critical)
+{
+    Ephor__Tick tick = EPHOR__TICK__INIT;
+    start(monitored, NULL);
+    ck_assert_int_eq(core_service(machine->core, 0)->verdict, STATE_UNKNOWN);
+    fleet.at_ms += PLACING_MS;
+    apply_everywhere(EPHOR__FACT__BODY_TICK, &tick);
+    ck_assert_int_eq(core_service(machine->core, 0)->verdict, STATE_CRITICAL);
+}
+END_TEST
+
 START_TEST(earlier_rules_refuse_sources)
 {
     fleet_open(&fleet, "name = \"fleet\";", RULES_SAFE);
@@ -309,6 +320,7 @@ int main(void)
     tcase_add_test(tcase, labels_give_a_source_no_power);
     tcase_add_test(tcase, a_holder_stays_whatever_its_source_says);
     tcase_add_test(tcase, a_new_policy_keeps_the_nodes_that_it_admits);
+    tcase_add_test(tcase, a_service_that_never_gets_a_member_is_critical);
     tcase_add_test(tcase, earlier_rules_refuse_sources);
     tcase_add_loop_test(tcase, the_dump_keeps_the_selectors, 0, 2);
     suite_add_tcase(suite, tcase);

@@ -356,15 +356,6 @@ static Ephor__Service *copy_plain_service(struct build *build)
     return service;
 }
 
-static void assign_vip(struct build *build, const char *name, uint32_t service)
-{
-    const Ephor__Policy *policy = build->policy;
-    Ephor__Vip *vip = policy->vips[conf_value_child(build->vips, name)->order];
-    vip->service = service;
-    for (size_t i = build->member_at; i < policy->n_members && vip->provider != NULL; i++)
-        conf_build_provider_labels(build->conf, policy->nodes[policy->members[i]->node]);
-}
-
 static void add_service(struct build *build, const struct conf_value *from)
 {
     Ephor__Service *service =
@@ -375,7 +366,7 @@ static void add_service(struct build *build, const struct conf_value *from)
     add_members(build, from);
     const struct conf_value *vips = conf_value_child(from, "vips");
     CONF_EACH_TEXT(name, vips)
-    assign_vip(build, name->text, from->order);
+    build->policy->vips[conf_value_child(build->vips, name->text)->order]->service = from->order;
     size_t first = build->policy->n_checks;
     add_service_checks(build, service, from, vips);
     conf_build_compare(build->policy, first, (uint32_t)build->policy->n_members - build->member_at);

@@ -54,9 +54,6 @@ void conf_build_figure(struct arena *arena, const struct conf_scope *scope, Epho
  * matter. */
 char **conf_build_labels(struct conf *conf, const struct conf_value *node, size_t *count);
 
-/* Adds the labels of a node, which providers receive. */
-void conf_build_provider_labels(struct conf *conf, Ephor__Node *node);
-
 /* A VIP, without the service that it belongs to. */
 Ephor__Vip *conf_build_vip(struct conf *conf, const struct conf_value *from);
 

@@ -30,14 +30,6 @@ static Ephor__Provider *build_provider(struct conf *conf, struct conf_value *fro
     return provider;
 }
 
-void conf_build_provider_labels(struct conf *conf, Ephor__Node *node)
-{
-    if (node->labels != NULL)
-        return;
-    const struct conf_value *from = conf_value_child(conf_doc_map(&conf->doc, "nodes"), node->name);
-    node->labels = conf_build_labels(conf, from, &node->n_labels);
-}
-
 Ephor__Vip *conf_build_vip(struct conf *conf, const struct conf_value *from)
 {
     struct conf_scope scope = conf_scope_of(&conf->doc, "vips.*", from);

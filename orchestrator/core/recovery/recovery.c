@@ -218,6 +218,17 @@ static bool settle_once(struct core *core, int32_t service, struct effects *effe
     return moved;
 }
 
+/* The sources of a new service get some time to list its first member. */
+static enum state watch_empty(const struct core *core, struct service *s)
+{
+    if (s->placing_ms == 0)
+        s->placing_ms = core->at_ms;
+    if (s->verdict != STATE_UNKNOWN || core->at_ms >= s->placing_ms + PLACING_MS)
+        return STATE_CRITICAL;
+    s->wake_ms = s->placing_ms + PLACING_MS;
+    return STATE_UNKNOWN;
+}
+
 /* Returns whether anything moved. */
 static bool settle_service(struct core *core, int32_t service, struct effects *effects)
 {
@@ -243,7 +254,8 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
         if (expiry_ms > core->at_ms && expiry_ms < s->wake_ms)
             s->wake_ms = expiry_ms;
     }
-    enum state state = state_of_service(core, service);
+    enum state state = core->has_sources && s->member_count == 0 ? watch_empty(core, s)
+                                                                 : state_of_service(core, service);
     if (state != s->verdict) {
         if (s->verdict == STATE_CRITICAL)
             s->back_ms = core->at_ms;

@@ -179,6 +179,12 @@ static void carry_more(struct core *fresh, struct service *to, const struct core
     more->after_order = has_hook ? from->after_order : 0;
 }
 
+/* Discovery changes the nodes under the same file, and must not delay decisions each time. */
+static bool is_same_file(const struct core *fresh, const struct core *old)
+{
+    return old != NULL && fresh->has_sources && fresh->policy_file == old->policy_file;
+}
+
 /* A move cannot go on without its members. The service is then steady and is decided again, and
  * align_vips takes back addresses that are on the wrong node. */
 static void carry_service(struct core *fresh, struct service *to, const struct core *old,
@@ -187,7 +193,7 @@ static void carry_service(struct core *fresh, struct service *to, const struct c
     const struct service blank = *to;
     bool is_other = to->is_spread != from->is_spread || (from->is_observed && !to->is_observed);
     to->state = from->state;
-    to->placing_ms = blank.placing_ms;
+    to->placing_ms = is_same_file(fresh, old) ? from->placing_ms : blank.placing_ms;
     to->wake_ms = blank.wake_ms;
     to->active = is_other ? find_holder(fresh, old, from) : find_member(fresh, old, from->active);
     if (to->is_spread)
@@ -462,11 +468,9 @@ bool core_adopt(struct core *fresh, const struct core *old, uint64_t index, int6
     fresh->index = fresh->policy_index = index;
     fresh->at_ms = old != NULL && old->at_ms > at_ms ? old->at_ms : at_ms;
     fresh->wall_ms = wall_ms;
-    /* Discovery changes the nodes under the same file, and must not delay decisions each time. */
-    bool is_same_file = old != NULL && fresh->has_sources && fresh->policy_file == old->policy_file;
     if (old != NULL && old->rules >= RULES_SAFE)
-        fresh->adopted_ms = is_same_file ? old->adopted_ms : fresh->at_ms;
-    if (!is_same_file)
+        fresh->adopted_ms = is_same_file(fresh, old) ? old->adopted_ms : fresh->at_ms;
+    if (!is_same_file(fresh, old))
         report_adoption(fresh, core_retiring(old, fresh), effects);
     if (old != NULL) {
         uint32_t retiring = core_retiring(old, fresh);

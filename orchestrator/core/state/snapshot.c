@@ -481,6 +481,7 @@ size_t snapshot_write(const struct core *core, void *bytes)
 bool snapshot_shape(const void *bytes, size_t size, struct core_shape *shape)
 {
     struct visit v = {.mode = VISIT_READ, .in = bytes, .size = size};
+    *shape = (struct core_shape){.nodes = 0};
     visit_shape(&v, shape);
     return !v.failed;
 }

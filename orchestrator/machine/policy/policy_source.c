@@ -1,8 +1,10 @@
 #include "orchestrator/machine/policy/policy_source.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/text.h"
 #include "orchestrator/proto/compressed.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -68,4 +70,33 @@ const char *source_find_setting(const struct source_object *object, const char *
         if (strcmp(s.name, name) == 0)
             return s.value;
     return NULL;
+}
+
+static void label_node(const struct source_object *object, Ephor__Node *node)
+{
+    for (struct source_setting s = {.value = NULL}; source_next_setting(object, &s);) {
+        if (!text_starts_with(s.name, "labels.") || s.value[0] != '"')
+            continue;
+        char **labels = realloc(node->labels, (node->n_labels + 1) * sizeof(char *));
+        PRE(labels != NULL);
+        node->labels = labels;
+        int size = asprintf(&labels[node->n_labels++], "%s=%.*s", s.name + strlen("labels."),
+                            (int)strcspn(s.value + 1, "\""), s.value + 1);
+        PRE(size > 0);
+    }
+}
+
+void source_label_nodes(const ProtobufCBinaryData *compressed, Ephor__Policy *policy)
+{
+    struct policy_source source;
+    bool has_provider = false;
+    for (size_t i = 0; i < policy->n_vips; i++)
+        has_provider |= policy->vips[i]->provider != NULL;
+    if (!has_provider)
+        return;
+    source_open(&source, compressed, NULL);
+    for (size_t i = 0, node = 0; i < source.count && node < policy->n_nodes; i++)
+        if (text_starts_with(source.objects[i].path, "nodes."))
+            label_node(&source.objects[i], policy->nodes[node++]);
+    source_close(&source);
 }

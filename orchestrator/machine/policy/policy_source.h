@@ -58,4 +58,8 @@ bool source_next_setting(const struct source_object *object, struct source_setti
 /* Returns NULL if the setting has its default. */
 const char *source_find_setting(const struct source_object *object, const char *name);
 
+/* Gives the configured nodes their labels if a provider will need them. They are not part of the
+ * expansion, which has to stay the same as with earlier versions. The policy owns its memory. */
+void source_label_nodes(const ProtobufCBinaryData *compressed, Ephor__Policy *policy);
+
 #endif
