@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Reproduce published outages in the lab; doc/outages.md has their sources. Options as for tests/lab/run.py."""
+"""Reproduce published outages in the lab; see doc/outages.md. Options as for tests/lab/run.py."""
 import importlib
 import os
 import sys
