@@ -2,7 +2,7 @@
 man_MANS += doc/ephord.8 doc/ephorctl.8 doc/ephor-gate.8 doc/ephor-node.8 doc/ephor.conf.5 doc/ephor-plugins.7
 man_MANS += doc/ephor-providers.7
 EXTRA_DIST += $(man_MANS) $(srcdir)/doc/*.md $(srcdir)/doc/decisions/*.md
-dist_doc_DATA += doc/overview.svg
+dist_doc_DATA += doc/overview.svg doc/status-page.png
 
 # All documents go into one folder. References to files of the source become those to the installed files.
 DOCUMENTS = README.md NEWS.md SECURITY.md ARCHITECTURE.md CONTRIBUTING.md doc/*.md doc/decisions/*.md

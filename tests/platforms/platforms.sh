@@ -5,7 +5,7 @@
 #   platforms.sh [--minutes N] FOLDER [PLATFORM]...
 #
 #   debian13 debian12  ./quickstart test on a fresh installation, made by debootstrap; needs root
-#   systemd            installed as the README says, and run by systemd in a virtual machine (Debian 13)
+#   systemd            installed by doc/installation.md, and run by systemd in a virtual machine (Debian 13)
 #   clang              the programs and tests with clang -Werror, as shipped
 #   arm64 armhf i386   cross-compiled with -Werror, unit tests under qemu-user
 #
@@ -36,7 +36,7 @@ test_debian() { # SUITE DIR
 
 # Its commands to install Ephor, for somebody who is root and says yes.
 install_commands() {
-    sed -n '/^### Without the packages/,/systemd-sysusers/s/^    \(sudo \)\?//p' "$top/README.md"
+    sed -n '/^## Without the packages/,/systemd-sysusers/s/^    \(sudo \)\?//p' "$top/doc/installation.md"
 }
 
 test_systemd() { # DIR
