@@ -24,7 +24,7 @@ from ports import free_port  # noqa: E402
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 USAGE = 2
 SETTINGS = {"name", "nodes", "checks", "vips", "services", "receivers", "notify", "templates", "fences", "http",
-            "sites", "quorum", "defaults", "public", "roll", "recovery", "include", "login"}
+            "sites", "quorum", "defaults", "public", "roll", "recovery", "include", "login", "discover"}
 STUBS = {
     "node": ("nodes", 'address = "192.0.2.{}";'),
     "check": ("checks", 'type = "tcp"; port = 80; # {}'),
