@@ -21,7 +21,7 @@ EPHOR_SUBSTITUTE = sed -e 's|[@]sbindir[@]|$(sbindir)|g' -e 's|[@]sysconfdir[@]|
 	-e 's|[@]localstatedir[@]|$(localstatedir)|g' -e 's|[@]datadir[@]|$(datadir)|g'
 
 install-exec-hook:
-	$(MKDIR_P) '$(DESTDIR)$(sysconfdir)/ephor'
+	$(MKDIR_P) '$(DESTDIR)$(sysconfdir)/ephor/conf.d'
 
 # Told where an address is; the manual says how, ephor.conf(5).
 providersdir = $(prefix)/lib/ephor/providers
@@ -59,6 +59,16 @@ etc/prometheus/prometheus.yml: $(top_srcdir)/etc/prometheus/prometheus.yml.in
 etc/grafana/provisioning/ephor-dashboards.yaml: $(top_srcdir)/etc/grafana/provisioning/ephor-dashboards.yaml.in
 	$(AM_V_GEN)$(MKDIR_P) etc/grafana/provisioning && $(EPHOR_SUBSTITUTE) \
 	  $(top_srcdir)/etc/grafana/provisioning/ephor-dashboards.yaml.in >$@.tmp && mv $@.tmp $@
+
+# A role in the place where Ansible looks for it; its README.md describes it.
+roledir = $(datadir)/ansible/roles/ephor
+dist_role_DATA = etc/ansible/ephor/README.md
+roledefaultsdir = $(roledir)/defaults
+dist_roledefaults_DATA = etc/ansible/ephor/defaults/main.yml
+roletasksdir = $(roledir)/tasks
+dist_roletasks_DATA = etc/ansible/ephor/tasks/activate.yml etc/ansible/ephor/tasks/await.yml \
+	etc/ansible/ephor/tasks/configure.yml etc/ansible/ephor/tasks/install.yml \
+	etc/ansible/ephor/tasks/join.yml etc/ansible/ephor/tasks/main.yml
 
 # Checks that need no code; doc/check-templates.md.
 checktemplatesdir = $(datadir)/ephor

@@ -110,6 +110,7 @@ exit 0
 %license LICENSE
 %doc %{_datadir}/doc/%{name}
 %dir %{_sysconfdir}/%{name}
+%dir %{_sysconfdir}/%{name}/conf.d
 %{_bindir}/ephorctl
 %{_sbindir}/ephord
 %{_libexecdir}/%{name}
@@ -122,6 +123,7 @@ exit 0
 %{_prefix}/lib/sysusers.d/ephor.conf
 %{_unitdir}/ephor.service
 %{_datadir}/%{name}
+%{_datadir}/ansible
 %{_datadir}/bash-completion/completions/ephorctl.bash
 %{_datadir}/fish/vendor_completions.d/ephorctl.fish
 %{_datadir}/zsh/site-functions/_ephorctl

@@ -55,8 +55,8 @@ static void check_and_build(struct conf *conf, struct conf_issues *issues)
         conf_judge_capacity(issues, conf);
 }
 
-int conf_load_flags(const char *path, unsigned flags, struct conf **result,
-                    struct conf_report *report)
+static int load(const char *path, const struct conf_part *part, unsigned flags,
+                struct conf **result, struct conf_report *report)
 {
     struct conf *conf = calloc(1, sizeof(*conf));
     *result = NULL;
@@ -68,7 +68,7 @@ int conf_load_flags(const char *path, unsigned flags, struct conf **result,
     struct conf_issues issues = {.arena = &conf->arena};
     conf->flags = flags;
     conf_doc_init(&conf->doc, &conf->arena);
-    conf_load_files(&issues, &conf->doc, path);
+    conf_load_files(&issues, &conf->doc, path, part);
     check_and_build(conf, &issues);
     conf_issues_report(&issues, report);
     if (issues.errors > 0) {
@@ -77,6 +77,18 @@ int conf_load_flags(const char *path, unsigned flags, struct conf **result,
     }
     *result = conf;
     return ERR_OK;
+}
+
+int conf_load_flags(const char *path, unsigned flags, struct conf **conf,
+                    struct conf_report *report)
+{
+    return load(path, NULL, flags, conf, report);
+}
+
+int conf_load_part(const char *path, const struct conf_part *part, struct conf **conf,
+                   struct conf_report *report)
+{
+    return load(path, part, 0, conf, report);
 }
 
 void conf_free(struct conf *conf)

@@ -141,6 +141,21 @@ int conf_load(const char *path, struct conf **conf, struct conf_report *report);
 enum { CONF_ELSEWHERE = 1 };
 int conf_load_flags(const char *path, unsigned flags, struct conf **conf,
                     struct conf_report *report);
+
+/* The usual directory of included files, next to the main file. */
+#define CONF_PARTS_DIR "conf.d"
+
+/* This follows the name of a setting in the refusal of a trial. ephorctl recognizes it, also from
+ * earlier versions. */
+#define CONF_NEEDS_RESTART " changed: ephord has to be restarted"
+
+struct conf_part {
+    const char *path, *place;
+};
+
+/* Like conf_load, as if the file part->path had been copied to part->place. */
+int conf_load_part(const char *path, const struct conf_part *part, struct conf **conf,
+                   struct conf_report *report);
 void conf_free(struct conf *conf);
 
 const Ephor__Policy *conf_policy(const struct conf *conf);

@@ -237,6 +237,8 @@ int ctl_post(const struct ctl *ctl, const char *path, json_t *body, json_t **jso
     json_t *answer;
     int status = ctl_send(ctl, path, body, &answer);
     if (status == CTL_OK && ctl->is_json) {
+        if (ctl->ensures)
+            json_object_set_new(answer, "changed", json_true());
         out_json(answer);
     } else if (status == CTL_OK) {
         out_line("%s", json_text(answer, "message"));

@@ -34,6 +34,8 @@ struct setup_options { /* NULL = not given */
     struct texts nodes, controllers;
     const char *tie_breaker;
     bool copies_program; /* ephor-node */
+    bool only_monitors;
+    const char *nodes_file, *mail, *mail_server;
 };
 
 struct roll_options { /* NULL = not given */
@@ -52,7 +54,8 @@ enum { ELECTION_MS = 8000 }; /* until there is a leader again, also with timing 
 enum ctl_exit { CTL_OK, CTL_FAILED, CTL_USAGE, CTL_NO_LEADER, CTL_REFUSED };
 /* Up to FORMAT_WIDE for people. */
 enum output_format { FORMAT_TABLE, FORMAT_WIDE, FORMAT_CSV, FORMAT_TSV, FORMAT_JSON };
-enum diff_exit { DIFF_SAME, DIFF_DIFFERS, DIFF_ERROR }; /* of "config diff" and "replay" */
+/* The exit statuses of "config diff" and "replay". */
+enum diff_exit { DIFF_SAME, DIFF_DIFFERS, DIFF_ERROR, DIFF_RESTART };
 
 struct directories { /* those of the configuration, once directories.c has needed them */
     bool is_known;
@@ -97,7 +100,8 @@ struct ctl {
     struct setup_options setup;
     struct roll_options roll;
     struct texts fingerprints; /* of host keys that the operator has verified */
-    bool is_dry_run;
+    const char *place;         /* where the checked file is to be installed; NULL = not given */
+    bool is_dry_run, ensures;
     bool wants_failures, skips_failures; /* their analysis */
     int64_t time_limit_ms;               /* of that; like span_ms */
     bool is_quiet;      /* it is a step of another command, which prints the next steps */
@@ -251,6 +255,9 @@ bool rejects_site(const struct ctl *ctl); /* True: A site stands in place of a n
 json_t *make_planned_move(const json_t *status, const char *service, const char *to,
                           const char *reason);
 
+/* Returns the member with the highest priority that is fit or active, or NULL. */
+const json_t *find_best_member(const json_t *service);
+
 /* Show what becomes of the services on a node in maintenance, and ask. */
 int ask_to_empty(const struct ctl *ctl);
 
@@ -279,6 +286,7 @@ int show_why(const struct ctl *ctl);
 int prometheus_sd(const struct ctl *ctl);
 int show_why_at(const struct ctl *ctl); /* with --at */
 int show_journal(const struct ctl *ctl);
+int show_downtimes(const struct ctl *ctl);
 int show_history(const struct ctl *ctl);
 int show_availability(const struct ctl *ctl);
 int simulate(const struct ctl *ctl);
@@ -304,6 +312,7 @@ int run_config(const struct ctl *ctl);
 int show_version(const struct ctl *ctl);
 int run_check(const struct ctl *ctl);
 int run_setup(const struct ctl *ctl);
+void print_setup_options(void);
 int run_node(const struct ctl *ctl);
 int import_nagios(const struct ctl *ctl);
 

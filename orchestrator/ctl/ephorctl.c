@@ -1,6 +1,8 @@
 /* ephorctl: finds the subcommand, checks its options, and runs it. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/complete.h"
+#include "orchestrator/ctl/ensure.h"
+#include "orchestrator/ctl/output/json_errors.h"
 #include "orchestrator/version.h"
 
 #include <locale.h>
@@ -37,6 +39,7 @@ static void print_help(void)
          "                     without a table support table and json\n"
          "      --json         the same as -o json\n"
          "      --consistent   fail instead of printing data that may be outdated\n"
+         "      --ensure       change nothing that is already so; print changed or unchanged\n"
          "  -w, --watch[=S]    repeat every 2 seconds, or every S seconds\n"
          "      --no-color     no colours (also NO_COLOR, and without a terminal)\n"
          "  -h, --help         print this help, or the help of a command, and exit\n"
@@ -69,6 +72,10 @@ static int help(const char *name)
     printf("Usage: ephorctl %s\n\n%s\n", subcommand->synopsis, subcommand->help);
     for (size_t i = 0; (verb = verb_at(name, i)) != NULL; i++)
         printf("  ephorctl %s %s\n", name, verb);
+    if (subcommand->run == run_setup)
+        print_setup_options();
+    if (subcommand->takes[OPTION_ENSURE])
+        puts("\nFor scripts: with --ensure it can be repeated, and prints changed or unchanged.");
     puts("\n'ephorctl --help' lists the options of all commands; see also ephorctl(8).");
     return CTL_OK;
 }
@@ -88,7 +95,7 @@ static int run_and_watch(const struct ctl *ctl, const struct subcommand *subcomm
     for (;;) {
         if (is_screen)
             fputs("\033[H\033[2J", stdout);
-        int code = subcommand->run(ctl);
+        int code = ctl->ensures ? ensure_run(ctl, subcommand->run) : subcommand->run(ctl);
         if (fflush(stdout) != 0 || ferror(stdout)) {
             out_error("cannot write the output");
             return code == CTL_OK ? CTL_FAILED : code;
@@ -119,6 +126,10 @@ static bool takes_options(const struct subcommand *subcommand, const struct ctl 
 
 static int run(struct ctl *ctl, int argc, char **argv, const bool given[OPTION_COUNT])
 {
+    if (ctl->wants_help || ctl->wants_version)
+        return ctl->wants_help ? help(argc > 0 ? argv[0] : NULL) : show_version(ctl);
+    if (!use_server(ctl, given[OPTION_SOCKET]))
+        return CTL_USAGE;
     if (argc == 0)
         return usage_error("a command is missing; 'ephorctl status' shows problems", "");
     const struct subcommand *subcommand = find_subcommand(argv[0]);
@@ -154,13 +165,14 @@ int main(int argc, char **argv)
         int used = argc > 2 && strcmp(argv[2], "--") == 0 ? 3 : 2;
         return complete(&ctl, argc - used, argv + used);
     }
-    if (!options_read(&ctl, argc, argv, given)) {
+    struct json_errors errors;
+    json_errors_begin(&errors);
+    bool are_options_good = options_read(&ctl, argc, argv, given);
+    if (!ctl.is_json)
+        json_errors_end(&errors, CTL_OK);
+    if (!are_options_good)
         fputs("Try 'ephorctl --help'.\n", stderr);
-        return CTL_USAGE;
-    }
-    if (ctl.wants_help || ctl.wants_version)
-        return ctl.wants_help ? help(optind < argc ? argv[optind] : NULL) : show_version(&ctl);
-    if (!use_server(&ctl, given[OPTION_SOCKET]))
-        return CTL_USAGE;
-    return run(&ctl, argc - optind, argv + optind, given);
+    int code = are_options_good ? run(&ctl, argc - optind, argv + optind, given) : CTL_USAGE;
+    json_errors_end(&errors, code);
+    return code;
 }

@@ -36,6 +36,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/complete.c orchestrator/ctl/complete.h \
 	orchestrator/ctl/ctl.h \
 	orchestrator/ctl/directories.c \
+	orchestrator/ctl/ensure.c orchestrator/ctl/ensure.h \
 	orchestrator/ctl/ephorctl.c \
 	orchestrator/ctl/subcommands.c \
 	orchestrator/ctl/log_file.c orchestrator/ctl/log_file.h \
@@ -99,6 +100,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/failures/report.c orchestrator/ctl/failures/report.h \
 	orchestrator/ctl/nagios/import.c \
 	orchestrator/ctl/output/columns.c orchestrator/ctl/output/columns.h \
+	orchestrator/ctl/output/json_errors.c orchestrator/ctl/output/json_errors.h \
 	orchestrator/ctl/output/lines.c \
 	orchestrator/ctl/output/output.c \
 	orchestrator/ctl/output/problems.h \
@@ -106,6 +108,8 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/output/table.c orchestrator/ctl/output/table.h \
 	orchestrator/ctl/output/terminal.c orchestrator/ctl/output/terminal.h \
 	orchestrator/ctl/setup/bundle_files.c orchestrator/ctl/setup/bundle_files.h \
+	orchestrator/ctl/setup/existing.c orchestrator/ctl/setup/existing.h \
+	orchestrator/ctl/setup/help.c \
 	orchestrator/ctl/setup/login.c orchestrator/ctl/setup/login.h \
 	orchestrator/ctl/setup/node_add.c \
 	orchestrator/ctl/setup/node_edit.c orchestrator/ctl/setup/node_edit.h \
@@ -175,6 +179,7 @@ CTL_TESTS = \
 	tests/ctl/test_input.py \
 	tests/ctl/test_problems.py \
 	tests/ctl/test_screen.py \
+	tests/ctl/test_automation.py \
 	tests/ctl/test_secrets.py \
 	tests/ctl/test_web_checks.py \
 	tests/ctl/test_narrow.py \

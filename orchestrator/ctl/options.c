@@ -184,6 +184,17 @@ static bool note_value(const char *values[OPTION_COUNT], int id, const char *arg
     return true;
 }
 
+/* An error is reported as JSON also if the option for that follows the wrong one. */
+static void find_json(struct ctl *ctl, int argc, char **argv, const char *letters,
+                      const struct option *options)
+{
+    opterr = 0;
+    for (int value; (value = getopt_long(argc, argv, letters, options, NULL)) != -1;) {
+        int i = value == '?' ? -1 : find_row(value);
+        ctl->is_json |= i == OPTION_JSON || (i == OPTION_OUTPUT && strcmp(optarg, "json") == 0);
+    }
+}
+
 bool options_read(struct ctl *ctl, int argc, char **argv, bool given[OPTION_COUNT])
 {
     struct option options[OPTION_COUNT + 1] = {{.name = NULL}};
@@ -200,8 +211,10 @@ bool options_read(struct ctl *ctl, int argc, char **argv, bool given[OPTION_COUN
     }
     while ((value = getopt_long(argc, argv, letters, options, NULL)) != -1) {
         int i = value == '?' ? -1 : find_row(value);
-        if (i < 0 || !note_value(values, i, optarg) || !set_option(ctl, &rows[i], optarg))
+        if (i < 0 || !note_value(values, i, optarg) || !set_option(ctl, &rows[i], optarg)) {
+            find_json(ctl, argc, argv, letters, options);
             return false;
+        }
         given[i] = true;
     }
     if (ctl->is_json)

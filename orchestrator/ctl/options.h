@@ -92,6 +92,12 @@
     X(COPY, "copy-ephor-node", 0, FLAG, setup.copies_program, 0)   \
     X(FINGERPRINT, "fingerprint", 0, TEXTS, fingerprints, 0)       \
     X(DRY_RUN, "dry-run", 0, FLAG, is_dry_run, 0)                  \
+    X(MONITOR, "monitor", 0, FLAG, setup.only_monitors, 0)         \
+    X(NODES_FROM, "nodes-from", 0, TEXT, setup.nodes_file, 0)      \
+    X(MAIL, "mail", 0, TEXT, setup.mail, 0)                        \
+    X(MAIL_SERVER, "mail-server", 0, TEXT, setup.mail_server, 0)   \
+    X(ENSURE, "ensure", 0, FLAG, ensures, 0)                       \
+    X(AS, "as", 0, TEXT, place, 0)                                 \
     X(HELP, "help", 'h', FLAG, wants_help, 0)                      \
     X(VERSION, "version", 'V', FLAG, wants_version, 0)
 

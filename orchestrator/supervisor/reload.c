@@ -183,7 +183,7 @@ static void try_file(struct supervisor *s, const struct conf *fresh,
         offer_send(s, fresh, true, apply);
         return;
     }
-    text_format(text, sizeof(text), "%s changed: ephord has to be restarted", key);
+    text_format(text, sizeof(text), "%s" CONF_NEEDS_RESTART, key);
     offer_refuse(s, apply, text);
 }
 

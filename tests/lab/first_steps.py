@@ -2,6 +2,7 @@
 # mypy: allow-untyped-decorators
 import os
 import pty
+import re
 import select
 import shutil
 import subprocess
@@ -112,6 +113,35 @@ def setup_makes_a_pair_with_a_tie_breaker(lab: Lab) -> None:
     c2.start()
     wait_for("c2 has the tie-breaker",
              lambda: "The tie-breaker is the gateway 10.77.0.12." in c2.ctl("cluster", "status", check=False).stdout)
+
+
+@scenario(tier="slow", controllers=2, settle=False, seconds=12)
+def scripts_repeat_setup_node_add_and_moves(lab: Lab) -> None:
+    cluster: Any = lab.cluster
+    c1 = cluster["c1"]
+
+    def changes_once(*words: str) -> None:
+        for word in ("changed", "unchanged"):
+            done = run_on(lab, c1, *words, "--yes", "--ensure")
+            claim(done.returncode == 0 and done.stdout.splitlines()[-1] == word, f"not {word}: {done}")
+
+    forget_everything(lab)
+    shutil.copy(lab.path("operator_key"), lab.path("ssh_key"))
+    wanted = (*SERVICE, "--check", "80", "--interface", "eth0", "--yes", "--ensure")
+    set_up(lab, c1, 3, *wanted)
+    c1.start()
+    wait_for("c1 leads", c1.leads)
+    claim("\nunchanged\n" in set_up(lab, c1, 0, *wanted), "the same options are a change")
+    for option, value in (("--vip", "10.77.0.101"), ("--check", "/"), ("--restart", "/run/node/nginx-ctl reload"),
+                          ("--service", "shop"), ("--mail", "ops@example.org")):
+        claim(f"{option} {value} is not used" in set_up(lab, c1, 4, option, value, "--ensure"), option)
+    claim("--monitor is not used" in set_up(lab, c1, 4, "--monitor", "--ensure"), "it has no checks of nodes")
+    claim("has no node n2" in set_up(lab, c1, 0, "--node", "n2=10.77.0.13"), "the difference is not named")
+    changes_once("switchover", "web", "--to", "n2")
+    changes_once("failback", "web")
+    write(lab.path("ephor.conf"), re.sub(r'host_key = "[^"]*";', "", read(lab.path("ephor.conf"))))
+    changes_once("node", "add", "--all")
+    claim(read(lab.path("ephor.conf")).count("host_key") == 2, "a host key is missing")
 
 
 class Terminal:

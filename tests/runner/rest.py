@@ -39,6 +39,13 @@ def list_contracts(build: str) -> list[Job]:
             contract("zookeeper", 170), contract("disk", 80, "1"), contract("disk", 100, "3")]
 
 
+def list_guides(build: str) -> list[Job]:
+    """They use the packages and the image of the system test, which every share includes."""
+    seconds = {"tutorial_failover": 60, "tutorial_monitoring": 120, "ansible_pair": 180, "ansible_three": 150}
+    return [Job(name, [sys.executable, os.path.join(TESTS, "system", "run.py"), "--build", build, "--guide", name],
+                seconds[name], limit=2400, alone=True) for name in seconds]
+
+
 def list_parts(build: str) -> dict[str, list[Job]]:
     """All but the system test."""
     # The tests have just run, so this only shows that the archive builds, installs, uninstalls and cleans up.
@@ -55,6 +62,7 @@ def list_parts(build: str) -> dict[str, list[Job]]:
                           60, limit=600)],
             "logins": [Job("logins_in_a_browser", ["env", "-C", build, f"{TESTS}/browser/pages.sh", "logins"], 40,
                            limit=600)],
+            "guides": list_guides(build),
             "archive": [Job("distcheck", distcheck, 170, limit=1800, alone=True)]}
 
 

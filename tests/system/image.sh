@@ -10,7 +10,8 @@ top=$(cd "$(dirname "$0")/../.." && pwd)
 . "$top/tests/platforms/roots.sh"
 readonly root=$1
 wanted=(systemd systemd-sysv systemd-container libpam-systemd dbus openssh-server sudo iproute2 nftables
-    iputils-arping haproxy nginx-light postgresql curl ca-certificates monitoring-plugins-basic tzdata)
+    iputils-arping haproxy nginx-light postgresql curl ca-certificates monitoring-plugins-basic tzdata
+    python3-apt xz-utils) # Ansible needs these two.
 for package in "${@:2}"; do
     wanted+=("$(dpkg-deb --field "$package" Depends)")
 done

@@ -8,7 +8,7 @@ import time
 
 from clients import Client, Reader, Roles, Writer
 from lab import ask, claim, wait_for
-from machines import GATEWAY, NETWORK, Host, Machine, Switch, create_network
+from machines import GATEWAY, NETWORK, Host, Machine, Switch
 from outside import CERTIFICATE, KEY, MAIL_USER, SECRETS, Outside
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -84,7 +84,6 @@ class Site:
         self.is_pair = any(trait in PAIRS for trait in traits)
         self.timeline = timeline
         self.revisions = [0]  # of the configuration; the last one is active
-        create_network()
         prefix = "shop-production-" if "long-names" in traits else "m"
         self.machines = [Machine(f"{prefix}{n}", 10 + n, args) for n in ((1, 2) if self.is_pair else (1, 2, 3))]
         self.switches = [Switch(f"switch-{letter}", 21 + n) for n, letter in enumerate("ab")]

@@ -21,14 +21,19 @@ import traceback
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lab"))
+import ansible_role  # noqa: E402
 import steps  # noqa: E402
+import tutorial  # noqa: E402
 from installation import PAIRS, TRAITS, Site, Timeline  # noqa: E402
 from invariants import Judge  # noqa: E402
 from lab import EXIT_SKIP, TOP, Failed, needs  # noqa: E402
+from machines import create_network  # noqa: E402
 
 LIMIT_S = 3600
 TIMELINE_LINES = 80
 ENDING = ["final-failover", "repair:final-failover"]
+GUIDES = {"tutorial_failover": tutorial.failover, "tutorial_monitoring": tutorial.monitoring,
+          "ansible_pair": ansible_role.pair, "ansible_three": ansible_role.three}
 
 
 def plan_of(args):
@@ -41,8 +46,8 @@ def plan_of(args):
 
 # ---------------------------------------------------------------- one seed, inside contained.sh
 
-def keep_logs(site, folder):
-    for machine in site.machines:
+def keep_logs(machines, folder):
+    for machine in machines:
         with open(f"{folder}/{machine.name}.log", "w", encoding="utf-8") as f:
             f.write(machine.log())
         with open(f"{folder}/{machine.name}.txt", "w", encoding="utf-8") as f:
@@ -50,22 +55,29 @@ def keep_logs(site, folder):
                                     "ephorctl journal -n 2000; tail -n 100 /var/log/postgresql/*").stdout)
 
 
-def run_inside(args):
+def follow_plan(args, timeline, machines):
     traits, plan = plan_of(args)
-    timeline = Timeline()
     site = Site(args, traits, timeline)
+    machines += site.machines
     judge = Judge(site)
+    site.install()
+    operator = steps.Operator(site, judge, random.Random(args.first))
+    if args.start_with != args.packages:
+        steps.upgrade(operator)
+    for client in site.clients:
+        client.start()
+    judge.settle()
+    for word in plan:
+        operator.carry_out(word)
+
+
+def run_inside(args):
+    timeline = Timeline()
+    machines = []  # The test adds those whose logs are kept after a failure.
     problem = ""
     try:
-        site.install()
-        operator = steps.Operator(site, judge, random.Random(args.first))
-        if args.start_with != args.packages:
-            steps.upgrade(operator)
-        for client in site.clients:
-            client.start()
-        judge.settle()
-        for word in plan:
-            operator.carry_out(word)
+        create_network()
+        GUIDES.get(args.guide, follow_plan)(args, timeline, machines)
     except Failed as e:
         problem = str(e)
     except Exception:
@@ -73,7 +85,7 @@ def run_inside(args):
     with open(f"{args.inside}/timeline", "w", encoding="utf-8") as f:
         f.write(timeline.text())
     if problem:
-        keep_logs(site, args.inside)
+        keep_logs(machines, args.inside)
     with open(f"{args.inside}/result", "w", encoding="utf-8") as f:
         f.write(problem)
     if problem and args.hold:
@@ -97,7 +109,7 @@ def in_cgroups(script, name):
 def run_seed(seed, args):
     """Prints the result, and returns whether it has passed."""
     options = ("--first", str(seed))
-    folder, cgroup = f"{args.build}/system/runs/{seed}", f"ephor-system-{os.getpid()}-{seed}"
+    folder, cgroup = f"{args.build}/system/runs/{args.guide or seed}", f"ephor-system-{os.getpid()}-{seed}"
     shutil.rmtree(folder, ignore_errors=True)
     os.makedirs(folder)
     begin = time.monotonic()
@@ -116,6 +128,8 @@ def run_seed(seed, args):
     traits, plan = plan_of(parse([*sys.argv[1:], *options]))
     text = f"{seed}: {' '.join(plan)} [{' '.join(traits)}] ({time.monotonic() - begin:.0f} s)"
     again = shlex.join((*options, *(() if args.traits is None else ("--traits", args.traits))))
+    if args.guide:
+        text, again = f"{args.guide} ({time.monotonic() - begin:.0f} s)", f"--guide {args.guide}"
     if problem:
         print(f"not ok {text}\n  {problem}\n{''.join('    ' + line for line in timeline[-TIMELINE_LINES:])}"
               f"  Logs are in {folder}. To repeat it: tests/system/run.py {again}", flush=True)
@@ -124,14 +138,15 @@ def run_seed(seed, args):
     return not problem
 
 
-def why_impossible():
+def why_impossible(args):
     if os.getuid() != 0:
         return "the system test needs root"
     done = in_cgroups('mkdir "$0" && ls "$0/cgroup.kill"; status=$?; rmdir "$0"; exit $status',
                       f"ephor-system-{os.getpid()}")
     if done.returncode != 0:
         return f"the system test needs namespaces and the cgroups of Linux 5.14: {done.stderr.strip()}"
-    return needs.missing("debootstrap", "nft", "openssl", "/usr/lib/python3/dist-packages/aiosmtpd")
+    tools = ["ansible-playbook"] if (args.guide or "").startswith("ansible") else []
+    return needs.missing("debootstrap", "nft", "openssl", "/usr/lib/python3/dist-packages/aiosmtpd", *tools)
 
 
 def packages_are_current(folder):
@@ -168,6 +183,7 @@ def parse(words):
                         f"are {', '.join(steps.STEPS)}")
     parser.add_argument("--traits", metavar="WORDS", help=f"of the installation: {', '.join(TRAITS)}, which a seed "
                         f"chooses otherwise, and {', '.join(PAIRS)}")
+    parser.add_argument("--guide", choices=GUIDES, help="follow a tutorial or run the Ansible role instead of a plan")
     parser.add_argument("--packages", type=os.path.abspath, default=f"{TOP}/build/deb", metavar="DIR",
                         help="test these instead of building packages of this checkout")
     parser.add_argument("--start-with", type=os.path.abspath, metavar="DIR",
@@ -186,7 +202,7 @@ def main():
     if args.inside:
         run_inside(args)
         os._exit(0)  # the clients never end
-    if reason := why_impossible():
+    if reason := why_impossible(args):
         print(f"skipped: {reason}")
         return EXIT_SKIP
     prepare(args)

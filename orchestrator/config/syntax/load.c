@@ -12,8 +12,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <glob.h>
 #include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -42,6 +44,8 @@ struct load {
     struct conf_doc *doc;
     struct opened *opened; /* CONF_FILES_MAX of them */
     int count;
+    struct conf_part part; /* Its place is resolved, or NULL. */
+    bool has_read_part;
 };
 
 /* ---------------------------------------------------------------- one file */
@@ -118,6 +122,24 @@ static const char *directory_of(struct arena *arena, const char *path)
     return conf_arena_format(arena, "%s%s%.*s", here, size == 0 ? "" : "/", size, path);
 }
 
+/* Returns one spelling for all paths of a file, which need not exist. */
+static const char *resolve(struct arena *arena, const char *path)
+{
+    char real[PATH_SIZE];
+    const char *directory = directory_of(arena, path);
+    return conf_arena_format(arena, "%s/%s", realpath(directory, real) != NULL ? real : directory,
+                             basename(path));
+}
+
+/* Returns the file that has the content for this path. */
+static const char *choose_source(struct load *load, const char *path)
+{
+    if (load->part.place == NULL || strcmp(resolve(load->doc->arena, path), load->part.place) != 0)
+        return path;
+    load->has_read_part = true;
+    return load->part.path;
+}
+
 /* ---------------------------------------------------------------- merging */
 
 static void merge(struct load *load, const char *prefix, struct conf_value *to,
@@ -177,6 +199,9 @@ static void include(struct load *load, int includer, struct conf_value *pattern)
     make_pattern(path, load->opened[includer].path, pattern->text);
     int err = glob(path, 0, on_glob_error, &found);
     conf_text_quote(pattern->text, quote);
+    bool adds_part =
+        load->part.place != NULL && access(load->part.place, F_OK) != 0 &&
+        fnmatch(resolve(load->doc->arena, path), load->part.place, FNM_PATHNAME | FNM_PERIOD) == 0;
     if (err == 0) {
         for (size_t i = 0; i < found.gl_pathc; i++)
             read_file(load, found.gl_pathv[i], includer, pattern);
@@ -184,10 +209,12 @@ static void include(struct load *load, int includer, struct conf_value *pattern)
     } else if (err != GLOB_NOMATCH) {
         conf_issue(load->issues, pattern, NULL, "'%s': the directory cannot be read", quote);
         load->doc->is_partial = true;
-    } else if (strpbrk(pattern->text, "*?[") == NULL) {
+    } else if (!adds_part && strpbrk(pattern->text, "*?[") == NULL) {
         conf_issue(load->issues, pattern, NULL, "'%s': there is no such file", quote);
         load->doc->is_partial = true;
     }
+    if (adds_part)
+        read_file(load, load->part.place, includer, pattern);
 }
 
 /* Has the file been read already? Then tell so. */
@@ -268,14 +295,15 @@ static void read_file(struct load *load, const char *path, int includer, struct 
     struct arena arena = {NULL}; /* of the content, of which conf_parse() keeps what it needs */
     struct stat status;
     struct errbuf e;
+    const char *source = choose_source(load, path);
     int depth = includer == NOT_INCLUDED ? 0 : load->opened[includer].depth + 1;
     if (depth > INCLUDE_DEPTH_MAX) {
         report_unread(load, path, from,
                       "is included too deep; at most 10 files can include each other");
     } else if (load->count == CONF_FILES_MAX) {
         report_unread(load, path, from, "is one file too many; at most 256 can be included");
-    } else if (read_content(&arena, path, &content, &status, &e) != ERR_OK) {
-        report_unread(load, path, from, e.text);
+    } else if (read_content(&arena, source, &content, &status, &e) != ERR_OK) {
+        report_unread(load, source, from, e.text);
     } else if (!is_known(load, &status, includer, from)) {
         int self = load->count++;
         load->opened[self] = (struct opened){
@@ -294,11 +322,41 @@ static void read_file(struct load *load, const char *path, int includer, struct 
     arena_close(&arena);
 }
 
-void conf_load_files(struct conf_issues *issues, struct conf_doc *doc, const char *path)
+#define NOT_READ                                                                        \
+    "%s is not read: no pattern of 'include' matches it; the usual one is include = [ " \
+    "\"" CONF_PARTS_DIR "/*.conf\" ];"
+
+/* Reading these files without an `include` would change what existing configurations mean. One that
+ * includes some of them has left out the others on purpose. */
+static void warn_of_unread_parts(struct load *load)
+{
+    char pattern[PATH_SIZE];
+    glob_t found;
+    for (int i = 1; i < load->count; i++)
+        if (strstr(load->opened[i].path, CONF_PARTS_DIR "/") != NULL)
+            return;
+    make_pattern(pattern, load->opened[0].path, CONF_PARTS_DIR "/*.conf");
+    if (glob(pattern, 0, NULL, &found) != 0)
+        return;
+    conf_warn_at(load->issues, &load->opened[0].file, 0, NOT_READ, shown(load, found.gl_pathv[0]));
+    globfree(&found);
+}
+
+void conf_load_files(struct conf_issues *issues, struct conf_doc *doc, const char *path,
+                     const struct conf_part *part)
 {
     struct load load = {.issues = issues, .doc = doc};
     load.opened = conf_arena_take(doc->arena, CONF_FILES_MAX * sizeof(*load.opened));
+    if (part != NULL)
+        load.part =
+            (struct conf_part){.path = part->path, .place = resolve(doc->arena, part->place)};
     read_file(&load, path, NOT_INCLUDED, NULL);
+    if (doc->is_partial)
+        return;
+    if (part != NULL && !load.has_read_part)
+        conf_issue_at(issues, &load.opened[0].file, 0, NOT_READ, shown(&load, part->place));
+    else
+        warn_of_unread_parts(&load);
 }
 
 /* The defaults are parsed like a file: "r<place> = <default>;". */

@@ -4,8 +4,9 @@
 
 #include "orchestrator/config/schema/doc.h"
 
-/* Read path and what it includes into doc, each file checked by itself. */
-void conf_load_files(struct conf_issues *issues, struct conf_doc *doc, const char *path);
+/* Read path and what it includes into doc, each file checked by itself. `part` may be NULL. */
+void conf_load_files(struct conf_issues *issues, struct conf_doc *doc, const char *path,
+                     const struct conf_part *part);
 
 /* Fill doc->index and doc->fallbacks. */
 void conf_doc_init(struct conf_doc *doc, struct arena *arena);

@@ -30,6 +30,8 @@ static int cluster_init(const struct ctl *ctl)
     const char *dir = cluster_dir(ctl);
     if (cluster_files_found(dir, ctl->operands[1], ctl->operands[2], &e) != ERR_OK)
         return fail(&e);
+    if (ctl->is_json && ctl->is_quiet)
+        return CTL_OK;
     printf("%s contains the keys of a new cluster, whose first controller is %s.\nKeep ca.key "
            "secret, and keep a copy: it can create controllers.\n",
            dir, ctl->operands[1]);

@@ -135,9 +135,7 @@ json_t *make_planned_move(const json_t *status, const char *name, const char *to
     return NULL;
 }
 
-/* The best fit member by priority, if that is another one than the active; else it is said why not.
- */
-static const char *home_of(const json_t *service)
+const json_t *find_best_member(const json_t *service)
 {
     const json_t *best = NULL;
     FOR_EACH_JSON (member, json_object_get(service, "members")) {
@@ -146,6 +144,13 @@ static const char *home_of(const json_t *service)
             (best == NULL || json_number(member, "priority") > json_number(best, "priority")))
             best = member;
     }
+    return best;
+}
+
+/* Returns the node of the best member, or prints an error if that member is active already. */
+static const char *home_of(const json_t *service)
+{
+    const json_t *best = find_best_member(service);
     if (best != NULL && !json_flag(best, "active"))
         return json_text(best, "node");
     out_error("%s is already on its preferred member: no fit member has a higher priority",

@@ -1,6 +1,6 @@
 /* What status and why say of acknowledgements, downtimes, and who was told. */
 #include "orchestrator/base/text.h"
-#include "orchestrator/ctl/ctl.h"
+#include "orchestrator/ctl/output/table.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -27,6 +27,38 @@ void print_silences(const json_t *status, size_t max)
                  json_is_string(until) ? out_clock(until, to) : "it is ok", hours,
                  json_text(silence, "reason")[0] != '\0' ? ": " : "", json_text(silence, "reason"));
     }
+}
+
+int show_downtimes(const struct ctl *ctl)
+{
+    static const struct column columns[] = {
+        {"OBJECT", "object", cell_text, 0},
+        {"FROM", "from", cell_clock, 0},
+        {"UNTIL", "until", cell_clock, 0},
+        {"HOURS", "hours", cell_text, 0},
+        {"ZONE", "zone", cell_text, 0},
+        {"AUTHOR", "author", cell_text, 0},
+        {"REASON", "reason", cell_text, COLUMN_WRAP},
+        {0},
+    };
+    json_t *status;
+    int code = ctl_get(ctl, "/api/v1/status?rows=1", &status);
+    if (code != CTL_OK)
+        return code;
+    json_t *downtimes = json_array();
+    FOR_EACH_JSON (silence, json_object_get(status, "silences")) {
+        if (strcmp(json_text(silence, "kind"), "downtime") == 0)
+            json_array_append(downtimes, silence);
+    }
+    if (ctl->is_json)
+        out_json(downtimes);
+    else if (json_array_size(downtimes) == 0 && !wants_rows(ctl))
+        puts("There are no downtimes.");
+    else
+        table_print_all(ctl, columns, downtimes);
+    json_decref(downtimes);
+    json_decref(status);
+    return CTL_OK;
 }
 
 /* "web", or "web on n1" for web. */

@@ -1,14 +1,17 @@
 /* ephorctl config check: every error of a configuration file, without a daemon. */
+#include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/expand/profile.h"
 #include "orchestrator/core/addresses/lease_times.h"
 #include "orchestrator/ctl/failures/failures.h"
+#include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/status/notify/delivery.h"
 #include "orchestrator/sys/net/ping.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static const char *requirements_of(const struct conf *conf)
 {
@@ -139,13 +142,56 @@ static int check_failures(const struct ctl *ctl, const char *path, const struct 
     return is_bad ? CTL_FAILED : CTL_OK;
 }
 
+/* `place` may be relative to the directory of the main file. */
+static struct conf *load_part(const char *main_path, const char *place, const char *path,
+                              struct conf_report *report)
+{
+    char whole[PATH_MAX];
+    struct conf *conf;
+    const struct conf_part part = {
+        .place = place[0] == '/' ? place : system_sibling(whole, main_path, place), .path = path};
+    conf_load_part(main_path, &part, &conf, report);
+    return conf;
+}
+
+/* Returns true for a file in a directory conf.d, with the main file that belongs to it. */
+static bool find_main_file(const char *path, char main_path[PATH_MAX])
+{
+    char here[PATH_MAX], directory[PATH_MAX];
+    if (realpath(system_sibling(here, path, "."), directory) == NULL ||
+        strcmp(basename(directory), CONF_PARTS_DIR) != 0)
+        return false;
+    if (access(system_sibling(main_path, directory, "ephor.conf"), F_OK) != 0)
+        text_copy(main_path, PATH_MAX, CONFIG_PATH);
+    return true;
+}
+
+static struct conf *load(const struct ctl *ctl, const char *path, struct conf_report *report)
+{
+    char main_path[PATH_MAX] = CONFIG_PATH, place[PATH_MAX];
+    struct conf *conf = NULL;
+    if (ctl->place == NULL &&
+        (conf_load(path, &conf, report) == ERR_OK || !find_main_file(path, main_path)))
+        return conf;
+    conf_report_close(report);
+    conf_report_init(report);
+    text_format(place, sizeof(place), CONF_PARTS_DIR "/%s", basename(path));
+    return load_part(ctl->config != NULL ? ctl->config : main_path,
+                     ctl->place != NULL ? ctl->place : place, path, report);
+}
+
 int check_config(const struct ctl *ctl)
 {
-    const char *path = ctl->operand_count > 1 ? ctl->operands[1] : CONFIG_PATH;
+    const char *path = ctl->operand_count > 1 ? ctl->operands[1]
+                       : ctl->config != NULL  ? ctl->config
+                                              : CONFIG_PATH;
     struct conf_report report;
-    struct conf *conf = NULL;
+    if (ctl->place != NULL && ctl->operand_count < 2) {
+        out_error("--as needs the file to check: ephorctl config check FILE --as %s", ctl->place);
+        return CTL_USAGE;
+    }
     conf_report_init(&report);
-    conf_load(path, &conf, &report);
+    struct conf *conf = load(ctl, path, &report);
     if (conf != NULL) {
         check_receivers(conf, &report);
         check_canaries(conf, &report);

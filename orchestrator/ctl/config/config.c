@@ -120,11 +120,12 @@ static const struct config_verb {
     bool may_ask, may_be_consistent; /* does it take --yes and --force, --consistent */
     int (*run)(const struct ctl *ctl);
 } verbs[] = {
-    {"check", "check [FILE] [--failures] [--time-limit TIME] [--exit-code]", 1, false, false,
-     check_config},
+    {"check",
+     "check [FILE] [--as PATH] [--config FILE] [--failures] [--time-limit TIME] [--exit-code]", 1,
+     false, false, check_config},
     {"show", "show [NUMBER] [--consistent]", 1, false, true, show_config},
-    {"diff", "diff [FILE] [--consistent] [--no-failures] [--time-limit TIME]", 1, false, true,
-     diff_config},
+    {"diff", "diff [FILE] [--consistent] [--no-failures] [--time-limit TIME] [--exit-code]", 1,
+     false, true, diff_config},
     {"apply", "apply [--yes] [--force] [--no-failures] [--time-limit TIME]", 0, true, false,
      apply_config},
     {"history", "history [--consistent]", 0, false, true, show_config_history},
@@ -145,7 +146,7 @@ static bool are_failure_options_right(const struct ctl *ctl, const struct config
     if (verb->run == check_config && ctl->wants_failures)
         return !ctl->skips_failures;
     bool is_change = verb->run == diff_config || verb->run == apply_config;
-    return !ctl->wants_failures && !ctl->wants_exit_code &&
+    return !ctl->wants_failures && (!ctl->wants_exit_code || verb->run == diff_config) &&
            (is_change || (!ctl->skips_failures && ctl->time_limit_ms == 0));
 }
 
@@ -174,6 +175,7 @@ int run_config(const struct ctl *ctl)
             continue;
         if (ctl->operand_count - 1 <= verb->operands_max &&
             (verb->may_ask || (!ctl->says_yes && !ctl->forces)) &&
+            (verb->run == check_config || (ctl->place == NULL && ctl->config == NULL)) &&
             (verb->may_be_consistent || !ctl->is_consistent) &&
             (verb->run == show_config_history || !wants_rows(ctl)) && is_program_right(ctl, verb) &&
             are_failure_options_right(ctl, verb))

@@ -1,6 +1,7 @@
 /* ephorctl config diff and apply: what the file would change, and the change itself. The file that
  * is applied is the one that ephord reads; what is sent is which policy it has to say, and which
  * one it replaces. */
+#include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
 #include "orchestrator/ctl/config/policy_text.h"
 #include "orchestrator/ctl/failures/failures.h"
@@ -122,6 +123,8 @@ static int open_sides(const struct ctl *ctl, struct sides *sides)
         out_error("ephord reads '%s', which is not an absolute path: name the file", sides->path);
         return CTL_FAILED;
     }
+    sides->is_daemons |= !api_is_remote(ctl->server.address) &&
+                         strcmp(sides->path, json_text(sides->config, "path")) == 0;
     code = load_file(ctl, sides);
     if (code == CTL_OK)
         sides->policy = fetch_policy(ctl, 0, sides->digest, &code);
@@ -158,12 +161,15 @@ static bool compare_sides(const struct ctl *ctl, const struct sides *sides, json
     return true;
 }
 
-/* Would ephord refuse it now? Only operators are told. */
-static bool is_refused(const struct ctl *ctl, const struct sides *sides, char text[ERR_TEXT_SIZE])
+enum { TRIAL_PASSED = 200, TRIAL_REFUSED = 409 };
+
+/* Asks ephord whether it would adopt its file now, which only operators may. Returns the HTTP
+ * status. */
+static uint32_t try_file(const struct ctl *ctl, const struct sides *sides, char text[ERR_TEXT_SIZE])
 {
     json_t *body = make_body(ctl, sides);
     json_object_set_new(body, "trial", json_true());
-    return ctl_try(ctl, route_path(HANDLER_CONFIG_APPLY), body, text, ERR_TEXT_SIZE) == 409;
+    return ctl_try(ctl, route_path(HANDLER_CONFIG_APPLY), body, text, ERR_TEXT_SIZE);
 }
 
 /* They follow the changes, which can be many, and never change the exit status. */
@@ -191,11 +197,22 @@ static json_t *analyse_failures(const struct ctl *ctl, const struct sides *sides
 
 static int print_diff(const struct ctl *ctl, const struct sides *sides)
 {
-    char refusal[ERR_TEXT_SIZE] = "";
+    char refusal[ERR_TEXT_SIZE] = "ephord reads another file", setting[ERR_TEXT_SIZE] = "";
+    uint32_t trial = sides->is_daemons ? try_file(ctl, sides, refusal) : 0;
+    const char *restart = trial == TRIAL_REFUSED ? strstr(refusal, CONF_NEEDS_RESTART) : NULL;
+    if (restart != NULL)
+        text_format(setting, sizeof(setting), "%.*s", (int)(restart - refusal), refusal);
+    if (ctl->wants_exit_code && trial != TRIAL_PASSED && restart == NULL) {
+        out_error("%s: %s",
+                  trial == TRIAL_REFUSED ? "it would be rejected"
+                                         : "cannot find out whether it needs a restart",
+                  refusal);
+        return DIFF_ERROR;
+    }
     json_t *changes = ctl->is_json ? json_array() : NULL;
     bool differs = compare_sides(ctl, sides, changes);
     print_warnings(ctl, sides);
-    bool would_be_refused = differs && sides->is_daemons && is_refused(ctl, sides, refusal);
+    bool would_be_refused = differs && trial == TRIAL_REFUSED;
     json_t *failures = differs && !would_be_refused ? analyse_failures(ctl, sides) : NULL;
     if (ctl->is_json) {
         json_t *json =
@@ -203,16 +220,21 @@ static int print_diff(const struct ctl *ctl, const struct sides *sides)
                       json_object_get(sides->config, "number"), "digest", sides->digest,
                       "file_digest", sides->file_digest, "differs", differs, "changes", changes);
         json_object_set_new(json, "refusal", would_be_refused ? json_string(refusal) : json_null());
+        json_object_set_new(json, "restart", restart != NULL ? json_string(setting) : json_null());
         json_object_set(json, "failures", failures != NULL ? failures : json_null());
         json_object_set_new(json, "warnings", json_of_lines(&sides->report.warnings));
         out_json(json);
         json_decref(json);
+    } else if (restart != NULL) {
+        out_line("%s: changed, and needs a restart: systemctl restart ephor", setting);
     } else if (!differs) {
         printf("%s contains the active policy\n", sides->path);
     }
     json_decref(failures);
     if (would_be_refused)
         out_error("it would be rejected: %s", refusal);
+    if (ctl->wants_exit_code && restart != NULL)
+        return DIFF_RESTART;
     return differs ? DIFF_DIFFERS : DIFF_SAME;
 }
 
@@ -254,7 +276,7 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
     if (differs && !ctl->is_json)
         compare_sides(ctl, sides, NULL);
     print_warnings(ctl, sides);
-    if (differs && is_refused(ctl, sides, refusal)) {
+    if (differs && try_file(ctl, sides, refusal) == TRIAL_REFUSED) {
         out_error("%s", refusal);
         return CTL_REFUSED;
     }

@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/builder/build.h"
 #include "orchestrator/config/rules/rules.h"
+#include "orchestrator/ctl/ensure.h"
 #include "orchestrator/ctl/setup/node_edit.h"
 #include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/sys/now.h"
@@ -20,6 +21,7 @@ struct addition {
     const char *file; /* that has the node, or gets it */
     struct usual_login usual;
     struct login login;
+    bool has_changed; /* the file or the active policy */
 };
 
 static struct conf *load(const struct ctl *ctl, const char *path)
@@ -63,26 +65,25 @@ static bool describe_existing(const struct ctl *ctl, struct addition *add,
     return login_parse(login, entry->name, address);
 }
 
-static bool describe(const struct ctl *ctl, struct addition *add)
+static bool describe(const struct ctl *ctl, struct addition *add, const char *name)
 {
     const struct conf_doc *doc = &add->conf->doc;
-    const struct conf_value *entry = conf_value_child(conf_doc_map(doc, "nodes"), ctl->operands[1]);
+    const struct conf_value *entry = conf_value_child(conf_doc_map(doc, "nodes"), name);
     struct conf_scope ssh = entry == NULL ? conf_scope_top(doc, "ssh") : conf_scope_ssh(doc, entry);
     struct login *login = &add->login;
     add->file = add->config;
     add->usual = (struct usual_login){.user = conf_setting_text(&ssh, "user"),
                                       .port = (uint16_t)conf_setting_u32(&ssh, "port"),
                                       .uses_sudo = conf_setting_bool(&ssh, "sudo")};
-    login->may_hold = true;
+    *login = (struct login){.may_hold = !ctl->wants_all};
     login->key_path = conf_setting_path(&ssh, "key");
     login->known_hosts_path = conf_setting_path(&ssh, "known_hosts");
     if (entry == NULL && ctl->operand_count < 3) {
-        out_error("%s has no node '%s'; add its address to the command", add->config,
-                  ctl->operands[1]);
+        out_error("%s has no node '%s'; add its address to the command", add->config, name);
         return false;
     }
     if (!login_set_user(login, ctl->setup.user) ||
-        (ctl->operand_count > 2 && !login_parse(login, ctl->operands[1], ctl->operands[2])) ||
+        (ctl->operand_count > 2 && !login_parse(login, name, ctl->operands[2])) ||
         (entry != NULL && !describe_existing(ctl, add, entry)))
         return false;
     if (login->port == 0)
@@ -106,7 +107,7 @@ static void print_entry(const struct addition *add)
     buf_close(&entry);
 }
 
-static int replace(const struct ctl *ctl, const struct addition *add, const struct buf *old,
+static int replace(const struct ctl *ctl, struct addition *add, const struct buf *old,
                    const struct buf *fresh)
 {
     struct errbuf e;
@@ -117,6 +118,7 @@ static int replace(const struct ctl *ctl, const struct addition *add, const stru
     struct conf *conf = load(ctl, add->config);
     if (conf != NULL) {
         conf_free(conf);
+        add->has_changed = true;
         printf("%s is in %s, with its host key\n", add->login.node, add->file);
         return CTL_OK;
     }
@@ -127,7 +129,7 @@ static int replace(const struct ctl *ctl, const struct addition *add, const stru
     return CTL_FAILED;
 }
 
-static int write_node(const struct ctl *ctl, const struct addition *add)
+static int write_node(const struct ctl *ctl, struct addition *add)
 {
     struct buf old, fresh;
     struct errbuf e;
@@ -173,9 +175,8 @@ static bool judge_logins(const json_t *status, const char *node, bool prints)
     return can_all;
 }
 
-static int await_logins(const struct ctl *ctl, const char *node)
+static int await_logins(const struct ctl *ctl, const char *node, int64_t until_ms)
 {
-    int64_t until_ms = now_mono_ms() + LOGINS_MS;
     printf("Logins to %s:\n", node);
     fflush(stdout);
     for (;; usleep(POLL_MS * 1000)) {
@@ -191,7 +192,7 @@ static int await_logins(const struct ctl *ctl, const char *node)
     }
 }
 
-static int activate(const struct ctl *ctl, const struct addition *add)
+static int activate(const struct ctl *ctl, const struct addition *add, const json_t *names)
 {
     struct ctl applying = *ctl;
     if (!add->is_daemons) {
@@ -201,13 +202,22 @@ static int activate(const struct ctl *ctl, const struct addition *add)
     applying.operand_count = 1;
     applying.is_quiet = true; /* The file would warn that nothing uses the new node yet. */
     int code = apply_config(&applying);
-    return code == CTL_OK ? await_logins(ctl, add->login.node) : code;
+    if (code == CTL_FAILED && !ctl->wants_all)
+        puts("If other nodes lack their host keys, too, run: ephorctl node add --all");
+    if (code != CTL_OK)
+        return code;
+    int64_t until_ms = now_mono_ms() + LOGINS_MS;
+    FOR_EACH_JSON (name, names) {
+        int result = await_logins(ctl, json_string_value(name), until_ms);
+        code = code == CTL_OK ? result : code;
+    }
+    return code;
 }
 
 /* ---------------------------------------------------------------- the command */
 
 /* Would applying the file undo what was applied on another controller? */
-static bool is_outdated(const struct ctl *ctl, const struct addition *add, const json_t *daemon)
+static bool is_outdated(const struct ctl *ctl, struct addition *add, const json_t *daemon)
 {
     char digest[DIGEST_SIZE];
     int code;
@@ -219,26 +229,52 @@ static bool is_outdated(const struct ctl *ctl, const struct addition *add, const
     }
     bool removes = json_find(changes, "change", "removed") != NULL;
     bool was_replaced = json_array_size(changes) > 0 && json_flag(daemon, "file_is_outdated");
+    add->has_changed |= json_array_size(changes) > 0;
     json_decref(changes);
     return removes || was_replaced;
 }
 
-static int add_node(const struct ctl *ctl, struct addition *add, const json_t *daemon)
+static json_t *list_names(const struct ctl *ctl, const struct conf *conf)
 {
-    if (!describe(ctl, add) || !login_verify(ctl, &add->login))
+    const Ephor__Policy *policy = conf_policy(conf);
+    json_t *names = json_array();
+    if (!ctl->wants_all)
+        json_array_append_new(names, json_string_nocheck(ctl->operands[1]));
+    for (size_t i = 0; ctl->wants_all && i < policy->n_nodes; i++)
+        if (policy->nodes[i]->transport == EPHOR__TRANSPORT__SSH)
+            json_array_append_new(names, json_string(policy->nodes[i]->name));
+    return names;
+}
+
+static int add_node(const struct ctl *ctl, struct addition *add, const char *name)
+{
+    if (!describe(ctl, add, name) || !login_verify(ctl, &add->login))
         return CTL_FAILED;
-    if (ctl->is_dry_run) {
-        print_entry(add);
-        return CTL_OK;
-    }
-    if (add->is_daemons && is_outdated(ctl, add, daemon)) {
+    if (!ctl->is_dry_run)
+        return write_node(ctl, add);
+    print_entry(add);
+    return CTL_OK;
+}
+
+/* One run names all nodes that fail, and keeps the keys of the others. */
+static int add_nodes(const struct ctl *ctl, struct addition *add, const json_t *daemon)
+{
+    if (!ctl->is_dry_run && add->is_daemons && is_outdated(ctl, add, daemon)) {
         out_error("%s is outdated or lacks parts of the active policy, so applying it would undo "
                   "changes: see 'ephorctl config diff', and update or apply it first",
                   add->config);
         return CTL_REFUSED;
     }
-    int code = write_node(ctl, add);
-    return code == CTL_OK ? activate(ctl, add) : code;
+    json_t *names = list_names(ctl, add->conf);
+    size_t failed = 0;
+    FOR_EACH_JSON (name, names)
+        failed += add_node(ctl, add, json_string_value(name)) != CTL_OK;
+    if (failed > 0 && ctl->wants_all)
+        out_error("%zu of %zu nodes failed, so nothing was applied", failed,
+                  json_array_size(names));
+    int code = failed > 0 ? CTL_FAILED : ctl->is_dry_run ? CTL_OK : activate(ctl, add, names);
+    json_decref(names);
+    return code;
 }
 
 int run_node(const struct ctl *ctl)
@@ -251,6 +287,10 @@ int run_node(const struct ctl *ctl)
             ctl->operands[0]);
         return CTL_USAGE;
     }
+    if (ctl->wants_all != (ctl->operand_count == 1)) {
+        out_error("usage: ephorctl node add NODE [ADDRESS], or ephorctl node add --all");
+        return CTL_USAGE;
+    }
     if (!is_for_this_machine(ctl))
         return CTL_USAGE;
     json_t *daemon = ctl_ask(ctl, "/api/v1/config", ASK_MS, &e);
@@ -258,7 +298,9 @@ int run_node(const struct ctl *ctl)
     add.config = ctl->config != NULL ? ctl->config : daemons[0] == '/' ? daemons : CONFIG_PATH;
     add.is_daemons = strcmp(add.config, daemons) == 0;
     add.conf = load(ctl, add.config);
-    int code = add.conf == NULL ? CTL_FAILED : add_node(ctl, &add, daemon);
+    int code = add.conf == NULL ? CTL_FAILED : add_nodes(ctl, &add, daemon);
+    if (code == CTL_OK && !ctl->is_dry_run)
+        ensure_report(ctl, add.has_changed);
     conf_free(add.conf);
     json_decref(daemon);
     return code;

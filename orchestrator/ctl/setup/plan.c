@@ -1,7 +1,9 @@
 #include "orchestrator/ctl/setup/plan.h"
 
+#include "orchestrator/base/charset.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/schema/format.h"
+#include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/sys/net/neighbour_packet.h"
 #include "orchestrator/sys/pki/cluster_files.h"
 
@@ -26,8 +28,8 @@ static bool keep(char to[ANSWER_SIZE], enum conf_type type, const char *text)
 /* "web1=192.0.2.11" or "web1 192.0.2.11": returns the address; NULL: the error was printed. */
 static const char *split(const char *text, char name[ANSWER_SIZE])
 {
-    size_t size = strcspn(text, "= ");
-    const char *address = text + size + strspn(text + size, "= ");
+    size_t size = strcspn(text, "= \t");
+    const char *address = text + size + strspn(text + size, "= \t");
     text_format(name, ANSWER_SIZE, "%.*s", (int)size, text);
     if (address[0] != '\0')
         return address;
@@ -40,8 +42,18 @@ static bool set_service(struct plan *plan, const char *text)
     return keep(plan->service, CONF_TYPE_NAME, text);
 }
 
+static int count_free_nodes(const struct plan *plan)
+{
+    return (plan->only_monitors ? PLAN_NODES_MAX : PLAN_MEMBERS_MAX) - plan->node_count;
+}
+
 static bool add_node(struct plan *plan, const char *text)
 {
+    if (count_free_nodes(plan) == 0) {
+        out_error("setup takes up to %d nodes for a service, and %d with --monitor",
+                  PLAN_MEMBERS_MAX, PLAN_NODES_MAX);
+        return false;
+    }
     char name[ANSWER_SIZE];
     const char *address = split(text, name);
     struct login *node = &plan->nodes[plan->node_count];
@@ -58,6 +70,62 @@ static bool add_node(struct plan *plan, const char *text)
     }
     plan->node_count++;
     return true;
+}
+
+/* A host name alone gives the node its first label as a name. */
+static bool add_listed_node(struct plan *plan, char *line)
+{
+    char named[ANSWER_SIZE];
+    line += strspn(line, " \t");
+    size_t size = strcspn(line, "#");
+    while (size > 0 && strchr(" \t\r", line[size - 1]) != NULL)
+        size--;
+    line[size] = '\0';
+    if (size == 0)
+        return true;
+    if (strpbrk(line, "= \t") != NULL || conf_format_is_ip(line))
+        return add_node(plan, line);
+    text_format(named, sizeof(named), "%.*s=%s", (int)strcspn(line, ".:"), line, line);
+    return add_node(plan, named);
+}
+
+static bool read_node_list(struct plan *plan, const char *path)
+{
+    struct buf text;
+    struct errbuf e;
+    int err = system_read_text(path, &text, &e);
+    char *rest = text.size == 0 ? NULL : text.data;
+    if (err == ERR_OK && rest != NULL)
+        charset_end_lines(rest);
+    for (int number = 1; err == ERR_OK && rest != NULL; number++)
+        if (!add_listed_node(plan, strsep(&rest, "\n")))
+            err = err_set(&e, ERR_INVALID,
+                          "%s:%d: this line cannot be used; each has NAME ADDRESS, or a host name",
+                          path, number);
+    if (err == ERR_OK && plan->node_count == 0)
+        err = err_set(&e, ERR_INVALID, "%s names no node", path);
+    if (err != ERR_OK)
+        out_error("%s", e.text);
+    system_close_text(&text);
+    return err == ERR_OK;
+}
+
+static bool set_mail(struct plan *plan, const char *text)
+{
+    if (strcmp(text, "none") == 0)
+        return true;
+    if (strchr(text, '@') != NULL && strpbrk(text, " ,<>") == NULL)
+        return keep(plan->mail, CONF_TYPE_TEXT, text);
+    out_error("'%s' is not an e-mail address such as ops@example.org", text);
+    return false;
+}
+
+static bool set_mail_server(struct plan *plan, const char *text)
+{
+    if (text_starts_with(text, "smtp://") || text_starts_with(text, "smtps://"))
+        return keep(plan->mail_server, CONF_TYPE_TEXT, text);
+    out_error("'%s' is not smtp://HOST:PORT or smtps://HOST:PORT", text);
+    return false;
 }
 
 static bool set_vip(struct plan *plan, const char *text)
@@ -169,36 +237,41 @@ static bool read_options(struct plan *plan, const struct texts *options, answer_
 static bool ask_nodes(struct plan *plan)
 {
     enum asked asked = ASKED_TAKEN;
-    puts(
-        "The machines that run it, as NAME=ADDRESS, the preferred one first; NAME=USER@ADDRESS if\n"
-        "root may not log in. An empty line ends the list.");
-    while (asked != ASKED_ENDED && plan->node_count < TEXTS_MAX &&
+    puts(plan->only_monitors ? "The machines to monitor, as NAME=ADDRESS or NAME=USER@ADDRESS. An "
+                               "empty line ends the list."
+                             : "The machines that run it, as NAME=ADDRESS, the preferred one "
+                               "first; NAME=USER@ADDRESS if\n"
+                               "root may not log in. An empty line ends the list.");
+    while (asked != ASKED_ENDED && count_free_nodes(plan) > 0 &&
            (asked == ASKED_TAKEN || plan->node_count == 0))
         asked = ask(plan, "  Node", NULL, add_node);
     return asked != ASKED_ENDED;
 }
 
-bool plan_read_service(const struct ctl *ctl, struct plan *plan)
+static bool read_nodes(const struct setup_options *given, bool asks, struct plan *plan)
 {
-    const struct setup_options *given = &ctl->setup;
-    bool asks = given->nodes.count == 0;
-    char restart[ANSWER_SIZE];
-    if (asks && !has_terminal()) {
-        out_error("there is no terminal to ask on; describe the service with options, for "
-                  "example:\n  ephorctl setup --node web1=192.0.2.11 --node web2=192.0.2.12 --vip "
-                  "192.0.2.100 --restart 'systemctl restart nginx'");
-        return false;
-    }
     struct login usual = {.user = "root"};
     if (!login_set_user(&usual, given->user) ||
-        !read_one(plan, given->service, asks ? "Name of the service" : NULL, "web", set_service) ||
-        !(asks ? ask_nodes(plan) : read_options(plan, &given->nodes, add_node)))
+        !(asks ? ask_nodes(plan) : read_options(plan, &given->nodes, add_node)) ||
+        (given->nodes_file != NULL && !read_node_list(plan, given->nodes_file)))
         return false;
     for (struct login *node = plan->nodes; node < plan->nodes + plan->node_count; node++) {
         if (node->user[0] == '\0')
             text_copy(node->user, sizeof(node->user), usual.user);
-        node->uses_sudo = strcmp(node->user, "root") != 0;
+        node->uses_sudo = !plan->only_monitors && strcmp(node->user, "root") != 0;
     }
+    return true;
+}
+
+static bool read_service(const struct ctl *ctl, bool asks, struct plan *plan)
+{
+    const struct setup_options *given = &ctl->setup;
+    char restart[ANSWER_SIZE];
+    if (asks)
+        puts("This sets up a service with failover. To only monitor machines, add --monitor.");
+    if (!read_one(plan, given->service, asks ? "Name of the service" : NULL, "web", set_service) ||
+        !read_nodes(given, asks, plan))
+        return false;
     text_format(restart, sizeof(restart), "systemctl restart %s",
                 strcmp(plan->service, "web") == 0 ? "nginx" : plan->service);
     return read_one(plan, given->reach, asks && given->reach == NULL ? reach_explain() : NULL,
@@ -211,6 +284,45 @@ bool plan_read_service(const struct ctl *ctl, struct plan *plan)
                     asks ? restart : "none", set_restart) &&
            (given->interface == NULL ||
             keep(plan->interface, CONF_TYPE_INTERFACE, given->interface));
+}
+
+static bool read_mail(const struct setup_options *given, bool asks, struct plan *plan)
+{
+    if (!read_one(plan, given->mail, asks ? "E-mail address for notifications" : NULL, "none",
+                  set_mail))
+        return false;
+    if (plan->mail[0] != '\0')
+        return read_one(plan, given->mail_server, asks ? "Mail server" : NULL,
+                        "smtp://127.0.0.1:25", set_mail_server);
+    if (given->mail_server != NULL)
+        out_error("--mail-server needs --mail ADDRESS");
+    return given->mail_server == NULL;
+}
+
+bool plan_needs_questions(const struct ctl *ctl)
+{
+    return ctl->setup.nodes.count == 0 && ctl->setup.nodes_file == NULL;
+}
+
+bool plan_read(const struct ctl *ctl, bool asks, struct plan *plan)
+{
+    const struct setup_options *given = &ctl->setup;
+    plan->only_monitors = given->only_monitors;
+    if (asks && !has_terminal()) {
+        out_error("there is no terminal to ask on; name the nodes with options, for "
+                  "example:\n  ephorctl setup --node web1=192.0.2.11 --node web2=192.0.2.12 --vip "
+                  "192.0.2.100 --restart 'systemctl restart nginx', or: ephorctl setup --monitor "
+                  "--nodes-from FILE");
+        return false;
+    }
+    if (!plan->only_monitors)
+        return read_service(ctl, asks, plan) && read_mail(given, false, plan);
+    if (given->service != NULL || given->vip != NULL || given->interface != NULL ||
+        given->check != NULL || given->restart != NULL || given->reach != NULL) {
+        out_error("--monitor sets up no service: remove it, or the options that describe one");
+        return false;
+    }
+    return read_nodes(given, asks, plan) && read_mail(given, asks, plan);
 }
 
 static bool set_gateway(struct plan *plan, const char *answer)
@@ -244,7 +356,7 @@ bool plan_read_controllers(const struct ctl *ctl, bool may_ask, struct plan *pla
     if (!read_options(plan, &ctl->setup.controllers, add_controller))
         return false;
     bool asks = asked == ASKED_TAKEN;
-    if (asks && plan->node_count == 2)
+    if (asks && plan->node_count == 2 && !plan->only_monitors)
         puts("If these two machines are all that you have, make each of them a controller.");
     if (asks)
         puts("With three controllers one may fail. Enter them as NAME=ADDRESS, this machine "

@@ -5,11 +5,13 @@
 #include "orchestrator/ctl/setup/login.h"
 #include "orchestrator/ctl/setup/reach.h"
 
-enum { ANSWER_SIZE = 1024, PLAN_CONTROLLERS_MAX = 9 };
+enum { ANSWER_SIZE = 1024, PLAN_CONTROLLERS_MAX = 9, PLAN_MEMBERS_MAX = 16, PLAN_NODES_MAX = 1000 };
 
 struct plan {
+    bool only_monitors;
+    char mail[ANSWER_SIZE], mail_server[ANSWER_SIZE]; /* "": none */
     char service[ANSWER_SIZE];
-    struct login nodes[TEXTS_MAX]; /* the preferred one first */
+    struct login nodes[PLAN_NODES_MAX]; /* the preferred one first */
     int node_count;
     char vip[ANSWER_SIZE];       /* "": none */
     char interface[ANSWER_SIZE]; /* "": the nodes are asked */
@@ -23,8 +25,11 @@ struct plan {
     char gateway[ANSWER_SIZE]; /* the tie-breaker of two controllers; "": none */
 };
 
-/* False: the error was printed. Without a terminal, or with --node, nothing is asked. */
-bool plan_read_service(const struct ctl *ctl, struct plan *plan);
+/* Returns true unless options name the nodes. */
+bool plan_needs_questions(const struct ctl *ctl);
+
+/* False: the error was printed. */
+bool plan_read(const struct ctl *ctl, bool asks, struct plan *plan);
 bool plan_read_controllers(const struct ctl *ctl, bool may_ask, struct plan *plan);
 
 /* From what the nodes printed for plan_interface_command. False: the error was printed. */

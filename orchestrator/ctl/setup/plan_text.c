@@ -1,6 +1,7 @@
 /* The configuration that ephorctl setup writes. It is the same on all controllers. */
 #include "orchestrator/ctl/setup/plan.h"
 
+#include "orchestrator/config/config.h"
 #include "orchestrator/ctl/setup/node_edit.h"
 
 #include <string.h>
@@ -87,7 +88,8 @@ static void put_head(const struct ctl *ctl, const char *name, const struct usual
 {
     buf_format(out,
                "# Written by ephorctl setup. Edit it as you like, then run: ephorctl config apply\n"
-               "# All settings: man ephor.conf\nname = \"%s\";\n",
+               "# All settings: man ephor.conf\nname = \"%s\";\n"
+               "include = [ \"" CONF_PARTS_DIR "/*.conf\" ];\n",
                name);
     put_groups(ctl, usual, out);
 }
@@ -97,17 +99,10 @@ void plan_write_head(const struct ctl *ctl, const char *name, struct buf *out)
     put_head(ctl, name, &(struct usual_login){.user = "root"}, out);
 }
 
-void plan_write(const struct ctl *ctl, const struct plan *plan, struct buf *out)
+static void put_guarding(const struct plan *plan, struct buf *out)
 {
-    const struct usual_login usual = {plan->nodes[0].user, 22, plan->nodes[0].uses_sudo};
-    put_head(ctl, plan->service, &usual, out);
     buf_text(out,
-             "\n# Reached over SSH. Add one with: ephorctl node add NAME ADDRESS\nnodes : {\n");
-    for (int i = 0; i < plan->node_count; i++)
-        node_edit_write(out, &plan->nodes[i], &usual, "\n");
-    buf_text(
-        out,
-        "};\n\n# Runs against each member; $ADDRESS$ is the address of its node.\nchecks : {\n");
+             "\n# Runs against each member; $ADDRESS$ is the address of its node.\nchecks : {\n");
     if (plan->check[0] == 'h') {
         buf_text(out, "  http : { type = \"http\";");
         put_setting(out, "url", plan->check);
@@ -128,4 +123,47 @@ void plan_write(const struct ctl *ctl, const struct plan *plan, struct buf *out)
         buf_text(out, " };\n};\n");
     }
     put_service(plan, out);
+}
+
+static const char monitoring[] =
+    "\n# These run for every node, and only report. Disk and memory are in percent, load is per\n"
+    "# processor.\n"
+    "templates : { checks : {\n"
+    "  everywhere : { scope = \"node\"; apply = [ \"*\" ]; failover = false; interval = \"15s\"; "
+    "};\n"
+    "}; };\n"
+    "checks : {\n"
+    "  ping : { use = [ \"everywhere\" ]; type = \"icmp\"; interval = \"5s\"; };\n"
+    "  disk : { use = [ \"everywhere\" ]; type = \"disk\"; disks = [ \"/\" ];\n"
+    "           warning = \"85\"; critical = \"95\"; };\n"
+    "  memory : { use = [ \"everywhere\" ]; type = \"memory\"; warning = \"90\"; critical = "
+    "\"97\"; };\n"
+    "  load : { use = [ \"everywhere\" ]; type = \"load\"; warning = \"4\"; };\n"
+    "};\n";
+
+static void put_receiver(const struct plan *plan, struct buf *out)
+{
+    buf_text(out, "\n# Test it with: ephorctl notify test ops\n"
+                  "receivers : {\n  ops : { type = \"email\"; to = [ ");
+    buf_quote(out, plan->mail);
+    buf_text(out, " ];");
+    put_setting(out, "server", plan->mail_server);
+    buf_text(out, " };\n};\n");
+}
+
+void plan_write(const struct ctl *ctl, const struct plan *plan, struct buf *out)
+{
+    const struct usual_login usual = {plan->nodes[0].user, 22, plan->nodes[0].uses_sudo};
+    put_head(ctl, plan->only_monitors ? "monitoring" : plan->service, &usual, out);
+    buf_text(out,
+             "\n# Reached over SSH. Add one with: ephorctl node add NAME ADDRESS\nnodes : {\n");
+    for (int i = 0; i < plan->node_count; i++)
+        node_edit_write(out, &plan->nodes[i], &usual, "\n");
+    buf_text(out, "};\n");
+    if (plan->only_monitors)
+        buf_text(out, monitoring);
+    else
+        put_guarding(plan, out);
+    if (plan->mail[0] != '\0')
+        put_receiver(plan, out);
 }

@@ -1,7 +1,8 @@
 /* ephorctl setup: from an installed package to a guarded service. Each step is skipped if its
  * result exists, so the command can be repeated, and no file is ever replaced. */
 #include "orchestrator/base/text.h"
-#include "orchestrator/ctl/setup/plan.h"
+#include "orchestrator/ctl/ensure.h"
+#include "orchestrator/ctl/setup/existing.h"
 #include "orchestrator/ctl/setup/start.h"
 #include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/sys/pki/cluster_files.h"
@@ -14,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { CONFIG_SIZE_MAX = 256 << 10, ASK_MS = 2000 };
+enum { CONFIG_SIZE_MAX = 8 << 20, ASK_MS = 2000 };
 
 static bool exists(const char *path)
 {
@@ -58,7 +59,7 @@ static bool verify_nodes(const struct ctl *ctl, struct plan *plan)
         struct login *node = &plan->nodes[i];
         node->is_sudo_optional = plan->vip[0] == '\0';
         node->may_hold = plan->vip[0] != '\0';
-        node->was_asked = ctl->setup.nodes.count == 0;
+        node->was_asked = plan_needs_questions(ctl);
         node->key_path = key;
         node->known_hosts_path = system_sibling(known_hosts, ctl->config, "known_hosts");
         node->command = plan_interface_command(plan, command);
@@ -107,17 +108,17 @@ static bool write_config(const struct ctl *ctl, const struct plan *plan)
 static int configure(const struct ctl *ctl, struct plan *plan)
 {
     if (exists(ctl->config)) {
-        printf("%s exists and stays as it is%s\n", ctl->config,
-               ctl->setup.nodes.count > 0 ? "; the options that describe the service are not used"
-                                          : "");
+        printf("%s exists and stays as it is\n", ctl->config);
+        if (!existing_follows_options(ctl) && ctl->ensures)
+            return CTL_REFUSED;
         if (ctl->setup.copies_program)
             puts("To copy ephor-node to its nodes: ephorctl node add NODE --copy-ephor-node");
         return plan_read_controllers(ctl, false, plan) ? CTL_OK : CTL_USAGE;
     }
     if (!ctl->is_dry_run && !make_directory(ctl->config))
         return CTL_FAILED;
-    if (!plan_read_service(ctl, plan) ||
-        !plan_read_controllers(ctl, ctl->setup.nodes.count == 0, plan))
+    if (!plan_read(ctl, plan_needs_questions(ctl), plan) ||
+        !plan_read_controllers(ctl, plan_needs_questions(ctl), plan))
         return CTL_USAGE;
     return verify_nodes(ctl, plan) && write_config(ctl, plan) ? CTL_OK : CTL_FAILED;
 }
@@ -277,17 +278,34 @@ static void print_next_steps(const struct ctl *ctl, const struct conf *conf)
     if (policy->n_vips > 0)
         printf("  test a failover:   ephorctl drill %s\n",
                policy->services[policy->vips[0]->service]->name);
-    if (policy->n_receivers == 0 && policy->n_services > 0)
+    if (policy->n_receivers > 0)
+        printf("  test a receiver:   ephorctl notify test %s\n", policy->receivers[0]->name);
+    else if (policy->n_checks > 0 || policy->n_services > 0)
         printf("  get notifications: add receivers to %s (man ephor.conf)\n", ctl->config);
     puts("  more recipes:      operations.md in Ephor's documentation");
 }
 
-static int start(const struct ctl *given, const struct plan *plan, const struct conf *conf)
+/* Returns true if ephord runs, with the controllers and the tie-breaker of the plan. */
+static bool is_started(const struct ctl *ctl, const struct plan *plan)
+{
+    struct errbuf e;
+    json_t *cluster = ctl_ask(ctl, "/api/v1/cluster", ASK_MS, &e);
+    bool is_so = cluster != NULL && !needs_restart(ctl, plan) &&
+                 (plan->gateway[0] == '\0' || ensure_has_tie_breaker(cluster, plan->gateway));
+    for (int i = 1; i < plan->controller_count; i++)
+        is_so &= find_member(cluster, plan->controllers[i].name) != NULL;
+    json_decref(cluster);
+    return is_so;
+}
+
+static int start(const struct ctl *given, const struct plan *plan, const struct conf *conf,
+                 bool is_new)
 {
     struct ctl ctl = *given;
     bool has_joined;
     ctl.server.address = conf_local(conf)->ctl_socket;
     ctl.dir = conf_local(conf)->cluster_dir;
+    bool changes = is_new || !is_started(&ctl, plan);
     int code = CTL_OK;
     if (!is_in_cluster(ctl.dir, &has_joined) && plan->controller_count > 0)
         code = run_cluster(&ctl, "init", plan->controllers[0].name, plan->controllers[0].address);
@@ -295,17 +313,20 @@ static int start(const struct ctl *given, const struct plan *plan, const struct 
         code = start_daemon(&ctl, conf, !has_joined, needs_restart(&ctl, plan));
     if (code == CTL_OK)
         code = add_controllers(&ctl, plan);
-    if (code == CTL_OK && plan->gateway[0] != '\0')
+    if (code == CTL_OK && changes && plan->gateway[0] != '\0')
         code = run_cluster(&ctl, "tie-breaker", plan->gateway, NULL);
     if (code == CTL_OK)
         code = start_await_services(&ctl);
-    if (code == CTL_OK)
-        print_next_steps(&ctl, conf);
-    return code;
+    if (code != CTL_OK)
+        return code;
+    print_next_steps(&ctl, conf);
+    ensure_report(&ctl, changes);
+    return CTL_OK;
 }
 
 static int set_up(const struct ctl *ctl, struct plan *plan)
 {
+    bool is_new = !exists(ctl->config);
     int code = ctl->operand_count > 0 ? join(ctl) : configure(ctl, plan);
     if (code != CTL_OK)
         return code;
@@ -318,7 +339,7 @@ static int set_up(const struct ctl *ctl, struct plan *plan)
         return CTL_OK;
     }
     struct conf *conf = load(ctl);
-    code = conf == NULL ? CTL_FAILED : start(ctl, plan, conf);
+    code = conf == NULL ? CTL_FAILED : start(ctl, plan, conf, is_new);
     conf_free(conf);
     return code;
 }
@@ -329,7 +350,7 @@ int run_setup(const struct ctl *given)
     struct ctl ctl = *given;
     if (!is_for_this_machine(given))
         return CTL_USAGE;
-    if (ctl.operand_count > 0 && ctl.setup.nodes.count + ctl.setup.controllers.count > 0) {
+    if (ctl.operand_count > 0 && (!plan_needs_questions(&ctl) || ctl.setup.controllers.count > 0)) {
         out_error("a bundle already describes the cluster: remove --node and --controller");
         return CTL_USAGE;
     }

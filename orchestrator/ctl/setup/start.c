@@ -199,6 +199,17 @@ static bool is_serving(const json_t *status)
     return is_all_ok(status) || strcmp(json_text(status, "state"), "warning") == 0;
 }
 
+static bool only_monitors(const json_t *status)
+{
+    return json_array_size(json_object_get(status, "services")) == 0 &&
+           json_array_size(json_object_get(status, "nodes")) > 0;
+}
+
+static bool has_results(const json_t *status)
+{
+    return json_find(json_object_get(status, "checks"), "state", "unknown") == NULL;
+}
+
 int start_await_services(const struct ctl *ctl)
 {
     static const char status[] = "/api/v1/status?rows=20";
@@ -206,7 +217,11 @@ int start_await_services(const struct ctl *ctl)
         await(ctl, "/api/v1/cluster", has_its_vote, START_MS, "this controller to get its vote");
     if (holds(ctl, "/api/v1/cluster", is_witness)) /* it knows no services */
         return show_cluster(ctl);
-    bool is_up = await(ctl, status, is_serving, START_MS, "the services and their addresses");
+    bool is_monitoring = holds(ctl, status, only_monitors);
+    if (is_monitoring) /* A full disk on a host is a finding, and no failure of this command. */
+        await(ctl, "/api/v1/status", has_results, START_MS, "the first results");
+    bool is_up = is_monitoring ||
+                 await(ctl, status, is_serving, START_MS, "the services and their addresses");
     if (is_up) /* warnings of the first seconds */
         await(ctl, status, is_all_ok, ASK_MS, NULL);
     putchar('\n');
