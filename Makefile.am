@@ -49,6 +49,7 @@ include actions/local.mk
 include actions/node/local.mk
 include orchestrator/consensus/local.mk
 include orchestrator/config/local.mk
+include orchestrator/discovery/local.mk
 include orchestrator/supervisor/local.mk
 include orchestrator/checker/local.mk
 include orchestrator/quorum/local.mk

@@ -118,6 +118,7 @@ exit 0
 %dir %{_prefix}/lib/%{name}
 %dir %{_prefix}/lib/%{name}/checks
 %{_prefix}/lib/%{name}/plugins
+%{_prefix}/lib/%{name}/discovery
 %{_prefix}/lib/%{name}/providers
 %{_prefix}/lib/%{name}/databases
 %{_prefix}/lib/sysusers.d/ephor.conf

@@ -8,6 +8,7 @@ import sys
 EXIT_SKIP = 77
 PACKAGES = {
     "amtool": "prometheus-alertmanager",
+    "ansible-inventory": "ansible-core",
     "arping": "iputils-arping",
     "bird": "bird2",
     "busybox": "busybox-static",
@@ -40,6 +41,7 @@ PACKAGES = {
     "sudo": "sudo",
     "zsh": "zsh",
     "/usr/lib/frr/bgpd": "frr",
+    "/usr/bin/aws": "awscli",
     "/usr/lib/nagios/plugins/check_icmp": "monitoring-plugins-basic",
     "/usr/lib/nagios/plugins/check_snmp": "monitoring-plugins-standard",
     "/usr/lib/ocf/resource.d/heartbeat/Stateful": "resource-agents",

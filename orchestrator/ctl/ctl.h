@@ -311,6 +311,7 @@ int ask_notify(const struct ctl *ctl);
 int run_config(const struct ctl *ctl);
 int show_version(const struct ctl *ctl);
 int run_check(const struct ctl *ctl);
+int try_sources(const struct ctl *ctl); /* discover --dry-run */
 int run_setup(const struct ctl *ctl);
 void print_setup_options(void);
 int run_node(const struct ctl *ctl);

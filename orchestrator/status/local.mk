@@ -1,6 +1,8 @@
 # Floor 4: the status process.
 noinst_LIBRARIES += libstatus.a
 libstatus_a_SOURCES = \
+	orchestrator/discovery/source_query.c orchestrator/discovery/source_query.h \
+	orchestrator/status/discovery/discoverer.c orchestrator/status/discovery/discoverer.h \
 	orchestrator/status/accept.c orchestrator/status/accept.h \
 	orchestrator/status/access.c orchestrator/status/access.h \
 	orchestrator/status/credentials.c orchestrator/status/credentials.h \
@@ -148,7 +150,6 @@ libstatus_a_SOURCES = \
 	orchestrator/status/notify/notify_problems.c orchestrator/status/notify/notify_problems.h \
 	orchestrator/status/notify/notify_message.c orchestrator/status/notify/notify_message.h \
 	orchestrator/status/notify/notify_rules.c orchestrator/status/notify/notify_rules.h \
-	orchestrator/status/notify/receiver_secret.c orchestrator/status/notify/receiver_secret.h \
 	orchestrator/status/pages/chart_scale.c orchestrator/status/pages/chart_scale.h \
 	orchestrator/status/pages/chart_svg.c orchestrator/status/pages/chart_svg.h \
 	orchestrator/status/archive/tallies.c orchestrator/status/archive/tallies.h \

@@ -10,6 +10,7 @@
 #include "orchestrator/status/api/routes.h"
 #include "orchestrator/status/api/sse.h"
 #include "orchestrator/status/archive/archive.h"
+#include "orchestrator/status/discovery/discoverer.h"
 #include "orchestrator/status/login/oidc.h"
 #include "orchestrator/status/notify/heartbeat.h"
 #include "orchestrator/status/notify/notifier.h"
@@ -46,6 +47,7 @@ struct status {
     struct http_certificate *certificate;
     bool is_secure; /* HTTPS on the network */
     struct heartbeat *heartbeat;
+    struct discoverer *discoverer;
     struct trend_alerts *trend_alerts;
     bool is_stopping;
 };
@@ -58,6 +60,7 @@ static void settle(struct status *s)
     consistent_settle(s->routes.consistent);
     long_poll_settle(s->routes.long_poll);
     notifier_settle(s->routes.notifier);
+    discoverer_settle(s->discoverer);
 }
 
 static void link_waiting(struct status *s, struct link *link)
@@ -79,6 +82,8 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         requests_policy_replied(s->routes.requests, m->policy_reply);
     else if (m->body_case == EPHOR__MESSAGE__BODY_READ_REPLY)
         consistent_replied(s->routes.consistent, m->read_reply);
+    if (m->body_case == EPHOR__MESSAGE__BODY_PROPOSED)
+        discoverer_note_proposed(s->discoverer, m->proposed);
     if (s->feed.has_missed) {
         log_error("feed", "a new policy was not received; are there too many open files?");
         process_restart(s->process);
@@ -258,6 +263,7 @@ static void on_setup(void *data, const Ephor__Setup *setup)
         notifier_set_link_key(s->routes.notifier, &s->routes.access.people.links);
     take_certificate(s, setup->http);
     heartbeat_set(s->heartbeat, setup);
+    discoverer_set_secrets(s->discoverer, setup);
     struct archive_limits limits = {.keep_ms = setup->history_keep_ms,
                                     .keep_results_ms = setup->history_results_ms,
                                     .size_max = setup->history_size_max};
@@ -315,12 +321,13 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
     s->look = timer_new(s->loop, on_look, s);
     s->routes.notifier = notifier_new(s->loop, &s->feed, s->routes.requests, &s->routes.counts);
     s->heartbeat = heartbeat_new(s->loop, &s->feed);
+    s->discoverer = discoverer_new(s->loop, &s->feed, s->routes.requests);
     if (s->routes.requests == NULL || s->routes.consistent == NULL || s->routes.long_poll == NULL ||
         s->routes.sse == NULL || s->routes.push == NULL || s->feed.archive == NULL ||
         s->look == NULL || s->routes.notifier == NULL || s->heartbeat == NULL ||
-        s->certificate == NULL || s->feed.series == NULL || s->trend_alerts == NULL ||
-        s->routes.public_site == NULL || s->routes.slices == NULL || s->routes.simulator == NULL ||
-        s->routes.oidc == NULL ||
+        s->discoverer == NULL || s->certificate == NULL || s->feed.series == NULL ||
+        s->trend_alerts == NULL || s->routes.public_site == NULL || s->routes.slices == NULL ||
+        s->routes.simulator == NULL || s->routes.oidc == NULL ||
         forecasts_start(s->feed.forecasts, s->loop, on_forecast, s->routes.sse) != ERR_OK)
         return err_set(e, ERR_NOMEM, "out of memory");
     timer_set_slack(s->look, LOOK_MS / 12);
@@ -336,6 +343,13 @@ static void on_pushed(void *data)
     push_free(s->routes.push);
     s->routes.push = NULL;
     process_done(s->process);
+}
+
+static void on_discoverer_stopped(void *data)
+{
+    struct status *s = data;
+    s->discoverer = NULL;
+    push_stop(s->routes.push, on_pushed, s);
 }
 
 /* In this order: whoever waits is answered, then the sockets close (which ends the streams), then
@@ -367,7 +381,7 @@ static void on_stop(void *data)
     sse_free(s->routes.sse);
     link_free(s->quorum);
     link_free(s->actor);
-    push_stop(s->routes.push, on_pushed, s);
+    discoverer_stop(s->discoverer, on_discoverer_stopped, s);
 }
 
 int status_main(uint32_t instance, int control_fd)

@@ -3,6 +3,7 @@
 #include "orchestrator/supervisor/file_access.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/discovery/source_params.h"
 #include "orchestrator/sys/process/privileges.h"
 
 #include <errno.h>
@@ -138,6 +139,17 @@ static void test_actor(struct test *t, const struct conf *conf)
     }
 }
 
+static void test_source(struct test *t, const Ephor__Source *source)
+{
+    const char *command = source_param(source, "command", "");
+    char program[PATH_MAX];
+    text_format(program, sizeof(program), "%.*s", (int)strcspn(command, "\n"), command);
+    test_path(t, "discovery command", program, X_OK);
+    test_file(t, "list of targets", source_param(source, "path", ""), R_OK);
+    test_file(t, "token_file", source_param(source, "token_file", ""), R_OK);
+    test_file(t, "tls_ca", source_param(source, "tls_ca", ""), R_OK);
+}
+
 static void test_status(struct test *t, const struct conf *conf)
 {
     const Ephor__Policy *policy = conf_policy(conf);
@@ -147,6 +159,8 @@ static void test_status(struct test *t, const struct conf *conf)
         test_program(t, "notification command", receiver->command, receiver->n_command);
         test_file(t, "template", receiver->template_, R_OK);
     }
+    for (size_t i = 0; i < policy->n_sources; i++)
+        test_source(t, policy->sources[i]);
     for (uint32_t i = 0; i < local->push_count; i++)
         test_file(t, "tls_ca", local->pushes[i].tls_ca, R_OK);
 }

@@ -6,6 +6,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/process/process.h"
 #include "orchestrator/sys/process/program.h"
+#include "orchestrator/sys/process/program_path.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -19,19 +20,6 @@ static const Ephor__Role roles[] = {EPHOR__ROLE__CHECKER, EPHOR__ROLE__QUORUM, E
                                     EPHOR__ROLE__STATUS, EPHOR__ROLE__LAUNCHER};
 enum { ROLES = sizeof(roles) / sizeof(roles[0]) };
 
-/* Beside this program, as in a folder where it was built; else where they are installed. */
-static int open_program(const char *name, char path[PROGRAM_PATH_SIZE])
-{
-    ssize_t size = readlink("/proc/self/exe", path, PROGRAM_PATH_SIZE - 1);
-    path[size < 0 ? 0 : size] = '\0';
-    char *slash = strrchr(path, '/');
-    if (slash != NULL)
-        text_format(slash + 1, PROGRAM_PATH_SIZE - (size_t)(slash + 1 - path), "ephor-%s", name);
-    if (slash == NULL || access(path, X_OK) != 0)
-        text_format(path, PROGRAM_PATH_SIZE, "%s/ephor-%s", EPHOR_LIBEXECDIR, name);
-    return open(path, O_PATH | O_CLOEXEC);
-}
-
 int programs_open(struct supervisor *s, struct errbuf *e)
 {
     const char *engine = conf_local(s->conf)->engine.place.name;
@@ -41,7 +29,8 @@ int programs_open(struct supervisor *s, struct errbuf *e)
         bool has_engine = roles[i] == EPHOR__ROLE__QUORUM && engine[0] != '\0';
         text_format(name, sizeof(name), "%s%s%s", process_role_name(roles[i]),
                     has_engine ? "-" : "", has_engine ? engine : "");
-        int fd = open_program(name, path);
+        program_path(name, path);
+        int fd = open(path, O_PATH | O_CLOEXEC);
         /* not where the child gets its control link */
         s->programs[roles[i]] = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, PROGRAM_CONTROL_FD + 1);
         if (fd < 0)

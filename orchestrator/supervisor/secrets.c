@@ -113,7 +113,7 @@ bool secrets_check_keys(const struct conf_local *local)
 
 typedef void path_cb(void *data, Ephor__Role role, const char *path);
 
-/* Of checks, of fence devices and providers, of receivers. */
+/* Of checks, of fence devices and providers, of receivers and sources. */
 static void give_paths(const struct conf *conf, path_cb *cb, void *data)
 {
     const struct conf_local *local = conf_local(conf);
@@ -127,6 +127,8 @@ static void give_paths(const struct conf *conf, path_cb *cb, void *data)
             cb(data, EPHOR__ROLE__ACTOR, policy->vips[i]->provider->secret_file);
     for (size_t i = 0; i < policy->n_receivers; i++)
         cb(data, EPHOR__ROLE__STATUS, policy->receivers[i]->secret);
+    for (size_t i = 0; i < policy->n_sources; i++)
+        cb(data, EPHOR__ROLE__STATUS, policy->sources[i]->secret_file);
 }
 
 static void keep_path(void *data, Ephor__Role role, const char *path)

@@ -15,7 +15,7 @@
 
 #include <sys/types.h>
 
-enum { CHILDREN_MAX = 11, LISTENERS_MAX = 3 * CONF_LISTEN_MAX + 2, PROGRAM_PATH_SIZE = 512 };
+enum { CHILDREN_MAX = 11, LISTENERS_MAX = 3 * CONF_LISTEN_MAX + 2 };
 
 struct supervisor;
 

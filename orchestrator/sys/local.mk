@@ -56,6 +56,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/process/process.c orchestrator/sys/process/process.h \
 	orchestrator/sys/process/process_end.c orchestrator/sys/process/process_end.h \
 	orchestrator/sys/process/program.c orchestrator/sys/process/program.h \
+	orchestrator/sys/process/program_path.c orchestrator/sys/process/program_path.h \
 	orchestrator/sys/process/spawn.c orchestrator/sys/process/spawn.h \
 	orchestrator/sys/ssh/known_hosts.c orchestrator/sys/ssh/known_hosts.h \
 	orchestrator/sys/ssh/ssh.c orchestrator/sys/ssh/ssh.h \

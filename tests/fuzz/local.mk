@@ -6,6 +6,7 @@ FUZZ_TARGETS = \
 	fuzz_archive \
 	fuzz_conf \
 	fuzz_source \
+	fuzz_discovery \
 	fuzz_etcd \
 	fuzz_records \
 	fuzz_remote_check \
@@ -201,6 +202,11 @@ fuzz_store_SOURCES = tests/fuzz/fuzz_store.c $(FUZZ_MAIN)
 fuzz_store_CPPFLAGS = $(FUZZ_CPPFLAGS) $(SQLITE_CFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/store"'
 fuzz_store_LDFLAGS = $(FUZZ_LINK)
 fuzz_store_LDADD = libconsensus.a libbase.a $(SQLITE_LIBS) $(XXHASH_LIBS)
+
+fuzz_discovery_SOURCES = tests/fuzz/fuzz_discovery.c $(FUZZ_MAIN)
+fuzz_discovery_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/discovery"'
+fuzz_discovery_LDFLAGS = $(FUZZ_LINK)
+fuzz_discovery_LDADD = $(DISCOVERY_LIBS)
 
 fuzz_etcd_SOURCES = tests/fuzz/fuzz_etcd.c $(FUZZ_MAIN)
 fuzz_etcd_CPPFLAGS = $(FUZZ_CPPFLAGS) $(JANSSON_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/etcd"'

@@ -35,7 +35,7 @@ layering() { # DIR
             if (path ~ "^orchestrator/base/") return 0
             if (path ~ "^orchestrator/(core|raft|paxos)/") return 1
             if (path ~ "^orchestrator/(diagnosis|simulation|proto|machine|sys)/") return 2
-            if (path ~ "^(checks|actions|orchestrator/consensus|orchestrator/config)/") return 3
+            if (path ~ "^(checks|actions|orchestrator/consensus|orchestrator/config|orchestrator/discovery)/") return 3
             if (path ~ "^orchestrator/(supervisor|checker|quorum|actor|status)/") return 4
             return path ~ "^orchestrator/" ? 5 : 9
         }
@@ -230,7 +230,7 @@ if command -v shellcheck >/dev/null; then
     tell_all < <(scripts "$src" | grep -v '^actions/scripts/' | xargs shellcheck -S warning -f gcc 2>&1)
 fi
 mapfile -t linted < <(find checks etc orchestrator tests -name '*.py' | sort | grep -vxF -f "$here/unannotated.txt")
-mapfile -t -O ${#linted[@]} linted < <(grep -ls '^#!/usr/bin/python3' etc/providers/*)
+mapfile -t -O ${#linted[@]} linted < <(grep -ls '^#!/usr/bin/python3' etc/providers/* etc/discovery/*)
 # Tests need no type annotations; those that have some are checked.
 mapfile -t annotated < <({ printf '%s\n' "${linted[@]}" | grep -v '^tests/'; grep -l ') -> ' "${linted[@]}"; } | sort -u)
 if command -v mypy >/dev/null; then

@@ -36,6 +36,9 @@ def expected_skips() -> dict[str, str]:
         expected["an_upgrade_from_2adab6d"] = "that release compiles on Debian 12 only"
     if not shutil.which("micromamba"):
         expected["providers_moto"] = "moto needs micromamba, which is not installed"
+        for test in ("sources_consul", "sources_kubernetes", "sources_ec2", "discovery_survives_lies_of_consul",
+                     "discovery_survives_lies_of_kubernetes"):
+            expected[test] = "its server needs micromamba, which is not installed"
         for server in ("mongodb", "mysql", "postgres18", "valkey"):
             expected[f"real_database_{server}_*"] = "its server needs micromamba, which is not installed"
     return expected

@@ -20,6 +20,7 @@ NOT_IN = {
     "ephor-quorum": HTTP | SSH | JSON,
     "ephor-actor": HTTP | DATABASES | JSON,
     "ephor-status": SSH,
+    "ephor-discover": (HTTP - {"libcurl"}) | SSH | DATABASES,
     "ephor-launcher": HTTP | SSH | DATABASES | JSON | {"libssl", "libcrypto"},
 }
 OTHER_BUILD, USAGE = 78, 64

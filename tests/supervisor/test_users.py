@@ -33,9 +33,10 @@ def with_plugin(machine: Machine, plugin: str, node: str = "", checks: str = "")
 def configure_all_files(machine: Machine, group: int) -> dict[str, str]:
     """Returns the user that needs each file. Only the plugin is accessible to all."""
     programs = {name: machine.write(name, SCRIPT, 0o750, group) for name in ("notify", "fence", "provider", "hook")}
-    template, ca = (machine.write(name, "text", 0o640, group) for name in ("template", "ca"))
+    template, ca, targets = (machine.write(name, "text", 0o640, group) for name in ("template", "ca", "targets"))
     web = f'web : {{ type = "http"; url = "https://127.0.0.1/"; tls_ca = "{ca}"; }};'
     machine.configure(with_plugin(machine, "/bin/true", 'fence = [ "pdu" ];', web) + f'''
+        discover : {{ web : {{ type = "file"; path = "{targets}"; networks = [ "127.0.0.1" ]; }}; }};
         fences : {{ pdu : {{ agent = "{programs["fence"]}"; }}; }};
         vips : {{ web : {{ address = "192.0.2.100"; interface = "eth0"; provider = [ "{programs["provider"]}" ]; }}; }};
         services : {{ web : {{ checks = [ "web" ]; vips = [ "web" ]; members = ( {{ node = "n1"; }} );
@@ -43,7 +44,7 @@ def configure_all_files(machine: Machine, group: int) -> dict[str, str]:
         receivers : {{ ops : {{ type = "command"; command = [ "{programs["notify"]}" ]; }};
                        chat : {{ type = "webhook"; url = "http://127.0.0.1/"; template = "{template}"; }}; }};''')
     return {"notify": "ephor-status", "template": "ephor-status", "ca": "ephor-checker", "fence": "ephor-actor",
-            "provider": "ephor-actor", "hook": "ephor-actor"}
+            "provider": "ephor-actor", "hook": "ephor-actor", "targets": "ephor-status"}
 
 
 def check_config(machine: Machine) -> tuple[int, str]:

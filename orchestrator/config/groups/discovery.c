@@ -1,9 +1,12 @@
 #include "orchestrator/config/groups/discovery.h"
 
 #include "orchestrator/base/network.h"
+#include "orchestrator/base/text.h"
 #include "orchestrator/config/builder/check_models.h"
 #include "orchestrator/config/expand/model_nodes.h"
 #include "orchestrator/config/rules/rules.h"
+
+#include <string.h>
 
 char **conf_model_selectors(struct arena *arena, const struct conf_value *model,
                             const struct conf_value *array, size_t *count)
@@ -62,6 +65,49 @@ static void check_model(struct conf_issues *issues, const struct conf_doc *doc,
         conf_refer(issues, site, conf_doc_map(doc, "sites"), "site");
 }
 
+static void check_url(struct conf_issues *issues, struct conf_value *url)
+{
+    if (url == NULL || url->is_bad)
+        return;
+    const char *host = url->text + strcspn(url->text, "/");
+    host += strspn(host, "/");
+    if (!text_starts_with(url->text, "http://") && !text_starts_with(url->text, "https://"))
+        conf_issue(issues, url, NULL, "has to begin with http:// or https://");
+    else if (host[strcspn(host, "@/?")] == '@')
+        conf_issue(issues, url, NULL, "has a user in it; put user= and password= in secret_file");
+}
+
+static void check_type(struct conf_issues *issues, const struct conf_doc *doc,
+                       struct conf_value *source)
+{
+    static const char *const required[] = {"path", "url", "service", "names", "command"};
+    const struct conf_scope scope = conf_scope_of(doc, "discover.*", source);
+    const struct conf_value *type = conf_value_child(source, "type");
+    struct conf_value *command = conf_value_child(source, "command");
+    if (type == NULL || type->is_bad)
+        return;
+    bool lists_nodes = conf_setting_is(&scope, "role", "nodes");
+    for (struct conf_value *child = source->first; child != NULL; child = child->next) {
+        const struct conf_row *row = conf_row_find(&doc->index, "discover.*", child->name);
+        if (row != NULL && !conf_row_is_for(row, type->text))
+            conf_issue(issues, child, NULL,
+                       "applies to sources of type %s; this one has type \"%s\"", row->only,
+                       type->text);
+        else if (strcmp(child->name, "service") == 0 && lists_nodes)
+            conf_issue(issues, child, NULL,
+                       "has no effect with role = \"nodes\"; use label_selector");
+    }
+    for (size_t i = 0; i < sizeof(required) / sizeof(required[0]); i++)
+        if (conf_value_child(source, required[i]) == NULL &&
+            !(lists_nodes && strcmp(required[i], "service") == 0) &&
+            conf_row_is_for(conf_row_find(&doc->index, "discover.*", required[i]), type->text))
+            conf_issue(issues, source, required[i], "is required for type \"%s\"", type->text);
+    check_url(issues, conf_value_child(source, "url"));
+    CONF_EACH_TEXT(word, command)
+    if (word == command->first && word->text[0] != '/')
+        conf_issue(issues, word, NULL, "'%.80s' is not the full path of a program", word->text);
+}
+
 /* A selector that matches configured nodes may match discovered ones by accident, so only a service
  * that could never have a member is an error. */
 static void check_service(struct conf_issues *issues, const struct conf_doc *doc,
@@ -97,6 +143,7 @@ void conf_rules_discovery(struct conf_issues *issues, struct conf_doc *doc)
         if (!network_read(text->text, &network))
             conf_issue(issues, text, NULL, "'%s' is not a network such as \"10.0.0.0/8\"",
                        conf_text_quote(text->text, quote));
+        check_type(issues, doc, source);
         check_model(issues, doc, conf_model_node(source));
     }
     CONF_EACH_GROUP(service, conf_doc_map(doc, "services"))

@@ -215,6 +215,21 @@ static void check_provider(struct conf_issues *issues, struct conf_doc *doc,
     check_secret(issues, doc, provider, "secret_file");
 }
 
+/* A source that fails changes nothing, so it is no reason not to start. */
+static void warn_source(struct conf_issues *issues, struct conf_doc *doc,
+                        const struct conf_value *source)
+{
+    const struct conf_value *command = conf_value_child(source, "command");
+    struct errbuf e;
+    warn_secret(issues, doc, source, "secret_file");
+    warn_missing(issues, doc, source, "path");
+    warn_missing(issues, doc, source, "tls_ca");
+    warn_missing(issues, doc, source, "token_file");
+    CONF_EACH_TEXT(word, command)
+    if (word == command->first && look_at_program(word->text, &e) != ERR_OK)
+        conf_warn(issues, word, "%.400s", e.text);
+}
+
 void conf_rules_files(struct conf_issues *issues, struct conf_doc *doc)
 {
     const struct conf_value *fences = conf_doc_map(doc, "fences");
@@ -252,6 +267,8 @@ void conf_rules_files(struct conf_issues *issues, struct conf_doc *doc)
     warn_secret(issues, doc, conf_value_child(login, "proxy"), "secret_file");
     CONF_EACH_GROUP(receiver, conf_doc_map(doc, "receivers"))
     warn_missing(issues, doc, receiver, "secret");
+    CONF_EACH_GROUP(source, conf_doc_map(doc, "discover"))
+    warn_source(issues, doc, source);
     CONF_EACH_GROUP(push, conf_doc_map(doc, "push"))
     {
         check_secret(issues, doc, push, "secret_file");

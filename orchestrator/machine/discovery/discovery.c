@@ -123,7 +123,7 @@ enum listing discovery_listing(const struct machine *machine, int32_t node, int6
 
 /* ---------------------------------------------------------------- what may be added */
 
-static bool is_in_networks(const Ephor__Source *source, const char *text)
+bool discovery_is_in_networks(const Ephor__Source *source, const char *text)
 {
     struct network address, network;
     if (strchr(text, '/') != NULL || !network_read(text, &address))
@@ -175,7 +175,7 @@ bool discovery_admits(const Ephor__Source *source, const Ephor__Target *target,
                     text_is_name(target->name) ? target->name : "a target");
     else if (target->address[0] == '\0')
         text_format(reason, LINE_SIZE, "the host name of %s does not resolve", target->name);
-    else if (!is_in_networks(source, target->address))
+    else if (!discovery_is_in_networks(source, target->address))
         text_format(reason, LINE_SIZE,
                     "%s has the address %.47s, which is not in discover.%s.networks", target->name,
                     target->address, source->name);

@@ -51,6 +51,8 @@ enum target_effect discovery_judge_target(const struct machine *machine,
                                           size_t *room, int32_t *node, char reason[LINE_SIZE]);
 size_t discovery_room(const Ephor__Policy *policy, const Ephor__Source *source);
 
+bool discovery_is_in_networks(const Ephor__Source *source, const char *text);
+
 /* Returns false, and the reason, if the source may not add this target. */
 bool discovery_admits(const Ephor__Source *source, const Ephor__Target *target,
                       char reason[LINE_SIZE]);

@@ -4,9 +4,9 @@
 
 #include "orchestrator/base/jsonw.h"
 #include "orchestrator/base/mask.h"
+#include "orchestrator/base/secret_file.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/notify/notice_text.h"
-#include "orchestrator/status/notify/receiver_secret.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -81,8 +81,8 @@ static int look_up(const struct fill *f, const struct section *in, const char *n
         return notice_word(f->notice, in->item, name, value);
     if (f->secret == NULL)
         return buf_text(value, "secret");
-    return receiver_secret(f->secret, name + sizeof(secret_prefix) - 1, value) ? ERR_OK
-                                                                               : ERR_DENIED;
+    return secret_file_value(f->secret, name + sizeof(secret_prefix) - 1, value) ? ERR_OK
+                                                                                 : ERR_DENIED;
 }
 
 static const char *entity(char c)

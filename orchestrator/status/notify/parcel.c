@@ -1,10 +1,10 @@
 /* The life of a message: it waits in the queue, is sent, and may wait again for some recipients. */
 #include "orchestrator/status/notify/parcel.h"
 #include "orchestrator/base/mask.h"
+#include "orchestrator/base/secret_file.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/status/notify/mail_domain.h"
-#include "orchestrator/status/notify/receiver_secret.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdarg.h>
@@ -25,7 +25,7 @@ char *parcel_secret_value(const struct parcel *parcel, const char *name)
 {
     struct buf value;
     buf_init(&value, SECRET_VALUE_MAX);
-    if (receiver_secret(parcel->secret, name, &value) && value.size > 0)
+    if (secret_file_value(parcel->secret, name, &value) && value.size > 0)
         return value.data; /* plain malloc memory */
     buf_close(&value);
     return NULL;
@@ -219,7 +219,7 @@ void parcel_post(struct parcel *parcel, const char *url, const char *type)
     struct errbuf e = {.text = ""};
     struct buf headers;
     buf_init(&headers, 64 << 10);
-    receiver_secret_lines(parcel->secret, "header", &headers);
+    secret_file_values(parcel->secret, "header", &headers);
     if (type != NULL && strcasestr(buf_string(&headers), "Content-Type:") == NULL)
         buf_format(&headers, "Content-Type: %s\n", type);
     parcel->user = parcel_secret_value(parcel, "user");

@@ -1,4 +1,4 @@
-#include "orchestrator/status/notify/receiver_secret.h"
+#include "orchestrator/base/secret_file.h"
 
 #include <string.h>
 
@@ -27,7 +27,7 @@ static const char *next_line(const char *line)
     return *line == '\n' ? line + 1 : line;
 }
 
-bool receiver_secret(const char *text, const char *name, struct buf *out)
+bool secret_file_value(const char *text, const char *name, struct buf *out)
 {
     size_t size;
     for (; *text != '\0'; text = next_line(text)) {
@@ -38,7 +38,7 @@ bool receiver_secret(const char *text, const char *name, struct buf *out)
     return false;
 }
 
-void receiver_secret_lines(const char *text, const char *name, struct buf *out)
+void secret_file_values(const char *text, const char *name, struct buf *out)
 {
     size_t size;
     for (; *text != '\0'; text = next_line(text)) {

@@ -1,0 +1,132 @@
+/* The requests of the sources that speak HTTP. Redirects are not followed, because they would carry
+ * the credentials to another server. */
+#include "orchestrator/base/mask.h"
+#include "orchestrator/base/secret_file.h"
+#include "orchestrator/discovery/json_list.h"
+#include "orchestrator/discovery/reading.h"
+#include "orchestrator/sys/http/http_client.h"
+
+#include <ctype.h>
+
+enum { CREDENTIAL_MAX = 15 << 10, ERROR_BODY_MAX = 64 << 10 };
+
+struct credentials {
+    struct buf user, password, headers;
+};
+
+struct exchange {
+    struct reading *reading;
+    reading_answer_fn *parse;
+    void *data;
+    int err;
+    struct errbuf *e;
+};
+
+void reading_url_init(const struct reading *reading, struct buf *url)
+{
+    buf_init(url, READING_URL_MAX);
+    buf_text(url, source_param(reading->source, "url", ""));
+    while (url->size > 0 && url->data[url->size - 1] == '/')
+        buf_cut(url, url->size - 1);
+}
+
+void reading_url_add(struct buf *url, const char *prefix, const char *value)
+{
+    if (value[0] != '\0')
+        buf_text(url, prefix);
+    for (const unsigned char *c = (const unsigned char *)value; *c != '\0'; c++)
+        buf_format(url, isalnum(*c) || strchr("-._~", *c) != NULL ? "%c" : "%%%02X", *c);
+}
+
+static int read_credentials(const struct reading *reading, struct credentials *to, struct errbuf *e)
+{
+    const char *token_file = source_param(reading->source, "token_file", NULL);
+    secret_file_values(reading->secret, "header", &to->headers);
+    if (token_file != NULL) {
+        int err = reading_load_file(token_file, &to->password, e);
+        size_t size = strcspn(buf_string(&to->password), " \t\r\n");
+        if (err != ERR_OK)
+            return err;
+        if (size == 0)
+            return err_set(e, ERR_INVALID, "%s does not begin with a token", token_file);
+        buf_cut(&to->password, size);
+        mask_add(to->password.data, size);
+        return ERR_OK;
+    }
+    bool has_user = secret_file_value(reading->secret, "user", &to->user);
+    secret_file_value(reading->secret, has_user ? "password" : "token", &to->password);
+    /* Without its token Consul would answer with an empty list. */
+    if (reading->source->secret_file[0] != '\0' && to->password.size + to->headers.size == 0)
+        return err_set(e, ERR_INVALID, "%s needs token=, header=, or user= and password=",
+                       reading->source->secret_file);
+    return ERR_OK;
+}
+
+/* Kubernetes explains a failure in JSON, and Consul in plain text. */
+static int fail_status(const struct http_answer *answer, struct errbuf *e)
+{
+    char quote[READING_QUOTE_SIZE];
+    json_t *json = answer->body_size < ERROR_BODY_MAX ? json_loads(answer->body, 0, NULL) : NULL;
+    const char *text = json != NULL ? json_member_text(json, "message") : answer->body;
+    mask_sanitize(quote, sizeof(quote), text, text[0] == '<' ? 0 : strcspn(text, "\r\n"));
+    json_decref(json);
+    return err_set(e, ERR_REFUSED, "HTTP status %d%s%s", answer->status,
+                   quote[0] != '\0' ? ": " : "", quote);
+}
+
+static int judge(const struct exchange *x, const struct http_answer *answer)
+{
+    /* libcurl's words for these two contain durations, so each failure would be a new fact. */
+    if (answer->err == ERR_TIMEOUT)
+        return reading_fail_timeout(x->reading, x->e);
+    if (answer->err != ERR_OK && answer->phase <= CLIENT_CONNECTING &&
+        strstr(answer->text, " ms") != NULL)
+        return err_set(x->e, answer->err, "cannot connect to its url: %s", err_text(answer->err));
+    if (answer->err != ERR_OK)
+        return err_set(x->e, answer->err, "%s", answer->text);
+    if (answer->status != 200)
+        return fail_status(answer, x->e);
+    if (answer->is_body_cut)
+        return err_set(x->e, ERR_LIMIT, "the answer is larger than %d MiB", READING_SIZE_MAX >> 20);
+    return x->parse(x->reading, answer, x->data, x->e);
+}
+
+static void on_answer(void *data, const struct http_answer *answer)
+{
+    struct exchange *x = data;
+    x->err = judge(x, answer);
+    loop_stop(x->reading->loop);
+}
+
+int reading_get(struct reading *reading, const char *url, reading_answer_fn *parse, void *data,
+                struct errbuf *e)
+{
+    struct exchange x = {.reading = reading, .parse = parse, .data = data, .e = e};
+    struct credentials credentials;
+    struct http_call *call;
+    if (reading->http == NULL && (reading->http = http_client_new(reading->loop)) == NULL)
+        return err_set(e, ERR_NOMEM, "out of memory");
+    buf_init(&credentials.user, CREDENTIAL_MAX);
+    buf_init(&credentials.password, CREDENTIAL_MAX);
+    buf_init(&credentials.headers, CREDENTIAL_MAX);
+    x.err = read_credentials(reading, &credentials, e);
+    buf_text(&credentials.headers, "Accept: application/json");
+    struct http_request request = {.url = url,
+                                   .ca_path = source_param(reading->source, "tls_ca", ""),
+                                   .tls_verify = true,
+                                   .keepalive_s = HTTP_KEEPALIVE_S,
+                                   .headers = buf_string(&credentials.headers),
+                                   .user = buf_string(&credentials.user),
+                                   .password = buf_string(&credentials.password),
+                                   .wants_headers = true,
+                                   .timeout_ms = reading_remaining_ms(reading),
+                                   .body_max = READING_SIZE_MAX};
+    if (x.err == ERR_OK)
+        x.err = http_start(&call, reading->http, &request, on_answer, &x, e);
+    if (x.err == ERR_OK)
+        loop_run(reading->loop);
+    buf_close(&credentials.user);
+    buf_close(&credentials.password);
+    buf_close(&credentials.headers);
+    return x.err;
+}

@@ -1,0 +1,289 @@
+#!/usr/bin/env python3
+"""Reads each type of source with "ephorctl discover --dry-run". The arguments name classes; the default is Lists, which
+needs no other software. All servers are started here, on the loopback interface. Run from the build directory."""
+import http.server
+import json
+import os
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+import urllib.parse
+import urllib.request
+
+sys.dont_write_bytecode = True
+TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path[:0] = [TESTS, os.path.join(TESTS, "supervisor")]
+import needs  # noqa: E402
+import registries  # noqa: E402
+from machine import Machine, wait_for  # noqa: E402
+
+MOTO = os.path.join(os.environ.get("EPHOR_MOTO", "/usr/bin"), "moto_server")
+FILE = 'type = "file"; path = "list.json";'
+
+
+def setUpModule():
+    directory = unittest.enterModuleContext(tempfile.TemporaryDirectory())
+    registries.copy_programs(".", directory)
+    shutil.copytree(os.path.join(TESTS, "..", "etc", "discovery"), os.path.join(directory, "included"))
+    os.chdir(directory)
+
+
+def included(name):
+    return os.path.abspath(os.path.join("included", name))
+
+
+def command(*words):
+    return f'type = "command"; command = {json.dumps(words)};'
+
+
+class Source(unittest.TestCase):
+    needs = ()
+
+    def setUp(self):
+        self.machine = Machine()
+        self.addCleanup(self.machine.close)
+
+    def configure(self, settings, networks='"10.0.0.0/8", "127.0.0.0/8", "fd00::/8"'):
+        self.machine.configure(f"discover : {{ web : {{ networks = [ {networks} ]; {settings} }}; }};",
+                               'user = ""; operator_group = "";')
+
+    def dry_run(self, *options):
+        return subprocess.run(["./ephorctl", "discover", "--dry-run", "--config", self.machine.conf, *options],
+                              capture_output=True, text=True, timeout=120, check=False)
+
+    def read(self, settings, **options):
+        """Returns the address and port of each node, and keeps the details in self.targets."""
+        self.configure(settings, **options)
+        done = self.dry_run("--json")
+        self.assertEqual(done.stderr, "")
+        self.assertIn("targets", done.stdout)
+        self.targets = {target["name"]: target for target in json.loads(done.stdout)["targets"]}
+        return {name: (target["address"], target["port"]) for name, target in self.targets.items()}
+
+    def fails(self, settings, pattern):
+        self.configure(settings)
+        done = self.dry_run()
+        self.assertRegex(done.stdout + done.stderr, pattern)
+        self.assertEqual(done.returncode, 1)
+
+    def secret(self, text):
+        return f'secret_file = "{self.machine.write("secret", text, 0o600)}";'
+
+    def write_list(self, *groups):
+        self.machine.write("list.json", json.dumps(groups))
+
+    def wait_for_nodes(self, *names):
+        wait_for(f"the nodes {names}", lambda: {n["name"] for n in self.machine.status()["nodes"]} == set(names))
+
+
+class Lists(Source):
+    def test_names_and_labels(self):
+        labels = {"__meta_rack.row": "a b", "__scheme__": "https", "empty": "", "cores": 4}
+        self.write_list({"targets": ["10.0.0.1:80", "10.0.0.1:80", "[fd00::0:1]:81", "localhost", "https://10.0.0.2/a",
+                                     "192.0.2.1"], "labels": labels}, {"targets": None})
+        self.assertEqual(self.read(f"{FILE} port = 22;"), {
+            "web-10-0-0-1-80": ("10.0.0.1", 80), "web-fd00--0-1-81": ("fd00::1", 81),
+            "web-localhost": ("127.0.0.1", 22), "web-10-0-0-2-443": ("10.0.0.2", 443),
+            "web-192-0-2-1": ("192.0.2.1", 22)})
+        self.assertEqual(self.targets["web-localhost"]["labels"], {"rack_row": "a_b", "cores": "4"})
+        self.fails(FILE, r"(?s)cores=4.*discover\.web\.networks.*5 listed, 1 refused")
+
+    def test_similar_names_stay_apart_in_any_order(self):
+        groups = [{"targets": [f"10.0.0.{i}"], "labels": {"ephor_name": name}}
+                  for i, name in enumerate(("a.b", "a-b", "x" * 60 + "1", "x" * 60 + "2"))]
+        self.write_list(*groups)
+        first = self.read(FILE)
+        self.write_list(*reversed(groups))
+        self.assertEqual((len(first), first), (4, self.read(FILE)))
+
+    def test_a_broken_list_is_no_empty_list(self):
+        for text, pattern in (("", "empty"), ('[\n{"target": []}]', "line 2: unknown key 'target'"), ("{}", "array"),
+                              ('[{"targets": ["10.0.0.1"]}', "invalid JSON"), ("[][]", "text follows"),
+                              ('[{"targets": ["10.0.0.1:99999"]}]', "10.0.0.1:99999")):
+            self.fails(command("/bin/cat", self.machine.write("list.json", text)), pattern)
+
+    def test_commands(self):
+        self.fails(command("/bin/sh", "-c", "echo []; cat >&2; exit 3") + self.secret("token=Zq81hhTT02"),
+                   r"status 3: token=\*\n")
+        self.fails(command("/bin/sleep", "60") + 'timeout = "100ms";', "timeout of 100ms")
+
+    def test_settings(self):
+        self.fails('type = "consul"; path = "/a"; url = "consul:8500";', "(?s)(?=.*web.service)(?=.*web.path).*http://")
+        self.fails(command("cat"), "full path")
+
+    def test_http(self):
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                is_known = self.headers["Authorization"] in ("Bearer Zq81hhTT02", "Basic YTpi")
+                self.send_response_only(200 if is_known else 403)
+                self.end_headers()
+                self.wfile.write(b'[{"targets": ["10.0.0.1"]}]' if is_known else self.headers["Authorization"].encode())
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Handler))
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        self.addCleanup(server.shutdown)
+        source = f'type = "http"; url = "http://127.0.0.1:{server.server_port}/";'
+        for secret in ("token = Zq81hhTT02\r\n", "user=a\npassword=b", "header=Authorization: Basic YTpi"):
+            self.assertEqual(list(self.read(source + self.secret(secret))), ["web-10-0-0-1"])
+        self.fails(source + self.secret("token=Wr0ngT0k3n"), r"403: Bearer \*\n")
+        self.fails(source + self.secret("Zq81hhTT02"), "needs token=")
+
+    def test_ephord_follows_a_file_long_before_its_interval(self):
+        self.write_list({"targets": ["127.0.0.1", "127.0.0.2"]})
+        self.configure(f'{FILE} interval = "1h";')
+        self.machine.start()
+        self.wait_for_nodes("web-127-0-0-1", "web-127-0-0-2")
+        self.write_list({"targets": ["127.0.0.3"]}, {"targets": ["127.0.0.2"], "labels": {"ephor_leaving": "true"}})
+        self.wait_for_nodes("web-127-0-0-1", "web-127-0-0-3")
+
+
+class Limits(Source):
+    def test_size(self):
+        targets = [f"10.0.{i >> 8}.{i & 255}" for i in range(50001)]
+        self.write_list({"targets": targets[1:]})
+        self.fails(FILE, "50000 listed, 30000 refused")
+        self.write_list({"targets": targets})
+        self.fails(FILE, "more than 50000 targets")
+        self.fails(command("/usr/bin/head", "-c", "129M", "/dev/zero") + 'timeout = "1m";', "more than 128 MiB")
+
+    def test_a_command_ends_with_its_source(self):
+        pids = self.machine.write("pids", "")
+        self.configure(command("/bin/sh", "-c", f"echo $$ >{pids}; exec sleep 100") + 'timeout = "5m";')
+        self.machine.start()
+        wait_for("the command runs", lambda: os.path.getsize(pids))
+        with open(pids, encoding="ascii") as file:
+            pid = int(file.read())
+        self.write_list({"targets": ["127.0.0.1"]})
+        self.configure(FILE)
+        self.assertEqual(self.machine.reload()[0], 0)
+        self.wait_for_nodes("web-127-0-0-1")
+        wait_for("the command has ended", lambda: not os.path.exists(f"/proc/{pid}/exe"))
+
+
+class Bind(Source):
+    needs = registries.Bind.needs
+
+    def test_records(self):
+        bind = self.enterContext(registries.Bind(self.machine.dir))
+        bind.records = ("two A 10.0.0.2\ntwo A 10.0.0.1\ntwo AAAA fd00::1\nalias CNAME two\nsub NS ns\n"
+                        "odd SRV 0 0 1 Alias\nodd SRV 0 0 2 gone\nodd SRV 0 0 0 .\n")
+        source = bind.start()
+        self.assertEqual(self.read(source), {})
+        addresses = {f"10.1.{i >> 8}.{i & 255}" for i in range(300)}
+        bind.publish(addresses)
+        self.assertEqual({address for address, _ in self.read(source).values()}, addresses)
+        alias, odd = source.replace("_web._tcp", "alias"), source.replace("_web._tcp", "odd")
+        self.assertEqual(list(self.read(f'{alias} record = "A";')), ["web-10-0-0-1", "web-10-0-0-2"])
+        self.assertEqual(self.read(f'{alias} record = "AAAA"; port = 5;'), {"web-fd00--1": ("fd00::1", 5)})
+        self.assertEqual(self.read(odd), {"web-alias-example-test-1": ("10.0.0.1", 1),
+                                          "web-gone-example-test-2": ("", 2)})
+        self.assertIn(("fd00::1", 1), self.read(odd, networks='"fd00::/8"').values())
+        self.fails(source.replace("_web._tcp", "a.sub"), "neither has this zone")
+        self.fails(source.replace('" ]', '", "other.test" ]'), "other.test at 127.0.0.1: REFUSED")
+        bind.stall(True)
+        self.fails(f'{source} timeout = "200ms";', "timeout of 200ms")
+
+
+class Consul(Source):
+    needs = registries.Consul.needs
+
+    def test_tags_and_blocking_queries(self):
+        consul = self.enterContext(registries.Consul(self.machine.dir))
+        source = consul.start()
+        consul.register("127.0.0.1")
+        consul.register("127.0.0.1", ID="b", Address="127.0.0.2", Tags=["a b", "v=2"], Meta={"os": "linux"})
+        self.assertEqual(self.read(f'{source} tag = "a b";'), {"web-m127-0-0-1-b": ("127.0.0.2", 8080)})
+        self.assertEqual(self.targets["web-m127-0-0-1-b"]["labels"],
+                         {"node": "m127-0-0-1", "datacenter": "dc1", "a_b": "true", "v": "2", "os": "linux"})
+        self.configure(f'{source} interval = "5m";')
+        self.machine.start()
+        self.wait_for_nodes("web-m127-0-0-1", "web-m127-0-0-1-b")
+        consul.register("127.0.0.1", Tags=["ephor_leaving"])
+        self.wait_for_nodes("web-m127-0-0-1-b")
+        consul.deny(True)
+        self.fails(source, "403: ACL not found")
+
+
+class Kubernetes(Source):
+    needs = registries.Kubernetes.needs
+
+    def test_slices_and_nodes(self):
+        api = self.enterContext(registries.Kubernetes(self.machine.dir))
+        source = api.start()
+        ports = (("metrics", 9100), ("http", 80))
+        api.put_slice("six", [{"addresses": ["fd00::1"], "targetRef": {"name": "a"}}], "IPv6", ports)
+        api.put_slice("four", [{"addresses": ["10.0.0.1"], "targetRef": {"name": "a"}, "conditions": {"ready": False}},
+                               {"addresses": ["10.0.0.2"], "conditions": {"terminating": True}}], ports=ports)
+        self.fails(source, "set port_name")
+        named = f'{source} port_name = "http";'
+        self.assertEqual(self.read(named), {"web-a": ("10.0.0.1", 80), "web-10-0-0-2": ("10.0.0.2", 80)})
+        self.assertEqual([target["leaving"] for target in self.targets.values()], [True, False])
+        self.assertEqual(self.read(named, networks='"fd00::/8"')["web-a"], ("fd00::1", 80))
+        for i in range(110):  # These need two pages.
+            api.call("POST", "/api/v1/nodes", {
+                "metadata": {"name": f"n{i}", "labels": {"example.test/number": str(i)}},
+                "status": {"addresses": [{"type": "InternalIP", "address": f"10.1.0.{i}"}]}})
+        nodes = source.replace('service = "web"', 'role = "nodes"')
+        self.assertEqual(len(self.read(nodes)), 110)
+        self.assertEqual(self.read(f'{nodes} label_selector = "example.test/number in (7)";'),
+                         {"web-n7": ("10.1.0.7", 0)})
+        self.fails(re.sub("tls_ca[^;]*;", "", nodes), "certificate")
+        api.deny(True)
+        self.fails(nodes, "403: nodes is forbidden")
+
+
+class Ansible(Source):
+    needs = ("ansible-inventory",)
+
+    def test_inventory(self):
+        hosts = self.machine.write("hosts", "10.0.0.9\n[web]\nw1 ansible_host=10.0.0.1\n[shop:children]\nweb\n")
+        os.mkdir(self.machine.path("host_vars"))
+        more = self.secret("Zq81hhTT02\n") + 'timeout = "1m";'
+        subprocess.run(["ansible-vault", "encrypt", "--vault-password-file", self.machine.path("secret"),
+                        self.machine.write("host_vars/w1", "ephor_labels: {rack: r1}")], input=b"", check=True,
+                       capture_output=True, env={**os.environ, "LC_ALL": "C.UTF-8", "HOME": self.machine.dir})
+        self.assertEqual(self.read(command(included("ansible"), "-i", hosts) + more),
+                         {"web-w1": ("10.0.0.1", 0), "web-10-0-0-9": ("10.0.0.9", 0)})
+        self.assertEqual(self.targets["web-w1"]["labels"], {"web": "true", "shop": "true", "rack": "r1"})
+        self.fails(command(included("ansible"), "-i", hosts, "-i", f"{hosts}-gone") + more, "status 1")
+
+
+class Ec2(Source):
+    needs = (MOTO, "/usr/bin/aws")
+
+    def ask(self, **fields):
+        headers = {"Authorization": "AWS4-HMAC-SHA256 Credential=a/20260101/us-east-1/ec2/aws4_request"}
+        body = urllib.parse.urlencode({"Version": "2016-11-15", **fields}).encode()
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with opener.open(urllib.request.Request(self.url, body, headers), timeout=120) as answer:
+            return re.search("<instanceId>(.*?)<", answer.read().decode())[1]
+
+    def test_tags(self):
+        moto = self.enterContext(registries.Registry(self.machine.dir))
+        self.url = f"http://127.0.0.1:{moto.port}"
+        env = {"AWS_EC2_METADATA_DISABLED": "true", "AWS_EC2_METADATA_SERVICE_ENDPOINT": self.url,
+               "AWS_ENDPOINT_URL": self.url, "AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
+               "MOTO_EC2_LOAD_DEFAULT_AMIS": "false"}
+        moto.run(MOTO, "-H", "127.0.0.1", "-p", str(moto.port), env=env)
+        registries.wait_until("moto", lambda: socket.create_connection(("127.0.0.1", moto.port))).close()
+        ids = [self.ask(Action="RunInstances", ImageId="ami-1", MinCount=1, MaxCount=1, **{
+            "TagSpecification.1.ResourceType": "instance", "TagSpecification.1.Tag.1.Key": "role",
+            "TagSpecification.1.Tag.1.Value": role}) for role in ["web"] * 7 + ["db"]]
+        self.ask(Action="TerminateInstances", **{"InstanceId.1": ids[0]})
+        source = command("/usr/bin/env", *map("=".join, env.items()), included("ec2"), "--endpoint-url", self.url,
+                         "--region", "us-east-1", "--page-size", "5", "--filters", "Name=tag:role,Values=web")
+        source += 'timeout = "100s";'
+        self.read(source + self.secret("[default]\naws_access_key_id = a\naws_secret_access_key = b\n"))
+        staying = {name: target["labels"]["role"] for name, target in self.targets.items() if not target["leaving"]}
+        self.assertEqual(staying, {f"web-{each}": "web" for each in ids[1:7]})
+        self.fails(source, "credentials")
+
+
+if __name__ == "__main__":
+    for argument in sys.argv[1:]:
+        needs.require(*globals().get(argument, Source).needs)
+    unittest.main(defaultTest="Lists")
