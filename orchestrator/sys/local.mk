@@ -58,6 +58,8 @@ libsys_a_SOURCES = \
 	orchestrator/sys/process/program.c orchestrator/sys/process/program.h \
 	orchestrator/sys/process/program_path.c orchestrator/sys/process/program_path.h \
 	orchestrator/sys/process/spawn.c orchestrator/sys/process/spawn.h \
+	orchestrator/sys/ssh/certificate_scan.c orchestrator/sys/ssh/certificate_scan.h \
+	orchestrator/sys/ssh/host_certificate.c orchestrator/sys/ssh/host_certificate.h \
 	orchestrator/sys/ssh/known_hosts.c orchestrator/sys/ssh/known_hosts.h \
 	orchestrator/sys/ssh/ssh.c orchestrator/sys/ssh/ssh.h \
 	orchestrator/sys/ssh/ssh_channels.c orchestrator/sys/ssh/ssh_channels.h \
@@ -65,7 +67,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/ssh/ssh_hosts.c orchestrator/sys/ssh/ssh_hosts.h \
 	orchestrator/sys/ssh/ssh_key.c orchestrator/sys/ssh/ssh_key.h \
 	orchestrator/sys/ssh/ssh_memory.c orchestrator/sys/ssh/ssh_memory.h \
-	orchestrator/sys/ssh/ssh_session.h \
+	orchestrator/sys/ssh/ssh_session.h orchestrator/sys/ssh/ssh_wire.h \
 	orchestrator/sys/tls/server_certificate.c orchestrator/sys/tls/server_certificate.h \
 	orchestrator/sys/tls/tls_connect.c \
 	orchestrator/sys/tls/tls_flood.c orchestrator/sys/tls/tls_flood.h \
@@ -120,6 +122,11 @@ test_ssh_LDADD = libsys.a libbase.a $(UV_LIBS) $(SSH2_LIBS) $(SSL_LIBS) $(CHECK_
 test_ssh_channels_SOURCES = tests/unit/test_ssh_channels.c tests/unit/needs.h
 test_ssh_channels_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 test_ssh_channels_LDADD = libactions.a $(test_ssh_LDADD)
+check_PROGRAMS += test_host_certificate
+TESTS += test_host_certificate
+test_host_certificate_SOURCES = tests/unit/test_host_certificate.c tests/unit/needs.h
+test_host_certificate_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
+test_host_certificate_LDADD = $(test_ssh_LDADD)
 test_ssh_key_SOURCES = tests/unit/test_ssh_key.c
 test_ssh_key_CPPFLAGS = $(test_pki_CPPFLAGS)
 test_ssh_key_LDADD = $(test_pki_LDADD)

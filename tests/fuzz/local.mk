@@ -12,6 +12,7 @@ FUZZ_TARGETS = \
 	fuzz_remote_check \
 	fuzz_hold \
 	fuzz_holder \
+	fuzz_host_certificate \
 	fuzz_kinds \
 	fuzz_locale \
 	fuzz_mask \
@@ -217,6 +218,11 @@ fuzz_records_SOURCES = tests/fuzz/fuzz_records.c $(FUZZ_MAIN)
 fuzz_records_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/records"'
 fuzz_records_LDFLAGS = $(FUZZ_LINK)
 fuzz_records_LDADD = $(CONSENSUS_LIBS)
+
+fuzz_host_certificate_SOURCES = tests/fuzz/fuzz_host_certificate.c $(FUZZ_MAIN)
+fuzz_host_certificate_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/host_certificate"'
+fuzz_host_certificate_LDFLAGS = $(FUZZ_LINK)
+fuzz_host_certificate_LDADD = $(fuzz_tls_LDADD)
 
 fuzz_tls_SOURCES = tests/fuzz/fuzz_tls.c $(FUZZ_MAIN)
 fuzz_tls_CPPFLAGS = $(FUZZ_CPPFLAGS) $(SSL_CFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/tls"'

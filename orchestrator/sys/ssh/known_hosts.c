@@ -224,3 +224,50 @@ bool known_hosts_has_type(const struct known_key *keys, const char *type, bool w
             return true;
     return false;
 }
+
+bool known_hosts_needs_certificate(const struct known_key *keys)
+{
+    bool has_authority = false;
+    for (const struct known_key *known = keys; known != NULL; known = known->next) {
+        if (known->verdict == KNOWN_KEY &&
+            !known_hosts_lists(keys, KNOWN_REVOKED, known->bytes, known->size))
+            return false;
+        has_authority |= known->verdict == KNOWN_AUTHORITY;
+    }
+    return has_authority;
+}
+
+bool known_hosts_lists(const struct known_key *keys, enum known_verdict kind, const void *key,
+                       size_t size)
+{
+    for (const struct known_key *known = keys; known != NULL; known = known->next)
+        if (known->verdict == kind && known->size == size && memcmp(known->bytes, key, size) == 0)
+            return true;
+    return false;
+}
+
+bool known_hosts_revokes_prefix(const struct known_key *keys, const void *bytes, size_t size)
+{
+    for (const struct known_key *known = keys; known != NULL; known = known->next)
+        if (known->verdict == KNOWN_REVOKED && known->size >= size &&
+            memcmp(known->bytes, bytes, size) == 0)
+            return true;
+    return false;
+}
+
+void known_hosts_add(struct known_key **keys, const void *key, size_t size)
+{
+    struct known_key *added = malloc(sizeof(*added) + size);
+    PRE(added != NULL);
+    *added =
+        (struct known_key){.next = *keys, .verdict = KNOWN_KEY, .has_port = true, .size = size};
+    memcpy(added->bytes, key, size);
+    *keys = added;
+}
+
+bool known_hosts_match_principal(const char *name, const char *principal)
+{
+    struct host host;
+    describe_host(&host, name, 0);
+    return match_pattern(host.name, principal);
+}

@@ -31,4 +31,18 @@ enum known_verdict known_hosts_check(const struct known_key *keys, const void *k
  */
 bool known_hosts_has_type(const struct known_key *keys, const char *type, bool with_port);
 
+/* Is an authority listed for the host, but no key of its own? */
+bool known_hosts_needs_certificate(const struct known_key *keys);
+
+/* Is there a line of this kind with this key? */
+bool known_hosts_lists(const struct known_key *keys, enum known_verdict kind, const void *key,
+                       size_t size);
+
+/* Does a revoked key or certificate begin with these bytes? */
+bool known_hosts_revokes_prefix(const struct known_key *keys, const void *bytes, size_t size);
+
+void known_hosts_add(struct known_key **keys, const void *key, size_t size);
+
+bool known_hosts_match_principal(const char *name, const char *principal);
+
 #endif

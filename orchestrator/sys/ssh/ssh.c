@@ -1,10 +1,13 @@
 /* SSH sessions. One pump does all the work of a session: whenever its socket is ready, or
  * something was queued, it goes on where it stopped.
  *   RESOLVING -> CONNECTING -> HANDSHAKE -> AUTHENTICATING -> READY -> CLOSED
+ * If it needs a host certificate, the first connection is SCANNING, and a second one follows.
  * Its channels are in ssh_channels.c. */
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/net/address_search.h"
+#include "orchestrator/sys/now.h"
+#include "orchestrator/sys/ssh/host_certificate.h"
 #include "orchestrator/sys/ssh/ssh_channels.h"
 #include "orchestrator/sys/ssh/ssh_hello.h"
 #include "orchestrator/sys/ssh/ssh_hosts.h"
@@ -20,6 +23,7 @@
 #include <unistd.h>
 
 static void pump(void *data);
+static void open_socket(struct ssh *ssh);
 
 static void ssh_destroy(struct ssh *ssh)
 {
@@ -27,6 +31,8 @@ static void ssh_destroy(struct ssh *ssh)
     free(ssh->key);
     free(ssh->known_hosts);
     free(ssh->shown_key);
+    free(ssh->certificate_flaw);
+    certificate_scan_close(&ssh->scan);
     known_hosts_free(ssh->known_keys);
     buf_close(&ssh->memory.hello);
     free(ssh);
@@ -102,7 +108,7 @@ static void handshake(struct ssh *ssh)
     ssh->memory.hello.size_max = 0;
     ssh->shown_key = ssh_hosts_describe(ssh->session, ssh->known_keys);
     if (ssh_hosts_check(ssh->session, ssh->known_keys, &e) != ERR_OK) {
-        fail(ssh, ERR_DENIED, e.text);
+        fail(ssh, ERR_DENIED, ssh->certificate_flaw != NULL ? ssh->certificate_flaw : e.text);
         return;
     }
     ssh->phase = SSH_AUTHENTICATING;
@@ -169,6 +175,44 @@ static bool is_lost(struct ssh *ssh)
     return n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR);
 }
 
+static int read_certificate(struct ssh *ssh, struct errbuf *e)
+{
+    char bytes[4096];
+    struct ssh_wire certificate;
+    ssize_t n = recv(ssh->fd, bytes, sizeof(bytes), 0);
+    if (n < 0 && (errno == EAGAIN || errno == EINTR))
+        return ERR_AGAIN;
+    if (n <= 0)
+        return err_set(e, ERR_CLOSED,
+                       "the server closed the connection before its host certificate");
+    buf_append(&ssh->scan.in, bytes, (size_t)n);
+    int err = certificate_scan_advance(&ssh->scan, &certificate, e);
+    return err != ERR_OK ? err
+                         : host_certificate_accept(&ssh->known_keys, certificate, ssh->host,
+                                                   now_wall_ms(), e);
+}
+
+/* The handshake follows a refusal, too, so that "ephorctl node add" can offer the plain key. */
+static void scan_certificate(struct ssh *ssh)
+{
+    struct errbuf e;
+    struct buf *out = &ssh->scan.out;
+    int err = read_certificate(ssh, &e);
+    if (err == ERR_AGAIN) {
+        ssize_t n = send(ssh->fd, buf_string(out), out->size, MSG_NOSIGNAL);
+        if (n > 0)
+            buf_consume(out, (size_t)n);
+        watch_set(ssh->watch, out->size > 0 ? WATCH_READ | WATCH_WRITE : WATCH_READ);
+        return;
+    }
+    ssh->certificate_flaw = err == ERR_OK ? NULL : strdup(e.text);
+    certificate_scan_close(&ssh->scan);
+    watch_free(ssh->watch);
+    ssh->watch = NULL;
+    close(ssh->fd);
+    open_socket(ssh);
+}
+
 static void connected(struct ssh *ssh)
 {
     int problem = 0;
@@ -181,13 +225,21 @@ static void connected(struct ssh *ssh)
         fail(ssh, err_from_errno(problem), text);
         return;
     }
+    if (ssh->known_hosts != NULL) {
+        ssh->known_keys =
+            known_hosts_read(ssh->known_hosts, ssh->known_hosts_size, ssh->host, ssh->port);
+        free(ssh->known_hosts); /* it may be long */
+        ssh->known_hosts = NULL;
+        if (known_hosts_needs_certificate(ssh->known_keys)) {
+            ssh->phase = SSH_SCANNING;
+            certificate_scan_init(&ssh->scan);
+            scan_certificate(ssh);
+            return;
+        }
+    }
     ssh->phase = SSH_HANDSHAKE;
     ssh->session = ssh_memory_session(&ssh->memory); /* much, and only for who answers */
     PRE(ssh->session != NULL);
-    ssh->known_keys =
-        known_hosts_read(ssh->known_hosts, ssh->known_hosts_size, ssh->host, ssh->port);
-    free(ssh->known_hosts); /* it may be long */
-    ssh->known_hosts = NULL;
     ssh_hosts_prefer(ssh->session, ssh->known_keys);
     pump(ssh);
 }
@@ -198,6 +250,8 @@ static void on_socket(void *data, int events)
     (void)events;
     if (ssh->phase == SSH_CONNECTING)
         connected(ssh);
+    else if (ssh->phase == SSH_SCANNING)
+        scan_certificate(ssh);
     else if (is_lost(ssh) && ssh->phase == SSH_HANDSHAKE)
         fail_handshake(ssh, "the server closed the connection");
     else if (is_lost(ssh))
@@ -219,20 +273,16 @@ static void on_deadline(void *data)
     fail(ssh, ERR_TIMEOUT, text);
 }
 
-static void on_address(void *data, int err, const struct sockaddr *address, socklen_t size)
+static void open_socket(struct ssh *ssh)
 {
-    struct ssh *ssh = data;
+    const struct sockaddr *address = (const struct sockaddr *)&ssh->address;
     const int on = 1;
     char text[ERR_TEXT_SIZE];
-    if (err != ERR_OK) {
-        text_format(text, sizeof(text), "the name %s cannot be resolved", ssh->host);
-        fail(ssh, err, text);
-        return;
-    }
     ssh->fd = socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (ssh->fd >= 0) /* 160 ms a command with Nagle's algorithm, 3 ms without */
         setsockopt(ssh->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    if (ssh->fd < 0 || (connect(ssh->fd, address, size) != 0 && errno != EINPROGRESS)) {
+    if (ssh->fd < 0 ||
+        (connect(ssh->fd, address, ssh->address_size) != 0 && errno != EINPROGRESS)) {
         text_format(text, sizeof(text), "cannot connect to %s port %u: %s", ssh->host, ssh->port,
                     strerror(errno));
         fail(ssh, err_from_errno(errno), text);
@@ -244,6 +294,20 @@ static void on_address(void *data, int err, const struct sockaddr *address, sock
         fail(ssh, ERR_NOMEM, "out of memory");
     else
         watch_set(ssh->watch, WATCH_WRITE);
+}
+
+static void on_address(void *data, int err, const struct sockaddr *address, socklen_t size)
+{
+    struct ssh *ssh = data;
+    char text[ERR_TEXT_SIZE];
+    if (err != ERR_OK) {
+        text_format(text, sizeof(text), "the name %s cannot be resolved", ssh->host);
+        fail(ssh, err, text);
+        return;
+    }
+    memcpy(&ssh->address, address, size);
+    ssh->address_size = size;
+    open_socket(ssh);
 }
 
 struct ssh *ssh_connect(struct loop *loop, const struct ssh_params *params,

@@ -127,9 +127,6 @@ int ssh_hosts_check(LIBSSH2_SESSION *session, const struct known_key *keys, stru
         return err_set(e, ERR_DENIED,
                        "host key changed to %s %s; verify it: ephorctl node add NODE", kind, print);
     case KNOWN_AUTHORITY:
-        return err_set(e, ERR_DENIED,
-                       "@cert-authority is not supported: add the host key %s %s to known_hosts",
-                       kind, print);
     case KNOWN_OTHER_TYPE:
     case KNOWN_NOT:
         break;

@@ -3,15 +3,18 @@
 #define SYS_SSH_SSH_SESSION_H
 
 #include "orchestrator/base/buf.h"
+#include "orchestrator/sys/ssh/certificate_scan.h"
 #include "orchestrator/sys/ssh/known_hosts.h"
 #include "orchestrator/sys/ssh/ssh.h"
 #include "orchestrator/sys/ssh/ssh_memory.h"
 
 #include <libssh2.h>
+#include <sys/socket.h>
 
 enum ssh_phase {
     SSH_RESOLVING,
     SSH_CONNECTING,
+    SSH_SCANNING,
     SSH_HANDSHAKE,
     SSH_AUTHENTICATING,
     SSH_READY,
@@ -51,6 +54,10 @@ struct ssh {
     size_t known_hosts_size;
     struct known_key *known_keys; /* of this host */
     struct ssh_host_key *shown_key;
+    struct certificate_scan scan;
+    struct sockaddr_storage address;
+    socklen_t address_size;
+    char *certificate_flaw; /* NULL: It has none, or no certificate is needed. */
     enum ssh_phase phase;
     int fd;
     struct watch *watch;
