@@ -536,6 +536,35 @@ START_TEST(the_oldest_goes_when_the_file_fills)
 }
 END_TEST
 
+START_TEST(only_the_latest_removed_objects_are_kept)
+{
+    open_file(&(struct archive_limits){usual.keep_ms, usual.keep_results_ms, 16 << 20});
+    begin_batch();
+    add_change(START, PAST_GONE, false);
+    buf_append(&batch->changes, &(struct batch_change){NODE, START, 0, PAST_GONE, false},
+               sizeof(struct batch_change));
+    batch->runs_from_s = START / 1000;
+    for (uint32_t i = 100; i < 1100; i++) {
+        char name[NAME_SIZE];
+        struct batch_change changes[] = {{.object = i, .wall_ms = START + i, .state = PAST_GONE},
+                                         {.object = i, .wall_ms = i == 100 ? START + 101 : START}};
+        struct batch_runs runs = {.object = i, .runs = {1}};
+        text_format(name, sizeof(name), "web/p%u/tcp", i);
+        batch_add_object(batch, i, ARCHIVE_CHECK, name);
+        buf_append(&batch->changes, changes, sizeof(changes));
+        buf_append(&batch->runs, &runs, sizeof(runs));
+        add_line(START, i, name);
+    }
+    write_batch();
+    WELL(archive_file_trim(&file, START + DAY, &e));
+    /* The service, its holder, and the check that has come back stay, too. */
+    ck_assert_int_eq(number("SELECT count(*) FROM objects WHERE hash <= 100"), 3);
+    ck_assert_int_eq(number("SELECT min(hash) FROM objects WHERE hash > 100"), 1100 - 320);
+    ck_assert_int_eq(number("SELECT count(*) FROM minutes"), 321);
+    ck_assert_int_eq(number("SELECT count(*) FROM journal"), 321);
+}
+END_TEST
+
 START_TEST(results_of_one_check)
 {
     for (int64_t at = 0; at < 2 * HOUR; at += 5 * MINUTE)
@@ -666,6 +695,7 @@ int main(void)
     tcase_add_test(tcase, a_copy_without_room_says_so);
     tcase_add_test(tcase, a_full_file_refuses_and_goes_on);
     tcase_add_test(tcase, the_oldest_goes_when_the_file_fills);
+    tcase_add_test(tcase, only_the_latest_removed_objects_are_kept);
     tcase_add_test(tcase, results_of_one_check);
     tcase_add_test(tcase, what_is_old_goes_a_day_at_a_time);
     tcase_add_test(tcase, what_a_clock_said_that_was_ahead_goes);

@@ -322,6 +322,46 @@ START_TEST(a_move_is_stored_once)
 }
 END_TEST
 
+/* Adopts the policy again as discovery does, with another name for the first check. */
+static void rename_check(char initial)
+{
+    struct machine *machine = &play.feed.machine;
+    *(char *)(uintptr_t)core_check_id(machine->core, core_check(machine->core, 0)) = initial;
+    machine->core->policy_index = ++machine->policy_index;
+    machine->policy->n_sources = 1;
+    tick(0);
+    machine->policy->n_sources = 0;
+}
+
+START_TEST(removed_checks_make_room_for_discovered_ones)
+{
+    series_store_configure(store, r.dir, &(struct series_limits){8, 64 << 20, 400});
+    for (int i = 0; i < 20; i++) {
+        rename_check((char)('a' + i));
+        record_minute("x=1 y=1");
+        ck_assert_uint_eq(count_points(), 2);
+        ck_assert(!health.is_full);
+    }
+    rename_check('a' + 18);
+    ck_assert_uint_eq(count_points(), 2);
+    for (int i = 0; i < 4; i++)
+        record_minute("x=1 y=1 a=1 b=1 c=1 d=1 e=1 f=1");
+    ck_assert_uint_eq(health.count, 8); /* Those of a check that exists are never deleted. */
+    ck_assert_uint_eq(count_points(), 2 + 4 + 6 + 8 + 8);
+}
+END_TEST
+
+START_TEST(discovery_does_not_repeat_results)
+{
+    rename_check('a');
+    record_minute("x=1");
+    rename_check('a');
+    runs--;
+    record_minute("x=1");
+    ck_assert_uint_eq(count_points(), 1);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("series_store");
@@ -338,6 +378,8 @@ int main(void)
     tcase_add_test(tc, only_values_with_a_limit_are_missed_by_a_trend);
     tcase_add_test(tc, a_file_that_stays_unwritable_ends_trends);
     tcase_add_test(tc, a_move_is_stored_once);
+    tcase_add_test(tc, removed_checks_make_room_for_discovered_ones);
+    tcase_add_test(tc, discovery_does_not_repeat_results);
     suite_add_tcase(suite, tc);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

@@ -67,10 +67,11 @@ static int set_up(struct archive_file *file, struct errbuf *e)
     sqlite3_extended_result_codes(file->db, 1);
     sqlite3_busy_timeout(file->db, BUSY_MS);
     int err = archive_file_number(file, "PRAGMA page_size", 4096, &page_size, e);
-    text_format(sql, sizeof(sql),
-                "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;"
-                "PRAGMA max_page_count = %lld; PRAGMA journal_size_limit = 67108864;" ARCHIVE_CACHE,
-                (long long)(file->limits.size_max / page_size));
+    text_format(
+        sql, sizeof(sql),
+        "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA temp_store = MEMORY;"
+        "PRAGMA max_page_count = %lld; PRAGMA journal_size_limit = 67108864;" ARCHIVE_CACHE,
+        (long long)(file->limits.size_max / page_size));
     return err != ERR_OK ? err : archive_file_run(file, sql, "open", e);
 }
 

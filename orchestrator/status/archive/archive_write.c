@@ -391,6 +391,39 @@ static int trim_by_age(struct archive_file *file, int64_t wall_ms, struct errbuf
     return err;
 }
 
+/* Discovery can remove thousands of nodes a day, which would displace the history of all others.
+ * Only the nodes, checks and members that were removed last are kept, and nodes that held
+ * something. */
+static int trim_removed(struct archive_file *file, int64_t wall_ms, struct errbuf *e)
+{
+    enum { REMOVED_PER_MIB = 20 };
+    _Static_assert(ARCHIVE_NODE == 1 && ARCHIVE_CHECK == 3 && ARCHIVE_MEMBER == 4 && PAST_GONE == 4,
+                   "the statements contain these numbers");
+    static const char find[] =
+        "CREATE TEMP TABLE removed AS SELECT id,"
+        " CASE kind WHEN 4 THEN replace(name, '/', ' on ') ELSE name END AS name,"
+        " (SELECT min(at_ms) FROM changes WHERE object = id) / 1000 - 3600 AS from_s"
+        " FROM objects CROSS JOIN changes ON object = id"
+        " AND at_ms = (SELECT max(at_ms) FROM changes WHERE object = id)"
+        " WHERE kind IN (1, 3, 4) AND state = 4"
+        " AND id NOT IN (SELECT holder FROM changes WHERE holder NOT NULL)"
+        " ORDER BY at_ms DESC LIMIT -1 OFFSET ?1";
+    static const char drop[] =
+        "DELETE FROM minutes WHERE at_s >= (SELECT min(from_s) FROM removed)"
+        " AND object IN (SELECT id FROM removed);"
+        "DELETE FROM hours WHERE at_s >= (SELECT min(from_s) FROM removed)"
+        " AND object IN (SELECT id FROM removed);"
+        "DELETE FROM changes WHERE object IN (SELECT id FROM removed);"
+        "DELETE FROM newest WHERE object IN (SELECT id FROM removed);"
+        "DELETE FROM objects WHERE id IN (SELECT id FROM removed);"
+        "DELETE FROM journal WHERE wall_ms >= (SELECT min(from_s) * 1000 FROM removed)"
+        " AND object IN (SELECT name FROM removed EXCEPT SELECT name FROM objects);"
+        "DROP TABLE removed";
+    (void)wall_ms;
+    int err = run_with(file, find, file->limits.size_max * REMOVED_PER_MIB >> 20, e);
+    return err != ERR_OK ? err : archive_file_run(file, drop, "trim", e);
+}
+
 static int in_transaction(struct archive_file *file,
                           int (*trim)(struct archive_file *, int64_t, struct errbuf *),
                           int64_t wall_ms, struct errbuf *e)
@@ -409,6 +442,8 @@ static int in_transaction(struct archive_file *file,
 /* Room comes first: to add up hours takes some. */
 int archive_file_trim(struct archive_file *file, int64_t wall_ms, struct errbuf *e)
 {
-    int err = in_transaction(file, trim_to_size, wall_ms, e);
+    int err = in_transaction(file, trim_removed, wall_ms, e);
+    if (err == ERR_OK)
+        err = in_transaction(file, trim_to_size, wall_ms, e);
     return err != ERR_OK ? err : in_transaction(file, trim_by_age, wall_ms, e);
 }

@@ -72,6 +72,34 @@ void collector_close(struct collector *c)
     *c = (struct collector){.tallies = NULL};
 }
 
+static int compare_falling(const void *a, const void *b)
+{
+    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+    return (x < y) - (x > y);
+}
+
+bool collector_forget(struct collector *c, struct ids *gone)
+{
+    struct ids kept = {0};
+    bool has_failed = false;
+    uint32_t *slots = realloc(c->free_slots, (c->slot_count + 1) * sizeof(*slots));
+    if (slots == NULL)
+        return false;
+    c->free_slots = slots;
+    for (uint32_t i = 0; i < c->ids.count && !has_failed; i++) {
+        if (ids_find(gone, c->ids.list[i], 0) != IDS_NONE) {
+            slots[c->free_count++] = c->tallies[i].slot;
+            continue;
+        }
+        c->tallies[kept.count] = c->tallies[i];
+        has_failed = ids_add(&kept, c->ids.list[i]) == IDS_NONE;
+    }
+    qsort(slots, c->free_count, sizeof(*slots), compare_falling);
+    ids_close(&c->ids);
+    c->ids = kept;
+    return !has_failed;
+}
+
 static uint32_t next_slot(const struct collector *c)
 {
     return c->free_count > 0 ? c->free_slots[c->free_count - 1] : c->slot_count;

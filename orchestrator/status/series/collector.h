@@ -54,6 +54,9 @@ struct collector_result {
  * value that has a limit, and whose trend could therefore matter. */
 bool collector_add(struct collector *c, const struct collector_result *result, uint16_t *added);
 
+/* Frees the slots of these series. The others keep their values. False: out of memory. */
+bool collector_forget(struct collector *c, struct ids *gone);
+
 /* Would another series be refused? */
 bool collector_is_full(const struct collector *c);
 

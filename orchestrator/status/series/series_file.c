@@ -228,6 +228,49 @@ static int reclaim_slots(sqlite3 *db)
     return sqlite3_exec(db, sql, NULL, NULL, NULL);
 }
 
+static int free_slot(sqlite3_stmt *update, int64_t slot, int64_t at_s)
+{
+    sqlite3_bind_int64(update, 1, slot);
+    sqlite3_bind_int64(update, 2, at_s);
+    sqlite3_step(update);
+    return sqlite3_reset(update);
+}
+
+static int evict(sqlite3 *db, struct series_eviction *eviction)
+{
+    sqlite3_stmt *s = NULL, *update = NULL;
+    int rc = sqlite3_prepare_v2(
+        db, "SELECT slot, id, check_id FROM series ORDER BY seen_s, since_s", -1, &s, NULL);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_prepare_v2(
+            db, "UPDATE series SET id = NULL, check_id = NULL, since_s = ?2 WHERE slot = ?1", -1,
+            &update, NULL);
+    while (rc == SQLITE_OK && eviction->gone.count < eviction->count &&
+           sqlite3_step(s) == SQLITE_ROW) {
+        const char *check = (const char *)sqlite3_column_text(s, 2);
+        if (check != NULL && ids_find(&eviction->checks, ids_of(check, 0), 0) == IDS_NONE &&
+            ids_add(&eviction->gone, (uint64_t)sqlite3_column_int64(s, 1)) != IDS_NONE)
+            rc = free_slot(update, sqlite3_column_int64(s, 0), eviction->at_s);
+    }
+    sqlite3_finalize(update);
+    int read_rc = sqlite3_finalize(s);
+    return rc != SQLITE_OK ? rc : read_rc;
+}
+
+int series_file_evict(struct series_file *file, struct series_eviction *eviction, struct errbuf *e)
+{
+    int rc =
+        sqlite3_exec(file->db, "PRAGMA temp_store = MEMORY; BEGIN IMMEDIATE", NULL, NULL, NULL);
+    if (rc == SQLITE_OK)
+        rc = evict(file->db, eviction);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_exec(file->db, "COMMIT", NULL, NULL, NULL);
+    int err = series_file_error(file, rc, e);
+    if (err != ERR_OK)
+        sqlite3_exec(file->db, "ROLLBACK", NULL, NULL, NULL);
+    return err;
+}
+
 int series_file_load(struct series_file *file, bool reclaim, struct buf *ids, struct errbuf *e)
 {
     static const uint64_t none = 0;

@@ -45,6 +45,16 @@ int series_file_replace(struct series_file *file, const char **outcome, struct e
  * for SERIES_UNUSED_DAYS are deleted first. */
 int series_file_load(struct series_file *file, bool reclaim, struct buf *ids, struct errbuf *e);
 
+struct series_eviction {
+    struct ids checks; /* that still exist, as ids_of(check, 0) */
+    uint32_t count;    /* of series to delete, at most */
+    int64_t at_s;      /* Earlier points in their slots are hidden from their successors. */
+    struct ids gone;   /* receives the deleted series */
+};
+
+/* Deletes the oldest series of checks that no longer exist. */
+int series_file_evict(struct series_file *file, struct series_eviction *eviction, struct errbuf *e);
+
 /* All of the batch, or nothing. */
 int series_file_write(struct series_file *file, const struct series_batch *batch, struct errbuf *e);
 

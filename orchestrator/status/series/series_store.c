@@ -28,13 +28,14 @@ struct reader {
     int64_t asked_ms;
 };
 
-struct job { /* belongs to the worker while is_busy; it loads, writes or reads */
+struct job { /* belongs to the worker while is_busy; it loads, evicts, writes or reads */
     struct series_file file;
     char dir[272];
     struct series_limits limits;
     bool loads, reclaims;
     struct buf ids;
-    struct series_batch batch; /* points NULL: none */
+    struct series_eviction eviction; /* count 0: none */
+    struct series_batch batch;       /* points NULL: none */
     struct series_query *query;
     struct series_answer answer;
     const char *damage; /* what became of the values of a damaged file; NULL: it was sound */
@@ -55,10 +56,11 @@ struct series_store {
     struct loop *loop;
     struct series_limits limits;
     struct collector collector;
-    bool is_loaded, wants_reclaim, is_busy, is_stopping;
+    bool is_loaded, wants_reclaim, wants_eviction, is_busy, is_stopping;
     struct progress *checks; /* by their number in this policy: */
     uint64_t policy_index;
-    uint64_t move_index; /* of the last move in a batch */
+    struct ids check_ids; /* likewise, but only if the policy discovers nodes */
+    uint64_t move_index;  /* of the last move in a batch */
     const struct moves *moves;
     struct series_batch batches[BATCHES_MAX];
     uint32_t batch_count;
@@ -75,6 +77,8 @@ static int do_job(struct job *job)
 {
     if (job->loads)
         return series_file_load(&job->file, job->reclaims, &job->ids, &job->e);
+    if (job->eviction.count > 0)
+        return series_file_evict(&job->file, &job->eviction, &job->e);
     if (job->query != NULL)
         return series_file_read(&job->file, job->query, &job->answer, &job->e);
     return series_file_write(&job->file, &job->batch, &job->e);
@@ -161,6 +165,41 @@ static void finish_load(struct series_store *s, struct job *job)
     s->retry_ms = job->err == ERR_OK ? 0 : now_mono_ms() + RETRY_MS;
 }
 
+/* Discovered nodes come and go, so a quarter of the slots is kept free for the next ones. */
+static uint32_t count_excess(const struct series_store *s)
+{
+    uint32_t wanted = series_slots_max(&s->limits) * 3 / 4;
+    return s->check_ids.count == 0 || s->collector.ids.count < wanted
+               ? 0
+               : s->collector.ids.count - wanted;
+}
+
+static bool prepare_eviction(struct series_store *s, struct series_eviction *eviction)
+{
+    s->wants_eviction = false;
+    if (!s->is_loaded || count_excess(s) == 0)
+        return false;
+    for (uint32_t i = 0; i < s->check_ids.count; i++) {
+        if (ids_add(&eviction->checks, s->check_ids.list[i]) == IDS_NONE) {
+            ids_close(&eviction->checks);
+            return false;
+        }
+    }
+    eviction->count = count_excess(s);
+    eviction->at_s = s->collector.at_s;
+    return true;
+}
+
+static void finish_eviction(struct series_store *s, struct job *job)
+{
+    if (job->err == ERR_OK && job->eviction.gone.count > 0 &&
+        !collector_forget(&s->collector, &job->eviction.gone))
+        s->is_loaded = false;
+    ids_close(&job->eviction.checks);
+    ids_close(&job->eviction.gone);
+    job->eviction.count = 0;
+}
+
 static void start_next(struct series_store *s);
 
 static void on_done(void *data)
@@ -176,6 +215,8 @@ static void on_done(void *data)
     }
     if (job->loads) {
         finish_load(s, job);
+    } else if (job->eviction.count > 0) {
+        finish_eviction(s, job);
     } else if (job->query == NULL) {
         set_trouble(s, job->err == ERR_OK || job->damage != NULL ? "" : job->e.text);
         if (job->err != ERR_OK) {
@@ -215,7 +256,7 @@ static void start_next(struct series_store *s)
     } else if (s->reader_count > 0) {
         s->reading = take_reader(s);
         job->query = s->reading.query;
-    } else {
+    } else if (!s->wants_eviction || !prepare_eviction(s, &job->eviction)) {
         return;
     }
     job->limits = s->limits;
@@ -270,6 +311,7 @@ static void note_refusals(struct series_store *s)
 static void end_minute(struct series_store *s, int64_t next_s)
 {
     struct series_batch batch;
+    s->wants_eviction = !s->is_stopping;
     if (s->collector.refused > 0)
         note_refusals(s);
     if (!collector_take(&s->collector, next_s, &batch)) {
@@ -310,16 +352,38 @@ static void collect_check(struct series_store *s, const struct feed *feed, uint3
     progress->lacks_slot = !collector_add(&s->collector, &values, &progress->added);
 }
 
+/* Discovery may renumber the checks every second. Without their progress, each time would record
+ * their latest results again, and reset their limit of new labels. */
+static void adopt_checks(struct series_store *s, const struct core *core, bool discovers)
+{
+    struct progress *checks = calloc(core->shape.checks + 1U, sizeof(*checks));
+    struct ids ids = {0};
+    for (uint32_t i = 0; discovers && checks != NULL && i < core->shape.checks; i++) {
+        uint64_t id = ids_of(core_check_id(core, core_check(core, (int32_t)i)), 0);
+        int64_t old = ids_find(&s->check_ids, id, i);
+        if (old != IDS_NONE)
+            checks[i] = s->checks[old];
+        checks[i].sequence = 0;
+        if (ids_add(&ids, id) != i) {
+            ids_close(&ids);
+            break;
+        }
+    }
+    ids_rest(&ids);
+    ids_close(&s->check_ids);
+    free(s->checks);
+    s->check_ids = ids;
+    s->checks = checks;
+    s->policy_index = core->policy_index;
+}
+
 static void collect(struct series_store *s, const struct feed *feed, int64_t wall_ms)
 {
     const struct core *core = feed->machine.core;
     if (core == NULL || feed->results == NULL)
         return;
-    if (s->checks == NULL || s->policy_index != core->policy_index) {
-        free(s->checks);
-        s->checks = calloc(core->shape.checks + 1U, sizeof(*s->checks));
-        s->policy_index = core->policy_index;
-    }
+    if (s->checks == NULL || s->policy_index != core->policy_index)
+        adopt_checks(s, core, feed->machine.policy->n_sources > 0);
     s->collector.slots_max = series_slots_max(&s->limits);
     for (uint32_t i = 0; s->checks != NULL && i < core->shape.checks; i++)
         collect_check(s, feed, i, wall_ms);
@@ -429,5 +493,6 @@ void series_store_free(struct series_store *s)
     drop_batches(s);
     collector_close(&s->collector);
     free(s->checks);
+    ids_close(&s->check_ids);
     free(s);
 }

@@ -10,6 +10,7 @@
 
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum {
     WARNINGS_MAX = 1000,
@@ -26,6 +27,7 @@ static const double HYSTERESIS = 1.25; /* of the period, for a check that is not
 struct target {
     int32_t check;
     uint32_t trend_s;
+    uint64_t hash; /* of the check */
 };
 
 struct warning {
@@ -35,6 +37,7 @@ struct warning {
 struct trend_alerts {
     const struct feed *feed;
     uint64_t policy_index; /* of the targets */
+    char policy_digest[DIGEST_SIZE];
     struct buf targets;
     size_t next;              /* target of the current pass */
     bool is_fetching;         /* a pass is under way */
@@ -66,11 +69,34 @@ static bool find_targets(struct trend_alerts *f)
     int32_t number = 0;
     for (const Ephor__Check *check; (check = policy_next_check(&walk)) != NULL; number++)
         if (check->trend_s > 0)
-            buf_append(&f->targets, &(struct target){number, check->trend_s},
+            buf_append(&f->targets,
+                       &(struct target){number, check->trend_s,
+                                        core_check(f->feed->machine.core, number)->hash},
                        sizeof(struct target));
     bool is_complete = policy_walk_close(&walk);
     packed_policy_close(&policy);
     return is_complete;
+}
+
+/* Discovery renumbers the checks so often that a pass which began again each time might never end.
+ */
+static bool adopt_targets(struct trend_alerts *f)
+{
+    const struct machine *machine = &f->feed->machine;
+    bool is_same_file = strcmp(f->policy_digest, machine->policy_digest) == 0;
+    bool resumes = is_same_file && f->next > 0 && f->next < count_targets(f);
+    uint64_t hash = resumes ? target_at(f, f->next)->hash : 0;
+    f->next = 0;
+    if (!find_targets(f))
+        return false;
+    for (size_t i = 0; resumes && i < count_targets(f); i++)
+        if (target_at(f, i)->hash == hash)
+            f->next = i;
+    if (!is_same_file)
+        f->pass_ms = 0;
+    f->policy_index = machine->core->policy_index;
+    text_copy(f->policy_digest, sizeof(f->policy_digest), machine->policy_digest);
+    return true;
 }
 
 static void end_pass(struct trend_alerts *f)
@@ -80,6 +106,7 @@ static void end_pass(struct trend_alerts *f)
     f->list = f->found;
     f->found = old;
     f->has_list = true;
+    f->next = 0;
     f->send_ms = now_ms;
     f->pass_ms = now_ms + (wait_ms > PASS_MS ? wait_ms : PASS_MS);
     f->stale_ms = f->pass_ms + STALE_MS;
@@ -215,17 +242,13 @@ void trend_alerts_tick(struct trend_alerts *f, struct link *quorum)
     int64_t now_ms = now_mono_ms();
     if (core == NULL)
         return;
-    if (!f->is_fetching && core->policy_index != f->policy_index) {
-        if (!find_targets(f))
-            return;
-        f->policy_index = core->policy_index;
-        f->pass_ms = now_ms;
-    }
+    if (!f->is_fetching && core->policy_index != f->policy_index && !adopt_targets(f))
+        return;
     if (count_targets(f) == 0)
         return;
     if (!f->is_fetching && now_ms >= f->pass_ms) {
-        buf_clear(&f->found);
-        f->next = 0;
+        if (f->next == 0)
+            buf_clear(&f->found);
         fetch_next(f);
     }
     if (now_ms >= f->stale_ms)
