@@ -251,6 +251,18 @@ paths:
       responses:
         '200': {description: Targets, content: {application/json: {schema: {type: array, items: {type: object, required: [targets, labels], properties: {targets: {type: array, items: {type: string}}, labels: {type: object}}}}}}}
         default: *error
+  /api/v1/members:
+    get:
+      tags: [machines]
+      summary: The healthy members of services, for Prometheus, Traefik and HAProxy
+      description: Lists the members for which /service/NAME/member/NODE answers 200. The list is empty only if Ephor knows that there is none; without a leader or results, the status is 503.
+      parameters:
+        - {name: service, in: query, required: true, example: 'pool:80', schema: {type: string}, description: 'Up to 100 of NAME or NAME:PORT, separated by commas. The default is the port of each discovered node; those without one are omitted'}
+        - {name: format, in: query, schema: {enum: [prometheus, traefik, haproxy], default: prometheus}, description: 'Targets for http_sd_configs, services for the HTTP provider, or backend sections as text, with weights by capacity'}
+        - {name: scheme, in: query, schema: {enum: [http, https, h2c, tcp], default: http}, description: How Traefik connects to the members}
+      responses:
+        '200': {description: Members, content: {application/json: {schema: {type: [array, object]}}}}
+        default: *error
   /api/v1/openapi.yaml:
     get:
       tags: [machines]
@@ -685,7 +697,7 @@ components:
     Problem:
       type: object
       required: [state, object, text, diagnosis]
-      properties: {state: {$ref: '#/components/schemas/State'}, object: {type: string}, text: {type: string}, since: {$ref: '#/components/schemas/Moment'}, check: {type: [string, 'null'], description: The failing check that the text names}, description: {type: string}, runbook: {type: string}, recovering: {type: boolean, description: 'Its cause was repaired, and it has not been checked again yet'}, failed_action: {type: [string, 'null']}, cause: {type: [string, 'null'], description: 'The object of the problem from which this one results; null: it is a cause itself'}, consequences: {type: integer}, group_state: {$ref: '#/components/schemas/State'}, group_handled: {type: boolean, description: Its cause and all consequences are handled}, diagnosis: {$ref: '#/components/schemas/Diagnosis'}, handled: {type: boolean, description: 'Acknowledged, in downtime or in maintenance'}, acknowledged: {type: boolean}, downtime: {type: boolean}, attention: {type: string}, told: {type: array, items: {type: string}, description: 'For each receiver, whether it was notified, or why not'}}
+      properties: {state: {$ref: '#/components/schemas/State'}, object: {type: string}, text: {type: string}, since: {$ref: '#/components/schemas/Moment'}, check: {type: [string, 'null'], description: The failing check that the text names}, description: {type: string}, runbook: {type: string}, tolerated: {type: boolean, description: Its service still meets active_min}, recovering: {type: boolean, description: 'Its cause was repaired, and it has not been checked again yet'}, failed_action: {type: [string, 'null']}, cause: {type: [string, 'null'], description: 'The object of the problem from which this one results; null: it is a cause itself'}, consequences: {type: integer}, group_state: {$ref: '#/components/schemas/State'}, group_handled: {type: boolean, description: Its cause and all consequences are handled}, diagnosis: {$ref: '#/components/schemas/Diagnosis'}, handled: {type: boolean, description: 'Acknowledged, in downtime or in maintenance'}, acknowledged: {type: boolean}, downtime: {type: boolean}, attention: {type: string}, told: {type: array, items: {type: string}, description: 'For each receiver, whether it was notified, or why not'}}
     Status:
       type: object
       required: [cluster, controllers, state, headline, services, nodes, checks, processes, schedule, problems, config]
@@ -697,7 +709,7 @@ components:
         controllers: {type: array, items: {type: object, required: [name, seat, there, looks, sees, trouble, frozen, file_differs, rules, version, diagnosis]}}
         state: {$ref: '#/components/schemas/State'}
         headline: {type: string}
-        summary: {type: object, required: [services, nodes, problems, causes], properties: {services: {type: object, description: Number in each state}, nodes: {type: object}, problems: {type: integer, description: 'Total number; the list has at most 200'}, new: {type: integer, description: Causes that are not handled}, acknowledged: {type: integer}, recovering: {type: integer, description: Causes that were repaired while their consequences await their checks}, planned: {type: integer, description: Causes in downtime or maintenance}, causes: {type: array, items: {type: object, required: [cause, help, services, examples]}, description: 'Services that are not ok, grouped by the cause that their checks report'}}}
+        summary: {type: object, required: [services, nodes, problems, causes], properties: {services: {type: object, description: Number in each state}, nodes: {type: object}, problems: {type: integer, description: 'Total number; the list has at most 200'}, new: {type: integer, description: Causes that are not handled}, acknowledged: {type: integer}, tolerated: {type: integer}, recovering: {type: integer, description: Causes that were repaired while their consequences await their checks}, planned: {type: integer, description: Causes in downtime or maintenance}, causes: {type: array, items: {type: object, required: [cause, help, services, examples]}, description: 'Services that are not ok, grouped by the cause that their checks report'}}}
         roll: {$ref: '#/components/schemas/Roll', description: 'The open roll, with only its nodes in progress'}
         services: {type: array, items: {$ref: '#/components/schemas/Service'}}
         nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}

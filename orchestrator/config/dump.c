@@ -260,7 +260,7 @@ void conf_dump(const struct conf *conf, struct buf *out)
 static void print_range(const struct conf_row *row, struct buf *out)
 {
     char min[32], max[32];
-    if (row->type == CONF_TYPE_INT)
+    if (row->type == CONF_TYPE_INT || row->type == CONF_TYPE_SHARE)
         buf_format(out, ", %lld to %lld", (long long)row->min, (long long)row->max);
     else if (row->type == CONF_TYPE_DURATION || row->type == CONF_TYPE_LEASE)
         buf_format(out, ", %s to %s", text_from_duration(min, sizeof(min), row->min),

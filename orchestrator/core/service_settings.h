@@ -6,12 +6,14 @@
 
 #include <stdint.h>
 
+enum { SHARE_BASE = 1000000 }; /* A setting of the type SHARE stores "80%" as this plus 80. */
+
 /* Each row has the field, a type of config/schema/rows.h, the name in the file, and the arguments
  * of that type. */
 #define SERVICE_SETTINGS(X)                                                                        \
-    X(active_min, INT, "active_min", 1, 1000, .fallback = "1",                                     \
-      .help = "Minimum number of working members with active = \"all\". With fewer, the service "  \
-              "is CRITICAL, and maintenance does not reduce the number below this.")               \
+    X(active_min, SHARE, "active_min", 1, 1000, .fallback = "1",                                   \
+      .help = "Minimum number or share of working members with active = \"all\". With fewer, "     \
+              "the service is CRITICAL, and maintenance does not reduce the number below this.")   \
     X(restart_tries, INT, "restart_tries", 0, 8, .fallback = "1",                                  \
       .help = "Number of restarts of a member before the service moves.")                          \
     X(restart_budget, INT, "restart_budget", 0, 8, .fallback = "3",                                \

@@ -175,6 +175,7 @@ CTL_TESTS = \
 	tests/ctl/test_compare.sh \
 	tests/ctl/test_graphs.py \
 	tests/ctl/test_failures.py \
+	tests/ctl/test_fleet.py \
 	tests/ctl/test_history.sh \
 	tests/ctl/test_import.sh \
 	tests/ctl/test_input.py \

@@ -157,7 +157,13 @@ bool object_flaps(const struct core *core, const struct object *object);
 bool object_has_problem(const struct core *core, const struct object *object);
 
 /* Why nobody is told of a problem now. */
-enum quiet { QUIET_NOT, QUIET_ACKNOWLEDGED, QUIET_DOWNTIME, QUIET_MAINTENANCE };
+enum quiet {
+    QUIET_NOT,
+    QUIET_ACKNOWLEDGED,
+    QUIET_DOWNTIME,
+    QUIET_MAINTENANCE,
+    QUIET_TOLERATED, /* Only views conclude this: enough other members work. */
+};
 
 /* silence (may be NULL): what does it; NULL for maintenance. An acknowledgement comes last, for it
  * does not cover that the problem gets worse. A downtime or maintenance of a node

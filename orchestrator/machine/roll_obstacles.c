@@ -208,7 +208,7 @@ static bool is_reliable(const struct core *core, int32_t member, char reason[TEX
 static bool cannot_spare(const struct core *core, int32_t member, char why[LINE_SIZE])
 {
     const struct service *s = service_of(core, member);
-    uint32_t others = 0, needed = s->is_spread ? dependency_count_needed(s) : 1;
+    uint32_t others = 0, needed = s->is_spread ? dependency_count_needed(core, s) : 1;
     char reason[TEXT_SIZE], example[LINE_SIZE] = "";
     if (is_moving(core, member, why) || lacks_standbys(core, member, NEVER_MS, why))
         return true;

@@ -160,7 +160,7 @@ bool roll_member_is_essential(const struct core *core, int32_t member)
 {
     const struct service *s = core_service(core, core_member(core, member)->service);
     if (s->is_spread)
-        return (uint32_t)s->member_count <= dependency_count_needed(s);
+        return (uint32_t)s->member_count <= dependency_count_needed(core, s);
     return s->member_count == 1 || (s->is_observed && s->active == member);
 }
 

@@ -167,7 +167,7 @@ bool failure_world_is_up(const struct failure_world *w, int32_t service)
         uint32_t working = 0;
         for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
             working += works(w, i);
-        return working >= dependency_count_needed(s) &&
+        return working >= dependency_count_needed(w->simulation.core, s) &&
                (s->is_observed || has_addresses(w, service));
     }
     if (s->is_observed) /* the core only pretends to move it */

@@ -53,6 +53,8 @@ libstatus_a_SOURCES = \
 	orchestrator/status/api/form.c orchestrator/status/api/form.h \
 	orchestrator/status/api/get_api.c \
 	orchestrator/status/api/get_badge.c \
+	orchestrator/status/fleet/get_members.c \
+	orchestrator/status/fleet/tolerance.c orchestrator/status/fleet/tolerance.h \
 	orchestrator/status/api/get_balancers.c \
 	orchestrator/status/api/get_machines.c \
 	orchestrator/status/api/get_openapi.c \

@@ -54,6 +54,7 @@ ENDINGS = {
     "history": ["?count=2000", f"?object={SERVICE}"],
     "series": [f"?node={NODE}&range=6h", f"?node={NODE}&range=6h&format=csv", f"?service={SERVICE}"],
     "service_health": [SERVICE, f"{SERVICE}/member/{NODE}"],
+    "members": [f"?service={SERVICE}:80"],
     "badge": [f"{SERVICE}.svg"],
     "roll_action": ["start"],
 }

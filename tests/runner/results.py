@@ -39,6 +39,7 @@ def expected_skips() -> dict[str, str]:
         for test in ("sources_consul", "sources_kubernetes", "sources_ec2", "discovery_survives_lies_of_consul",
                      "discovery_survives_lies_of_kubernetes"):
             expected[test] = "its server needs micromamba, which is not installed"
+        expected["members_in_traefik"] = "Traefik needs micromamba, which is not installed"
         for server in ("mongodb", "mysql", "postgres18", "valkey"):
             expected[f"real_database_{server}_*"] = "its server needs micromamba, which is not installed"
     return expected

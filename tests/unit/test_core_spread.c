@@ -1,5 +1,6 @@
 /* Active/active: rules 24 and 25. web works on n1, n2 and n3, with four addresses. */
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "tests/unit/core_fixture.h"
 
 static struct bench b;
@@ -184,6 +185,26 @@ START_TEST(test_rule_06_drains_while_enough_are_left)
     carry_out();
     ck_assert_str_eq(places(), "2233");
     ck_assert(bench_told(&b, EVENT_HOLD, "fewer than 2 members would be left"));
+}
+END_TEST
+
+START_TEST(test_a_share_is_rounded_up_and_omits_new_members)
+{
+    open_settled();
+    service_settings(web())->active_min = SHARE_BASE + 67;
+    ck_assert_uint_eq(dependency_count_needed(b.core, web()), 3);
+    const struct member known = *core_member(b.core, 2);
+    core_member(b.core, 2)->is_known = false;
+    core_member(b.core, 2)->verdict = STATE_UNKNOWN;
+    ck_assert_uint_eq(dependency_count_needed(b.core, web()), 2);
+    *core_member(b.core, 2) = known;
+    service_settings(web())->active_min = SHARE_BASE + 66;
+    bench_say(&b, 1, 0, STATE_CRITICAL);
+    carry_out();
+    ck_assert_int_eq(web()->verdict, STATE_OK);
+    bench_say(&b, 1, 1, STATE_CRITICAL);
+    carry_out();
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
 }
 END_TEST
 
@@ -391,6 +412,7 @@ int main(void)
         test_rule_19_one_that_stays_does_not_keep_the_others,
         test_rule_06_drains_while_enough_are_left,
         test_too_few_are_critical,
+        test_a_share_is_rounded_up_and_omits_new_members,
         test_what_a_member_refuses_goes_to_another,
         test_who_refuses_one_address_takes_the_others,
         test_rule_25_no_balance_is_worth_a_node,

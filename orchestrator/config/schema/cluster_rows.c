@@ -19,7 +19,8 @@ const struct conf_row conf_cluster_rows[] = {
     TEXT("ssh.known_hosts", PATH, 1023, .flags = CONF_NO_EMPTY | CONF_NOT_IN_SOURCE,
          .fallback = "\"" EPHOR_SYSCONFDIR "/known_hosts\"",
          .help = "Host keys of the nodes, in the format of ssh-keyscan(1). Patterns and @revoked "
-                 "work as in ssh(1); @cert-authority is not supported."),
+                 "work as in ssh(1). A node without a listed key needs a certificate of a "
+                 "@cert-authority."),
     DURATION("ssh.connect_timeout", 100 * MS, MINUTE, .fallback = "\"3s\"",
              .help = "Time limit for connection, handshake and authentication together."),
 

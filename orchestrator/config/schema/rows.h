@@ -37,6 +37,8 @@ enum {
 #define MAP(p, ...) {.path = p, .type = CONF_TYPE_MAP, .max = OBJECTS_MAX, __VA_ARGS__}
 #define BOOL(p, ...) {.path = p, .type = CONF_TYPE_BOOL, __VA_ARGS__}
 #define INT(p, lo, hi, ...) {.path = p, .type = CONF_TYPE_INT, .min = lo, .max = hi, __VA_ARGS__}
+#define SHARE(p, lo, hi, ...) \
+    {.path = p, .type = CONF_TYPE_SHARE, .min = lo, .max = hi, __VA_ARGS__}
 #define DURATION(p, lo, hi, ...) \
     {.path = p, .type = CONF_TYPE_DURATION, .min = lo, .max = hi, __VA_ARGS__}
 #define CHOICE(p, c, ...) {.path = p, .type = CONF_TYPE_CHOICE, .choices = c, __VA_ARGS__}

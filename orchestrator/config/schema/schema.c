@@ -181,6 +181,7 @@ const char *conf_type_text(enum conf_type type)
         [CONF_TYPE_STATUS] = "a status or range such as \"200-399\"",
         [CONF_TYPE_RANGE] = "a range such as \"10\" or \"5:20\"",
         [CONF_TYPE_PERCENT] = "a percentage such as \"99.9%\"",
+        [CONF_TYPE_SHARE] = "a share from \"1%\" to \"100%\" or a whole number",
         [CONF_TYPE_WORD] = "a text",
         [CONF_TYPE_ARRAY] = "an array [ ]",
         [CONF_TYPE_ACTION] = "a command [ ] or a group { } of command and timeout",

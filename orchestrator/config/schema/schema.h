@@ -31,6 +31,7 @@ enum conf_type {
     CONF_TYPE_STATUS,    /* "200" or "200-399" */
     CONF_TYPE_RANGE,     /* of the plugin interface: "10", "5:20", "@10:20" */
     CONF_TYPE_PERCENT,   /* "99.9%" */
+    CONF_TYPE_SHARE,     /* a whole number, or "80%": see SHARE_BASE */
     CONF_TYPE_HOURS,     /* of the week: "mon-fri 08:00-18:00" */
     CONF_TYPE_LINK,      /* a URL for browsers, or "" */
     CONF_TYPE_CANARY,

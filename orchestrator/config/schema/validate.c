@@ -6,6 +6,7 @@
 #include "orchestrator/base/dns_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/schema/format.h"
+#include "orchestrator/core/service_settings.h"
 
 #include <string.h>
 
@@ -48,6 +49,19 @@ static void check_duration(struct conf_issues *issues, const struct conf_row *ro
                    conf_text_quote(value->text, quote),
                    text_from_duration(min, sizeof(min), row->min),
                    text_from_duration(max, sizeof(max), row->max));
+}
+
+static void check_share(struct conf_issues *issues, struct conf_value *value)
+{
+    char digits[8];
+    int64_t percent;
+    size_t size = strspn(value->text, "0123456789");
+    const char *unit = value->text + size + (value->text[size] == ' ');
+    if (text_format(digits, sizeof(digits), "%.*s", (int)size, value->text) &&
+        strcmp(unit, "%") == 0 && text_parse_int(digits, 1, 100, &percent))
+        value->number = SHARE_BASE + percent;
+    else
+        report_type(issues, CONF_TYPE_SHARE, value);
 }
 
 static void check_choice(struct conf_issues *issues, const struct conf_row *row,
@@ -170,7 +184,9 @@ static void check_scalar(struct conf_issues *issues, const struct conf_row *row,
     } else if (type == CONF_TYPE_BOOL) {
         if (value->kind != CONF_BOOL)
             report_type(issues, type, value);
-    } else if (type == CONF_TYPE_INT) {
+    } else if (type == CONF_TYPE_SHARE && value->kind == CONF_STRING) {
+        check_share(issues, value);
+    } else if (type == CONF_TYPE_INT || type == CONF_TYPE_SHARE) {
         if (value->kind != CONF_INT)
             report_type(issues, type, value);
         else if (value->number < row->min || value->number > row->max)

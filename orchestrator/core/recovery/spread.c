@@ -21,7 +21,7 @@ enum state spread_state(const struct core *core, int32_t service)
     bool is_known = false, is_whole = true;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         is_known |= core_member(core, i)->is_known;
-        is_whole &= core_member(core, i)->verdict == STATE_OK;
+        is_whole &= core_member(core, i)->verdict == STATE_OK || dependency_has_share(s);
     }
     if (!dependency_is_up(core, service))
         return is_known ? STATE_CRITICAL : STATE_UNKNOWN;
@@ -161,9 +161,9 @@ static bool may_leave(const struct core *core, int32_t service, int32_t i, enum 
         rule_decide(d, trace, RULE_NO_CANDIDATE, "no other member is fit for %s", vip->address);
         return false;
     }
-    if (rule == RULE_DRAIN && count_left(core, s, vip->holder) < dependency_count_needed(s)) {
+    if (rule == RULE_DRAIN && count_left(core, s, vip->holder) < dependency_count_needed(core, s)) {
         rule_decide(d, trace, RULE_DRAIN, "fewer than %u members would be left without %s",
-                    dependency_count_needed(s), node->name);
+                    dependency_count_needed(core, s), node->name);
         return false;
     }
     if (vip_is_strict(core, vip) && node->reach == REACH_DOWN &&

@@ -91,16 +91,33 @@ uint32_t dependency_count_working(const struct core *core, const struct service 
     return count;
 }
 
-uint32_t dependency_count_needed(const struct service *s)
+bool dependency_has_share(const struct service *s)
 {
-    return service_settings(s)->active_min > 0 ? service_settings(s)->active_min : 1;
+    return service_settings(s)->active_min > SHARE_BASE;
+}
+
+/* A new member counts from its first result on, so that scaling up is no outage. */
+uint32_t dependency_count_needed_without(const struct core *core, const struct service *s,
+                                         uint32_t ignored)
+{
+    uint32_t minimum = service_settings(s)->active_min, count = 0;
+    if (!dependency_has_share(s))
+        return minimum > 0 ? minimum : 1;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        count += core_member(core, i)->is_known || core_member(core, i)->verdict != STATE_UNKNOWN;
+    return count <= ignored ? 1 : ((count - ignored) * (minimum - SHARE_BASE) + 99) / 100;
+}
+
+uint32_t dependency_count_needed(const struct core *core, const struct service *s)
+{
+    return dependency_count_needed_without(core, s, 0);
 }
 
 bool dependency_is_up(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
     if (s->is_spread)
-        return dependency_count_working(core, s) >= dependency_count_needed(s);
+        return dependency_count_working(core, s) >= dependency_count_needed(core, s);
     return s->phase == PHASE_STEADY && s->active != NONE &&
            core_member(core, s->active)->verdict != STATE_CRITICAL;
 }

@@ -35,7 +35,12 @@ bool dependency_is_up(const struct core *core, int32_t service);
 
 /* Of one that is active on several members: how many work, and how many have to. */
 uint32_t dependency_count_working(const struct core *core, const struct service *service);
-uint32_t dependency_count_needed(const struct service *service);
+uint32_t dependency_count_needed(const struct core *core, const struct service *service);
+
+/* The same if so many of its members did not exist. */
+uint32_t dependency_count_needed_without(const struct core *core, const struct service *service,
+                                         uint32_t ignored);
+bool dependency_has_share(const struct service *service); /* Its active_min is a percentage. */
 
 /* Is none active that requires this one? One that may still run, since nobody knows, counts as
  * gone: it must not hold the others up. */

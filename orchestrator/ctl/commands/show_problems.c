@@ -34,6 +34,7 @@ const char *problem_handled_note(const json_t *problem)
     return json_flag(problem, "downtime")       ? " (in downtime)"
            : json_flag(problem, "acknowledged") ? " (acknowledged)"
            : json_flag(problem, "recovering")   ? " (recovering)"
+           : json_flag(problem, "tolerated")    ? " (tolerated)"
            : json_flag(problem, "handled")      ? " (in maintenance)"
                                                 : "";
 }

@@ -10,6 +10,7 @@
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/machine/policy/policy_pack.h"
 #include "orchestrator/machine/policy/policy_source.h"
+#include "orchestrator/machine/policy/policy_walk.h"
 #include "orchestrator/machine/retired_nodes.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/proto/message_copy.h"
@@ -99,6 +100,22 @@ static bool has_marker(const ProtobufCBinaryData *bytes)
     return has_one;
 }
 
+/* An earlier version would take a share for a number. */
+static bool has_share(const ProtobufCBinaryData *bytes)
+{
+    struct packed_policy policy;
+    struct errbuf e;
+    bool has_one = false;
+    if (packed_policy_open(&policy, bytes, &e) != ERR_OK)
+        return false;
+    struct policy_walk walk = policy_walk(&policy);
+    for (const Ephor__Service *s; (s = policy_next_service(&walk)) != NULL;)
+        has_one |= s->active_min > SHARE_BASE;
+    policy_walk_close(&walk);
+    packed_policy_close(&policy);
+    return has_one;
+}
+
 static bool has_public_groups(const ProtobufCBinaryData *bytes)
 {
     struct policy_counts counts;
@@ -156,6 +173,11 @@ static bool judge(const struct quorum *q, const Ephor__PolicyAdopted *adopted, b
     if (core != NULL && core->rules < RULES_PROVIDERS && has_marker(&adopted->policy)) {
         text_copy(refusal, LINE_SIZE,
                   "interface = \"none\" can be applied once all controllers have this version");
+        return false;
+    }
+    if (core != NULL && core->rules < RULES_SOURCE && has_share(&adopted->policy)) {
+        text_copy(refusal, LINE_SIZE,
+                  "a share in active_min can be applied once all controllers have this version");
         return false;
     }
     if (core != NULL && core->rules < RULES_SOURCE && has_public_groups(&adopted->policy)) {

@@ -91,6 +91,7 @@ void api_write_summary(struct jsonw *w, const struct view *view)
     jsonw_int(w, "new", view->new_count);
     jsonw_int(w, "acknowledged", view->acknowledged_count);
     jsonw_int(w, "planned", view->planned_count);
+    jsonw_int(w, "tolerated", view->tolerated_count);
     jsonw_int(w, "recovering", view->recovering_count);
     write_causes(w, view);
     jsonw_object_end(w);

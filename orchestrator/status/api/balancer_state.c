@@ -48,6 +48,13 @@ static enum balancer_state judge_active(const struct core *core, int32_t member,
     return BALANCER_DRAIN;
 }
 
+bool balancer_is_up(const struct core *core, int32_t member)
+{
+    char why[LINE_SIZE];
+    return core_member(core, member)->verdict <= STATE_WARNING && core_is_active(core, member) &&
+           judge_active(core, member, why) == BALANCER_UP;
+}
+
 enum balancer_state balancer_state_of_member(const struct core *core, const char *service,
                                              const char *node, char why[LINE_SIZE])
 {

@@ -17,6 +17,8 @@ enum balancer_state {
 enum balancer_state balancer_state_of_member(const struct core *core, const char *service,
                                              const char *node, char why[LINE_SIZE]);
 
+bool balancer_is_up(const struct core *core, int32_t member);
+
 /* The share of a member that there is, in percent of what the strongest one gets: by capacity, 1 to
  * 100. */
 uint32_t balancer_weight(const struct core *core, const char *service, const char *node);

@@ -128,8 +128,9 @@ static bool answer_as_before(struct context *c)
 static bool tells_problems(enum handler handler)
 {
     return handler == HANDLER_STATUS ||
-           (!is_tagged(handler) && handler != HANDLER_ROLL && handler != HANDLER_SIMULATE &&
-            handler != HANDLER_CONFIG_POLICY && handler != HANDLER_CONFIG_STATE);
+           (!is_tagged(handler) && handler != HANDLER_ROLL && handler != HANDLER_MEMBERS &&
+            handler != HANDLER_SIMULATE && handler != HANDLER_CONFIG_POLICY &&
+            handler != HANDLER_CONFIG_STATE);
 }
 
 static void answer_from_view(struct context *c, const char *refusal)
@@ -247,10 +248,11 @@ static void start_get(struct context *c)
 static const char *find_conflict(const struct http_request *request)
 {
     static const char *const keys[] = {
-        "about",  "after",   "allow_outage", "at",   "check", "consistent",    "count",
-        "format", "from",    "graph",        "host", "index", "node",          "number",
-        "object", "page",    "period",       "port", "range", "restart_helps", "role",
-        "rows",   "service", "stopped",      "to",   "topic", "until",         "wait"};
+        "about",  "after",  "allow_outage", "at",      "check", "consistent",    "count",
+        "format", "from",   "graph",        "host",    "index", "node",          "number",
+        "object", "page",   "period",       "port",    "range", "restart_helps", "role",
+        "rows",   "scheme", "service",      "stopped", "to",    "topic",         "until",
+        "wait"};
     enum { REPEATS_MAX = 16 };
     if (!text_starts_with(http_path(request), API_PREFIX))
         return NULL;

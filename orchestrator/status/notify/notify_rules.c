@@ -439,7 +439,7 @@ bool notify_next(const Ephor__Receiver *receiver, const struct notified_receiver
 static const char *why_not(const Ephor__Receiver *receiver, const struct notify_problem *problem)
 {
     static const char *const quiet[] = {"", N_("it is acknowledged"), N_("it is in downtime"),
-                                        N_("it is in maintenance")};
+                                        N_("it is in maintenance"), N_("enough members work")};
     if (!notify_is_selected(receiver, problem))
         return _("it receives notifications about other objects");
     if (!is_bad_enough(receiver, problem->state))

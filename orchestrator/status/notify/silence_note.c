@@ -92,6 +92,8 @@ const char *silence_note_problem(const struct view *view, const struct problem *
     text[0] = '\0';
     if (finding_is_handled(problem->finding) && problem->finding->silence != NULL)
         notifications_describe(view, problem->finding->silence, text);
+    else if (problem->finding->quiet == QUIET_TOLERATED)
+        text_copy(text, LINE_SIZE, _("tolerated, because enough members work"));
     else if (problem->finding->is_recovering && problem->finding->cause != NONE)
         text_copy(text, LINE_SIZE, _("being checked again"));
     return text;
@@ -106,6 +108,7 @@ void notifications_write_problem(struct jsonw *w, const struct view *view,
     jsonw_bool(w, "acknowledged", finding_is_handled(f) && f->quiet == QUIET_ACKNOWLEDGED);
     jsonw_bool(w, "downtime", f->quiet == QUIET_DOWNTIME);
     jsonw_bool(w, "recovering", f->is_recovering);
+    jsonw_bool(w, "tolerated", f->quiet == QUIET_TOLERATED);
     jsonw_text(w, "attention", silence_note_problem(view, problem, text));
 }
 

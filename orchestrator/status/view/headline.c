@@ -63,6 +63,7 @@ static const char *write_handled(const struct view *view, char text[TEXT_SIZE])
     text[0] = '\0';
     add_count(text, view->acknowledged_count, _("acknowledged"));
     add_count(text, view->planned_count, _("in downtime or maintenance"));
+    add_count(text, view->tolerated_count, _("tolerated"));
     add_count(text, view->recovering_count, _("recovering"));
     return text;
 }

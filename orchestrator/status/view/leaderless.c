@@ -4,6 +4,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/sites.h"
 
 /* The worst that was observed of a service, and where. */
@@ -68,7 +69,7 @@ static enum sighting judge_member(const struct view *view, const struct member *
 /* A pool without addresses works as long as active_min of its members do. */
 static struct evidence judge_pool(const struct view *view, const struct service *s)
 {
-    uint32_t working = 0, possible = 0, needed = service_settings(s)->active_min;
+    uint32_t working = 0, possible = 0, needed = dependency_count_needed(view->core, s);
     struct evidence found = {SIGHTING_UNKNOWN, NULL, NONE};
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         enum sighting sighting = judge_member(view, core_member(view->core, i));

@@ -1,6 +1,7 @@
 /* Which problems are handled: acknowledged, in downtime or in maintenance. Each of these also
  * covers the consequences of its problem; an acknowledgement not what becomes critical later, nor
  * another check that begins to fail later. */
+#include "orchestrator/status/fleet/tolerance.h"
 #include "orchestrator/status/view/findings.h"
 
 #include <stdlib.h>
@@ -113,6 +114,7 @@ void findings_judge_handling(struct view *view)
 {
     if (view->core != NULL && view->problem_total > 0) {
         judge_all(view);
+        tolerance_judge(view);
         judge_summary(view);
     }
     for (uint32_t i = 0; i < view->problem_total; i++)

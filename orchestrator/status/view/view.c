@@ -49,6 +49,8 @@ static void count_groups(struct view *view)
             view->recovering_count++;
         else if (f->quiet == QUIET_ACKNOWLEDGED)
             view->acknowledged_count++;
+        else if (f->quiet == QUIET_TOLERATED)
+            view->tolerated_count++;
         else
             view->planned_count++;
     }

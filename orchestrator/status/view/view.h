@@ -38,10 +38,11 @@ struct view {
     uint32_t problem_count; /* This refers to the array `problems`. */
     uint32_t problem_total;
     uint32_t problems_max; /* This refers to the array `problems`. */
-    uint32_t new_count, acknowledged_count, planned_count; /* These count groups. */
-    uint32_t recovering_count, group_count;                /* So do these. */
-    enum state new_state;                                  /* This is the worst unhandled state. */
-    struct finding *findings;                              /* There are problem_total of them. */
+    uint32_t new_count, acknowledged_count, planned_count,
+        tolerated_count;                    /* These count groups. */
+    uint32_t recovering_count, group_count; /* So do these. */
+    enum state new_state;                   /* This is the worst unhandled state. */
+    struct finding *findings;               /* There are problem_total of them. */
     int32_t *order;        /* It lists the findings in the order of the problems. */
     uint32_t own_total;    /* The first so many findings concern only this controller. */
     struct problem *notes; /* They hold the texts of FINDING_NOTE. */
@@ -189,5 +190,13 @@ int64_t view_days_left(const Ephor__Certificate *certificate, int64_t now_wall_m
 
 /* Returns a time such as "2026-11-23T10:00:00.000Z", or "" for 0. */
 const char *view_iso_time(int64_t wall_ms, char dst[40]);
+
+/* Returns NULL for NONE, and for a node of the configuration. */
+static inline const Ephor__Discovered *view_discovered(const struct view *view, int32_t node)
+{
+    const Ephor__Policy *policy = view->feed->machine.policy;
+    return policy == NULL || (size_t)node >= policy->n_nodes ? NULL
+                                                             : policy->nodes[node]->discovered;
+}
 
 #endif
