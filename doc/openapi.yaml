@@ -251,6 +251,13 @@ paths:
       responses:
         '200': {description: Targets, content: {application/json: {schema: {type: array, items: {type: object, required: [targets, labels], properties: {targets: {type: array, items: {type: string}}, labels: {type: object}}}}}}}
         default: *error
+  /api/v1/discovery:
+    get:
+      tags: [machines]
+      summary: The sources of discovered nodes
+      responses:
+        '200': {description: Sources, content: {application/json: {schema: {type: object, required: [sources], properties: {sources: {type: array, items: {$ref: '#/components/schemas/Source'}}}}}}}
+        default: *error
   /api/v1/members:
     get:
       tags: [machines]
@@ -361,6 +368,13 @@ paths:
       summary: Run the checks of an object now
       security: *needed
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [object], properties: {object: {type: string, description: 'A service, node, VIP, check, or SERVICE/NODE'}}, additionalProperties: false}}}}
+      responses: *done
+  /api/v1/discovery/accept:
+    post:
+      tags: [act]
+      summary: Remove nodes that their source no longer lists
+      security: *needed
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [source], properties: {source: {type: string}, nodes: {type: array, items: {type: string}, minItems: 1, maxItems: 1000, description: By default all that are absent}}, additionalProperties: false}}}}
       responses: *done
   /api/v1/acknowledge:
     post:
@@ -642,6 +656,23 @@ components:
         attention: {type: string, description: 'Author, end and reason of the acknowledgement or downtime'}
         vips: {type: array, items: {$ref: '#/components/schemas/Vip'}}
         members: {type: array, items: {$ref: '#/components/schemas/Member'}}
+    Source:
+      type: object
+      properties:
+        name: {type: string}
+        type: {type: string}
+        state: {enum: [ok, warning, unknown], description: 'warning: it fails; unknown: it has not been read yet'}
+        problem: {type: string}
+        answered: {type: [string, 'null'], description: 'Time of the last good answer; without changes it is renewed once a minute'}
+        listed: {type: integer, description: Targets in that answer}
+        refused: {type: integer}
+        refusal: {type: string, description: The reason for the first refused target}
+        nodes: {type: integer, description: Includes the absent ones}
+        absent: {type: integer}
+        added: {type: integer}
+        removed: {type: integer}
+        absent_nodes: {type: array, maxItems: 200, items: {type: object, properties: {node: {type: string}, presence: {enum: [kept, in_use, going]}, text: {type: string}, since: {type: string}}}}
+        events: {type: array, description: 'The latest changes, oldest first', items: {type: object, properties: {at: {type: string}, node: {type: string}, text: {type: string}}}}
     Node:
       type: object
       required: [name, address, state, transport, reachable, channel, fence, maintenance, maintenance_until, frozen, diagnosis, parents, holding]
@@ -659,6 +690,7 @@ components:
         fence_text: {type: string}
         site: {type: string}
         fenceable: {type: boolean}
+        discovered: {type: object, properties: {source: {type: string}, port: {type: integer, description: '0: none'}, presence: {enum: [listed, kept, in_use, going]}, text: {type: string}}}
         maintenance: {type: boolean}
         maintenance_author: {type: string}
         maintenance_reason: {type: string}

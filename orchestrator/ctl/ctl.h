@@ -315,6 +315,7 @@ int try_sources(const struct ctl *ctl); /* discover --dry-run */
 int run_setup(const struct ctl *ctl);
 void print_setup_options(void);
 int run_node(const struct ctl *ctl);
+int run_discover(const struct ctl *ctl);
 int import_nagios(const struct ctl *ctl);
 
 /* ---- subcommands with verbs; operands[0] is the verb. The last row of a table has no name. */

@@ -7,6 +7,7 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/machine/hours.h"
+#include "orchestrator/proto/envelope.h"
 #include "orchestrator/status/api/acknowledge.h"
 #include "orchestrator/status/api/form.h"
 #include "orchestrator/status/context.h"
@@ -37,11 +38,12 @@ static void write_author(const struct http_request *request, uid_t uid, char aut
 
 /* ---------------------------------------------------------------- what */
 
-enum field_type { TYPE_OF_TEXT, TYPE_OF_FLAG, TYPE_OF_NUMBER };
+enum field_type { TYPE_OF_TEXT, TYPE_OF_FLAG, TYPE_OF_NUMBER, TYPE_OF_NAMES };
 
 #define MEMBER_TEXT const char *
 #define MEMBER_FLAG bool
 #define MEMBER_NUMBER int64_t
+#define MEMBER_NAMES const json_t *
 
 struct body { /* All strings belong to json. */
     json_t *json;
@@ -63,7 +65,7 @@ _Static_assert(FIELD_COUNT <= 64, "each field has a bit");
 static const struct field {
     const char *key;
     enum field_type type;
-    size_t size_max; /* of a text */
+    size_t size_max; /* of a text or an array */
     size_t offset;   /* in struct body */
 } fields[] = {
 #define FIELD(type, key, size) {#key, TYPE_OF_##type, size, offsetof(struct body, key)},
@@ -90,6 +92,16 @@ struct action_kind {
     uint64_t required, optional;
 };
 
+static bool are_names(const json_t *array, size_t max)
+{
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        const char *name = json_string_value(json_array_get(array, i));
+        if (name == NULL || !text_is_name(name))
+            return false;
+    }
+    return json_array_size(array) > 0 && json_array_size(array) <= max;
+}
+
 static int take_field(const struct field *field, const json_t *value, struct body *body,
                       struct errbuf *e)
 {
@@ -104,6 +116,13 @@ static int take_field(const struct field *field, const json_t *value, struct bod
         if (!json_is_integer(value) || json_integer_value(value) < 1)
             return err_set(e, ERR_INVALID, "'%s' has to be a number from 1", field->key);
         *(int64_t *)to = json_integer_value(value);
+        return ERR_OK;
+    }
+    if (field->type == TYPE_OF_NAMES) {
+        if (!are_names(value, field->size_max))
+            return err_set(e, ERR_INVALID, "'%s' has to be an array of 1 to %zu names", field->key,
+                           field->size_max);
+        *(const json_t **)to = value;
         return ERR_OK;
     }
     if (!json_is_string(value))
@@ -363,6 +382,20 @@ static void start_new_verb(struct action *a)
 {
     if (require_rules(a, RULES_RESTART_RECHECK))
         start_request(a);
+}
+
+static void start_accept(struct action *a)
+{
+    Ephor__AcceptAbsence m = EPHOR__ACCEPT_ABSENCE__INIT;
+    char *nodes[REQUEST_NAMES_MAX];
+    for (; m.n_nodes < json_array_size(a->body.nodes); m.n_nodes++)
+        nodes[m.n_nodes] = lend(json_string_value(json_array_get(a->body.nodes, m.n_nodes)));
+    m.nodes = nodes;
+    m.source = lend(a->body.source);
+    m.author = a->author;
+    if (require_rules(a, RULES_DISCOVERY))
+        requests_start_fact(a->routes->requests, a->request, a->handler,
+                            FACT_OF(ACCEPT_ABSENCE, accept_absence, &m));
 }
 
 static void start_failover(struct action *a)

@@ -54,6 +54,9 @@ libstatus_a_SOURCES = \
 	orchestrator/status/api/get_api.c \
 	orchestrator/status/api/get_badge.c \
 	orchestrator/status/fleet/get_members.c \
+	orchestrator/status/fleet/get_sources.c orchestrator/status/fleet/source_problems.c \
+	orchestrator/status/fleet/discovered.c orchestrator/status/fleet/discovered.h \
+	orchestrator/status/metrics/metrics_sources.c orchestrator/status/pages/page_sources.c \
 	orchestrator/status/fleet/tolerance.c orchestrator/status/fleet/tolerance.h \
 	orchestrator/status/api/get_balancers.c \
 	orchestrator/status/api/get_machines.c \
@@ -309,6 +312,11 @@ test_feed_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 test_view_trouble_SOURCES = tests/unit/test_view_trouble.c tests/unit/view_fixture.h $(STATUS_FIXTURES)
 test_view_trouble_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
 test_view_trouble_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
+check_PROGRAMS += test_source_views
+TESTS += test_source_views
+test_source_views_SOURCES = tests/unit/test_source_views.c tests/unit/view_fixture.h $(STATUS_FIXTURES)
+test_source_views_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
+test_source_views_LDADD = $(STATUS_LIBS) $(FLEET_LIBS) $(CHECK_LIBS) -lm
 test_view_SOURCES = tests/unit/test_view.c tests/unit/view_fixture.h $(STATUS_FIXTURES) \
 	tests/ctl/stage_shop.c
 test_view_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)

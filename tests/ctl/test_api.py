@@ -434,7 +434,7 @@ POSTS = {
     "downtime": {"object": "n2", "for_ms": 60000}, "passive": "n1\thttp\t0\tfine\n", "config/apply": {"digest": "x", "replaces": "x"},
     "config/rollback": {"replaces": "x"}, "cluster/add": {"name": "c9", "fingerprint": "00", "address": "127.0.0.1:1"},
     "cluster/remove": {"name": "c9"}, "cluster/promote": {"name": "c9"}, "cluster/transfer": {"name": "c9"},
-    "restart": {"service": "web", "node": "none"}, "recheck": {"object": "web"},
+    "restart": {"service": "web", "node": "none"}, "recheck": {"object": "web"}, "discovery/accept": {"source": "none"},
     "announce": {"title": "Outage", "text": "We are looking into it."},
     "roll/{action}": {}, "cluster/engine": {"name": "etcd"}, "cluster/takeover": {},
     "cluster/tie-breaker": {"gateway": "192.0.2.1"}}

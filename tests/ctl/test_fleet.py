@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""A pool of five instances with a real ephord: its share, and its members in HAProxy, Prometheus and
-Traefik, which is in the folder EPHOR_TRAEFIK. Run from the build directory."""
+"""A pool of five instances with a real ephord: its share, its source, and its members in HAProxy,
+Prometheus and Traefik, which is in the folder EPHOR_TRAEFIK. Run from the build directory."""
 import http.client
 import http.server
 import json
@@ -62,6 +62,7 @@ class Pool:
         self.work, self.sick, self.processes = pathlib.Path(work), set(), []
         self.api, self.port = free_port(), free_port()
         self.members = f"/api/v1/members?service=web:{self.port}"
+        self.url = f"http://127.0.0.1:{self.api}{self.members}"
         for name, host in HOSTS.items():
             server = http.server.ThreadingHTTPServer((host, self.port), Instance)
             server.name, server.pool = name, self
@@ -75,7 +76,7 @@ class Pool:
         with open(self.work / "log", "a", encoding="utf-8") as log:
             self.processes.append(subprocess.Popen(command, stdout=log, stderr=log))
 
-    def configure(self, share='"80%"'):
+    def configure(self, share='"80%"', selector="web", more=""):
         nodes = "".join(f'{name} : {{ address = "{host}"; transport = "none"; labels : {{ web = true; }}; }};'
                         for name, host in HOSTS.items())
         return self.write("ephor.conf", f"""
@@ -83,13 +84,14 @@ class Pool:
             local : {{ state_dir = "{self.work}/state"; cluster_dir = "{self.work}/cluster"; user = "";
                        socket = "{self.work}/ctl.sock"; operator_group = ""; canaries = []; }};
             http : {{ listen = [ "127.0.0.1:{self.api}" ]; }};
-            nodes : {{ {nodes} }};
+            nodes : {{ {nodes} }}; {more}
             checks : {{ http : {{ type = "http"; url = "http://$ADDRESS$:{self.port}/health"; interval = "200ms";
                                   fall = 1; rise = 1; }};
                         unsure : {{ command = [ "/bin/sh", "-c", "exit 3" ]; }}; }};
             receivers : {{ ops : {{ type = "command"; command = [ "/bin/true" ]; after = "1h"; }}; }};
             services : {{
-                web : {{ members = ( {{ select = [ "web" ]; }} ); checks = [ "http" ]; active = "all"; active_min = {share}; }};
+                web : {{ members = ( {{ select = [ "{selector}" ]; }} ); checks = [ "http" ]; active = "all";
+                         active_min = {share}; }};
                 unsure : {{ members = ( {{ node = "n5"; }} ); checks = [ "unsure" ]; active = "all"; }}; }};""")
 
     def start_ephord(self):
@@ -122,16 +124,53 @@ def share(pool):
         assert 'wanted a share from "1%"' in pool.ctl("config", "check", pool.configure(bad)), bad
     pool.start_ephord()
     assert 'active_min = "80%"' in pool.ctl("config", "show")
-    for query, status in (("", 400), ("web", 400), ("web:0", 400), ("web:1,web:2", 400), ("none", 404), ("web:1,unsure:1", 503),
+    for query, status in (("", 400), ("web", 400), ("web:0", 400), ("web:1,web:2", 400), ("none", 404),
+                          ("web:1,unsure:1", 503),
                           ("web:1&format=x", 400), ("web:1&scheme=htt", 400)):
         assert get(pool.api, f"/api/v1/members?service={query}")[0] == status, query
     pool.make_sick("n1")
     problems = pool.problems()
-    assert "web" not in problems and problems["web on n1"]["told"] == ["ops is not notified: enough members work"], problems
+    assert "web" not in problems, problems
+    assert problems["web on n1"]["told"] == ["ops is not notified: enough members work"], problems
     assert "1 tolerated" in pool.ctl("status")
     pool.make_sick("n1", "n2")
     problems = pool.problems()
     assert problems["web"]["state"] == "critical" and not any(p["tolerated"] for p in problems.values()), problems
+
+
+def discovery(pool):
+    def publish(*hosts):
+        pool.write("list.json", json.dumps([{"targets": [f"{host}:{pool.port}" for host in hosts]}]))
+
+    def source():
+        return json.loads(pool.ctl("discover", "--json"))["sources"][0]
+
+    def members():
+        return get(pool.api, "/api/v1/members?service=web&format=haproxy")
+
+    group = (f'discover : {{ pods : {{ type = "file"; path = "{pool.work}/list.json"; interval = "100ms";'
+             'networks = [ "127.0.0.0/29" ]; }; };')
+    pool.start(os.path.abspath("ephord"), "-c", pool.configure(selector="source=pods", more=group))
+    wait_for("the source fails", lambda: members()[0] and "source pods" in pool.problems())
+    assert members()[0] == 503 and "It fails: " in pool.ctl("discover")
+    publish(*HOSTS.values())
+    wait_for("all have the discovered port", lambda: members()[1].count(f":{pool.port} weight 100") == 5)
+    publish("127.0.0.99")
+    wait_for("all are absent", lambda: source()["absent"] == 5)
+    names = [absent["node"] for absent in source()["absent_nodes"]]
+    assert "Discovered by source pods: absent, but kept" in pool.ctl("why", names[0])
+    for text in (pool.ctl("discover"), get(pool.api, "/discovery.txt")[1]):
+        print(text)
+        assert names[0] in text and "127.0.0.99" in text and "discover accept" in text
+    assert "usage" in pool.ctl("discover", "accept", "pods", "--dry-run")
+    assert "not an absent node" in pool.ctl("discover", "accept", "pods", names[0], "n1")
+    assert "array of 1 to 1000 names" in pool.ctl("discover", "accept", "pods", "")
+    assert "2 removed, 3 still absent" in pool.ctl("discover", "accept", "pods", *names[:2])
+    assert "3 removed" in pool.ctl("discover", "accept", "pods")
+    assert members() == (200, "backend web\n") and pool.problems()["web"]["state"] == "critical"
+    pool.write("list.json", "garbage")
+    wait_for("an empty list is not believed", lambda: members()[0] == 503)
+    print(pool.ctl("status"))
 
 
 def haproxy(pool):
@@ -151,10 +190,11 @@ def traefik(pool):
     pool.start_ephord()
     ports = {"http": free_port(), "tcp": free_port()}
     for scheme, rule in (("http", "PathPrefix(`/`)"), ("tcp", "HostSNI(`*`)")):
-        routers = pool.write(f"{scheme}.yml", json.dumps({scheme: {"routers": {"web": {"rule": rule, "service": "web@http"}}}}))
+        routers = pool.write(f"{scheme}.yml",
+                             json.dumps({scheme: {"routers": {"web": {"rule": rule, "service": "web@http"}}}}))
         pool.start(TRAEFIK, "--global.checkNewVersion=false", "--global.sendAnonymousUsage=false",
                    f"--entryPoints.web.address=127.0.0.1:{ports[scheme]}", f"--providers.file.filename={routers}",
-                   f"--providers.http.endpoint=http://127.0.0.1:{pool.api}{pool.members}&format=traefik&scheme={scheme}",
+                   f"--providers.http.endpoint={pool.url}&format=traefik&scheme={scheme}",
                    "--providers.http.pollInterval=200ms", "--providers.providersThrottleDuration=100ms")
     for sick in ([], ["n2"], HOSTS):
         pool.make_sick(*sick)
@@ -170,7 +210,8 @@ def prometheus(pool):
     needs.require("prometheus")
     pool.start_ephord()
     port = free_port()
-    job = {"job_name": "web", "http_sd_configs": [{"url": f"http://127.0.0.1:{pool.api}{pool.members}", "refresh_interval": "1s"}]}
+    job = {"job_name": "web",
+           "http_sd_configs": [{"url": pool.url, "refresh_interval": "1s"}]}
     pool.start("prometheus", "--config.file", pool.write("prometheus.yml", json.dumps({"scrape_configs": [job]})),
                f"--web.listen-address=127.0.0.1:{port}", f"--storage.tsdb.path={pool.work}/tsdb")
     for sick in ([], ["n2"]):
@@ -179,7 +220,7 @@ def prometheus(pool):
 
 
 def main():
-    for name in sys.argv[1:] or ["share", "haproxy"]:
+    for name in sys.argv[1:] or ["share", "discovery", "haproxy"]:
         with tempfile.TemporaryDirectory() as work:
             pool = Pool(work)
             try:

@@ -209,6 +209,10 @@ static void why_node(const struct ctl *ctl, const json_t *status, const json_t *
     out_text(is_seen_only ? "transport \"none\"" : json_text(node, "channel"));
     puts(strcmp(json_text(node, "lease_program"), "ephor-node") == 0 ? "), with ephor-node" : ")");
     print_leaderless(status);
+    const json_t *discovered = json_object_get(node, "discovered");
+    if (discovered != NULL)
+        out_line("Discovered by source %s: %s", json_text(discovered, "source"),
+                 json_text(discovered, "text"));
     if (json_flag(node, "maintenance"))
         out_line("In maintenance by %s: %s", json_text(node, "maintenance_author"),
                  json_text(node, "maintenance_reason"));

@@ -97,8 +97,8 @@ static bool is_in_use(const struct core *core, int32_t node)
 }
 
 /* A node in maintenance is expected to fail, and to be out of its registry while it reboots. */
-enum listing discovery_judge_absence(const struct machine *machine, int32_t node,
-                                     const Ephor__AbsentNode *absence, int64_t at_ms)
+enum listing_state discovery_judge_absence(const struct machine *machine, int32_t node,
+                                           const Ephor__AbsentNode *absence, int64_t at_ms)
 {
     const struct core *core = machine->core;
     const Ephor__Source *source =
@@ -110,7 +110,7 @@ enum listing discovery_judge_absence(const struct machine *machine, int32_t node
     return is_in_use(core, node) ? LISTING_IN_USE : LISTING_GOING;
 }
 
-enum listing discovery_listing(const struct machine *machine, int32_t node, int64_t at_ms)
+enum listing_state discovery_listing(const struct machine *machine, int32_t node, int64_t at_ms)
 {
     const Ephor__Discovered *discovered = machine->policy->nodes[node]->discovered;
     const Ephor__AbsentNode *absence = discovery_absence(machine, node);

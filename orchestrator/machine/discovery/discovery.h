@@ -17,7 +17,7 @@ const Ephor__Source *discovery_find_source(const Ephor__Policy *policy, const ch
 /* A source that has never been read has an empty state. */
 const Ephor__SourceState *discovery_state(const struct machine *machine, const char *source);
 
-enum listing {
+enum listing_state {
     LISTING_CONFIGURED,
     LISTING_LISTED,
     LISTING_KEPT,   /* It is absent, but healthy, or its source fails. */
@@ -25,14 +25,14 @@ enum listing {
     LISTING_GOING,  /* The next change of its source removes it. */
 };
 
-enum listing discovery_listing(const struct machine *machine, int32_t node, int64_t at_ms);
+enum listing_state discovery_listing(const struct machine *machine, int32_t node, int64_t at_ms);
 
 /* Returns NULL unless the node was discovered and its source has ceased to list it. */
 const Ephor__AbsentNode *discovery_absence(const struct machine *machine, int32_t node);
 
 /* The same judgement for an absence that is not in the state yet, while the source works. */
-enum listing discovery_judge_absence(const struct machine *machine, int32_t node,
-                                     const Ephor__AbsentNode *absence, int64_t at_ms);
+enum listing_state discovery_judge_absence(const struct machine *machine, int32_t node,
+                                           const Ephor__AbsentNode *absence, int64_t at_ms);
 
 /* Returns since when the quorum finds that the node fails, or 0. */
 int64_t discovery_failing_ms(const struct core *core, int32_t node);

@@ -187,9 +187,10 @@ static bool settle_absence(struct change *c, int32_t node)
             note(c, core_node(c->machine->core, node)->name, "listed again");
         return true;
     }
-    enum listing listing = c->state.problem[0] != '\0' && !absence->leaving
-                               ? LISTING_KEPT
-                               : discovery_judge_absence(c->machine, node, absence, c->fact->at_ms);
+    enum listing_state listing =
+        c->state.problem[0] != '\0' && !absence->leaving
+            ? LISTING_KEPT
+            : discovery_judge_absence(c->machine, node, absence, c->fact->at_ms);
     if (listing == LISTING_GOING) {
         note(c, absence->name, why_removed(c, node));
         c->state.removed++;

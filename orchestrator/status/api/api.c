@@ -8,6 +8,7 @@
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/status/api/api_roll.h"
+#include "orchestrator/status/fleet/discovered.h"
 #include "orchestrator/status/notify/silence_note.h"
 #include "orchestrator/status/view/placement.h"
 #include "orchestrator/sys/now.h"
@@ -247,6 +248,19 @@ static void write_service(struct jsonw *w, const struct view *view, int32_t i)
 
 /* ---------------------------------------------------------------- nodes, checks, the rest */
 
+static void write_discovered(struct jsonw *w, const struct view *view, int32_t node)
+{
+    const Ephor__Discovered *discovered = view_discovered(view, node);
+    if (discovered == NULL)
+        return;
+    jsonw_object(w, "discovered");
+    jsonw_text(w, "source", discovered->source);
+    jsonw_int(w, "port", discovered->port);
+    jsonw_text(w, "presence", discovered_key(discovered_listing(view, node)));
+    jsonw_text(w, "text", discovered_describe(discovered_listing(view, node)));
+    jsonw_object_end(w);
+}
+
 static void write_node(struct jsonw *w, const struct view *view, int32_t i)
 {
     const struct node *node = core_node(view->core, i);
@@ -256,6 +270,7 @@ static void write_node(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_text(w, "name", node->name);
     jsonw_text(w, "address", node->address);
     write_site(w, view, "site", node->site);
+    write_discovered(w, view, i);
     jsonw_text(w, "state", state_name(view_node_state(view, i)));
     jsonw_text(w, "transport", node->is_local ? "local" : node->is_seen_only ? "none" : "ssh");
     if (view_node_reach(view, i) == REACH_UNKNOWN)

@@ -3,6 +3,8 @@
 #ifndef STATUS_API_REQUEST_LIST_H
 #define STATUS_API_REQUEST_LIST_H
 
+enum { REQUEST_NAMES_MAX = 1000 };
+
 /* X(type, key, size): each key of a body is a member of struct body. */
 /* clang-format off */
 #define REQUEST_FIELD_LIST(X) \
@@ -11,6 +13,7 @@
     X(TEXT, address, 128)          X(TEXT, gateway, 128)          X(TEXT, fingerprint, 65) \
     X(TEXT, kind, 16)              X(TEXT, replaces, DIGEST_SIZE) X(TEXT, digest, DIGEST_SIZE) \
     X(TEXT, hours, RECURRENCE_HOURS_SIZE)                         X(TEXT, zone, ZONE_NAME_SIZE)    \
+    X(TEXT, source, NAME_SIZE)     X(NAMES, nodes, REQUEST_NAMES_MAX) \
     X(FLAG, on, 0)                 X(FLAG, done, 0)               X(FLAG, stopped, 0) \
     X(FLAG, accept_loss, 0)        X(FLAG, allow_outage, 0)       X(FLAG, fence, 0) \
     X(FLAG, trial, 0)              X(FLAG, force, 0) \
@@ -40,6 +43,8 @@
     R(X, DOWNTIME, "downtime", "/api/v1/downtime", TOKEN_OPERATE, \
       start_silence, EPHOR__SILENCE_KIND__DOWNTIME, \
       HAS(object), HAS(on) | HAS(for_ms) | HAS(from_ms) | HAS(reason) | HAS(hours) | HAS(zone))    \
+    R(X, ACCEPT_ABSENCE, "discovery_accept", "/api/v1/discovery/accept", TOKEN_OPERATE, \
+      start_accept, 0, HAS(source), HAS(nodes)) \
     R(X, NOTIFY_TEST, "notify_test", "/api/v1/notify/test", TOKEN_OPERATE, \
       start_notify_test, 0, HAS(receiver), 0) \
     R(X, CONFIG_APPLY, "config_apply", "/api/v1/config/apply", TOKEN_ADMIN, \

@@ -41,6 +41,7 @@
     X(INTERNALS, "internals", "/api/v1/internals", PLAIN, get_internals)                \
     X(METRICS, "metrics", "/metrics", GET, get_metrics)                                 \
     X(PROMETHEUS_SD, "prometheus_sd", "/api/v1/prometheus/sd", SHOW, get_prometheus_sd) \
+    X(DISCOVERY, "discovery", "/api/v1/discovery", SHOW, get_sources)                   \
     X(MEMBERS, "members", "/api/v1/members", SHOW, get_members)                         \
     X(LEADER, "leader", "/leader", QUICK, get_leader)                                   \
     X(SERVICE_HEALTH, "service_health", "/service/", QUICK, get_service_health)         \

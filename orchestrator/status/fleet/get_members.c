@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/api/balancer_state.h"
 #include "orchestrator/status/context.h"
+#include "orchestrator/status/fleet/discovered.h"
 
 #include <string.h>
 
@@ -15,7 +16,7 @@ struct pool {
     uint32_t capacity_max;
 };
 
-struct listing {
+struct pool_list {
     const struct view *view;
     const char *scheme;
     struct pool pools[POOLS_MAX];
@@ -58,7 +59,7 @@ static bool next_server(const struct view *view, const struct pool *pool, struct
 
 /* ---------------------------------------------------------------- formats */
 
-static void write_prometheus(const struct listing *l, struct buf *out)
+static void write_prometheus(const struct pool_list *l, struct buf *out)
 {
     struct jsonw w;
     jsonw_init(&w, out);
@@ -81,7 +82,7 @@ static void write_prometheus(const struct listing *l, struct buf *out)
     buf_text(out, "\n");
 }
 
-static void write_haproxy(const struct listing *l, struct buf *out)
+static void write_haproxy(const struct pool_list *l, struct buf *out)
 {
     for (const struct pool *pool = l->pools; pool < l->pools + l->count; pool++) {
         buf_format(out, "backend %s\n", service_name(pool->service));
@@ -90,7 +91,7 @@ static void write_haproxy(const struct listing *l, struct buf *out)
     }
 }
 
-static void write_traefik(const struct listing *l, struct buf *out)
+static void write_traefik(const struct pool_list *l, struct buf *out)
 {
     struct jsonw w = jsonw_begin(out);
     bool is_tcp = strcmp(l->scheme, "tcp") == 0;
@@ -118,19 +119,32 @@ static void write_traefik(const struct listing *l, struct buf *out)
 
 static const struct format {
     const char *name, *type;
-    void (*write)(const struct listing *l, struct buf *out);
+    void (*write)(const struct pool_list *l, struct buf *out);
 } formats[] = {{"prometheus", TYPE_JSON, write_prometheus},
                {"haproxy", TYPE_TEXT, write_haproxy},
                {"traefik", TYPE_JSON, write_traefik}};
 
 /* ---------------------------------------------------------------- the request */
 
+static bool do_sources_work(const struct view *view, const struct service *service)
+{
+    struct source_summary s;
+    for (size_t i = 0; discovered_summarize(view, i, &s); i++) {
+        for (size_t k = 0; s.state != STATE_OK && k < s.source->n_patterns; k++) {
+            const Ephor__Member *member = s.source->patterns[k]->member;
+            if (member != NULL && core_service(view->core, (int32_t)member->service) == service)
+                return false;
+        }
+    }
+    return true;
+}
+
 /* One discovered target without a port must not freeze the list of the others. */
 static int examine_pool(const struct view *view, struct pool *pool, struct errbuf *e)
 {
     const struct service *s = pool->service;
     bool is_empty = !next_server(view, pool, &(struct server){0});
-    bool is_known = s->verdict != STATE_UNKNOWN;
+    bool is_known = s->verdict != STATE_UNKNOWN && (!is_empty || do_sources_work(view, s));
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(view->core, i);
         char endpoint[ENDPOINT_SIZE];
@@ -147,7 +161,7 @@ static int examine_pool(const struct view *view, struct pool *pool, struct errbu
     return ERR_OK;
 }
 
-static int add_pool(struct listing *l, char *name, struct errbuf *e)
+static int add_pool(struct pool_list *l, char *name, struct errbuf *e)
 {
     struct pool pool = {.capacity_max = 1};
     char *port = strchr(name, ':');
@@ -168,7 +182,7 @@ static int add_pool(struct listing *l, char *name, struct errbuf *e)
     return examine_pool(l->view, &l->pools[l->count++], e);
 }
 
-static int read_pools(struct listing *l, const char *names, struct errbuf *e)
+static int read_pools(struct pool_list *l, const char *names, struct errbuf *e)
 {
     if (names == NULL || names[0] == '\0')
         return err_set(e, ERR_INVALID, "'service' is missing: write service=web,api:8080");
@@ -195,7 +209,7 @@ void get_members(struct context *c)
 {
     const struct format *format = find_format(http_query(c->request, "format"));
     const char *scheme = http_query(c->request, "scheme");
-    struct listing l = {.view = &c->view, .scheme = scheme == NULL ? "http" : scheme};
+    struct pool_list l = {.view = &c->view, .scheme = scheme == NULL ? "http" : scheme};
     struct errbuf e;
     int err = read_pools(&l, http_query(c->request, "service"), &e);
     if (format == NULL) {

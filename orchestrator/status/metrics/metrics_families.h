@@ -132,6 +132,16 @@ X(ephor_ssh_connects_total, COUNTER, "node", NOTHING, \
   "SSH sessions opened to the node; a growing number indicates a bad connection.") \
 X(ephor_maintenance, GAUGE, "kind name", CORE, \
   "1 while the object is in maintenance.") \
+X(ephor_discovery_up, GAUGE, "source", CORE, \
+  "1 if the last reading of the source succeeded.") \
+X(ephor_discovery_refused_targets, GAUGE, "source", CORE, \
+  "Targets in its last answer that were refused.") \
+X(ephor_discovery_added_total, COUNTER, "source", CORE, \
+  "Nodes that the source has added.") \
+X(ephor_discovery_removed_total, COUNTER, "source", CORE, \
+  "Nodes of the source that were removed.") \
+X(ephor_discovery_nodes, GAUGE, "source presence", CORE, \
+  "Discovered nodes: listed, kept, in_use or going.") \
 SECTION("Checks") \
 X(ephor_check_info, INFO, "check name service node vip", CORE, \
   "Always 1; joins the target of a check to other metrics by the label check.") \

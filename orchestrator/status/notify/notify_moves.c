@@ -31,8 +31,9 @@ uint64_t notify_moves_next(const struct view *view, const Ephor__Receiver *recei
     const struct notified_receiver *record =
         notifications_receiver(&feed->machine.notifications, receiver->name);
     /* A receiver that has just been configured does not get earlier moves. */
-    uint64_t sent = record != NULL && record->moves_index != 0 ? record->moves_index
-                                                               : feed->machine.policy_index;
+    uint64_t sent = record != NULL && record->moves_index != 0
+                        ? record->moves_index
+                        : machine_policy_number(&feed->machine);
     uint64_t newest = 0;
     notice->item_count = notice->item_total = 0;
     *next_wall_ms = INT64_MAX;

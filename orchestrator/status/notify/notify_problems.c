@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/survey.h"
+#include "orchestrator/status/fleet/discovered.h"
 #include "orchestrator/status/view/findings.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/pki.h"
@@ -113,6 +114,8 @@ static void read_finding(const struct view *view, const struct finding *f, uint3
                                        .is_worse_than_known = f->is_new_since_ack,
                                        .dependence = dependence_of(view, f),
                                        .is_recovering = f->is_recovering,
+                                       .may_be_scale_down = discovered_may_explain(view, f),
+                                       .is_notified_once = f->is_notified_once,
                                        .inhibited_by = NONE,
                                        .source = source};
     finding_key(view, f, problem->object);

@@ -14,6 +14,7 @@ enum {
     CLOCKS_DIFFER_MS = 60000, /* of controllers that led one after the other */
     ALONE_MS = 30000,         /* checks notice a repair one after the other */
     UNKNOWN_MS = 300000,      /* what was critical may still be, while there are no results */
+    REREAD_MS = 3000,         /* Meanwhile a source may report that the node has left. */
 };
 
 /* A moment that is to have been. One far ahead is from before the clock was set back: long ago. */
@@ -142,6 +143,13 @@ int64_t notify_state_since_ms(const struct notify_problem *problem)
                   problem->state_wall_ms != 0 ? problem->state_wall_ms : problem->worse_wall_ms);
 }
 
+/* Rule 11. */
+static int64_t earliest_ms(const struct notify_problem *problem, int64_t now_ms)
+{
+    return problem->may_be_scale_down ? past(notify_state_since_ms(problem), now_ms) + REREAD_MS
+                                      : 0;
+}
+
 /* Rule 1. */
 static int64_t begin_ms(const Ephor__Receiver *receiver, const struct notify_problem *problem,
                         int64_t now_ms)
@@ -170,13 +178,14 @@ static enum news judge(const Ephor__Receiver *receiver, const struct notified_pr
         !notify_is_selected(receiver, problem))
         return NEWS_NONE;
     if (told == NULL) {
-        *due_ms = begin_ms(receiver, problem, now_ms);
+        *due_ms = max_of(begin_ms(receiver, problem, now_ms), earliest_ms(problem, now_ms));
         return NEWS_NEW;
     }
     if (state_is_worse(problem->state, told->state)) {
         *due_ms = past(problem->alone_wall_ms, now_ms) + min_of(receiver->after_ms, ALONE_MS);
         if (problem->is_unconnected)
             *due_ms = max_of(*due_ms, past(problem->worse_wall_ms, now_ms) + receiver->after_ms);
+        *due_ms = max_of(*due_ms, earliest_ms(problem, now_ms));
         return *due_ms > now_ms ? NEWS_NEW : NEWS_WORSE;
     }
     int64_t worse_ms = past(problem->worse_wall_ms, now_ms);
@@ -185,7 +194,8 @@ static enum news judge(const Ephor__Receiver *receiver, const struct notified_pr
         return NEWS_NEW;
     }
     if (receiver->repeat_ms == 0 ||
-        (problem->rests && receiver->kind != EPHOR__RECEIVER_KIND__ALERTMANAGER)) /* it forgets */
+        ((problem->rests || problem->is_notified_once) &&
+         receiver->kind != EPHOR__RECEIVER_KIND__ALERTMANAGER)) /* it forgets */
         return NEWS_NONE;
     *due_ms = past(told->last_wall_ms, now_ms) + receiver->repeat_ms;
     return NEWS_REMINDER;

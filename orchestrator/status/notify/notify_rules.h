@@ -21,6 +21,7 @@
  *      whatever was asked for since; at once when all of an incident is over, else what is over
  *      after `group_wait`
  *  10  in the incident of its cause, or of other consequences of that, if there is one
+ *  11  not in its first seconds if it is about discovered nodes, whose source is read again then
  * A receiver with a longer `after` is an escalation: it hears of what nobody has acknowledged. */
 #ifndef STATUS_NOTIFY_RULES_H
 #define STATUS_NOTIFY_RULES_H
@@ -55,7 +56,9 @@ struct notify_problem {
     int32_t inhibited_by;    /* service that is down, or NONE */
     const char *lost_holder; /* the node on which its address has expired; NULL: there is none */
     bool rests;              /* nobody asks now whether it lasts */
-    uint32_t source;         /* the caller's */
+    bool may_be_scale_down;  /* It is about discovered nodes. */
+    bool is_notified_once;
+    uint32_t source; /* the caller's */
 };
 
 static inline bool notify_is_mute(const struct notify_problem *problem)

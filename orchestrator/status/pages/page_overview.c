@@ -25,6 +25,7 @@ bool page_overview(struct page *p, const char *name)
     page_section_end(p);
     if (p->request->is_wall)
         return true;
+    piece_sources(p);
     page_markup(p, "<div class=\"two\">\n");
     page_section(p, "nodes", "Nodes");
     list_table(p, &node_listing, OVERVIEW_ROWS);

@@ -36,6 +36,7 @@ bool page_finding_concerns(const struct view *view, const struct finding *findin
 
 /* The progress of a roll, while there is one. */
 void piece_roll(struct page *p);
+void piece_sources(struct page *p);
 
 /* Who is told of a service's or node's problem, and the way to end or begin that. */
 void piece_notifications(struct page *p, const char *name);

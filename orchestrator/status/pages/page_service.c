@@ -1,6 +1,7 @@
 /* One service: where it is, why, who could take over, what its checks see. One node likewise. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/sites.h"
+#include "orchestrator/status/fleet/discovered.h"
 #include "orchestrator/status/pages/page_charts.h"
 #include "orchestrator/status/pages/page_graph.h"
 #include "orchestrator/status/pages/pages.h"
@@ -269,6 +270,11 @@ static void node_facts(struct page *p, int32_t i)
     put_site(p, node->site);
     put_reach(page_fact(p, "reach", "Reach"), i, true);
     fact_parents(p, node);
+    if (view_discovered(p->view, i) != NULL) {
+        const char *source = view_discovered(p->view, i)->source;
+        put_link(page_fact(p, "source", "Source"), "/discovery", "", source);
+        put(p, ": %s", discovered_describe(discovered_listing(p->view, i)));
+    }
     page_fact(p, "holds", "Holds");
     for (uint32_t h = 0; channel != NULL && h < channel->holding_count; h++) {
         put_text(p, h == 0 ? "" : ", ");

@@ -10,6 +10,7 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/survey.h"
+#include "orchestrator/status/fleet/discovered.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -34,6 +35,9 @@ int32_t findings_add(struct view *view, enum finding_kind kind, enum state state
     view->findings = list;
     if (kind != FINDING_NOTE)
         object_complete(view->core, &about);
+    if (kind != FINDING_NOTE && kind != FINDING_REPAIRED && about.vip == NONE &&
+        discovered_listing(view, about.node) == LISTING_GOING)
+        return NONE;
     if (named != NULL && !named->failover && state_is_worse((enum state)named->verdict, state))
         state = (enum state)named->verdict; /* the core caps it at warning */
     list[view->problem_total] = (struct finding){
@@ -177,6 +181,8 @@ static void find_services(struct view *view)
     char text[TEXT_SIZE];
     for (int32_t i = 0; i < core_service_count(core); i++) {
         enum state state = view_flaps(view, i, text) ? STATE_CRITICAL : view_service_state(view, i);
+        if (state != STATE_OK && core->has_sources && !has_own_trouble(view, i))
+            state = discovered_excuse_service(view, i, state);
         if (state == STATE_OK)
             continue;
         int32_t member = view->loss.is_lost ? NONE : view_failing_member(core, i);
@@ -284,6 +290,11 @@ static bool lacks_session(const struct core *core, int32_t node)
     return false;
 }
 
+static bool awaits_first_result(const struct core *core, const struct node *node)
+{
+    return node->is_discovered && view_main_check(core, node->checks) == NONE;
+}
+
 static void find_nodes(struct view *view)
 {
     const struct core *core = view->core;
@@ -295,7 +306,7 @@ static void find_nodes(struct view *view)
         if (is_down && node->verdict != STATE_CRITICAL)
             add_of_target(view, FINDING_NODE, STATE_CRITICAL, about,
                           outage_find_lost_check(core, i));
-        else if (node->verdict != STATE_OK)
+        else if (node->verdict != STATE_OK && !awaits_first_result(core, node))
             findings_add(view, FINDING_NODE, (enum state)node->verdict, about,
                          view_main_check(core, node->checks));
         if (is_down ? node->reach == REACH_DOWN && survey_has_member(core, i)
@@ -378,11 +389,24 @@ static void find_checks(struct view *view)
     free(is_named);
 }
 
+/* Many nodes fail at once in a scale-down, too. */
+static bool have_all_failed_nodes_left(const struct view *view)
+{
+    uint32_t going = 0;
+    for (int32_t i = 0; i < core_node_count(view->core); i++) {
+        if (discovered_listing(view, i) == LISTING_GOING)
+            going++;
+        else if (core_node(view->core, i)->verdict == STATE_CRITICAL)
+            return false;
+    }
+    return going > 0;
+}
+
 void findings_add_of_objects(struct view *view)
 {
     struct diagnosis d;
     diagnose_all(view->core, &d);
-    if (d.kind != DIAGNOSIS_NONE)
+    if (d.kind != DIAGNOSIS_NONE && !have_all_failed_nodes_left(view))
         *view_add_note(view, STATE_CRITICAL, view->core->name, "in this cluster, %s",
                        diagnosis_help(d.kind)) = d;
     find_services(view);

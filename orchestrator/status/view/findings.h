@@ -38,9 +38,10 @@ struct finding {
     enum finding_kind kind;
     enum state state;
     struct object about;
-    int32_t check;    /* the failing check that it names; NONE */
-    int32_t note;     /* in view.notes; NONE */
-    bool is_of_check; /* that check is all that is wrong, and it is no outage of its target */
+    int32_t check;         /* the failing check that it names; NONE */
+    int32_t note;          /* in view.notes; NONE */
+    bool is_of_check;      /* that check is all that is wrong, and it is no outage of its target */
+    bool is_notified_once; /* It causes no reminders. */
     /* problem_causes.c */
     int32_t cause; /* the finding that it directly results from; NONE */
     enum finding_link link;
@@ -55,7 +56,8 @@ struct finding {
     bool is_group_handled;
 };
 
-/* Returns its place, or NONE if memory is exhausted. Pointers to findings become invalid. */
+/* Returns its place, or NONE if memory is exhausted or its node is about to be removed. Pointers to
+ * findings become invalid. */
 int32_t findings_add(struct view *view, enum finding_kind kind, enum state state,
                      struct object about, int32_t check);
 
@@ -66,6 +68,7 @@ struct diagnosis *view_add_note(struct view *view, enum state state, const char 
 void findings_add_own(struct view *view);         /* of this controller alone */
 void findings_add_of_observer(struct view *view); /* its links and its results */
 void findings_add_of_cluster(struct view *view);  /* controllers, receivers, pauses */
+void findings_add_of_sources(struct view *view);  /* of discovered nodes */
 void findings_add_of_objects(struct view *view);  /* services, addresses, nodes, checks */
 
 void findings_link_causes(struct view *view);
