@@ -25,7 +25,7 @@ dnl The kept libraries, each with the Debian package that brings it.
 m4_define([EPHOR_NEED], [PKG_CHECK_MODULES([$1], [$2], [],
   [AC_MSG_ERROR([$2 not found; install $3])])])
 EPHOR_NEED([UV], [libuv >= 1.40], [libuv1-dev])
-EPHOR_NEED([CURL], [libcurl >= 7.87], [libcurl4-openssl-dev])
+EPHOR_NEED([CURL], [libcurl >= 7.74], [libcurl4-openssl-dev])
 EPHOR_NEED([SSH2], [libssh2 >= 1.10], [libssh2-1-dev])
 EPHOR_NEED([SSL], [openssl >= 3.0], [libssl-dev])
 EPHOR_NEED([MHD], [libmicrohttpd >= 0.9.70 gnutls >= 3.7], [libmicrohttpd-dev libgnutls28-dev])

@@ -119,6 +119,7 @@ check-virtual:
 .PHONY: check-platforms
 check-platforms:
 	$(srcdir)/tests/platforms/platforms.sh --minutes $${MINUTES:-60} $(builddir)/platforms $(PLATFORMS)
+EXTRA_DIST += tests/platforms/container.sh tests/platforms/container_guest.sh tests/platforms/el9.sh
 EXTRA_DIST += tests/platforms/cross.sh tests/platforms/platforms.sh tests/platforms/systemd_guest.service \
 	tests/platforms/systemd_guest.sh tests/platforms/guest_expect.sh tests/platforms/roots.sh
 

@@ -23,6 +23,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/http/http_sockets.c orchestrator/sys/http/http_sockets.h \
 	orchestrator/sys/http/http_steps.c orchestrator/sys/http/http_steps.h \
 	orchestrator/sys/http/http_trust.c orchestrator/sys/http/http_trust.h \
+	orchestrator/sys/http/old_curl.h \
 	orchestrator/sys/loop/loop.c orchestrator/sys/loop/loop.h \
 	orchestrator/sys/loop/loop_state.h \
 	orchestrator/sys/loop/watch.c \

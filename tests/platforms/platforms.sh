@@ -8,12 +8,14 @@
 #   systemd            installed by doc/installation.md, and run by systemd in a virtual machine (Debian 13)
 #   clang              the programs and tests with clang -Werror, as shipped
 #   arm64 armhf i386   cross-compiled with -Werror, unit tests under qemu-user
+#   el9                with the glibc and kernel headers of AlmaLinux 9 and libcurl 7.74; unit tests
+#   container          the Containerfile, run from the unpacked image; needs root
 #
 # Logs stay in FOLDER. Mounts belong to a namespace that ends with the last process in it.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 top=$(cd "$here/../.." && pwd)
-readonly here top EXIT_SKIP=77 ALL='clang arm64 armhf i386 systemd debian13 debian12'
+readonly here top EXIT_SKIP=77 ALL='clang arm64 armhf i386 el9 container systemd debian13 debian12'
 minutes=60
 # shellcheck source=tests/platforms/roots.sh
 . "$here/roots.sh"
@@ -75,6 +77,7 @@ test_platform() { # PLATFORM DIR
     case $1 in
     debian13) test_debian trixie "$2" ;;
     debian12) test_debian bookworm "$2" ;;
+    el9 | container) "$here/$1.sh" "$2" ;;
     clang) test_clang "$2" ;;
     systemd) test_systemd "$2" ;;
     *) "$here/cross.sh" --test --dir "$2" "$1" ;;

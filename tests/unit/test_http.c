@@ -5,6 +5,7 @@
 #include "tests/unit/deadline.h"
 #include "tests/unit/nginx_fixture.h"
 
+#include <curl/curlver.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
@@ -420,14 +421,19 @@ START_TEST(connections_are_reused_only_on_request)
 }
 END_TEST
 
-/* Like the checker, this program has no locale. libcurl resolves names below localhost itself. */
+/* Like the checker, this program has no locale. libcurl resolves names below localhost itself,
+ * from 7.85 on. Before that, its error shows the encoded name. */
 START_TEST(hosts_may_be_international)
 {
     char wanted[] = "host=xn--bcher-kva.localhost:";
     Ephor__Check check = check_of("http", port, "/");
     snprintf(url, sizeof(url), "http://bücher.localhost:%u/host", (unsigned)port);
     check.http_body = wanted;
-    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    const struct observation *o = observe(&t, &check);
+    if (CURL_AT_LEAST_VERSION(7, 85, 0) || o->state == EPHOR__STATE__STATE_OK)
+        ASSERT_OBSERVED(o, OK, "", "HTTP 200");
+    else
+        ASSERT_OBSERVED(o, UNKNOWN, "resolve", "xn--bcher-kva.localhost");
 }
 END_TEST
 

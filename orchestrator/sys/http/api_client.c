@@ -3,6 +3,7 @@
 #include "orchestrator/sys/http/api_client.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/sys/http/old_curl.h"
 
 #include <curl/curl.h>
 #include <errno.h>
@@ -104,8 +105,8 @@ static int open_call(struct call *call, const struct api_server *server, const c
         curl_easy_setopt(curl, CURLOPT_UNIX_SOCKET_PATH, socket_path);
     curl_easy_setopt(curl, CURLOPT_PROXY, "");
     curl_easy_setopt(curl, CURLOPT_USERAGENT, "ephorctl");
-    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR,
-                     text_starts_with(socket_path, "https:") ? "https" : "http");
+    http_allow_protocols(curl, text_starts_with(socket_path, "https:") ? CURLPROTO_HTTPS
+                                                                       : CURLPROTO_HTTP);
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, call->details);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);

@@ -9,6 +9,8 @@
 #include "orchestrator/sys/http/http_sockets.h"
 #include "orchestrator/sys/http/http_steps.h"
 #include "orchestrator/sys/http/http_trust.h"
+#include "orchestrator/sys/http/old_curl.h"
+#include "orchestrator/sys/now.h"
 
 #include <curl/curl.h>
 #include <errno.h>
@@ -16,6 +18,7 @@
 #include <openssl/ssl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 enum { CONNECTIONS_KEPT = 256, SPARE_MAX = 64 };
 
@@ -26,6 +29,10 @@ struct http_client {
     struct tls_trust *trust;
     CURL *spare[SPARE_MAX]; /* handles of calls that are over: making one costs more than a call */
     size_t spare_count;
+    /* These serve an old libcurl: old_curl.h. */
+    struct loop *loop;
+    LIST_HEAD(http_calls, http_call) abandoned;
+    uint32_t opened_s[HAS_CURL_7_80 ? 1 : UINT16_MAX + 1]; /* of connections, by their local port */
 };
 
 struct http_call {
@@ -42,11 +49,15 @@ struct http_call {
     http_answer_cb *cb;
     void *data;
     struct http_steps steps;
+    uint32_t keepalive_s;
+    struct timer *deadline; /* NULL: libcurl keeps the time */
+    LIST_ENTRY(http_call) link;
 };
 
 static void call_free(struct http_call *call)
 {
     struct http_client *client = call->client;
+    timer_free(call->deadline);
     http_phases_close(&call->phases);
     if (call->easy != NULL && client->spare_count < SPARE_MAX) {
         curl_easy_setopt(call->easy, CURLOPT_COOKIEFILE, NULL); /* reset loses its list */
@@ -61,6 +72,14 @@ static void call_free(struct http_call *call)
     buf_close(&call->cookies);
     buf_close(&call->body);
     free(call);
+}
+
+static void remove_call(struct http_call *call)
+{
+    if (call->phases.is_abandoned)
+        LIST_REMOVE(call, link);
+    curl_multi_remove_handle(call->client->multi, call->easy);
+    call_free(call);
 }
 
 /* ------------------------------------------------------------------ the answer */
@@ -158,7 +177,7 @@ static void fill_headers(struct http_call *call, struct http_answer *answer)
     answer->cookies = buf_string(&call->cookies);
 }
 
-static void finish(struct http_call *call, CURLcode code)
+static void report(struct http_call *call, CURLcode code)
 {
     struct http_answer answer = {.err = ERR_OK};
     long status = 0;
@@ -174,6 +193,9 @@ static void finish(struct http_call *call, CURLcode code)
     } else if (code == CURLE_OK && !call->has_headers) {
         answer.err = ERR_CLOSED;
         answer.text = "the server closed the connection in the middle of the headers";
+    } else if (code == CURLE_OK && status < 100) { /* An old libcurl accepts that. */
+        answer.err = ERR_PROTOCOL;
+        answer.text = "the status line is malformed";
     }
     answer.is_stranger = call->is_stranger;
     answer.status = (int)status;
@@ -186,9 +208,13 @@ static void finish(struct http_call *call, CURLcode code)
     answer.is_connected = http_phases_connected(&call->phases);
     if (call->wants_certificate || answer.err == ERR_DENIED)
         answer.certificate = call->phases.certificate;
-    curl_multi_remove_handle(call->client->multi, call->easy);
     call->cb(call->data, &answer);
-    call_free(call);
+}
+
+static void on_deadline(void *data)
+{
+    report(data, CURLE_OPERATION_TIMEDOUT);
+    http_drop(data);
 }
 
 /* Tell every call that is over. A callback may start others, or drop them. */
@@ -202,7 +228,9 @@ static void report_finished(void *data)
         if (message->msg != CURLMSG_DONE)
             continue;
         curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, (char **)&call);
-        finish(call, message->data.result);
+        if (!call->phases.is_abandoned)
+            report(call, message->data.result);
+        remove_call(call);
     }
 }
 
@@ -220,6 +248,7 @@ struct http_client *http_client_new(struct loop *loop)
         free(client);
         return NULL;
     }
+    client->loop = loop;
     client->multi = curl_multi_init();
     if (client->multi != NULL)
         client->sockets = http_sockets_new(loop, client->multi, report_finished, client);
@@ -241,6 +270,8 @@ void http_client_free(struct http_client *client)
 {
     if (client == NULL)
         return;
+    while (!LIST_EMPTY(&client->abandoned))
+        remove_call(LIST_FIRST(&client->abandoned));
     while (client->spare_count > 0)
         curl_easy_cleanup(client->spare[--client->spare_count]);
     curl_multi_cleanup(client->multi);
@@ -285,6 +316,53 @@ static size_t on_body(char *bytes, size_t one, size_t size, void *data)
     return 0; /* that is enough: hang up */
 }
 
+/* This substitute for CURLOPT_MAXLIFETIME_CONN closes an old connection after this call. */
+static void limit_lifetime(struct http_call *call)
+{
+    struct http_client *client = call->client;
+    uint32_t now_s = (uint32_t)(now_mono_ms() / 1000);
+    long port = 0;
+    curl_easy_getinfo(call->easy, CURLINFO_LOCAL_PORT, &port);
+    if ((size_t)port >= sizeof(client->opened_s) / sizeof(client->opened_s[0]))
+        return;
+    if (call->phases.is_new)
+        client->opened_s[port] = now_s;
+    else if (now_s - client->opened_s[port] > call->keepalive_s)
+        curl_easy_setopt(call->easy, CURLOPT_FORBID_REUSE, 1L);
+}
+
+static int on_debug(CURL *easy, curl_infotype type, char *bytes, size_t size, void *data)
+{
+    struct http_call *call = data;
+    if (call->phases.is_abandoned)
+        return 0;
+    if (!HAS_CURL_7_80 && type == CURLINFO_HEADER_OUT) {
+        http_phases_ready(&call->phases);
+        limit_lifetime(call);
+    }
+    if (!HAS_CURL_7_80 && type == CURLINFO_TEXT &&
+        memmem(bytes, size, "SSL_write", strlen("SSL_write")) != NULL)
+        http_phases_read_alert(&call->phases);
+    return call->steps.tell == NULL ? 0 : http_steps_debug(easy, type, bytes, size, &call->steps);
+}
+
+/* A timeout within an old libcurl would wait for the resolver's thread, and block the loop. */
+static bool set_timeout(struct http_call *call, int64_t timeout_ms)
+{
+    if (!HAS_CURL_QUICK_EXIT) {
+        call->deadline = timer_new(call->client->loop, on_deadline, call);
+        if (call->deadline != NULL && timeout_ms > 0)
+            timer_start(call->deadline, timeout_ms, 0);
+        return call->deadline != NULL;
+    }
+#if HAS_CURL_QUICK_EXIT
+    curl_easy_setopt(call->easy, CURLOPT_QUICK_EXIT, 1L);
+#endif
+    curl_easy_setopt(call->easy, CURLOPT_TIMEOUT_MS, (long)timeout_ms);
+    curl_easy_setopt(call->easy, CURLOPT_CONNECTTIMEOUT_MS, (long)timeout_ms);
+    return true;
+}
+
 static void set_plain_options(struct http_call *call, const struct http_request *request)
 {
     CURL *easy = call->easy;
@@ -295,8 +373,6 @@ static void set_plain_options(struct http_call *call, const struct http_request 
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, call);
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)request->timeout_ms);
-    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)request->timeout_ms);
     curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
     curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* whatever the environment says */
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
@@ -304,16 +380,11 @@ static void set_plain_options(struct http_call *call, const struct http_request 
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "ephor");
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, request->keepalive_s > 0 ? 0L : 1L);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, request->keepalive_s > 0 ? 0L : 1L);
+    call->keepalive_s = request->keepalive_s;
+#if HAS_CURL_7_80
     curl_easy_setopt(easy, CURLOPT_MAXLIFETIME_CONN, (long)request->keepalive_s);
-#if LIBCURL_VERSION_NUM >= 0x075500
-    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
-#else
-    curl_easy_setopt(easy, CURLOPT_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
 #endif
-#if LIBCURL_VERSION_NUM >= 0x075700
-    /* without it, giving up on a name waits for the resolver's thread and blocks the loop */
-    curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
-#endif
+    http_allow_protocols(easy, CURLPROTO_HTTP | CURLPROTO_HTTPS);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, request->tls_verify ? 1L : 0L);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, request->tls_verify ? 2L : 0L);
     curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L); /* resumed: it shows no certificate */
@@ -321,12 +392,12 @@ static void set_plain_options(struct http_call *call, const struct http_request 
     call->wants_headers = request->wants_headers;
     call->wants_cookies = request->cookies != NULL;
     http_phases_watch(&call->phases, easy);
-    if (request->on_step == NULL)
+    if (request->on_step == NULL && HAS_CURL_7_80)
         return;
     call->steps = (struct http_steps){request->on_step, request->step_data};
     curl_easy_setopt(easy, CURLOPT_VERBOSE, 1L);
-    curl_easy_setopt(easy, CURLOPT_DEBUGFUNCTION, http_steps_debug);
-    curl_easy_setopt(easy, CURLOPT_DEBUGDATA, &call->steps);
+    curl_easy_setopt(easy, CURLOPT_DEBUGFUNCTION, on_debug);
+    curl_easy_setopt(easy, CURLOPT_DEBUGDATA, call);
 }
 
 int http_start(struct http_call **call, struct http_client *client,
@@ -344,7 +415,7 @@ int http_start(struct http_call **call, struct http_client *client,
     buf_init(&c->cookies, HTTP_HEADERS_MAX);
     buf_init(&c->body, request->body_max);
     c->easy = client->spare_count > 0 ? client->spare[--client->spare_count] : curl_easy_init();
-    if (c->easy == NULL)
+    if (c->easy == NULL || !set_timeout(c, request->timeout_ms))
         goto fail;
     set_plain_options(c, request);
     http_names_use(&client->names, c->easy, request->url);
@@ -364,8 +435,14 @@ fail:
     return err;
 }
 
+/* An abandoned call fails by itself when its name is resolved, and is removed then. */
 void http_drop(struct http_call *call)
 {
-    curl_multi_remove_handle(call->client->multi, call->easy);
-    call_free(call);
+    if (HAS_CURL_QUICK_EXIT || !call->phases.is_resolving) {
+        remove_call(call);
+        return;
+    }
+    timer_stop(call->deadline);
+    call->phases.is_abandoned = true;
+    LIST_INSERT_HEAD(&call->client->abandoned, call, link);
 }

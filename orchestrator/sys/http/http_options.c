@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/sys/http/old_curl.h"
 
 #include <string.h>
 

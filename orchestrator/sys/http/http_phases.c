@@ -1,6 +1,9 @@
 #include "orchestrator/sys/http/http_phases.h"
 
+#include "orchestrator/sys/http/old_curl.h"
 #include "orchestrator/sys/now.h"
+
+#include <openssl/err.h>
 
 void http_phases_enter(struct http_phases *phases, enum client_phase phase)
 {
@@ -19,8 +22,10 @@ bool http_phases_connected(const struct http_phases *phases)
 /* Only after a redirect to another host does this follow another phase. */
 static int on_resolve(void *resolver, void *reserved, void *data)
 {
+    struct http_phases *phases = data;
     (void)resolver, (void)reserved;
-    http_phases_enter(data, CLIENT_RESOLVING);
+    phases->is_resolving = true;
+    http_phases_enter(phases, CLIENT_RESOLVING);
     return 0;
 }
 
@@ -29,6 +34,9 @@ static int on_socket(void *data, curl_socket_t fd, curlsocktype purpose)
 {
     struct http_phases *phases = data;
     (void)fd, (void)purpose;
+    if (phases->is_abandoned)
+        return CURL_SOCKOPT_ERROR;
+    phases->is_resolving = false;
     phases->is_new = true;
     http_phases_enter(phases, CLIENT_CONNECTING);
     return CURL_SOCKOPT_OK;
@@ -80,23 +88,38 @@ static CURLcode on_tls_context(CURL *easy, void *context, void *data)
 }
 
 /* This also covers a kept connection; CURLINFO_CERTINFO has only what came in this call. */
-static void note_connection(struct http_phases *phases)
+static SSL *find_tls(const struct http_phases *phases)
 {
     struct curl_tlssessioninfo *info = NULL;
-    if (curl_easy_getinfo(phases->easy, CURLINFO_TLS_SSL_PTR, &info) == CURLE_OK && info != NULL &&
-        info->backend == CURLSSLBACKEND_OPENSSL && info->internals != NULL)
-        note_certificate(phases, info->internals);
+    curl_easy_getinfo(phases->easy, CURLINFO_TLS_SSL_PTR, &info);
+    return info != NULL && info->backend == CURLSSLBACKEND_OPENSSL ? info->internals : NULL;
 }
 
-/* The connection is ready, the request follows. */
+void http_phases_read_alert(struct http_phases *phases)
+{
+    SSL *ssl = find_tls(phases);
+    char byte;
+    if (ssl != NULL)
+        SSL_peek(ssl, &byte, 1);
+    ERR_clear_error();
+}
+
+void http_phases_ready(struct http_phases *phases)
+{
+    http_phases_enter(phases, phases->is_new ? CLIENT_WAITING : CLIENT_ASKING);
+    const SSL *ssl = find_tls(phases);
+    if (ssl != NULL)
+        note_certificate(phases, ssl);
+}
+
+#if HAS_CURL_7_80
 static int on_ready(void *data, char *peer, char *own, int peer_port, int own_port)
 {
-    struct http_phases *phases = data;
     (void)peer, (void)own, (void)peer_port, (void)own_port;
-    http_phases_enter(phases, phases->is_new ? CLIENT_WAITING : CLIENT_ASKING);
-    note_connection(phases);
+    http_phases_ready(data);
     return CURL_PREREQFUNC_OK;
 }
+#endif
 
 void http_phases_watch(struct http_phases *phases, CURL *easy)
 {
@@ -107,8 +130,10 @@ void http_phases_watch(struct http_phases *phases, CURL *easy)
     curl_easy_setopt(easy, CURLOPT_SOCKOPTDATA, phases);
     curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_tls_context);
     curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, phases);
+#if HAS_CURL_7_80
     curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_ready);
     curl_easy_setopt(easy, CURLOPT_PREREQDATA, phases);
+#endif
 }
 
 void http_phases_close(struct http_phases *phases)

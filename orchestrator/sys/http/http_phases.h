@@ -15,6 +15,8 @@ struct http_phases {
     CURL *easy;
     enum client_phase phase;
     bool is_new;        /* a connection was started for this call */
+    bool is_resolving;  /* a thread may be looking up a name */
+    bool is_abandoned;  /* it must not connect any more */
     int64_t entered_us; /* 0: still in the first phase */
     int64_t spent_us[CLIENT_PHASES];
     X509_STORE *cas; /* for new connections, owned; NULL: those of libcurl */
@@ -27,6 +29,13 @@ struct http_phases {
 void http_phases_watch(struct http_phases *phases, CURL *easy);
 
 void http_phases_enter(struct http_phases *phases, enum client_phase phase);
+
+/* The connection is ready, and the request follows. Before libcurl 7.80, the caller reports that.
+ */
+void http_phases_ready(struct http_phases *phases);
+
+/* After a failed write, an old libcurl does not read the alert that explains it. */
+void http_phases_read_alert(struct http_phases *phases);
 
 /* Something accepted a connection that was started for this call. */
 bool http_phases_connected(const struct http_phases *phases);

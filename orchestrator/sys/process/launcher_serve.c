@@ -17,6 +17,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+/* Headers before Linux 5.19 lack it, although the running kernel may support it. */
+#ifndef LANDLOCK_ACCESS_FS_REFER
+#define LANDLOCK_ACCESS_FS_REFER (1ULL << 13)
+#endif
+
 struct program {
     pid_t pid; /* 0: none */
     int pidfd; /* -1: it has ended */
