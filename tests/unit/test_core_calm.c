@@ -71,6 +71,31 @@ START_TEST(test_rule_21_nodes_in_maintenance_have_not_failed)
 }
 END_TEST
 
+static const struct {
+    uint8_t sites[4];
+    uint32_t unreachable;
+    bool is_held;
+} site_losses[] = {
+    {{1, 1, 1, 2}, 3, false}, {{1, 1, 1, 0}, 3, false}, {{1, 1, 2, 2}, 3, false},
+    {{1, 1, 1, 2}, 2, true},  {{1, 1, 1, 1}, 4, true},  {{1, 1, 2, 3}, 3, true},
+    {{0, 0, 0, 1}, 3, true},
+};
+
+START_TEST(test_rule_21_counts_one_lost_site_as_one_node)
+{
+    open_four();
+    b.core->sites.count = 3;
+    for (int32_t i = 0; i < 4; i++)
+        core_node(b.core, i)->site = site_losses[_i].sites[i];
+    for (uint32_t check = 0; check < 3; check++)
+        bench_say(&b, 1, 2 - check, STATE_CRITICAL);
+    ck_assert(b.core->is_many_held);
+    for (uint32_t i = 0; i < site_losses[_i].unreachable; i++)
+        bench_reach(&b, core_node(b.core, (int32_t)i)->name, false);
+    ck_assert_int_eq(b.core->is_many_held, site_losses[_i].is_held);
+}
+END_TEST
+
 START_TEST(test_rule_21_an_operator_may)
 {
     open_four();
@@ -427,6 +452,8 @@ int main(void)
     for (size_t i = 0; i < sizeof(tests) / sizeof(tests[0]); i++)
         tcase_add_test(tcase, tests[i]);
     tcase_add_loop_test(tcase, test_rule_31_who_requires_it_does_not_wait_for_parents, 0, 2);
+    tcase_add_loop_test(tcase, test_rule_21_counts_one_lost_site_as_one_node, 0,
+                        sizeof(site_losses) / sizeof(site_losses[0]));
     Suite *suite = suite_create("core_calm");
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);

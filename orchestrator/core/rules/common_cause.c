@@ -100,10 +100,33 @@ static int64_t newest_fall_ms(const struct core *core, int32_t node)
     return newest_ms;
 }
 
-/* What can fail: nodes with members, and parents in place of all that they hide. On a node in
- * maintenance, services are stopped on purpose. */
+/* A site is lost if none of its nodes answers while one elsewhere does. Returns the node that
+ * stands for it, or NONE. With two such sites, it is more likely that the leader is cut off. */
+static int32_t find_lost_site(const struct core *core)
+{
+    bool answers[SITES_MAX + 1] = {false}, any_answers = false;
+    int32_t lost = NONE;
+    if (core->sites.count == 0 || core->rules < RULES_SITES)
+        return NONE;
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        if (core_node(core, i)->reach == REACH_UP)
+            any_answers = answers[core_node(core, i)->site] = true;
+    for (int32_t i = 0; any_answers && i < core_node_count(core); i++) {
+        const struct node *node = core_node(core, i);
+        if (node->site == NO_SITE || node->reach != REACH_DOWN || answers[node->site])
+            continue;
+        if (lost != NONE && core_node(core, lost)->site != node->site)
+            return NONE;
+        lost = i;
+    }
+    return lost;
+}
+
+/* What can fail: nodes with members, parents in place of all that they hide, and a lost site in
+ * place of its nodes. On a node in maintenance, services are stopped on purpose. */
 static void note_failures(struct core *core)
 {
+    int32_t lost = find_lost_site(core);
     for (int32_t i = 0; i < core_node_count(core); i++) {
         struct node *node = core_node(core, i);
         if (node->is_fallen_stale)
@@ -118,7 +141,8 @@ static void note_failures(struct core *core)
             continue;
         if (own->is_discovered && own->is_seen_only)
             continue; /* A source must not stop all failovers by listing dead nodes. */
-        struct node *node = core_node(core, common_cause_node(core, i));
+        bool is_lost = lost != NONE && own->site == core_node(core, lost)->site;
+        struct node *node = core_node(core, is_lost ? lost : common_cause_node(core, i));
         node->may_fail = true;
         if (own->fallen_ms > node->failed_ms)
             node->failed_ms = own->fallen_ms;
