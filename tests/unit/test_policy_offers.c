@@ -16,7 +16,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-enum { SELF = 1, OTHER = 2, LONG_INTERFACE = 1515 };
+enum { SELF = 1, OTHER = 2 };
+enum { LONG_INTERFACE = 1515, MARKER, PORTS, PUBLIC_GROUP };
 
 static struct quorum q;
 static struct effects effects;
@@ -169,11 +170,21 @@ static ProtobufCBinaryData packed(uint32_t mark, char digest[DIGEST_SIZE])
     Ephor__Vip vip = EPHOR__VIP__INIT, *vips[] = {&vip};
     vip.name = "v";
     vip.address = "10.0.0.100";
-    vip.interface = "enx0123456789ab";
+    vip.interface = mark == LONG_INTERFACE ? "enx0123456789ab" : mark == MARKER ? "none" : "eth0";
     vip.lease_ms = 3000;
+    Ephor__VipPorts ports = EPHOR__VIP_PORTS__INIT;
+    ports.probe = 61000;
+    ports.probe_target = 80;
+    vip.ports = mark == PORTS ? &ports : NULL;
+    Ephor__PublicService shown = EPHOR__PUBLIC_SERVICE__INIT, *all_shown[] = {&shown};
+    shown.service = shown.name = shown.group = policy->services[0]->name;
+    Ephor__PublicPage page = EPHOR__PUBLIC_PAGE__INIT;
+    page.services = all_shown;
+    page.n_services = 1;
     Ephor__Policy marked = *policy;
+    marked.public_page = mark == PUBLIC_GROUP ? &page : NULL;
     marked.vips = vips;
-    marked.n_vips = mark == LONG_INTERFACE;
+    marked.n_vips = mark >= LONG_INTERFACE && mark <= PORTS;
     ProtobufCBinaryData bytes = policy_pack(&marked);
     policy_digest(&bytes, digest);
     ephor__policy__free_unpacked(policy, NULL);
@@ -278,14 +289,17 @@ static void check_refused(const char *text, uint64_t entries)
 
 /* ---------------------------------------------------------------- tests */
 
-START_TEST(test_a_long_interface_waits_for_all_controllers)
+START_TEST(test_a_new_feature_waits_for_all_controllers)
 {
-    hang_up(LONG_INTERFACE);
-    check_refused("15 characters can be applied once all controllers", 1);
+    static const char *const names[] = {"15 characters", "\"none\"", "ports of a VIP", "groups"};
+    q.machine.core->rules = RULES_SAFE;
+    hang_up((uint32_t)_i);
+    check_refused(names[_i - LONG_INTERFACE], 1);
+    check_refused("can be applied once all controllers", 1);
     q.machine.core->rules = core_rules_max;
-    hang_up(LONG_INTERFACE);
+    hang_up((uint32_t)_i);
     commit();
-    ck_assert(is_in_force(LONG_INTERFACE));
+    ck_assert(is_in_force((uint32_t)_i));
 }
 END_TEST
 
@@ -605,7 +619,8 @@ int main(void)
     Suite *suite = suite_create("offers");
     TCase *tcase = tcase_create("offers");
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, test_a_long_interface_waits_for_all_controllers);
+    tcase_add_loop_test(tcase, test_a_new_feature_waits_for_all_controllers, LONG_INTERFACE,
+                        PUBLIC_GROUP + 1);
     tcase_add_test(tcase, test_a_reload_is_proposed_with_what_it_changes);
     tcase_add_test(tcase, test_the_first_policy_is_proposed_until_the_log_has_it);
     tcase_add_test(tcase, test_a_policy_that_did_not_arrive);

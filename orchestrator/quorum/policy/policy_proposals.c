@@ -4,7 +4,6 @@
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/machine/policy/policy_diff.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/machine/policy/policy_message.h"
@@ -88,18 +87,6 @@ static void add_proposal(struct quorum *q, const Ephor__PolicyAdopted *adopted,
     proposals_add(q, PROPOSAL_FORWARDED, FACT_OF(POLICY, policy, &proposed), NULL, 0, then);
 }
 
-/* An earlier leader would look for an interface named "none". */
-static bool has_marker(const ProtobufCBinaryData *bytes)
-{
-    struct policy_counts counts;
-    Ephor__Policy *policy = policy_unpack_few(bytes, &counts);
-    bool has_one = false;
-    for (size_t i = 0; policy != NULL && i < policy->n_vips; i++)
-        has_one |= lease_is_marker(policy->vips[i]->interface);
-    ephor__policy__free_unpacked(policy, NULL);
-    return has_one;
-}
-
 /* An earlier version would take a share for a number. */
 static bool has_share(const ProtobufCBinaryData *bytes)
 {
@@ -116,43 +103,36 @@ static bool has_share(const ProtobufCBinaryData *bytes)
     return has_one;
 }
 
-static bool has_public_groups(const ProtobufCBinaryData *bytes)
+static const char *find_new_vip_feature(const Ephor__Vip *vip)
 {
+    enum { LABELLED_MAX = 14 };
+    /* ONE-HOLDER: an earlier leader finds IPv4 addresses by a label, for which such a name has no
+     * room. */
+    if (strlen(vip->interface) > LABELLED_MAX && strchr(vip->address, ':') == NULL)
+        return "an IPv4 address on an interface of 15 characters";
+    if (lease_is_marker(vip->interface))
+        return "interface = \"none\"";
+    return vip->ports != NULL ? "the ports of a VIP" : NULL;
+}
+
+/* Returns what a controller from before RULES_SOURCE would ignore or misread, or NULL. */
+static const char *find_new_feature(const ProtobufCBinaryData *bytes)
+{
+    if (bytes->len > POLICY_PLAIN_MAX)
+        return "a policy of this size";
+    if (has_share(bytes))
+        return "a share in active_min";
     struct policy_counts counts;
     Ephor__Policy *policy = policy_unpack_few(bytes, &counts);
     const Ephor__PublicPage *page = policy == NULL ? NULL : policy->public_page;
-    bool has_one = false;
-    for (size_t i = 0; page != NULL && i < page->n_services; i++)
-        has_one |= page->services[i]->group[0] != '\0';
+    const char *feature = NULL;
+    for (size_t i = 0; policy != NULL && feature == NULL && i < policy->n_vips; i++)
+        feature = find_new_vip_feature(policy->vips[i]);
+    for (size_t i = 0; page != NULL && feature == NULL && i < page->n_services; i++)
+        if (page->services[i]->group[0] != '\0')
+            feature = "groups on the public page";
     ephor__policy__free_unpacked(policy, NULL);
-    return has_one;
-}
-
-/* ONE-HOLDER: an earlier leader finds IPv4 addresses by a label, for which such a name has no room.
- */
-static bool has_long_interface(const ProtobufCBinaryData *bytes)
-{
-    enum { LABELLED_MAX = 14 };
-    struct policy_counts counts;
-    Ephor__Policy *policy = policy_unpack_few(bytes, &counts);
-    bool has_one = false;
-    for (size_t i = 0; policy != NULL && i < policy->n_vips; i++)
-        has_one |= strlen(policy->vips[i]->interface) > LABELLED_MAX &&
-                   strchr(policy->vips[i]->address, ':') == NULL;
-    ephor__policy__free_unpacked(policy, NULL);
-    return has_one;
-}
-
-/* An earlier leader would neither open nor close them. */
-static bool has_ports(const ProtobufCBinaryData *bytes)
-{
-    struct policy_counts counts;
-    Ephor__Policy *policy = policy_unpack_few(bytes, &counts);
-    bool has_some = false;
-    for (size_t i = 0; policy != NULL && i < policy->n_vips; i++)
-        has_some |= policy->vips[i]->ports != NULL;
-    ephor__policy__free_unpacked(policy, NULL);
-    return has_some;
+    return feature;
 }
 
 static bool judge(const struct quorum *q, const Ephor__PolicyAdopted *adopted, bool is_trial,
@@ -163,32 +143,11 @@ static bool judge(const struct quorum *q, const Ephor__PolicyAdopted *adopted, b
     if (core == NULL && !is_trial && !is_large)
         return true; /* The supervisor has validated it, and there is no state that it could harm.
                       */
-    if (core != NULL && core->rules < RULES_SOURCE &&
-        (is_large || has_long_interface(&adopted->policy))) {
+    const char *feature =
+        core != NULL && core->rules < RULES_SOURCE ? find_new_feature(&adopted->policy) : NULL;
+    if (feature != NULL) {
         text_format(refusal, LINE_SIZE, "%s can be applied once all controllers have this version",
-                    is_large ? "a policy of this size"
-                             : "an IPv4 address on an interface of 15 characters");
-        return false;
-    }
-    if (core != NULL && core->rules < RULES_PROVIDERS && has_marker(&adopted->policy)) {
-        text_copy(refusal, LINE_SIZE,
-                  "interface = \"none\" can be applied once all controllers have this version");
-        return false;
-    }
-    if (core != NULL && core->rules < RULES_SOURCE && has_share(&adopted->policy)) {
-        text_copy(refusal, LINE_SIZE,
-                  "a share in active_min can be applied once all controllers have this version");
-        return false;
-    }
-    if (core != NULL && core->rules < RULES_SOURCE && has_public_groups(&adopted->policy)) {
-        text_copy(
-            refusal, LINE_SIZE,
-            "groups on the public page can be applied once all controllers have this version");
-        return false;
-    }
-    if (core != NULL && core->rules < RULES_SOURCE && has_ports(&adopted->policy)) {
-        text_copy(refusal, LINE_SIZE,
-                  "the ports of a VIP can be applied once all controllers have this version");
+                    feature);
         return false;
     }
     return machine_may_adopt(&q->machine, adopted, is_trial ? NULL : patch, refusal);
