@@ -9,6 +9,7 @@ import time
 
 from clouds import DNSPYTHON, KEY, NAME, NameServer
 from database_rounds import Client, PowerStrip, PrimaryWatch
+from holder_faults import SETTINGS, drilled
 from lab import HERE, TOP, VIP, Tool, claim, stays, wait_for
 from postgres_rounds import Postgres
 from replicated import PATIENCE, edits
@@ -187,3 +188,21 @@ def a_drained_site_gets_its_database_back(lab):
     claim(sites.service()["site"] == "east", "drain --off has not waited")
     sites.is_served_in("east")
     sites.becomes_whole()
+
+
+@scenario(SETTINGS, settle=False, nodes=3, tier="slow", seconds=15)
+def a_drill_stays_in_its_site(lab):
+    """n2 has a higher priority than n3, but is in the other site."""
+    lab.edit(*((f"n{n} : {{ address", f'n{n} : {{ site = "{site}"; address') for n, site in ((1, "east"), (2, "west"))),
+             ("\nnodes : {", '\nnodes : { n3 : { site = "east"; address = "10.77.0.13"; };'),
+             ("members = (", 'members = ( { node = "n3"; priority = 1; },'),
+             ('vips = [ "web" ];', 'vips = [ "web", "west" ];'), (f'"{VIP}";', f'"{VIP}"; site = "east";'),
+             ("\nvips : {", f'''\nsites : {{ east : {{ }}; west : {{ }}; }}; vips : {{
+                 west : {{ address = "{ADDRESSES["west"]}"; interface = "eth0"; site = "west"; }};'''))
+    lab.start()
+    wait_for("web is well on n1", lambda: (s := lab.service())["active"] == "n1" and s["state"] == "ok"
+             and all(node["state"] == "ok" for node in lab.status()["nodes"]), 30)
+    claim(drilled(lab, "arp")["there"] == "n3", "the drill has left the site")
+    refused = lab.ctl("drill", "web", "--to", "n2", "--yes", check=False)
+    claim("on both nodes" in refused.stderr, str(refused))
+    claim(drilled(lab, "none", "--to", "n2", "--probe", "none")["there"] == "n2", "the drill has ignored --to")

@@ -37,7 +37,7 @@ static const char *choose(const char *wanted)
 {
     static struct probe probe;
     struct errbuf e = {.text = ""};
-    if (probe_choose(&probe, wanted, &policy, "web", &e) != ERR_OK)
+    if (probe_choose(&probe, wanted, &policy, "web", "", &e) != ERR_OK)
         return "";
     ck_assert_uint_eq(probe.check.timeout_ms, TRY_MAX_MS);
     ck_assert(!probe.check.tls_verify);
@@ -68,7 +68,7 @@ static const char *mechanism(const char *address, const char *interface)
     struct errbuf e = {.text = ""};
     make_policy(address, "http://10.0.0.1/");
     vip.interface = TEXT(interface);
-    ck_assert_int_eq(probe_choose(&probe, NULL, &policy, "web", &e), ERR_OK);
+    ck_assert_int_eq(probe_choose(&probe, NULL, &policy, "web", "", &e), ERR_OK);
     ck_assert((probe.moving_name != NULL) == (probe.mechanism == BY_DNS));
     return probe_mechanism_word(&probe);
 }
@@ -86,6 +86,30 @@ START_TEST(the_settings_of_a_vip_show_its_mechanism)
     ck_assert_str_eq(mechanism("db.example", "none"), "dns");
     ports.probe = 61000;
     ck_assert_str_eq(mechanism("192.0.2.100", "lo"), "balancer");
+}
+END_TEST
+
+START_TEST(an_address_of_a_site_serves_only_drills_within_it)
+{
+    static struct probe probe;
+    static Ephor__Provider provider = EPHOR__PROVIDER__INIT;
+    static char param[] = "site_east=192.0.2.100", *params[] = {param};
+    struct errbuf e = {.text = ""};
+    make_policy("192.0.2.100", "http://10.0.0.1/");
+    vip.site = TEXT("east");
+    ck_assert_int_eq(probe_choose(&probe, NULL, &policy, "web", "east", &e), ERR_OK);
+    ck_assert_str_eq(probe.name, "http://192.0.2.100/");
+    ck_assert_int_eq(probe_choose(&probe, NULL, &policy, "web", "west", &e), ERR_NOT_FOUND);
+    ck_assert_str_eq(choose(NULL), "");
+
+    vip.site = TEXT("");
+    vip.provider = &provider;
+    vip.ports = NULL;
+    provider.params = params;
+    provider.n_params = 1;
+    ck_assert_str_eq(mechanism("db.example", "none"), "dns");
+    ck_assert_int_eq(probe_choose(&probe, NULL, &policy, "web", "east", &e), ERR_OK);
+    ck_assert_ptr_null(probe.moving_name);
 }
 END_TEST
 
@@ -166,6 +190,7 @@ int main(void)
     tcase_add_test(t, clients_ask_at_the_address_what_checks_ask_the_members);
     tcase_add_test(t, operators_know_better);
     tcase_add_test(t, the_settings_of_a_vip_show_its_mechanism);
+    tcase_add_test(t, an_address_of_a_site_serves_only_drills_within_it);
     tcase_add_test(t, tries_that_hang_hold_up_no_others);
     suite_add_tcase(suite, t);
     SRunner *runner = srunner_create(suite);

@@ -29,6 +29,11 @@ enum {
 
 /* ---------------------------------------------------------------- what is wanted */
 
+static bool shares_site(const json_t *service, const json_t *member)
+{
+    return strcmp(json_text(service, "site"), json_text(member, "site")) == 0;
+}
+
 /* The best fit member that is not the active one, as the daemon would choose it; if none is fit,
  * the best: then it is said what is in its way. */
 static const char *best_target(const json_t *service)
@@ -36,8 +41,9 @@ static const char *best_target(const json_t *service)
     const char *best = NULL;
     json_int_t best_rank = -1;
     FOR_EACH_JSON (member, json_object_get(service, "members")) {
-        json_int_t rank = json_integer_value(json_object_get(member, "priority")) +
-                          (json_flag(member, "fit") ? UINT32_MAX : 0);
+        json_int_t rank =
+            json_integer_value(json_object_get(member, "priority")) +
+            (json_int_t)UINT32_MAX * (2 * json_flag(member, "fit") + shares_site(service, member));
         if (json_flag(member, "active") || rank <= best_rank)
             continue;
         best_rank = rank;
@@ -51,6 +57,10 @@ static int choose_nodes(struct drill *d, const json_t *service)
     const char *to = d->ctl->to != NULL ? d->ctl->to : best_target(service);
     text_copy(d->home, sizeof(d->home), json_text(service, "active"));
     text_copy(d->active, sizeof(d->active), d->home);
+    const json_t *target =
+        to == NULL ? NULL : json_find(json_object_get(service, "members"), "node", to);
+    text_copy(d->site, sizeof(d->site),
+              shares_site(service, target) ? json_text(service, "site") : "");
     if (service == NULL)
         out_error("there is no service '%s'", d->service);
     else if (d->home[0] == '\0')
@@ -58,7 +68,7 @@ static int choose_nodes(struct drill *d, const json_t *service)
                   d->service);
     else if (to == NULL)
         out_error("%s has only one member: it cannot move", d->service);
-    else if (json_find(json_object_get(service, "members"), "node", to) == NULL)
+    else if (target == NULL)
         out_error("%s has no member on a node '%s'", d->service, to);
     else if (strcmp(to, d->home) == 0)
         out_error("%s is already active on %s", d->service, to);
@@ -341,7 +351,7 @@ static int prepare(struct drill *d, const Ephor__Policy *policy)
     int code = judge(d);
     if (code != CTL_OK)
         return code;
-    if (probe_choose(&d->probe, d->ctl->probe, policy, d->service, &e) != ERR_OK) {
+    if (probe_choose(&d->probe, d->ctl->probe, policy, d->service, d->site, &e) != ERR_OK) {
         out_error("%s", e.text);
         return CTL_USAGE;
     }

@@ -33,9 +33,10 @@ struct probe { /* what a client tries */
 };
 
 /* As `wanted` says ("host:port", a URL, "none"); NULL: the DNS name or else the first address of
- * the service, and what its first tcp or http check asks for. Parts of the policy are borrowed. */
+ * the service, and what its first tcp or http check asks for. Parts of the policy are borrowed.
+ * The drill stays within `site`, unless that is empty. */
 int probe_choose(struct probe *probe, const char *wanted, const Ephor__Policy *policy,
-                 const char *service, struct errbuf *e);
+                 const char *service, const char *site, struct errbuf *e);
 
 const char *probe_mechanism_word(const struct probe *probe);
 
@@ -87,6 +88,7 @@ struct drill {
     struct ctl plain; /* the same for calls whose answers are not the output */
     const char *service;
     char home[NAME_SIZE], to[NAME_SIZE];
+    char site[NAME_SIZE];   /* Both nodes are in this site, or it is empty. */
     char active[NAME_SIZE]; /* where it was seen last; "": nowhere */
     struct probe probe;
     struct client client;

@@ -73,16 +73,26 @@ static enum mechanism mechanism_of(const Ephor__Vip *vip)
     return strcmp(vip->interface, "lo") == 0 ? BY_ROUTING : BY_ARP;
 }
 
+/* With the parameters site_NAME of rfc2136, a name has one address for each site. */
+static bool points_at_sites(const Ephor__Provider *provider)
+{
+    for (size_t i = 0; i < provider->n_params; i++)
+        if (text_starts_with(provider->params[i], "site_"))
+            return true;
+    return false;
+}
+
 /* Returns the VIP that clients use, or n_vips. A name next to other VIPs may point at one of them,
  * and then need not change. */
-static uint32_t choose_vip(struct probe *probe, const Ephor__Policy *policy, const char *service)
+static uint32_t choose_vip(struct probe *probe, const Ephor__Policy *policy, const char *service,
+                           const char *site)
 {
     uint32_t chosen = (uint32_t)policy->n_vips, count = 0;
     for (uint32_t i = 0; i < policy->n_vips; i++) {
         if (strcmp(policy->services[policy->vips[i]->service]->name, service) != 0)
             continue;
         count++;
-        if (policy->vips[i]->site[0] != '\0') /* The drill may leave that site. */
+        if (policy->vips[i]->site[0] != '\0' && strcmp(policy->vips[i]->site, site) != 0)
             continue;
         enum mechanism mechanism = mechanism_of(policy->vips[i]);
         if (chosen == policy->n_vips || (mechanism == BY_DNS && probe->mechanism != BY_DNS)) {
@@ -90,7 +100,8 @@ static uint32_t choose_vip(struct probe *probe, const Ephor__Policy *policy, con
             probe->mechanism = mechanism;
         }
     }
-    if (count == 1 && probe->mechanism == BY_DNS)
+    if (count == 1 && probe->mechanism == BY_DNS &&
+        (site[0] == '\0' || !points_at_sites(policy->vips[chosen]->provider)))
         probe->moving_name = policy->vips[chosen]->address;
     return chosen;
 }
@@ -101,8 +112,9 @@ static int choose_own(struct probe *probe, const Ephor__Policy *policy, const ch
     const Ephor__Check *check = vip == policy->n_vips ? NULL : find_check(policy, vip);
     if (check == NULL)
         return err_set(e, ERR_NOT_FOUND,
-                       "%s has no address of its own with a tcp or http check: specify what its "
-                       "clients use with --probe HOST:PORT or --probe URL, or add --probe none",
+                       "%s has no address of its own on both nodes with a tcp or http check: "
+                       "specify what its clients use with --probe HOST:PORT or --probe URL, "
+                       "or add --probe none",
                        service);
     const char *address = policy->vips[vip]->address;
     probe->check = *check;
@@ -119,10 +131,10 @@ static int choose_own(struct probe *probe, const Ephor__Policy *policy, const ch
 }
 
 int probe_choose(struct probe *probe, const char *wanted, const Ephor__Policy *policy,
-                 const char *service, struct errbuf *e)
+                 const char *service, const char *site, struct errbuf *e)
 {
     *probe = (struct probe){.check = EPHOR__CHECK__INIT};
-    uint32_t vip = choose_vip(probe, policy, service);
+    uint32_t vip = choose_vip(probe, policy, service, site);
     int err =
         wanted != NULL ? read_wanted(probe, wanted, e) : choose_own(probe, policy, service, vip, e);
     if (probe->moving_name != NULL && strstr(probe->name, probe->moving_name) == NULL)
