@@ -182,10 +182,14 @@ def node():
 
 def controllers():
     board = Dashboard(CONTROLLERS, "Ephor: controllers", "The state of the controllers themselves.")
+    # A witness runs no checks, so it is well if it is there. Earlier versions lack its metric.
+    sees = (f"({agreed('controller', 'ephor_controller_there')} and "
+            f"{agreed('controller', 'ephor_controller_witness')} == 1 or "
+            f"{agreed('controller', 'ephor_controller_sees')})")
     board.add(
         4, has_leader(), missing_controllers(),
         stat("Cannot see", "Controllers whose opinions do not count at the moment.",
-             count(f"{agreed('controller', 'ephor_controller_sees')} == 0"), colors=NO_TROUBLE),
+             count(f"{sees} == 0"), colors=NO_TROUBLE),
         stat("Cannot write", "Controllers that cannot write their log, usually because the disk is full.",
              count(f"{of('ephor_storage_ok')} == 0"), colors=NO_PROBLEM),
         stat("Other files", "Controllers whose configuration file differs from the active policy.",
@@ -200,8 +204,7 @@ def controllers():
         timeline("Who leads", "As each controller reports itself. A change takes about a second and moves no service.",
                  of("ephor_raft_is_leader"), "{{instance}}", words((0, "follows", PLAIN), (1, "leads", OK))),
         timeline("Controllers that are up and can check", "By decision of the quorum.",
-                 f"{agreed('controller', 'ephor_controller_there')} + "
-                 f"{agreed('controller', 'ephor_controller_sees')}", "{{controller}}",
+                 f"{agreed('controller', 'ephor_controller_there')} + {sees}", "{{controller}}",
                  words((0, "missing", CRITICAL), (1, "cannot see", WARNING), (2, "well", OK))))
     board.row("Checks")
     board.add(
