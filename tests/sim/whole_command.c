@@ -117,6 +117,18 @@ static void on_command_end(struct whole_call *call)
     report_end(command, line);
 }
 
+/* Where operators restart healthy services, these are down meanwhile. A database without timelines
+ * comes back read-only. */
+static void interrupt_service(const struct whole_command *command)
+{
+    struct whole_node *node = command->node;
+    enum whole_scenario scenario = node->whole->profile.scenario;
+    if (scenario != WHOLE_ROLLS && scenario != WHOLE_DATABASES)
+        return;
+    node->services[command->service] = WHOLE_DEAD;
+    whole_database_boot(node);
+}
+
 static void carry_out(struct whole_command *command);
 
 static void on_lock(struct whole_call *call)
@@ -155,6 +167,8 @@ static void carry_out(struct whole_command *command)
         *done = (struct whole_done){command->order, -1};
         whole->totals->commands++;
         whole_check_command(node, command->service, command->order, command->verb, command->epoch);
+        if (strcmp(command->verb, "restart") == 0)
+            interrupt_service(command);
         int64_t most_us = command->primary != NULL ? REJOIN_MAX_US : COMMAND_MAX_US;
         *busy_us = whole->world->now_us + sim_between(&whole->world->random, 1000, most_us);
         whole_call_in(whole, *busy_us - whole->world->now_us, NULL, node, on_command_end, command);

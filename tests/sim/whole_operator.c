@@ -75,7 +75,15 @@ static void ask_about_any(struct whole_controller *controller, enum verb verb)
     request.node = whole_some_node(whole);
     if (verb == VERB_FAILOVER && whole->profile.scenario != WHOLE_GENERAL)
         vary_failover(whole, &request);
+    if (verb == VERB_RESTART && sim_percent(&whole->world->random, 40))
+        request.node = NULL;
     whole_ask(controller, request);
+}
+
+static void on_restart(struct whole_call *call)
+{
+    if (!call->whole->is_responsive)
+        ask_about_any(whole_some_controller(call->whole), VERB_RESTART);
 }
 
 static void on_operator(struct whole_call *call)
@@ -95,6 +103,10 @@ static void on_operator(struct whole_call *call)
         whole_roll_operate(controller);
     else
         ask_about_any(controller, verb);
+    if (whole->profile.has_restart && whole->profile.scenario != WHOLE_GENERAL &&
+        sim_percent(&whole->world->random, 50))
+        whole_call_in(whole, sim_between(&whole->world->random, 0, whole->profile.operator_us),
+                      NULL, NULL, on_restart, NULL);
     whole_operator_next(whole);
 }
 
