@@ -5,11 +5,12 @@ import re
 import shutil
 import subprocess
 
-from clouds import DNSPYTHON, KEY, NAME, NameServer, use_provider
+import pair
+from clouds import DNSPYTHON, KEY, NAME, start_name_server, use_provider
 from first_steps import forget_everything, places
 from gate import gate, write
 from holder_faults import SETTINGS, cut_off, drilled, killed, one_move, paused
-from lab import VIP, claim, no_lapse, stays, wait_for
+from lab import TOP, VIP, claim, no_lapse, stays, wait_for
 from routed import ROUTER, ip
 from scenario import scenario
 
@@ -72,11 +73,8 @@ def a_balancer_leads_clients_to_one_holder(lab):
 @scenario(SETTINGS, settle=False, tier="slow", seconds=60, needs=("named", "dig", DNSPYTHON, "dnsmasq"), shell=(1,))
 def a_name_leads_clients_to_one_holder(lab):
     """The client has a caching resolver. The mount ends with the scenario; see contained.sh."""
-    for name in ("sw", "cli"):
-        ip(lab, name, "link", "set", "lo", "up")
-    ip(lab, "sw", "addr", "add", f"{ROUTER}/24", "dev", "br0")
-    server = lab.tools["dns"] = NameServer("named", lab.path("dns"), ROUTER, 53, ("ip", "netns", "exec", lab.ns("sw")))
-    wait_for("the name server", server.is_up)
+    start_name_server(lab)
+    ip(lab, "cli", "link", "set", "lo", "up")
     start_in(lab, "cli", "dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-negcache",
              f"--server={ROUTER}")
     write(lab, 1, "resolv.conf", "nameserver 127.0.0.1\n")
@@ -99,6 +97,60 @@ def ports_stay_open_without_the_controllers(lab):
         if controller in lab.cluster.running():
             controller.kill()
             stays("only n1 is open", lambda: open_on(lab, 80) == open_on(lab, 61000) == ["n1"], 2, no_lapse)
+
+
+def rule_for_boot():
+    with open(os.path.join(TOP, "doc", "ephor.conf.5"), encoding="utf-8") as file:
+        return re.search(r"^table inet ephor1-ports$.*?^}", file.read(), re.M | re.S)[0].replace("5432", "80")
+
+
+@scenario(SETTINGS, (BALANCED,), tier="slow", seconds=25, shell=(2,))
+def the_rule_of_the_manual_closes_ports_after_a_boot(lab):
+    for n in (1, 2):
+        holder = f"n{3 - n}"
+        lab.lab("power", n, "off")
+        wait_for(f"{holder} takes over", lambda: lab.is_settled(holder) and open_on(lab, 80) == [holder])
+        ip(lab, "c1", "route", "add", "blackhole", NODES[n - 1])
+        lab.lab("power", n, "on")
+        wait_for("both nodes answer without the rule", lambda: open_on(lab, 80) == ["n1", "n2"])
+        claim(open_on(lab, 61000) == [holder], "the probe port is open without a lease")
+        lab.lab("on", n, "nft", rule_for_boot())
+        claim(open_on(lab, 80) == [holder], "the rule does not close the port")
+        ip(lab, "c1", "route", "del", "blackhole", NODES[n - 1])
+        lab.settled(holder)
+        claim(open_on(lab, 80) == [holder], "the leader has opened the port")
+        lab.lab("on", 3 - n, "nft", rule_for_boot())
+        wait_for("the holder survives a reload of its firewall", lambda: open_on(lab, 80) == [holder])
+        lab.settled(holder)
+
+
+@scenario(SETTINGS, tier="slow", seconds=60, controllers=2, settle=False, patient=False, shell=(1,),
+          needs=("named", "dig", DNSPYTHON))
+def ports_and_a_name_follow_the_holder_of_a_pair(lab):
+    def is_open_on(node):
+        return open_on(lab, 80) == open_on(lab, 61000) == [node]
+
+    server = start_name_server(lab)
+    use_provider(lab, "rfc2136", {"server": ROUTER}, KEY, "none")
+    lab.edit_all((f'"{VIP}";', f'"{NAME}"; {PORTS}'), ('lease = "5s"', 'lease = "3s"'))
+    cluster = pair.form(lab, pair.GATEWAY)
+    for n in (1, 2):
+        holder, other = f"n{n}", f"n{3 - n}"
+        wait_for("all is well", lambda: cluster.leader().json("status")["services"][0]["state"] == "ok", 40)
+        pair.lead(lab, "c1")
+        wait_for(f"only {holder} is open", lambda: is_open_on(holder))
+        with one_move(lab, n, *NODES):
+            pair.set_filter(lab, True)
+            stays(f"{holder} stays open without a leader", lambda: is_open_on(holder), 5, no_lapse)
+            pair.set_filter(lab, False)
+            pair.await_pair(lab)
+            pair.lead(lab, "c2")
+            lab.lab("cut", n)
+            wait_for(f"the name leads to {other}", lambda: server.lookup(NAME) == [NODES[2 - n]], 30)
+            lab.lab("heal", n)
+            pair.await_pair(lab)
+            cluster.service_is(other)
+            claim(is_open_on(other), "the ports have not followed")
 
 
 @scenario(SETTINGS, settle=False, tier="slow", seconds=20, patient=True)

@@ -8,6 +8,7 @@ import shutil
 import sys
 import time
 
+from holder_faults import paused
 from lab import TOP, VIP, claim, stays, wait_for
 from routed import ROUTER, ip, part
 from scenario import HASTY, scenario
@@ -144,19 +145,24 @@ def thirty_addresses_stay_within_hetzners_limit(lab):
     lab.client_reaches("n2")
 
 
-def marked(lab):
-    return [n for n in (1, 2) if "lo:ephor" in ip(lab, f"n{n}", "addr", "show", "dev", "lo")]
-
-
-@for_each(("named", "knotd"), seconds=35, shell=(2,), needs=("named", "knotd", "dig", DNSPYTHON))
-def a_name_follows_the_holder(lab, daemon):
-    def leads_to(*addresses):
-        wait_for(f"the name leads to {addresses}", lambda: tuple(server.lookup(NAME)) == addresses, 30)
-
+def start_name_server(lab, daemon="named"):
     ip(lab, "sw", "addr", "add", f"{ROUTER}/24", "dev", "br0")
     ip(lab, "sw", "link", "set", "lo", "up")
     server = lab.tools["dns"] = NameServer(daemon, lab.path("dns"), ROUTER, 53, ("ip", "netns", "exec", lab.ns("sw")))
     wait_for("the name server", server.is_up)
+    return server
+
+
+def marked(lab):
+    return [n for n in (1, 2) if "lo:ephor" in ip(lab, f"n{n}", "addr", "show", "dev", "lo")]
+
+
+@for_each(("named", "knotd"), seconds=50, shell=(2,), needs=("named", "knotd", "dig", DNSPYTHON))
+def a_name_follows_the_holder(lab, daemon):
+    def leads_to(*addresses):
+        wait_for(f"the name leads to {addresses}", lambda: tuple(server.lookup(NAME)) == addresses, 30)
+
+    server = start_name_server(lab, daemon)
     use_provider(lab, "rfc2136", {"server": ROUTER, "site_west": "192.0.2.2"}, KEY, "none")
     lab.edit((VIP, f"{NAME.upper()}."), ("n2 : {", 'n2 : { use = [ "west" ]; labels : { rack = "7"; };'),
              ("\nchecks : {", '\nchecks : { who : { type = "holder"; scope = "vip"; };'),
@@ -173,6 +179,12 @@ def a_name_follows_the_holder(lab, daemon):
     wait_for("the marker of n1 expires", lambda: marked(lab) == [2])
     lab.lab("heal", 1)
     lab.settled("n2", 60)
+    for n, address in ((2, "10.77.0.11"), (1, "192.0.2.2")):
+        with paused(lab, n):
+            leads_to(address)
+        lab.settled(f"n{3 - n}", 60)
+        wait_for("the paused node has lost its marker", lambda: marked(lab) == [3 - n])
+        claim(server.lookup(NAME) == [address], "the name has returned to the paused node")
     lab.lab("power", 2, "off")
     leads_to("10.77.0.11")
     wait_for("n1 is steady", lambda: lab.is_settled("n1"))
