@@ -3,12 +3,14 @@ import collections
 import dataclasses
 import math
 import re
+import socket
 import time
 
 from clients import RETRY_S, query_locally, repeat
 from lab import Failed
 from outside import SECRETS
 
+PROBE_PORT = 61000
 SETTLE_S = 90  # until all clients are served again, and until the status agrees
 REPORT_S = 10  # until the status follows a change that clients notice
 NOTIFY_S = 40
@@ -214,6 +216,16 @@ class Judge:
             return ""
         self.eventually("JOURNALED", complaint)
 
+    def wrong_probes(self):
+        """A load balancer would choose the holder of web, and no other machine."""
+        def is_open(machine):
+            with socket.socket() as probe:
+                probe.settimeout(0.5)
+                return probe.connect_ex((machine.address, PROBE_PORT)) == 0
+        holder = next(client for client in self.site.clients if client.service == "web").holder()
+        chosen = [machine.name for machine in self.present() if is_open(machine)]
+        return chosen != ([holder] if holder else []) and f"{holder} holds web, but the probe port is open on {chosen}"
+
     def false_problems(self, machine):
         """Without faults, each controller reports the old warning and the true holders, and nothing else."""
         status = self.status([machine])
@@ -253,6 +265,7 @@ class Judge:
         self.check_no_harm()
         self.check_reports()
         self.check_data()
+        self.eventually("ONE-HOLDER", self.wrong_probes)
         self.check_journal()
         self.check_crashes()
         for message in self.site.outside.messages:

@@ -272,6 +272,23 @@ def pages(op):
     claim(len(seen) > len(op.site.hosts), f"only {seen} are linked")
 
 
+@step(1)
+def recheck(op):
+    """The check runs more often than its interval of 30 seconds explains."""
+    machine, host = op.any_machine(), op.random.choice(op.site.hosts)
+
+    def runs():
+        return wait_for("the check", lambda: op.site.ask(machine, f"checks/node/{host.name}/load"))["runs"]
+    op.judge.settle()
+    if any(fault.is_problem for fault in op.judge.faults.values()):  # The host may be out of reach.
+        op.ctl("recheck", host.name, user="oncall")
+        return
+    for _ in range(2):
+        before = runs()
+        op.ctl("recheck", host.name, user="oncall")
+        wait_for(f"{host.name} is checked again", lambda n=before: runs() > n, 12, 0.25)
+
+
 @step(2)
 def acknowledgement(op):
     op.ctl("ack", "--all", "--state", "warning", "--reason", "it is renewed on Monday", user="oncall")
@@ -292,6 +309,26 @@ def downtime(op):
 @step(2)
 def sshd(op):
     op.run(op.any_machine(), "systemctl", "restart", "ssh")
+
+
+@step(2, needs_all_machines=True)
+def restart_service(op):
+    """The restart of a healthy service does not move it."""
+    web = next(client for client in op.site.clients if client.service == "web")
+    machine = next(m for m in op.site.machines if m.name == web.holder())
+
+    def process():
+        return machine.run("systemctl", "show", "--value", "--property=MainPID", "nginx").strip()
+
+    def last_restart():
+        lines = (op.site.ask(machine, "journal?count=2000") or {"lines": []})["lines"]
+        return max((line["index"] for line in lines if "works again after the restart" in line["text"]), default=0)
+    old_process, old_entry = process(), last_restart()
+    with op.excused([machine], ("web", "shop"), may_fence=False):
+        op.ctl("restart", "web", "--yes")
+        op.judge.eventually("LIVENESS", lambda: last_restart() <= old_entry and "the restart has not ended")
+    claim(process() != old_process, f"nginx was not restarted on {machine.name}")
+    claim(web.holder() == machine.name, "the restart has moved the service")
 
 
 @step(2, needs_all_machines=True)
