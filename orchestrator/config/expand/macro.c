@@ -88,6 +88,8 @@ static void report_unknown(struct conf_issues *issues, struct conf_value *value,
     conf_guess_init(&guess, name);
     for (size_t i = 0; i + 1 < MACRO_COUNT; i++)
         conf_guess_try(&guess, macros[i].name);
+    if (strcmp(name, "HOST") == 0) /* PORT is closer in spelling, but not in meaning. */
+        guess.best = "ADDRESS";
     text[0] = '\0';
     if (guess.best != NULL)
         text_format(text, sizeof(text), "; did you mean '$%s$'?", guess.best);
