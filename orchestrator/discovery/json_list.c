@@ -27,6 +27,8 @@ static int parse_elements(struct targets *targets, const char **at, const char *
         if (!is_first && **at != ',')
             return err_set(e, ERR_PROTOCOL, "invalid JSON: ',' or ']' expected");
         *at = skip_blanks(*at + !is_first);
+        if (**at == ']')
+            return err_set(e, ERR_PROTOCOL, "invalid JSON: remove the comma before ']'");
         json_t *element = json_loadb(*at, (size_t)(end - *at),
                                      JSON_DISABLE_EOF_CHECK | JSON_REJECT_DUPLICATES, &error);
         if (element == NULL) {

@@ -102,12 +102,12 @@ class Bind(Registry):
         return f'type = "dns"; server = "{self.host}:{self.port}"; names = [ "_web._tcp.example.test" ];'
 
     def publish(self, addresses):
-        """Each version has its own file, because BIND ignores one whose time has not changed."""
         self.listed = set(addresses)
         self.serial += 1
         members = "".join(f"_web._tcp SRV 0 0 {MEMBER_PORT} {name_of(a)}\n{name_of(a)} A {a}\n" for a in addresses)
-        zone = self.write(f"zone{self.serial}", f"$TTL 5\n@ SOA ns hostmaster {self.serial} 3600 600 86400 5\n"
-                                                f"@ NS ns\nns A {self.host}\n{members}{self.records}")
+        zone = self.write("zone", f"$TTL 5\n@ SOA ns hostmaster {self.serial} 3600 600 86400 5\n"
+                                  f"@ NS ns\nns A {self.host}\n{members}{self.records}")
+        os.utime(zone, (0, time.time() + self.serial))  # BIND ignores a file that seems no newer.
         conf = self.write("named.conf", f"""controls {{ }};
             options {{ directory "{self.dir}"; pid-file none; session-keyfile none; recursion no; notify no;
                 listen-on port {self.port} {{ {self.host}; }}; listen-on-v6 {{ none; }}; dnssec-validation no;

@@ -48,8 +48,8 @@ class Source(unittest.TestCase):
         self.machine = Machine()
         self.addCleanup(self.machine.close)
 
-    def configure(self, settings, networks='"10.0.0.0/8", "127.0.0.0/8", "fd00::/8"'):
-        self.machine.configure(f"discover : {{ web : {{ networks = [ {networks} ]; {settings} }}; }};",
+    def configure(self, settings, networks='"10.0.0.0/8", "127.0.0.0/8", "fd00::/8"', more=""):
+        self.machine.configure(f"discover : {{ web : {{ networks = [ {networks} ]; {settings} }}; }}; {more}",
                                'user = ""; operator_group = "";')
 
     def dry_run(self, *options):
@@ -104,7 +104,7 @@ class Lists(Source):
     def test_a_broken_list_is_no_empty_list(self):
         for text, pattern in (("", "empty"), ('[\n{"target": []}]', "line 2: unknown key 'target'"), ("{}", "array"),
                               ('[{"targets": ["10.0.0.1"]}', "invalid JSON"), ("[][]", "text follows"),
-                              ('[{"targets": ["10.0.0.1:99999"]}]', "10.0.0.1:99999")):
+                              ('[{"targets": ["10.0.0.1:99999"]}]', "10.0.0.1:99999"), ('[{"targets": []},]', "comma")):
             self.fails(command("/bin/cat", self.machine.write("list.json", text)), pattern)
 
     def test_commands(self):
@@ -149,6 +149,17 @@ class Limits(Source):
         self.write_list({"targets": targets})
         self.fails(FILE, "more than 50000 targets")
         self.fails(command("/usr/bin/head", "-c", "129M", "/dev/zero") + 'timeout = "1m";', "more than 128 MiB")
+
+    def test_a_failed_node_causes_a_reading_before_the_interval_ends(self):
+        with socket.create_server(("127.0.0.1", 0)) as member:
+            self.write_list({"targets": [f"127.0.0.1:{member.getsockname()[1]}"], "labels": {"ephor_name": "a"}})
+            source = command("/bin/cat", self.machine.path("list.json"))
+            self.configure(source + 'interval = "1h"; node : { checks = [ "up" ]; };', more="""checks : { up : {
+                type = "tcp"; scope = "node"; interval = "1s"; timeout = "1s"; fall = 1; }; };""")
+            self.machine.start()
+            self.wait_for_nodes("web-a")
+            self.write_list()
+        self.wait_for_nodes()
 
     def test_a_command_ends_with_its_source(self):
         pids = self.machine.write("pids", "")

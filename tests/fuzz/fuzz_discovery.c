@@ -13,7 +13,7 @@ enum parser { GROUPS, CONSUL, SLICES, NODES, RECORDS, ADDRESSES, PARSERS };
 static int parse(enum parser parser, struct targets *targets, const char *text, size_t size)
 {
     const struct target_labels labels = {.count = 0};
-    struct errbuf e;
+    struct errbuf e = {.text = ""};
     struct buf next;
     if (parser == GROUPS || parser == CONSUL)
         return (parser == GROUPS ? target_groups_parse : consul_parse)(targets, text, size, &e);

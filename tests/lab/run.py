@@ -30,6 +30,7 @@ import certificates  # noqa: E402,F401
 import clouds  # noqa: E402,F401
 import dashboards  # noqa: E402,F401
 import diagnosis  # noqa: E402,F401
+import discovery  # noqa: E402,F401
 import distribution  # noqa: E402,F401
 import elected  # noqa: E402,F401
 import endings  # noqa: E402,F401
