@@ -341,9 +341,9 @@ static const char *home_of(const char *name, char home[CONF_PREFIX_SIZE])
     CONF_EACH_ROW (row) {
         const char *dot = strrchr(row->path, '.');
         const char *own = dot == NULL ? row->path : dot + 1;
-        if (strcmp(own, name) != 0 || strchr(row->path, ']') != NULL)
+        if (strcmp(own, name) != 0)
             continue;
-        if (found != NULL)
+        if (found != NULL || strchr(row->path, ']') != NULL)
             return NULL;
         found = home;
         text_format(home, CONF_PREFIX_SIZE, "%.*s", dot == NULL ? 0 : (int)(dot - row->path),
