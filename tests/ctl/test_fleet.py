@@ -160,7 +160,6 @@ def discovery(pool):
     names = [absent["node"] for absent in source()["absent_nodes"]]
     assert "Discovered by source pods: absent, but kept" in pool.ctl("why", names[0])
     for text in (pool.ctl("discover"), get(pool.api, "/discovery.txt")[1]):
-        print(text)
         assert names[0] in text and "127.0.0.99" in text and "discover accept" in text
     assert "usage" in pool.ctl("discover", "accept", "pods", "--dry-run")
     assert "not an absent node" in pool.ctl("discover", "accept", "pods", names[0], "n1")
@@ -170,7 +169,6 @@ def discovery(pool):
     assert members() == (200, "backend web\n") and pool.problems()["web"]["state"] == "critical"
     pool.write("list.json", "garbage")
     wait_for("an empty list is not believed", lambda: members()[0] == 503)
-    print(pool.ctl("status"))
 
 
 def haproxy(pool):
@@ -220,7 +218,7 @@ def prometheus(pool):
 
 
 def main():
-    for name in sys.argv[1:] or ["share", "discovery", "haproxy"]:
+    for name in sys.argv[1:] or ["share", "discovery"]:
         with tempfile.TemporaryDirectory() as work:
             pool = Pool(work)
             try:

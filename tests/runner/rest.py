@@ -62,7 +62,7 @@ def list_parts(build: str) -> dict[str, list[Job]]:
                             ["env", "-C", build, sys.executable, f"{TESTS}/discovery/test_sources.py", side],
                             15, limit=600) for side in ("Limits", "Bind", "Consul", "Kubernetes", "Ansible", "Ec2")],
             "balancers": [Job(f"members_in_{name}", ["env", "-C", build, f"{TESTS}/ctl/test_fleet.py", name],
-                              15, limit=600) for name in ("prometheus", "traefik")],
+                              15, limit=600) for name in ("haproxy", "prometheus", "traefik")],
             "forms": [Job("actions_in_a_browser", ["env", "-C", build, f"{TESTS}/browser/pages.sh", "actions"],
                           60, limit=600)],
             "logins": [Job("logins_in_a_browser", ["env", "-C", build, f"{TESTS}/browser/pages.sh", "logins"], 40,
