@@ -19,10 +19,10 @@ enum { PIECE = 8 }; /* settings */
 struct parse {
     struct arena *arena;
     const struct conf_file *file;
-    char *text; /* our copy, in which comments become blanks */
+    char *piece; /* the tokens for libconfig, without comments; it has room for the whole file */
     struct conf_tokens tokens;
     struct conf_token token; /* the next one */
-    char *end;               /* of the one before */
+    char *end;               /* of the piece */
     /* Of the values in a piece, in their order: libconfig's own lines are those behind some. */
     uint32_t *lines;
     size_t line_count, line_capacity, line_at;
@@ -40,14 +40,8 @@ static void fail(struct parse *p, const char *flaw, uint32_t line)
     }
 }
 
-/* The same place of the text, to be written. */
-static char *writable(const struct parse *p, const char *at)
-{
-    return p->text + (at - p->text);
-}
-
 /* What libconfig takes for something else than people mean, or where it tells too little. */
-static bool is_rarely_right(const struct conf_token *token, const struct conf_token *before)
+static bool is_rarely_right(const struct conf_token *token, char before)
 {
     char c = *token->text;
     switch (token->kind) {
@@ -61,7 +55,7 @@ static bool is_rarely_right(const struct conf_token *token, const struct conf_to
         return memchr(token->text, '\\', token->size) != NULL ||
                charset_find_flaw(token->text, token->size) != NULL;
     case CONF_TOKEN_MARK:
-        return *before->text == ',' || c == '@' || (unsigned char)c >= 0x80;
+        return before == ',' || c == '@' || (unsigned char)c >= 0x80;
     case CONF_TOKEN_OPEN_STRING:
     case CONF_TOKEN_OPEN_COMMENT:
         break;
@@ -69,15 +63,28 @@ static bool is_rarely_right(const struct conf_token *token, const struct conf_to
     return true;
 }
 
+static bool separates(char c)
+{
+    return c == '=' || c == ':' || c == ';' || c == '{' || c == '}' || c == '[' || c == ']' ||
+           c == '(' || c == ')';
+}
+
+/* A blank costs libconfig as much as a word, so the piece has only those that are needed. */
 static void go_on(struct parse *p)
 {
-    const struct conf_token before = p->token;
-    p->end = writable(p, p->token.text) + p->token.size;
-    p->token = conf_tokens_next(&p->tokens);
-    p->is_doubtful = p->is_doubtful || is_rarely_right(&p->token, &before);
-    for (char *at = p->end; at < p->token.text; at++)
-        if (*at != '\n')
-            *at = ' ';
+    const char *at = p->token.text, *gap = at + p->token.size;
+    char before = *at, *to = p->end;
+    while (at < gap)
+        *to++ = *at++;
+    const struct conf_token next = conf_tokens_next(&p->tokens);
+    for (; at < next.text; at++)
+        if (*at == '\n')
+            *to++ = '\n';
+        else if (at == gap && !separates(before) && !separates(*next.text))
+            *to++ = ' ';
+    p->is_doubtful = p->is_doubtful || is_rarely_right(&next, before);
+    p->end = to;
+    p->token = next;
 }
 
 static bool is_at(const struct parse *p, char mark)
@@ -135,20 +142,20 @@ static struct conf_value *convert(struct parse *p, config_setting_t *from)
     return value;
 }
 
-/* The settings from this place to the last token. */
-static void read_piece(struct parse *p, struct conf_value *group, const char *from)
+/* The settings of the piece. */
+static void read_piece(struct parse *p, struct conf_value *group)
 {
     config_t config;
-    char after = *p->end;
+    while (p->end > p->piece && p->end[-1] == '\n') /* An error at its end is in its last line. */
+        p->end--;
     *p->end = '\0';
     config_init(&config);
-    if (config_read_string(&config, from) != CONFIG_TRUE)
+    if (config_read_string(&config, p->piece) != CONFIG_TRUE)
         fail(p, config_error_text(&config), p->lines[0] + (uint32_t)config_error_line(&config) - 1);
     const config_setting_t *root = config_root_setting(&config);
     for (int i = 0; i < config_setting_length(root) && p->flaw == NULL; i++)
         append(p, group, convert(p, config_setting_get_elem(root, (unsigned)i)));
     config_destroy(&config);
-    *p->end = after;
     p->line_count = p->line_at = 0;
 }
 
@@ -240,7 +247,7 @@ static void read_outer_group(struct parse *p, struct conf_value *root)
 static void read_settings(struct parse *p, struct conf_value *group)
 {
     while (p->flaw == NULL && p->token.kind == CONF_TOKEN_WORD) {
-        const char *from = p->token.text;
+        p->end = p->piece;
         if (is_outer_group(p, group)) {
             read_outer_group(p, group);
             skip_end(p);
@@ -252,7 +259,7 @@ static void read_settings(struct parse *p, struct conf_value *group)
             skip_end(p);
         }
         if (p->flaw == NULL)
-            read_piece(p, group, from);
+            read_piece(p, group);
     }
 }
 
@@ -290,7 +297,7 @@ static void warn_of_blank(const struct parse *p, struct conf_issues *issues, con
                           size_t size)
 {
     char name[CHARSET_NAME_SIZE];
-    const char *at = text + (p->tokens.blank - p->text);
+    const char *at = p->tokens.blank;
     charset_name(at, (size_t)(text + size - at), name);
     conf_warn_at(issues, p->file, p->tokens.blank_line,
                  "column %u: %s, as copied from a web page, is treated as a blank",
@@ -303,15 +310,17 @@ struct conf_value *conf_parse(struct conf_issues *issues, const struct conf_file
     struct parse p = {.arena = issues->arena, .file = file};
     struct conf_value *root = conf_value_new(p.arena, CONF_GROUP, NULL, file, 1);
     uint32_t long_string_line;
-    p.text = p.end = memcpy(conf_arena_take(p.arena, size + 1), text, size);
-    p.token.text = p.text;
-    p.is_doubtful = strlen(p.text) != size; /* there is a NUL byte in it */
-    conf_tokens_init(&p.tokens, p.text, size);
+    p.piece = p.end = malloc(size + 1);
+    PRE(p.piece != NULL);
+    p.token.text = text;
+    p.is_doubtful = strlen(text) != size; /* there is a NUL byte in it */
+    conf_tokens_init(&p.tokens, text, size);
     go_on(&p);
     read_settings(&p, root);
     if (p.token.kind != CONF_TOKEN_END)
         fail(&p, "syntax error", p.token.line);
     free(p.lines);
+    free(p.piece);
     if ((p.is_doubtful || p.flaw != NULL) && !conf_lex(issues, file, text, size, &long_string_line))
         return NULL;
     if (p.flaw != NULL)

@@ -62,7 +62,8 @@ static bool skip_blank(struct conf_tokens *t, struct conf_token *open)
             if (!skip_block(t))
                 return false;
         } else {
-            size_t size = charset_blank(t->at, (size_t)(t->end - t->at));
+            size_t size =
+                (unsigned char)*t->at < 0x80 ? 0 : charset_blank(t->at, (size_t)(t->end - t->at));
             if (size == 0)
                 break;
             t->blank_line = t->blank == NULL ? t->line : t->blank_line;

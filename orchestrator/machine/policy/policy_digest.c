@@ -6,11 +6,26 @@
 #include "orchestrator/proto/compressed.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <xxhash.h>
 
-static void add(void *state, const void *bytes, size_t size)
+struct hasher { /* The pieces are so small that a call for each would cost more than the hash. */
+    XXH3_state_t *state;
+    size_t used;
+    uint8_t pending[8192];
+};
+
+static void add(void *data, const void *bytes, size_t size)
 {
-    XXH3_128bits_update(state, bytes, size);
+    struct hasher *h = data;
+    if (size > sizeof(h->pending) - h->used) {
+        XXH3_128bits_update(h->state, h->pending, h->used);
+        XXH3_128bits_update(h->state, bytes, size);
+        h->used = 0;
+    } else if (size > 0) {
+        memcpy(h->pending + h->used, bytes, size);
+        h->used += size;
+    }
 }
 
 /* The result does not depend on packing or compression, which may differ between versions. */
@@ -21,7 +36,9 @@ void policy_digest(const ProtobufCBinaryData *policy, char digest[DIGEST_SIZE])
     XXH3_state_t *state = XXH3_createState();
     PRE(state != NULL);
     XXH3_128bits_reset(state);
-    policy_write_out(&sections.expansion, add, state);
+    struct hasher hasher = {.state = state};
+    policy_write_out(&sections.expansion, add, &hasher);
+    XXH3_128bits_update(state, hasher.pending, hasher.used);
     XXH128_hash_t hash = XXH3_128bits_digest(state);
     XXH3_freeState(state);
     ProtobufCBinaryData source = compressed_read(&sections.source, NULL);

@@ -60,20 +60,35 @@ static bool read_field(struct field_walk *walk, struct field *field)
     return true;
 }
 
+/* Nearly all fields of a large policy have one byte for their number and one for their size. */
+static inline bool is_short_field(const uint8_t *at, const uint8_t *end)
+{
+    return end - at >= 2 && (at[0] & 0x87) == WIRE_SIZED && at[1] < 0x80 && at[1] <= end - at - 2;
+}
+
 bool field_next(struct field_walk *walk, struct field *field)
 {
-    if (walk->at == walk->end || walk->is_broken)
+    const uint8_t *at = walk->at;
+    if (at == walk->end || walk->is_broken)
         return false;
+    if (is_short_field(at, walk->end)) {
+        size_t size = at[1];
+        *field = (struct field){.number = at[0] >> 3,
+                                .start = at,
+                                .size = 2 + size,
+                                .is_sized = true,
+                                .data = {.data = (uint8_t *)(uintptr_t)at + 2, .len = size}};
+        walk->at = at + 2 + size;
+        return true;
+    }
     walk->is_broken = !read_field(walk, field);
     return !walk->is_broken;
 }
 
-/* Nearly all fields of a large policy have one byte for their number and one for their size. */
 static void skip_short_fields(struct field_walk *walk, uint32_t wanted)
 {
     const uint8_t *at = walk->at;
-    while (walk->end - at > UINT8_MAX && (at[0] & 0x87) == WIRE_SIZED && at[1] < 0x80 &&
-           at[0] >> 3 != wanted)
+    while (is_short_field(at, walk->end) && at[0] >> 3 != wanted)
         at += 2 + at[1];
     walk->at = at;
 }
@@ -281,7 +296,7 @@ struct policy_sections policy_sections(const ProtobufCBinaryData *policy)
     struct policy_sections sections = {.expansion = *policy, .proposed = *policy};
     struct field_walk walk = field_walk(policy);
     struct field field;
-    while (field_next(&walk, &field)) {
+    for (; field_next(&walk, &field); skip_short_fields(&walk, POLICY_NODES)) {
         bool is_source = field.number == POLICY_SOURCE;
         if (!is_source &&
             (field.number != POLICY_NODES || field_value(&field.data, NODE_RETIRED) == 0))
