@@ -28,6 +28,13 @@ bench-failover: all
 	python3 $(srcdir)/tests/bench/failover.py --build $(builddir) --runs $${RUNS:-20} \
 	  $${BENCH_BRIEF:+--runs 1 --partition 1}
 
+# Churn among discovered targets; needs root and an idle machine; 8 minutes.
+EXTRA_DIST += tests/bench/bench_discovery.py
+.PHONY: bench-discovery
+bench-discovery: all
+	python3 $(srcdir)/tests/bench/bench_discovery.py --build $(builddir) --waves $${WAVES:-2} \
+		$${BENCH_BRIEF:+--alone --targets 20 --interval 1 --period 1 --waves 1}
+
 # Outages with BGP, compared with a LAN; needs root, bird2, frr and an idle machine; 8 minutes.
 EXTRA_DIST += tests/bench/bench_bgp.py
 .PHONY: bench-bgp

@@ -27,6 +27,7 @@ BRIEF_MAX_S = 300  # for one that ignores BENCH_BRIEF; others take seconds, on a
 
 # What provides a competitor; all others are part of the benchmark.
 PACKAGES = {"Nagios 4": "nagios4-core", "Nagios 4 page": "nagios4-core nagios4-cgi", "Icinga 2": "icinga2-bin",
+            "Prometheus": "prometheus prometheus-blackbox-exporter",
             "HAProxy": "haproxy", "blackbox exporter": "prometheus-blackbox-exporter",
             "libraft": "libraft-dev", "Keepalived, 1 s": "keepalived", "Keepalived, 0.1 s": "keepalived"}
 
@@ -142,6 +143,12 @@ MEASURES = (
     *compare_failovers("on two nodes during a partition", 0, "s"),
     *(Measure("bench-bgp", f"{daemon}: {what}", "ms", f"{daemon} {what}", "Ephor on a LAN", f"LAN {what}", 1.3)
       for daemon in ("BIRD", "FRR") for what in ("link cut", "holder cut off", "service failure")),
+    *(Measure("bench-discovery", f"discovery: {what}", unit, f"Ephor {what}", other, f"{other} {what}", goal)
+      for other, goals in (("Prometheus", (0.2, 0.2, 1, 1)), ("Ephor, a tenth", (10, 10, 10, 10)))
+      for what, unit, goal in zip(("CPU", "memory", "first check", "last first check"), ("s", "MiB", "ms", "ms"),
+                                  goals, strict=True)),
+    Measure("bench-discovery", "discovery: checks over 100 ms late", "", "Ephor late", "Ephor, a tenth",
+            "Ephor, a tenth late", 0),
     *compare_failsafe(),
     *compare_addresses(4),
     *compare_addresses(6),

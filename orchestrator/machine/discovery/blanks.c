@@ -41,11 +41,35 @@ static void find_label(const void *instance, const char *name, char value[LABEL_
         text_copy(value, LABEL_SIZE, found);
 }
 
+static bool has_term(char *const *labels, size_t count, const char *term)
+{
+    for (size_t i = 0; i < count; i++) {
+        size_t at = 0;
+        while (labels[i][at] != '\0' && labels[i][at] == term[at])
+            at++;
+        if (labels[i][at] == '\0')
+            return true;
+    }
+    return false;
+}
+
+/* Each node is tried against each service. Most selectors begin with a label that it does not have,
+ * which is seen without parsing them. */
+static bool may_match(const struct instance *instance, const char *selector)
+{
+    const char *sign = selector;
+    while (*sign != '\0' && *sign != '=' && *sign != '!' && *sign != ' ')
+        sign++;
+    return *sign != '=' || has_term(instance->target.labels, instance->target.n_labels, selector) ||
+           has_term(instance->source->labels, instance->source->n_labels, selector) ||
+           (sign[1] == 'f' && text_starts_with(sign, "=false"));
+}
+
 bool instance_matches(const struct instance *instance, char *const *selectors, size_t count)
 {
     struct selector selector;
     for (size_t i = 0; i < count; i++)
-        if (selector_read(selectors[i], &selector) &&
+        if (may_match(instance, selectors[i]) && selector_read(selectors[i], &selector) &&
             selector_matches(&selector, find_label, instance))
             return true;
     return count == 0;
