@@ -100,7 +100,7 @@ static bool stays_the_same(struct job_table *table, const Ephor__Check *old,
     if (table->old != old || table->fresh != fresh) {
         table->old = old;
         table->fresh = fresh;
-        table->is_same = is_same_question(old, fresh);
+        table->is_same = old == fresh || is_same_question(old, fresh);
     }
     return table->is_same;
 }
@@ -329,7 +329,7 @@ static void exchange(struct jobs *jobs, const struct adoption *a, uint64_t polic
     free(a->work);
     if (old_index == 0 && jobs->results != NULL)
         results_forget_former(jobs->results);
-    shared_checks_free(jobs->questions);
+    shared_checks_take_over(a->questions);
     jobs->questions = a->questions;
 }
 
@@ -348,8 +348,9 @@ static int adopt(struct jobs *jobs, struct shared_bytes *policy, uint64_t policy
                  const Ephor__Assignment *assignment)
 {
     Ephor__Assignment *own = assignment == NULL ? NULL : copy_assignment(assignment);
-    struct adoption a = {
-        .policy = &policy->bytes, .assignment = own, .questions = shared_checks_new()};
+    struct adoption a = {.policy = &policy->bytes,
+                         .assignment = own,
+                         .questions = shared_checks_new(jobs->questions)};
     Ephor__Policy *compared = NULL;
     int err = a.questions == NULL ? ERR_NOMEM : make_list(jobs, &a);
     if (err == ERR_OK)

@@ -12,11 +12,13 @@ enum { SLOTS_MIN = 64, KNOWN = 16 };
 struct question {
     XXH128_hash_t hash;
     Ephor__Check *check; /* NULL: a free slot */
+    bool is_borrowed;    /* from another table */
 };
 
 struct questions {
     struct question *slots; /* open addressing, at most half full */
     size_t mask, count;
+    struct questions *previous;
     uint8_t *bytes; /* of the question at hand */
     size_t room;
     struct known { /* most checks of a policy are like a few others, and given as these */
@@ -25,13 +27,14 @@ struct questions {
     } known[KNOWN];
 };
 
-struct questions *shared_checks_new(void)
+struct questions *shared_checks_new(struct questions *previous)
 {
     struct questions *q = calloc(1, sizeof(*q));
     if (q == NULL)
         return NULL;
     q->slots = calloc(SLOTS_MIN, sizeof(*q->slots));
     q->mask = SLOTS_MIN - 1;
+    q->previous = previous;
     if (q->slots != NULL)
         return q;
     free(q);
@@ -43,7 +46,8 @@ void shared_checks_free(struct questions *q)
     if (q == NULL)
         return;
     for (size_t i = 0; i <= q->mask; i++)
-        ephor__check__free_unpacked(q->slots[i].check, NULL);
+        if (!q->slots[i].is_borrowed)
+            ephor__check__free_unpacked(q->slots[i].check, NULL);
     free(q->slots);
     free(q->bytes);
     free(q);
@@ -55,6 +59,17 @@ static struct question *slot_of(struct question *slots, size_t mask, const XXH12
     while (slots[at].check != NULL && !XXH128_isEqual(slots[at].hash, *hash))
         at = (at + 1) & mask;
     return &slots[at];
+}
+
+void shared_checks_take_over(struct questions *q)
+{
+    for (size_t i = 0; i <= q->mask; i++) {
+        if (q->slots[i].is_borrowed)
+            slot_of(q->previous->slots, q->previous->mask, &q->slots[i].hash)->is_borrowed = true;
+        q->slots[i].is_borrowed = false;
+    }
+    shared_checks_free(q->previous);
+    q->previous = NULL;
 }
 
 static bool grow(struct questions *q)
@@ -104,7 +119,11 @@ static const Ephor__Check *find_or_add(struct questions *q, const ProtobufCBinar
     struct question *question = slot_of(q->slots, q->mask, &hash);
     if (question->check != NULL)
         return question->check;
-    question->check = ephor__check__unpack(NULL, size, q->bytes);
+    if (q->previous != NULL)
+        question->check = slot_of(q->previous->slots, q->previous->mask, &hash)->check;
+    question->is_borrowed = question->check != NULL;
+    if (!question->is_borrowed)
+        question->check = ephor__check__unpack(NULL, size, q->bytes);
     question->hash = hash;
     q->count += question->check != NULL;
     return question->check;

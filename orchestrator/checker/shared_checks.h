@@ -9,7 +9,13 @@
 
 struct questions;
 
-struct questions *shared_checks_new(void);            /* NULL: out of memory */
+/* Unchanged checks are borrowed from the previous table, which may be NULL. Returns NULL if there
+ * is no memory. */
+struct questions *shared_checks_new(struct questions *previous);
+
+/* Frees the previous table, except for what this one has borrowed. */
+void shared_checks_take_over(struct questions *questions);
+
 void shared_checks_free(struct questions *questions); /* NULL is fine; and all that it gave */
 
 /* What a packed check asks: without identity and target. Its bytes stay where they are for as long

@@ -141,6 +141,7 @@ struct core {
     uint8_t diagnosis;     /* This is the last one in the journal. */
     bool is_to_diagnose;   /* Something was observed since diagnosed_ms. */
     int64_t diagnosed_ms;
+    int32_t idle_nodes; /* See core_busy_node_count. */
     uint32_t moves;     /* So many moves have begun. */
     uint32_t commands;  /* So many commands are running. */
     uint32_t handovers; /* Planned moves are handing over so many addresses. */
@@ -170,6 +171,21 @@ CORE_ARRAY(member, member, members)
 CORE_ARRAY(check, check, checks)
 CORE_ARRAY(vip, vip, vips)
 #undef CORE_ARRAY
+
+/* The nodes behind so many were discovered and are only monitored. They have no order, command or
+ * maintenance, so a step need not look at thousands of them. */
+static inline int32_t core_busy_node_count(const struct core *core)
+{
+    return core_node_count(core) - core->idle_nodes;
+}
+
+/* Returns a node that is about to get one of those. */
+static inline struct node *core_busy_node(struct core *core, int32_t i)
+{
+    if (i >= core_busy_node_count(core))
+        core->idle_nodes = core_node_count(core) - 1 - i;
+    return core_node(core, i);
+}
 
 static inline struct node *core_node_of(const struct core *core, int32_t member)
 {

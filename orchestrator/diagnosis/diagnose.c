@@ -478,13 +478,23 @@ static void report_node(struct core *core, int32_t i, struct effects *effects)
 /* Those of which something was seen; and what is behind others, when there are such. */
 static bool report_nodes(struct core *core, struct effects *effects)
 {
-    bool is_any = false;
+    int32_t first = core_node_count(core), last = NONE;
+    bool has_parents = false;
+    for (int32_t i = 0; i < core_busy_node_count(core); i++)
+        has_parents |= core_node(core, i)->is_parent;
     for (int32_t i = 0; i < core_node_count(core); i++) {
-        if (core_node(core, i)->is_to_diagnose)
-            outage_track(core, i, effects);
-        is_any = is_any || core_node(core, i)->is_to_diagnose;
+        if (!core_node(core, i)->is_to_diagnose)
+            continue;
+        outage_track(core, i, effects);
+        first = last == NONE ? i : first;
+        last = i;
     }
-    for (int32_t i = 0; i < core_node_count(core) && is_any; i++)
+    bool is_any = last != NONE;
+    if (is_any && has_parents) {
+        first = 0;
+        last = core_node_count(core) - 1;
+    }
+    for (int32_t i = first; i <= last; i++)
         if (core_node(core, i)->is_to_diagnose || core_node(core, i)->parents[0] != NONE)
             report_node(core, i, effects);
     return is_any;

@@ -283,6 +283,25 @@ START_TEST(a_service_that_never_gets_a_member_is_critical)
 }
 END_TEST
 
+START_TEST(maintenance_keeps_a_failing_node_until_it_expires)
+{
+    Ephor__Request request = EPHOR__REQUEST__INIT;
+    Ephor__Tick tick = EPHOR__TICK__INIT;
+    start(monitored, "n1 n2 n3");
+    request.verb = EPHOR__VERB__MAINTENANCE_ON;
+    request.node = FLEET_TEXT("n2");
+    request.for_ms = 1000;
+    apply_everywhere(EPHOR__FACT__BODY_REQUEST, &request);
+    report("/n2/", EPHOR__STATE__STATE_CRITICAL);
+    answer("n1 n3");
+    ck_assert_str_eq(nodes(), "a n1 n2 n3");
+    fleet.at_ms += 1000;
+    apply_everywhere(EPHOR__FACT__BODY_TICK, &tick);
+    answer("n1 n3");
+    ck_assert_str_eq(nodes(), "a n1 n3");
+}
+END_TEST
+
 START_TEST(earlier_rules_refuse_sources)
 {
     fleet_open(&fleet, "name = \"fleet\";", RULES_SAFE);
@@ -321,6 +340,7 @@ int main(void)
     tcase_add_test(tcase, a_holder_stays_whatever_its_source_says);
     tcase_add_test(tcase, a_new_policy_keeps_the_nodes_that_it_admits);
     tcase_add_test(tcase, a_service_that_never_gets_a_member_is_critical);
+    tcase_add_test(tcase, maintenance_keeps_a_failing_node_until_it_expires);
     tcase_add_test(tcase, earlier_rules_refuse_sources);
     tcase_add_loop_test(tcase, the_dump_keeps_the_selectors, 0, 2);
     suite_add_tcase(suite, tcase);

@@ -475,7 +475,7 @@ bool fence_settle(struct core *core, struct effects *effects)
 int64_t fence_next_ms(const struct core *core)
 {
     int64_t next_ms = NEVER_MS;
-    for (int32_t i = 0; i < core_node_count(core); i++) {
+    for (int32_t i = 0; i < core_busy_node_count(core); i++) {
         const struct node *node = core_node(core, i);
         bool has_end =
             node->fence != FENCE_DONE && (node->fence != FENCE_IDLE || node->fence_timeout_ms > 0);

@@ -143,7 +143,7 @@ static void restart_orders(const struct core *core, core_order_fn *emit, void *d
 
 static void fence_orders(const struct core *core, core_order_fn *emit, void *data)
 {
-    for (int32_t i = 0; i < core_node_count(core); i++) {
+    for (int32_t i = 0; i < core_busy_node_count(core); i++) {
         const struct node *node = core_node(core, i);
         if (node->fence != FENCE_RUNNING)
             continue;
@@ -159,7 +159,7 @@ static void fence_orders(const struct core *core, core_order_fn *emit, void *dat
 
 static void ask_orders(const struct core *core, core_order_fn *emit, void *data)
 {
-    for (int32_t i = 0; i < core_node_count(core); i++) {
+    for (int32_t i = 0; i < core_busy_node_count(core); i++) {
         struct order order = {.kind = ORDER_ASK,
                               .id = core_node(core, i)->ask_order,
                               .node = i,

@@ -9,10 +9,10 @@ static void count_service(struct core *core, const struct service *s)
     core->commands++;
     for (int i = 0; i < 2 && activity_is_move_by_command(s); i++)
         if (moved[i] != NONE)
-            core_node_of(core, moved[i])->commands++;
+            core_busy_node(core, core_member(core, moved[i])->node)->commands++;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (activity_is_command(core_member(core, i)))
-            core_node_of(core, i)->commands++;
+            core_busy_node(core, core_member(core, i)->node)->commands++;
 }
 
 static uint32_t count_addresses(const struct core *core, const struct service *s)
@@ -28,7 +28,7 @@ void command_limit_count(struct core *core)
     core->commands = core->handovers = 0;
     for (int32_t i = 0; (i = stale_next_handover(core, i)) != NONE; i++)
         core->handovers += count_addresses(core, core_service(core, i));
-    for (int32_t i = 0; i < core_node_count(core); i++)
+    for (int32_t i = 0; i < core_busy_node_count(core); i++)
         core_node(core, i)->commands = 0;
     for (int32_t i = 0; (i = stale_next_working(core, i)) != NONE; i++)
         count_service(core, core_service(core, i));

@@ -108,10 +108,10 @@ static int32_t find_lost_site(const struct core *core)
     int32_t lost = NONE;
     if (core->sites.count == 0 || core->rules < RULES_SITES)
         return NONE;
-    for (int32_t i = 0; i < core_node_count(core); i++)
+    for (int32_t i = 0; i < core_busy_node_count(core); i++)
         if (core_node(core, i)->reach == REACH_UP)
             any_answers = answers[core_node(core, i)->site] = true;
-    for (int32_t i = 0; any_answers && i < core_node_count(core); i++) {
+    for (int32_t i = 0; any_answers && i < core_busy_node_count(core); i++) {
         const struct node *node = core_node(core, i);
         if (node->site == NO_SITE || node->reach != REACH_DOWN || answers[node->site])
             continue;
@@ -127,7 +127,7 @@ static int32_t find_lost_site(const struct core *core)
 static void note_failures(struct core *core)
 {
     int32_t lost = find_lost_site(core);
-    for (int32_t i = 0; i < core_node_count(core); i++) {
+    for (int32_t i = 0; i < core_busy_node_count(core); i++) {
         struct node *node = core_node(core, i);
         if (node->is_fallen_stale)
             node->fallen_ms = newest_fall_ms(core, i);
@@ -135,7 +135,7 @@ static void note_failures(struct core *core)
         node->failed_ms = 0;
         node->may_fail = false;
     }
-    for (int32_t i = 0; i < core_node_count(core); i++) {
+    for (int32_t i = 0; i < core_busy_node_count(core); i++) {
         const struct node *own = core_node(core, i);
         if (own->members == NONE || (own->in_maintenance && core->rules >= RULES_SAFE_MAINTENANCE))
             continue;
@@ -157,10 +157,10 @@ static void count_failures(struct core *core)
     core->many_failed = 0;
     core->many_until_ms = 0;
     note_failures(core);
-    for (int32_t i = 0; i < core_node_count(core); i++)
+    for (int32_t i = 0; i < core_busy_node_count(core); i++)
         if (core_node(core, i)->failed_ms > last_ms)
             last_ms = core_node(core, i)->failed_ms;
-    for (int32_t i = 0; i < core_node_count(core); i++) {
+    for (int32_t i = 0; i < core_busy_node_count(core); i++) {
         int64_t failed_ms = core_node(core, i)->failed_ms;
         core->many_nodes += core_node(core, i)->may_fail;
         core->many_failed += failed_ms > 0 && failed_ms + MANY_WINDOW_MS > last_ms;

@@ -216,7 +216,7 @@ static bool refuses_maintenance(const struct core *core, int32_t i, uint8_t site
 
 static void switch_maintenance(struct core *core, int32_t i, const struct fact *f)
 {
-    struct node *node = core_node(core, i);
+    struct node *node = core_busy_node(core, i);
     bool on = f->request.verb == VERB_MAINTENANCE_ON;
     node->is_drained_with_site = false;
     node->in_maintenance = on;
@@ -241,7 +241,7 @@ static bool refuses_site(const struct core *core, uint8_t site, const struct fac
 /* A maintenance of the node alone outlasts that of its site. */
 static void switch_with_site(struct core *core, int32_t i, const struct fact *f)
 {
-    struct node *node = core_node(core, i);
+    struct node *node = core_busy_node(core, i);
     bool on = f->request.verb == VERB_MAINTENANCE_ON;
     int64_t end_ms = until_ms(core, f);
     if (node->in_maintenance ? node->is_drained_with_site : on) {
@@ -322,7 +322,7 @@ void pause_end_expired(struct core *core, struct effects *effects)
                     "the pause has expired");
     }
     end_pauses(core, effects);
-    for (int32_t i = 0; i < core_node_count(core); i++) {
+    for (int32_t i = 0; i < core_busy_node_count(core); i++) {
         struct node *node = core_node(core, i);
         if (!node->in_maintenance || node->maintenance_until_ms == 0 ||
             core->at_ms < node->maintenance_until_ms)
@@ -346,7 +346,7 @@ int64_t pause_next_ms(const struct core *core)
     int64_t next_ms = sooner(NEVER_MS, core->is_paused, core->paused_until_ms);
     for (uint32_t i = 0; i < core->pause_count; i++)
         next_ms = sooner(next_ms, true, core->pauses[i].until_ms);
-    for (int32_t i = 0; i < core_node_count(core); i++)
+    for (int32_t i = 0; i < core_busy_node_count(core); i++)
         next_ms = sooner(next_ms, core_node(core, i)->in_maintenance,
                          core_node(core, i)->maintenance_until_ms);
     return next_ms;

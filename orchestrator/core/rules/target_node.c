@@ -21,7 +21,7 @@ void answered_ask(struct core *core, const struct decision *d)
 {
     if (d->ask == 0)
         return;
-    struct node *node = core_node(core, d->ask - 1);
+    struct node *node = core_busy_node(core, d->ask - 1);
     node->ask_order = core->index;
     node->asked_ms = core->at_ms;
 }

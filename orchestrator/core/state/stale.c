@@ -142,9 +142,18 @@ void stale_link_appended(struct core *core, const struct core_shape *before)
     core->is_many_stale = core->is_fence_stale = true;
 }
 
+static bool is_idle(const struct node *node)
+{
+    return node->is_discovered && node->is_seen_only && !node->in_maintenance &&
+           node->ask_order == 0 && node->commands == 0;
+}
+
 /* Each list is in the order of the policy: they are filled from behind. */
 void stale_link(struct core *core)
 {
+    core->idle_nodes = 0;
+    for (int32_t i = core_node_count(core) - 1; i >= 0 && is_idle(core_node(core, i)); i--)
+        core->idle_nodes++;
     for (int32_t i = 0; i < core_node_count(core); i++)
         core_node(core, i)->checks = core_node(core, i)->members = NONE;
     for (int32_t i = 0; i < core_service_count(core); i++)

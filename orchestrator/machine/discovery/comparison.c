@@ -11,6 +11,8 @@
 enum {
     CHANGE_SIZE_MAX = 512 << 10,
     CHANGE_NODES_MAX = 4000, /* The journal has room for a line about each. */
+    LARGE_NODES = 2000,
+    COLLECT_MS = 15000,
     RENEW_MS = 60000,
     PAUSE_MIN_MS = 250,
     OBJECTS_PER_PAUSE_MS = 10,
@@ -93,13 +95,26 @@ static void compare_lists(struct comparison *c, const Ephor__SourceAnswer *answe
             compare_unlisted(c, (int32_t)i);
 }
 
+/* The nodes of a wave fail one by one. In a large policy they are removed together, unless a
+ * service seems to be down because of them. */
+static bool can_wait(const struct core *core, int32_t node, int64_t at_ms)
+{
+    for (int32_t i = core_node(core, node)->members; i != NONE;
+         i = core_member(core, i)->next_on_node)
+        if (core_service(core, core_member(core, i)->service)->verdict == STATE_CRITICAL)
+            return false;
+    return core->shape.nodes >= LARGE_NODES &&
+           at_ms - discovery_failing_ms(core, node) < COLLECT_MS;
+}
+
 static bool is_needed(const struct comparison *c, int64_t at_ms)
 {
     const Ephor__SourceState *state = discovery_state(c->machine, c->source->name);
     const Ephor__SourceChange *change = &c->change;
     for (size_t i = 0; i < state->n_absent; i++) {
         int32_t node = core_find_node(c->machine->core, state->absent[i]->name);
-        if (node != NONE && discovery_listing(c->machine, node, at_ms) == LISTING_GOING)
+        if (node != NONE && discovery_listing(c->machine, node, at_ms) == LISTING_GOING &&
+            !can_wait(c->machine->core, node, at_ms))
             return true;
     }
     if (change->problem[0] != '\0' || state->problem[0] != '\0')
