@@ -232,7 +232,7 @@ paths:
       description: Requires the role operate. The format changes between versions.
       security: [{token: []}]
       responses:
-        '200': {description: 'The message Snapshot of ephor.proto, without the policy', content: {application/x-protobuf: {}}}
+        '200': {description: 'The message Snapshot of ephor.proto, with the policy only if that has sources', content: {application/x-protobuf: {}}}
         default: *error
   /api/v1/internals:
     get:

@@ -74,7 +74,7 @@ EXTRA_DIST += tests/needs.py tests/needs.sh \
 	tests/lab/fast_profile.py tests/lab/stalls.py \
 	tests/lab/leading.py tests/lab/migration.py \
 	tests/lab/release.sh tests/lab/listener.py tests/lab/lsan.supp tests/lab/distribution.py tests/lab/many_addresses.py tests/lab/many_eyes.py tests/lab/measure.py tests/lab/pair.py tests/lab/pair_fence.py tests/lab/pair_ipv6.py tests/lab/passive.py tests/lab/upgrade.py tests/lab/nodes.py \
-	tests/lab/observers.py \
+	tests/lab/churn.py tests/lab/observers.py \
 	tests/lab/operate.py tests/lab/outages.py tests/lab/partitions.py tests/lab/policy.py tests/lab/quorum.py tests/lab/replay.py tests/lab/run.py \
 	tests/lab/sites.py tests/lab/wan.py \
 	tests/lab/replicated_mysql.py tests/lab/replicated_redis.py tests/lab/scripted_server.py \

@@ -53,6 +53,7 @@ static void on_adopted(struct actor *actor, const Ephor__Adopted *adopted, int f
     if (shared != NULL && actor->policy != NULL &&
         shared_bytes_equal(shared, actor->shared_policy)) { /* what was told of it is forgotten */
         shared_bytes_drop(shared);
+        actor->policy_index = adopted->index;
         nodes_adopt(actor, actor->policy);
         readiness_restart(actor);
         return;
@@ -65,13 +66,21 @@ static void on_adopted(struct actor *actor, const Ephor__Adopted *adopted, int f
         return;
     }
     source_label_nodes(&counts.source, policy);
-    positions_close(actor);
-    nodes_adopt(actor, policy);
-    readiness_adopt(actor, policy, shared, counts.members);
-    lease_ports_adopt(actor);
+    /* Discovery may change the nodes several times a second, so work in progress has to go on. */
+    bool is_graft = adopted->grafted_on != 0 && adopted->grafted_on == actor->policy_index;
+    actor->policy_index = adopted->index;
+    if (is_graft) {
+        nodes_graft(actor, policy);
+        readiness_graft(actor, policy, shared, counts.members);
+    } else {
+        positions_close(actor);
+        nodes_adopt(actor, policy);
+        readiness_adopt(actor, policy, shared, counts.members);
+    }
+    positions_adopt(actor);
+    lease_ports_adopt(actor, is_graft);
     nodes_adopt_duties(actor);
     remote_checks_adopt(actor);
-    positions_adopt(actor);
 }
 
 static bool is_doubted(const Ephor__Lead *lead, const char *name)

@@ -39,6 +39,7 @@ struct actor {
     struct validation *validations;
     size_t validation_count;
     Ephor__Policy *policy; /* in force, but for services, members and checks; NULL: none yet */
+    uint64_t policy_index;
     struct shared_bytes *shared_policy; /* all of it; NULL: there is none yet */
     ProtobufCBinaryData policy_bytes;   /* what is in there */
     uint32_t *service_places;           /* in these */

@@ -21,6 +21,18 @@ void agent_roles_forget(struct actor *actor)
         actor->findings[i].has_led = false;
 }
 
+void agent_roles_renumber(struct actor *actor, struct actor_node *const *by_previous, size_t count)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < actor->role_count; i++) {
+        const struct active_role role = actor->roles[i];
+        if (role.node < count && by_previous[role.node] != NULL)
+            actor->roles[kept++] =
+                (struct active_role){role.service, by_previous[role.node]->number};
+    }
+    actor->role_count = kept;
+}
+
 static int by_service(const void *a, const void *b)
 {
     uint32_t left = ((const struct active_role *)a)->service;

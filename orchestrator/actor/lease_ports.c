@@ -93,14 +93,9 @@ void lease_ports_close(struct actor_node *node)
     node->ports.count = 0;
 }
 
-void lease_ports_adopt(struct actor *actor)
+static void add_vips(struct actor *actor)
 {
     const Ephor__Policy *policy = actor->policy;
-    for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
-        node->ports.is_due =
-            node->ports.sent_ms > 0 && (node->ports.is_due || node->ports.count > 0);
-        lease_ports_close(node);
-    }
     for (size_t i = 0; i < policy->n_vips; i++) {
         for (size_t k = 0; policy->vips[i]->ports != NULL && k < actor->member_count; k++) {
             const struct finding *member = &actor->findings[k];
@@ -113,6 +108,41 @@ void lease_ports_adopt(struct actor *actor)
                 add_vip(node, policy->vips[i]);
         }
     }
+}
+
+/* Discovery changes no VIP, so the rules of a node stay confirmed if it has the same VIPs. */
+static void keep_confirmations(struct node_ports *ports, const struct node_ports *old)
+{
+    if (ports->count != old->count)
+        return;
+    for (size_t i = 0; i < old->count; i++)
+        if (strcmp(ports->list[i].name, old->list[i].name) != 0)
+            return;
+    for (size_t i = 0; i < old->count; i++) {
+        ports->list[i].state = old->list[i].state;
+        text_copy(ports->list[i].problem, TEXT_SIZE, old->list[i].problem);
+    }
+    ports->is_due = old->is_due;
+}
+
+void lease_ports_adopt(struct actor *actor, bool is_graft)
+{
+    struct node_ports *old = calloc(actor->policy->n_nodes + 1, sizeof(*old));
+    PRE(old != NULL);
+    for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
+        old[node->number] = node->ports;
+        node->ports.is_due =
+            node->ports.sent_ms > 0 && (node->ports.is_due || node->ports.count > 0);
+        node->ports.list = NULL;
+        node->ports.count = 0;
+    }
+    add_vips(actor);
+    for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
+        if (is_graft)
+            keep_confirmations(&node->ports, &old[node->number]);
+        free(old[node->number].list);
+    }
+    free(old);
 }
 
 /* ---------------------------------------------------------------- the line and its replies */

@@ -5,7 +5,8 @@
 
 #include "orchestrator/actor/node.h"
 
-void lease_ports_adopt(struct actor *actor); /* once the policy and its members are known */
+void lease_ports_adopt(struct actor *actor,
+                       bool is_graft); /* once the policy and its members are known */
 void lease_ports_close(struct actor_node *node);
 void lease_ports_note_new_channel(struct actor_node *node);
 

@@ -148,6 +148,7 @@ static void add_node(struct actor *actor, const Ephor__Node *policy, uint32_t nu
     node->next = actor->nodes;
     actor->nodes = node;
     node->number = number;
+    node->previous_number = UINT32_MAX;
     text_copy(node->name, sizeof(node->name), policy->name);
     text_copy(node->address, sizeof(node->address), policy->address);
     text_copy(node->user, sizeof(node->user), policy->user);
@@ -180,7 +181,7 @@ static void drop_unlisted(struct actor *actor)
     }
 }
 
-void nodes_adopt(struct actor *actor, const Ephor__Policy *policy)
+static void adopt(struct actor *actor, const Ephor__Policy *policy, bool is_graft)
 {
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)
         node->is_listed = false;
@@ -188,10 +189,13 @@ void nodes_adopt(struct actor *actor, const Ephor__Policy *policy)
         struct actor_node *node = actor_find_node(actor, policy->nodes[i]->name);
         if (node != NULL && is_same(node, policy->nodes[i])) {
             node->is_listed = true;
+            node->previous_number = node->number;
             node->number = (uint32_t)i;
             node->connect_timeout_ms = policy->nodes[i]->connect_timeout_ms;
             node->promises.port = promise_port_of(policy->nodes[i]);
             adopt_host_key(node, policy->nodes[i]->host_key);
+            if (is_graft)
+                continue;
             node->told = REACH_UNTOLD; /* the new policy's state is told anew */
             if (node->phase >= NODE_WARM)
                 node_report_up(node);
@@ -202,6 +206,16 @@ void nodes_adopt(struct actor *actor, const Ephor__Policy *policy)
         if (policy->nodes[i]->transport != EPHOR__TRANSPORT__TRANSPORT_NONE &&
             actor_find_node(actor, policy->nodes[i]->name) == NULL)
             add_node(actor, policy->nodes[i], (uint32_t)i);
+}
+
+void nodes_adopt(struct actor *actor, const Ephor__Policy *policy)
+{
+    adopt(actor, policy, false);
+}
+
+void nodes_graft(struct actor *actor, const Ephor__Policy *policy)
+{
+    adopt(actor, policy, true);
 }
 
 /* This controller leads from now on. What it told of nodes stands in the log, but for the reason

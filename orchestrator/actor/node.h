@@ -72,7 +72,8 @@ struct actor_node {
     struct actor_node *next;
     struct actor *actor;
     char name[NAME_SIZE];
-    uint32_t number; /* in the policy */
+    uint32_t number;          /* in the policy */
+    uint32_t previous_number; /* in the policy before; UINT32_MAX: The node is new. */
     char address[256], user[64];
     char *host_key; /* of the policy; NULL: none */
     uint16_t port;
@@ -125,7 +126,7 @@ struct actor_node {
     bool awaits_heir;        /* a line that releases waits until the next holder is prepared */
     struct short_leases short_leases;
     struct node_promises promises;
-    struct { /* See lease_ports.h. */
+    struct node_ports { /* See lease_ports.h. */
         struct vip_ports *list;
         size_t count;
         bool is_due;     /* The node has not received the present ones. */
@@ -163,7 +164,8 @@ enum {
 
 /* ---- node.c */
 void nodes_adopt(struct actor *actor, const Ephor__Policy *policy);
-void nodes_reconnect(struct actor *actor); /* identities changed */
+void nodes_graft(struct actor *actor, const Ephor__Policy *policy); /* It repeats no reports. */
+void nodes_reconnect(struct actor *actor);                          /* identities changed */
 /* This controller leads from now on; is_unrivalled: by a takeover of the tie-breaker. */
 void nodes_lead(struct actor *actor, bool is_unrivalled);
 void nodes_follow(struct actor *actor); /* it does not any more */

@@ -321,7 +321,8 @@ static void open_reader(struct position_reader *reader, size_t *member)
     reader->check.n_argv = settings->position->n_argv;
     reader->check.timeout_ms = settings->position->timeout_ms;
     reader->count = settings->members;
-    reader->sources = calloc(reader->count, sizeof(reader->sources[0]));
+    if (reader->sources == NULL)
+        reader->sources = calloc(reader->count, sizeof(reader->sources[0]));
     PRE(reader->sources != NULL);
     for (size_t i = 0; i < reader->count; i++) {
         reader->sources[i].reader = reader;
@@ -333,7 +334,8 @@ void positions_adopt(struct actor *actor)
 {
     size_t member = 0;
     actor->reader_count = actor->policy->n_replications;
-    actor->readers = calloc(actor->reader_count + 1, sizeof(actor->readers[0]));
+    if (actor->readers == NULL)
+        actor->readers = calloc(actor->reader_count + 1, sizeof(actor->readers[0]));
     PRE(actor->readers != NULL);
     for (size_t i = 0; i < actor->reader_count; i++) {
         actor->readers[i].actor = actor;

@@ -4,7 +4,8 @@
 
 struct actor;
 
-/* For the active policy, into which they point: close them before that is replaced. */
+/* The readers point into the active policy. Close them before it is replaced, unless only
+ * discovered nodes change, which are never replicas: then they keep their rounds and samples. */
 void positions_adopt(struct actor *actor);
 void positions_close(struct actor *actor);
 

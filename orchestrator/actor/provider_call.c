@@ -239,6 +239,12 @@ struct provider_run *provider_call_start(struct actor *actor, const struct provi
     return run;
 }
 
+void provider_run_set_owner(struct provider_run *run, void *owner)
+{
+    if (run != NULL)
+        run->owner = owner;
+}
+
 void provider_run_abandon(struct provider_run *run)
 {
     if (run == NULL)

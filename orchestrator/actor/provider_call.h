@@ -31,6 +31,9 @@ struct provider_call { /* Everything is borrowed. */
 struct provider_run *provider_call_start(struct actor *actor, const struct provider_call *call,
                                          char problem[TEXT_SIZE]);
 
+/* The owner has moved in memory. The run may be NULL. */
+void provider_run_set_owner(struct provider_run *run, void *owner);
+
 /* Ends the program without calling on_end. The run may be NULL. */
 void provider_run_abandon(struct provider_run *run);
 

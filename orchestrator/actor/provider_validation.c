@@ -101,7 +101,6 @@ void provider_validations_adopt(struct actor *actor)
 {
     size_t count = list_validations(actor, NULL);
     struct validation *list = NULL;
-    provider_validations_cancel(actor);
     if (count > 0) {
         list = calloc(count, sizeof(*list));
         PRE(list != NULL);
@@ -109,13 +108,17 @@ void provider_validations_adopt(struct actor *actor)
         qsort(list, count, sizeof(*list), by_question);
     }
     for (size_t i = 0; i < actor->validation_count && count > 0; i++) {
-        const struct validation *old = &actor->validations[i];
+        struct validation *old = &actor->validations[i];
         struct validation *same = bsearch(old, list, count, sizeof(*list), by_question);
         if (same != NULL) {
+            same->run = old->run;
+            old->run = NULL;
+            provider_run_set_owner(same->run, same);
             same->due_ms = old->due_ms;
             text_copy(same->problem, sizeof(same->problem), old->problem);
         }
     }
+    provider_validations_cancel(actor);
     free(actor->validations);
     actor->validations = list;
     actor->validation_count = count;

@@ -284,7 +284,6 @@ void readiness_decline(struct actor *actor, const struct pending_order *start, c
 
 static void forget_policy(struct actor *actor)
 {
-    agent_roles_forget(actor);
     for (size_t i = 0; i < actor->member_count; i++)
         free(actor->findings[i].text);
     free(actor->findings);
@@ -309,10 +308,9 @@ static void list_members(struct actor *actor)
     }
 }
 
-void readiness_adopt(struct actor *actor, Ephor__Policy *few, struct shared_bytes *policy,
-                     size_t member_count)
+static void replace_policy(struct actor *actor, Ephor__Policy *few, struct shared_bytes *policy,
+                           size_t member_count)
 {
-    readiness_restart(actor);
     forget_policy(actor);
     actor->policy = few;
     if (few == NULL) {
@@ -327,6 +325,77 @@ void readiness_adopt(struct actor *actor, Ephor__Policy *few, struct shared_byte
     PRE(actor->findings != NULL && actor->service_places != NULL);
     list_members(actor);
     provider_validations_adopt(actor);
+}
+
+void readiness_adopt(struct actor *actor, Ephor__Policy *few, struct shared_bytes *policy,
+                     size_t member_count)
+{
+    readiness_restart(actor);
+    agent_roles_forget(actor);
+    replace_policy(actor, few, policy, member_count);
+}
+
+/* Discovery keeps the services, and the order of their members. Returns member_count if the node is
+ * no longer a member. */
+static size_t find_member(const struct actor_node *node, uint32_t service, size_t from)
+{
+    const struct actor *actor = node->actor;
+    for (size_t i = from; i < actor->member_count && actor->findings[i].service <= service; i++)
+        if (actor->findings[i].service == service && actor->findings[i].node == node->number)
+            return i;
+    return actor->member_count;
+}
+
+/* Takes the texts of the old findings. A node that has joined a service is asked again soon. */
+static void carry_findings(struct actor *actor, const struct finding *old, size_t count,
+                           struct actor_node *const *by_previous)
+{
+    size_t *places = calloc(count + 1, sizeof(*places));
+    size_t *joined = calloc(actor->policy->n_nodes + 1, sizeof(*joined));
+    PRE(places != NULL && joined != NULL);
+    for (size_t i = 0; i < actor->member_count; i++)
+        joined[actor->findings[i].node]++;
+    for (size_t i = 0, from = 0; i < count; i++) {
+        const struct actor_node *node = by_previous[old[i].node];
+        places[i] = node == NULL ? actor->member_count : find_member(node, old[i].service, from);
+        if (node == NULL || places[i] == actor->member_count) {
+            free(old[i].text);
+            continue;
+        }
+        actor->findings[places[i]] = old[i];
+        actor->findings[places[i]].node = (uint16_t)node->number;
+        joined[node->number]--;
+        from = places[i] + 1;
+    }
+    for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
+        struct inquiry *inquiry = &node->inquiry;
+        if (inquiry->is_open)
+            inquiry->member = places[inquiry->member];
+        if (joined[node->number] > 0 ||
+            (inquiry->is_open && inquiry->member == actor->member_count))
+            readiness_cancel(node);
+    }
+    free(joined);
+    free(places);
+}
+
+void readiness_graft(struct actor *actor, Ephor__Policy *few, struct shared_bytes *policy,
+                     size_t member_count)
+{
+    struct finding *old = actor->findings;
+    size_t old_count = actor->member_count, old_nodes = actor->policy->n_nodes;
+    struct actor_node **by_previous = calloc(old_nodes + 1, sizeof(struct actor_node *));
+    PRE(by_previous != NULL);
+    for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)
+        if (node->previous_number < old_nodes)
+            by_previous[node->previous_number] = node;
+    actor->findings = NULL;
+    actor->member_count = 0;
+    replace_policy(actor, few, policy, member_count);
+    carry_findings(actor, old, old_count, by_previous);
+    agent_roles_renumber(actor, by_previous, old_nodes);
+    free(by_previous);
+    free(old);
 }
 
 static void run_node(struct actor_node *node)

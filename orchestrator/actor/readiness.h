@@ -20,6 +20,9 @@ struct finding {      /* could this member take its service over? */
 /* Both are taken; few is the policy without services, members and checks. NULL: none. */
 void readiness_adopt(struct actor *actor, Ephor__Policy *few, struct shared_bytes *policy,
                      size_t member_count);
+/* The same after nodes_graft. Findings, inquiries and roles of the remaining nodes are kept. */
+void readiness_graft(struct actor *actor, Ephor__Policy *few, struct shared_bytes *policy,
+                     size_t member_count);
 void readiness_restart(struct actor *actor); /* this controller leads from now on: ask all anew */
 void readiness_run(struct actor *actor);     /* go on with what is due */
 void readiness_cancel(struct actor_node *node);
@@ -29,6 +32,7 @@ void readiness_decline(struct actor *actor, const struct pending_order *start, c
 
 void agent_roles_take(struct actor *actor, const Ephor__Roles *roles);
 void agent_roles_forget(struct actor *actor); /* of another policy */
+void agent_roles_renumber(struct actor *actor, struct actor_node *const *by_previous, size_t count);
 Ephor__AgentRole agent_role_of(const struct actor *actor, size_t member);
 void agent_role_note(struct actor *actor, size_t member, int status); /* of "monitor" */
 

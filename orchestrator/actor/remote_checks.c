@@ -75,8 +75,9 @@ static void place_on(struct actor_node *node, const Ephor__Check *check,
     remote_check->check = check;
     remote_check->is_plugin =
         check->kind == EPHOR__CHECK_KIND__NODE_PLUGIN && remote_check->on_done == NULL;
+    if (remote_check->timeout_ms != check->timeout_ms) /* A new policy does not extend the wait. */
+        remote_check->due_ms = now_mono_ms() + check->timeout_ms;
     remote_check->timeout_ms = check->timeout_ms;
-    remote_check->due_ms = now_mono_ms() + remote_check->timeout_ms;
     const char *why = why_not(node, remote_check);
     append(&node->remote_checks.list, remote_check);
     if (why != NULL) {
@@ -300,26 +301,34 @@ static void forget_questions(struct actor *actor)
     actor->question_count = 0;
 }
 
+static void renumber_member(const struct actor *actor, struct remote_check *remote_check)
+{
+    const struct question *question = find_question(actor, remote_check->question);
+    if (question != NULL && question->check->kind == EPHOR__CHECK_KIND__NODE_AGENT)
+        remote_check->member = question->check->target;
+    else
+        remote_check->role = EPHOR__AGENT_ROLE__ROLE_ANY;
+}
+
 /* What waits is looked up again: its words are those of the new policy. */
 void remote_checks_adopt(struct actor *actor)
 {
     struct remote_check *waiting = actor->strays;
     actor->strays = NULL;
+    forget_questions(actor);
+    if (actor->policy != NULL)
+        list_questions(actor);
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)
         for (struct remote_check **at = &node->remote_checks.list; *at != NULL;) {
             struct remote_check *remote_check = *at;
-            if (remote_check->line != 0) {
-                remote_check->role =
-                    EPHOR__AGENT_ROLE__ROLE_ANY; /* numbers were the old policy's */
+            if (remote_check->line != 0 || remote_check->on_done != NULL) {
+                renumber_member(actor, remote_check);
                 at = &remote_check->next;
                 continue;
             }
             *at = remote_check->next;
             append(&waiting, remote_check);
         }
-    forget_questions(actor);
-    if (actor->policy != NULL)
-        list_questions(actor);
     while (waiting != NULL) {
         struct remote_check *remote_check = waiting;
         waiting = remote_check->next;

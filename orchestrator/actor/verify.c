@@ -7,6 +7,7 @@
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/policy/policy_replication.h"
+#include "orchestrator/proto/message_copy.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,7 @@
 
 struct verify {
     struct actor_node *node;
+    Ephor__Action *action; /* This is a copy, because discovery may replace the policy. */
     Ephor__Check check;
     char synchronous[12];
     bool is_done;
@@ -67,16 +69,18 @@ struct verify *verify_begin(struct actor_node *node, size_t member)
     struct verify *verify = calloc(1, sizeof(*verify) + (count + 1) * sizeof(char *));
     PRE(verify != NULL);
     verify->node = node;
+    verify->action = message_copy(r->verify);
     text_format(verify->synchronous, sizeof(verify->synchronous), "%u", r->synchronous);
     for (size_t i = 0; i < count; i++)
-        verify->argv[i] = r->verify->argv[i];
+        verify->argv[i] = verify->action->argv[i];
     verify->argv[count] = verify->synchronous;
     ephor__check__init(&verify->check);
     verify->check.kind = EPHOR__CHECK_KIND__NODE_PLUGIN;
     verify->check.argv = verify->argv;
     verify->check.n_argv = count + 1;
     verify->check.timeout_ms = r->verify->timeout_ms;
-    remote_checks_ask(node, &verify->check, XXH3_64bits(&member, sizeof(member)), on_done, verify);
+    remote_checks_ask(node, &verify->check, XXH3_64bits(&r->service, sizeof(r->service)), on_done,
+                      verify);
     return verify;
 }
 
@@ -87,7 +91,9 @@ const char *verify_result(const struct verify *verify)
 
 void verify_end(struct verify *verify)
 {
-    if (verify != NULL)
-        remote_checks_abandon(verify->node, verify);
+    if (verify == NULL)
+        return;
+    remote_checks_abandon(verify->node, verify);
+    ephor__action__free_unpacked(verify->action, NULL);
     free(verify);
 }

@@ -97,7 +97,7 @@ static void on_adopted(struct checker *checker, const Ephor__Adopted *adopted, i
     if (err != ERR_OK)
         log_error("policy", "policy %llu: %s, keeping the old one",
                   (unsigned long long)adopted->index, err_text(err));
-    else
+    else if (adopted->grafted_on == 0)
         log_info("policy", "policy %llu: %zu of %zu checks run here",
                  (unsigned long long)adopted->index, checker->jobs.count,
                  checker->jobs.check_count);

@@ -140,6 +140,8 @@ struct shared_bytes *successor_activate(struct machine *machine, struct successo
         old = machine->written_policy;
     }
     machine->written_policy = s->written;
+    machine->written_checks =
+        s->written == NULL ? 0 : (uint32_t)field_count(&s->written->bytes, POLICY_CHECKS);
     if (s->core != machine->core)
         free(machine->core);
     ephor__policy__free_unpacked(machine->policy, NULL);

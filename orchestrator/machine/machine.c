@@ -72,15 +72,31 @@ Ephor__Service *machine_service(const struct machine *machine, int32_t service)
                              (size_t)service);
 }
 
-bool machine_is_previous_policy(const struct machine *machine, uint64_t policy_index)
+static bool is_earlier_graft(const struct machine *machine, uint64_t policy_index)
 {
-    return policy_index != 0 && policy_index == machine->previous_policy_index;
+    return machine->written_policy != NULL && policy_index >= machine_policy_number(machine) &&
+           policy_index < machine->policy_index;
 }
 
-uint32_t machine_renumber_check(const struct machine *machine, uint32_t previous)
+bool machine_is_previous_policy(const struct machine *machine, uint64_t policy_index)
 {
-    return renumbering_apply(machine->previous_checks.pairs, machine->previous_checks.size,
-                             previous);
+    return (policy_index != 0 && policy_index == machine->previous_policy_index) ||
+           is_earlier_graft(machine, policy_index);
+}
+
+uint32_t machine_renumber_check(const struct machine *machine, uint64_t policy_index,
+                                uint32_t check)
+{
+    if (policy_index != machine->previous_policy_index)
+        return check < machine->written_checks ? check : UINT32_MAX;
+    return renumbering_apply(machine->previous_checks.pairs, machine->previous_checks.size, check);
+}
+
+bool machine_is_same_check(const struct machine *machine, uint64_t policy_index, uint32_t check)
+{
+    return policy_index == machine->core->policy_index ||
+           (is_earlier_graft(machine, policy_index) &&
+            machine_renumber_check(machine, policy_index, check) == check);
 }
 
 /* Opinions that were on their way while the policy changed count as if they had come before. */
@@ -90,9 +106,10 @@ static void renumber_opinions(const struct machine *machine, struct fact *fact,
     if (fact->kind != FACT_OPINIONS ||
         !machine_is_previous_policy(machine, fact->opinions.policy_index))
         return;
-    fact->opinions.policy_index = machine->policy_index;
     for (uint32_t i = 0; i < fact->opinions.count; i++)
-        parts->changes[i].check = machine_renumber_check(machine, parts->changes[i].check);
+        parts->changes[i].check =
+            machine_renumber_check(machine, fact->opinions.policy_index, parts->changes[i].check);
+    fact->opinions.policy_index = machine->policy_index;
 }
 
 /* The place of an author; a new one takes a free place, or that of the one longest unheard of. */

@@ -43,6 +43,7 @@ struct machine {
     uint32_t *service_places; /* in shared_policy: policy_service_at */
     struct shared_bytes *shared_policy;  /* all of it */
     struct shared_bytes *written_policy; /* without discovered nodes; NULL: It has no sources. */
+    uint32_t written_checks; /* Its checks come first, so discovery does not renumber them. */
     struct source_states sources;
     struct shared_bytes *at_hand; /* while something is taken whose policy was left out, for it came
                                      as a file: that; else NULL */
@@ -107,10 +108,16 @@ Ephor__Service *machine_service(const struct machine *machine, int32_t service);
 bool machine_may_adopt(const struct machine *machine, const Ephor__PolicyAdopted *adopted,
                        Ephor__PolicyPatch **patch, char *refusal);
 
-/* Opinions about the previous policy still count. A check that is gone gets the number UINT32_MAX.
- */
+/* Opinions about the previous policy still count, and so do older ones about configured checks if
+ * only discovery has changed the policy since. */
 bool machine_is_previous_policy(const struct machine *machine, uint64_t policy_index);
-uint32_t machine_renumber_check(const struct machine *machine, uint32_t previous);
+
+/* Returns the current number of a check of that policy, or UINT32_MAX if it is gone or unknown. */
+uint32_t machine_renumber_check(const struct machine *machine, uint64_t policy_index,
+                                uint32_t check);
+
+/* Does a result that a checker stored under that policy belong to the check with this number? */
+bool machine_is_same_check(const struct machine *machine, uint64_t policy_index, uint32_t check);
 
 /* The snapshot as bytes of an Ephor__Snapshot, malloc'ed (taken by the caller). NULL: no state yet
  * or out of memory. */

@@ -3,6 +3,7 @@
  * time since the entry before. */
 #include "orchestrator/machine/replay.h"
 
+#include "orchestrator/base/text.h"
 #include "orchestrator/machine/discovery/source_facts.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/replay_policy.h"
@@ -65,8 +66,8 @@ void replay_close(struct replay *r)
 
 /* ---------------------------------------------------------------- the other policy */
 
-/* The checks and services of both may have changed. */
-static int link_both(struct replay *r, struct errbuf *e)
+/* The checks of both may have changed, and the services too unless discovery was the cause. */
+static int link_both(struct replay *r, bool is_discovery, struct errbuf *e)
 {
     uint32_t count = r->made.core->shape.checks;
     uint32_t *numbers = calloc(count + 1, sizeof(numbers[0]));
@@ -79,6 +80,8 @@ static int link_both(struct replay *r, struct errbuf *e)
     for (uint32_t i = 0; i < count; i++)
         numbers[i] = (uint32_t)core_find_check(
             r->other.core, core_check_id(r->made.core, core_check(r->made.core, (int32_t)i)));
+    if (is_discovery)
+        memcpy(are_apart, r->are_apart, r->other.core->shape.services * sizeof(are_apart[0]));
     free(r->numbers);
     free(r->are_apart);
     r->numbers = numbers;
@@ -253,10 +256,10 @@ static void translate(const struct replay *r, Ephor__Fact *message)
     if (message->body_case == EPHOR__FACT__BODY_OPINIONS) {
         Ephor__Opinions *opinions = message->opinions;
         if (machine_is_previous_policy(&r->made, opinions->policy_index)) {
-            opinions->policy_index = r->made.policy_index;
             for (size_t i = 0; i < opinions->n_changes; i++)
-                opinions->changes[i]->check =
-                    machine_renumber_check(&r->made, opinions->changes[i]->check);
+                opinions->changes[i]->check = machine_renumber_check(
+                    &r->made, opinions->policy_index, opinions->changes[i]->check);
+            opinions->policy_index = r->made.policy_index;
         }
         opinions->policy_index = translate_index(r, opinions->policy_index);
         for (size_t i = 0; i < opinions->n_changes; i++)
@@ -266,6 +269,26 @@ static void translate(const struct replay *r, Ephor__Fact *message)
         census->policy_index = translate_index(r, census->policy_index);
         for (size_t i = 0; i < census->n_checks; i++)
             translate_count(r, census->checks[i]);
+    }
+}
+
+/* Simulated orders follow their nodes to the new numbers. Those for retired VIPs begin again. */
+static void apply_discovery(struct replay *r, uint64_t index, uint64_t term,
+                            const Ephor__Fact *entry)
+{
+    struct simulation *s = &r->simulation;
+    char names[PLAY_ORDERS_MAX][NAME_SIZE];
+    uint32_t count = s->count, vips = r->other.core->shape.vips;
+    for (uint32_t i = 0; i < count; i++)
+        text_copy(names[i], NAME_SIZE, core_node(r->other.core, s->orders[i].node)->name);
+    machine_take(&r->other, index, term, entry, s->effects, NULL);
+    s->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct simulated_order order = s->orders[i];
+        order.node = core_find_node(r->other.core, names[i]);
+        if (order.node != NONE &&
+            (vips == r->other.core->shape.vips || order.vip < (int32_t)r->other.policy->n_vips))
+            s->orders[s->count++] = order;
     }
 }
 
@@ -279,7 +302,10 @@ static void apply_entry(struct replay *r, uint64_t index, uint64_t term, Ephor__
         entry.body_case = EPHOR__FACT__BODY_TICK;
         entry.tick = &tick;
     }
-    machine_take(&r->other, index, term, &entry, r->simulation.effects, NULL);
+    if (source_facts_include(&entry))
+        apply_discovery(r, index, term, &entry);
+    else
+        machine_take(&r->other, index, term, &entry, r->simulation.effects, NULL);
 }
 
 /* ---------------------------------------------------------------- the way through the log */
@@ -297,7 +323,7 @@ static int begin(struct replay *r, struct errbuf *e)
     if (err == ERR_OK && r->policy != NULL)
         err = adopt(r, e);
     if (err == ERR_OK)
-        err = link_both(r, e);
+        err = link_both(r, false, e);
     r->has_begun = err == ERR_OK;
     if (r->has_begun)
         follow_up(r, true);
@@ -340,7 +366,7 @@ static int go_on(struct replay *r, uint64_t index, uint64_t term, Ephor__Fact *m
     bool is_discovery = source_facts_include(message); /* It may change either history alone. */
     int err = is_adopted && !is_discovery && r->policy != NULL ? adopt(r, e) : ERR_OK;
     if (err == ERR_OK && (is_adopted || is_discovery))
-        err = link_both(r, e);
+        err = link_both(r, is_discovery, e);
     if (err == ERR_OK)
         follow_up(r, is_told);
     decision_diff_advance(&r->comparison, r->at_ms);

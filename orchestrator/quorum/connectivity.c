@@ -13,12 +13,20 @@ struct connectivity_node {
     bool was_alive;
 };
 
+struct connectivity_record {
+    uint64_t hash;
+    uint8_t answer;
+    bool was_alive;
+};
+
 /* ---------------------------------------------------------------- own answers */
 
 static void forget_answers(struct connectivity *connectivity)
 {
     free(connectivity->answers);
     free(connectivity->nodes);
+    free(connectivity->records);
+    connectivity->records = NULL;
     connectivity->answers = NULL;
     connectivity->nodes = NULL;
     connectivity->check_count = connectivity->node_count = 0;
@@ -36,6 +44,8 @@ static bool prepare(struct connectivity *connectivity, const struct connectivity
         forget_answers(connectivity);
         return false;
     }
+    if (view->hash_of != NULL)
+        connectivity->records = calloc(view->checks + 1, sizeof(*connectivity->records));
     connectivity->policy_index = view->policy_index;
     connectivity->check_count = (uint32_t)view->checks;
     connectivity->node_count = (uint32_t)view->nodes;
@@ -68,6 +78,34 @@ static void take_answer(struct connectivity *connectivity, const struct connecti
     node->silent += answer == ANSWER_SILENT;
     node->was_alive |= answer == ANSWER_ALIVE;
     connectivity->answers[check] = (uint8_t)answer;
+    if (connectivity->records != NULL && view->hash_of != NULL)
+        connectivity->records[check] = (struct connectivity_record){
+            view->hash_of(view->data, check), (uint8_t)answer, node->was_alive};
+}
+
+static int by_hash(const void *left, const void *right)
+{
+    const struct connectivity_record *a = left, *b = right;
+    return (a->hash > b->hash) - (a->hash < b->hash);
+}
+
+void connectivity_renumber(struct connectivity *connectivity, const struct connectivity_view *view)
+{
+    struct connectivity_record *old = connectivity->records;
+    size_t count = connectivity->check_count;
+    if (old == NULL || view->hash_of == NULL)
+        return;
+    connectivity->records = NULL;
+    qsort(old, count, sizeof(*old), by_hash);
+    for (uint32_t i = 0; prepare(connectivity, view) && i < view->checks; i++) {
+        const struct connectivity_record key = {.hash = view->hash_of(view->data, i)};
+        const struct connectivity_record *same = bsearch(&key, old, count, sizeof(key), by_hash);
+        if (same != NULL && same->was_alive)
+            take_answer(connectivity, view, i, ANSWER_ALIVE);
+        if (same != NULL)
+            take_answer(connectivity, view, i, (enum answer)same->answer);
+    }
+    free(old);
 }
 
 void connectivity_on_opinions(struct connectivity *connectivity,
@@ -120,8 +158,11 @@ static struct outward look_outward(const struct connectivity *connectivity,
                               .peers = around->peers,
                               .peers_up = around->peers_up};
     for (uint32_t i = 0; i < connectivity->node_count; i++) {
+        bool is_silent = connectivity_is_silent(connectivity, i);
+        if (is_silent && around->is_absent != NULL && around->is_absent(around->data, i))
+            continue;
         outward.nodes += connectivity->nodes[i].was_alive;
-        outward.silent_nodes += connectivity_is_silent(connectivity, i);
+        outward.silent_nodes += is_silent;
     }
     return outward;
 }

@@ -11,7 +11,8 @@
 
 struct connectivity {
     uint64_t policy_index;
-    uint8_t *answers; /* by check: what the own newest answer was */
+    uint8_t *answers;                    /* by check: what the own newest answer was */
+    struct connectivity_record *records; /* by check, if the policy has sources */
     uint32_t check_count;
     struct connectivity_node *nodes;
     uint32_t node_count;
@@ -26,8 +27,13 @@ struct connectivity_view { /* of the policy in force */
     size_t checks, nodes;
     /* The node that this check tells something about; -1: none, or it leads to nothing. */
     int32_t (*node_of)(const void *data, uint32_t check);
+    /* Returns what identifies a check in all policies. It is NULL without sources. */
+    uint64_t (*hash_of)(const void *data, uint32_t check);
     const void *data;
 };
+
+/* Discovery has renumbered checks and nodes. Checkers do not repeat their answers after that. */
+void connectivity_renumber(struct connectivity *connectivity, const struct connectivity_view *view);
 
 /* What a checker is about to tell under the policy in force, and how its canaries are. */
 void connectivity_on_opinions(struct connectivity *connectivity,
@@ -39,6 +45,9 @@ struct connectivity_around {
     bool has_checkers;                     /* all of them are there */
     uint32_t peers, peers_up;              /* other controllers, and the links to them */
     const struct lone_leader *lone_leader; /* NULL: it is none */
+    /* The silence of a node that has left its source is expected. This may be NULL. */
+    bool (*is_absent)(const void *data, uint32_t node);
+    const void *data;
 };
 
 /* Do the checks of this node say that it has stopped answering? */

@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/controller_hosts.h"
+#include "orchestrator/machine/discovery/discovery.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/quorum.h"
@@ -54,12 +55,19 @@ static bool describe_lone_leader(struct quorum *q, struct lone_leader *leader)
     return true;
 }
 
+static bool is_absent(const void *data, uint32_t node)
+{
+    const struct machine *machine = data;
+    return node < machine->policy->n_nodes && discovery_absence(machine, (int32_t)node) != NULL;
+}
+
 /* Level-triggered, too. */
 void connectivity_report(struct quorum *q)
 {
     char reason[TEXT_SIZE];
     struct lone_leader leader;
-    struct connectivity_around around = {.has_checkers = has_checkers(q)};
+    struct connectivity_around around = {
+        .has_checkers = has_checkers(q), .is_absent = is_absent, .data = &q->machine};
     if (q->machine.core == NULL || q->is_connectivity_proposed || q->leader == 0)
         return;
     cluster_count_peers(q, &around.peers, &around.peers_up);

@@ -179,7 +179,7 @@ static void adopt(void)
     apply(&fact);
     if (w.q.machine.policy_index != w.written)
         abort();
-    observers_on_policy(w.q.observers);
+    observers_on_policy(w.q.observers, false);
 }
 
 static void add_observer(uint8_t key)

@@ -27,6 +27,7 @@ import bad_input  # noqa: E402,F401
 import balancer  # noqa: E402,F401
 import bgp  # noqa: E402,F401
 import certificates  # noqa: E402,F401
+import churn  # noqa: E402,F401
 import clouds  # noqa: E402,F401
 import dashboards  # noqa: E402,F401
 import diagnosis  # noqa: E402,F401

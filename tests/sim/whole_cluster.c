@@ -321,8 +321,9 @@ void observers_free(struct observers *observers)
     (void)observers;
 }
 
-void observers_on_policy(struct observers *observers)
+void observers_on_policy(struct observers *observers, bool is_graft)
 {
+    (void)is_graft;
     (void)observers;
 }
 

@@ -302,6 +302,25 @@ START_TEST(maintenance_keeps_a_failing_node_until_it_expires)
 }
 END_TEST
 
+START_TEST(late_opinions_about_configured_checks_count)
+{
+    start(monitored, "n1 n2");
+    uint64_t index = machine->policy_index;
+    int32_t configured = core_find_check(machine->core, "lb/a/ssh");
+    int32_t discovered = core_find_check(machine->core, "shop/n1/port");
+    answer("-n1 n2");
+    answer("n2 n3");
+    fleet_report(&fleet, index, configured, EPHOR__STATE__STATE_CRITICAL);
+    fleet_report(&fleet, index, discovered, EPHOR__STATE__STATE_CRITICAL);
+    ck_assert_int_eq(core_check(machine->core, configured)->verdict, STATE_CRITICAL);
+    ck_assert_int_eq(core_check(machine->core, discovered)->verdict, STATE_OK);
+    ck_assert(machine_is_same_check(machine, index, (uint32_t)configured));
+    ck_assert(!machine_is_same_check(machine, index, (uint32_t)discovered));
+    ck_assert(fleet_adopt(&fleet, narrower));
+    ck_assert(!machine_is_previous_policy(machine, index));
+}
+END_TEST
+
 START_TEST(earlier_rules_refuse_sources)
 {
     fleet_open(&fleet, "name = \"fleet\";", RULES_SAFE);
@@ -341,6 +360,7 @@ int main(void)
     tcase_add_test(tcase, a_new_policy_keeps_the_nodes_that_it_admits);
     tcase_add_test(tcase, a_service_that_never_gets_a_member_is_critical);
     tcase_add_test(tcase, maintenance_keeps_a_failing_node_until_it_expires);
+    tcase_add_test(tcase, late_opinions_about_configured_checks_count);
     tcase_add_test(tcase, earlier_rules_refuse_sources);
     tcase_add_loop_test(tcase, the_dump_keeps_the_selectors, 0, 2);
     suite_add_tcase(suite, tcase);

@@ -163,7 +163,7 @@ static void adopt(uint32_t observers)
     ck_assert_uint_eq(q.machine.policy_index, written);
     free(adopted.policy.data);
     ephor__policy__free_unpacked(policy, NULL);
-    observers_on_policy(q.observers);
+    observers_on_policy(q.observers, false);
 }
 
 static void change(Ephor__Observer *added, const char *removed)

@@ -53,8 +53,10 @@ static int fetch_state(const struct ctl *ctl, struct cluster_state *c, struct er
         return ERR_REFUSED;
     c->snapshot = ephor__snapshot__unpack(NULL, c->state.body.size,
                                           (const uint8_t *)buf_string(&c->state.body));
-    if (c->snapshot == NULL || c->snapshot->policy.data != NULL)
+    if (c->snapshot == NULL)
         return err_set(e, ERR_PROTOCOL, "the state that ephord sent cannot be read");
+    if (c->snapshot->policy.len > 0) /* It has the discovered nodes. */
+        return ERR_OK;
     text_format(path, sizeof(path), "/api/v1/config/policy?number=%llu",
                 (unsigned long long)c->snapshot->policy_index);
     return fetch(ctl, path, &c->policy, e);
@@ -63,7 +65,7 @@ static int fetch_state(const struct ctl *ctl, struct cluster_state *c, struct er
 static int restore(const struct cluster_state *c, struct machine *machine, struct errbuf *e)
 {
     const ProtobufCBinaryData policy = bytes_of_buf(&c->policy.body);
-    machine->at_hand = shared_bytes_take(&policy, -1);
+    machine->at_hand = policy.len == 0 ? NULL : shared_bytes_take(&policy, -1);
     int err = machine_become(machine, 0, 0, c->snapshot, e);
     shared_bytes_drop(machine->at_hand);
     machine->at_hand = NULL;

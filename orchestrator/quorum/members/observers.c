@@ -35,6 +35,7 @@ struct watcher { /* an observer that is linked */
     uint64_t policy_index;   /* that it was sent last on this link */
     uint64_t news;           /* that it was told */
     int64_t since_ms, received_ms, updated_ms;
+    int64_t awaited_until_ms; /* The census waits so long for it to catch up with discovery. */
 };
 
 struct observers {
@@ -159,8 +160,11 @@ void observers_send_verdicts(struct observers *o, const Ephor__Verdicts *verdict
 static bool is_held(const struct observers *o)
 {
     uint32_t waited_for = o->quorum->machine.registry.count;
-    for (const struct watcher *w = o->watchers; w != NULL; w = w->next)
+    for (const struct watcher *w = o->watchers; w != NULL; w = w->next) {
+        if (!is_up_to_date(o, w) && now_mono_ms() < w->awaited_until_ms)
+            return true;
         waited_for -= waited_for > 0 && is_up_to_date(o, w) ? 1 : 0;
+    }
     return waited_for > 0 && now_mono_ms() < o->held_until_ms;
 }
 
@@ -403,14 +407,19 @@ static uint32_t checks_to_count(const struct core *core)
     return 0;
 }
 
-void observers_on_policy(struct observers *o)
+/* If each change by discovery waited for a missing observer, the others would never be counted. */
+void observers_on_policy(struct observers *o, bool is_graft)
 {
     const struct quorum *q = o->quorum;
-    for (struct watcher *w = o->watchers; w != NULL; w = w->next)
+    for (struct watcher *w = o->watchers; w != NULL; w = w->next) {
+        if (is_graft && is_up_to_date(o, w))
+            w->awaited_until_ms = now_mono_ms() + HOLD_MS;
         census_hush(&o->table, &w->voice);
+    }
     census_begin(&o->table, q->machine.policy_index, checks_to_count(q->machine.core));
     census_report_all(&o->table);
-    o->held_until_ms = now_mono_ms() + HOLD_MS;
+    if (!is_graft)
+        o->held_until_ms = now_mono_ms() + HOLD_MS;
     o->news++;
 }
 

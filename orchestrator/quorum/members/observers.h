@@ -28,7 +28,7 @@ void observers_on_frame(struct observers *observers, uint32_t id, const uint8_t 
                         size_t size);
 
 /* Another policy is in force; the members are others; this controller leads, or another one. */
-void observers_on_policy(struct observers *observers);
+void observers_on_policy(struct observers *observers, bool is_graft);
 void observers_on_members(struct observers *observers);
 void observers_on_leader(struct observers *observers);
 

@@ -6,6 +6,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/roster.h"
+#include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/clock_health.h"
@@ -144,6 +145,32 @@ static void take_present(struct observer_process *o, const Ephor__ObserverUpdate
     choose(o);
 }
 
+static int32_t node_of_check(const void *data, uint32_t check)
+{
+    const Ephor__Policy *policy = data;
+    const Ephor__Check *c = policy->checks[check];
+    if (!c->failover || c->scope == EPHOR__SCOPE__VIP)
+        return NONE;
+    return (int32_t)(c->scope == EPHOR__SCOPE__NODE ? c->target : policy->members[c->target]->node);
+}
+
+static uint64_t hash_of_check(const void *data, uint32_t check)
+{
+    const Ephor__Policy *policy = data;
+    return policy_check_hash(policy->checks[check]);
+}
+
+static struct connectivity_view view_of(const struct observer_checks *looks)
+{
+    const Ephor__Policy *policy = looks->policy;
+    return (struct connectivity_view){.policy_index = looks->policy_index,
+                                      .checks = policy->n_checks,
+                                      .nodes = policy->n_nodes,
+                                      .node_of = node_of_check,
+                                      .hash_of = policy->n_sources > 0 ? hash_of_check : NULL,
+                                      .data = policy};
+}
+
 static void take_policy(struct observer_process *o, const Ephor__ObserverUpdate *update)
 {
     struct errbuf e = {.text = ""};
@@ -153,7 +180,13 @@ static void take_policy(struct observer_process *o, const Ephor__ObserverUpdate 
                   (unsigned long long)update->policy_index, e.text);
         return;
     }
-    log_info("policy", "following policy %llu", (unsigned long long)update->policy_index);
+    const struct connectivity_view view = view_of(&o->looks);
+    uint64_t file = policy_digest_number(update->digest);
+    if (o->looks.policy->n_sources > 0 && file == o->policy_file)
+        connectivity_renumber(&o->connectivity, &view);
+    else
+        log_info("policy", "following policy %llu", (unsigned long long)update->policy_index);
+    o->policy_file = file;
     observer_checks_choose(&o->looks, o->id, o->present, o->present_count);
     observer_send_policy(o);
     report_again(o);
@@ -250,24 +283,11 @@ static void on_unmet(void *data, uint32_t id, uint64_t incarnation)
 
 /* ---------------------------------------------------------------- what its checkers say */
 
-static int32_t node_of_check(const void *data, uint32_t check)
-{
-    const Ephor__Policy *policy = data;
-    const Ephor__Check *c = policy->checks[check];
-    if (!c->failover || c->scope == EPHOR__SCOPE__VIP)
-        return NONE;
-    return (int32_t)(c->scope == EPHOR__SCOPE__NODE ? c->target : policy->members[c->target]->node);
-}
-
 void observer_on_opinions(struct observer_process *o, const Ephor__Opinions *opinions)
 {
     if (!observer_checks_take(&o->looks, opinions))
         return;
-    const struct connectivity_view view = {.policy_index = o->looks.policy_index,
-                                           .checks = o->looks.policy->n_checks,
-                                           .nodes = o->looks.policy->n_nodes,
-                                           .node_of = node_of_check,
-                                           .data = o->looks.policy};
+    const struct connectivity_view view = view_of(&o->looks);
     connectivity_on_opinions(&o->connectivity, &view, opinions);
     observer_judge(o);
     observer_report_changes(o, opinions);

@@ -47,6 +47,7 @@ struct observer_process {
     uint32_t present[OBSERVERS_MAX];
     size_t present_count;
     struct observer_checks looks;
+    uint64_t policy_file; /* This is the digest of the policy, which discovery does not change. */
     struct connectivity connectivity;
     struct clock_health clock_health;
     bool sees;

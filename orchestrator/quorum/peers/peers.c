@@ -55,17 +55,33 @@ static int32_t node_of_check(const void *data, uint32_t check)
     return c->scope == SCOPE_NODE ? c->target : core_member(core, c->target)->node;
 }
 
+static uint64_t hash_of_check(const void *core, uint32_t check)
+{
+    return core_check(core, (int32_t)check)->hash;
+}
+
+static struct connectivity_view view_of(const struct core *core)
+{
+    return (struct connectivity_view){.policy_index = core->policy_index,
+                                      .checks = core->shape.checks,
+                                      .nodes = core->shape.nodes,
+                                      .node_of = node_of_check,
+                                      .hash_of = core->has_sources ? hash_of_check : NULL,
+                                      .data = core};
+}
+
+void peers_renumber_answers(struct quorum *q)
+{
+    const struct connectivity_view view = view_of(q->machine.core);
+    connectivity_renumber(&q->connectivity, &view);
+}
+
 /* What it is about to say to all. */
 static void take_opinions(struct quorum *q, const Ephor__Opinions *opinions)
 {
-    const struct core *core = q->machine.core;
-    if (core == NULL)
+    if (q->machine.core == NULL)
         return;
-    const struct connectivity_view view = {.policy_index = q->machine.policy_index,
-                                           .checks = core->shape.checks,
-                                           .nodes = core->shape.nodes,
-                                           .node_of = node_of_check,
-                                           .data = core};
+    const struct connectivity_view view = view_of(q->machine.core);
     connectivity_on_opinions(&q->connectivity, &view, opinions);
     connectivity_report(q);
 }

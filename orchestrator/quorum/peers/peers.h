@@ -20,6 +20,7 @@ void peers_renew_lead(struct quorum *q); /* A follower sends it only if it has c
 void peers_send_orders(struct quorum *quorum, bool always);
 void peers_send_roles(struct quorum *quorum);  /* to the actor, if they changed */
 void peers_send_policy(struct quorum *quorum); /* to checkers and actor */
+void peers_send_graft(struct quorum *q);       /* The same after a change by discovery. */
 void peers_send_policy_to(struct quorum *quorum, struct peer *peer);
 void peers_send_journal(struct quorum *quorum);    /* to status: its newest lines */
 void peers_send_assignment(struct quorum *quorum); /* to checkers: who runs what, if it changed */
@@ -30,5 +31,8 @@ void peers_send_state(struct quorum *quorum);      /* to status */
 /* To status, the newest entry: as its bytes, or as the fact by which the policy in force came. */
 void peers_send_fact(struct quorum *quorum, const void *bytes, size_t size);
 void peers_send_adopted(struct quorum *quorum, const Ephor__Fact *fact);
+
+/* Carries the answers of the own checkers over to the policy that discovery has just made. */
+void peers_renumber_answers(struct quorum *q);
 
 #endif

@@ -189,7 +189,7 @@ static bool assignments_make(const struct quorum *q, struct assignments *assignm
     return true;
 }
 
-void peers_send_policy_to(struct quorum *q, struct peer *peer)
+static void send_policy(struct quorum *q, struct peer *peer, bool is_graft)
 {
     Ephor__Adopted adopted = EPHOR__ADOPTED__INIT;
     struct assignments assignments;
@@ -201,6 +201,8 @@ void peers_send_policy_to(struct quorum *q, struct peer *peer)
     if (peer->role == EPHOR__ROLE__CHECKER && assignments_make(q, &assignments))
         adopted.assignment = &assignments.message;
     adopted.index = machine->policy_index;
+    if (is_graft && machine == &q->machine)
+        adopted.grafted_on = machine->previous_policy_index;
     if (policy->fd < 0)
         adopted.policy = policy->bytes;
     link_send(peer->link, MESSAGE_OF(ADOPTED, adopted, &adopted), policy->fd);
@@ -208,6 +210,11 @@ void peers_send_policy_to(struct quorum *q, struct peer *peer)
         q->roles_digest = 0; /* it has forgotten them */
     if (adopted.assignment != NULL)
         assignments_free(&assignments);
+}
+
+void peers_send_policy_to(struct quorum *q, struct peer *peer)
+{
+    send_policy(q, peer, false);
 }
 
 void peers_send_assignment(struct quorum *q)
@@ -299,11 +306,21 @@ void peers_send_verdicts(struct quorum *q)
     send_verdicts(&batch);
 }
 
-void peers_send_policy(struct quorum *q)
+static void send_policy_to_all(struct quorum *q, bool is_graft)
 {
     for (uint32_t i = 0; i < QUORUM_CHECKERS_MAX; i++)
-        peers_send_policy_to(q, &q->checkers[i]);
-    peers_send_policy_to(q, &q->actor);
+        send_policy(q, &q->checkers[i], is_graft);
+    send_policy(q, &q->actor, is_graft);
+}
+
+void peers_send_policy(struct quorum *q)
+{
+    send_policy_to_all(q, false);
+}
+
+void peers_send_graft(struct quorum *q)
+{
+    send_policy_to_all(q, true);
 }
 
 /* ---------------------------------------------------------------- feeds of the status process */

@@ -11,6 +11,10 @@ static bool write_state(const struct feed *feed, struct buf *out)
     Ephor__Snapshot snapshot = EPHOR__SNAPSHOT__INIT;
     snapshot.policy_index = machine->policy_index;
     snapshot.policy_digest = (char *)(uintptr_t)machine->policy_digest;
+    if (machine->written_policy != NULL) { /* A second request could find other nodes. */
+        snapshot.written_policy = machine->written_policy->bytes;
+        snapshot.policy = machine_policy_bytes(machine);
+    }
     snapshot.roll_cluster = feed->state == NULL ? NULL : feed->state->hosts;
     snapshot.core.len = snapshot_size(machine->core);
     snapshot.core.data = malloc(snapshot.core.len);

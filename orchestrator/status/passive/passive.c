@@ -97,7 +97,7 @@ static uint32_t find_stored_s(const struct passive *p, const char *id)
     struct result result;
     bool is_stored = table != NULL && check != NONE &&
                      results_read(table, (uint32_t)check, &result) &&
-                     result.policy_index == p->machine->core->policy_index;
+                     machine_is_same_check(p->machine, result.policy_index, (uint32_t)check);
     return is_stored ? result.found_s : 0;
 }
 

@@ -93,7 +93,7 @@ void public_site_refresh(struct public_site *site)
 {
     _Static_assert((int)PUBLIC_SERVICES_MAX <= (int)ARCHIVE_NAMES_MAX, "one question is enough");
     const Ephor__PublicPage *page = page_of(site);
-    uint64_t policy = site->feed->machine.policy_index;
+    uint64_t policy = machine_policy_number(&site->feed->machine);
     if (page == NULL || site->is_asking ||
         (policy == site->days_policy && now_mono_ms() < site->days_due_ms))
         return;

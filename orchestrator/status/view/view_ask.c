@@ -34,7 +34,7 @@ static void report_rest(struct observed *result)
 bool view_result(const struct view *view, int32_t check, struct observed *result)
 {
     if (!observed_read(view->feed->results, (uint32_t)check, result) ||
-        result->policy_index != view->core->policy_index ||
+        !machine_is_same_check(&view->feed->machine, result->policy_index, (uint32_t)check) ||
         (strcmp(result->reason, "elsewhere") == 0 && !core_is_elsewhere(view->core, check)))
         return false;
     if (view_rests(view, result))
