@@ -7,6 +7,7 @@ import shutil
 import time
 
 from clients import Client, Reader, Roles, Writer
+from fleet import Fleet
 from lab import ask, claim, wait_for
 from machines import GATEWAY, NETWORK, Host, Machine, Switch
 from outside import CERTIFICATE, KEY, MAIL_USER, SECRETS, Outside
@@ -89,6 +90,7 @@ class Site:
         self.switches = [Switch(f"switch-{letter}", 21 + n) for n, letter in enumerate("ab")]
         self.hosts = [Host(f"h{n:02}", 30 + n, args, self.switches[n % 2]) for n in range(1, args.hosts + 1)]
         self.outside = Outside(self.machines, timeline)
+        self.fleet = Fleet(self.machines)
         self.writer = Writer("db", "db", f"{NETWORK}.220", 5432, self)
         self.clients = [*(Client("shop", f"shop{n}", f"{NETWORK}.20{n}", 80, self) for n in (1, 2, 3)),
                         Client("web", "web", f"{NETWORK}.210", 8080, self), self.writer]
@@ -194,6 +196,7 @@ class Site:
             for n, other in enumerate(self.machines):
                 machine.write(f"/etc/ephor/pdu{n}.secret", f"plug={other.name}\npassword={SECRETS['pdu']}\n", 0o600)
             machine.run("useradd", "--groups", "ephor", "oncall")
+        self.fleet.replace(born=4)
         self.write_configuration(self.machines)
         first.run("ephorctl", "config", "apply", "--yes")
         for machine in self.machines[1:]:

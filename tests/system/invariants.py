@@ -313,6 +313,21 @@ class Judge:
         if name in (machine.name for machine in self.away) and all(row["object"] != name for row in critical_rows()):
             self.violate("TRUTHFUL/dead-machine-is-a-warning", f"only the checks of {name} are critical")
 
+    def expect_fleet(self):
+        """All controllers have the living workers, and none of these was ever removed."""
+        def complaint():
+            wanted = self.site.fleet.names()
+            for machine in self.present():
+                nodes = (self.status([machine]) or {"nodes": []})["nodes"]
+                found = {node["name"]: node["state"] for node in nodes if node["name"].startswith("fleet-")}
+                if found != dict.fromkeys(wanted, "ok"):
+                    return f"{machine.name} has {found} instead of {wanted}"
+            return ""
+        self.eventually("LIVENESS", complaint)
+        removed = re.findall(r"(fleet-[\w-]+):? removed", self.present()[0].log("--unit=ephor"))
+        if lost := self.site.fleet.names() & set(removed):
+            self.violate("NO-HARM", f"the healthy workers {lost} were removed")
+
     def expect_mail(self, words, since):
         def not_mailed():
             is_mailed = any(words in message.text for message in self.site.outside.received("mail", since))

@@ -304,6 +304,24 @@ def downtime(op):
     op.ctl("downtime", host.name, "--off")
 
 
+@step(2)
+def discovery(op):
+    """Workers are replaced in waves, and between these their source lies."""
+    def lines(words):
+        return sum(machine.log("--unit=ephor").count(words) for machine in op.judge.present())
+    fleet = op.site.fleet
+    op.judge.expect_fleet()
+    for lie in op.random.sample(("empty", "half", "garbage"), 3):
+        op.note(f"the list of workers is {lie}, and then two of them are replaced")
+        words = "the source fails" if lie == "garbage" else "absent, but kept"
+        before = lines(words)
+        fleet.publish({"empty": "[]", "half": fleet.listing(every=2), "garbage": "<html>"}[lie])
+        op.judge.eventually("JOURNALED", lambda w=words, n=before: lines(w) <= n and f"no line says '{w}'")
+        op.judge.expect_fleet()
+        fleet.replace(born=2, ended=2)
+        op.judge.expect_fleet()
+
+
 # ---------------------------------------------------------------- planned work on machines
 
 @step(2)
