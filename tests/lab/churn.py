@@ -4,6 +4,7 @@ import itertools
 import json
 import os
 import re
+import signal
 import threading
 
 import observers
@@ -147,6 +148,9 @@ def churn_keeps_a_discovered_holder(lab):
         lab.restart_sampler()
         publish(lab, "spare")
         await_churn(lab, 40)
+        os.kill(lab.process("quorum")["pid"], signal.SIGKILL)  # It applies all changes again.
+        lab.in_log("starting it again")
+        await_churn(lab, 60)
         lab.client_reaches("n3")
         claim_kept(lab.watched()[1], "the address did not stay on the discovered node")
         lab.ctl("switchover", "web", "--to", "n2", "--yes")
