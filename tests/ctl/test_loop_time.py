@@ -58,6 +58,8 @@ ENDINGS = {
     "badge": [f"{SERVICE}.svg"],
     "roll_action": ["start"],
 }
+# The stage has no OpenID provider and no signed link, so these can only refuse.
+NEED_LOGINS = ("/login", "/login/callback", "/ack")
 # What is posted. Other routes get an empty object, which they may refuse.
 BODIES = {
     "passive": ["".join(f"[0] PROCESS_SERVICE_CHECK_RESULT;web1;{name};0;fine\n" for name in names) for names in
@@ -125,7 +127,8 @@ class Stage:
         """The longest turn in milliseconds. The second request ends the turn that answered the first."""
         self.longest[:] = bytes(8)
         status, answer = self.ask(path, body, accept)
-        claim(status < (400 if body is None else 500) or (status == 503 and path.startswith("/service/")),
+        may_refuse = body is not None or path in NEED_LOGINS
+        claim(status < (500 if may_refuse else 400) or (status == 503 and path.startswith("/service/")),
               f"{path}: {status} {answer[:200]}")
         self.ask("/leader")
         return struct.unpack("q", self.longest)[0] / 1000
