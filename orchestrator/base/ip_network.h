@@ -16,6 +16,11 @@ struct ip_network {
 /* An address without a length is a network of its own. The length 0 is rejected. */
 bool ip_network_parse(const char *text, struct ip_network *network);
 
+/* This one accepts the length 0, too. */
+bool ip_network_parse_any(const char *text, struct ip_network *network);
+
+bool ip_network_contains(const struct ip_network *outer, const struct ip_network *inner);
+
 /* Writes the shortest form, always with a length. */
 const char *ip_network_format(const struct ip_network *network, char text[IP_NETWORK_SIZE]);
 

@@ -16,7 +16,6 @@ libbase_a_SOURCES = \
 	orchestrator/base/log.c orchestrator/base/log.h \
 	orchestrator/base/mask.c orchestrator/base/mask.h orchestrator/base/mask_files.c \
 	orchestrator/base/ocf.c orchestrator/base/ocf.h \
-	orchestrator/base/network.c orchestrator/base/network.h \
 	orchestrator/base/secret_file.c orchestrator/base/secret_file.h \
 	orchestrator/base/selector.c orchestrator/base/selector.h \
 	orchestrator/base/shorten.c orchestrator/base/shorten.h \

@@ -141,7 +141,9 @@ struct core {
     uint8_t diagnosis;     /* This is the last one in the journal. */
     bool is_to_diagnose;   /* Something was observed since diagnosed_ms. */
     int64_t diagnosed_ms;
-    int32_t idle_nodes; /* See core_busy_node_count. */
+    int32_t idle_nodes;          /* See core_busy_node_count. */
+    uint64_t blocks_to_diagnose; /* See core_node_block. */
+    uint32_t critical_nodes;
     uint32_t moves;     /* So many moves have begun. */
     uint32_t commands;  /* So many commands are running. */
     uint32_t handovers; /* Planned moves are handing over so many addresses. */
@@ -185,6 +187,19 @@ static inline struct node *core_busy_node(struct core *core, int32_t i)
     if (i >= core_busy_node_count(core))
         core->idle_nodes = core_node_count(core) - 1 - i;
     return core_node(core, i);
+}
+
+/* One bit stands for many nodes, so that those with is_to_diagnose are found without a visit to
+ * each. */
+static inline uint64_t core_node_block(int32_t node)
+{
+    return UINT64_C(1) << ((uint32_t)node / 128 % 64);
+}
+
+static inline void core_mark_to_diagnose(struct core *core, struct node *node)
+{
+    node->is_to_diagnose = true;
+    core->blocks_to_diagnose |= core_node_block((int32_t)(node - core_node(core, 0)));
 }
 
 static inline struct node *core_node_of(const struct core *core, int32_t member)

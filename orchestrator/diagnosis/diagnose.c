@@ -435,7 +435,8 @@ void diagnose_all(const struct core *core, struct diagnosis *diagnosis)
     struct concern concern = {.check = NONE, .node = NONE};
     int32_t nodes = core_node_count(core), services = core_service_count(core);
     *diagnosis = (struct diagnosis){.kind = DIAGNOSIS_NONE};
-    uint32_t fallen_nodes = most_at_once(core, nodes, node_fallen_ms);
+    uint32_t fallen_nodes =
+        is_many(core->critical_nodes, nodes) ? most_at_once(core, nodes, node_fallen_ms) : 0;
     uint32_t fallen_services =
         are_few_critical(core) ? 0 : most_at_once(core, services, service_fallen_ms);
     bool are_nodes = is_many(fallen_nodes, nodes);
@@ -483,12 +484,14 @@ static bool report_nodes(struct core *core, struct effects *effects)
     for (int32_t i = 0; i < core_busy_node_count(core); i++)
         has_parents |= core_node(core, i)->is_parent;
     for (int32_t i = 0; i < core_node_count(core); i++) {
-        if (!core_node(core, i)->is_to_diagnose)
+        if ((core->blocks_to_diagnose & core_node_block(i)) == 0 ||
+            !core_node(core, i)->is_to_diagnose)
             continue;
         outage_track(core, i, effects);
         first = last == NONE ? i : first;
         last = i;
     }
+    core->blocks_to_diagnose = 0;
     bool is_any = last != NONE;
     if (is_any && has_parents) {
         first = 0;

@@ -48,13 +48,6 @@ ProtobufCBinaryData machine_written_policy(const struct machine *machine)
                                            : policy_sections(&active).proposed;
 }
 
-uint64_t machine_policy_number(const struct machine *machine)
-{
-    const struct history *history = &machine->history;
-    return history->count == 0 ? machine->policy_index
-                               : history->policies[history->count - 1].index;
-}
-
 int machine_policy_fd(const struct machine *machine)
 {
     return machine->core == NULL ? -1 : machine->shared_policy->fd;

@@ -91,7 +91,12 @@ ProtobufCBinaryData machine_written_policy(const struct machine *machine);
 
 /* The number by which operators know that policy. Unlike policy_index, discovery does not change
  * it. */
-uint64_t machine_policy_number(const struct machine *machine);
+static inline uint64_t machine_policy_number(const struct machine *machine)
+{
+    const struct history *history = &machine->history;
+    return history->count == 0 ? machine->policy_index
+                               : history->policies[history->count - 1].index;
+}
 
 /* The file with the bytes of the active policy, to be sent; -1: there is none. */
 int machine_policy_fd(const struct machine *machine);

@@ -66,7 +66,8 @@ class Fleet:
 
 def ephor(fleet: Fleet, args: argparse.Namespace) -> list[list[str]]:
     home = fleet.home
-    services = "".join(f'a{i} : {{ members = ( {{ select = [ "app=a{i}" ]; }} ); checks = [ "page" ]; active = "all"; }};\n'
+    services = "".join(f'a{i} : {{ members = ( {{ select = [ "app=a{i}" ]; }} ); '
+                       'checks = [ "page" ]; active = "all"; };\n'
                        for i in range(fleet.services))
     (home / "ephor.conf").write_text(f"""name = "fleet"; http : {{ listen = [ ]; }};
 local : {{ state_dir = "state"; socket = "ctl.sock"; user = ""; cluster_dir = "cluster"; canaries = [ ]; }};

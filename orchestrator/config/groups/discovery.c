@@ -1,6 +1,6 @@
 #include "orchestrator/config/groups/discovery.h"
 
-#include "orchestrator/base/network.h"
+#include "orchestrator/base/ip_network.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/builder/check_models.h"
 #include "orchestrator/config/expand/model_nodes.h"
@@ -134,13 +134,13 @@ static void check_service(struct conf_issues *issues, const struct conf_doc *doc
 void conf_rules_discovery(struct conf_issues *issues, struct conf_doc *doc)
 {
     char quote[CONF_QUOTE_SIZE];
-    struct network network;
+    struct ip_network network;
     if (conf_doc_map(doc, "discover") == NULL)
         return;
     CONF_EACH_GROUP(source, conf_doc_map(doc, "discover"))
     {
         CONF_EACH_TEXT(text, conf_value_child(source, "networks"))
-        if (!network_read(text->text, &network))
+        if (!ip_network_parse_any(text->text, &network))
             conf_issue(issues, text, NULL, "'%s' is not a network such as \"10.0.0.0/8\"",
                        conf_text_quote(text->text, quote));
         check_type(issues, doc, source);

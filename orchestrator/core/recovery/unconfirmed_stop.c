@@ -96,6 +96,8 @@ bool unconfirmed_stop_begin(struct core *core, int32_t member, int64_t *wake_ms,
 {
     struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
+    if (!m->has_more)
+        return false;
     if (!can_be_asked(core, m)) /* It may come back repaired. */
         unconfirmed_stop_forget_failures(core, m);
     if (core_member_more(core, m)->unconfirmed_stop_ms > core->at_ms && !can_be_asked(core, m))

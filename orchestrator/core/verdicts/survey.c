@@ -220,7 +220,7 @@ static void count_lost_checks(struct core *core, const struct check *check, int3
         node->lost_checks[seat - 1].asked += (asked & SEAT_BIT(seat)) != 0 ? by : 0;
         node->lost_checks[seat - 1].lost += (answers->lost & SEAT_BIT(seat)) != 0 ? by : 0;
     }
-    node->is_to_diagnose = true;
+    core_mark_to_diagnose(core, node);
 }
 
 static void count(struct core *core, const struct check *check, int32_t by)
@@ -245,7 +245,7 @@ void survey_refresh(struct core *core)
         core->controllers[seat - 1].dissent = (struct dissent){.asked = 0};
     for (int32_t i = 0; i < core_node_count(core); i++) {
         memset(core_node(core, i)->lost_checks, 0, sizeof(core_node(core, i)->lost_checks));
-        core_node(core, i)->is_to_diagnose = true;
+        core_mark_to_diagnose(core, core_node(core, i));
     }
     for (int32_t i = 0; i < core_check_count(core); i++) {
         core_check(core, i)->answers = answers_to(core, core_check(core, i), counting);

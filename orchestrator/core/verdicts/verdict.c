@@ -285,6 +285,8 @@ static bool refresh_node(struct core *core, int32_t i, struct effects *effects)
     struct tally tally = tally_checks(core, node->checks);
     bool is_changed = tally.state != node->verdict;
     if (is_changed) {
+        core->critical_nodes -= node->verdict == STATE_CRITICAL;
+        core->critical_nodes += tally.state == STATE_CRITICAL;
         node->verdict = (uint8_t)tally.state;
         node->since_ms = core->at_ms;
         stale_node(core, i);

@@ -1,6 +1,6 @@
 #include "orchestrator/machine/discovery/discovery.h"
 
-#include "orchestrator/base/network.h"
+#include "orchestrator/base/ip_network.h"
 #include "orchestrator/base/selector.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/discovery/blanks.h"
@@ -125,11 +125,12 @@ enum listing_state discovery_listing(const struct machine *machine, int32_t node
 
 bool discovery_is_in_networks(const Ephor__Source *source, const char *text)
 {
-    struct network address, network;
-    if (strchr(text, '/') != NULL || !network_read(text, &address))
+    struct ip_network address, network;
+    if (strchr(text, '/') != NULL || !ip_network_parse_any(text, &address))
         return false;
     for (size_t i = 0; i < source->n_networks; i++)
-        if (network_read(source->networks[i], &network) && network_contains(&network, &address))
+        if (ip_network_parse_any(source->networks[i], &network) &&
+            ip_network_contains(&network, &address))
             return true;
     return false;
 }
