@@ -86,8 +86,9 @@ struct quorum {
     struct roll_work roll;
     struct observers *observers;
     struct connectivity connectivity;
-    uint32_t leader;      /* id; 0: unknown */
-    uint64_t leader_term; /* in which it leads */
+    uint64_t grafted_objects; /* Discovery has rebuilt so many since the last snapshot. */
+    uint32_t leader;          /* id; 0: unknown */
+    uint64_t leader_term;     /* in which it leads */
 
     struct mesh *mesh; /* NULL: this controller is in no cluster */
     struct certificate certificate;

@@ -193,3 +193,21 @@ def churn_of_most_nodes_is_no_isolation(lab):
     lab.in_log("nothing confirms that this controller is still connected")
     publish(lab, "a")
     wait_for("they are removed", lambda: len(lab.status()["nodes"]) == 2)
+
+
+@scenario(tier="slow", settle=False, patient=True, seconds=60)
+def churn_in_a_large_fleet_is_not_repeated_by_a_restart(lab):
+    """Far fewer entries than usual lead to a snapshot, which has the nodes even if the source is gone."""
+    def has_last():
+        return lab.ctl("why", f"a-{N2.replace('.', '-')}-{last}", check=False).returncode == 0
+    lab.edit_all(("checks : {", f'discover : {{ {source(lab, "a")} }}; checks : {{'))
+    lab.start()
+    for last in range(19000, 19016):
+        publish(lab, "a", *(f"{N2}:{port}" for port in range(1, last + 1)))
+        wait_for("the node is added", has_last, 60, 0.5)
+    wait_for("a snapshot",
+             lambda: re.search(r'"snapshot_index": ?[1-9]', lab.ctl("--json", "cluster", "status").stdout))
+    lab.stop()
+    os.remove(lab.path("a.json"))
+    lab.start()
+    wait_for("the node is back", has_last, 30, 0.5)
