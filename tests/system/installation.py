@@ -50,6 +50,8 @@ shared_buffers = 16MB
 wal_log_hints = on
 wal_keep_size = 256MB
 """
+# Earlier packages reject these parts of the configuration.
+UNRELEASED = r"(?ms)^discover : .*?^};|^  worker : .*?$| ports : {.*?};"
 
 
 def read(path):
@@ -90,6 +92,7 @@ class Site:
         self.switches = [Switch(f"switch-{letter}", 21 + n) for n, letter in enumerate("ab")]
         self.hosts = [Host(f"h{n:02}", 30 + n, args, self.switches[n % 2]) for n in range(1, args.hosts + 1)]
         self.outside = Outside(self.machines, timeline)
+        self.awaits_upgrade = args.start_with != args.packages
         self.fleet = Fleet(self.machines)
         self.writer = Writer("db", "db", f"{NETWORK}.220", 5432, self)
         self.clients = [*(Client("shop", f"shop{n}", f"{NETWORK}.20{n}", 80, self) for n in (1, 2, 3)),
@@ -176,7 +179,8 @@ class Site:
                  "SSH": 'ssh : { user = "admin"; sudo = true; };' if "sudo" in self.traits else "",
                  "MEMBERS": ", ".join(f'{{ node = "{m.name}"; priority = {100 - 10 * n}; }}'
                                       for n, m in enumerate(self.machines))}
-        return re.sub(r"@(\w+)@", lambda match: words[match[1]], read(f"{HERE}/ephor.conf"))
+        text = re.sub(r"@(\w+)@", lambda match: words[match[1]], read(f"{HERE}/ephor.conf"))
+        return re.sub(UNRELEASED, "", text) if self.awaits_upgrade else text
 
     def write_configuration(self, machines):
         for machine in machines:

@@ -62,8 +62,11 @@ def follow_plan(args, timeline, machines):
     judge = Judge(site)
     site.install()
     operator = steps.Operator(site, judge, random.Random(args.first))
-    if args.start_with != args.packages:
+    if site.awaits_upgrade:
         steps.upgrade(operator)
+        site.awaits_upgrade = False
+        site.write_configuration(site.machines)
+        operator.ctl("config", "apply", "--yes")
     for client in site.clients:
         client.start()
     judge.settle()
