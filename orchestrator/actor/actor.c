@@ -10,7 +10,7 @@
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/positions.h"
-#include "orchestrator/actor/providers.h"
+#include "orchestrator/actor/providers/providers.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/actor/remote_check.h"
 #include "orchestrator/actor/roll_commands.h"

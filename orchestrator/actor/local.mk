@@ -40,14 +40,14 @@ libactor_a_SOURCES = \
 	orchestrator/actor/pending_order.h \
 	orchestrator/actor/node_orders.c orchestrator/actor/pending_orders.c \
 	orchestrator/actor/local_programs.c \
-	orchestrator/actor/provider_call.c \
-	orchestrator/actor/provider_call.h \
-	orchestrator/actor/provider_reply.c \
-	orchestrator/actor/provider_reply.h \
-	orchestrator/actor/provider_validation.c \
-	orchestrator/actor/provider_validation.h \
-	orchestrator/actor/providers.c \
-	orchestrator/actor/providers.h \
+	orchestrator/actor/providers/provider_call.c \
+	orchestrator/actor/providers/provider_call.h \
+	orchestrator/actor/providers/provider_reply.c \
+	orchestrator/actor/providers/provider_reply.h \
+	orchestrator/actor/providers/provider_validation.c \
+	orchestrator/actor/providers/provider_validation.h \
+	orchestrator/actor/providers/providers.c \
+	orchestrator/actor/providers/providers.h \
 	orchestrator/actor/positions.c \
 	orchestrator/actor/positions.h \
 	orchestrator/actor/verify.c \

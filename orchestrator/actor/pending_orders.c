@@ -5,7 +5,7 @@
 #include "orchestrator/actor/commands.h"
 #include "orchestrator/actor/lease.h"
 #include "orchestrator/actor/node.h"
-#include "orchestrator/actor/providers.h"
+#include "orchestrator/actor/providers/providers.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"

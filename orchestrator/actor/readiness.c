@@ -10,7 +10,7 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
-#include "orchestrator/actor/provider_validation.h"
+#include "orchestrator/actor/providers/provider_validation.h"
 #include "orchestrator/actor/verify.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/lease_name.h"

@@ -1,5 +1,5 @@
 /* The standard output of a provider. */
-#include "orchestrator/actor/provider_reply.h"
+#include "orchestrator/actor/providers/provider_reply.h"
 #include "orchestrator/base/contract.h"
 
 #include <stdlib.h>

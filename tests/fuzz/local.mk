@@ -163,7 +163,7 @@ fuzz_relay_CPPFLAGS = $(FUZZ_CPPFLAGS) $(PROTOBUF_C_CFLAGS) -DFUZZ_SEEDS='"$(FUZ
 fuzz_relay_LDFLAGS = $(FUZZ_LINK)
 fuzz_relay_LDADD = libchecker.a $(CHECKS_TEST_LIBS)
 
-fuzz_provider_SOURCES = tests/fuzz/fuzz_provider.c orchestrator/actor/provider_reply.c $(FUZZ_MAIN)
+fuzz_provider_SOURCES = tests/fuzz/fuzz_provider.c orchestrator/actor/providers/provider_reply.c $(FUZZ_MAIN)
 fuzz_provider_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/provider"'
 fuzz_provider_LDFLAGS = $(FUZZ_LINK)
 fuzz_provider_LDADD = $(fuzz_mask_LDADD)

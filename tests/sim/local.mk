@@ -31,8 +31,8 @@ WHOLE_PRODUCT = \
 	orchestrator/actor/node_orders.c \
 	orchestrator/actor/pending_orders.c orchestrator/actor/state.c \
 	orchestrator/actor/positions.c orchestrator/actor/identity.c orchestrator/actor/login_test.c \
-	orchestrator/actor/provider_call.c orchestrator/actor/provider_reply.c orchestrator/actor/provider_validation.c \
-	orchestrator/actor/providers.c \
+	orchestrator/actor/providers/provider_call.c orchestrator/actor/providers/provider_reply.c orchestrator/actor/providers/provider_validation.c \
+	orchestrator/actor/providers/providers.c \
 	orchestrator/actor/readiness.c orchestrator/actor/verify.c orchestrator/actor/roll_commands.c \
 	orchestrator/quorum/peers/message_permissions.c orchestrator/quorum/clock_health.c orchestrator/quorum/policy/policy_proposals.c orchestrator/quorum/peers/peers.c orchestrator/quorum/peers/replies.c \
 	orchestrator/quorum/peers/peers_feeds.c orchestrator/quorum/peers/peers_orders.c orchestrator/quorum/policy/forwarded_policy.c \

@@ -404,7 +404,8 @@ static void provider_done(struct core *core, struct vip *vip, struct effects *ef
     vip->publication = PUBLICATION_DONE;
 }
 
-/* actor/providers.c explains the results. Returns false for those that need no special handling. */
+/* actor/providers/providers.c explains the results. Returns false for those that need no special
+ * handling. */
 static bool provider_outcome(struct core *core, struct vip *vip, const struct fact *f,
                              struct effects *effects)
 {

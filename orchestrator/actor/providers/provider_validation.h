@@ -2,8 +2,8 @@
  * answer by minutes, so readiness never waits for it. It reads the latest answer, and a changed
  * answer starts the next inquiry. Programs of the first contract are never called, because they may
  * treat an unknown argument as `acquire`. */
-#ifndef ACTOR_PROVIDER_VALIDATION_H
-#define ACTOR_PROVIDER_VALIDATION_H
+#ifndef ACTOR_PROVIDERS_PROVIDER_VALIDATION_H
+#define ACTOR_PROVIDERS_PROVIDER_VALIDATION_H
 
 #include <stddef.h>
 

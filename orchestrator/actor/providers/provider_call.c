@@ -1,4 +1,4 @@
-#include "orchestrator/actor/provider_call.h"
+#include "orchestrator/actor/providers/provider_call.h"
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/fence_devices.h"

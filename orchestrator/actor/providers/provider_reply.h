@@ -1,7 +1,7 @@
 /* The lines "ephor-NAME: VALUE" on the standard output of a provider; see ephor.conf(5). Exit
  * statuses could not carry this, because programs of the first contract may exit with any. */
-#ifndef ACTOR_PROVIDER_REPLY_H
-#define ACTOR_PROVIDER_REPLY_H
+#ifndef ACTOR_PROVIDERS_PROVIDER_REPLY_H
+#define ACTOR_PROVIDERS_PROVIDER_REPLY_H
 
 #include <stdbool.h>
 #include <stdint.h>

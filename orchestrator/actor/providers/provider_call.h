@@ -1,8 +1,8 @@
 /* One call of a provider, and the account that it is charged to. */
-#ifndef ACTOR_PROVIDER_CALL_H
-#define ACTOR_PROVIDER_CALL_H
+#ifndef ACTOR_PROVIDERS_PROVIDER_CALL_H
+#define ACTOR_PROVIDERS_PROVIDER_CALL_H
 
-#include "orchestrator/actor/provider_reply.h"
+#include "orchestrator/actor/providers/provider_reply.h"
 #include "orchestrator/core/limits.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 

@@ -1,6 +1,6 @@
 /* Who else is notified of the place of an address. */
-#ifndef ACTOR_PROVIDERS_H
-#define ACTOR_PROVIDERS_H
+#ifndef ACTOR_PROVIDERS_PROVIDERS_H
+#define ACTOR_PROVIDERS_PROVIDERS_H
 
 #include "orchestrator/actor/pending_order.h"
 

@@ -1,4 +1,4 @@
-#include "orchestrator/actor/provider_reply.h"
+#include "orchestrator/actor/providers/provider_reply.h"
 
 #include "orchestrator/base/text.h"
 

@@ -15,13 +15,13 @@
  * Only a fresh leader starts programs, one at a time for each address. A request of an earlier
  * leader may still arrive late: EPHOR_EPOCH lets the remote side refuse it, and `status` finds it.
  */
-#include "orchestrator/actor/providers.h"
+#include "orchestrator/actor/providers/providers.h"
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
-#include "orchestrator/actor/provider_call.h"
-#include "orchestrator/actor/provider_validation.h"
+#include "orchestrator/actor/providers/provider_call.h"
+#include "orchestrator/actor/providers/provider_validation.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"

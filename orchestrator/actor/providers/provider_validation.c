@@ -1,7 +1,7 @@
-#include "orchestrator/actor/provider_validation.h"
+#include "orchestrator/actor/providers/provider_validation.h"
 
 #include "orchestrator/actor/actor.h"
-#include "orchestrator/actor/provider_call.h"
+#include "orchestrator/actor/providers/provider_call.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
