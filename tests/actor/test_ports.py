@@ -36,7 +36,7 @@ def connect(host, port, namespace=NS + "p"):
     try:
         client.connect((host, port))
         return client
-    except ConnectionRefusedError:
+    except (ConnectionRefusedError, ConnectionResetError):  # The lease may end during the handshake.
         return None
 
 
