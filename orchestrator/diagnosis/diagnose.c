@@ -482,7 +482,7 @@ static bool report_nodes(struct core *core, struct effects *effects)
     int32_t first = core_node_count(core), last = NONE;
     bool has_parents = false;
     for (int32_t i = 0; i < core_busy_node_count(core); i++)
-        has_parents |= core_node(core, i)->is_parent;
+        has_parents |= core_node(core, i)->is_parent || core_node(core, i)->parents[0] != NONE;
     for (int32_t i = 0; i < core_node_count(core); i++) {
         if ((core->blocks_to_diagnose & core_node_block(i)) == 0 ||
             !core_node(core, i)->is_to_diagnose)

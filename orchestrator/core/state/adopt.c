@@ -287,6 +287,7 @@ static void carry_vips(struct core *fresh, const struct core *old, uint32_t reti
             PRE(retired < fresh->shape.vips);
             struct vip *to = core_vip(fresh, (int32_t)retired++);
             to->policy = from->policy;
+            to->has_provider = false; /* A snapshot does not have this of a retired VIP. */
             carry_vip(fresh, to, old, from);
             to->service = NONE;
             to->site = NO_SITE;
