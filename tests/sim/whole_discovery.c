@@ -118,3 +118,14 @@ void whole_discovery_lie(struct whole *whole, int64_t seconds, bool has_faults)
                        "a holder was removed, or a node has left the networks");
     }
 }
+
+void whole_discovery_keep_configured(Ephor__Opinions *opinions)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < opinions->n_changes; i++)
+        if (opinions->changes[i]->check < LAST)
+            opinions->changes[kept++] = opinions->changes[i];
+        else
+            ephor__opinion_change__free_unpacked(opinions->changes[i], NULL);
+    opinions->n_changes = kept;
+}

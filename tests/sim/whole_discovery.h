@@ -13,4 +13,7 @@ void whole_discovery_fill_policy(struct whole *whole, Ephor__Policy *policy);
 void whole_discovery_settle(struct whole *whole);
 void whole_discovery_lie(struct whole *whole, int64_t seconds, bool has_faults);
 
+/* Only the opinions about configured checks outlast several changes of the nodes. */
+void whole_discovery_keep_configured(Ephor__Opinions *opinions);
+
 #endif

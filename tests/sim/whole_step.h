@@ -20,7 +20,7 @@ struct whole_spent { /* when, in core time; never forgotten */
 
 struct whole_truth { /* the state after the newest entry that anybody has applied */
     uint64_t index;
-    uint64_t policy_index, previous_policy_index;
+    uint64_t policy_index, previous_policy_index, policy_number;
     bool has_core, is_paused;
     struct whole_request request; /* of a person, in the entry that is applied; else all false */
     struct whole_vip_truth vips[WHOLE_VIPS];

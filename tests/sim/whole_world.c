@@ -59,6 +59,7 @@ static void clear(struct whole *whole)
     memset(whole->cut_from, 0, sizeof(whole->cut_from));
     memset(whole->cut_between, 0, sizeof(whole->cut_between));
     memset(whole->places, -1, sizeof(whole->places));
+    whole->outage_calls = 0;
     memset(whole->programs, 0, sizeof(whole->programs));
     if (whole->snapshots != NULL)
         memset(whole->snapshots, 0, whole->snapshots_capacity * sizeof(*whole->snapshots));
@@ -166,9 +167,11 @@ static void run_accidents(struct whole *whole, int64_t seconds)
 
 static void run_lies(struct whole *whole, int64_t seconds)
 {
+    whole->is_responsive = true; /* The faults of the cloud begin with the others. */
     whole_discovery_settle(whole);
     whole_get_well(whole);
     whole_discovery_lie(whole, 3, false);
+    whole->is_responsive = false;
     sim_fault_next(whole->world);
     whole_fault_next(whole);
     whole_operator_next(whole);
