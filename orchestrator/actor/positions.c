@@ -155,6 +155,7 @@ static void send_report(struct position_reader *reader)
     report.service = reader->service;
     report.order = reader->order;
     report.age_ms = now_ms - reader->begun_ms;
+    report.term = reader->actor->term;
     report.members = pointers;
     report.n_members = reader->count;
     outbox_positions(reader->actor, &report);

@@ -169,6 +169,7 @@ struct fact {
             int64_t age_ms;
             const struct member_position *members;
             uint32_t count;
+            uint64_t term; /* The ages were measured in this term; 0 means unknown. */
         } positions;
         struct {
             const struct seat *seats; /* CONTROLLERS_MAX of them */

@@ -151,6 +151,7 @@ static bool positions_from_message(const Ephor__Positions *m, struct fact *fact,
     fact->positions.service = m->service;
     fact->positions.order = m->order;
     fact->positions.age_ms = m->age_ms;
+    fact->positions.term = m->term;
     fact->positions.members = members;
     fact->positions.count = (uint32_t)m->n_members;
     return true;

@@ -3,6 +3,8 @@
 ./whole --servers 3 --scenario promises --seed 9903024640 || exit 1
 # A policy is adopted just after the fallback from the fast profile has run out.
 ./whole --servers 3 --scenario general --seed 10203019387 || exit 1
+# A report of positions enters the log when its author leads for the second time.
+./whole --servers 3 --scenario databases --seed 12282005104 || exit 1
 ./whole --servers 3 --scenario discovery --seeds 30 || exit 1
 ./whole --servers 3 --scenario sites --seeds 40 || exit 1
 exec "$(dirname "$0")/whole.sh" 3 1500 60 120 96 140 16

@@ -38,7 +38,7 @@ static inline void report_for(uint64_t order, const char *n1, const char *n2, co
                                               texts[i][0] == '\0' ? "exit 1" : "",
                                               strstr(texts[i], "standby") ? "" : texts[i], 0};
     bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
-                                 .positions = {b.core->leader, "web", order, 0, members, 3}});
+                                 .positions = {b.core->leader, "web", order, 0, members, 3, 0}});
 }
 
 static inline void report(const char *n1, const char *n2, const char *n3)

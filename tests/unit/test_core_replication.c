@@ -331,8 +331,22 @@ START_TEST(test_a_reading_from_before_the_election_is_no_loss)
     begin(0, "primary 100", "standby 100", "standby 100");
     bench_leader(&b, 1);
     bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
-                                 .positions = {b.core->leader, "web", 0, 1000, &older, 1}});
+                                 .positions = {b.core->leader, "web", 0, 1000, &older, 1, 0}});
     ck_assert_str_eq(problem(), "");
+}
+END_TEST
+
+/* The same report is a loss in the second case, in which it is from the current term. */
+START_TEST(test_a_report_from_an_earlier_term_is_no_loss)
+{
+    const struct member_position older = {"n1", "primary 99", "", "primary 99", 0};
+    begin(0, "primary 100", "standby 100", "standby 100");
+    bench_leader(&b, 1);
+    bench_wait(&b, 1000);
+    uint64_t term = _i == 0 ? b.term - 1 : b.term;
+    bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
+                                 .positions = {b.core->leader, "web", 0, 0, &older, 1, term}});
+    ck_assert_int_eq(replication_of(b.core, 0)->lost.is_known, _i);
 }
 END_TEST
 
@@ -344,7 +358,7 @@ START_TEST(test_a_new_leader_adds_the_writes_that_only_it_has_read)
     begin(0, "primary 100", "standby 100", "standby 100");
     bench_leader(&b, 1);
     bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
-                                 .positions = {b.core->leader, "web", 0, 0, members, 2}});
+                                 .positions = {b.core->leader, "web", 0, 0, members, 2, 0}});
     bench_say(&b, 1, 0, STATE_CRITICAL);
     ck_assert_why("n2 lacks 800");
 }
@@ -364,8 +378,9 @@ START_TEST(test_a_new_leader_adds_the_first_writes_after_a_promotion)
     confirm("", "standby 100", "standby 100");
     bench_done(&b, ORDER_PROMOTE, "n2");
     bench_leader(&b, 1);
-    bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
-                                 .positions = {b.core->leader, "web", 0, 0, &members[2 * _i], 2}});
+    bench_take(&b,
+               (struct fact){.kind = FACT_POSITIONS,
+                             .positions = {b.core->leader, "web", 0, 0, &members[2 * _i], 2, 0}});
     ck_assert_uint_eq(replication_lag(b.core, 2), _i == 0 ? 800 : 0);
     ck_assert(!replication_of(b.core, 0)->lost.is_known);
 }
@@ -609,6 +624,7 @@ int main(void)
     tcase_add_test(tcase, test_promoting_the_same_primary_again_does_not_hide_its_loss);
     tcase_add_test(tcase, test_an_incomplete_last_record_is_no_loss);
     tcase_add_test(tcase, test_a_reading_from_before_the_election_is_no_loss);
+    tcase_add_loop_test(tcase, test_a_report_from_an_earlier_term_is_no_loss, 0, 2);
     tcase_add_test(tcase, test_a_new_leader_adds_the_writes_that_only_it_has_read);
     tcase_add_loop_test(tcase, test_a_new_leader_adds_the_first_writes_after_a_promotion, 0, 2);
     tcase_add_test(tcase, test_writes_that_were_given_up_do_not_block_the_next_promotion);

@@ -298,7 +298,7 @@ START_TEST(test_a_primary_that_cannot_commit_is_already_down)
                                               {"n3", "standby 5", "", "", 0}};
     open_database(3);
     bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
-                                 .positions = {b.core->leader, "web", 0, 0, members, 3}});
+                                 .positions = {b.core->leader, "web", 0, 0, members, 3, 0}});
     bench_wait(&b, 60000);
     play(n2, COMMANDS_SUCCEED);
     ck_assert_int_eq(web->result, OUTCOME_ALREADY_DOWN);

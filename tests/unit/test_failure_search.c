@@ -257,7 +257,7 @@ static bool is_replication_blamed(const char *standby_position)
     const struct finding like = {.result = OUTCOME_DOWN, .setting = BLAME_REPLICATION};
     struct analysis analysis = {.core = machine.core, .deadline_ms = NEVER_MS};
     simulation_take(
-        &s, (struct fact){.kind = FACT_POSITIONS, .positions = {1, "db", 0, 0, positions, 2}});
+        &s, (struct fact){.kind = FACT_POSITIONS, .positions = {1, "db", 0, 0, positions, 2, 0}});
     ck_assert(analysis_run(&analysis));
     bool is_blamed = findings_find(&analysis.findings, 0, &like) != NULL;
     analysis_close(&analysis);

@@ -278,11 +278,17 @@ static void apply_member(struct core *core, struct replication *r, const struct 
 }
 
 /* While a move compares positions, only those count that were read for it. */
+/* A report can wait until its author leads again, and is then much older than its ages say. */
+static bool is_from_earlier_term(const struct core *core, const struct fact *f)
+{
+    return core->rules >= RULES_DATA && f->positions.term != 0 && f->positions.term < f->term;
+}
+
 void replication_apply(struct core *core, const struct fact *f, struct effects *effects)
 {
     int32_t service = core_find_service(core, f->positions.service);
     struct replication *r = replication_of(core, service);
-    if (r == NULL || f->positions.controller != core->leader)
+    if (r == NULL || f->positions.controller != core->leader || is_from_earlier_term(core, f))
         return;
     const struct service *s = core_service(core, service);
     if (f->positions.order != (s->phase == PHASE_COMPARING ? s->order : 0))
