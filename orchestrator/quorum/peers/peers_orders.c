@@ -230,6 +230,22 @@ static void add_order(void *data, const struct order *order)
         fill_hook(list, order, to);
 }
 
+/* Only acquiring removes a guard, and a grant that is not committed was never acquired. If it were
+ * extended as a bare lease, the old guard would close while the node says that it holds it. */
+static void keep_guard(const struct core *applied, const struct vip *vip, Ephor__Order *to)
+{
+    int32_t found = applied == NULL ? NONE : core_find_vip(applied, vip->name);
+    if (found == NONE || vip->phase != VIP_GRANTED || vip->is_guarded)
+        return;
+    const struct vip *old = core_vip(applied, found);
+    if (old->phase != VIP_HELD || !old->is_guarded || old->wait_ms > vip->wait_ms ||
+        strcmp(core_node(applied, old->holder)->name, to->node) != 0)
+        return;
+    to->guarded = true;
+    to->keep = false;
+    to->lease_ms = old->granted_lease_ms;
+}
+
 /* Without a leader nothing is acquired or released. A hold line removes what it does not name, so
  * it also names an address without a lease whose release is in the log. */
 static void add_kept_order(void *data, const struct order *order)
@@ -243,8 +259,11 @@ static void add_kept_order(void *data, const struct order *order)
                                     .node = order->node,
                                     .service = order->service,
                                     .vip = order->vip};
-    if (order->kind == ORDER_HOLD || vip->granted_lease_ms == 0)
-        add_order(data, &extension);
+    if (order->kind != ORDER_HOLD && vip->granted_lease_ms != 0)
+        return;
+    add_order(data, &extension);
+    if (!list->is_cut)
+        keep_guard(list->quorum->machine.core, vip, &list->orders[list->count - 1].message);
 }
 
 /* The Lead limits when it may begin, and the devices have their own timeouts. */
