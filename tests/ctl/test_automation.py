@@ -4,6 +4,7 @@ directory."""
 import json
 import os
 import pathlib
+import socket
 import subprocess
 import sys
 import tempfile
@@ -72,6 +73,14 @@ def test_help_of_setup():
     usage, explanation = ctl("setup --help").split("\n\n", 1)
     for option in (word.strip("[].") for word in usage.split() if word.startswith("[--")):
         assert f"\n  {option} " in explanation, option
+
+
+def test_headline_without_services(port):
+    deadline = time.monotonic() + 60
+    with socket.create_server(("127.0.0.2", port)), socket.create_server(("127.0.0.3", port)):
+        while "No problems" not in (status := ctl("status")):
+            in_time(time.monotonic() < deadline, status)
+            time.sleep(0.05)
 
 
 def test_errors():
@@ -148,6 +157,7 @@ def main():
             while attempt("nodes n3 --consistent").returncode != 0:
                 in_time(time.monotonic() < deadline, "ephord does not start")
                 time.sleep(0.05)
+            test_headline_without_services(port)
             test_errors()
             test_downtimes()
             test_other_states()

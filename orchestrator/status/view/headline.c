@@ -98,6 +98,8 @@ void view_write_headline(struct view *view)
         text_format_words(view->headline, sizeof(view->headline), _("Outdated data: %s"), why);
     else if (view->problem_count > 0)
         write_problem_headline(view);
+    else if (view->core->shape.services == 0)
+        text_copy(view->headline, sizeof(view->headline), _("No problems"));
     else
         text_copy(view->headline, sizeof(view->headline),
                   view->core->shape.services == 1 ? _("The service is up")
