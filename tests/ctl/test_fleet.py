@@ -165,6 +165,7 @@ def discovery(pool):
     assert "not an absent node" in pool.ctl("discover", "accept", "pods", names[0], "n1")
     assert "array of 1 to 1000 names" in pool.ctl("discover", "accept", "pods", "")
     assert "2 removed, 3 still absent" in pool.ctl("discover", "accept", "pods", *names[:2])
+    assert "removed, because an operator has accepted its absence" in pool.ctl("why", names[0])
     assert "3 removed" in pool.ctl("discover", "accept", "pods")
     assert members() == (200, "backend web\n") and pool.problems()["web"]["state"] == "critical"
     pool.write("list.json", "garbage")

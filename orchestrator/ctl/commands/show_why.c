@@ -260,15 +260,31 @@ static int why_vip(const struct ctl *ctl, const json_t *status, const json_t *vi
     return why_service(ctl, status, json_text(service, "name"));
 }
 
+/* A node that a notification has named may have been removed since. */
+static int why_missing(const struct ctl *ctl, const char *name)
+{
+    char path[512], object[400], clock[32], hint[2 * LINE_SIZE] = "";
+    json_t *journal;
+    ctl_encode(object, sizeof(object), name);
+    text_format(path, sizeof(path), "/api/v1/journal?count=5&object=%s", object);
+    if (ctl_get(ctl, path, &journal) != CTL_OK)
+        return CTL_FAILED;
+    FOR_EACH_JSON (line, json_object_get(journal, "lines"))
+        if (strcmp(json_text(line, "event"), "discovery") == 0)
+            text_format(hint, sizeof(hint), "; at %s: %s; see 'ephorctl discover'",
+                        out_clock(json_object_get(line, "at"), clock), json_text(line, "text"));
+    json_decref(journal);
+    out_error("there is no service, node, address, check or controller '%s'%s", name, hint);
+    return CTL_FAILED;
+}
+
 /* What is neither service, node nor address. */
 static int why_other(const struct ctl *ctl, const json_t *status, const char *name)
 {
     const json_t *check = json_find(json_object_get(status, "checks"), "id", name);
     const json_t *controller = json_find(json_object_get(status, "controllers"), "name", name);
-    if (check == NULL && controller == NULL) {
-        out_error("there is no service, node, address, check or controller '%s'", name);
-        return CTL_FAILED;
-    }
+    if (check == NULL && controller == NULL)
+        return why_missing(ctl, name);
     if (ctl->is_json)
         out_json(check != NULL ? check : controller);
     else if (check != NULL)
