@@ -29,11 +29,15 @@
       ansible.builtin.systemd: {name: ephor, state: started, enabled: true}
       when: ephor_membership.stat.exists
 
+    # Includes run in the order in which the hosts report them. Each new member reports all turns, so that the
+    # first controller is the one that founds the cluster and has the key of the CA.
     - name: Found or join the cluster
-      ansible.builtin.include_tasks: join.yml
+      ansible.builtin.include_tasks:
+        file: join.yml
+        apply: {when: ephor_turn == inventory_hostname}
       loop: "{{ ephor_controllers }}"
       loop_control: {loop_var: ephor_turn}
-      when: ephor_turn == inventory_hostname and not ephor_membership.stat.exists
+      when: not ephor_membership.stat.exists
 
     - name: Activate the configuration
       ansible.builtin.include_tasks: activate.yml
