@@ -44,6 +44,15 @@ static const struct trial {
 static char dir[64], outcome[ERR_TEXT_SIZE], known_hosts[FILE_SIZE];
 static struct loop *loop;
 
+#ifdef __SANITIZE_ADDRESS__
+/* OpenSSL has no frame pointers, so only whole stacks show whether a leak is libssh2's or ours. */
+const char *__asan_default_options(void);
+const char *__asan_default_options(void)
+{
+    return "fast_unwind_on_malloc=0";
+}
+#endif
+
 static pid_t start(const char *script, int connection)
 {
     pid_t pid = fork();
