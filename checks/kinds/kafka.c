@@ -39,7 +39,7 @@ struct kafka {
 
 static void send_number(struct ephor_talk *talk, uint64_t number, int size)
 {
-    uint8_t bytes[4];
+    uint8_t bytes[4] = {0};
     for (int i = 0; i < size; i++)
         bytes[i] = (uint8_t)(number >> 8 * (size - 1 - i));
     ephor_send(talk, bytes, (size_t)size);

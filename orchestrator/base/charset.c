@@ -112,7 +112,7 @@ void charset_append_guessed(struct buf *out, const char *bytes, size_t size)
     const char *at = buf_string(&text), *end = at + text.size;
     for (const char *flaw; (flaw = charset_find_flaw(at, (size_t)(end - at))) != NULL;
          at = flaw + 1) {
-        char letter[4];
+        char letter[4] = "";
         buf_append(out, at, (size_t)(flaw - at));
         buf_append(out, letter, charset_write_latin(letter, *flaw));
     }

@@ -49,13 +49,15 @@ static size_t list_objects(const struct snmp *snmp, struct oid names[BATCH_MAX +
 static void proceed(struct ephor_talk *talk)
 {
     struct snmp *snmp = talk->own;
-    struct oid names[BATCH_MAX + 2];
-    if (snmp->is_walking)
+    if (snmp->is_walking) {
         snmp_send(&snmp->session, &snmp->cursor, 1, snmp->batch);
-    else if (snmp->rows_read < snmp->table.count)
-        snmp_send(&snmp->session, names, list_objects(snmp, names), 0);
-    else
+    } else if (snmp->rows_read < snmp->table.count) {
+        struct oid names[BATCH_MAX + 2];
+        size_t count = list_objects(snmp, names);
+        snmp_send(&snmp->session, names, count, 0);
+    } else {
         snmp_judge_table(talk, &snmp->table);
+    }
 }
 
 /* In this file, a function that returns false has ended the check. */

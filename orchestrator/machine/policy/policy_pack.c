@@ -49,7 +49,7 @@ void field_append_changed(struct buf *out, const struct field *message, uint32_t
         behind = walk.at;
         gap = field.number < first ? behind : gap;
     }
-    uint8_t numbers[MEMBER_MAX], head[2 * NUMBER_MAX];
+    uint8_t numbers[MEMBER_MAX] = {0}, head[2 * NUMBER_MAX] = {0};
     size_t size = 0, before = (size_t)(gap - start), after = (size_t)(walk.end - behind);
     PRE(count <= MEMBER_MAX / (2 * NUMBER_MAX));
     for (uint32_t i = 0; i < count; i++)
