@@ -101,7 +101,8 @@ tests_bench_series_bench_CPPFLAGS = $(AM_CPPFLAGS) $(SQLITE_CFLAGS)
 tests_bench_series_bench_LDADD = $(STATUS_LIBS) -lm
 .PHONY: bench-series
 bench-series: tests/bench/series_bench
-	dir=`mktemp -d series.XXXXXX` && trap 'rm -rf "$$dir"' EXIT && tests/bench/series_bench "$$dir" 10000
+	dir=`mktemp -d series.XXXXXX` && trap 'rm -rf "$$dir"' EXIT && count=$${BENCH_BRIEF:+500} && \
+	  tests/bench/series_bench "$$dir" $${count:-10000}
 
 # What a fact costs the state machine, when nothing is new and when everything fails; half a minute.
 tests_bench_facts_bench_SOURCES = tests/bench/facts_bench.c tests/unit/big_policy.h
