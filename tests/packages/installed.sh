@@ -23,7 +23,7 @@ has_what_documents_name() {
     local docs=/usr/share/doc/ephor file
     # shellcheck disable=SC2046 # no blanks in these names, but patterns
     has_files $({ zcat /usr/share/man/man?/ephor*; cat $docs/*.md; } |
-        grep -oE '/usr/(share/doc|share|lib|libexec)/ephor[a-zA-Z0-9_./*-]*[a-z]' | sort -u) || return
+        grep -oE '/usr/(share/doc|share|lib|libexec)/ephor[a-zA-Z0-9_./*-]*[a-z0-9]' | sort -u) || return
     ! zgrep -E '(^|[^/])(doc|etc/samples)/' /usr/share/man/man?/ephor* || return
     for file in "$docs"/*.md "$docs"/decisions/*.md; do
         (cd "${file%/*}" && xargs -r ls -d) < <(grep -oP '\]\(\K[^)#:]+(?=[)#])' "$file") || return

@@ -197,7 +197,7 @@ test_install() {
 # Its sources compile on Debian 12 only.
 add_first_release() { # DIR
     local to=$1
-    use_root amd64
+    use_root amd64 libsmartcols-dev
     if [ ! -e "$root/home/first-release/installed.tar" ]; then
         rm -rf "$root/ephor"
         git clone --quiet "$top" "$root/ephor"
