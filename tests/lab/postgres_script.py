@@ -255,14 +255,37 @@ def a_rewound_member_keeps_its_configuration(m):
     claim(m.ask(1, "SHOW log_line_prefix") == ["n1"] and "# of n1" in m.read(1, "data/pg/pg_hba.conf"), "it is n2's")
 
 
+def leave_out_program(m, n, name):
+    """The case has to write bin/NAME. Returns the directory of the real programs."""
+    programs = re.search(r"bindir=(\S+)", m.settings).group(1)
+    shutil.rmtree(m.lab.path(f"n{n}", "bin"), ignore_errors=True)
+    os.mkdir(m.lab.path(f"n{n}", "bin"))
+    for program in set(os.listdir(programs)) - {name}:
+        os.symlink(f"{programs}/{program}", m.lab.path(f"n{n}", "bin", program))
+    m.set(n, "bindir=/run/node/bin")
+    return programs
+
+
+@case
+def a_former_primary_cannot_divert_a_standby_during_its_rejoin(m):
+    """n1 writes just after the histories were compared. With that WAL, n3 would confirm commits that it lacks."""
+    programs = leave_out_program(m, 3, "psql")
+    write(m.lab, 3, "bin/psql", f"""#!/bin/sh
+        sql=$(cat)
+        [ "$sql" != 'SHOW primary_slot_name' ] || {programs}/psql -Xq -h 10.77.0.11 -U postgres \\
+            -c 'SET synchronous_commit = local' -c 'INSERT INTO t VALUES (1)'
+        printf '%s\\n' "$sql" | {programs}/psql "$@"
+        """, 0o755)
+    m.run(2, "promote")
+    m.insert(2, 2)
+    m.rejoin(2, 3)
+    claim(m.server.rows_on(1) == {1} and m.server.rows_on(3) == {2}, "n1 has not written, or n3 does not follow n2")
+    claim("forked off" not in m.read(3, "data/pg.log"), "n3 has streamed from n2 with another history")
+
+
 @case
 def an_interrupted_rewind_is_not_started(m):
-    programs = re.search(r"bindir=(\S+)", m.settings).group(1)
-    shutil.rmtree(m.lab.path("n1", "bin"), ignore_errors=True)
-    os.mkdir(m.lab.path("n1", "bin"))
-    for program in set(os.listdir(programs)) - {"pg_rewind"}:
-        os.symlink(f"{programs}/{program}", m.lab.path("n1", "bin", program))
-    m.set(1, "bindir=/run/node/bin")
+    programs = leave_out_program(m, 1, "pg_rewind")
     diverge(m)
     write(m.lab, 1, "bin/pg_rewind", f'#!/bin/sh\nexec {programs}/pg_rewind "$@" --source-server=port=1\n', 0o755)
     m.fails(1, to(2), "pg_rewind: error")
