@@ -309,8 +309,7 @@ def local_service_is_restarted_without_root(lab):
                                *args], capture_output=True, text=True, check=False).stdout
 
     def is_ok():
-        text = ctl("--json", "status")
-        return text and json.loads(text)["state"] == "ok"
+        return json.loads(ctl("--json", "status")).get("state") == "ok"
     try:
         subprocess.run([*as_user, script, "up", folder, str(free_port())], check=True, cwd="/")
         with open(lab.log_path, "ab") as log:

@@ -31,7 +31,7 @@ def problem(place: Guest) -> str:
     """What keeps the service, its address and all checks from being well; "": nothing."""
     result = subprocess.run([f"{place.build}/ephorctl", "--socket", f"{HERE}/c1/socket", "--json", "status"], text=True,
                             stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=False)
-    if not result.stdout:
+    if result.returncode != 0:
         return "there is no status"
     status = json.loads(result.stdout)
     for check in status["checks"]:
