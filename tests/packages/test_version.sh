@@ -13,7 +13,7 @@ expect() { # WHAT EXPECTED FOUND
     failed=1
 }
 
-version=$(sed -n 's/^AC_INIT(\[ephor\], \[\([0-9.]*\)\].*/\1/p' "$top/configure.ac")
+version=$(sed -n 's/^AC_INIT(\[ephor\], \[\([^]]*\)\].*/\1/p' "$top/configure.ac")
 expect debian/changelog "$version" "$(sed -n '1s/^ephor (\(.*\)) .*/\1/p' "$top/debian/changelog")"
 expect packaging/ephor.spec "$version" "$(sed -n 's/^Version: *//p' "$top/packaging/ephor.spec")"
 expect "ephord --version" "ephord (ephor) $version (commit $("$top/packaging/commit.sh" id))" \
