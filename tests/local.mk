@@ -67,6 +67,7 @@ dist_check_SCRIPTS += tests/runner/test_runner.py
 TESTS += tests/runner/test_runner.py
 
 EXTRA_DIST += tests/needs.py tests/needs.sh \
+	tests/harness/__init__.py tests/harness/cases.py tests/harness/claims.py tests/harness/programs.py tests/harness/web.py \
 	tests/lab/bad_disk.py tests/lab/bad_input.py tests/lab/certificates.py tests/lab/cluster.py tests/lab/contained.sh \
 	tests/lab/dashboards.py tests/lab/detect.py tests/lab/diagnosis.py tests/lab/endings.py tests/lab/errands.py tests/lab/failover.py tests/lab/fault_server.py \
 	tests/lab/gate.py tests/lab/holder.py tests/lab/isolation.py tests/lab/http_poll.py tests/lab/lab.py \

@@ -2,6 +2,8 @@
 
 A test reports it with the exit status EXIT_LATE, and only if nothing else was wrong. Importing this module makes an
 uncaught Late end the program with that status. tests/unit/deadline.h and tests/needs.sh do the same for C and shell."""
+from __future__ import annotations
+
 import re
 import subprocess
 import sys
