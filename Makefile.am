@@ -3,16 +3,15 @@ AM_CPPFLAGS = -I$(top_srcdir) -I$(top_builddir) -D_GNU_SOURCE $(EPHOR_CPPFLAGS) 
 	-DEPHOR_SYSCONFDIR='"$(sysconfdir)/ephor"' -DEPHOR_STATEDIR='"$(localstatedir)/lib/ephor"' \
 	-DEPHOR_RUNDIR='"/run/ephor"' -DEPHOR_LIBDIR='"$(prefix)/lib/ephor"' \
 	-DEPHOR_LIBEXECDIR='"$(pkglibexecdir)"'
-AM_CFLAGS = -std=c11 $(EPHOR_CFLAGS)
+AM_CFLAGS = -std=c11 $(EPHOR_CFLAGS) $(filter -I%,$(CHECK_CFLAGS)) $(JANSSON_CFLAGS) $(JOSE_CFLAGS) $(LIBCONFIG_CFLAGS) \
+	$(PROTOBUF_C_CFLAGS) $(SQLITE_CFLAGS) $(SSL_CFLAGS) $(XXHASH_CFLAGS)
 AM_LDFLAGS = $(EPHOR_LDFLAGS)
 AM_DISTCHECK_CONFIGURE_FLAGS = \
 	--with-systemdsystemunitdir='$${prefix}/lib/systemd/system'
 
-# A test that hangs is ended, one on a busy machine is not. Histories under sanitizers are a share of those
-# as shipped.
-AM_TESTS_ENVIRONMENT = CK_DEFAULT_TIMEOUT=60; export CK_DEFAULT_TIMEOUT;
+# Histories under sanitizers are a share of those as shipped.
 if SANITIZE
-AM_TESTS_ENVIRONMENT += SEEDS_DIVISOR=10; export SEEDS_DIVISOR; \
+AM_TESTS_ENVIRONMENT = SEEDS_DIVISOR=10; export SEEDS_DIVISOR; \
   LSAN_OPTIONS=print_suppressions=0:suppressions=$(abs_top_srcdir)/tests/lab/lsan.supp; export LSAN_OPTIONS;
 endif
 
@@ -27,7 +26,8 @@ check_LIBRARIES =
 SHIPPED_TESTS = # those that sanitizers would only slow down
 # Explorers, simulations and planted mistakes, the longest ones first, so that none is left alone.
 VIRTUAL_TESTS = explorer raft_explorer
-TESTS = $(VIRTUAL_TESTS) $(SHIPPED_TESTS)
+FAST_TESTS = # They need no root, no server and no real time.
+TESTS = $(VIRTUAL_TESTS) $(SHIPPED_TESTS) $(FAST_TESTS)
 BUILT_SOURCES =
 CLEANFILES =
 EXTRA_DIST = autogen.sh Containerfile LICENSE README.md ARCHITECTURE.md CONTRIBUTING.md NEWS.md SECURITY.md

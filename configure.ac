@@ -123,6 +123,18 @@ CFLAGS="$ephor_saved" LIBS="$ephor_saved_libs"
 AC_MSG_RESULT([$PORTABLE_LIBS])
 AC_SUBST([PORTABLE_LIBS])
 
+dnl Hundreds of test programs are linked again after each change, which takes minutes with the default linker.
+AC_MSG_CHECKING([how to link tests])
+ephor_saved="$LDFLAGS"
+for TEST_LINKER in "-fuse-ld=mold -Wl,--no-threads" -fuse-ld=gold ""; do
+  LDFLAGS="$ephor_saved $TEST_LINKER"
+  AC_RUN_IFELSE([AC_LANG_PROGRAM([], [])], [break], [], [:])
+done
+LDFLAGS="$ephor_saved"
+AC_MSG_RESULT([${TEST_LINKER:-as usual}])
+AS_IF([test "x$enable_fuzzer" = xyes], [TEST_LINKER="$TEST_LINKER -fsanitize=fuzzer"])
+AC_SUBST([TEST_LINKER])
+
 AC_ARG_WITH([systemdsystemunitdir],
   [AS_HELP_STRING([--with-systemdsystemunitdir=DIR], [where the systemd unit goes])],
   [], [with_systemdsystemunitdir=auto])
@@ -132,7 +144,7 @@ AS_IF([test "x$with_systemdsystemunitdir" = xauto],
   [systemdsystemunitdir="$with_systemdsystemunitdir"])
 AC_SUBST([systemdsystemunitdir])
 
-AC_CONFIG_FILES([Makefile])
+AC_CONFIG_FILES([Makefile tests/harness/paths.h])
 AC_OUTPUT
 AC_MSG_NOTICE([checks that log in to PostgreSQL: $have_pq])
 AC_MSG_NOTICE([checks that log in to MySQL and MariaDB: $have_mariadb])

@@ -43,18 +43,9 @@ actions/gate.c: actions/gate
 	  sed $(C_LINES) actions/gate; \
 	  echo ';'; } > $@.tmp && mv $@.tmp $@
 
-check_PROGRAMS += test_lease
-TESTS += test_lease
 if !SANITIZE # they are shell
 TESTS += tests/actor/test_scripts.py tests/actor/test_gate.py tests/actor/test_ready.py \
 	tests/actor/test_check.py tests/actor/test_poor_nodes.py tests/actor/test_roll.py tests/actor/test_renew.py \
 	tests/actor/test_batches.py \
 	tests/actor/test_roll_recipe.py
 endif
-dist_check_SCRIPTS = tests/actor/test_scripts.py tests/actor/test_gate.py tests/actor/test_ready.py \
-	tests/actor/test_check.py tests/actor/test_poor_nodes.py tests/actor/test_roll.py tests/actor/test_renew.py \
-	tests/actor/test_batches.py \
-	tests/actor/test_roll_recipe.py
-test_lease_SOURCES = tests/unit/test_lease.c
-test_lease_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_lease_LDADD = libcore.a libbase.a $(CHECK_LIBS)

@@ -25,4 +25,3 @@ uninstall-hook:
 
 # All examples of README.md and this folder, tried.
 TESTS += tests/docs/test_examples.py
-dist_check_SCRIPTS += tests/docs/test_examples.py

@@ -1,6 +1,7 @@
 # Samples, the unit, the demo lab.
 noinst_PROGRAMS += etc/lab/listen_exec
 etc_lab_listen_exec_SOURCES = etc/lab/listen_exec.c
+etc_lab_listen_exec_LDADD =
 EXTRA_DIST += quickstart etc/lab/ephor.conf.in etc/lab/lab.sh etc/lab/local.sh \
 	etc/lab/nginx-ctl etc/lab/node-init etc/lab/reaper
 
@@ -29,9 +30,6 @@ dist_providers_SCRIPTS = etc/providers/aws etc/providers/hetzner etc/providers/o
 	etc/providers/rfc2136 etc/providers/route
 dist_providers_DATA = etc/providers/ephor_provider.py
 TESTS += tests/actor/test_route.py
-dist_check_SCRIPTS += tests/actor/test_route.py
-EXTRA_DIST += tests/lab/clouds.py tests/providers/cloud_api.py tests/providers/name_server.py \
-	tests/providers/test_included.py
 
 # The commands of replicated services, for the nodes; doc/databases.md.
 databasesdir = $(prefix)/lib/ephor/databases
@@ -74,7 +72,6 @@ dist_roletasks_DATA = etc/ansible/ephor/tasks/activate.yml etc/ansible/ephor/tas
 checktemplatesdir = $(datadir)/ephor
 dist_checktemplates_DATA = etc/check-templates.conf
 TESTS += tests/docs/test_check_templates.py
-dist_check_SCRIPTS += tests/docs/test_check_templates.py
 .PHONY: check-templates
 check-templates: ephorctl
 	$(srcdir)/tests/docs/test_check_templates.py $${SERVERS:-nats rabbitmq opensearch}

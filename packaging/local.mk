@@ -8,12 +8,15 @@ EXTRA_DIST += .gitattributes packaging/commit packaging/commit.sh packaging/epho
 # The same bytes from the same commit, whoever makes the archive, where and when.
 REPRODUCIBLE_TAR = tar --format=ustar --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX,a-s \
 	--mtime=@$${SOURCE_DATE_EPOCH:-$$($(srcdir)/packaging/commit.sh time)}
+# All of tests/ is included, so that no list of its files has to be maintained.
 dist-hook:
+	chmod -R u+w '$(distdir)/tests'
+	(cd $(srcdir) && { git ls-files tests 2>/dev/null | grep . || find tests -type f ! -name '*.pyc'; }) | \
+	  tar -C $(srcdir) -c -T - | tar -C '$(distdir)' -x
 	rm -f '$(distdir)/packaging/commit'
 	$(srcdir)/packaging/commit.sh stamp >'$(distdir)/packaging/commit'
 
 TESTS += tests/packages/test_version.sh
-dist_check_SCRIPTS += tests/packages/test_version.sh
 
 # The objects of ephor-node for nodes without its package; configure.ac chooses the libraries.
 pkglibexec_PROGRAMS += ephor-node-portable

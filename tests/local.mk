@@ -1,8 +1,10 @@
 # Tests beside the floors' own: tools, the explorer, lint, the lab.
 noinst_PROGRAMS += tests/tools/vipwatch
 tests_tools_vipwatch_SOURCES = tests/tools/vipwatch.c
+tests_tools_vipwatch_LDADD =
 noinst_PROGRAMS += tests/tools/vippoll
 tests_tools_vippoll_SOURCES = tests/tools/vippoll.c
+tests_tools_vippoll_LDADD =
 
 # A shared object without libtool; never sanitized (see there).
 noinst_PROGRAMS += tests/lab/crowd
@@ -12,6 +14,7 @@ tests_lab_crowd_LDADD = libquorum.a libconsensus.a libsys.a libmachine.a libprot
 	$(JANSSON_LIBS) $(PROTOBUF_C_LIBS) $(XXHASH_LIBS) -lm
 noinst_PROGRAMS += tests/lab/eio.so
 tests_lab_eio_so_SOURCES = tests/lab/eio.c
+tests_lab_eio_so_LDADD =
 tests_lab_eio_so_CFLAGS = $(AM_CFLAGS) -fPIC -fno-sanitize=all
 tests_lab_eio_so_LDFLAGS = -shared -Wl,-z,relro -Wl,-z,now
 
@@ -33,13 +36,7 @@ clean-before:
 if !SANITIZE # it is about what the browser makes of it
 SHIPPED_TESTS += tests/browser/pages.sh
 endif
-EXTRA_DIST += tests/browser/made_up_history.py tests/browser/overviews.js
-EXTRA_DIST += tests/browser/browser.js tests/browser/package.json tests/browser/package-lock.json \
-	tests/browser/pages.js tests/browser/pages.sh tests/browser/pictures.js tests/browser/stage.js
 
-EXTRA_DIST += tests/browser/actions.js tests/browser/graphs.js tests/browser/racks.js
-EXTRA_DIST += tests/browser/logins.js tests/browser/login_cluster.js tests/browser/login_provider.js
-EXTRA_DIST += tests/ctl/test_tokens.py
 TESTS += tests/ctl/test_tokens.py
 check_PROGRAMS += made_up_series
 made_up_series_SOURCES = tests/browser/made_up_series.c
@@ -60,32 +57,9 @@ pictures: stage_pictures made_up_series stage
 	$(srcdir)/tests/browser/pages.sh pictures
 	for more in 0 200 10000; do $(srcdir)/tests/browser/pages.sh overviews pictures $$more || exit; done
 
-EXTRA_DIST += tests/outcome.py tests/ports.py tests/unit/deadline.h tests/unit/ports.h \
-	tests/runner/__init__.py tests/runner/__main__.py \
-	tests/runner/automake.py tests/runner/jobs.py tests/runner/rest.py tests/runner/results.py
-dist_check_SCRIPTS += tests/runner/test_runner.py
 TESTS += tests/runner/test_runner.py
 
-EXTRA_DIST += tests/needs.py tests/needs.sh \
-	tests/harness/__init__.py tests/harness/cases.py tests/harness/claims.py tests/harness/programs.py tests/harness/web.py \
-	tests/lab/bad_disk.py tests/lab/bad_input.py tests/lab/certificates.py tests/lab/cluster.py tests/lab/contained.sh \
-	tests/lab/dashboards.py tests/lab/detect.py tests/lab/diagnosis.py tests/lab/endings.py tests/lab/errands.py tests/lab/failover.py tests/lab/fault_server.py \
-	tests/lab/gate.py tests/lab/holder.py tests/lab/isolation.py tests/lab/http_poll.py tests/lab/lab.py \
-	tests/lab/lossy_ping.sh tests/lab/own_hosts.sh tests/lab/receivers.py tests/lab/recovery.py \
-	tests/lab/fast_profile.py tests/lab/stalls.py \
-	tests/lab/leading.py tests/lab/migration.py \
-	tests/lab/release.sh tests/lab/listener.py tests/lab/lsan.supp tests/lab/distribution.py tests/lab/many_addresses.py tests/lab/many_eyes.py tests/lab/measure.py tests/lab/pair.py tests/lab/pair_fence.py tests/lab/pair_ipv6.py tests/lab/passive.py tests/lab/upgrade.py tests/lab/nodes.py \
-	tests/lab/churn.py tests/lab/observers.py \
-	tests/lab/operate.py tests/lab/outages.py tests/lab/partitions.py tests/lab/policy.py tests/lab/quorum.py tests/lab/replay.py tests/lab/run.py \
-	tests/lab/sites.py tests/lab/wan.py \
-	tests/lab/replicated_mysql.py tests/lab/replicated_redis.py tests/lab/scripted_server.py \
-	tests/lab/balancer.py tests/lab/bgp.py tests/lab/holder_faults.py tests/lab/sticky_client.py \
-	tests/lab/rolling.py tests/lab/routed.py tests/lab/scenario.py tests/lab/stopping.py tests/lab/told.py \
-	tests/lab/replicated.py \
-	tests/lab/database_rounds.py tests/lab/postgres_moves.py tests/lab/postgres_rounds.py tests/lab/postgres_script.py \
-	tests/browser/modules.sh tests/lint/eslint.config.js tests/lint/javascript.sh \
-	tests/lint/clang-tidy.yml tests/lint/lint.sh tests/lint/unannotated.txt tests/lint/untidy.txt \
-	tests/lint/coverage.py tests/lint/file_names.py .clang-format .ci/run
+EXTRA_DIST += .clang-format .ci/run
 
 .PHONY: lint check-lab
 lint: all
@@ -120,16 +94,12 @@ check-virtual:
 .PHONY: check-platforms
 check-platforms:
 	$(srcdir)/tests/platforms/platforms.sh --minutes $${MINUTES:-60} $(builddir)/platforms $(PLATFORMS)
-EXTRA_DIST += tests/platforms/container.sh tests/platforms/container_guest.sh tests/platforms/el9.sh
-EXTRA_DIST += tests/platforms/cross.sh tests/platforms/platforms.sh tests/platforms/systemd_guest.service \
-	tests/platforms/systemd_guest.sh tests/platforms/guest_expect.sh tests/platforms/roots.sh
 
 # The archive and the packages, built and used on fresh installations of Debian; needs root and debootstrap.
 # Only some: PARTS="amd64 install", RELEASES="trixie".
 .PHONY: check-packages
 check-packages:
 	$(srcdir)/tests/packages/run.sh $(builddir) $(PARTS)
-EXTRA_DIST += tests/packages/guest.sh tests/packages/installed.sh tests/packages/run.sh tests/packages/scenarios.py
 
 # The checks against real servers of several Debian releases, which are installed in world/ at the first run;
 # needs root, debootstrap and 15 minutes. Only some: WORLD="postgres redis", RELEASES="trixie". RELEASES=here are
@@ -139,16 +109,12 @@ check-world: all
 	timeout --kill-after=10 $${MINUTES:-60}m python3 $(srcdir)/tests/world/run.py --build $(builddir) \
 	  --releases "$${RELEASES:-bullseye bookworm trixie}" --table $(srcdir)/doc/tested-versions.md $(WORLD) || \
 	  test $$? = 77
-EXTRA_DIST += tests/world/databases.py tests/world/guest.py tests/world/mail.py tests/world/monitoring.py \
-	tests/world/names.py tests/world/remote.py tests/world/run.py tests/world/web.py
 
 # The end-to-end scenarios; needs root and network namespaces.
 check-lab: all
 	python3 $(srcdir)/tests/lab/run.py --build $(builddir) --keep $(builddir)/lab-failures
 
 # Published outages in the lab: doc/outages.md.
-EXTRA_DIST += tests/outages/evidence.py tests/outages/false_alarms.py tests/outages/missed_failovers.py \
-	tests/outages/network_faults.py tests/outages/reproduce.py
 .PHONY: check-outages
 check-outages: all
 	python3 $(srcdir)/tests/outages/reproduce.py --build $(builddir) --keep $(builddir)/lab-failures
@@ -185,7 +151,8 @@ check-many: all
 	EPHOR_SERVICES=$${MANY:-5000} EPHOR_INTERVAL=15 timeout 240 python3 $(srcdir)/tests/lab/run.py \
 	  --build $(builddir) --keep $(builddir)/lab-failures many_checks
 
-include tests/unit/local.mk
+include tests/harness/local.mk
+include tests/programs.mk
 include tests/views/local.mk
 include tests/explorer/local.mk
 include tests/raft/cases.mk

@@ -24,11 +24,4 @@ ephor_node_SOURCES = actions/node/addresses.c actions/node/gate.c actions/node/g
 ephor_node_CFLAGS = $(AM_CFLAGS) $(NFTNL_CFLAGS)
 ephor_node_LDADD = libholder.a libbase.a $(NFTNL_LIBS) $(NETTLE_LIBS)
 
-check_PROGRAMS += test_promise_rounds
-TESTS += test_promise_rounds
-test_promise_rounds_SOURCES = tests/unit/test_promise_rounds.c tests/sim/kernel.c
-test_promise_rounds_CPPFLAGS = $(UNIT_CPPFLAGS)
-test_promise_rounds_LDADD = libholder.a libbase.a $(NETTLE_LIBS) $(CHECK_LIBS)
-
 TESTS += tests/actor/test_node.py tests/actor/test_ports.py
-EXTRA_DIST += tests/actor/test_node.py tests/actor/test_ports.py

@@ -61,54 +61,10 @@ libconf_a_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(LIBCONFIG_CFLAGS)
 CONF_LIBS = libconf.a libchecks.a libmachine.a libproto.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) $(JANSSON_LIBS) $(PROTOBUF_C_LIBS) \
 	$(LIBCONFIG_LIBS) $(NETTLE_LIBS) -lm
 
-EXTRA_DIST += tests/unit/released.conf tests/conf etc/samples
+EXTRA_DIST += etc/samples
 
-CONF_TEST_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS) \
-	-DTEST_SRCDIR='"$(abs_top_srcdir)"'
-
-check_PROGRAMS += test_conf test_conf_files test_conf_corpus test_conf_schema test_conf_template \
-	test_policy_diff
-TESTS += test_conf test_conf_files test_conf_corpus test_conf_schema test_conf_template \
-	test_policy_diff
-test_conf_SOURCES = tests/unit/test_conf.c tests/unit/conf_fixture.h
-test_conf_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
-test_conf_LDADD = $(CONF_LIBS) $(CHECK_LIBS)
-check_PROGRAMS += test_conf_placement
-TESTS += test_conf_placement
-test_conf_placement_SOURCES = tests/unit/test_conf_placement.c tests/unit/conf_fixture.h
-test_conf_placement_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
-test_conf_placement_LDADD = $(CONF_LIBS) $(CHECK_LIBS)
-test_conf_files_SOURCES = tests/unit/test_conf_files.c tests/unit/conf_fixture.h
-test_conf_files_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
-test_conf_files_LDADD = $(CONF_LIBS) $(CHECK_LIBS)
-test_conf_corpus_SOURCES = tests/unit/test_conf_corpus.c tests/unit/conf_fixture.h
-test_conf_corpus_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
-test_conf_corpus_LDADD = $(CONF_LIBS) $(CHECK_LIBS)
-test_conf_schema_SOURCES = tests/unit/test_conf_schema.c tests/unit/conf_fixture.h
-test_conf_schema_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
-test_conf_schema_LDADD = $(CONF_LIBS) $(CHECK_LIBS)
 .PHONY: update-reference
 update-reference: test_conf_schema
-	./test_conf_schema --reference >$(srcdir)/etc/samples/reference.conf
-test_conf_template_SOURCES = tests/unit/test_conf_template.c tests/unit/conf_fixture.h \
-	orchestrator/supervisor/secrets.c \
-	orchestrator/supervisor/secret_files.c orchestrator/supervisor/secrets_http.c
-test_conf_template_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
-test_conf_template_LDADD = $(CONF_LIBS) libsys.a libbase.a $(SSL_LIBS) $(CHECK_LIBS)
-test_policy_diff_SOURCES = tests/unit/test_policy_diff.c tests/unit/conf_fixture.h \
-	tests/unit/big_policy.h
-test_policy_diff_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
-test_policy_diff_LDADD = $(CONF_LIBS) $(CHECK_LIBS)
+	CK_VERBOSITY=silent ./test_conf_schema print_reference >$(srcdir)/etc/samples/reference.conf
 
 FLEET_LIBS = $(CONF_LIBS) libcore.a libbase.a $(XXHASH_LIBS)
-check_PROGRAMS += test_discovery
-TESTS += test_discovery
-test_discovery_SOURCES = tests/unit/test_discovery.c tests/unit/fleet_fixture.h
-test_discovery_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
-test_discovery_LDADD = $(FLEET_LIBS) $(CHECK_LIBS)
-
-check_PROGRAMS += test_policy_changes
-TESTS += test_policy_changes
-test_policy_changes_SOURCES = tests/unit/test_policy_changes.c tests/unit/fleet_fixture.h
-test_policy_changes_CPPFLAGS = $(CONF_TEST_CPPFLAGS)
-test_policy_changes_LDADD = $(FLEET_LIBS) $(CHECK_LIBS)

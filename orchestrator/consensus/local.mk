@@ -46,64 +46,10 @@ libconsensus_a_CFLAGS = $(AM_CFLAGS) $(SQLITE_CFLAGS) $(XXHASH_CFLAGS) $(PROTOBU
 CONSENSUS_LIBS = libconsensus.a libraft.a libsys.a libmachine.a libproto.a libcore.a libbase.a \
 	$(PROTOBUF_C_LIBS) $(SQLITE_LIBS) $(XXHASH_LIBS) $(ZLIB_LIBS) $(UV_LIBS) -lpthread
 
-check_PROGRAMS += test_stored_snapshot test_store test_store_damage test_store_reader test_store_tools test_engine test_engine_cluster test_engine_disks
-TESTS += test_stored_snapshot test_store test_store_damage test_store_reader test_store_tools test_engine test_engine_cluster test_engine_disks
-test_stored_snapshot_SOURCES = tests/unit/test_stored_snapshot.c
-test_stored_snapshot_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
-test_stored_snapshot_LDADD = $(CONSENSUS_LIBS) $(CHECK_LIBS)
-check_PROGRAMS += test_other_machines
-TESTS += test_other_machines
-EXTRA_DIST += tests/unit/stored/log.db tests/unit/stored/state
-test_other_machines_SOURCES = tests/unit/test_other_machines.c tests/unit/replay_fixture.h
-test_other_machines_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS) -DTEST_SRCDIR='"$(abs_top_srcdir)"'
-test_other_machines_CFLAGS = $(AM_CFLAGS) -Wno-write-strings
-test_other_machines_LDADD = $(CONSENSUS_LIBS) $(CHECK_LIBS)
-test_store_tools_SOURCES = tests/unit/test_store_tools.c
-test_store_tools_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS) $(SQLITE_CFLAGS)
-test_store_tools_CFLAGS = $(AM_CFLAGS) -Wno-write-strings
-test_store_tools_LDADD = $(CONSENSUS_LIBS) $(CHECK_LIBS)
-test_engine_disks_SOURCES = tests/unit/test_engine_disks.c tests/unit/engine_cluster_fixture.h \
-	tests/tools/engine_disk_faults.c tests/tools/engine_disk_faults.h
-test_engine_disks_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS) $(SQLITE_CFLAGS)
-test_engine_disks_LDADD = $(CONSENSUS_LIBS) $(CHECK_LIBS)
-test_engine_cluster_SOURCES = tests/unit/test_engine_cluster.c tests/unit/engine_cluster_fixture.h \
-	tests/tools/engine_disk_faults.c tests/tools/engine_disk_faults.h
-test_engine_cluster_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS) $(SQLITE_CFLAGS)
-test_engine_cluster_LDADD = $(CONSENSUS_LIBS) $(CHECK_LIBS)
-test_store_SOURCES = tests/unit/test_store.c tests/unit/store_fixture.h \
-	tests/tools/engine_disk_faults.c tests/tools/engine_disk_faults.h
-test_store_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(SQLITE_CFLAGS)
-test_store_LDADD = libconsensus.a libraft.a libcore.a libbase.a $(SQLITE_LIBS) $(XXHASH_LIBS) -ldl $(CHECK_LIBS)
-test_store_damage_SOURCES = tests/unit/test_store_damage.c tests/unit/store_fixture.h \
-	tests/tools/engine_disk_faults.c tests/tools/engine_disk_faults.h
-test_store_damage_CPPFLAGS = $(test_store_CPPFLAGS)
-test_store_damage_LDADD = $(test_store_LDADD)
-test_store_reader_SOURCES = tests/unit/test_store_reader.c tests/unit/store_fixture.h \
-	tests/tools/engine_disk_faults.c tests/tools/engine_disk_faults.h
-test_store_reader_CPPFLAGS = $(test_store_CPPFLAGS)
-test_store_reader_LDADD = $(test_store_LDADD)
-test_engine_SOURCES = tests/unit/test_engine.c \
-	tests/tools/engine_disk_faults.c tests/tools/engine_disk_faults.h
-test_engine_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(SQLITE_CFLAGS)
-test_engine_LDADD = $(CONSENSUS_LIBS) -ldl $(CHECK_LIBS)
-
 # How many proposals a second this disk takes; for people, not a test.
 check_PROGRAMS += engine_measure
 engine_measure_SOURCES = tests/tools/engine_measure.c
 engine_measure_LDADD = $(CONSENSUS_LIBS)
-
-# One suite for all engines. Those with real servers take minutes: make check-engines.
-ENGINE_CONTRACT = tests/unit/engine_contract.c tests/unit/engine_contract.h \
-	tests/unit/engine_world.c tests/unit/engine_world.h tests/bench/engine_bench.c tests/bench/engine_bench.h
-CONTRACT_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS) $(XXHASH_CFLAGS)
-check_PROGRAMS += test_contract_raft test_contract_memory
-TESTS += test_contract_raft test_contract_memory
-test_contract_raft_SOURCES = tests/unit/test_contract_raft.c $(ENGINE_CONTRACT)
-test_contract_raft_CPPFLAGS = $(CONTRACT_CPPFLAGS)
-test_contract_raft_LDADD = $(CONSENSUS_LIBS) $(CHECK_LIBS)
-test_contract_memory_SOURCES = tests/unit/test_contract_memory.c $(ENGINE_CONTRACT)
-test_contract_memory_CPPFLAGS = $(CONTRACT_CPPFLAGS)
-test_contract_memory_LDADD = $(CONSENSUS_LIBS) $(CHECK_LIBS)
 
 # Each external engine has a quorum program of its own, so that only its users load its libraries.
 noinst_LIBRARIES += libetcd.a
@@ -117,17 +63,6 @@ pkglibexec_PROGRAMS += ephor-quorum-etcd
 ephor_quorum_etcd_SOURCES = orchestrator/ephor_quorum.c orchestrator/ephor_quorum_etcd.c
 ephor_quorum_etcd_LDADD = libetcd.a $(ephor_quorum_LDADD) $(ETCD_LIBS)
 
-check_PROGRAMS += test_etcd_reply
-TESTS += test_etcd_reply
-test_etcd_reply_SOURCES = tests/unit/test_etcd_reply.c
-test_etcd_reply_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(JANSSON_CFLAGS)
-test_etcd_reply_LDADD = libetcd.a libsys.a libbase.a $(JANSSON_LIBS) $(SSL_LIBS) $(CHECK_LIBS)
-
-EXTRA_PROGRAMS += test_contract_etcd
-test_contract_etcd_SOURCES = tests/unit/test_contract_etcd.c tests/unit/engine_server.c \
-	tests/unit/engine_server.h tests/unit/needs.h $(ENGINE_CONTRACT)
-test_contract_etcd_CPPFLAGS = $(CONTRACT_CPPFLAGS) $(JANSSON_CFLAGS)
-test_contract_etcd_LDADD = libetcd.a $(CONSENSUS_LIBS) $(ETCD_LIBS) $(CHECK_LIBS)
 ENGINE_TESTS = test_contract_etcd
 
 ZOOKEEPER_FILES = \
@@ -141,13 +76,7 @@ endif
 ephor_quorum_zookeeper_SOURCES = orchestrator/ephor_quorum.c orchestrator/ephor_quorum_zookeeper.c \
 	$(ZOOKEEPER_FILES)
 ephor_quorum_zookeeper_LDADD = $(ephor_quorum_LDADD) -lzookeeper_mt
-EXTRA_PROGRAMS += test_contract_zookeeper
-test_contract_zookeeper_SOURCES = tests/unit/test_contract_zookeeper.c tests/unit/engine_server.c \
-	$(ZOOKEEPER_FILES) $(ENGINE_CONTRACT)
-test_contract_zookeeper_CPPFLAGS = $(CONTRACT_CPPFLAGS)
-test_contract_zookeeper_LDADD = $(CONSENSUS_LIBS) -lzookeeper_mt $(CHECK_LIBS)
 
-EXTRA_DIST += tests/lab/engines.py
 CLEANFILES += $(ENGINE_TESTS)
 .PHONY: check-engines bench-engines
 check-engines: all test_contract_raft test_contract_memory $(ENGINE_TESTS)
@@ -156,4 +85,5 @@ check-engines: all test_contract_raft test_contract_memory $(ENGINE_TESTS)
 	python3 $(srcdir)/tests/lab/engines.py --build $(builddir) --keep $(builddir)/lab-failures
 
 bench-engines: test_contract_raft $(ENGINE_TESTS)
-	@for test in test_contract_raft $(ENGINE_TESTS); do ENGINE_BENCH=1 ./$$test 2>/dev/null || exit 1; done
+	@for test in test_contract_raft $(ENGINE_TESTS); do \
+	  ENGINE_BENCH=1 CK_VERBOSITY=silent ./$$test measure 2>/dev/null || exit 1; done

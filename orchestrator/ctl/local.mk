@@ -122,54 +122,14 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/setup/setup.c \
 	orchestrator/ctl/setup/start.c orchestrator/ctl/setup/start.h \
 	orchestrator/ctl/setup/system.c orchestrator/ctl/setup/system.h
-ephorctl_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS) $(PROTOBUF_C_CFLAGS)
 ephorctl_LDADD = libfailures.a libstatus.a libactions.a libconf.a libchecks.a libconsensus.a libraft.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) $(JANSSON_LIBS) \
 	$(PROTOBUF_C_LIBS) $(LIBCONFIG_LIBS) $(XXHASH_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
 	$(SSL_LIBS) $(UV_LIBS) $(CURL_LIBS) $(MHD_LIBS) $(NETTLE_LIBS) $(SSH2_LIBS) $(CAPNG_LIBS) -lm
 
-check_PROGRAMS += test_times
-TESTS += test_times
-test_times_SOURCES = tests/unit/test_times.c orchestrator/ctl/times.c
-test_times_CPPFLAGS = $(UNIT_CPPFLAGS) $(JANSSON_CFLAGS)
-test_times_LDADD = libbase.a $(CHECK_LIBS)
-
-check_PROGRAMS += test_failure_search
-TESTS += test_failure_search
-test_failure_search_SOURCES = tests/unit/test_failure_search.c
-test_failure_search_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
-test_failure_search_LDADD = libfailures.a $(CONF_LIBS) libsys.a libmachine.a libproto.a libcore.a libbase.a \
-	$(XXHASH_LIBS) $(ZLIB_LIBS) $(CHECK_LIBS) -lpthread
 .PHONY: check-failures
 check-failures: test_failure_search
 	FAILURE_SEEDS=$${SEEDS:-1000} ./test_failure_search
 
-check_PROGRAMS += test_drill test_import_contacts test_import_nagios
-TESTS += test_drill test_import_contacts test_import_nagios
-test_import_contacts_SOURCES = tests/unit/test_import_contacts.c tests/unit/import_fixture.h \
-	$(IMPORT_NAGIOS)
-test_import_contacts_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
-test_import_contacts_LDADD = $(CONF_LIBS) $(CHECK_LIBS)
-test_import_nagios_SOURCES = tests/unit/test_import_nagios.c tests/unit/import_fixture.h \
-	$(IMPORT_NAGIOS)
-test_import_nagios_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
-test_import_nagios_LDADD = $(CONF_LIBS) $(CHECK_LIBS)
-test_drill_SOURCES = tests/unit/test_drill.c tests/unit/checks_fixture.h orchestrator/ctl/drill/drill.h \
-	orchestrator/ctl/drill/drill_client.c orchestrator/ctl/drill/drill_probe.c
-test_drill_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS) $(JANSSON_CFLAGS)
-test_drill_LDADD = $(CHECKS_TEST_LIBS)
-
-check_PROGRAMS += test_config_texts
-TESTS += test_config_texts
-test_config_texts_SOURCES = tests/unit/test_config_texts.c orchestrator/ctl/config/policy_text.c \
-	orchestrator/ctl/setup/node_edit.c
-test_config_texts_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS) $(JANSSON_CFLAGS) \
-	-DTEST_SAMPLES='"$(abs_top_srcdir)/etc/samples"'
-test_config_texts_LDADD = $(CONF_LIBS) $(XXHASH_LIBS) $(CHECK_LIBS)
-
-EXTRA_DIST += tests/lab/predictions.py
-EXTRA_DIST += tests/lab/first_steps.py tests/lab/logins.py tests/lab/node_program.py tests/lab/recipes.py \
-	tests/lab/promises.py
-EXTRA_DIST += tests/ctl/grpc_server.py tests/ctl/route_list.py tests/ctl/nagios_site.cfg tests/ctl/replay.conf tests/ctl/replay.db
 CTL_TESTS = \
 	tests/ctl/test_api.py \
 	tests/ctl/test_public.py \
@@ -187,7 +147,6 @@ CTL_TESTS = \
 	tests/ctl/test_web_checks.py \
 	tests/ctl/test_narrow.py \
 	tests/ctl/test_walk.py
-EXTRA_DIST += $(CTL_TESTS)
 TESTS += $(CTL_TESTS)
 # bash-completion loads COMMAND.bash for COMMAND.
 completionsdir = $(datadir)/bash-completion/completions
@@ -209,7 +168,6 @@ uninstall-zsh-completion:
 check_PROGRAMS += perfitems
 perfitems_SOURCES = tests/tools/perfitems.c checks/perfdata.c checks/perfdata.h
 perfitems_LDADD = libbase.a
-dist_check_SCRIPTS += tests/ctl/test_crowd.py tests/ctl/test_ctl.sh tests/ctl/test_plugins.py tests/ctl/test_terminal.py
 TESTS += tests/ctl/test_terminal.py
 if !SANITIZE # they are about the programs of others, about memory, and start ephorctl hundreds of times
 SHIPPED_TESTS += tests/ctl/test_crowd.py tests/ctl/test_ctl.sh tests/ctl/test_plugins.py

@@ -26,4 +26,3 @@ discoverydir = $(prefix)/lib/ephor/discovery
 dist_discovery_SCRIPTS = etc/discovery/ansible etc/discovery/ec2
 
 TESTS += tests/discovery/test_sources.py
-EXTRA_DIST += tests/discovery/registries.py tests/discovery/test_sources.py tests/lab/discovery.py

@@ -278,145 +278,15 @@ check_PROGRAMS += stage
 stage_SOURCES = tests/ctl/stage_program.c tests/ctl/stage_turns.c $(STAGE_SOURCES)
 stage_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_new -Wl,--wrap=loop_free
 stage_LDADD = $(STATUS_LIBS) -lm
-dist_check_SCRIPTS += tests/ctl/test_loop_time.py
 if !SANITIZE # it measures the program as it is shipped
 SHIPPED_TESTS += tests/ctl/test_loop_time.py
 endif
 
-check_PROGRAMS += test_passive_lines
-TESTS += test_passive_lines
-test_passive_lines_SOURCES = tests/unit/test_passive_lines.c
-test_passive_lines_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
-test_passive_lines_LDADD = libstatus.a libproto.a libbase.a $(JANSSON_LIBS) $(PROTOBUF_C_LIBS) $(CHECK_LIBS)
+TESTS += tests/ctl/test_reader.py
 
-check_PROGRAMS += test_locale
-TESTS += test_locale tests/ctl/test_reader.py
-dist_check_SCRIPTS += tests/ctl/test_reader.py
-test_locale_SOURCES = tests/unit/test_locale.c
-test_locale_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_locale_LDADD = libstatus.a libbase.a $(CHECK_LIBS)
+TESTS += tests/ctl/test_prometheus.py
 
-check_PROGRAMS += test_http_server
-TESTS += test_http_server
-test_http_server_SOURCES = tests/unit/test_http_server.c tests/unit/checks_fixture.h
-test_http_server_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_http_server_LDADD = libsys.a libbase.a $(UV_LIBS) $(MHD_LIBS) $(CHECK_LIBS)
-
-check_PROGRAMS += test_feed test_view test_view_trouble test_metrics test_observer_links
-TESTS += test_feed test_view test_view_trouble test_metrics test_observer_links
-STATUS_FIXTURES = tests/unit/feed_fixture.h tests/ctl/stage.h tests/ctl/stage_policy.c
-test_feed_SOURCES = tests/unit/test_feed.c $(STATUS_FIXTURES) tests/ctl/stage_shop.c
-test_feed_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_feed_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-
-test_view_trouble_SOURCES = tests/unit/test_view_trouble.c tests/unit/view_fixture.h $(STATUS_FIXTURES)
-test_view_trouble_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_view_trouble_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-check_PROGRAMS += test_source_views
-TESTS += test_source_views
-test_source_views_SOURCES = tests/unit/test_source_views.c tests/unit/view_fixture.h $(STATUS_FIXTURES)
-test_source_views_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_source_views_LDADD = $(STATUS_LIBS) $(FLEET_LIBS) $(CHECK_LIBS) -lm
-test_view_SOURCES = tests/unit/test_view.c tests/unit/view_fixture.h $(STATUS_FIXTURES) \
-	tests/ctl/stage_shop.c
-test_view_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_view_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-test_observer_links_SOURCES = tests/unit/test_observer_links.c $(STATUS_FIXTURES)
-test_observer_links_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(JANSSON_CFLAGS)
-test_observer_links_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-test_metrics_SOURCES = tests/unit/test_metrics.c $(STATUS_FIXTURES)
-test_metrics_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) -DTEST_SRCDIR='"$(abs_top_srcdir)"'
-test_metrics_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-
-check_PROGRAMS += test_announcements test_map
-TESTS += test_announcements test_map
-test_announcements_SOURCES = tests/unit/test_announcements.c $(STATUS_FIXTURES) tests/ctl/stage_shop.c
-test_announcements_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_announcements_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-check_PROGRAMS += test_timeline
-TESTS += test_timeline
-test_timeline_SOURCES = tests/unit/test_timeline.c tests/unit/view_fixture.h $(STATUS_FIXTURES)
-test_timeline_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(SQLITE_CFLAGS)
-test_timeline_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-test_map_SOURCES = tests/unit/test_map.c tests/unit/view_fixture.h $(STATUS_FIXTURES) tests/ctl/stage_shop.c
-test_map_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_map_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-
-check_PROGRAMS += test_pages
-TESTS += test_pages
-test_pages_SOURCES = tests/unit/test_pages.c tests/unit/view_fixture.h $(STATUS_FIXTURES) tests/ctl/stage_shop.c
-test_pages_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_pages_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-
-check_PROGRAMS += test_archive test_archive_file test_archive_keeper
-TESTS += test_archive test_archive_file test_archive_keeper
-test_archive_keeper_SOURCES = tests/unit/test_archive_keeper.c
-test_archive_keeper_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(SQLITE_CFLAGS)
-test_archive_keeper_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_work -Wl,--wrap=now_mono_ms
-test_archive_keeper_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-test_archive_file_SOURCES = tests/unit/test_archive_file.c $(STATUS_FIXTURES)
-test_archive_file_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(JANSSON_CFLAGS) $(SQLITE_CFLAGS) \
-	-DTEST_SRCDIR='"$(abs_top_srcdir)"'
-EXTRA_DIST += tests/unit/stored/archive.db
-test_archive_file_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-test_archive_SOURCES = tests/unit/test_archive.c $(STATUS_FIXTURES)
-test_archive_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_archive_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-check_PROGRAMS += test_trend
-TESTS += test_trend
-test_trend_SOURCES = tests/unit/test_trend.c
-test_trend_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_trend_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-check_PROGRAMS += test_series test_series_store
-TESTS += test_series test_series_store
-test_series_SOURCES = tests/unit/test_series.c tests/unit/series_fixture.h
-test_series_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(SQLITE_CFLAGS)
-test_series_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-test_series_store_SOURCES = tests/unit/test_series_store.c tests/unit/series_fixture.h $(STATUS_FIXTURES)
-test_series_store_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(SQLITE_CFLAGS)
-test_series_store_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_work -Wl,--wrap=now_mono_ms -Wl,--wrap=now_wall_ms \
-	-Wl,--wrap=statvfs -Wl,--wrap=statvfs64
-test_series_store_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-check_PROGRAMS += test_attention test_notify_rules test_notifier
-TESTS += test_attention test_notify_rules test_notifier
-test_attention_SOURCES = tests/unit/test_attention.c $(STATUS_FIXTURES)
-test_attention_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
-test_attention_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-test_notify_rules_SOURCES = tests/unit/test_notify_rules.c
-test_notify_rules_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
-test_notify_rules_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-# The delivery is played.
-test_notifier_SOURCES = tests/unit/test_notifier.c $(STATUS_FIXTURES) tests/ctl/stage_shop.c
-test_notifier_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
-test_notifier_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_new -Wl,--wrap=timer_start -Wl,--wrap=timer_free \
-	-Wl,--wrap=timer_set_slack
-test_notifier_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-check_PROGRAMS += test_remote_write
-TESTS += test_remote_write tests/ctl/test_prometheus.py
-dist_check_SCRIPTS += tests/ctl/test_prometheus.py
-test_remote_write_SOURCES = tests/unit/test_remote_write.c
-test_remote_write_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
-test_remote_write_LDADD = libstatus.a libmachine.a libproto.a libbase.a $(PROTOBUF_C_LIBS) $(XXHASH_LIBS) \
-	$(CHECK_LIBS)
-
-check_PROGRAMS += test_status
-TESTS += test_status
 CLEANFILES += test_status.*.sock
-test_status_SOURCES = tests/unit/test_status.c $(STAGE_SOURCES)
-test_status_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_status_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-
-check_PROGRAMS += test_heartbeat
-TESTS += test_heartbeat
-test_heartbeat_SOURCES = tests/unit/test_heartbeat.c tests/unit/checks_fixture.h $(STATUS_FIXTURES)
-test_heartbeat_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_heartbeat_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
-
-check_PROGRAMS += test_mail_domain
-TESTS += test_mail_domain
-test_mail_domain_SOURCES = tests/unit/test_mail_domain.c
-test_mail_domain_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS)
-test_mail_domain_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm
 
 # Messages on their way, to real servers: the program sends one, the test is the other side.
 check_PROGRAMS += deliver
@@ -424,10 +294,3 @@ deliver_SOURCES = tests/delivery/deliver.c
 deliver_CPPFLAGS = $(AM_CPPFLAGS) $(PROTOBUF_C_CFLAGS)
 deliver_LDADD = $(STATUS_LIBS) -lm
 TESTS += tests/delivery/test_delivery.py
-dist_check_SCRIPTS += tests/delivery/test_delivery.py
-
-check_PROGRAMS += test_callers
-TESTS += test_callers
-test_callers_SOURCES = tests/unit/test_callers.c
-test_callers_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(PROTOBUF_C_CFLAGS)
-test_callers_LDADD = $(STATUS_LIBS) $(CHECK_LIBS) -lm

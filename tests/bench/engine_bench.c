@@ -1,8 +1,8 @@
 /* An engine with the default settings, three controllers and three servers on this machine, in the
  * fixture of its tests: how soon a failed leader is replaced, and how fast entries are committed.
  */
-#include "tests/bench/engine_bench.h"
-
+/* The benchmark of an engine, which make bench-engines requests from its test program. */
+#include "tests/harness/harness.h"
 #include "tests/unit/engine_world.h"
 
 #include <stdio.h>
@@ -75,7 +75,7 @@ static int64_t replace_leader_us(void)
     return took_us;
 }
 
-START_TEST(measure)
+TEST(measure, .on_request = true)
 {
     int64_t failures_us[FAILURES];
     for (uint32_t id = 1; id <= WORLD_SIZE; id++)
@@ -91,9 +91,5 @@ START_TEST(measure)
            median_ms(failures_us, FAILURES), latency_ms, rate);
     fflush(stdout);
 }
-END_TEST
 
-void engine_bench_add(TCase *tc)
-{
-    tcase_add_test(tc, measure);
-}
+SUITE(ENGINE_SUITE);

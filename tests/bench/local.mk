@@ -5,7 +5,6 @@ BENCHES = tests/bench/quorum_bench tests/bench/trivial tests/bench/schedule_benc
 	tests/bench/check_limits tests/bench/tiny_plugin tests/bench/change_bench
 EXTRA_PROGRAMS += $(BENCHES)
 CLEANFILES += $(BENCHES) tests/bench/libraft_yardstick bench-*.log
-EXTRA_DIST += tests/bench/result.h tests/bench/result.py tests/bench/summary.py
 .PHONY: bench check-bench
 bench: all $(BENCHES)
 	python3 $(srcdir)/tests/bench/summary.py --build $(builddir)
@@ -16,34 +15,29 @@ check-bench: all $(BENCHES)
 tests_bench_quorum_bench_SOURCES = tests/bench/quorum_bench.c tests/bench/bench.c tests/bench/bench.h
 tests_bench_quorum_bench_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS)
 tests_bench_quorum_bench_LDADD = libquorum.a $(CONSENSUS_LIBS) $(SSL_LIBS)
-EXTRA_DIST += tests/bench/libraft_yardstick.c tests/bench/bench_quorum.sh
 .PHONY: bench-quorum
 bench-quorum: tests/bench/quorum_bench
 	CC="$(CC)" $(srcdir)/tests/bench/bench_quorum.sh $(srcdir) $(builddir)
 
 # Failovers compared with Keepalived's, where that is installed; needs root and an idle machine.
-EXTRA_DIST += tests/bench/addresses.py tests/bench/contenders.py tests/bench/failover.py tests/bench/failover_budget.py
 .PHONY: bench-failover
 bench-failover: all
 	python3 $(srcdir)/tests/bench/failover.py --build $(builddir) --runs $${RUNS:-20} \
 	  $${BENCH_BRIEF:+--runs 1 --partition 1}
 
 # Churn among discovered targets; needs root and an idle machine; 8 minutes.
-EXTRA_DIST += tests/bench/bench_discovery.py
 .PHONY: bench-discovery
 bench-discovery: all
 	python3 $(srcdir)/tests/bench/bench_discovery.py --build $(builddir) --waves $${WAVES:-2} \
 		$${BENCH_BRIEF:+--alone --targets 20 --interval 1 --period 1 --waves 1}
 
 # Outages with BGP, compared with a LAN; needs root, bird2, frr and an idle machine; 8 minutes.
-EXTRA_DIST += tests/bench/bench_bgp.py
 .PHONY: bench-bgp
 bench-bgp: all
 	python3 $(srcdir)/tests/bench/bench_bgp.py --build $(builddir) --runs $${RUNS:-10} $${BENCH_BRIEF:+--brief}
 
 # What clients notice when Ephor itself or one machine of a pair fails, compared with Keepalived; needs root and an
 # idle machine; 25 minutes, of which the controllers are off for OFF seconds.
-EXTRA_DIST += tests/bench/failsafe.py
 .PHONY: bench-failsafe
 bench-failsafe: all
 	python3 $(srcdir)/tests/bench/failsafe.py --build $(builddir) --runs $${RUNS:-10} --off $${OFF:-600} \
@@ -56,7 +50,6 @@ bench-addresses: all
 	  --counts $${COUNTS:-1 20 100 300 1000} $${BENCH_BRIEF:+--counts 1 --versions 4 --runs 1 --rest 1 ephor-node}
 
 # What an idle cluster costs, compared with 0.2.0, which is built with the same flags; needs root; 5 minutes.
-EXTRA_DIST += tests/bench/idle.py
 IDLE_RELEASE = $(builddir)/releases/9be8020-bench
 .PHONY: bench-idle
 bench-idle: all
@@ -66,8 +59,8 @@ bench-idle: all
 
 # Memory, start and reload with 10,000 and 50,000 services, on an idle machine; needs root; 20 minutes.
 tests_bench_trivial_SOURCES = tests/bench/trivial.c
+tests_bench_trivial_LDADD =
 tests_bench_trivial_LDFLAGS = $(AM_LDFLAGS) -static
-EXTRA_DIST += tests/bench/resident.py tests/bench/scale.py
 BRIEF_SCALE = --services 100 --interval 1 --results 1 --pause 0
 .PHONY: bench-scale
 tests_bench_change_bench_SOURCES = tests/bench/change_bench.c tests/unit/fleet_fixture.h
@@ -81,7 +74,6 @@ bench-scale: all tests/bench/trivial tests/bench/change_bench
 	  $${BENCH_BRIEF:+$(BRIEF_SCALE)}
 
 # The failure analysis of 50 nodes and 5,000 services; seconds.
-EXTRA_DIST += tests/bench/failures.py
 .PHONY: bench-failures
 bench-failures: all
 	python3 $(srcdir)/tests/bench/failures.py --build $(builddir) $${BENCH_BRIEF:+--nodes 5 --services 10}
@@ -118,8 +110,8 @@ tests_bench_check_limits_SOURCES = tests/bench/check_limits.c
 tests_bench_check_limits_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS)
 tests_bench_check_limits_LDADD = $(CURL_LIBS)
 tests_bench_tiny_plugin_SOURCES = tests/bench/tiny_plugin.c
+tests_bench_tiny_plugin_LDADD =
 tests_bench_tiny_plugin_LDFLAGS = $(AM_LDFLAGS) -static
-EXTRA_DIST += tests/bench/bench_checks.py tests/bench/icinga.py tests/bench/snmp_agent.py
 .PHONY: bench-checks
 bench-checks: all tests/bench/check_limits tests/bench/tiny_plugin
 	python3 $(srcdir)/tests/bench/bench_checks.py --build $(builddir) --rounds $${ROUNDS:-5} \
@@ -127,7 +119,6 @@ bench-checks: all tests/bench/check_limits tests/bench/tiny_plugin
 
 # What a look at the status costs with 10,000 services, compared with Nagios 4 and Icinga 2 where they are
 # installed.
-EXTRA_DIST += tests/bench/bench_status.py
 .PHONY: bench-status
 bench-status: all tests/bench/check_limits tests/bench/tiny_plugin
 	python3 $(srcdir)/tests/bench/bench_status.py --build $(builddir) --services $${SERVICES:-10000} \

@@ -1,9 +1,11 @@
-/* A fuzz target without libFuzzer, as a test of make check: first the files of FUZZ_SEEDS as they
- * are, then FUZZ_RUNS inputs out of a generator with fixed seeds, or as many as two seconds are
- * good for. Half of those are such files with a few bytes changed.
+/* A fuzz target without libFuzzer, as a test of make check: first the files of seeds/NAME/ or
+ * FUZZ_SEEDS as they are, then FUZZ_RUNS inputs out of a generator with fixed seeds, or as many as
+ * two seconds are good for. Half of those are such files with a few bytes changed.
  *
  *   fuzz_NAME           that; an input which ends the program is left in fuzz_NAME.input
  *   fuzz_NAME FILE...   these inputs, to see again what one of them does */
+#include "tests/harness/paths.h"
+
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdint.h>
@@ -12,6 +14,10 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+
+#ifndef FUZZ_RUNS
+#define FUZZ_RUNS 3000
+#endif
 
 enum { INPUT_MAX = 4096, SEEDS_MAX = 200, CHANGES_MAX = 8, MS_MAX = 2000 };
 
@@ -181,7 +187,13 @@ int main(int argc, char **argv)
     }
     if (argc > 1)
         return 0;
+#ifdef FUZZ_SEEDS
     read_seeds(FUZZ_SEEDS);
+#else
+    snprintf(path, sizeof(path), "%s/tests/fuzz/seeds/%s", TEST_SRCDIR,
+             basename(argv[0]) + strlen("fuzz_"));
+    read_seeds(path);
+#endif
     snprintf(path, sizeof(path), "%s.input", argv[0]);
     run_all(path);
     return 0;

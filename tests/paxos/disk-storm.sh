@@ -1,3 +1,3 @@
 #!/bin/sh
 # A few seconds of make check-disk.
-CK_RUN_CASE=storms exec ./test_contract_disk 3
+exec ./test_contract_disk nothing_acknowledged_is_lost_in_a_storm

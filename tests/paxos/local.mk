@@ -58,15 +58,3 @@ tests/paxos/planted_round.c: orchestrator/paxos/round.c tests/planted/plant.sh t
 	  's/if (ballot < disk->floor_ballot .*)) {/if (planted != IGNORES_ROLLBACK) &/' \
 	  's/answered_ticket = disk->written_ticket/answered_ticket = planted == CONFIRMS_ON_ARRIVAL ? paxos->ticket : disk->written_ticket/' \
 	  's/^    else$$/else if (planted != NEVER_SCRUBS)/'
-
-check_PROGRAMS += test_paxos_format
-TESTS += test_paxos_format
-test_paxos_format_SOURCES = tests/paxos/test_paxos_format.c
-test_paxos_format_CPPFLAGS = $(AM_CPPFLAGS) $(CHECK_CFLAGS) $(XXHASH_CFLAGS)
-test_paxos_format_LDADD = libpaxos.a $(XXHASH_LIBS) $(CHECK_LIBS)
-
-FUZZ_TARGETS += fuzz_paxos
-fuzz_paxos_SOURCES = tests/fuzz/fuzz_paxos.c $(FUZZ_MAIN)
-fuzz_paxos_CPPFLAGS = $(FUZZ_CPPFLAGS) -DFUZZ_SEEDS='"$(FUZZ_SEEDS)/paxos"'
-fuzz_paxos_LDFLAGS = $(FUZZ_LINK)
-fuzz_paxos_LDADD = libpaxos.a libbase.a

@@ -5,6 +5,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/external/disk/disk.h"
 #include "orchestrator/consensus/external/disk/disk_tools.h"
+#include "tests/harness/harness.h"
 #include "tests/paxos/faulty_io.h"
 
 #include <errno.h>
@@ -124,7 +125,8 @@ static void await_trouble(const struct controller *c, const char *text)
 
 /* ---------------------------------------------------------------- one disk or three */
 
-START_TEST(disks_that_hang_or_drop_writes_end_freshness)
+TEST(disks_that_hang_or_drop_writes_end_freshness, .first = IO_HANGS,
+     .rows = IO_DROPS_WRITES + 1 - IO_HANGS)
 {
     world_grow(2);
     set_all((enum io_fault)_i);
@@ -138,9 +140,8 @@ START_TEST(disks_that_hang_or_drop_writes_end_freshness)
     world_commit(2, 1);
     AWAIT(world_agrees() && first->storage_err == ERR_OK);
 }
-END_TEST
 
-START_TEST(the_leader_replaces_a_damaged_image)
+TEST(the_leader_replaces_a_damaged_image)
 {
     first->state_size = 0;
     world_start(1);
@@ -155,9 +156,8 @@ START_TEST(the_leader_replaces_a_damaged_image)
     world_grow(2);
     AWAIT(world_agrees() && second->entries > 3);
 }
-END_TEST
 
-START_TEST(a_damaged_image_is_never_used)
+TEST(a_damaged_image_is_never_used)
 {
     world_start(1);
     world_commit(3, 10);
@@ -166,9 +166,8 @@ START_TEST(a_damaged_image_is_never_used)
         damage_image(i, 0);
     await_trouble(world_start(1), "of the log is damaged");
 }
-END_TEST
 
-START_TEST(either_copy_of_a_control_block_is_enough)
+TEST(either_copy_of_a_control_block_is_enough, .rows = 2)
 {
     world_start(1);
     world_commit(3, 10);
@@ -179,10 +178,9 @@ START_TEST(either_copy_of_a_control_block_is_enough)
     world_commit(1, 10);
     ck_assert_uint_eq(first->entries, 4);
 }
-END_TEST
 
 /* As if it had died between its acknowledgement and the next write. */
-START_TEST(a_record_that_is_not_marked_as_committed_is_settled)
+TEST(a_record_that_is_not_marked_as_committed_is_settled)
 {
     world_start(1);
     world_commit(3, 10);
@@ -197,9 +195,8 @@ START_TEST(a_record_that_is_not_marked_as_committed_is_settled)
     world_commit(1, 10);
     ck_assert_uint_eq(first->entries, 4);
 }
-END_TEST
 
-START_TEST(a_controller_that_finds_its_twin_stops)
+TEST(a_controller_that_finds_its_twin_stops)
 {
     world_grow(2);
     while (first->is_leading) {
@@ -213,9 +210,8 @@ START_TEST(a_controller_that_finds_its_twin_stops)
     world_commit(3, 1);
     ck_assert(second->is_leading && control_of(0, 0).sequence == sequence);
 }
-END_TEST
 
-START_TEST(a_small_disk_gets_snapshots_early_and_says_when_it_is_full)
+TEST(a_small_disk_gets_snapshots_early_and_says_when_it_is_full)
 {
     struct answer answer;
     format_anew(PAXOS_AREA_BLOCKS_MIN);
@@ -228,9 +224,8 @@ START_TEST(a_small_disk_gets_snapshots_early_and_says_when_it_is_full)
     AWAIT(engine_fresh_since(first->engine) > until_ms);
     world_stop(1);
 }
-END_TEST
 
-START_TEST(what_is_not_formatted_is_not_written)
+TEST(what_is_not_formatted_is_not_written)
 {
     for (uint32_t i = 0; i < disks; i++)
         erase(paths[i], AREA_BLOCKS);
@@ -238,9 +233,8 @@ START_TEST(what_is_not_formatted_is_not_written)
     await_trouble(world_start(1), "ephorctl disk format");
     ck_assert_uint_eq(faulty_io_writes(0), writes);
 }
-END_TEST
 
-START_TEST(only_zeros_are_formatted)
+TEST(only_zeros_are_formatted)
 {
     struct paxos_label label = summary_of(0).label;
     const uint64_t end = paxos_disk_blocks(&label), places[] = {0, 70, end / 2, end - 1};
@@ -258,9 +252,8 @@ START_TEST(only_zeros_are_formatted)
     ck_assert_int_eq(disk_format(paths, disks, &label, &e), ERR_NO_SPACE);
     ck_assert_int_eq(disk_format(paths, 2, &label, &e), ERR_INVALID);
 }
-END_TEST
 
-START_TEST(a_slot_is_taken_only_after_it_was_freed)
+TEST(a_slot_is_taken_only_after_it_was_freed)
 {
     world_grow(2);
     ck_assert_int_eq(disk_free_slot(paths, disks, 1, 0, &e), ERR_IO); /* it is locked here */
@@ -273,11 +266,11 @@ START_TEST(a_slot_is_taken_only_after_it_was_freed)
     world_start(2);
     AWAIT(control_of(0, 1).controller == 2);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- three disks */
 
-START_TEST(any_two_disks_are_enough)
+TEST(any_two_disks_are_enough, .first = IO_FAILS, .rows = IO_DROPS_WRITES + 1 - IO_FAILS,
+     .omit = disks == 1)
 {
     world_grow(2);
     for (uint32_t i = 0; i < disks; i++) {
@@ -292,9 +285,8 @@ START_TEST(any_two_disks_are_enough)
         AWAIT(control_of(i, world_await_leader()->id - 1).image.last_index >= first->index);
     }
 }
-END_TEST
 
-START_TEST(a_damaged_image_is_loaded_from_another_disk)
+TEST(a_damaged_image_is_loaded_from_another_disk, .omit = disks == 1)
 {
     world_start(1);
     world_commit(3, 10);
@@ -306,9 +298,8 @@ START_TEST(a_damaged_image_is_loaded_from_another_disk)
     world_commit(1, 10);
     ck_assert_uint_eq(first->entries, 4);
 }
-END_TEST
 
-START_TEST(one_disk_does_not_count_twice)
+TEST(one_disk_does_not_count_twice, .omit = disks == 1)
 {
     struct paxos_label label = summary_of(0).label;
     uint8_t *head = disk_buffer_new();
@@ -326,9 +317,8 @@ START_TEST(one_disk_does_not_count_twice)
     faulty_io_set(2, IO_FAILS);
     await_trouble(first, "or a copy");
 }
-END_TEST
 
-START_TEST(a_replacement_has_what_only_the_lost_disk_and_one_other_had)
+TEST(a_replacement_has_what_only_the_lost_disk_and_one_other_had, .rows = 2, .omit = disks == 1)
 {
     uint32_t behind = (uint32_t)_i;
     const char *const replaced[] = {names[3], names[0], names[1]};
@@ -346,45 +336,23 @@ START_TEST(a_replacement_has_what_only_the_lost_disk_and_one_other_had)
     world_commit(1, 10);
     ck_assert_uint_eq(first->entries, 5);
 }
-END_TEST
 
-static void add_tests(TCase *tc)
-{
-    tcase_add_loop_test(tc, disks_that_hang_or_drop_writes_end_freshness, IO_HANGS,
-                        IO_DROPS_WRITES + 1);
-    tcase_add_test(tc, the_leader_replaces_a_damaged_image);
-    tcase_add_test(tc, a_damaged_image_is_never_used);
-    tcase_add_loop_test(tc, either_copy_of_a_control_block_is_enough, 0, 2);
-    tcase_add_test(tc, a_record_that_is_not_marked_as_committed_is_settled);
-    tcase_add_test(tc, a_small_disk_gets_snapshots_early_and_says_when_it_is_full);
-    tcase_add_test(tc, a_controller_that_finds_its_twin_stops);
-    tcase_add_test(tc, what_is_not_formatted_is_not_written);
-    tcase_add_test(tc, only_zeros_are_formatted);
-    tcase_add_test(tc, a_slot_is_taken_only_after_it_was_freed);
-    if (disks == 1)
-        return;
-    tcase_add_loop_test(tc, any_two_disks_are_enough, IO_FAILS, IO_DROPS_WRITES + 1);
-    tcase_add_test(tc, a_damaged_image_is_loaded_from_another_disk);
-    tcase_add_test(tc, one_disk_does_not_count_twice);
-    tcase_add_loop_test(tc, a_replacement_has_what_only_the_lost_disk_and_one_other_had, 0, 2);
-}
+const struct engine_kind engine_kind = {.name = "disk",
+                                        .backend = &disk_backend,
+                                        .session_ms = SESSION_MS,
+                                        .prepare = prepare,
+                                        .set_down = set_down,
+                                        .lose_data = lose_data};
 
-int main(int argc, char **argv)
+bool engine_kind_prepare(void)
 {
-    static const struct engine_kind kind = {.name = "disk",
-                                            .backend = &disk_backend,
-                                            .session_ms = SESSION_MS,
-                                            .prepare = prepare,
-                                            .set_down = set_down,
-                                            .lose_data = lose_data,
-                                            .add_tests = add_tests};
-    int probe = open(P_tmpdir, O_TMPFILE | O_RDWR | O_DIRECT, 0600);
-    if (probe < 0 && errno == EINVAL) {
-        puts("skipped: " P_tmpdir " has no direct I/O");
-        return 77;
-    }
-    close(probe);
-    if (argc > 1 && strcmp(argv[1], "1") == 0)
+    const char *count = getenv("DISKS");
+    if (count != NULL && strcmp(count, "1") == 0)
         disks = 1;
-    return engine_contract_run(&kind) != 0;
+    int probe = open(P_tmpdir, O_TMPFILE | O_RDWR | O_DIRECT, 0600);
+    if (probe >= 0)
+        close(probe);
+    return need_that(probe >= 0 || errno != EINVAL, "direct I/O in " P_tmpdir);
 }
+
+SUITE(ENGINE_SUITE);

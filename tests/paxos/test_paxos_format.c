@@ -1,8 +1,8 @@
 /* Format 1 of shared disks: the bytes that doc/decisions/disk-paxos.md describes. */
 #include "orchestrator/base/err.h"
 #include "orchestrator/paxos/format.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <string.h>
 #include <xxhash.h>
 
@@ -16,7 +16,7 @@ static void seal(uint8_t *bytes, size_t size, uint64_t seed)
         bytes[size + i] = (uint8_t)(sum >> 8 * i);
 }
 
-START_TEST(a_label_has_its_bytes_and_a_newer_one_is_refused)
+TEST(a_label_has_its_bytes_and_a_newer_one_is_refused)
 {
     uint8_t bytes[48] = "EPHOR DISK PAXOS\1\0\0\0\1\2\3\4\5\6\7\10\3\0\0\0\2\0\0\0\0\1\0\0";
     struct paxos_label read;
@@ -29,7 +29,6 @@ START_TEST(a_label_has_its_bytes_and_a_newer_one_is_refused)
     seal(head[0], 40, 0);
     ck_assert_int_eq(paxos_decode_label(head[0], &read), ERR_UNSUPPORTED);
 }
-END_TEST
 
 static bool is_valid(const struct paxos_label *of, uint32_t slot, uint32_t copy)
 {
@@ -38,7 +37,7 @@ static bool is_valid(const struct paxos_label *of, uint32_t slot, uint32_t copy)
     return controls.copies[slot][copy].is_valid;
 }
 
-START_TEST(a_control_block_is_valid_only_unchanged_and_in_its_place)
+TEST(a_control_block_is_valid_only_unchanged_and_in_its_place)
 {
     const struct paxos_control control = {7, 8, 23, {13, 1, 2, 5, 4}, 9, 12, 1, PAXOS_LEADER, true};
     const uint8_t place[24] = {[8] = 2, [16] = 2};
@@ -60,9 +59,8 @@ START_TEST(a_control_block_is_valid_only_unchanged_and_in_its_place)
     ck_assert(!is_valid(&(struct paxos_label){label.set, 3, 1, 0x100}, 2, 1));
     ck_assert(!is_valid(&(struct paxos_label){label.set + 1, 3, 2, 0x100}, 2, 1));
 }
-END_TEST
 
-START_TEST(a_block_of_an_image_is_valid_only_whole_and_in_its_place)
+TEST(a_block_of_an_image_is_valid_only_whole_and_in_its_place)
 {
     const struct paxos_image image = {.ballot = 13, .generation = 1};
     const uint8_t place[24] = {13, [8] = 1, [16] = 5};
@@ -77,20 +75,4 @@ START_TEST(a_block_of_an_image_is_valid_only_whole_and_in_its_place)
     memset(block + 1024, 0, 512);
     ck_assert(!paxos_block_is_sealed(&label, &image, 5, block));
     ck_assert_uint_eq(paxos_image_block(&label, 2, 1), 19 + 5 * 0x100);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("paxos format");
-    TCase *tc = tcase_create("format");
-    tcase_add_test(tc, a_label_has_its_bytes_and_a_newer_one_is_refused);
-    tcase_add_test(tc, a_control_block_is_valid_only_unchanged_and_in_its_place);
-    tcase_add_test(tc, a_block_of_an_image_is_valid_only_whole_and_in_its_place);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

@@ -1,5 +1,4 @@
 # A test for each row of bugs.txt. It depends on the correct program, and so on all that both are made of.
-EXTRA_DIST += tests/planted/bugs.txt tests/planted/build.py tests/planted/plant.sh
 BUGS = $(srcdir)/tests/planted/bugs.txt
 # Automake would take $(shell ...) for the names of tests, but passes this kind of assignment on.
 PLANTED != sed -n 's,^\([a-z][a-z0-9_/]*\) |.*,planted/\1.bug,p' $(BUGS)

@@ -36,7 +36,6 @@ sim_lossy_LDADD = libraftsim.a libbase.a
 VIRTUAL_TESTS += sim_lossy
 
 VIRTUAL_TESTS += tests/raft/sim-3.sh tests/raft/sim-5.sh tests/raft/sim-7.sh
-EXTRA_DIST += tests/raft/sim-3.sh tests/raft/sim-5.sh tests/raft/sim-7.sh
 
 # SEEDS=n of them, of three servers and of five; FIRST=s begins elsewhere.
 .PHONY: check-sim

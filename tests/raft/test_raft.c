@@ -1,7 +1,7 @@
 /* Named cases: each is a way in which a consensus has been got wrong. */
+#include "tests/harness/harness.h"
 #include "tests/raft/cluster.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -13,7 +13,7 @@
 
 /* ---- elections */
 
-START_TEST(test_three_elect_one)
+TEST(test_three_elect_one)
 {
     struct cluster *c = cluster_new(3);
     cluster_pass(c, 4 * ELECTION_MS);
@@ -25,9 +25,8 @@ START_TEST(test_three_elect_one)
         ck_assert_uint_eq(cluster_server(c, id)->machine[2], 5);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_one_leads_alone_at_once)
+TEST(test_one_leads_alone_at_once)
 {
     struct cluster *c = cluster_new(1);
     cluster_timeout(c, 1);
@@ -37,9 +36,8 @@ START_TEST(test_one_leads_alone_at_once)
     ck_assert_uint_eq(cluster_server(c, 1)->machine[2], 5);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_vote_survives_a_restart)
+TEST(test_vote_survives_a_restart)
 {
     struct cluster *c = cluster_new(3);
     c->now_ms += 3 * ELECTION_MS;
@@ -59,9 +57,8 @@ START_TEST(test_vote_survives_a_restart)
     ck_assert(!c->mail[0].message.granted);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_vote_is_told_only_when_durable)
+TEST(test_vote_is_told_only_when_durable)
 {
     struct cluster *c = cluster_new(3);
     c->disk_is_slow[2] = true;
@@ -75,9 +72,8 @@ START_TEST(test_vote_is_told_only_when_durable)
     ck_assert_int_eq(cluster_role(c, 1), RAFT_LEADER);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_own_vote_counts_only_when_durable)
+TEST(test_own_vote_counts_only_when_durable)
 {
     struct cluster *c = cluster_new(1);
     c->disk_is_slow[1] = true;
@@ -90,9 +86,8 @@ START_TEST(test_own_vote_counts_only_when_durable)
     ck_assert_uint_eq(cluster_commit(c, 1), 1);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_shorter_log_is_not_elected)
+TEST(test_shorter_log_is_not_elected)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -110,9 +105,8 @@ START_TEST(test_shorter_log_is_not_elected)
     LOG_IS(c, 3, "1/0 1/5 2/0");
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_isolated_server_does_not_unseat_the_leader)
+TEST(test_isolated_server_does_not_unseat_the_leader)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -127,9 +121,8 @@ START_TEST(test_isolated_server_does_not_unseat_the_leader)
     ck_assert_uint_eq(cluster_term(c, 3), before);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_who_just_heard_from_a_leader_votes_for_nobody)
+TEST(test_who_just_heard_from_a_leader_votes_for_nobody)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -145,10 +138,9 @@ START_TEST(test_who_just_heard_from_a_leader_votes_for_nobody)
     ck_assert(c->mail[0].message.granted);
     cluster_free(c);
 }
-END_TEST
 
 /* The term alone tells nothing of who leads: it may come with any answer. */
-START_TEST(test_who_caught_up_with_a_term_is_as_loyal)
+TEST(test_who_caught_up_with_a_term_is_as_loyal)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -162,9 +154,8 @@ START_TEST(test_who_caught_up_with_a_term_is_as_loyal)
     ck_assert_uint_eq(c->mail_count, 0);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_server_may_vote_sooner_than_it_campaigns)
+TEST(test_server_may_vote_sooner_than_it_campaigns)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -180,9 +171,8 @@ START_TEST(test_server_may_vote_sooner_than_it_campaigns)
     ck_assert_uint_eq(cluster_leader(c), 2);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_hasty_server_campaigns_after_loyalty_has_ended)
+TEST(test_hasty_server_campaigns_after_loyalty_has_ended)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -195,9 +185,8 @@ START_TEST(test_hasty_server_campaigns_after_loyalty_has_ended)
     }
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_restarted_server_keeps_its_promise)
+TEST(test_restarted_server_keeps_its_promise)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -210,14 +199,13 @@ START_TEST(test_restarted_server_keeps_its_promise)
     ck_assert_uint_eq(c->mail_count, 0);
     cluster_free(c);
 }
-END_TEST
 
 static uint64_t own_term(struct cluster *c, uint32_t id)
 {
     return raft_own_term(cluster_server(c, id)->raft);
 }
 
-START_TEST(test_one_of_two_stands_in_a_term_that_ends_the_leaders)
+TEST(test_one_of_two_stands_in_a_term_that_ends_the_leaders)
 {
     struct cluster *c = cluster_new(2);
     cluster_elect(c, 1);
@@ -243,9 +231,8 @@ START_TEST(test_one_of_two_stands_in_a_term_that_ends_the_leaders)
     ck_assert_uint_eq(own_term(c, 2), 0);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_one_of_two_goes_alone_and_the_other_follows_later)
+TEST(test_one_of_two_goes_alone_and_the_other_follows_later)
 {
     struct cluster *c = cluster_new(2);
     struct raft_membership alone =
@@ -271,9 +258,8 @@ START_TEST(test_one_of_two_goes_alone_and_the_other_follows_later)
     ck_assert_uint_eq(cluster_server(c, 1)->machine[2], 7);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_one_of_two_stays_below_a_takeover_that_it_lacks)
+TEST(test_one_of_two_stays_below_a_takeover_that_it_lacks)
 {
     struct cluster *c = cluster_new(2);
     struct raft_membership alone =
@@ -291,9 +277,8 @@ START_TEST(test_one_of_two_stays_below_a_takeover_that_it_lacks)
     ck_assert_uint_eq(cluster_term(c, 1), reply.term);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_leader_without_a_quorum_steps_down)
+TEST(test_leader_without_a_quorum_steps_down)
 {
     struct cluster *c = cluster_new(5);
     cluster_elect(c, 1);
@@ -306,9 +291,8 @@ START_TEST(test_leader_without_a_quorum_steps_down)
     ck_assert_int_ne(cluster_role(c, 1), RAFT_LEADER);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_fresh_since_is_the_send_time_that_a_quorum_answered)
+TEST(test_fresh_since_is_the_send_time_that_a_quorum_answered)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -324,9 +308,8 @@ START_TEST(test_fresh_since_is_the_send_time_that_a_quorum_answered)
     ck_assert_int_eq(raft_fresh_since(raft, c->now_ms), sent_ms);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_split_vote_is_resolved)
+TEST(test_split_vote_is_resolved)
 {
     struct cluster *c = cluster_new(4);
     c->now_ms += 3 * ELECTION_MS;
@@ -341,12 +324,11 @@ START_TEST(test_split_vote_is_resolved)
     ck_assert_uint_ne(cluster_leader(c), 0);
     cluster_free(c);
 }
-END_TEST
 
 /* ---- replication */
 
 /* Figure 8 of the paper: an entry of an old term on a majority is not committed by that. */
-START_TEST(test_old_term_is_not_committed_by_counting)
+TEST(test_old_term_is_not_committed_by_counting)
 {
     struct cluster *c = cluster_new(5);
     cluster_elect(c, 1);
@@ -393,9 +375,8 @@ START_TEST(test_old_term_is_not_committed_by_counting)
     ck_assert_uint_eq(cluster_commit(c, 1), 3);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_stale_suffix_is_not_acknowledged)
+TEST(test_stale_suffix_is_not_acknowledged)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -424,9 +405,8 @@ START_TEST(test_stale_suffix_is_not_acknowledged)
     LOG_IS(c, 1, "1/0 2/0");
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_append_is_acknowledged_only_when_durable)
+TEST(test_append_is_acknowledged_only_when_durable)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -443,9 +423,8 @@ START_TEST(test_append_is_acknowledged_only_when_durable)
     ck_assert_uint_eq(cluster_commit(c, 1), 2);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_two_followers_commit_before_the_leaders_disk)
+TEST(test_two_followers_commit_before_the_leaders_disk)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -457,9 +436,8 @@ START_TEST(test_two_followers_commit_before_the_leaders_disk)
     ck_assert_uint_eq(cluster_server(c, 1)->applied, 2);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_long_divergence_is_mended_in_few_requests)
+TEST(test_long_divergence_is_mended_in_few_requests)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -475,9 +453,8 @@ START_TEST(test_long_divergence_is_mended_in_few_requests)
     ck_assert_uint_eq(raft_last_index(cluster_server(c, 3)->raft), 61);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_duplicated_reordered_and_old_messages_do_no_harm)
+TEST(test_duplicated_reordered_and_old_messages_do_no_harm)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -500,9 +477,8 @@ START_TEST(test_duplicated_reordered_and_old_messages_do_no_harm)
     ck_assert_uint_eq(cluster_commit(c, 2), 4);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_slow_member_holds_back_nobody)
+TEST(test_slow_member_holds_back_nobody)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -512,9 +488,8 @@ START_TEST(test_slow_member_holds_back_nobody)
     ck_assert_uint_eq(cluster_commit(c, 1), 31);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_window_bounds_what_is_under_way)
+TEST(test_window_bounds_what_is_under_way)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -532,9 +507,8 @@ START_TEST(test_window_bounds_what_is_under_way)
     ck_assert_uint_eq(cluster_commit(c, 1), 31);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_crash_between_every_persist_and_send)
+TEST(test_crash_between_every_persist_and_send)
 {
     for (uint32_t victim = 1; victim <= 3; victim++) {
         for (uint32_t at = 0; at < 12; at++) {
@@ -562,9 +536,8 @@ START_TEST(test_crash_between_every_persist_and_send)
         }
     }
 }
-END_TEST
 
-START_TEST(test_full_log_refuses_until_a_snapshot)
+TEST(test_full_log_refuses_until_a_snapshot)
 {
     struct cluster *c = cluster_new(1);
     cluster_timeout(c, 1);
@@ -576,11 +549,10 @@ START_TEST(test_full_log_refuses_until_a_snapshot)
     ck_assert_int_eq(cluster_propose(c, 1, 1), RAFT_OK);
     cluster_free(c);
 }
-END_TEST
 
 /* ---- storage failures */
 
-START_TEST(test_leader_whose_disk_fails_steps_down_and_another_leads)
+TEST(test_leader_whose_disk_fails_steps_down_and_another_leads)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -599,11 +571,10 @@ START_TEST(test_leader_whose_disk_fails_steps_down_and_another_leads)
     ck_assert_uint_eq(cluster_commit(c, 1), cluster_commit(c, leader));
     cluster_free(c);
 }
-END_TEST
 
 /* ---- snapshots */
 
-START_TEST(test_slow_follower_catches_up_by_snapshot)
+TEST(test_slow_follower_catches_up_by_snapshot)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -620,9 +591,8 @@ START_TEST(test_slow_follower_catches_up_by_snapshot)
     ck_assert_uint_eq(cluster_server(c, 3)->machine[22], 99);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_snapshot_is_resumed_after_a_lost_chunk)
+TEST(test_snapshot_is_resumed_after_a_lost_chunk)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -641,9 +611,8 @@ START_TEST(test_snapshot_is_resumed_after_a_lost_chunk)
     ck_assert_uint_eq(cluster_leader(c), 1);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_snapshot_crosses_appends)
+TEST(test_snapshot_crosses_appends)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -670,9 +639,8 @@ START_TEST(test_snapshot_crosses_appends)
     ck_assert_uint_eq(cluster_commit(c, 2), 12);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_restart_from_snapshot_and_log)
+TEST(test_restart_from_snapshot_and_log)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -695,11 +663,10 @@ START_TEST(test_restart_from_snapshot_and_log)
     ck_assert_uint_eq(cluster_commit(c, 3), cluster_commit(c, 2));
     cluster_free(c);
 }
-END_TEST
 
 /* ---- transfer */
 
-START_TEST(test_transfer_hands_over_without_an_election_timeout)
+TEST(test_transfer_hands_over_without_an_election_timeout)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -712,9 +679,8 @@ START_TEST(test_transfer_hands_over_without_an_election_timeout)
     ck_assert_int_eq(c->now_ms, before_ms);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_transfer_waits_for_a_lagging_server_and_gives_up)
+TEST(test_transfer_waits_for_a_lagging_server_and_gives_up)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -731,9 +697,8 @@ START_TEST(test_transfer_waits_for_a_lagging_server_and_gives_up)
     ck_assert_uint_eq(cluster_leader(c), 3);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_leader_that_told_another_to_campaign_does_not_stay)
+TEST(test_leader_that_told_another_to_campaign_does_not_stay)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -745,9 +710,8 @@ START_TEST(test_leader_that_told_another_to_campaign_does_not_stay)
     ck_assert_int_eq(cluster_role(c, 1), RAFT_FOLLOWER);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_transfer_to_a_stranger_a_learner_or_itself_is_refused)
+TEST(test_transfer_to_a_stranger_a_learner_or_itself_is_refused)
 {
     struct raft_membership m = membership_with(membership_of(3), 3, RAFT_LEARNER);
     struct cluster *c = cluster_new_with(&m, 3);
@@ -757,70 +721,4 @@ START_TEST(test_transfer_to_a_stranger_a_learner_or_itself_is_refused)
     ck_assert_int_eq(cluster_transfer(c, 1, 9), RAFT_NO_TARGET);
     ck_assert_int_eq(cluster_transfer(c, 2, 1), RAFT_NOT_LEADER);
     cluster_free(c);
-}
-END_TEST
-
-static void add(Suite *suite, const char *name, const TTest *const *tests, size_t count)
-{
-    TCase *tcase = tcase_create(name);
-    for (size_t i = 0; i < count; i++)
-        tcase_add_test(tcase, tests[i]);
-    suite_add_tcase(suite, tcase);
-}
-
-#define ADD(suite, tests) add(suite, #tests, tests, sizeof(tests) / sizeof(tests[0]))
-
-static Suite *raft_suite(void)
-{
-    Suite *suite = suite_create("raft");
-    const TTest *const elections[] = {test_three_elect_one,
-                                      test_one_leads_alone_at_once,
-                                      test_vote_survives_a_restart,
-                                      test_vote_is_told_only_when_durable,
-                                      test_own_vote_counts_only_when_durable,
-                                      test_shorter_log_is_not_elected,
-                                      test_isolated_server_does_not_unseat_the_leader,
-                                      test_who_just_heard_from_a_leader_votes_for_nobody,
-                                      test_who_caught_up_with_a_term_is_as_loyal,
-                                      test_server_may_vote_sooner_than_it_campaigns,
-                                      test_hasty_server_campaigns_after_loyalty_has_ended,
-                                      test_restarted_server_keeps_its_promise,
-                                      test_one_of_two_stands_in_a_term_that_ends_the_leaders,
-                                      test_one_of_two_goes_alone_and_the_other_follows_later,
-                                      test_one_of_two_stays_below_a_takeover_that_it_lacks,
-                                      test_leader_without_a_quorum_steps_down,
-                                      test_fresh_since_is_the_send_time_that_a_quorum_answered,
-                                      test_split_vote_is_resolved};
-    const TTest *const replication[] = {test_old_term_is_not_committed_by_counting,
-                                        test_stale_suffix_is_not_acknowledged,
-                                        test_append_is_acknowledged_only_when_durable,
-                                        test_two_followers_commit_before_the_leaders_disk,
-                                        test_long_divergence_is_mended_in_few_requests,
-                                        test_duplicated_reordered_and_old_messages_do_no_harm,
-                                        test_slow_member_holds_back_nobody,
-                                        test_window_bounds_what_is_under_way,
-                                        test_crash_between_every_persist_and_send,
-                                        test_full_log_refuses_until_a_snapshot,
-                                        test_leader_whose_disk_fails_steps_down_and_another_leads};
-    const TTest *const snapshots[] = {
-        test_slow_follower_catches_up_by_snapshot, test_snapshot_is_resumed_after_a_lost_chunk,
-        test_snapshot_crosses_appends, test_restart_from_snapshot_and_log};
-    const TTest *const transfer[] = {test_transfer_hands_over_without_an_election_timeout,
-                                     test_transfer_waits_for_a_lagging_server_and_gives_up,
-                                     test_leader_that_told_another_to_campaign_does_not_stay,
-                                     test_transfer_to_a_stranger_a_learner_or_itself_is_refused};
-    ADD(suite, elections);
-    ADD(suite, replication);
-    ADD(suite, snapshots);
-    ADD(suite, transfer);
-    return suite;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(raft_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

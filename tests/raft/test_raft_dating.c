@@ -1,7 +1,7 @@
 /* What the follower of a pair can prove about the time of its last contact with the leader. */
+#include "tests/harness/harness.h"
 #include "tests/raft/cluster.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 static int64_t proven_ms(struct cluster *c)
@@ -37,7 +37,7 @@ static void expect_proof_by_commit(struct cluster *c)
     ck_assert_int_ge(proven_ms(c), c->now_ms - 2 * HEARTBEAT_MS);
 }
 
-START_TEST(test_heartbeats_keep_the_proof_fresh)
+TEST(test_heartbeats_keep_the_proof_fresh)
 {
     struct cluster *c = new_pair();
     cluster_pass(c, 100 * ELECTION_MS);
@@ -45,9 +45,8 @@ START_TEST(test_heartbeats_keep_the_proof_fresh)
     ck_assert_int_le(proven_ms(c), c->now_ms);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_a_late_message_counts_from_when_it_was_sent)
+TEST(test_a_late_message_counts_from_when_it_was_sent)
 {
     struct cluster *c = new_pair();
     int64_t sent_ms = delay_heartbeat(c, ELECTION_MS / 2);
@@ -55,9 +54,8 @@ START_TEST(test_a_late_message_counts_from_when_it_was_sent)
     ck_assert_int_eq(proven_ms(c), sent_ms);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_after_a_gap_only_a_new_commit_is_a_proof)
+TEST(test_after_a_gap_only_a_new_commit_is_a_proof)
 {
     struct cluster *c = new_pair();
     delay_heartbeat(c, 2 * ELECTION_MS);
@@ -69,10 +67,9 @@ START_TEST(test_after_a_gap_only_a_new_commit_is_a_proof)
     expect_proof_by_commit(c);
     cluster_free(c);
 }
-END_TEST
 
 /* What it receives first may have waited in the network since before its restart. */
-START_TEST(test_after_a_restart_heartbeats_prove_nothing)
+TEST(test_after_a_restart_heartbeats_prove_nothing)
 {
     struct cluster *c = new_pair();
     cluster_crash(c, 2);
@@ -82,21 +79,4 @@ START_TEST(test_after_a_restart_heartbeats_prove_nothing)
     ck_assert_int_eq(proven_ms(c), INT64_MIN);
     expect_proof_by_commit(c);
     cluster_free(c);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("raft_dating");
-    TCase *tc = tcase_create("raft_dating");
-    tcase_add_test(tc, test_heartbeats_keep_the_proof_fresh);
-    tcase_add_test(tc, test_a_late_message_counts_from_when_it_was_sent);
-    tcase_add_test(tc, test_after_a_gap_only_a_new_commit_is_a_proof);
-    tcase_add_test(tc, test_after_a_restart_heartbeats_prove_nothing);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

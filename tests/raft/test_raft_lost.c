@@ -1,7 +1,7 @@
 /* A server whose disk lost what it had acknowledged keeps the promises made with it. */
+#include "tests/harness/harness.h"
 #include "tests/raft/cluster.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -32,7 +32,7 @@ static struct cluster *without_three(void)
     return c;
 }
 
-START_TEST(test_the_leader_gives_back_what_was_lost)
+TEST(test_the_leader_gives_back_what_was_lost)
 {
     struct cluster *c = without_three();
     damage(c, 2, 2);
@@ -54,9 +54,8 @@ START_TEST(test_the_leader_gives_back_what_was_lost)
     LOG_IS(c, 2, "1/0 1/5 1/6");
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_a_shorter_log_gets_no_vote_for_what_was_lost)
+TEST(test_a_shorter_log_gets_no_vote_for_what_was_lost)
 {
     struct cluster *c = without_three();
     cluster_crash(c, 1);
@@ -74,9 +73,8 @@ START_TEST(test_a_shorter_log_gets_no_vote_for_what_was_lost)
     }
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_who_lost_entries_does_not_stand)
+TEST(test_who_lost_entries_does_not_stand)
 {
     struct cluster *c = without_three();
     cluster_crash(c, 1);
@@ -94,10 +92,9 @@ START_TEST(test_who_lost_entries_does_not_stand)
     ck_assert_int_eq(cluster_role(c, 2), RAFT_FOLLOWER);
     cluster_free(c);
 }
-END_TEST
 
 /* Alone in what is left of its log, it is not alone. */
-START_TEST(test_an_older_membership_makes_no_leader)
+TEST(test_an_older_membership_makes_no_leader)
 {
     struct raft_membership one = membership_of(1);
     struct cluster *c = cluster_new_with(&one, 3);
@@ -123,9 +120,8 @@ START_TEST(test_an_older_membership_makes_no_leader)
     ck_assert_uint_eq(raft_membership(cluster_server(c, 1)->raft)->count, 3);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_a_lost_snapshot_is_sent_again)
+TEST(test_a_lost_snapshot_is_sent_again)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -142,10 +138,9 @@ START_TEST(test_a_lost_snapshot_is_sent_again)
     ck_assert_uint_eq(raft_membership(cluster_server(c, 3)->raft)->count, 3);
     cluster_free(c);
 }
-END_TEST
 
 /* Only what is in the log now counts for what comes: a refusal takes the acknowledgement back. */
-START_TEST(test_the_leader_forgets_what_a_server_had)
+TEST(test_the_leader_forgets_what_a_server_had)
 {
     struct cluster *c = without_three();
     struct raft_peer peer;
@@ -158,7 +153,6 @@ START_TEST(test_the_leader_forgets_what_a_server_had)
     ck_assert_uint_eq(cluster_commit(c, 1), 3);
     cluster_free(c);
 }
-END_TEST
 
 /* Its disk is as it was when `disk` was copied, and nothing on it says so. */
 static void revert(struct cluster *c, uint32_t id, const struct disk *disk)
@@ -170,7 +164,7 @@ static void revert(struct cluster *c, uint32_t id, const struct disk *disk)
     cluster_start(c, id);
 }
 
-START_TEST(test_a_reverted_follower_is_repaired)
+TEST(test_a_reverted_follower_is_repaired)
 {
     struct cluster *c = without_three();
     struct disk before = cluster_server(c, 2)->disk;
@@ -184,10 +178,9 @@ START_TEST(test_a_reverted_follower_is_repaired)
     ck_assert_uint_eq(c->reverted[2], 1);
     cluster_free(c);
 }
-END_TEST
 
 /* It holds entries that were replaced since, and as many as it acknowledged. */
-START_TEST(test_entries_of_a_reverted_disk_do_not_count)
+TEST(test_entries_of_a_reverted_disk_do_not_count)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 2);
@@ -210,10 +203,9 @@ START_TEST(test_entries_of_a_reverted_disk_do_not_count)
     ck_assert_uint_eq(c->reverted[2], 1);
     cluster_free(c);
 }
-END_TEST
 
 /* What it is reminded of holds as soon as the first piece of it is back. */
-START_TEST(test_a_reverted_follower_makes_no_leader_without_it)
+TEST(test_a_reverted_follower_makes_no_leader_without_it)
 {
     struct cluster *c = without_three();
     struct disk before = cluster_server(c, 2)->disk;
@@ -240,10 +232,9 @@ START_TEST(test_a_reverted_follower_makes_no_leader_without_it)
     ck_assert_uint_eq(cluster_server(c, 3)->machine[6], 900);
     cluster_free(c);
 }
-END_TEST
 
 /* A refusal that was late, or of a request sent before, proves nothing. */
-START_TEST(test_a_late_refusal_is_no_loss)
+TEST(test_a_late_refusal_is_no_loss)
 {
     struct cluster *c = cluster_new(3);
     struct raft_peer peer;
@@ -269,32 +260,4 @@ START_TEST(test_a_late_refusal_is_no_loss)
     ck_assert(raft_peer(raft, 2, &peer));
     ck_assert_uint_eq(peer.match_index, 2);
     cluster_free(c);
-}
-END_TEST
-
-static Suite *lost_suite(void)
-{
-    Suite *suite = suite_create("raft_lost");
-    TCase *tc = tcase_create("raft_lost");
-    tcase_add_test(tc, test_the_leader_gives_back_what_was_lost);
-    tcase_add_test(tc, test_a_shorter_log_gets_no_vote_for_what_was_lost);
-    tcase_add_test(tc, test_who_lost_entries_does_not_stand);
-    tcase_add_test(tc, test_an_older_membership_makes_no_leader);
-    tcase_add_test(tc, test_a_lost_snapshot_is_sent_again);
-    tcase_add_test(tc, test_the_leader_forgets_what_a_server_had);
-    tcase_add_test(tc, test_a_reverted_follower_is_repaired);
-    tcase_add_test(tc, test_entries_of_a_reverted_disk_do_not_count);
-    tcase_add_test(tc, test_a_reverted_follower_makes_no_leader_without_it);
-    tcase_add_test(tc, test_a_late_refusal_is_no_loss);
-    suite_add_tcase(suite, tc);
-    return suite;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(lost_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

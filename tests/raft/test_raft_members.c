@@ -1,12 +1,12 @@
 /* Named cases of changing members: learners, votes given and taken, removed leaders, witnesses. */
+#include "tests/harness/harness.h"
 #include "tests/raft/cluster.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 /* ---- membership */
 
-START_TEST(test_from_one_to_three_by_learners)
+TEST(test_from_one_to_three_by_learners)
 {
     struct raft_membership m = membership_of(1);
     struct cluster *c = cluster_new_with(&m, 3);
@@ -32,9 +32,8 @@ START_TEST(test_from_one_to_three_by_learners)
     ck_assert_uint_gt(cluster_leader(c), 1);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_learner_has_no_vote_and_does_not_count)
+TEST(test_learner_has_no_vote_and_does_not_count)
 {
     struct raft_membership m = membership_with(membership_of(3), 4, RAFT_LEARNER);
     struct cluster *c = cluster_new_with(&m, 4);
@@ -48,9 +47,8 @@ START_TEST(test_learner_has_no_vote_and_does_not_count)
     ck_assert_int_eq(cluster_role(c, 4), RAFT_FOLLOWER);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_one_change_at_a_time)
+TEST(test_one_change_at_a_time)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -68,9 +66,8 @@ START_TEST(test_one_change_at_a_time)
     ck_assert_int_eq(cluster_change(c, 1, &none), RAFT_CHANGE_INVALID);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_no_change_before_the_term_has_committed)
+TEST(test_no_change_before_the_term_has_committed)
 {
     struct cluster *c = cluster_new(3);
     c->now_ms += 3 * ELECTION_MS;
@@ -83,10 +80,9 @@ START_TEST(test_no_change_before_the_term_has_committed)
     ck_assert_int_eq(cluster_change(c, 1, &m), RAFT_OK);
     cluster_free(c);
 }
-END_TEST
 
 /* Two leaders, each with a change of its own: the one that was not committed is undone. */
-START_TEST(test_crossing_changes_are_undone)
+TEST(test_crossing_changes_are_undone)
 {
     struct cluster *c = cluster_new(5);
     cluster_elect(c, 1);
@@ -109,9 +105,8 @@ START_TEST(test_crossing_changes_are_undone)
         ck_assert_uint_ne(now->members[i].id, 4);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_removed_server_disturbs_nobody)
+TEST(test_removed_server_disturbs_nobody)
 {
     struct cluster *c = cluster_new(4);
     cluster_elect(c, 1);
@@ -126,9 +121,8 @@ START_TEST(test_removed_server_disturbs_nobody)
     ck_assert_uint_eq(cluster_term(c, 1), before);
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_leader_removes_itself)
+TEST(test_leader_removes_itself)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -140,11 +134,10 @@ START_TEST(test_leader_removes_itself)
     ck_assert_uint_gt(cluster_leader(c), 1);
     cluster_free(c);
 }
-END_TEST
 
 /* ---- witnesses */
 
-START_TEST(test_witness_votes_and_stores_but_does_not_lead)
+TEST(test_witness_votes_and_stores_but_does_not_lead)
 {
     struct raft_membership m = membership_with(membership_of(3), 3, RAFT_WITNESS);
     struct cluster *c = cluster_new_with(&m, 3);
@@ -161,9 +154,8 @@ START_TEST(test_witness_votes_and_stores_but_does_not_lead)
     ck_assert(!raft_is_working(cluster_server(c, 3)->raft));
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_witness_is_given_a_snapshot_when_its_log_is_long)
+TEST(test_witness_is_given_a_snapshot_when_its_log_is_long)
 {
     struct raft_membership m = membership_with(membership_of(3), 3, RAFT_WITNESS);
     struct cluster *c = cluster_new_with(&m, 3);
@@ -180,40 +172,4 @@ START_TEST(test_witness_is_given_a_snapshot_when_its_log_is_long)
     ck_assert_uint_gt(cluster_server(c, 3)->disk.snapshot.index, 50);
     ck_assert_uint_eq(raft_last_index(cluster_server(c, 3)->raft), 101);
     cluster_free(c);
-}
-END_TEST
-
-static void add(Suite *suite, const char *name, const TTest *const *tests, size_t count)
-{
-    TCase *tcase = tcase_create(name);
-    for (size_t i = 0; i < count; i++)
-        tcase_add_test(tcase, tests[i]);
-    suite_add_tcase(suite, tcase);
-}
-
-#define ADD(suite, tests) add(suite, #tests, tests, sizeof(tests) / sizeof(tests[0]))
-
-static Suite *raft_suite(void)
-{
-    Suite *suite = suite_create("raft_members");
-    const TTest *const members[] = {test_from_one_to_three_by_learners,
-                                    test_learner_has_no_vote_and_does_not_count,
-                                    test_one_change_at_a_time,
-                                    test_no_change_before_the_term_has_committed,
-                                    test_crossing_changes_are_undone,
-                                    test_removed_server_disturbs_nobody,
-                                    test_leader_removes_itself,
-                                    test_witness_votes_and_stores_but_does_not_lead,
-                                    test_witness_is_given_a_snapshot_when_its_log_is_long};
-    ADD(suite, members);
-    return suite;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(raft_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,8 @@
 /* How long a server waits for a leader: the minimum, unless the network often holds up its words.
  */
+#include "tests/harness/harness.h"
 #include "tests/raft/cluster.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 /* So many times the leader's words come just before anybody loses patience. */
@@ -20,7 +20,7 @@ static struct cluster *with_gaps(uint32_t count)
     return c;
 }
 
-START_TEST(test_a_leader_is_given_time_on_a_bad_network)
+TEST(test_a_leader_is_given_time_on_a_bad_network)
 {
     struct cluster *c = with_gaps(20);
     int64_t cut_ms = c->now_ms;
@@ -34,7 +34,6 @@ START_TEST(test_a_leader_is_given_time_on_a_bad_network)
     ck_assert_uint_ge(cluster_leader(c), 2);
     cluster_free(c);
 }
-END_TEST
 
 static void expect_quick_failover(struct cluster *c)
 {
@@ -44,14 +43,13 @@ static void expect_quick_failover(struct cluster *c)
     cluster_free(c);
 }
 
-START_TEST(test_a_few_hiccups_delay_no_failover)
+TEST(test_a_few_hiccups_delay_no_failover)
 {
     expect_quick_failover(with_gaps(3));
 }
-END_TEST
 
 /* Whoever follows a new leader has not heard from one for long, and that is no gap. */
-START_TEST(test_failovers_do_not_delay_each_other)
+TEST(test_failovers_do_not_delay_each_other)
 {
     struct cluster *c = cluster_new(3);
     cluster_elect(c, 1);
@@ -66,17 +64,15 @@ START_TEST(test_failovers_do_not_delay_each_other)
     }
     cluster_free(c);
 }
-END_TEST
 
-START_TEST(test_a_network_that_became_good_is_trusted_again)
+TEST(test_a_network_that_became_good_is_trusted_again)
 {
     struct cluster *c = with_gaps(20);
     cluster_pass(c, 100 * ELECTION_MS);
     expect_quick_failover(c);
 }
-END_TEST
 
-START_TEST(test_the_only_voter_waits_for_a_slow_disk)
+TEST(test_the_only_voter_waits_for_a_slow_disk)
 {
     struct cluster *c = cluster_new(1);
     c->disk_is_slow[1] = true;
@@ -85,22 +81,4 @@ START_TEST(test_the_only_voter_waits_for_a_slow_disk)
     cluster_persist(c, 1);
     ck_assert_int_eq(cluster_role(c, 1), RAFT_LEADER);
     cluster_free(c);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("raft_patience");
-    TCase *tc = tcase_create("raft_patience");
-    tcase_add_test(tc, test_a_leader_is_given_time_on_a_bad_network);
-    tcase_add_test(tc, test_a_few_hiccups_delay_no_failover);
-    tcase_add_test(tc, test_failovers_do_not_delay_each_other);
-    tcase_add_test(tc, test_a_network_that_became_good_is_trusted_again);
-    tcase_add_test(tc, test_the_only_voter_waits_for_a_slow_disk);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -32,7 +32,7 @@ def list_contracts(build: str) -> list[Job]:
     def contract(engine: str, seconds: int, *arguments: str, tags: str = "CK_EXCLUDE_TAGS=none") -> Job:
         program = f"test_contract_{engine}"
         return Job("_".join((program, *arguments)),
-                   ["env", "-C", build, "CK_EXCLUDE_TAGS=none", tags, f"./{program}", *arguments],
+                   ["env", "-C", build, "CK_EXCLUDE_TAGS=none", tags, *(f"DISKS={n}" for n in arguments), f"./{program}"],
                    seconds, limit=1800, prepare=make(build, program), prepare_seconds=10)
     only_long = "CK_INCLUDE_TAGS=long"  # make check runs their other cases
     return [contract("raft", 10, tags=only_long), contract("memory", 40, tags=only_long), contract("etcd", 120),

@@ -72,7 +72,6 @@ whole_CFLAGS = $(WHOLE_CFLAGS)
 whole_LDADD = libwhole.a $(WHOLE_LIBS)
 
 VIRTUAL_TESTS += tests/sim/whole-1.sh tests/sim/whole-2.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
-EXTRA_DIST += tests/sim/whole.sh tests/sim/whole-1.sh tests/sim/whole-2.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
 
 # SEEDS=n of each scenario, with one, two, three and five controllers; pairs have only two. FIRST=s
 # begins elsewhere, and SCENARIOS="rolls drills" runs only those; "crowd", whose seeds take longer,

@@ -3,7 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/store/store_tools.h"
-#include "tests/bench/engine_bench.h"
+#include "tests/harness/harness.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,7 +37,7 @@ static void move_state_away(const struct controller *c)
 
 /* ---------------------------------------------------------------- the contract */
 
-START_TEST(entries_come_in_the_order_of_their_proposals)
+TEST(entries_come_in_the_order_of_their_proposals)
 {
     enum { COUNT = 2000 };
     static struct answer answers[COUNT];
@@ -53,9 +53,8 @@ START_TEST(entries_come_in_the_order_of_their_proposals)
     ck_assert_uint_eq(c->entries, COUNT);
     ck_assert_uint_eq(engine_commit_index(c->engine), answers[COUNT - 1].index);
 }
-END_TEST
 
-START_TEST(every_run_gets_every_entry_once)
+TEST(every_run_gets_every_entry_once)
 {
     first->state_size = 0;
     world_start(1);
@@ -67,9 +66,8 @@ START_TEST(every_run_gets_every_entry_once)
     ck_assert_uint_eq(first->hash, hash);
     ck_assert_uint_eq(engine_incarnation(first->engine), incarnation);
 }
-END_TEST
 
-START_TEST(a_restart_begins_with_the_snapshot)
+TEST(a_restart_begins_with_the_snapshot)
 {
     world_start(1);
     world_commit(3 * WORLD_TRAILING + 3, 10);
@@ -80,9 +78,8 @@ START_TEST(a_restart_begins_with_the_snapshot)
     ck_assert_uint_ge(first->snapshots_restored, 1);
     ck_assert_uint_eq(first->hash, hash);
 }
-END_TEST
 
-START_TEST(large_entries_and_snapshots_reach_all)
+TEST(large_entries_and_snapshots_reach_all)
 {
     for (uint32_t id = 1; id <= WORLD_SIZE; id++)
         world.controllers[id].state_size = 1700 << 10;
@@ -101,9 +98,8 @@ START_TEST(large_entries_and_snapshots_reach_all)
     AWAIT(world_agrees());
     ck_assert(late->snapshots_restored == 1 || world.kind->count_records == NULL);
 }
-END_TEST
 
-START_TEST(an_entry_may_be_too_large)
+TEST(an_entry_may_be_too_large)
 {
     struct answer answer = {.is_there = false};
     char *bytes = calloc(1, ENGINE_ENTRY_MAX + 1);
@@ -114,9 +110,8 @@ START_TEST(an_entry_may_be_too_large)
     AWAIT(answer.is_there);
     ck_assert_int_eq(answer.err, ERR_LIMIT);
 }
-END_TEST
 
-START_TEST(only_the_leader_proposes_reads_and_is_fresh)
+TEST(only_the_leader_proposes_reads_and_is_fresh)
 {
     struct answer answer;
     struct engine_status status;
@@ -141,9 +136,8 @@ START_TEST(only_the_leader_proposes_reads_and_is_fresh)
     AWAIT(engine_peer(leader->engine, world_other(leader)->id, &peer) &&
           peer.answered_ms > now_ms && peer.match_index >= leader->index);
 }
-END_TEST
 
-START_TEST(a_read_sees_all_that_anybody_has_seen)
+TEST(a_read_sees_all_that_anybody_has_seen)
 {
     world.election_ms = 2000;
     world_grow(3);
@@ -162,9 +156,8 @@ START_TEST(a_read_sees_all_that_anybody_has_seen)
         ck_assert(at.err == ERR_OK && follower->index > read.index);
     }
 }
-END_TEST
 
-START_TEST(reads_are_limited_in_number_and_time)
+TEST(reads_are_limited_in_number_and_time)
 {
     static struct answer answers[257];
     world_start(1);
@@ -175,9 +168,8 @@ START_TEST(reads_are_limited_in_number_and_time)
     ck_assert_int_eq(answers[0].err, ERR_TIMEOUT);
     ck_assert_int_eq(answers[256].err, ERR_LIMIT);
 }
-END_TEST
 
-START_TEST(closing_answers_all_that_wait)
+TEST(closing_answers_all_that_wait)
 {
     struct answer proposed, read = {.is_there = false};
     world_start(1);
@@ -190,7 +182,6 @@ START_TEST(closing_answers_all_that_wait)
     world_await_leader();
     ck_assert(proposed.err != ERR_OK || first->entries == 1);
 }
-END_TEST
 
 static void on_row(void *data, const struct journal_row *row)
 {
@@ -198,7 +189,7 @@ static void on_row(void *data, const struct journal_row *row)
     text_format(texts + strlen(texts), 8, "%s", row->text);
 }
 
-START_TEST(the_journal_is_kept_and_has_each_row_once)
+TEST(the_journal_is_kept_and_has_each_row_once)
 {
     static const char *const texts[] = {"a", "b", "c"};
     char found[64] = "";
@@ -216,9 +207,8 @@ START_TEST(the_journal_is_kept_and_has_each_row_once)
     ck_assert_int_eq(engine_journal_read(world_start(1)->engine, 9, on_row, found), ERR_OK);
     ck_assert_str_eq(found, "bcbcabc");
 }
-END_TEST
 
-START_TEST(leadership_goes_to_the_one_that_is_named)
+TEST(leadership_goes_to_the_one_that_is_named)
 {
     world.election_ms = 2000;
     world_grow(3);
@@ -232,9 +222,8 @@ START_TEST(leadership_goes_to_the_one_that_is_named)
         AWAIT(world_agrees());
     }
 }
-END_TEST
 
-START_TEST(a_learner_does_not_lead_and_a_removed_leader_stops)
+TEST(a_learner_does_not_lead_and_a_removed_leader_stops)
 {
     world_grow(3);
     ck_assert_int_eq(world_change(3, 0), ERR_INVALID);
@@ -247,22 +236,21 @@ START_TEST(a_learner_does_not_lead_and_a_removed_leader_stops)
     AWAIT(world_agrees());
     ck_assert_int_eq(engine_transfer(world_leader()->engine, 3), ERR_NOT_FOUND);
 }
-END_TEST
 
-START_TEST(a_directory_is_used_by_one_at_a_time)
+TEST(a_directory_is_used_by_one_at_a_time)
 {
     struct errbuf e;
     world_start(1);
     text_copy(world.controllers[2].dir, sizeof(first->dir), first->dir);
     ck_assert_int_eq(world_try_start(2, &e), ERR_AGAIN);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- faults */
 
 /* With an external engine, a leader that only hears nothing keeps the lock alive until it gives up.
  */
-START_TEST(a_leader_that_is_cut_off_is_replaced)
+TEST(a_leader_that_is_cut_off_is_replaced, .first = CUT_OUT, .rows = CUT_BOTH + 1 - CUT_OUT,
+     .tags = "long")
 {
     struct answer lost, read = {.is_there = false};
     world_grow(3);
@@ -279,9 +267,8 @@ START_TEST(a_leader_that_is_cut_off_is_replaced)
     old->cut = CUT_NONE;
     AWAIT(world_agrees());
 }
-END_TEST
 
-START_TEST(a_follower_that_was_cut_off_catches_up)
+TEST(a_follower_that_was_cut_off_catches_up, .tags = "long")
 {
     world_grow(3);
     struct controller *behind = world_other(world_leader());
@@ -294,10 +281,17 @@ START_TEST(a_follower_that_was_cut_off_catches_up)
     world_commit(1, 1);
     AWAIT(world_agrees());
 }
-END_TEST
+
+static int count_storms(void)
+{
+    int64_t storms = 1;
+    if (getenv("STORMS") != NULL)
+        text_parse_int(getenv("STORMS"), 1, 100000, &storms);
+    return (int)storms;
+}
 
 /* Random cuts, restarts and ends of the hold, under load. */
-START_TEST(nothing_acknowledged_is_lost_in_a_storm)
+TEST(nothing_acknowledged_is_lost_in_a_storm, .rows = count_storms())
 {
     enum { COUNT = 600 };
     static struct answer answers[COUNT];
@@ -338,11 +332,10 @@ START_TEST(nothing_acknowledged_is_lost_in_a_storm)
     ck_assert_uint_ge(first->entries, acknowledged + 2);
     ck_assert_uint_le(first->entries, acknowledged + unknown + 4); /* the two above may repeat */
 }
-END_TEST
 
 /* ---------------------------------------------------------------- external engines */
 
-START_TEST(one_survivor_is_enough)
+TEST(one_survivor_is_enough, .tags = "long", .omit = engine_kind.backend == NULL)
 {
     world_grow(3);
     struct controller *leader = world_leader(), *survivor = world_other(leader);
@@ -352,9 +345,9 @@ START_TEST(one_survivor_is_enough)
     ck_assert(survivor->is_leading);
     ck_assert_int_eq(read_at_leader(survivor).err, ERR_OK);
 }
-END_TEST
 
-START_TEST(a_leader_that_hears_nobody_lets_anybody_go_first)
+TEST(a_leader_that_hears_nobody_lets_anybody_go_first, .rows = 2, .tags = "long",
+     .omit = engine_kind.backend == NULL)
 {
     struct engine_peer peer;
     world.election_ms = 1000;
@@ -370,9 +363,8 @@ START_TEST(a_leader_that_hears_nobody_lets_anybody_go_first)
     AWAIT(!old->is_leading);
     ck_assert_ptr_eq(world_await_leader(), _i == 0 ? other : old);
 }
-END_TEST
 
-START_TEST(an_entry_whose_answer_was_lost_is_written_once)
+TEST(an_entry_whose_answer_was_lost_is_written_once, .omit = engine_kind.backend == NULL)
 {
     struct answer answer, read = {.is_there = false};
     world_grow(2);
@@ -392,10 +384,9 @@ START_TEST(an_entry_whose_answer_was_lost_is_written_once)
     world_commit(1, 1);
     ck_assert_uint_eq(world_leader()->entries, entries + 2);
 }
-END_TEST
 
 /* The old leader has heard nothing when the next one begins. The fixture sees to its freshness. */
-START_TEST(a_hold_that_ends_early_fences_its_leader)
+TEST(a_hold_that_ends_early_fences_its_leader, .rows = 2, .omit = engine_kind.end_hold == NULL)
 {
     struct answer late;
     world_grow(2);
@@ -411,9 +402,8 @@ START_TEST(a_hold_that_ends_early_fences_its_leader)
     ck_assert(_i == 0 || (late.is_there && late.err == ERR_CANCELED));
     ck_assert_uint_eq(old->entries, entries);
 }
-END_TEST
 
-START_TEST(a_late_confirmation_counts_from_when_it_was_asked_for)
+TEST(a_late_confirmation_counts_from_when_it_was_asked_for, .omit = engine_kind.end_hold == NULL)
 {
     struct answer read = {.is_there = false};
     world_grow(2);
@@ -428,9 +418,8 @@ START_TEST(a_late_confirmation_counts_from_when_it_was_asked_for)
     AWAIT(read.is_there && !old->has_delayed);
     ck_assert_int_eq(read.err, ERR_AGAIN);
 }
-END_TEST
 
-START_TEST(an_old_backup_catches_up_from_the_engine)
+TEST(an_old_backup_catches_up_from_the_engine, .tags = "long", .omit = engine_kind.backend == NULL)
 {
     char backup[160];
     struct errbuf e;
@@ -451,9 +440,9 @@ START_TEST(an_old_backup_catches_up_from_the_engine)
     world_commit(1, 1);
     ck_assert_uint_eq(first->entries, entries + 1);
 }
-END_TEST
 
-START_TEST(an_unreachable_engine_is_told_and_survived)
+TEST(an_unreachable_engine_is_told_and_survived, .tags = "long",
+     .omit = engine_kind.set_down == NULL)
 {
     world_grow(2);
     uint64_t hash = first->hash;
@@ -471,9 +460,9 @@ START_TEST(an_unreachable_engine_is_told_and_survived)
     world_commit(1, 1);
     AWAIT(world_agrees() && first->storage_err == ERR_OK && second->storage_err == ERR_OK);
 }
-END_TEST
 
-START_TEST(a_leader_stays_fresh_while_the_engine_is_full)
+TEST(a_leader_stays_fresh_while_the_engine_is_full, .tags = "long",
+     .omit = engine_kind.set_full == NULL)
 {
     struct answer answer;
     world_start(1);
@@ -488,9 +477,8 @@ START_TEST(a_leader_stays_fresh_while_the_engine_is_full)
     AWAIT(answer.is_there && first->storage_err == ERR_OK);
     ck_assert_int_eq(answer.err, ERR_OK);
 }
-END_TEST
 
-START_TEST(an_engine_that_lost_the_log_is_refused)
+TEST(an_engine_that_lost_the_log_is_refused, .tags = "long", .omit = engine_kind.lose_data == NULL)
 {
     struct errbuf e;
     Ephor__Membership *before;
@@ -512,9 +500,8 @@ START_TEST(an_engine_that_lost_the_log_is_refused)
     world_commit(1, 1);
     ck_assert_uint_eq(first->entries, 4);
 }
-END_TEST
 
-START_TEST(the_log_of_another_cluster_is_left_alone)
+TEST(the_log_of_another_cluster_is_left_alone, .tags = "long", .omit = engine_kind.backend == NULL)
 {
     world_start(1);
     world_commit(1, 1);
@@ -526,9 +513,8 @@ START_TEST(the_log_of_another_cluster_is_left_alone)
     ck_assert_ptr_nonnull(strstr(first->storage_text, "another cluster"));
     ck_assert(!first->is_leading && first->entries == 0 && joiner->entries == 0);
 }
-END_TEST
 
-START_TEST(a_copy_of_its_log_is_not_opened_with_raft)
+TEST(a_copy_of_its_log_is_not_opened_with_raft, .tags = "long", .omit = engine_kind.backend == NULL)
 {
     struct errbuf e;
     world_start(1);
@@ -542,7 +528,6 @@ START_TEST(a_copy_of_its_log_is_not_opened_with_raft)
     world_await_leader();
     ck_assert_uint_eq(first->entries, 2);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- switching */
 
@@ -633,7 +618,8 @@ static void switch_under_load(const char *name, uint32_t count)
 }
 
 /* Alone and without a snapshot; three with one. */
-START_TEST(a_cluster_switches_and_switches_back)
+TEST(a_cluster_switches_and_switches_back, .rows = 2, .tags = "long",
+     .omit = engine_kind.backend == NULL)
 {
     uint32_t count = _i == 0 ? 1 : 3;
     struct engine_status status;
@@ -653,9 +639,8 @@ START_TEST(a_cluster_switches_and_switches_back)
     world_commit(1, 1);
     AWAIT(world_agrees());
 }
-END_TEST
 
-START_TEST(a_switch_needs_every_controller)
+TEST(a_switch_needs_every_controller, .tags = "long", .omit = engine_kind.backend == NULL)
 {
     grow_with_raft(3, 1);
     expect_refusal("other", "quorum.engine is not \"other\"");
@@ -667,10 +652,9 @@ START_TEST(a_switch_needs_every_controller)
     expect_refusal(world.setup.name, "restart them");
     ck_assert(!is_external(1));
 }
-END_TEST
 
 /* Each would find its place empty, and lead. */
-START_TEST(a_switch_needs_the_same_place_for_all)
+TEST(a_switch_needs_the_same_place_for_all, .tags = "long", .omit = !engine_kind.has_prefixes)
 {
     grow_with_raft(3, 1);
     uint32_t id = world_other(world_leader())->id;
@@ -679,10 +663,10 @@ START_TEST(a_switch_needs_the_same_place_for_all)
     world_start(id);
     expect_refusal(world.setup.name, "does not see the leader's lock");
 }
-END_TEST
 
 /* Cut off or stopped as the leader freezes: a follower, or the leader itself with its seal sent. */
-START_TEST(whoever_misses_a_switch_follows_later)
+TEST(whoever_misses_a_switch_follows_later, .rows = 3, .tags = "long",
+     .omit = engine_kind.backend == NULL)
 {
     bool is_leader = (_i & 1) != 0, is_back = (_i & 2) != 0;
     grow_with_raft(3, WORLD_TRAILING + 1);
@@ -704,99 +688,7 @@ START_TEST(whoever_misses_a_switch_follows_later)
     away->cut = CUT_NONE;
     AWAIT(world_agrees() && is_external(away->id) != is_back && outcome.is_there);
 }
-END_TEST
+TEST_VARIANT(a_missed_switch_is_safe, whoever_misses_a_switch_follows_later, .first = 3,
+             .omit = engine_kind.backend == NULL);
 
-static void add_switching(TCase *tc, const struct engine_kind *kind)
-{
-    tcase_add_loop_test(tc, a_cluster_switches_and_switches_back, 0, 2);
-    tcase_add_test(tc, a_switch_needs_every_controller);
-    tcase_add_loop_test(tc, whoever_misses_a_switch_follows_later, 0, 3);
-    if (kind->has_prefixes)
-        tcase_add_test(tc, a_switch_needs_the_same_place_for_all);
-}
-
-static void add_external(TCase *tc, const struct engine_kind *kind)
-{
-    tcase_add_test(tc, one_survivor_is_enough);
-    tcase_add_loop_test(tc, a_leader_that_hears_nobody_lets_anybody_go_first, 0, 2);
-    tcase_add_test(tc, the_log_of_another_cluster_is_left_alone);
-    tcase_add_test(tc, a_copy_of_its_log_is_not_opened_with_raft);
-    tcase_add_test(tc, an_old_backup_catches_up_from_the_engine);
-    if (kind->set_down != NULL)
-        tcase_add_test(tc, an_unreachable_engine_is_told_and_survived);
-    if (kind->set_full != NULL)
-        tcase_add_test(tc, a_leader_stays_fresh_while_the_engine_is_full);
-    if (kind->lose_data != NULL)
-        tcase_add_test(tc, an_engine_that_lost_the_log_is_refused);
-}
-
-/* Few and short enough for make check. */
-static void add_safety(TCase *tc, const struct engine_kind *kind)
-{
-    tcase_add_test(tc, an_entry_whose_answer_was_lost_is_written_once);
-    tcase_add_loop_test(tc, whoever_misses_a_switch_follows_later, 3, 4);
-    if (kind->end_hold == NULL)
-        return;
-    tcase_add_loop_test(tc, a_hold_that_ends_early_fences_its_leader, 0, 2);
-    tcase_add_test(tc, a_late_confirmation_counts_from_when_it_was_asked_for);
-}
-
-static TCase *add_case(Suite *suite, const char *name)
-{
-    TCase *tc = tcase_create(name);
-    tcase_add_checked_fixture(tc, world_set_up, world_tear_down);
-    tcase_set_timeout(tc, 3 * WORLD_DEADLINE_MS / 1000.0);
-    if (strcmp(name, "faults") == 0 || strcmp(name, "switching") == 0)
-        tcase_set_tags(tc, "long");
-    suite_add_tcase(suite, tc);
-    return tc;
-}
-
-/* CK_RUN_CASE chooses one of the cases; STORMS=n runs more of these. */
-static void add_cases(Suite *suite, const struct engine_kind *kind)
-{
-    int64_t storms = 1;
-    if (getenv("STORMS") != NULL)
-        text_parse_int(getenv("STORMS"), 1, 100000, &storms);
-    TCase *tc = add_case(suite, "contract");
-    tcase_add_test(tc, entries_come_in_the_order_of_their_proposals);
-    tcase_add_test(tc, every_run_gets_every_entry_once);
-    tcase_add_test(tc, a_restart_begins_with_the_snapshot);
-    tcase_add_test(tc, large_entries_and_snapshots_reach_all);
-    tcase_add_test(tc, an_entry_may_be_too_large);
-    tcase_add_test(tc, only_the_leader_proposes_reads_and_is_fresh);
-    tcase_add_test(tc, a_read_sees_all_that_anybody_has_seen);
-    tcase_add_test(tc, reads_are_limited_in_number_and_time);
-    tcase_add_test(tc, closing_answers_all_that_wait);
-    tcase_add_test(tc, the_journal_is_kept_and_has_each_row_once);
-    tcase_add_test(tc, leadership_goes_to_the_one_that_is_named);
-    tcase_add_test(tc, a_learner_does_not_lead_and_a_removed_leader_stops);
-    tcase_add_test(tc, a_directory_is_used_by_one_at_a_time);
-    tc = add_case(suite, "faults");
-    tcase_add_loop_test(tc, a_leader_that_is_cut_off_is_replaced, CUT_OUT, CUT_BOTH + 1);
-    tcase_add_test(tc, a_follower_that_was_cut_off_catches_up);
-    if (kind->backend != NULL) {
-        add_external(tc, kind);
-        add_safety(add_case(suite, "safety"), kind);
-        add_switching(add_case(suite, "switching"), kind);
-    }
-    tcase_add_loop_test(add_case(suite, "storms"), nothing_acknowledged_is_lost_in_a_storm, 0,
-                        (int)storms);
-    if (kind->add_tests != NULL)
-        kind->add_tests(add_case(suite, "own"));
-}
-
-int engine_contract_run(const struct engine_kind *kind)
-{
-    Suite *suite = suite_create(kind->name);
-    world.kind = kind;
-    if (world_is_measured())
-        engine_bench_add(add_case(suite, "bench"));
-    else
-        add_cases(suite, kind);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, world_is_measured() ? CK_SILENT : CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed;
-}
+SUITE(ENGINE_SUITE);

@@ -1,5 +1,5 @@
 /* One suite for the contract of engine.h, and one of faults, for any engine. A test program says
- * which engine with a struct engine_kind and calls engine_contract_run.
+ * which engine by defining engine_kind and engine_kind_prepare.
  *
  * All the time, in every test: all controllers hand on the same entries in the same order, each
  * once a run; a term has one leader; and no leader is fresh since a moment at which a later one
@@ -28,11 +28,16 @@ struct engine_kind {
     void (*lose_data)(void);
     uint64_t (*count_records)(void);
 
-    void (*add_tests)(TCase *tc); /* of this engine alone; may be NULL */
-    bool has_prefixes;            /* another prefix is another, empty place */
+    bool has_prefixes; /* another prefix is another, empty place */
 };
 
-/* The number of tests that failed. */
-int engine_contract_run(const struct engine_kind *kind);
+extern const struct engine_kind engine_kind;
+
+/* Returns false if this machine cannot run the engine. */
+bool engine_kind_prepare(void);
+
+#define ENGINE_SUITE                                                                    \
+    .prepare = engine_kind_prepare, .setup = world_set_up, .teardown = world_tear_down, \
+    .timeout_s = 3 * WORLD_DEADLINE_MS / 1000
 
 #endif

@@ -491,7 +491,7 @@ bool world_is_measured(void)
 
 void world_set_up(void)
 {
-    const struct engine_kind *kind = world.kind;
+    const struct engine_kind *kind = &engine_kind;
     world = (struct world){.kind = kind, .setup = EPHOR__ENGINE_SETUP__INIT};
     world.election_ms = world_is_measured() ? 0 : ELECTION_MS;
     text_copy(world.dir, sizeof(world.dir), P_tmpdir "/ephor-contract-XXXXXX");

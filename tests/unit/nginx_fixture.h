@@ -3,6 +3,7 @@
 #define TESTS_NGINX_FIXTURE_H
 
 #include "checks/perfdata.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/deadline.h"
 #include "tests/unit/server_fixture.h"
 
@@ -187,24 +188,12 @@ static inline bool has_fds(void *data)
     return count_fds() == *(int *)data;
 }
 
-/* For main: runs the tests, and frees them. */
-static inline int run_with_nginx(const char *name, TCase *tests)
+static bool prepare_suite(void)
 {
-    Suite *suite = suite_create(name);
-    tcase_add_unchecked_fixture(tests, start_nginx, stop_nginx);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 60);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    int status = 77;
-    if (access("/usr/sbin/nginx", X_OK) == 0 && access("/usr/bin/openssl", X_OK) == 0) {
-        srunner_run_all(runner, CK_NORMAL);
-        status = srunner_ntests_failed(runner) == 0 ? 0 : 1;
-    } else {
-        fprintf(stderr, "skipped: nginx-light and openssl are needed\n");
-    }
-    srunner_free(runner);
-    return status;
+    return need_file("/usr/sbin/nginx", "nginx-light") & need_program("openssl", "openssl");
 }
+
+SUITE(.prepare = prepare_suite, .setup_once = start_nginx, .teardown_once = stop_nginx,
+      .setup = set_up, .teardown = tear_down);
 
 #endif

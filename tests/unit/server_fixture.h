@@ -3,7 +3,7 @@
 #ifndef TESTS_SERVER_FIXTURE_H
 #define TESTS_SERVER_FIXTURE_H
 
-#include "tests/unit/needs.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/observe_fixture.h"
 
 #include <errno.h>

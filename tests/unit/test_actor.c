@@ -1,8 +1,9 @@
 /* What the actor says and does not say: only a leader that is fresh decides that something was not
  * done, and of a node only the last word counts. Without nodes, quorum process and loop. */
+#include "tests/harness/harness.h"
 #include "tests/unit/actor_fixture.h"
 
-START_TEST(test_only_a_fresh_leader_may_act)
+TEST(test_only_a_fresh_leader_may_act)
 {
     ck_assert(actor_may_act(&actor));
     actor.fresh_until_ms = now_mono_ms();
@@ -14,9 +15,8 @@ START_TEST(test_only_a_fresh_leader_may_act)
     actor.term = TERM + 1; /* its orders have not come yet: an empty hold line would release all */
     ck_assert(!actor_may_act(&actor));
 }
-END_TEST
 
-START_TEST(test_what_was_not_done_is_told_by_the_leader_alone)
+TEST(test_what_was_not_done_is_told_by_the_leader_alone)
 {
     pending.deadline_ms = now_mono_ms() - 1;
     actor.fresh_until_ms = 0;
@@ -28,18 +28,16 @@ START_TEST(test_what_was_not_done_is_told_by_the_leader_alone)
     commands_run(&actor);
     ck_assert_int_eq(told(), EPHOR__RESULT__RESULT_TOO_LATE); /* once */
 }
-END_TEST
 
-START_TEST(test_what_may_have_begun_is_unknown_not_late)
+TEST(test_what_may_have_begun_is_unknown_not_late)
 {
     pending.deadline_ms = now_mono_ms() - 1;
     pending.is_sent = true;
     commands_run(&actor);
     ck_assert_int_eq(told(), EPHOR__RESULT__RESULT_UNKNOWN);
 }
-END_TEST
 
-START_TEST(test_a_lost_connection_is_no_outcome)
+TEST(test_a_lost_connection_is_no_outcome)
 {
     pending.is_sent = true;
     pending.since_ms = now_mono_ms() - LONG_AGO_MS;
@@ -50,9 +48,8 @@ START_TEST(test_a_lost_connection_is_no_outcome)
     commands_run(&actor);
     ck_assert_int_eq(told(), EPHOR__RESULT__RESULT_UNKNOWN);
 }
-END_TEST
 
-START_TEST(test_a_node_that_cannot_be_reached_is_told_after_a_while)
+TEST(test_a_node_that_cannot_be_reached_is_told_after_a_while)
 {
     commands_run(&actor);
     ck_assert_int_eq(told(), -1);
@@ -60,9 +57,8 @@ START_TEST(test_a_node_that_cannot_be_reached_is_told_after_a_while)
     commands_run(&actor);
     ck_assert_int_eq(told(), EPHOR__RESULT__RESULT_UNREACHABLE);
 }
-END_TEST
 
-START_TEST(test_only_the_last_word_on_a_node_waits)
+TEST(test_only_the_last_word_on_a_node_waits)
 {
     outbox_outcome(&actor, &pending, EPHOR__RESULT__RESULT_DONE, "");
     struct actor_node other = {.actor = &actor, .name = "n2"};
@@ -78,11 +74,10 @@ START_TEST(test_only_the_last_word_on_a_node_waits)
     ck_assert_int_eq(third->fact->reach->guard, EPHOR__GUARD__GUARD_NFT);
     ck_assert_ptr_null(third->next);
 }
-END_TEST
 
 /* Whatever an order has begun on this machine goes on, with its lock, as over SSH: the next order
  * must not run beside it. */
-START_TEST(test_a_program_here_outlives_its_channel)
+TEST(test_a_program_here_outlives_its_channel)
 {
     static const struct channel_ops ops = {on_echo, on_echo};
     char dir[] = P_tmpdir "/ephor-actor-XXXXXX", fifo[64], program[96], word[8] = "";
@@ -98,7 +93,6 @@ START_TEST(test_a_program_here_outlives_its_channel)
     unlink(fifo);
     rmdir(dir);
 }
-END_TEST
 
 static void on_tick(void *data)
 {
@@ -117,7 +111,7 @@ static void run_until_it_ends(void)
 }
 
 /* What it tells others must not stay half said because the next move begins. */
-START_TEST(test_a_hook_that_nobody_waits_for_goes_on_to_its_end)
+TEST(test_a_hook_that_nobody_waits_for_goes_on_to_its_end, .rows = 3)
 {
     char *argv[] = {(char[]){"/bin/sh"}, (char[]){"-c"}, (char[]){"exit 3"}};
     Ephor__Order order = EPHOR__ORDER__INIT;
@@ -143,10 +137,9 @@ START_TEST(test_a_hook_that_nobody_waits_for_goes_on_to_its_end)
     owe(NULL);
     ck_assert_ptr_null(actor.pending);
 }
-END_TEST
 
 /* The node may have been switched off by the next leader, and be back. */
-START_TEST(test_who_leads_no_more_tells_no_further_device)
+TEST(test_who_leads_no_more_tells_no_further_device, .rows = 2)
 {
     Ephor__Fence devices[2], *fences[] = {&devices[0], &devices[1]};
     Ephor__Order order = EPHOR__ORDER__INIT;
@@ -171,10 +164,9 @@ START_TEST(test_who_leads_no_more_tells_no_further_device)
     ck_assert_int_eq(told(), actor.is_leading ? EPHOR__RESULT__RESULT_DONE : -1);
     owe(NULL);
 }
-END_TEST
 
 /* What each agent lists among its actions, and whether its "off" counts though "status" fails. */
-START_TEST(test_off_counts_where_there_is_no_status)
+TEST(test_off_counts_where_there_is_no_status, .rows = 4)
 {
     static const struct {
         const char *agent, *actions;
@@ -215,7 +207,6 @@ START_TEST(test_off_counts_where_there_is_no_status)
     unlink(path);
     rmdir(dir);
 }
-END_TEST
 
 /* ---- readiness: a node that is this machine, asked with the real program */
 
@@ -294,7 +285,7 @@ static void open_readiness(const char *program)
 }
 
 /* Its members are on n2 and n1; it is active on n1, which is node 0. */
-START_TEST(test_resource_agents_are_expected_to_know_their_role)
+TEST(test_resource_agents_are_expected_to_know_their_role)
 {
     Ephor__Action promote = EPHOR__ACTION__INIT;
     char *agent[] = {(char[]){"ocf:x:db"}, (char[]){"promote"}};
@@ -327,9 +318,8 @@ START_TEST(test_resource_agents_are_expected_to_know_their_role)
     readiness_adopt(&actor, NULL, NULL, 0);
     web = (Ephor__Service)EPHOR__SERVICE__INIT;
 }
-END_TEST
 
-START_TEST(test_a_node_tells_whether_its_members_are_ready)
+TEST(test_a_node_tells_whether_its_members_are_ready)
 {
     open_readiness("/bin/sh");
     ck_assert_str_eq(next_ready(), "");
@@ -338,9 +328,8 @@ START_TEST(test_a_node_tells_whether_its_members_are_ready)
     ck_assert_str_eq(next_ready(), "there is no program /no/such program");
     readiness_adopt(&actor, NULL, NULL, 0);
 }
-END_TEST
 
-START_TEST(test_readiness_is_told_when_it_changes)
+TEST(test_readiness_is_told_when_it_changes)
 {
     open_readiness("/bin/sh");
     ck_assert_str_eq(next_ready(), "");
@@ -358,10 +347,9 @@ START_TEST(test_readiness_is_told_when_it_changes)
     ck_assert_str_eq(next_ready(), "");
     readiness_adopt(&actor, NULL, NULL, 0);
 }
-END_TEST
 
 /* The advice is reported with the node's reachability, and never as a finding about a member. */
-START_TEST(test_readiness_recommends_the_program_for_many_addresses)
+TEST(test_readiness_recommends_the_program_for_many_addresses, .rows = 3)
 {
     Ephor__Vip vip = EPHOR__VIP__INIT;
     vip.address = (char[]){"192.0.2.1"};
@@ -383,9 +371,8 @@ START_TEST(test_readiness_recommends_the_program_for_many_addresses)
     web_vip_count = 0;
     readiness_adopt(&actor, NULL, NULL, 0);
 }
-END_TEST
 
-START_TEST(test_readiness_is_the_leaders_business)
+TEST(test_readiness_is_the_leaders_business)
 {
     open_readiness("/bin/sh");
     node.inquiry.due_ms = 1;
@@ -398,10 +385,9 @@ START_TEST(test_readiness_is_the_leaders_business)
     ck_assert(node.inquiry.is_open);
     readiness_adopt(&actor, NULL, NULL, 0);
 }
-END_TEST
 
 /* Whatever it was before. */
-START_TEST(test_nobody_connects_to_a_node_that_is_only_looked_at)
+TEST(test_nobody_connects_to_a_node_that_is_only_looked_at)
 {
     Ephor__Policy policy = EPHOR__POLICY__INIT;
     Ephor__Node seen = EPHOR__NODE__INIT, local = EPHOR__NODE__INIT;
@@ -425,33 +411,5 @@ START_TEST(test_nobody_connects_to_a_node_that_is_only_looked_at)
     nodes_close(&actor);
     loop_free(actor.loop);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("actor");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, test_only_a_fresh_leader_may_act);
-    tcase_add_test(all, test_what_was_not_done_is_told_by_the_leader_alone);
-    tcase_add_test(all, test_what_may_have_begun_is_unknown_not_late);
-    tcase_add_test(all, test_a_lost_connection_is_no_outcome);
-    tcase_add_test(all, test_a_node_that_cannot_be_reached_is_told_after_a_while);
-    tcase_add_test(all, test_only_the_last_word_on_a_node_waits);
-    tcase_add_test(all, test_a_program_here_outlives_its_channel);
-    tcase_add_loop_test(all, test_a_hook_that_nobody_waits_for_goes_on_to_its_end, 0, 3);
-    tcase_add_loop_test(all, test_who_leads_no_more_tells_no_further_device, 0, 2);
-    tcase_add_loop_test(all, test_off_counts_where_there_is_no_status, 0, 4);
-    tcase_add_test(all, test_resource_agents_are_expected_to_know_their_role);
-    tcase_add_test(all, test_a_node_tells_whether_its_members_are_ready);
-    tcase_add_test(all, test_readiness_is_told_when_it_changes);
-    tcase_add_loop_test(all, test_readiness_recommends_the_program_for_many_addresses, 0, 3);
-    tcase_add_test(all, test_readiness_is_the_leaders_business);
-    tcase_add_test(all, test_nobody_connects_to_a_node_that_is_only_looked_at);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

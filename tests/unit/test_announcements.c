@@ -2,6 +2,7 @@
 #include "orchestrator/base/availability.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/status/public/public_status.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/feed_fixture.h"
 
 #define TEXT(literal) ((char *)(uintptr_t)(literal))
@@ -49,16 +50,15 @@ static enum public_state state_of_web(void)
     return status.services[0].state;
 }
 
-START_TEST(older_rules_ignore_them_as_older_controllers_do)
+TEST(older_rules_ignore_them_as_older_controllers_do)
 {
     play.feed.machine.core->rules = RULES_SAFE - 1;
     ck_assert(!announce(0, "text", 0, 0));
     ck_assert_uint_eq(all->count, 0);
     ck_assert_uint_eq(all->last_number, 0);
 }
-END_TEST
 
-START_TEST(only_ended_ones_make_room)
+TEST(only_ended_ones_make_room)
 {
     for (int i = 0; i < ANNOUNCEMENTS_MAX; i++)
         ck_assert(announce(0, "text", 0, 0));
@@ -68,9 +68,8 @@ START_TEST(only_ended_ones_make_room)
     ck_assert_uint_eq(all->list[6]->number, 8);
     ck_assert_uint_eq(all->list[ANNOUNCEMENTS_MAX - 1]->number, ANNOUNCEMENTS_MAX + 1);
 }
-END_TEST
 
-START_TEST(the_first_and_the_newest_updates_are_kept)
+TEST(the_first_and_the_newest_updates_are_kept)
 {
     ck_assert(announce(0, "first", 0, 0));
     for (int i = 0; i < 2 * ANNOUNCEMENT_UPDATES_MAX; i++)
@@ -82,9 +81,8 @@ START_TEST(the_first_and_the_newest_updates_are_kept)
     ck_assert_str_eq(a->updates[0]->text, "first");
     ck_assert_uint_eq(a->updates[a->n_updates - 1]->number, 2 * ANNOUNCEMENT_UPDATES_MAX + 1);
 }
-END_TEST
 
-START_TEST(a_snapshot_has_them)
+TEST(a_snapshot_has_them)
 {
     struct machine copy;
     struct errbuf e;
@@ -104,9 +102,8 @@ START_TEST(a_snapshot_has_them)
     machine_close(&copy);
     free(bytes);
 }
-END_TEST
 
-START_TEST(a_snapshot_also_has_the_spent_tickets)
+TEST(a_snapshot_also_has_the_spent_tickets)
 {
     Ephor__SilenceRequest silence = EPHOR__SILENCE_REQUEST__INIT;
     Ephor__Logout logout = EPHOR__LOGOUT__INIT;
@@ -129,9 +126,8 @@ START_TEST(a_snapshot_also_has_the_spent_tickets)
     machine_close(&copy);
     free(bytes);
 }
-END_TEST
 
-START_TEST(customers_see_outages_but_no_warnings_and_no_frozen_state)
+TEST(customers_see_outages_but_no_warnings_and_no_frozen_state)
 {
     struct service *web = core_service(play.feed.machine.core, 0);
     ck_assert(announce(0, "maintenance", 0, 60000));
@@ -144,9 +140,8 @@ START_TEST(customers_see_outages_but_no_warnings_and_no_frozen_state)
     play_quorum_loss(&play, 60000);
     ck_assert_int_eq(state_of_web(), PUBLIC_UNKNOWN);
 }
-END_TEST
 
-START_TEST(targets_are_exact)
+TEST(targets_are_exact)
 {
     static const char *const invalid[] = {"", "99", "0%", "100.1%", "99.%", "99.99999%", "9,9%"};
     uint32_t ppm;
@@ -157,25 +152,5 @@ START_TEST(targets_are_exact)
     ck_assert_int_eq(availability_budget_ms(999000, 999000, 1000), 0);
     ck_assert_int_eq(availability_budget_ms(999000, 998999, 1001), -1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("announcements");
-    TCase *tcase = tcase_create("all");
-    tcase_add_checked_fixture(tcase, open_shop, close_shop);
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, older_rules_ignore_them_as_older_controllers_do);
-    tcase_add_test(tcase, only_ended_ones_make_room);
-    tcase_add_test(tcase, the_first_and_the_newest_updates_are_kept);
-    tcase_add_test(tcase, a_snapshot_has_them);
-    tcase_add_test(tcase, a_snapshot_also_has_the_spent_tickets);
-    tcase_add_test(tcase, customers_see_outages_but_no_warnings_and_no_frozen_state);
-    tcase_add_test(tcase, targets_are_exact);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = open_shop, .teardown = close_shop);

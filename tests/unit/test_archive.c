@@ -5,6 +5,7 @@
 #include "orchestrator/status/archive/past.h"
 #include "orchestrator/status/view/view.h"
 #include "orchestrator/sys/results.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/feed_fixture.h"
 
 #include <unistd.h>
@@ -46,7 +47,7 @@ static void assert_span(const struct numbered_span *span, int64_t from, int64_t 
     ck_assert_uint_eq(span->holder, holder);
 }
 
-START_TEST(spans_end_where_nobody_looked)
+TEST(spans_end_where_nobody_looked)
 {
     struct numbered_span spans[PAST_SPANS];
     begin_past();
@@ -64,9 +65,8 @@ START_TEST(spans_end_where_nobody_looked)
     ck_assert_uint_eq(past_spans(&past, &known, false, spans), 4);
     ck_assert_int_eq(spans[3].until_ms, START + 4 * HOUR);
 }
-END_TEST
 
-START_TEST(time_off_is_neither_up_nor_down)
+TEST(time_off_is_neither_up_nor_down)
 {
     struct shares shares;
     begin_past();
@@ -85,10 +85,9 @@ START_TEST(time_off_is_neither_up_nor_down)
     past_share(&past, &known, START + 4 * HOUR, START + 8 * HOUR, &shares);
     ck_assert_double_lt(shares_uptime(&shares), 0);
 }
-END_TEST
 
 /* Down for one minute of ten, far more often than changes are kept. */
-START_TEST(what_changes_often_keeps_its_share)
+TEST(what_changes_often_keeps_its_share)
 {
     struct shares shares;
     struct numbered_span spans[PAST_SPANS];
@@ -107,10 +106,9 @@ START_TEST(what_changes_often_keeps_its_share)
     }
     ck_assert_int_lt(llabs(shares.state_ms[STATE_CRITICAL] - 2 * DAY), HOUR);
 }
-END_TEST
 
 /* An hour down, from one node to the next, and well for an hour: all within one piece. */
-START_TEST(a_piece_that_has_just_begun)
+TEST(a_piece_that_has_just_begun)
 {
     struct shares shares;
     int64_t at = START - START % (6 * HOUR), end = at + HOUR;
@@ -127,9 +125,8 @@ START_TEST(a_piece_that_has_just_begun)
     past_share(&past, &known, end - HOUR / 2, end + HOUR, &shares); /* half of the hour */
     ck_assert_int_eq(shares.state_ms[STATE_CRITICAL], HOUR / 2);
 }
-END_TEST
 
-START_TEST(a_clock_that_is_put_back)
+TEST(a_clock_that_is_put_back)
 {
     struct numbered_span spans[PAST_SPANS];
     begin_past();
@@ -148,10 +145,9 @@ START_TEST(a_clock_that_is_put_back)
     ck_assert(known_cut(&known, START + 2 * DAY - HOUR, DAY));
     ck_assert_int_eq(known_within(&known, START, START + 2 * DAY), 2 * DAY - HOUR);
 }
-END_TEST
 
 /* For two hours the clock is a day ahead; that day comes again. */
-START_TEST(what_was_ahead_counts_no_more)
+TEST(what_was_ahead_counts_no_more)
 {
     struct shares shares;
     int64_t at = START + DAY;
@@ -171,7 +167,6 @@ START_TEST(what_was_ahead_counts_no_more)
     ck_assert_int_eq(shares.state_ms[STATE_CRITICAL], 0);
     ck_assert_int_eq(shares.state_ms[STATE_OK], 2 * DAY);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- objects of a policy */
 
@@ -213,7 +208,7 @@ static void tell(uint32_t check, enum state state)
     archive_take_fact(archive, &play.feed.machine, play.feed.effects, wall_ms, wall_ms);
 }
 
-START_TEST(an_outage_is_seen_at_once)
+TEST(an_outage_is_seen_at_once)
 {
     struct past_span spans[PAST_SPANS];
     pass(60000);
@@ -234,9 +229,8 @@ START_TEST(an_outage_is_seen_at_once)
     ck_assert_double_lt(archive_uptime(archive, ARCHIVE_CHECK, 99, ARCHIVE_DAY), 0);
     ck_assert_uint_eq(archive_spans(NULL, ARCHIVE_CHECK, 0, spans), 0);
 }
-END_TEST
 
-START_TEST(what_is_caught_up_with_was_not_seen)
+TEST(what_is_caught_up_with_was_not_seen)
 {
     struct past_span spans[PAST_SPANS];
     pass(5000);
@@ -248,10 +242,9 @@ START_TEST(what_is_caught_up_with_was_not_seen)
     pass(5000);
     ck_assert_uint_eq(archive_spans(archive, ARCHIVE_CHECK, 4, spans), 1);
 }
-END_TEST
 
 /* As on a machine whose clock is put right when it has found the network. */
-START_TEST(a_clock_that_is_behind_at_first)
+TEST(a_clock_that_is_behind_at_first)
 {
     struct past_span spans[PAST_SPANS];
     pass(3 * HOUR);
@@ -263,7 +256,6 @@ START_TEST(a_clock_that_is_behind_at_first)
     ck_assert_int_le(spans[0].from_wall_ms, START + 2000);
     ck_assert_int_ge(spans[0].until_wall_ms, START + 3 * HOUR);
 }
-END_TEST
 
 static void restart(void)
 {
@@ -274,7 +266,7 @@ static void restart(void)
 }
 
 /* As on one without a battery for its clock, when the network is away for long. */
-START_TEST(what_was_known_at_the_start_stays)
+TEST(what_was_known_at_the_start_stays)
 {
     struct past_span spans[PAST_SPANS];
     pass(3 * HOUR);
@@ -287,7 +279,6 @@ START_TEST(what_was_known_at_the_start_stays)
     ck_assert_int_le(spans[0].from_wall_ms, START + 2000);
     ck_assert_int_ge(spans[0].until_wall_ms, START + 3 * HOUR);
 }
-END_TEST
 
 static bool warns_about_history(void)
 {
@@ -307,7 +298,7 @@ static const struct {
     bool restarts;
 } wrong_clocks[] = {{5, 900, true}, {7200, 7200, true}, {100000, 100000, false}};
 
-START_TEST(recording_resumes_after_a_clock_that_was_ahead)
+TEST(recording_resumes_after_a_clock_that_was_ahead, .rows = 3)
 {
     struct past_span spans[PAST_SPANS];
     pass(HOUR);
@@ -329,10 +320,9 @@ START_TEST(recording_resumes_after_a_clock_that_was_ahead)
     ck_assert_int_eq(spans[count - 2].until_wall_ms - spans[count - 2].from_wall_ms, 6000);
     ck_assert_int_le(spans[0].from_wall_ms, START + 2000);
 }
-END_TEST
 
 /* The jump from one wrong time to another is no evidence that the clock is right. */
-START_TEST(a_clock_that_begins_years_ago_drops_nothing)
+TEST(a_clock_that_begins_years_ago_drops_nothing)
 {
     struct past_span spans[PAST_SPANS];
     pass(3 * HOUR);
@@ -347,9 +337,8 @@ START_TEST(a_clock_that_begins_years_ago_drops_nothing)
     ck_assert_int_le(spans[0].from_wall_ms, START + 2000);
     ck_assert_int_ge(spans[0].until_wall_ms, START + 3 * HOUR);
 }
-END_TEST
 
-START_TEST(holders_have_names)
+TEST(holders_have_names)
 {
     struct past_span spans[PAST_SPANS];
     const struct core *core = play.feed.machine.core;
@@ -361,7 +350,6 @@ START_TEST(holders_have_names)
     ck_assert_uint_eq(archive_spans(archive, ARCHIVE_SERVICE, batch, spans), 1);
     ck_assert_str_eq(spans[0].holder, core_node(core, active)->name);
 }
-END_TEST
 
 /* The same checks in another order, without the first. */
 static void play_other_policy(struct play *to)
@@ -399,7 +387,7 @@ static void write_result(struct results *table, uint32_t slot, enum state state,
 }
 
 /* It is a day ahead for ten minutes, with an outage in which it is put right. */
-START_TEST(a_clock_that_was_ahead)
+TEST(a_clock_that_was_ahead)
 {
     struct past_span spans[PAST_SPANS];
     struct past_result results[PAST_RESULTS];
@@ -426,9 +414,8 @@ START_TEST(a_clock_that_was_ahead)
     results_close(table);
     close(fd);
 }
-END_TEST
 
-START_TEST(objects_keep_their_past_in_a_new_policy)
+TEST(objects_keep_their_past_in_a_new_policy)
 {
     struct past_span spans[PAST_SPANS];
     struct past_result results[PAST_RESULTS];
@@ -451,9 +438,8 @@ START_TEST(objects_keep_their_past_in_a_new_policy)
     results_close(table);
     close(fd);
 }
-END_TEST
 
-START_TEST(clocks_of_controllers_may_differ)
+TEST(clocks_of_controllers_may_differ)
 {
     struct past_span spans[PAST_SPANS];
     pass(5000);
@@ -469,10 +455,9 @@ START_TEST(clocks_of_controllers_may_differ)
     ck_assert_uint_eq(archive_spans(archive, ARCHIVE_CHECK, 4, spans), 2);
     ck_assert_int_eq(spans[1].from_wall_ms, START + 8000);
 }
-END_TEST
 
 /* A quorum process that begins anew brings the state of its last snapshot first. */
-START_TEST(an_old_state_costs_no_past)
+TEST(an_old_state_costs_no_past)
 {
     struct past_span spans[PAST_SPANS];
     struct play old;
@@ -493,11 +478,10 @@ START_TEST(an_old_state_costs_no_past)
     ck_assert_uint_eq(archive_spans(archive, ARCHIVE_CHECK, 4, spans), 2);
     feed_close(&old.feed);
 }
-END_TEST
 
 /* Seldom, often, and both in turns; each is told as it was, but for a thousandth of the distance to
  * the one before it. */
-START_TEST(results_are_as_exact_as_a_bar_needs)
+TEST(results_are_as_exact_as_a_bar_needs)
 {
     enum { RUNS = 300 };
     struct past_result results[PAST_RESULTS];
@@ -532,9 +516,8 @@ START_TEST(results_are_as_exact_as_a_bar_needs)
     results_close(table);
     close(fd);
 }
-END_TEST
 
-START_TEST(the_newest_results_are_kept)
+TEST(the_newest_results_are_kept)
 {
     struct past_result results[PAST_RESULTS];
     int fd = results_create();
@@ -557,7 +540,6 @@ START_TEST(the_newest_results_are_kept)
     results_close(table);
     close(fd);
 }
-END_TEST
 
 static void assert_runs(struct rings *rings, struct results *table, const struct result *result,
                         const uint32_t runs[4], uint32_t lasted_ms)
@@ -579,7 +561,7 @@ static void assert_runs(struct rings *rings, struct results *table, const struct
 }
 
 /* What ran between two looks, also when whoever counts has begun anew. */
-START_TEST(runs_are_counted_by_state)
+TEST(runs_are_counted_by_state)
 {
     static const struct {
         struct result result;
@@ -607,38 +589,5 @@ START_TEST(runs_are_counted_by_state)
     results_close(table);
     close(fd);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("archive");
-    TCase *one = tcase_create("past"), *all = tcase_create("archive");
-    tcase_add_test(one, spans_end_where_nobody_looked);
-    tcase_add_test(one, time_off_is_neither_up_nor_down);
-    tcase_add_test(one, what_changes_often_keeps_its_share);
-    tcase_add_test(one, a_piece_that_has_just_begun);
-    tcase_add_test(one, a_clock_that_is_put_back);
-    tcase_add_test(one, what_was_ahead_counts_no_more);
-    tcase_add_test(one, runs_are_counted_by_state);
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, an_outage_is_seen_at_once);
-    tcase_add_test(all, what_is_caught_up_with_was_not_seen);
-    tcase_add_test(all, a_clock_that_was_ahead);
-    tcase_add_test(all, a_clock_that_is_behind_at_first);
-    tcase_add_test(all, what_was_known_at_the_start_stays);
-    tcase_add_loop_test(all, recording_resumes_after_a_clock_that_was_ahead, 0, 3);
-    tcase_add_test(all, a_clock_that_begins_years_ago_drops_nothing);
-    tcase_add_test(all, holders_have_names);
-    tcase_add_test(all, objects_keep_their_past_in_a_new_policy);
-    tcase_add_test(all, an_old_state_costs_no_past);
-    tcase_add_test(all, clocks_of_controllers_may_differ);
-    tcase_add_test(all, results_are_as_exact_as_a_bar_needs);
-    tcase_add_test(all, the_newest_results_are_kept);
-    suite_add_tcase(suite, one);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/archive/archive_file.h"
 #include "orchestrator/status/archive/archive_memory.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/feed_fixture.h"
 
 #include <dirent.h>
@@ -150,7 +151,7 @@ static void write_a_day(void)
     write_batch();
 }
 
-START_TEST(shares_of_a_day)
+TEST(shares_of_a_day)
 {
     write_a_day();
     json_t *json = ask(true, "", START, START + 24 * HOUR, 9);
@@ -169,10 +170,9 @@ START_TEST(shares_of_a_day)
     ck_assert_uint_eq(json_array_size(json_object_get(json, "objects")), 0);
     json_decref(json);
 }
-END_TEST
 
 /* The file is what write_a_day made with the code of release 0.1.0. */
-START_TEST(the_file_of_the_first_release_opens)
+TEST(the_file_of_the_first_release_opens)
 {
     sqlite3 *old;
     char *sql = sqlite3_mprintf("VACUUM INTO %Q", file.path);
@@ -192,9 +192,8 @@ START_TEST(the_file_of_the_first_release_opens)
     ck_assert_uint_eq(json_array_size(json_object_get(json, "lines")), 3);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(history_of_one_object)
+TEST(history_of_one_object)
 {
     write_a_day();
     write_a_day(); /* after trouble all is written again */
@@ -213,10 +212,9 @@ START_TEST(history_of_one_object)
     ck_assert_uint_eq(json_array_size(json_object_get(json, "lines")), 3);
     json_decref(json);
 }
-END_TEST
 
 /* Ephord began anew every hour, for longer than memory keeps such times. */
-START_TEST(shares_of_a_restless_month)
+TEST(shares_of_a_restless_month)
 {
     begin_batch();
     add_change(START, STATE_OK, false);
@@ -229,10 +227,9 @@ START_TEST(shares_of_a_restless_month)
     ck_assert(json_is_true(json_object_get(json, "complete")));
     json_decref(json);
 }
-END_TEST
 
 /* Only some services at a time, and each of them whole. */
-START_TEST(shares_come_in_slices)
+TEST(shares_come_in_slices)
 {
     static const char *const names[] = {"a", "b", "c"};
     begin_batch();
@@ -257,7 +254,6 @@ START_TEST(shares_come_in_slices)
     ck_assert(json_is_null(json_object_get(json, "next")));
     json_decref(json);
 }
-END_TEST
 
 static const struct line_record *find_lines(const struct archive_ask *ask, struct buf *out,
                                             uint32_t count)
@@ -271,7 +267,7 @@ static const struct line_record *find_lines(const struct archive_ask *ask, struc
     return (const void *)(found + 1);
 }
 
-START_TEST(lines_that_are_asked_for)
+TEST(lines_that_are_asked_for)
 {
     struct archive_ask ask = {.question = ARCHIVE_LINES, .to_ms = INT64_MAX, .count = 10};
     struct buf out;
@@ -296,7 +292,6 @@ START_TEST(lines_that_are_asked_for)
     find_lines(&ask, &out, 0);
     buf_close(&out);
 }
-END_TEST
 
 static uint32_t lines_read;
 
@@ -306,7 +301,7 @@ static bool count_line(const struct line_wish *wish, const struct line *line)
     return line_is_about(line, line_wish_next(wish, NULL));
 }
 
-START_TEST(a_search_for_one_object_skips_most_lines)
+TEST(a_search_for_one_object_skips_most_lines)
 {
     enum { LINES = 50000, RARE = 20000 };
     struct archive_ask ask = {.question = ARCHIVE_LINES, .to_ms = INT64_MAX, .count = 10};
@@ -332,9 +327,8 @@ START_TEST(a_search_for_one_object_skips_most_lines)
     ck_assert_uint_eq(find_lines(&ask, &out, 2)[1].index, RARE + 1);
     buf_close(&out);
 }
-END_TEST
 
-START_TEST(a_file_of_before_gets_what_is_new)
+TEST(a_file_of_before_gets_what_is_new)
 {
     write_a_day();
     WELL(archive_file_run(&file,
@@ -352,11 +346,10 @@ START_TEST(a_file_of_before_gets_what_is_new)
     ck_assert_int_eq(archive_file_open(&file, dir, &usual, told, &e), ERR_UNSUPPORTED);
     ck_assert_str_eq(told, "");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- damage */
 
-START_TEST(a_format_that_cannot_be_is_damage)
+TEST(a_format_that_cannot_be_is_damage)
 {
     write_a_day();
     WELL(archive_file_run(&file, "PRAGMA user_version = -7", "test", &e));
@@ -364,7 +357,6 @@ START_TEST(a_format_that_cannot_be_is_damage)
     ck_assert_ptr_nonnull(strstr(told, "the file was damaged"));
     ck_assert_int_eq(number("PRAGMA user_version"), 3);
 }
-END_TEST
 
 static int is_damaged_one(const struct dirent *entry)
 {
@@ -393,7 +385,7 @@ static void damage(off_t kept)
     close(fd);
 }
 
-START_TEST(a_damaged_file_is_moved_aside)
+TEST(a_damaged_file_is_moved_aside)
 {
     char old[128];
     write_a_day();
@@ -411,9 +403,8 @@ START_TEST(a_damaged_file_is_moved_aside)
     write_a_day();
     ck_assert_int_eq(number("SELECT count(*) FROM changes"), 6);
 }
-END_TEST
 
-START_TEST(damage_within_is_found)
+TEST(damage_within_is_found)
 {
     int err = ERR_OK;
     write_a_day();
@@ -430,10 +421,9 @@ START_TEST(damage_within_is_found)
     for (int step = 0; err != ERR_NOT_FOUND; step++)
         ck_assert((err = archive_file_check(&file, step, &e)) == ERR_OK || err == ERR_NOT_FOUND);
 }
-END_TEST
 
 /* One table is lost, the others come along. */
-START_TEST(what_can_be_read_of_a_damaged_file_is_kept)
+TEST(what_can_be_read_of_a_damaged_file_is_kept)
 {
     static const char noise[4096] = "noise";
     write_a_day();
@@ -452,9 +442,8 @@ START_TEST(what_can_be_read_of_a_damaged_file_is_kept)
     write_a_day();
     ck_assert_int_eq(number("SELECT count(*) FROM changes"), 6);
 }
-END_TEST
 
-START_TEST(a_clock_that_was_ahead_does_not_hinder_the_copy)
+TEST(a_clock_that_was_ahead_does_not_hinder_the_copy)
 {
     char later[128];
     begin_batch();
@@ -468,9 +457,8 @@ START_TEST(a_clock_that_was_ahead_does_not_hinder_the_copy)
     WELL(archive_file_renew(&file, told, &e));
     ck_assert_int_eq(number("SELECT count(*) FROM journal"), 2);
 }
-END_TEST
 
-START_TEST(a_copy_without_room_says_so)
+TEST(a_copy_without_room_says_so)
 {
     begin_batch();
     for (uint64_t i = 0; i < 5000; i++)
@@ -480,7 +468,6 @@ START_TEST(a_copy_without_room_says_so)
     WELL(archive_file_renew(&file, told, &e));
     ck_assert_ptr_nonnull(strstr(told, "there was no room to copy"));
 }
-END_TEST
 
 /* ---------------------------------------------------------------- much, and long ago */
 
@@ -500,7 +487,7 @@ static void write_runs(int64_t at_s, uint32_t checks)
     write_batch();
 }
 
-START_TEST(a_full_file_refuses_and_goes_on)
+TEST(a_full_file_refuses_and_goes_on)
 {
     struct archive_limits small = usual;
     int64_t at_s = START / 1000;
@@ -520,9 +507,8 @@ START_TEST(a_full_file_refuses_and_goes_on)
     open_file(&usual); /* more is allowed now */
     write_a_day();
 }
-END_TEST
 
-START_TEST(the_oldest_goes_when_the_file_fills)
+TEST(the_oldest_goes_when_the_file_fills)
 {
     struct archive_limits small = usual;
     small.size_max = 512 << 10;
@@ -534,9 +520,8 @@ START_TEST(the_oldest_goes_when_the_file_fills)
     ck_assert_int_gt(number("SELECT min(at_s) FROM minutes"), (START + DAY) / 1000);
     ck_assert_int_eq(number("SELECT max(at_s) FROM minutes"), (START + 12 * DAY - 6 * HOUR) / 1000);
 }
-END_TEST
 
-START_TEST(only_the_latest_removed_objects_are_kept)
+TEST(only_the_latest_removed_objects_are_kept)
 {
     open_file(&(struct archive_limits){usual.keep_ms, usual.keep_results_ms, 16 << 20});
     begin_batch();
@@ -563,9 +548,8 @@ START_TEST(only_the_latest_removed_objects_are_kept)
     ck_assert_int_eq(number("SELECT count(*) FROM minutes"), 321);
     ck_assert_int_eq(number("SELECT count(*) FROM journal"), 321);
 }
-END_TEST
 
-START_TEST(results_of_one_check)
+TEST(results_of_one_check)
 {
     for (int64_t at = 0; at < 2 * HOUR; at += 5 * MINUTE)
         write_runs((START + at) / 1000, 3);
@@ -580,9 +564,8 @@ START_TEST(results_of_one_check)
     assert_number(element(json, "results", 0), "critical", 12);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(what_is_old_goes_a_day_at_a_time)
+TEST(what_is_old_goes_a_day_at_a_time)
 {
     struct archive_limits long_ago = usual;
     long_ago.keep_ms = 490 * DAY;
@@ -611,9 +594,8 @@ START_TEST(what_is_old_goes_a_day_at_a_time)
                             " name = 'web' ORDER BY at_ms"),
                      STATE_WARNING); /* since long ago, and still */
 }
-END_TEST
 
-START_TEST(what_a_clock_said_that_was_ahead_goes)
+TEST(what_a_clock_said_that_was_ahead_goes)
 {
     write_a_day();
     write_runs(START / 1000 + 86400, 1);
@@ -628,11 +610,10 @@ START_TEST(what_a_clock_said_that_was_ahead_goes)
     ck_assert_int_eq(number("SELECT count(*) FROM minutes"), 0);
     ck_assert_int_eq(number("SELECT count(*) FROM journal"), 3);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- from memory to memory */
 
-START_TEST(the_past_survives_a_restart)
+TEST(the_past_survives_a_restart)
 {
     struct play play;
     struct past_span before[PAST_SPANS], after[PAST_SPANS];
@@ -671,39 +652,5 @@ START_TEST(the_past_survives_a_restart)
     archive_free(archive);
     feed_close(&play.feed);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("archive_file");
-    TCase *tcase = tcase_create("file");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 30); /* on a busy disk */
-    tcase_add_test(tcase, shares_of_a_day);
-    tcase_add_test(tcase, shares_of_a_restless_month);
-    tcase_add_test(tcase, shares_come_in_slices);
-    tcase_add_test(tcase, the_file_of_the_first_release_opens);
-    tcase_add_test(tcase, history_of_one_object);
-    tcase_add_test(tcase, lines_that_are_asked_for);
-    tcase_add_test(tcase, a_search_for_one_object_skips_most_lines);
-    tcase_add_test(tcase, a_file_of_before_gets_what_is_new);
-    tcase_add_test(tcase, a_format_that_cannot_be_is_damage);
-    tcase_add_test(tcase, a_damaged_file_is_moved_aside);
-    tcase_add_test(tcase, damage_within_is_found);
-    tcase_add_test(tcase, what_can_be_read_of_a_damaged_file_is_kept);
-    tcase_add_test(tcase, a_clock_that_was_ahead_does_not_hinder_the_copy);
-    tcase_add_test(tcase, a_copy_without_room_says_so);
-    tcase_add_test(tcase, a_full_file_refuses_and_goes_on);
-    tcase_add_test(tcase, the_oldest_goes_when_the_file_fills);
-    tcase_add_test(tcase, only_the_latest_removed_objects_are_kept);
-    tcase_add_test(tcase, results_of_one_check);
-    tcase_add_test(tcase, what_is_old_goes_a_day_at_a_time);
-    tcase_add_test(tcase, what_a_clock_said_that_was_ahead_goes);
-    tcase_add_test(tcase, the_past_survives_a_restart);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -5,8 +5,8 @@
 #include "orchestrator/status/archive/archive_memory.h"
 #include "orchestrator/sys/loop/loop.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -164,7 +164,7 @@ static void fill_file(int64_t bytes)
     archive_file_close(&file);
 }
 
-START_TEST(a_full_file_makes_room)
+TEST(a_full_file_makes_room, .rows = 2)
 {
     static const int64_t left[] = {-1, 96 << 10}; /* nothing, or less than is needed */
     fill_file(small.size_max - left[_i]);
@@ -174,9 +174,8 @@ START_TEST(a_full_file_makes_room)
     ck_assert(is_ok());
     ck_assert_int_eq(count_lines(), 400);
 }
-END_TEST
 
-START_TEST(it_is_well_once_something_was_written)
+TEST(it_is_well_once_something_was_written)
 {
     begin(&small);
     ck_assert(is_ok());
@@ -193,10 +192,9 @@ START_TEST(it_is_well_once_something_was_written)
     ck_assert(is_ok());
     ck_assert_int_eq(count_lines(), 1);
 }
-END_TEST
 
 /* An incident says more within a second than memory has room for. */
-START_TEST(no_line_is_missed)
+TEST(no_line_is_missed)
 {
     begin(&large);
     for (int i = 0; i < 30; i++)
@@ -204,10 +202,9 @@ START_TEST(no_line_is_missed)
     pass(6000);
     ck_assert_int_eq(count_lines(), 3 * LINES_MAX);
 }
-END_TEST
 
 /* To the keeper, a line from 500 days ago looks the same as a clock that is so far ahead. */
-START_TEST(nothing_expires_until_the_clock_is_steady)
+TEST(nothing_expires_until_the_clock_is_steady)
 {
     struct archive_file file;
     struct errbuf e;
@@ -232,22 +229,5 @@ START_TEST(nothing_expires_until_the_clock_is_steady)
     }
     ck_assert_int_eq(count_lines(), 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("archive_keeper");
-    TCase *tcase = tcase_create("keeper");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 30); /* on a busy disk */
-    tcase_add_loop_test(tcase, a_full_file_makes_room, 0, 2);
-    tcase_add_test(tcase, it_is_well_once_something_was_written);
-    tcase_add_test(tcase, no_line_is_missed);
-    tcase_add_test(tcase, nothing_expires_until_the_clock_is_steady);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

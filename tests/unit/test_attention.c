@@ -5,6 +5,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/proto/envelope.h"
+#include "tests/harness/harness.h"
 
 enum { MINUTE_MS = 60000, WEB_ON_N1 = 0, WEB_ON_N2 = 1, PING_OF_N1 = 4 };
 
@@ -90,7 +91,7 @@ static void expect(const char *text, const char *wanted)
 
 /* ---------------------------------------------------------------- silences */
 
-START_TEST(an_acknowledgement_ends_when_all_is_well)
+TEST(an_acknowledgement_ends_when_all_is_well)
 {
     expect(acknowledge("web/n2", 0), "web/n2 is ok, there is nothing to acknowledge");
     play_opinion(&play, WEB_ON_N2, STATE_CRITICAL, "broken");
@@ -104,9 +105,8 @@ START_TEST(an_acknowledgement_ends_when_all_is_well)
     expect(play.feed.effects->lines[play.feed.effects->count - 1].text,
            "the acknowledgement by root has ended: it is ok again");
 }
-END_TEST
 
-START_TEST(an_acknowledgement_lasts_while_it_flaps)
+TEST(an_acknowledgement_lasts_while_it_flaps)
 {
     struct core *core = play.feed.machine.core;
     struct service *web = core_service(core, 0);
@@ -123,9 +123,8 @@ START_TEST(an_acknowledgement_lasts_while_it_flaps)
     play_reach(&play, "n3", true, "x");
     ck_assert_uint_eq(notifications()->silence_count, 0);
 }
-END_TEST
 
-START_TEST(it_ends_at_its_time_or_when_it_is_said)
+TEST(it_ends_at_its_time_or_when_it_is_said)
 {
     play_opinion(&play, PING_OF_N1, STATE_CRITICAL, "silent");
     acknowledge("n1", MINUTE_MS);
@@ -144,9 +143,8 @@ START_TEST(it_ends_at_its_time_or_when_it_is_said)
     expect(ask(EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, "n1", 0, 0, true), "has ended");
     expect(ask(EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, "n1", 0, 0, true), "there is no");
 }
-END_TEST
 
-START_TEST(a_downtime_may_be_planned)
+TEST(a_downtime_may_be_planned)
 {
     expect(plan("web", 0, 0), "a downtime needs an end");
     expect(plan("nobody", 0, MINUTE_MS), "there is no service, node, VIP, check or controller");
@@ -160,11 +158,10 @@ START_TEST(a_downtime_may_be_planned)
     play.at_ms += MINUTE_MS;
     ck_assert_int_eq(quiet_of("web"), QUIET_NOT);
 }
-END_TEST
 
 static const int64_t DAY_MS = 86400000;
 
-START_TEST(a_clock_that_is_ahead_deletes_no_silence)
+TEST(a_clock_that_is_ahead_deletes_no_silence)
 {
     play_opinion(&play, PING_OF_N1, STATE_CRITICAL, "silent");
     acknowledge("n1", 7 * DAY_MS);
@@ -178,10 +175,9 @@ START_TEST(a_clock_that_is_ahead_deletes_no_silence)
     ck_assert_int_eq(quiet_of("n1"), QUIET_ACKNOWLEDGED);
     ck_assert_int_eq(quiet_of("web"), QUIET_DOWNTIME);
 }
-END_TEST
 
 /* Controllers of an earlier version apply the same entries, and must come to the same state. */
-START_TEST(earlier_rules_believe_the_clock_at_once)
+TEST(earlier_rules_believe_the_clock_at_once)
 {
     play.feed.machine.core->rules = RULES_SAFE;
     plan("web", 2 * DAY_MS, 10 * MINUTE_MS);
@@ -189,10 +185,9 @@ START_TEST(earlier_rules_believe_the_clock_at_once)
     play_reach(&play, "n3", true, "");
     ck_assert_uint_eq(notifications()->silence_count, 0);
 }
-END_TEST
 
 /* Core time stands still while the cluster is off. */
-START_TEST(a_clock_that_stays_ahead_is_believed)
+TEST(a_clock_that_stays_ahead_is_believed)
 {
     plan("web", 7 * DAY_MS, MINUTE_MS);
     play.ahead_ms = 8 * DAY_MS;
@@ -202,9 +197,8 @@ START_TEST(a_clock_that_stays_ahead_is_believed)
     play_reach(&play, "n3", true, "");
     ck_assert_uint_eq(notifications()->silence_count, 0);
 }
-END_TEST
 
-START_TEST(a_downtime_of_a_node_covers_what_runs_there)
+TEST(a_downtime_of_a_node_covers_what_runs_there)
 {
     plan("n1", 0, MINUTE_MS);
     play_opinion(&play, WEB_ON_N1, STATE_CRITICAL, "broken");
@@ -215,9 +209,8 @@ START_TEST(a_downtime_of_a_node_covers_what_runs_there)
     play_opinion(&play, WEB_ON_N2, STATE_CRITICAL, "broken, too"); /* that was not planned */
     ck_assert_int_eq(quiet_of("web"), QUIET_NOT);
 }
-END_TEST
 
-START_TEST(maintenance_silences_as_well)
+TEST(maintenance_silences_as_well)
 {
     play_request(&play, EPHOR__VERB__MAINTENANCE_ON, "", "n2");
     play_opinion(&play, WEB_ON_N2, STATE_CRITICAL, "off");
@@ -226,11 +219,10 @@ START_TEST(maintenance_silences_as_well)
     play_opinion(&play, WEB_ON_N1, STATE_CRITICAL, "broken");
     ck_assert_int_eq(quiet_of("web"), QUIET_NOT);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- who was told */
 
-START_TEST(the_log_knows_who_was_told)
+TEST(the_log_knows_who_was_told)
 {
     tell("ops", 1, "web", EPHOR__STATE__STATE_WARNING);
     expect(play.feed.effects->lines[0].text, "was notified: web warning");
@@ -249,9 +241,8 @@ START_TEST(the_log_knows_who_was_told)
     ck_assert_ptr_null(notifications_notified(ops, "web"));
     ck_assert_uint_eq(ops->count, 1);
 }
-END_TEST
 
-START_TEST(a_snapshot_has_all_of_it)
+TEST(a_snapshot_has_all_of_it)
 {
     struct machine other;
     struct errbuf e = {.text = ""};
@@ -286,7 +277,6 @@ START_TEST(a_snapshot_has_all_of_it)
     ck_assert_uint_eq(notifications()->receiver_count, 0);
     ck_assert_uint_eq(notifications()->silence_count, 2);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- recurring downtimes */
 
@@ -303,7 +293,7 @@ static const char *const occurrences[][5] = {
     {"mon", "<+14>-14", "2027-01-03T10:00", "2027-01-03T10:00", "2027-01-04T10:00"},
 };
 
-START_TEST(occurrences_follow_the_zone)
+TEST(occurrences_follow_the_zone, .rows = COUNT_OF(occurrences))
 {
     struct recurrence r;
     int64_t ms[3];
@@ -316,7 +306,6 @@ START_TEST(occurrences_follow_the_zone)
         ck_assert_int_eq(recurrence_next(&r, ms[0]).until_ms, ms[2]);
     }
 }
-END_TEST
 
 static const char *repeat(const char *hours, bool off)
 {
@@ -330,7 +319,7 @@ static const char *repeat(const char *hours, bool off)
     return play.feed.effects->reply;
 }
 
-START_TEST(a_recurring_downtime_lasts_until_it_is_ended)
+TEST(a_recurring_downtime_lasts_until_it_is_ended)
 {
     const struct core *core = play.feed.machine.core;
     Ephor__Snapshot snapshot = EPHOR__SNAPSHOT__INIT;
@@ -357,9 +346,8 @@ START_TEST(a_recurring_downtime_lasts_until_it_is_ended)
     play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
     expect(repeat("sun 04:00-05:00", true), "the recurring downtime of web has ended");
 }
-END_TEST
 
-START_TEST(earlier_rules_know_neither_recurrence_nor_the_new_verbs)
+TEST(earlier_rules_know_neither_recurrence_nor_the_new_verbs, .rows = 2)
 {
     Ephor__Request m = EPHOR__REQUEST__INIT;
     play.feed.machine.core->rules = RULES_RECURRENCE - 1;
@@ -369,32 +357,5 @@ START_TEST(earlier_rules_know_neither_recurrence_nor_the_new_verbs)
     play_fact(&play, FACT_OF(REQUEST, request, &m));
     expect(play.feed.effects->lines[0].text, "not known to this version");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("attention");
-    TCase *t = tcase_create("attention");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, an_acknowledgement_ends_when_all_is_well);
-    tcase_add_test(t, an_acknowledgement_lasts_while_it_flaps);
-    tcase_add_test(t, it_ends_at_its_time_or_when_it_is_said);
-    tcase_add_test(t, a_downtime_may_be_planned);
-    tcase_add_test(t, a_clock_that_is_ahead_deletes_no_silence);
-    tcase_add_test(t, earlier_rules_believe_the_clock_at_once);
-    tcase_add_test(t, a_clock_that_stays_ahead_is_believed);
-    tcase_add_test(t, a_downtime_of_a_node_covers_what_runs_there);
-    tcase_add_test(t, maintenance_silences_as_well);
-    tcase_add_test(t, the_log_knows_who_was_told);
-    tcase_add_test(t, a_snapshot_has_all_of_it);
-    tcase_add_loop_test(t, occurrences_follow_the_zone, 0,
-                        sizeof(occurrences) / sizeof(occurrences[0]));
-    tcase_add_test(t, a_recurring_downtime_lasts_until_it_is_ended);
-    tcase_add_loop_test(t, earlier_rules_know_neither_recurrence_nor_the_new_verbs, 0, 2);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
-}
+SUITE(.setup = setup, .teardown = teardown);

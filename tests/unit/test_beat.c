@@ -1,6 +1,7 @@
 /* When the actor's beat rests, and what ends the rest. */
 #include "orchestrator/actor/beat.h"
 
+#include "tests/harness/harness.h"
 #include "tests/unit/actor_fixture.h"
 
 /* The node holds its address, and has answered every line. */
@@ -30,7 +31,7 @@ static bool rests(void)
     return actor.is_resting;
 }
 
-START_TEST(it_does_not_rest_while_an_answer_is_awaited)
+TEST(it_does_not_rest_while_an_answer_is_awaited)
 {
     pending.announced = 1;
     lease_sender_beat(&node);
@@ -39,9 +40,8 @@ START_TEST(it_does_not_rest_while_an_answer_is_awaited)
     hear_held("10.0.0.1@eth0");
     ck_assert(rests());
 }
-END_TEST
 
-START_TEST(it_does_not_rest_while_something_is_due)
+TEST(it_does_not_rest_while_something_is_due, .rows = 6)
 {
     if (_i == 0)
         pending.kind = EPHOR__ORDER_KIND__RELEASE;
@@ -57,9 +57,8 @@ START_TEST(it_does_not_rest_while_something_is_due)
         node.phase = NODE_OPENING;
     ck_assert(!rests());
 }
-END_TEST
 
-START_TEST(a_rest_is_not_lateness)
+TEST(a_rest_is_not_lateness)
 {
     actor.beat_ms -= LONG_AGO_MS;
     beat_note_lateness(&actor);
@@ -71,20 +70,5 @@ START_TEST(a_rest_is_not_lateness)
     beat_note_lateness(&actor);
     ck_assert_int_gt(actor.overloaded_ms, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("beat");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, set_up_idle, tear_down_idle);
-    tcase_add_test(all, it_does_not_rest_while_an_answer_is_awaited);
-    tcase_add_loop_test(all, it_does_not_rest_while_something_is_due, 0, 6);
-    tcase_add_test(all, a_rest_is_not_lateness);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up_idle, .teardown = tear_down_idle);

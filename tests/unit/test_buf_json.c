@@ -2,8 +2,8 @@
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/err.h"
 #include "orchestrator/base/jsonw.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +15,7 @@ static void teardown(void)
     buf_close(&b);
 }
 
-START_TEST(test_grows_up_to_its_limit)
+TEST(test_grows_up_to_its_limit)
 {
     buf_init(&b, 10);
     ck_assert_str_eq(buf_string(&b), "");
@@ -30,18 +30,16 @@ START_TEST(test_grows_up_to_its_limit)
     ck_assert_int_eq(buf_text(&b, "x"), ERR_OK);
     ck_assert_str_eq(buf_string(&b), "x");
 }
-END_TEST
 
-START_TEST(test_stays_failed_until_it_is_cleared)
+TEST(test_stays_failed_until_it_is_cleared)
 {
     buf_init(&b, 4);
     ck_assert_int_eq(buf_text(&b, "12345"), ERR_LIMIT);
     ck_assert_int_ne(buf_text(&b, "1"), ERR_OK); /* nothing after a gap */
     ck_assert_str_eq(buf_string(&b), "");
 }
-END_TEST
 
-START_TEST(test_reserve_commit_consume)
+TEST(test_reserve_commit_consume)
 {
     buf_init(&b, 100);
     char *room = buf_reserve(&b, 6);
@@ -55,18 +53,16 @@ START_TEST(test_reserve_commit_consume)
     ck_assert_str_eq(buf_string(&b), "");
     ck_assert_ptr_null(buf_reserve(&b, 101));
 }
-END_TEST
 
-START_TEST(test_bytes_with_zeros_in_them)
+TEST(test_bytes_with_zeros_in_them)
 {
     buf_init(&b, 100);
     ck_assert_int_eq(buf_append(&b, "a\0b", 3), ERR_OK);
     ck_assert_uint_eq(b.size, 3);
     ck_assert_mem_eq(b.data, "a\0b", 4);
 }
-END_TEST
 
-START_TEST(test_json_of_everything)
+TEST(test_json_of_everything)
 {
     struct jsonw w;
     buf_init(&b, 1000);
@@ -91,9 +87,8 @@ START_TEST(test_json_of_everything)
                                      "\"int\":-9223372036854775808,\"yes\":true,\"null\":null,"
                                      "\"list\":[1,{},[]],\"nan\":null,\"half\":0.5}");
 }
-END_TEST
 
-START_TEST(test_json_is_valid_utf8_whatever_comes_in)
+TEST(test_json_is_valid_utf8_whatever_comes_in)
 {
     struct jsonw w;
     char text[200];
@@ -112,23 +107,5 @@ START_TEST(test_json_is_valid_utf8_whatever_comes_in)
         ck_assert_mem_eq(b.data + 1, text, strlen(text));
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("buf and json");
-    TCase *t = tcase_create("buf and json");
-    tcase_add_checked_fixture(t, NULL, teardown);
-    tcase_add_test(t, test_grows_up_to_its_limit);
-    tcase_add_test(t, test_stays_failed_until_it_is_cleared);
-    tcase_add_test(t, test_reserve_commit_consume);
-    tcase_add_test(t, test_bytes_with_zeros_in_them);
-    tcase_add_test(t, test_json_of_everything);
-    tcase_add_test(t, test_json_is_valid_utf8_whatever_comes_in);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.teardown = teardown);

@@ -3,8 +3,8 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/hosts.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +47,7 @@ static void set_up(void)
     callers_take(&callers, &setup);
 }
 
-START_TEST(a_process_of_ephord_is_no_operator)
+TEST(a_process_of_ephord_is_no_operator)
 {
     ck_assert(callers_have_user(&callers, 0, 0, -1));
     ck_assert(callers_have_user(&callers, OPERATOR, 1, -1));
@@ -55,9 +55,8 @@ START_TEST(a_process_of_ephord_is_no_operator)
     ck_assert(!callers_have_user(&callers, PROCESS, GROUP, -1));
     ck_assert(!callers_have_user(&callers, STRANGER, 1, -1));
 }
-END_TEST
 
-START_TEST(a_token_says_what_it_may)
+TEST(a_token_says_what_it_may)
 {
     Ephor__Caller caller = EPHOR__CALLER__INIT;
     struct errbuf e;
@@ -72,7 +71,6 @@ START_TEST(a_token_says_what_it_may)
     ck_assert(!callers_know_passive_secret(&callers, "swordfisH"));
     ck_assert(!callers_know_passive_secret(&callers, ""));
 }
-END_TEST
 
 static int listen_at(const char *at)
 {
@@ -95,7 +93,7 @@ static int connect_to(const char *at)
 }
 
 /* Who is asked by strangers can get at connections to root, but not at one to our socket. */
-START_TEST(a_connection_proves_who_asks)
+TEST(a_connection_proves_who_asks)
 {
     char other[80];
     struct errbuf e;
@@ -119,9 +117,8 @@ START_TEST(a_connection_proves_who_asks)
     unlink(path);
     unlink(other);
 }
-END_TEST
 
-START_TEST(a_page_elsewhere_cannot_have_our_name)
+TEST(a_page_elsewhere_cannot_have_our_name)
 {
     static const char *const ours[] = {
         "localhost:7480",     "192.0.2.7",          "[2001:db8::1]:7480",    "ephor",
@@ -148,21 +145,5 @@ START_TEST(a_page_elsewhere_cannot_have_our_name)
     hosts_take(&hosts, &setup);
     ck_assert(hosts_have(&hosts, theirs[0]));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("callers");
-    TCase *tests = tcase_create("callers");
-    tcase_add_checked_fixture(tests, set_up, NULL);
-    tcase_add_test(tests, a_process_of_ephord_is_no_operator);
-    tcase_add_test(tests, a_token_says_what_it_may);
-    tcase_add_test(tests, a_connection_proves_who_asks);
-    tcase_add_test(tests, a_page_elsewhere_cannot_have_our_name);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up);

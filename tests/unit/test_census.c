@@ -1,8 +1,8 @@
 /* What observers say, counted by check: any order of saying, muting and leaving gives the counts
  * that one gets by counting anew. */
 #include "orchestrator/quorum/members/observer_census.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -47,7 +47,7 @@ static struct census_change taken(uint32_t check)
     return change;
 }
 
-START_TEST(opinions_and_doubts_are_counted_apart)
+TEST(opinions_and_doubts_are_counted_apart)
 {
     census_describe(&table, &voices[0], 2, opinion(STATE_OK));
     census_describe(&table, &voices[1], 2, doubt(STATE_OK, STATE_CRITICAL, 2));
@@ -64,9 +64,8 @@ START_TEST(opinions_and_doubts_are_counted_apart)
     ck_assert_uint_eq(c.answers[STATE_CRITICAL], 2);
     ck_assert_uint_ge(c.answers[STATE_OK], ATTEMPTS_MAX);
 }
-END_TEST
 
-START_TEST(who_cannot_see_counts_as_looking_only)
+TEST(who_cannot_see_counts_as_looking_only)
 {
     census_describe(&table, &voices[0], 0, opinion(STATE_CRITICAL));
     census_mute(&table, &voices[0], true);
@@ -76,9 +75,8 @@ START_TEST(who_cannot_see_counts_as_looking_only)
     census_mute(&table, &voices[0], false);
     ck_assert_uint_eq(taken(0).votes[STATE_CRITICAL], 1);
 }
-END_TEST
 
-START_TEST(who_leaves_takes_its_word_along)
+TEST(who_leaves_takes_its_word_along)
 {
     census_describe(&table, &voices[0], 1, opinion(STATE_OK));
     census_describe(&table, &voices[1], 1, opinion(STATE_OK));
@@ -87,9 +85,8 @@ START_TEST(who_leaves_takes_its_word_along)
     ck_assert_uint_eq(c.watchers, 1);
     ck_assert_uint_eq(c.votes[STATE_OK], 1);
 }
-END_TEST
 
-START_TEST(what_did_not_change_is_not_told)
+TEST(what_did_not_change_is_not_told)
 {
     struct census_change c;
     census_describe(&table, &voices[0], 1, opinion(STATE_OK));
@@ -101,14 +98,12 @@ START_TEST(what_did_not_change_is_not_told)
         ck_assert(census_take(&table, &c));
     ck_assert(!census_take(&table, &c));
 }
-END_TEST
 
-START_TEST(a_check_that_is_not_there_is_refused)
+TEST(a_check_that_is_not_there_is_refused)
 {
     ck_assert(!census_describe(&table, &voices[0], CHECKS, opinion(STATE_OK)));
     ck_assert(census_describe(&table, &voices[0], CHECKS - 1, opinion(STATE_OK)));
 }
-END_TEST
 
 /* ---------------------------------------------------------------- at random */
 
@@ -170,7 +165,7 @@ static struct said any_said(void)
     return draw(2) == 0 ? said : doubt((enum state)said.state, (enum state)(draw(4)), 3);
 }
 
-START_TEST(counts_are_true_whatever_happens)
+TEST(counts_are_true_whatever_happens)
 {
     struct census_change c;
     seed = 1;
@@ -189,23 +184,5 @@ START_TEST(counts_are_true_whatever_happens)
             ck_abort_msg("the counts are wrong after %d steps", i);
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("census");
-    TCase *tcase = tcase_create("census");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, opinions_and_doubts_are_counted_apart);
-    tcase_add_test(tcase, who_cannot_see_counts_as_looking_only);
-    tcase_add_test(tcase, who_leaves_takes_its_word_along);
-    tcase_add_test(tcase, what_did_not_change_is_not_told);
-    tcase_add_test(tcase, a_check_that_is_not_there_is_refused);
-    tcase_add_test(tcase, counts_are_true_whatever_happens);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -6,8 +6,8 @@
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/pki.h"
 #include "orchestrator/sys/tls/tls_identity.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -82,7 +82,7 @@ static Ephor__Certificate feed(void)
     return to;
 }
 
-START_TEST(a_good_one_is_used_and_told)
+TEST(a_good_one_is_used_and_told)
 {
     int64_t now_s = now_wall_ms() / 1000;
     struct pki_info info;
@@ -99,10 +99,9 @@ START_TEST(a_good_one_is_used_and_told)
     ck_assert(!certificate_watch(&certificate, 0, now_s));
     ck_assert_int_eq(said("certificate"), 0);
 }
-END_TEST
 
 /* Told once however often it is tried, and mended by a reload. */
-START_TEST(an_expired_one_is_told_and_mended)
+TEST(an_expired_one_is_told_and_mended)
 {
     int64_t now_s = now_wall_ms() / 1000;
     issue(now_s - 20 * DAY_S, now_s - 10 * DAY_S);
@@ -120,7 +119,6 @@ START_TEST(an_expired_one_is_told_and_mended)
     ck_assert_str_eq(feed().trouble, "");
     ck_assert_int_eq(said("it can be used now"), 1);
 }
-END_TEST
 
 static bool may_be_valid(int64_t from_wall_s)
 {
@@ -128,7 +126,7 @@ static bool may_be_valid(int64_t from_wall_s)
 }
 
 /* A clock that was wrong after a boot: nobody has to do anything. */
-START_TEST(one_of_the_future_is_used_when_its_time_comes)
+TEST(one_of_the_future_is_used_when_its_time_comes)
 {
     int64_t from_s = now_wall_ms() / 1000 + 2;
     issue(from_s, 0);
@@ -146,9 +144,8 @@ START_TEST(one_of_the_future_is_used_when_its_time_comes)
     ck_assert_int_eq(said("is a clock wrong?"), 1);
     ck_assert_int_eq(said("it can be used now"), 1);
 }
-END_TEST
 
-START_TEST(a_worse_one_does_not_replace_a_good_one)
+TEST(a_worse_one_does_not_replace_a_good_one)
 {
     char trouble[] = "controller.crt: cannot open", empty[] = "";
     int64_t now_s = now_wall_ms() / 1000;
@@ -167,9 +164,8 @@ START_TEST(a_worse_one_does_not_replace_a_good_one)
     ck_assert_str_eq(feed().trouble, trouble);
     ck_assert_int_eq(feed().expires_s, now_s + 100 * DAY_S);
 }
-END_TEST
 
-START_TEST(without_any_there_is_only_the_trouble)
+TEST(without_any_there_is_only_the_trouble)
 {
     char trouble[] = "/etc/ephor/cluster: 'controller.key' is open to others";
     setup.cluster_trouble = trouble;
@@ -183,11 +179,10 @@ START_TEST(without_any_there_is_only_the_trouble)
     ck_assert(certificate_take(&certificate, &setup));
     ck_assert_str_eq(feed().trouble, "");
 }
-END_TEST
 
 /* Every second from 40 days before the end until 2 after it would take long: every quarter of a
  * day does. */
-START_TEST(its_end_is_told_once_a_day)
+TEST(its_end_is_told_once_a_day)
 {
     int64_t now_s = now_wall_ms() / 1000, end_s = now_s + 40 * DAY_S;
     issue(0, end_s);
@@ -211,24 +206,5 @@ START_TEST(its_end_is_told_once_a_day)
     certificate_watch(&certificate, 50 * day_ms + 1000, end_s + 2);
     ck_assert_int_eq(said("has expired"), 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("certificate");
-    TCase *tc = tcase_create("certificate");
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_set_timeout(tc, 60);
-    tcase_add_test(tc, a_good_one_is_used_and_told);
-    tcase_add_test(tc, an_expired_one_is_told_and_mended);
-    tcase_add_test(tc, one_of_the_future_is_used_when_its_time_comes);
-    tcase_add_test(tc, a_worse_one_does_not_replace_a_good_one);
-    tcase_add_test(tc, without_any_there_is_only_the_trouble);
-    tcase_add_test(tc, its_end_is_told_once_a_day);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -1,7 +1,7 @@
 /* Text files as people save them. */
 #include "orchestrator/base/charset.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <string.h>
 
 #define ASSERT_DECODED(bytes, wanted)              \
@@ -16,7 +16,7 @@
         buf_close(&b);                             \
     } while (0)
 
-START_TEST(files_become_utf_8)
+TEST(files_become_utf_8)
 {
     ASSERT_DECODED("", "");
     ASSERT_DECODED("a\xfc", "a\xfc");
@@ -33,9 +33,8 @@ START_TEST(files_become_utf_8)
                    "x\0\x3d\xd8!",
                    "\xf0\x9f\x98\x80x\xef\xbf\xbd");
 }
-END_TEST
 
-START_TEST(characters_have_names)
+TEST(characters_have_names)
 {
     char name[CHARSET_NAME_SIZE];
     ck_assert_str_eq(charset_name("\xc2\xa0", 2, name), "a no-break space (U+00A0)");
@@ -50,29 +49,12 @@ START_TEST(characters_have_names)
     ck_assert_ptr_null(charset_find_flaw(text, strlen(text)));
     ck_assert_str_eq(charset_find_flaw("ab\xc3\xbc\xe0\x80\x80", 7), "\xe0\x80\x80");
 }
-END_TEST
 
-START_TEST(blanks_are_shown)
+TEST(blanks_are_shown)
 {
     char text[12];
     charset_show(text, sizeof(text), "a\xc2\xa0\xfc");
     ck_assert_str_eq(text, "a<U+00A0>\xfc");
     charset_show(text, sizeof(text), "abcd\xc2\xa0");
     ck_assert_str_eq(text, "abcd");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("charset");
-    TCase *tests = tcase_create("charset");
-    tcase_add_test(tests, files_become_utf_8);
-    tcase_add_test(tests, characters_have_names);
-    tcase_add_test(tests, blanks_are_shown);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,5 +1,6 @@
 /* The checker process as a whole: opinions, acknowledgements, reloads, misbehaving plugins. */
 #include "orchestrator/checker/urgency.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/checker_fixture.h"
 #include "tests/unit/deadline.h"
 
@@ -22,9 +23,10 @@ static void set_up_clock(void)
     ahead_ms =
         mmap(NULL, sizeof(*ahead_ms), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     ck_assert(ahead_ms != MAP_FAILED);
+    set_up();
 }
 
-START_TEST(opinions_follow_the_target)
+TEST(opinions_follow_the_target)
 {
     struct result result;
     touch("a");
@@ -62,9 +64,8 @@ START_TEST(opinions_follow_the_target)
     ck_assert_uint_ge(counted, 3);
     ck_assert_int_gt(durations[b].sum_us, 0);
 }
-END_TEST
 
-START_TEST(a_reload_repeats_a_slow_check_that_fails)
+TEST(a_reload_repeats_a_slow_check_that_fails)
 {
     struct made hourly = {"a", 3600000, NULL};
     struct expected first = {0, EPHOR__STATE__STATE_CRITICAL};
@@ -74,7 +75,6 @@ START_TEST(a_reload_repeats_a_slow_check_that_fails)
     send_setup(0, 1);
     WAIT_OPINION(0, OK);
 }
-END_TEST
 
 static bool has_cause(void *data)
 {
@@ -82,7 +82,7 @@ static bool has_cause(void *data)
 }
 
 /* A dead node comes back without its service: as critical as before, in another way. */
-START_TEST(another_cause_is_told_although_the_opinion_stays)
+TEST(another_cause_is_told_although_the_opinion_stays)
 {
     Ephor__Cause wanted = EPHOR__CAUSE__CAUSE_REFUSED;
     char path[128];
@@ -98,7 +98,6 @@ START_TEST(another_cause_is_told_although_the_opinion_stays)
     ck_assert_str_eq(t.seen[0].text, "a is gone: connection refused");
     ck_assert_int_eq(t.seen[0].count, 2); /* once for each */
 }
-END_TEST
 
 static bool is_sent_ten_times(void *data)
 {
@@ -108,7 +107,7 @@ static bool is_sent_ten_times(void *data)
 
 /* What is sent again is what the quorum will know, so it must be what this checker believes to have
  * told. Otherwise a cause that came and went while nothing was taken would stay there for good. */
-START_TEST(what_is_sent_again_has_the_cause_that_was_told)
+TEST(what_is_sent_again_has_the_cause_that_was_told)
 {
     char path[128];
     snprintf(path, sizeof(path), "%s/alternate", dir);
@@ -127,9 +126,8 @@ START_TEST(what_is_sent_again_has_the_cause_that_was_told)
     ck_assert(wait_until(t.loop, is_sent_ten_times, NULL, 20 * REPORT_RETRY_MS + 5000));
     ck_assert_int_eq(t.seen[0].cause_changes, 0);
 }
-END_TEST
 
-START_TEST(refused_proposals_are_sent_again)
+TEST(refused_proposals_are_sent_again)
 {
     touch("a");
     touch("b");
@@ -146,9 +144,8 @@ START_TEST(refused_proposals_are_sent_again)
     go_on(2 * REPORT_RETRY_MS);
     ck_assert_int_eq(t.seen[0].count, 0);
 }
-END_TEST
 
-START_TEST(change_while_under_way_is_sent_after_the_answer)
+TEST(change_while_under_way_is_sent_after_the_answer)
 {
     touch("a");
     t.answers = false;
@@ -162,9 +159,8 @@ START_TEST(change_while_under_way_is_sent_after_the_answer)
     answer(first);
     WAIT_OPINION(0, CRITICAL);
 }
-END_TEST
 
-START_TEST(new_link_gets_every_known_opinion)
+TEST(new_link_gets_every_known_opinion)
 {
     touch("a");
     touch("b");
@@ -178,7 +174,6 @@ START_TEST(new_link_gets_every_known_opinion)
     WAIT_OPINION(1, OK);
     ck_assert_uint_eq(t.last_index, POLICY_A);
 }
-END_TEST
 
 static struct result result_of(uint32_t slot)
 {
@@ -207,7 +202,7 @@ static bool is_moved(void *data)
         ck_assert(wait_until(t.loop, is_moved, &number_, 8000)); \
     } while (0)
 
-START_TEST(new_policy_keeps_what_still_asks_the_same)
+TEST(new_policy_keeps_what_still_asks_the_same)
 {
     static const struct made slow[] = {{"a", 60000, NULL}, {"b", 60000, NULL}};
     static const struct made turned[] = {
@@ -243,9 +238,8 @@ START_TEST(new_policy_keeps_what_still_asks_the_same)
     ck_assert(results_read(t.results, 0, &after));
     ck_assert_uint_le(after.runs, 1);
 }
-END_TEST
 
-START_TEST(other_question_of_the_same_length_starts_anew)
+TEST(other_question_of_the_same_length_starts_anew)
 {
     static const struct made first[] = {{"a", 100, "/bin/true"}, {"b", 200, NULL}};
     static const struct made second[] = {{"a", 60000, "/bin/echo"}, {"b", 200, NULL}};
@@ -259,7 +253,6 @@ START_TEST(other_question_of_the_same_length_starts_anew)
     struct result after = result_of(0);
     ck_assert_uint_le(after.runs, 1);
 }
-END_TEST
 
 static bool is_said(void *data)
 {
@@ -267,7 +260,7 @@ static bool is_said(void *data)
 }
 
 /* Another checker has taken up the next policy already, in which the slot is its own. */
-START_TEST(slots_of_the_next_policy_are_left_alone)
+TEST(slots_of_the_next_policy_are_left_alone)
 {
     struct results *table = results_open(t.table_fd, true);
     struct result other = {.policy_index = POLICY_B, .runs = 1, .output = "of another check"};
@@ -282,10 +275,9 @@ START_TEST(slots_of_the_next_policy_are_left_alone)
     adopt(POLICY_B, two, 1);
     ck_assert(wait_until(t.loop, is_said, (void *)(uintptr_t)"a is gone", 8000));
 }
-END_TEST
 
 /* The core keeps by name what it was told: 20,000 opinions need not go into the log again. */
-START_TEST(new_policy_hears_only_what_was_not_acknowledged)
+TEST(new_policy_hears_only_what_was_not_acknowledged)
 {
     static const struct made other[] = {{"b", 300, NULL}, {"a", 300, NULL}};
     touch("a");
@@ -306,10 +298,9 @@ START_TEST(new_policy_hears_only_what_was_not_acknowledged)
     WAIT_OPINION(0, OK);
     WAIT_OPINION(1, OK);
 }
-END_TEST
 
 /* Which checker runs it follows from the identity, not from the place in the policy. */
-START_TEST(each_checker_runs_its_share)
+TEST(each_checker_runs_its_share)
 {
     static const char *const names[] = {"a", "b", "c", "d", "e", "f", "g", "h"};
     struct made made[8], turned[8];
@@ -337,7 +328,6 @@ START_TEST(each_checker_runs_its_share)
     for (uint32_t i = 0; i < 8; i++)
         WAIT_OPINION(i, OK);
 }
-END_TEST
 
 static bool is_all_seen(void *data)
 {
@@ -347,7 +337,7 @@ static bool is_all_seen(void *data)
     return true;
 }
 
-START_TEST(many_opinions_go_in_batches)
+TEST(many_opinions_go_in_batches)
 {
     static struct made many[500];
     static char ids[500][32];
@@ -365,9 +355,8 @@ START_TEST(many_opinions_go_in_batches)
     ck_assert_int_eq(t.largest, REPORT_CHANGES_MAX);
     ck_assert_int_le(t.proposals, 16);
 }
-END_TEST
 
-START_TEST(misbehaving_plugins_do_not_disturb_the_others)
+TEST(misbehaving_plugins_do_not_disturb_the_others)
 {
     struct made checks[] = {{"a", 200, NULL},
                             {"x1", 200, TEST_PLUGINS "/hang.sh"},
@@ -389,7 +378,6 @@ START_TEST(misbehaving_plugins_do_not_disturb_the_others)
     go_on(2500);
     ck_assert_int_ge(t.alive, alive + 2); /* the loop is never held up */
 } /* and tear_down stops it while three plugins hang: one of them must be killed */
-END_TEST
 
 static int count_fds_of_checker(void)
 {
@@ -410,7 +398,7 @@ static bool has_fds(void *data)
 }
 
 /* Of two services, the second one is only observed. */
-START_TEST(checks_that_move_nothing_can_wait)
+TEST(checks_that_move_nothing_can_wait)
 {
     Ephor__Policy policy = EPHOR__POLICY__INIT;
     Ephor__Service service = EPHOR__SERVICE__INIT, observed = EPHOR__SERVICE__INIT;
@@ -439,9 +427,8 @@ START_TEST(checks_that_move_nothing_can_wait)
     ck_assert_int_eq(urgency_find(&lanes, &check, 1), LANE_FAILOVER);
     urgency_close(&lanes);
 }
-END_TEST
 
-START_TEST(runs_leave_no_descriptors)
+TEST(runs_leave_no_descriptors)
 {
     struct made checks[] = {{"a", 100, NULL},
                             {"b", 100, TEST_PLUGINS "/missing"},
@@ -457,9 +444,8 @@ START_TEST(runs_leave_no_descriptors)
     adopt(POLICY_B, checks, 0);
     ck_assert(wait_until(t.loop, has_fds, &fds, 5000));
 }
-END_TEST
 
-START_TEST(garbage_and_strange_peers_are_ignored)
+TEST(garbage_and_strange_peers_are_ignored)
 {
     int pair[2];
     Ephor__Adopted adopted = EPHOR__ADOPTED__INIT;
@@ -485,12 +471,11 @@ START_TEST(garbage_and_strange_peers_are_ignored)
     adopt(POLICY_B + 1, two, 1);
     WAIT_OPINION(0, OK);
 }
-END_TEST
 
 enum { HOUR_MS = 3600000 };
 
 /* A checker that ended has left what it was told. */
-START_TEST(passive_results_outlive_a_checker)
+TEST(passive_results_outlive_a_checker)
 {
     struct results *table = results_open(t.table_fd, true);
     int64_t now_ms = now_wall_ms();
@@ -521,7 +506,6 @@ START_TEST(passive_results_outlive_a_checker)
     ck_assert_int_eq(after.started_wall_ms, recent.started_wall_ms);
     ck_assert_str_eq(after.perfdata, "tapes=0");
 }
-END_TEST
 
 static void send_passive(const char *check, Ephor__State state, int64_t time_s, const char *output)
 {
@@ -540,7 +524,7 @@ static void send_passive(const char *check, Ephor__State state, int64_t time_s, 
 }
 
 /* A queue brings old results behind newer ones; a sender whose clock is ahead is not ignored. */
-START_TEST(late_passive_results_change_nothing)
+TEST(late_passive_results_change_nothing)
 {
     int64_t now_s = now_wall_ms() / 1000;
     t.fresh_ms = HOUR_MS;
@@ -556,9 +540,8 @@ START_TEST(late_passive_results_change_nothing)
     send_passive(two[0].id, EPHOR__STATE__STATE_CRITICAL, 0, "without a time");
     WAIT_OPINION(0, CRITICAL);
 }
-END_TEST
 
-START_TEST(passive_results_count_after_a_clock_that_was_ahead)
+TEST(passive_results_count_after_a_clock_that_was_ahead)
 {
     t.fresh_ms = HOUR_MS;
     adopt(POLICY_A, two, 1);
@@ -569,9 +552,8 @@ START_TEST(passive_results_count_after_a_clock_that_was_ahead)
     send_passive(two[0].id, EPHOR__STATE__STATE_CRITICAL, now_wall_ms() / 1000, "today");
     WAIT_OPINION(0, CRITICAL);
 }
-END_TEST
 
-START_TEST(results_outlive_a_checker)
+TEST(results_outlive_a_checker)
 {
     static const struct made one[] = {{"a", 3600000, NULL}};
     struct results *table = results_open(t.table_fd, true);
@@ -586,7 +568,6 @@ START_TEST(results_outlive_a_checker)
     ck_assert_uint_eq(result_of(0).runs, 8);
     ck_assert_uint_eq(result_of(0).runs_by_state[0], 6);
 }
-END_TEST
 
 /* ------------------------------------------------------------------ many eyes */
 
@@ -633,7 +614,7 @@ static void begin_a_doubt(void)
 }
 
 /* Where several look, the first answer that contradicts is told, and when it has passed. */
-START_TEST(a_doubt_is_told_at_once_and_taken_back)
+TEST(a_doubt_is_told_at_once_and_taken_back)
 {
     begin_a_doubt();
     ck_assert_int_eq(t.seen[0].state, EPHOR__STATE__STATE_OK);
@@ -645,7 +626,6 @@ START_TEST(a_doubt_is_told_at_once_and_taken_back)
     ck_assert(wait_until(t.loop, is_certain, &t.seen[0], 5000));
     ck_assert_int_eq(t.seen[0].state, EPHOR__STATE__STATE_OK);
 }
-END_TEST
 
 static bool is_feared(void *data)
 {
@@ -653,7 +633,7 @@ static bool is_feared(void *data)
     return seen->suspect == EPHOR__STATE__STATE_CRITICAL;
 }
 
-START_TEST(a_doubt_that_gets_worse_is_told_again)
+TEST(a_doubt_that_gets_worse_is_told_again)
 {
     static const struct made calm[] = {{"a", 1000, NULL}};
     touch("a");
@@ -670,9 +650,8 @@ START_TEST(a_doubt_that_gets_worse_is_told_again)
     ck_assert(wait_until(t.loop, is_feared, &t.seen[0], 5000));
     ck_assert_uint_eq(t.seen[0].attempts, 1);
 }
-END_TEST
 
-START_TEST(a_doubt_does_not_outlive_those_who_share_it)
+TEST(a_doubt_does_not_outlive_those_who_share_it)
 {
     begin_a_doubt();
     t.watchers = 1;
@@ -682,9 +661,8 @@ START_TEST(a_doubt_does_not_outlive_those_who_share_it)
     WAIT_OPINION(0, OK);
     ck_assert(wait_until(t.loop, is_certain, &t.seen[0], 5000));
 }
-END_TEST
 
-START_TEST(alone_there_is_nobody_to_tell_doubts)
+TEST(alone_there_is_nobody_to_tell_doubts)
 {
     touch("a");
     adopt(POLICY_A, two, 1);
@@ -693,10 +671,9 @@ START_TEST(alone_there_is_nobody_to_tell_doubts)
     WAIT_OPINION(0, CRITICAL);
     ck_assert_int_eq(t.seen[0].count, 2); /* no doubts in between */
 }
-END_TEST
 
 /* Somebody else doubts a check whose turn would come in an hour. */
-START_TEST(a_doubt_of_others_makes_it_look_at_once)
+TEST(a_doubt_of_others_makes_it_look_at_once)
 {
     touch("a");
     t.watchers = 3;
@@ -712,7 +689,6 @@ START_TEST(a_doubt_of_others_makes_it_look_at_once)
     WAIT_OPINION(0, CRITICAL);
     ck_assert_uint_eq(t.seen[0].attempts, 0);
 }
-END_TEST
 
 static bool is_critical(void *data)
 {
@@ -720,7 +696,7 @@ static bool is_critical(void *data)
     return result_of(0).state == EPHOR__STATE__STATE_CRITICAL;
 }
 
-START_TEST(a_verdict_is_taken_over_with_the_newest_answer)
+TEST(a_verdict_is_taken_over_with_the_newest_answer)
 {
     touch("a");
     t.retry_ms = 3600000;
@@ -734,7 +710,6 @@ START_TEST(a_verdict_is_taken_over_with_the_newest_answer)
     WAIT_OPINION(0, CRITICAL);
     ck_assert_str_eq(t.seen[0].text, "a is gone");
 }
-END_TEST
 
 static uint64_t runs_of(uint32_t check)
 {
@@ -753,7 +728,7 @@ static bool has_told_state(void *data)
     return t.states > 0;
 }
 
-START_TEST(what_others_look_at_does_not_run_here)
+TEST(what_others_look_at_does_not_run_here)
 {
     Ephor__Assignment assignment = EPHOR__ASSIGNMENT__INIT;
     Ephor__CheckAssignment other = EPHOR__CHECK_ASSIGNMENT__INIT;
@@ -786,47 +761,5 @@ START_TEST(what_others_look_at_does_not_run_here)
     WAIT_OPINION(1, OK); /* learned anew */
     ck_assert(wait_until(t.loop, has_told_state, NULL, 5000));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("checker");
-    TCase *tests = tcase_create("process");
-    tcase_add_checked_fixture(tests, set_up_clock, NULL);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, opinions_follow_the_target);
-    tcase_add_test(tests, a_reload_repeats_a_slow_check_that_fails);
-    tcase_add_test(tests, a_doubt_is_told_at_once_and_taken_back);
-    tcase_add_test(tests, a_doubt_that_gets_worse_is_told_again);
-    tcase_add_test(tests, a_doubt_does_not_outlive_those_who_share_it);
-    tcase_add_test(tests, alone_there_is_nobody_to_tell_doubts);
-    tcase_add_test(tests, a_doubt_of_others_makes_it_look_at_once);
-    tcase_add_test(tests, a_verdict_is_taken_over_with_the_newest_answer);
-    tcase_add_test(tests, what_others_look_at_does_not_run_here);
-    tcase_add_test(tests, another_cause_is_told_although_the_opinion_stays);
-    tcase_add_test(tests, what_is_sent_again_has_the_cause_that_was_told);
-    tcase_add_test(tests, refused_proposals_are_sent_again);
-    tcase_add_test(tests, change_while_under_way_is_sent_after_the_answer);
-    tcase_add_test(tests, new_link_gets_every_known_opinion);
-    tcase_add_test(tests, new_policy_keeps_what_still_asks_the_same);
-    tcase_add_test(tests, other_question_of_the_same_length_starts_anew);
-    tcase_add_test(tests, slots_of_the_next_policy_are_left_alone);
-    tcase_add_test(tests, new_policy_hears_only_what_was_not_acknowledged);
-    tcase_add_test(tests, passive_results_outlive_a_checker);
-    tcase_add_test(tests, late_passive_results_change_nothing);
-    tcase_add_test(tests, passive_results_count_after_a_clock_that_was_ahead);
-    tcase_add_test(tests, results_outlive_a_checker);
-    tcase_add_test(tests, each_checker_runs_its_share);
-    tcase_add_test(tests, many_opinions_go_in_batches);
-    tcase_add_test(tests, misbehaving_plugins_do_not_disturb_the_others);
-    tcase_add_test(tests, checks_that_move_nothing_can_wait);
-    tcase_add_test(tests, runs_leave_no_descriptors);
-    tcase_add_test(tests, garbage_and_strange_peers_are_ignored);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up_clock, .teardown = tear_down);

@@ -4,6 +4,7 @@
 
 #include "orchestrator/sys/link.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/conf_fixture.h"
 
 #include <fcntl.h>
@@ -72,7 +73,7 @@ void offer_share(struct supervisor *supervisor, int fd)
 
 /* ---- */
 
-START_TEST(who_gives_no_sign_of_life_is_ended)
+TEST(who_gives_no_sign_of_life_is_ended)
 {
     s.child_count = 1;
     s.children[0] = (struct child){.supervisor = &s, .role = EPHOR__ROLE__STATUS, .pid = PID};
@@ -81,10 +82,9 @@ START_TEST(who_gives_no_sign_of_life_is_ended)
     children_watch(&s);
     ck_assert_int_eq(kills, 1);
 }
-END_TEST
 
 /* The signs may wait to be read: a directory service was slow, or the machine stood still. */
-START_TEST(nobody_is_judged_by_a_supervisor_that_was_held_up)
+TEST(nobody_is_judged_by_a_supervisor_that_was_held_up)
 {
     s.child_count = 1;
     s.children[0] = (struct child){.supervisor = &s, .role = EPHOR__ROLE__STATUS, .pid = PID};
@@ -93,7 +93,6 @@ START_TEST(nobody_is_judged_by_a_supervisor_that_was_held_up)
     children_watch(&s);
     ck_assert_int_eq(kills, 0);
 }
-END_TEST
 
 static void ignore_message(void *data, const Ephor__Message *m, int fd)
 {
@@ -168,7 +167,7 @@ static int connect_to(const char *path, int *listener)
 }
 
 /* What a compromised process can make the supervisor do: see SECURITY.md. */
-START_TEST(only_the_status_process_with_an_administrator_applies_the_file)
+TEST(only_the_status_process_with_an_administrator_applies_the_file)
 {
     struct conf_test t;
     char text[512], path[100];
@@ -216,20 +215,4 @@ START_TEST(only_the_status_process_with_an_administrator_applies_the_file)
     children_close(&s);
     loop_free(s.loop);
     conf_test_close(&t);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("children");
-    TCase *tcase = tcase_create("children");
-    tcase_add_test(tcase, who_gives_no_sign_of_life_is_ended);
-    tcase_add_test(tcase, nobody_is_judged_by_a_supervisor_that_was_held_up);
-    tcase_add_test(tcase, only_the_status_process_with_an_administrator_applies_the_file);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -2,6 +2,7 @@
  * rejection then races with the client's first request. The server here decides at a moment that
  * the test chooses, and resets the connection. Only an alert about the certificate is UNKNOWN: a
  * server that merely goes away at the same moment is down. */
+#include "tests/harness/harness.h"
 #include "tests/unit/database_fixture.h"
 
 #include <dlfcn.h>
@@ -146,7 +147,7 @@ static uint16_t start_server(const char *type)
     return port;
 }
 
-START_TEST(only_an_alert_excuses_a_reset)
+TEST(only_an_alert_excuses_a_reset, .rows = CLIENTS * MOMENTS * ENDINGS)
 {
     struct question q;
     char url[64];
@@ -169,19 +170,5 @@ START_TEST(only_an_alert_excuses_a_reset)
     ck_assert_msg(is_right, "%s %s, moment %d, ending %d: state %d, %s", type,
                   clients[client].param, moment, ending, o->state, o->output);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("client_cert");
-    TCase *tc = tcase_create("client_cert");
-    tcase_set_timeout(tc, 30);
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_add_loop_test(tc, only_an_alert_excuses_a_reset, 0, CLIENTS * MOMENTS * ENDINGS);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

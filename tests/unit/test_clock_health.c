@@ -1,7 +1,7 @@
 /* When a process does not trust itself: it lagged, the machine slept, or its clock was set. */
 #include "orchestrator/quorum/clock_health.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <string.h>
 
 enum { PERIOD_MS = 100 };
@@ -38,24 +38,22 @@ static void settles(void)
     ck_assert_str_eq(calm.text, "");
 }
 
-START_TEST(small_delays_are_nothing)
+TEST(small_delays_are_nothing)
 {
     ck_assert(!beat(PERIOD_MS + 250));
     now.wall_ms += 250; /* as when the clock is slewed */
     ck_assert(!beat(PERIOD_MS));
     ck_assert(calm.is_responsive);
 }
-END_TEST
 
-START_TEST(who_lags_waits_until_it_is_calm)
+TEST(who_lags_waits_until_it_is_calm)
 {
     ck_assert(beat(PERIOD_MS + 300));
     ck_assert_str_eq(calm.text, "it lagged by 300 ms");
     settles();
 }
-END_TEST
 
-START_TEST(lagging_again_begins_the_wait_anew)
+TEST(lagging_again_begins_the_wait_anew)
 {
     ck_assert(beat(PERIOD_MS + 300));
     for (int i = 0; i < 10; i++)
@@ -63,18 +61,16 @@ START_TEST(lagging_again_begins_the_wait_anew)
     ck_assert(!clock_health_note_lag(&calm, now.mono_ms, 400, "its checker lagged by"));
     settles();
 }
-END_TEST
 
-START_TEST(a_machine_that_slept_is_told_apart)
+TEST(a_machine_that_slept_is_told_apart)
 {
     now.suspended_ms += 60000;
     ck_assert(beat(60000));
     ck_assert_str_eq(calm.text, "the machine was suspended for 60000 ms");
     settles();
 }
-END_TEST
 
-START_TEST(a_clock_that_was_set_is_noticed)
+TEST(a_clock_that_was_set_is_noticed)
 {
     now.wall_ms += 3600000;
     ck_assert(beat(PERIOD_MS));
@@ -85,22 +81,5 @@ START_TEST(a_clock_that_was_set_is_noticed)
     ck_assert_str_eq(calm.text, "its clock was set back by 1000 ms");
     settles();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("calm");
-    TCase *tcase = tcase_create("calm");
-    tcase_add_checked_fixture(tcase, setup, NULL);
-    tcase_add_test(tcase, small_delays_are_nothing);
-    tcase_add_test(tcase, who_lags_waits_until_it_is_calm);
-    tcase_add_test(tcase, lagging_again_begins_the_wait_anew);
-    tcase_add_test(tcase, a_machine_that_slept_is_told_apart);
-    tcase_add_test(tcase, a_clock_that_was_set_is_noticed);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup);

@@ -5,8 +5,8 @@
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/pki_file.h"
 #include "orchestrator/sys/tls/tls_identity.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -82,7 +82,7 @@ static char *bundle_for(const char *name, const char *address)
     return text;
 }
 
-START_TEST(a_founder_is_written_and_read)
+TEST(a_founder_is_written_and_read)
 {
     struct cluster_files files;
     struct tls_identity *identity;
@@ -105,16 +105,14 @@ START_TEST(a_founder_is_written_and_read)
     ck_assert_int_eq(cluster_files_found(first, "c1", "192.0.2.1", &e), ERR_EXISTS);
     ck_assert_ptr_nonnull(strstr(e.text, "already belongs to a cluster"));
 }
-END_TEST
 
-START_TEST(no_directory_is_no_cluster)
+TEST(no_directory_is_no_cluster)
 {
     struct cluster_files files;
     ck_assert_int_eq(cluster_files_read(first, &files, &e), ERR_NOT_FOUND);
 }
-END_TEST
 
-START_TEST(a_bundle_makes_another_controller)
+TEST(a_bundle_makes_another_controller)
 {
     struct cluster_files files;
     ck_assert_int_eq(cluster_files_found(first, "c1", "c1.example.org:99", &e), ERR_OK);
@@ -135,10 +133,9 @@ START_TEST(a_bundle_makes_another_controller)
     ck_assert_ptr_nonnull(strstr(e.text, "the key of the cluster"));
     pki_text_free(text);
 }
-END_TEST
 
 /* It connects to all, and nobody to it. */
-START_TEST(a_bundle_makes_an_observer)
+TEST(a_bundle_makes_an_observer)
 {
     struct cluster_files files;
     struct pki_info info;
@@ -162,10 +159,9 @@ START_TEST(a_bundle_makes_an_observer)
     pki_text_free(key);
     pki_text_free(text);
 }
-END_TEST
 
 /* Where a cluster was founded, and cluster.json is gone. */
-START_TEST(the_key_of_a_ca_is_never_lost)
+TEST(the_key_of_a_ca_is_never_lost)
 {
     char path[160];
     ck_assert_int_eq(cluster_files_found(first, "c1", "192.0.2.1", &e), ERR_OK);
@@ -181,10 +177,9 @@ START_TEST(the_key_of_a_ca_is_never_lost)
     ck_assert_int_eq(cluster_bundle_unpack(first, text, &e), ERR_OK); /* over what is left */
     pki_text_free(text);
 }
-END_TEST
 
 /* Cut anywhere it is refused, and nothing is left that counts. */
-START_TEST(a_bundle_is_taken_whole_or_not_at_all)
+TEST(a_bundle_is_taken_whole_or_not_at_all)
 {
     ck_assert_int_eq(cluster_files_found(first, "c1", "192.0.2.1", &e), ERR_OK);
     char *text = bundle_for("c2", "192.0.2.2:7473");
@@ -199,7 +194,6 @@ START_TEST(a_bundle_is_taken_whole_or_not_at_all)
     ck_assert_int_eq(cluster_bundle_unpack(second, text, &e), ERR_OK);
     pki_text_free(text);
 }
-END_TEST
 
 static void put(const char *dir, const char *name, const char *text)
 {
@@ -219,7 +213,7 @@ static void expect_wrong(const char *json, const char *words)
     ck_assert_msg(strstr(e.text, words) != NULL, "'%s' is not in '%s'", words, e.text);
 }
 
-START_TEST(what_is_wrong_is_named)
+TEST(what_is_wrong_is_named)
 {
 #define FINGERPRINT "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 #define REST "\"joins\": false, \"id\": 1, \"name\": \"c1\", \"members\": []"
@@ -263,9 +257,8 @@ START_TEST(what_is_wrong_is_named)
                  "\", \"members\": [ {\"id\": 0} ]}",
                  "members: number 1: 'id' has to be");
 }
-END_TEST
 
-START_TEST(a_key_that_others_may_read_is_refused)
+TEST(a_key_that_others_may_read_is_refused)
 {
     struct cluster_files files;
     char path[160];
@@ -275,7 +268,6 @@ START_TEST(a_key_that_others_may_read_is_refused)
     ck_assert_int_eq(cluster_files_read(first, &files, &e), ERR_DENIED);
     ck_assert_ptr_nonnull(strstr(e.text, "chmod 600"));
 }
-END_TEST
 
 /* ---------------------------------------------------------------- renewal */
 
@@ -319,7 +311,7 @@ static void renew(const char *dir, const char *ca_key_of)
     pki_text_free(key);
 }
 
-START_TEST(renewal_keeps_the_key)
+TEST(renewal_keeps_the_key)
 {
     struct cluster_files before, after;
     struct pki_info info;
@@ -340,10 +332,9 @@ START_TEST(renewal_keeps_the_key)
                      ERR_INVALID);
     ck_assert_ptr_nonnull(strstr(e.text, "has no cluster.json"));
 }
-END_TEST
 
 /* Where there is no ca.key, with one from elsewhere; a wrong one changes nothing. */
-START_TEST(any_controller_can_be_renewed)
+TEST(any_controller_can_be_renewed)
 {
     struct pki_pair other;
     struct pki_info info;
@@ -372,9 +363,8 @@ START_TEST(any_controller_can_be_renewed)
     pki_text_free(after);
     pki_pair_close(&other);
 }
-END_TEST
 
-START_TEST(renewal_mends_a_certificate_that_is_of_no_use)
+TEST(renewal_mends_a_certificate_that_is_of_no_use)
 {
     char path[160];
     struct cluster_files files;
@@ -406,7 +396,6 @@ START_TEST(renewal_mends_a_certificate_that_is_of_no_use)
     pki_text_free(key);
     pki_pair_close(&other);
 }
-END_TEST
 
 static int cas_in(const char *dir)
 {
@@ -426,7 +415,7 @@ static void trust_of(const char *dir, const char *from)
 }
 
 /* After each step on one controller both are usable, and each trusts the other. */
-START_TEST(a_ca_is_replaced_step_by_step)
+TEST(a_ca_is_replaced_step_by_step)
 {
     struct pki_info newest;
 #define ALL_WELL()                                                                               \
@@ -468,11 +457,10 @@ START_TEST(a_ca_is_replaced_step_by_step)
     pki_text_free(old_key);
     pki_text_free(new_key);
 }
-END_TEST
 
 /* The key of the CA was lost: any controller can make another CA. Who joins meanwhile trusts both.
  */
-START_TEST(a_lost_ca_key_is_no_end)
+TEST(a_lost_ca_key_is_no_end)
 {
     struct cluster_files files;
     char path[160], third[96];
@@ -494,9 +482,8 @@ START_TEST(a_lost_ca_key_is_no_end)
     cluster_files_close(&files);
     pki_text_free(text);
 }
-END_TEST
 
-START_TEST(only_cas_are_trusted)
+TEST(only_cas_are_trusted)
 {
     found_and_join();
     char *cert = get(first, "controller.crt");
@@ -516,9 +503,8 @@ START_TEST(only_cas_are_trusted)
     pki_text_free(both);
     pki_text_free(cert);
 }
-END_TEST
 
-START_TEST(addresses_as_people_write_them)
+TEST(addresses_as_people_write_them)
 {
     char address[CLUSTER_ADDRESS_SIZE];
     ck_assert(cluster_address(address, "host"));
@@ -534,33 +520,5 @@ START_TEST(addresses_as_people_write_them)
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
         ck_assert_msg(!cluster_address(address, wrong[i]), "'%s'", wrong[i]);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("cluster_files");
-    TCase *tc = tcase_create("files");
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_set_timeout(tc, 60);
-    tcase_add_test(tc, a_founder_is_written_and_read);
-    tcase_add_test(tc, no_directory_is_no_cluster);
-    tcase_add_test(tc, a_bundle_makes_another_controller);
-    tcase_add_test(tc, a_bundle_makes_an_observer);
-    tcase_add_test(tc, the_key_of_a_ca_is_never_lost);
-    tcase_add_test(tc, a_bundle_is_taken_whole_or_not_at_all);
-    tcase_add_test(tc, what_is_wrong_is_named);
-    tcase_add_test(tc, a_key_that_others_may_read_is_refused);
-    tcase_add_test(tc, renewal_keeps_the_key);
-    tcase_add_test(tc, any_controller_can_be_renewed);
-    tcase_add_test(tc, renewal_mends_a_certificate_that_is_of_no_use);
-    tcase_add_test(tc, a_ca_is_replaced_step_by_step);
-    tcase_add_test(tc, a_lost_ca_key_is_no_end);
-    tcase_add_test(tc, only_cas_are_trusted);
-    tcase_add_test(tc, addresses_as_people_write_them);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -10,9 +10,9 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/core.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/deadline.h"
 
-#include <check.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -93,15 +93,14 @@ static Ephor__Result result_of(Ephor__OrderKind kind, const char *program, int s
     return result_within(FRESH_MS, kind, program, status);
 }
 
-START_TEST(test_what_does_not_begin_in_time_is_over)
+TEST(test_what_does_not_begin_in_time_is_over)
 {
     setenv("HOME", "/silent", 1);
     ck_assert_int_eq(result_within(50, EPHOR__ORDER_KIND__START, "/db", 0),
                      EPHOR__RESULT__RESULT_TOO_LATE);
 }
-END_TEST
 
-START_TEST(test_what_does_not_run_is_stopped)
+TEST(test_what_does_not_run_is_stopped)
 {
     static const struct {
         Ephor__OrderKind kind;
@@ -124,19 +123,11 @@ START_TEST(test_what_does_not_run_is_stopped)
                           cases[i].result,
                       "case %zu", i);
 }
-END_TEST
 
-int main(void)
+static bool prepare_suite(void)
 {
-    Suite *suite = suite_create("commands");
-    TCase *all = tcase_create("all");
     signal(SIGPIPE, SIG_IGN); /* as each process of ephord does */
-    tcase_add_test(all, test_what_does_not_begin_in_time_is_over);
-    tcase_add_test(all, test_what_does_not_run_is_stopped);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return true;
 }
+
+SUITE(.prepare = prepare_suite);

@@ -1,5 +1,6 @@
 /* Checks of type compare: three members, and what another check found on each of them. */
 #include "orchestrator/base/text.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/observe_fixture.h"
 
 #include <stdio.h>
@@ -108,7 +109,7 @@ static const struct observation *look(uint32_t member)
     return observe(&t, &s.checks[MEMBERS + member]);
 }
 
-START_TEST(all_have_the_same)
+TEST(all_have_the_same)
 {
     compare("output", "");
     say(0, "v41\nand more");
@@ -117,9 +118,8 @@ START_TEST(all_have_the_same)
     ASSERT_OBSERVED(look(0), OK, "", "3 of 3 members have 'v41'");
     ASSERT_OBSERVED(look(2), OK, "", "3 of 3 members have 'v41'");
 }
-END_TEST
 
-START_TEST(one_differs)
+TEST(one_differs)
 {
     compare("output", "");
     say(0, "v41");
@@ -129,9 +129,8 @@ START_TEST(one_differs)
     ASSERT_OBSERVED(look(1), OK, "", "it has 'v42', as 2 of 3 members");
     ASSERT_OBSERVED(look(2), OK, "", "it has 'v42', as 2 of 3 members");
 }
-END_TEST
 
-START_TEST(without_a_majority_nobody_is_wrong)
+TEST(without_a_majority_nobody_is_wrong)
 {
     compare("output", "");
     say(0, "v41");
@@ -141,9 +140,8 @@ START_TEST(without_a_majority_nobody_is_wrong)
     say(1, "v43");
     ASSERT_OBSERVED(look(1), WARNING, "differs", "web1 'v41', web2 'v43', web3 'v42'");
 }
-END_TEST
 
-START_TEST(one_lags)
+TEST(one_lags)
 {
     compare("lsn", "100");
     measure(0, "time=0.1s lsn=90000000001500B;;;0");
@@ -155,9 +153,8 @@ START_TEST(one_lags)
     ASSERT_OBSERVED(look(2), CRITICAL, "differs",
                     "it has 90000000001399, 101 behind the 90000000001500 of web1; at most 100");
 }
-END_TEST
 
-START_TEST(figures_may_have_to_be_equal)
+TEST(figures_may_have_to_be_equal)
 {
     compare("checksum", "");
     measure(0, "checksum=77c");
@@ -165,9 +162,8 @@ START_TEST(figures_may_have_to_be_equal)
     measure(2, "checksum=77c");
     ASSERT_OBSERVED(look(1), CRITICAL, "differs", "it has '78', but 2 of 3 members have '77'");
 }
-END_TEST
 
-START_TEST(output_may_be_a_number)
+TEST(output_may_be_a_number)
 {
     compare("output", "5");
     say(0, "1200 entries");
@@ -177,10 +173,9 @@ START_TEST(output_may_be_a_number)
     ASSERT_OBSERVED(look(1), CRITICAL, "differs", "10 behind the 1200 of web1");
     ASSERT_OBSERVED(look(2), UNKNOWN, "no-data", "or it is no number");
 }
-END_TEST
 
 /* What is old, of another policy, or a failure is no answer. */
-START_TEST(others_have_no_answer)
+TEST(others_have_no_answer)
 {
     struct result result = result_of("v42", "");
     compare("output", "");
@@ -201,33 +196,12 @@ START_TEST(others_have_no_answer)
     results_write(results, 1, &result);
     ASSERT_OBSERVED(look(0), WARNING, "differs", "web1 'v41', web2 'v42'");
 }
-END_TEST
 
-START_TEST(only_the_daemon_can)
+TEST(only_the_daemon_can)
 {
     compare("output", "");
     t.context.results = NULL;
     ASSERT_OBSERVED(look(0), UNKNOWN, "unsupported", "only a running ephord");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("compare");
-    TCase *tests = tcase_create("observations");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, all_have_the_same);
-    tcase_add_test(tests, one_differs);
-    tcase_add_test(tests, without_a_majority_nobody_is_wrong);
-    tcase_add_test(tests, one_lags);
-    tcase_add_test(tests, figures_may_have_to_be_equal);
-    tcase_add_test(tests, output_may_be_a_number);
-    tcase_add_test(tests, others_have_no_answer);
-    tcase_add_test(tests, only_the_daemon_can);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -3,6 +3,7 @@
  * test_conf_corpus.c. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/limits.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/conf_fixture.h"
 
 #define NODES                                                                          \
@@ -78,7 +79,7 @@ static void load_checks(void)
     conf_test_must_load_text(&t, text);
 }
 
-START_TEST(policy_has_every_check_of_every_target_in_order)
+TEST(policy_has_every_check_of_every_target_in_order)
 {
     static const char *const ids[] = {"one/b/run",      "one/a/run",      "vip/v6/via",
                                       "vip/v4/via",     "one/b/page",     "one/a/page",
@@ -101,7 +102,6 @@ START_TEST(policy_has_every_check_of_every_target_in_order)
     ck_assert_uint_eq(p->version, 1);
     ck_assert_str_eq(p->name, "t");
 }
-END_TEST
 
 static bool has(const char *id)
 {
@@ -112,7 +112,7 @@ static bool has(const char *id)
     return false;
 }
 
-START_TEST(every_vip_is_watched)
+TEST(every_vip_is_watched)
 {
     load_checks();
     const Ephor__Check *check = find("vip/v6/holder");
@@ -126,9 +126,8 @@ START_TEST(every_vip_is_watched)
     ck_assert_str_eq(check->nodes[0], "b");
     ck_assert_str_eq(check->node_addresses[1], "10.0.0.1");
 }
-END_TEST
 
-START_TEST(a_vip_may_be_watched_otherwise_or_not_at_all)
+TEST(a_vip_may_be_watched_otherwise_or_not_at_all)
 {
     conf_test_must_load_text(
         &t, NODES
@@ -153,10 +152,9 @@ START_TEST(a_vip_may_be_watched_otherwise_or_not_at_all)
     ck_assert(!has("vip/v1/holder") && !has("vip/v2/holder"));
     ck_assert_int_eq(find("vip/v3/holder")->kind, EPHOR__CHECK_KIND__TCP);
 }
-END_TEST
 
 /* What it compares may stand behind it; and it is made where and as often as that. */
-START_TEST(comparisons_know_what_they_compare)
+TEST(comparisons_know_what_they_compare)
 {
     conf_test_must_load_text(
         &t, NODES
@@ -181,9 +179,8 @@ START_TEST(comparisons_know_what_they_compare)
     ck_assert(!check->confirm);
     ck_assert_int_eq(check->vantage, EPHOR__VANTAGE__VANTAGE_NAMES);
 }
-END_TEST
 
-START_TEST(macros_are_expanded_within_their_word)
+TEST(macros_are_expanded_within_their_word)
 {
     load_checks();
     ck_assert_str_eq(find("one/a/page")->url, "http://10.0.0.1:8080/a?$1&s=one");
@@ -200,10 +197,9 @@ START_TEST(macros_are_expanded_within_their_word)
     ck_assert_str_eq(run->argv[4], "fd00::2/");
     ck_assert_str_eq(run->argv[5], "a b;c");
 }
-END_TEST
 
 /* Postfix greets after 6 s (postscreen_greet_wait). */
-START_TEST(checks_of_mail_servers_are_patient)
+TEST(checks_of_mail_servers_are_patient)
 {
     conf_test_must_load_text(
         &t, NODES
@@ -215,9 +211,8 @@ START_TEST(checks_of_mail_servers_are_patient)
     ck_assert_uint_eq(find("s/a/quick")->timeout_ms, 5000);
     ck_assert_uint_eq(find("s/a/other")->timeout_ms, 5000);
 }
-END_TEST
 
-START_TEST(settings_come_from_the_object_then_defaults_then_schema)
+TEST(settings_come_from_the_object_then_defaults_then_schema)
 {
     char wanted[256];
     load_checks();
@@ -252,7 +247,6 @@ START_TEST(settings_come_from_the_object_then_defaults_then_schema)
     ck_assert_uint_eq(p->vips[1]->service, 0);
     ck_assert_uint_eq(p->services[1]->moves_max, 2);
 }
-END_TEST
 
 static const char remote_checks_text[] = NODES
     "checks : {\n"
@@ -275,7 +269,7 @@ static void are(char *const *texts, size_t count, const char *wanted)
 }
 
 /* "0" and "no" are off where they are a number or a switch. */
-START_TEST(words_of_a_check_are_kept_as_they_are)
+TEST(words_of_a_check_are_kept_as_they_are)
 {
     conf_test_must_load_text(
         &t, NODES
@@ -289,9 +283,8 @@ START_TEST(words_of_a_check_are_kept_as_they_are)
     are(left->params, left->n_params, "query=0 expect=0 user=u");
     are(page->params, page->n_params, "send=no json=0");
 }
-END_TEST
 
-START_TEST(checks_on_nodes_have_the_words_for_them)
+TEST(checks_on_nodes_have_the_words_for_them)
 {
     char text[sizeof(remote_checks_text) + 64];
     snprintf(text, sizeof(text), "%s", remote_checks_text);
@@ -317,9 +310,8 @@ START_TEST(checks_on_nodes_have_the_words_for_them)
     are(file->argv, file->n_argv, "file /x");
     are(file->params, file->n_params, "critical=60 missing=ok");
 }
-END_TEST
 
-START_TEST(an_agent_alone_makes_a_service)
+TEST(an_agent_alone_makes_a_service)
 {
     conf_test_must_load_text(
         &t, NODES
@@ -353,9 +345,8 @@ START_TEST(an_agent_alone_makes_a_service)
     ck_assert_uint_eq(find("db/b/mine")->interval_ms, 5000);
     ck_assert_uint_eq(p->n_checks, 3);
 }
-END_TEST
 
-START_TEST(fence_devices_are_asked_whether_they_work)
+TEST(fence_devices_are_asked_whether_they_work)
 {
     static const char text[] =
         "name = \"t\"; fences : { f : { agent = \"/x\"; timeout = \"9s\"; }; g : { agent = \"/y\"; "
@@ -369,9 +360,8 @@ START_TEST(fence_devices_are_asked_whether_they_work)
     are(first->argv, first->n_argv, "f");
     are(second->argv, second->n_argv, "g");
 }
-END_TEST
 
-START_TEST(observers_are_none_all_or_a_number)
+TEST(observers_are_none_all_or_a_number)
 {
     conf_test_must_load_text(&t, NODES
                              "checks : { c : { type = \"tcp\"; port = 80; };\n"
@@ -390,10 +380,9 @@ START_TEST(observers_are_none_all_or_a_number)
     load_checks();
     ck_assert_uint_eq(find("one/a/page")->observers, 0); /* unless they are asked for */
 }
-END_TEST
 
 /* They have no keys to nodes. */
-START_TEST(observers_do_not_agree_about_what_nodes_say)
+TEST(observers_do_not_agree_about_what_nodes_say)
 {
     must_fail(NODES
               "checks : { c : { type = \"load\"; agree = 12; }; };\n"
@@ -401,9 +390,8 @@ START_TEST(observers_do_not_agree_about_what_nodes_say)
               "services : { s : { members = ( { node = \"a\"; } ); checks = [ \"c\" ]; }; };\n");
     must_say("checks.c.agree: 12 controllers can never agree");
 }
-END_TEST
 
-START_TEST(actions_are_words_as_they_stand)
+TEST(actions_are_words_as_they_stand)
 {
     load_checks();
     const Ephor__Policy *p = conf_policy(t.conf);
@@ -419,9 +407,8 @@ START_TEST(actions_are_words_as_they_stand)
     ck_assert_uint_eq(p->services[1]->restart_window_ms, 600000);
     ck_assert(!p->services[1]->failback_auto);
 }
-END_TEST
 
-START_TEST(providers_are_of_a_vip_or_of_all)
+TEST(providers_are_of_a_vip_or_of_all)
 {
     conf_test_must_load_text(
         &t, NODES
@@ -446,12 +433,11 @@ START_TEST(providers_are_of_a_vip_or_of_all)
     ck_assert_str_eq(vips[2]->provider->secret_file, "");
     ck_assert(text_starts_with(provider->secret_file, t.directory));
 }
-END_TEST
 
 /* ---------------------------------------------------------------- the local half */
 
 /* Checkers get their content from the supervisor, which has no checks any more by then. */
-START_TEST(secrets_of_checks_outlast_the_checks)
+TEST(secrets_of_checks_outlast_the_checks)
 {
     conf_test_must_load_text(
         &t, NODES
@@ -473,9 +459,8 @@ START_TEST(secrets_of_checks_outlast_the_checks)
     ck_assert_uint_eq(conf_local(t.conf)->check_secret_count, 1);
     ck_assert_str_eq(conf_local(t.conf)->check_secrets[0], "/k/$NODE");
 }
-END_TEST
 
-START_TEST(local_settings_are_local)
+TEST(local_settings_are_local)
 {
     char wanted[256];
     conf_test_must_load_text(
@@ -505,9 +490,8 @@ START_TEST(local_settings_are_local)
     ck_assert_uint_eq(l->http[1].port, 81);
     ck_assert_uint_eq(l->ssh_count, 0);
 }
-END_TEST
 
-START_TEST(local_settings_do_not_change_the_policy)
+TEST(local_settings_do_not_change_the_policy)
 {
     size_t size, other_size;
     conf_test_must_load(&t, SAMPLES "three-controllers.conf");
@@ -525,9 +509,8 @@ START_TEST(local_settings_do_not_change_the_policy)
     free(bytes);
     free(other);
 }
-END_TEST
 
-START_TEST(nodes_override_how_they_are_reached)
+TEST(nodes_override_how_they_are_reached)
 {
     conf_test_must_load_text(
         &t,
@@ -554,9 +537,8 @@ START_TEST(nodes_override_how_they_are_reached)
     ck_assert_str_eq(l->ssh[1].known_hosts_path, l->ssh[0].known_hosts_path);
     ck_assert_str_eq(p->checks[0]->argv[0], EPHOR_LIBDIR "/plugins/x");
 }
-END_TEST
 
-START_TEST(timing_is_a_profile_or_what_is_set)
+TEST(timing_is_a_profile_or_what_is_set)
 {
     conf_test_must_load_text(&t, "name = \"t\";");
     ck_assert_uint_eq(conf_local(t.conf)->election_ms, 300);
@@ -568,9 +550,8 @@ START_TEST(timing_is_a_profile_or_what_is_set)
     must_fail("name = \"t\"; quorum : { election = \"600ms\"; heartbeat = \"300ms\"; };");
     must_say("set the heartbeat to at most 200 ms, or the election timeout to at least 900 ms");
 }
-END_TEST
 
-START_TEST(a_controller_that_is_alone_is_named_like_its_host)
+TEST(a_controller_that_is_alone_is_named_like_its_host)
 {
     char host[256] = "";
     gethostname(host, sizeof(host) - 1);
@@ -581,7 +562,6 @@ START_TEST(a_controller_that_is_alone_is_named_like_its_host)
     conf_test_must_load_text(&t, "name = \"t\"; local : { controller_name = \"c9\"; };");
     ck_assert_str_eq(conf_local(t.conf)->controller_name, "c9");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- earlier names */
 
@@ -600,7 +580,7 @@ static void must_be_same(const char *text, const char *other)
     free(other_bytes);
 }
 
-START_TEST(settings_are_also_taken_by_their_earlier_names)
+TEST(settings_are_also_taken_by_their_earlier_names)
 {
     must_be_same(NODES "recovery : { left_max = 3; left_window = \"5m\"; };"
                        "checks : { job : { type = \"passive\"; told_as = \"Backup /\"; }; };"
@@ -616,7 +596,6 @@ START_TEST(settings_are_also_taken_by_their_earlier_names)
     ck_assert_str_eq(find("db/a/job")->params[0],
                      "told_as=Backup /"); /* as older controllers know it */
 }
-END_TEST
 
 /* ---------------------------------------------------------------- dumps */
 
@@ -658,7 +637,7 @@ static void round_trip(void)
     free(again);
 }
 
-START_TEST(dump_loads_to_the_same)
+TEST(dump_loads_to_the_same)
 {
     conf_test_must_load(&t, SAMPLES "ephor.conf");
     round_trip();
@@ -675,10 +654,9 @@ START_TEST(dump_loads_to_the_same)
             "                  checks = [ \"port\" ]; }; };\n");
     round_trip();
 }
-END_TEST
 
 /* What is said for all checks, and holds for some of them only. */
-START_TEST(dump_says_of_a_check_what_holds_for_it)
+TEST(dump_says_of_a_check_what_holds_for_it)
 {
     conf_test_must_load_text(
         &t,
@@ -694,10 +672,9 @@ START_TEST(dump_says_of_a_check_what_holds_for_it)
     ck_assert(!find("s/a/there")->resident);
     round_trip();
 }
-END_TEST
 
 /* Some words are paths, from the directory of their file on, and others only look like it. */
-START_TEST(dump_tells_paths_from_other_words)
+TEST(dump_tells_paths_from_other_words)
 {
     conf_test_must_load_text(
         &t, "name = \"t\"; nodes : { a : { address = \"10.0.0.1\"; fence = [ \"f\" ]; }; };\n"
@@ -720,9 +697,8 @@ START_TEST(dump_tells_paths_from_other_words)
     buf_close(&dump);
     round_trip();
 }
-END_TEST
 
-START_TEST(dump_keeps_strange_texts)
+TEST(dump_keeps_strange_texts)
 {
     static const char body[] = "a\\\"b\n\tc \xc3\xa9 # /* ${x} \\x";
     conf_test_must_load_text(
@@ -738,9 +714,8 @@ START_TEST(dump_keeps_strange_texts)
     round_trip();
     ck_assert_str_eq(conf_policy(t.conf)->checks[1]->http_body, body);
 }
-END_TEST
 
-START_TEST(dump_tells_where_each_setting_is_from)
+TEST(dump_tells_where_each_setting_is_from)
 {
     struct buf dump;
     buf_init(&dump, OUTPUT_MAX);
@@ -752,7 +727,6 @@ START_TEST(dump_tells_where_each_setting_is_from)
     ck_assert_ptr_null(strstr(dump.data, "defaults"));
     buf_close(&dump);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- what the machine can do */
 
@@ -779,7 +753,7 @@ static void write_many(char *text, const char *type)
     ck_assert_int_eq(fclose(out), 0);
 }
 
-START_TEST(more_than_the_machine_can_do_is_a_warning)
+TEST(more_than_the_machine_can_do_is_a_warning)
 {
     const char *const types[] = {"command = [ \"/bin/true\" ];", "type = \"tcp\"; port = 1;"};
     const char *const needed[] = {"153.6", "4.6"};
@@ -795,9 +769,8 @@ START_TEST(more_than_the_machine_can_do_is_a_warning)
     }
     free(text);
 }
-END_TEST
 
-START_TEST(three_lines_are_enough_to_be_told)
+TEST(three_lines_are_enough_to_be_told)
 {
     conf_test_must_load_text(
         &t, "name = \"t\";\n"
@@ -831,46 +804,5 @@ START_TEST(three_lines_are_enough_to_be_told)
     ck_assert_uint_eq(team->hours[1]->days, 127);
     ck_assert_uint_eq(team->hours[1]->to_minute, 6 * 60);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("conf");
-    TCase *tcase = tcase_create("conf");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, more_than_the_machine_can_do_is_a_warning);
-    tcase_add_test(tcase, policy_has_every_check_of_every_target_in_order);
-    tcase_add_test(tcase, every_vip_is_watched);
-    tcase_add_test(tcase, a_vip_may_be_watched_otherwise_or_not_at_all);
-    tcase_add_test(tcase, words_of_a_check_are_kept_as_they_are);
-    tcase_add_test(tcase, comparisons_know_what_they_compare);
-    tcase_add_test(tcase, macros_are_expanded_within_their_word);
-    tcase_add_test(tcase, checks_of_mail_servers_are_patient);
-    tcase_add_test(tcase, settings_come_from_the_object_then_defaults_then_schema);
-    tcase_add_test(tcase, an_agent_alone_makes_a_service);
-    tcase_add_test(tcase, fence_devices_are_asked_whether_they_work);
-    tcase_add_test(tcase, observers_are_none_all_or_a_number);
-    tcase_add_test(tcase, checks_on_nodes_have_the_words_for_them);
-    tcase_add_test(tcase, observers_do_not_agree_about_what_nodes_say);
-    tcase_add_test(tcase, actions_are_words_as_they_stand);
-    tcase_add_test(tcase, three_lines_are_enough_to_be_told);
-    tcase_add_test(tcase, providers_are_of_a_vip_or_of_all);
-    tcase_add_test(tcase, secrets_of_checks_outlast_the_checks);
-    tcase_add_test(tcase, local_settings_are_local);
-    tcase_add_test(tcase, local_settings_do_not_change_the_policy);
-    tcase_add_test(tcase, nodes_override_how_they_are_reached);
-    tcase_add_test(tcase, timing_is_a_profile_or_what_is_set);
-    tcase_add_test(tcase, a_controller_that_is_alone_is_named_like_its_host);
-    tcase_add_test(tcase, dump_loads_to_the_same);
-    tcase_add_test(tcase, dump_says_of_a_check_what_holds_for_it);
-    tcase_add_test(tcase, settings_are_also_taken_by_their_earlier_names);
-    tcase_add_test(tcase, dump_tells_paths_from_other_words);
-    tcase_add_test(tcase, dump_keeps_strange_texts);
-    tcase_add_test(tcase, dump_tells_where_each_setting_is_from);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

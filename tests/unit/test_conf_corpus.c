@@ -1,5 +1,6 @@
 /* Every broken configuration of tests/conf gives exactly the text in its .expected file, with
  * paths from there. With EPHOR_REGENERATE set the files are written instead; read the diff. */
+#include "tests/harness/harness.h"
 #include "tests/unit/conf_fixture.h"
 
 #include <glob.h>
@@ -41,7 +42,7 @@ static void compare(const char *path, const struct buf *got)
     buf_close(&expected);
 }
 
-START_TEST(a_broken_file_is_told_exactly)
+TEST(a_broken_file_is_told_exactly, .rows = (int)files.gl_pathc)
 {
     struct buf got;
     const char *path = files.gl_pathv[_i];
@@ -55,22 +56,13 @@ START_TEST(a_broken_file_is_told_exactly)
     buf_close(&got);
     conf_test_close(&t);
 }
-END_TEST
 
-int main(void)
+static bool prepare_suite(void)
 {
-    if (glob(CORPUS "*.conf", 0, NULL, &files) != 0 || files.gl_pathc < CORPUS_MIN) {
-        fputs("the corpus is not there\n", stderr);
-        return 1;
-    }
-    Suite *suite = suite_create("conf_corpus");
-    TCase *tcase = tcase_create("corpus");
-    tcase_add_loop_test(tcase, a_broken_file_is_told_exactly, 0, (int)files.gl_pathc);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    globfree(&files);
-    return failed == 0 ? 0 : 1;
+    if (glob(CORPUS "*.conf", 0, NULL, &files) == 0 && files.gl_pathc >= CORPUS_MIN)
+        return true;
+    fputs("the corpus is not there\n", stderr);
+    exit(EXIT_FAILURE);
 }
+
+SUITE(.prepare = prepare_suite);

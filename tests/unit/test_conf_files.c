@@ -1,5 +1,6 @@
 /* The configuration and files: what is looked at on this machine, includes, what is no file, and
  * how large things may be. */
+#include "tests/harness/harness.h"
 #include "tests/unit/conf_fixture.h"
 
 #include <arpa/inet.h>
@@ -66,7 +67,7 @@ static void write_plugins(void)
     ck_assert_int_eq(mkdir(t.path, 0700), 0);
 }
 
-START_TEST(plugins_are_searched)
+TEST(plugins_are_searched)
 {
     char wanted[256];
     write_plugins();
@@ -83,9 +84,8 @@ START_TEST(plugins_are_searched)
     snprintf(wanted, sizeof(wanted), "%s/first/check_x", t.directory);
     ck_assert_str_eq(conf_policy(t.conf)->checks[0]->argv[0], wanted);
 }
-END_TEST
 
-START_TEST(plugins_with_a_path_must_be_there)
+TEST(plugins_with_a_path_must_be_there)
 {
     write_text("t.conf",
                "name = \"t\";\n"
@@ -96,7 +96,6 @@ START_TEST(plugins_with_a_path_must_be_there)
     write_text("x", "", 0700);
     must_load("t.conf");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- keys */
 
@@ -112,7 +111,7 @@ static void write_node(const char *ssh)
     write_text("t.conf", text, 0600);
 }
 
-START_TEST(keys_must_be_there_and_private)
+TEST(keys_must_be_there_and_private)
 {
     write_node("ssh : { key = \"key\"; known_hosts = \"hosts\"; };");
     write_text("hosts", "", 0644);
@@ -129,18 +128,16 @@ START_TEST(keys_must_be_there_and_private)
     ck_assert_int_eq(unlink(t.path), 0);
     must_say("t.conf", "/hosts: No such file or directory; run 'ephorctl node add NODE'");
 }
-END_TEST
 
-START_TEST(default_keys_are_told_at_the_first_node)
+TEST(default_keys_are_told_at_the_first_node)
 {
     write_node("ssh : { known_hosts = \"hosts\"; };");
     write_text("hosts", "", 0644);
     if (access(EPHOR_SYSCONFDIR "/ssh_key", F_OK) != 0)
         must_say("t.conf", ":2: nodes.a.ssh.key: " EPHOR_SYSCONFDIR "/ssh_key: ");
 }
-END_TEST
 
-START_TEST(keys_are_not_needed_for_local_nodes)
+TEST(keys_are_not_needed_for_local_nodes)
 {
     write_text("t.conf",
                "name = \"t\"; ssh : { key = \"none\"; known_hosts = \"none\"; };\n"
@@ -150,9 +147,8 @@ START_TEST(keys_are_not_needed_for_local_nodes)
     must_load("t.conf");
     ck_assert_uint_eq(conf_local(t.conf)->ssh_count, 0);
 }
-END_TEST
 
-START_TEST(certificates_must_be_there)
+TEST(certificates_must_be_there)
 {
     write_text("t.conf",
                "name = \"t\";\n"
@@ -164,9 +160,8 @@ START_TEST(certificates_must_be_there)
     write_text("ca.pem", "", 0644);
     must_load("t.conf");
 }
-END_TEST
 
-START_TEST(certificates_that_checks_show_are_secrets)
+TEST(certificates_that_checks_show_are_secrets)
 {
     char cert[300], key[300];
     write_text("t.conf",
@@ -189,9 +184,8 @@ START_TEST(certificates_that_checks_show_are_secrets)
     ck_assert_str_eq(local->check_secrets[0], cert);
     ck_assert_str_eq(local->check_secrets[1], key);
 }
-END_TEST
 
-START_TEST(passwords_of_checks_must_be_there_and_private)
+TEST(passwords_of_checks_must_be_there_and_private)
 {
     write_text("t.conf",
                "name = \"t\"; templates : { checks : { r : { type = \"redis\";\n"
@@ -210,10 +204,9 @@ START_TEST(passwords_of_checks_must_be_there_and_private)
     ck_assert_int_eq(mkdir(t.path, 0700), 0);
     must_say("t.conf", "/redis.secret: is not a file");
 }
-END_TEST
 
 /* Services are guarded also without the page, and whoever cannot be told. */
-START_TEST(what_is_missing_for_people_is_a_warning)
+TEST(what_is_missing_for_people_is_a_warning)
 {
     write_text("t.conf",
                "name = \"t\"; http : { passive_secret_file = \"p\"; tls_cert = \"c\"; tls_key = "
@@ -234,9 +227,8 @@ START_TEST(what_is_missing_for_people_is_a_warning)
     must_load("t.conf");
     ck_assert_ptr_null(strstr(buf_string(&t.report.warnings), "No such file"));
 }
-END_TEST
 
-START_TEST(providers_and_their_secrets_must_be_there)
+TEST(providers_and_their_secrets_must_be_there)
 {
     char text[1024];
     snprintf(text, sizeof(text),
@@ -263,11 +255,10 @@ START_TEST(providers_and_their_secrets_must_be_there)
     ck_assert_int_eq(unlink(t.path), 0);
     must_say("t.conf", "/token: No such file or directory");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- includes */
 
-START_TEST(includes_are_sorted_and_merged)
+TEST(includes_are_sorted_and_merged)
 {
     write_text("t.conf",
                "name = \"t\"; include = [ \"d*/[ab]?.conf\" ];\n"
@@ -299,9 +290,8 @@ START_TEST(includes_are_sorted_and_merged)
     ck_assert_str_eq(conf_local(t.conf)->state_dir + strlen(conf_local(t.conf)->state_dir) - 2,
                      "/s");
 }
-END_TEST
 
-START_TEST(a_directory_of_strange_name_is_no_pattern)
+TEST(a_directory_of_strange_name_is_no_pattern)
 {
     snprintf(t.path, sizeof(t.path), "%s/[x]", t.directory);
     ck_assert_int_eq(mkdir(t.path, 0700), 0);
@@ -310,9 +300,8 @@ START_TEST(a_directory_of_strange_name_is_no_pattern)
     must_load("[x]/t.conf");
     ck_assert_uint_eq(conf_local(t.conf)->checkers, 3);
 }
-END_TEST
 
-START_TEST(what_is_no_file_is_refused)
+TEST(what_is_no_file_is_refused)
 {
     must_say("none.conf", "/none.conf: cannot be read: No such file or directory");
     must_say(".", "/.: is not a file");
@@ -320,11 +309,10 @@ START_TEST(what_is_no_file_is_refused)
     ck_assert_int_eq(mkfifo(t.path, 0600), 0);
     must_say("fifo", "/fifo: is not a file"); /* and does not wait for a writer */
 }
-END_TEST
 
 /* ---------------------------------------------------------------- limits */
 
-START_TEST(files_end_at_4_mib)
+TEST(files_end_at_4_mib)
 {
     size_t size = (8 << 20) + 1;
     char *text = malloc(size);
@@ -336,7 +324,6 @@ START_TEST(files_end_at_4_mib)
     must_say("t.conf", "/t.conf: is larger than 8 MiB");
     free(text);
 }
-END_TEST
 
 /* Each service has each check. */
 static void write_many(uint32_t nodes, uint32_t services, uint32_t members, uint32_t checks,
@@ -370,7 +357,7 @@ static void load_elsewhere(void)
     conf_test_load(&t, t.path, CONF_ELSEWHERE);
 }
 
-START_TEST(checks_of_targets_end_at_262144)
+TEST(checks_of_targets_end_at_262144)
 {
     write_many(128, 512, 128, 4, "type = \"tcp\"; port = 1;");
     load_elsewhere();
@@ -382,9 +369,8 @@ START_TEST(checks_of_targets_end_at_262144)
     ck_assert_ptr_nonnull(
         strstr(buf_string(&t.report.errors), "there are 262656 checks for all targets together"));
 }
-END_TEST
 
-START_TEST(maps_end_at_10000_but_services)
+TEST(maps_end_at_10000_but_services)
 {
     write_many(10000, 20000, 1, 1, "type = \"tcp\"; port = 1;");
     load_elsewhere();
@@ -394,9 +380,8 @@ START_TEST(maps_end_at_10000_but_services)
     ck_assert_uint_eq(t.report.error_count, 1);
     ck_assert_ptr_nonnull(strstr(buf_string(&t.report.errors), "10001 entries are too many"));
 }
-END_TEST
 
-START_TEST(members_end_at_100000)
+TEST(members_end_at_100000)
 {
     write_many(100, 1000, 100, 0, "");
     load_elsewhere();
@@ -407,7 +392,6 @@ START_TEST(members_end_at_100000)
     ck_assert_ptr_nonnull(
         strstr(buf_string(&t.report.errors), "100100 members of all services together"));
 }
-END_TEST
 
 /* Each service waits for the next one. */
 static void load_chain(uint32_t services)
@@ -428,7 +412,7 @@ static void load_chain(uint32_t services)
     load_elsewhere();
 }
 
-START_TEST(chains_of_services_end_at_100)
+TEST(chains_of_services_end_at_100)
 {
     load_chain(101);
     ck_assert_str_eq(buf_string(&t.report.errors), "");
@@ -440,7 +424,6 @@ START_TEST(chains_of_services_end_at_100)
     load_chain(50000); /* and is no work, and takes no room */
     ck_assert_uint_eq(t.report.error_count, 50000 - 101);
 }
-END_TEST
 
 /* Counts how many addresses are read. */
 int inet_pton(int family, const char *text, void *bytes)
@@ -451,7 +434,7 @@ int inet_pton(int family, const char *text, void *bytes)
     return next(family, text, bytes);
 }
 
-START_TEST(addresses_are_read_a_few_times)
+TEST(addresses_are_read_a_few_times)
 {
     struct buf text;
     buf_init(&text, OUTPUT_MAX);
@@ -473,9 +456,8 @@ START_TEST(addresses_are_read_a_few_times)
     ck_assert_str_eq(buf_string(&t.report.errors), "");
     ck_assert_uint_lt(addresses_read, 20 * OBJECTS);
 }
-END_TEST
 
-START_TEST(guesses_end_at_20)
+TEST(guesses_end_at_20)
 {
     struct buf text;
     size_t guesses = 0;
@@ -494,9 +476,8 @@ START_TEST(guesses_end_at_20)
     ck_assert_uint_eq(guesses, 20);
     ck_assert_uint_eq(t.report.error_count, 30);
 }
-END_TEST
 
-START_TEST(policies_end_at_256_mib)
+TEST(policies_end_at_256_mib)
 {
     struct buf command;
     buf_init(&command, OUTPUT_MAX);
@@ -511,10 +492,9 @@ START_TEST(policies_end_at_256_mib)
     ck_assert_uint_eq(t.report.error_count, 1);
     ck_assert_ptr_nonnull(strstr(buf_string(&t.report.errors), "larger than 256 MiB"));
 }
-END_TEST
 
 /* Services that are alike are packed short, but some are given the policy written out. */
-START_TEST(large_commands_count_for_each_service)
+TEST(large_commands_count_for_each_service)
 {
     struct buf text;
     buf_init(&text, OUTPUT_MAX);
@@ -533,40 +513,5 @@ START_TEST(large_commands_count_for_each_service)
     ck_assert_ptr_null(t.conf);
     ck_assert_ptr_nonnull(strstr(buf_string(&t.report.errors), "larger than 256 MiB"));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("conf_files");
-    TCase *tcase = tcase_create("files");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, plugins_are_searched);
-    tcase_add_test(tcase, plugins_with_a_path_must_be_there);
-    tcase_add_test(tcase, keys_must_be_there_and_private);
-    tcase_add_test(tcase, default_keys_are_told_at_the_first_node);
-    tcase_add_test(tcase, keys_are_not_needed_for_local_nodes);
-    tcase_add_test(tcase, certificates_must_be_there);
-    tcase_add_test(tcase, certificates_that_checks_show_are_secrets);
-    tcase_add_test(tcase, passwords_of_checks_must_be_there_and_private);
-    tcase_add_test(tcase, what_is_missing_for_people_is_a_warning);
-    tcase_add_test(tcase, providers_and_their_secrets_must_be_there);
-    tcase_add_test(tcase, includes_are_sorted_and_merged);
-    tcase_add_test(tcase, a_directory_of_strange_name_is_no_pattern);
-    tcase_add_test(tcase, what_is_no_file_is_refused);
-    tcase_add_test(tcase, files_end_at_4_mib);
-    tcase_add_test(tcase, checks_of_targets_end_at_262144);
-    tcase_add_test(tcase, maps_end_at_10000_but_services);
-    tcase_add_test(tcase, members_end_at_100000);
-    tcase_add_test(tcase, chains_of_services_end_at_100);
-    tcase_add_test(tcase, addresses_are_read_a_few_times);
-    tcase_add_test(tcase, guesses_end_at_20);
-    tcase_add_test(tcase, policies_end_at_256_mib);
-    tcase_add_test(tcase, large_commands_count_for_each_service);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

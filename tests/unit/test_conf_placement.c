@@ -1,4 +1,5 @@
 /* What vantage = "auto" makes of each check. */
+#include "tests/harness/harness.h"
 #include "tests/unit/conf_fixture.h"
 
 static const Ephor__Check *find(const struct conf_test *t, const char *id)
@@ -13,7 +14,7 @@ static const Ephor__Check *find(const struct conf_test *t, const char *id)
 
 #define TCP "type = \"tcp\"; port = 80; "
 
-START_TEST(only_checks_that_keep_their_meaning_are_distributed)
+TEST(only_checks_that_keep_their_meaning_are_distributed)
 {
     struct conf_test t;
     static const struct {
@@ -48,18 +49,4 @@ START_TEST(only_checks_that_keep_their_meaning_are_distributed)
     for (size_t i = 0; i < sizeof(wanted) / sizeof(wanted[0]); i++)
         ck_assert_msg(find(&t, wanted[i].id)->placement == wanted[i].placement, "%s", wanted[i].id);
     conf_test_close(&t);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("conf_placement");
-    TCase *tcase = tcase_create("conf_placement");
-    tcase_add_test(tcase, only_checks_that_keep_their_meaning_are_distributed);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

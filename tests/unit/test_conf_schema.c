@@ -3,6 +3,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/schema/schema.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/conf_fixture.h"
 
 enum { SHORT_LINES_MAX = 25 };
@@ -43,7 +44,7 @@ static void as_installed(const char *text, char out[512])
     }
 }
 
-START_TEST(rows_are_whole)
+TEST(rows_are_whole)
 {
     char prefix[CONF_PREFIX_SIZE];
     for (size_t i = 0; i < conf_row_count; i++) {
@@ -57,9 +58,8 @@ START_TEST(rows_are_whole)
         ck_assert_ptr_nonnull(conf_row_prefix(row, prefix));
     }
 }
-END_TEST
 
-START_TEST(rows_are_found)
+TEST(rows_are_found)
 {
     struct conf_index index;
     ck_assert_uint_le(2 * conf_row_count, CONF_INDEX_SIZE);
@@ -76,10 +76,9 @@ START_TEST(rows_are_found)
     ck_assert_int_eq(conf_row_choice(row, "htt"), -1);
     ck_assert_int_eq(conf_row_choice(row, ""), -1);
 }
-END_TEST
 
 /* A misspelt name would make the type refuse that setting. */
-START_TEST(kinds_take_settings_that_exist)
+TEST(kinds_take_settings_that_exist)
 {
     struct conf_index index;
     char names[CONF_TYPES_SIZE];
@@ -92,9 +91,8 @@ START_TEST(kinds_take_settings_that_exist)
                           kinds_at(i)->name, name);
     }
 }
-END_TEST
 
-START_TEST(schema_prints_every_setting)
+TEST(schema_prints_every_setting)
 {
     struct buf out;
     buf_init(&out, OUTPUT_MAX);
@@ -104,7 +102,6 @@ START_TEST(schema_prints_every_setting)
     ck_assert(!out.failed);
     buf_close(&out);
 }
-END_TEST
 
 /* ".It Va checks.*.fall = 3" to path and default ("" if none); false: another line. */
 static bool read_item(const char *line, char path[64], char fallback[256])
@@ -134,7 +131,7 @@ static bool item_has(const char *line, const char *wanted)
     return found != NULL && (end == NULL || found < end);
 }
 
-START_TEST(manual_says_the_same)
+TEST(manual_says_the_same)
 {
     struct buf page;
     char path[64], fallback[256], wanted[512];
@@ -163,9 +160,8 @@ START_TEST(manual_says_the_same)
     ck_assert_uint_eq(items, conf_row_count);
     buf_close(&page);
 }
-END_TEST
 
-START_TEST(samples_load)
+TEST(samples_load)
 {
     static const char *const samples[] = {"ephor.conf", "three-controllers.conf", "examples.conf"};
     for (size_t i = 0; i < sizeof(samples) / sizeof(samples[0]); i++) {
@@ -175,9 +171,8 @@ START_TEST(samples_load)
     }
     ck_assert_uint_eq(conf_policy(t.conf)->n_services, 3);
 }
-END_TEST
 
-START_TEST(short_sample_is_short)
+TEST(short_sample_is_short)
 {
     struct buf text;
     int lines = 0;
@@ -191,7 +186,6 @@ START_TEST(short_sample_is_short)
     ck_assert_uint_eq(conf_policy(t.conf)->n_vips, 1);
     ck_assert_uint_eq(conf_policy(t.conf)->services[0]->restart->n_argv, 3);
 }
-END_TEST
 
 static void write_help(struct buf *out, const char *text, int indent)
 {
@@ -250,7 +244,7 @@ static const char *write_reference(struct buf *out)
     return buf_string(out);
 }
 
-START_TEST(reference_has_every_setting_with_its_default)
+TEST(reference_has_every_setting_with_its_default)
 {
     struct buf text, wanted;
     conf_test_read(SAMPLES "reference.conf", &text);
@@ -259,32 +253,19 @@ START_TEST(reference_has_every_setting_with_its_default)
     buf_close(&text);
     buf_close(&wanted);
 }
-END_TEST
 
-int main(int argc, char **argv)
+/* make update-reference runs this. */
+TEST(print_reference, .on_request = true)
 {
-    if (argc == 2 && strcmp(argv[1], "--reference") == 0) {
-        struct buf out;
-        fputs(write_reference(&out), stdout);
-        buf_close(&out);
-        return 0;
-    }
-    conf_row_count = conf_test_rows(conf_rows);
-    Suite *suite = suite_create("conf_schema");
-    TCase *tcase = tcase_create("schema");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, rows_are_whole);
-    tcase_add_test(tcase, rows_are_found);
-    tcase_add_test(tcase, kinds_take_settings_that_exist);
-    tcase_add_test(tcase, schema_prints_every_setting);
-    tcase_add_test(tcase, manual_says_the_same);
-    tcase_add_test(tcase, samples_load);
-    tcase_add_test(tcase, short_sample_is_short);
-    tcase_add_test(tcase, reference_has_every_setting_with_its_default);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
+    struct buf out;
+    fputs(write_reference(&out), stdout);
+    buf_close(&out);
 }
+
+static bool prepare_suite(void)
+{
+    conf_row_count = conf_test_rows(conf_rows);
+    return true;
+}
+
+SUITE(.prepare = prepare_suite, .setup = set_up, .teardown = tear_down);

@@ -2,6 +2,7 @@
  * written to each object by hand. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/supervisor/secrets.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/conf_fixture.h"
 
 static struct conf_test t;
@@ -64,7 +65,7 @@ static const struct conf_ssh *ssh_of(const char *node)
     "            there : { ssh : { port = 24; connect_timeout = \"4s\"; }; }; };\n"               \
     "};\n"
 
-START_TEST(the_first_that_has_it_counts)
+TEST(the_first_that_has_it_counts)
 {
     must_be_same(
         TEMPLATES
@@ -94,9 +95,8 @@ START_TEST(the_first_that_has_it_counts)
         "    restart = [ \"x\" ]; hold_down = \"1s\"; }; };\n");
     ck_assert_ptr_nonnull(strstr(ssh_of("b")->key_path, "/k"));
 }
-END_TEST
 
-START_TEST(templates_may_be_in_another_file)
+TEST(templates_may_be_in_another_file)
 {
     static const char shared[] = TEMPLATES;
     conf_test_write(&t, "shared.conf", shared, strlen(shared), 0600);
@@ -109,9 +109,8 @@ START_TEST(templates_may_be_in_another_file)
     ck_assert_uint_eq(conf_policy(t.conf)->n_checks, 2);
     ck_assert_uint_eq(conf_policy(t.conf)->checks[1]->interval_ms, 2000);
 }
-END_TEST
 
-START_TEST(nodes_with_the_same_key_have_it_once)
+TEST(nodes_with_the_same_key_have_it_once)
 {
     static const size_t wanted[] = {2, 0, 1}; /* nodes; none: all others */
     Ephor__Setup setup = EPHOR__SETUP__INIT;
@@ -137,7 +136,6 @@ START_TEST(nodes_with_the_same_key_have_it_once)
     ck_assert_str_eq(setup.ssh[2]->nodes[0], "c");
     secrets_free(&setup);
 }
-END_TEST
 
 static void load_with_secret(const char *name)
 {
@@ -153,7 +151,7 @@ static void load_with_secret(const char *name)
 }
 
 /* As Notepad saves them. */
-START_TEST(secrets_have_no_byte_order_mark)
+TEST(secrets_have_no_byte_order_mark)
 {
     static const char saved[] = "\xef\xbb\xbfpassword=x";
     Ephor__Setup setup = EPHOR__SETUP__INIT;
@@ -165,10 +163,9 @@ START_TEST(secrets_have_no_byte_order_mark)
     ck_assert_mem_eq(setup.secrets[0]->bytes.data, "password=x", strlen("password=x"));
     secrets_free(&setup);
 }
-END_TEST
 
 /* After a rollback the policy in force names the files of a configuration of before. */
-START_TEST(secrets_of_before_are_still_given)
+TEST(secrets_of_before_are_still_given)
 {
     struct secrets_past past = {.count = 0};
     Ephor__Setup setup = EPHOR__SETUP__INIT, others = EPHOR__SETUP__INIT;
@@ -186,7 +183,6 @@ START_TEST(secrets_of_before_are_still_given)
     secrets_free(&others);
     secrets_past_close(&past);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- selectors */
 
@@ -214,7 +210,7 @@ static const char *found(const char *name, char nodes[8])
     return nodes;
 }
 
-START_TEST(selectors_find_by_labels)
+TEST(selectors_find_by_labels)
 {
     static const char *const cases[][2] = {
         {"\"*\"", "abcd"},           {"\"os\"", "abc"},         {"\"!os\"", "d"},
@@ -234,9 +230,8 @@ START_TEST(selectors_find_by_labels)
                       cases[i][0], nodes, cases[i][1]);
     }
 }
-END_TEST
 
-START_TEST(checks_go_where_they_say_in_their_order)
+TEST(checks_go_where_they_say_in_their_order)
 {
     static const char common[] =
         "name = \"t\"; vips : { v : { address = \"10.0.0.9\"; interface = \"eth0\"; }; };\n";
@@ -272,9 +267,8 @@ START_TEST(checks_go_where_they_say_in_their_order)
              "             db : { members = ( { node = \"b\"; } ); checks = [ \"port\" ]; }; };\n");
     must_be_same(short_text, long_text);
 }
-END_TEST
 
-START_TEST(members_are_selected_once)
+TEST(members_are_selected_once)
 {
     static const char text[] = NODES
         "checks : { port : { type = \"tcp\"; port = 1; apply = [ \"*\" ]; };\n" CHECK("own", "")
@@ -300,11 +294,10 @@ START_TEST(members_are_selected_once)
         ck_assert_uint_eq(p->members[i]->capacity, wanted[i].capacity);
     }
 }
-END_TEST
 
 /* ---------------------------------------------------------------- the dump */
 
-START_TEST(the_dump_tells_where_it_is_from)
+TEST(the_dump_tells_where_it_is_from)
 {
     static const char *const lines[] = {
         "\n    capacity = 4;  # %s:2\n",
@@ -337,12 +330,11 @@ START_TEST(the_dump_tells_where_it_is_from)
     ck_assert_ptr_null(strstr(buf_string(&dump), "apply"));
     buf_close(&dump);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- the sample */
 
 /* Of the node first, then of the service; and without one nothing is made up. */
-START_TEST(labels_are_macros)
+TEST(labels_are_macros)
 {
 #define LABELED(own)                                                                               \
     "name = \"t\"; ssh : { key = \"k\"; known_hosts = \"h\"; };\n"                                 \
@@ -360,7 +352,6 @@ START_TEST(labels_are_macros)
     ck_assert_ptr_nonnull(strstr(buf_string(&t.report.errors),
                                  "$LABEL:port$, but there is no such label on b and s"));
 }
-END_TEST
 
 static void must_refuse(const char *text, const char *why)
 {
@@ -369,7 +360,7 @@ static void must_refuse(const char *text, const char *why)
                   buf_string(&t.report.errors));
 }
 
-START_TEST(one_template_has_many_args)
+TEST(one_template_has_many_args)
 {
 #define ARGS(args)                                                                        \
     "name = \"t\"; ssh : { key = \"k\"; known_hosts = \"h\"; };\n"                        \
@@ -383,10 +374,9 @@ START_TEST(one_template_has_many_args)
     must_refuse(ARGS("\"a\", \"$ARG1$\""), "'$ARG1$' is not among the args of the check");
 #undef ARGS
 }
-END_TEST
 
 /* A text of a file has 4 KiB, and each macro in it may be as long. */
-START_TEST(expanded_texts_end_at_256_kib)
+TEST(expanded_texts_end_at_256_kib)
 {
     struct buf text;
     buf_init(&text, OUTPUT_MAX);
@@ -401,9 +391,8 @@ START_TEST(expanded_texts_end_at_256_kib)
     ck_assert_uint_eq(t.report.error_count, 1);
     buf_close(&text);
 }
-END_TEST
 
-START_TEST(fifty_nodes_take_fifty_lines)
+TEST(fifty_nodes_take_fifty_lines)
 {
     struct buf text;
     int lines = 0;
@@ -418,30 +407,5 @@ START_TEST(fifty_nodes_take_fifty_lines)
     ck_assert_uint_eq(p->n_members, 50);
     ck_assert_uint_eq(p->n_checks, 50 + 50 + 2 + 4); /* the last ones by an agent */
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("conf_template");
-    TCase *tcase = tcase_create("template");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, the_first_that_has_it_counts);
-    tcase_add_test(tcase, templates_may_be_in_another_file);
-    tcase_add_test(tcase, nodes_with_the_same_key_have_it_once);
-    tcase_add_test(tcase, secrets_have_no_byte_order_mark);
-    tcase_add_test(tcase, secrets_of_before_are_still_given);
-    tcase_add_test(tcase, selectors_find_by_labels);
-    tcase_add_test(tcase, checks_go_where_they_say_in_their_order);
-    tcase_add_test(tcase, members_are_selected_once);
-    tcase_add_test(tcase, the_dump_tells_where_it_is_from);
-    tcase_add_test(tcase, labels_are_macros);
-    tcase_add_test(tcase, one_template_has_many_args);
-    tcase_add_test(tcase, expanded_texts_end_at_256_kib);
-    tcase_add_test(tcase, fifty_nodes_take_fifty_lines);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -6,8 +6,8 @@
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/machine/policy/policy_source.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -61,7 +61,7 @@ static void assert_shown(struct conf *conf, bool is_exact, const char *part)
     conf_free(conf);
 }
 
-START_TEST(samples_are_safe_and_shown_as_the_same_policy)
+TEST(samples_are_safe_and_shown_as_the_same_policy, .rows = 5)
 {
     static const char *const samples[] = {
         TEST_SAMPLES "/ephor.conf", TEST_SAMPLES "/three-controllers.conf",
@@ -82,14 +82,13 @@ START_TEST(samples_are_safe_and_shown_as_the_same_policy)
     assert_text(policy, digest, true, "$ADDRESS$");
     conf_free(conf);
 }
-END_TEST
 
 #define TWO_NODES                                                                           \
     "name = \"t\"; nodes : { a : { address = \"10.0.0.1\"; labels : { port = \"1\"; }; }; " \
     "b : { address = \"fd00::1\"; labels : { port = \"2\"; }; }; };"                        \
     "services : { s : { members = ({ node = \"a\"; }, { node = \"b\"; }); checks = [\"c\"]; }; };"
 
-START_TEST(sources_are_shown_exactly_and_providers_get_labels)
+TEST(sources_are_shown_exactly_and_providers_get_labels)
 {
     char digest[DIGEST_SIZE];
     struct policy_counts counts;
@@ -112,9 +111,8 @@ START_TEST(sources_are_shown_exactly_and_providers_get_labels)
     ephor__policy__free_unpacked(few, NULL);
     conf_free(conf);
 }
-END_TEST
 
-START_TEST(the_fast_profile_changes_defaults_only)
+TEST(the_fast_profile_changes_defaults_only)
 {
     struct conf *conf = load_text(
         "name = \"t\"; recovery : { profile = \"fast\"; };\n"
@@ -137,9 +135,8 @@ START_TEST(the_fast_profile_changes_defaults_only)
     ck_assert_uint_eq(policy->checks[2]->interval_ms, 5000);
     assert_shown(conf, true, "profile = \"fast\"");
 }
-END_TEST
 
-START_TEST(macros_are_recognised)
+TEST(macros_are_recognised)
 {
     assert_shown(
         load_text(TWO_NODES
@@ -149,9 +146,8 @@ START_TEST(macros_are_recognised)
     assert_shown(load_text(TWO_NODES "checks : { c : { command = [\"/x\", \"$NODE$\"]; }; };"),
                  true, "\"$NODE$\"");
 }
-END_TEST
 
-START_TEST(steps_are_shown)
+TEST(steps_are_shown)
 {
     char digest[DIGEST_SIZE];
     struct conf *conf = load_text(
@@ -167,17 +163,15 @@ START_TEST(steps_are_shown)
         "steps = ( { url = \"http://$ADDRESS$\"; store = [ \"x=json:a\", \"y=header:B\" ]; }, {");
     conf_free(conf);
 }
-END_TEST
 
-START_TEST(what_depends_on_labels_is_not_exact)
+TEST(what_depends_on_labels_is_not_exact)
 {
     assert_shown(
         load_text(TWO_NODES "checks : { c : { command = [\"/x\", \"$LABEL:port$\"]; }; };"), false,
         "# as for s/a/c");
 }
-END_TEST
 
-START_TEST(selectors_and_unusual_defaults_are_shown)
+TEST(selectors_and_unusual_defaults_are_shown)
 {
     char digest[DIGEST_SIZE];
     struct conf *conf = load_text(
@@ -198,7 +192,6 @@ START_TEST(selectors_and_unusual_defaults_are_shown)
     assert_text(conf_policy(conf), digest, true, "labels : { db = \"false\"; os = \"x\"; };");
     conf_free(conf);
 }
-END_TEST
 
 #define KEY "host_key = \"ssh-ed25519 AAAAnew\";"
 #define ENTRY(nl) "  b : { address = \"h\";" nl "        " KEY " };" nl
@@ -219,7 +212,7 @@ static const struct {
      "nodes : { b : { address = \"h\"; host_key = \"ssh-ed25519 AAAAnew\" } }"},
 };
 
-START_TEST(a_node_is_edited_in_place)
+TEST(a_node_is_edited_in_place, .rows = COUNT_OF(edits))
 {
     const struct usual_login usual = {.user = "", .port = 22};
     static const struct login node = {
@@ -239,25 +232,4 @@ START_TEST(a_node_is_edited_in_place)
     ck_assert(!node_edit(&text, &node, &usual, &out));
     buf_close(&text);
     buf_close(&out);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("config_texts");
-    TCase *tc = tcase_create("all");
-    tcase_add_loop_test(tc, samples_are_safe_and_shown_as_the_same_policy, 0, 5);
-    tcase_add_test(tc, selectors_and_unusual_defaults_are_shown);
-    tcase_add_test(tc, macros_are_recognised);
-    tcase_add_test(tc, steps_are_shown);
-    tcase_add_test(tc, the_fast_profile_changes_defaults_only);
-    tcase_add_test(tc, sources_are_shown_exactly_and_providers_get_labels);
-    tcase_add_test(tc, what_depends_on_labels_is_not_exact);
-    tcase_add_loop_test(tc, a_node_is_edited_in_place, 0, (int)(sizeof(edits) / sizeof(edits[0])));
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,8 @@
 /* The controllers that an observer keeps for its next start: what was saved comes back, and what
  * is damaged, of another cluster or not there is none. */
 #include "orchestrator/quorum/members/saved_controllers.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,7 +41,7 @@ static void save(const char *name)
     saved_controllers_save(dir, &members);
 }
 
-START_TEST(the_last_ones_come_back)
+TEST(the_last_ones_come_back)
 {
     save("c1");
     save("c2");
@@ -51,17 +51,15 @@ START_TEST(the_last_ones_come_back)
     ck_assert_str_eq(m->members[0]->name, "c2");
     ephor__membership__free_unpacked(m, NULL);
 }
-END_TEST
 
-START_TEST(others_are_none)
+TEST(others_are_none)
 {
     ck_assert_ptr_null(saved_controllers_load(dir, cluster));
     save("c1");
     ck_assert_ptr_null(saved_controllers_load(dir, cluster + 1));
 }
-END_TEST
 
-START_TEST(damage_is_none)
+TEST(damage_is_none)
 {
     FILE *f = fopen(path, "w");
     ck_assert_ptr_nonnull(f);
@@ -69,9 +67,8 @@ START_TEST(damage_is_none)
     fclose(f);
     ck_assert_ptr_null(saved_controllers_load(dir, cluster));
 }
-END_TEST
 
-START_TEST(what_cannot_be_written_leaves_the_old_one)
+TEST(what_cannot_be_written_leaves_the_old_one)
 {
     char fresh[160];
     save("c1");
@@ -84,21 +81,5 @@ START_TEST(what_cannot_be_written_leaves_the_old_one)
     ck_assert_str_eq(m->members[0]->name, "c1");
     ephor__membership__free_unpacked(m, NULL);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("contacts");
-    TCase *tcase = tcase_create("contacts");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, the_last_ones_come_back);
-    tcase_add_test(tcase, others_are_none);
-    tcase_add_test(tcase, damage_is_none);
-    tcase_add_test(tcase, what_cannot_be_written_leaves_the_old_one);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -6,8 +6,8 @@
 #include "orchestrator/consensus/external/etcd/etcd.h"
 #include "orchestrator/consensus/external/etcd/etcd_client.h"
 #include "orchestrator/sys/base64.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/engine_server.h"
-#include "tests/unit/needs.h"
 
 #include <signal.h>
 
@@ -215,7 +215,7 @@ static void log_in_as(const char *user, const char *password)
         engine_reload(first->engine, &world.setup);
 }
 
-START_TEST(a_login_is_needed_and_can_be_mended_by_a_reload)
+TEST(a_login_is_needed_and_can_be_mended_by_a_reload)
 {
     add_user("root", "/", "0");
     add_user("ephor", "/t/", "/t0");
@@ -240,7 +240,6 @@ START_TEST(a_login_is_needed_and_can_be_mended_by_a_reload)
     world_commit(1, 1);
     AWAIT(first->storage_err == ERR_OK);
 }
-END_TEST
 
 /* The operator's client becomes that of the user root, with this session. */
 static void require_login(uint32_t session_ms)
@@ -255,7 +254,7 @@ static void require_login(uint32_t session_ms)
     admin = etcd_client_new(world.loop, &admin_settings, NULL);
 }
 
-START_TEST(a_token_is_renewed_before_it_expires)
+TEST(a_token_is_renewed_before_it_expires)
 {
     char kind[2 * PATH_SIZE], path[PATH_SIZE];
     FILE *file = fopen(path_of("jwt.key", path), "w");
@@ -271,10 +270,9 @@ START_TEST(a_token_is_renewed_before_it_expires)
         AWAIT(now_mono_ms() >= next_ms);
     }
 }
-END_TEST
 
 /* It takes far longer than half of this session on any machine. */
-START_TEST(a_slow_login_gets_more_time)
+TEST(a_slow_login_gets_more_time)
 {
     bcrypt_cost = "11";
     require_login(40);
@@ -284,9 +282,8 @@ START_TEST(a_slow_login_gets_more_time)
     while (asked.reply == NULL && ++attempts < 10);
     ck_assert_ptr_nonnull(asked.reply);
 }
-END_TEST
 
-START_TEST(a_call_does_not_wait_for_a_login_beyond_its_own_limit)
+TEST(a_call_does_not_wait_for_a_login_beyond_its_own_limit)
 {
     require_login(4 * WORLD_DEADLINE_MS);
     kill(members[0].pid, SIGSTOP);
@@ -296,7 +293,6 @@ START_TEST(a_call_does_not_wait_for_a_login_beyond_its_own_limit)
     AWAIT(asked.is_there);
     ck_assert_ptr_null(asked.reply);
 }
-END_TEST
 
 static void read_file(const char *path, char content[PEM_SIZE])
 {
@@ -306,7 +302,7 @@ static void read_file(const char *path, char content[PEM_SIZE])
     fclose(file);
 }
 
-START_TEST(both_sides_show_certificates)
+TEST(both_sides_show_certificates)
 {
     static char cert_path[PATH_SIZE], cert[PEM_SIZE], pem[PEM_SIZE];
     char key_path[PATH_SIZE], log[PATH_SIZE];
@@ -336,10 +332,9 @@ START_TEST(both_sides_show_certificates)
     engine_reload(first->engine, &world.setup);
     world_commit(2, 1);
 }
-END_TEST
 
 /* One of them is the endpoint in use, and one etcd's leader. */
-START_TEST(any_one_member_may_hang_or_die)
+TEST(any_one_member_may_hang_or_die, .rows = 2)
 {
     start_cluster(3);
     world_grow(2);
@@ -351,9 +346,8 @@ START_TEST(any_one_member_may_hang_or_die)
         start_member(i);
     }
 }
-END_TEST
 
-START_TEST(a_member_without_a_quorum_confirms_nothing)
+TEST(a_member_without_a_quorum_confirms_nothing)
 {
     start_cluster(3);
     world_start(1);
@@ -369,9 +363,8 @@ START_TEST(a_member_without_a_quorum_confirms_nothing)
     start_member(1);
     world_commit(1, 1);
 }
-END_TEST
 
-START_TEST(compaction_costs_a_follower_nothing)
+TEST(compaction_costs_a_follower_nothing)
 {
     world_grow(2);
     struct controller *behind = world_other(world_leader());
@@ -385,18 +378,16 @@ START_TEST(compaction_costs_a_follower_nothing)
     AWAIT(world_agrees());
     ck_assert_uint_eq(behind->snapshots_restored, 0);
 }
-END_TEST
 
-START_TEST(keys_of_others_are_named)
+TEST(keys_of_others_are_named)
 {
     ask("kv/put", json_pack("{s:o, s:o}", "key", key("/t/log/level"), "value", key("debug")));
     world_start(1);
     await_trouble(ERR_INVALID, "'/t/log/level' was not written by Ephor");
 }
-END_TEST
 
 /* The session is far longer than the test may take. */
-START_TEST(a_leader_that_ends_or_starts_again_is_not_waited_for)
+TEST(a_leader_that_ends_or_starts_again_is_not_waited_for)
 {
     world.setup.session_ms = 10 * WORLD_DEADLINE_MS;
     world_grow(2);
@@ -408,28 +399,14 @@ START_TEST(a_leader_that_ends_or_starts_again_is_not_waited_for)
     world_start(next->id);
     world_commit(1, 1);
 }
-END_TEST
 
-static void add_tests(TCase *tc)
+const struct engine_kind engine_kind = {"etcd",    &etcd_backend, 1000,     prepare,
+                                        clean_up,  end_hold,      set_down, set_full,
+                                        lose_data, count_records, true};
+
+bool engine_kind_prepare(void)
 {
-    tcase_add_test(tc, a_login_is_needed_and_can_be_mended_by_a_reload);
-    tcase_add_test(tc, a_token_is_renewed_before_it_expires);
-    tcase_add_test(tc, a_slow_login_gets_more_time);
-    tcase_add_test(tc, a_call_does_not_wait_for_a_login_beyond_its_own_limit);
-    tcase_add_test(tc, both_sides_show_certificates);
-    tcase_add_loop_test(tc, any_one_member_may_hang_or_die, 0, 2);
-    tcase_add_test(tc, a_member_without_a_quorum_confirms_nothing);
-    tcase_add_test(tc, compaction_costs_a_follower_nothing);
-    tcase_add_test(tc, keys_of_others_are_named);
-    tcase_add_test(tc, a_leader_that_ends_or_starts_again_is_not_waited_for);
+    return need_program("etcd", "etcd-server") & need_program("openssl", "openssl");
 }
 
-int main(void)
-{
-    static const struct engine_kind kind = {"etcd",    &etcd_backend, 1000,      prepare,
-                                            clean_up,  end_hold,      set_down,  set_full,
-                                            lose_data, count_records, add_tests, true};
-    if (!(need_program("etcd", "etcd-server") & need_program("openssl", "openssl")))
-        return needs_status(0);
-    return needs_status(engine_contract_run(&kind));
-}
+SUITE(ENGINE_SUITE);

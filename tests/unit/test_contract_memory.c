@@ -1,5 +1,6 @@
 /* The layer above backend.h, with a backend in memory that does the worst that it may: requests
  * take effect late, also after their answer has told of a timeout, and overtake each other. */
+#include "tests/harness/harness.h"
 #include "tests/unit/engine_world.h"
 
 #include <stdlib.h>
@@ -228,17 +229,16 @@ static uint64_t count_records(void)
     return memory.last + 1 - memory.first;
 }
 
-START_TEST(a_small_backend_gets_its_snapshots_early)
+TEST(a_small_backend_gets_its_snapshots_early)
 {
     memory.capacity = WORLD_TRAILING / 2 + 2;
     world_start(1);
     world_commit(4 * WORLD_TRAILING, 1);
     ck_assert_uint_gt(world.controllers[1].snapshots_taken, 4);
 }
-END_TEST
 
 /* As after a restore of the engine from a backup, and a leader that knew no better. */
-START_TEST(a_log_that_went_another_way_is_refused)
+TEST(a_log_that_went_another_way_is_refused)
 {
     struct controller *second = &world.controllers[2];
     struct answer answer;
@@ -259,22 +259,19 @@ START_TEST(a_log_that_went_another_way_is_refused)
     ck_assert_ptr_nonnull(strstr(first->storage_text, "not the one that was agreed"));
     ck_assert(first->index == answer.index && second->is_leading);
 }
-END_TEST
 
-static void add_tests(TCase *tc)
-{
-    tcase_add_test(tc, a_small_backend_gets_its_snapshots_early);
-    tcase_add_test(tc, a_log_that_went_another_way_is_refused);
-}
+static const struct backend_ops memory_backend = {
+    "memory",       RECORD_MAX,     memory_open,   memory_close, memory_read,
+    memory_acquire, memory_confirm, memory_append, memory_trim,  memory_release};
 
-int main(void)
+const struct engine_kind engine_kind = {"memory",  &memory_backend, SESSION_MS, prepare,
+                                        clean_up,  end_hold,        set_down,   set_full,
+                                        lose_data, count_records,   false};
+
+bool engine_kind_prepare(void)
 {
-    static const struct backend_ops backend = {
-        "memory",       RECORD_MAX,     memory_open,   memory_close, memory_read,
-        memory_acquire, memory_confirm, memory_append, memory_trim,  memory_release};
-    static const struct engine_kind kind = {"memory",  &backend,      SESSION_MS, prepare,
-                                            clean_up,  end_hold,      set_down,   set_full,
-                                            lose_data, count_records, add_tests,  false};
     setenv("CK_EXCLUDE_TAGS", "long", 0); /* make check-engines runs these, too */
-    return engine_contract_run(&kind) != 0;
+    return true;
 }
+
+SUITE(ENGINE_SUITE);

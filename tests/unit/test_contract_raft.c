@@ -1,11 +1,13 @@
 /* The contract of engine.h with our own Raft. */
+#include "tests/harness/harness.h"
 #include "tests/unit/engine_contract.h"
 
 #include <stdlib.h>
 
-int main(void)
+const struct engine_kind engine_kind = {.name = "raft"};
+
+bool engine_kind_prepare(void)
 {
-    static const struct engine_kind raft = {.name = "raft"};
     setenv("CK_EXCLUDE_TAGS", "long", 0); /* make check-engines runs these, too */
-    return engine_contract_run(&raft) != 0;
+    return true;
 }

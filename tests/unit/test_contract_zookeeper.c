@@ -5,8 +5,8 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/external/zookeeper/zookeeper.h"
 #include "orchestrator/consensus/external/zookeeper/zookeeper_session.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/engine_server.h"
-#include "tests/unit/needs.h"
 
 #include <signal.h>
 #include <sys/stat.h>
@@ -148,7 +148,7 @@ static uint64_t count_records(void)
 
 /* ---------------------------------------------------------------- ZooKeeper's own */
 
-START_TEST(the_nodes_of_a_user_are_closed_to_others)
+TEST(the_nodes_of_a_user_are_closed_to_others)
 {
     char byte;
     world.setup.user = text("ephor");
@@ -165,7 +165,6 @@ START_TEST(the_nodes_of_a_user_are_closed_to_others)
     engine_reload(first->engine, &world.setup);
     world_commit(1, 1);
 }
-END_TEST
 
 static const char *warning(void)
 {
@@ -174,7 +173,7 @@ static const char *warning(void)
     return status.warning;
 }
 
-START_TEST(a_prefix_that_any_client_may_change_is_reported)
+TEST(a_prefix_that_any_client_may_change_is_reported)
 {
     ck_assert_int_eq(zoo_create(handle(), "/ephor", "", 0, &ZOO_OPEN_ACL_UNSAFE, 0, NULL, 0), ZOK);
     ck_assert_int_eq(zoo_create(handle(), "/ephor/t", "", 0, &ZOO_OPEN_ACL_UNSAFE, 0, NULL, 0),
@@ -188,7 +187,6 @@ START_TEST(a_prefix_that_any_client_may_change_is_reported)
     ck_assert_int_eq(zoo_set_acl(handle(), "/ephor/t", -1, &ZOO_CREATOR_ALL_ACL), ZOK);
     AWAIT(warning()[0] == '\0');
 }
-END_TEST
 
 /* Replaces the library's function: since ZooKeeper 3.8.4 it needs the right to read, as `get`
  * always did, but Debian 12 has 3.8.0. */
@@ -198,7 +196,7 @@ int zoo_exists(zhandle_t *zh, const char *path, int watch, struct Stat *stat)
     return zoo_get(zh, path, watch, &byte, &(int){1}, stat);
 }
 
-START_TEST(the_parent_of_the_prefix_need_not_be_readable)
+TEST(the_parent_of_the_prefix_need_not_be_readable)
 {
     struct ACL create_only = {ZOO_PERM_CREATE, ZOO_ANYONE_ID_UNSAFE};
     const struct ACL_vector acl = {1, &create_only};
@@ -207,7 +205,6 @@ START_TEST(the_parent_of_the_prefix_need_not_be_readable)
     AWAIT(first->is_leading || first->storage_err == ERR_DENIED);
     ck_assert_msg(first->is_leading, "%s", first->storage_text);
 }
-END_TEST
 
 /* Until then, the failure of another one would leave no majority. */
 static void await_server(uint32_t i)
@@ -219,7 +216,7 @@ static void await_server(uint32_t i)
     handle();
 }
 
-START_TEST(any_one_server_may_hang_or_die)
+TEST(any_one_server_may_hang_or_die, .rows = 2)
 {
     start_ensemble(3);
     world_grow(2);
@@ -233,10 +230,9 @@ START_TEST(any_one_server_may_hang_or_die)
         start_server(i);
     }
 }
-END_TEST
 
 /* It goes on answering reads until it notices. */
-START_TEST(a_server_without_a_quorum_confirms_nothing)
+TEST(a_server_without_a_quorum_confirms_nothing, .rows = 3)
 {
     start_ensemble(3);
     endpoints[0] = servers[_i].endpoint;
@@ -258,9 +254,8 @@ START_TEST(a_server_without_a_quorum_confirms_nothing)
         kill(servers[i].pid, SIGCONT);
     world_commit(1, 1);
 }
-END_TEST
 
-START_TEST(an_endpoint_without_an_address_is_passed_over)
+TEST(an_endpoint_without_an_address_is_passed_over)
 {
     endpoints[0] = text("no port");
     endpoints[1] = servers[0].endpoint;
@@ -272,9 +267,8 @@ START_TEST(an_endpoint_without_an_address_is_passed_over)
     world_start(1);
     world_commit(1, 1);
 }
-END_TEST
 
-START_TEST(more_records_than_a_transaction_takes_are_trimmed)
+TEST(more_records_than_a_transaction_takes_are_trimmed)
 {
     first->state_size = 0;
     world_start(1);
@@ -283,7 +277,6 @@ START_TEST(more_records_than_a_transaction_takes_are_trimmed)
     world_commit(2, 1);
     AWAIT(count_records() < WORLD_TRAILING);
 }
-END_TEST
 
 /* The library loses a few blocks for each transaction that a connection takes with it. */
 const char *__lsan_default_suppressions(void);
@@ -292,31 +285,20 @@ const char *__lsan_default_suppressions(void)
     return "leak:zoo_amulti";
 }
 
-static void add_tests(TCase *tc)
+const struct engine_kind engine_kind = {.name = "zookeeper",
+                                        .backend = &zookeeper_backend,
+                                        .session_ms = 1000,
+                                        .prepare = prepare,
+                                        .clean_up = clean_up,
+                                        .end_hold = end_hold,
+                                        .set_down = set_down,
+                                        .lose_data = lose_data,
+                                        .count_records = count_records,
+                                        .has_prefixes = true};
+
+bool engine_kind_prepare(void)
 {
-    tcase_add_test(tc, the_nodes_of_a_user_are_closed_to_others);
-    tcase_add_test(tc, a_prefix_that_any_client_may_change_is_reported);
-    tcase_add_test(tc, the_parent_of_the_prefix_need_not_be_readable);
-    tcase_add_loop_test(tc, any_one_server_may_hang_or_die, 0, 2);
-    tcase_add_loop_test(tc, a_server_without_a_quorum_confirms_nothing, 0, 3);
-    tcase_add_test(tc, an_endpoint_without_an_address_is_passed_over);
-    tcase_add_test(tc, more_records_than_a_transaction_takes_are_trimmed);
+    return need_program("java", "zookeeper") & need_file(JAR, "zookeeper");
 }
 
-int main(void)
-{
-    static const struct engine_kind kind = {.name = "zookeeper",
-                                            .backend = &zookeeper_backend,
-                                            .session_ms = 1000,
-                                            .prepare = prepare,
-                                            .clean_up = clean_up,
-                                            .end_hold = end_hold,
-                                            .set_down = set_down,
-                                            .lose_data = lose_data,
-                                            .count_records = count_records,
-                                            .add_tests = add_tests,
-                                            .has_prefixes = true};
-    if (!(need_program("java", "zookeeper") & need_file(JAR, "zookeeper")))
-        return needs_status(0);
-    return needs_status(engine_contract_run(&kind));
-}
+SUITE(ENGINE_SUITE);

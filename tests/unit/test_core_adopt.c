@@ -1,4 +1,5 @@
 /* Adopting a policy over a running one: state goes over by name, addresses are never forgotten. */
+#include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
 static struct bench b;
@@ -25,7 +26,7 @@ static uint32_t orders_of(enum order_kind kind)
     return count;
 }
 
-START_TEST(test_the_same_policy_again_changes_nothing)
+TEST(test_the_same_policy_again_changes_nothing)
 {
     uint64_t grant = bench_order(&b, ORDER_HOLD, "n1");
     ck_assert(bench_adopt(&b, &draft));
@@ -36,9 +37,8 @@ START_TEST(test_the_same_policy_again_changes_nothing)
     ck_assert_uint_eq(b.core->leader, 1);
     ck_assert_uint_eq(b.effects.count, 1); /* that it was adopted */
 }
-END_TEST
 
-START_TEST(test_names_are_carried_over_in_another_order)
+TEST(test_names_are_carried_over_in_another_order)
 {
     const char *n1 = draft.node_names[0], *a1 = draft.node_addresses[0];
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "n2");
@@ -56,7 +56,6 @@ START_TEST(test_names_are_carried_over_in_another_order)
     ck_assert(b.core->is_paused);
     ck_assert_int_eq(core_service(b.core, 0)->phase, PHASE_STEADY);
 }
-END_TEST
 
 static void say_more_of_n1(struct core *core)
 {
@@ -68,7 +67,7 @@ static void say_more_of_n1(struct core *core)
 }
 
 /* A controller that begins with a snapshot has only what the policy says. */
-START_TEST(test_what_is_said_of_a_node_changes)
+TEST(test_what_is_said_of_a_node_changes)
 {
     draft.adjust = say_more_of_n1;
     ck_assert(bench_adopt(&b, &draft));
@@ -78,9 +77,8 @@ START_TEST(test_what_is_said_of_a_node_changes)
     ck_assert_uint_eq(node->judged_ms, 12000);
     ck_assert_int_eq(node->parents[0], 1);
 }
-END_TEST
 
-START_TEST(test_an_address_that_left_is_released)
+TEST(test_an_address_that_left_is_released)
 {
     draft.vips = 0;
     ck_assert(bench_adopt(&b, &draft));
@@ -92,7 +90,6 @@ START_TEST(test_an_address_that_left_is_released)
     ck_assert(bench_adopt(&b, &draft));
     ck_assert_int_eq(core_vip_count(b.core), 0); /* and forgotten */
 }
-END_TEST
 
 /* The address is in the new policy, but not in the same hands: WAIT-OUT holds all the same. */
 static void check_waits_out(void)
@@ -110,7 +107,7 @@ static void check_waits_out(void)
     ck_assert_uint_eq(orders_of(ORDER_RELEASE), 0);
 }
 
-START_TEST(test_an_address_keeps_its_holder_under_another_name)
+TEST(test_an_address_keeps_its_holder_under_another_name)
 {
     uint64_t order = bench_order(&b, ORDER_HOLD, "n1");
     draft.vip[0].name = "entrance";
@@ -119,16 +116,14 @@ START_TEST(test_an_address_keeps_its_holder_under_another_name)
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_HELD);
     ck_assert_uint_eq(orders_of(ORDER_RELEASE), 0);
 }
-END_TEST
 
-START_TEST(test_an_address_on_another_interface_waits_for_the_old_one)
+TEST(test_an_address_on_another_interface_waits_for_the_old_one)
 {
     draft.vip[0].interface = "eth1";
     check_waits_out();
 }
-END_TEST
 
-START_TEST(test_each_link_has_its_own_link_local_address)
+TEST(test_each_link_has_its_own_link_local_address)
 {
     draft.vip[0].address = "fe80::1";
     ck_assert(bench_adopt(&b, &draft));
@@ -140,18 +135,16 @@ START_TEST(test_each_link_has_its_own_link_local_address)
     ck_assert_uint_eq(orders_of(ORDER_HOLD), 1);
     ck_assert_uint_eq(orders_of(ORDER_RELEASE), 1);
 }
-END_TEST
 
-START_TEST(test_an_address_of_another_service_waits_for_the_old_one)
+TEST(test_an_address_of_another_service_waits_for_the_old_one)
 {
     draft.services = 2;
     draft.members[1][0] = 1;
     draft.vip[0].service = 1;
     check_waits_out();
 }
-END_TEST
 
-START_TEST(test_a_move_waits_for_an_address_on_its_old_interface)
+TEST(test_a_move_waits_for_an_address_on_its_old_interface)
 {
     draft.vip[0].interface = "eth1";
     ck_assert(bench_adopt(&b, &draft));
@@ -163,9 +156,8 @@ START_TEST(test_a_move_waits_for_an_address_on_its_old_interface)
     bench_done(&b, ORDER_HOLD, "n2");
     ck_assert_str_eq(bench_active(&b), "n2");
 }
-END_TEST
 
-START_TEST(test_addresses_that_changed_names_with_each_other)
+TEST(test_addresses_that_changed_names_with_each_other)
 {
     draft.vips = 2;
     draft.vip[1] = (struct draft_vip){"back", "10.0.0.2", "eth0", 0};
@@ -180,18 +172,16 @@ START_TEST(test_addresses_that_changed_names_with_each_other)
     ck_assert_uint_eq(orders_of(ORDER_RELEASE), 0);
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_HELD);
 }
-END_TEST
 
-START_TEST(test_an_address_that_comes_back_waits_too)
+TEST(test_an_address_that_comes_back_waits_too)
 {
     struct draft without = draft;
     without.vips = 0;
     ck_assert(bench_adopt(&b, &without));
     check_waits_out();
 }
-END_TEST
 
-START_TEST(test_a_node_that_holds_an_address_may_not_leave)
+TEST(test_a_node_that_holds_an_address_may_not_leave)
 {
     draft.members[0][0] = 2;
     draft.members[0][1] = 0;
@@ -206,9 +196,8 @@ START_TEST(test_a_node_that_holds_an_address_may_not_leave)
     ck_assert(bench_adopt(&b, &draft));
     ck_assert_str_eq(bench_active(&b), "n2");
 }
-END_TEST
 
-START_TEST(test_a_node_that_holds_an_address_may_not_become_another_machine)
+TEST(test_a_node_that_holds_an_address_may_not_become_another_machine)
 {
     draft.node_addresses[0] = "10.9.0.99"; /* it would confirm what it never held */
     ck_assert(!bench_adopt(&b, &draft));
@@ -218,14 +207,13 @@ START_TEST(test_a_node_that_holds_an_address_may_not_become_another_machine)
     ck_assert(bench_adopt(&b, &draft));
     ck_assert_int_eq(core_node(b.core, 1)->reach, REACH_UNKNOWN);
 }
-END_TEST
 
 static void ask_another_port(struct core *core)
 {
     core_node(core, 0)->port = 2202;
 }
 
-START_TEST(test_another_port_of_the_same_address_may_be_another_machine)
+TEST(test_another_port_of_the_same_address_may_be_another_machine)
 {
     draft.adjust = ask_another_port;
     ck_assert(!bench_adopt(&b, &draft));
@@ -233,7 +221,6 @@ START_TEST(test_another_port_of_the_same_address_may_be_another_machine)
     b.core->rules = RULES_SAFE - 1;
     ck_assert(bench_adopt(&b, &draft));
 }
-END_TEST
 
 static void look_only_at_n1(struct core *core)
 {
@@ -245,7 +232,7 @@ static void look_only_at_n2(struct core *core)
     core_node(core, 1)->is_seen_only = true;
 }
 
-START_TEST(test_a_node_that_holds_an_address_is_worked_on)
+TEST(test_a_node_that_holds_an_address_is_worked_on)
 {
     draft.adjust = look_only_at_n1; /* nobody could take the address from it */
     ck_assert(!bench_adopt(&b, &draft));
@@ -258,9 +245,8 @@ START_TEST(test_a_node_that_holds_an_address_is_worked_on)
     draft.adjust = NULL;
     ck_assert(bench_adopt(&b, &draft));
 }
-END_TEST
 
-START_TEST(test_a_member_that_left_gives_its_address_to_another)
+TEST(test_a_member_that_left_gives_its_address_to_another)
 {
     draft.members[0][0] = 2;
     draft.members[0][1] = 0;
@@ -272,9 +258,8 @@ START_TEST(test_a_member_that_left_gives_its_address_to_another)
     bench_done(&b, ORDER_HOLD, "n2");
     ck_assert_str_eq(bench_active(&b), "n2");
 }
-END_TEST
 
-START_TEST(test_a_service_that_runs_on_a_leaving_member_is_not_forgotten)
+TEST(test_a_service_that_runs_on_a_leaving_member_is_not_forgotten)
 {
     bench_close(&b);
     draft.run = RUN_ACTIVE;
@@ -286,9 +271,8 @@ START_TEST(test_a_service_that_runs_on_a_leaving_member_is_not_forgotten)
     ck_assert(!bench_adopt(&b, &draft));
     ck_assert_ptr_nonnull(strstr(b.refusal, "'web' may still run on 'n1'"));
 }
-END_TEST
 
-START_TEST(test_a_service_that_left_lets_go_of_its_addresses)
+TEST(test_a_service_that_left_lets_go_of_its_addresses)
 {
     draft.service_names[0] = "shop";
     ck_assert(bench_adopt(&b, &draft));
@@ -296,9 +280,8 @@ START_TEST(test_a_service_that_left_lets_go_of_its_addresses)
     ck_assert_uint_eq(orders_of(ORDER_RELEASE), 1);
     ck_assert_uint_eq(orders_of(ORDER_HOLD), 0);
 }
-END_TEST
 
-START_TEST(test_in_the_middle_of_a_move)
+TEST(test_in_the_middle_of_a_move)
 {
     bench_say(&b, 1, 0, STATE_CRITICAL);
     uint64_t release = bench_order(&b, ORDER_RELEASE, "n1");
@@ -310,9 +293,8 @@ START_TEST(test_in_the_middle_of_a_move)
     bench_done(&b, ORDER_HOLD, "n2");
     ck_assert_str_eq(bench_active(&b), "n2");
 }
-END_TEST
 
-START_TEST(test_the_target_leaves_in_the_middle_of_a_move)
+TEST(test_the_target_leaves_in_the_middle_of_a_move)
 {
     draft.nodes = 3;
     draft.members[0][2] = 3;
@@ -328,9 +310,8 @@ START_TEST(test_the_target_leaves_in_the_middle_of_a_move)
     ck_assert_uint_ne(bench_order(&b, ORDER_HOLD, "n3"), 0);
     ck_assert_uint_eq(orders_of(ORDER_HOLD), 1); /* in one place only */
 }
-END_TEST
 
-START_TEST(test_in_the_middle_of_a_restart)
+TEST(test_in_the_middle_of_a_restart)
 {
     draft.can_restart = true;
     ck_assert(bench_adopt(&b, &draft));
@@ -343,9 +324,8 @@ START_TEST(test_in_the_middle_of_a_restart)
     bench_tell(&b, ORDER_RESTART, restart, "web", "n1", RESULT_DONE);
     ck_assert_int_eq(core_member(b.core, 0)->step, STEP_CONFIRMING);
 }
-END_TEST
 
-START_TEST(test_budgets_and_waiting_times_go_over)
+TEST(test_budgets_and_waiting_times_go_over)
 {
     draft.failback_auto = true;
     ck_assert(bench_adopt(&b, &draft));
@@ -359,39 +339,5 @@ START_TEST(test_budgets_and_waiting_times_go_over)
     ck_assert_uint_eq(core_service_more(b.core, core_service(b.core, 0))->moves.count, 1);
     ck_assert_int_eq(core_next_deadline(b.core), due_ms);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core adopt");
-    TCase *t = tcase_create("adopt");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, test_the_same_policy_again_changes_nothing);
-    tcase_add_test(t, test_names_are_carried_over_in_another_order);
-    tcase_add_test(t, test_what_is_said_of_a_node_changes);
-    tcase_add_test(t, test_an_address_that_left_is_released);
-    tcase_add_test(t, test_an_address_keeps_its_holder_under_another_name);
-    tcase_add_test(t, test_an_address_on_another_interface_waits_for_the_old_one);
-    tcase_add_test(t, test_each_link_has_its_own_link_local_address);
-    tcase_add_test(t, test_an_address_of_another_service_waits_for_the_old_one);
-    tcase_add_test(t, test_a_move_waits_for_an_address_on_its_old_interface);
-    tcase_add_test(t, test_addresses_that_changed_names_with_each_other);
-    tcase_add_test(t, test_an_address_that_comes_back_waits_too);
-    tcase_add_test(t, test_a_node_that_holds_an_address_may_not_leave);
-    tcase_add_test(t, test_a_node_that_holds_an_address_may_not_become_another_machine);
-    tcase_add_test(t, test_another_port_of_the_same_address_may_be_another_machine);
-    tcase_add_test(t, test_a_node_that_holds_an_address_is_worked_on);
-    tcase_add_test(t, test_a_member_that_left_gives_its_address_to_another);
-    tcase_add_test(t, test_a_service_that_runs_on_a_leaving_member_is_not_forgotten);
-    tcase_add_test(t, test_a_service_that_left_lets_go_of_its_addresses);
-    tcase_add_test(t, test_in_the_middle_of_a_move);
-    tcase_add_test(t, test_the_target_leaves_in_the_middle_of_a_move);
-    tcase_add_test(t, test_in_the_middle_of_a_restart);
-    tcase_add_test(t, test_budgets_and_waiting_times_go_over);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

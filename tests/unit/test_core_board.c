@@ -3,6 +3,7 @@
 #include "tests/unit/core_fixture.h"
 
 #include "orchestrator/core/verdicts/controllers.h"
+#include "tests/harness/harness.h"
 
 static struct bench b;
 
@@ -46,7 +47,7 @@ static void gather(const char *board)
 
 /* ---------------------------------------------------------------- agreement */
 
-START_TEST(test_who_has_not_looked_yet_counts_as_able)
+TEST(test_who_has_not_looked_yet_counts_as_able)
 {
     bench_board(&b, "VVV");
     for (uint32_t seat = 1; seat <= 3; seat++)
@@ -56,9 +57,8 @@ START_TEST(test_who_has_not_looked_yet_counts_as_able)
     bench_say(&b, 3, 0, STATE_CRITICAL);
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_what_is_well_stays_so_when_another_one_joins)
+TEST(test_what_is_well_stays_so_when_another_one_joins)
 {
     gather("V");
     ck_assert_int_eq(verdict(), STATE_OK);
@@ -70,9 +70,8 @@ START_TEST(test_what_is_well_stays_so_when_another_one_joins)
     bench_say(&b, 2, 0, STATE_CRITICAL);
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_what_too_few_have_looked_at_is_not_known)
+TEST(test_what_too_few_have_looked_at_is_not_known)
 {
     bench_board(&b, "VVV");
     for (uint32_t seat = 1; seat <= 3; seat++)
@@ -83,9 +82,8 @@ START_TEST(test_what_too_few_have_looked_at_is_not_known)
     ck_assert(check_of(0)->is_known);
     ck_assert_int_eq(verdict(), STATE_OK);
 }
-END_TEST
 
-START_TEST(test_unknown_is_an_abstention)
+TEST(test_unknown_is_an_abstention)
 {
     gather("VVV");
     bench_say(&b, 1, 0, STATE_UNKNOWN);
@@ -95,9 +93,8 @@ START_TEST(test_unknown_is_an_abstention)
     bench_say(&b, 3, 0, STATE_CRITICAL);
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_one_vantage_point_decides_nothing_where_there_are_more)
+TEST(test_one_vantage_point_decides_nothing_where_there_are_more)
 {
     gather("VVV");
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -108,9 +105,8 @@ START_TEST(test_one_vantage_point_decides_nothing_where_there_are_more)
     bench_presence(&b, 3, false, 0);
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_all_any_and_a_number)
+TEST(test_all_any_and_a_number)
 {
     gather("VVVVV");
     check_of(0)->agree = AGREE_ALL;
@@ -133,9 +129,8 @@ START_TEST(test_all_any_and_a_number)
     bench_wait(&b, 1);
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_a_witness_sees_nothing)
+TEST(test_a_witness_sees_nothing)
 {
     gather("VVW");
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -144,9 +139,8 @@ START_TEST(test_a_witness_sees_nothing)
     bench_say(&b, 2, 0, STATE_CRITICAL);
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_opinions_leave_with_their_author)
+TEST(test_opinions_leave_with_their_author)
 {
     gather("VVV");
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -161,9 +155,8 @@ START_TEST(test_opinions_leave_with_their_author)
     ck_assert(bench_told(&b, EVENT_CONTROLLER, "is no longer a controller"));
     ck_assert_int_eq(verdict(), STATE_UNKNOWN);
 }
-END_TEST
 
-START_TEST(test_who_lagged_does_not_count)
+TEST(test_who_lagged_does_not_count)
 {
     gather("VVV");
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -174,11 +167,10 @@ START_TEST(test_who_lagged_does_not_count)
     bench_calm(&b, 2, true);
     ck_assert_int_eq(verdict(), STATE_CRITICAL); /* what it thought before still stands */
 }
-END_TEST
 
 /* ---------------------------------------------------------------- a new leader */
 
-START_TEST(test_a_new_leader_waits_until_enough_came_forward)
+TEST(test_a_new_leader_waits_until_enough_came_forward)
 {
     gather("VVV");
     bench_settle(&b);
@@ -195,9 +187,8 @@ START_TEST(test_a_new_leader_waits_until_enough_came_forward)
     ck_assert_str_eq(bench_active(&b), "n1");
     ck_assert_int_ne(core_service(b.core, 0)->phase, PHASE_STEADY);
 }
-END_TEST
 
-START_TEST(test_rule_20_not_gathered)
+TEST(test_rule_20_not_gathered)
 {
     gather("VVV");
     bench_settle(&b);
@@ -213,9 +204,8 @@ START_TEST(test_rule_20_not_gathered)
     bench_presence(&b, 2, true, 2);
     ck_assert_int_ne(core_service(b.core, 0)->phase, PHASE_STEADY);
 }
-END_TEST
 
-START_TEST(test_who_is_given_up_is_not_waited_for)
+TEST(test_who_is_given_up_is_not_waited_for)
 {
     gather("VVW");
     bench_leader(&b, 1);
@@ -224,9 +214,8 @@ START_TEST(test_who_is_given_up_is_not_waited_for)
     bench_presence(&b, 2, false, 0);
     ck_assert(core_is_gathered(b.core, NULL, NULL));
 }
-END_TEST
 
-START_TEST(test_opinions_outlive_a_change_of_leaders_but_not_a_restart)
+TEST(test_opinions_outlive_a_change_of_leaders_but_not_a_restart)
 {
     gather("VVV");
     for (uint32_t seat = 1; seat <= 3; seat++)
@@ -240,11 +229,10 @@ START_TEST(test_opinions_outlive_a_change_of_leaders_but_not_a_restart)
     bench_presence(&b, 2, true, 78);
     ck_assert_int_ne(verdict(), STATE_CRITICAL);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- confirm on suspicion */
 
-START_TEST(test_answers_of_all_together_do_for_those_of_one)
+TEST(test_answers_of_all_together_do_for_those_of_one)
 {
     gather("VVV");
     bench_doubt(&b, 1, 0, STATE_OK, STATE_CRITICAL, 1);
@@ -258,9 +246,8 @@ START_TEST(test_answers_of_all_together_do_for_those_of_one)
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
     ck_assert(!core_is_doubted(b.core, 0));
 }
-END_TEST
 
-START_TEST(test_many_answers_of_one_are_not_enough)
+TEST(test_many_answers_of_one_are_not_enough)
 {
     gather("VVV");
     bench_doubt(&b, 1, 0, STATE_OK, STATE_CRITICAL, 50);
@@ -269,9 +256,8 @@ START_TEST(test_many_answers_of_one_are_not_enough)
     bench_doubt(&b, 2, 0, STATE_OK, STATE_CRITICAL, 1); /* one is sure, one begins to doubt */
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_a_doubt_that_is_withdrawn_is_over)
+TEST(test_a_doubt_that_is_withdrawn_is_over)
 {
     gather("VVV");
     bench_doubt(&b, 1, 0, STATE_OK, STATE_CRITICAL, 1);
@@ -281,9 +267,8 @@ START_TEST(test_a_doubt_that_is_withdrawn_is_over)
     bench_doubt(&b, 3, 0, STATE_OK, STATE_CRITICAL, 1);
     ck_assert_int_eq(verdict(), STATE_OK);
 }
-END_TEST
 
-START_TEST(test_the_way_back_is_confirmed_as_well)
+TEST(test_the_way_back_is_confirmed_as_well)
 {
     gather("VVV");
     for (uint32_t seat = 1; seat <= 3; seat++)
@@ -293,9 +278,8 @@ START_TEST(test_the_way_back_is_confirmed_as_well)
     bench_doubt(&b, 2, 0, STATE_CRITICAL, STATE_OK, 1);
     ck_assert_int_eq(verdict(), STATE_OK);
 }
-END_TEST
 
-START_TEST(test_doubts_of_the_blind_do_not_count)
+TEST(test_doubts_of_the_blind_do_not_count)
 {
     gather("VVV");
     bench_doubt(&b, 1, 0, STATE_OK, STATE_CRITICAL, 1);
@@ -304,10 +288,9 @@ START_TEST(test_doubts_of_the_blind_do_not_count)
     bench_sight(&b, 2, false);
     ck_assert_int_eq(verdict(), STATE_OK);
 }
-END_TEST
 
 /* A verdict that was reached by doubts stays while the controllers become sure of it. */
-START_TEST(test_no_flapping_between_doubt_and_certainty)
+TEST(test_no_flapping_between_doubt_and_certainty)
 {
     gather("VVV");
     for (uint32_t seat = 1; seat <= 3; seat++)
@@ -320,7 +303,6 @@ START_TEST(test_no_flapping_between_doubt_and_certainty)
         ck_assert_int_eq(verdict(), STATE_CRITICAL);
     }
 }
-END_TEST
 
 /* ---------------------------------------------------------------- who looks */
 
@@ -335,7 +317,7 @@ static uint32_t watchers_of(int32_t check)
     return bits;
 }
 
-START_TEST(test_all_look_each_at_its_turn)
+TEST(test_all_look_each_at_its_turn)
 {
     struct assignment assignment;
     gather("V-VW");
@@ -344,9 +326,8 @@ START_TEST(test_all_look_each_at_its_turn)
     ck_assert_uint_eq(assignment.rank, 1);
     ck_assert_uint_eq(assignment.count, 2);
 }
-END_TEST
 
-START_TEST(test_some_look_and_another_takes_over)
+TEST(test_some_look_and_another_takes_over)
 {
     gather("VVVVV");
     check_of(0)->vantage = VANTAGE_NUMBER;
@@ -362,10 +343,9 @@ START_TEST(test_some_look_and_another_takes_over)
     bench_presence(&b, lost, true, lost);
     ck_assert_uint_eq(watchers_of(0), before);
 }
-END_TEST
 
 /* The work of those who look is spread: no controller gets much more than another. */
-START_TEST(test_some_look_evenly)
+TEST(test_some_look_evenly)
 {
     uint32_t counts[CONTROLLERS_MAX + 1] = {0};
     gather("VVVVV");
@@ -381,9 +361,8 @@ START_TEST(test_some_look_evenly)
         ck_assert_msg(counts[seat] > 320 && counts[seat] < 480, "seat %u: %u of 2000", seat,
                       counts[seat]);
 }
-END_TEST
 
-START_TEST(test_named_controllers_look)
+TEST(test_named_controllers_look)
 {
     gather("VVV");
     text_copy(b.core->vantage_names[0], NAME_SIZE, "c3");
@@ -397,7 +376,6 @@ START_TEST(test_named_controllers_look)
     bench_say(&b, 3, 0, STATE_CRITICAL);
     ck_assert_int_eq(verdict(), STATE_CRITICAL); /* the only one who looks */
 }
-END_TEST
 
 /* ---------------------------------------------------------------- reach, rules */
 
@@ -408,7 +386,7 @@ static void reach(uint32_t controller, const char *node, bool is_up)
                                            is_up ? "" : "timed out", ""}});
 }
 
-START_TEST(test_the_leaders_reach_is_what_counts)
+TEST(test_the_leaders_reach_is_what_counts)
 {
     gather("VVV");
     reach(1, "n1", true);
@@ -418,9 +396,8 @@ START_TEST(test_the_leaders_reach_is_what_counts)
     ck_assert_int_eq(core_node(b.core, 0)->reach, REACH_DOWN);
     ck_assert(bench_told(&b, EVENT_REACH, "does not reach it"));
 }
-END_TEST
 
-START_TEST(test_another_would_lead_better)
+TEST(test_another_would_lead_better)
 {
     gather("VVVv");
     reach(1, "n1", true);
@@ -436,10 +413,9 @@ START_TEST(test_another_would_lead_better)
     bench_sight(&b, 2, false);
     ck_assert_uint_eq(core_better_leader(b.core), 0);
 }
-END_TEST
 
 /* Until it has logged in again, it could renew no lease. */
-START_TEST(test_a_controller_that_comes_back_reaches_nothing_yet)
+TEST(test_a_controller_that_comes_back_reaches_nothing_yet, .rows = 2)
 {
     bool was_missed = _i == 1;
     gather("VVV");
@@ -456,9 +432,8 @@ START_TEST(test_a_controller_that_comes_back_reaches_nothing_yet)
     reach(2, "n1", true);
     ck_assert_uint_eq(core_better_leader(b.core), 2);
 }
-END_TEST
 
-START_TEST(test_a_new_leader_does_not_find_what_it_reached_before_its_absence)
+TEST(test_a_new_leader_does_not_find_what_it_reached_before_its_absence)
 {
     gather("VVV");
     reach(1, "n2", false);
@@ -467,9 +442,8 @@ START_TEST(test_a_new_leader_does_not_find_what_it_reached_before_its_absence)
     bench_leader(&b, 2);
     ck_assert_int_eq(core_node(b.core, 1)->reach, REACH_DOWN);
 }
-END_TEST
 
-START_TEST(test_the_successor_is_the_voter_that_reaches_most)
+TEST(test_the_successor_is_the_voter_that_reaches_most)
 {
     gather("VVVv");
     ck_assert_uint_eq(controllers_successor(b.core), 0);
@@ -485,7 +459,6 @@ START_TEST(test_the_successor_is_the_voter_that_reaches_most)
     bench_sight(&b, 2, false);
     ck_assert_uint_eq(controllers_successor(b.core), 3);
 }
-END_TEST
 
 static void knows(uint32_t controller, uint32_t rules)
 {
@@ -497,7 +470,7 @@ static void knows(uint32_t controller, uint32_t rules)
                                               .text = ""}});
 }
 
-START_TEST(test_new_rules_wait_for_the_last_controller)
+TEST(test_new_rules_wait_for_the_last_controller)
 {
     gather("VVW");
     uint32_t first = b.core->rules = core_rules_max;
@@ -510,11 +483,10 @@ START_TEST(test_new_rules_wait_for_the_last_controller)
     knows(2, first); /* there is no way back */
     ck_assert_uint_eq(b.core->rules, first + 1);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- rule 22 */
 
-START_TEST(test_rule_22_what_is_gone_holds_nobody)
+TEST(test_rule_22_what_is_gone_holds_nobody)
 {
     gather("VVV");
     bench_settle(&b);
@@ -525,47 +497,5 @@ START_TEST(test_rule_22_what_is_gone_holds_nobody)
     bench_presence(&b, 3, false, 3);
     ck_assert_int_ne(core_service(b.core, 0)->phase, PHASE_STEADY);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core board");
-    TCase *t = tcase_create("board");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, test_who_has_not_looked_yet_counts_as_able);
-    tcase_add_test(t, test_what_is_well_stays_so_when_another_one_joins);
-    tcase_add_test(t, test_what_too_few_have_looked_at_is_not_known);
-    tcase_add_test(t, test_unknown_is_an_abstention);
-    tcase_add_test(t, test_one_vantage_point_decides_nothing_where_there_are_more);
-    tcase_add_test(t, test_all_any_and_a_number);
-    tcase_add_test(t, test_a_witness_sees_nothing);
-    tcase_add_test(t, test_opinions_leave_with_their_author);
-    tcase_add_test(t, test_who_lagged_does_not_count);
-    tcase_add_test(t, test_a_new_leader_waits_until_enough_came_forward);
-    tcase_add_test(t, test_rule_20_not_gathered);
-    tcase_add_test(t, test_who_is_given_up_is_not_waited_for);
-    tcase_add_test(t, test_opinions_outlive_a_change_of_leaders_but_not_a_restart);
-    tcase_add_test(t, test_answers_of_all_together_do_for_those_of_one);
-    tcase_add_test(t, test_many_answers_of_one_are_not_enough);
-    tcase_add_test(t, test_a_doubt_that_is_withdrawn_is_over);
-    tcase_add_test(t, test_the_way_back_is_confirmed_as_well);
-    tcase_add_test(t, test_doubts_of_the_blind_do_not_count);
-    tcase_add_test(t, test_no_flapping_between_doubt_and_certainty);
-    tcase_add_test(t, test_all_look_each_at_its_turn);
-    tcase_add_test(t, test_some_look_and_another_takes_over);
-    tcase_add_test(t, test_some_look_evenly);
-    tcase_add_test(t, test_named_controllers_look);
-    tcase_add_test(t, test_the_leaders_reach_is_what_counts);
-    tcase_add_test(t, test_another_would_lead_better);
-    tcase_add_loop_test(t, test_a_controller_that_comes_back_reaches_nothing_yet, 0, 2);
-    tcase_add_test(t, test_a_new_leader_does_not_find_what_it_reached_before_its_absence);
-    tcase_add_test(t, test_the_successor_is_the_voter_that_reaches_most);
-    tcase_add_test(t, test_new_rules_wait_for_the_last_controller);
-    tcase_add_test(t, test_rule_22_what_is_gone_holds_nobody);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -1,4 +1,5 @@
 /* Thousands of services that fail together: rule 33. One node runs them all, another is a spare. */
+#include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
 #include <stdio.h>
@@ -62,7 +63,7 @@ static uint32_t count_restarts(void)
     return count;
 }
 
-START_TEST(test_rule_33_services_wait_for_their_turn)
+TEST(test_rule_33_services_wait_for_their_turn)
 {
     for (uint32_t i = 0; i < SERVICES; i++)
         bench_say(&b, 1, i, STATE_CRITICAL);
@@ -79,7 +80,6 @@ START_TEST(test_rule_33_services_wait_for_their_turn)
     }
     ck_assert_uint_eq(count_restarts(), 0);
 }
-END_TEST
 
 /* Service i has the address i, and the members 2i on n1 and 2i + 1 on n2, without checks. */
 static void open_pair(enum run_mode run)
@@ -142,7 +142,7 @@ static uint32_t obey(void)
     }
 }
 
-START_TEST(test_rule_33_a_drain_takes_turns)
+TEST(test_rule_33_a_drain_takes_turns, .rows = 2)
 {
     bench_close(&b);
     open_pair(_i == 0 ? RUN_EVERYWHERE : RUN_ACTIVE);
@@ -154,9 +154,8 @@ START_TEST(test_rule_33_a_drain_takes_turns)
     for (int32_t i = 0; i < SERVICES; i++)
         ck_assert_int_eq(core_vip(b.core, i)->holder, 1);
 }
-END_TEST
 
-START_TEST(test_many_addresses_have_more_time_to_be_acquired)
+TEST(test_many_addresses_have_more_time_to_be_acquired)
 {
     bench_close(&b);
     open_pair(RUN_EVERYWHERE);
@@ -165,20 +164,5 @@ START_TEST(test_many_addresses_have_more_time_to_be_acquired)
     bench_wait(&b, 500);
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_RELEASING);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core busy");
-    TCase *tcase = tcase_create("busy");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, test_rule_33_services_wait_for_their_turn);
-    tcase_add_loop_test(tcase, test_rule_33_a_drain_takes_turns, 0, 2);
-    tcase_add_test(tcase, test_many_addresses_have_more_time_to_be_acquired);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -4,6 +4,7 @@
 
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/rules/decide.h"
+#include "tests/harness/harness.h"
 
 static struct bench b;
 
@@ -25,7 +26,7 @@ static void open_four(void)
     bench_settle(&b);
 }
 
-START_TEST(test_rule_21_many_at_once)
+TEST(test_rule_21_many_at_once)
 {
     open_four();
     bench_say(&b, 1, 2, STATE_CRITICAL);
@@ -40,9 +41,8 @@ START_TEST(test_rule_21_many_at_once)
     bench_wait(&b, 1); /* it was looked at again, and is so */
     ck_assert_int_ne(core_service(b.core, 0)->phase, PHASE_STEADY);
 }
-END_TEST
 
-START_TEST(test_rule_21_not_so_many_or_not_at_once)
+TEST(test_rule_21_not_so_many_or_not_at_once)
 {
     open_four();
     bench_say(&b, 1, 2, STATE_CRITICAL);
@@ -55,9 +55,8 @@ START_TEST(test_rule_21_not_so_many_or_not_at_once)
     bench_say(&b, 1, 0, STATE_CRITICAL);
     ck_assert_int_ne(core_service(b.core, 0)->phase, PHASE_STEADY);
 }
-END_TEST
 
-START_TEST(test_rule_21_nodes_in_maintenance_have_not_failed)
+TEST(test_rule_21_nodes_in_maintenance_have_not_failed)
 {
     for (uint32_t rules = RULES_SAFE; rules <= RULES_SAFE_MAINTENANCE; rules++) {
         open_four();
@@ -69,7 +68,6 @@ START_TEST(test_rule_21_nodes_in_maintenance_have_not_failed)
         ck_assert_int_eq(bench_rule(&b) == RULE_MANY_AT_ONCE, rules == RULES_SAFE);
     }
 }
-END_TEST
 
 static const struct {
     uint8_t sites[4];
@@ -81,7 +79,7 @@ static const struct {
     {{0, 0, 0, 1}, 3, true},
 };
 
-START_TEST(test_rule_21_counts_one_lost_site_as_one_node)
+TEST(test_rule_21_counts_one_lost_site_as_one_node, .rows = COUNT_OF(site_losses))
 {
     open_four();
     b.core->sites.count = 3;
@@ -94,9 +92,8 @@ START_TEST(test_rule_21_counts_one_lost_site_as_one_node)
         bench_reach(&b, core_node(b.core, (int32_t)i)->name, false);
     ck_assert_int_eq(b.core->is_many_held, site_losses[_i].is_held);
 }
-END_TEST
 
-START_TEST(test_rule_21_an_operator_may)
+TEST(test_rule_21_an_operator_may)
 {
     open_four();
     for (uint32_t check = 0; check < 3; check++)
@@ -105,10 +102,9 @@ START_TEST(test_rule_21_an_operator_may)
     bench_ask(&b, VERB_FAILOVER, "web", "n4");
     ck_assert_int_ne(core_service(b.core, 0)->phase, PHASE_STEADY);
 }
-END_TEST
 
 /* web on n1 to n3; n4 is a switch, on which nothing runs. */
-START_TEST(test_rule_21_counts_only_what_can_fail)
+TEST(test_rule_21_counts_only_what_can_fail)
 {
     struct draft draft = draft_pair();
     draft.nodes = 4;
@@ -119,7 +115,6 @@ START_TEST(test_rule_21_counts_only_what_can_fail)
         bench_say(&b, 1, 2 - check, STATE_CRITICAL);
     ck_assert(bench_told(&b, EVENT_HOLD, "3 of 3 nodes failed at once"));
 }
-END_TEST
 
 /* ---------------------------------------------------------------- rule 31 */
 
@@ -168,7 +163,7 @@ static void lose_rack(void)
     bench_say(&b, 1, 0, STATE_CRITICAL);
 }
 
-START_TEST(test_rule_31_a_node_behind_a_dead_switch_is_not_switched_off)
+TEST(test_rule_31_a_node_behind_a_dead_switch_is_not_switched_off)
 {
     open_rack(RUN_ACTIVE, FENCING_AUTO);
     lose_rack();
@@ -180,10 +175,9 @@ START_TEST(test_rule_31_a_node_behind_a_dead_switch_is_not_switched_off)
     bench_say(&b, 1, SWITCH_CHECK, STATE_OK); /* it is n1 itself after all */
     ck_assert_int_eq(core_node(b.core, 0)->fence, FENCE_RUNNING);
 }
-END_TEST
 
 /* The move had begun before the switch was seen to be down. */
-START_TEST(test_rule_31_also_when_the_parent_is_judged_later)
+TEST(test_rule_31_also_when_the_parent_is_judged_later)
 {
     open_rack(RUN_ACTIVE, FENCING_AUTO);
     bench_reach(&b, "n1", false);
@@ -196,7 +190,6 @@ START_TEST(test_rule_31_also_when_the_parent_is_judged_later)
     bench_ask(&b, VERB_FENCED, "", "n1"); /* somebody knows better */
     ck_assert_str_eq(bench_active(&b), "n2");
 }
-END_TEST
 
 /* n1 is lost, and what asks the switch takes longer than nodes are out of reach before they are
  * switched off. */
@@ -215,7 +208,7 @@ static void lose_n1(bool also_n2)
     bench_wait(&b, 5000);
 }
 
-START_TEST(test_rule_31_the_parents_are_asked_first)
+TEST(test_rule_31_the_parents_are_asked_first)
 {
     lose_n1(true);
     ck_assert_int_eq(core_node(b.core, 0)->fence, FENCE_IDLE);
@@ -226,9 +219,8 @@ START_TEST(test_rule_31_the_parents_are_asked_first)
     bench_wait(&b, 7000);
     ck_assert_int_eq(core_node(b.core, 0)->fence, FENCE_RUNNING);
 }
-END_TEST
 
-START_TEST(test_rule_31_a_parent_that_answers_late_is_heard)
+TEST(test_rule_31_a_parent_that_answers_late_is_heard)
 {
     lose_n1(true);
     bench_say(&b, 1, SWITCH_CHECK, STATE_CRITICAL);
@@ -236,17 +228,15 @@ START_TEST(test_rule_31_a_parent_that_answers_late_is_heard)
     ck_assert_int_eq(core_node(b.core, 0)->fence, FENCE_IDLE);
     ck_assert_int_eq(core_node(b.core, 0)->fence_rule, RULE_HIDDEN);
 }
-END_TEST
 
-START_TEST(test_rule_31_what_is_reached_proves_its_parents)
+TEST(test_rule_31_what_is_reached_proves_its_parents)
 {
     lose_n1(false);
     ck_assert_int_eq(core_node(b.core, 0)->fence, FENCE_RUNNING);
 }
-END_TEST
 
 /* Nothing would tell that n2 fails, through which n1 is reached as well. */
-START_TEST(test_rule_31_only_parents_that_are_asked_are_waited_for)
+TEST(test_rule_31_only_parents_that_are_asked_are_waited_for)
 {
     struct decision d;
     lose_n1(true);
@@ -254,10 +244,9 @@ START_TEST(test_rule_31_only_parents_that_are_asked_are_waited_for)
     fence_decide(b.core, 0, NULL, &d);
     ck_assert(d.acts);
 }
-END_TEST
 
 /* web and db run on n1, and one of them may not wait. */
-START_TEST(test_rule_31_who_requires_it_does_not_wait_for_parents)
+TEST(test_rule_31_who_requires_it_does_not_wait_for_parents, .rows = 2)
 {
     struct draft draft = draft_pair();
     draft.nodes = 4;
@@ -284,10 +273,9 @@ START_TEST(test_rule_31_who_requires_it_does_not_wait_for_parents)
     bench_wait(&b, 5000);
     ck_assert_int_eq(core_node(b.core, 0)->fence, FENCE_RUNNING);
 }
-END_TEST
 
 /* n1 is reached although the switch does not answer, until it is switched off. */
-START_TEST(test_rule_21_counts_anew_when_a_node_is_off)
+TEST(test_rule_21_counts_anew_when_a_node_is_off)
 {
     open_rack(RUN_EVERYWHERE, FENCING_AUTO);
     bench_reach(&b, "n2", false);
@@ -297,18 +285,16 @@ START_TEST(test_rule_21_counts_anew_when_a_node_is_off)
     bench_done(&b, ORDER_FENCE, "n1");
     ck_assert_uint_eq(b.core->many_nodes, 2);
 }
-END_TEST
 
-START_TEST(test_rule_31_but_with_fencing_required_it_is)
+TEST(test_rule_31_but_with_fencing_required_it_is)
 {
     open_rack(RUN_ACTIVE, FENCING_REQUIRED);
     lose_rack();
     bench_wait(&b, 5000);
     ck_assert_int_eq(core_node(b.core, 0)->fence, FENCE_RUNNING);
 }
-END_TEST
 
-START_TEST(test_rule_31_an_operator_may_have_it_switched_off)
+TEST(test_rule_31_an_operator_may_have_it_switched_off)
 {
     open_rack(RUN_ACTIVE, FENCING_AUTO);
     lose_rack();
@@ -317,10 +303,9 @@ START_TEST(test_rule_31_an_operator_may_have_it_switched_off)
     bench_wait(&b, 5000);
     ck_assert_int_eq(core_node(b.core, 0)->fence, FENCE_RUNNING);
 }
-END_TEST
 
 /* What ends with its lease goes on elsewhere; and what fails with one switch failed once. */
-START_TEST(test_rule_31_a_leased_address_leaves_it)
+TEST(test_rule_31_a_leased_address_leaves_it)
 {
     open_rack(RUN_EVERYWHERE, FENCING_AUTO);
     lose_rack();
@@ -332,7 +317,6 @@ START_TEST(test_rule_31_a_leased_address_leaves_it)
     ck_assert(decide_may_leave(b.core, 1, NULL, &d)); /* n2 was left with it */
     ck_assert(!decide_may_leave(b.core, 2, NULL, &d));
 }
-END_TEST
 
 /* ---------------------------------------------------------------- rule 3 for one object */
 
@@ -347,7 +331,7 @@ static void open_pair(enum run_mode run)
     bench_settle(&b);
 }
 
-START_TEST(test_rule_03_a_service_is_paused_alone)
+TEST(test_rule_03_a_service_is_paused_alone)
 {
     open_pair(RUN_EVERYWHERE);
     bench_ask(&b, VERB_PAUSE_OBJECT, "web", "");
@@ -360,9 +344,8 @@ START_TEST(test_rule_03_a_service_is_paused_alone)
     bench_ask(&b, VERB_RESUME_OBJECT, "web", "");
     ck_assert_int_eq(core_member(b.core, 0)->step, STEP_RESTARTING);
 }
-END_TEST
 
-START_TEST(test_rule_03_a_paused_node_keeps_what_it_has_and_gets_nothing)
+TEST(test_rule_03_a_paused_node_keeps_what_it_has_and_gets_nothing)
 {
     open_pair(RUN_EVERYWHERE);
     bench_ask(&b, VERB_PAUSE_OBJECT, "n2", "");
@@ -379,9 +362,8 @@ START_TEST(test_rule_03_a_paused_node_keeps_what_it_has_and_gets_nothing)
     ck_assert_str_eq(bench_active(&b), "n3");
     ck_assert_int_eq(bench_rule(&b), RULE_PAUSED);
 }
-END_TEST
 
-START_TEST(test_rule_03_the_pause_of_an_object_ends_by_itself)
+TEST(test_rule_03_the_pause_of_an_object_ends_by_itself)
 {
     struct draft draft = draft_pair();
     open_pair(RUN_EVERYWHERE);
@@ -395,9 +377,8 @@ START_TEST(test_rule_03_the_pause_of_an_object_ends_by_itself)
     ck_assert(bench_told(&b, EVENT_OPERATOR, "the pause of web has expired"));
     ck_assert_uint_eq(b.core->pause_count, 0);
 }
-END_TEST
 
-START_TEST(test_rule_03_what_cannot_be_paused)
+TEST(test_rule_03_what_cannot_be_paused)
 {
     open_pair(RUN_EVERYWHERE);
     bench_ask(&b, VERB_PAUSE_OBJECT, "nobody", "");
@@ -408,9 +389,8 @@ START_TEST(test_rule_03_what_cannot_be_paused)
     ck_assert(b.effects.is_accepted);
     ck_assert_uint_eq(b.core->pause_count, 1);
 }
-END_TEST
 
-START_TEST(test_rule_03_a_node_may_have_the_name_of_a_service)
+TEST(test_rule_03_a_node_may_have_the_name_of_a_service)
 {
     struct draft draft = draft_pair();
     char name[ID_SIZE];
@@ -421,44 +401,5 @@ START_TEST(test_rule_03_a_node_may_have_the_name_of_a_service)
     bench_ask(&b, VERB_RESUME_OBJECT, name, "");
     ck_assert_uint_eq(b.core->pause_count, 0);
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        test_rule_21_many_at_once,
-        test_rule_21_not_so_many_or_not_at_once,
-        test_rule_21_an_operator_may,
-        test_rule_21_nodes_in_maintenance_have_not_failed,
-        test_rule_21_counts_only_what_can_fail,
-        test_rule_31_a_node_behind_a_dead_switch_is_not_switched_off,
-        test_rule_31_also_when_the_parent_is_judged_later,
-        test_rule_31_the_parents_are_asked_first,
-        test_rule_31_a_parent_that_answers_late_is_heard,
-        test_rule_31_what_is_reached_proves_its_parents,
-        test_rule_31_only_parents_that_are_asked_are_waited_for,
-        test_rule_21_counts_anew_when_a_node_is_off,
-        test_rule_31_but_with_fencing_required_it_is,
-        test_rule_31_an_operator_may_have_it_switched_off,
-        test_rule_31_a_leased_address_leaves_it,
-        test_rule_03_a_service_is_paused_alone,
-        test_rule_03_a_paused_node_keeps_what_it_has_and_gets_nothing,
-        test_rule_03_the_pause_of_an_object_ends_by_itself,
-        test_rule_03_what_cannot_be_paused,
-        test_rule_03_a_node_may_have_the_name_of_a_service,
-    };
-    TCase *tcase = tcase_create("calm");
-    tcase_add_checked_fixture(tcase, NULL, teardown);
-    for (size_t i = 0; i < sizeof(tests) / sizeof(tests[0]); i++)
-        tcase_add_test(tcase, tests[i]);
-    tcase_add_loop_test(tcase, test_rule_31_who_requires_it_does_not_wait_for_parents, 0, 2);
-    tcase_add_loop_test(tcase, test_rule_21_counts_one_lost_site_as_one_node, 0,
-                        sizeof(site_losses) / sizeof(site_losses[0]));
-    Suite *suite = suite_create("core_calm");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
-}
+SUITE(.teardown = teardown);

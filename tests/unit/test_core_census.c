@@ -2,6 +2,7 @@
 #include "tests/unit/core_walk.h"
 
 #include "orchestrator/core/state/snapshot.h"
+#include "tests/harness/harness.h"
 
 static struct bench b;
 static struct draft draft;
@@ -55,7 +56,7 @@ static void census(struct crowd crowd)
 
 /* ---------------------------------------------------------------- agreement */
 
-START_TEST(test_a_majority_is_one_of_all_who_look)
+TEST(test_a_majority_is_one_of_all_who_look)
 {
     gather("VVV");
     census((struct crowd){.watchers = 2, .critical = 2});
@@ -69,9 +70,8 @@ START_TEST(test_a_majority_is_one_of_all_who_look)
     census((struct crowd){.watchers = 200, .ok = 95, .warning = 105});
     ck_assert_int_eq(verdict(), STATE_WARNING);
 }
-END_TEST
 
-START_TEST(test_controllers_are_outvoted_in_both_ways)
+TEST(test_controllers_are_outvoted_in_both_ways)
 {
     gather("VVV");
     for (uint32_t seat = 1; seat <= 3; seat++)
@@ -82,9 +82,8 @@ START_TEST(test_controllers_are_outvoted_in_both_ways)
     census((struct crowd){.watchers = 4, .ok = 3, .critical = 1});
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_all)
+TEST(test_all)
 {
     gather("VVV");
     check_of(0)->agree = AGREE_ALL;
@@ -97,9 +96,8 @@ START_TEST(test_all)
     census((struct crowd){.watchers = 5, .critical = 4, .silent = 1});
     ck_assert_int_eq(verdict(), STATE_UNKNOWN);
 }
-END_TEST
 
-START_TEST(test_a_number_and_any)
+TEST(test_a_number_and_any)
 {
     gather("VVV");
     check_of(0)->agree = AGREE_NUMBER;
@@ -115,9 +113,8 @@ START_TEST(test_a_number_and_any)
     census((struct crowd){.watchers = 90, .ok = 89, .critical = 1});
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_who_cannot_see_is_a_vantage_point_and_has_no_voice)
+TEST(test_who_cannot_see_is_a_vantage_point_and_has_no_voice)
 {
     gather("V");
     census((struct crowd){.watchers = 50});
@@ -132,9 +129,8 @@ START_TEST(test_who_cannot_see_is_a_vantage_point_and_has_no_voice)
     bench_say(&b, 1, 0, STATE_OK);
     ck_assert_int_eq(verdict(), STATE_OK);
 }
-END_TEST
 
-START_TEST(test_what_is_well_stays_so_until_they_have_looked)
+TEST(test_what_is_well_stays_so_until_they_have_looked)
 {
     gather("VVV");
     census((struct crowd){.watchers = 9, .silent = 9});
@@ -144,9 +140,8 @@ START_TEST(test_what_is_well_stays_so_until_they_have_looked)
     census((struct crowd){.watchers = 9, .ok = 8, .critical = 1});
     ck_assert_int_eq(verdict(), STATE_OK);
 }
-END_TEST
 
-START_TEST(test_observers_alone_make_it_known)
+TEST(test_observers_alone_make_it_known)
 {
     bench_board(&b, "VVV");
     for (uint32_t seat = 1; seat <= 3; seat++)
@@ -159,11 +154,10 @@ START_TEST(test_observers_alone_make_it_known)
     ck_assert(check_of(0)->is_known);
     ck_assert_int_eq(verdict(), STATE_OK);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- doubts */
 
-START_TEST(test_doubts_of_all_add_up)
+TEST(test_doubts_of_all_add_up)
 {
     gather("VVV");
     check_of(0)->fall = 4;
@@ -182,9 +176,8 @@ START_TEST(test_doubts_of_all_add_up)
     ck_assert_uint_eq(b.effects.touched_count, 1);
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_a_doubt_of_few_is_withdrawn)
+TEST(test_a_doubt_of_few_is_withdrawn)
 {
     gather("VVV");
     census((struct crowd){.watchers = 9, .ok = 9});
@@ -202,9 +195,8 @@ START_TEST(test_a_doubt_of_few_is_withdrawn)
     ck_assert_uint_eq(b.effects.touched_count, 1);
     ck_assert(!core_is_doubted(b.core, 0));
 }
-END_TEST
 
-START_TEST(test_doubts_of_observers_alone_need_as_many_answers)
+TEST(test_doubts_of_observers_alone_need_as_many_answers)
 {
     gather("VVV");
     check_of(0)->fall = 9;
@@ -215,7 +207,6 @@ START_TEST(test_doubts_of_observers_alone_need_as_many_answers)
         .watchers = 8, .critical = 8, .unconfirmed = 8, .answers = 9, .thought = STATE_OK});
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
-END_TEST
 
 /* How many answers it takes hangs on what was agreed before: nothing, here. */
 static enum state verdict_of_a_first_doubt(void)
@@ -227,14 +218,13 @@ static enum state verdict_of_a_first_doubt(void)
     return verdict();
 }
 
-START_TEST(test_a_verdict_stays_when_it_is_worked_out_again)
+TEST(test_a_verdict_stays_when_it_is_worked_out_again)
 {
     ck_assert_int_eq(verdict_of_a_first_doubt(), STATE_CRITICAL);
     core_mark_all_stale(b.core);
     bench_wait(&b, 0);
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- what does not count */
 
@@ -255,7 +245,7 @@ static void tell_of_policy(uint64_t policy_index, uint32_t check)
     bench_take(&b, (struct fact){.kind = FACT_CENSUS, .census = {policy_index, &change, 1}});
 }
 
-START_TEST(test_of_another_policy_or_no_check)
+TEST(test_of_another_policy_or_no_check)
 {
     gather("VVV");
     tell_of_policy(b.core->policy_index - 1, 0);
@@ -271,9 +261,8 @@ START_TEST(test_of_another_policy_or_no_check)
     tell_of_policy(b.core->policy_index, 0);
     check_ignored(NULL);
 }
-END_TEST
 
-START_TEST(test_large_numbers_are_cut)
+TEST(test_large_numbers_are_cut)
 {
     gather("VVV");
     struct census_change change = {.check = 0,
@@ -293,11 +282,10 @@ START_TEST(test_large_numbers_are_cut)
     ck_assert_uint_eq(kept->newest[STATE_WARNING], UINT16_MAX);
     ck_assert_uint_eq(kept->answers[STATE_CRITICAL], UINT16_MAX);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- what follows from it */
 
-START_TEST(test_a_service_moves_and_it_is_told_why)
+TEST(test_a_service_moves_and_it_is_told_why)
 {
     gather("VVV");
     bench_settle(&b);
@@ -308,9 +296,8 @@ START_TEST(test_a_service_moves_and_it_is_told_why)
     ck_assert_int_ne(core_service(b.core, 0)->phase, PHASE_STEADY);
     ck_assert_int_eq(core_service(b.core, 0)->target, 1);
 }
-END_TEST
 
-START_TEST(test_in_words)
+TEST(test_in_words)
 {
     char text[LINE_SIZE];
     struct census few = {.watchers = 5, .silent = 5};
@@ -327,11 +314,10 @@ START_TEST(test_in_words)
     core_census_text(&(struct census){.watchers = 0}, text);
     ck_assert_str_eq(text, "");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- it lasts */
 
-START_TEST(test_it_goes_over_to_the_next_policy)
+TEST(test_it_goes_over_to_the_next_policy)
 {
     const char *n1 = draft.node_names[0];
     gather("VVV");
@@ -354,7 +340,6 @@ START_TEST(test_it_goes_over_to_the_next_policy)
     ck_assert_uint_eq(census_of(1)->watchers, 0);
     ck_assert_int_eq(check_of(1)->verdict, STATE_OK); /* as the controllers say */
 }
-END_TEST
 
 static uint8_t *write_down(const struct core *core, size_t *size)
 {
@@ -364,7 +349,7 @@ static uint8_t *write_down(const struct core *core, size_t *size)
     return bytes;
 }
 
-START_TEST(test_it_is_in_the_snapshot)
+TEST(test_it_is_in_the_snapshot)
 {
     size_t plain_size, size, again_size;
     gather("VVV");
@@ -398,7 +383,6 @@ START_TEST(test_it_is_in_the_snapshot)
     free(bytes);
     free(again);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- a step looks at what changes */
 
@@ -420,7 +404,7 @@ static void check_worked_out(void)
     bench_close(&anew);
 }
 
-START_TEST(test_a_step_works_out_all_that_follows)
+TEST(test_a_step_works_out_all_that_follows, .rows = 2)
 {
     struct walk walk = {.state = 4711 + (uint64_t)_i};
     draft = walk_draft(_i % 2 == 0 ? RUN_EVERYWHERE : RUN_ACTIVE);
@@ -437,36 +421,5 @@ START_TEST(test_a_step_works_out_all_that_follows)
     }
     ck_assert_uint_gt(changed, 50); /* else nothing was tried */
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core census");
-    TCase *t = tcase_create("census");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, test_a_majority_is_one_of_all_who_look);
-    tcase_add_test(t, test_controllers_are_outvoted_in_both_ways);
-    tcase_add_test(t, test_all);
-    tcase_add_test(t, test_a_number_and_any);
-    tcase_add_test(t, test_who_cannot_see_is_a_vantage_point_and_has_no_voice);
-    tcase_add_test(t, test_what_is_well_stays_so_until_they_have_looked);
-    tcase_add_test(t, test_observers_alone_make_it_known);
-    tcase_add_test(t, test_doubts_of_all_add_up);
-    tcase_add_test(t, test_doubts_of_observers_alone_need_as_many_answers);
-    tcase_add_test(t, test_a_doubt_of_few_is_withdrawn);
-    tcase_add_test(t, test_a_verdict_stays_when_it_is_worked_out_again);
-    tcase_add_test(t, test_of_another_policy_or_no_check);
-    tcase_add_test(t, test_large_numbers_are_cut);
-    tcase_add_test(t, test_a_service_moves_and_it_is_told_why);
-    tcase_add_test(t, test_in_words);
-    tcase_add_test(t, test_it_goes_over_to_the_next_policy);
-    tcase_add_test(t, test_it_is_in_the_snapshot);
-    tcase_add_loop_test(t, test_a_step_works_out_all_that_follows, 0, 2);
-    tcase_set_timeout(t, 60);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -1,4 +1,5 @@
 /* Rule 32: an address that its node cannot take back, by the node's own word. */
+#include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
 enum { N1, N2 };
@@ -53,7 +54,7 @@ static bool stays(int64_t ms)
     return web()->phase == PHASE_STEADY;
 }
 
-START_TEST(test_rule_32_a_service_leaves_a_node_that_cannot_have_its_address)
+TEST(test_rule_32_a_service_leaves_a_node_that_cannot_have_its_address)
 {
     lose(RESULT_DECLINED);
     ck_assert(bench_told(&b, EVENT_OUTCOME, "10.0.0.1 was not acquired by n1"));
@@ -67,9 +68,8 @@ START_TEST(test_rule_32_a_service_leaves_a_node_that_cannot_have_its_address)
     bench_done(&b, ORDER_HOLD, "n2");
     ck_assert_int_eq(web()->verdict, STATE_OK);
 }
-END_TEST
 
-START_TEST(test_it_stays_where_nobody_else_could)
+TEST(test_it_stays_where_nobody_else_could, .rows = 2)
 {
     if (_i == 0)
         bench_ready(&b, "web", "n2", "there is no interface eth0");
@@ -83,10 +83,9 @@ START_TEST(test_it_stays_where_nobody_else_could)
         bench_say(&b, 1, 1, STATE_OK);
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
 /* To take it from somebody is not Ephor's. */
-START_TEST(test_it_stays_while_somebody_else_has_its_address)
+TEST(test_it_stays_while_somebody_else_has_its_address)
 {
     lose(RESULT_REFUSED);
     ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
@@ -94,10 +93,9 @@ START_TEST(test_it_stays_while_somebody_else_has_its_address)
     bench_done(&b, ORDER_HOLD, "n1");
     ck_assert_int_eq(web()->verdict, STATE_OK);
 }
-END_TEST
 
 /* What a node said to another one may not hold any more. */
-START_TEST(test_a_new_leader_asks_first)
+TEST(test_a_new_leader_asks_first)
 {
     lose(RESULT_DECLINED);
     bench_wait(&b, DENIED_MS - 1000);
@@ -108,11 +106,10 @@ START_TEST(test_a_new_leader_asks_first)
     ck_assert(!bench_told(&b, EVENT_OUTCOME, "was not acquired by")); /* that is known */
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
 /* A controller that begins with a snapshot looks at everything anew, and has to come to the same.
  */
-START_TEST(test_what_depends_on_the_term_is_looked_at_in_a_new_one)
+TEST(test_what_depends_on_the_term_is_looked_at_in_a_new_one)
 {
     lose(RESULT_DECLINED);
     ck_assert_int_lt(core_next_deadline(b.core), b.at_ms + STRETCH_MS);
@@ -123,9 +120,8 @@ START_TEST(test_what_depends_on_the_term_is_looked_at_in_a_new_one)
     bench_wait(&b, 0);
     ck_assert_int_eq(core_next_deadline(b.core), next_ms);
 }
-END_TEST
 
-START_TEST(test_nothing_moves_while_it_is_paused)
+TEST(test_nothing_moves_while_it_is_paused)
 {
     lose(RESULT_DECLINED);
     bench_ask(&b, VERB_PAUSE, "", "");
@@ -133,10 +129,9 @@ START_TEST(test_nothing_moves_while_it_is_paused)
     bench_done(&b, ORDER_HOLD, "n1"); /* and it takes what it can have again */
     ck_assert_int_eq(vip()->phase, VIP_HELD);
 }
-END_TEST
 
 /* The first move comes soon; if that was no help, the next ones take longer and longer. */
-START_TEST(test_moves_that_do_not_help_become_rare)
+TEST(test_moves_that_do_not_help_become_rare)
 {
     lose(RESULT_DECLINED);
     bench_wait(&b, DENIED_MS);
@@ -147,10 +142,9 @@ START_TEST(test_moves_that_do_not_help_become_rare)
     ck_assert(stays(2 * DENIED_MS - 1000));
     ck_assert(!stays(1000));
 }
-END_TEST
 
 /* One reason may follow the other; the later one counts, from when it was said. */
-START_TEST(test_what_it_says_last_counts)
+TEST(test_what_it_says_last_counts)
 {
     lose(RESULT_DECLINED);
     bench_wait(&b, DENIED_MS - 1000);
@@ -161,10 +155,9 @@ START_TEST(test_what_it_says_last_counts)
     ck_assert(stays(DENIED_MS - 1000));
     ck_assert(!stays(1000));
 }
-END_TEST
 
 /* It works where its address is, whoever put it there; nobody else may have it. */
-START_TEST(test_a_planned_move_ends_where_somebody_put_the_address)
+TEST(test_a_planned_move_ends_where_somebody_put_the_address)
 {
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
     bench_end(&b, ORDER_RELEASE, "n1", RESULT_REFUSED);
@@ -181,10 +174,9 @@ START_TEST(test_a_planned_move_ends_where_somebody_put_the_address)
     bench_done(&b, ORDER_HOLD, "n1");
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
 /* What does not begin there either is not begun there again and again. */
-START_TEST(test_it_goes_back_once)
+TEST(test_it_goes_back_once)
 {
     draft.run = RUN_ACTIVE;
     adopt();
@@ -199,10 +191,9 @@ START_TEST(test_it_goes_back_once)
     bench_done(&b, ORDER_RELEASE, "n1"); /* it was removed there */
     ck_assert_int_eq(web()->phase, PHASE_STARTING);
 }
-END_TEST
 
 /* A better member is no reason to leave for a moment. */
-START_TEST(test_no_failback_from_where_somebody_put_the_address)
+TEST(test_no_failback_from_where_somebody_put_the_address)
 {
     draft.failback_auto = true;
     adopt();
@@ -218,10 +209,9 @@ START_TEST(test_no_failback_from_where_somebody_put_the_address)
     bench_done(&b, ORDER_HOLD, "n2");
     ck_assert(!stays(3600000));
 }
-END_TEST
 
 /* Addresses of one service stand on one node. */
-START_TEST(test_it_takes_back_what_the_other_node_has)
+TEST(test_it_takes_back_what_the_other_node_has)
 {
     draft.vips = 2;
     draft.vip[1] = (struct draft_vip){"back", "10.0.0.2", "eth0", 0};
@@ -233,9 +223,8 @@ START_TEST(test_it_takes_back_what_the_other_node_has)
     ck_assert_int_eq(core_vip(b.core, 1)->holder, N1);
     ck_assert_str_eq(bench_active(&b), "n1");
 }
-END_TEST
 
-START_TEST(test_a_service_stays_where_somebody_put_its_address_before)
+TEST(test_a_service_stays_where_somebody_put_its_address_before)
 {
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
     bench_done(&b, ORDER_RELEASE, "n1");
@@ -246,10 +235,9 @@ START_TEST(test_a_service_stays_where_somebody_put_its_address_before)
     ck_assert_str_eq(bench_active(&b), "n2");
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
 }
-END_TEST
 
 /* To begin and end it here and there helps nobody. */
-START_TEST(test_a_service_goes_on_without_what_nobody_can_have)
+TEST(test_a_service_goes_on_without_what_nobody_can_have, .rows = 2)
 {
     bool has_other_place = _i == 1;
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
@@ -267,10 +255,9 @@ START_TEST(test_a_service_goes_on_without_what_nobody_can_have)
     bench_done(&b, ORDER_HOLD, "n2");
     ck_assert_int_eq(web()->verdict, STATE_WARNING); /* n1 is still down */
 }
-END_TEST
 
 /* Somebody takes care of it himself from now on. */
-START_TEST(test_an_address_that_left_the_policy_is_free_with_whoever_has_it)
+TEST(test_an_address_that_left_the_policy_is_free_with_whoever_has_it, .rows = 2)
 {
     if (_i == 1) { /* it was known before */
         bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -284,10 +271,9 @@ START_TEST(test_an_address_that_left_the_policy_is_free_with_whoever_has_it)
     bench_end(&b, ORDER_RELEASE, "n1", RESULT_REFUSED);
     ck_assert_int_eq(vip()->phase, VIP_FREE);
 }
-END_TEST
 
 /* No move gets past its release: better ill here than nowhere. */
-START_TEST(test_an_address_on_a_new_interface_holds_its_service_until_it_is_free)
+TEST(test_an_address_on_a_new_interface_holds_its_service_until_it_is_free)
 {
     draft.vip[0].interface = "eth1";
     ck_assert(bench_adopt(&b, &draft));
@@ -298,33 +284,5 @@ START_TEST(test_an_address_on_a_new_interface_holds_its_service_until_it_is_free
     bench_done(&b, ORDER_RELEASE, "n1");
     ck_assert_str_eq(bench_active(&b), "n2");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_denied");
-    TCase *t = tcase_create("denied");
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_test(t, test_rule_32_a_service_leaves_a_node_that_cannot_have_its_address);
-    tcase_add_loop_test(t, test_it_stays_where_nobody_else_could, 0, 2);
-    tcase_add_test(t, test_it_stays_while_somebody_else_has_its_address);
-    tcase_add_test(t, test_a_new_leader_asks_first);
-    tcase_add_test(t, test_what_depends_on_the_term_is_looked_at_in_a_new_one);
-    tcase_add_test(t, test_nothing_moves_while_it_is_paused);
-    tcase_add_test(t, test_what_it_says_last_counts);
-    tcase_add_test(t, test_a_planned_move_ends_where_somebody_put_the_address);
-    tcase_add_test(t, test_a_service_stays_where_somebody_put_its_address_before);
-    tcase_add_test(t, test_it_goes_back_once);
-    tcase_add_test(t, test_no_failback_from_where_somebody_put_the_address);
-    tcase_add_loop_test(t, test_an_address_that_left_the_policy_is_free_with_whoever_has_it, 0, 2);
-    tcase_add_test(t, test_an_address_on_a_new_interface_holds_its_service_until_it_is_free);
-    tcase_add_test(t, test_it_takes_back_what_the_other_node_has);
-    tcase_add_test(t, test_moves_that_do_not_help_become_rare);
-    tcase_add_loop_test(t, test_a_service_goes_on_without_what_nobody_can_have, 0, 2);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -3,6 +3,7 @@
 #include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/diagnosis/diagnose.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
 enum { SEATS = 3, CHECKS = 8 };
@@ -102,7 +103,7 @@ static void nothing_else_is_wrong(int32_t node)
 
 /* ---------------------------------------------------------------- the service */
 
-START_TEST(when_all_is_well_nothing_is_said)
+TEST(when_all_is_well_nothing_is_said)
 {
     for (int32_t i = 0; i < CHECKS; i++)
         ASSERT_CHECK(i, NONE, "");
@@ -110,9 +111,8 @@ START_TEST(when_all_is_well_nothing_is_said)
         ASSERT_MEMBER(i, NONE, "");
     nothing_else_is_wrong(NONE);
 }
-END_TEST
 
-START_TEST(service_wrong)
+TEST(service_wrong)
 {
     static const enum cause causes[] = {CAUSE_WRONG, CAUSE_REFUSED, CAUSE_BROKEN};
     static const char *const evidence[] = {"checks from c1, c2 and c3 get an unexpected result",
@@ -131,9 +131,8 @@ START_TEST(service_wrong)
     ASSERT_CHECK(1, WRONG,
                  "checks from c1 get an unexpected result; checks from c2 and c3 succeed");
 }
-END_TEST
 
-START_TEST(service_hung)
+TEST(service_hung)
 {
     all_see(0, STATE_CRITICAL, CAUSE_HUNG);
     ASSERT_CHECK(0, HUNG, "connections from c1, c2 and c3 are accepted but not answered");
@@ -144,17 +143,15 @@ START_TEST(service_hung)
                  "connections from c1 and c2 are accepted but not answered; checks from c3 get no "
                  "answer"); /* most of them */
 }
-END_TEST
 
-START_TEST(the_newest_answer_counts)
+TEST(the_newest_answer_counts)
 {
     all_see(0, STATE_CRITICAL, CAUSE_REFUSED);
     bench_doubt(&b, 1, 0, STATE_CRITICAL, STATE_OK, 1);
     ASSERT_CHECK(0, WRONG, "connections from c2 and c3 are refused; checks from c1 succeed");
 }
-END_TEST
 
-START_TEST(over_limit)
+TEST(over_limit)
 {
     static const char *const cases[][2] = {
         {"/var is 99% full, 12 MiB free", "df -h"},
@@ -171,43 +168,38 @@ START_TEST(over_limit)
         ck_assert_ptr_nonnull(strstr(d.next, cases[i][1]));
     }
 }
-END_TEST
 
-START_TEST(service_slow)
+TEST(service_slow)
 {
     all_see(0, STATE_WARNING, CAUSE_SLOW);
     ASSERT_CHECK(0, SLOW, "slow");
     ASSERT_MEMBER(0, SLOW, "");
     nothing_else_is_wrong(0);
 }
-END_TEST
 
-START_TEST(certificate)
+TEST(certificate)
 {
     all_see(0, STATE_WARNING, CAUSE_CERTIFICATE);
     ASSERT_CHECK(0, CERTIFICATE, "certificate");
     nothing_else_is_wrong(0);
 }
-END_TEST
 
-START_TEST(name_resolution)
+TEST(name_resolution)
 {
     all_see(0, STATE_UNKNOWN, CAUSE_NAME);
     ASSERT_CHECK(0, NAME, "the name does not resolve on c1, c2 and c3");
     nothing_else_is_wrong(0);
 }
-END_TEST
 
-START_TEST(what_is_not_told_is_unknown)
+TEST(what_is_not_told_is_unknown)
 {
     all_see(0, STATE_CRITICAL, CAUSE_NONE);
     ASSERT_CHECK(0, UNKNOWN, "checks from c1, c2 and c3 do not succeed");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- the node */
 
-START_TEST(node_dead)
+TEST(node_dead)
 {
     all_lose(0);
     ck_assert(bench_told(&b, EVENT_DIAGNOSIS,
@@ -222,18 +214,16 @@ START_TEST(node_dead)
               b.core->controllers[0].diagnosis == DIAGNOSIS_NONE);
     ASSERT_NODE(0, NETWORK, "only some checks");
 }
-END_TEST
 
-START_TEST(a_node_whose_ssh_works_is_not_dead)
+TEST(a_node_whose_ssh_works_is_not_dead)
 {
     all_lose(0);
     bench_reach_from(&b, 2, "n1", true);
     ASSERT_NODE(0, NETWORK, "SSH works from c2");
     ASSERT_CHECK(0, NETWORK, "");
 }
-END_TEST
 
-START_TEST(a_port_that_is_filtered_is_the_nodes_network)
+TEST(a_port_that_is_filtered_is_the_nodes_network)
 {
     all_see(0, STATE_CRITICAL, CAUSE_SILENT);
     ASSERT_CHECK(0, NETWORK, "checks from c1, c2 and c3 get no answer");
@@ -243,17 +233,15 @@ START_TEST(a_port_that_is_filtered_is_the_nodes_network)
     ASSERT_CHECK(0, NETWORK, ""); /* db is still heard */
     nothing_else_is_wrong(0);
 }
-END_TEST
 
-START_TEST(partial_loss_is_the_nodes_network)
+TEST(partial_loss_is_the_nodes_network)
 {
     all_see(0, STATE_WARNING, CAUSE_LOSS);
     ASSERT_CHECK(0, NETWORK, "some packets from c1, c2 and c3 are lost");
     nothing_else_is_wrong(0);
 }
-END_TEST
 
-START_TEST(two_that_do_not_get_there_are_no_path_from_one)
+TEST(two_that_do_not_get_there_are_no_path_from_one)
 {
     loses(1, 0);
     loses(2, 0);
@@ -261,9 +249,8 @@ START_TEST(two_that_do_not_get_there_are_no_path_from_one)
     ASSERT_NODE(0, NETWORK, "checks from c1 and c2 get no answer; checks from c3 get answers");
     nothing_else_is_wrong(0);
 }
-END_TEST
 
-START_TEST(only_ssh_is_missing)
+TEST(only_ssh_is_missing)
 {
     for (uint32_t seat = 1; seat <= SEATS; seat++)
         bench_reach_from(&b, seat, "n1", false);
@@ -277,11 +264,10 @@ START_TEST(only_ssh_is_missing)
     stale_link(b.core);
     ASSERT_NODE(0, NONE, ""); /* a switch: nobody works on it */
 }
-END_TEST
 
 /* ---------------------------------------------------------------- parents */
 
-START_TEST(parent_failed)
+TEST(parent_failed)
 {
     core_node(b.core, 1)->parents[0] = 0;
     core_node(b.core, 1)->parents[1] = 2;
@@ -298,11 +284,10 @@ START_TEST(parent_failed)
     ASSERT_CHECK(1, WRONG, "");
     ASSERT_CHECK(5, NETWORK, "");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- controllers */
 
-START_TEST(path_from_one_controller)
+TEST(path_from_one_controller)
 {
     loses(1, 0);
     ASSERT_CHECK(0, PATH, "checks from c1 get no answer; checks from c2 and c3 succeed");
@@ -312,9 +297,8 @@ START_TEST(path_from_one_controller)
     bench_see(&b, 1, 1, STATE_CRITICAL, CAUSE_REFUSED); /* a firewall may refuse, too */
     ASSERT_CHECK(1, PATH, "connections from c1 are refused");
 }
-END_TEST
 
-START_TEST(losing_the_only_node_is_no_being_cut_off)
+TEST(losing_the_only_node_is_no_being_cut_off)
 {
     struct draft draft = draft_pair();
     draft.nodes = 1;
@@ -333,9 +317,8 @@ START_TEST(losing_the_only_node_is_no_being_cut_off)
     ASSERT_CONTROLLER(3, NONE, "");
     ASSERT_NODE(0, PATH, "checks from c3 get no answer; checks from c1 and c2 get answers");
 }
-END_TEST
 
-START_TEST(two_controllers_each_with_one_path_lost)
+TEST(two_controllers_each_with_one_path_lost)
 {
     loses(1, 0);
     loses(2, 1);
@@ -344,17 +327,15 @@ START_TEST(two_controllers_each_with_one_path_lost)
     for (uint32_t seat = 1; seat <= SEATS; seat++)
         ASSERT_CONTROLLER(seat, NONE, "");
 }
-END_TEST
 
-START_TEST(a_single_bad_answer_says_nothing)
+TEST(a_single_bad_answer_says_nothing)
 {
     bench_doubt(&b, 1, 0, STATE_OK, STATE_CRITICAL, 1);
     ASSERT_CHECK(0, NONE, "");
     ASSERT_NODE(0, NONE, "");
 }
-END_TEST
 
-START_TEST(controller_cut_off_from_the_nodes)
+TEST(controller_cut_off_from_the_nodes)
 {
     for (uint32_t node = 0; node < 3; node++)
         loses(3, node);
@@ -369,18 +350,16 @@ START_TEST(controller_cut_off_from_the_nodes)
     bench_see(&b, 3, 0, STATE_CRITICAL, CAUSE_SILENT);
     ASSERT_CHECK(0, WRONG, "connections from c1 and c2 are refused; checks from c3 get no answer");
 }
-END_TEST
 
-START_TEST(half_of_the_checks_are_not_enough)
+TEST(half_of_the_checks_are_not_enough)
 {
     loses(3, 0);
     loses(3, 1);
     ASSERT_CONTROLLER(3, NONE, "");
     ASSERT_CHECK(0, PATH, "");
 }
-END_TEST
 
-START_TEST(controller_that_is_absent_or_blind_is_cut_off)
+TEST(controller_that_is_absent_or_blind_is_cut_off)
 {
     bench_presence(&b, 3, false, 0);
     ck_assert(
@@ -392,26 +371,23 @@ START_TEST(controller_that_is_absent_or_blind_is_cut_off)
     bench_sight(&b, 2, false);
     ASSERT_CONTROLLER(2, CUT_OFF, "c2 reports that it cannot check (no uplink)");
 }
-END_TEST
 
-START_TEST(controller_that_lags_is_ill)
+TEST(controller_that_lags_is_ill)
 {
     bench_calm(&b, 2, false);
     ASSERT_CONTROLLER(2, ILL, "c2 is lagging (slow timer)");
     ck_assert_ptr_nonnull(strstr(d.next, "vmstat"));
 }
-END_TEST
 
-START_TEST(controller_without_dns_is_ill)
+TEST(controller_without_dns_is_ill)
 {
     bench_see(&b, 2, 0, STATE_UNKNOWN, CAUSE_NAME);
     ASSERT_CONTROLLER(2, ILL, "DNS on c2 does not resolve the name in web/n1/http");
     ASSERT_CHECK(0, ILL, "the name does not resolve on c2; checks from c1 and c3 succeed");
     ck_assert_ptr_nonnull(strstr(d.next, "on c2, check /etc/resolv.conf"));
 }
-END_TEST
 
-START_TEST(controller_that_cannot_ask_is_ill)
+TEST(controller_that_cannot_ask_is_ill)
 {
     bench_see(&b, 2, 0, STATE_UNKNOWN, CAUSE_LOCAL);
     ASSERT_CONTROLLER(2, ILL, "c2 cannot run web/n1/http; others can");
@@ -420,18 +396,16 @@ START_TEST(controller_that_cannot_ask_is_ill)
     ASSERT_CHECK(0, ILL, "the check cannot be run on c1, c2 and c3");
     ASSERT_CONTROLLER(2, NONE, "");
 }
-END_TEST
 
-START_TEST(when_all_are_blind_nobody_sees)
+TEST(when_all_are_blind_nobody_sees)
 {
     for (uint32_t seat = 1; seat <= SEATS; seat++)
         bench_sight(&b, seat, false);
     ASSERT_CHECK(0, CUT_OFF, "no checks are possible from c1, c2 and c3");
     ASSERT_NODE(0, NONE, "");
 }
-END_TEST
 
-START_TEST(who_is_alone_in_silence_knows_nothing)
+TEST(who_is_alone_in_silence_knows_nothing)
 {
     bench_presence(&b, 2, false, 0);
     bench_presence(&b, 3, false, 0);
@@ -443,9 +417,8 @@ START_TEST(who_is_alone_in_silence_knows_nothing)
     ASSERT_NODE(0, DEAD,
                 "checks from c1 get no answer; SSH does not work"); /* it hears of another one */
 }
-END_TEST
 
-START_TEST(before_anybody_looked_nothing_is_known)
+TEST(before_anybody_looked_nothing_is_known)
 {
     struct draft draft = draft_pair();
     bench_close(&b);
@@ -458,7 +431,6 @@ START_TEST(before_anybody_looked_nothing_is_known)
     diagnose_all(b.core, &d);
     ASSERT_DIAGNOSIS(NONE, "");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- many at once */
 
@@ -473,7 +445,7 @@ static void look_at_nodes(void)
     bench_wait(&b, 0);
 }
 
-START_TEST(many_at_once)
+TEST(many_at_once)
 {
     look_at_nodes();
     all_lose(0);
@@ -492,9 +464,8 @@ START_TEST(many_at_once)
     ASSERT_DIAGNOSIS(MANY, "3 of 4 nodes");
     ASSERT_NODE(0, DEAD, "");
 }
-END_TEST
 
-START_TEST(a_member_suffers_from_its_node)
+TEST(a_member_suffers_from_its_node)
 {
     look_at_nodes();
     all_see(4, STATE_CRITICAL, CAUSE_WRONG); /* its load, perhaps */
@@ -502,9 +473,8 @@ START_TEST(a_member_suffers_from_its_node)
     ck_assert_int_eq(core_member(b.core, 0)->verdict, STATE_CRITICAL);
     ASSERT_MEMBER(0, WRONG, "checks from c1, c2 and c3 get an unexpected result");
 }
-END_TEST
 
-START_TEST(one_after_the_other_is_not_many_at_once)
+TEST(one_after_the_other_is_not_many_at_once)
 {
     look_at_nodes();
     for (uint32_t node = 0; node < 4; node++) {
@@ -514,9 +484,8 @@ START_TEST(one_after_the_other_is_not_many_at_once)
     diagnose_all(b.core, &d);
     ASSERT_DIAGNOSIS(NONE, "");
 }
-END_TEST
 
-START_TEST(what_one_controller_sees_well_is_not_many_at_once)
+TEST(what_one_controller_sees_well_is_not_many_at_once)
 {
     look_at_nodes();
     for (uint32_t node = 0; node < 4; node++) {
@@ -526,20 +495,18 @@ START_TEST(what_one_controller_sees_well_is_not_many_at_once)
     diagnose_all(b.core, &d);
     ASSERT_DIAGNOSIS(NONE, "");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- wording */
 
-START_TEST(a_single_controller_adds_no_evidence)
+TEST(a_single_controller_adds_no_evidence)
 {
     bench_board(&b, "V");
     bench_see(&b, 1, 0, STATE_CRITICAL, CAUSE_WRONG);
     ASSERT_CHECK(0, WRONG, "");
     ck_assert_str_eq(d.evidence, "");
 }
-END_TEST
 
-START_TEST(commands_for_a_node_are_advised_only_if_a_login_works)
+TEST(commands_for_a_node_are_advised_only_if_a_login_works)
 {
     all_see(0, STATE_CRITICAL, CAUSE_SILENT);
     ASSERT_CHECK(0, NETWORK, "");
@@ -550,7 +517,6 @@ START_TEST(commands_for_a_node_are_advised_only_if_a_login_works)
     ck_assert_ptr_null(strstr(d.next, "on n1"));
     ck_assert_ptr_nonnull(strstr(d.next, "on a controller, 'mtr 10.9.0.1'"));
 }
-END_TEST
 
 /* `colons` is the number that the text may contain. */
 static void assert_plain(const char *text, int colons)
@@ -581,7 +547,7 @@ static void assert_diagnoses_are_plain(void)
         assert_plain(b.effects.lines[i].text, b.effects.lines[i].event == EVENT_DECISION ? 2 : 1);
 }
 
-START_TEST(no_internal_word_reaches_people)
+TEST(no_internal_word_reaches_people)
 {
     for (enum diagnosis_kind kind = DIAGNOSIS_UNKNOWN; kind < DIAGNOSIS_COUNT; kind++) {
         assert_plain(diagnosis_label_of(diagnosis_name(kind)), 0);
@@ -604,11 +570,10 @@ START_TEST(no_internal_word_reaches_people)
     ASSERT_CONTROLLER(3, CUT_OFF, "");
     assert_plain(d.evidence, 0);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- the journal, the snapshot */
 
-START_TEST(verdicts_are_told_with_their_word)
+TEST(verdicts_are_told_with_their_word)
 {
     bench_see(&b, 1, 0, STATE_CRITICAL, CAUSE_REFUSED);
     bench_see(&b, 2, 0, STATE_CRITICAL, CAUSE_REFUSED);
@@ -623,9 +588,8 @@ START_TEST(verdicts_are_told_with_their_word)
     bench_see(&b, 1, 0, STATE_OK, CAUSE_NONE);
     ck_assert(bench_told(&b, EVENT_CHECK, "ok (was critical): none"));
 }
-END_TEST
 
-START_TEST(a_new_leader_tells_nothing_again)
+TEST(a_new_leader_tells_nothing_again)
 {
     all_lose(0);
     ck_assert_int_eq(core_node(b.core, 0)->diagnosis, DIAGNOSIS_DEAD);
@@ -636,7 +600,6 @@ START_TEST(a_new_leader_tells_nothing_again)
         ck_assert(!bench_told(&b, EVENT_DIAGNOSIS, ""));
     }
 }
-END_TEST
 
 /* Another controller that reads the state now sees the same as those that were there all the time
  * and counted only what changed. */
@@ -672,7 +635,7 @@ static void compare_with_a_snapshot(void)
     free(copy);
 }
 
-START_TEST(a_snapshot_brings_the_same_diagnoses)
+TEST(a_snapshot_brings_the_same_diagnoses)
 {
     look_at_nodes();
     for (uint32_t node = 0; node < 3; node++)
@@ -681,9 +644,8 @@ START_TEST(a_snapshot_brings_the_same_diagnoses)
     compare_with_a_snapshot();
     ck_assert_int_eq(b.core->diagnosis, DIAGNOSIS_MANY);
 }
-END_TEST
 
-START_TEST(whatever_happens_all_replicas_tell_the_same)
+TEST(whatever_happens_all_replicas_tell_the_same)
 {
     uint32_t seed = 7;
     look_at_nodes();
@@ -715,9 +677,8 @@ START_TEST(whatever_happens_all_replicas_tell_the_same)
         compare_with_a_snapshot();
     }
 }
-END_TEST
 
-START_TEST(a_vip_that_nobody_holds)
+TEST(a_vip_that_nobody_holds)
 {
     struct draft draft = draft_pair();
     bench_close(&b);
@@ -732,58 +693,5 @@ START_TEST(a_vip_that_nobody_holds)
     all_see(1, STATE_CRITICAL, CAUSE_SILENT);
     ASSERT_CHECK(1, UNKNOWN, "checks from c1, c2 and c3 get no answer; no node holds the address");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_diagnose");
-    TCase *tcase = tcase_create("core_diagnose");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, when_all_is_well_nothing_is_said);
-    tcase_add_test(tcase, service_wrong);
-    tcase_add_test(tcase, service_hung);
-    tcase_add_test(tcase, the_newest_answer_counts);
-    tcase_add_test(tcase, over_limit);
-    tcase_add_test(tcase, service_slow);
-    tcase_add_test(tcase, losing_the_only_node_is_no_being_cut_off);
-    tcase_add_test(tcase, certificate);
-    tcase_add_test(tcase, name_resolution);
-    tcase_add_test(tcase, what_is_not_told_is_unknown);
-    tcase_add_test(tcase, node_dead);
-    tcase_add_test(tcase, a_node_whose_ssh_works_is_not_dead);
-    tcase_add_test(tcase, a_port_that_is_filtered_is_the_nodes_network);
-    tcase_add_test(tcase, partial_loss_is_the_nodes_network);
-    tcase_add_test(tcase, two_that_do_not_get_there_are_no_path_from_one);
-    tcase_add_test(tcase, only_ssh_is_missing);
-    tcase_add_test(tcase, parent_failed);
-    tcase_add_test(tcase, path_from_one_controller);
-    tcase_add_test(tcase, two_controllers_each_with_one_path_lost);
-    tcase_add_test(tcase, a_single_bad_answer_says_nothing);
-    tcase_add_test(tcase, controller_cut_off_from_the_nodes);
-    tcase_add_test(tcase, half_of_the_checks_are_not_enough);
-    tcase_add_test(tcase, controller_that_is_absent_or_blind_is_cut_off);
-    tcase_add_test(tcase, controller_that_lags_is_ill);
-    tcase_add_test(tcase, controller_without_dns_is_ill);
-    tcase_add_test(tcase, controller_that_cannot_ask_is_ill);
-    tcase_add_test(tcase, when_all_are_blind_nobody_sees);
-    tcase_add_test(tcase, who_is_alone_in_silence_knows_nothing);
-    tcase_add_test(tcase, before_anybody_looked_nothing_is_known);
-    tcase_add_test(tcase, many_at_once);
-    tcase_add_test(tcase, a_member_suffers_from_its_node);
-    tcase_add_test(tcase, one_after_the_other_is_not_many_at_once);
-    tcase_add_test(tcase, what_one_controller_sees_well_is_not_many_at_once);
-    tcase_add_test(tcase, a_single_controller_adds_no_evidence);
-    tcase_add_test(tcase, commands_for_a_node_are_advised_only_if_a_login_works);
-    tcase_add_test(tcase, no_internal_word_reaches_people);
-    tcase_add_test(tcase, verdicts_are_told_with_their_word);
-    tcase_add_test(tcase, a_new_leader_tells_nothing_again);
-    tcase_add_test(tcase, a_snapshot_brings_the_same_diagnoses);
-    tcase_add_test(tcase, whatever_happens_all_replicas_tell_the_same);
-    tcase_add_test(tcase, a_vip_that_nobody_holds);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -1,5 +1,6 @@
 /* Distributed checks: who runs them, and that one machine alone decides nothing. */
 #include "orchestrator/core/verdicts/distribution.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
 static struct bench b;
@@ -63,16 +64,16 @@ static void gather(const char *board, enum placement placement)
     ck_assert(first()->is_known && first()->verdict == STATE_OK);
 }
 
-START_TEST(test_failover_checks_run_on_three_or_half_of_the_controllers)
+TEST(test_failover_checks_run_on_three_or_half_of_the_controllers, .first = 1, .rows = 9)
 {
     static const uint32_t wanted[] = {0, 1, 2, 3, 3, 3, 3, 4, 4, 5};
     gather(&"VVVVVVVvv"[CONTROLLERS_MAX - _i], PLACEMENT_SEVERAL);
     ck_assert_uint_eq(count_running(), wanted[_i]);
     ck_assert_int_eq(duty(1) == DUTY_NONE, _i <= 3);
 }
-END_TEST
 
-START_TEST(test_one_broken_network_changes_no_verdict)
+TEST(test_one_broken_network_changes_no_verdict, .first = STATE_WARNING,
+     .rows = STATE_UNKNOWN + 1 - STATE_WARNING)
 {
     gather("VVV", PLACEMENT_ONCE);
     uint32_t primary = seat_with(DUTY_PRIMARY, 0), one = seat_with(DUTY_STANDBY, 0);
@@ -92,9 +93,8 @@ START_TEST(test_one_broken_network_changes_no_verdict)
     ck_assert_uint_eq(count_running(), 1);
     ck_assert(!core_opinion(b.core, first(), one)->is_known);
 }
-END_TEST
 
-START_TEST(test_a_failure_needs_a_majority_of_all_controllers)
+TEST(test_a_failure_needs_a_majority_of_all_controllers)
 {
     gather("VVVVV", PLACEMENT_SEVERAL);
     uint32_t standby = seat_with(DUTY_STANDBY, 0);
@@ -105,9 +105,8 @@ START_TEST(test_a_failure_needs_a_majority_of_all_controllers)
     ck_assert_int_eq(first()->verdict, STATE_CRITICAL);
     ck_assert_uint_eq(count_running(), 5);
 }
-END_TEST
 
-START_TEST(test_a_lost_controller_hands_over_and_the_verdict_stays)
+TEST(test_a_lost_controller_hands_over_and_the_verdict_stays, .rows = 2)
 {
     gather("VVV", PLACEMENT_ONCE);
     uint32_t lost = seat_with(DUTY_PRIMARY, 0);
@@ -126,9 +125,8 @@ START_TEST(test_a_lost_controller_hands_over_and_the_verdict_stays)
     ck_assert(b.effects.controller_list_changed);
     ck_assert_uint_eq(seat_with(DUTY_PRIMARY, 0), lost);
 }
-END_TEST
 
-START_TEST(test_observers_take_places_but_have_no_vote)
+TEST(test_observers_take_places_but_have_no_vote)
 {
     first()->auto_observers = true;
     gather("VVV", PLACEMENT_SEVERAL);
@@ -146,32 +144,12 @@ START_TEST(test_observers_take_places_but_have_no_vote)
     bench_say(&b, 2, 0, STATE_CRITICAL);
     ck_assert_int_eq(first()->verdict, STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_earlier_rules_run_it_everywhere)
+TEST(test_earlier_rules_run_it_everywhere)
 {
     gather("VVV", PLACEMENT_ONCE);
     b.core->rules = RULES_SAFE - 1;
     ck_assert_uint_eq(count_running(), 3);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("distribution");
-    TCase *t = tcase_create("distribution");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_loop_test(t, test_failover_checks_run_on_three_or_half_of_the_controllers, 1, 10);
-    tcase_add_loop_test(t, test_one_broken_network_changes_no_verdict, STATE_WARNING,
-                        STATE_UNKNOWN + 1);
-    tcase_add_test(t, test_a_failure_needs_a_majority_of_all_controllers);
-    tcase_add_loop_test(t, test_a_lost_controller_hands_over_and_the_verdict_stays, 0, 2);
-    tcase_add_test(t, test_observers_take_places_but_have_no_vote);
-    tcase_add_test(t, test_earlier_rules_run_it_everywhere);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

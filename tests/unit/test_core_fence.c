@@ -7,6 +7,7 @@
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/diagnosis/diagnose.h"
+#include "tests/harness/harness.h"
 
 static struct bench b;
 static struct draft draft;
@@ -64,7 +65,8 @@ static const struct {
                      {"V", RULES_ISOLATED_LEADER, true},
                      {"VVW", RULES_ISOLATED_LEADER, true}};
 
-START_TEST(test_rule_23_a_blind_leader_that_lost_all_controllers_fences_nothing)
+TEST(test_rule_23_a_blind_leader_that_lost_all_controllers_fences_nothing,
+     .rows = COUNT_OF(blind_leaders))
 {
     open_settled();
     bench_board(&b, blind_leaders[_i].board);
@@ -82,9 +84,8 @@ START_TEST(test_rule_23_a_blind_leader_that_lost_all_controllers_fences_nothing)
     bench_sight(&b, 1, true);
     ck_assert_uint_ne(bench_order(&b, ORDER_FENCE, "n1"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_23_a_silent_node_is_off_before_the_service_starts)
+TEST(test_rule_23_a_silent_node_is_off_before_the_service_starts)
 {
     open_settled();
     lose_n1();
@@ -106,10 +107,9 @@ START_TEST(test_rule_23_a_silent_node_is_off_before_the_service_starts)
     ck_assert_str_eq(bench_active(&b), "n2");
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
 }
-END_TEST
 
 /* Under its new name it is not known to run anywhere. */
-START_TEST(test_a_service_whose_runner_is_silent_keeps_its_name)
+TEST(test_a_service_whose_runner_is_silent_keeps_its_name)
 {
     open_settled();
     lose_n1();
@@ -117,10 +117,9 @@ START_TEST(test_a_service_whose_runner_is_silent_keeps_its_name)
     ck_assert(!bench_adopt(&b, &draft));
     ck_assert_ptr_nonnull(strstr(b.refusal, "'web' may still run on 'n1'"));
 }
-END_TEST
 
 /* What an agent lacks for a start it may lack for a stop, too: that costs no node. */
-START_TEST(test_a_standby_that_is_not_to_run_is_no_problem)
+TEST(test_a_standby_that_is_not_to_run_is_no_problem)
 {
     struct diagnosis diagnosis;
     open_settled();
@@ -133,9 +132,8 @@ START_TEST(test_a_standby_that_is_not_to_run_is_no_problem)
     bench_reach(&b, "n2", false);
     ck_assert(!core_is_idle(b.core, 1));
 }
-END_TEST
 
-START_TEST(test_rule_23_not_where_nothing_was_begun)
+TEST(test_rule_23_not_where_nothing_was_begun)
 {
     open_settled();
     lose_n1();
@@ -148,9 +146,8 @@ START_TEST(test_rule_23_not_where_nothing_was_begun)
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
     ck_assert_int_eq(core_node(b.core, 1)->fence, FENCE_IDLE);
 }
-END_TEST
 
-START_TEST(test_rule_23_a_node_that_comes_back_is_asked_after_all)
+TEST(test_rule_23_a_node_that_comes_back_is_asked_after_all)
 {
     open_settled();
     lose_n1();
@@ -162,9 +159,8 @@ START_TEST(test_rule_23_a_node_that_comes_back_is_asked_after_all)
     ck_assert_int_eq(n1()->fence, FENCE_IDLE);
     ck_assert_uint_ne(bench_order(&b, ORDER_START, "n2"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_23_a_device_that_fails_is_tried_again_later)
+TEST(test_rule_23_a_device_that_fails_is_tried_again_later)
 {
     open_settled();
     lose_n1();
@@ -180,10 +176,9 @@ START_TEST(test_rule_23_a_device_that_fails_is_tried_again_later)
     ck_assert_int_eq(core_next_deadline(b.core), b.at_ms + 2 * FENCE_AGAIN_MS);
     ck_assert_uint_eq(bench_order(&b, ORDER_START, "n2"), 0);
 }
-END_TEST
 
 /* It has another name now, and nobody else may have it before n1 is off. */
-START_TEST(test_rule_23_also_for_a_kept_address_with_a_new_name)
+TEST(test_rule_23_also_for_a_kept_address_with_a_new_name)
 {
     draft.run = RUN_EVERYWHERE;
     draft.is_kept = true;
@@ -199,9 +194,8 @@ START_TEST(test_rule_23_also_for_a_kept_address_with_a_new_name)
     ck_assert_int_eq(n1()->fence, FENCE_RUNNING);
     ck_assert(bench_told(&b, EVENT_DECISION, "it may still answer for 10.0.0.1"));
 }
-END_TEST
 
-START_TEST(test_rule_23_has_a_budget)
+TEST(test_rule_23_has_a_budget)
 {
     open_settled();
     lose_n1();
@@ -223,9 +217,8 @@ START_TEST(test_rule_23_has_a_budget)
     ck_assert_ptr_nonnull(strstr(d.text, "1 nodes were already switched off"));
     ck_assert_uint_eq(bench_order(&b, ORDER_FENCE, "n2"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_23_what_an_operator_tried_pays_for_nothing)
+TEST(test_rule_23_what_an_operator_tried_pays_for_nothing)
 {
     open_settled();
     b.core->fences_max = 0;
@@ -236,9 +229,8 @@ START_TEST(test_rule_23_what_an_operator_tried_pays_for_nothing)
     ck_assert_int_eq(web()->phase, PHASE_FENCING);
     ck_assert_uint_eq(bench_order(&b, ORDER_FENCE, "n1"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_23_not_while_paused)
+TEST(test_rule_23_not_while_paused)
 {
     open_settled();
     lose_n1();
@@ -249,9 +241,8 @@ START_TEST(test_rule_23_not_while_paused)
     bench_ask(&b, VERB_RESUME, "", "");
     ck_assert_uint_ne(bench_order(&b, ORDER_FENCE, "n1"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_23_goes_on_when_a_pause_ends_by_itself)
+TEST(test_rule_23_goes_on_when_a_pause_ends_by_itself)
 {
     open_settled();
     lose_n1();
@@ -261,9 +252,8 @@ START_TEST(test_rule_23_goes_on_when_a_pause_ends_by_itself)
     bench_wait(&b, 1);
     ck_assert_int_eq(n1()->fence, FENCE_RUNNING);
 }
-END_TEST
 
-START_TEST(test_rule_23_not_while_another_controller_reaches_it)
+TEST(test_rule_23_not_while_another_controller_reaches_it)
 {
     open_settled();
     bench_board(&b, "VV-");
@@ -282,10 +272,9 @@ START_TEST(test_rule_23_not_while_another_controller_reaches_it)
     bench_reach_from(&b, 2, "n1", false);
     ck_assert_uint_ne(bench_order(&b, ORDER_FENCE, "n1"), 0);
 }
-END_TEST
 
 /* c2 reaches n1 alone, and c1 n2 alone: neither gets to lead for it. */
-START_TEST(test_rule_23_not_left_for_ever_to_who_will_not_lead)
+TEST(test_rule_23_not_left_for_ever_to_who_will_not_lead)
 {
     open_settled();
     bench_board(&b, "VV-");
@@ -302,7 +291,6 @@ START_TEST(test_rule_23_not_left_for_ever_to_who_will_not_lead)
     bench_wait(&b, 1);
     ck_assert_uint_ne(bench_order(&b, ORDER_FENCE, "n1"), 0);
 }
-END_TEST
 
 static void reach_n1(uint32_t controller, uint64_t boot)
 {
@@ -316,7 +304,7 @@ static void reach_n1(uint32_t controller, uint64_t boot)
 }
 
 /* Its agent may say so later than the node, and a new leader would switch it off once more. */
-START_TEST(test_rule_23_a_node_that_restarted_was_off)
+TEST(test_rule_23_a_node_that_restarted_was_off, .rows = 3)
 {
     static const struct {
         uint32_t controller;
@@ -341,9 +329,8 @@ START_TEST(test_rule_23_a_node_that_restarted_was_off)
     bench_done(&b, ORDER_RELEASE, "n1");
     ck_assert_uint_ne(bench_order(&b, ORDER_START, "n2"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_23_a_planned_move_is_not_worth_a_node)
+TEST(test_rule_23_a_planned_move_is_not_worth_a_node)
 {
     open_settled();
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
@@ -356,9 +343,8 @@ START_TEST(test_rule_23_a_planned_move_is_not_worth_a_node)
     bench_wait(&b, 60000);
     ck_assert_uint_ne(bench_order(&b, ORDER_FENCE, "n1"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_23_a_stop_that_fails_when_it_is_down_is)
+TEST(test_rule_23_a_stop_that_fails_when_it_is_down_is)
 {
     open_settled();
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -367,9 +353,8 @@ START_TEST(test_rule_23_a_stop_that_fails_when_it_is_down_is)
     bench_wait(&b, 5000);
     ck_assert_uint_ne(bench_order(&b, ORDER_FENCE, "n1"), 0);
 }
-END_TEST
 
-START_TEST(test_an_operator_has_a_node_switched_off)
+TEST(test_an_operator_has_a_node_switched_off)
 {
     open_settled();
     bench_ask(&b, VERB_FENCE, "", "n9");
@@ -384,9 +369,8 @@ START_TEST(test_an_operator_has_a_node_switched_off)
     ck_assert(bench_told(&b, EVENT_DECISION, "rule 19")); /* no word of the checks is needed */
     ck_assert_uint_ne(bench_order(&b, ORDER_START, "n2"), 0);
 }
-END_TEST
 
-START_TEST(test_an_operator_says_that_it_is_off)
+TEST(test_an_operator_says_that_it_is_off)
 {
     draft.adjust = NULL; /* no devices */
     open_settled();
@@ -404,7 +388,6 @@ START_TEST(test_an_operator_says_that_it_is_off)
     ck_assert_int_eq(n1()->fence, FENCE_IDLE);
     ck_assert(bench_told(&b, EVENT_FENCE, "is back after it was off"));
 }
-END_TEST
 
 static void required(struct core *core)
 {
@@ -412,7 +395,7 @@ static void required(struct core *core)
     core_service(core, 0)->fencing = FENCING_REQUIRED;
 }
 
-START_TEST(test_fencing_required_time_does_not_free_an_address)
+TEST(test_fencing_required_time_does_not_free_an_address)
 {
     draft.run = RUN_EVERYWHERE;
     draft.adjust = required;
@@ -428,14 +411,13 @@ START_TEST(test_fencing_required_time_does_not_free_an_address)
     bench_done(&b, ORDER_FENCE, "n1");
     ck_assert_uint_ne(bench_order(&b, ORDER_HOLD, "n2"), 0);
 }
-END_TEST
 
 static void none(struct core *core)
 {
     core_service(core, 0)->fencing = FENCING_NONE;
 }
 
-START_TEST(test_fencing_none_goes_on_when_the_lease_is_over)
+TEST(test_fencing_none_goes_on_when_the_lease_is_over)
 {
     draft.adjust = none;
     open_settled();
@@ -445,7 +427,6 @@ START_TEST(test_fencing_none_goes_on_when_the_lease_is_over)
     bench_end(&b, ORDER_RELEASE, "n1", RESULT_ENDED);
     ck_assert_uint_ne(bench_order(&b, ORDER_START, "n2"), 0);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- roles */
 
@@ -469,7 +450,7 @@ static void open_promoted(void)
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
 }
 
-START_TEST(test_a_role_moves_in_order)
+TEST(test_a_role_moves_in_order)
 {
     open_promoted();
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
@@ -481,10 +462,9 @@ START_TEST(test_a_role_moves_in_order)
     bench_done(&b, ORDER_HOLD, "n2");
     ck_assert_str_eq(bench_active(&b), "n2");
 }
-END_TEST
 
 /* Nothing else leads, and there is no other place. */
-START_TEST(test_rule_12_who_came_back_as_a_standby_is_promoted_again)
+TEST(test_rule_12_who_came_back_as_a_standby_is_promoted_again)
 {
     open_promoted();
     bench_wait(&b, 700000);
@@ -497,11 +477,10 @@ START_TEST(test_rule_12_who_came_back_as_a_standby_is_promoted_again)
     ck_assert_str_eq(bench_active(&b), "n1");
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- the end of a move */
 
-START_TEST(test_a_move_ends_when_the_checks_agree)
+TEST(test_a_move_ends_when_the_checks_agree)
 {
     draft.can_restart = true;
     open_settled();
@@ -519,14 +498,13 @@ START_TEST(test_a_move_ends_when_the_checks_agree)
     bench_say(&b, 1, 1, STATE_OK);
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
 }
-END_TEST
 
 static void long_grace(struct core *core)
 {
     service_settings(core_service(core, 0))->restart_grace_ms = 2 * REGRANT_MS;
 }
 
-START_TEST(test_rule_15_also_at_the_end_of_a_move)
+TEST(test_rule_15_also_at_the_end_of_a_move)
 {
     draft.can_restart = true;
     draft.adjust = long_grace;
@@ -546,9 +524,8 @@ START_TEST(test_rule_15_also_at_the_end_of_a_move)
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_GRANTED);
     ck_assert_int_eq(web()->phase, PHASE_VERIFYING);
 }
-END_TEST
 
-START_TEST(test_a_target_that_does_not_work_is_left_for_the_next)
+TEST(test_a_target_that_does_not_work_is_left_for_the_next)
 {
     draft.nodes = 3;
     draft.members[0][2] = 3;
@@ -565,10 +542,9 @@ START_TEST(test_a_target_that_does_not_work_is_left_for_the_next)
     bench_done(&b, ORDER_RELEASE, "n2");
     ck_assert_uint_ne(bench_order(&b, ORDER_START, "n1"), 0);
 }
-END_TEST
 
 /* It works nowhere, or takes longer than it may. */
-START_TEST(test_rule_10_holds_for_targets_that_do_not_work)
+TEST(test_rule_10_holds_for_targets_that_do_not_work)
 {
     int starts = 0;
     open_settled();
@@ -588,7 +564,6 @@ START_TEST(test_rule_10_holds_for_targets_that_do_not_work)
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
     ck_assert_int_eq(bench_rule(&b), RULE_MOVE_BUDGET);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- hooks */
 
@@ -610,7 +585,7 @@ static void open_with_hooks(void)
 }
 
 /* Its end, its time or a failure of the service end the waiting. */
-START_TEST(test_a_move_may_wait_for_the_hook_after_it)
+TEST(test_a_move_may_wait_for_the_hook_after_it, .rows = 3)
 {
     open_with_hooks();
     core_service(b.core, 0)->awaits_after = true;
@@ -628,9 +603,8 @@ START_TEST(test_a_move_may_wait_for_the_hook_after_it)
     ck_assert_int_eq(web()->phase, _i == 2 ? PHASE_PREPARING : PHASE_STEADY); /* for n2 */
     ck_assert_int_eq(bench_order(&b, ORDER_AFTER, "n1") != 0, _i == 2);
 }
-END_TEST
 
-START_TEST(test_a_hook_that_still_runs_is_told)
+TEST(test_a_hook_that_still_runs_is_told)
 {
     open_with_hooks();
     bench_done(&b, ORDER_BEFORE, "n1");
@@ -643,9 +617,8 @@ START_TEST(test_a_hook_that_still_runs_is_told)
     ck_assert(bench_told(&b, EVENT_OUTCOME, "the hook after the previous move is still running"));
     ck_assert_uint_ne(bench_order(&b, ORDER_AFTER, "n2"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_30_a_hook_may_refuse_a_move)
+TEST(test_rule_30_a_hook_may_refuse_a_move)
 {
     open_with_hooks();
     ck_assert_int_eq(web()->phase, PHASE_PREPARING);
@@ -661,9 +634,8 @@ START_TEST(test_rule_30_a_hook_may_refuse_a_move)
     ck_assert_uint_eq(bench_order(&b, ORDER_AFTER, "n2"), 0);
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
 }
-END_TEST
 
-START_TEST(test_a_hook_that_gives_no_answer_does_not_hold_a_failover)
+TEST(test_a_hook_that_gives_no_answer_does_not_hold_a_failover)
 {
     draft.run = RUN_EVERYWHERE;
     draft.adjust = hooks;
@@ -679,7 +651,6 @@ START_TEST(test_a_hook_that_gives_no_answer_does_not_hold_a_failover)
     ck_assert(bench_told(&b, EVENT_OUTCOME, "the hook after the move did not end in time"));
     ck_assert_int_eq(core_next_deadline(b.core), NEVER_MS);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- observing, flapping, nodes left
  */
@@ -689,7 +660,7 @@ static void observed(struct core *core)
     core_service(core, 0)->is_observed = true;
 }
 
-START_TEST(test_rule_28_observe_tells_and_does_nothing)
+TEST(test_rule_28_observe_tells_and_does_nothing)
 {
     draft.can_restart = true;
     draft.adjust = observed;
@@ -713,7 +684,6 @@ START_TEST(test_rule_28_observe_tells_and_does_nothing)
     ck_assert(bench_adopt(&b, &draft));
     ck_assert_str_eq(bench_active(&b), "n1");
 }
-END_TEST
 
 static void flaps(struct core *core)
 {
@@ -727,7 +697,7 @@ static uint32_t falls_of_n2(void)
     return core_member_more(b.core, core_member(b.core, 1))->falls.count;
 }
 
-START_TEST(test_one_failure_counts_once_although_its_controller_pauses)
+TEST(test_one_failure_counts_once_although_its_controller_pauses)
 {
     draft = draft_pair();
     draft.adjust = flaps;
@@ -745,9 +715,8 @@ START_TEST(test_one_failure_counts_once_although_its_controller_pauses)
     bench_say(&b, 1, 1, STATE_CRITICAL);
     ck_assert_uint_eq(falls_of_n2(), 2);
 }
-END_TEST
 
-START_TEST(test_a_member_does_not_flap_in_maintenance)
+TEST(test_a_member_does_not_flap_in_maintenance)
 {
     draft = draft_pair();
     draft.adjust = flaps;
@@ -757,9 +726,8 @@ START_TEST(test_a_member_does_not_flap_in_maintenance)
     bench_say(&b, 1, 1, STATE_CRITICAL);
     ck_assert_uint_eq(falls_of_n2(), 0);
 }
-END_TEST
 
-START_TEST(test_a_member_that_flaps_comes_last)
+TEST(test_a_member_that_flaps_comes_last)
 {
     char reason[TEXT_SIZE];
     draft.run = RUN_EVERYWHERE;
@@ -777,7 +745,6 @@ START_TEST(test_a_member_that_flaps_comes_last)
     bench_say(&b, 1, 0, STATE_CRITICAL);
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
 static void few_nodes(struct core *core)
 {
@@ -790,7 +757,7 @@ static void without_restart(struct core *core)
     core_service(core, 0)->can_restart = false;
 }
 
-START_TEST(test_rule_12_what_has_no_other_place_is_started_again)
+TEST(test_rule_12_what_has_no_other_place_is_started_again)
 {
     draft.adjust = without_restart;
     open_settled();
@@ -804,9 +771,8 @@ START_TEST(test_rule_12_what_has_no_other_place_is_started_again)
     ck_assert_str_eq(bench_active(&b), "n1");
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
 }
-END_TEST
 
-START_TEST(test_rule_05_who_could_not_take_over_is_soon_tried_again_if_alone)
+TEST(test_rule_05_who_could_not_take_over_is_soon_tried_again_if_alone)
 {
     char reason[TEXT_SIZE];
     open_settled();
@@ -818,9 +784,8 @@ START_TEST(test_rule_05_who_could_not_take_over_is_soon_tried_again_if_alone)
     bench_wait(&b, AVOID_MS - AVOID_ALONE_MS);
     ck_assert(fit_is_ready(b.core, 1));
 }
-END_TEST
 
-START_TEST(test_rule_29_no_more_nodes_are_left_than_allowed)
+TEST(test_rule_29_no_more_nodes_are_left_than_allowed)
 {
     draft.run = RUN_EVERYWHERE;
     draft.nodes = 3;
@@ -838,60 +803,5 @@ START_TEST(test_rule_29_no_more_nodes_are_left_than_allowed)
     bench_wait(&b, 600000);
     ck_assert(bench_told(&b, EVENT_DECISION, "move from n2 to n3"));
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        test_rule_23_a_silent_node_is_off_before_the_service_starts,
-        test_a_service_whose_runner_is_silent_keeps_its_name,
-        test_a_standby_that_is_not_to_run_is_no_problem,
-        test_rule_23_not_where_nothing_was_begun,
-        test_rule_23_a_node_that_comes_back_is_asked_after_all,
-        test_rule_23_a_device_that_fails_is_tried_again_later,
-        test_rule_23_also_for_a_kept_address_with_a_new_name,
-        test_rule_23_what_an_operator_tried_pays_for_nothing,
-        test_rule_23_not_while_paused,
-        test_rule_23_goes_on_when_a_pause_ends_by_itself,
-        test_rule_23_not_while_another_controller_reaches_it,
-        test_rule_23_a_stop_that_fails_when_it_is_down_is,
-        test_an_operator_has_a_node_switched_off,
-        test_an_operator_says_that_it_is_off,
-        test_fencing_required_time_does_not_free_an_address,
-        test_fencing_none_goes_on_when_the_lease_is_over,
-        test_a_role_moves_in_order,
-        test_rule_12_who_came_back_as_a_standby_is_promoted_again,
-        test_a_move_ends_when_the_checks_agree,
-        test_rule_15_also_at_the_end_of_a_move,
-        test_a_target_that_does_not_work_is_left_for_the_next,
-        test_rule_30_a_hook_may_refuse_a_move,
-        test_a_hook_that_still_runs_is_told,
-        test_a_hook_that_gives_no_answer_does_not_hold_a_failover,
-        test_rule_28_observe_tells_and_does_nothing,
-        test_a_member_that_flaps_comes_last,
-        test_one_failure_counts_once_although_its_controller_pauses,
-        test_a_member_does_not_flap_in_maintenance,
-        test_rule_12_what_has_no_other_place_is_started_again,
-        test_rule_05_who_could_not_take_over_is_soon_tried_again_if_alone,
-        test_rule_29_no_more_nodes_are_left_than_allowed,
-    };
-    TCase *tcase = tcase_create("fence");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    for (size_t i = 0; i < sizeof(tests) / sizeof(tests[0]); i++)
-        tcase_add_test(tcase, tests[i]);
-    tcase_add_test(tcase, test_rule_23_has_a_budget);
-    tcase_add_loop_test(tcase, test_rule_23_a_node_that_restarted_was_off, 0, 3);
-    tcase_add_test(tcase, test_rule_23_a_planned_move_is_not_worth_a_node);
-    tcase_add_test(tcase, test_rule_23_not_left_for_ever_to_who_will_not_lead);
-    tcase_add_test(tcase, test_rule_10_holds_for_targets_that_do_not_work);
-    tcase_add_loop_test(tcase, test_a_move_may_wait_for_the_hook_after_it, 0, 3);
-    tcase_add_loop_test(tcase, test_rule_23_a_blind_leader_that_lost_all_controllers_fences_nothing,
-                        0, sizeof(blind_leaders) / sizeof(blind_leaders[0]));
-    Suite *suite = suite_create("core_fence");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -1,4 +1,5 @@
 /* Where a service may still run although it went on without that node's word. */
+#include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
 static struct bench b;
@@ -41,7 +42,7 @@ static void teardown(void)
     bench_close(&b);
 }
 
-START_TEST(test_a_node_that_is_back_is_told_to_stop_what_was_left_there)
+TEST(test_a_node_that_is_back_is_told_to_stop_what_was_left_there)
 {
     ck_assert_uint_eq(bench_order(&b, ORDER_STOP, "n1"), 0);
     bench_reach(&b, "n1", true);
@@ -55,9 +56,8 @@ START_TEST(test_a_node_that_is_back_is_told_to_stop_what_was_left_there)
     bench_reach(&b, "n1", true);
     ck_assert_uint_eq(bench_order(&b, ORDER_STOP, "n1"), 0); /* once is enough */
 }
-END_TEST
 
-START_TEST(test_it_starts_nowhere_else_meanwhile)
+TEST(test_it_starts_nowhere_else_meanwhile)
 {
     bench_ask(&b, VERB_FAILOVER, "web", "n3");
     bench_reach(&b, "n1", true);
@@ -67,10 +67,9 @@ START_TEST(test_it_starts_nowhere_else_meanwhile)
     bench_done(&b, ORDER_STOP, "n1");
     has_arrived("n3", 2);
 }
-END_TEST
 
 /* Nor does a node that is gone again, or gives no answer, hold it for long. */
-START_TEST(test_a_stop_that_fails_is_told_and_tried_again)
+TEST(test_a_stop_that_fails_is_told_and_tried_again)
 {
     bench_reach(&b, "n1", true);
     bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
@@ -88,17 +87,15 @@ START_TEST(test_a_stop_that_fails_is_told_and_tried_again)
     bench_wait(&b, 2000 + ORDER_SLACK_MS);
     has_arrived("n3", 2);
 }
-END_TEST
 
-START_TEST(test_it_is_also_stopped_on_a_node_in_maintenance)
+TEST(test_it_is_also_stopped_on_a_node_in_maintenance)
 {
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
     bench_reach(&b, "n1", true);
     ck_assert_uint_ne(bench_order(&b, ORDER_STOP, "n1"), 0);
 }
-END_TEST
 
-START_TEST(test_a_stop_that_keeps_failing_backs_off)
+TEST(test_a_stop_that_keeps_failing_backs_off)
 {
     static const int64_t delays_s[] = {60, 120, 240, 480, 900, 900};
     bench_reach(&b, "n1", true);
@@ -115,9 +112,8 @@ START_TEST(test_a_stop_that_keeps_failing_backs_off)
     bench_wait(&b, LEFTOVER_AGAIN_MS);
     ck_assert_uint_ne(bench_order(&b, ORDER_STOP, "n1"), 0);
 }
-END_TEST
 
-START_TEST(test_earlier_rules_leave_a_node_in_maintenance_alone)
+TEST(test_earlier_rules_leave_a_node_in_maintenance_alone)
 {
     b.core->rules = RULES_SAFE;
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
@@ -126,9 +122,8 @@ START_TEST(test_earlier_rules_leave_a_node_in_maintenance_alone)
     bench_ask(&b, VERB_MAINTENANCE_OFF, "", "n1");
     ck_assert_uint_ne(bench_order(&b, ORDER_STOP, "n1"), 0);
 }
-END_TEST
 
-START_TEST(test_nothing_is_stopped_where_it_is_active_again)
+TEST(test_nothing_is_stopped_where_it_is_active_again)
 {
     bench_ask(&b, VERB_PAUSE, "", "");
     bench_reach(&b, "n1", true);
@@ -140,34 +135,13 @@ START_TEST(test_nothing_is_stopped_where_it_is_active_again)
     bench_ask(&b, VERB_RESUME, "", "");
     ck_assert_uint_eq(bench_order(&b, ORDER_STOP, "n1"), 0);
 }
-END_TEST
 
-START_TEST(test_a_new_policy_does_not_forget_it)
+TEST(test_a_new_policy_does_not_forget_it)
 {
     draft.vips = 0;
     ck_assert(bench_adopt(&b, &draft));
     bench_reach(&b, "n1", true);
     ck_assert_uint_ne(bench_order(&b, ORDER_STOP, "n1"), 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("core_leftover");
-    TCase *t = tcase_create("leftover");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, test_a_node_that_is_back_is_told_to_stop_what_was_left_there);
-    tcase_add_test(t, test_it_starts_nowhere_else_meanwhile);
-    tcase_add_test(t, test_it_is_also_stopped_on_a_node_in_maintenance);
-    tcase_add_test(t, test_a_stop_that_keeps_failing_backs_off);
-    tcase_add_test(t, test_a_stop_that_fails_is_told_and_tried_again);
-    tcase_add_test(t, test_earlier_rules_leave_a_node_in_maintenance_alone);
-    tcase_add_test(t, test_nothing_is_stopped_where_it_is_active_again);
-    tcase_add_test(t, test_a_new_policy_does_not_forget_it);
-    suite_add_tcase(s, t);
-    SRunner *runner = srunner_create(s);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -4,6 +4,7 @@
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/state/snapshot.h"
+#include "tests/harness/harness.h"
 
 static struct bench b;
 static struct draft draft;
@@ -59,7 +60,7 @@ static void assert_partners(enum promises promises, const char *names)
     ck_assert_str_eq(text, names);
 }
 
-START_TEST(test_a_dead_member_is_left_out_until_it_is_back)
+TEST(test_a_dead_member_is_left_out_until_it_is_back)
 {
     draft.members[0][2] = 3;
     start();
@@ -78,14 +79,13 @@ START_TEST(test_a_dead_member_is_left_out_until_it_is_back)
     bench_done(&b, ORDER_HOLD, "n1");
     assert_partners(PROMISES_USED, "n2n3");
 }
-END_TEST
 
 static void switch_off(struct core *core)
 {
     core_vip(core, 0)->has_no_promises = true;
 }
 
-START_TEST(test_promises_end_when_the_holder_has_confirmed_that)
+TEST(test_promises_end_when_the_holder_has_confirmed_that, .rows = 3)
 {
     start();
     draft.adjust = switch_off;
@@ -98,9 +98,8 @@ START_TEST(test_promises_end_when_the_holder_has_confirmed_that)
     assert_partners(PROMISES_NONE, "");
     ck_assert_int_eq(vip()->phase, VIP_HELD);
 }
-END_TEST
 
-START_TEST(test_a_new_member_is_no_partner_before_the_holder_has_given_up_the_old_ones)
+TEST(test_a_new_member_is_no_partner_before_the_holder_has_given_up_the_old_ones)
 {
     start();
     draft.members[0][2] = 3;
@@ -109,9 +108,8 @@ START_TEST(test_a_new_member_is_no_partner_before_the_holder_has_given_up_the_ol
     bench_done(&b, ORDER_HOLD, "n1");
     assert_partners(PROMISES_USED, "n2n3");
 }
-END_TEST
 
-START_TEST(test_another_machine_under_the_name_of_a_partner_ends_no_promises)
+TEST(test_another_machine_under_the_name_of_a_partner_ends_no_promises)
 {
     start();
     lose("n1", KEEPING_YES);
@@ -125,9 +123,8 @@ START_TEST(test_another_machine_under_the_name_of_a_partner_ends_no_promises)
     assert_partners(PROMISES_USED, "n2");
     ck_assert(!vip_is_strict(b.core, vip()));
 }
-END_TEST
 
-START_TEST(test_an_unreachable_holder_is_left_alone_while_it_keeps_the_address)
+TEST(test_an_unreachable_holder_is_left_alone_while_it_keeps_the_address, .rows = 2)
 {
     start();
     lose("n1", KEEPING_YES);
@@ -144,9 +141,8 @@ START_TEST(test_an_unreachable_holder_is_left_alone_while_it_keeps_the_address)
     bench_end(&b, ORDER_RELEASE, "n1", RESULT_ENDED);
     assert_partners(PROMISES_USED, "n1");
 }
-END_TEST
 
-START_TEST(test_unseen_promises_count_while_checks_show_the_partner_at_work)
+TEST(test_unseen_promises_count_while_checks_show_the_partner_at_work)
 {
     start();
     lose("n2", KEEPING_UNTOLD);
@@ -159,9 +155,8 @@ START_TEST(test_unseen_promises_count_while_checks_show_the_partner_at_work)
     bench_say(&b, 1, 1, STATE_OK); /* That brings no address back. */
     ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_a_new_leader_probes_before_it_puts_an_address_back)
+TEST(test_a_new_leader_probes_before_it_puts_an_address_back, .rows = 2)
 {
     start();
     bench_wait(&b, 60000);
@@ -171,9 +166,8 @@ START_TEST(test_a_new_leader_probes_before_it_puts_an_address_back)
     ck_assert_int_eq(vip()->phase, VIP_GRANTED);
     ck_assert_int_eq(vip()->is_proven, _i == 0);
 }
-END_TEST
 
-START_TEST(test_a_leader_that_sees_nothing_brings_no_expired_address_back)
+TEST(test_a_leader_that_sees_nothing_brings_no_expired_address_back)
 {
     start();
     lose("n2", KEEPING_UNTOLD);
@@ -182,9 +176,8 @@ START_TEST(test_a_leader_that_sees_nothing_brings_no_expired_address_back)
     bench_wait(&b, 60000);
     ck_assert(vip_is_missing(b.core, vip()));
 }
-END_TEST
 
-START_TEST(test_the_lease_of_a_former_member_is_seen_to_expire)
+TEST(test_the_lease_of_a_former_member_is_seen_to_expire)
 {
     start();
     draft.members[0][0] = 3;
@@ -193,7 +186,6 @@ START_TEST(test_the_lease_of_a_former_member_is_seen_to_expire)
     lose("n1", KEEPING_NO);
     ck_assert_int_le(core_next_deadline(b.core), vip_expiry_ms(b.core, vip()));
 }
-END_TEST
 
 static void outlast_elections(struct core *core)
 {
@@ -201,7 +193,7 @@ static void outlast_elections(struct core *core)
     core_vip(core, 0)->partnered_lease_ms = 1000;
 }
 
-START_TEST(test_a_lease_is_shorter_than_an_election_only_while_promises_work)
+TEST(test_a_lease_is_shorter_than_an_election_only_while_promises_work, .rows = 3)
 {
     draft.adjust = outlast_elections;
     start();
@@ -219,9 +211,8 @@ START_TEST(test_a_lease_is_shorter_than_an_election_only_while_promises_work)
         say("n2", PROMISING_WORKS, true);
     ck_assert_uint_eq(vip()->granted_lease_ms, 6000);
 }
-END_TEST
 
-START_TEST(test_earlier_rules_know_no_partners)
+TEST(test_earlier_rules_know_no_partners)
 {
     bench_open(&b, &draft);
     b.core->rules = RULES_PROMISES - 1;
@@ -230,9 +221,8 @@ START_TEST(test_earlier_rules_know_no_partners)
     bench_settle(&b);
     assert_partners(PROMISES_NONE, "");
 }
-END_TEST
 
-START_TEST(test_a_snapshot_has_the_partners)
+TEST(test_a_snapshot_has_the_partners)
 {
     start();
     lose("n1", KEEPING_YES);
@@ -247,30 +237,5 @@ START_TEST(test_a_snapshot_has_the_partners)
     ck_assert(partners_keep(b.core, vip()));
     ck_assert(!partners_want_regrant(b.core, vip()));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("partners");
-    TCase *t = tcase_create("all");
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_test(t, test_a_dead_member_is_left_out_until_it_is_back);
-    tcase_add_loop_test(t, test_promises_end_when_the_holder_has_confirmed_that, 0, 3);
-    tcase_add_test(t, test_a_new_member_is_no_partner_before_the_holder_has_given_up_the_old_ones);
-    tcase_add_test(t, test_another_machine_under_the_name_of_a_partner_ends_no_promises);
-    tcase_add_loop_test(t, test_an_unreachable_holder_is_left_alone_while_it_keeps_the_address, 0,
-                        2);
-    tcase_add_test(t, test_a_leader_that_sees_nothing_brings_no_expired_address_back);
-    tcase_add_test(t, test_the_lease_of_a_former_member_is_seen_to_expire);
-    tcase_add_test(t, test_unseen_promises_count_while_checks_show_the_partner_at_work);
-    tcase_add_loop_test(t, test_a_lease_is_shorter_than_an_election_only_while_promises_work, 0, 3);
-    tcase_add_loop_test(t, test_a_new_leader_probes_before_it_puts_an_address_back, 0, 2);
-    tcase_add_test(t, test_earlier_rules_know_no_partners);
-    tcase_add_test(t, test_a_snapshot_has_the_partners);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -3,6 +3,7 @@
 
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/state/snapshot.h"
+#include "tests/harness/harness.h"
 
 enum { CALM_MS = 60000, LEASE_MS = 1000 };
 
@@ -54,15 +55,14 @@ static void expire_short_leases(void)
     bench_wait(&b, 1);
 }
 
-START_TEST(test_the_grant_keeps_the_default_lease)
+TEST(test_the_grant_keeps_the_default_lease)
 {
     ck_assert_uint_eq(profile_short_lease_ms(b.core, vip()), FAST_LEASE_MS);
     ck_assert_uint_eq(vip()->granted_lease_ms, LEASE_MS);
     ck_assert_uint_gt(vip()->wait_ms, LEASE_MS);
 }
-END_TEST
 
-START_TEST(test_a_fallback_lasts_until_it_was_calm)
+TEST(test_a_fallback_lasts_until_it_was_calm)
 {
     overload();
     ck_assert(bench_told(&b, EVENT_PROFILE, "falling back"));
@@ -76,9 +76,8 @@ START_TEST(test_a_fallback_lasts_until_it_was_calm)
     ck_assert(profile_is_active(b.core));
     ck_assert(bench_told(&b, EVENT_PROFILE, "returning"));
 }
-END_TEST
 
-START_TEST(test_a_fallback_survives_a_policy_and_a_snapshot)
+TEST(test_a_fallback_survives_a_policy_and_a_snapshot)
 {
     struct draft fast = draft_of(true), plain = draft_of(false);
     overload();
@@ -92,9 +91,8 @@ START_TEST(test_a_fallback_survives_a_policy_and_a_snapshot)
     ck_assert(bench_adopt(&b, &plain));
     ck_assert_int_eq(b.core->fallback.until_ms, 0);
 }
-END_TEST
 
-START_TEST(test_the_move_begins_when_short_leases_have_expired)
+TEST(test_the_move_begins_when_short_leases_have_expired)
 {
     expire_short_leases();
     ck_assert_int_eq(vip()->phase, VIP_RELEASING);
@@ -102,17 +100,15 @@ START_TEST(test_the_move_begins_when_short_leases_have_expired)
     ck_assert_int_eq(vip()->phase,
                      VIP_RELEASING); /* only the actor knows when the end is certain */
 }
-END_TEST
 
-START_TEST(test_otherwise_it_waits_for_the_granted_lease)
+TEST(test_otherwise_it_waits_for_the_granted_lease)
 {
     bench_reach(&b, "n1", false);
     bench_wait(&b, FAST_LEASE_MS);
     ck_assert_int_eq(vip()->phase, VIP_HELD);
 }
-END_TEST
 
-START_TEST(test_a_short_lease_that_expired_does_not_double_the_granted_one)
+TEST(test_a_short_lease_that_expired_does_not_double_the_granted_one)
 {
     overload();
     bench_tell(&b, ORDER_HOLD, vip()->order, vip()->name, "n1", RESULT_ENDED);
@@ -122,9 +118,8 @@ START_TEST(test_a_short_lease_that_expired_does_not_double_the_granted_one)
     bench_tell(&b, ORDER_HOLD, vip()->order, vip()->name, "n1", RESULT_ENDED);
     ck_assert_uint_eq(vip()->granted_lease_ms, 2 * LEASE_MS);
 }
-END_TEST
 
-START_TEST(test_earlier_rules_ignore_it)
+TEST(test_earlier_rules_ignore_it)
 {
     b.core->rules = RULES_SAFE - 1;
     ck_assert_uint_eq(profile_short_lease_ms(b.core, vip()), 0);
@@ -133,28 +128,5 @@ START_TEST(test_earlier_rules_ignore_it)
     expire_short_leases();
     ck_assert_int_eq(vip()->phase, VIP_HELD);
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        test_the_grant_keeps_the_default_lease,
-        test_a_fallback_lasts_until_it_was_calm,
-        test_a_fallback_survives_a_policy_and_a_snapshot,
-        test_the_move_begins_when_short_leases_have_expired,
-        test_otherwise_it_waits_for_the_granted_lease,
-        test_a_short_lease_that_expired_does_not_double_the_granted_one,
-        test_earlier_rules_ignore_it,
-    };
-    TCase *tcase = tcase_create("profile");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    for (size_t i = 0; i < sizeof(tests) / sizeof(tests[0]); i++)
-        tcase_add_test(tcase, tests[i]);
-    Suite *suite = suite_create("core_profile");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -4,6 +4,7 @@
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/simulation/forecast.h"
+#include "tests/harness/harness.h"
 
 /* ---------------------------------------------------------------- positions */
 
@@ -31,18 +32,17 @@ static const struct {
     {"9223372036854775808", "0", POSITION_UNKNOWN},
 };
 
-START_TEST(test_what_one_position_lacks_of_another)
+TEST(test_what_one_position_lacks_of_another, .rows = COUNT_OF(comparisons))
 {
     struct position have, want;
     position_parse(comparisons[_i].have, &have);
     ck_assert_ptr_null(position_parse(comparisons[_i].want, &want));
     ck_assert_uint_eq(position_missing(&have, &want), comparisons[_i].missing);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- failover */
 
-START_TEST(test_rule_34_positions_read_after_the_stop_come_before_priority)
+TEST(test_rule_34_positions_read_after_the_stop_come_before_priority)
 {
     begin(0, "primary 100", "standby 100", "standby 95");
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -55,18 +55,16 @@ START_TEST(test_rule_34_positions_read_after_the_stop_come_before_priority)
     confirm("", "standby 104", "standby 105");
     ck_assert_str_eq(promoted(), "n3");
 }
-END_TEST
 
-START_TEST(test_rule_34_priority_decides_between_equals)
+TEST(test_rule_34_priority_decides_between_equals)
 {
     begin(0, "primary 100", "standby 95", "standby 99");
     crash();
     confirm("", "standby 100", "standby 100");
     ck_assert_str_eq(promoted(), "n2");
 }
-END_TEST
 
-START_TEST(test_rule_34_beyond_max_lag_nothing_is_stopped_and_an_operator_decides)
+TEST(test_rule_34_beyond_max_lag_nothing_is_stopped_and_an_operator_decides)
 {
     begin(0, "primary 100", "standby 80", "standby 89");
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -80,9 +78,8 @@ START_TEST(test_rule_34_beyond_max_lag_nothing_is_stopped_and_an_operator_decide
     confirm("", "standby 80", "standby 89");
     ck_assert_str_eq(promoted(), "n3");
 }
-END_TEST
 
-START_TEST(test_rule_34_a_standby_that_catches_up_ends_the_wait)
+TEST(test_rule_34_a_standby_that_catches_up_ends_the_wait)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     lose_node();
@@ -93,9 +90,8 @@ START_TEST(test_rule_34_a_standby_that_catches_up_ends_the_wait)
     confirm("", "standby 100", "standby 80");
     ck_assert_str_eq(promoted(), "n2");
 }
-END_TEST
 
-START_TEST(test_rule_34_a_newer_member_that_is_not_fit_counts_as_loss)
+TEST(test_rule_34_a_newer_member_that_is_not_fit_counts_as_loss)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "n3");
@@ -103,18 +99,16 @@ START_TEST(test_rule_34_a_newer_member_that_is_not_fit_counts_as_loss)
     confirm("", "standby 100", "standby 200");
     ck_assert_why("n2 lacks 100");
 }
-END_TEST
 
-START_TEST(test_rule_34_diverged_and_emptied_members_are_not_newer)
+TEST(test_rule_34_diverged_and_emptied_members_are_not_newer, .rows = 2)
 {
     begin(0, "primary a:100 b:150", "standby a:100 b:150", "standby a:100 b:150");
     lose_node();
     confirm("", _i == 0 ? "standby a:900" : "primary new:900", "standby a:100 b:145");
     ck_assert_str_eq(promoted(), "n3");
 }
-END_TEST
 
-START_TEST(test_rule_34_a_position_from_long_before_the_failure_proves_nothing)
+TEST(test_rule_34_a_position_from_long_before_the_failure_proves_nothing)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     report("", "standby 100", "standby 100");
@@ -124,9 +118,8 @@ START_TEST(test_rule_34_a_position_from_long_before_the_failure_proves_nothing)
     confirm("", "standby 100", "standby 100");
     ck_assert_why("n2 lacks an unknown amount");
 }
-END_TEST
 
-START_TEST(test_rule_34_no_answer_is_no_position)
+TEST(test_rule_34_no_answer_is_no_position)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     lose_node();
@@ -134,9 +127,8 @@ START_TEST(test_rule_34_no_answer_is_no_position)
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
     ck_assert_why("n2 has an unknown position (no answer in time)");
 }
-END_TEST
 
-START_TEST(test_rule_34_an_old_primary_that_still_writes_stays)
+TEST(test_rule_34_an_old_primary_that_still_writes_stays)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     crash();
@@ -145,7 +137,6 @@ START_TEST(test_rule_34_an_old_primary_that_still_writes_stays)
     confirm("primary 100", "standby 100", "standby 100");
     ck_assert_str_eq(promoted(), "n1");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- synchronous replication */
 
@@ -162,7 +153,8 @@ static const struct {
     {1, "primary a:100", "standby a:100 x/:1", "standby a:101", ""}, /* neither has everything */
 };
 
-START_TEST(test_rule_34_a_member_that_may_lack_acknowledged_writes_is_never_promoted)
+TEST(test_rule_34_a_member_that_may_lack_acknowledged_writes_is_never_promoted,
+     .rows = COUNT_OF(synchronous_cases))
 {
     max_lag = 0; /* no second limit */
     begin(synchronous_cases[_i].copies, "primary a:100", "standby a:100", "standby a:100");
@@ -175,9 +167,8 @@ START_TEST(test_rule_34_a_member_that_may_lack_acknowledged_writes_is_never_prom
     accept_loss("n2");
     ck_assert_int_ne(web()->phase, PHASE_COMPARING);
 }
-END_TEST
 
-START_TEST(test_rule_34_the_final_position_replaces_a_missing_standby)
+TEST(test_rule_34_the_final_position_replaces_a_missing_standby)
 {
     begin(1, "primary 100", "standby 100", "");
     crash();
@@ -186,9 +177,8 @@ START_TEST(test_rule_34_the_final_position_replaces_a_missing_standby)
     confirm("standby 120", "standby 120", "");
     ck_assert_str_eq(promoted(), "n2");
 }
-END_TEST
 
-START_TEST(test_rule_34_writes_acknowledged_by_an_earlier_primary_count)
+TEST(test_rule_34_writes_acknowledged_by_an_earlier_primary_count)
 {
     begin(1, "primary 100", "standby 100", "standby 50");
     crash();
@@ -201,11 +191,10 @@ START_TEST(test_rule_34_writes_acknowledged_by_an_earlier_primary_count)
     bench_say(&b, 1, 1, STATE_CRITICAL);
     ck_assert_why("n1 lacks 40 (possibly acknowledged)");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- planned moves */
 
-START_TEST(test_rule_34_a_switchover_waits_for_the_last_write)
+TEST(test_rule_34_a_switchover_waits_for_the_last_write)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     bench_ask(&b, VERB_FAILOVER, "web", "n3");
@@ -216,9 +205,8 @@ START_TEST(test_rule_34_a_switchover_waits_for_the_last_write)
     confirm("standby 121", "standby 121", "standby 121");
     ck_assert_str_eq(promoted(), "n3");
 }
-END_TEST
 
-START_TEST(test_rule_34_a_drain_whose_target_stalls_is_undone_and_not_repeated)
+TEST(test_rule_34_a_drain_whose_target_stalls_is_undone_and_not_repeated)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
@@ -231,9 +219,8 @@ START_TEST(test_rule_34_a_drain_whose_target_stalls_is_undone_and_not_repeated)
     bench_wait(&b, 600000);
     ck_assert_why("did not catch up");
 }
-END_TEST
 
-START_TEST(test_rule_34_a_loss_accepted_for_a_failed_move_does_not_erase_what_is_known)
+TEST(test_rule_34_a_loss_accepted_for_a_failed_move_does_not_erase_what_is_known)
 {
     begin(0, "primary 100", "standby 80", "standby 80");
     accept_loss("n2");
@@ -244,7 +231,6 @@ START_TEST(test_rule_34_a_loss_accepted_for_a_failed_move_does_not_erase_what_is
     ck_assert(bench_told(&b, EVENT_HOLD, "n1 stays the primary"));
     ck_assert_uint_eq(replication_lag(b.core, 1), 20);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- first placement, rejoin */
 
@@ -256,15 +242,14 @@ static const char *const placements[][4] = {
     {"primary a:9", "standby a:5 b:7", "", ""},
 };
 
-START_TEST(test_rule_34_the_first_primary_is_the_existing_one)
+TEST(test_rule_34_the_first_primary_is_the_existing_one, .rows = COUNT_OF(placements))
 {
     open_cluster();
     confirm(placements[_i][0], placements[_i][1], placements[_i][2]);
     ck_assert_str_eq(promoted(), placements[_i][3]);
 }
-END_TEST
 
-START_TEST(test_rule_34_accepting_a_loss_makes_no_second_primary)
+TEST(test_rule_34_accepting_a_loss_makes_no_second_primary)
 {
     open_cluster();
     confirm("primary 5", "primary 5", "standby 5");
@@ -273,9 +258,8 @@ START_TEST(test_rule_34_accepting_a_loss_makes_no_second_primary)
     accept_loss("n3");
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
 }
-END_TEST
 
-START_TEST(test_the_others_rejoin_after_the_promotion_or_when_they_are_back)
+TEST(test_the_others_rejoin_after_the_promotion_or_when_they_are_back)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     lose_node();
@@ -293,11 +277,10 @@ START_TEST(test_the_others_rejoin_after_the_promotion_or_when_they_are_back)
     bench_wait(&b, 700000);
     ck_assert_uint_eq(bench_orders(&b).count, 0);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- state */
 
-START_TEST(test_positions_survive_a_snapshot_and_a_new_policy)
+TEST(test_positions_survive_a_snapshot_and_a_new_policy)
 {
     static uint8_t bytes[16384];
     begin(0, "primary 100", "standby 100", "standby 100");
@@ -310,16 +293,14 @@ START_TEST(test_positions_survive_a_snapshot_and_a_new_policy)
     confirm("", "standby 70", "standby 80");
     ck_assert_why("n2 lacks 30");
 }
-END_TEST
 
-START_TEST(test_replication_waits_until_all_controllers_know_it)
+TEST(test_replication_waits_until_all_controllers_know_it)
 {
     open_cluster();
     b.core->rules = RULES_SAFE - 1;
     ck_assert(!bench_adopt(&b, &draft));
     ck_assert_ptr_nonnull(strstr(b.refusal, "once all controllers have this version"));
 }
-END_TEST
 
 static void ignore_line(void *data, int64_t after_ms, const struct journal_line *line)
 {
@@ -337,7 +318,7 @@ static const struct {
     {{{{FORECAST_FAIL, 0, 0}, {FORECAST_STUCK, NONE, 2}}, .count = 2}, NULL},
 };
 
-START_TEST(test_a_forecast_follows_the_data_and_ends)
+TEST(test_a_forecast_follows_the_data_and_ends, .rows = COUNT_OF(forecasts))
 {
     begin(0, "primary 100", "standby 50", "standby 95");
     ck_assert(forecast_run(b.core, &forecasts[_i].forecast, &b.effects, ignore_line, NULL));
@@ -345,45 +326,5 @@ START_TEST(test_a_forecast_follows_the_data_and_ends)
     if (forecasts[_i].active != NULL)
         ck_assert_str_eq(bench_active(&b), forecasts[_i].active);
 }
-END_TEST
 
-#define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
-
-int main(void)
-{
-    TCase *tcase = tcase_create("promotion");
-    tcase_add_checked_fixture(tcase, NULL, teardown);
-    tcase_add_loop_test(tcase, test_what_one_position_lacks_of_another, 0, COUNT(comparisons));
-    tcase_add_test(tcase, test_rule_34_positions_read_after_the_stop_come_before_priority);
-    tcase_add_test(tcase, test_rule_34_priority_decides_between_equals);
-    tcase_add_test(tcase, test_rule_34_beyond_max_lag_nothing_is_stopped_and_an_operator_decides);
-    tcase_add_test(tcase, test_rule_34_a_standby_that_catches_up_ends_the_wait);
-    tcase_add_test(tcase, test_rule_34_a_newer_member_that_is_not_fit_counts_as_loss);
-    tcase_add_loop_test(tcase, test_rule_34_diverged_and_emptied_members_are_not_newer, 0, 2);
-    tcase_add_test(tcase, test_rule_34_a_position_from_long_before_the_failure_proves_nothing);
-    tcase_add_test(tcase, test_rule_34_no_answer_is_no_position);
-    tcase_add_test(tcase, test_rule_34_an_old_primary_that_still_writes_stays);
-    tcase_add_loop_test(tcase,
-                        test_rule_34_a_member_that_may_lack_acknowledged_writes_is_never_promoted,
-                        0, COUNT(synchronous_cases));
-    tcase_add_test(tcase, test_rule_34_the_final_position_replaces_a_missing_standby);
-    tcase_add_test(tcase, test_rule_34_writes_acknowledged_by_an_earlier_primary_count);
-    tcase_add_test(tcase, test_rule_34_a_switchover_waits_for_the_last_write);
-    tcase_add_test(tcase, test_rule_34_a_drain_whose_target_stalls_is_undone_and_not_repeated);
-    tcase_add_test(tcase,
-                   test_rule_34_a_loss_accepted_for_a_failed_move_does_not_erase_what_is_known);
-    tcase_add_loop_test(tcase, test_rule_34_the_first_primary_is_the_existing_one, 0,
-                        COUNT(placements));
-    tcase_add_test(tcase, test_rule_34_accepting_a_loss_makes_no_second_primary);
-    tcase_add_test(tcase, test_the_others_rejoin_after_the_promotion_or_when_they_are_back);
-    tcase_add_test(tcase, test_positions_survive_a_snapshot_and_a_new_policy);
-    tcase_add_test(tcase, test_replication_waits_until_all_controllers_know_it);
-    tcase_add_loop_test(tcase, test_a_forecast_follows_the_data_and_ends, 0, COUNT(forecasts));
-    Suite *suite = suite_create("core_promotion");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
-}
+SUITE(.teardown = teardown);

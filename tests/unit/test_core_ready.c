@@ -2,6 +2,7 @@
 #include "tests/unit/core_fixture.h"
 
 #include "orchestrator/core/rules/fit.h"
+#include "tests/harness/harness.h"
 
 static struct bench b;
 static struct draft draft;
@@ -35,7 +36,7 @@ static const char *next_target(void)
     return core_node(b.core, core_member(b.core, s->target)->node)->name;
 }
 
-START_TEST(test_one_that_is_not_ready_comes_after_all_others)
+TEST(test_one_that_is_not_ready_comes_after_all_others)
 {
     open_settled();
     bench_ready(&b, "web", "n2", "there is no program /opt/web");
@@ -44,20 +45,18 @@ START_TEST(test_one_that_is_not_ready_comes_after_all_others)
     ck_assert_str_eq(b.effects.lines[0].object, "web on n2");
     ck_assert_str_eq(next_target(), "n3");
 }
-END_TEST
 
-START_TEST(test_one_that_is_not_ready_is_tried_when_there_is_no_other)
+TEST(test_one_that_is_not_ready_is_tried_when_there_is_no_other)
 {
     open_settled();
     bench_ready(&b, "web", "n2", "there is no program");
     bench_reach(&b, "n3", false);
     ck_assert_str_eq(next_target(), "n2");
 }
-END_TEST
 
 /* Its resource agent declined to start it: not again until the node says otherwise, or much later.
  */
-START_TEST(test_one_that_declined_is_left_alone_until_it_is_ready)
+TEST(test_one_that_declined_is_left_alone_until_it_is_ready)
 {
     char reason[TEXT_SIZE];
     open_settled();
@@ -73,9 +72,8 @@ START_TEST(test_one_that_declined_is_left_alone_until_it_is_ready)
     bench_wait(&b, AVOID_UNREADY_MS - AVOID_MS);
     ck_assert(core_is_fit(b.core, 1, reason) && !fit_is_ready(b.core, 1));
 }
-END_TEST
 
-START_TEST(test_what_was_mended_is_told_once)
+TEST(test_what_was_mended_is_told_once)
 {
     open_settled();
     bench_ready(&b, "web", "n2", "there is no program");
@@ -86,9 +84,8 @@ START_TEST(test_what_was_mended_is_told_once)
     ck_assert_int_eq(b.effects.lines[0].severity, SEVERITY_INFO);
     ck_assert_str_eq(next_target(), "n2");
 }
-END_TEST
 
-START_TEST(test_only_the_leaders_word_counts)
+TEST(test_only_the_leaders_word_counts)
 {
     open_settled();
     bench_ready_from(&b, 2, "web", "n2", "there is no program");
@@ -96,18 +93,16 @@ START_TEST(test_only_the_leaders_word_counts)
     bench_ready(&b, "web", "n2", "there is no program");
     ck_assert(!fit_is_ready(b.core, 1));
 }
-END_TEST
 
-START_TEST(test_what_is_not_there_is_passed_over)
+TEST(test_what_is_not_there_is_passed_over)
 {
     open_settled();
     bench_ready(&b, "web", "n9", "why");
     bench_ready(&b, "db", "n2", "why");
     ck_assert_uint_eq(b.effects.count, 0);
 }
-END_TEST
 
-START_TEST(test_rule_13_no_failback_to_one_that_is_not_ready)
+TEST(test_rule_13_no_failback_to_one_that_is_not_ready)
 {
     draft.failback_auto = true;
     open_settled();
@@ -122,7 +117,6 @@ START_TEST(test_rule_13_no_failback_to_one_that_is_not_ready)
     bench_wait(&b, 30000);
     ck_assert_int_eq(core_service(b.core, 0)->target, 0);
 }
-END_TEST
 
 static void spread(struct core *core)
 {
@@ -130,7 +124,7 @@ static void spread(struct core *core)
 }
 
 /* It would go there and back for ever. */
-START_TEST(test_rule_25_no_address_goes_back_to_one_that_is_not_ready)
+TEST(test_rule_25_no_address_goes_back_to_one_that_is_not_ready)
 {
     draft = draft_pair();
     draft.vips = 2;
@@ -153,7 +147,6 @@ START_TEST(test_rule_25_no_address_goes_back_to_one_that_is_not_ready)
     bench_ready(&b, "web", "n2", "");
     ck_assert(bench_told(&b, EVENT_DECISION, "n2 has a smaller share (rule 25, rebalance)"));
 }
-END_TEST
 
 static void together(struct core *core)
 {
@@ -161,7 +154,7 @@ static void together(struct core *core)
         (struct tie){DEPENDENCY_TOGETHER, 0};
 }
 
-START_TEST(test_rule_26_who_would_come_along_has_to_be_ready_too)
+TEST(test_rule_26_who_would_come_along_has_to_be_ready_too)
 {
     draft.services = 2;
     memcpy(draft.members[1], draft.members[0], sizeof(draft.members[0]));
@@ -172,9 +165,8 @@ START_TEST(test_rule_26_who_would_come_along_has_to_be_ready_too)
     ck_assert(!fit_is_ready(b.core, 1)); /* web on n2 */
     ck_assert(fit_is_ready(b.core, 2));
 }
-END_TEST
 
-START_TEST(test_a_new_policy_forgets_nothing)
+TEST(test_a_new_policy_forgets_nothing)
 {
     open_settled();
     bench_ready(&b, "web", "n2", "there is no program");
@@ -185,14 +177,13 @@ START_TEST(test_a_new_policy_forgets_nothing)
                      "there is no program");
     ck_assert_str_eq(core_member_more(b.core, core_member(b.core, 0))->unready, "");
 }
-END_TEST
 
 static void give_roles(struct core *core)
 {
     core_service(core, 0)->can_promote = true;
 }
 
-START_TEST(test_an_unreachable_member_is_not_promoted)
+TEST(test_an_unreachable_member_is_not_promoted)
 {
     struct draft roles = draft_pair();
     roles.vips = 0;
@@ -209,32 +200,5 @@ START_TEST(test_an_unreachable_member_is_not_promoted)
     bench_reach(&b, "n2", true);
     ck_assert_uint_ne(bench_order(&b, ORDER_PROMOTE, "n2"), 0);
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        test_one_that_is_not_ready_comes_after_all_others,
-        test_one_that_is_not_ready_is_tried_when_there_is_no_other,
-        test_one_that_declined_is_left_alone_until_it_is_ready,
-        test_what_was_mended_is_told_once,
-        test_only_the_leaders_word_counts,
-        test_what_is_not_there_is_passed_over,
-        test_rule_13_no_failback_to_one_that_is_not_ready,
-        test_rule_25_no_address_goes_back_to_one_that_is_not_ready,
-        test_rule_26_who_would_come_along_has_to_be_ready_too,
-        test_a_new_policy_forgets_nothing,
-        test_an_unreachable_member_is_not_promoted,
-    };
-    TCase *tcase = tcase_create("ready");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    for (size_t i = 0; i < sizeof(tests) / sizeof(tests[0]); i++)
-        tcase_add_test(tcase, tests[i]);
-    Suite *suite = suite_create("core_ready");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -3,6 +3,7 @@
 #include "tests/unit/replication_fixture.h"
 
 #include "orchestrator/core/state/snapshot.h"
+#include "tests/harness/harness.h"
 
 enum { GRACE_MS = 2000 + NO_WRITES_SLACK_MS };
 
@@ -57,7 +58,7 @@ static void report_setup(const char *node, const char *text)
 
 /* ---------------------------------------------------------------- the output */
 
-START_TEST(test_the_second_line_cannot_make_a_position_invalid)
+TEST(test_the_second_line_cannot_make_a_position_invalid)
 {
     struct position p;
     ck_assert_ptr_null(
@@ -66,9 +67,8 @@ START_TEST(test_the_second_line_cannot_make_a_position_invalid)
     ck_assert_ptr_null(position_parse("5\nconfirming=256 confirming= unapplied=-1 7", &p));
     ck_assert(!p.has_confirming && p.unapplied == 0 && p.count == 1);
 }
-END_TEST
 
-START_TEST(test_a_position_can_name_48_servers)
+TEST(test_a_position_can_name_48_servers)
 {
     char text[POSITION_TEXT_SIZE] = "primary unit=transactions synchronous=0";
     struct position p;
@@ -79,11 +79,10 @@ START_TEST(test_a_position_can_name_48_servers)
     ck_assert_uint_eq(replication_at(b.core, 0)->seen.count, 48);
     ck_assert_str_eq(position_parse_rules_15(text, &p), "it has too many parts");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- acknowledged writes */
 
-START_TEST(test_writes_from_while_synchronous_was_off_count_as_acknowledged)
+TEST(test_writes_from_while_synchronous_was_off_count_as_acknowledged)
 {
     max_lag = 0;
     begin(1, "primary synchronous=1 100", "standby 100", "standby 100");
@@ -101,9 +100,8 @@ START_TEST(test_writes_from_while_synchronous_was_off_count_as_acknowledged)
     confirm("", "standby 900", "standby 100");
     ck_assert_str_eq(promoted(), "n2");
 }
-END_TEST
 
-START_TEST(test_writes_from_before_the_policy_was_synchronous_count_as_acknowledged)
+TEST(test_writes_from_before_the_policy_was_synchronous_count_as_acknowledged)
 {
     max_lag = 0;
     begin(0, "primary 900", "standby 100", "standby 100");
@@ -114,10 +112,9 @@ START_TEST(test_writes_from_before_the_policy_was_synchronous_count_as_acknowled
     bench_say(&b, 1, 0, STATE_CRITICAL);
     ck_assert_why("n2 lacks 800 (possibly acknowledged)");
 }
-END_TEST
 
 /* A standby of MySQL reports synchronous=0 until it is promoted. */
-START_TEST(test_a_promotion_is_no_change_of_the_setting)
+TEST(test_a_promotion_is_no_change_of_the_setting)
 {
     max_lag = 0;
     begin(1, "primary synchronous=1 100", "standby synchronous=0 100", "standby 100");
@@ -129,9 +126,8 @@ START_TEST(test_a_promotion_is_no_change_of_the_setting)
     bench_say(&b, 1, 1, STATE_CRITICAL);
     ck_assert_uint_ne(bench_order(&b, ORDER_DEMOTE, "n2"), 0);
 }
-END_TEST
 
-START_TEST(test_max_lag_is_a_second_limit_of_synchronous_replication)
+TEST(test_max_lag_is_a_second_limit_of_synchronous_replication)
 {
     begin(1, "primary 900", "standby 100", "standby 100");
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -141,9 +137,8 @@ START_TEST(test_max_lag_is_a_second_limit_of_synchronous_replication)
     confirm("", "standby 100", "standby 100");
     ck_assert(bench_told(&b, EVENT_DECISION, "it lacks 800, which an operator accepted"));
 }
-END_TEST
 
-START_TEST(test_writes_after_the_last_reading_are_reported_as_a_possible_loss)
+TEST(test_writes_after_the_last_reading_are_reported_as_a_possible_loss, .rows = 2)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     bench_wait(&b, 2000);
@@ -153,10 +148,9 @@ START_TEST(test_writes_after_the_last_reading_are_reported_as_a_possible_loss)
     ck_assert_int_eq(bench_told(&b, EVENT_DECISION, "n1 wrote after its last reading, 2s ago"),
                      _i == 0);
 }
-END_TEST
 
 /* n1 is back after a power cut. The member that does not answer may have what n1 has lost. */
-START_TEST(test_a_log_that_may_have_been_shortened_is_not_final)
+TEST(test_a_log_that_may_have_been_shortened_is_not_final, .rows = 2)
 {
     const char *primary = _i == 0 ? "primary synchronous=0 100" : "primary synchronous=1 100";
     const char *n2 = _i == 0 ? "standby 100" : "standby 105";
@@ -173,9 +167,8 @@ START_TEST(test_a_log_that_may_have_been_shortened_is_not_final)
     confirm("standby 100", n2, "standby 106");
     ck_assert_str_eq(promoted(), "n3");
 }
-END_TEST
 
-START_TEST(test_a_diverged_standby_confirms_a_final_position)
+TEST(test_a_diverged_standby_confirms_a_final_position, .rows = 2)
 {
     const char *n3 = _i == 0 ? "standby a:10" : "standby c:0";
     begin(1, "primary synchronous=0 a:2 b:20", "standby a:2 b:20", n3);
@@ -189,16 +182,14 @@ START_TEST(test_a_diverged_standby_confirms_a_final_position)
         confirm("standby a:2 b:20", "standby a:2 b:20", n3);
     ck_assert_str_eq(promoted(), _i == 0 ? "n2" : "");
 }
-END_TEST
 
-START_TEST(test_less_unapplied_wins_between_equals)
+TEST(test_less_unapplied_wins_between_equals, .rows = 2)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     crash();
     confirm("", "standby 100\nunapplied=99", _i == 0 ? "standby 100" : "standby 99");
     ck_assert_str_eq(promoted(), _i == 0 ? "n3" : "n2");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- errant writes */
 
@@ -214,7 +205,7 @@ static const struct {
     {1, "standby a/1:100 c/1:1", "standby a/1:100", "standby a/1:101 c/1:1", "n3"},
 };
 
-START_TEST(test_errant_writes_are_divergence_and_not_progress)
+TEST(test_errant_writes_are_divergence_and_not_progress, .rows = COUNT_OF(errant_cases))
 {
     max_lag = 0;
     begin(errant_cases[_i].copies, "primary a/1:100", "standby a/1:100", errant_cases[_i].errant);
@@ -230,9 +221,8 @@ START_TEST(test_errant_writes_are_divergence_and_not_progress)
     confirm("", errant_cases[_i].n2, errant_cases[_i].n3);
     ck_assert_str_eq(promoted(), errant_cases[_i].promoted);
 }
-END_TEST
 
-START_TEST(test_a_stream_that_the_primary_has_just_begun_is_not_errant)
+TEST(test_a_stream_that_the_primary_has_just_begun_is_not_errant, .rows = 2)
 {
     begin(1, "primary a/1:100", "standby a/1:100", "standby a/1:100 b/1:1");
     if (_i == 1) /* the commit hangs, so only the standby shows it */
@@ -242,9 +232,8 @@ START_TEST(test_a_stream_that_the_primary_has_just_begun_is_not_errant)
     confirm("", "standby a/1:100", "standby a/1:100 b/1:1");
     ck_assert_str_eq(promoted(), "n3");
 }
-END_TEST
 
-START_TEST(test_errant_writes_end_when_the_primary_has_them)
+TEST(test_errant_writes_end_when_the_primary_has_them)
 {
     begin(0, "primary a/1:100", "standby a/1:100", "standby a/1:100 c/1:1");
     report("primary a/1:100", "standby a/1:100", "standby a/1:100 c/1:1");
@@ -252,11 +241,10 @@ START_TEST(test_errant_writes_end_when_the_primary_has_them)
     report("primary a/1:100 c/1:1", "standby a/1:100 c/1:1", "standby a/1:100 c/1:1");
     ck_assert_int_eq(web()->verdict, STATE_OK);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- a position that went back */
 
-START_TEST(test_a_position_that_went_back_holds_rejoin_until_an_operator_accepts_it)
+TEST(test_a_position_that_went_back_holds_rejoin_until_an_operator_accepts_it)
 {
     const char *all = "standby unit=transactions a/1:100";
     begin(0, "primary unit=transactions a/1:100", all, all);
@@ -279,9 +267,8 @@ START_TEST(test_a_position_that_went_back_holds_rejoin_until_an_operator_accepts
     ck_assert(bench_told(&b, EVENT_OPERATOR, "accepted the loss of data of web"));
     ck_assert_uint_ne(bench_order(&b, ORDER_REJOIN, "n3"), 0);
 }
-END_TEST
 
-START_TEST(test_a_loss_stays_a_problem_after_the_standbys_have_copied_it)
+TEST(test_a_loss_stays_a_problem_after_the_standbys_have_copied_it)
 {
     begin(0, "primary unit=bytes old:5001", "standby old:5001", "standby old:5001");
     report("primary unit=bytes old:1 new:9", "standby old:1 new:9", "standby old:1 new:9");
@@ -292,9 +279,8 @@ START_TEST(test_a_loss_stays_a_problem_after_the_standbys_have_copied_it)
     resume(true);
     ck_assert_int_eq(web()->verdict, STATE_OK);
 }
-END_TEST
 
-START_TEST(test_promoting_the_same_primary_again_does_not_hide_its_loss)
+TEST(test_promoting_the_same_primary_again_does_not_hide_its_loss)
 {
     begin(0, "primary unit=bytes 100", "standby 100", "standby 100");
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
@@ -306,9 +292,8 @@ START_TEST(test_promoting_the_same_primary_again_does_not_hide_its_loss)
     report("primary unit=bytes 40", "standby 100", "standby 100");
     ck_assert_has(problem(), "it has lost data, which n2 still has");
 }
-END_TEST
 
-START_TEST(test_an_incomplete_last_record_is_no_loss)
+TEST(test_an_incomplete_last_record_is_no_loss)
 {
     max_lag = 0;
     begin(1, "primary unit=bytes 1:8000", "standby 1:8000", "standby 1:10");
@@ -323,9 +308,8 @@ START_TEST(test_an_incomplete_last_record_is_no_loss)
     bench_say(&b, 1, 1, STATE_CRITICAL);
     ck_assert_why("n3 lacks 8090 (possibly acknowledged)");
 }
-END_TEST
 
-START_TEST(test_a_reading_from_before_the_election_is_no_loss)
+TEST(test_a_reading_from_before_the_election_is_no_loss)
 {
     const struct member_position older = {"n1", "primary 99", "", "primary 98", 3000};
     begin(0, "primary 100", "standby 100", "standby 100");
@@ -334,10 +318,9 @@ START_TEST(test_a_reading_from_before_the_election_is_no_loss)
                                  .positions = {b.core->leader, "web", 0, 1000, &older, 1, 0}});
     ck_assert_str_eq(problem(), "");
 }
-END_TEST
 
 /* The same report is a loss in the second case, in which it is from the current term. */
-START_TEST(test_a_report_from_an_earlier_term_is_no_loss)
+TEST(test_a_report_from_an_earlier_term_is_no_loss, .rows = 2)
 {
     const struct member_position older = {"n1", "primary 99", "", "primary 99", 0};
     begin(0, "primary 100", "standby 100", "standby 100");
@@ -348,10 +331,9 @@ START_TEST(test_a_report_from_an_earlier_term_is_no_loss)
                                  .positions = {b.core->leader, "web", 0, 0, &older, 1, term}});
     ck_assert_int_eq(replication_of(b.core, 0)->lost.is_known, _i);
 }
-END_TEST
 
 /* Core time stood still without a leader, so the reading seems older than the one in the log. */
-START_TEST(test_a_new_leader_adds_the_writes_that_only_it_has_read)
+TEST(test_a_new_leader_adds_the_writes_that_only_it_has_read)
 {
     const struct member_position members[] = {{"n1", "", "exit 1", "primary 900", 3000},
                                               {"n2", "standby 100", "", "", 0}};
@@ -362,10 +344,9 @@ START_TEST(test_a_new_leader_adds_the_writes_that_only_it_has_read)
     bench_say(&b, 1, 0, STATE_CRITICAL);
     ck_assert_why("n2 lacks 800");
 }
-END_TEST
 
 /* In the second case n2 shows that the reading is from its previous time as the primary. */
-START_TEST(test_a_new_leader_adds_the_first_writes_after_a_promotion)
+TEST(test_a_new_leader_adds_the_first_writes_after_a_promotion, .rows = 2)
 {
     const struct member_position members[] = {
         {"n3", "standby 100", "", "", 0},
@@ -384,9 +365,8 @@ START_TEST(test_a_new_leader_adds_the_first_writes_after_a_promotion)
     ck_assert_uint_eq(replication_lag(b.core, 2), _i == 0 ? 800 : 0);
     ck_assert(!replication_of(b.core, 0)->lost.is_known);
 }
-END_TEST
 
-START_TEST(test_writes_that_were_given_up_do_not_block_the_next_promotion)
+TEST(test_writes_that_were_given_up_do_not_block_the_next_promotion)
 {
     max_lag = 0;
     begin(2, "primary a:2", "standby a:2", "standby a:2");
@@ -400,11 +380,10 @@ START_TEST(test_writes_that_were_given_up_do_not_block_the_next_promotion)
     confirm("standby a:19", "standby a:2 b:3", "standby a:2 b:3");
     ck_assert_str_eq(promoted(), "n3");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- a primary without writes */
 
-START_TEST(test_a_read_only_primary_is_critical_and_promoted_again)
+TEST(test_a_read_only_primary_is_critical_and_promoted_again, .rows = 2)
 {
     begin((uint32_t)_i, "primary 100", "standby 100", "standby 100");
     report("standby synchronous=0 120", "standby 120", "standby 120");
@@ -420,10 +399,9 @@ START_TEST(test_a_read_only_primary_is_critical_and_promoted_again)
     bench_done(&b, ORDER_PROMOTE, "n1");
     ck_assert_int_eq(web()->verdict, STATE_OK);
 }
-END_TEST
 
 /* The newer standby is seen before the demotion, or only after it. */
-START_TEST(test_a_read_only_primary_that_lacks_writes_is_replaced)
+TEST(test_a_read_only_primary_that_lacks_writes_is_replaced, .rows = 2)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     report("standby 100", "standby 100", _i == 0 ? "standby 101" : "standby 100");
@@ -432,9 +410,8 @@ START_TEST(test_a_read_only_primary_that_lacks_writes_is_replaced)
     confirm("standby 100", "standby 100", "standby 101");
     ck_assert_str_eq(promoted(), "n3");
 }
-END_TEST
 
-START_TEST(test_a_primary_that_cannot_commit_is_critical_and_stays)
+TEST(test_a_primary_that_cannot_commit_is_critical_and_stays, .rows = 2)
 {
     begin(1, "primary synchronous=1 100\nconfirming=1", "standby 100", "standby 100");
     if (_i == 0) {
@@ -454,9 +431,8 @@ START_TEST(test_a_primary_that_cannot_commit_is_critical_and_stays)
     report("primary synchronous=1 100\nconfirming=1", "standby 100", "standby 100");
     ck_assert_int_ne(web()->verdict, STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_a_primary_that_refuses_writes_is_critical_and_stays)
+TEST(test_a_primary_that_refuses_writes_is_critical_and_stays)
 {
     begin(0, "primary 100\nwritable=0", "standby 100\nwritable=0", "standby 100");
     restore_snapshot();
@@ -467,9 +443,8 @@ START_TEST(test_a_primary_that_refuses_writes_is_critical_and_stays)
     report("primary 100\nwritable=1", "standby 100\nwritable=0", "standby 100");
     ck_assert_int_eq(web()->verdict, STATE_OK);
 }
-END_TEST
 
-START_TEST(test_the_wait_for_the_first_rejoin_is_no_alarm)
+TEST(test_the_wait_for_the_first_rejoin_is_no_alarm)
 {
     begin(1, "primary 100", "standby 100", "standby 100");
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
@@ -485,10 +460,9 @@ START_TEST(test_the_wait_for_the_first_rejoin_is_no_alarm)
     bench_wait(&b, GRACE_MS);
     ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
 }
-END_TEST
 
 /* Both standbys have to confirm, so the old primary is needed, as with two members. */
-START_TEST(test_a_failover_without_enough_standbys_does_not_end_the_outage)
+TEST(test_a_failover_without_enough_standbys_does_not_end_the_outage)
 {
     begin(2, "primary 100", "standby 100", "standby 100");
     crash();
@@ -501,9 +475,8 @@ START_TEST(test_a_failover_without_enough_standbys_does_not_end_the_outage)
     report("standby 100", "primary synchronous=2 100\nconfirming=2", "standby 100");
     ck_assert_int_ne(web()->verdict, STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_a_late_rejoin_does_not_withdraw_the_alarm)
+TEST(test_a_late_rejoin_does_not_withdraw_the_alarm)
 {
     begin(1, "primary 100", "standby 100", "standby 100");
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
@@ -519,7 +492,6 @@ START_TEST(test_a_late_rejoin_does_not_withdraw_the_alarm)
     ck_assert_uint_ne(bench_order(&b, ORDER_REJOIN, "n3"), 0);
     ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- planned moves */
 
@@ -529,7 +501,7 @@ static const struct {
 } planned_moves[] = {
     {VERB_MAINTENANCE_ON, "n1", "n3"}, {VERB_FAILOVER, "", "n3"}, {VERB_FAILOVER, "n2", ""}};
 
-START_TEST(test_any_complete_member_wins_unless_the_target_was_named)
+TEST(test_any_complete_member_wins_unless_the_target_was_named, .rows = COUNT_OF(planned_moves))
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     bench_ask(&b, planned_moves[_i].verb, "web", planned_moves[_i].node);
@@ -540,9 +512,8 @@ START_TEST(test_any_complete_member_wins_unless_the_target_was_named)
     confirm("standby 101", "standby 100", "standby 101");
     ck_assert_str_eq(promoted(), planned_moves[_i].promoted);
 }
-END_TEST
 
-START_TEST(test_a_drain_does_not_stop_the_primary_for_stalled_standbys)
+TEST(test_a_drain_does_not_stop_the_primary_for_stalled_standbys)
 {
     begin(0, "primary 101", "standby 100", "standby 100");
     report("primary 102", "standby 100", "standby 100");
@@ -553,11 +524,10 @@ START_TEST(test_a_drain_does_not_stop_the_primary_for_stalled_standbys)
     confirm("standby 103", "standby 100", "standby 103");
     ck_assert_str_eq(promoted(), "n3");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- replication.verify */
 
-START_TEST(test_a_flawed_setup_is_shown_and_other_members_are_preferred)
+TEST(test_a_flawed_setup_is_shown_and_other_members_are_preferred)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     report_setup("n2", "set fsync = on");
@@ -574,11 +544,10 @@ START_TEST(test_a_flawed_setup_is_shown_and_other_members_are_preferred)
     confirm("", "standby 100", "standby 100");
     ck_assert_str_eq(promoted(), "n3");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- earlier rules */
 
-START_TEST(test_rules_15_decide_as_they_were_released)
+TEST(test_rules_15_decide_as_they_were_released)
 {
     synchronous = 1;
     open_cluster();
@@ -596,55 +565,5 @@ START_TEST(test_rules_15_decide_as_they_were_released)
     confirm("", "standby 900", "standby 900 c/:1");
     ck_assert_str_eq(promoted(), "n3");
 }
-END_TEST
 
-#define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
-
-int main(void)
-{
-    TCase *tcase = tcase_create("replication");
-    tcase_add_checked_fixture(tcase, NULL, teardown);
-    tcase_add_test(tcase, test_the_second_line_cannot_make_a_position_invalid);
-    tcase_add_test(tcase, test_a_position_can_name_48_servers);
-    tcase_add_test(tcase, test_writes_from_while_synchronous_was_off_count_as_acknowledged);
-    tcase_add_test(tcase, test_writes_from_before_the_policy_was_synchronous_count_as_acknowledged);
-    tcase_add_test(tcase, test_a_promotion_is_no_change_of_the_setting);
-    tcase_add_test(tcase, test_max_lag_is_a_second_limit_of_synchronous_replication);
-    tcase_add_loop_test(tcase, test_writes_after_the_last_reading_are_reported_as_a_possible_loss,
-                        0, 2);
-    tcase_add_loop_test(tcase, test_a_log_that_may_have_been_shortened_is_not_final, 0, 2);
-    tcase_add_loop_test(tcase, test_a_diverged_standby_confirms_a_final_position, 0, 2);
-    tcase_add_loop_test(tcase, test_less_unapplied_wins_between_equals, 0, 2);
-    tcase_add_loop_test(tcase, test_errant_writes_are_divergence_and_not_progress, 0,
-                        COUNT(errant_cases));
-    tcase_add_loop_test(tcase, test_a_stream_that_the_primary_has_just_begun_is_not_errant, 0, 2);
-    tcase_add_test(tcase, test_errant_writes_end_when_the_primary_has_them);
-    tcase_add_test(tcase, test_a_position_that_went_back_holds_rejoin_until_an_operator_accepts_it);
-    tcase_add_test(tcase, test_a_loss_stays_a_problem_after_the_standbys_have_copied_it);
-    tcase_add_test(tcase, test_promoting_the_same_primary_again_does_not_hide_its_loss);
-    tcase_add_test(tcase, test_an_incomplete_last_record_is_no_loss);
-    tcase_add_test(tcase, test_a_reading_from_before_the_election_is_no_loss);
-    tcase_add_loop_test(tcase, test_a_report_from_an_earlier_term_is_no_loss, 0, 2);
-    tcase_add_test(tcase, test_a_new_leader_adds_the_writes_that_only_it_has_read);
-    tcase_add_loop_test(tcase, test_a_new_leader_adds_the_first_writes_after_a_promotion, 0, 2);
-    tcase_add_test(tcase, test_writes_that_were_given_up_do_not_block_the_next_promotion);
-    tcase_add_loop_test(tcase, test_a_read_only_primary_is_critical_and_promoted_again, 0, 2);
-    tcase_add_loop_test(tcase, test_a_read_only_primary_that_lacks_writes_is_replaced, 0, 2);
-    tcase_add_loop_test(tcase, test_a_primary_that_cannot_commit_is_critical_and_stays, 0, 2);
-    tcase_add_test(tcase, test_a_primary_that_refuses_writes_is_critical_and_stays);
-    tcase_add_test(tcase, test_the_wait_for_the_first_rejoin_is_no_alarm);
-    tcase_add_test(tcase, test_a_failover_without_enough_standbys_does_not_end_the_outage);
-    tcase_add_test(tcase, test_a_late_rejoin_does_not_withdraw_the_alarm);
-    tcase_add_loop_test(tcase, test_any_complete_member_wins_unless_the_target_was_named, 0,
-                        COUNT(planned_moves));
-    tcase_add_test(tcase, test_a_drain_does_not_stop_the_primary_for_stalled_standbys);
-    tcase_add_test(tcase, test_a_flawed_setup_is_shown_and_other_members_are_preferred);
-    tcase_add_test(tcase, test_rules_15_decide_as_they_were_released);
-    Suite *suite = suite_create("core_replication");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
-}
+SUITE(.teardown = teardown);

@@ -1,5 +1,6 @@
 /* The numbered rules of "WHEN EPHOR ACTS": each acting, and each not acting. */
 #include "orchestrator/core/addresses/vips.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
 static struct bench b;
@@ -26,7 +27,7 @@ static struct service *web(void)
     return core_service(b.core, 0);
 }
 
-START_TEST(test_rule_01_recovery_open)
+TEST(test_rule_01_recovery_open)
 {
     open_settled();
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -38,9 +39,8 @@ START_TEST(test_rule_01_recovery_open)
     ck_assert_str_eq(bench_active(&b), "n2");
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
 }
-END_TEST
 
-START_TEST(test_rule_02_not_calm)
+TEST(test_rule_02_not_calm)
 {
     open_settled();
     bench_calm(&b, 1, false);
@@ -50,18 +50,16 @@ START_TEST(test_rule_02_not_calm)
     bench_calm(&b, 1, true);
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
-START_TEST(test_rule_02_only_the_leader_counts)
+TEST(test_rule_02_only_the_leader_counts)
 {
     open_settled();
     bench_calm(&b, 2, false);
     bench_say(&b, 1, 0, STATE_CRITICAL);
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
-START_TEST(test_rule_03_paused)
+TEST(test_rule_03_paused)
 {
     open_settled();
     bench_ask(&b, VERB_PAUSE, "", "");
@@ -72,9 +70,8 @@ START_TEST(test_rule_03_paused)
     bench_ask(&b, VERB_RESUME, "", "");
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
-START_TEST(test_rule_03_a_pause_ends_by_itself)
+TEST(test_rule_03_a_pause_ends_by_itself)
 {
     open_settled();
     bench_ask_for(&b, VERB_PAUSE, "", 60000);
@@ -88,9 +85,8 @@ START_TEST(test_rule_03_a_pause_ends_by_itself)
     ck_assert(!b.core->is_paused);
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
-START_TEST(test_rule_06_maintenance_ends_by_itself)
+TEST(test_rule_06_maintenance_ends_by_itself)
 {
     open_settled();
     bench_ask_for(&b, VERB_MAINTENANCE_ON, "n2", 60000);
@@ -100,9 +96,8 @@ START_TEST(test_rule_06_maintenance_ends_by_itself)
     ck_assert(!core_node(b.core, 1)->in_maintenance);
     ck_assert(bench_told(&b, EVENT_OPERATOR, "maintenance of n2 has expired"));
 }
-END_TEST
 
-START_TEST(test_rule_04_place_takes_the_best_fit_member)
+TEST(test_rule_04_place_takes_the_best_fit_member)
 {
     bench_open(&b, &draft);
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -113,9 +108,8 @@ START_TEST(test_rule_04_place_takes_the_best_fit_member)
     ck_assert(bench_told(&b, EVENT_DECISION, "rule 4, place"));
     ck_assert_uint_ne(bench_order(&b, ORDER_HOLD, "n2"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_05_no_candidate)
+TEST(test_rule_05_no_candidate)
 {
     open_settled();
     bench_say(&b, 1, 1, STATE_CRITICAL);
@@ -127,9 +121,8 @@ START_TEST(test_rule_05_no_candidate)
     bench_say(&b, 1, 1, STATE_OK);
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
-START_TEST(test_rule_06_drain)
+TEST(test_rule_06_drain)
 {
     open_settled();
     bench_reach(&b, "n2", false);
@@ -138,9 +131,8 @@ START_TEST(test_rule_06_drain)
     bench_reach(&b, "n2", true);
     ck_assert(bench_told(&b, EVENT_DECISION, "rule 6, drain"));
 }
-END_TEST
 
-START_TEST(test_rule_07_healthy)
+TEST(test_rule_07_healthy)
 {
     open_settled();
     ck_assert_int_eq(bench_rule(&b), RULE_HEALTHY);
@@ -150,9 +142,8 @@ START_TEST(test_rule_07_healthy)
     ck_assert_int_eq(bench_rule(&b), RULE_HEALTHY);
     ck_assert_int_eq(web()->verdict, STATE_WARNING);
 }
-END_TEST
 
-START_TEST(test_rule_08_unknown_is_not_down)
+TEST(test_rule_08_unknown_is_not_down)
 {
     open_settled();
     bench_say(&b, 1, 0, STATE_UNKNOWN);
@@ -163,9 +154,8 @@ START_TEST(test_rule_08_unknown_is_not_down)
     bench_say(&b, 1, 0, STATE_CRITICAL);
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
-START_TEST(test_rule_09_restart_first)
+TEST(test_rule_09_restart_first)
 {
     draft.can_restart = true;
     open_settled();
@@ -178,9 +168,8 @@ START_TEST(test_rule_09_restart_first)
     ck_assert(bench_told(&b, EVENT_MEMBER, "works again after the restart"));
     ck_assert_uint_eq(core_member_more(b.core, core_member(b.core, 0))->tries, 0);
 }
-END_TEST
 
-START_TEST(test_rule_09_then_moves_when_the_restart_did_not_help)
+TEST(test_rule_09_then_moves_when_the_restart_did_not_help)
 {
     draft.can_restart = true;
     open_settled();
@@ -190,9 +179,8 @@ START_TEST(test_rule_09_then_moves_when_the_restart_did_not_help)
     ck_assert(bench_told(&b, EVENT_MEMBER, "the restart did not help"));
     ck_assert(bench_told(&b, EVENT_DECISION, "rule 12, move"));
 }
-END_TEST
 
-START_TEST(test_rule_09_not_on_a_node_out_of_reach)
+TEST(test_rule_09_not_on_a_node_out_of_reach)
 {
     draft.can_restart = true;
     open_settled();
@@ -201,9 +189,8 @@ START_TEST(test_rule_09_not_on_a_node_out_of_reach)
     ck_assert_uint_eq(bench_order(&b, ORDER_RESTART, "n1"), 0);
     ck_assert(bench_told(&b, EVENT_DECISION, "rule 12, move"));
 }
-END_TEST
 
-START_TEST(test_rule_09_begins_when_a_move_has_just_ended)
+TEST(test_rule_09_begins_when_a_move_has_just_ended)
 {
     draft.can_restart = true;
     open_settled();
@@ -215,7 +202,6 @@ START_TEST(test_rule_09_begins_when_a_move_has_just_ended)
     bench_done(&b, ORDER_HOLD, "n2"); /* no other fact may ever come */
     ck_assert_uint_ne(bench_order(&b, ORDER_RESTART, "n2"), 0);
 }
-END_TEST
 
 static void move_over(const char *from, const char *to)
 {
@@ -224,7 +210,7 @@ static void move_over(const char *from, const char *to)
     ck_assert_str_eq(bench_active(&b), to);
 }
 
-START_TEST(test_rule_10_move_budget)
+TEST(test_rule_10_move_budget)
 {
     open_settled();
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -244,9 +230,8 @@ START_TEST(test_rule_10_move_budget)
     bench_wait(&b, 1);
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
-START_TEST(test_rule_10_no_automatic_moves_at_all)
+TEST(test_rule_10_no_automatic_moves_at_all)
 {
     open_settled();
     service_settings(web())->moves_max = 0;
@@ -255,9 +240,8 @@ START_TEST(test_rule_10_no_automatic_moves_at_all)
     ck_assert(bench_told(&b, EVENT_HOLD, "the policy allows no automatic moves"));
     ck_assert_int_eq(core_next_deadline(b.core), NEVER_MS);
 }
-END_TEST
 
-START_TEST(test_rule_11_hold_down)
+TEST(test_rule_11_hold_down)
 {
     static const char *const nodes[] = {"n1", "n2"};
     open_settled();
@@ -275,10 +259,9 @@ START_TEST(test_rule_11_hold_down)
         move_over(nodes[i % 2], nodes[1 - i % 2]);
     }
 }
-END_TEST
 
 /* The wait is for two moves only, and the first of three leaves the window while it lasts. */
-START_TEST(test_rule_11_ends_when_it_says)
+TEST(test_rule_11_ends_when_it_says)
 {
     static const char *const nodes[] = {"n1", "n2"};
     open_settled();
@@ -302,10 +285,9 @@ START_TEST(test_rule_11_ends_when_it_says)
     bench_wait(&b, end_ms - b.at_ms);
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
 /* Neither the budget nor rules 11, 21 and 29 keep clients waiting when their node is gone. */
-START_TEST(test_rule_11_not_when_the_node_is_gone)
+TEST(test_rule_11_not_when_the_node_is_gone)
 {
     draft.nodes = 3;
     draft.members[0][2] = 3;
@@ -322,10 +304,9 @@ START_TEST(test_rule_11_not_when_the_node_is_gone)
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
     ck_assert_int_eq(web()->target, 1);
 }
-END_TEST
 
 /* What cuts off several nodes is noticed one by one. */
-START_TEST(test_rule_19_asks_the_new_node_first)
+TEST(test_rule_19_asks_the_new_node_first, .rows = 2)
 {
     open_settled();
     b.is_silent = true;
@@ -345,9 +326,8 @@ START_TEST(test_rule_19_asks_the_new_node_first)
     bench_tell(&b, ORDER_ASK, order, "n2", "n2", RESULT_DONE);
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
-START_TEST(test_rule_12_move)
+TEST(test_rule_12_move)
 {
     open_settled();
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -358,9 +338,8 @@ START_TEST(test_rule_12_move)
     move_over("n1", "n2");
     ck_assert_uint_eq(bench_order(&b, ORDER_HOLD, "n1"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_13_failback)
+TEST(test_rule_13_failback)
 {
     draft.failback_auto = true;
     open_settled();
@@ -373,9 +352,8 @@ START_TEST(test_rule_13_failback)
     bench_wait(&b, 1);
     ck_assert(bench_told(&b, EVENT_DECISION, "rule 13, failback"));
 }
-END_TEST
 
-START_TEST(test_rule_13_looks_again_when_a_member_may_be_tried_again)
+TEST(test_rule_13_looks_again_when_a_member_may_be_tried_again)
 {
     draft.failback_auto = true;
     open_settled();
@@ -391,9 +369,8 @@ START_TEST(test_rule_13_looks_again_when_a_member_may_be_tried_again)
     bench_wait(&b, AVOID_MS);
     ck_assert_int_eq(core_next_deadline(b.core), b.at_ms + 30000);
 }
-END_TEST
 
-START_TEST(test_rule_14_failback_manual)
+TEST(test_rule_14_failback_manual)
 {
     open_settled();
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -403,9 +380,8 @@ START_TEST(test_rule_14_failback_manual)
     bench_wait(&b, 10000000);
     ck_assert_str_eq(bench_active(&b), "n2");
 }
-END_TEST
 
-START_TEST(test_rule_15_regrant)
+TEST(test_rule_15_regrant)
 {
     open_settled();
     for (int i = 0; i < REGRANTS_MAX; i++) {
@@ -420,9 +396,8 @@ START_TEST(test_rule_15_regrant)
     bench_wait(&b, REGRANT_MS);
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_GRANTED);
 }
-END_TEST
 
-START_TEST(test_rule_15_what_ended_is_put_back_at_once)
+TEST(test_rule_15_what_ended_is_put_back_at_once)
 {
     open_settled();
     bench_guard(&b, "n1", GUARD_NONE);
@@ -440,9 +415,8 @@ START_TEST(test_rule_15_what_ended_is_put_back_at_once)
     bench_wait(&b, REGRANT_MS);
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_GRANTED);
 }
-END_TEST
 
-START_TEST(test_rule_16_stop_failed)
+TEST(test_rule_16_stop_failed)
 {
     draft.run = RUN_ACTIVE;
     open_settled();
@@ -461,7 +435,6 @@ START_TEST(test_rule_16_stop_failed)
     bench_done(&b, ORDER_HOLD, "n2");
     ck_assert_str_eq(bench_active(&b), "n2");
 }
-END_TEST
 
 static void fail_the_stop_of_a_drain(int64_t delay_ms)
 {
@@ -472,7 +445,7 @@ static void fail_the_stop_of_a_drain(int64_t delay_ms)
     ck_assert_int_eq(web()->phase, PHASE_STOPPING);
 }
 
-START_TEST(test_rule_16_a_stop_that_keeps_failing_backs_off)
+TEST(test_rule_16_a_stop_that_keeps_failing_backs_off)
 {
     draft.run = RUN_ACTIVE;
     open_settled();
@@ -486,10 +459,9 @@ START_TEST(test_rule_16_a_stop_that_keeps_failing_backs_off)
     b.core->rules = RULES_SAFE;
     fail_the_stop_of_a_drain(STOP_AGAIN_MS);
 }
-END_TEST
 
 /* As after a change of the leader, whose way to the node is open in a moment. */
-START_TEST(test_rule_16_not_before_it_was_tried)
+TEST(test_rule_16_not_before_it_was_tried, .rows = 2)
 {
     draft.run = RUN_ACTIVE;
     open_settled();
@@ -505,9 +477,8 @@ START_TEST(test_rule_16_not_before_it_was_tried)
         ck_assert_int_eq(web()->phase, PHASE_RELEASING);
     }
 }
-END_TEST
 
-START_TEST(test_rule_16_an_operator_who_stopped_it_by_hand_is_believed)
+TEST(test_rule_16_an_operator_who_stopped_it_by_hand_is_believed)
 {
     draft.run = RUN_ACTIVE;
     open_settled();
@@ -522,9 +493,8 @@ START_TEST(test_rule_16_an_operator_who_stopped_it_by_hand_is_believed)
     bench_end(&b, ORDER_RELEASE, "n1", RESULT_ENDED);
     ck_assert_uint_ne(bench_order(&b, ORDER_START, "n2"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_16_a_move_without_the_declaration_is_refused)
+TEST(test_rule_16_a_move_without_the_declaration_is_refused)
 {
     draft.run = RUN_ACTIVE;
     open_settled();
@@ -537,9 +507,8 @@ START_TEST(test_rule_16_a_move_without_the_declaration_is_refused)
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
-START_TEST(test_rule_16_only_the_declaration_replaces_a_failed_stop)
+TEST(test_rule_16_only_the_declaration_replaces_a_failed_stop)
 {
     draft.run = RUN_ACTIVE;
     open_settled();
@@ -550,19 +519,17 @@ START_TEST(test_rule_16_only_the_declaration_replaces_a_failed_stop)
     bench_declare(&b, "web", "n2");
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
-START_TEST(test_rule_16_the_declaration_skips_no_stop_that_can_be_tried)
+TEST(test_rule_16_the_declaration_skips_no_stop_that_can_be_tried)
 {
     draft.run = RUN_ACTIVE;
     open_settled();
     bench_declare(&b, "web", "n2");
     ck_assert_int_eq(web()->phase, PHASE_STOPPING);
 }
-END_TEST
 
 /* It may run there again by the time when the other one is to start it. */
-START_TEST(test_rule_16_a_node_that_comes_back_is_asked_to_stop_it)
+TEST(test_rule_16_a_node_that_comes_back_is_asked_to_stop_it)
 {
     draft.run = RUN_ACTIVE;
     open_settled();
@@ -577,9 +544,8 @@ START_TEST(test_rule_16_a_node_that_comes_back_is_asked_to_stop_it)
     bench_done(&b, ORDER_STOP, "n1");
     ck_assert_uint_ne(bench_order(&b, ORDER_START, "n2"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_16_a_drain_whose_stop_fails_is_not_repeated_in_a_loop)
+TEST(test_rule_16_a_drain_whose_stop_fails_is_not_repeated_in_a_loop)
 {
     draft.run = RUN_ACTIVE;
     open_settled();
@@ -588,9 +554,8 @@ START_TEST(test_rule_16_a_drain_whose_stop_fails_is_not_repeated_in_a_loop)
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
     ck_assert_int_eq(bench_rule(&b), RULE_STOP_FAILED);
 }
-END_TEST
 
-START_TEST(test_rule_16_what_may_have_started_is_stopped_before_another_start)
+TEST(test_rule_16_what_may_have_started_is_stopped_before_another_start)
 {
     draft.run = RUN_ACTIVE;
     open_settled();
@@ -602,9 +567,8 @@ START_TEST(test_rule_16_what_may_have_started_is_stopped_before_another_start)
     bench_done(&b, ORDER_STOP, "n2");
     ck_assert_uint_ne(bench_order(&b, ORDER_START, "n1"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_17_operator)
+TEST(test_rule_17_operator)
 {
     open_settled();
     bench_say(&b, 1, 1, STATE_CRITICAL);
@@ -618,9 +582,8 @@ START_TEST(test_rule_17_operator)
     ck_assert_uint_eq(core_service_more(b.core, web())->moves.count,
                       0); /* no automatic move was spent */
 }
-END_TEST
 
-START_TEST(test_rule_18_waiting)
+TEST(test_rule_18_waiting)
 {
     bench_open(&b, &draft);
     bench_say(&b, 1, 1, STATE_OK);
@@ -630,10 +593,9 @@ START_TEST(test_rule_18_waiting)
     bench_wait(&b, PLACING_MS);
     ck_assert(bench_told(&b, EVENT_DECISION, "move it to n2"));
 }
-END_TEST
 
 /* Checkers spread their first runs over 10 s. Logs of earlier rules are replayed as they were. */
-START_TEST(test_rule_18_waits_for_the_last_first_check)
+TEST(test_rule_18_waits_for_the_last_first_check, .rows = 2)
 {
     bench_open(&b, &draft);
     b.core->rules = RULES_MANY_ADDRESSES - (uint32_t)_i;
@@ -644,18 +606,16 @@ START_TEST(test_rule_18_waits_for_the_last_first_check)
     bench_say(&b, 1, 0, STATE_OK);
     ck_assert_uint_ne(bench_order(&b, ORDER_HOLD, _i == 0 ? "n1" : "n2"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_18_does_not_wait_for_worse_members)
+TEST(test_rule_18_does_not_wait_for_worse_members)
 {
     bench_open(&b, &draft);
     bench_say(&b, 1, 0, STATE_OK);
     bench_reach(&b, "n1", true);
     ck_assert(bench_told(&b, EVENT_DECISION, "move it to n1"));
 }
-END_TEST
 
-START_TEST(test_rule_19_out_of_reach)
+TEST(test_rule_19_out_of_reach)
 {
     open_settled();
     bench_reach(&b, "n1", false);
@@ -669,9 +629,8 @@ START_TEST(test_rule_19_out_of_reach)
     bench_end(&b, ORDER_RELEASE, "n1", RESULT_ENDED);
     ck_assert_uint_ne(bench_order(&b, ORDER_HOLD, "n2"), 0);
 }
-END_TEST
 
-START_TEST(test_rule_19_back_in_time)
+TEST(test_rule_19_back_in_time)
 {
     open_settled();
     bench_reach(&b, "n1", false);
@@ -681,9 +640,8 @@ START_TEST(test_rule_19_back_in_time)
     ck_assert_str_eq(bench_active(&b), "n1");
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
 }
-END_TEST
 
-START_TEST(test_rule_22_a_frozen_controller_holds_all)
+TEST(test_rule_22_a_frozen_controller_holds_all)
 {
     open_settled();
     bench_freeze(&b, b.core->leader, "the fibre is being cut");
@@ -694,9 +652,8 @@ START_TEST(test_rule_22_a_frozen_controller_holds_all)
     bench_freeze(&b, b.core->leader, "");
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
-END_TEST
 
-START_TEST(test_rule_22_hands_off_a_frozen_node)
+TEST(test_rule_22_hands_off_a_frozen_node)
 {
     open_settled();
     bench_freeze_node(&b, "n2", "disk swap");
@@ -717,9 +674,8 @@ START_TEST(test_rule_22_hands_off_a_frozen_node)
     bench_ask(&b, VERB_FAILOVER, "web", "n1");
     ck_assert(!b.effects.is_accepted);
 }
-END_TEST
 
-START_TEST(test_explain_tells_the_rule_that_decided)
+TEST(test_explain_tells_the_rule_that_decided)
 {
     struct explanation list[EXPLANATIONS_MAX];
     open_settled();
@@ -730,63 +686,5 @@ START_TEST(test_explain_tells_the_rule_that_decided)
     ck_assert(list[count - 1].decides);
     ck_assert_int_eq(list[count - 1].rule, bench_rule(&b));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core rules");
-    TCase *t = tcase_create("rules");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, test_rule_01_recovery_open);
-    tcase_add_test(t, test_rule_02_not_calm);
-    tcase_add_test(t, test_rule_02_only_the_leader_counts);
-    tcase_add_test(t, test_rule_03_paused);
-    tcase_add_test(t, test_rule_03_a_pause_ends_by_itself);
-    tcase_add_test(t, test_rule_06_maintenance_ends_by_itself);
-    tcase_add_test(t, test_rule_04_place_takes_the_best_fit_member);
-    tcase_add_test(t, test_rule_05_no_candidate);
-    tcase_add_test(t, test_rule_06_drain);
-    tcase_add_test(t, test_rule_07_healthy);
-    tcase_add_test(t, test_rule_08_unknown_is_not_down);
-    tcase_add_test(t, test_rule_09_restart_first);
-    tcase_add_test(t, test_rule_09_then_moves_when_the_restart_did_not_help);
-    tcase_add_test(t, test_rule_09_not_on_a_node_out_of_reach);
-    tcase_add_test(t, test_rule_09_begins_when_a_move_has_just_ended);
-    tcase_add_test(t, test_rule_10_move_budget);
-    tcase_add_test(t, test_rule_10_no_automatic_moves_at_all);
-    tcase_add_test(t, test_rule_11_hold_down);
-    tcase_add_test(t, test_rule_11_ends_when_it_says);
-    tcase_add_test(t, test_rule_11_not_when_the_node_is_gone);
-    tcase_add_loop_test(t, test_rule_19_asks_the_new_node_first, 0, 2);
-    tcase_add_test(t, test_rule_12_move);
-    tcase_add_test(t, test_rule_13_failback);
-    tcase_add_test(t, test_rule_13_looks_again_when_a_member_may_be_tried_again);
-    tcase_add_test(t, test_rule_14_failback_manual);
-    tcase_add_test(t, test_rule_15_regrant);
-    tcase_add_test(t, test_rule_15_what_ended_is_put_back_at_once);
-    tcase_add_test(t, test_rule_16_stop_failed);
-    tcase_add_test(t, test_rule_16_a_stop_that_keeps_failing_backs_off);
-    tcase_add_loop_test(t, test_rule_16_not_before_it_was_tried, 0, 2);
-    tcase_add_test(t, test_rule_16_an_operator_who_stopped_it_by_hand_is_believed);
-    tcase_add_test(t, test_rule_16_a_move_without_the_declaration_is_refused);
-    tcase_add_test(t, test_rule_16_only_the_declaration_replaces_a_failed_stop);
-    tcase_add_test(t, test_rule_16_the_declaration_skips_no_stop_that_can_be_tried);
-    tcase_add_test(t, test_rule_16_a_node_that_comes_back_is_asked_to_stop_it);
-    tcase_add_test(t, test_rule_16_a_drain_whose_stop_fails_is_not_repeated_in_a_loop);
-    tcase_add_test(t, test_rule_16_what_may_have_started_is_stopped_before_another_start);
-    tcase_add_test(t, test_rule_17_operator);
-    tcase_add_test(t, test_rule_18_waiting);
-    tcase_add_loop_test(t, test_rule_18_waits_for_the_last_first_check, 0, 2);
-    tcase_add_test(t, test_rule_18_does_not_wait_for_worse_members);
-    tcase_add_test(t, test_rule_19_out_of_reach);
-    tcase_add_test(t, test_rule_19_back_in_time);
-    tcase_add_test(t, test_rule_22_a_frozen_controller_holds_all);
-    tcase_add_test(t, test_rule_22_hands_off_a_frozen_node);
-    tcase_add_test(t, test_explain_tells_the_rule_that_decided);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

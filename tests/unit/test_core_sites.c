@@ -4,6 +4,7 @@
 
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/snapshot.h"
+#include "tests/harness/harness.h"
 
 enum { WAIT_MS = 30000, ADDRESS_CHECK = 3 };
 
@@ -91,15 +92,14 @@ static void fail_over_to_west(void)
     set_east(STATE_OK);
 }
 
-START_TEST(test_its_own_site_comes_before_priority)
+TEST(test_its_own_site_comes_before_priority)
 {
     open_web();
     bench_say(&b, 1, 0, STATE_CRITICAL);
     finish_move("n1", "n3");
 }
-END_TEST
 
-START_TEST(test_rule_35_each_failure_has_a_whole_wait)
+TEST(test_rule_35_each_failure_has_a_whole_wait)
 {
     open_web();
     set_east(STATE_CRITICAL);
@@ -117,9 +117,8 @@ START_TEST(test_rule_35_each_failure_has_a_whole_wait)
     bench_wait(&b, 1);
     finish_move("n3", "n2");
 }
-END_TEST
 
-START_TEST(test_a_failed_takeover_does_not_skip_the_wait)
+TEST(test_a_failed_takeover_does_not_skip_the_wait)
 {
     open_web();
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -130,9 +129,8 @@ START_TEST(test_a_failed_takeover_does_not_skip_the_wait)
     ck_assert_str_eq(bench_active(&b), "");
     ck_assert_why("no member in site east");
 }
-END_TEST
 
-START_TEST(test_rule_36_the_budget_keeps_it_unless_its_node_is_gone)
+TEST(test_rule_36_the_budget_keeps_it_unless_its_node_is_gone)
 {
     fail_over_to_west();
     reload();
@@ -143,9 +141,8 @@ START_TEST(test_rule_36_the_budget_keeps_it_unless_its_node_is_gone)
     bench_wait(&b, 5000);
     finish_move("n2", "n1");
 }
-END_TEST
 
-START_TEST(test_an_automatic_failback_needs_the_budget)
+TEST(test_an_automatic_failback_needs_the_budget)
 {
     draft.failback_auto = true;
     fail_over_to_west();
@@ -154,9 +151,8 @@ START_TEST(test_an_automatic_failback_needs_the_budget)
     bench_wait(&b, 600000);
     finish_move("n2", "n1");
 }
-END_TEST
 
-START_TEST(test_without_a_budget_only_an_operator_moves_it)
+TEST(test_without_a_budget_only_an_operator_moves_it)
 {
     moves_max = 0;
     open_web();
@@ -167,9 +163,8 @@ START_TEST(test_without_a_budget_only_an_operator_moves_it)
     bench_ask(&b, VERB_FAILOVER, "web", "");
     finish_move("n1", "n2");
 }
-END_TEST
 
-START_TEST(test_an_unused_address_is_no_problem)
+TEST(test_an_unused_address_is_no_problem)
 {
     open_web();
     bench_say(&b, 1, ADDRESS_CHECK, STATE_CRITICAL);
@@ -182,7 +177,6 @@ START_TEST(test_an_unused_address_is_no_problem)
     bench_wait(&b, ANNOUNCED_MS); /* Its check has had the time to recover. */
     ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
 }
-END_TEST
 
 static void put_n1_into_the_west(struct core *core)
 {
@@ -190,7 +184,7 @@ static void put_n1_into_the_west(struct core *core)
     core_node(core, 0)->site = west;
 }
 
-START_TEST(test_a_node_that_changes_its_site_changes_its_address)
+TEST(test_a_node_that_changes_its_site_changes_its_address)
 {
     open_web();
     draft.adjust = put_n1_into_the_west;
@@ -199,9 +193,8 @@ START_TEST(test_a_node_that_changes_its_site_changes_its_address)
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_FREE);
     ck_assert_int_eq(core_vip(b.core, 1)->phase, VIP_HELD);
 }
-END_TEST
 
-START_TEST(test_rule_37_a_drained_site_gets_its_service_back)
+TEST(test_rule_37_a_drained_site_gets_its_service_back)
 {
     open_web();
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "n3");
@@ -216,9 +209,8 @@ START_TEST(test_rule_37_a_drained_site_gets_its_service_back)
     finish_move("n2", "n1");
     ck_assert_int_eq(bench_rule(&b), RULE_HEALTHY);
 }
-END_TEST
 
-START_TEST(test_nothing_returns_when_no_operator_expects_it)
+TEST(test_nothing_returns_when_no_operator_expects_it)
 {
     open_web();
     bench_ask_for(&b, VERB_MAINTENANCE_ON, "site/east", 60000);
@@ -233,9 +225,8 @@ START_TEST(test_nothing_returns_when_no_operator_expects_it)
     bench_ask(&b, VERB_MAINTENANCE_OFF, "", "site/east");
     finish_move("n2", "n1");
 }
-END_TEST
 
-START_TEST(test_a_drain_counts_on_no_standby_of_the_site)
+TEST(test_a_drain_counts_on_no_standby_of_the_site)
 {
     open_database(1);
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "site/east");
@@ -245,18 +236,16 @@ START_TEST(test_a_drain_counts_on_no_standby_of_the_site)
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "site/west");
     ck_assert(b.effects.is_accepted);
 }
-END_TEST
 
-START_TEST(test_a_near_standby_within_max_lag_is_promoted)
+TEST(test_a_near_standby_within_max_lag_is_promoted)
 {
     open_database(0);
     crash();
     confirm("", "standby 100", "standby 95");
     ck_assert_str_eq(promoted(), "n3");
 }
-END_TEST
 
-START_TEST(test_acknowledged_writes_come_before_the_site_but_not_before_the_wait)
+TEST(test_acknowledged_writes_come_before_the_site_but_not_before_the_wait)
 {
     open_database(1);
     crash();
@@ -268,9 +257,8 @@ START_TEST(test_acknowledged_writes_come_before_the_site_but_not_before_the_wait
     confirm("", "standby 101", "standby 100");
     ck_assert_str_eq(promoted(), "n2");
 }
-END_TEST
 
-START_TEST(test_max_lag_holds_between_sites)
+TEST(test_max_lag_holds_between_sites)
 {
     open_database(0);
     report("", "standby 89", "");
@@ -278,41 +266,13 @@ START_TEST(test_max_lag_holds_between_sites)
     bench_wait(&b, WAIT_MS);
     ck_assert_why("n2 lacks 11 (max_lag is 10)");
 }
-END_TEST
 
-START_TEST(test_older_rules_refuse_sites)
+TEST(test_older_rules_refuse_sites)
 {
     begin(0, "primary 100", "standby 100", "standby 100");
     b.core->rules = RULES_SITES - 1;
     draft.adjust = add_sites;
     ck_assert(!bench_adopt(&b, &draft));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_sites");
-    TCase *t = tcase_create("core_sites");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, test_its_own_site_comes_before_priority);
-    tcase_add_test(t, test_rule_35_each_failure_has_a_whole_wait);
-    tcase_add_test(t, test_a_failed_takeover_does_not_skip_the_wait);
-    tcase_add_test(t, test_rule_36_the_budget_keeps_it_unless_its_node_is_gone);
-    tcase_add_test(t, test_an_automatic_failback_needs_the_budget);
-    tcase_add_test(t, test_without_a_budget_only_an_operator_moves_it);
-    tcase_add_test(t, test_an_unused_address_is_no_problem);
-    tcase_add_test(t, test_a_node_that_changes_its_site_changes_its_address);
-    tcase_add_test(t, test_rule_37_a_drained_site_gets_its_service_back);
-    tcase_add_test(t, test_nothing_returns_when_no_operator_expects_it);
-    tcase_add_test(t, test_a_drain_counts_on_no_standby_of_the_site);
-    tcase_add_test(t, test_a_near_standby_within_max_lag_is_promoted);
-    tcase_add_test(t, test_acknowledged_writes_come_before_the_site_but_not_before_the_wait);
-    tcase_add_test(t, test_max_lag_holds_between_sites);
-    tcase_add_test(t, test_older_rules_refuse_sites);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -1,6 +1,7 @@
 /* Active/active: rules 24 and 25. web works on n1, n2 and n3, with four addresses. */
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
 static struct bench b;
@@ -83,15 +84,14 @@ static void open_settled(void)
     bench_wait(&b, 700000);
 }
 
-START_TEST(test_rule_24_addresses_are_spread)
+TEST(test_rule_24_addresses_are_spread)
 {
     open_settled();
     ck_assert_int_eq(web()->rule, RULE_HEALTHY);
     ck_assert_int_eq(core_next_deadline(b.core), NEVER_MS);
 }
-END_TEST
 
-START_TEST(test_rule_24_only_what_has_to_move_does)
+TEST(test_rule_24_only_what_has_to_move_does)
 {
     open_settled();
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -103,9 +103,8 @@ START_TEST(test_rule_24_only_what_has_to_move_does)
     ck_assert_int_eq(web()->verdict, STATE_WARNING);
     ck_assert_uint_eq(core_service_more(b.core, web())->moves.count, 1); /* one incident */
 }
-END_TEST
 
-START_TEST(test_rule_25_one_comes_back_at_a_time)
+TEST(test_rule_25_one_comes_back_at_a_time)
 {
     open_settled();
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -120,7 +119,6 @@ START_TEST(test_rule_25_one_comes_back_at_a_time)
     ck_assert_str_eq(places(), "1233"); /* 1, 1 and 2: another move would change nothing */
     ck_assert_int_eq(core_next_deadline(b.core), NEVER_MS);
 }
-END_TEST
 
 static void unequal(struct core *core)
 {
@@ -129,7 +127,7 @@ static void unequal(struct core *core)
     core_vip(core, 0)->load = 3;
 }
 
-START_TEST(test_rule_24_by_load_and_capacity)
+TEST(test_rule_24_by_load_and_capacity)
 {
     draft.adjust = unequal;
     bench_open(&b, &draft);
@@ -140,9 +138,8 @@ START_TEST(test_rule_24_by_load_and_capacity)
     carry_out();
     ck_assert_str_eq(places(), "1231");
 }
-END_TEST
 
-START_TEST(test_rule_19_out_of_reach_each_by_its_own_lease)
+TEST(test_rule_19_out_of_reach_each_by_its_own_lease)
 {
     open_settled();
     bench_reach(&b, "n1", false);
@@ -153,7 +150,6 @@ START_TEST(test_rule_19_out_of_reach_each_by_its_own_lease)
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_RELEASING);
     ck_assert_int_eq(core_vip(b.core, 3)->phase, VIP_RELEASING);
 }
-END_TEST
 
 static void one_without_lease(struct core *core)
 {
@@ -163,7 +159,7 @@ static void one_without_lease(struct core *core)
 
 /* The first address of n1 stays until n1 is off. The target of the other one is asked all the same.
  */
-START_TEST(test_rule_19_one_that_stays_does_not_keep_the_others)
+TEST(test_rule_19_one_that_stays_does_not_keep_the_others)
 {
     draft.adjust = one_without_lease;
     open_settled();
@@ -173,9 +169,8 @@ START_TEST(test_rule_19_one_that_stays_does_not_keep_the_others)
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_HELD);
     ck_assert_int_eq(core_vip(b.core, 3)->phase, VIP_RELEASING);
 }
-END_TEST
 
-START_TEST(test_rule_06_drains_while_enough_are_left)
+TEST(test_rule_06_drains_while_enough_are_left)
 {
     open_settled();
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
@@ -186,9 +181,8 @@ START_TEST(test_rule_06_drains_while_enough_are_left)
     ck_assert_str_eq(places(), "2233");
     ck_assert(bench_told(&b, EVENT_HOLD, "fewer than 2 members would be left"));
 }
-END_TEST
 
-START_TEST(test_a_share_is_rounded_up_and_omits_new_members)
+TEST(test_a_share_is_rounded_up_and_omits_new_members)
 {
     open_settled();
     service_settings(web())->active_min = SHARE_BASE + 67;
@@ -206,9 +200,8 @@ START_TEST(test_a_share_is_rounded_up_and_omits_new_members)
     carry_out();
     ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_too_few_are_critical)
+TEST(test_too_few_are_critical)
 {
     open_settled();
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -226,9 +219,8 @@ START_TEST(test_too_few_are_critical)
     ck_assert_int_eq(web()->rule, RULE_NO_CANDIDATE);
     ck_assert_str_eq(places(), "3333"); /* nobody could do better */
 }
-END_TEST
 
-START_TEST(test_what_a_member_refuses_goes_to_another)
+TEST(test_what_a_member_refuses_goes_to_another)
 {
     open_settled();
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -238,7 +230,6 @@ START_TEST(test_what_a_member_refuses_goes_to_another)
     bench_tell(&b, ORDER_RELEASE, core_vip(b.core, 0)->order, "v1", "n2", RESULT_DONE);
     ck_assert_int_eq(core_vip(b.core, 0)->holder, 2);
 }
-END_TEST
 
 /* Two nodes under the newest rules; all addresses have their place. */
 static void open_two(void)
@@ -254,7 +245,7 @@ static void open_two(void)
     carry_out();
 }
 
-START_TEST(test_who_refuses_one_address_takes_the_others)
+TEST(test_who_refuses_one_address_takes_the_others)
 {
     refused = "v4";
     open_two();
@@ -268,7 +259,6 @@ START_TEST(test_who_refuses_one_address_takes_the_others)
     }
     ck_assert_str_eq(places(), "222-");
 }
-END_TEST
 
 static void fenced(struct core *core)
 {
@@ -298,7 +288,7 @@ static uint32_t count_held(void)
     return count;
 }
 
-START_TEST(test_rule_25_no_balance_is_worth_a_node)
+TEST(test_rule_25_no_balance_is_worth_a_node)
 {
     open_drained();
     bench_reach(&b, "n1", false); /* its service answers */
@@ -311,9 +301,8 @@ START_TEST(test_rule_25_no_balance_is_worth_a_node)
     bench_wait(&b, 5000);
     ck_assert_uint_eq(count_held(), 3);
 }
-END_TEST
 
-START_TEST(test_rule_25_a_paused_node_keeps_what_it_has)
+TEST(test_rule_25_a_paused_node_keeps_what_it_has)
 {
     open_drained();
     bench_ask(&b, VERB_PAUSE_OBJECT, "n1", "");
@@ -323,18 +312,16 @@ START_TEST(test_rule_25_a_paused_node_keeps_what_it_has)
     bench_ask(&b, VERB_RESUME_OBJECT, "n1", "");
     ck_assert_uint_eq(count_held(), 3);
 }
-END_TEST
 
-START_TEST(test_a_lost_address_is_put_back)
+TEST(test_a_lost_address_is_put_back)
 {
     open_settled();
     bench_tell(&b, ORDER_HOLD, core_vip(b.core, 0)->order, "v1", "n1", RESULT_LOST);
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_GRANTED);
     ck_assert_int_eq(core_vip(b.core, 0)->holder, 0);
 }
-END_TEST
 
-START_TEST(test_what_was_put_back_stays_when_its_provider_fails)
+TEST(test_what_was_put_back_stays_when_its_provider_fails)
 {
     open_settled();
     const struct vip *vip = core_vip(b.core, 0);
@@ -348,9 +335,8 @@ START_TEST(test_what_was_put_back_stays_when_its_provider_fails)
     bench_tell(&b, ORDER_HOLD, vip->order, "v1", "n2", RESULT_FAILED);
     ck_assert_int_eq(vip->phase, VIP_RELEASING); /* its provider may do better for another one */
 }
-END_TEST
 
-START_TEST(test_an_address_stays_during_an_api_outage)
+TEST(test_an_address_stays_during_an_api_outage)
 {
     open_settled();
     struct vip *vip = core_vip(b.core, 0);
@@ -363,9 +349,8 @@ START_TEST(test_an_address_stays_during_an_api_outage)
     ck_assert_int_eq(vip->holder, 1);
     ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_a_slow_provider_gets_its_time)
+TEST(test_a_slow_provider_gets_its_time)
 {
     open_settled();
     core_change_service(b.core, web())->provider_ms = 20000;
@@ -379,9 +364,8 @@ START_TEST(test_a_slow_provider_gets_its_time)
     bench_wait(&b, 1);
     ck_assert(bench_told(&b, EVENT_VIP, "did not confirm 10.0.0.3 in time"));
 }
-END_TEST
 
-START_TEST(test_a_policy_may_change_its_mind)
+TEST(test_a_policy_may_change_its_mind)
 {
     open_settled();
     draft.adjust = NULL; /* active/passive from now on */
@@ -399,39 +383,5 @@ START_TEST(test_a_policy_may_change_its_mind)
     }
     ck_assert_str_eq(places(), "2311");
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        test_rule_24_addresses_are_spread,
-        test_rule_24_only_what_has_to_move_does,
-        test_rule_25_one_comes_back_at_a_time,
-        test_rule_24_by_load_and_capacity,
-        test_rule_19_out_of_reach_each_by_its_own_lease,
-        test_rule_19_one_that_stays_does_not_keep_the_others,
-        test_rule_06_drains_while_enough_are_left,
-        test_too_few_are_critical,
-        test_a_share_is_rounded_up_and_omits_new_members,
-        test_what_a_member_refuses_goes_to_another,
-        test_who_refuses_one_address_takes_the_others,
-        test_rule_25_no_balance_is_worth_a_node,
-        test_rule_25_a_paused_node_keeps_what_it_has,
-        test_a_lost_address_is_put_back,
-        test_what_was_put_back_stays_when_its_provider_fails,
-        test_an_address_stays_during_an_api_outage,
-        test_a_slow_provider_gets_its_time,
-        test_a_policy_may_change_its_mind,
-    };
-    TCase *tcase = tcase_create("spread");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    for (size_t i = 0; i < sizeof(tests) / sizeof(tests[0]); i++)
-        tcase_add_test(tcase, tests[i]);
-    Suite *suite = suite_create("core_spread");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
-}
+SUITE(.setup = setup, .teardown = teardown);

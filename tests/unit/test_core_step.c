@@ -2,6 +2,7 @@
 #include "tests/unit/core_walk.h"
 
 #include "orchestrator/core/rules/budget.h"
+#include "tests/harness/harness.h"
 
 static struct bench b;
 
@@ -25,7 +26,7 @@ static void teardown(void)
 
 /* ---------------------------------------------------------------- outcomes */
 
-START_TEST(test_outcome_of_an_older_order_is_refused)
+TEST(test_outcome_of_an_older_order_is_refused)
 {
     uint64_t grant = bench_order(&b, ORDER_HOLD, "n1");
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
@@ -42,9 +43,8 @@ START_TEST(test_outcome_of_an_older_order_is_refused)
     bench_tell(&b, ORDER_RELEASE, release, "front", "n1", RESULT_DONE);
     ck_assert_int_eq(core_vip(b.core, 0)->holder, 1);
 }
-END_TEST
 
-START_TEST(test_outcome_told_twice_counts_once)
+TEST(test_outcome_told_twice_counts_once)
 {
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
     uint64_t release = bench_order(&b, ORDER_RELEASE, "n1");
@@ -57,9 +57,8 @@ START_TEST(test_outcome_told_twice_counts_once)
     bench_tell(&b, ORDER_HOLD, grant, "front", "n2", RESULT_DONE);
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_HELD);
 }
-END_TEST
 
-START_TEST(test_only_done_and_ended_release_an_address)
+TEST(test_only_done_and_ended_release_an_address)
 {
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
     for (int result = RESULT_DONE; result <= RESULT_DECLINED; result++) {
@@ -71,9 +70,8 @@ START_TEST(test_only_done_and_ended_release_an_address)
     bench_end(&b, ORDER_RELEASE, "n1", RESULT_ENDED);
     ck_assert_int_eq(core_vip(b.core, 0)->holder, 1);
 }
-END_TEST
 
-START_TEST(test_a_target_that_does_not_take_over_is_left_and_avoided)
+TEST(test_a_target_that_does_not_take_over_is_left_and_avoided)
 {
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
     bench_done(&b, ORDER_RELEASE, "n1");
@@ -86,9 +84,8 @@ START_TEST(test_a_target_that_does_not_take_over_is_left_and_avoided)
     ck_assert(!core_is_fit(b.core, 1, reason));
     ck_assert_ptr_nonnull(strstr(reason, "could not take over"));
 }
-END_TEST
 
-START_TEST(test_a_slow_provider_gets_its_time)
+TEST(test_a_slow_provider_gets_its_time)
 {
     core_change_service(b.core, core_service(b.core, 0))->provider_ms = 20000;
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
@@ -98,7 +95,6 @@ START_TEST(test_a_slow_provider_gets_its_time)
     bench_wait(&b, 1);
     ck_assert(bench_told(&b, EVENT_SERVICE, "n2 did not take over"));
 }
-END_TEST
 
 static const struct vip *move_with_provider(enum order_result result)
 {
@@ -109,7 +105,7 @@ static const struct vip *move_with_provider(enum order_result result)
     return core_vip(b.core, 0);
 }
 
-START_TEST(test_an_api_outage_is_critical_and_causes_no_second_move)
+TEST(test_an_api_outage_is_critical_and_causes_no_second_move)
 {
     const struct vip *vip = move_with_provider(RESULT_UNKNOWN);
     bench_wait(&b, 3600000);
@@ -121,9 +117,8 @@ START_TEST(test_an_api_outage_is_critical_and_causes_no_second_move)
     ck_assert(bench_told(&b, EVENT_VIP, "is routed to n2"));
     ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_OK);
 }
-END_TEST
 
-START_TEST(test_an_api_outage_does_not_affect_a_routed_address)
+TEST(test_an_api_outage_does_not_affect_a_routed_address)
 {
     const struct vip *vip = move_with_provider(RESULT_DONE);
     bench_end(&b, ORDER_HOLD, "n2", RESULT_ENDED);
@@ -131,9 +126,8 @@ START_TEST(test_an_api_outage_does_not_affect_a_routed_address)
     bench_end(&b, ORDER_HOLD, "n2", RESULT_UNKNOWN);
     ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_OK);
 }
-END_TEST
 
-START_TEST(test_a_node_that_the_provider_declines_after_an_outage_is_left)
+TEST(test_a_node_that_the_provider_declines_after_an_outage_is_left)
 {
     const struct vip *vip = move_with_provider(RESULT_UNKNOWN);
     bench_end(&b, ORDER_HOLD, "n2", RESULT_DECLINED);
@@ -143,18 +137,16 @@ START_TEST(test_a_node_that_the_provider_declines_after_an_outage_is_left)
     ck_assert_int_eq(vip->holder, 0);
     ck_assert_int_eq(vip->publication, PUBLICATION_NONE);
 }
-END_TEST
 
-START_TEST(test_earlier_rules_do_not_track_providers)
+TEST(test_earlier_rules_do_not_track_providers)
 {
     b.core->rules = RULES_SAFE;
     const struct vip *vip = move_with_provider(RESULT_UNKNOWN);
     ck_assert_int_eq(vip->phase, VIP_RELEASING);
     ck_assert_int_eq(vip->previous, NONE);
 }
-END_TEST
 
-START_TEST(test_what_is_said_of_a_release_is_journaled)
+TEST(test_what_is_said_of_a_release_is_journaled)
 {
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
     struct fact fact = {.kind = FACT_OUTCOME,
@@ -168,11 +160,10 @@ START_TEST(test_what_is_said_of_a_release_is_journaled)
     ck_assert_int_eq(core_vip(b.core, 0)->holder, 1);
     ck_assert(bench_told(&b, EVENT_OUTCOME, "the router does not answer"));
 }
-END_TEST
 
 /* ---------------------------------------------------------------- time and budgets */
 
-START_TEST(test_time_never_runs_backwards)
+TEST(test_time_never_runs_backwards)
 {
     int64_t at_ms = b.core->at_ms;
     bench_wait(&b, -5000);
@@ -180,9 +171,8 @@ START_TEST(test_time_never_runs_backwards)
     bench_wait(&b, 5001);
     ck_assert_int_eq(b.core->at_ms, at_ms + 1);
 }
-END_TEST
 
-START_TEST(test_budget_window_slides)
+TEST(test_budget_window_slides)
 {
     struct budget budget = {.count = 0};
     ck_assert_int_eq(budget_next_ms(&budget, 100, 1000, 0), NEVER_MS);
@@ -198,11 +188,10 @@ START_TEST(test_budget_window_slides)
     ck_assert_uint_eq(budget.count, BUDGET_MAX);
     ck_assert_int_eq(budget_next_ms(&budget, 2020, 1000, BUDGET_MAX), 3000 + 20 - BUDGET_MAX);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- requests */
 
-START_TEST(test_requests_and_their_replies)
+TEST(test_requests_and_their_replies)
 {
     static const struct {
         enum verb verb;
@@ -237,7 +226,6 @@ START_TEST(test_requests_and_their_replies)
         ck_assert_int_eq(b.effects.is_accepted, rows[i].is_accepted);
     }
 }
-END_TEST
 
 /* ---------------------------------------------------------------- orders */
 
@@ -271,7 +259,7 @@ static void check_orders(const struct bench *bench)
     ck_assert_int_gt(core_next_deadline(bench->core), bench->core->at_ms);
 }
 
-START_TEST(test_every_open_step_has_its_order)
+TEST(test_every_open_step_has_its_order, .rows = 8)
 {
     struct walk walk = {.state = 0x1234567 + (uint64_t)_i};
     struct draft draft = walk_draft(_i % 2 == 0 ? RUN_EVERYWHERE : RUN_ACTIVE);
@@ -282,7 +270,6 @@ START_TEST(test_every_open_step_has_its_order)
         check_orders(&b);
     }
 }
-END_TEST
 
 /* ---------------------------------------------------------------- restarts by operators */
 
@@ -302,7 +289,7 @@ static void expect_restart(const char *node, const char *reply)
     ck_assert_msg(strstr(b.effects.reply, reply) != NULL, "%s", b.effects.reply);
 }
 
-START_TEST(test_a_requested_restart_gets_its_grace)
+TEST(test_a_requested_restart_gets_its_grace, .rows = 2)
 {
     open_restartable();
     expect_restart("", "restarting web on n1");
@@ -317,9 +304,8 @@ START_TEST(test_a_requested_restart_gets_its_grace)
         bench_wait(&b, service_settings(core_service(b.core, 0))->restart_grace_ms);
     ck_assert_int_eq(core_member(b.core, 0)->step, _i == 0 ? STEP_IDLE : STEP_RESTARTING);
 }
-END_TEST
 
-START_TEST(test_a_requested_restart_starts_no_second_instance)
+TEST(test_a_requested_restart_starts_no_second_instance)
 {
     expect_restart("n9", "no member on a node 'n9'");
     open_restartable();
@@ -330,9 +316,8 @@ START_TEST(test_a_requested_restart_starts_no_second_instance)
     bench_ask(&b, VERB_FAILOVER, "web", "");
     expect_restart("n1", "in progress");
 }
-END_TEST
 
-START_TEST(test_requested_restarts_meet_all_other_facts)
+TEST(test_requested_restarts_meet_all_other_facts, .rows = 4)
 {
     struct walk walk = {.state = 0x7654321 + (uint64_t)_i};
     struct draft draft = walk_draft(_i % 2 == 0 ? RUN_EVERYWHERE : RUN_ACTIVE);
@@ -351,7 +336,6 @@ START_TEST(test_requested_restarts_meet_all_other_facts)
     }
     ck_assert_uint_gt(accepted, 0);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- a failover, as it is told */
 
@@ -367,7 +351,7 @@ static void trace_add(void)
     }
 }
 
-START_TEST(test_a_whole_failover_as_its_journal)
+TEST(test_a_whole_failover_as_its_journal)
 {
     trace[0] = '\0';
     bench_say(&b, 1, 0, STATE_CRITICAL);
@@ -387,9 +371,8 @@ START_TEST(test_a_whole_failover_as_its_journal)
         "vip front: 10.0.0.1 is held by n2\n"
         "service web: is active on n2\n");
 }
-END_TEST
 
-START_TEST(test_a_service_that_runs_once_is_stopped_and_started)
+TEST(test_a_service_that_runs_once_is_stopped_and_started)
 {
     bench_close(&b);
     open_settled(RUN_ACTIVE);
@@ -415,37 +398,5 @@ START_TEST(test_a_service_that_runs_once_is_stopped_and_started)
                      "hold web: nothing is done (rule 14, failback-manual): n1 has the higher "
                      "priority and is fit; failback is manual\n");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core step");
-    TCase *t = tcase_create("step");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, test_outcome_of_an_older_order_is_refused);
-    tcase_add_test(t, test_outcome_told_twice_counts_once);
-    tcase_add_test(t, test_only_done_and_ended_release_an_address);
-    tcase_add_test(t, test_a_target_that_does_not_take_over_is_left_and_avoided);
-    tcase_add_test(t, test_a_slow_provider_gets_its_time);
-    tcase_add_test(t, test_an_api_outage_is_critical_and_causes_no_second_move);
-    tcase_add_test(t, test_an_api_outage_does_not_affect_a_routed_address);
-    tcase_add_test(t, test_a_node_that_the_provider_declines_after_an_outage_is_left);
-    tcase_add_test(t, test_earlier_rules_do_not_track_providers);
-    tcase_add_test(t, test_what_is_said_of_a_release_is_journaled);
-    tcase_add_test(t, test_time_never_runs_backwards);
-    tcase_add_test(t, test_budget_window_slides);
-    tcase_add_test(t, test_requests_and_their_replies);
-    tcase_add_loop_test(t, test_a_requested_restart_gets_its_grace, 0, 2);
-    tcase_add_test(t, test_a_requested_restart_starts_no_second_instance);
-    tcase_add_loop_test(t, test_requested_restarts_meet_all_other_facts, 0, 4);
-    tcase_add_loop_test(t, test_every_open_step_has_its_order, 0, 8);
-    tcase_add_test(t, test_a_whole_failover_as_its_journal);
-    tcase_add_test(t, test_a_service_that_runs_once_is_stopped_and_started);
-    tcase_set_timeout(t, 60);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -4,6 +4,7 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/state/snapshot.h"
+#include "tests/harness/harness.h"
 
 enum { LEASE_MS = 1000, STOP_MS = 300000 };
 
@@ -47,7 +48,7 @@ static void expect_lease(uint32_t lease_ms)
     ck_assert_int_eq(vip()->phase, VIP_HELD);
 }
 
-START_TEST(test_leases_are_long_until_the_controller_is_back_or_absent)
+TEST(test_leases_are_long_until_the_controller_is_back_or_absent, .rows = 2)
 {
     stop(2, STOP_MS);
     expect_lease(STOP_MS);
@@ -55,44 +56,39 @@ START_TEST(test_leases_are_long_until_the_controller_is_back_or_absent)
     expect_lease(LEASE_MS);
     ck_assert_uint_lt(vip()->wait_ms, (uintmax_t)2 * LEASE_MS);
 }
-END_TEST
 
-START_TEST(test_a_stop_that_leaves_a_leader_changes_nothing)
+TEST(test_a_stop_that_leaves_a_leader_changes_nothing)
 {
     stop(2, 0);
     ck_assert_int_eq(vip()->phase, VIP_HELD);
     ck_assert_uint_eq(vip()->granted_lease_ms, LEASE_MS);
 }
-END_TEST
 
-START_TEST(test_a_lease_is_never_shortened_or_unbounded)
+TEST(test_a_lease_is_never_shortened_or_unbounded)
 {
     stop(2, LEASE_MS / 2);
     ck_assert_uint_eq(vip()->granted_lease_ms, LEASE_MS);
     stop(2, UINT32_MAX);
     expect_lease(LEASE_MAX_MS);
 }
-END_TEST
 
-START_TEST(test_a_holder_that_is_lost_meanwhile_is_waited_out)
+TEST(test_a_holder_that_is_lost_meanwhile_is_waited_out)
 {
     stop(2, STOP_MS);
     expect_lease(STOP_MS);
     bench_presence(&b, 2, true, 7);
     ck_assert_int_gt(vip_patience_ms(b.core, vip()), STOP_MS - LEASE_MS);
 }
-END_TEST
 
-START_TEST(test_the_fast_profile_does_not_shorten_it)
+TEST(test_the_fast_profile_does_not_shorten_it)
 {
     b.core->calm_ms = 60000;
     vip()->short_lease_ms = FAST_LEASE_MS;
     stop(2, STOP_MS);
     ck_assert_uint_eq(profile_short_lease_ms(b.core, vip()), 0);
 }
-END_TEST
 
-START_TEST(test_it_survives_a_snapshot)
+TEST(test_it_survives_a_snapshot)
 {
     stop(2, STOP_MS);
     void *bytes = malloc(snapshot_size(b.core));
@@ -103,32 +99,12 @@ START_TEST(test_it_survives_a_snapshot)
     free(restored);
     free(bytes);
 }
-END_TEST
 
-START_TEST(test_earlier_rules_ignore_it)
+TEST(test_earlier_rules_ignore_it)
 {
     b.core->rules = RULES_STOP_LEASE - 1;
     stop(2, STOP_MS);
     ck_assert_uint_eq(vip()->granted_lease_ms, LEASE_MS);
 }
-END_TEST
 
-int main(void)
-{
-    TCase *tcase = tcase_create("stop");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_loop_test(tcase, test_leases_are_long_until_the_controller_is_back_or_absent, 0, 2);
-    tcase_add_test(tcase, test_a_stop_that_leaves_a_leader_changes_nothing);
-    tcase_add_test(tcase, test_a_lease_is_never_shortened_or_unbounded);
-    tcase_add_test(tcase, test_a_holder_that_is_lost_meanwhile_is_waited_out);
-    tcase_add_test(tcase, test_the_fast_profile_does_not_shorten_it);
-    tcase_add_test(tcase, test_it_survives_a_snapshot);
-    tcase_add_test(tcase, test_earlier_rules_ignore_it);
-    Suite *suite = suite_create("core_stop");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -1,6 +1,7 @@
 /* What services have to do with one another: rules 26 and 27, apart, and what fits on a node. Two
  * services, web (with an address) and db, on n1, n2 and n3; db comes second in the policy. */
 #include "orchestrator/core/rules/budget.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
 static struct bench b;
@@ -88,7 +89,7 @@ static void observed_db_goes_with_web(struct core *core)
     db_is_observed(core);
 }
 
-START_TEST(test_rule_32_a_follower_takes_its_head_along)
+TEST(test_rule_32_a_follower_takes_its_head_along)
 {
     draft.adjust = web_goes_with_db;
     open_settled();
@@ -102,7 +103,6 @@ START_TEST(test_rule_32_a_follower_takes_its_head_along)
     ck_assert_str_eq(place(DB), "n2");
     ck_assert_str_eq(place(WEB), "n2");
 }
-END_TEST
 
 /* Nothing is done on account of what is only observed, whichever of the two is the head. */
 static void check_web_stays(void)
@@ -114,24 +114,22 @@ static void check_web_stays(void)
     ck_assert_int_eq(service(WEB)->phase, PHASE_STEADY);
 }
 
-START_TEST(test_rule_28_nobody_follows_what_is_observed)
+TEST(test_rule_28_nobody_follows_what_is_observed)
 {
     draft.adjust = web_goes_with_observed_db;
     check_web_stays();
     ck_assert_str_eq(place(DB), "n2");
 }
-END_TEST
 
-START_TEST(test_rule_28_what_is_observed_takes_nobody_along)
+TEST(test_rule_28_what_is_observed_takes_nobody_along)
 {
     draft.adjust = observed_db_goes_with_web;
     check_web_stays();
 }
-END_TEST
 
 /* db on n1 has had its restarts. Another one is possible as long as no other node is fit, and they
  * become fit by time alone, while its head moves. */
-START_TEST(test_rule_9_no_further_restart_once_another_node_is_fit)
+TEST(test_rule_9_no_further_restart_once_another_node_is_fit)
 {
     draft.can_restart = true;
     draft.adjust = observed_db_goes_with_web;
@@ -151,9 +149,8 @@ START_TEST(test_rule_9_no_further_restart_once_another_node_is_fit)
     bench_wait(&b, 1000);
     ck_assert_int_eq(db->wake_ms, NEVER_MS);
 }
-END_TEST
 
-START_TEST(test_rule_26_it_goes_where_its_head_goes)
+TEST(test_rule_26_it_goes_where_its_head_goes)
 {
     draft.run = RUN_ACTIVE;
     draft.adjust = web_goes_with_db;
@@ -172,9 +169,8 @@ START_TEST(test_rule_26_it_goes_where_its_head_goes)
     ck_assert_str_eq(place(WEB), "n3");
     ck_assert_str_eq(core_service_phase(b.core, WEB), "steady");
 }
-END_TEST
 
-START_TEST(test_rule_26_one_that_fails_takes_its_head_along)
+TEST(test_rule_26_one_that_fails_takes_its_head_along)
 {
     draft.adjust = web_goes_with_db;
     open_settled();
@@ -186,9 +182,8 @@ START_TEST(test_rule_26_one_that_fails_takes_its_head_along)
     ck_assert_str_eq(place(DB), "n3");
     ck_assert_str_eq(place(WEB), "n3");
 }
-END_TEST
 
-START_TEST(test_rule_26_stays_where_no_other_place_is_better)
+TEST(test_rule_26_stays_where_no_other_place_is_better)
 {
     draft.adjust = web_goes_with_db;
     open_settled();
@@ -201,7 +196,6 @@ START_TEST(test_rule_26_stays_where_no_other_place_is_better)
     carry_out();
     ck_assert_str_eq(place(DB), "n2");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- order */
 
@@ -211,7 +205,7 @@ static void web_requires_db(struct core *core)
         (struct tie){DEPENDENCY_REQUIRES, DB};
 }
 
-START_TEST(test_rule_27_started_after_and_stopped_before)
+TEST(test_rule_27_started_after_and_stopped_before)
 {
     draft.run = RUN_ACTIVE;
     draft.adjust = web_requires_db;
@@ -234,9 +228,8 @@ START_TEST(test_rule_27_started_after_and_stopped_before)
     ck_assert_str_eq(place(DB), "n2");
     ck_assert_str_eq(place(WEB), "n1");
 }
-END_TEST
 
-START_TEST(test_rule_27_does_not_wait_for_ever)
+TEST(test_rule_27_does_not_wait_for_ever)
 {
     draft.run = RUN_ACTIVE;
     draft.adjust = web_requires_db;
@@ -249,7 +242,6 @@ START_TEST(test_rule_27_does_not_wait_for_ever)
     ck_assert_str_eq(place(DB), "n2");
     ck_assert_int_eq(service(WEB)->rule, RULE_HEALTHY);
 }
-END_TEST
 
 static void web_after_db(struct core *core)
 {
@@ -257,7 +249,7 @@ static void web_after_db(struct core *core)
         (struct tie){DEPENDENCY_AFTER, DB};
 }
 
-START_TEST(test_rule_27_after_is_an_order_only)
+TEST(test_rule_27_after_is_an_order_only)
 {
     draft.run = RUN_ACTIVE;
     draft.adjust = web_after_db;
@@ -267,7 +259,6 @@ START_TEST(test_rule_27_after_is_an_order_only)
     ck_assert_int_eq(service(DB)->phase, PHASE_STOPPING);
     ck_assert_str_eq(place(WEB), "n1"); /* it is left alone */
 }
-END_TEST
 
 /* ---------------------------------------------------------------- apart, and what fits */
 
@@ -277,7 +268,7 @@ static void apart(struct core *core)
         (struct tie){DEPENDENCY_APART, WEB};
 }
 
-START_TEST(test_apart_never_on_one_node)
+TEST(test_apart_never_on_one_node)
 {
     draft.adjust = apart;
     open_settled();
@@ -290,10 +281,9 @@ START_TEST(test_apart_never_on_one_node)
     ck_assert_str_eq(b.effects.reply,
                      "n3 is not fit, because it must be apart from web, which is active on n3");
 }
-END_TEST
 
 /* A new policy parts them: who is to be apart goes, when there is a place. */
-START_TEST(test_rule_26_who_is_to_be_apart_leaves)
+TEST(test_rule_26_who_is_to_be_apart_leaves)
 {
     open_settled();
     ck_assert_str_eq(place(DB), "n1");
@@ -309,7 +299,6 @@ START_TEST(test_rule_26_who_is_to_be_apart_leaves)
     ck_assert_str_eq(place(WEB), "n1");
     ck_assert_str_eq(place(DB), "n2");
 }
-END_TEST
 
 /* One spare for many: n3 takes one of them. */
 static void one_spare(struct core *core)
@@ -331,7 +320,7 @@ static void share_a_spare(void (*adjust)(struct core *))
     carry_out();
 }
 
-START_TEST(test_a_spare_takes_as_many_as_fit)
+TEST(test_a_spare_takes_as_many_as_fit)
 {
     share_a_spare(one_spare);
     ck_assert_str_eq(place(WEB), "n1");
@@ -349,7 +338,6 @@ START_TEST(test_a_spare_takes_as_many_as_fit)
     ck_assert_str_eq(place(WEB), "n1");
     ck_assert_str_eq(place(DB), "n3");
 }
-END_TEST
 
 /* web works on n1 and db on n2, which it has to leave: web has taken the place. */
 static void take_the_spare(void (*adjust)(struct core *))
@@ -363,7 +351,7 @@ static void take_the_spare(void (*adjust)(struct core *))
     ck_assert(bench_told(&b, EVENT_HOLD, "n3 is full: 1 of 1 services"));
 }
 
-START_TEST(test_a_move_that_failed_leaves_its_place)
+TEST(test_a_move_that_failed_leaves_its_place)
 {
     draft.run = RUN_ACTIVE;
     take_the_spare(one_spare);
@@ -371,7 +359,6 @@ START_TEST(test_a_move_that_failed_leaves_its_place)
     ck_assert_int_eq(service(WEB)->rule, RULE_STOP_FAILED);
     ck_assert(bench_told(&b, EVENT_DECISION, "move from n2 to n3"));
 }
-END_TEST
 
 static void one_spare_for_addresses(struct core *core)
 {
@@ -379,7 +366,7 @@ static void one_spare_for_addresses(struct core *core)
     core_service(core, WEB)->is_spread = true;
 }
 
-START_TEST(test_an_address_that_leaves_leaves_its_place)
+TEST(test_an_address_that_leaves_leaves_its_place)
 {
     take_the_spare(one_spare_for_addresses);
     ck_assert_int_eq(core_vip(b.core, 0)->holder, 2);
@@ -390,36 +377,5 @@ START_TEST(test_an_address_that_leaves_leaves_its_place)
     ck_assert_int_eq(core_vip(b.core, 0)->holder, 0);
     ck_assert_str_eq(place(DB), "n3");
 }
-END_TEST
 
-int main(void)
-{
-    const TTest *const tests[] = {
-        test_rule_28_nobody_follows_what_is_observed,
-        test_rule_32_a_follower_takes_its_head_along,
-        test_rule_28_what_is_observed_takes_nobody_along,
-        test_rule_9_no_further_restart_once_another_node_is_fit,
-        test_rule_26_it_goes_where_its_head_goes,
-        test_rule_26_one_that_fails_takes_its_head_along,
-        test_rule_26_stays_where_no_other_place_is_better,
-        test_rule_27_started_after_and_stopped_before,
-        test_rule_27_does_not_wait_for_ever,
-        test_rule_27_after_is_an_order_only,
-        test_apart_never_on_one_node,
-        test_rule_26_who_is_to_be_apart_leaves,
-        test_a_spare_takes_as_many_as_fit,
-        test_a_move_that_failed_leaves_its_place,
-        test_an_address_that_leaves_leaves_its_place,
-    };
-    TCase *tcase = tcase_create("ties");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    for (size_t i = 0; i < sizeof(tests) / sizeof(tests[0]); i++)
-        tcase_add_test(tcase, tests[i]);
-    Suite *suite = suite_create("core_ties");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
-}
+SUITE(.setup = setup, .teardown = teardown);

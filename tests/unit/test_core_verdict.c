@@ -1,5 +1,6 @@
 /* Verdicts: majorities of opinions, abstention, what counts for whom. */
 #include "orchestrator/diagnosis/diagnose.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
 static struct bench b;
@@ -39,7 +40,7 @@ static enum state verdict_of(const char *opinions)
     return (enum state)core_check(b.core, 0)->verdict;
 }
 
-START_TEST(test_majorities)
+TEST(test_majorities)
 {
     static const struct {
         const char *opinions;
@@ -55,9 +56,8 @@ START_TEST(test_majorities)
         ck_assert_msg(verdict_of(rows[i].opinions) == rows[i].verdict, "%s: %s", rows[i].opinions,
                       state_name((enum state)core_check(b.core, 0)->verdict));
 }
-END_TEST
 
-START_TEST(test_blind_controllers_abstain)
+TEST(test_blind_controllers_abstain)
 {
     ck_assert_int_eq(verdict_of("CCO"), STATE_CRITICAL);
     bench_sight(&b, 1, false);
@@ -67,27 +67,24 @@ START_TEST(test_blind_controllers_abstain)
     bench_sight(&b, 2, false);
     ck_assert_int_eq(core_check(b.core, 0)->verdict, STATE_OK);
 }
-END_TEST
 
-START_TEST(test_nobody_has_looked)
+TEST(test_nobody_has_looked)
 {
     ck_assert_int_eq(verdict_of("---"), STATE_UNKNOWN);
     ck_assert(!core_check(b.core, 0)->is_known);
     ck_assert(!core_member(b.core, 0)->is_known);
     ck_assert_uint_eq(b.effects.count, 0); /* and nothing is told of it */
 }
-END_TEST
 
-START_TEST(test_a_check_without_failover_makes_a_warning)
+TEST(test_a_check_without_failover_makes_a_warning)
 {
     core_check(b.core, 0)->failover = false;
     bench_say(&b, 1, 0, STATE_CRITICAL);
     ck_assert_int_eq(core_check(b.core, 0)->verdict, STATE_CRITICAL);
     ck_assert_int_eq(core_member(b.core, 0)->verdict, STATE_WARNING);
 }
-END_TEST
 
-START_TEST(test_a_check_of_an_address_tells_but_moves_nothing)
+TEST(test_a_check_of_an_address_tells_but_moves_nothing)
 {
     bench_settle(&b);
     bench_say(&b, 1, 3, STATE_CRITICAL);
@@ -95,9 +92,8 @@ START_TEST(test_a_check_of_an_address_tells_but_moves_nothing)
     ck_assert_int_eq(core_service(b.core, 0)->phase, PHASE_STEADY);
     ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(test_a_node_that_is_down_takes_its_members_with_it)
+TEST(test_a_node_that_is_down_takes_its_members_with_it)
 {
     bench_settle(&b);
     bench_say(&b, 1, 2, STATE_CRITICAL);
@@ -106,18 +102,16 @@ START_TEST(test_a_node_that_is_down_takes_its_members_with_it)
     ck_assert(bench_told(&b, EVENT_MEMBER, "node n1 is down"));
     ck_assert(bench_told(&b, EVENT_DECISION, "rule 12, move"));
 }
-END_TEST
 
-START_TEST(test_opinions_about_another_policy_are_refused)
+TEST(test_opinions_about_another_policy_are_refused)
 {
     struct opinion_change change = {.state = STATE_CRITICAL, .text = ""};
     bench_take(&b, (struct fact){.kind = FACT_OPINIONS, .opinions = {1, 77, &change, 1}});
     ck_assert(bench_told(&b, EVENT_REFUSED, "of another policy"));
     ck_assert(!core_check(b.core, 0)->is_known);
 }
-END_TEST
 
-START_TEST(test_what_cannot_be_is_refused_and_said)
+TEST(test_what_cannot_be_is_refused_and_said)
 {
     struct opinion_change change = {.check = 4000000000U, .state = STATE_CRITICAL, .text = ""};
     uint64_t policy = b.core->policy_index;
@@ -130,16 +124,14 @@ START_TEST(test_what_cannot_be_is_refused_and_said)
     ck_assert(bench_told(&b, EVENT_REFUSED, "there is no node 'n9'"));
     ck_assert(!core_check(b.core, 0)->is_known);
 }
-END_TEST
 
-START_TEST(test_a_waiting_member_of_an_active_only_service_is_no_warning)
+TEST(test_a_waiting_member_of_an_active_only_service_is_no_warning)
 {
     bench_settle(&b);
     core_service(b.core, 0)->run = RUN_ACTIVE;
     bench_say(&b, 1, 1, STATE_CRITICAL);
     ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_OK);
 }
-END_TEST
 
 /* The check of the address asks who answers for it; one who sees it is enough. */
 static struct check *ask_holder(void)
@@ -150,7 +142,7 @@ static struct check *ask_holder(void)
     return check;
 }
 
-START_TEST(test_an_address_on_no_link_is_no_problem)
+TEST(test_an_address_on_no_link_is_no_problem)
 {
     struct check *check = ask_holder();
     struct diagnosis diagnosis;
@@ -170,9 +162,8 @@ START_TEST(test_an_address_on_no_link_is_no_problem)
     ck_assert(!check->is_known);
     ck_assert_uint_eq(b.effects.count, 0);
 }
-END_TEST
 
-START_TEST(test_one_on_the_link_tells_who_answers)
+TEST(test_one_on_the_link_tells_who_answers)
 {
     struct check *check = ask_holder();
     struct diagnosis diagnosis;
@@ -194,7 +185,6 @@ START_TEST(test_one_on_the_link_tells_who_answers)
     bench_see(&b, 2, 3, STATE_CRITICAL, CAUSE_SILENT);
     ck_assert_int_eq(b.core->controllers[1].dissent.lost, 0); /* nobody sees it otherwise */
 }
-END_TEST
 
 static bool is_touched(uint32_t check)
 {
@@ -204,7 +194,7 @@ static bool is_touched(uint32_t check)
     return false;
 }
 
-START_TEST(test_all_look_at_once_at_an_address_that_moved)
+TEST(test_all_look_at_once_at_an_address_that_moved)
 {
     bench_settle(&b);
     bench_wait(&b, 1);
@@ -220,9 +210,8 @@ START_TEST(test_all_look_at_once_at_an_address_that_moved)
     bench_wait(&b, 1);
     ck_assert(!is_touched(3) && !core_is_doubted(b.core, 3));
 }
-END_TEST
 
-START_TEST(test_all_look_at_once_at_what_was_started)
+TEST(test_all_look_at_once_at_what_was_started)
 {
     bench_settle(&b);
     core_service(b.core, 0)->can_restart = true;
@@ -235,30 +224,5 @@ START_TEST(test_all_look_at_once_at_what_was_started)
     bench_wait(&b, 1);
     ck_assert(!core_is_doubted(b.core, 0));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core verdict");
-    TCase *t = tcase_create("verdict");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, test_majorities);
-    tcase_add_test(t, test_blind_controllers_abstain);
-    tcase_add_test(t, test_nobody_has_looked);
-    tcase_add_test(t, test_a_check_without_failover_makes_a_warning);
-    tcase_add_test(t, test_a_check_of_an_address_tells_but_moves_nothing);
-    tcase_add_test(t, test_a_node_that_is_down_takes_its_members_with_it);
-    tcase_add_test(t, test_opinions_about_another_policy_are_refused);
-    tcase_add_test(t, test_what_cannot_be_is_refused_and_said);
-    tcase_add_test(t, test_a_waiting_member_of_an_active_only_service_is_no_warning);
-    tcase_add_test(t, test_an_address_on_no_link_is_no_problem);
-    tcase_add_test(t, test_one_on_the_link_tells_who_answers);
-    tcase_add_test(t, test_all_look_at_once_at_an_address_that_moved);
-    tcase_add_test(t, test_all_look_at_once_at_what_was_started);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

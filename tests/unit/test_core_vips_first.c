@@ -1,4 +1,5 @@
 /* Of a service that binds to its addresses, which a node therefore gets before the start. */
+#include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
 static struct bench b;
@@ -39,7 +40,7 @@ static void tear_down(void)
     bench_close(&b);
 }
 
-START_TEST(it_is_started_where_its_address_is)
+TEST(it_is_started_where_its_address_is)
 {
     ck_assert_uint_eq(bench_order(&b, ORDER_START, "n2"), 0);
     bench_done(&b, ORDER_HOLD, "n2");
@@ -47,9 +48,8 @@ START_TEST(it_is_started_where_its_address_is)
     ck_assert_str_eq(bench_active(&b), "n2");
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_HELD);
 }
-END_TEST
 
-START_TEST(an_address_that_is_lost_during_the_start_is_put_back)
+TEST(an_address_that_is_lost_during_the_start_is_put_back)
 {
     bench_done(&b, ORDER_HOLD, "n2");
     bench_end(&b, ORDER_HOLD, "n2", RESULT_LOST);
@@ -59,9 +59,8 @@ START_TEST(an_address_that_is_lost_during_the_start_is_put_back)
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_HELD);
     ck_assert_str_eq(bench_active(&b), "n2");
 }
-END_TEST
 
-START_TEST(who_does_not_get_the_address_has_nothing_to_stop)
+TEST(who_does_not_get_the_address_has_nothing_to_stop)
 {
     bench_end(&b, ORDER_HOLD, "n2", RESULT_FAILED);
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
@@ -70,20 +69,5 @@ START_TEST(who_does_not_get_the_address_has_nothing_to_stop)
     bench_done(&b, ORDER_HOLD, "n1"); /* back to where it worked */
     ck_assert_uint_ne(bench_order(&b, ORDER_START, "n1"), 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("core_vips_first");
-    TCase *t = tcase_create("vips_first");
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_test(t, it_is_started_where_its_address_is);
-    tcase_add_test(t, an_address_that_is_lost_during_the_start_is_put_back);
-    tcase_add_test(t, who_does_not_get_the_address_has_nothing_to_stop);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -2,8 +2,8 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/limits.h"
 #include "orchestrator/core/words.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,7 +29,7 @@ static char *read_all(const char *pattern)
     return text;
 }
 
-START_TEST(test_the_manual_has_the_same_rules)
+TEST(test_the_manual_has_the_same_rules)
 {
     char *manual = read_all(TEST_SRCDIR "/doc/ephord.8");
     char *section = strstr(manual, ".Sh WHEN EPHOR ACTS");
@@ -43,30 +43,14 @@ START_TEST(test_the_manual_has_the_same_rules)
     ck_assert_msg(strstr(section, line) == NULL, "words.h lacks: %s", line);
     free(manual);
 }
-END_TEST
 
-START_TEST(test_each_rule_has_a_test)
+TEST(test_each_rule_has_a_test)
 {
     char *tests = read_all(TEST_SRCDIR "/tests/unit/test_core_*.c");
     char name[64];
     for (int rule = 1; rule < RULE_COUNT; rule++) {
-        text_format(name, sizeof(name), "START_TEST(test_rule_%02d_", rule);
+        text_format(name, sizeof(name), "TEST(test_rule_%02d_", rule);
         ck_assert_msg(strstr(tests, name) != NULL, "there is no test_rule_%02d_...", rule);
     }
     free(tests);
-}
-END_TEST
-
-int main(void)
-{
-    TCase *tcase = tcase_create("words");
-    tcase_add_test(tcase, test_the_manual_has_the_same_rules);
-    tcase_add_test(tcase, test_each_rule_has_a_test);
-    Suite *suite = suite_create("core_words");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
 }

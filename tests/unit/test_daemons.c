@@ -1,5 +1,6 @@
 /* Checks of types ssh, ftp and memcached against OpenSSH, vsftpd and memcached; and what they say
  * in trouble. */
+#include "tests/harness/harness.h"
 #include "tests/unit/box_fixture.h"
 #include "tests/unit/deadline.h"
 
@@ -53,7 +54,7 @@ static void assert_logged(const char *text)
     }
 }
 
-START_TEST(sshd_answers)
+TEST(sshd_answers, .omit = !need_program("sshd", "openssh-server"))
 {
     static const char *const keygen[] = {"ssh-keygen", "-q", "-t",  "ed25519", "-N",
                                          "",           "-f", "key", NULL};
@@ -83,9 +84,8 @@ START_TEST(sshd_answers)
     assert_logged("Received disconnect from 127.0.0.1");
     server_stop(pid);
 }
-END_TEST
 
-START_TEST(sshd_is_in_trouble)
+TEST(sshd_is_in_trouble)
 {
     Ephor__Check check = box_check(&box, "ssh", 0);
     ASSERT_OBSERVED(observe_said(&t, &check, "SSH-2.0-", "Exceeded MaxStartups\r\n", false),
@@ -107,7 +107,6 @@ START_TEST(sshd_is_in_trouble)
     ASSERT_OBSERVED(observe_said(&t, &check, NULL, "SSH-2.0-x\r\n", true), CRITICAL, "hung",
                     "no answer within 200ms");
 }
-END_TEST
 
 static pid_t start_vsftpd(const char *options)
 {
@@ -124,7 +123,8 @@ static pid_t start_vsftpd(const char *options)
     return pid;
 }
 
-START_TEST(vsftpd_answers)
+TEST(vsftpd_answers,
+     .omit = !(need_program("vsftpd", "vsftpd") & need_program("openssl", "openssl")))
 {
     pid_t pid = start_vsftpd("");
     ASSERT_OBSERVED(ask("ftp", NULL, NULL), OK, "", "it answers");
@@ -139,9 +139,8 @@ START_TEST(vsftpd_answers)
     ASSERT_OBSERVED(ask("ftp", "tls=start", NULL), CRITICAL, "wrong", "AUTH TLS fails: '530");
     server_stop(pid);
 }
-END_TEST
 
-START_TEST(an_ftp_server_is_in_trouble)
+TEST(an_ftp_server_is_in_trouble)
 {
     Ephor__Check check = box_check(&box, "ftp", 0);
     ASSERT_OBSERVED(observe_said(&t, &check, NULL, "421 There are too many\r\n", false), CRITICAL,
@@ -158,9 +157,8 @@ START_TEST(an_ftp_server_is_in_trouble)
     ASSERT_OBSERVED(observe_said(&t, &check, NULL, "* OK\r\n", false), CRITICAL, "protocol",
                     "this is not FTP: '* OK'");
 }
-END_TEST
 
-START_TEST(memcached_answers)
+TEST(memcached_answers, .omit = !need_program("memcached", "memcached"))
 {
     char port_text[8];
     const char *const argv[] = {"memcached", "-l",  "127.0.0.1", "-U",      "0",
@@ -182,10 +180,9 @@ START_TEST(memcached_answers)
     ASSERT_OBSERVED(observe_said(&t, &check, "stats", "CLIENT_ERROR unauthenticated\r\n", false),
                     UNKNOWN, "refusal", "unauthenticated");
 }
-END_TEST
 
 /* Where SASL is on, it speaks the binary protocol only. */
-START_TEST(memcached_wants_a_login)
+TEST(memcached_wants_a_login, .omit = !need_program("memcached", "memcached"))
 {
     char port_text[8];
     const char *const argv[] = {"memcached", "-S", "-l",      "127.0.0.1", "-U",
@@ -198,9 +195,8 @@ START_TEST(memcached_wants_a_login)
     ASSERT_OBSERVED(ask("memcached", NULL, NULL), OK, "", "it answers, version 1");
     server_stop(pid);
 }
-END_TEST
 
-START_TEST(memcached_is_full)
+TEST(memcached_is_full, .omit = !need_program("memcached", "memcached"))
 {
     enum { GUESTS = 40 };
     struct sockaddr_in address = {
@@ -222,29 +218,5 @@ START_TEST(memcached_is_full)
         close(guests[i]);
     server_stop(pid);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("daemons");
-    TCase *tests = tcase_create("observations");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 120);
-    if (need_program("sshd", "openssh-server"))
-        tcase_add_test(tests, sshd_answers);
-    tcase_add_test(tests, sshd_is_in_trouble);
-    if (need_program("vsftpd", "vsftpd") & need_program("openssl", "openssl"))
-        tcase_add_test(tests, vsftpd_answers);
-    tcase_add_test(tests, an_ftp_server_is_in_trouble);
-    if (need_program("memcached", "memcached")) {
-        tcase_add_test(tests, memcached_answers);
-        tcase_add_test(tests, memcached_wants_a_login);
-        tcase_add_test(tests, memcached_is_full);
-    }
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -1,5 +1,6 @@
 /* Checks that ask by datagrams: DNS against dnsmasq, NTP against chrony, and pings.
  */
+#include "tests/harness/harness.h"
 #include "tests/unit/hosts_fixture.h"
 #include "tests/unit/server_fixture.h"
 
@@ -138,7 +139,7 @@ static void observe_answer(Ephor__Check check, size_t (*make)(uint8_t *bytes, si
     server_stop(pid);
 }
 
-START_TEST(strange_answers)
+TEST(strange_answers)
 {
     char dns[] = "dns", ntp[] = "ntp", query[] = "query=web.example", record[] = "record=A";
     char *params[] = {query, record};
@@ -158,7 +159,6 @@ START_TEST(strange_answers)
     observe_answer(check_of(ntp, params, 0), refuse_second);
     ASSERT_OBSERVED(&t.seen.o, UNKNOWN, "refusal", "it refuses to send the time: DENY");
 }
-END_TEST
 
 /* A network of this test's own, with a loopback interface. False: not allowed here. */
 static bool make_network(void)
@@ -174,7 +174,7 @@ static bool make_network(void)
     return true;
 }
 
-START_TEST(each_address_of_a_name_is_asked)
+TEST(each_address_of_a_name_is_asked)
 {
     char ntp[] = "ntp", name[] = "both.test";
     if (!hosts_set(TWO_FAMILIES))
@@ -186,10 +186,9 @@ START_TEST(each_address_of_a_name_is_asked)
     check.port = free_port();
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "refused", "connection refused");
 }
-END_TEST
 
 /* The first one has no route. */
-START_TEST(each_address_of_a_name_is_pinged)
+TEST(each_address_of_a_name_is_pinged)
 {
     char icmp[] = "icmp", name[] = "BÜcher.test";
     if (!make_network() ||
@@ -199,9 +198,8 @@ START_TEST(each_address_of_a_name_is_pinged)
     check.host = name;
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "1 of 1 pings answered");
 }
-END_TEST
 
-START_TEST(dns)
+TEST(dns, .omit = !need_program("dnsmasq", "dnsmasq-base"))
 {
     char type[] = "dns", query[] = "query=web.example", record[] = "record=A",
          expect[64] = "expect=";
@@ -265,10 +263,9 @@ START_TEST(dns)
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "timeout", "no answer within 300ms");
     server_stop(pid);
 }
-END_TEST
 
 /* Longer than a datagram of the DNS, as keys for DKIM with their policy may be. */
-START_TEST(long_answers_of_the_dns)
+TEST(long_answers_of_the_dns, .omit = !need_program("dnsmasq", "dnsmasq-base"))
 {
     char type[] = "dns", query[] = "query=key.example", record[] = "record=TXT";
     char part[201] = "", text[1024], port[32], expect[1024];
@@ -295,9 +292,8 @@ START_TEST(long_answers_of_the_dns)
     ASSERT_OBSERVED(observe_until_ok(&t, &check), OK, "", "key.example TXT is kkk");
     server_stop(pid);
 }
-END_TEST
 
-START_TEST(ntp)
+TEST(ntp, .omit = !need_program("chronyd", "chrony"))
 {
     char conf[64];
     const char *const argv[] = {"chronyd", "-x", "-n", "-U", "-u", "root", "-f", conf, NULL};
@@ -320,7 +316,6 @@ START_TEST(ntp)
     snprintf(conf, sizeof(conf), "%s/pid", folder);
     unlink(conf);
 }
-END_TEST
 
 static void count_step(void *data, const char *text)
 {
@@ -328,7 +323,7 @@ static void count_step(void *data, const char *text)
     *pings += strstr(text, "ping 4 to 127.0.0.1") != NULL || strstr(text, "ping 4 is answered");
 }
 
-START_TEST(pings)
+TEST(pings)
 {
     int told = 0;
     char type[] = "icmp", packets[] = "packets=4", nobody[] = "192.0.2.1";
@@ -352,7 +347,6 @@ START_TEST(pings)
     check.host = zone;
     ASSERT_OBSERVED(observe_until(&t, &check, "4 of 4"), OK, "", "4 of 4 pings answered");
 }
-END_TEST
 
 static void wait_for_it(void *data)
 {
@@ -366,7 +360,7 @@ static void do_nothing(void *data)
 }
 
 /* The only thread that looks up names has something else to do. */
-START_TEST(a_ping_whose_name_is_not_found_in_time)
+TEST(a_ping_whose_name_is_not_found_in_time)
 {
     static pthread_mutex_t busy = PTHREAD_MUTEX_INITIALIZER; /* until the loop has ended */
     char type[] = "icmp", name[] = "localhost";
@@ -382,27 +376,5 @@ START_TEST(a_ping_whose_name_is_not_found_in_time)
     ck_assert(is_told);
     ASSERT_OBSERVED(&t.seen.o, UNKNOWN, "resolve", "does not resolve in time");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("datagram");
-    TCase *tests = tcase_create("observations");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 120);
-    if (need_program("dnsmasq", "dnsmasq-base"))
-        tcase_add_test(tests, dns), tcase_add_test(tests, long_answers_of_the_dns);
-    if (need_program("chronyd", "chrony"))
-        tcase_add_test(tests, ntp);
-    tcase_add_test(tests, strange_answers);
-    tcase_add_test(tests, each_address_of_a_name_is_asked);
-    tcase_add_test(tests, each_address_of_a_name_is_pinged);
-    tcase_add_test(tests, pings);
-    tcase_add_test(tests, a_ping_whose_name_is_not_found_in_time);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -2,9 +2,8 @@
 #include "orchestrator/machine/discovery/comparison.h"
 #include "orchestrator/machine/discovery/discovery.h"
 #include "orchestrator/proto/message_copy.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/fleet_fixture.h"
-
-#include <check.h>
 
 #define CHECKS                                                                     \
     "name = \"fleet\"; checks : { port : { type = \"tcp\"; };"                     \
@@ -114,7 +113,7 @@ static void start(const char *text, const char *list)
     report("", EPHOR__STATE__STATE_OK);
 }
 
-START_TEST(targets_get_the_members_and_checks_of_their_labels)
+TEST(targets_get_the_members_and_checks_of_their_labels)
 {
     start(monitored, "n1,10.0.0.1,os=linux n2,fd00::2,path=own");
     Ephor__Policy *policy = machine_policy(machine);
@@ -133,9 +132,8 @@ START_TEST(targets_get_the_members_and_checks_of_their_labels)
     ck_assert_int_eq(core->adopted_ms, 0);
     ephor__policy__free_unpacked(policy, NULL);
 }
-END_TEST
 
-START_TEST(a_node_goes_when_it_is_both_absent_and_failing)
+TEST(a_node_goes_when_it_is_both_absent_and_failing)
 {
     start(monitored, "n1 n2 n3");
     report("/n1/", EPHOR__STATE__STATE_CRITICAL);
@@ -149,9 +147,8 @@ START_TEST(a_node_goes_when_it_is_both_absent_and_failing)
     answer("n1 n3");
     ck_assert_int_eq(discovery_listing(machine, 2, fleet.at_ms), LISTING_LISTED);
 }
-END_TEST
 
-START_TEST(a_failing_source_changes_nothing)
+TEST(a_failing_source_changes_nothing)
 {
     start(monitored, "n1 n2");
     answer("");
@@ -164,9 +161,8 @@ START_TEST(a_failing_source_changes_nothing)
     ck_assert_str_eq(nodes(), "a");
     ck_assert_int_eq(core_service(machine->core, 0)->verdict, STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(healthy_nodes_go_if_they_leave_are_replaced_or_accepted)
+TEST(healthy_nodes_go_if_they_leave_are_replaced_or_accepted)
 {
     Ephor__AcceptAbsence accept = EPHOR__ACCEPT_ABSENCE__INIT;
     char *names[] = {FLEET_TEXT("n4")};
@@ -182,7 +178,6 @@ START_TEST(healthy_nodes_go_if_they_leave_are_replaced_or_accepted)
     apply_everywhere(EPHOR__FACT__BODY_ACCEPT_ABSENCE, &accept);
     ck_assert_str_eq(nodes(), "a n4 n5");
 }
-END_TEST
 
 static const struct {
     const char *list, *reason;
@@ -196,16 +191,15 @@ static const struct {
                 {"n1,10.0.0.1,path=a@b", "no usable 'path'"},
                 {"n1 n2 n3 n4 n5 n6 n7", "max_nodes"}};
 
-START_TEST(refused_targets_are_named)
+TEST(refused_targets_are_named, .rows = COUNT_OF(refusals))
 {
     start(monitored, refusals[_i].list);
     const Ephor__SourceState *state = discovery_state(machine, "web");
     ck_assert_msg(strstr(state->refusal, refusals[_i].reason) != NULL, "%s", state->refusal);
     ck_assert_uint_eq(machine->policy->n_nodes, state->listed);
 }
-END_TEST
 
-START_TEST(the_machine_does_not_trust_the_proposer)
+TEST(the_machine_does_not_trust_the_proposer, .rows = 3)
 {
     Ephor__SourceChange change = EPHOR__SOURCE_CHANGE__INIT;
     Ephor__Target target = EPHOR__TARGET__INIT, *twice[] = {&target, &target};
@@ -221,9 +215,8 @@ START_TEST(the_machine_does_not_trust_the_proposer)
     apply_everywhere(EPHOR__FACT__BODY_SOURCE_CHANGE, &change);
     ck_assert_str_eq(nodes(), "a");
 }
-END_TEST
 
-START_TEST(labels_give_a_source_no_power)
+TEST(labels_give_a_source_no_power)
 {
     start(monitored, "n1,10.0.0.1,role=lb n2,10.0.0.2,source=other n3 n4 n5");
     ck_assert_int_eq(core_service(machine->core, 0)->member_count, 5);
@@ -231,9 +224,8 @@ START_TEST(labels_give_a_source_no_power)
     report("shop/", EPHOR__STATE__STATE_CRITICAL);
     ck_assert(core_node(machine->core, 1)->is_seen_only && !core_node(machine->core, 1)->may_fail);
 }
-END_TEST
 
-START_TEST(a_holder_stays_whatever_its_source_says)
+TEST(a_holder_stays_whatever_its_source_says)
 {
     start(managed, "n1 n2");
     Ephor__Policy *policy = machine_policy(machine);
@@ -247,9 +239,8 @@ START_TEST(a_holder_stays_whatever_its_source_says)
     ck_assert_str_eq(nodes(), "a n1");
     ck_assert_int_eq(discovery_listing(machine, 1, fleet.at_ms), LISTING_IN_USE);
 }
-END_TEST
 
-START_TEST(a_new_policy_keeps_the_nodes_that_it_admits)
+TEST(a_new_policy_keeps_the_nodes_that_it_admits)
 {
     Ephor__PolicyAdopted adopted = EPHOR__POLICY_ADOPTED__INIT;
     Ephor__PolicyPatch *patch = NULL;
@@ -270,9 +261,8 @@ START_TEST(a_new_policy_keeps_the_nodes_that_it_admits)
     conf_free(conf);
     conf_free(first);
 }
-END_TEST
 
-START_TEST(a_service_that_never_gets_a_member_is_critical)
+TEST(a_service_that_never_gets_a_member_is_critical)
 {
     Ephor__Tick tick = EPHOR__TICK__INIT;
     start(monitored, NULL);
@@ -281,9 +271,8 @@ START_TEST(a_service_that_never_gets_a_member_is_critical)
     apply_everywhere(EPHOR__FACT__BODY_TICK, &tick);
     ck_assert_int_eq(core_service(machine->core, 0)->verdict, STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(maintenance_keeps_a_failing_node_until_it_expires)
+TEST(maintenance_keeps_a_failing_node_until_it_expires)
 {
     Ephor__Request request = EPHOR__REQUEST__INIT;
     Ephor__Tick tick = EPHOR__TICK__INIT;
@@ -300,9 +289,8 @@ START_TEST(maintenance_keeps_a_failing_node_until_it_expires)
     answer("n1 n3");
     ck_assert_str_eq(nodes(), "a n1 n3");
 }
-END_TEST
 
-START_TEST(late_opinions_about_configured_checks_count)
+TEST(late_opinions_about_configured_checks_count)
 {
     start(monitored, "n1 n2");
     uint64_t index = machine->policy_index;
@@ -319,17 +307,15 @@ START_TEST(late_opinions_about_configured_checks_count)
     ck_assert(fleet_adopt(&fleet, narrower));
     ck_assert(!machine_is_previous_policy(machine, index));
 }
-END_TEST
 
-START_TEST(earlier_rules_refuse_sources)
+TEST(earlier_rules_refuse_sources)
 {
     fleet_open(&fleet, "name = \"fleet\";", RULES_SAFE);
     ck_assert(!fleet_adopt(&fleet, monitored));
     ck_assert_ptr_nonnull(strstr(fleet.refusal, "once all controllers"));
 }
-END_TEST
 
-START_TEST(the_dump_keeps_the_selectors)
+TEST(the_dump_keeps_the_selectors, .rows = 2)
 {
     struct buf text = {.size_max = 1 << 20};
     struct conf *conf = fleet_load(_i == 0 ? monitored : managed);
@@ -340,33 +326,5 @@ START_TEST(the_dump_keeps_the_selectors)
     conf_free(again);
     buf_close(&text);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("discovery");
-    TCase *tcase = tcase_create("all");
-    tcase_add_checked_fixture(tcase, NULL, tear_down);
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, targets_get_the_members_and_checks_of_their_labels);
-    tcase_add_test(tcase, a_node_goes_when_it_is_both_absent_and_failing);
-    tcase_add_test(tcase, a_failing_source_changes_nothing);
-    tcase_add_test(tcase, healthy_nodes_go_if_they_leave_are_replaced_or_accepted);
-    tcase_add_loop_test(tcase, refused_targets_are_named, 0,
-                        sizeof(refusals) / sizeof(refusals[0]));
-    tcase_add_loop_test(tcase, the_machine_does_not_trust_the_proposer, 0, 3);
-    tcase_add_test(tcase, labels_give_a_source_no_power);
-    tcase_add_test(tcase, a_holder_stays_whatever_its_source_says);
-    tcase_add_test(tcase, a_new_policy_keeps_the_nodes_that_it_admits);
-    tcase_add_test(tcase, a_service_that_never_gets_a_member_is_critical);
-    tcase_add_test(tcase, maintenance_keeps_a_failing_node_until_it_expires);
-    tcase_add_test(tcase, late_opinions_about_configured_checks_count);
-    tcase_add_test(tcase, earlier_rules_refuse_sources);
-    tcase_add_loop_test(tcase, the_dump_keeps_the_selectors, 0, 2);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.teardown = tear_down);

@@ -1,10 +1,10 @@
 /* Self-doubt: when a controller does not believe its own eyes. */
 #include "orchestrator/core/verdicts/isolation.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <string.h>
 
-START_TEST(test_doubt)
+TEST(test_doubt)
 {
     static const struct {
         const char *what;
@@ -33,9 +33,8 @@ START_TEST(test_doubt)
         ck_assert_msg((reason[0] == '\0') == rows[i].sees, "%s: %s", rows[i].what, reason);
     }
 }
-END_TEST
 
-START_TEST(test_a_lone_leader)
+TEST(test_a_lone_leader)
 {
     static const struct {
         const char *what;
@@ -56,19 +55,4 @@ START_TEST(test_a_lone_leader)
         ck_assert_msg(isolation_can_lead(&rows[i].outward, &rows[i].leader, reason) == rows[i].sees,
                       "%s: %s", rows[i].what, reason);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("doubt");
-    TCase *t = tcase_create("doubt");
-    tcase_add_test(t, test_doubt);
-    tcase_add_test(t, test_a_lone_leader);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,6 +1,7 @@
 /* A drill's client: what it tries, and what it says of an outage. */
 #include "orchestrator/ctl/drill/drill.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/checks_fixture.h"
 #include "tests/unit/deadline.h"
 
@@ -44,7 +45,7 @@ static const char *choose(const char *wanted)
     return probe.check.kind == EPHOR__CHECK_KIND__HTTP ? probe.check.url : probe.name;
 }
 
-START_TEST(clients_ask_at_the_address_what_checks_ask_the_members)
+TEST(clients_ask_at_the_address_what_checks_ask_the_members)
 {
     make_policy("192.0.2.100", "https://user@10.0.0.1:8443/health?deep=1");
     ck_assert_str_eq(choose(NULL), "https://user@192.0.2.100:8443/health?deep=1");
@@ -60,7 +61,6 @@ START_TEST(clients_ask_at_the_address_what_checks_ask_the_members)
     policy.n_checks = 1;
     ck_assert_str_eq(choose(NULL), "");
 }
-END_TEST
 
 static const char *mechanism(const char *address, const char *interface)
 {
@@ -73,7 +73,7 @@ static const char *mechanism(const char *address, const char *interface)
     return probe_mechanism_word(&probe);
 }
 
-START_TEST(the_settings_of_a_vip_show_its_mechanism)
+TEST(the_settings_of_a_vip_show_its_mechanism)
 {
     static Ephor__Provider provider = EPHOR__PROVIDER__INIT;
     static Ephor__VipPorts ports = EPHOR__VIP_PORTS__INIT;
@@ -87,9 +87,8 @@ START_TEST(the_settings_of_a_vip_show_its_mechanism)
     ports.probe = 61000;
     ck_assert_str_eq(mechanism("192.0.2.100", "lo"), "balancer");
 }
-END_TEST
 
-START_TEST(an_address_of_a_site_serves_only_drills_within_it)
+TEST(an_address_of_a_site_serves_only_drills_within_it)
 {
     static struct probe probe;
     static Ephor__Provider provider = EPHOR__PROVIDER__INIT;
@@ -111,9 +110,8 @@ START_TEST(an_address_of_a_site_serves_only_drills_within_it)
     ck_assert_int_eq(probe_choose(&probe, NULL, &policy, "web", "east", &e), ERR_OK);
     ck_assert_ptr_null(probe.moving_name);
 }
-END_TEST
 
-START_TEST(operators_know_better)
+TEST(operators_know_better)
 {
     make_policy("192.0.2.100", "http://10.0.0.1/");
     ck_assert_str_eq(choose("db.example:5432"), "db.example:5432");
@@ -121,7 +119,6 @@ START_TEST(operators_know_better)
     ck_assert_str_eq(choose("www.example"), "");
     ck_assert_str_eq(choose("ftp://www.example/"), "");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- what is seen */
 
@@ -146,7 +143,7 @@ static int connect_to(uint16_t port)
 }
 
 /* A full backlog answers nobody: every try hangs. */
-START_TEST(tries_that_hang_hold_up_no_others)
+TEST(tries_that_hang_hold_up_no_others)
 {
     struct client client;
     struct probe probe = {.check = EPHOR__CHECK__INIT, .name = "it"};
@@ -179,23 +176,4 @@ START_TEST(tries_that_hang_hold_up_no_others)
     close(others[0]);
     close(others[1]);
     close(fd);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("drill");
-    TCase *t = tcase_create("drill");
-    tcase_set_timeout(t, 60);
-    tcase_add_test(t, clients_ask_at_the_address_what_checks_ask_the_members);
-    tcase_add_test(t, operators_know_better);
-    tcase_add_test(t, the_settings_of_a_vip_show_its_mechanism);
-    tcase_add_test(t, an_address_of_a_site_serves_only_drills_within_it);
-    tcase_add_test(t, tries_that_hang_hold_up_no_others);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -5,10 +5,10 @@
 #include "orchestrator/consensus/store/store.h"
 #include "orchestrator/consensus/store/store_tools.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/harness.h"
 #include "tests/tools/engine_disk_faults.h"
 #include "tests/unit/deadline.h"
 
-#include <check.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -218,7 +218,7 @@ static void propose_more(int count)
     run_until(&world.answered, wanted);
 }
 
-START_TEST(leads_and_commits_in_order)
+TEST(leads_and_commits_in_order)
 {
     open_leading(0);
     propose("a");
@@ -231,9 +231,8 @@ START_TEST(leads_and_commits_in_order)
     ck_assert_int_ge(engine_fresh_since(world.engine), now_ms);
     close_all();
 }
-END_TEST
 
-START_TEST(refuses_before_it_leads)
+TEST(refuses_before_it_leads)
 {
     open_with(0);
     propose("too early");
@@ -246,9 +245,8 @@ START_TEST(refuses_before_it_leads)
     expect_trace("lead2 ");
     close_all();
 }
-END_TEST
 
-START_TEST(recovers_before_it_leads)
+TEST(recovers_before_it_leads)
 {
     open_leading(0);
     propose("a");
@@ -264,9 +262,8 @@ START_TEST(recovers_before_it_leads)
     expect_trace("entry2=a entry3=b entry5=c lead3 ");
     close_all();
 }
-END_TEST
 
-START_TEST(recovers_many_entries)
+TEST(recovers_many_entries)
 {
     open_leading(0);
     propose_more(1000);
@@ -277,7 +274,6 @@ START_TEST(recovers_many_entries)
     ck_assert_uint_eq(world.last_index, 1001);
     close_all();
 }
-END_TEST
 
 static void expect_stored(uint64_t first, uint64_t last)
 {
@@ -288,7 +284,7 @@ static void expect_stored(uint64_t first, uint64_t last)
     store_close(store);
 }
 
-START_TEST(gives_the_snapshot_then_what_is_behind_it)
+TEST(gives_the_snapshot_then_what_is_behind_it)
 {
     open_leading(4);
     ck_assert(!engine_wants_snapshot(world.engine));
@@ -309,9 +305,8 @@ START_TEST(gives_the_snapshot_then_what_is_behind_it)
     expect_trace("snapshot22=more lead3 ");
     close_all();
 }
-END_TEST
 
-START_TEST(writes_a_large_state_less_often)
+TEST(writes_a_large_state_less_often)
 {
     char large[40000] = "state", entry[12000];
     memset(entry, 'e', sizeof(entry) - 1);
@@ -331,10 +326,9 @@ START_TEST(writes_a_large_state_less_often)
     ck_assert(engine_wants_snapshot(world.engine));
     close_all();
 }
-END_TEST
 
 /* A log of the first version: its snapshot is the state alone and names no members. */
-START_TEST(carries_the_first_format_over)
+TEST(carries_the_first_format_over)
 {
     struct store *store = NULL;
     bool is_unknown;
@@ -360,7 +354,6 @@ START_TEST(carries_the_first_format_over)
     expect_trace("snapshot6=more lead3 ");
     close_all();
 }
-END_TEST
 
 static bool is_well(void)
 {
@@ -387,7 +380,7 @@ static void damage(const char *sql)
 }
 
 /* Written anew from memory; what is behind was acknowledged, and never leaves the file. */
-START_TEST(mends_what_the_scrub_finds)
+TEST(mends_what_the_scrub_finds, .rows = 4)
 {
     static const char *const harm[] = {
         "UPDATE log SET bytes = x'00' WHERE idx = 3",
@@ -419,9 +412,8 @@ START_TEST(mends_what_the_scrub_finds)
     ck_assert_uint_eq(world.last_index, 10);
     close_all();
 }
-END_TEST
 
-START_TEST(writes_what_is_queued_when_closed)
+TEST(writes_what_is_queued_when_closed)
 {
     open_leading(0);
     world.journals = true;
@@ -436,9 +428,8 @@ START_TEST(writes_what_is_queued_when_closed)
     ck_assert_uint_eq(world.entries, 5000);
     close_all();
 }
-END_TEST
 
-START_TEST(closes_at_any_moment)
+TEST(closes_at_any_moment)
 {
     for (int i = 0; i < 50; i++) {
         open_with(0);
@@ -454,9 +445,8 @@ START_TEST(closes_at_any_moment)
         loop_free(world.loop);
     }
 }
-END_TEST
 
-START_TEST(is_locked_for_life)
+TEST(is_locked_for_life)
 {
     struct engine *other = NULL;
     struct engine_params params = {.state_dir = dir, .controller = 1, .callbacks = &callbacks};
@@ -465,7 +455,6 @@ START_TEST(is_locked_for_life)
     ck_assert_ptr_nonnull(strstr(e.text, "locked by process"));
     close_all();
 }
-END_TEST
 
 static void run_until_more_faults(int more)
 {
@@ -477,7 +466,7 @@ static void run_until_more_faults(int more)
     }
 }
 
-START_TEST(steps_down_and_returns)
+TEST(steps_down_and_returns, .rows = 3)
 {
     static const enum disk_fault faults[] = {DISK_WRITE_EIO, DISK_WRITE_ENOSPC, DISK_SYNC_EIO};
     static const int errs[] = {ERR_IO, ERR_NO_SPACE, ERR_IO};
@@ -511,9 +500,8 @@ START_TEST(steps_down_and_returns)
     expect_trace("entry2=kept entry4=after lead3 ");
     close_all();
 }
-END_TEST
 
-START_TEST(reads_nothing_while_the_disk_fails)
+TEST(reads_nothing_while_the_disk_fails)
 {
     open_leading(0);
     engine_read_at(world.engine, UINT64_MAX, on_answer, NULL); /* waits */
@@ -532,9 +520,8 @@ START_TEST(reads_nothing_while_the_disk_fails)
     expect_trace("lead1 broken16 down1 err16 err16 err16 storage0 lead2 entry3=kept ok3 ok3 ");
     close_all();
 }
-END_TEST
 
-START_TEST(rides_out_one_failed_sync)
+TEST(rides_out_one_failed_sync)
 {
     open_leading(0);
     disk_fault_set(DISK_SYNC_EIO_ONCE);
@@ -548,9 +535,8 @@ START_TEST(rides_out_one_failed_sync)
     expect_trace("lead1 broken3 down1 err3 storage0 lead2 entry3=kept ok3 ");
     close_all();
 }
-END_TEST
 
-START_TEST(starts_on_a_disk_that_fails)
+TEST(starts_on_a_disk_that_fails)
 {
     open_with(0);
     disk_fault_set(DISK_WRITE_EIO);
@@ -561,9 +547,8 @@ START_TEST(starts_on_a_disk_that_fails)
     expect_trace("broken3 storage0 lead1 ");
     close_all();
 }
-END_TEST
 
-START_TEST(cancels_when_closed_on_a_failed_disk)
+TEST(cancels_when_closed_on_a_failed_disk)
 {
     open_leading(0);
     disk_fault_set(DISK_WRITE_EIO);
@@ -579,9 +564,8 @@ START_TEST(cancels_when_closed_on_a_failed_disk)
     expect_trace("lead2 ");
     close_all();
 }
-END_TEST
 
-START_TEST(bounds_what_waits)
+TEST(bounds_what_waits)
 {
     open_leading(0);
     for (int i = 0; i < 70000; i++)
@@ -592,9 +576,8 @@ START_TEST(bounds_what_waits)
     ck_assert_uint_eq(world.entries, 65536);
     close_all();
 }
-END_TEST
 
-START_TEST(bounds_the_bytes_that_wait)
+TEST(bounds_the_bytes_that_wait)
 {
     static char bytes[1 << 20];
     open_leading(0);
@@ -607,7 +590,6 @@ START_TEST(bounds_the_bytes_that_wait)
     ck_assert_uint_eq(world.failed, 13);
     close_all();
 }
-END_TEST
 
 struct rows {
     uint64_t count;
@@ -643,7 +625,7 @@ static void tell_row(uint64_t index)
         &(struct journal_row){.index = index, .event = "entry", .object = "web", .text = "seen"});
 }
 
-START_TEST(keeps_the_journal)
+TEST(keeps_the_journal)
 {
     open_leading(0);
     world.journals = true;
@@ -662,9 +644,8 @@ START_TEST(keeps_the_journal)
     expect_rows(100, 2, 13);
     close_all();
 }
-END_TEST
 
-START_TEST(keeps_the_journal_while_the_disk_fails)
+TEST(keeps_the_journal_while_the_disk_fails)
 {
     enum { MANY = 10500 };
     open_leading(0);
@@ -682,7 +663,6 @@ START_TEST(keeps_the_journal_while_the_disk_fails)
     expect_rows(MANY, MANY - 10000 + 1, MANY);
     close_all();
 }
-END_TEST
 
 /* ---- kill -9 */
 
@@ -735,7 +715,7 @@ static void expect_acks(const struct ack *acks, size_t count)
     }
 }
 
-START_TEST(keeps_what_it_acknowledged_through_kill)
+TEST(keeps_what_it_acknowledged_through_kill)
 {
     enum { ROUNDS = 12, EACH = 400 };
     static struct ack acks[1 << 16];
@@ -765,7 +745,6 @@ START_TEST(keeps_what_it_acknowledged_through_kill)
     }
     ck_assert_uint_gt(count, ROUNDS);
 }
-END_TEST
 
 /* ---- a full disk */
 
@@ -795,7 +774,7 @@ static bool mount_small(void)
 
 static const char kib[1025] = {[0 ... 1023] = 'k'};
 
-START_TEST(waits_for_room_on_a_full_disk)
+TEST(waits_for_room_on_a_full_disk)
 {
     char file[128];
     if (!mount_small())
@@ -828,9 +807,8 @@ START_TEST(waits_for_room_on_a_full_disk)
     remove_files();
     ck_assert_int_eq(umount(dir), 0);
 }
-END_TEST
 
-START_TEST(gives_up_a_snapshot_that_does_not_fit)
+TEST(gives_up_a_snapshot_that_does_not_fit)
 {
     static uint32_t large[2 << 20];
     if (!mount_small())
@@ -854,47 +832,11 @@ START_TEST(gives_up_a_snapshot_that_does_not_fit)
     remove_files();
     ck_assert_int_eq(umount(dir), 0);
 }
-END_TEST
 
-static Suite *engine_suite(void)
-{
-    Suite *suite = suite_create("engine");
-    TCase *tc = tcase_create("engine");
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_add_test(tc, leads_and_commits_in_order);
-    tcase_add_test(tc, refuses_before_it_leads);
-    tcase_add_test(tc, recovers_before_it_leads);
-    tcase_add_test(tc, recovers_many_entries);
-    tcase_add_test(tc, gives_the_snapshot_then_what_is_behind_it);
-    tcase_add_test(tc, writes_a_large_state_less_often);
-    tcase_add_loop_test(tc, mends_what_the_scrub_finds, 0, 4);
-    tcase_add_test(tc, carries_the_first_format_over);
-    tcase_add_test(tc, writes_what_is_queued_when_closed);
-    tcase_add_test(tc, closes_at_any_moment);
-    tcase_add_test(tc, is_locked_for_life);
-    tcase_add_loop_test(tc, steps_down_and_returns, 0, 3);
-    tcase_add_test(tc, reads_nothing_while_the_disk_fails);
-    tcase_add_test(tc, rides_out_one_failed_sync);
-    tcase_add_test(tc, starts_on_a_disk_that_fails);
-    tcase_add_test(tc, cancels_when_closed_on_a_failed_disk);
-    tcase_add_test(tc, bounds_what_waits);
-    tcase_add_test(tc, bounds_the_bytes_that_wait);
-    tcase_add_test(tc, keeps_the_journal);
-    tcase_add_test(tc, keeps_the_journal_while_the_disk_fails);
-    tcase_add_test(tc, keeps_what_it_acknowledged_through_kill);
-    tcase_add_test(tc, waits_for_room_on_a_full_disk);
-    tcase_add_test(tc, gives_up_a_snapshot_that_does_not_fit);
-    suite_add_tcase(suite, tc);
-    return suite;
-}
-
-int main(void)
+static bool prepare_suite(void)
 {
     umask(077);
-    SRunner *runner = srunner_create(engine_suite());
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return true;
 }
+
+SUITE(.prepare = prepare_suite, .setup = set_up, .teardown = tear_down);

@@ -1,4 +1,5 @@
 /* Several engines: elections, members, messages and reads. */
+#include "tests/harness/harness.h"
 #include "tests/unit/engine_cluster_fixture.h"
 
 static bool has_only_snapshot_of_first(void)
@@ -9,7 +10,7 @@ static bool has_only_snapshot_of_first(void)
     return status.first_index > 1;
 }
 
-START_TEST(one_becomes_three_and_keeps_its_log)
+TEST(one_becomes_three_and_keeps_its_log)
 {
     start(1);
     propose(30); /* more than it keeps behind a snapshot */
@@ -25,18 +26,16 @@ START_TEST(one_becomes_three_and_keeps_its_log)
     ck_assert_uint_eq(world.nodes[3].entries, 35);
     ck_assert_uint_gt(world.nodes[3].restored, 0);
 }
-END_TEST
 
-START_TEST(a_second_change_is_refused_in_words)
+TEST(a_second_change_is_refused_in_words)
 {
     grow_to(3);
     world.failed = 0;
     ask_for_change(4, 3, 2);
     ck_assert_uint_eq(world.failed, 1);
 }
-END_TEST
 
-START_TEST(no_snapshot_before_the_members_are_known)
+TEST(no_snapshot_before_the_members_are_known)
 {
     start(1);
     world.nodes[1].snapshots = false;
@@ -47,9 +46,8 @@ START_TEST(no_snapshot_before_the_members_are_known)
     run_until(all_agree);
     ck_assert_uint_eq(world.nodes[2].entries, 200);
 }
-END_TEST
 
-START_TEST(another_leads_when_the_leader_is_cut_off)
+TEST(another_leads_when_the_leader_is_cut_off)
 {
     grow_to(3);
     world.failed = 0;
@@ -63,9 +61,8 @@ START_TEST(another_leads_when_the_leader_is_cut_off)
     ck_assert_uint_eq(old->entries, 6);
     ck_assert_uint_eq(world.failed, 0);
 }
-END_TEST
 
-START_TEST(what_a_minority_took_is_given_up)
+TEST(what_a_minority_took_is_given_up)
 {
     grow_to(3);
     struct node *old = await_leader();
@@ -83,9 +80,8 @@ START_TEST(what_a_minority_took_is_given_up)
     run_until(all_agree);
     ck_assert_uint_eq(old->entries, 1);
 }
-END_TEST
 
-START_TEST(all_restart_and_nothing_is_lost)
+TEST(all_restart_and_nothing_is_lost)
 {
     grow_to(3);
     for (uint32_t round = 1; round <= 5; round++) {
@@ -98,7 +94,6 @@ START_TEST(all_restart_and_nothing_is_lost)
         ck_assert_uint_eq(world.nodes[1].entries, 7 * round);
     }
 }
-END_TEST
 
 static uint64_t end_of_slow;
 
@@ -114,7 +109,7 @@ static bool others_have_dropped_what_it_needs(void)
     return true;
 }
 
-START_TEST(a_follower_catches_up_by_snapshot)
+TEST(a_follower_catches_up_by_snapshot)
 {
     struct engine_status status;
     grow_to(3);
@@ -129,14 +124,13 @@ START_TEST(a_follower_catches_up_by_snapshot)
     ck_assert_uint_eq(slow->entries, 100);
     ck_assert_uint_gt(slow->restored, 0);
 }
-END_TEST
 
 static bool target_leads(void)
 {
     return world.nodes[target].is_leading;
 }
 
-START_TEST(leadership_is_handed_over)
+TEST(leadership_is_handed_over)
 {
     grow_to(3);
     propose(3);
@@ -149,10 +143,9 @@ START_TEST(leadership_is_handed_over)
     propose(3);
     run_until(all_agree);
 }
-END_TEST
 
 /* The one that stays is alone before the other one knows that it leads no more; see on_send. */
-START_TEST(a_leader_removes_itself_from_two)
+TEST(a_leader_removes_itself_from_two)
 {
     grow_to(2);
     target = await_leader()->id % 2 + 1;
@@ -164,9 +157,8 @@ START_TEST(a_leader_removes_itself_from_two)
     stop(2);
     propose(3);
 }
-END_TEST
 
-START_TEST(five_and_back_to_three)
+TEST(five_and_back_to_three)
 {
     grow_to(5);
     propose(10);
@@ -178,7 +170,6 @@ START_TEST(five_and_back_to_three)
     run_until(all_agree);
     ck_assert_uint_eq(leader()->entries, 20);
 }
-END_TEST
 
 /* What `from` says as the leader of that term: behind entry 1, the members are these. */
 static void send_members(uint32_t from, uint64_t term, const char *name)
@@ -208,7 +199,7 @@ static void send_members(uint32_t from, uint64_t term, const char *name)
     buf_close(&bytes);
 }
 
-START_TEST(another_leaders_members_take_the_place_of_those_given_up)
+TEST(another_leaders_members_take_the_place_of_those_given_up)
 {
     start(2);
     send_members(1, 1, "given-up");
@@ -216,9 +207,8 @@ START_TEST(another_leaders_members_take_the_place_of_those_given_up)
     send_members(3, 2, "agreed");
     ck_assert_str_eq(engine_members(world.nodes[2].engine)->members[0]->name, "agreed");
 }
-END_TEST
 
-START_TEST(what_makes_no_sense_is_ignored)
+TEST(what_makes_no_sense_is_ignored)
 {
     grow_to(3);
     unsigned char bytes[64];
@@ -231,7 +221,6 @@ START_TEST(what_makes_no_sense_is_ignored)
     propose(3);
     run_until(all_agree);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- reads */
 
@@ -245,7 +234,7 @@ static int read_from(struct node *node)
     return world.last_err;
 }
 
-START_TEST(a_read_sees_what_was_acknowledged)
+TEST(a_read_sees_what_was_acknowledged)
 {
     without_elections();
     grow_to(3);
@@ -262,18 +251,16 @@ START_TEST(a_read_sees_what_was_acknowledged)
     engine_status(leader()->engine, &after);
     ck_assert_uint_eq(before.last_index, after.last_index); /* nothing was written for it */
 }
-END_TEST
 
-START_TEST(a_controller_alone_reads)
+TEST(a_controller_alone_reads)
 {
     start(1);
     propose(3);
     ck_assert_int_eq(read_from(&world.nodes[1]), ERR_OK);
     ck_assert_uint_eq(world.nodes[1].entries, 3);
 }
-END_TEST
 
-START_TEST(a_read_does_not_wait_for_the_next_heartbeat)
+TEST(a_read_does_not_wait_for_the_next_heartbeat)
 {
     without_elections();
     for (uint32_t id = 1; id <= 3; id++)
@@ -282,10 +269,9 @@ START_TEST(a_read_does_not_wait_for_the_next_heartbeat)
     for (uint32_t round = 0; round < 20; round++)
         ck_assert_int_eq(read_from(leader()), ERR_OK);
 }
-END_TEST
 
 /* The old leader goes on believing in itself, and the others have another one. */
-START_TEST(a_deposed_leader_confirms_nothing)
+TEST(a_deposed_leader_confirms_nothing)
 {
     without_elections();
     world.nodes[2].election_ms = world.nodes[3].election_ms = 500;
@@ -307,10 +293,9 @@ START_TEST(a_deposed_leader_confirms_nothing)
     ck_assert_int_eq(world.last_err, ERR_AGAIN);
     ck_assert_int_eq(read_from(leader()), ERR_OK);
 }
-END_TEST
 
 /* The read begins when a message has just left; that one is answered, and no later one arrives. */
-START_TEST(answers_from_before_a_read_prove_nothing)
+TEST(answers_from_before_a_read_prove_nothing)
 {
     without_elections();
     grow_to(3);
@@ -323,17 +308,15 @@ START_TEST(answers_from_before_a_read_prove_nothing)
         world.muted = 0;
     }
 }
-END_TEST
 
-START_TEST(one_that_does_not_lead_refuses)
+TEST(one_that_does_not_lead_refuses)
 {
     without_elections();
     grow_to(3);
     ck_assert_int_eq(read_from(&world.nodes[leader()->id % 3 + 1]), ERR_AGAIN);
 }
-END_TEST
 
-START_TEST(a_follower_reads_at_the_index_of_the_leader)
+TEST(a_follower_reads_at_the_index_of_the_leader)
 {
     without_elections();
     grow_to(3);
@@ -356,9 +339,8 @@ START_TEST(a_follower_reads_at_the_index_of_the_leader)
     ck_assert_int_eq(world.last_err, ERR_TIMEOUT);
     ck_assert_uint_eq(follower->entries, 10);
 }
-END_TEST
 
-START_TEST(only_so_many_reads_wait)
+TEST(only_so_many_reads_wait)
 {
     without_elections();
     grow_to(3);
@@ -371,7 +353,6 @@ START_TEST(only_so_many_reads_wait)
     ck_assert_int_eq(world.last_failure, ERR_LIMIT);
     ck_assert_int_eq(read_from(leader()), ERR_OK); /* there is room again */
 }
-END_TEST
 
 /* Asks again, though it was told that all is over. */
 static void on_answer_again(void *data, int err, uint64_t index)
@@ -382,7 +363,7 @@ static void on_answer_again(void *data, int err, uint64_t index)
         engine_read(node->engine, on_answer_again, node);
 }
 
-START_TEST(closing_answers_those_that_wait)
+TEST(closing_answers_those_that_wait)
 {
     without_elections();
     grow_to(3);
@@ -399,44 +380,5 @@ START_TEST(closing_answers_those_that_wait)
     ck_assert_uint_eq(world.failed, 4);
     ck_assert_int_eq(world.last_err, ERR_CANCELED);
 }
-END_TEST
 
-static Suite *engine_suite(void)
-{
-    Suite *suite = suite_create("engine_cluster");
-    TCase *tc = tcase_create("cluster");
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, one_becomes_three_and_keeps_its_log);
-    tcase_add_test(tc, a_second_change_is_refused_in_words);
-    tcase_add_test(tc, no_snapshot_before_the_members_are_known);
-    tcase_add_test(tc, another_leads_when_the_leader_is_cut_off);
-    tcase_add_test(tc, what_a_minority_took_is_given_up);
-    tcase_add_test(tc, all_restart_and_nothing_is_lost);
-    tcase_add_test(tc, a_follower_catches_up_by_snapshot);
-    tcase_add_test(tc, leadership_is_handed_over);
-    tcase_add_test(tc, a_leader_removes_itself_from_two);
-    tcase_add_test(tc, five_and_back_to_three);
-    tcase_add_test(tc, another_leaders_members_take_the_place_of_those_given_up);
-    tcase_add_test(tc, what_makes_no_sense_is_ignored);
-    tcase_add_test(tc, a_read_sees_what_was_acknowledged);
-    tcase_add_test(tc, a_controller_alone_reads);
-    tcase_add_test(tc, a_read_does_not_wait_for_the_next_heartbeat);
-    tcase_add_test(tc, a_deposed_leader_confirms_nothing);
-    tcase_add_test(tc, answers_from_before_a_read_prove_nothing);
-    tcase_add_test(tc, one_that_does_not_lead_refuses);
-    tcase_add_test(tc, a_follower_reads_at_the_index_of_the_leader);
-    tcase_add_test(tc, only_so_many_reads_wait);
-    tcase_add_test(tc, closing_answers_those_that_wait);
-    suite_add_tcase(suite, tc);
-    return suite;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(engine_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

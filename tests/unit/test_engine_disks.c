@@ -1,4 +1,5 @@
 /* Several engines, and disks that are damaged, hang or forget. */
+#include "tests/harness/harness.h"
 #include "tests/unit/engine_cluster_fixture.h"
 
 static void damage(uint32_t id, const char *sql)
@@ -27,7 +28,7 @@ static bool nothing_is_lost(void)
     return all_agree();
 }
 
-START_TEST(damaged_entries_come_back)
+TEST(damaged_entries_come_back)
 {
     struct engine_status status;
     grow_to(3);
@@ -47,9 +48,8 @@ START_TEST(damaged_entries_come_back)
     }
     ck_assert_uint_eq(world.nodes[1].entries, 5);
 }
-END_TEST
 
-START_TEST(a_damaged_snapshot_comes_back)
+TEST(a_damaged_snapshot_comes_back)
 {
     grow_to(3);
     propose(60);
@@ -63,7 +63,6 @@ START_TEST(a_damaged_snapshot_comes_back)
         ck_assert_uint_gt(world.nodes[id].restored, 0);
     }
 }
-END_TEST
 
 /* What is agreed goes on. */
 static bool another_leads(void)
@@ -77,7 +76,7 @@ static bool another_leads(void)
     return false;
 }
 
-START_TEST(another_leads_when_the_leaders_disk_hangs)
+TEST(another_leads_when_the_leaders_disk_hangs)
 {
     grow_to(3);
     struct node *old = await_leader();
@@ -88,7 +87,6 @@ START_TEST(another_leads_when_the_leaders_disk_hangs)
     propose(1);
     run_until(all_agree);
 }
-END_TEST
 
 static bool another_began_to_lead(void)
 {
@@ -96,7 +94,7 @@ static bool another_began_to_lead(void)
 }
 
 /* Nothing else happens while a service waits for this one decision. */
-START_TEST(another_leads_when_one_entry_hangs)
+TEST(another_leads_when_one_entry_hangs)
 {
     grow_to(3);
     struct node *old = await_leader();
@@ -108,7 +106,6 @@ START_TEST(another_leads_when_one_entry_hangs)
     run_until(all_agree);
     ck_assert_uint_eq(leader()->entries, 1);
 }
-END_TEST
 
 static bool is_agreed(void)
 {
@@ -121,7 +118,7 @@ static bool is_told_of_storage(void)
 }
 
 /* It can still grant leases, and nobody else could. */
-START_TEST(a_leader_whose_disk_hangs_stays_if_it_is_needed)
+TEST(a_leader_whose_disk_hangs_stays_if_it_is_needed)
 {
     grow_to(3);
     struct node *old = await_leader();
@@ -137,7 +134,6 @@ START_TEST(a_leader_whose_disk_hangs_stays_if_it_is_needed)
     propose(1);
     ck_assert(old->is_leading);
 }
-END_TEST
 
 static void copy_file(const char *from, const char *to)
 {
@@ -152,7 +148,7 @@ static void copy_file(const char *from, const char *to)
 }
 
 /* As when a virtual machine is restored from a snapshot. No other leader comes to its help. */
-START_TEST(a_reverted_follower_is_repaired)
+TEST(a_reverted_follower_is_repaired)
 {
     char log[192], copy[192];
     without_elections();
@@ -175,24 +171,5 @@ START_TEST(a_reverted_follower_is_repaired)
     run_until(all_agree);
     ck_assert_uint_eq(world.nodes[3].entries, 9);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("engine_disks");
-    TCase *tc = tcase_create("disks");
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, damaged_entries_come_back);
-    tcase_add_test(tc, a_damaged_snapshot_comes_back);
-    tcase_add_test(tc, another_leads_when_the_leaders_disk_hangs);
-    tcase_add_test(tc, another_leads_when_one_entry_hangs);
-    tcase_add_test(tc, a_leader_whose_disk_hangs_stays_if_it_is_needed);
-    tcase_add_test(tc, a_reverted_follower_is_repaired);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

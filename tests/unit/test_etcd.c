@@ -1,6 +1,7 @@
 /* Checks of type etcd against the real server: alone, with alarms, in a cluster without a quorum,
  * as a learner; and what is told of servers that are none. */
 #include "orchestrator/sys/pki/pki.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/proxy_fixture.h"
 
 static struct observe t;
@@ -126,7 +127,7 @@ static void tell(const struct member *m, const char *path, const char *body)
     ck_assert_int_eq(told.status, 200);
 }
 
-START_TEST(a_member_answers)
+TEST(a_member_answers, .omit = !need_program("etcd", "etcd-server"))
 {
     char figure[] = "critical=@0:1000";
     char *params[] = {figure};
@@ -149,9 +150,8 @@ START_TEST(a_member_answers)
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "hung", "connected, but no answer");
     server_stop(pid);
 }
-END_TEST
 
-START_TEST(certificates_are_judged)
+TEST(certificates_are_judged, .omit = !need_program("etcd", "etcd-server"))
 {
     char tls[] = "tls=yes";
     char *params[] = {tls};
@@ -169,7 +169,6 @@ START_TEST(certificates_are_judged)
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
     server_stop(pid);
 }
-END_TEST
 
 static void write_file(const char *name, const char *text)
 {
@@ -198,7 +197,7 @@ static void show(struct check_secret secrets[2], const struct pki_pair *pair)
     secrets[1].text = pair->key_pem;
 }
 
-START_TEST(it_wants_to_know_who_asks)
+TEST(it_wants_to_know_who_asks, .omit = !need_program("etcd", "etcd-server"))
 {
     char tls[] = "tls=yes", cert[] = "tls_cert=/c.pem", key[] = "tls_key=/c.key";
     char *params[] = {tls, cert, key};
@@ -241,9 +240,8 @@ START_TEST(it_wants_to_know_who_asks)
     pki_pair_close(&strange);
     pki_pair_close(&old);
 }
-END_TEST
 
-START_TEST(alarms_are_told)
+TEST(alarms_are_told, .omit = !need_program("etcd", "etcd-server"))
 {
     struct member m = member_new("a");
     Ephor__Check check = check_of(m.client_port);
@@ -260,9 +258,8 @@ START_TEST(alarms_are_told)
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "wrong", "the data of member ff differ");
     server_stop(pid);
 }
-END_TEST
 
-START_TEST(the_quorum_is_lost)
+TEST(the_quorum_is_lost, .omit = !need_program("etcd", "etcd-server"))
 {
     char cluster[128];
     struct member a = member_new("a"), b = member_new("b");
@@ -276,9 +273,8 @@ START_TEST(the_quorum_is_lost)
     ASSERT_OBSERVED(observe_until(&t, &of_a, "leader:"), CRITICAL, "wrong", "it knows no leader");
     server_stop(first);
 }
-END_TEST
 
-START_TEST(a_learner_serves_nobody)
+TEST(a_learner_serves_nobody, .omit = !need_program("etcd", "etcd-server"))
 {
     char cluster[128], body[128];
     struct member a = member_new("a"), b = member_new("b");
@@ -295,9 +291,8 @@ START_TEST(a_learner_serves_nobody)
     server_stop(second);
     server_stop(first);
 }
-END_TEST
 
-START_TEST(others_are_told_apart)
+TEST(others_are_told_apart)
 {
     Ephor__Check check = check_of(0);
     ASSERT_OBSERVED(observe_said(&t, &check, "{}", "HTTP/1.0 200 OK\r\n\r\n<html>", false),
@@ -311,10 +306,9 @@ START_TEST(others_are_told_apart)
         observe_said(&t, &check, "{}", "HTTP/1.0 200 OK\r\nContent-Length: 9\r\n\r\n{", false),
         CRITICAL, "closed", "");
 }
-END_TEST
 
 /* With authentication on, as 3.5.28 answers. */
-START_TEST(a_status_that_needs_a_login)
+TEST(a_status_that_needs_a_login)
 {
     static const char *const answers[] = {
         "HTTP/1.1 400 Bad Request\r\n\r\n{\"error\":\"etcdserver: user name is empty\",\"code\":3,"
@@ -330,28 +324,5 @@ START_TEST(a_status_that_needs_a_login)
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "wrong", "it is not healthy: NO LEADER");
     server_stop(pid);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("etcd");
-    TCase *tests = tcase_create("observations");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, a_status_that_needs_a_login);
-    tcase_set_timeout(tests, 120);
-    if (need_program("etcd", "etcd-server")) {
-        tcase_add_test(tests, a_member_answers);
-        tcase_add_test(tests, certificates_are_judged);
-        tcase_add_test(tests, it_wants_to_know_who_asks);
-        tcase_add_test(tests, alarms_are_told);
-        tcase_add_test(tests, the_quorum_is_lost);
-        tcase_add_test(tests, a_learner_serves_nobody);
-    }
-    tcase_add_test(tests, others_are_told_apart);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
-}
+SUITE(.setup = set_up, .teardown = tear_down);

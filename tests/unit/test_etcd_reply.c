@@ -3,8 +3,8 @@
 #include "orchestrator/consensus/external/etcd/etcd_reply.h"
 
 #include "orchestrator/base/mask.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <string.h>
 
 static struct errbuf e;
@@ -36,7 +36,7 @@ static const struct {
     {200, ERR_PROTOCOL, "{\"header\":{},\"kvs\":[{\"ke", "HTTP status 200"},
 };
 
-START_TEST(errors_keep_the_words_of_etcd)
+TEST(errors_keep_the_words_of_etcd, .rows = COUNT_OF(refusals))
 {
     json_t *reply;
     const char *body = refusals[_i].body;
@@ -45,9 +45,8 @@ START_TEST(errors_keep_the_words_of_etcd)
     ck_assert_ptr_null(reply);
     ck_assert_msg(strstr(e.text, refusals[_i].words) != NULL, "%s", e.text);
 }
-END_TEST
 
-START_TEST(a_proxy_that_repeats_the_login_shows_no_password)
+TEST(a_proxy_that_repeats_the_login_shows_no_password)
 {
     static const char body[] = "denied: {\"password\":\"Sword\\\"fish-7\"}";
     json_t *reply;
@@ -55,9 +54,8 @@ START_TEST(a_proxy_that_repeats_the_login_shows_no_password)
     ck_assert_int_eq(etcd_reply_open(403, body, strlen(body), &reply, &e), ERR_PROTOCOL);
     ck_assert_str_eq(e.text, "HTTP status 403: denied: {\"password\":\"*\"}");
 }
-END_TEST
 
-START_TEST(a_stream_gives_its_first_result)
+TEST(a_stream_gives_its_first_result)
 {
     static const char body[] = "{\"result\":{\"header\":{}, \"ID\":\"7587886303136071429\"}}\n{}";
     json_t *reply;
@@ -66,10 +64,9 @@ START_TEST(a_stream_gives_its_first_result)
     ck_assert_int_eq(etcd_reply_number(reply, "TTL"), 0);
     json_decref(reply);
 }
-END_TEST
 
 /* /t/log/0...010 = "ab", /t/log/last = "10", /t/log/lock = "2 x" */
-START_TEST(a_range_has_records_their_end_and_the_lock)
+TEST(a_range_has_records_their_end_and_the_lock)
 {
     static const char body[] =
         "{\"header\":{}, \"kvs\":[{\"key\":\"L3QvbG9nLzAwMDAwMDAwMDAwMDAwMDAwMDEw\", "
@@ -87,22 +84,4 @@ START_TEST(a_range_has_records_their_end_and_the_lock)
     ck_assert_int_eq(etcd_range_open(&range, reply, "/u/log/", &e), ERR_INVALID);
     etcd_range_close(&range);
     json_decref(reply);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("etcd_reply");
-    TCase *tc = tcase_create("reply");
-    tcase_add_loop_test(tc, errors_keep_the_words_of_etcd, 0,
-                        sizeof(refusals) / sizeof(refusals[0]));
-    tcase_add_test(tc, a_proxy_that_repeats_the_login_shows_no_password);
-    tcase_add_test(tc, a_stream_gives_its_first_result);
-    tcase_add_test(tc, a_range_has_records_their_end_and_the_lock);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

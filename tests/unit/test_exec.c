@@ -2,6 +2,7 @@
 #include "orchestrator/sys/process/exec.h"
 
 #include "orchestrator/sys/process/launcher.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/checks_fixture.h"
 #include "tests/unit/deadline.h"
 
@@ -137,7 +138,9 @@ static void make_pid_path(char *path, size_t size)
     snprintf(path, size, "/tmp/ephor-test-exec-%ld", (long)getpid());
 }
 
-START_TEST(exit_status_and_both_outputs)
+#define BY_LAUNCHER .setup = set_up_launcher, .teardown = tear_down_launcher
+
+TEST(exit_status_and_both_outputs)
 {
     const char *argv[] = {"/bin/sh", "-c", "echo out; echo err >&2; exit 7", NULL};
     run(argv, 5000);
@@ -149,9 +152,8 @@ START_TEST(exit_status_and_both_outputs)
     ck_assert_int_gt(outcome.work_us, 0);
     ck_assert_int_le(outcome.work_us, outcome.duration_us);
 }
-END_TEST
 
-START_TEST(child_gets_a_clean_world)
+TEST(child_gets_a_clean_world)
 {
     const char *argv[] = {TEST_PLUGINS "/environment.sh", "a b", "$(id)", NULL};
     const char *env[] = {"EPHOR_TEST=1", NULL};
@@ -186,9 +188,8 @@ START_TEST(child_gets_a_clean_world)
               strstr(outcome.out, "SigIgn:\t0000000180000000\n") != NULL);
     ck_assert_ptr_nonnull(strstr(outcome.out, "oom:0\n"));
 }
-END_TEST
 
-START_TEST(what_cannot_start_is_an_error)
+TEST(what_cannot_start_is_an_error)
 {
     static const struct {
         const char *path;
@@ -213,9 +214,8 @@ START_TEST(what_cannot_start_is_an_error)
     }
     ck_assert_int_eq(outcome.calls, 0);
 }
-END_TEST
 
-START_TEST(hanging_child_ends_at_its_deadline)
+TEST(hanging_child_ends_at_its_deadline)
 {
     const char *argv[] = {TEST_PLUGINS "/hang.sh", NULL};
     run(argv, 200);
@@ -224,9 +224,8 @@ START_TEST(hanging_child_ends_at_its_deadline)
     ck_assert_int_ge(outcome.duration_us, 200000);
     ASSERT_IN_TIME(outcome.duration_us < 1500000); /* SIGTERM was enough */
 }
-END_TEST
 
-START_TEST(child_that_ignores_sigterm_is_killed)
+TEST(child_that_ignores_sigterm_is_killed)
 {
     const char *argv[] = {TEST_PLUGINS "/ignore_term.sh", NULL};
     run(argv, 200);
@@ -234,18 +233,16 @@ START_TEST(child_that_ignores_sigterm_is_killed)
     ck_assert_int_ge(outcome.duration_us, (200 + EXEC_KILL_MS) * 1000);
     ASSERT_IN_TIME(outcome.duration_us < (200 + EXEC_KILL_MS + 900) * 1000);
 }
-END_TEST
 
-START_TEST(stopped_child_ends_at_its_deadline)
+TEST(stopped_child_ends_at_its_deadline)
 {
     const char *argv[] = {TEST_PLUGINS "/by_signal.sh", "STOP", NULL};
     run(argv, 200);
     ck_assert_int_eq(outcome.end, EXEC_TIMEOUT);
     ASSERT_IN_TIME(outcome.duration_us < 1500000);
 }
-END_TEST
 
-START_TEST(whole_group_ends_at_the_deadline)
+TEST(whole_group_ends_at_the_deadline)
 {
     char path[64];
     make_pid_path(path, sizeof(path));
@@ -255,9 +252,8 @@ START_TEST(whole_group_ends_at_the_deadline)
     ck_assert(wait_until(loop, is_not_alive, path, 2000));
     unlink(path);
 }
-END_TEST
 
-START_TEST(output_is_capped_and_drained)
+TEST(output_is_capped_and_drained)
 {
     const char *argv[] = {TEST_PLUGINS "/flood.sh", NULL};
     run(argv, 10000);
@@ -267,27 +263,24 @@ START_TEST(output_is_capped_and_drained)
     ck_assert(outcome.is_out_truncated);
     ck_assert_int_eq(strncmp(outcome.out, "FLOOD begins\nxxxx", 17), 0);
 }
-END_TEST
 
-START_TEST(output_of_exactly_the_cap_is_whole)
+TEST(output_of_exactly_the_cap_is_whole)
 {
     const char *argv[] = {"/bin/sh", "-c", "head -c 65536 /dev/zero | tr '\\0' y", NULL};
     run(argv, 10000);
     ck_assert_uint_eq(outcome.out_size, 65536);
     ck_assert(!outcome.is_out_truncated);
 }
-END_TEST
 
-START_TEST(endless_output_ends_at_the_deadline)
+TEST(endless_output_ends_at_the_deadline)
 {
     const char *argv[] = {TEST_PLUGINS "/flood_forever.sh", NULL};
     run(argv, 2000); /* a busy machine begins late */
     ck_assert_int_eq(outcome.end, EXEC_TIMEOUT);
     ck_assert(outcome.is_out_truncated);
 }
-END_TEST
 
-START_TEST(signal_is_told)
+TEST(signal_is_told)
 {
     const char *argv[] = {TEST_PLUGINS "/by_signal.sh", "SEGV", NULL};
     run(argv, 5000);
@@ -295,9 +288,8 @@ START_TEST(signal_is_told)
     ck_assert_int_eq(outcome.code, SIGSEGV);
     ck_assert_str_eq(outcome.out, "dying\n");
 }
-END_TEST
 
-START_TEST(grandchild_that_holds_the_pipe_is_killed)
+TEST(grandchild_that_holds_the_pipe_is_killed)
 {
     char path[64];
     make_pid_path(path, sizeof(path));
@@ -312,9 +304,8 @@ START_TEST(grandchild_that_holds_the_pipe_is_killed)
     ck_assert(wait_until(loop, is_not_alive, path, 2000));
     unlink(path);
 }
-END_TEST
 
-START_TEST(grandchild_that_left_the_group_does_not_hold_us_up)
+TEST(grandchild_that_left_the_group_does_not_hold_us_up)
 {
     const char *argv[] = {TEST_PLUGINS "/grandchild_setsid.sh", "3", NULL};
     run(argv, 10000);
@@ -322,9 +313,8 @@ START_TEST(grandchild_that_left_the_group_does_not_hold_us_up)
     ck_assert(outcome.is_pipe_held);
     ASSERT_IN_TIME(outcome.duration_us < (EXEC_GRACE_MS + 900) * 1000);
 }
-END_TEST
 
-START_TEST(cancel_leads_to_the_callback)
+TEST(cancel_leads_to_the_callback)
 {
     const char *argv[] = {TEST_PLUGINS "/hang.sh", NULL};
     struct exec_params params = params_for(argv);
@@ -336,9 +326,8 @@ START_TEST(cancel_leads_to_the_callback)
     ck_assert_int_eq(outcome.calls, 1);
     ck_assert_int_eq(outcome.end, EXEC_CANCELED);
 }
-END_TEST
 
-START_TEST(child_that_nobody_listens_to_ends_by_itself)
+TEST(child_that_nobody_listens_to_ends_by_itself)
 {
     const char *argv[] = {"/bin/sh", "-c", "cat; exit 3", NULL};
     struct exec_params params = params_for(argv);
@@ -351,9 +340,8 @@ START_TEST(child_that_nobody_listens_to_ends_by_itself)
     ck_assert_int_eq(outcome.end, EXEC_EXITED);
     ck_assert_int_eq(outcome.code, 3);
 }
-END_TEST
 
-START_TEST(child_with_input_and_streamed_output)
+TEST(child_with_input_and_streamed_output)
 {
     const char *argv[] = {"/bin/sh", "-c", "echo ready; read -r x; echo got $x; cat; exit 3", NULL};
     struct exec_params params = params_for(argv);
@@ -367,9 +355,8 @@ START_TEST(child_with_input_and_streamed_output)
     ck_assert_int_eq(outcome.code, 3);
     ck_assert_uint_eq(outcome.out_size, 0);
 }
-END_TEST
 
-START_TEST(input_is_bounded_and_its_end_is_told)
+TEST(input_is_bounded_and_its_end_is_told)
 {
     const char *argv[] = {"/bin/sh", "-c", "exec <&-; echo closed; sleep 600", NULL};
     static const char piece[16384] = {0};
@@ -394,7 +381,6 @@ START_TEST(input_is_bounded_and_its_end_is_told)
     exec_cancel(outcome.exec);
     ck_assert(wait_until(loop, is_done, &outcome, 5000));
 }
-END_TEST
 
 static int many_done;
 static int many_bad;
@@ -411,7 +397,7 @@ static bool all_done(void *data)
     return many_done == *(int *)data;
 }
 
-START_TEST(many_at_once)
+TEST(many_at_once)
 {
     const char *argv[] = {"/bin/echo", "ok", NULL};
     struct exec_params params = params_for(argv);
@@ -424,7 +410,6 @@ START_TEST(many_at_once)
     ck_assert(wait_until(loop, all_done, &count, 20000));
     ck_assert_int_eq(many_bad, 0);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- by a launcher */
 
@@ -460,7 +445,7 @@ static void tear_down_launcher(void)
     tear_down();
 }
 
-START_TEST(a_launcher_tells_what_cannot_start)
+TEST(a_launcher_tells_what_cannot_start, BY_LAUNCHER)
 {
     const char *argv[] = {"/no/such/program", NULL};
     run(argv, 5000);
@@ -468,9 +453,8 @@ START_TEST(a_launcher_tells_what_cannot_start)
     ck_assert_int_eq(exec_err_of(outcome.code), ERR_NOT_FOUND);
     ck_assert_str_eq(outcome.err, "start '/no/such/program': No such file or directory");
 }
-END_TEST
 
-START_TEST(only_who_may_gains_privileges)
+TEST(only_who_may_gains_privileges, BY_LAUNCHER)
 {
     const char *argv[] = {"/bin/grep", "NoNewPrivs", "/proc/self/status", NULL};
     struct exec_params params = params_for(argv);
@@ -482,10 +466,9 @@ START_TEST(only_who_may_gains_privileges)
     ck_assert(wait_until(loop, is_done, &outcome, 5000));
     ck_assert_str_eq(outcome.out, "NoNewPrivs:\t0\n");
 }
-END_TEST
 
 /* One has a secret on its standard input, the other one is of the same user and looks. */
-START_TEST(programs_do_not_read_each_other)
+TEST(programs_do_not_read_each_other, BY_LAUNCHER)
 {
     char script[64], dir[32];
     const char *waits[] = {"/bin/sh", "-c", "echo $$; read -r secret", NULL};
@@ -512,10 +495,9 @@ START_TEST(programs_do_not_read_each_other)
     ck_assert_int_eq(other.end, EXEC_EXITED);
     ck_assert_msg(strstr(other.err, "fd/0: Permission denied") != NULL, "%s", other.err);
 }
-END_TEST
 
 /* What keeps them apart leaves files alone. */
-START_TEST(programs_move_files_as_ever)
+TEST(programs_move_files_as_ever, BY_LAUNCHER)
 {
     const char *argv[] = {"/bin/sh", "-c",
                           "d=$(mktemp -d) && cd $d && mkdir a b && touch a/x && ln a/x b/y && "
@@ -525,9 +507,8 @@ START_TEST(programs_move_files_as_ever)
     ck_assert_str_eq(outcome.err, "");
     ck_assert_str_eq(outcome.out, "x\ny\n");
 }
-END_TEST
 
-START_TEST(a_launcher_that_ends_takes_nobody_along)
+TEST(a_launcher_that_ends_takes_nobody_along, BY_LAUNCHER)
 {
     const char *argv[] = {"/bin/sleep", "20", NULL};
     struct exec_params params = params_for(argv);
@@ -540,50 +521,22 @@ START_TEST(a_launcher_that_ends_takes_nobody_along)
     struct errbuf e;
     ck_assert_int_ne(exec_start(&exec, loop, &params, NULL, &e), ERR_OK);
 }
-END_TEST
 
-static void add_tests_of_both(TCase *tests)
-{
-    tcase_set_timeout(tests, 40);
-    tcase_add_test(tests, exit_status_and_both_outputs);
-    tcase_add_test(tests, hanging_child_ends_at_its_deadline);
-    tcase_add_test(tests, child_that_ignores_sigterm_is_killed);
-    tcase_add_test(tests, stopped_child_ends_at_its_deadline);
-    tcase_add_test(tests, whole_group_ends_at_the_deadline);
-    tcase_add_test(tests, output_is_capped_and_drained);
-    tcase_add_test(tests, output_of_exactly_the_cap_is_whole);
-    tcase_add_test(tests, endless_output_ends_at_the_deadline);
-    tcase_add_test(tests, signal_is_told);
-    tcase_add_test(tests, grandchild_that_holds_the_pipe_is_killed);
-    tcase_add_test(tests, grandchild_that_left_the_group_does_not_hold_us_up);
-    tcase_add_test(tests, cancel_leads_to_the_callback);
-    tcase_add_test(tests, child_that_nobody_listens_to_ends_by_itself);
-    tcase_add_test(tests, child_with_input_and_streamed_output);
-    tcase_add_test(tests, many_at_once);
-}
+#define ALSO_BY_LAUNCHER(name) TEST_VARIANT(launched_##name, name, BY_LAUNCHER)
+ALSO_BY_LAUNCHER(exit_status_and_both_outputs);
+ALSO_BY_LAUNCHER(hanging_child_ends_at_its_deadline);
+ALSO_BY_LAUNCHER(child_that_ignores_sigterm_is_killed);
+ALSO_BY_LAUNCHER(stopped_child_ends_at_its_deadline);
+ALSO_BY_LAUNCHER(whole_group_ends_at_the_deadline);
+ALSO_BY_LAUNCHER(output_is_capped_and_drained);
+ALSO_BY_LAUNCHER(output_of_exactly_the_cap_is_whole);
+ALSO_BY_LAUNCHER(endless_output_ends_at_the_deadline);
+ALSO_BY_LAUNCHER(signal_is_told);
+ALSO_BY_LAUNCHER(grandchild_that_holds_the_pipe_is_killed);
+ALSO_BY_LAUNCHER(grandchild_that_left_the_group_does_not_hold_us_up);
+ALSO_BY_LAUNCHER(cancel_leads_to_the_callback);
+ALSO_BY_LAUNCHER(child_that_nobody_listens_to_ends_by_itself);
+ALSO_BY_LAUNCHER(child_with_input_and_streamed_output);
+ALSO_BY_LAUNCHER(many_at_once);
 
-int main(void)
-{
-    Suite *suite = suite_create("exec");
-    TCase *tests = tcase_create("programs");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    add_tests_of_both(tests);
-    tcase_add_test(tests, child_gets_a_clean_world);
-    tcase_add_test(tests, what_cannot_start_is_an_error);
-    tcase_add_test(tests, input_is_bounded_and_its_end_is_told);
-    suite_add_tcase(suite, tests);
-    TCase *launched = tcase_create("by a launcher");
-    tcase_add_checked_fixture(launched, set_up_launcher, tear_down_launcher);
-    add_tests_of_both(launched);
-    tcase_add_test(launched, a_launcher_tells_what_cannot_start);
-    tcase_add_test(launched, only_who_may_gains_privileges);
-    tcase_add_test(launched, programs_do_not_read_each_other);
-    tcase_add_test(launched, programs_move_files_as_ever);
-    tcase_add_test(launched, a_launcher_that_ends_takes_nobody_along);
-    suite_add_tcase(suite, launched);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -5,6 +5,7 @@
 #include "orchestrator/core/replication/standbys.h"
 #include "orchestrator/simulation/failure_outcome.h"
 #include "orchestrator/simulation/forecast.h"
+#include "tests/harness/harness.h"
 
 static struct bench b;
 static struct draft draft;
@@ -70,7 +71,7 @@ static void teardown(void)
     bench_close(&b);
 }
 
-START_TEST(test_a_failed_node_moves_its_service_after_the_lease)
+TEST(test_a_failed_node_moves_its_service_after_the_lease)
 {
     open_bench();
     play(n1, COMMANDS_SUCCEED);
@@ -80,9 +81,8 @@ START_TEST(test_a_failed_node_moves_its_service_after_the_lease)
     play(n2, COMMANDS_SUCCEED);
     ck_assert_int_eq(web->result, OUTCOME_UNAFFECTED);
 }
-END_TEST
 
-START_TEST(test_a_restart_helps_or_the_service_moves)
+TEST(test_a_restart_helps_or_the_service_moves)
 {
     draft.can_restart = true;
     open_bench();
@@ -93,18 +93,16 @@ START_TEST(test_a_restart_helps_or_the_service_moves)
     ck_assert_int_eq(web->result, OUTCOME_MOVED);
     ck_assert_int_eq(web->rule, RULE_MOVE);
 }
-END_TEST
 
-START_TEST(test_both_members_of_a_pair_are_unavoidable)
+TEST(test_both_members_of_a_pair_are_unavoidable)
 {
     open_bench();
     play_pair(n1, web_on_n2);
     assert_down(RULE_NO_CANDIDATE, BLAME_MEMBERS);
     ck_assert(web->is_unavoidable);
 }
-END_TEST
 
-START_TEST(test_the_state_of_the_standby_is_blamed)
+TEST(test_the_state_of_the_standby_is_blamed)
 {
     open_bench();
     bench_ready(&b, "web", "n2", "there is no interface eth0");
@@ -119,7 +117,6 @@ START_TEST(test_the_state_of_the_standby_is_blamed)
     play(n1, COMMANDS_SUCCEED);
     assert_down(RULE_FROZEN, BLAME_FREEZE);
 }
-END_TEST
 
 static void add_fence_devices(struct core *core)
 {
@@ -129,7 +126,7 @@ static void add_fence_devices(struct core *core)
         core_node(core, i)->fence_timeout_ms = 5000;
 }
 
-START_TEST(test_a_service_that_may_still_run_needs_a_fence_device)
+TEST(test_a_service_that_may_still_run_needs_a_fence_device)
 {
     draft.run = RUN_ACTIVE;
     open_bench();
@@ -138,9 +135,8 @@ START_TEST(test_a_service_that_may_still_run_needs_a_fence_device)
     play(web_on_n1, COMMANDS_STOP_FAILS);
     assert_down(RULE_STOP_FAILED, BLAME_FENCE);
 }
-END_TEST
 
-START_TEST(test_fencing_works_within_its_budget)
+TEST(test_fencing_works_within_its_budget)
 {
     draft.run = RUN_ACTIVE;
     draft.nodes = 3;
@@ -157,14 +153,13 @@ START_TEST(test_fencing_works_within_its_budget)
     assert_down(RULE_FENCE, BLAME_FENCE);
     ck_assert(web->is_unavoidable);
 }
-END_TEST
 
 static void put_both_behind_n3(struct core *core)
 {
     core_node(core, 0)->parents[0] = core_node(core, 1)->parents[0] = 2;
 }
 
-START_TEST(test_a_parent_takes_the_nodes_behind_it)
+TEST(test_a_parent_takes_the_nodes_behind_it)
 {
     draft.nodes = 3;
     draft.adjust = put_both_behind_n3;
@@ -172,9 +167,8 @@ START_TEST(test_a_parent_takes_the_nodes_behind_it)
     play((struct failure){FAILURE_NODE, 2}, COMMANDS_SUCCEED);
     assert_down(RULE_NO_CANDIDATE, BLAME_MEMBERS);
 }
-END_TEST
 
-START_TEST(test_a_new_leader_acts_and_leases_need_a_quorum)
+TEST(test_a_new_leader_acts_and_leases_need_a_quorum)
 {
     open_bench();
     seat_controllers("VVV");
@@ -188,9 +182,8 @@ START_TEST(test_a_new_leader_acts_and_leases_need_a_quorum)
     play_scenario((struct failure_scenario){{c1, c2}, 2, COMMANDS_SUCCEED, true});
     ck_assert_int_eq(web->result, OUTCOME_UNAFFECTED);
 }
-END_TEST
 
-START_TEST(test_promises_keep_an_address_while_its_partners_live)
+TEST(test_promises_keep_an_address_while_its_partners_live)
 {
     draft.guarded_lease_ms = 1000;
     open_bench();
@@ -210,9 +203,8 @@ START_TEST(test_promises_keep_an_address_while_its_partners_live)
     assert_down(RULE_NONE, BLAME_CONTROLLERS);
     ck_assert_ptr_nonnull(strstr(web->reason, "leases expire"));
 }
-END_TEST
 
-START_TEST(test_a_kept_address_has_no_lease_to_expire)
+TEST(test_a_kept_address_has_no_lease_to_expire)
 {
     draft.is_kept = true;
     open_bench();
@@ -220,9 +212,8 @@ START_TEST(test_a_kept_address_has_no_lease_to_expire)
     play_pair(c1, n1);
     ck_assert_str_eq(web->reason, "no quorum is left: nothing is restarted or moved");
 }
-END_TEST
 
-START_TEST(test_failback_to_a_member_that_cannot_start_repeats)
+TEST(test_failback_to_a_member_that_cannot_start_repeats)
 {
     draft.run = RUN_ACTIVE;
     draft.nodes = 3;
@@ -234,7 +225,6 @@ START_TEST(test_failback_to_a_member_that_cannot_start_repeats)
     ck_assert_int_eq(web->result, OUTCOME_REPEATED);
     ck_assert_int_eq(web->setting, BLAME_FAILBACK);
 }
-END_TEST
 
 static void replicate_synchronously(struct core *core)
 {
@@ -261,7 +251,7 @@ static void open_database(int32_t members)
     ck_assert_str_eq(bench_active(&b), "n1");
 }
 
-START_TEST(test_a_synchronous_pair_survives_no_failure)
+TEST(test_a_synchronous_pair_survives_no_failure, .rows = 4)
 {
     const struct failure failures[] = {n1, n2, web_on_n1, web_on_n2};
     open_database(2);
@@ -272,9 +262,8 @@ START_TEST(test_a_synchronous_pair_survives_no_failure)
     play(n2, COMMANDS_SUCCEED);
     ck_assert_int_eq(web->result, OUTCOME_UNAFFECTED);
 }
-END_TEST
 
-START_TEST(test_a_synchronous_primary_needs_one_of_two_standbys)
+TEST(test_a_synchronous_primary_needs_one_of_two_standbys)
 {
     open_database(3);
     play(n1, COMMANDS_SUCCEED);
@@ -288,9 +277,8 @@ START_TEST(test_a_synchronous_primary_needs_one_of_two_standbys)
     play(n2, COMMANDS_SUCCEED);
     assert_down(RULE_NONE, BLAME_STANDBY);
 }
-END_TEST
 
-START_TEST(test_a_primary_that_cannot_commit_is_already_down)
+TEST(test_a_primary_that_cannot_commit_is_already_down)
 {
     static const char stuck[] = "primary synchronous=1 5\nconfirming=0";
     const struct member_position members[] = {{"n1", stuck, "", stuck, 0},
@@ -304,9 +292,8 @@ START_TEST(test_a_primary_that_cannot_commit_is_already_down)
     ck_assert_int_eq(web->result, OUTCOME_ALREADY_DOWN);
     ck_assert_int_eq(web->setting, BLAME_STANDBY);
 }
-END_TEST
 
-START_TEST(test_maintenance_counts_the_standbys_that_the_server_waits_for)
+TEST(test_maintenance_counts_the_standbys_that_the_server_waits_for)
 {
     open_database(3);
     replication_at(b.core, 0)->seen.has_synchronous = true;
@@ -315,32 +302,5 @@ START_TEST(test_maintenance_counts_the_standbys_that_the_server_waits_for)
     assert_down(RULE_NONE, BLAME_SYNCHRONOUS);
     ck_assert_uint_eq(standbys_needed(b.core, 1), 2);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("failure_outcome");
-    TCase *t = tcase_create("failure_outcome");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, test_a_failed_node_moves_its_service_after_the_lease);
-    tcase_add_test(t, test_a_restart_helps_or_the_service_moves);
-    tcase_add_test(t, test_both_members_of_a_pair_are_unavoidable);
-    tcase_add_test(t, test_the_state_of_the_standby_is_blamed);
-    tcase_add_test(t, test_a_service_that_may_still_run_needs_a_fence_device);
-    tcase_add_test(t, test_fencing_works_within_its_budget);
-    tcase_add_test(t, test_a_parent_takes_the_nodes_behind_it);
-    tcase_add_test(t, test_promises_keep_an_address_while_its_partners_live);
-    tcase_add_test(t, test_a_kept_address_has_no_lease_to_expire);
-    tcase_add_test(t, test_a_new_leader_acts_and_leases_need_a_quorum);
-    tcase_add_test(t, test_failback_to_a_member_that_cannot_start_repeats);
-    tcase_add_loop_test(t, test_a_synchronous_pair_survives_no_failure, 0, 4);
-    tcase_add_test(t, test_a_synchronous_primary_needs_one_of_two_standbys);
-    tcase_add_test(t, test_a_primary_that_cannot_commit_is_already_down);
-    tcase_add_test(t, test_maintenance_counts_the_standbys_that_the_server_waits_for);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

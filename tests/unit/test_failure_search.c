@@ -6,6 +6,7 @@
 #include "orchestrator/ctl/failures/analysis.h"
 #include "orchestrator/ctl/failures/start_state.h"
 #include "orchestrator/simulation/simulation.h"
+#include "tests/harness/harness.h"
 
 enum { NODES_MAX = 5, SERVICES_MAX = 5, USUAL_SEEDS = 6 };
 
@@ -231,7 +232,16 @@ static void teardown(void)
     conf_test_close(&t);
 }
 
-START_TEST(test_the_search_finds_what_brute_force_finds)
+static int number_from(const char *variable, int usual)
+{
+    int64_t number = usual;
+    if (getenv(variable) != NULL)
+        text_parse_int(getenv(variable), 0, 1000000, &number);
+    return (int)number;
+}
+
+TEST(test_the_search_finds_what_brute_force_finds, .first = number_from("FAILURE_SEED_FIRST", 0),
+     .rows = number_from("FAILURE_SEEDS", USUAL_SEEDS))
 {
     struct findings all;
     make_cluster(_i);
@@ -246,7 +256,6 @@ START_TEST(test_the_search_finds_what_brute_force_finds)
     findings_close(&all);
     analysis_close(&analysis);
 }
-END_TEST
 
 static bool is_replication_blamed(const char *standby_position)
 {
@@ -265,7 +274,7 @@ static bool is_replication_blamed(const char *standby_position)
 }
 
 /* Positions do not go out of date in the minute before a second failure. */
-START_TEST(test_only_a_standby_that_lags_is_blamed)
+TEST(test_only_a_standby_that_lags_is_blamed)
 {
     struct errbuf e = {.text = ""};
     conf_test_load_text(&t,
@@ -283,9 +292,8 @@ START_TEST(test_only_a_standby_that_lags_is_blamed)
     ck_assert(!is_replication_blamed("standby 100"));
     ck_assert(is_replication_blamed("standby 40"));
 }
-END_TEST
 
-START_TEST(test_an_analysis_without_time_is_incomplete)
+TEST(test_an_analysis_without_time_is_incomplete)
 {
     make_cluster(1);
     struct analysis analysis = {.core = machine.core, .deadline_ms = 0};
@@ -294,31 +302,5 @@ START_TEST(test_an_analysis_without_time_is_incomplete)
     ck_assert_uint_eq(analysis.progress[STAGE_PAIRS].total, machine.core->shape.services);
     analysis_close(&analysis);
 }
-END_TEST
 
-static int number_from(const char *variable, int usual)
-{
-    int64_t number = usual;
-    if (getenv(variable) != NULL)
-        text_parse_int(getenv(variable), 0, 1000000, &number);
-    return (int)number;
-}
-
-int main(void)
-{
-    int first = number_from("FAILURE_SEED_FIRST", 0);
-    Suite *suite = suite_create("failure_search");
-    TCase *c = tcase_create("failure_search");
-    tcase_add_checked_fixture(c, setup, teardown);
-    tcase_set_timeout(c, 300);
-    tcase_add_loop_test(c, test_the_search_finds_what_brute_force_finds, first,
-                        first + number_from("FAILURE_SEEDS", USUAL_SEEDS));
-    tcase_add_test(c, test_only_a_standby_that_lags_is_blamed);
-    tcase_add_test(c, test_an_analysis_without_time_is_incomplete);
-    suite_add_tcase(suite, c);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown, .timeout_s = 300);

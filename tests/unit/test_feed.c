@@ -1,7 +1,8 @@
 /* What the status process keeps of what the quorum process tells it. */
+#include "tests/harness/harness.h"
 #include "tests/unit/feed_fixture.h"
 
-START_TEST(old_lines_make_room)
+TEST(old_lines_make_room)
 {
     struct lines *lines = lines_new(LINES_MAX);
     for (uint64_t i = 1; i <= LINES_MAX + 10; i++)
@@ -19,9 +20,8 @@ START_TEST(old_lines_make_room)
     ck_assert(!line_is_about(lines_at(lines, 0), "we"));
     lines_free(lines);
 }
-END_TEST
 
-START_TEST(facts_that_are_known_are_left_out)
+TEST(facts_that_are_known_are_left_out)
 {
     struct play play;
     play_open_well(&play);
@@ -33,10 +33,9 @@ START_TEST(facts_that_are_known_are_left_out)
     ck_assert_uint_eq(lines_count(play.feed.lines), count);
     feed_close(&play.feed);
 }
-END_TEST
 
 /* Another controller is heard of, and no more: whoever has the tag of before asks again. */
-START_TEST(who_leads_is_something_new)
+TEST(who_leads_is_something_new)
 {
     struct play play;
     Ephor__FeedState state = EPHOR__FEED_STATE__INIT;
@@ -54,10 +53,9 @@ START_TEST(who_leads_is_something_new)
     ck_assert_ptr_null(feed_leader(&play.feed));
     feed_close(&play.feed);
 }
-END_TEST
 
 /* It comes as a file, which is not there if this process may not open another one. */
-START_TEST(a_policy_that_did_not_arrive_is_missed)
+TEST(a_policy_that_did_not_arrive_is_missed)
 {
     struct play play;
     Ephor__Fact fact = EPHOR__FACT__INIT;
@@ -69,21 +67,4 @@ START_TEST(a_policy_that_did_not_arrive_is_missed)
     play_fact(&play, &fact);
     ck_assert(play.feed.has_missed);
     feed_close(&play.feed);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("feed");
-    TCase *tcase = tcase_create("feed");
-    tcase_add_test(tcase, old_lines_make_room);
-    tcase_add_test(tcase, facts_that_are_known_are_left_out);
-    tcase_add_test(tcase, who_leads_is_something_new);
-    tcase_add_test(tcase, a_policy_that_did_not_arrive_is_missed);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -2,6 +2,7 @@
 #include "tests/unit/core_fixture.h"
 
 #include "orchestrator/simulation/forecast.h"
+#include "tests/harness/harness.h"
 
 #include <stdio.h>
 
@@ -54,7 +55,7 @@ static void teardown(void)
     bench_close(&b);
 }
 
-START_TEST(test_a_service_that_fails_moves)
+TEST(test_a_service_that_fails_moves)
 {
     uint64_t index = b.core->index;
     ck_assert(play((struct forecast){{{FORECAST_FAIL, 0, 0}}, .count = 1}));
@@ -64,9 +65,8 @@ START_TEST(test_a_service_that_fails_moves)
     ck_assert_str_eq(bench_active(&b), "n1"); /* nothing happened */
     ck_assert_uint_eq(b.core->index, index);
 }
-END_TEST
 
-START_TEST(test_a_restart_that_helps_or_not)
+TEST(test_a_restart_that_helps_or_not)
 {
     bench_close(&b);
     draft.can_restart = true;
@@ -83,18 +83,16 @@ START_TEST(test_a_restart_that_helps_or_not)
     ck_assert_str_eq(active(), "n2");
     ck_assert(tells("exit 1"));
 }
-END_TEST
 
-START_TEST(test_a_silent_node_keeps_its_address_for_as_long_as_its_lease)
+TEST(test_a_silent_node_keeps_its_address_for_as_long_as_its_lease)
 {
     ck_assert(play((struct forecast){{{FORECAST_DOWN, NONE, 0}}, .count = 1}));
     ck_assert_str_eq(active(), "n2");
     ck_assert(tells("500 reach n1: unreachable over SSH"));
     ck_assert(tells("4905 vip front: 10.0.0.1 is free: n1 had it until its lease expired"));
 }
-END_TEST
 
-START_TEST(test_with_nobody_to_move_to_it_says_so)
+TEST(test_with_nobody_to_move_to_it_says_so)
 {
     ck_assert(play((struct forecast){{{FORECAST_FAIL, 0, 0}, {FORECAST_FAIL, 0, 1}}, .count = 2}));
     ck_assert(tells("nothing is done (rule 5, no-candidate)"));
@@ -102,9 +100,8 @@ START_TEST(test_with_nobody_to_move_to_it_says_so)
         play((struct forecast){{{FORECAST_DOWN, NONE, 0}, {FORECAST_DOWN, NONE, 1}}, .count = 2}));
     ck_assert(tells("nothing is done (rule 5, no-candidate)"));
 }
-END_TEST
 
-START_TEST(test_operators_plans)
+TEST(test_operators_plans)
 {
     ck_assert(play((struct forecast){{{FORECAST_MAINTENANCE, NONE, 0}}, .count = 1}));
     ck_assert_str_eq(active(), "n2");
@@ -113,10 +110,9 @@ START_TEST(test_operators_plans)
     ck_assert_str_eq(active(), "n2");
     ck_assert(tells("(rule 17, operator)"));
 }
-END_TEST
 
 /* Both are started at once, and the checks of both find that out. */
-START_TEST(test_services_that_start_together_all_work)
+TEST(test_services_that_start_together_all_work)
 {
     bench_close(&b);
     draft.run = RUN_ACTIVE;
@@ -136,16 +132,14 @@ START_TEST(test_services_that_start_together_all_work)
     ck_assert(tells("member web on n2: is ok"));
     ck_assert(tells("member db on n2: is ok"));
 }
-END_TEST
 
-START_TEST(test_a_pause_holds_in_a_forecast_too)
+TEST(test_a_pause_holds_in_a_forecast_too)
 {
     bench_ask(&b, VERB_PAUSE, "", "");
     ck_assert(play((struct forecast){{{FORECAST_FAIL, 0, 0}}, .count = 1}));
     ck_assert_str_eq(active(), "n1");
     ck_assert(tells("(rule 3, paused)"));
 }
-END_TEST
 
 static void seat_controller_on_n1(const char *board)
 {
@@ -160,7 +154,7 @@ static void seat_controller_on_n1(const char *board)
     b.core->controllers[0].node = 1;
 }
 
-START_TEST(test_a_controller_fails_with_its_node)
+TEST(test_a_controller_fails_with_its_node)
 {
     seat_controller_on_n1("VV");
     ck_assert(play((struct forecast){{{FORECAST_DOWN, NONE, 0}}, .count = 1}));
@@ -170,34 +164,12 @@ START_TEST(test_a_controller_fails_with_its_node)
     ck_assert(tells("leader c2: leads"));
     ck_assert_str_eq(active(), "n2");
 }
-END_TEST
 
-START_TEST(test_a_node_fails_with_its_only_parent)
+TEST(test_a_node_fails_with_its_only_parent)
 {
     core_node(b.core, 0)->parents[0] = 1;
     ck_assert(play((struct forecast){{{FORECAST_DOWN, NONE, 1}}, .count = 1}));
     ck_assert(tells("reach n1: unreachable over SSH"));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("forecast");
-    TCase *t = tcase_create("forecast");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, test_a_service_that_fails_moves);
-    tcase_add_test(t, test_a_restart_that_helps_or_not);
-    tcase_add_test(t, test_a_silent_node_keeps_its_address_for_as_long_as_its_lease);
-    tcase_add_test(t, test_with_nobody_to_move_to_it_says_so);
-    tcase_add_test(t, test_operators_plans);
-    tcase_add_test(t, test_services_that_start_together_all_work);
-    tcase_add_test(t, test_a_pause_holds_in_a_forecast_too);
-    tcase_add_test(t, test_a_controller_fails_with_its_node);
-    tcase_add_test(t, test_a_node_fails_with_its_only_parent);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

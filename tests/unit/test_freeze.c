@@ -3,8 +3,8 @@
 
 #include "orchestrator/quorum/proposals.h"
 #include "orchestrator/quorum/quorum.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -57,7 +57,7 @@ static void write_file(const char *words)
     fclose(file);
 }
 
-START_TEST(test_its_first_line_is_the_reason)
+TEST(test_its_first_line_is_the_reason)
 {
     ck_assert_str_eq(text(), "");
     write_file("the rack is moved\nnobody reads this\n");
@@ -67,9 +67,8 @@ START_TEST(test_its_first_line_is_the_reason)
     remove(freeze.path);
     ck_assert_str_eq(text(), "");
 }
-END_TEST
 
-START_TEST(test_it_is_looked_at_once_a_second)
+TEST(test_it_is_looked_at_once_a_second)
 {
     ck_assert_str_eq(text(), "");
     write_file("now");
@@ -77,9 +76,8 @@ START_TEST(test_it_is_looked_at_once_a_second)
     ck_assert_str_eq(freeze.text, "");
     ck_assert_str_eq(text(), "now");
 }
-END_TEST
 
-START_TEST(test_whatever_has_that_name_counts)
+TEST(test_whatever_has_that_name_counts)
 {
     ck_assert_int_eq(mkdir(freeze.path, 0700), 0);
     ck_assert_str_eq(text(), "it gives no reason");
@@ -90,9 +88,8 @@ START_TEST(test_whatever_has_that_name_counts)
     ck_assert_int_eq(symlink("freeze", freeze.path), 0);
     ck_assert_str_eq(text(), "it gives no reason");
 }
-END_TEST
 
-START_TEST(test_much_text_is_cut_and_controls_are_not_taken)
+TEST(test_much_text_is_cut_and_controls_are_not_taken)
 {
     char words[4 * TEXT_SIZE];
     memset(words, 'x', sizeof(words));
@@ -102,9 +99,8 @@ START_TEST(test_much_text_is_cut_and_controls_are_not_taken)
     ck_assert_uint_lt(strlen(text()), TEXT_SIZE);
     ck_assert_ptr_null(strchr(freeze.text, '\033'));
 }
-END_TEST
 
-START_TEST(test_what_cannot_be_found_out_stays_as_it_was)
+TEST(test_what_cannot_be_found_out_stays_as_it_was)
 {
     struct rlimit all, none = {0, 0};
     ck_assert_str_eq(text(), "");
@@ -122,7 +118,6 @@ START_TEST(test_what_cannot_be_found_out_stays_as_it_was)
     setrlimit(RLIMIT_NOFILE, &all);
     ck_assert_str_eq(seen, "frozen");
 }
-END_TEST
 
 /* Permissions do not apply to root, so it reads the file as another user. */
 static const char *text_without_privileges(void)
@@ -134,7 +129,7 @@ static const char *text_without_privileges(void)
     return seen;
 }
 
-START_TEST(test_an_inaccessible_directory_neither_freezes_nor_resumes)
+TEST(test_an_inaccessible_directory_neither_freezes_nor_resumes)
 {
     ck_assert_int_eq(chmod(folder, 0), 0);
     ck_assert_str_eq(text_without_privileges(), "");
@@ -147,33 +142,13 @@ START_TEST(test_an_inaccessible_directory_neither_freezes_nor_resumes)
     ck_assert_str_eq(text_without_privileges(), "frozen");
     ck_assert_int_eq(chmod(folder, 0755), 0);
 }
-END_TEST
 
-START_TEST(test_an_unreadable_file_freezes)
+TEST(test_an_unreadable_file_freezes)
 {
     write_file("private");
     ck_assert_int_eq(chmod(folder, 0755), 0);
     ck_assert_int_eq(chmod(freeze.path, 0), 0);
     ck_assert_str_eq(text_without_privileges(), "its reason is not readable");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("freeze");
-    TCase *t = tcase_create("freeze");
-    tcase_add_checked_fixture(t, set_up, tear_down);
-    tcase_add_test(t, test_its_first_line_is_the_reason);
-    tcase_add_test(t, test_it_is_looked_at_once_a_second);
-    tcase_add_test(t, test_whatever_has_that_name_counts);
-    tcase_add_test(t, test_much_text_is_cut_and_controls_are_not_taken);
-    tcase_add_test(t, test_what_cannot_be_found_out_stays_as_it_was);
-    tcase_add_test(t, test_an_inaccessible_directory_neither_freezes_nor_resumes);
-    tcase_add_test(t, test_an_unreadable_file_freezes);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -1,8 +1,7 @@
 /* The gateway as a tie-breaker: two controllers that lose contact, for every timing of their probes
  * and of the cable of the first one. */
 #include "orchestrator/quorum/pair/gateway_rule.h"
-
-#include <check.h>
+#include "tests/harness/harness.h"
 
 enum { X_MS = 300, PERIOD_MS = 103, WAIT_MS = 75, CONTACT_MS = 10000, END_MS = CONTACT_MS + 3000 };
 
@@ -55,7 +54,7 @@ static struct outcome play(const struct history *h)
     return o;
 }
 
-START_TEST(the_holder_has_stopped_for_good_before_the_other_takes_over)
+TEST(the_holder_has_stopped_for_good_before_the_other_takes_over, .rows = 4)
 {
     int takeovers = 0;
     for (int64_t length_ms = 300; length_ms < 900; length_ms += 23) {
@@ -72,25 +71,22 @@ START_TEST(the_holder_has_stopped_for_good_before_the_other_takes_over)
     }
     ck_assert_int_gt(takeovers, 0);
 }
-END_TEST
 
-START_TEST(a_packet_filter_and_a_short_cut_change_nothing)
+TEST(a_packet_filter_and_a_short_cut_change_nothing, .rows = PERIOD_MS)
 {
     struct outcome o = play(&(struct history){CONTACT_MS + 1000, CONTACT_MS + 1250, _i, 0, false});
     ck_assert_int_eq(o.other_takes_ms, 0);
     ck_assert_int_gt(o.extends_until_ms, END_MS);
 }
-END_TEST
 
-START_TEST(a_dead_machine_is_given_up_in_time)
+TEST(a_dead_machine_is_given_up_in_time, .rows = PERIOD_MS)
 {
     struct outcome o = play(&(struct history){CONTACT_MS, END_MS, 0, _i, false});
     ck_assert_int_gt(o.other_takes_ms, 0);
     ck_assert_int_lt(o.other_takes_ms - CONTACT_MS, 800);
 }
-END_TEST
 
-START_TEST(only_the_deciding_probe_is_hurried)
+TEST(only_the_deciding_probe_is_hurried)
 {
     struct gateway_view view = {0};
     int64_t ms = CONTACT_MS;
@@ -106,9 +102,8 @@ START_TEST(only_the_deciding_probe_is_hurried)
     ck_assert(gateway_allows_takeover(&view, ms + WAIT_MS, X_MS));
     ck_assert(!gateway_lacks_one_probe(&view, ms + WAIT_MS, X_MS));
 }
-END_TEST
 
-START_TEST(a_controller_that_never_had_contact_does_nothing)
+TEST(a_controller_that_never_had_contact_does_nothing)
 {
     struct gateway_view view = {0};
     for (int64_t ms = WAIT_MS; ms < END_MS; ms += PERIOD_MS) {
@@ -116,23 +111,4 @@ START_TEST(a_controller_that_never_had_contact_does_nothing)
         ck_assert(!gateway_allows_takeover(&view, ms, X_MS));
         ck_assert_int_eq(gateway_extend_until_ms(&view, X_MS), 0);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("gateway rule");
-    TCase *tcase = tcase_create("gateway rule");
-    tcase_set_timeout(tcase, 120);
-    tcase_add_loop_test(tcase, the_holder_has_stopped_for_good_before_the_other_takes_over, 0, 4);
-    tcase_add_loop_test(tcase, a_packet_filter_and_a_short_cut_change_nothing, 0, PERIOD_MS);
-    tcase_add_loop_test(tcase, a_dead_machine_is_given_up_in_time, 0, PERIOD_MS);
-    tcase_add_test(tcase, only_the_deciding_probe_is_hurried);
-    tcase_add_test(tcase, a_controller_that_never_had_contact_does_nothing);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

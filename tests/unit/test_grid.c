@@ -1,7 +1,7 @@
 /* The layout of text tables, and the fields of CSV. */
 #include "orchestrator/base/grid.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <locale.h>
 #include <stdlib.h>
 
@@ -26,7 +26,7 @@ static const struct {
     {{0, COLUMN_WRAP}, {"web", "192.0.2.100"}, 12, "A   B\nweb\n 192.0.2.100\n"},
 };
 
-START_TEST(test_tables_fit)
+TEST(test_tables_fit, .rows = COUNT_OF(tables))
 {
     struct grid grid;
     struct buf out = {.size_max = SIZE};
@@ -39,9 +39,8 @@ START_TEST(test_tables_fit)
     ck_assert_str_eq(buf_string(&out), tables[_i].lines);
     buf_close(&out);
 }
-END_TEST
 
-START_TEST(test_a_table_beyond_its_limit_fails)
+TEST(test_a_table_beyond_its_limit_fails)
 {
     struct grid grid;
     struct buf out = {.size_max = SIZE};
@@ -52,9 +51,8 @@ START_TEST(test_a_table_beyond_its_limit_fails)
     ck_assert(out.failed);
     buf_close(&out);
 }
-END_TEST
 
-START_TEST(test_csv_has_no_formulas)
+TEST(test_csv_has_no_formulas)
 {
     struct buf out = {.size_max = SIZE};
     grid_csv_field("-1", true, false, &out);
@@ -64,20 +62,11 @@ START_TEST(test_csv_has_no_formulas)
     ck_assert_str_eq(buf_string(&out), "-1\"'=f(\"\"a\"\")\"'@b\"c\"");
     buf_close(&out);
 }
-END_TEST
 
-int main(void)
+static bool prepare_suite(void)
 {
-    Suite *suite = suite_create("grid");
-    TCase *t = tcase_create("all");
     setlocale(LC_CTYPE, "C.UTF-8");
-    tcase_add_loop_test(t, test_tables_fit, 0, (int)(sizeof(tables) / sizeof(tables[0])));
-    tcase_add_test(t, test_a_table_beyond_its_limit_fails);
-    tcase_add_test(t, test_csv_has_no_formulas);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return true;
 }
+
+SUITE(.prepare = prepare_suite);

@@ -1,6 +1,7 @@
 /* The heartbeat is sent while all is well with this controller, and only then. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/notify/heartbeat.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/checks_fixture.h"
 #include "tests/unit/feed_fixture.h"
 
@@ -43,7 +44,7 @@ static const char *trouble(void)
     return text;
 }
 
-START_TEST(it_is_well_with_a_quorum_and_checkers)
+TEST(it_is_well_with_a_quorum_and_checkers)
 {
     play_quorum(true, 1, 100);
     ck_assert_str_eq(trouble(), "no checker is running");
@@ -64,7 +65,6 @@ START_TEST(it_is_well_with_a_quorum_and_checkers)
     feed_end(&play.feed);
     ck_assert_str_ne(trouble(), "");
 }
-END_TEST
 
 struct other_side { /* never waits: who asks runs in the same loop */
     int listener, fd;
@@ -94,7 +94,7 @@ static bool has_beaten(void *data)
     return true;
 }
 
-START_TEST(it_beats_again_and_again)
+TEST(it_beats_again_and_again)
 {
     struct loop *loop = loop_new();
     struct heartbeat *heartbeat = heartbeat_new(loop, &play.feed);
@@ -124,19 +124,5 @@ START_TEST(it_beats_again_and_again)
     loop_free(loop);
     close(other.listener);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("heartbeat");
-    TCase *tests = tcase_create("heartbeat");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, it_is_well_with_a_quorum_and_checkers);
-    tcase_add_test(tests, it_beats_again_and_again);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

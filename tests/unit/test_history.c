@@ -2,9 +2,9 @@
  * condition under which one replaces another. */
 #include "orchestrator/machine/machine.h"
 
+#include "tests/harness/harness.h"
 #include "tests/unit/big_policy.h"
 
-#include <check.h>
 #include <stdio.h>
 
 static struct machine machine;
@@ -86,7 +86,7 @@ static const struct past_policy *past(uint32_t i)
     return &machine.history.policies[i];
 }
 
-START_TEST(test_what_was_in_force_is_remembered)
+TEST(test_what_was_in_force_is_remembered)
 {
     ck_assert(propose(1, 0, "", NULL));
     ck_assert(propose(2, 0, "d1", NULL));
@@ -111,9 +111,8 @@ START_TEST(test_what_was_in_force_is_remembered)
     ck_assert_ptr_eq(history_replaced(&machine.history, "d2"), past(1));
     ck_assert_str_eq(effects.lines[effects.count - 1].text, "by author 1: changes 1");
 }
-END_TEST
 
-START_TEST(test_a_policy_replaces_only_what_it_was_made_for)
+TEST(test_a_policy_replaces_only_what_it_was_made_for)
 {
     bool judged;
     ck_assert(propose(1, 0, "", &judged) && judged);
@@ -129,9 +128,8 @@ START_TEST(test_a_policy_replaces_only_what_it_was_made_for)
     ck_assert_uint_eq(machine.policy_index, 2);
     ck_assert(propose(3, 0, "d2", &judged) && judged);
 }
-END_TEST
 
-START_TEST(test_what_is_judged_is_not_changed)
+TEST(test_what_is_judged_is_not_changed)
 {
     Ephor__PolicyAdopted adopted = EPHOR__POLICY_ADOPTED__INIT;
     char refusal[LINE_SIZE];
@@ -147,9 +145,8 @@ START_TEST(test_what_is_judged_is_not_changed)
     ck_assert_uint_eq(machine.index, index);
     ck_assert_uint_eq(machine.history.count, 1);
 }
-END_TEST
 
-START_TEST(test_the_oldest_go_first)
+TEST(test_the_oldest_go_first)
 {
     char replaces[16] = "";
     for (uint32_t n = 1; n <= HISTORY_MAX + 4; n++) {
@@ -162,9 +159,8 @@ START_TEST(test_the_oldest_go_first)
         ck_assert_int_eq(past(i)->bytes != NULL, i < HISTORY_MAX - 1);
     }
 }
-END_TEST
 
-START_TEST(test_texts_are_bounded_in_sum)
+TEST(test_texts_are_bounded_in_sum)
 {
     enum { PADDING = 3 << 20 };
     ck_assert(propose(1, 100, "", NULL));
@@ -183,10 +179,9 @@ START_TEST(test_texts_are_bounded_in_sum)
     for (uint32_t i = 0; i < machine.history.count; i++)
         ck_assert_ptr_null(past(i)->bytes);
 }
-END_TEST
 
 /* Who begins with a snapshot has the same history, and goes on alike. */
-START_TEST(test_a_snapshot_has_it)
+TEST(test_a_snapshot_has_it)
 {
     struct machine other;
     struct errbuf e = {.text = ""};
@@ -209,9 +204,8 @@ START_TEST(test_a_snapshot_has_it)
     }
     ck_assert_str_eq(past(HISTORY_MAX - 1)->digest, "d30");
 }
-END_TEST
 
-START_TEST(test_a_snapshot_of_before_there_was_a_history)
+TEST(test_a_snapshot_of_before_there_was_a_history)
 {
     struct errbuf e = {.text = ""};
     size_t size;
@@ -232,25 +226,5 @@ START_TEST(test_a_snapshot_of_before_there_was_a_history)
     ck_assert(propose(3, 0, "d2", NULL));
     ck_assert_ptr_eq(history_replaced(&machine.history, "d2"), past(0));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("history");
-    TCase *tcase = tcase_create("history");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, test_what_was_in_force_is_remembered);
-    tcase_add_test(tcase, test_a_policy_replaces_only_what_it_was_made_for);
-    tcase_add_test(tcase, test_what_is_judged_is_not_changed);
-    tcase_add_test(tcase, test_the_oldest_go_first);
-    tcase_add_test(tcase, test_texts_are_bounded_in_sum);
-    tcase_add_test(tcase, test_a_snapshot_has_it);
-    tcase_add_test(tcase, test_a_snapshot_of_before_there_was_a_history);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -1,6 +1,7 @@
 /* Holder checks: machines in namespaces that have the address, or do not. */
 #include "checks/cause.h"
 #include "orchestrator/sys/net/macs.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/deadline.h"
 #include "tests/unit/observe_fixture.h"
 #include "tests/unit/segment_fixture.h"
@@ -49,7 +50,7 @@ static const struct observation *ask(const char *address)
         ASSERT_OBSERVED(o, __VA_ARGS__);            \
     } while (0)
 
-START_TEST(one_node_answers)
+TEST(one_node_answers)
 {
     if (!segment_init())
         return;
@@ -63,9 +64,8 @@ START_TEST(one_node_answers)
     ASSERT_ANSWER("fd09::100", OK, "", "n1 answers for fd09::100 (02:00:00:00:00:0b)");
     ASSERT_IN_TIME(t.seen.o.duration_us < 600000); /* nobody has to be asked who he is again */
 }
-END_TEST
 
-START_TEST(several_answer)
+TEST(several_answer)
 {
     if (!segment_init())
         return;
@@ -81,9 +81,8 @@ START_TEST(several_answer)
     ASSERT_ANSWER("10.9.0.100", CRITICAL, "several",
                   "n1, n2 and an unknown machine all answer for 10.9.0.100");
 }
-END_TEST
 
-START_TEST(nobody_answers)
+TEST(nobody_answers)
 {
     if (!segment_init())
         return;
@@ -93,9 +92,8 @@ START_TEST(nobody_answers)
     ck_assert_str_eq(t.seen.o.perfdata, "holders=0");
     ck_assert_int_ge(t.seen.o.duration_us, 990000);
 }
-END_TEST
 
-START_TEST(a_stranger_answers)
+TEST(a_stranger_answers)
 {
     if (!segment_init())
         return;
@@ -106,10 +104,9 @@ START_TEST(a_stranger_answers)
     ASSERT_ANSWER("10.9.0.100", CRITICAL, "stranger",
                   "an unknown machine answers for 10.9.0.100 (02:00:00:00:00:0d)");
 }
-END_TEST
 
 /* Its own address is on another network, or it never was up. */
-START_TEST(a_node_that_was_never_seen_is_no_stranger)
+TEST(a_node_that_was_never_seen_is_no_stranger)
 {
     if (!segment_init())
         return;
@@ -118,9 +115,8 @@ START_TEST(a_node_that_was_never_seen_is_no_stranger)
     ASSERT_ANSWER("10.9.0.100", OK, "", "most likely n2 answers for 10.9.0.100 (");
     ck_assert_str_eq(t.seen.o.holder, "");
 }
-END_TEST
 
-START_TEST(a_node_with_two_interfaces_is_one)
+TEST(a_node_with_two_interfaces_is_one)
 {
     if (!segment_init())
         return;
@@ -132,10 +128,9 @@ START_TEST(a_node_with_two_interfaces_is_one)
     ASSERT_ANSWER("10.9.0.100", OK, "", "n1 answers for 10.9.0.100 (");
     ck_assert_ptr_nonnull(strstr(t.seen.o.output, ", ")); /* both MACs */
 }
-END_TEST
 
 /* The controller may be a node itself: it gets no answer from itself. */
-START_TEST(this_machine_answers)
+TEST(this_machine_answers)
 {
     if (!segment_init())
         return;
@@ -144,9 +139,8 @@ START_TEST(this_machine_answers)
     run_in(machine_new(12), "ip addr add 10.9.0.100/32 dev eth0");
     ASSERT_ANSWER("10.9.0.100", CRITICAL, "several", " both answer for 10.9.0.100 (");
 }
-END_TEST
 
-START_TEST(elsewhere_nothing_can_be_told)
+TEST(elsewhere_nothing_can_be_told)
 {
     if (!segment_init())
         return;
@@ -159,18 +153,16 @@ START_TEST(elsewhere_nothing_can_be_told)
               "ip addr add 192.0.2.1/24 dev near");
     ASSERT_ANSWER("192.0.2.100", UNKNOWN, "local", "cannot ask on near: it has no link");
 }
-END_TEST
 
-START_TEST(without_the_right_to_ask_nothing_can_be_told)
+TEST(without_the_right_to_ask_nothing_can_be_told)
 {
     if (!segment_init())
         return;
     ck_assert_int_eq(setresuid(65534, 65534, 65534), 0);
     ASSERT_ANSWER("10.9.0.100", UNKNOWN, "elsewhere", "CAP_NET_RAW");
 }
-END_TEST
 
-START_TEST(a_run_can_be_canceled)
+TEST(a_run_can_be_canceled)
 {
     if (!segment_init())
         return;
@@ -180,28 +172,5 @@ START_TEST(a_run_can_be_canceled)
     check_cancel(run);
     ASSERT_OBSERVED(observe_end(&t), UNKNOWN, "canceled", "canceled");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("holder");
-    TCase *tests = tcase_create("observations");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, one_node_answers);
-    tcase_add_test(tests, several_answer);
-    tcase_add_test(tests, nobody_answers);
-    tcase_add_test(tests, a_stranger_answers);
-    tcase_add_test(tests, a_node_that_was_never_seen_is_no_stranger);
-    tcase_add_test(tests, a_node_with_two_interfaces_is_one);
-    tcase_add_test(tests, this_machine_answers);
-    tcase_add_test(tests, elsewhere_nothing_can_be_told);
-    tcase_add_test(tests, without_the_right_to_ask_nothing_can_be_told);
-    tcase_add_test(tests, a_run_can_be_canceled);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -1,10 +1,11 @@
 /* The lease channel: what a node is told, and what its answers mean for leases that are granted and
  * ended. */
+#include "tests/harness/harness.h"
 #include "tests/unit/actor_fixture.h"
 #include "tests/unit/deadline.h"
 
 /* ONE-HOLDER: none of them is taken for released while the node names it. */
-START_TEST(test_a_node_may_hold_as_many_as_a_line_names)
+TEST(test_a_node_may_hold_as_many_as_a_line_names)
 {
     char words[CHANNEL_LINE_MAX] = "";
     open_lease();
@@ -25,10 +26,9 @@ START_TEST(test_a_node_may_hold_as_many_as_a_line_names)
     ck_assert_int_eq(told(), EPHOR__RESULT__RESULT_DONE);
     close_lease();
 }
-END_TEST
 
 /* A line may be lost, and the one before it not: WAIT-OUT counts from the lease that ends last. */
-START_TEST(test_a_shorter_lease_does_not_end_a_longer_one)
+TEST(test_a_shorter_lease_does_not_end_a_longer_one)
 {
     open_lease();
     int64_t end_ms = node.received_ms + lease_wait_ms(3000, false);
@@ -50,10 +50,9 @@ START_TEST(test_a_shorter_lease_does_not_end_a_longer_one)
     ck_assert_int_eq(told(), EPHOR__RESULT__RESULT_ENDED);
     close_lease();
 }
-END_TEST
 
 /* A leader before this one may have promised more than this one, and this one's lines got lost. */
-START_TEST(test_what_another_leader_promised_counts_until_the_node_has_confirmed)
+TEST(test_what_another_leader_promised_counts_until_the_node_has_confirmed, .rows = 2)
 {
     open_lease();
     actor.blind_until_ms = now_mono_ms();
@@ -70,9 +69,8 @@ START_TEST(test_what_another_leader_promised_counts_until_the_node_has_confirmed
     ck_assert_int_eq(told(), is_received ? EPHOR__RESULT__RESULT_ENDED : -1);
     close_lease();
 }
-END_TEST
 
-START_TEST(test_what_is_kept_ends_by_no_time)
+TEST(test_what_is_kept_ends_by_no_time)
 {
     open_lease();
     pending.is_kept = true;
@@ -91,9 +89,8 @@ START_TEST(test_what_is_kept_ends_by_no_time)
     ck_assert_int_eq(told(), -1);
     close_lease();
 }
-END_TEST
 
-START_TEST(test_an_address_that_somebody_else_has_is_refused)
+TEST(test_an_address_that_somebody_else_has_is_refused)
 {
     open_lease();
     pending.probe = pending.guarded = true;
@@ -113,10 +110,9 @@ START_TEST(test_an_address_that_somebody_else_has_is_refused)
     wait_sent(" ~10.0.0.1@eth0/");
     close_lease();
 }
-END_TEST
 
 /* WAIT-OUT: the lease is over, and the address is there all the same. */
-START_TEST(test_what_somebody_else_put_there_is_not_released)
+TEST(test_what_somebody_else_put_there_is_not_released)
 {
     open_lease();
     pending.kind = EPHOR__ORDER_KIND__RELEASE;
@@ -136,10 +132,9 @@ START_TEST(test_what_somebody_else_put_there_is_not_released)
     ck_assert_int_eq(told(), EPHOR__RESULT__RESULT_DONE);
     close_lease();
 }
-END_TEST
 
 /* One that is back after it was out of reach has much to do at once, one that refuses has not. */
-START_TEST(test_who_takes_addresses_gets_time_for_it)
+TEST(test_who_takes_addresses_gets_time_for_it)
 {
     open_lease();
     ck_assert(node_takes_address(&node));
@@ -149,10 +144,9 @@ START_TEST(test_who_takes_addresses_gets_time_for_it)
     ck_assert(!node_takes_address(&node));
     close_lease();
 }
-END_TEST
 
 /* Networks are set up anew, and services make their own devices. */
-START_TEST(test_a_node_is_taken_at_its_word_when_it_has_said_it_for_a_while)
+TEST(test_a_node_is_taken_at_its_word_when_it_has_said_it_for_a_while)
 {
     static const char unable[] = "unable 1 10.0.0.1@eth0 Cannot find device \"eth0\"";
     open_lease();
@@ -172,9 +166,8 @@ START_TEST(test_a_node_is_taken_at_its_word_when_it_has_said_it_for_a_while)
     ck_assert(pending.is_held);
     close_lease();
 }
-END_TEST
 
-START_TEST(test_an_address_that_somebody_else_has_too_is_told)
+TEST(test_an_address_that_somebody_else_has_too_is_told)
 {
     open_lease();
     lease_sender_beat(&node);
@@ -190,9 +183,8 @@ START_TEST(test_an_address_that_somebody_else_has_too_is_told)
     wait_sent("announce 10.0.0.1@eth0\n"); /* anew */
     close_lease();
 }
-END_TEST
 
-START_TEST(test_a_guard_is_opened_for_what_another_node_lets_go_of)
+TEST(test_a_guard_is_opened_for_what_another_node_lets_go_of)
 {
     open_lease();
     pending.kind = EPHOR__ORDER_KIND__RELEASE;
@@ -209,11 +201,10 @@ START_TEST(test_a_guard_is_opened_for_what_another_node_lets_go_of)
     ck_assert_ptr_null(promised());
     close_lease();
 }
-END_TEST
 
 /* Of an address that nobody can ask for: a new policy says that the end of its lease is enough, and
  * the next one that it is not. */
-START_TEST(test_a_policy_changes_what_ends_a_release)
+TEST(test_a_policy_changes_what_ends_a_release)
 {
     Ephor__Order order = EPHOR__ORDER__INIT;
     order.kind = EPHOR__ORDER_KIND__RELEASE;
@@ -236,10 +227,9 @@ START_TEST(test_a_policy_changes_what_ends_a_release)
     ck_assert(!actor.pending->is_reported);
     owe(NULL);
 }
-END_TEST
 
 /* Leases that end together are told one after the other. */
-START_TEST(test_a_node_that_is_at_a_line_gets_all_news_with_the_next_one)
+TEST(test_a_node_that_is_at_a_line_gets_all_news_with_the_next_one)
 {
     enum { MANY = 20 };
     Ephor__Order order[MANY], *list[MANY];
@@ -275,10 +265,9 @@ START_TEST(test_a_node_that_is_at_a_line_gets_all_news_with_the_next_one)
     owe(NULL);
     close_lease();
 }
-END_TEST
 
 /* The log would take that boot for one that ended whatever the node had. */
-START_TEST(test_a_node_gets_nothing_new_before_the_log_knows_of_its_boot)
+TEST(test_a_node_gets_nothing_new_before_the_log_knows_of_its_boot)
 {
     open_lease();
     text_copy(node.logged_boot, sizeof(node.logged_boot), "b0");
@@ -293,9 +282,8 @@ START_TEST(test_a_node_gets_nothing_new_before_the_log_knows_of_its_boot)
     actor.pending = NULL;
     close_lease();
 }
-END_TEST
 
-START_TEST(test_who_answers_an_older_line_is_not_silent)
+TEST(test_who_answers_an_older_line_is_not_silent)
 {
     open_lease();
     node.seq = 5;
@@ -304,10 +292,9 @@ START_TEST(test_who_answers_an_older_line_is_not_silent)
     ASSERT_IN_TIME(node.sent_ms >= now_mono_ms() - 1000);
     close_lease();
 }
-END_TEST
 
 /* It takes a few addresses with each line, and nobody waits for the next beat. */
-START_TEST(test_what_a_node_has_not_taken_yet_is_said_again_at_once)
+TEST(test_what_a_node_has_not_taken_yet_is_said_again_at_once)
 {
     struct pending_order other;
     open_lease();
@@ -324,9 +311,8 @@ START_TEST(test_what_a_node_has_not_taken_yet_is_said_again_at_once)
     ck_assert_uint_eq(node.seq, 2);
     close_lease();
 }
-END_TEST
 
-START_TEST(test_who_takes_a_long_lease_has_no_less_time_to_answer)
+TEST(test_who_takes_a_long_lease_has_no_less_time_to_answer)
 {
     open_lease();
     node.retry = timer_new(actor.loop, NULL, NULL);
@@ -337,10 +323,9 @@ START_TEST(test_who_takes_a_long_lease_has_no_less_time_to_answer)
     timer_free(node.retry);
     close_lease();
 }
-END_TEST
 
 /* It tells the time, and carries nothing out: its disk is full, say. */
-START_TEST(test_a_node_that_obeys_nobody_cannot_be_worked_on)
+TEST(test_a_node_that_obeys_nobody_cannot_be_worked_on)
 {
     const char *outranked = "outranked 1 7 cannot write /run/ephor", *clock = "clock 5000 b1 7";
     open_lease();
@@ -362,7 +347,6 @@ START_TEST(test_a_node_that_obeys_nobody_cannot_be_worked_on)
     ck_assert_int_eq(node.told, REACH_TOLD_UP);
     close_lease();
 }
-END_TEST
 
 static const Ephor__Reach *newest_reach(void)
 {
@@ -374,7 +358,7 @@ static const Ephor__Reach *newest_reach(void)
 }
 
 /* Its addresses end with their leases, so it is out of reach. */
-START_TEST(test_a_node_of_another_cluster_is_left_alone)
+TEST(test_a_node_of_another_cluster_is_left_alone)
 {
     Ephor__Policy policy = EPHOR__POLICY__INIT;
     policy.name = (char *)(uintptr_t)"a name that is longer\nhold";
@@ -402,10 +386,9 @@ START_TEST(test_a_node_of_another_cluster_is_left_alone)
     actor.policy = NULL;
     close_lease();
 }
-END_TEST
 
 /* Others need it. */
-START_TEST(test_a_node_of_another_cluster_is_not_switched_off)
+TEST(test_a_node_of_another_cluster_is_not_switched_off)
 {
     Ephor__Fence device = EPHOR__FENCE__INIT, *devices[] = {&device};
     Ephor__Order order = EPHOR__ORDER__INIT;
@@ -419,10 +402,9 @@ START_TEST(test_a_node_of_another_cluster_is_not_switched_off)
     ck_assert_int_eq(told(), EPHOR__RESULT__RESULT_REFUSED);
     ck_assert_str_eq(actor.reports->fact->outcome->text, "it belongs to cluster prod");
 }
-END_TEST
 
 /* What ran there before does so no more. */
-START_TEST(test_a_node_that_was_booted_is_told_again)
+TEST(test_a_node_that_was_booted_is_told_again)
 {
     open_lease();
     node.phase = NODE_WARM;
@@ -434,9 +416,8 @@ START_TEST(test_a_node_that_was_booted_is_told_again)
     ck_assert_str_eq(newest_reach()->boot, "b2");
     close_lease();
 }
-END_TEST
 
-START_TEST(test_a_gate_of_an_earlier_version_is_told_with_what_it_lacks)
+TEST(test_a_gate_of_an_earlier_version_is_told_with_what_it_lacks)
 {
     open_lease();
     lease_reply_parse(&node, "error unknown line");
@@ -445,9 +426,8 @@ START_TEST(test_a_gate_of_an_earlier_version_is_told_with_what_it_lacks)
     ck_assert_str_eq(node.problem, "");
     close_lease();
 }
-END_TEST
 
-START_TEST(test_nothing_is_done_before_the_cluster_is_known)
+TEST(test_nothing_is_done_before_the_cluster_is_known)
 {
     open_lease();
     actor.cluster = 0;
@@ -456,10 +436,9 @@ START_TEST(test_nothing_is_done_before_the_cluster_is_known)
     ck_assert_uint_eq(node.seq, 0);
     close_lease();
 }
-END_TEST
 
 /* It may have been handed over while nobody was there to hear it. */
-START_TEST(test_whose_a_node_is_counts_for_one_channel)
+TEST(test_whose_a_node_is_counts_for_one_channel)
 {
     open_lease();
     lease_reply_parse(&node, "claimed it belongs to cluster prod");
@@ -468,7 +447,6 @@ START_TEST(test_whose_a_node_is_counts_for_one_channel)
     ck_assert_str_eq(node.claimed, "");
     close_lease();
 }
-END_TEST
 
 /* So many announcements, each when its time has come. Returns for how long it is quiet then; 0: for
  * good. */
@@ -484,7 +462,7 @@ static int64_t announce_times(int count)
     return pending.announce_ms == 0 ? 0 : pending.announce_ms - now_mono_ms();
 }
 
-START_TEST(test_an_address_is_announced_until_it_is_seen)
+TEST(test_an_address_is_announced_until_it_is_seen)
 {
     open_lease();
     lease_sender_beat(&node);
@@ -502,9 +480,8 @@ START_TEST(test_an_address_is_announced_until_it_is_seen)
     ck_assert_int_eq(announce_times(4), 0);
     close_lease();
 }
-END_TEST
 
-START_TEST(test_an_address_is_announced_again_when_a_node_returns_that_had_it)
+TEST(test_an_address_is_announced_again_when_a_node_returns_that_had_it)
 {
     struct actor_node other = {.actor = &actor, .name = "n2"};
     open_lease();
@@ -519,10 +496,9 @@ START_TEST(test_an_address_is_announced_again_when_a_node_returns_that_had_it)
     ck_assert_int_eq(pending.announced, 0);
     close_lease();
 }
-END_TEST
 
 /* It got a lease since, and confirmed that. */
-START_TEST(test_what_was_kept_once_may_end_later)
+TEST(test_what_was_kept_once_may_end_later)
 {
     open_lease();
     pending.is_kept = true;
@@ -536,10 +512,9 @@ START_TEST(test_what_was_kept_once_may_end_later)
     ck_assert_int_eq(promised()->end_ms, node.received_ms + lease_wait_ms(3000, false));
     close_lease();
 }
-END_TEST
 
 /* One who does not know what was sent waits for all that another may have sent. */
-START_TEST(test_who_does_not_know_waits_from_its_own_start)
+TEST(test_who_does_not_know_waits_from_its_own_start)
 {
     pending.kind = EPHOR__ORDER_KIND__RELEASE;
     pending.wait_ms = 5000;
@@ -551,10 +526,9 @@ START_TEST(test_who_does_not_know_waits_from_its_own_start)
     lease_channel_check(&actor);
     ck_assert_int_eq(told(), EPHOR__RESULT__RESULT_ENDED);
 }
-END_TEST
 
 /* It has no connect_timeout: without any patience, one shell after the other is started. */
-START_TEST(test_this_machine_gets_more_time_to_answer_each_time)
+TEST(test_this_machine_gets_more_time_to_answer_each_time)
 {
     open_lease();
     node.retry = timer_new(actor.loop, on_beat, NULL);
@@ -567,10 +541,9 @@ START_TEST(test_this_machine_gets_more_time_to_answer_each_time)
     timer_free(node.retry);
     timer_free(node.beat);
 }
-END_TEST
 
 /* Each new login would make a busy node slower, so that none of them would ever succeed. */
-START_TEST(test_a_slow_start_of_the_channel_keeps_the_session)
+TEST(test_a_slow_start_of_the_channel_keeps_the_session)
 {
     static const struct {
         int64_t waited_ms;
@@ -593,9 +566,8 @@ START_TEST(test_a_slow_start_of_the_channel_keeps_the_session)
     timer_free(node.retry);
     timer_free(node.beat);
 }
-END_TEST
 
-START_TEST(test_time_in_which_it_slept_is_not_the_nodes_silence)
+TEST(test_time_in_which_it_slept_is_not_the_nodes_silence)
 {
     node.sent_ms = now_mono_ms() - LONG_AGO_MS;
     nodes_excuse(&actor);
@@ -604,7 +576,6 @@ START_TEST(test_time_in_which_it_slept_is_not_the_nodes_silence)
     nodes_excuse(&actor);
     ck_assert_int_eq(node.sent_ms, 0); /* nothing is awaited */
 }
-END_TEST
 
 static void hear_clock(int64_t uptime_cs)
 {
@@ -615,7 +586,7 @@ static void hear_clock(int64_t uptime_cs)
 }
 
 /* LEADER-FRESH: this machine was paused, and its own clock does not show it. */
-START_TEST(test_a_node_whose_clock_is_ahead_waits_until_leadership_is_confirmed)
+TEST(test_a_node_whose_clock_is_ahead_waits_until_leadership_is_confirmed)
 {
     open_lease();
     actor.fresh_ms = 300;
@@ -637,10 +608,9 @@ START_TEST(test_a_node_whose_clock_is_ahead_waits_until_leadership_is_confirmed)
     ck_assert(node_clock_is_trusted(&node));
     close_lease();
 }
-END_TEST
 
 /* Or with many nodes none of them would ever be told anything. */
-START_TEST(test_a_node_with_jitter_holds_up_no_other)
+TEST(test_a_node_with_jitter_holds_up_no_other)
 {
     struct actor_node other;
     open_lease();
@@ -652,10 +622,9 @@ START_TEST(test_a_node_with_jitter_holds_up_no_other)
     ck_assert(!actor_was_paused(&actor));
     close_lease();
 }
-END_TEST
 
 /* Both were paused, the node for longer: its clock seems to be behind. */
-START_TEST(test_a_node_whose_clock_is_behind_shows_nothing)
+TEST(test_a_node_whose_clock_is_behind_shows_nothing)
 {
     open_lease();
     actor.fresh_ms = 300;
@@ -667,9 +636,8 @@ START_TEST(test_a_node_whose_clock_is_behind_shows_nothing)
     ck_assert(node_clock_is_trusted(&node));
     close_lease();
 }
-END_TEST
 
-START_TEST(test_nothing_is_known_of_a_clock_after_long_or_a_boot)
+TEST(test_nothing_is_known_of_a_clock_after_long_or_a_boot)
 {
     open_lease();
     actor.confirmed_ms = now_mono_ms();
@@ -681,63 +649,14 @@ START_TEST(test_nothing_is_known_of_a_clock_after_long_or_a_boot)
     ck_assert(!node_clock_is_trusted(&node) && !actor_was_paused(&actor));
     close_lease();
 }
-END_TEST
 
 /* Else the node of another cluster would seem to be left over from an earlier installation. */
-START_TEST(test_a_node_that_is_only_asked_learns_the_cluster)
+TEST(test_a_node_that_is_only_asked_learns_the_cluster)
 {
     open_lease();
     lease_sender_ask(&node);
     wait_sent("cluster 000000000000aa11 \nclock\n");
     close_lease();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("holds");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, test_a_node_may_hold_as_many_as_a_line_names);
-    tcase_add_test(all, test_a_node_whose_clock_is_ahead_waits_until_leadership_is_confirmed);
-    tcase_add_test(all, test_a_node_of_another_cluster_is_left_alone);
-    tcase_add_test(all, test_a_gate_of_an_earlier_version_is_told_with_what_it_lacks);
-    tcase_add_test(all, test_whose_a_node_is_counts_for_one_channel);
-    tcase_add_test(all, test_nothing_is_done_before_the_cluster_is_known);
-    tcase_add_test(all, test_a_node_with_jitter_holds_up_no_other);
-    tcase_add_test(all, test_a_node_whose_clock_is_behind_shows_nothing);
-    tcase_add_test(all, test_nothing_is_known_of_a_clock_after_long_or_a_boot);
-    tcase_add_test(all, test_a_shorter_lease_does_not_end_a_longer_one);
-    tcase_add_loop_test(all, test_what_another_leader_promised_counts_until_the_node_has_confirmed,
-                        0, 2);
-    tcase_add_test(all, test_what_is_kept_ends_by_no_time);
-    tcase_add_test(all, test_what_was_kept_once_may_end_later);
-    tcase_add_test(all, test_a_node_that_is_at_a_line_gets_all_news_with_the_next_one);
-    tcase_add_test(all, test_a_node_gets_nothing_new_before_the_log_knows_of_its_boot);
-    tcase_add_test(all, test_who_answers_an_older_line_is_not_silent);
-    tcase_add_test(all, test_what_a_node_has_not_taken_yet_is_said_again_at_once);
-    tcase_add_test(all, test_who_takes_a_long_lease_has_no_less_time_to_answer);
-    tcase_add_test(all, test_a_node_that_obeys_nobody_cannot_be_worked_on);
-    tcase_add_test(all, test_an_address_is_announced_until_it_is_seen);
-    tcase_add_test(all, test_an_address_is_announced_again_when_a_node_returns_that_had_it);
-    tcase_add_test(all, test_an_address_that_somebody_else_has_is_refused);
-    tcase_add_test(all, test_an_address_that_somebody_else_has_too_is_told);
-    tcase_add_test(all, test_what_somebody_else_put_there_is_not_released);
-    tcase_add_test(all, test_who_takes_addresses_gets_time_for_it);
-    tcase_add_test(all, test_a_node_is_taken_at_its_word_when_it_has_said_it_for_a_while);
-    tcase_add_test(all, test_a_guard_is_opened_for_what_another_node_lets_go_of);
-    tcase_add_test(all, test_a_policy_changes_what_ends_a_release);
-    tcase_add_test(all, test_who_does_not_know_waits_from_its_own_start);
-    tcase_add_test(all, test_this_machine_gets_more_time_to_answer_each_time);
-    tcase_add_test(all, test_a_slow_start_of_the_channel_keeps_the_session);
-    tcase_add_test(all, test_a_node_of_another_cluster_is_not_switched_off);
-    tcase_add_test(all, test_a_node_that_was_booted_is_told_again);
-    tcase_add_test(all, test_time_in_which_it_slept_is_not_the_nodes_silence);
-    tcase_add_test(all, test_a_node_that_is_only_asked_learns_the_cluster);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

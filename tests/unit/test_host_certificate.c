@@ -3,11 +3,12 @@
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/ssh/host_certificate.h"
 #include "orchestrator/sys/ssh/ssh.h"
-#include "tests/unit/needs.h"
+#include "tests/harness/harness.h"
 
 #include <arpa/inet.h>
-#include <check.h>
 #include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -128,7 +129,8 @@ static void on_ready(void *data)
     on_close(data, ERR_OK, "ready");
 }
 
-START_TEST(a_login_needs_a_valid_certificate)
+TEST(a_login_needs_a_valid_certificate, .rows = COUNT_OF(trials),
+     .omit = !need_program("sshd", "openssh-server"))
 {
     static const struct ssh_ops ops = {on_ready, on_close};
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -156,7 +158,6 @@ START_TEST(a_login_needs_a_valid_certificate)
     loop_free(loop);
     ck_assert_msg(strstr(outcome, trials[_i].outcome) != NULL, "%s", outcome);
 }
-END_TEST
 
 static bool is_accepted(const char *bytes, size_t size)
 {
@@ -169,7 +170,8 @@ static bool is_accepted(const char *bytes, size_t size)
 }
 
 /* sshd refuses to load these. */
-START_TEST(damaged_certificates_and_those_of_users_are_refused)
+TEST(damaged_certificates_and_those_of_users_are_refused, .rows = 4,
+     .omit = !need_program("sshd", "openssh-server"))
 {
     static const char *const scripts[] = {"good", "key ca ecdsa; trust '*'; good",
                                           "key ca rsa 1024; trust '*'; good -t rsa-sha2-256",
@@ -186,25 +188,12 @@ START_TEST(damaged_certificates_and_those_of_users_are_refused)
         bytes[i] ^= 1;
     }
 }
-END_TEST
 
-int main(void)
+static bool prepare_suite(void)
 {
-    Suite *suite = suite_create("host_certificate");
-    TCase *tests = tcase_create("certificates");
-    tcase_add_checked_fixture(tests, NULL, tear_down);
-    tcase_set_timeout(tests, 70);
-    if (need_program("sshd", "openssh-server")) {
-        if (geteuid() == 0)
-            mkdir("/run/sshd", 0755);
-        tcase_add_loop_test(tests, a_login_needs_a_valid_certificate, 0,
-                            sizeof(trials) / sizeof(trials[0]));
-        tcase_add_loop_test(tests, damaged_certificates_and_those_of_users_are_refused, 0, 4);
-    }
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
+    if (geteuid() == 0)
+        mkdir("/run/sshd", 0755);
+    return true;
 }
+
+SUITE(.prepare = prepare_suite, .teardown = tear_down);

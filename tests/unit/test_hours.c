@@ -2,6 +2,7 @@
 #include "orchestrator/checker/job.h"
 #include "orchestrator/machine/hours.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/checker_fixture.h"
 
 #include <time.h>
@@ -10,7 +11,7 @@
 static const int64_t saturday_ms = INT64_C(1774699200000);
 #define HOUR_MS INT64_C(3600000)
 
-START_TEST(what_is_no_time_of_the_week_is_refused)
+TEST(what_is_no_time_of_the_week_is_refused)
 {
     static const char *const good[] = {"mon", "sat,sun", "fri-mon 22:00-06:00", "00:00-24:00"};
     static const char *const bad[] = {"",           "monday",      "mon 8:00-9:00", "24:00-08:00",
@@ -25,9 +26,8 @@ START_TEST(what_is_no_time_of_the_week_is_refused)
     hours.days = 0;
     ck_assert(!hours_are_whole(list, 1));
 }
-END_TEST
 
-START_TEST(the_first_of_several_begins)
+TEST(the_first_of_several_begins)
 {
     static const struct {
         const char *text;
@@ -48,9 +48,8 @@ START_TEST(the_first_of_several_begins)
     }
     ck_assert_int_eq(hours_opening(list, 0, saturday_ms, 0), saturday_ms);
 }
-END_TEST
 
-START_TEST(they_begin_by_the_clock_of_that_day)
+TEST(they_begin_by_the_clock_of_that_day)
 {
     Ephor__Hours hours = EPHOR__HOURS__INIT, *list[] = {&hours};
     Ephor__Check check = EPHOR__CHECK__INIT;
@@ -65,7 +64,6 @@ START_TEST(they_begin_by_the_clock_of_that_day)
     ck_assert(hours_read("sun 02:30-05:00", &hours)); /* The clock skips 02:30. */
     ck_assert_int_eq(job_opening(&check, saturday_ms), saturday_ms + 27 * HOUR_MS / 2);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- checks */
 
@@ -87,7 +85,7 @@ static bool rests(void *data)
     return results_read(t.results, *slot, &result) && result.asked_from_s > now_wall_ms() / 1000;
 }
 
-START_TEST(nobody_is_asked_outside_of_them)
+TEST(nobody_is_asked_outside_of_them, .setup = set_up, .teardown = tear_down)
 {
     Ephor__Hours hours;
     struct result before, after;
@@ -117,24 +115,4 @@ START_TEST(nobody_is_asked_outside_of_them)
     WAIT_OPINION(0, CRITICAL);
     WAIT_OPINION(1, CRITICAL);
     ck_assert(!rests(&a));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("hours");
-    TCase *times = tcase_create("times"), *checks = tcase_create("checks");
-    tcase_add_test(times, what_is_no_time_of_the_week_is_refused);
-    tcase_add_test(times, the_first_of_several_begins);
-    tcase_add_test(times, they_begin_by_the_clock_of_that_day);
-    tcase_add_checked_fixture(checks, set_up, tear_down);
-    tcase_set_timeout(checks, 30);
-    tcase_add_test(checks, nobody_is_asked_outside_of_them);
-    suite_add_tcase(suite, times);
-    suite_add_tcase(suite, checks);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

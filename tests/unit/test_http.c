@@ -2,6 +2,7 @@
 #include "checks/cause.h"
 #include "checks/json_value.h"
 #include "orchestrator/sys/http/http_steps.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/deadline.h"
 #include "tests/unit/nginx_fixture.h"
 
@@ -12,7 +13,7 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 
-START_TEST(good_answer)
+TEST(good_answer)
 {
     const struct observation *o = ask("/");
     ASSERT_OBSERVED(o, OK, "", "HTTP 200 in ");
@@ -25,9 +26,8 @@ START_TEST(good_answer)
     ck_assert_ptr_nonnull(strstr(o->perfdata, " time_tls=0.000000s;;;0 "));
     ck_assert_ptr_nonnull(strstr(o->perfdata, ".000 time_resolve=")); /* behind the timeout */
 }
-END_TEST
 
-START_TEST(status_must_be_in_the_range)
+TEST(status_must_be_in_the_range)
 {
     ASSERT_OBSERVED(ask("/bad"), CRITICAL, "status", "HTTP 502, wanted 200-399");
     ASSERT_OBSERVED(ask("/nothing"), CRITICAL, "status", "HTTP 404, wanted 200-399");
@@ -36,9 +36,8 @@ START_TEST(status_must_be_in_the_range)
     check.http_status_max = 599;
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 502");
 }
-END_TEST
 
-START_TEST(body_must_contain_the_text)
+TEST(body_must_contain_the_text)
 {
     Ephor__Check check = check_of("http", port, "/");
     char wanted[] = "is well";
@@ -48,16 +47,14 @@ START_TEST(body_must_contain_the_text)
     check.http_body = missing;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "body", "'is bad' is not in the first 12 bytes");
 }
-END_TEST
 
-START_TEST(large_body_is_cut)
+TEST(large_body_is_cut)
 {
     const struct observation *o = ask("/big");
     ASSERT_OBSERVED(o, OK, "", "65536+ bytes");
 }
-END_TEST
 
-START_TEST(virtual_host)
+TEST(virtual_host)
 {
     char host[] = "www.example.org:81";
     Ephor__Check check = check_of("http", port, "/host");
@@ -79,10 +76,9 @@ START_TEST(virtual_host)
     check.http_host = bad;
     ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "unsupported", "is not a host name");
 }
-END_TEST
 
 /* nginx tells what it was asked. */
-START_TEST(requests_of_all_kinds)
+TEST(requests_of_all_kinds)
 {
     char method[] = "method=PUT", send[] = "send={}", headers[] = "headers=X-A: 1\nX-B: 2";
     char user[] = "user=me", *params[] = {method, send, headers, user};
@@ -101,9 +97,8 @@ START_TEST(requests_of_all_kinds)
     check.http_body = bearer;
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
 }
-END_TEST
 
-START_TEST(redirects_are_followed)
+TEST(redirects_are_followed)
 {
     char redirects[] = "redirects=1", *params[] = {redirects};
     Ephor__Check check = check_of("http", port, "/there");
@@ -116,7 +111,6 @@ START_TEST(redirects_are_followed)
     check.n_params = 1;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "protocol", "");
 }
-END_TEST
 
 static const struct observation *ask_for(const char *path, const char *wanted, char **params,
                                          size_t count)
@@ -129,7 +123,7 @@ static const struct observation *ask_for(const char *path, const char *wanted, c
 }
 
 /* As curl and browsers do it. */
-START_TEST(redirects_are_followed_to_the_end)
+TEST(redirects_are_followed_to_the_end)
 {
     char redirects[] = "redirects=3", post[] = "method=POST", *params[] = {redirects, post};
     char name[] = "www.example.org", wanted[] = "elsewhere";
@@ -144,9 +138,8 @@ START_TEST(redirects_are_followed_to_the_end)
     check.n_params = 1;
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
 }
-END_TEST
 
-START_TEST(a_refused_login_says_nothing_about_the_site)
+TEST(a_refused_login_says_nothing_about_the_site)
 {
     char user[] = "user=me", *params[] = {user};
     ASSERT_OBSERVED(ask_for("/closed", "", params, 1), UNKNOWN, "refusal", "it refuses the login");
@@ -159,17 +152,15 @@ START_TEST(a_refused_login_says_nothing_about_the_site)
     check.n_params = 1;
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 401");
 }
-END_TEST
 
-START_TEST(the_whole_page_is_searched)
+TEST(the_whole_page_is_searched)
 {
     ASSERT_OBSERVED(ask_for("/big", "Imprint", NULL, 0), OK, "", "HTTP 200");
     ASSERT_OBSERVED(ask_for("/packed", "Imprint", NULL, 0), OK, "", "HTTP 200");
     ASSERT_OBSERVED(ask_for("/packed", "imprint", NULL, 0), CRITICAL, "body", "is not in the");
 }
-END_TEST
 
-START_TEST(values_in_json)
+TEST(values_in_json)
 {
     char place[64] = "json=nodes.1.role", other[64] = "expect=leader", *params[] = {place, other};
     Ephor__Check check = check_of("http", port, "/json");
@@ -191,7 +182,6 @@ START_TEST(values_in_json)
     check.n_params = 2;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "body", "the body is not JSON");
 }
-END_TEST
 
 static void assert_value(const char *json, const char *path, const char *wanted)
 {
@@ -200,7 +190,7 @@ static void assert_value(const char *json, const char *path, const char *wanted)
     ck_assert_str_eq(value, wanted);
 }
 
-START_TEST(keys_may_contain_dots)
+TEST(keys_may_contain_dots)
 {
     static const char json[] = "{\"db\": {\"up\": 1}, \"db.main\": [{\"tag.State\": 2}],"
                                " \"db.up\": 3, \".kibana\": {\"example.org.\": 4}}";
@@ -210,9 +200,8 @@ START_TEST(keys_may_contain_dots)
     assert_value(json, ".kibana.example.org.", "4");
     ck_assert(!json_value_find(json, strlen(json), "db.main.0.tag", value, sizeof(value)));
 }
-END_TEST
 
-START_TEST(numbers_beyond_64_bits)
+TEST(numbers_beyond_64_bits)
 {
     static const char json[] =
         "{\"a \\\" 99999999999999999999\": [-1.5, 18446744073709551615, 1e999],"
@@ -224,18 +213,16 @@ START_TEST(numbers_beyond_64_bits)
     assert_value(json, "a \" 99999999999999999999.2", "1e999");
     assert_value("\xef\xbb\xbf{\"n\": 9}", "n", "9"); /* with a byte order mark */
 }
-END_TEST
 
-START_TEST(connection_refused_or_closed)
+TEST(connection_refused_or_closed)
 {
     Ephor__Check check = check_of("http", free_port(), "/");
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "refused", "connection refused");
     ASSERT_OBSERVED(ask("/close"), CRITICAL, "closed", "without an answer");
     ck_assert_double_gt(perfdata_value(&t.seen.o, "time_connect"), 0);
 }
-END_TEST
 
-START_TEST(silent_server_times_out)
+TEST(silent_server_times_out)
 {
     uint16_t silent;
     int fd = listen_anywhere(&silent);
@@ -254,20 +241,18 @@ START_TEST(silent_server_times_out)
     ck_assert_double_eq(perfdata_value(&t.seen.o, "time_firstbyte"), 0);
     close(fd);
 }
-END_TEST
 
 /* nginx sends 100 bytes of it, and the rest a second later. */
-START_TEST(half_an_answer_hangs)
+TEST(half_an_answer_hangs)
 {
     Ephor__Check check = check_of("http", port, "/slow");
     check.timeout_ms = 500;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "hung",
                     "the answer began, but did not end within 500ms");
 }
-END_TEST
 
 /* A listener whose backlog is full: nobody accepts, so that it is silent and not hung. */
-START_TEST(without_a_connection_it_is_silent)
+TEST(without_a_connection_it_is_silent)
 {
     uint16_t full;
     int fd = listen_anywhere(&full);
@@ -288,10 +273,9 @@ START_TEST(without_a_connection_it_is_silent)
         close(waiting[i]);
     close(fd);
 }
-END_TEST
 
 /* nginx sends 100 bytes of it, and the rest a second later. */
-START_TEST(slow_answers_are_a_warning)
+TEST(slow_answers_are_a_warning)
 {
     Ephor__Check check = check_of("http", port, "/");
     check.slow_ms = 60000;
@@ -306,10 +290,9 @@ START_TEST(slow_answers_are_a_warning)
     check.slow_ms = 1;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "status", "HTTP 502");
 }
-END_TEST
 
 /* What no server should say, and one that dies in the middle of it. */
-START_TEST(half_an_answer_is_none)
+TEST(half_an_answer_is_none)
 {
     static const struct {
         const char *say, *reason, *output;
@@ -335,9 +318,8 @@ START_TEST(half_an_answer_is_none)
         server_stop(pid);
     }
 }
-END_TEST
 
-START_TEST(a_redirect_to_a_stranger_is_no_answer)
+TEST(a_redirect_to_a_stranger_is_no_answer)
 {
     static const char stranger[] = "SSH-2.0-x\r\n";
     uint16_t first, second;
@@ -355,7 +337,6 @@ START_TEST(a_redirect_to_a_stranger_is_no_answer)
     server_stop(pid);
     server_stop(there);
 }
-END_TEST
 
 static void add_step(void *data, const char *text)
 {
@@ -364,14 +345,13 @@ static void add_step(void *data, const char *text)
 }
 
 /* Curl says a login in more than one form. */
-START_TEST(steps_tell_no_login)
+TEST(steps_tell_no_login)
 {
     char told[100] = "", text[] = "h2h3 [authorization: Basic eDp5]\nh2h3 [accept: */*]\n";
     struct http_steps steps = {add_step, told};
     http_steps_debug(NULL, CURLINFO_TEXT, text, strlen(text), &steps);
     ck_assert_str_eq(told, "h2h3 [accept: */*]|");
 }
-END_TEST
 
 struct kept {
     bool is_over, is_new;
@@ -389,7 +369,7 @@ static bool is_over(void *data)
 }
 
 /* Otherwise the certificate of its beginning would count for ever. */
-START_TEST(a_kept_connection_is_replaced)
+TEST(a_kept_connection_is_replaced)
 {
     int made = 0, asked = 0;
     int64_t end_ms = now_mono_ms() + 10000;
@@ -407,9 +387,8 @@ START_TEST(a_kept_connection_is_replaced)
     ck_assert_int_eq(made, 2);
     ck_assert_int_gt(asked, 2);
 }
-END_TEST
 
-START_TEST(connections_are_reused_only_on_request)
+TEST(connections_are_reused_only_on_request)
 {
     Ephor__Check check = check_of("http", port, "/");
     for (int round = 0; round < 3; round++) { /* in the last there is a connection to be had */
@@ -419,11 +398,10 @@ START_TEST(connections_are_reused_only_on_request)
         ck_assert_msg((connect_s == 0.0) == check.keepalive, "connected in %f s", connect_s);
     }
 }
-END_TEST
 
 /* Like the checker, this program has no locale. libcurl resolves names below localhost itself,
  * from 7.85 on. Before that, its error shows the encoded name. */
-START_TEST(hosts_may_be_international)
+TEST(hosts_may_be_international)
 {
     char wanted[] = "host=xn--bcher-kva.localhost:";
     Ephor__Check check = check_of("http", port, "/");
@@ -435,9 +413,8 @@ START_TEST(hosts_may_be_international)
     else
         ASSERT_OBSERVED(o, UNKNOWN, "resolve", "xn--bcher-kva.localhost");
 }
-END_TEST
 
-START_TEST(cookies_of_steps_end_with_the_run)
+TEST(cookies_of_steps_end_with_the_run)
 {
     char steps[128], wanted[] = "welcome", *params[] = {steps};
     snprintf(steps, sizeof(steps), "steps=url=http://127.0.0.1:%u/cookie\nstatus=302\n\n",
@@ -450,9 +427,8 @@ START_TEST(cookies_of_steps_end_with_the_run)
         ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
     ASSERT_OBSERVED(ask("/cookie"), OK, "", "HTTP 302");
 }
-END_TEST
 
-START_TEST(bad_urls_are_told)
+TEST(bad_urls_are_told)
 {
     static const char *const urls[] = {"ftp://127.0.0.1/", "http://", "not a url",
                                        "file:///etc/passwd"};
@@ -464,17 +440,15 @@ START_TEST(bad_urls_are_told)
         ck_assert_msg(o->output[0] != '\0', "%s", urls[i]);
     }
 }
-END_TEST
 
-START_TEST(proxies_of_the_environment_are_ignored)
+TEST(proxies_of_the_environment_are_ignored)
 {
     setenv("http_proxy", "http://127.0.0.1:1/", 1);
     setenv("all_proxy", "http://127.0.0.1:1/", 1);
     ASSERT_OBSERVED(ask("/"), OK, "", "HTTP 200");
 }
-END_TEST
 
-START_TEST(cancel_comes_back_once)
+TEST(cancel_comes_back_once)
 {
     uint16_t silent;
     int fd = listen_anywhere(&silent);
@@ -485,7 +459,6 @@ START_TEST(cancel_comes_back_once)
     ASSERT_OBSERVED(observe_end(&t), UNKNOWN, "canceled", "canceled");
     close(fd);
 }
-END_TEST
 
 struct pauses {
     int64_t last_ms, longest_ms;
@@ -502,7 +475,7 @@ static void note_pause(void *data)
 
 /* A name server that never answers, in a mount namespace of this test only: neither the check nor
  * the loop waits for it. */
-START_TEST(dead_resolver_does_not_block_the_loop)
+TEST(dead_resolver_does_not_block_the_loop)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(53)};
     char path[128];
@@ -537,9 +510,8 @@ START_TEST(dead_resolver_does_not_block_the_loop)
     ck_assert(wait_until(t.context.loop, has_fds, &fds, 10000)); /* the resolver's thread ended */
     close(fd);
 }
-END_TEST
 
-START_TEST(name_that_does_not_resolve)
+TEST(name_that_does_not_resolve)
 {
     Ephor__Check check = check_of("http", port, "/");
     check.url = (char *)(uintptr_t)"http://no-such-host.invalid/";
@@ -548,7 +520,6 @@ START_TEST(name_that_does_not_resolve)
     check.url = url;
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200"); /* ::1 refuses, 127.0.0.1 answers */
 }
-END_TEST
 
 static struct {
     int left;
@@ -568,7 +539,7 @@ static bool all_done(void *data)
     return many.left == 0;
 }
 
-START_TEST(many_at_once)
+TEST(many_at_once)
 {
     Ephor__Check check = check_of("http", port, "/");
     many.left = 50;
@@ -576,42 +547,4 @@ START_TEST(many_at_once)
         ck_assert_ptr_nonnull(check_start(&t.context, &check, on_one_of_many, NULL));
     ck_assert(wait_until(t.context.loop, all_done, NULL, 15000));
     ck_assert_int_eq(many.good, 50);
-}
-END_TEST
-
-int main(void)
-{
-    TCase *tests = tcase_create("observations");
-    tcase_add_test(tests, good_answer);
-    tcase_add_test(tests, status_must_be_in_the_range);
-    tcase_add_test(tests, body_must_contain_the_text);
-    tcase_add_test(tests, large_body_is_cut);
-    tcase_add_test(tests, virtual_host);
-    tcase_add_test(tests, requests_of_all_kinds);
-    tcase_add_test(tests, redirects_are_followed);
-    tcase_add_test(tests, a_redirect_to_a_stranger_is_no_answer);
-    tcase_add_test(tests, steps_tell_no_login);
-    tcase_add_test(tests, redirects_are_followed_to_the_end);
-    tcase_add_test(tests, the_whole_page_is_searched);
-    tcase_add_test(tests, a_refused_login_says_nothing_about_the_site);
-    tcase_add_test(tests, values_in_json);
-    tcase_add_test(tests, numbers_beyond_64_bits);
-    tcase_add_test(tests, keys_may_contain_dots);
-    tcase_add_test(tests, connection_refused_or_closed);
-    tcase_add_test(tests, silent_server_times_out);
-    tcase_add_test(tests, without_a_connection_it_is_silent);
-    tcase_add_test(tests, half_an_answer_hangs);
-    tcase_add_test(tests, slow_answers_are_a_warning);
-    tcase_add_test(tests, half_an_answer_is_none);
-    tcase_add_test(tests, a_kept_connection_is_replaced);
-    tcase_add_test(tests, connections_are_reused_only_on_request);
-    tcase_add_test(tests, bad_urls_are_told);
-    tcase_add_test(tests, hosts_may_be_international);
-    tcase_add_test(tests, cookies_of_steps_end_with_the_run);
-    tcase_add_test(tests, proxies_of_the_environment_are_ignored);
-    tcase_add_test(tests, cancel_comes_back_once);
-    tcase_add_test(tests, dead_resolver_does_not_block_the_loop);
-    tcase_add_test(tests, name_that_does_not_resolve);
-    tcase_add_test(tests, many_at_once);
-    return run_with_nginx("http", tests);
 }

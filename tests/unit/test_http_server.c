@@ -2,6 +2,7 @@
  * libbase; real sockets on loopback. */
 #include "orchestrator/base/buf.h"
 #include "orchestrator/sys/http/http_server.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/checks_fixture.h"
 #include "tests/unit/deadline.h"
 
@@ -198,7 +199,7 @@ static void ask(struct house *house, const char *request, const char *wanted)
 
 /* ---------------------------------------------------------------- those who behave */
 
-START_TEST(a_request_is_read_and_answered)
+TEST(a_request_is_read_and_answered)
 {
     struct house house;
     open_house(&house);
@@ -212,9 +213,8 @@ START_TEST(a_request_is_read_and_answered)
     ask(&house, "DELETE / HTTP/1.1\r\n" HOST "\r\n", "405");
     close_house(&house);
 }
-END_TEST
 
-START_TEST(a_connection_serves_many_requests)
+TEST(a_connection_serves_many_requests)
 {
     struct house house;
     struct client c;
@@ -229,9 +229,8 @@ START_TEST(a_connection_serves_many_requests)
     client_close(&c);
     close_house(&house);
 }
-END_TEST
 
-START_TEST(an_answer_may_come_later)
+TEST(an_answer_may_come_later)
 {
     struct house house;
     struct client c;
@@ -245,9 +244,8 @@ START_TEST(an_answer_may_come_later)
     client_close(&c);
     close_house(&house);
 }
-END_TEST
 
-START_TEST(who_is_there_is_known_on_a_local_socket)
+TEST(who_is_there_is_known_on_a_local_socket)
 {
     struct house house = {.loop = loop_new()};
     struct errbuf e = {.text = ""};
@@ -269,11 +267,10 @@ START_TEST(who_is_there_is_known_on_a_local_socket)
     client_close(&c);
     close_house(&house);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- those who do not */
 
-START_TEST(one_byte_now_and_then_is_cut_off)
+TEST(one_byte_now_and_then_is_cut_off)
 {
     struct house house;
     struct client c;
@@ -292,9 +289,8 @@ START_TEST(one_byte_now_and_then_is_cut_off)
     client_close(&c);
     close_house(&house);
 }
-END_TEST
 
-START_TEST(a_trickled_body_is_cut_off)
+TEST(a_trickled_body_is_cut_off)
 {
     struct house house;
     struct client c;
@@ -308,9 +304,8 @@ START_TEST(a_trickled_body_is_cut_off)
     client_close(&c);
     close_house(&house);
 }
-END_TEST
 
-START_TEST(silence_is_cut_off)
+TEST(silence_is_cut_off)
 {
     struct house house;
     struct client silent, used;
@@ -325,9 +320,8 @@ START_TEST(silence_is_cut_off)
     client_close(&used);
     close_house(&house);
 }
-END_TEST
 
-START_TEST(an_answer_that_nobody_takes_is_cut_off)
+TEST(an_answer_that_nobody_takes_is_cut_off)
 {
     struct house house;
     struct client c;
@@ -342,9 +336,8 @@ START_TEST(an_answer_that_nobody_takes_is_cut_off)
     client_close(&c);
     close_house(&house);
 }
-END_TEST
 
-START_TEST(answers_that_nobody_takes_have_a_limit)
+TEST(answers_that_nobody_takes_have_a_limit)
 {
     struct house house;
     struct client slow, other;
@@ -361,9 +354,8 @@ START_TEST(answers_that_nobody_takes_have_a_limit)
     client_close(&other);
     close_house(&house);
 }
-END_TEST
 
-START_TEST(too_much_is_refused)
+TEST(too_much_is_refused)
 {
     struct house house;
     struct client c;
@@ -398,9 +390,8 @@ START_TEST(too_much_is_refused)
     ask(&house, "GET / HTTP/1.1\r\n" HOST "\r\n", "hello"); /* it still serves */
     close_house(&house);
 }
-END_TEST
 
-START_TEST(odd_paths_and_garbage_do_no_harm)
+TEST(odd_paths_and_garbage_do_no_harm)
 {
     static const char *const odd[] = {"GET /../../etc/passwd HTTP/1.1\r\n" HOST "\r\n",
                                       "GET /%2e%2e/%2e%2e/x HTTP/1.1\r\n" HOST "\r\n",
@@ -426,7 +417,6 @@ START_TEST(odd_paths_and_garbage_do_no_harm)
     ask(&house, "GET / HTTP/1.1\r\n" HOST "\r\n", "hello");
     close_house(&house);
 }
-END_TEST
 
 static struct client open_from(const struct house *house, const char *address)
 {
@@ -444,7 +434,7 @@ static struct client open_from(const struct house *house, const char *address)
 }
 
 /* 16 connections in all, 4 from one address. */
-START_TEST(who_is_idle_longest_makes_room)
+TEST(who_is_idle_longest_makes_room)
 {
     struct house house;
     struct client busy, other, own[5], many[16];
@@ -479,9 +469,8 @@ START_TEST(who_is_idle_longest_makes_room)
         client_close(&many[i]);
     close_house(&house);
 }
-END_TEST
 
-START_TEST(a_loopback_listener_has_no_other_name)
+TEST(a_loopback_listener_has_no_other_name)
 {
     struct house house;
     open_house(&house);
@@ -495,11 +484,10 @@ START_TEST(a_loopback_listener_has_no_other_name)
     ask(&house, "GET / HTTP/1.1\r\nHost: [::1]:7480\r\n\r\n", "hello");
     close_house(&house);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- streams, ends */
 
-START_TEST(a_stream_flows_until_the_client_goes)
+TEST(a_stream_flows_until_the_client_goes)
 {
     struct house house;
     struct client c;
@@ -524,9 +512,8 @@ START_TEST(a_stream_flows_until_the_client_goes)
     ck_assert_int_eq(house.closed, 1);
     close_house(&house);
 }
-END_TEST
 
-START_TEST(a_reader_that_lags_is_cut_off)
+TEST(a_reader_that_lags_is_cut_off)
 {
     struct house house;
     struct client c;
@@ -546,9 +533,8 @@ START_TEST(a_reader_that_lags_is_cut_off)
     client_close(&c);
     close_house(&house);
 }
-END_TEST
 
-START_TEST(a_stream_that_nobody_reads_makes_room)
+TEST(a_stream_that_nobody_reads_makes_room)
 {
     struct house house;
     struct client stream, other;
@@ -572,9 +558,8 @@ START_TEST(a_stream_that_nobody_reads_makes_room)
     client_close(&other);
     close_house(&house);
 }
-END_TEST
 
-START_TEST(the_end_leaves_nobody_waiting)
+TEST(the_end_leaves_nobody_waiting)
 {
     struct house house;
     struct client later, stream;
@@ -592,35 +577,4 @@ START_TEST(the_end_leaves_nobody_waiting)
     client_close(&later);
     client_close(&stream);
     loop_free(house.loop);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("http_server");
-    TCase *tcase = tcase_create("http_server");
-    tcase_set_timeout(tcase, 30);
-    tcase_add_test(tcase, a_request_is_read_and_answered);
-    tcase_add_test(tcase, a_connection_serves_many_requests);
-    tcase_add_test(tcase, an_answer_may_come_later);
-    tcase_add_test(tcase, who_is_there_is_known_on_a_local_socket);
-    tcase_add_test(tcase, one_byte_now_and_then_is_cut_off);
-    tcase_add_test(tcase, a_trickled_body_is_cut_off);
-    tcase_add_test(tcase, silence_is_cut_off);
-    tcase_add_test(tcase, an_answer_that_nobody_takes_is_cut_off);
-    tcase_add_test(tcase, answers_that_nobody_takes_have_a_limit);
-    tcase_add_test(tcase, too_much_is_refused);
-    tcase_add_test(tcase, odd_paths_and_garbage_do_no_harm);
-    tcase_add_test(tcase, who_is_idle_longest_makes_room);
-    tcase_add_test(tcase, a_loopback_listener_has_no_other_name);
-    tcase_add_test(tcase, a_stream_flows_until_the_client_goes);
-    tcase_add_test(tcase, a_reader_that_lags_is_cut_off);
-    tcase_add_test(tcase, a_stream_that_nobody_reads_makes_room);
-    tcase_add_test(tcase, the_end_leaves_nobody_waiting);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

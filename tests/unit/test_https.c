@@ -1,4 +1,5 @@
 /* HTTP checks with TLS: who is trusted, and what the certificate shows. */
+#include "tests/harness/harness.h"
 #include "tests/unit/nginx_fixture.h"
 
 #include <poll.h>
@@ -6,7 +7,7 @@
 #include <sys/inotify.h>
 #include <sys/mount.h>
 
-START_TEST(tls_is_verified)
+TEST(tls_is_verified)
 {
     Ephor__Check check = check_of("https", tls_port, "/");
     const struct observation *o = observe(&t, &check);
@@ -26,7 +27,6 @@ START_TEST(tls_is_verified)
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "protocol",
                     "no TLS: the server answers without it");
 }
-END_TEST
 
 static void in_dir(const char *command)
 {
@@ -35,7 +35,7 @@ static void in_dir(const char *command)
     run_shell(whole);
 }
 
-START_TEST(cas_are_read_once_and_after_a_change)
+TEST(cas_are_read_once_and_after_a_change)
 {
     char events[4096];
     Ephor__Check check = check_of("https", tls_port, "/");
@@ -52,18 +52,16 @@ START_TEST(cas_are_read_once_and_after_a_change)
     in_dir("rm changing.pem");
     ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "unsupported", "changing.pem");
 }
-END_TEST
 
-START_TEST(a_trusted_certificate_need_not_be_a_root)
+TEST(a_trusted_certificate_need_not_be_a_root)
 {
     Ephor__Check check = check_of("https", strange_tls_port, "/");
     snprintf(ca, sizeof(ca), "%s/b.pem", dir);
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
 }
-END_TEST
 
 /* People add their CA to either of them. */
-START_TEST(the_systems_bundle_and_folder_are_trusted)
+TEST(the_systems_bundle_and_folder_are_trusted)
 {
     static const char system_cas[] = "/etc/ssl/certs";
     in_dir("mkdir certs && cp a.pem certs/ca-certificates.crt && "
@@ -82,9 +80,8 @@ START_TEST(the_systems_bundle_and_folder_are_trusted)
     }
     ck_assert_int_eq(umount(system_cas), 0);
 }
-END_TEST
 
-START_TEST(a_kept_connection_is_not_for_other_cas)
+TEST(a_kept_connection_is_not_for_other_cas)
 {
     Ephor__Check check = check_of("https", tls_port, "/");
     check.keepalive = true;
@@ -94,9 +91,8 @@ START_TEST(a_kept_connection_is_not_for_other_cas)
     ca[0] = '\0';
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
 }
-END_TEST
 
-START_TEST(a_redirect_to_tls_is_verified)
+TEST(a_redirect_to_tls_is_verified)
 {
     char redirects[] = "redirects=1", *params[] = {redirects};
     Ephor__Check check = check_of("http", port, "/secure");
@@ -106,9 +102,8 @@ START_TEST(a_redirect_to_tls_is_verified)
     snprintf(ca, sizeof(ca), "%s/b.pem", dir);
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
 }
-END_TEST
 
-START_TEST(http2_is_spoken_on_request)
+TEST(http2_is_spoken_on_request)
 {
     char first[] = " HTTP/1.1", second[] = " HTTP/2.0", http2[] = "http2=1", *params[] = {http2};
     Ephor__Check check = check_of("https", tls_port, "/");
@@ -119,9 +114,8 @@ START_TEST(http2_is_spoken_on_request)
     check.http_body = second;
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
 }
-END_TEST
 
-START_TEST(http2_alone_is_not_grpc)
+TEST(http2_alone_is_not_grpc)
 {
     char type[] = "grpc", host[] = "127.0.0.1", tls[] = "tls=yes", *params[] = {tls};
     Ephor__Check check = check_of("https", tls_port, "/");
@@ -135,9 +129,8 @@ START_TEST(http2_alone_is_not_grpc)
     check.port = strange_tls_port;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "protocol", "the required version of HTTP");
 }
-END_TEST
 
-START_TEST(certificate_age)
+TEST(certificate_age)
 {
     Ephor__Check check = check_of("https", tls_port, "/");
     check.tls_warning_days = 14;
@@ -158,10 +151,9 @@ START_TEST(certificate_age)
     check.http_status_max = 599; /* the worse news wins */
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "status", "HTTP 200, wanted 500-599");
 }
-END_TEST
 
 /* A resumed session shows no certificate, and would hide that it was replaced or revoked. */
-START_TEST(no_session_is_resumed)
+TEST(no_session_is_resumed)
 {
     Ephor__Check check = check_of("https", tls_port, "/resumed");
     char wanted[] = "resumed=.";
@@ -171,9 +163,8 @@ START_TEST(no_session_is_resumed)
         ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
     }
 }
-END_TEST
 
-START_TEST(a_kept_connection_has_a_certificate)
+TEST(a_kept_connection_has_a_certificate)
 {
     Ephor__Check check = check_of("https", tls_port, "/");
     check.tls_warning_days = 40;
@@ -183,7 +174,6 @@ START_TEST(a_kept_connection_has_a_certificate)
         ck_assert_int_eq(perfdata_value(&t.seen.o, "time_connect") == 0, round > 0);
     }
 }
-END_TEST
 
 /* Between a check and nginx, for one connection: damages the client's goodbye, a record of 24
  * bytes, so that the server ends TLS with an alert. */
@@ -219,7 +209,7 @@ static pid_t damage_goodbye(uint16_t *own_port)
 
 /* Since 8.9 curl waits for the server's goodbye when the request is over and its memory free: what
  * uses that is found by the address sanitizer. */
-START_TEST(an_alert_may_come_after_the_answer)
+TEST(an_alert_may_come_after_the_answer)
 {
     uint16_t between;
     Ephor__Check check = check_of("https", tls_port, "/");
@@ -230,23 +220,4 @@ START_TEST(an_alert_may_come_after_the_answer)
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
     ck_assert(wait_until(t.context.loop, has_fds, &fds, 10000));
     ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
-}
-END_TEST
-
-int main(void)
-{
-    TCase *tests = tcase_create("observations");
-    tcase_add_test(tests, tls_is_verified);
-    tcase_add_test(tests, cas_are_read_once_and_after_a_change);
-    tcase_add_test(tests, a_trusted_certificate_need_not_be_a_root);
-    tcase_add_test(tests, the_systems_bundle_and_folder_are_trusted);
-    tcase_add_test(tests, a_kept_connection_is_not_for_other_cas);
-    tcase_add_test(tests, a_redirect_to_tls_is_verified);
-    tcase_add_test(tests, http2_is_spoken_on_request);
-    tcase_add_test(tests, certificate_age);
-    tcase_add_test(tests, http2_alone_is_not_grpc);
-    tcase_add_test(tests, no_session_is_resumed);
-    tcase_add_test(tests, a_kept_connection_has_a_certificate);
-    tcase_add_test(tests, an_alert_may_come_after_the_answer);
-    return run_with_nginx("https", tests);
 }

@@ -1,7 +1,8 @@
 /* Contacts and time periods of Nagios as receivers and hours. */
+#include "tests/harness/harness.h"
 #include "tests/unit/import_fixture.h"
 
-START_TEST(contacts_become_receivers)
+TEST(contacts_become_receivers)
 {
     read_text(
         "$USER3$=key\n"
@@ -38,11 +39,10 @@ START_TEST(contacts_become_receivers)
     ASSERT_LACKS("#   c : {");
     ASSERT_LACKS("#   nobody : {");
 }
-END_TEST
 
 /* What "notifications_enabled 0" says of a host it does not say of its services, nor the reverse.
  */
-START_TEST(a_host_and_its_services_are_told_of_apart)
+TEST(a_host_and_its_services_are_told_of_apart)
 {
     read_text("define command {\n command_name mail\n command_line mail $CONTACTEMAIL$\n}\n"
               "define contact {\n contact_name a\n email a@x.org\n"
@@ -61,7 +61,6 @@ START_TEST(a_host_and_its_services_are_told_of_apart)
     ASSERT_HAS("flaps_window = \"100m\"; };\n};\n");
     ASSERT_HAS("#   a : { to = [ \"a@x.org\" ]; repeat = \"30m\"; select = [ \"tell-a\" ]; };\n");
 }
-END_TEST
 
 /* One who gets mail, with more settings. */
 static void read_contact(const char *name, const char *more)
@@ -77,7 +76,7 @@ static void read_contact(const char *name, const char *more)
 static const char mail[] =
     "define command {\n command_name mail\n command_line mail $CONTACTEMAIL$\n}\n";
 
-START_TEST(no_contact_vanishes_in_silence)
+TEST(no_contact_vanishes_in_silence)
 {
     read_text(mail);
     read_contact("boss", "");
@@ -112,11 +111,10 @@ START_TEST(no_contact_vanishes_in_silence)
     ASSERT_HAS("the contact 'recovery' receives no notifications");
     ASSERT_HAS("left out: the contact 'never' has no notification hours");
 }
-END_TEST
 
 /* A name may be longer than that of the program: @MAIL_PROG@ of the sources, but no $CONTACTEMAIL$.
  */
-START_TEST(programs_send_mail)
+TEST(programs_send_mail)
 {
     read_text("define command {\n command_name template\n"
               " command_line printf x | @MAIL_PROG@ $CONTACTEMAIL$\n}\n"
@@ -133,9 +131,8 @@ START_TEST(programs_send_mail)
     ASSERT_HAS("#   a : { to = [ \"a@x.org\" ]; repeat = \"30m\"; };\n# };");
     ASSERT_HAS("left out: the contact 'a' by 'chat'");
 }
-END_TEST
 
-START_TEST(contacts_beyond_the_last_receiver_are_named)
+TEST(contacts_beyond_the_last_receiver_are_named)
 {
     char name[16];
     read_text(mail);
@@ -153,10 +150,9 @@ START_TEST(contacts_beyond_the_last_receiver_are_named)
     ASSERT_HAS("left out: the contact 'c33': more than 32 contacts");
     ASSERT_HAS("1 x left out: escalations to the contact 'c2': more than 32 contacts");
 }
-END_TEST
 
 /* Whom nothing names, and who hears of no service, takes the place of nobody. */
-START_TEST(only_who_is_told_takes_a_place)
+TEST(only_who_is_told_takes_a_place)
 {
     char name[16];
     read_text(mail);
@@ -173,10 +169,9 @@ START_TEST(only_who_is_told_takes_a_place)
     ASSERT_HAS("#   oncall : { to = [ \"oncall@x.org\" ]; repeat = \"30m\"; };\n");
     ASSERT_HAS("the contact 'none7' receives no notifications");
 }
-END_TEST
 
 /* Only the services that an escalation applies to; contacts that these have anyway stay. */
-START_TEST(escalations_add_contacts)
+TEST(escalations_add_contacts)
 {
     read_text(mail);
     read_contact("a", "");
@@ -211,10 +206,9 @@ START_TEST(escalations_add_contacts)
     ASSERT_HAS("the contact 'c' is notified about no host and no service");
     ASSERT_LACKS("the contact 'd' is notified about no");
 }
-END_TEST
 
 /* Notifications that Nagios never sends, and what all objects of a contact have in common. */
-START_TEST(objects_say_when_they_notify)
+TEST(objects_say_when_they_notify)
 {
     read_text(mail);
     read_contact("a", "");
@@ -238,10 +232,9 @@ START_TEST(objects_say_when_they_notify)
     ASSERT_HAS("'b' is notified about hosts and services with different notification_period");
     ASSERT_HAS("'b' has reminders at different intervals");
 }
-END_TEST
 
 /* As nagios4 -p has them. */
-START_TEST(groups_exclude_contacts_of_groups_in_them)
+TEST(groups_exclude_contacts_of_groups_in_them)
 {
     read_text(mail);
     read_contact("a", " contactgroups inner\n");
@@ -254,10 +247,9 @@ START_TEST(groups_exclude_contacts_of_groups_in_them)
     ASSERT_HAS("#   a : {");
     ASSERT_LACKS("#   b : {");
 }
-END_TEST
 
 /* wanted: NULL if it has none. */
-START_TEST(contacts_have_several_addresses)
+TEST(contacts_have_several_addresses)
 {
     read_text(mail);
     read_text("define contact {\n name m\n service_notification_commands mail\n register 0\n}\n"
@@ -273,7 +265,6 @@ START_TEST(contacts_have_several_addresses)
     ASSERT_HAS("#   d : { to = [ \"d@x.org\" ]; repeat");
     ASSERT_HAS("left out: '@d@x.org' of the contact 'd' is no e-mail address");
 }
-END_TEST
 
 static void assert_hours(const char *days, const char *wanted)
 {
@@ -287,7 +278,7 @@ static void assert_hours(const char *days, const char *wanted)
     ck_assert_pstr_eq(nagios_hours(&nagios, "p"), wanted);
 }
 
-START_TEST(time_periods_become_hours)
+TEST(time_periods_become_hours)
 {
     static const char week[] = "monday R\ntuesday R\nwednesday R\nthursday R\nfriday R\n"
                                "saturday R\nsunday R\n";
@@ -310,9 +301,8 @@ START_TEST(time_periods_become_hours)
                      "'25:00-26:00' is no range of times such as 08:00-17:00");
     ck_assert_str_eq(nagios_hours(&nagios, "unknown"), "");
 }
-END_TEST
 
-START_TEST(dates_cost_no_time_period)
+TEST(dates_cost_no_time_period)
 {
     assert_hours("day 1 - 31 00:00-24:00\n", "");
     ck_assert_uint_eq(nagios.notes.count, 0);
@@ -329,9 +319,8 @@ START_TEST(dates_cost_no_time_period)
                  " sunday 00:00-24:00\n",
                  " hours = [ \"mon 08:00-12:00\", \"mon 13:00-18:00\" ];");
 }
-END_TEST
 
-START_TEST(checks_have_hours_too)
+TEST(checks_have_hours_too)
 {
     read_text("define timeperiod {\n timeperiod_name work\n monday 08:00-18:00\n}\n"
               "define timeperiod {\n timeperiod_name none\n}\n"
@@ -350,30 +339,5 @@ START_TEST(checks_have_hours_too)
     ASSERT_HAS("type = \"passive\"; alias = \"b\";\n    fresh = \"0s\";\n");
     ck_assert_uint_eq(nagios.written[2], 3);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("contacts of Nagios");
-    TCase *tests = tcase_create("contacts");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, contacts_become_receivers);
-    tcase_add_test(tests, a_host_and_its_services_are_told_of_apart);
-    tcase_add_test(tests, no_contact_vanishes_in_silence);
-    tcase_add_test(tests, programs_send_mail);
-    tcase_add_test(tests, contacts_beyond_the_last_receiver_are_named);
-    tcase_add_test(tests, only_who_is_told_takes_a_place);
-    tcase_add_test(tests, escalations_add_contacts);
-    tcase_add_test(tests, objects_say_when_they_notify);
-    tcase_add_test(tests, groups_exclude_contacts_of_groups_in_them);
-    tcase_add_test(tests, contacts_have_several_addresses);
-    tcase_add_test(tests, time_periods_become_hours);
-    tcase_add_test(tests, dates_cost_no_time_period);
-    tcase_add_test(tests, checks_have_hours_too);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -1,5 +1,6 @@
 /* Nagios' configuration as Ephor's. The expected readings were compared with what nagios4 -p writes
  * of the same definitions. */
+#include "tests/harness/harness.h"
 #include "tests/unit/import_fixture.h"
 
 /* Names of definitions as the reader and templates leave them. */
@@ -30,7 +31,7 @@ static void assert_hosts(const char *description, const char *wanted)
 
 /* ---------------------------------------------------------------- the reader */
 
-START_TEST(lines_have_comments_and_go_on)
+TEST(lines_have_comments_and_go_on)
 {
     read_text("# define host {\n"
               " ; nothing\n"
@@ -50,9 +51,8 @@ START_TEST(lines_have_comments_and_go_on)
     ck_assert_uint_eq(definition(NAGIOS_HOST, "host_name", "a")->place.line, 3);
     ck_assert_uint_eq(nagios.notes.count, 0);
 }
-END_TEST
 
-START_TEST(what_is_wrong_is_noted)
+TEST(what_is_wrong_is_noted)
 {
     read_text("hello\n"
               "define module {\n module_name x\n}\n"
@@ -64,9 +64,8 @@ START_TEST(what_is_wrong_is_noted)
     ASSERT_HAS("1 x bogus is not imported (t.cfg:10)");
     ASSERT_HAS("1 x a definition without its '}'");
 }
-END_TEST
 
-START_TEST(other_letters_than_utf_8_are_noted)
+TEST(other_letters_than_utf_8_are_noted)
 {
     read_text("# M\xfcller\ndefine host {\n host_name a\n alias M\xc3\xbcller\n}\n");
     ck_assert_uint_eq(nagios.notes.count, 0);
@@ -78,17 +77,15 @@ START_TEST(other_letters_than_utf_8_are_noted)
         "2 x letters that are not UTF-8 were read as Latin-1: if they are others, convert "
         "the file, as with 'iconv -f cp1251 -t utf-8 t.cfg', and import again (first t.cfg:2)");
 }
-END_TEST
 
-START_TEST(blanks_of_web_pages_are_blanks)
+TEST(blanks_of_web_pages_are_blanks)
 {
     read_text("define\xc2\xa0host {\n\xc2\xa0 host_name\xc2\xa0\xc2\xa0 a\n alias x\xc2\xa0y\n}\n");
     ASSERT_SETTING("a", "alias", "x\xc2\xa0y");
     ck_assert_uint_eq(nagios.notes.count, 0);
 }
-END_TEST
 
-START_TEST(main_files_name_others)
+TEST(main_files_name_others)
 {
     read_text("cfg_file=/x/a.cfg\ncfg_dir = b\nresource_file=r\ninterval_length=1\n"
               "$USER7$=a=b\n $USER8$=a;b\\;c#d \n$USER300$=x\nservice_check_timeout=10\n");
@@ -100,10 +97,9 @@ START_TEST(main_files_name_others)
     ck_assert_str_eq(nagios.users[8], "a;b\\;c#d");
     ck_assert_uint_eq(nagios.service_timeout_s, 10);
 }
-END_TEST
 
 /* As atoi: a comment may follow, and "01" is 1. */
-START_TEST(numbers_end_at_what_is_none)
+TEST(numbers_end_at_what_is_none)
 {
     read_text("service_check_timeout=20 # seconds\n"
               "define command {\n command_name c\n command_line /x\n}\n"
@@ -119,9 +115,8 @@ START_TEST(numbers_end_at_what_is_none)
     ASSERT_HAS("type = \"passive\"; alias = \"b\";\n    fresh = \"1d\";");
     ck_assert_uint_eq(nagios.written[2], 2);
 }
-END_TEST
 
-START_TEST(settings_have_other_names)
+TEST(settings_have_other_names)
 {
     read_text("define command {\n command_name c\n command_line /x\n}\n"
               "define host {\n host_name h\n check_command c\n normal_check_interval 3\n"
@@ -135,11 +130,10 @@ START_TEST(settings_have_other_names)
     ASSERT_HAS("alias = \"host\";");
     ck_assert_uint_eq(nagios.notes.count, 0);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- templates */
 
-START_TEST(the_leftmost_template_wins)
+TEST(the_leftmost_template_wins)
 {
     read_text("define host {\n name a\n alias A\n address 1\n register 0\n}\n"
               "define host {\n name b\n alias B\n display_name B\n use c\n register 0\n}\n"
@@ -158,9 +152,8 @@ START_TEST(the_leftmost_template_wins)
     ck_assert(!definition(NAGIOS_HOST, "host_name", "h")->is_abstract);
     ck_assert_str_eq(nagios.notes.first->key, "there is no template 'nobody'");
 }
-END_TEST
 
-START_TEST(a_plus_adds_to_what_is_inherited)
+TEST(a_plus_adds_to_what_is_inherited)
 {
     read_text("define host {\n name a\n hostgroups +ga\n register 0\n}\n"
               "define host {\n name b\n hostgroups gb\n register 0\n}\n"
@@ -177,11 +170,10 @@ START_TEST(a_plus_adds_to_what_is_inherited)
     ASSERT_SETTING("h4", "hostgroups", "gb,gx");
     ASSERT_SETTING("h5", "hostgroups", "ga");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- groups */
 
-START_TEST(services_go_to_hosts_and_groups)
+TEST(services_go_to_hosts_and_groups)
 {
     read_text("define host {\n host_name h1\n hostgroups g\n}\n"
               "define host {\n host_name h2\n}\n"
@@ -211,20 +203,18 @@ START_TEST(services_go_to_hosts_and_groups)
     assert_hosts("but1", "h2");
     assert_hosts("other", "h1");
 }
-END_TEST
 
 /* People import a file of services alone. */
-START_TEST(there_may_be_no_hosts)
+TEST(there_may_be_no_hosts)
 {
     read_text("define service {\n service_description a\n host_name *\n}\n");
     nagios_inherit(&nagios);
     nagios_assign(&nagios);
     assert_hosts("a", "");
 }
-END_TEST
 
 /* Hosts and services may name a group that Nagios does not show. */
-START_TEST(groups_count_without_registration)
+TEST(groups_count_without_registration)
 {
     read_text("define host {\n host_name h1\n hostgroups hidden\n}\n"
               "define host {\n name template\n}\n"
@@ -237,9 +227,8 @@ START_TEST(groups_count_without_registration)
     ASSERT_LACKS("hidden = true");
     ck_assert_uint_eq(nagios.notes.count, 0);
 }
-END_TEST
 
-START_TEST(members_add_up)
+TEST(members_add_up)
 {
     read_text("define host {\n host_name h1\n}\ndefine host {\n host_name h2\n}\n"
               "define host {\n host_name h3\n}\n"
@@ -254,10 +243,9 @@ START_TEST(members_add_up)
     assert_hosts("a", "h1 h2");
     assert_hosts("c", "h1 h2 h3");
 }
-END_TEST
 
 /* As nagios4 -p resolves them: a host behind a regular expression is one, too. */
-START_TEST(names_can_be_regular_expressions)
+TEST(names_can_be_regular_expressions)
 {
     read_text("use_regexp_matching=1\n"
               "define host {\n host_name web1\n hostgroups ^in.*$\n}\n"
@@ -291,9 +279,8 @@ START_TEST(names_can_be_regular_expressions)
     nagios_assign(&nagios);
     assert_hosts("true", "web1");
 }
-END_TEST
 
-START_TEST(the_service_of_a_host_beats_that_of_its_group)
+TEST(the_service_of_a_host_beats_that_of_its_group)
 {
     read_text("define host {\n host_name h1\n}\ndefine host {\n host_name h2\n}\n"
               "define hostgroup {\n hostgroup_name g\n members *\n}\n"
@@ -306,10 +293,9 @@ START_TEST(the_service_of_a_host_beats_that_of_its_group)
     ck_assert_str_eq(nagios_get(nagios.first_assignment->service, "check_command"), "group");
     ck_assert_str_eq(nagios_get(nagios.last_assignment->service, "check_command"), "own");
 }
-END_TEST
 
 /* As nagios4 -p has them. */
-START_TEST(of_equal_services_one_counts)
+TEST(of_equal_services_one_counts)
 {
     static const char *const wanted[] = {"3", "2", "1", "2", "1"};
     static const char more[] =
@@ -338,10 +324,9 @@ START_TEST(of_equal_services_one_counts)
     nagios_write_notes(&nagios, "", &text);
     ASSERT_HAS("left out: a definition of 'a' on 'h1', which another file defines, too");
 }
-END_TEST
 
 /* That depends on the order of hosts; again as nagios4 -p has them. */
-START_TEST(of_equal_services_of_groups_one_counts)
+TEST(of_equal_services_of_groups_one_counts)
 {
     static const struct {
         const char *groups, *last; /* where the last definition counts */
@@ -374,7 +359,6 @@ START_TEST(of_equal_services_of_groups_one_counts)
         ck_assert_str_eq(nagios_get(a->service, "check_command"), is_last ? "last" : "first");
     }
 }
-END_TEST
 
 /* ---------------------------------------------------------------- commands */
 
@@ -412,7 +396,7 @@ static void write_command(const char *line, const char *check)
         ASSERT_HAS("left out: " why);     \
     } while (0)
 
-START_TEST(macros_are_expanded)
+TEST(macros_are_expanded)
 {
     ASSERT_COMMAND("$USER1$/x -H $HOSTADDRESS$ $ARG1$", "c!-a 'b c'",
                    "\"/usr/lib/nagios/plugins/x\", \"-H\", \"$ADDRESS$\", \"-a\", \"b c\"");
@@ -432,19 +416,17 @@ START_TEST(macros_are_expanded)
     ASSERT_LEFT_OUT("/x", "d!a", "there is no command 'd'");
     ASSERT_LEFT_OUT("$ARG1$", "c", "there is no program ''");
 }
-END_TEST
 
 /* Nagios runs the command as it is. */
-START_TEST(unknown_macros_stay)
+TEST(unknown_macros_stay)
 {
     ASSERT_COMMAND("/x $PLUGINDIR$ $key$ '$OTHER$'", "c",
                    "\"/bin/sh\", \"-c\", \"/x $$PLUGINDIR$$ $$key$$ '$$OTHER$$'\"");
     ASSERT_HAS("'c' contains $PLUGINDIR$, which is not a Nagios macro");
     ck_assert_uint_eq(nagios.written[2], 1);
 }
-END_TEST
 
-START_TEST(a_shell_knows_the_time)
+TEST(a_shell_knows_the_time)
 {
     ASSERT_COMMAND("/x $TIMET$ $ARG1$", "c!a", "\"/bin/sh\", \"-c\", \"/x $$(date +%s) a\"");
     ASSERT_COMMAND("/x '$TIME$' \"$DATE$\"", "c",
@@ -453,9 +435,8 @@ START_TEST(a_shell_knows_the_time)
     ASSERT_COMMAND("/x $SHORTDATETIME$", "c",
                    "\"/bin/sh\", \"-c\", \"/x $$(date +%m-%d-%Y\\\\ %H:%M:%S)\"");
 }
-END_TEST
 
-START_TEST(sudo_gets_new_privileges)
+TEST(sudo_gets_new_privileges)
 {
     static const char *const with[] = {"/usr/bin/sudo /x", "/usr/bin/env A=1 /usr/bin/sudo -n /x"};
     for (size_t i = 0; i < 2; i++) {
@@ -469,9 +450,8 @@ START_TEST(sudo_gets_new_privileges)
     ASSERT_HAS("'c' mentions sudo, which does not work in a plugin");
     ASSERT_LACKS("new_privileges = true;");
 }
-END_TEST
 
-START_TEST(resource_checks_cannot_fail_over)
+TEST(resource_checks_cannot_fail_over)
 {
     read_text("define command {\n command_name c\n command_line /x/check_nrpe -c $ARG1$\n}\n"
               "define host {\n host_name a\n check_command c!check_load\n}\n"
@@ -484,9 +464,8 @@ START_TEST(resource_checks_cannot_fail_over)
     ASSERT_HAS("\"check_disk\" ];\n");
     ASSERT_HAS("a-s : { mode = \"observe\";");
 }
-END_TEST
 
-START_TEST(only_some_commands_need_a_shell)
+TEST(only_some_commands_need_a_shell)
 {
     ASSERT_COMMAND(
         "/x \"a 'b' \\\"c\\\"\" 'd\"$$' e\\ f # g", "c",
@@ -502,7 +481,6 @@ START_TEST(only_some_commands_need_a_shell)
     ASSERT_COMMAND("/x \"$(id)\"", "c", "\"/bin/sh\", \"-c\", \"/x \\\"$$(id)\\\"\"");
     ASSERT_COMMAND("/x 'open", "c", "\"/bin/sh\", \"-c\", \"/x 'open\"");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- the result */
 
@@ -512,7 +490,7 @@ static const char *no_program(struct nagios *n, const char *program)
     return strcmp(program, "/there") == 0 ? program : NULL;
 }
 
-START_TEST(a_configuration_comes_out)
+TEST(a_configuration_comes_out)
 {
     nagios.find_program = no_program;
     read_text(
@@ -552,9 +530,8 @@ START_TEST(a_configuration_comes_out)
     ck_assert_uint_eq(nagios.written[1], 3);
     ck_assert_uint_eq(nagios.written[2], 3);
 }
-END_TEST
 
-START_TEST(any_text_is_an_address)
+TEST(any_text_is_an_address)
 {
     read_text("define host {\n host_name a\n address www.example.org/docs/\n}\n"
               "define host {\n host_name b\n address 192.0.2.1:8080\n}\n"
@@ -568,10 +545,9 @@ START_TEST(any_text_is_an_address)
     ASSERT_HAS("  d-1 : { address = \"d-1\";");
     ASSERT_HAS("  e-1 : { address = \"e-1\";");
 }
-END_TEST
 
 /* On a terminal; the configuration has them all. */
-START_TEST(the_summary_begins_with_what_is_lost)
+TEST(the_summary_begins_with_what_is_lost)
 {
     char input[128];
     read_text(
@@ -597,9 +573,8 @@ START_TEST(the_summary_begins_with_what_is_lost)
     ASSERT_HAS("\nMinor remarks, at the end of the configuration: 2\n");
     ASSERT_LACKS("settings that Ephor does not need");
 }
-END_TEST
 
-START_TEST(what_is_told_stays_passive)
+TEST(what_is_told_stays_passive)
 {
     read_text("define command {\n command_name dummy\n command_line /x/check_dummy $ARG1$ old\n}\n"
               "define command {\n command_name real\n command_line /x/check_real\n}\n"
@@ -626,11 +601,10 @@ START_TEST(what_is_told_stays_passive)
     ASSERT_HAS("left out: 'Off' has neither active nor passive checks");
     ck_assert_uint_eq(nagios.written[2], 3);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- dependencies, names */
 
-START_TEST(dependencies_become_what_inhibited_by_what)
+TEST(dependencies_become_what_inhibited_by_what)
 {
 #define SERVICE(host, name)                                                  \
     "define service {\n host_name " host "\n service_description " name "\n" \
@@ -661,9 +635,8 @@ START_TEST(dependencies_become_what_inhibited_by_what)
     ASSERT_HAS("left out: a dependency of 'DB' on itself");
     ASSERT_HAS("does not apply while the other service is critical");
 }
-END_TEST
 
-START_TEST(service_groups_depend_on_each_other)
+TEST(service_groups_depend_on_each_other)
 {
     read_text("define host {\n host_name a\n}\ndefine host {\n host_name b\n}\n"
               "define servicegroup {\n servicegroup_name db\n members a,DB\n}\n"
@@ -682,9 +655,8 @@ START_TEST(service_groups_depend_on_each_other)
     ASSERT_HAS("labels : { db = true; all = true; };");
     ck_assert_uint_eq(nagios.notes.count, 0);
 }
-END_TEST
 
-START_TEST(hosts_depend_on_groups)
+TEST(hosts_depend_on_groups)
 {
     read_text("define host {\n host_name gate\n hostgroups g\n}\n"
               "define host {\n host_name web\n hostgroups g\n}\n"
@@ -695,9 +667,8 @@ START_TEST(hosts_depend_on_groups)
                "parents = [ \"gate\" ]; };");
     ck_assert_uint_eq(nagios.notes.count, 0);
 }
-END_TEST
 
-START_TEST(service_groups_are_labels)
+TEST(service_groups_are_labels)
 {
     read_text("define host {\n host_name h\n}\n"
               "define service {\n host_name h\n service_description Disk /\n servicegroups own\n"
@@ -709,10 +680,9 @@ START_TEST(service_groups_are_labels)
     ASSERT_HAS("labels : { own = true; disks = true; };");
     ASSERT_HAS("a service group with 'none', which is not on 'h'");
 }
-END_TEST
 
 /* Generated groups name all their members in one line. */
-START_TEST(lines_are_as_long_as_they_are)
+TEST(lines_are_as_long_as_they_are)
 {
     struct buf input;
     buf_init(&input, 1 << 20);
@@ -725,9 +695,8 @@ START_TEST(lines_are_as_long_as_they_are)
     nagios_write(&nagios, &text);
     ASSERT_HAS("labels : { g = true; };");
 }
-END_TEST
 
-START_TEST(groups_beyond_the_last_label_are_named)
+TEST(groups_beyond_the_last_label_are_named)
 {
     char input[128];
     read_text("define host {\n host_name h\n}\n");
@@ -740,9 +709,8 @@ START_TEST(groups_beyond_the_last_label_are_named)
     ASSERT_HAS(" g32 = true; };");
     ASSERT_HAS("left out: the group 'g33' of objects with more than 32 labels");
 }
-END_TEST
 
-START_TEST(names_become_names)
+TEST(names_become_names)
 {
     read_text(
         "define host {\n host_name 10.0.0.1\n}\ndefine host {\n host_name 10-0-0-1\n}\n"
@@ -758,49 +726,5 @@ START_TEST(names_become_names)
     ASSERT_HAS("  a-very-long-name-of-a-host-in-a-very-2 : {");
 }
 END_TEST
-int main(void)
-{
-    Suite *suite = suite_create("import of Nagios");
-    TCase *tests = tcase_create("nagios");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, lines_have_comments_and_go_on);
-    tcase_add_test(tests, what_is_wrong_is_noted);
-    tcase_add_test(tests, other_letters_than_utf_8_are_noted);
-    tcase_add_test(tests, blanks_of_web_pages_are_blanks);
-    tcase_add_test(tests, main_files_name_others);
-    tcase_add_test(tests, numbers_end_at_what_is_none);
-    tcase_add_test(tests, settings_have_other_names);
-    tcase_add_test(tests, the_leftmost_template_wins);
-    tcase_add_test(tests, a_plus_adds_to_what_is_inherited);
-    tcase_add_test(tests, services_go_to_hosts_and_groups);
-    tcase_add_test(tests, there_may_be_no_hosts);
-    tcase_add_test(tests, groups_count_without_registration);
-    tcase_add_test(tests, members_add_up);
-    tcase_add_test(tests, names_can_be_regular_expressions);
-    tcase_add_test(tests, the_service_of_a_host_beats_that_of_its_group);
-    tcase_add_test(tests, of_equal_services_one_counts);
-    tcase_add_test(tests, of_equal_services_of_groups_one_counts);
-    tcase_add_test(tests, macros_are_expanded);
-    tcase_add_test(tests, unknown_macros_stay);
-    tcase_add_test(tests, a_shell_knows_the_time);
-    tcase_add_test(tests, sudo_gets_new_privileges);
-    tcase_add_test(tests, resource_checks_cannot_fail_over);
-    tcase_add_test(tests, only_some_commands_need_a_shell);
-    tcase_add_test(tests, a_configuration_comes_out);
-    tcase_add_test(tests, any_text_is_an_address);
-    tcase_add_test(tests, the_summary_begins_with_what_is_lost);
-    tcase_add_test(tests, what_is_told_stays_passive);
-    tcase_add_test(tests, dependencies_become_what_inhibited_by_what);
-    tcase_add_test(tests, service_groups_depend_on_each_other);
-    tcase_add_test(tests, hosts_depend_on_groups);
-    tcase_add_test(tests, service_groups_are_labels);
-    tcase_add_test(tests, lines_are_as_long_as_they_are);
-    tcase_add_test(tests, groups_beyond_the_last_label_are_named);
-    tcase_add_test(tests, names_become_names);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -1,7 +1,7 @@
 /* What the lines of a known_hosts file say about the key that a server shows. */
 #include "orchestrator/sys/ssh/known_hosts.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,7 +25,7 @@ static enum known_verdict check(const char *content)
     return check_port(content, "n1.example", 22);
 }
 
-START_TEST(names_are_patterns)
+TEST(names_are_patterns)
 {
     ck_assert_int_eq(check("n1.example " ONE "\n"), KNOWN_KEY);
     ck_assert_int_eq(check("n0.example,n1.example " ONE), KNOWN_KEY);
@@ -39,9 +39,8 @@ START_TEST(names_are_patterns)
     ck_assert_int_eq(check_port("n1.example " ONE, "N1.EXAMPLE", 22), KNOWN_KEY);
     ck_assert_int_eq(check_port("2001:db8::1 " ONE, "2001:DB8:0::1", 22), KNOWN_KEY);
 }
-END_TEST
 
-START_TEST(names_may_be_hashed)
+TEST(names_may_be_hashed)
 {
     ck_assert_int_eq(check(SALT "9aIAvATugFTBuXu+P86Nw6o8Um0= " ONE), KNOWN_KEY);
     ck_assert_int_eq(check(SALT "1CnmDKXif/20vImydaX4+0UiMGc= " ONE), KNOWN_NOT);
@@ -50,35 +49,31 @@ START_TEST(names_may_be_hashed)
     ck_assert_int_eq(check("|1|AAEC|9aIAvATugFTBuXu+P86Nw6o8Um0= " ONE), KNOWN_NOT);
     ck_assert_int_eq(check("|1| " ONE), KNOWN_NOT);
 }
-END_TEST
 
-START_TEST(lines_may_end_as_on_windows)
+TEST(lines_may_end_as_on_windows)
 {
     ck_assert_int_eq(check("# nodes\r\n\r\nn1.example " ONE "\r\nn2.example " TWO "\r\n"),
                      KNOWN_KEY);
     ck_assert_int_eq(check("  n1.example\t " ONE " root@n1\r\n"), KNOWN_KEY);
 }
-END_TEST
 
-START_TEST(a_revoked_key_is_never_accepted)
+TEST(a_revoked_key_is_never_accepted)
 {
     ck_assert_int_eq(check("@revoked * " ONE "\nn1.example " ONE), KNOWN_REVOKED);
     ck_assert_int_eq(check("n1.example " ONE "\n@revoked\tn1.example " ONE), KNOWN_REVOKED);
     ck_assert_int_eq(check("n1.example " ONE "\n@revoked n2.example " ONE), KNOWN_KEY);
     ck_assert_int_eq(check("n1.example " ONE "\n@revoked * " TWO), KNOWN_KEY);
 }
-END_TEST
 
-START_TEST(an_authority_is_no_host_key)
+TEST(an_authority_is_no_host_key)
 {
     ck_assert_int_eq(check("@cert-authority *.example " ONE), KNOWN_AUTHORITY);
     ck_assert_int_eq(check("@cert-authority *.example " TWO "\nn1.example " ONE), KNOWN_KEY);
     ck_assert_int_eq(check("@unknown *.example " ONE), KNOWN_NOT);
     ck_assert_int_eq(check("@revoked @revoked *.example " ONE), KNOWN_NOT);
 }
-END_TEST
 
-START_TEST(other_keys_of_the_host_are_told_apart)
+TEST(other_keys_of_the_host_are_told_apart)
 {
     ck_assert_int_eq(check("n1.example " TWO), KNOWN_CHANGED);
     ck_assert_int_eq(check("n1.example " TWO "\nn1.example " ONE), KNOWN_KEY);
@@ -86,9 +81,8 @@ START_TEST(other_keys_of_the_host_are_told_apart)
     ck_assert_int_eq(check("n2.example " ONE), KNOWN_NOT);
     ck_assert_int_eq(check(""), KNOWN_NOT);
 }
-END_TEST
 
-START_TEST(a_key_for_the_port_comes_first)
+TEST(a_key_for_the_port_comes_first)
 {
     ck_assert_int_eq(check_port("[n1.example]:2222 " ONE, "n1.example", 2222), KNOWN_KEY);
     ck_assert_int_eq(check_port("[n1.example]:2222 " ONE, "n1.example", 22), KNOWN_NOT);
@@ -96,18 +90,16 @@ START_TEST(a_key_for_the_port_comes_first)
     ck_assert_int_eq(check_port("n1.example " ONE "\n[n1.example]:2222 " TWO, "n1.example", 2222),
                      KNOWN_CHANGED);
 }
-END_TEST
 
-START_TEST(what_is_no_key_is_passed_over)
+TEST(what_is_no_key_is_passed_over)
 {
     ck_assert_int_eq(check("n1.example\nn1.example ssh-ed25519\nn1.example ssh-ed25519 !\n"
                            "n1.example ssh-rsa AAAAC3NzaC1lZDI1NTE5AAAAA29uZQ==\n"
                            "n1.example 1024 35 1234\nn1.example ssh-ed25519 AA\n@\n@revoked\n"),
                      KNOWN_NOT);
 }
-END_TEST
 
-START_TEST(types_are_those_of_accepted_keys)
+TEST(types_are_those_of_accepted_keys)
 {
     static const char content[] = "@revoked * " ONE "\n* " ONE "\n[n1.example]:2222 " RSA;
     struct known_key *keys = known_hosts_read(content, strlen(content), "n1.example", 2222);
@@ -116,26 +108,4 @@ START_TEST(types_are_those_of_accepted_keys)
     ck_assert(known_hosts_has_type(keys, "ssh-rsa", true));
     ck_assert(!known_hosts_has_type(keys, "ssh-rsa", false));
     known_hosts_free(keys);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("known_hosts");
-    TCase *all = tcase_create("all");
-    tcase_add_test(all, names_are_patterns);
-    tcase_add_test(all, names_may_be_hashed);
-    tcase_add_test(all, lines_may_end_as_on_windows);
-    tcase_add_test(all, a_revoked_key_is_never_accepted);
-    tcase_add_test(all, an_authority_is_no_host_key);
-    tcase_add_test(all, other_keys_of_the_host_are_told_apart);
-    tcase_add_test(all, a_key_for_the_port_comes_first);
-    tcase_add_test(all, what_is_no_key_is_passed_over);
-    tcase_add_test(all, types_are_those_of_accepted_keys);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,5 +1,6 @@
 /* Checks of type ldap against OpenLDAP: as nobody and as a user, with TLS, for an entry, and for
  * how far replication has come; and what directories say in trouble. */
+#include "tests/harness/harness.h"
 #include "tests/unit/box_fixture.h"
 
 static struct observe t;
@@ -55,7 +56,8 @@ static const struct observation *ask(const char *tls, const char *user, const ch
     return observe(&t, &check);
 }
 
-START_TEST(a_directory_answers)
+TEST(a_directory_answers,
+     .omit = !(need_program("slapd", "slapd") & need_program("openssl", "openssl")))
 {
     static const char top[] = "dc=example,dc=org", user[] = "cn=ephor,dc=example,dc=org";
     char path[] = "secret";
@@ -77,7 +79,6 @@ START_TEST(a_directory_answers)
     ASSERT_OBSERVED(ask("no", user, ""), UNKNOWN, "refusal", "wrong user or password");
     server_stop(pid);
 }
-END_TEST
 
 static const struct observation *ask_one_that_says(const char *say, size_t size, bool hangs)
 {
@@ -95,7 +96,7 @@ static const struct observation *ask_one_that_says(const char *say, size_t size,
 #define RESULT(size, id, kind, kind_size, code, text_size, text) \
     "\x30" size "\x02\x01" id kind kind_size "\x0a\x01" code "\x04\0\x04" text_size text
 
-START_TEST(trouble_is_told)
+TEST(trouble_is_told)
 {
     ASSERT_OBSERVED(SAYS("HTTP/1.1 400\r\n", false), CRITICAL, "protocol", "this is not LDAP");
     ASSERT_OBSERVED(SAYS("\x30\x80xx", false), CRITICAL, "protocol", "this is not LDAP");
@@ -108,21 +109,5 @@ START_TEST(trouble_is_told)
     ASSERT_OBSERVED(SAYS(RESULT("\x0c", "\x60", "\x65", "\x07", "\0", "\0", ""), false), CRITICAL,
                     "protocol", "this is not LDAP");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("ldap");
-    TCase *tests = tcase_create("observations");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 120);
-    if (need_program("slapd", "slapd") & need_program("openssl", "openssl"))
-        tcase_add_test(tests, a_directory_answers);
-    tcase_add_test(tests, trouble_is_told);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -6,8 +6,8 @@
 #include "orchestrator/quorum/peers/peers.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -197,7 +197,7 @@ static void ask_from(uint32_t from, uint64_t number)
     linearizable_reads_on_question(&q, from, &asked);
 }
 
-START_TEST(one_question_serves_all_who_came_before)
+TEST(one_question_serves_all_who_came_before)
 {
     linearizable_reads_add(&q, &status, 1);
     linearizable_reads_add(&q, &status, 2);
@@ -221,9 +221,8 @@ START_TEST(one_question_serves_all_who_came_before)
     ck_assert(oks == 3 && last_sequence == 3 && refusals == 0);
     ck_assert(!is_timer_running);
 }
-END_TEST
 
-START_TEST(the_leader_asks_its_engine)
+TEST(the_leader_asks_its_engine)
 {
     q.leader = SELF;
     linearizable_reads_add(&q, &status, 1);
@@ -233,9 +232,8 @@ START_TEST(the_leader_asks_its_engine)
     call_back(1, ERR_OK, 40);
     ck_assert_uint_eq(oks, 1);
 }
-END_TEST
 
-START_TEST(what_is_lost_is_asked_again)
+TEST(what_is_lost_is_asked_again)
 {
     linearizable_reads_add(&q, &status, 1);
     uint64_t first = question;
@@ -250,9 +248,8 @@ START_TEST(what_is_lost_is_asked_again)
     call_back(0, ERR_OK, 40);
     ck_assert_uint_eq(oks, 1);
 }
-END_TEST
 
-START_TEST(only_the_answer_counts)
+TEST(only_the_answer_counts)
 {
     linearizable_reads_add(&q, &status, 1);
     answer_from(THIRD, question, true, 1);
@@ -268,9 +265,8 @@ START_TEST(only_the_answer_counts)
     ck_assert_uint_eq(call_count, 1);
     call_back(0, ERR_OK, 40);
 }
-END_TEST
 
-START_TEST(a_new_leader_is_asked)
+TEST(a_new_leader_is_asked)
 {
     linearizable_reads_add(&q, &status, 1);
     uint64_t old = question;
@@ -289,7 +285,6 @@ START_TEST(a_new_leader_is_asked)
     call_back(0, ERR_OK, 40);
     ck_assert_uint_eq(oks, 1);
 }
-END_TEST
 
 /* The reader that is added now is told at its deadline, and not before, what was in its way. */
 static void expect_words(const char *text)
@@ -304,7 +299,7 @@ static void expect_words(const char *text)
     ck_assert(!is_timer_running);
 }
 
-START_TEST(at_the_deadline_it_says_what_was_in_the_way)
+TEST(at_the_deadline_it_says_what_was_in_the_way)
 {
     q.leader = 0;
     expect_words("no leader can be reached from this controller");
@@ -333,9 +328,8 @@ START_TEST(at_the_deadline_it_says_what_was_in_the_way)
             call_back(i, ERR_TIMEOUT, 0);
     ck_assert_uint_eq(oks, 0);
 }
-END_TEST
 
-START_TEST(who_cannot_be_served_is_told_at_once)
+TEST(who_cannot_be_served_is_told_at_once)
 {
     for (uint32_t i = 0; i < 256; i++)
         linearizable_reads_add(&q, &status, i);
@@ -351,9 +345,8 @@ START_TEST(who_cannot_be_served_is_told_at_once)
     ck_assert_uint_eq(refusals, 2);
     ck_assert(!is_timer_running);
 }
-END_TEST
 
-START_TEST(others_are_answered)
+TEST(others_are_answered)
 {
     ask_from(THIRD, 5);
     ask_from(OTHER, 6);
@@ -372,9 +365,8 @@ START_TEST(others_are_answered)
     ck_assert_uint_eq(call_count, 67);
     call_back(66, ERR_CANCELED, 0);
 }
-END_TEST
 
-START_TEST(the_end_is_told)
+TEST(the_end_is_told)
 {
     q.leader = SELF;
     linearizable_reads_add(&q, &status, 1);
@@ -388,26 +380,5 @@ START_TEST(the_end_is_told)
     q.leader = 0;
     linearizable_reads_add(&q, &status, 3); /* freed unasked */
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("readers");
-    TCase *tc = tcase_create("readers");
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_add_test(tc, one_question_serves_all_who_came_before);
-    tcase_add_test(tc, the_leader_asks_its_engine);
-    tcase_add_test(tc, what_is_lost_is_asked_again);
-    tcase_add_test(tc, only_the_answer_counts);
-    tcase_add_test(tc, a_new_leader_is_asked);
-    tcase_add_test(tc, at_the_deadline_it_says_what_was_in_the_way);
-    tcase_add_test(tc, who_cannot_be_served_is_told_at_once);
-    tcase_add_test(tc, others_are_answered);
-    tcase_add_test(tc, the_end_is_told);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

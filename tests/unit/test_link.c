@@ -2,9 +2,9 @@
  */
 #include "orchestrator/base/contract.h"
 #include "orchestrator/sys/link.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/deadline.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -100,7 +100,7 @@ static void close_pair(struct side *a, struct side *b)
     loop_free(a->loop);
 }
 
-START_TEST(test_messages_arrive_in_order_and_whole)
+TEST(test_messages_arrive_in_order_and_whole)
 {
     struct side a, b;
     open_pair(&a, &b);
@@ -113,9 +113,8 @@ START_TEST(test_messages_arrive_in_order_and_whole)
     ck_assert_uint_eq(b.last_size, 5 << 20);
     close_pair(&a, &b);
 }
-END_TEST
 
-START_TEST(test_descriptors_travel_with_their_message)
+TEST(test_descriptors_travel_with_their_message)
 {
     struct side a, b;
     int pipe_ends[2];
@@ -135,9 +134,8 @@ START_TEST(test_descriptors_travel_with_their_message)
     ck_assert_str_eq(b.fd_text, "two");
     close_pair(&a, &b);
 }
-END_TEST
 
-START_TEST(test_who_leaves_many_descriptors_is_cut_off)
+TEST(test_who_leaves_many_descriptors_is_cut_off)
 {
     struct side a, b;
     open_pair(&a, &b);
@@ -149,9 +147,8 @@ START_TEST(test_who_leaves_many_descriptors_is_cut_off)
     ck_assert_int_eq(b.received, 0);
     close_pair(&a, &b);
 }
-END_TEST
 
-START_TEST(test_a_queue_that_is_never_empty_goes_on)
+TEST(test_a_queue_that_is_never_empty_goes_on)
 {
     struct side a, b;
     open_pair(&a, &b);
@@ -164,9 +161,8 @@ START_TEST(test_a_queue_that_is_never_empty_goes_on)
     ck_assert_int_eq(b.received, b.wanted);
     close_pair(&a, &b);
 }
-END_TEST
 
-START_TEST(test_the_end_of_the_peer_is_told_once)
+TEST(test_the_end_of_the_peer_is_told_once)
 {
     struct side a, b;
     open_pair(&a, &b);
@@ -178,9 +174,8 @@ START_TEST(test_the_end_of_the_peer_is_told_once)
     ck_assert_int_eq(b.closed, 1);
     close_pair(&a, &b);
 }
-END_TEST
 
-START_TEST(test_garbage_cuts_the_peer_off)
+TEST(test_garbage_cuts_the_peer_off)
 {
     struct side b = {.loop = loop_new()};
     int ends[2];
@@ -193,9 +188,8 @@ START_TEST(test_garbage_cuts_the_peer_off)
     link_free(b.link);
     loop_free(b.loop);
 }
-END_TEST
 
-START_TEST(test_a_frame_over_the_limit_cuts_the_peer_off)
+TEST(test_a_frame_over_the_limit_cuts_the_peer_off)
 {
     struct side b = {.loop = loop_new()};
     int ends[2];
@@ -208,9 +202,8 @@ START_TEST(test_a_frame_over_the_limit_cuts_the_peer_off)
     link_free(b.link);
     loop_free(b.loop);
 }
-END_TEST
 
-START_TEST(test_a_link_may_be_freed_in_its_own_callback)
+TEST(test_a_link_may_be_freed_in_its_own_callback)
 {
     struct side a, b;
     open_pair(&a, &b);
@@ -221,26 +214,4 @@ START_TEST(test_a_link_may_be_freed_in_its_own_callback)
     run(a.loop);
     ck_assert_int_eq(b.received, 1);
     close_pair(&a, &b);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("link");
-    TCase *tc = tcase_create("link");
-    tcase_set_timeout(tc, 60);
-    tcase_add_test(tc, test_messages_arrive_in_order_and_whole);
-    tcase_add_test(tc, test_descriptors_travel_with_their_message);
-    tcase_add_test(tc, test_who_leaves_many_descriptors_is_cut_off);
-    tcase_add_test(tc, test_a_queue_that_is_never_empty_goes_on);
-    tcase_add_test(tc, test_the_end_of_the_peer_is_told_once);
-    tcase_add_test(tc, test_garbage_cuts_the_peer_off);
-    tcase_add_test(tc, test_a_frame_over_the_limit_cuts_the_peer_off);
-    tcase_add_test(tc, test_a_link_may_be_freed_in_its_own_callback);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,5 +1,6 @@
 /* Where ephord listens, while what was there before it still ends. */
 #include "orchestrator/supervisor/supervisor.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/conf_fixture.h"
 
 #include <arpa/inet.h>
@@ -45,7 +46,7 @@ static void teardown(void)
     conf_test_close(&t);
 }
 
-START_TEST(a_start_waits_for_a_port_that_is_still_busy)
+TEST(a_start_waits_for_a_port_that_is_still_busy)
 {
     struct errbuf e = {0};
     pauses_until_its_end = 3;
@@ -54,9 +55,8 @@ START_TEST(a_start_waits_for_a_port_that_is_still_busy)
     ck_assert_uint_eq(supervisor.listener_count, 2);
     ck_assert_str_eq(supervisor.listeners[0].name, "http");
 }
-END_TEST
 
-START_TEST(a_port_that_stays_busy_is_told)
+TEST(a_port_that_stays_busy_is_told)
 {
     struct errbuf e = {0};
     ck_assert_int_eq(listeners_open(&supervisor, &e), ERR_EXISTS);
@@ -64,19 +64,5 @@ START_TEST(a_port_that_stays_busy_is_told)
     ck_assert_ptr_nonnull(strstr(e.text, "Address already in use"));
     ck_assert_int_gt(pauses, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("listeners");
-    TCase *tcase = tcase_create("listeners");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, a_start_waits_for_a_port_that_is_still_busy);
-    tcase_add_test(tcase, a_port_that_stays_busy_is_told);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -2,8 +2,8 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/accept.h"
 #include "orchestrator/status/view/locale.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 static const struct locale berlin = {LANGUAGE_DE, "Europe/Berlin"};
@@ -15,7 +15,7 @@ static int64_t utc(const char *text)
     return wall_ms;
 }
 
-START_TEST(texts_are_translated_only_within_a_scope)
+TEST(texts_are_translated_only_within_a_scope)
 {
     struct locale_scope outer, inner;
     locale_begin(&outer, &berlin);
@@ -30,9 +30,8 @@ START_TEST(texts_are_translated_only_within_a_scope)
     locale_end(&outer);
     ck_assert_str_eq(_("Monday"), "Monday");
 }
-END_TEST
 
-START_TEST(dates_name_their_zone)
+TEST(dates_name_their_zone)
 {
     struct locale_scope scope;
     char text[LOCALE_TIME_SIZE];
@@ -46,10 +45,9 @@ START_TEST(dates_name_their_zone)
     ck_assert_str_eq(locale_date(text, utc("2026-12-24T23:30")), "2026-12-24 23:30:00 UTC");
     locale_end(&scope);
 }
-END_TEST
 
 /* Also after 2037, where the files have only a rule. */
-START_TEST(zones_agree_with_the_c_library)
+TEST(zones_agree_with_the_c_library)
 {
     static const char *const names[] = {
         "Europe/Berlin",       "Europe/Dublin",  "America/Nuuk",
@@ -70,9 +68,8 @@ START_TEST(zones_agree_with_the_c_library)
         }
     }
 }
-END_TEST
 
-START_TEST(only_zones_of_the_database_are_read)
+TEST(only_zones_of_the_database_are_read)
 {
     static struct zone zone;
     ck_assert(!zone_load(&zone, "Europe/../UTC"));
@@ -80,9 +77,8 @@ START_TEST(only_zones_of_the_database_are_read)
     ck_assert(!zone_load(&zone, "leapseconds"));
     ck_assert_int_eq(zone_at(&zone, 0)->offset_s, 0);
 }
-END_TEST
 
-START_TEST(typed_times_are_local)
+TEST(typed_times_are_local)
 {
     static const char *const cases[][2] = {
         {"2026-12-24T22:00", "2026-12-24T21:00"},  {"2026-07-01", "2026-06-30T22:00"},
@@ -96,7 +92,6 @@ START_TEST(typed_times_are_local)
     }
     ck_assert(!locale_parse_time("Europe/Atlantis", "2026-12-24T22:00", &wall_ms));
 }
-END_TEST
 
 static bool prefers_german(const char *header)
 {
@@ -104,7 +99,7 @@ static bool prefers_german(const char *header)
            accept_language(header, "de") > accept_language(header, "en");
 }
 
-START_TEST(the_preferred_language_wins)
+TEST(the_preferred_language_wins)
 {
     ck_assert(prefers_german("de-CH"));
     ck_assert(prefers_german("fr, DE;q=0.8, en;q=0.7"));
@@ -114,23 +109,4 @@ START_TEST(the_preferred_language_wins)
     ck_assert(!prefers_german("de;q=0"));
     ck_assert(!prefers_german("den, *"));
     ck_assert(!prefers_german(NULL));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("locale");
-    TCase *tcase = tcase_create("all");
-    tcase_add_test(tcase, texts_are_translated_only_within_a_scope);
-    tcase_add_test(tcase, dates_name_their_zone);
-    tcase_add_test(tcase, zones_agree_with_the_c_library);
-    tcase_add_test(tcase, only_zones_of_the_database_are_read);
-    tcase_add_test(tcase, typed_times_are_local);
-    tcase_add_test(tcase, the_preferred_language_wins);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,9 +1,9 @@
 /* The ends of turns, timers, workers, and watches that are told what they know. */
 #include "orchestrator/sys/loop/loop.h"
 #include "orchestrator/sys/loop/worker.h"
+#include "tests/harness/harness.h"
 
 #include <arpa/inet.h>
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -74,7 +74,7 @@ static void run_for_ms(int64_t ms)
     timer_free(stop);
 }
 
-START_TEST(ends_run_once_in_order_behind_the_turn)
+TEST(ends_run_once_in_order_behind_the_turn)
 {
     struct end ends[3];
     struct timer *timer = timer_new(loop, on_timer, ends);
@@ -89,9 +89,8 @@ START_TEST(ends_run_once_in_order_behind_the_turn)
     for (int i = 0; i < 3; i++)
         turn_end_free(ends[i].handle);
 }
-END_TEST
 
-START_TEST(an_end_may_go_while_it_waits)
+TEST(an_end_may_go_while_it_waits)
 {
     struct end ends[3];
     for (int gone = 0; gone < 3; gone++) {
@@ -110,7 +109,6 @@ START_TEST(an_end_may_go_while_it_waits)
     }
     turn_end_free(NULL);
 }
-END_TEST
 
 struct spy {
     struct watch *watch;
@@ -132,7 +130,7 @@ static void on_ready(void *data, int events)
     }
 }
 
-START_TEST(a_watch_goes_on_as_it_was_told)
+TEST(a_watch_goes_on_as_it_was_told)
 {
     int fds[2];
     ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, fds), 0);
@@ -153,7 +151,6 @@ START_TEST(a_watch_goes_on_as_it_was_told)
     watch_free(spy.watch);
     close(fds[0]);
 }
-END_TEST
 
 static struct spy pair[2];
 
@@ -168,7 +165,7 @@ static void on_either_ready(void *data, int events)
     loop_stop(loop);
 }
 
-START_TEST(a_watch_that_is_gone_is_not_told)
+TEST(a_watch_that_is_gone_is_not_told)
 {
     int fds[2];
     ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, fds), 0);
@@ -183,7 +180,6 @@ START_TEST(a_watch_that_is_gone_is_not_told)
     close(fds[0]);
     close(fds[1]);
 }
-END_TEST
 
 static void on_name(void *data, int err, const struct sockaddr *address, socklen_t size)
 {
@@ -202,7 +198,7 @@ static void on_literal(void *data, int err, const struct sockaddr *address, sock
         loop_stop(data);
 }
 
-START_TEST(an_address_does_not_wait_for_names)
+TEST(an_address_does_not_wait_for_names)
 {
     while (loop_resolve(loop, "localhost", 22, on_name, NULL) == ERR_OK)
         continue;
@@ -215,7 +211,6 @@ START_TEST(an_address_does_not_wait_for_names)
     ck_assert_str_eq(told, "literalliteral");
     loop = NULL;
 }
-END_TEST
 
 struct yielder {
     struct timer *timer, *other;
@@ -250,7 +245,7 @@ static void on_word(void *data)
     tell(data);
 }
 
-START_TEST(a_timer_with_slack_shares_a_wake_up)
+TEST(a_timer_with_slack_shares_a_wake_up)
 {
     enum { MINUTE_MS = 60000 };
     struct timer *near = timer_new(loop, on_word, (char[]){"near"});
@@ -268,9 +263,8 @@ START_TEST(a_timer_with_slack_shares_a_wake_up)
     run_for_ms(5);
     ck_assert_str_eq(told, "near");
 }
-END_TEST
 
-START_TEST(a_timer_without_delay_lets_descriptors_be_served)
+TEST(a_timer_without_delay_lets_descriptors_be_served)
 {
     struct yielder y = {.timer = timer_new(loop, on_yield, &y),
                         .other = timer_new(loop, on_yield, &y)};
@@ -285,7 +279,6 @@ START_TEST(a_timer_without_delay_lets_descriptors_be_served)
     watch_close(watch);
     close(y.fds[1]);
 }
-END_TEST
 
 static void on_work(void *data)
 {
@@ -298,7 +291,7 @@ static void on_worked(void *data)
 }
 
 /* The loop ends by itself when no job is under way. */
-START_TEST(a_job_that_was_waited_for_is_not_told)
+TEST(a_job_that_was_waited_for_is_not_told)
 {
     int jobs = 0;
     struct worker *worker = worker_new(loop, on_work, on_worked, &jobs);
@@ -310,30 +303,5 @@ START_TEST(a_job_that_was_waited_for_is_not_told)
     ck_assert_str_eq(told, "done");
     worker_free(worker);
 }
-END_TEST
 
-static Suite *loop_suite(void)
-{
-    Suite *suite = suite_create("loop");
-    TCase *tc = tcase_create("loop");
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_add_test(tc, an_address_does_not_wait_for_names);
-    tcase_add_test(tc, ends_run_once_in_order_behind_the_turn);
-    tcase_add_test(tc, an_end_may_go_while_it_waits);
-    tcase_add_test(tc, a_timer_with_slack_shares_a_wake_up);
-    tcase_add_test(tc, a_timer_without_delay_lets_descriptors_be_served);
-    tcase_add_test(tc, a_job_that_was_waited_for_is_not_told);
-    tcase_add_test(tc, a_watch_goes_on_as_it_was_told);
-    tcase_add_test(tc, a_watch_that_is_gone_is_not_told);
-    suite_add_tcase(suite, tc);
-    return suite;
-}
-
-int main(void)
-{
-    SRunner *runner = srunner_create(loop_suite());
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -5,8 +5,8 @@
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/machine/policy/policy_message.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -183,7 +183,7 @@ static void open_granted(void)
 
 /* ---------------------------------------------------------------- tests */
 
-START_TEST(test_facts_before_the_first_policy)
+TEST(test_facts_before_the_first_policy)
 {
     reach("n1");
     ck_assert(effects.has_reply && !effects.is_accepted);
@@ -192,9 +192,8 @@ START_TEST(test_facts_before_the_first_policy)
     size_t size;
     ck_assert_ptr_null(machine_snapshot(&machine, &size));
 }
-END_TEST
 
-START_TEST(test_what_stays_packed_is_found)
+TEST(test_what_stays_packed_is_found)
 {
     ck_assert(adopt());
     ck_assert_uint_eq(machine.policy->n_services + machine.policy->n_checks, 0);
@@ -216,9 +215,8 @@ START_TEST(test_what_stays_packed_is_found)
         ck_assert(walk.is_broken || walk.at == walk.end);
     }
 }
-END_TEST
 
-START_TEST(test_facts_reach_the_core)
+TEST(test_facts_reach_the_core)
 {
     open_granted();
     ck_assert_str_eq(machine.policy_digest, "d1");
@@ -226,7 +224,6 @@ START_TEST(test_facts_reach_the_core)
     ck_assert_uint_eq(machine.index, 3);
     ck_assert_int_eq(core_vip(machine.core, 0)->holder, 0);
 }
-END_TEST
 
 /* A policy that asks for observers. */
 static void open_counted(void)
@@ -236,7 +233,7 @@ static void open_counted(void)
     count_up();
 }
 
-START_TEST(test_a_census_reaches_the_core)
+TEST(test_a_census_reaches_the_core)
 {
     open_counted();
     apply_fact(&counted.fact);
@@ -253,7 +250,6 @@ START_TEST(test_a_census_reaches_the_core)
     wanted = (struct census){50, 6, 7, {30}, {0}, {0}};
     ck_assert_mem_eq(census, &wanted, sizeof(wanted));
 }
-END_TEST
 
 static void check_census_refused(void)
 {
@@ -266,7 +262,7 @@ static void check_census_refused(void)
     count_up();
 }
 
-START_TEST(test_a_census_that_is_too_long_is_refused)
+TEST(test_a_census_that_is_too_long_is_refused)
 {
     open_counted();
     counted.check.n_votes = 4;
@@ -282,7 +278,6 @@ START_TEST(test_a_census_that_is_too_long_is_refused)
     ck_assert_uint_eq(core_check_more(machine.core, core_check(machine.core, 1))->census.watchers,
                       50);
 }
-END_TEST
 
 static void reach_from(uint32_t author, uint64_t run, uint64_t sequence, bool reachable)
 {
@@ -301,7 +296,7 @@ static void reach_from(uint32_t author, uint64_t run, uint64_t sequence, bool re
 }
 
 /* A controller that did not hear what became of its facts sends them again, in order. */
-START_TEST(test_what_is_sent_again_changes_nothing)
+TEST(test_what_is_sent_again_changes_nothing)
 {
     struct machine other;
     struct errbuf e = {.text = ""};
@@ -331,10 +326,9 @@ START_TEST(test_what_is_sent_again_changes_nothing)
     ck_assert_uint_gt(effects.count, 0);
     free(bytes);
 }
-END_TEST
 
 /* A controller that started anew; what it had sent before arrives behind what it sends now. */
-START_TEST(test_what_comes_of_an_earlier_run_is_too_late)
+TEST(test_what_comes_of_an_earlier_run_is_too_late)
 {
     open_granted();
     reach_from(2, 70, 1, false);
@@ -349,10 +343,9 @@ START_TEST(test_what_comes_of_an_earlier_run_is_too_late)
     reach_from(2, 71, 2, true);
     ck_assert_uint_eq(effects.count, 0);
 }
-END_TEST
 
 /* Members come and go, more than there are places: those that speak are remembered. */
-START_TEST(test_authors_that_speak_are_remembered)
+TEST(test_authors_that_speak_are_remembered)
 {
     open_granted();
     for (uint32_t id = 4; id < 100; id++) {
@@ -365,7 +358,6 @@ START_TEST(test_authors_that_speak_are_remembered)
         ck_assert_uint_eq(effects.count, 0);
     }
 }
-END_TEST
 
 static void check_policy_refused(const char *text)
 {
@@ -376,7 +368,7 @@ static void check_policy_refused(const char *text)
     draw_up();
 }
 
-START_TEST(test_policies_that_are_not_whole_are_refused)
+TEST(test_policies_that_are_not_whole_are_refused)
 {
     open_granted();
     parts.policy.version = 2;
@@ -408,9 +400,8 @@ START_TEST(test_policies_that_are_not_whole_are_refused)
     check_policy_refused("'n1' is not in the new policy but may still hold 10.0.0.1");
     ck_assert(adopt());
 }
-END_TEST
 
-START_TEST(test_times_that_no_clock_tells_are_refused)
+TEST(test_times_that_no_clock_tells_are_refused)
 {
     open_granted();
     int64_t at_ms = machine.core->at_ms;
@@ -426,9 +417,8 @@ START_TEST(test_times_that_no_clock_tells_are_refused)
     ck_assert_uint_eq(effects.count, 1);
     ck_assert_int_eq(effects.lines[0].event, EVENT_REFUSED);
 }
-END_TEST
 
-START_TEST(test_snapshot_and_restore)
+TEST(test_snapshot_and_restore)
 {
     struct machine other;
     struct errbuf e = {.text = ""};
@@ -449,10 +439,9 @@ START_TEST(test_snapshot_and_restore)
     free(again);
     machine_close(&other);
 }
-END_TEST
 
 /* Protobuf lets the last one count; there has to be room for it. */
-START_TEST(test_names_that_are_written_twice)
+TEST(test_names_that_are_written_twice)
 {
     char name[] = "\x28xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx";
     ProtobufCMessageUnknownField again = {.tag = 1,
@@ -465,7 +454,6 @@ START_TEST(test_names_that_are_written_twice)
     ck_assert_str_eq(service_name(core_service(machine.core, 0)), name + 1);
     ck_assert_str_eq(core_check_id(machine.core, core_check(machine.core, 1)), name + 1);
 }
-END_TEST
 
 static void change_your_mind(void)
 {
@@ -483,7 +471,7 @@ static void change_your_mind(void)
 
 /* What a controller has that was there when the policy changed, and one that begins with a snapshot
  * of that: they decide alike for ever only if it is the same. */
-START_TEST(test_who_comes_later_has_the_same)
+TEST(test_who_comes_later_has_the_same)
 {
     struct machine other;
     struct errbuf e = {.text = ""};
@@ -505,10 +493,9 @@ START_TEST(test_who_comes_later_has_the_same)
     machine_close(&other);
     free(bytes);
 }
-END_TEST
 
 /* It came as a file, and is not copied. */
-START_TEST(test_a_policy_that_is_at_hand)
+TEST(test_a_policy_that_is_at_hand)
 {
     struct machine other;
     struct errbuf e = {.text = ""};
@@ -548,7 +535,6 @@ START_TEST(test_a_policy_that_is_at_hand)
     free(state);
     free(again);
 }
-END_TEST
 
 static uint64_t random_state = 2024;
 
@@ -560,7 +546,7 @@ static uint32_t number(uint32_t below)
     return (uint32_t)(random_state >> 32) % below;
 }
 
-START_TEST(test_damaged_snapshots_change_nothing)
+TEST(test_damaged_snapshots_change_nothing)
 {
     struct errbuf e;
     size_t size;
@@ -582,9 +568,8 @@ START_TEST(test_damaged_snapshots_change_nothing)
     }
     free(bytes);
 }
-END_TEST
 
-START_TEST(test_garbage_in_the_log_is_refused_and_said)
+TEST(test_garbage_in_the_log_is_refused_and_said)
 {
     uint8_t bytes[200];
     open_granted();
@@ -606,7 +591,6 @@ START_TEST(test_garbage_in_the_log_is_refused_and_said)
         machine_apply(&machine, ++next_index, 1, bytes, size, &effects, NULL);
     }
 }
-END_TEST
 
 static void apply_damaged(uint8_t *bytes, size_t size)
 {
@@ -620,7 +604,7 @@ static void apply_damaged(uint8_t *bytes, size_t size)
 }
 
 /* Real entries with a byte changed: nearer to what the core believes than noise is. */
-START_TEST(test_damaged_entries_never_break_the_core)
+TEST(test_damaged_entries_never_break_the_core)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
     Ephor__Outcome outcome = EPHOR__OUTCOME__INIT;
@@ -637,35 +621,5 @@ START_TEST(test_damaged_entries_never_break_the_core)
     count_up();
     apply_damaged(bytes, ephor__fact__pack(&counted.fact, bytes));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("machine");
-    TCase *t = tcase_create("machine");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, test_facts_before_the_first_policy);
-    tcase_add_test(t, test_facts_reach_the_core);
-    tcase_add_test(t, test_what_stays_packed_is_found);
-    tcase_add_test(t, test_a_census_reaches_the_core);
-    tcase_add_test(t, test_a_census_that_is_too_long_is_refused);
-    tcase_add_test(t, test_policies_that_are_not_whole_are_refused);
-    tcase_add_test(t, test_times_that_no_clock_tells_are_refused);
-    tcase_add_test(t, test_snapshot_and_restore);
-    tcase_add_test(t, test_names_that_are_written_twice);
-    tcase_add_test(t, test_who_comes_later_has_the_same);
-    tcase_add_test(t, test_a_policy_that_is_at_hand);
-    tcase_add_test(t, test_what_is_sent_again_changes_nothing);
-    tcase_add_test(t, test_what_comes_of_an_earlier_run_is_too_late);
-    tcase_add_test(t, test_authors_that_speak_are_remembered);
-    tcase_add_test(t, test_damaged_snapshots_change_nothing);
-    tcase_add_test(t, test_garbage_in_the_log_is_refused_and_said);
-    tcase_add_test(t, test_damaged_entries_never_break_the_core);
-    tcase_set_timeout(t, 60);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -2,10 +2,10 @@
 #include "orchestrator/machine/machine.h"
 #include "orchestrator/machine/policy/policy_pack.h"
 
+#include "tests/harness/harness.h"
 #include "tests/unit/big_policy.h"
 #include "tests/unit/deadline.h"
 
-#include <check.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/resource.h>
@@ -95,7 +95,7 @@ static void say(int32_t first, int32_t count)
     apply_fact(&fact);
 }
 
-START_TEST(test_a_large_policy_is_adopted_in_no_time)
+TEST(test_a_large_policy_is_adopted_in_no_time)
 {
     char seventh[ID_SIZE];
     int64_t first_ms = adopt(big_policy(SERVICES, false), "a");
@@ -122,9 +122,8 @@ START_TEST(test_a_large_policy_is_adopted_in_no_time)
     ASSERT_IN_TIME(same_ms < ADOPTION_MAX_MS);
     ASSERT_IN_TIME(turned_ms < ADOPTION_MAX_MS);
 }
-END_TEST
 
-START_TEST(test_every_name_is_found)
+TEST(test_every_name_is_found)
 {
     adopt(big_policy(300, true), "a");
     const struct core *core = machine.core;
@@ -136,7 +135,6 @@ START_TEST(test_every_name_is_found)
     ck_assert_int_eq(core_find_service(core, ""), NONE);
     ck_assert_int_eq(core_find_node(core, "n21"), NONE);
 }
-END_TEST
 
 static Ephor__Policy *with_addresses(Ephor__Policy *policy)
 {
@@ -177,7 +175,7 @@ static void reach(char *node)
 }
 
 /* JOURNALED. One entry places all services of a node. */
-START_TEST(test_the_journal_names_every_move_of_an_entry)
+TEST(test_the_journal_names_every_move_of_an_entry)
 {
     enum { MOVES = 2 * EFFECTS_MAX };
     int moves = 0;
@@ -191,11 +189,10 @@ START_TEST(test_the_journal_names_every_move_of_an_entry)
     ck_assert_int_eq(moves, MOVES);
     ck_assert_uint_eq(effects.dropped, 0);
 }
-END_TEST
 
 #ifndef __SANITIZE_ADDRESS__ /* it takes address space as it likes */
 /* The others adopt it: whoever cannot must not go on with the old one. _i: MiB that are left. */
-START_TEST(test_without_memory_it_ends_and_refuses_nothing)
+TEST(test_without_memory_it_ends_and_refuses_nothing, .first = 3, .rows = 9, .signal = SIGABRT)
 {
     Ephor__Policy *policy = big_policy(2 * SERVICES, false);
     struct rlimit limit;
@@ -208,26 +205,6 @@ START_TEST(test_without_memory_it_ends_and_refuses_nothing)
     ck_assert_int_eq(setrlimit(RLIMIT_AS, &limit), 0);
     adopt(policy, "a");
 }
-END_TEST
 #endif
 
-int main(void)
-{
-    Suite *suite = suite_create("machine, large");
-    TCase *tcase = tcase_create("machine, large");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_set_timeout(tcase, 120);
-    tcase_add_test(tcase, test_a_large_policy_is_adopted_in_no_time);
-    tcase_add_test(tcase, test_every_name_is_found);
-    tcase_add_test(tcase, test_the_journal_names_every_move_of_an_entry);
-#ifndef __SANITIZE_ADDRESS__
-    tcase_add_loop_test_raise_signal(tcase, test_without_memory_it_ends_and_refuses_nothing,
-                                     SIGABRT, 3, 12);
-#endif
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -1,5 +1,6 @@
 /* Checks of types smtp, imap and pop3 against Dovecot, which speaks all of them; and what servers
  * say in trouble. */
+#include "tests/harness/harness.h"
 #include "tests/unit/dovecot_fixture.h"
 
 enum { SMTP = DOVECOT_SMTP, IMAP = DOVECOT_IMAP, POP3 = DOVECOT_POP3, KINDS = DOVECOT_SERVICES };
@@ -53,7 +54,7 @@ static const struct observation *ask(int kind, uint16_t port, const char *tls, c
     return observe(&t, &check);
 }
 
-START_TEST(servers_answer)
+TEST(servers_answer, .omit = !box_need_dovecot())
 {
     pid_t pid = start_dovecot("yes");
     for (int i = 0; i < KINDS; i++) {
@@ -65,7 +66,6 @@ START_TEST(servers_answer)
     }
     server_stop(pid);
 }
-END_TEST
 
 static void use_password(const char *password)
 {
@@ -76,7 +76,7 @@ static void use_password(const char *password)
     t.context.n_secrets = 1;
 }
 
-START_TEST(users_log_in)
+TEST(users_log_in, .omit = !box_need_dovecot())
 {
     pid_t pid = start_dovecot("yes");
     for (int i = IMAP; i < KINDS; i++) {
@@ -89,9 +89,8 @@ START_TEST(users_log_in)
     }
     server_stop(pid);
 }
-END_TEST
 
-START_TEST(passwords_need_tls)
+TEST(passwords_need_tls, .omit = !box_need_dovecot())
 {
     pid_t pid = start_dovecot("yes");
     host[strlen(host) - 1] = '2'; /* not where we come from: Dovecot takes that for a secure way */
@@ -103,18 +102,16 @@ START_TEST(passwords_need_tls)
     }
     server_stop(pid);
 }
-END_TEST
 
-START_TEST(starttls_is_missing)
+TEST(starttls_is_missing, .omit = !box_need_dovecot())
 {
     pid_t pid = start_dovecot("no");
     for (int i = 0; i < KINDS; i++)
         ASSERT_OBSERVED(ask(i, ports[i], "start", ""), CRITICAL, "wrong", "it does not support ST");
     server_stop(pid);
 }
-END_TEST
 
-START_TEST(trouble_is_told)
+TEST(trouble_is_told)
 {
     static const struct {
         int kind;
@@ -156,10 +153,9 @@ START_TEST(trouble_is_told)
         ASSERT_OBSERVED(observe_said(&t, &check, NULL, "", true), CRITICAL, "hung", "no answer");
     }
 }
-END_TEST
 
 /* Of a server with trouble of its own nobody may think that only the password is wrong. */
-START_TEST(logins_fail_for_all)
+TEST(logins_fail_for_all)
 {
     char user[] = "user=joe";
     char *params[] = {user};
@@ -174,10 +170,9 @@ START_TEST(logins_fail_for_all)
                                  false),
                     CRITICAL, "wrong", "no user can log in at the moment: '-ERR [SYS/TEMP]");
 }
-END_TEST
 
 /* Told by who refuses; a machine with a mail server of its own tells nothing here. */
-START_TEST(ports_are_known)
+TEST(ports_are_known)
 {
     static const char *const wanted[KINDS][2] = {
         {"port 25", "port 465"}, {"port 143", "port 993"}, {"port 110", "port 995"}};
@@ -188,10 +183,9 @@ START_TEST(ports_are_known)
                 ck_assert_ptr_nonnull(strstr(o->output, wanted[i][has_tls]));
         }
 }
-END_TEST
 
 /* Somebody on the way could have said it, as much of it as they like. */
-START_TEST(nothing_counts_between_starttls_and_tls)
+TEST(nothing_counts_between_starttls_and_tls)
 {
     static const char *const begins[KINDS] = {"220 x\r\n250 STARTTLS\r\n220 go\r\n",
                                               "* OK\r\n* CAPABILITY STARTTLS\r\ne1 OK\r\ne2 OK\r\n",
@@ -206,30 +200,10 @@ START_TEST(nothing_counts_between_starttls_and_tls)
         ASSERT_OBSERVED(observe_said(&t, &check, NULL, say, true), CRITICAL, "protocol", "no TLS");
     }
 }
-END_TEST
 
-int main(void)
+static bool prepare_suite(void)
 {
-    if (!need_program("openssl", "openssl"))
-        return needs_status(0);
-    Suite *suite = suite_create("mail");
-    TCase *tests = tcase_create("observations");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 120);
-    if (box_need_dovecot()) {
-        tcase_add_test(tests, servers_answer);
-        tcase_add_test(tests, users_log_in);
-        tcase_add_test(tests, passwords_need_tls);
-        tcase_add_test(tests, starttls_is_missing);
-    }
-    tcase_add_test(tests, trouble_is_told);
-    tcase_add_test(tests, logins_fail_for_all);
-    tcase_add_test(tests, ports_are_known);
-    tcase_add_test(tests, nothing_counts_between_starttls_and_tls);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
+    return need_program("openssl", "openssl");
 }
+
+SUITE(.prepare = prepare_suite, .setup = set_up, .teardown = tear_down);

@@ -1,7 +1,7 @@
 /* The name by which this machine sends e-mail. */
 #include "orchestrator/status/notify/mail_domain.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 static void assert_name(const char *host, const char *canonical, const char *mailname,
@@ -12,25 +12,11 @@ static void assert_name(const char *host, const char *canonical, const char *mai
     ck_assert_str_eq(name, wanted);
 }
 
-START_TEST(the_first_with_a_domain)
+TEST(the_first_with_a_domain)
 {
     assert_name("c1.example.org", "", "example.net", "c1.example.org");
     assert_name("c1", "c1.example.org", "example.net", "c1.example.org");
     assert_name("c1", "c1", "example.net", "example.net");
     assert_name("c1", "localhost.localdomain", "", "");
     assert_name("c1", "", "a b.example.net", "");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("mail_domain");
-    TCase *tests = tcase_create("names");
-    tcase_add_test(tests, the_first_with_a_domain);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,6 +3,7 @@
 #include "tests/unit/actor_fixture.h"
 
 #include "orchestrator/base/buf.h"
+#include "tests/harness/harness.h"
 
 enum { MANY = 1000, TOO_MANY = 20000 };
 
@@ -28,7 +29,7 @@ static void hold_steadily(const char *ready)
     hear_held("10.0.0.1@eth0");
 }
 
-START_TEST(test_an_unchanged_line_is_repeated_with_a_new_date)
+TEST(test_an_unchanged_line_is_repeated_with_a_new_date, .rows = 3)
 {
     static const char *const ready[] = {"nft ephor-node", "- ephor-node the kernel lacks nftables",
                                         "nft repeat"};
@@ -44,18 +45,16 @@ START_TEST(test_an_unchanged_line_is_repeated_with_a_new_date)
     ck_assert_int_eq(told(), -1);
     close_lease();
 }
-END_TEST
 
-START_TEST(test_an_older_shell_gets_every_line_in_full)
+TEST(test_an_older_shell_gets_every_line_in_full, .rows = 2)
 {
     hold_steadily(_i == 0 ? "nft" : "- nft is not installed");
     beat();
     wait_sent("hold 3 7 b1 5300 310 =10.0.0.1@eth0\n");
     close_lease();
 }
-END_TEST
 
-START_TEST(test_a_shell_with_many_addresses_may_answer_later)
+TEST(test_a_shell_with_many_addresses_may_answer_later, .rows = 4)
 {
     open_lease();
     pending.is_held = true;
@@ -66,9 +65,8 @@ START_TEST(test_a_shell_with_many_addresses_may_answer_later)
     ck_assert_int_eq(lease_sender_is_silent(&node), _i < 3);
     close_lease();
 }
-END_TEST
 
-START_TEST(test_a_change_is_sent_in_full)
+TEST(test_a_change_is_sent_in_full, .rows = 6)
 {
     static const char *const lines[] = {
         "hold 3 7 b1 5400 410 =10.0.0.1@eth0\n", "hold 3 7 b1 5300 310 ~10.0.0.1@eth0/5300\n",
@@ -86,10 +84,9 @@ START_TEST(test_a_change_is_sent_in_full)
     wait_sent(lines[_i]);
     close_lease();
 }
-END_TEST
 
 /* The node only extends by a repeated line, and reports a release only for a full one. */
-START_TEST(test_a_line_that_acquires_or_releases_is_not_repeated)
+TEST(test_a_line_that_acquires_or_releases_is_not_repeated, .rows = 2)
 {
     open_lease();
     node.has_program = true;
@@ -99,10 +96,9 @@ START_TEST(test_a_line_that_acquires_or_releases_is_not_repeated)
     wait_sent("hold 2 ");
     close_lease();
 }
-END_TEST
 
 /* WAIT-OUT */
-START_TEST(test_a_repeated_line_is_a_promise)
+TEST(test_a_repeated_line_is_a_promise)
 {
     hold_steadily("nft ephor-node");
     promised()->end_ms = 0;
@@ -111,9 +107,8 @@ START_TEST(test_a_repeated_line_is_a_promise)
     ck_assert_int_eq(promised()->end_ms, node.received_ms + lease_wait_ms(3000, false));
     close_lease();
 }
-END_TEST
 
-START_TEST(test_same_stands_for_the_addresses_of_the_last_held)
+TEST(test_same_stands_for_the_addresses_of_the_last_held)
 {
     hold_steadily("nft ephor-node");
     pending.kind = EPHOR__ORDER_KIND__RELEASE;
@@ -124,10 +119,9 @@ START_TEST(test_same_stands_for_the_addresses_of_the_last_held)
     ck_assert_int_eq(told(), EPHOR__RESULT__RESULT_DONE);
     close_lease();
 }
-END_TEST
 
 /* ONE-HOLDER: it would confirm every release. */
-START_TEST(test_same_is_refused_without_a_held_or_from_an_older_shell)
+TEST(test_same_is_refused_without_a_held_or_from_an_older_shell, .rows = 2)
 {
     open_lease();
     node.retry = timer_new(actor.loop, on_beat, NULL);
@@ -142,7 +136,6 @@ START_TEST(test_same_is_refused_without_a_held_or_from_an_older_shell)
     timer_free(node.retry);
     close_lease();
 }
-END_TEST
 
 /* ---------------------------------------------------------------- long lines */
 
@@ -160,7 +153,7 @@ static struct pending_order *owe_many(size_t count)
     return many;
 }
 
-START_TEST(test_one_line_names_a_thousand_addresses)
+TEST(test_one_line_names_a_thousand_addresses)
 {
     struct buf held;
     open_lease();
@@ -178,10 +171,9 @@ START_TEST(test_one_line_names_a_thousand_addresses)
     free(many);
     close_lease();
 }
-END_TEST
 
 /* What the node has comes first: to leave it out would take it away. */
-START_TEST(test_what_does_not_fit_into_a_line_is_not_what_is_held)
+TEST(test_what_does_not_fit_into_a_line_is_not_what_is_held)
 {
     open_lease();
     struct pending_order *many = owe_many(TOO_MANY);
@@ -194,7 +186,6 @@ START_TEST(test_what_does_not_fit_into_a_line_is_not_what_is_held)
     free(many);
     close_lease();
 }
-END_TEST
 
 /* ---------------------------------------------------------------- outcomes */
 
@@ -218,7 +209,7 @@ static struct pending_order *acquire_many(size_t count)
 }
 
 /* Controllers with earlier rules would read only the first outcome of a fact. */
-START_TEST(test_outcomes_share_facts_if_all_controllers_know_that)
+TEST(test_outcomes_share_facts_if_all_controllers_know_that, .rows = 2)
 {
     size_t facts = 0, outcomes = 0;
     actor.rules = RULES_MANY_ADDRESSES - (uint32_t)_i;
@@ -237,10 +228,9 @@ START_TEST(test_outcomes_share_facts_if_all_controllers_know_that)
     free(many);
     close_lease();
 }
-END_TEST
 
 /* WAIT-OUT: a release must not be confirmed by the outcome of another order. */
-START_TEST(test_outcomes_that_differ_do_not_share_a_fact)
+TEST(test_outcomes_that_differ_do_not_share_a_fact, .rows = 3)
 {
     struct outcomes outcomes = {.first = NULL};
     actor.rules = RULES_MANY_ADDRESSES;
@@ -256,29 +246,5 @@ START_TEST(test_outcomes_that_differ_do_not_share_a_fact)
     ck_assert_uint_eq(actor.reports->fact->outcome->n_more_orders, 0);
     ck_assert_ptr_nonnull(actor.reports->next);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("many holds");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_loop_test(all, test_an_unchanged_line_is_repeated_with_a_new_date, 0, 3);
-    tcase_add_loop_test(all, test_an_older_shell_gets_every_line_in_full, 0, 2);
-    tcase_add_loop_test(all, test_a_shell_with_many_addresses_may_answer_later, 0, 4);
-    tcase_add_loop_test(all, test_a_change_is_sent_in_full, 0, 6);
-    tcase_add_loop_test(all, test_a_line_that_acquires_or_releases_is_not_repeated, 0, 2);
-    tcase_add_test(all, test_a_repeated_line_is_a_promise);
-    tcase_add_test(all, test_same_stands_for_the_addresses_of_the_last_held);
-    tcase_add_loop_test(all, test_same_is_refused_without_a_held_or_from_an_older_shell, 0, 2);
-    tcase_add_test(all, test_one_line_names_a_thousand_addresses);
-    tcase_add_test(all, test_what_does_not_fit_into_a_line_is_not_what_is_held);
-    tcase_add_loop_test(all, test_outcomes_share_facts_if_all_controllers_know_that, 0, 2);
-    tcase_add_loop_test(all, test_outcomes_that_differ_do_not_share_a_fact, 0, 3);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -1,5 +1,6 @@
 /* The dependency map, and "if this fails now". */
 #include "orchestrator/status/map/map.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/view_fixture.h"
 
 static struct play play;
@@ -53,7 +54,7 @@ static struct map *arrange(const struct page_request *request)
     return map;
 }
 
-START_TEST(a_small_map_has_every_object_and_few_crossings)
+TEST(a_small_map_has_every_object_and_few_crossings)
 {
     open_shop(0);
     struct map *map = arrange(&(struct page_request){.path = "/map"});
@@ -63,9 +64,8 @@ START_TEST(a_small_map_has_every_object_and_few_crossings)
     ck_assert_uint_le(map_count_crossings(map), 8);
     map_free(map);
 }
-END_TEST
 
-START_TEST(the_focus_follows_dependencies_in_both_directions)
+TEST(the_focus_follows_dependencies_in_both_directions)
 {
     open_shop(0);
     struct map *map = arrange(&(struct page_request){.service = "database"});
@@ -76,9 +76,8 @@ START_TEST(the_focus_follows_dependencies_in_both_directions)
     ck_assert_str_eq(map->objects[map->focus].name, "cache-ip1");
     map_free(map);
 }
-END_TEST
 
-START_TEST(one_failed_service_of_10000_has_its_own_box)
+TEST(one_failed_service_of_10000_has_its_own_box)
 {
     struct core *core = open_shop(10000);
     core_service(core, core_find_service(core, "customer-04711"))->verdict = STATE_WARNING;
@@ -88,10 +87,9 @@ START_TEST(one_failed_service_of_10000_has_its_own_box)
     ck_assert_uint_eq(map->boxes[find(map, "database")->box].count, 1);
     map_free(map);
 }
-END_TEST
 
 /* Also with cycles, which different relations can form. */
-START_TEST(any_graph_fits)
+TEST(any_graph_fits, .rows = 7)
 {
     struct core *core = open_shop(10U << _i);
     uint32_t seed = (uint32_t)_i, count = core->shape.services;
@@ -108,9 +106,8 @@ START_TEST(any_graph_fits)
     map_free(arrange(&(struct page_request){.node = "db1"}));
     map_free(arrange(&(struct page_request){.service = "nothing"}));
 }
-END_TEST
 
-START_TEST(the_forecast_follows_the_state)
+TEST(the_forecast_follows_the_state)
 {
     play_open_well(&play);
     ck_assert(page_says(&play, "/nodes/n1", "1 service moves."));
@@ -120,33 +117,13 @@ START_TEST(the_forecast_follows_the_state)
     ck_assert(page_says(&play, "/nodes/n1", "1 service stays down."));
     ck_assert(page_says(&play, "/forecast/services/web", "ephorctl resume"));
 }
-END_TEST
 
-START_TEST(a_large_policy_is_simulated_on_request_only)
+TEST(a_large_policy_is_simulated_on_request_only)
 {
     open_shop(200);
     ck_assert(page_says(&play, "/nodes/db1", "href=\"/forecast/nodes/db1\">Simulate this failure"));
     ck_assert(!page_says(&play, "/nodes/db1", "A simulation of the rules"));
     ck_assert(page_says(&play, "/forecast/nodes/db1", "A simulation of the rules"));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("map");
-    TCase *tcase = tcase_create("all");
-    tcase_add_checked_fixture(tcase, NULL, close_play);
-    tcase_set_timeout(tcase, 120);
-    tcase_add_test(tcase, a_small_map_has_every_object_and_few_crossings);
-    tcase_add_test(tcase, the_focus_follows_dependencies_in_both_directions);
-    tcase_add_test(tcase, one_failed_service_of_10000_has_its_own_box);
-    tcase_add_loop_test(tcase, any_graph_fits, 0, 7);
-    tcase_add_test(tcase, the_forecast_follows_the_state);
-    tcase_add_test(tcase, a_large_policy_is_simulated_on_request_only);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.teardown = close_play);

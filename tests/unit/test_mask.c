@@ -2,8 +2,8 @@
 #include "orchestrator/base/mask.h"
 
 #include "orchestrator/base/text.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,7 +26,7 @@ static void forget(void)
     mask_renew();
 }
 
-START_TEST(each_part_of_a_secret_is_hidden)
+TEST(each_part_of_a_secret_is_hidden)
 {
     mask_add_lines(
         "# notes\nurl = https://hooks.example.org/services/SB0123456/SXyz98765?key=S0123456789\n"
@@ -38,7 +38,6 @@ START_TEST(each_part_of_a_secret_is_hidden)
     ck_assert_str_eq(masked("login of ann with Swordfish-7"), "login of ann with *");
     ck_assert_str_eq(masked("hooks.example.org says no"), "hooks.example.org says no");
 }
-END_TEST
 
 static const struct {
     const char *file, *secret;
@@ -64,16 +63,15 @@ static const struct {
     {"-----BEGIN KEY-----\nb3BlbnNzaC1r\nZXktdjEAAA==\n-----END KEY-----\n", "ZXktdjEAAA=="},
 };
 
-START_TEST(secrets_are_found_in_files)
+TEST(secrets_are_found_in_files, .rows = COUNT_OF(files))
 {
     char text[128];
     mask_add_lines(files[_i].file);
     text_format(text, sizeof(text), "invalid token %s!", files[_i].secret);
     ck_assert_str_eq(masked(text), "invalid token *!");
 }
-END_TEST
 
-START_TEST(words_and_names_stay)
+TEST(words_and_names_stay)
 {
     mask_add_lines("url=https://hooks.example.org/services/SB0123456/SXyz98765\npassword=postgres\n"
                    "login=Administrator\nport=vm-web01\nip=10.0.0.111\ntopic=shop-frontend-prod\n"
@@ -89,7 +87,6 @@ START_TEST(words_and_names_stay)
                        "Negotiate, please\"}";
     ck_assert_str_eq(masked(text), text);
 }
-END_TEST
 
 /* JSON, URLs, forms, HTML, and bytes as Python prints them. */
 static const char *const escaped[] = {
@@ -102,26 +99,24 @@ static const char *const escaped[] = {
     "Swordfish \"7\"/\\xc3\\xa4&\\xf0\\x9f\\x98\\x80",
 };
 
-START_TEST(escaped_forms_are_hidden)
+TEST(escaped_forms_are_hidden, .rows = COUNT_OF(escaped))
 {
     char text[128];
     add("Swordfish \"7\"/ä&😀");
     text_format(text, sizeof(text), "100%% \\ & (%s) %%4", escaped[_i]);
     ck_assert_str_eq(masked(text), "100% \\ & (*) %4");
 }
-END_TEST
 
 /* Of "a:", "an:" and "ann:" before the password; what remains encodes only the user. */
-START_TEST(base64_is_hidden_after_any_user)
+TEST(base64_is_hidden_after_any_user)
 {
     add("Swordfish-7");
     ck_assert_str_eq(masked("Basic YTpTd29yZGZpc2gtNw== is wrong"), "Basic YT*== is wrong");
     ck_assert_str_eq(masked("Basic YW46U3dvcmRmaXNoLTc= is wrong"), "Basic YW4*= is wrong");
     ck_assert_str_eq(masked("Basic YW5uOlN3b3JkZmlzaC03 is wrong"), "Basic YW5uO* is wrong");
 }
-END_TEST
 
-START_TEST(beginnings_are_hidden)
+TEST(beginnings_are_hidden)
 {
     char cut[20];
     const char *answer = "invalid token Xk29fjs0Qm-1234567890";
@@ -133,9 +128,8 @@ START_TEST(beginnings_are_hidden)
     ck_assert_str_eq(masked("wrong password postgres-"), "wrong password *");
     ck_assert_str_eq(masked("postgres is running"), "postgres is running");
 }
-END_TEST
 
-START_TEST(performance_data_keeps_its_numbers)
+TEST(performance_data_keeps_its_numbers)
 {
     char output[] = "PIN 12345678, Sword|fish=7 | sent=123456789B;12345678 Xk29fjs0Qm=1";
     add("12345678");
@@ -144,9 +138,8 @@ START_TEST(performance_data_keeps_its_numbers)
     mask_plugin_output(output);
     ck_assert_str_eq(output, "PIN *, * | sent=123456789B;12345678 *=1");
 }
-END_TEST
 
-START_TEST(what_is_short_is_no_secret)
+TEST(what_is_short_is_no_secret)
 {
     char end[] = {'1', '2', '3', '4', '5', '6', '7'}, copy[16]; /* without a terminator */
     add("ann");
@@ -156,9 +149,8 @@ START_TEST(what_is_short_is_no_secret)
     mask_sanitize(copy, sizeof(copy), end, sizeof(end));
     ck_assert_str_eq(copy, "1234567");
 }
-END_TEST
 
-START_TEST(a_replaced_secret_is_hidden_until_the_next_reload)
+TEST(a_replaced_secret_is_hidden_until_the_next_reload)
 {
     add("Swordfish-7");
     add("Xk29fjs0Qm");
@@ -168,9 +160,8 @@ START_TEST(a_replaced_secret_is_hidden_until_the_next_reload)
     mask_renew();
     ck_assert_str_eq(masked("Swordfish-7 Xk29fjs0Qm"), "Swordfish-7 *");
 }
-END_TEST
 
-START_TEST(thousands_of_secrets_are_hidden)
+TEST(thousands_of_secrets_are_hidden)
 {
     char secret[32];
     for (unsigned i = 0; i < 5000; i++) {
@@ -179,27 +170,5 @@ START_TEST(thousands_of_secrets_are_hidden)
     }
     ck_assert_str_eq(masked(secret), "*");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("mask");
-    TCase *tests = tcase_create("mask");
-    tcase_add_checked_fixture(tests, NULL, forget);
-    tcase_add_test(tests, each_part_of_a_secret_is_hidden);
-    tcase_add_loop_test(tests, secrets_are_found_in_files, 0, sizeof(files) / sizeof(files[0]));
-    tcase_add_test(tests, words_and_names_stay);
-    tcase_add_loop_test(tests, escaped_forms_are_hidden, 0, sizeof(escaped) / sizeof(escaped[0]));
-    tcase_add_test(tests, base64_is_hidden_after_any_user);
-    tcase_add_test(tests, beginnings_are_hidden);
-    tcase_add_test(tests, performance_data_keeps_its_numbers);
-    tcase_add_test(tests, what_is_short_is_no_secret);
-    tcase_add_test(tests, a_replaced_secret_is_hidden_until_the_next_reload);
-    tcase_add_test(tests, thousands_of_secrets_are_hidden);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.teardown = forget);

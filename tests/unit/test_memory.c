@@ -1,7 +1,7 @@
 /* Free memory goes back to the system, whatever else comes and goes meanwhile. */
 #include "orchestrator/sys/process/memory.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,7 +39,7 @@ static void *use_for_a_moment(void)
     return stays;
 }
 
-START_TEST(free_memory_goes_back)
+TEST(free_memory_goes_back)
 {
     struct memory memory = {0};
     memory_tidy(&memory);
@@ -53,7 +53,7 @@ START_TEST(free_memory_goes_back)
     }
 }
 
-START_TEST(what_ends_meanwhile_hides_nothing)
+TEST(what_ends_meanwhile_hides_nothing)
 {
     struct memory memory = {0};
     size_t before = resident();
@@ -66,21 +66,12 @@ START_TEST(what_ends_meanwhile_hides_nothing)
     free(stays);
 }
 
-int main(void)
+static bool prepare_suite(void)
 {
     memory_init();
     void *volatile first = malloc(1);
     free(first);
-    if (mallinfo2().arena == 0)
-        return 77; /* a sanitizer has a heap of its own */
-    Suite *suite = suite_create("memory");
-    TCase *tests = tcase_create("tidy");
-    tcase_add_test(tests, free_memory_goes_back);
-    tcase_add_test(tests, what_ends_meanwhile_hides_nothing);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
+    return need_that(mallinfo2().arena != 0, "the heap of glibc, which a sanitizer replaces");
 }
+
+SUITE(.prepare = prepare_suite);

@@ -5,10 +5,10 @@
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/pki.h"
 #include "orchestrator/sys/pki/pki_trust.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/deadline.h"
 
 #include <arpa/inet.h>
-#include <check.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -267,7 +267,7 @@ static void start_all(void)
 
 /* ---------------------------------------------------------------- tests: who is linked */
 
-START_TEST(controllers_link_and_show_their_certificates)
+TEST(controllers_link_and_show_their_certificates)
 {
     struct pki_info info, by;
     start_all();
@@ -279,7 +279,6 @@ START_TEST(controllers_link_and_show_their_certificates)
     ck_assert_ptr_null(mesh_certificate(nodes[0].mesh, 1));
     ck_assert_ptr_null(mesh_certificate(nodes[0].mesh, 9));
 }
-END_TEST
 
 static bool is_told_of_another_cluster(void)
 {
@@ -287,7 +286,7 @@ static bool is_told_of_another_cluster(void)
            strstr(link_text(1, 2), "it belongs to another cluster") != NULL;
 }
 
-START_TEST(a_controller_of_another_cluster_is_refused)
+TEST(a_controller_of_another_cluster_is_refused)
 {
     struct tls_identity *identity = identity_of(&nodes[1]);
     start(&nodes[0]);
@@ -296,7 +295,6 @@ START_TEST(a_controller_of_another_cluster_is_refused)
     ck_assert(!is_linked(1, 2) && !is_linked(2, 1));
     tls_identity_free(identity);
 }
-END_TEST
 
 static bool is_told_of_a_copy(void)
 {
@@ -309,7 +307,7 @@ static bool is_linked_again(void)
 }
 
 /* A process that was started anew is let in, and a copy of one that still runs takes its place. */
-START_TEST(a_controller_that_runs_twice_is_refused)
+TEST(a_controller_that_runs_twice_is_refused)
 {
     struct node copy = {.id = 2, .run = 7, .own = nodes[1].own, .trust = nodes[1].trust};
     nodes[1].run = 5;
@@ -325,7 +323,6 @@ START_TEST(a_controller_that_runs_twice_is_refused)
     WAIT(is_told_of_a_copy);
     stop(&copy);
 }
-END_TEST
 
 static bool are_ca_refusals_counted(void)
 {
@@ -334,7 +331,7 @@ static bool are_ca_refusals_counted(void)
            strstr(link_text(1, 2), "not signed by this cluster's CA") != NULL;
 }
 
-START_TEST(a_certificate_of_another_ca_is_refused)
+TEST(a_certificate_of_another_ca_is_refused)
 {
     char *both;
     ck_assert_int_eq(pki_trust_join(next_ca.cert_pem, ca.cert_pem, &both, &e), ERR_OK);
@@ -347,7 +344,6 @@ START_TEST(a_certificate_of_another_ca_is_refused)
     ck_assert_uint_eq(mesh_counts(nodes[0].mesh).accepted, 0);
     free(both);
 }
-END_TEST
 
 static int64_t brief_wall_s;
 
@@ -363,7 +359,7 @@ static bool is_told_of_expiry(void)
            mesh_counts(nodes[0].mesh).bad_certificates >= 2;
 }
 
-START_TEST(an_expired_certificate_is_refused_until_it_is_renewed)
+TEST(an_expired_certificate_is_refused_until_it_is_renewed)
 {
     brief_wall_s = now_wall_ms() / 1000 + 2;
     issue(&nodes[1], &ca, brief_wall_s);
@@ -378,7 +374,6 @@ START_TEST(an_expired_certificate_is_refused_until_it_is_renewed)
     reload(&nodes[1]);
     WAIT(have_heard);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- tests: new certificates */
 
@@ -387,7 +382,7 @@ static bool lacks_a_certificate(void)
     return strstr(link_text(2, 1), "this controller has no usable certificate") != NULL;
 }
 
-START_TEST(links_come_with_the_certificate)
+TEST(links_come_with_the_certificate)
 {
     start(&nodes[0]);
     start_as(&nodes[1], NULL, 77);
@@ -396,7 +391,6 @@ START_TEST(links_come_with_the_certificate)
     reload(&nodes[1]);
     WAIT(have_heard);
 }
-END_TEST
 
 static int64_t renewed_wall_s;
 
@@ -418,7 +412,7 @@ static bool are_old_links_gone(void)
 }
 
 /* While links are made anew the old ones carry on: there is no moment without. */
-START_TEST(a_new_certificate_is_shown_without_a_gap)
+TEST(a_new_certificate_is_shown_without_a_gap)
 {
     start_all();
     always = are_linked;
@@ -434,7 +428,6 @@ START_TEST(a_new_certificate_is_shown_without_a_gap)
     nodes[1].frames[3] = MESH_CHANNELS;
     WAIT(have_heard);
 }
-END_TEST
 
 static bool is_told_of_old_links(void)
 {
@@ -448,7 +441,7 @@ static bool is_nothing_told(void)
 }
 
 /* Renewed before the others trust the new CA: the old links stay, and it is told. */
-START_TEST(a_certificate_that_nobody_takes_costs_no_link)
+TEST(a_certificate_that_nobody_takes_costs_no_link)
 {
     char *both;
     start_all();
@@ -468,7 +461,6 @@ START_TEST(a_certificate_that_nobody_takes_costs_no_link)
     WAIT(are_old_links_gone);
     free(both);
 }
-END_TEST
 
 static bool is_told_of_the_loss(void)
 {
@@ -477,7 +469,7 @@ static bool is_told_of_the_loss(void)
 }
 
 /* ... as long as they last; then the new one has to do. */
-START_TEST(a_link_that_is_lost_comes_back_with_the_newest)
+TEST(a_link_that_is_lost_comes_back_with_the_newest)
 {
     char *both;
     start(&nodes[0]);
@@ -495,7 +487,6 @@ START_TEST(a_link_that_is_lost_comes_back_with_the_newest)
     WAIT(have_heard);
     free(both);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- tests: a new CA */
 
@@ -515,7 +506,7 @@ static bool all_show_the_wanted_ca(void)
 
 /* Trust both; renew; trust the new one only: one controller after the other, and at no moment is
  * one link missing. */
-START_TEST(a_ca_is_replaced_without_a_gap)
+TEST(a_ca_is_replaced_without_a_gap)
 {
     struct pki_info info;
     char *both;
@@ -546,28 +537,5 @@ START_TEST(a_ca_is_replaced_without_a_gap)
     start_all();
     free(both);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("mesh");
-    TCase *tc = tcase_create("mesh");
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_set_timeout(tc, 2.0 * DEADLINE_MS / 1000);
-    tcase_add_test(tc, controllers_link_and_show_their_certificates);
-    tcase_add_test(tc, a_controller_of_another_cluster_is_refused);
-    tcase_add_test(tc, a_controller_that_runs_twice_is_refused);
-    tcase_add_test(tc, a_certificate_of_another_ca_is_refused);
-    tcase_add_test(tc, an_expired_certificate_is_refused_until_it_is_renewed);
-    tcase_add_test(tc, links_come_with_the_certificate);
-    tcase_add_test(tc, a_new_certificate_is_shown_without_a_gap);
-    tcase_add_test(tc, a_certificate_that_nobody_takes_costs_no_link);
-    tcase_add_test(tc, a_link_that_is_lost_comes_back_with_the_newest);
-    tcase_add_test(tc, a_ca_is_replaced_without_a_gap);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up, .teardown = tear_down, .timeout_s = 2 * DEADLINE_MS / 1000);

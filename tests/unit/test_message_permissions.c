@@ -1,7 +1,7 @@
 /* What a process that somebody took over could get done: SECURITY.md has the same table. */
 #include "orchestrator/quorum/peers/message_permissions.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 static struct callers callers;
@@ -44,7 +44,7 @@ static void set_up(void)
 enum { PROPOSE = EPHOR__MESSAGE__BODY_PROPOSE, LAST_BODY = 200, LAST_FACT = 200 };
 
 /* All kinds of messages and facts that there are, but for these. */
-START_TEST(nothing_else_is_taken)
+TEST(nothing_else_is_taken)
 {
     static const struct {
         Ephor__Role role;
@@ -78,9 +78,8 @@ START_TEST(nothing_else_is_taken)
         }
     }
 }
-END_TEST
 
-START_TEST(people_are_taken_at_their_word)
+TEST(people_are_taken_at_their_word)
 {
     static const struct {
         int body, fact;
@@ -106,9 +105,8 @@ START_TEST(people_are_taken_at_their_word)
         judge_on_word(EPHOR__ROLE__STATUS, PROPOSE, EPHOR__FACT__BODY_OPINIONS, "admin"),
         ERR_DENIED);
 }
-END_TEST
 
-START_TEST(only_an_admin_makes_a_roll_advance)
+TEST(only_an_admin_makes_a_roll_advance)
 {
     for (int verb = 0; verb < 10; verb++) {
         bool halts = verb == EPHOR__ROLL_VERB__ROLL_PAUSE || verb == EPHOR__ROLL_VERB__ROLL_CANCEL;
@@ -119,9 +117,8 @@ START_TEST(only_an_admin_makes_a_roll_advance)
                          halts ? ERR_OK : ERR_DENIED);
     }
 }
-END_TEST
 
-START_TEST(logins_and_links_have_only_the_configured_rights)
+TEST(logins_and_links_have_only_the_configured_rights)
 {
     Ephor__SilenceRequest silence = {.ticket = 1};
     Ephor__Fact fact = {.body_case = EPHOR__FACT__BODY_SILENCE_REQUEST,
@@ -143,21 +140,5 @@ START_TEST(logins_and_links_have_only_the_configured_rights)
                          may ? ERR_OK : ERR_DENIED);
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("authority");
-    TCase *tests = tcase_create("authority");
-    tcase_add_checked_fixture(tests, set_up, NULL);
-    tcase_add_test(tests, nothing_else_is_taken);
-    tcase_add_test(tests, people_are_taken_at_their_word);
-    tcase_add_test(tests, only_an_admin_makes_a_roll_advance);
-    tcase_add_test(tests, logins_and_links_have_only_the_configured_rights);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up);

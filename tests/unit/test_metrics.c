@@ -4,6 +4,7 @@
 #include "orchestrator/status/api/reply.h"
 #include "orchestrator/status/metrics/metrics.h"
 #include "orchestrator/sys/results.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/feed_fixture.h"
 
 #include <ctype.h>
@@ -72,7 +73,7 @@ static void check_form(const struct buf *out)
     }
 }
 
-START_TEST(observers_are_counted_where_some_look)
+TEST(observers_are_counted_where_some_look)
 {
     struct play play;
     struct buf out;
@@ -90,7 +91,6 @@ START_TEST(observers_are_counted_where_some_look)
     buf_close(&out);
     feed_close(&play.feed);
 }
-END_TEST
 
 /* The check of the address asks who answers for it: what was answered here. */
 static void answer_of_holder(struct play *play, uint8_t state, const char *reason,
@@ -103,7 +103,7 @@ static void answer_of_holder(struct play *play, uint8_t state, const char *reaso
     results_write(play->feed.results, 5, &result);
 }
 
-START_TEST(holders_are_counted_where_they_are_seen)
+TEST(holders_are_counted_where_they_are_seen)
 {
     static const char state[] = "ephor_check_state_code{check=\"vip/web-ip/answers\"}";
     struct play play;
@@ -129,9 +129,8 @@ START_TEST(holders_are_counted_where_they_are_seen)
     buf_close(&out);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(the_form_is_right)
+TEST(the_form_is_right)
 {
     struct play play;
     struct buf out;
@@ -161,7 +160,6 @@ START_TEST(the_form_is_right)
     buf_close(&out);
     feed_close(&play.feed);
 }
-END_TEST
 
 /* The samples of both formats are the same lines in the same order. */
 static void check_same(const struct buf *text, const struct buf *open)
@@ -185,7 +183,7 @@ static void check_same(const struct buf *text, const struct buf *open)
     ck_assert_int_eq(*b, '\0');
 }
 
-START_TEST(both_formats_have_the_same_series)
+TEST(both_formats_have_the_same_series)
 {
     static const char end[] = "\n# EOF\n";
     struct play play;
@@ -204,9 +202,8 @@ START_TEST(both_formats_have_the_same_series)
     buf_close(&open);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(what_has_no_room_is_left_out_as_a_whole)
+TEST(what_has_no_room_is_left_out_as_a_whole)
 {
     struct play play;
     struct buf whole, cut;
@@ -221,9 +218,8 @@ START_TEST(what_has_no_room_is_left_out_as_a_whole)
     buf_close(&cut);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(the_client_chooses)
+TEST(the_client_chooses)
 {
     static const char prometheus[] =
         "application/openmetrics-text;version=1.0.0,application/openmetrics-text;version=0.0.1;"
@@ -237,10 +233,9 @@ START_TEST(the_client_chooses)
     ck_assert_int_eq(metrics_choose("application/openmetrics-text;q=0"), METRICS_TEXT);
     ck_assert_int_eq(metrics_choose("application/openmetrics-text-like,,;q="), METRICS_TEXT);
 }
-END_TEST
 
 /* Every label that a family has is in the table, and every family in the page of documentation. */
-START_TEST(the_documentation_says_the_same)
+TEST(the_documentation_says_the_same)
 {
     struct buf wanted;
     char page[64 * 1024];
@@ -257,7 +252,6 @@ START_TEST(the_documentation_says_the_same)
                   "doc/metrics.md has to end with\n%s", buf_string(&wanted));
     buf_close(&wanted);
 }
-END_TEST
 
 static void result_of(struct play *play, uint32_t check, const char *perfdata)
 {
@@ -274,7 +268,7 @@ static void open_with_results(struct play *play)
     close(fd);
 }
 
-START_TEST(performance_data_are_in_base_units)
+TEST(performance_data_are_in_base_units)
 {
     struct play play;
     struct buf out;
@@ -302,9 +296,8 @@ START_TEST(performance_data_are_in_base_units)
     buf_close(&out);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(results_that_are_good_for_ever_are_never_stale)
+TEST(results_that_are_good_for_ever_are_never_stale)
 {
     struct play play;
     struct buf out;
@@ -320,9 +313,8 @@ START_TEST(results_that_are_good_for_ever_are_never_stale)
     buf_close(&out);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(a_check_without_results_is_stale)
+TEST(a_check_without_results_is_stale)
 {
     struct play play;
     struct buf out;
@@ -347,9 +339,8 @@ START_TEST(a_check_without_results_is_stale)
     buf_close(&out);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(durations_are_counted_by_name)
+TEST(durations_are_counted_by_name)
 {
     struct play play;
     struct buf out;
@@ -371,9 +362,8 @@ START_TEST(durations_are_counted_by_name)
     buf_close(&out);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(certificates_end)
+TEST(certificates_end)
 {
     struct play play;
     struct buf out;
@@ -400,9 +390,8 @@ START_TEST(certificates_end)
     buf_close(&out);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(nothing_is_known_at_first)
+TEST(nothing_is_known_at_first)
 {
     struct play play = {.at_ms = 0};
     struct buf out;
@@ -413,9 +402,8 @@ START_TEST(nothing_is_known_at_first)
     buf_close(&out);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(moves_and_orders_are_counted)
+TEST(moves_and_orders_are_counted)
 {
     struct play play;
     struct buf out;
@@ -449,7 +437,6 @@ START_TEST(moves_and_orders_are_counted)
     buf_close(&out);
     feed_close(&play.feed);
 }
-END_TEST
 
 static void play_failover(struct play *play)
 {
@@ -459,7 +446,7 @@ static void play_failover(struct play *play)
         ;
 }
 
-START_TEST(what_comes_again_is_not_counted_again)
+TEST(what_comes_again_is_not_counted_again)
 {
     struct play play;
     struct buf out;
@@ -498,9 +485,8 @@ START_TEST(what_comes_again_is_not_counted_again)
     buf_close(&out);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(states_and_switches_follow)
+TEST(states_and_switches_follow)
 {
     struct play play;
     struct buf out;
@@ -518,33 +504,4 @@ START_TEST(states_and_switches_follow)
     has_line(&out, "ephor_service_healthy_members{service=\"web\"} 1");
     buf_close(&out);
     feed_close(&play.feed);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("metrics");
-    TCase *tcase = tcase_create("metrics");
-    tcase_add_test(tcase, observers_are_counted_where_some_look);
-    tcase_add_test(tcase, holders_are_counted_where_they_are_seen);
-    tcase_add_test(tcase, the_form_is_right);
-    tcase_add_test(tcase, both_formats_have_the_same_series);
-    tcase_add_test(tcase, what_has_no_room_is_left_out_as_a_whole);
-    tcase_add_test(tcase, the_client_chooses);
-    tcase_add_test(tcase, the_documentation_says_the_same);
-    tcase_add_test(tcase, performance_data_are_in_base_units);
-    tcase_add_test(tcase, a_check_without_results_is_stale);
-    tcase_add_test(tcase, results_that_are_good_for_ever_are_never_stale);
-    tcase_add_test(tcase, durations_are_counted_by_name);
-    tcase_add_test(tcase, certificates_end);
-    tcase_add_test(tcase, nothing_is_known_at_first);
-    tcase_add_test(tcase, moves_and_orders_are_counted);
-    tcase_add_test(tcase, what_comes_again_is_not_counted_again);
-    tcase_add_test(tcase, states_and_switches_follow);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

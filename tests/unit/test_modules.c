@@ -1,6 +1,7 @@
 /* Shared objects with kinds of checks: the example of ephor-plugins(7), taken from there, and those
  * that cannot be used. */
 #include "checks/kinds.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/server_fixture.h"
 
 static struct observe t;
@@ -31,7 +32,7 @@ static Ephor__Check check_of(const char *module)
     return check;
 }
 
-START_TEST(the_example_works)
+TEST(the_example_works)
 {
     Ephor__Check check = check_of("queue");
     ASSERT_OBSERVED(observe_said(&t, &check, "LENGTH orders\n", "17\n", false), OK, "",
@@ -44,9 +45,8 @@ START_TEST(the_example_works)
     ASSERT_OBSERVED(observe_said(&t, &check, "LENGTH orders\n", "1", false), CRITICAL, "closed",
                     "closed");
 }
-END_TEST
 
-START_TEST(what_cannot_be_used_is_told)
+TEST(what_cannot_be_used_is_told)
 {
     Ephor__Check newer = check_of("newer"), missing = check_of("missing");
     char wanted[64];
@@ -56,19 +56,5 @@ START_TEST(what_cannot_be_used_is_told)
     ASSERT_OBSERVED(observe(&t, &newer), UNKNOWN, "unsupported", wanted);
     ASSERT_OBSERVED(observe(&t, &missing), UNKNOWN, "unsupported", "missing.so");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("modules");
-    TCase *tests = tcase_create("modules");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, the_example_works);
-    tcase_add_test(tests, what_cannot_be_used_is_told);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -1,5 +1,6 @@
 /* Checks of type mysql against a real MariaDB: as a stranger, as a user, of a replica, and in the
  * states in which it takes nobody. */
+#include "tests/harness/harness.h"
 #include "tests/unit/database_fixture.h"
 
 #include <sched.h>
@@ -94,7 +95,7 @@ static pid_t start_with_user(struct question *q, const char *folder, const char 
     return pid;
 }
 
-START_TEST(a_stranger_is_answered)
+TEST(a_stranger_is_answered)
 {
     struct question q;
     QUESTION(&q, "mysql", free_port(), NULL);
@@ -117,9 +118,8 @@ START_TEST(a_stranger_is_answered)
     q.check.timeout_ms = 5000;
     ASSERT_OBSERVED(observe(&t.observe, &q.check), CRITICAL, "refused", "Connection refused");
 }
-END_TEST
 
-START_TEST(a_user_asks)
+TEST(a_user_asks)
 {
     struct question q;
     pid_t pid = start_with_user(&q, data, NULL);
@@ -148,7 +148,6 @@ START_TEST(a_user_asks)
     ASSERT_OBSERVED(ask_with(&t, &q, "hush"), CRITICAL, "hung", "connected, but no answer");
     database_stop(pid, SIGKILL);
 }
-END_TEST
 
 static void show_certificates(struct question *q, const struct clients *clients)
 {
@@ -163,7 +162,7 @@ static void show_certificates(struct question *q, const struct clients *clients)
                     "the server rejects the client certificate (unknown ca)");
 }
 
-START_TEST(a_server_without_tls_is_well)
+TEST(a_server_without_tls_is_well)
 {
     struct question q;
     pid_t pid = start_with_user(&q, data, "--skip-ssl");
@@ -173,9 +172,8 @@ START_TEST(a_server_without_tls_is_well)
     ASSERT_OBSERVED(ask_with(&t, &q, "hush"), CRITICAL, "wrong", "TLS");
     database_stop(pid, SIGKILL);
 }
-END_TEST
 
-START_TEST(certificates)
+TEST(certificates)
 {
     struct question q;
     struct clients clients;
@@ -208,9 +206,8 @@ START_TEST(certificates)
     database_free_clients(&clients);
     database_stop(pid, SIGKILL);
 }
-END_TEST
 
-START_TEST(a_replica_needs_its_primary)
+TEST(a_replica_needs_its_primary)
 {
     struct question of_primary, of_replica;
     char copy[96], source[160];
@@ -250,9 +247,8 @@ START_TEST(a_replica_needs_its_primary)
     ASSERT_OBSERVED(observe(&t.observe, &of_replica.check), CRITICAL, "wrong", "but read-only");
     database_stop(replica, SIGKILL);
 }
-END_TEST
 
-START_TEST(each_primary_is_heard)
+TEST(each_primary_is_heard)
 {
     struct question q;
     pid_t pid = start_with_user(&q, data, NULL);
@@ -268,9 +264,8 @@ START_TEST(each_primary_is_heard)
     ASSERT_OBSERVED(ask_with(&t, &q, "hush"), UNKNOWN, "refusal", "SLAVE MONITOR");
     database_stop(pid, SIGKILL);
 }
-END_TEST
 
-START_TEST(errors_that_concern_one_user)
+TEST(errors_that_concern_one_user)
 {
     static const struct {
         const char *change, *text;
@@ -291,10 +286,9 @@ START_TEST(errors_that_concern_one_user)
     }
     database_stop(pid, SIGKILL);
 }
-END_TEST
 
 /* Who was greeted has a place; one more is there for an administrator. */
-START_TEST(a_full_one_says_so)
+TEST(a_full_one_says_so)
 {
     struct question q;
     enum { PLACES = 11 };
@@ -317,7 +311,6 @@ START_TEST(a_full_one_says_so)
         close(guests[i]);
     database_stop(pid, SIGKILL);
 }
-END_TEST
 
 static void run_as_root(const char *const *argv)
 {
@@ -329,7 +322,7 @@ static void run_as_root(const char *const *argv)
 
 /* A host whose connections break off is shut out, whoever it is. Only one with a name, and not
  * localhost: it needs a network and a list of hosts of its own. */
-START_TEST(a_stranger_is_not_shut_out)
+TEST(a_stranger_is_not_shut_out)
 {
     struct question q;
     char host[] = "10.99.0.1";
@@ -374,9 +367,8 @@ START_TEST(a_stranger_is_not_shut_out)
     ASSERT_OBSERVED(o, UNKNOWN, "refusal", "it has blocked us");
     database_stop(pid, SIGKILL);
 }
-END_TEST
 
-START_TEST(trouble_is_told)
+TEST(trouble_is_told)
 {
     struct question q;
     static const char blocked[] = "\x0a\0\0\0\xff\x69\x04"
@@ -398,10 +390,9 @@ START_TEST(trouble_is_told)
         server_stop(pid);
     }
 }
-END_TEST
 
 /* It greets and says nothing to TLS: nobody waits for that but the check. */
-START_TEST(a_handshake_may_stop)
+TEST(a_handshake_may_stop)
 {
     struct question q;
     static const char greeting[] = "\x45\0\0\0\x0a" /* 69 bytes, version 10 */
@@ -417,9 +408,8 @@ START_TEST(a_handshake_may_stop)
         server_stop(pid);
     }
 }
-END_TEST
 
-START_TEST(a_run_is_given_up)
+TEST(a_run_is_given_up)
 {
     struct question q;
     pid_t pid = start_with_user(&q, data, NULL);
@@ -434,33 +424,11 @@ START_TEST(a_run_is_given_up)
     }
     database_stop(pid, SIGKILL);
 }
-END_TEST
 
-int main(void)
+static bool prepare_suite(void)
 {
-    if (!(need_program("mariadbd", "mariadb-server") & need_program("openssl", "openssl")))
-        return needs_status(0);
-    Suite *suite = suite_create("mysql");
-    TCase *tests = tcase_create("observations");
-    tcase_add_unchecked_fixture(tests, make_data, remove_data);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 120);
-    tcase_add_test(tests, a_stranger_is_answered);
-    tcase_add_test(tests, a_user_asks);
-    tcase_add_test(tests, a_server_without_tls_is_well);
-    tcase_add_test(tests, certificates);
-    tcase_add_test(tests, a_replica_needs_its_primary);
-    tcase_add_test(tests, each_primary_is_heard);
-    tcase_add_test(tests, errors_that_concern_one_user);
-    tcase_add_test(tests, a_full_one_says_so);
-    tcase_add_test(tests, a_stranger_is_not_shut_out);
-    tcase_add_test(tests, trouble_is_told);
-    tcase_add_test(tests, a_handshake_may_stop);
-    tcase_add_test(tests, a_run_is_given_up);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
+    return need_program("mariadbd", "mariadb-server") & need_program("openssl", "openssl");
 }
+
+SUITE(.prepare = prepare_suite, .setup_once = make_data, .teardown_once = remove_data,
+      .setup = set_up, .teardown = tear_down);

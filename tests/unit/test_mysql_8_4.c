@@ -1,4 +1,5 @@
 /* Checks of type mysql against MySQL 8.4, as its stand-in plays it: logins, and the role. */
+#include "tests/harness/harness.h"
 #include "tests/unit/mysql_8_4_fixture.h"
 
 static struct database t;
@@ -38,7 +39,7 @@ static const struct observation *ask(const struct mysql_server *server, const ch
     return o;
 }
 
-START_TEST(a_user_logs_in)
+TEST(a_user_logs_in)
 {
     static const char *const ways[] = {"tls=no", "tls=start"};
     for (int i = 0; i < 4; i++) {
@@ -51,17 +52,15 @@ START_TEST(a_user_logs_in)
                         "it refuses the login: Access denied for user 'ephor'");
     }
 }
-END_TEST
 
-START_TEST(a_stranger_is_answered)
+TEST(a_stranger_is_answered)
 {
     const struct mysql_server server = {0};
     ASSERT_OBSERVED(ask(&server, NULL, NULL, NULL, NULL), OK, "", "it answers");
     ASSERT_OBSERVED(ask(&server, NULL, "tls=start", NULL, NULL), OK, "", "it answers");
 }
-END_TEST
 
-START_TEST(a_full_one_says_so)
+TEST(a_full_one_says_so)
 {
     const struct mysql_server server = {.is_full = true};
     ASSERT_OBSERVED(ask(&server, NULL, NULL, NULL, NULL), CRITICAL, "wrong",
@@ -69,18 +68,16 @@ START_TEST(a_full_one_says_so)
     ASSERT_OBSERVED(ask(&server, "hush", "user=ephor", NULL, NULL), CRITICAL, "wrong",
                     "it does not serve: Too many connections");
 }
-END_TEST
 
 /* As after an upgrade from 8.0. */
-START_TEST(an_account_has_the_old_plugin)
+TEST(an_account_has_the_old_plugin)
 {
     const struct mysql_server server = {.has_native_account = true};
     ASSERT_OBSERVED(ask(&server, "hush", "user=ephor", NULL, NULL), UNKNOWN, "refusal",
                     "it refuses the login: Plugin 'mysql_native_password' is not loaded");
 }
-END_TEST
 
-START_TEST(roles)
+TEST(roles)
 {
     const struct mysql_server primary = {0}, read_only = {.is_super_read_only = true};
     struct mysql_server replica = {
@@ -106,26 +103,11 @@ START_TEST(roles)
     ASSERT_OBSERVED(ask(&replica, "hush", "user=ephor", "role=replica", NULL), CRITICAL, "wrong",
                     "it is a replica without a connection to its");
 }
-END_TEST
 
-int main(void)
+static bool prepare_suite(void)
 {
-    if (!need_program("openssl", "openssl"))
-        return needs_status(0);
-    Suite *suite = suite_create("mysql_8_4");
-    TCase *tests = tcase_create("observations");
-    tcase_add_unchecked_fixture(tests, make_folder, remove_folder);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 120);
-    tcase_add_test(tests, a_user_logs_in);
-    tcase_add_test(tests, a_stranger_is_answered);
-    tcase_add_test(tests, a_full_one_says_so);
-    tcase_add_test(tests, an_account_has_the_old_plugin);
-    tcase_add_test(tests, roles);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
+    return need_program("openssl", "openssl");
 }
+
+SUITE(.prepare = prepare_suite, .setup_once = make_folder, .teardown_once = remove_folder,
+      .setup = set_up, .teardown = tear_down);

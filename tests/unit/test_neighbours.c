@@ -1,5 +1,6 @@
 /* Who has an address on a link, and the MACs of machines: real ones, in namespaces. */
 #include "orchestrator/sys/net/macs.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/segment_fixture.h"
 
 #include <net/if.h>
@@ -68,7 +69,7 @@ static int find(const char *text, struct segment *segment)
     return segment_find(&address, segment);
 }
 
-START_TEST(routes_tell_the_link)
+TEST(routes_tell_the_link)
 {
     struct segment s;
     if (!segment_init())
@@ -92,9 +93,8 @@ START_TEST(routes_tell_the_link)
     ck_assert_int_eq(find("192.0.2.2", &s), ERR_OK);
     ck_assert_int_eq(find("192.0.2.3", &s), ERR_NOT_FOUND);
 }
-END_TEST
 
-START_TEST(a_link_without_carrier_is_told_from_none)
+TEST(a_link_without_carrier_is_told_from_none)
 {
     struct segment s;
     if (!segment_init())
@@ -104,9 +104,8 @@ START_TEST(a_link_without_carrier_is_told_from_none)
     ck_assert_int_eq(find("192.0.2.2", &s), ERR_CLOSED);
     ck_assert_str_eq(s.interface, "near");
 }
-END_TEST
 
-START_TEST(all_who_have_it_answer)
+TEST(all_who_have_it_answer)
 {
     if (!segment_init())
         return;
@@ -122,11 +121,10 @@ START_TEST(all_who_have_it_answer)
     ck_assert_uint_eq(v6.count, 2);
     ck_assert_int_ne(memcmp(v4.macs[0], v4.macs[1], MAC_SIZE), 0);
 }
-END_TEST
 
 /* Neither who has the address nor who only hears the question; of IPv6 the one who answers learns
  * whom to answer. */
-START_TEST(nobody_learns_anything_about_the_address)
+TEST(nobody_learns_anything_about_the_address)
 {
     if (!segment_init())
         return;
@@ -139,7 +137,6 @@ START_TEST(nobody_learns_anything_about_the_address)
     run_in(a, "test -z \"$(ip -4 neigh)\"");
     run_in(b, "test $(ip neigh | grep -c '100.*02:00:00:00:00:99 STALE') = 2");
 }
-END_TEST
 
 /* A frame of ARP or ICMPv6 from the network of `from`, byte by byte. */
 static void send_frame(pid_t from, const uint8_t *frame, size_t size)
@@ -176,7 +173,7 @@ static void send_arp(pid_t from, const uint8_t mac[MAC_SIZE], uint8_t operation,
     send_frame(from, frame, sizeof(frame));
 }
 
-START_TEST(only_answers_count)
+TEST(only_answers_count)
 {
     static const uint8_t all[MAC_SIZE] = {255, 255, 255, 255, 255, 255};
     if (!segment_init())
@@ -198,9 +195,8 @@ START_TEST(only_answers_count)
     ck_assert_int_eq(heard.macs[0][5], 7);
     neighbours_end(neighbours, &question);
 }
-END_TEST
 
-START_TEST(many_questions_share_a_socket)
+TEST(many_questions_share_a_socket)
 {
     enum { MANY = 200 };
     static struct question questions[MANY];
@@ -222,7 +218,6 @@ START_TEST(many_questions_share_a_socket)
         neighbours_end(neighbours, &questions[(i * 77) % MANY]);
     ck_assert_uint_eq(heard.count, 1);
 }
-END_TEST
 
 /* A question that comes before the machine is ready is asked again after five seconds. */
 enum { LEARNED_MS = 12000 };
@@ -243,7 +238,7 @@ static bool is_learned(void *data)
     return macs_owner(l->macs, &l->segment, l->host, l->mac) == l->wanted;
 }
 
-START_TEST(machines_are_known_by_their_macs)
+TEST(machines_are_known_by_their_macs)
 {
     if (!segment_init())
         return;
@@ -266,25 +261,5 @@ START_TEST(machines_are_known_by_their_macs)
     macs_learn(l.macs, &l.segment, "no-such-host.invalid");
     macs_free(l.macs);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("neighbours");
-    TCase *tests = tcase_create("neighbours");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, routes_tell_the_link);
-    tcase_add_test(tests, a_link_without_carrier_is_told_from_none);
-    tcase_add_test(tests, all_who_have_it_answer);
-    tcase_add_test(tests, nobody_learns_anything_about_the_address);
-    tcase_add_test(tests, only_answers_count);
-    tcase_add_test(tests, many_questions_share_a_socket);
-    tcase_add_test(tests, machines_are_known_by_their_macs);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -5,8 +5,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
-
-#include <check.h>
+#include "tests/harness/harness.h"
 
 enum { FIRST_MS = 10000, LONG_AGO_MS = 60000 };
 
@@ -63,7 +62,7 @@ static void fail_session(int err, const char *text)
     ops->on_close(node, err, text);
 }
 
-START_TEST(a_refused_login_is_not_repeated_at_once)
+TEST(a_refused_login_is_not_repeated_at_once)
 {
     Ephor__Node node = EPHOR__NODE__INIT, *nodes[] = {&node};
     Ephor__Policy policy = EPHOR__POLICY__INIT;
@@ -88,7 +87,6 @@ START_TEST(a_refused_login_is_not_repeated_at_once)
     outbox_close(&actor);
     loop_free(actor.loop);
 }
-END_TEST
 
 enum { CROWD = 100, URGENT = NODE_LOGINS_MAX + 3 };
 
@@ -112,7 +110,7 @@ static void adopt_crowd(void)
 }
 
 /* No node ever answers. */
-START_TEST(logins_are_limited_and_nodes_with_addresses_go_first)
+TEST(logins_are_limited_and_nodes_with_addresses_go_first)
 {
     login_count = urgent_count = 0;
     adopt_crowd();
@@ -128,19 +126,4 @@ START_TEST(logins_are_limited_and_nodes_with_addresses_go_first)
     }
     nodes_close(&actor);
     loop_free(actor.loop);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("node_login");
-    TCase *all = tcase_create("all");
-    tcase_add_test(all, a_refused_login_is_not_repeated_at_once);
-    tcase_add_test(all, logins_are_limited_and_nodes_with_addresses_go_first);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

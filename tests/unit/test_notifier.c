@@ -10,6 +10,7 @@
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/process/process.h"
 #include "orchestrator/sys/results.h"
+#include "tests/harness/harness.h"
 
 #include <unistd.h>
 
@@ -288,7 +289,7 @@ static void tell_problem(void)
 
 /* ---------------------------------------------------------------- tests */
 
-START_TEST(the_leader_tells_once_and_when_it_is_over)
+TEST(the_leader_tells_once_and_when_it_is_over)
 {
     pass(5);
     play_opinion(&play, WEB_ON_N2, STATE_CRITICAL, "it is <broken>");
@@ -320,7 +321,6 @@ START_TEST(the_leader_tells_once_and_when_it_is_over)
     pass(300);
     ck_assert_uint_eq(sent_count, 2);
 }
-END_TEST
 
 /* The active member of web goes down and comes back, all within a moment. */
 static void fall(void)
@@ -331,7 +331,7 @@ static void fall(void)
     budget_spend(&core_change_member(core, active)->falls, core->at_ms);
 }
 
-START_TEST(what_flaps_is_told_once_and_when_it_has_settled)
+TEST(what_flaps_is_told_once_and_when_it_has_settled)
 {
     struct service *web = core_service(play.feed.machine.core, 0);
     service_settings(web)->flaps_max = 3;
@@ -352,10 +352,9 @@ START_TEST(what_flaps_is_told_once_and_when_it_has_settled)
     ck_assert_uint_eq(sent_count, 2);
     ck_assert_int_eq(last()->kind, NOTICE_RECOVERY);
 }
-END_TEST
 
 /* And what was found before that was well again says nothing. */
-START_TEST(what_inhibited_by_another_service_waits_for_it)
+TEST(what_inhibited_by_another_service_waits_for_it)
 {
     enum { BATCH_ON_N2 = 2 };
     struct core *core = play.feed.machine.core;
@@ -385,9 +384,8 @@ START_TEST(what_inhibited_by_another_service_waits_for_it)
     ck_assert_uint_eq(sent_count, 3);
     ck_assert_str_ne(last()->object, "web");
 }
-END_TEST
 
-START_TEST(what_the_last_leader_sent_and_did_not_record_has_the_same_key)
+TEST(what_the_last_leader_sent_and_did_not_record_has_the_same_key)
 {
     tell_problem();
     arrive(ERR_OK);
@@ -403,7 +401,6 @@ START_TEST(what_the_last_leader_sent_and_did_not_record_has_the_same_key)
     pass(120);
     ck_assert_uint_eq(sent_count, 2);
 }
-END_TEST
 
 static const struct notified_receiver *ops(void)
 {
@@ -427,7 +424,7 @@ static void seat_two(void)
     controllers[0].presence = controllers[1].presence = PRESENCE_THERE;
 }
 
-START_TEST(the_next_leader_waits_for_what_the_last_one_sends)
+TEST(the_next_leader_waits_for_what_the_last_one_sends)
 {
     seat_two();
     tell_problem();
@@ -441,9 +438,8 @@ START_TEST(the_next_leader_waits_for_what_the_last_one_sends)
     ck_assert_uint_eq(sent_count, 1);
     ck_assert_str_eq(ops()->sender, "");
 }
-END_TEST
 
-START_TEST(nobody_waits_for_ever)
+TEST(nobody_waits_for_ever)
 {
     seat_two();
     tell_problem();
@@ -457,9 +453,8 @@ START_TEST(nobody_waits_for_ever)
     pass(20);
     ck_assert_uint_eq(sent_count, 3);
 }
-END_TEST
 
-START_TEST(others_learn_that_nothing_is_sent)
+TEST(others_learn_that_nothing_is_sent)
 {
     Ephor__FeedState state = EPHOR__FEED_STATE__INIT;
     tell_problem();
@@ -473,9 +468,8 @@ START_TEST(others_learn_that_nothing_is_sent)
     pass(1);
     ck_assert_str_eq(ops()->sender, "");
 }
-END_TEST
 
-START_TEST(a_log_that_takes_nothing_keeps_no_message)
+TEST(a_log_that_takes_nothing_keeps_no_message)
 {
     takes_senders = false;
     play_opinion(&play, WEB_ON_N2, STATE_CRITICAL, "broken");
@@ -484,9 +478,8 @@ START_TEST(a_log_that_takes_nothing_keeps_no_message)
     pass(3);
     ck_assert_uint_eq(sent_count, 1);
 }
-END_TEST
 
-START_TEST(a_sick_member_that_becomes_active_is_not_well)
+TEST(a_sick_member_that_becomes_active_is_not_well)
 {
     tell_problem();
     arrive(ERR_OK);
@@ -499,9 +492,8 @@ START_TEST(a_sick_member_that_becomes_active_is_not_well)
     pass_and_deliver(3 * AFTER_S);
     ck_assert(is_n2_over);
 }
-END_TEST
 
-START_TEST(nobody_else_tells)
+TEST(nobody_else_tells)
 {
     Ephor__FeedState state = EPHOR__FEED_STATE__INIT;
     state.term = 1;
@@ -515,9 +507,8 @@ START_TEST(nobody_else_tells)
     pass(20);
     ck_assert_uint_eq(sent_count, 1);
 }
-END_TEST
 
-START_TEST(what_does_not_arrive_is_sent_again_and_told_to_others)
+TEST(what_does_not_arrive_is_sent_again_and_told_to_others)
 {
     add_receiver("boss");
     play_opinion(&play, WEB_ON_N2, STATE_CRITICAL, "broken");
@@ -543,9 +534,8 @@ START_TEST(what_does_not_arrive_is_sent_again_and_told_to_others)
             strcmp(sent[i].receiver, "boss") == 0 && strcmp(sent[i].object, "receiver ops") == 0;
     ck_assert(is_told);
 }
-END_TEST
 
-START_TEST(a_minority_says_only_that_it_is_one)
+TEST(a_minority_says_only_that_it_is_one)
 {
     Ephor__FeedState state = EPHOR__FEED_STATE__INIT;
     state.term = 1;
@@ -572,7 +562,6 @@ START_TEST(a_minority_says_only_that_it_is_one)
     pass(600);
     ck_assert_uint_eq(sent_count, 2);
 }
-END_TEST
 
 static void observe(uint32_t check, enum state state)
 {
@@ -581,7 +570,7 @@ static void observe(uint32_t check, enum state state)
     results_write(play.feed.results, check, &result);
 }
 
-START_TEST(without_a_quorum_it_says_what_works_and_what_fails_later)
+TEST(without_a_quorum_it_says_what_works_and_what_fails_later)
 {
     int fd = results_create();
     play.feed.results = results_open(fd, true);
@@ -605,10 +594,9 @@ START_TEST(without_a_quorum_it_says_what_works_and_what_fails_later)
     pass(3600);
     ck_assert_uint_eq(sent_count, 2);
 }
-END_TEST
 
 /* This controller has the id 3, and reaches _i of those with lower ones. */
-START_TEST(survivors_take_turns)
+TEST(survivors_take_turns, .rows = 3)
 {
     play_quorum_loss(&play, 0);
     play.feed.controller = 3;
@@ -625,7 +613,6 @@ START_TEST(survivors_take_turns)
     pass(3600);
     ck_assert_uint_eq(sent_count, _i <= 1);
 }
-END_TEST
 
 static void restart_in(const char *dir)
 {
@@ -634,7 +621,7 @@ static void restart_in(const char *dir)
     notifier_set_dir(notifier, dir);
 }
 
-START_TEST(the_end_of_a_quorum_loss_is_sent_after_a_restart)
+TEST(the_end_of_a_quorum_loss_is_sent_after_a_restart)
 {
     char dir[] = "notifier-XXXXXX";
     ck_assert_ptr_nonnull(mkdtemp(dir));
@@ -649,9 +636,8 @@ START_TEST(the_end_of_a_quorum_loss_is_sent_after_a_restart)
     arrive(ERR_OK);
     ck_assert_int_eq(rmdir(dir), 0);
 }
-END_TEST
 
-START_TEST(a_relapse_is_told_when_it_lasts)
+TEST(a_relapse_is_told_when_it_lasts)
 {
     struct service *web = core_service(play.feed.machine.core, 0);
     web->verdict = STATE_CRITICAL;
@@ -667,9 +653,8 @@ START_TEST(a_relapse_is_told_when_it_lasts)
     ck_assert_int_eq(last()->kind, NOTICE_PROBLEM);
     ck_assert_int_eq(last()->state, STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(who_was_removed_is_not_cut_off)
+TEST(who_was_removed_is_not_cut_off)
 {
     Ephor__FeedState state = EPHOR__FEED_STATE__INIT;
     Ephor__Membership members = EPHOR__MEMBERSHIP__INIT;
@@ -690,10 +675,9 @@ START_TEST(who_was_removed_is_not_cut_off)
     pass(60);
     ck_assert_uint_eq(sent_count, 1);
 }
-END_TEST
 
 /* Also when there are more than a page has room for. */
-START_TEST(each_of_many_problems_has_its_name)
+TEST(each_of_many_problems_has_its_name)
 {
     notifier_free(notifier);
     feed_close(&play.feed);
@@ -714,9 +698,8 @@ START_TEST(each_of_many_problems_has_its_name)
         ck_assert_str_ne(proposed->notification->items[i]->object, "");
     stage_use_policy(NULL);
 }
-END_TEST
 
-START_TEST(a_try_is_answered_when_it_is_known)
+TEST(a_try_is_answered_when_it_is_known)
 {
     struct http_request *http = (struct http_request *)(void *)&answered;
     notifier_try(notifier, http, HANDLER_NOTIFY_TEST, "nobody", "root");
@@ -737,7 +720,6 @@ START_TEST(a_try_is_answered_when_it_is_known)
     ck_assert_uint_eq(answered, 500); /* nobody is left without an answer */
     begin();
 }
-END_TEST
 
 /* The log has that somebody knows of it. */
 static void acknowledge(const char *object)
@@ -752,7 +734,7 @@ static void acknowledge(const char *object)
     play_fact(&play, &fact);
 }
 
-START_TEST(a_warning_that_becomes_critical_after_it_was_acknowledged_is_told)
+TEST(a_warning_that_becomes_critical_after_it_was_acknowledged_is_told)
 {
     add_receiver("oncall");
     play.feed.machine.policy->receivers[1]->severity = EPHOR__STATE__STATE_CRITICAL;
@@ -770,9 +752,8 @@ START_TEST(a_warning_that_becomes_critical_after_it_was_acknowledged_is_told)
         is_oncall_told |= strcmp(sent[i].receiver, "oncall") == 0;
     ck_assert(is_oncall_told);
 }
-END_TEST
 
-START_TEST(a_critical_problem_stays_acknowledged)
+TEST(a_critical_problem_stays_acknowledged)
 {
     play_opinion(&play, PING_OF_N1, STATE_CRITICAL, "silent");
     pass_and_deliver(AFTER_S + 5);
@@ -785,10 +766,9 @@ START_TEST(a_critical_problem_stays_acknowledged)
     for (uint32_t i = before; i < sent_count; i++)
         ck_assert_str_ne(sent[i].object, "n1");
 }
-END_TEST
 
 /* A full disk is critical though nothing is moved for it. */
-START_TEST(checks_without_failover_have_their_own_severity)
+TEST(checks_without_failover_have_their_own_severity)
 {
     core_check(play.feed.machine.core, PING_OF_N1)->failover = false;
     play_opinion(&play, PING_OF_N1, STATE_CRITICAL, "/ is full");
@@ -799,9 +779,8 @@ START_TEST(checks_without_failover_have_their_own_severity)
     ck_assert_int_eq(last()->state, STATE_CRITICAL);
     ck_assert_ptr_nonnull(strstr(last()->text, ": / is full"));
 }
-END_TEST
 
-START_TEST(refused_recipients_are_told_to_the_others)
+TEST(refused_recipients_are_told_to_the_others)
 {
     tell_problem();
     done(done_data, last()->number, ERR_OK, true, "b@example.org is refused: 550 who?");
@@ -814,9 +793,8 @@ START_TEST(refused_recipients_are_told_to_the_others)
     pass_and_deliver(10 * AFTER_S);
     ck_assert_uint_eq(sent_count, 2);
 }
-END_TEST
 
-START_TEST(a_service_on_all_members_names_the_failing_check)
+TEST(a_service_on_all_members_names_the_failing_check)
 {
     struct view view;
     core_check(play.feed.machine.core, WEB_ON_N2)->failover = false;
@@ -829,9 +807,8 @@ START_TEST(a_service_on_all_members_names_the_failing_check)
     ck_assert(text_starts_with(web->text, "http fails on n2: / is full; 2 of 2 members work"));
     view_close(&view);
 }
-END_TEST
 
-START_TEST(a_try_that_arrives_ends_the_trouble)
+TEST(a_try_that_arrives_ends_the_trouble)
 {
     struct http_request *http = (struct http_request *)(void *)&answered;
     tell_problem();
@@ -859,42 +836,5 @@ START_TEST(a_try_that_arrives_ends_the_trouble)
     pass(AFTER_S + 1);
     ck_assert_uint_eq(sent_count, before + 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("notifier");
-    TCase *t = tcase_create("notifier");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, what_flaps_is_told_once_and_when_it_has_settled);
-    tcase_add_test(t, what_inhibited_by_another_service_waits_for_it);
-    tcase_add_test(t, the_leader_tells_once_and_when_it_is_over);
-    tcase_add_test(t, what_the_last_leader_sent_and_did_not_record_has_the_same_key);
-    tcase_add_test(t, the_next_leader_waits_for_what_the_last_one_sends);
-    tcase_add_test(t, nobody_waits_for_ever);
-    tcase_add_test(t, others_learn_that_nothing_is_sent);
-    tcase_add_test(t, a_log_that_takes_nothing_keeps_no_message);
-    tcase_add_test(t, a_sick_member_that_becomes_active_is_not_well);
-    tcase_add_test(t, nobody_else_tells);
-    tcase_add_test(t, what_does_not_arrive_is_sent_again_and_told_to_others);
-    tcase_add_test(t, a_minority_says_only_that_it_is_one);
-    tcase_add_test(t, without_a_quorum_it_says_what_works_and_what_fails_later);
-    tcase_add_loop_test(t, survivors_take_turns, 0, 3);
-    tcase_add_test(t, the_end_of_a_quorum_loss_is_sent_after_a_restart);
-    tcase_add_test(t, who_was_removed_is_not_cut_off);
-    tcase_add_test(t, a_relapse_is_told_when_it_lasts);
-    tcase_add_test(t, each_of_many_problems_has_its_name);
-    tcase_add_test(t, a_try_is_answered_when_it_is_known);
-    tcase_add_test(t, a_try_that_arrives_ends_the_trouble);
-    tcase_add_test(t, a_service_on_all_members_names_the_failing_check);
-    tcase_add_test(t, refused_recipients_are_told_to_the_others);
-    tcase_add_test(t, a_warning_that_becomes_critical_after_it_was_acknowledged_is_told);
-    tcase_add_test(t, a_critical_problem_stays_acknowledged);
-    tcase_add_test(t, checks_without_failover_have_their_own_severity);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
-}
+SUITE(.setup = setup, .teardown = teardown);

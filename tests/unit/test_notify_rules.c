@@ -4,8 +4,8 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/view/view.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <string.h>
 
 enum { SECOND = 1000, MINUTE = 60 * SECOND, HOUR = 60 * MINUTE, PROBLEMS_ROOM = 400 };
@@ -137,7 +137,7 @@ static void told(const char *object, enum state state)
 
 /* ---------------------------------------------------------------- the rules */
 
-START_TEST(a_problem_is_told_after_it_has_lasted)
+TEST(a_problem_is_told_after_it_has_lasted)
 {
     quiet();
     becomes("web", STATE_CRITICAL);
@@ -147,9 +147,8 @@ START_TEST(a_problem_is_told_after_it_has_lasted)
     ck_assert_uint_eq(owed.incident, 1);
     ck_assert_str_eq(next(), "");
 }
-END_TEST
 
-START_TEST(a_blip_is_never_told)
+TEST(a_blip_is_never_told)
 {
     becomes("web", STATE_CRITICAL);
     now_ms += 29 * SECOND;
@@ -158,9 +157,8 @@ START_TEST(a_blip_is_never_told)
     now_ms += HOUR;
     quiet();
 }
-END_TEST
 
-START_TEST(what_begins_together_is_one_message)
+TEST(what_begins_together_is_one_message)
 {
     becomes("web", STATE_WARNING);
     now_ms += 10 * SECOND;
@@ -169,9 +167,8 @@ START_TEST(what_begins_together_is_one_message)
     ck_assert_str_eq(next(), "problem db,web");
     ck_assert_str_eq(next(), "");
 }
-END_TEST
 
-START_TEST(nobody_waits_longer_than_group_wait_for_others)
+TEST(nobody_waits_longer_than_group_wait_for_others)
 {
     becomes("web", STATE_CRITICAL);
     now_ms += 29 * SECOND;
@@ -184,9 +181,8 @@ START_TEST(nobody_waits_longer_than_group_wait_for_others)
     ck_assert_str_eq(next(), "problem mail");
     ck_assert_uint_eq(owed.incident, 2);
 }
-END_TEST
 
-START_TEST(at_most_one_message_in_group_wait)
+TEST(at_most_one_message_in_group_wait)
 {
     ops.after_ms = 0;
     ops.group_wait_ms = 5 * MINUTE;
@@ -199,9 +195,8 @@ START_TEST(at_most_one_message_in_group_wait)
     quiet_for(5 * MINUTE);
     ck_assert_str_eq(next(), "recovery web ok");
 }
-END_TEST
 
-START_TEST(a_clock_that_is_set_back_silences_nobody)
+TEST(a_clock_that_is_set_back_silences_nobody)
 {
     told("web", STATE_CRITICAL);
     becomes("mail", STATE_CRITICAL);
@@ -213,9 +208,8 @@ START_TEST(a_clock_that_is_set_back_silences_nobody)
     quiet_for(30 * SECOND);
     ck_assert_str_eq(next(), "problem db");
 }
-END_TEST
 
-START_TEST(many_at_once_are_one_message)
+TEST(many_at_once_are_one_message)
 {
     char name[32];
     for (int i = 0; i < 300; i++) {
@@ -237,7 +231,6 @@ START_TEST(many_at_once_are_one_message)
     tell();
     quiet();
 }
-END_TEST
 
 /* So many messages, a `group_wait` apart, until nothing is owed; of how many problems. */
 static uint32_t count_told(uint32_t messages, enum state state)
@@ -254,7 +247,7 @@ static uint32_t count_told(uint32_t messages, enum state state)
     return count;
 }
 
-START_TEST(alertmanager_gets_each_of_many)
+TEST(alertmanager_gets_each_of_many)
 {
     char name[32];
     ops.kind = EPHOR__RECEIVER_KIND__ALERTMANAGER;
@@ -275,9 +268,8 @@ START_TEST(alertmanager_gets_each_of_many)
     now_ms += 30 * SECOND;
     ck_assert_uint_eq(count_told(3, STATE_OK), 90);
 }
-END_TEST
 
-START_TEST(worse_is_told_at_once_and_better_is_not)
+TEST(worse_is_told_at_once_and_better_is_not)
 {
     told("web", STATE_WARNING);
     now_ms += MINUTE;
@@ -290,9 +282,8 @@ START_TEST(worse_is_told_at_once_and_better_is_not)
     becomes("web", STATE_CRITICAL); /* that was said */
     ck_assert_str_eq(next(), "");
 }
-END_TEST
 
-START_TEST(what_is_as_bad_again_is_told_when_it_lasts)
+TEST(what_is_as_bad_again_is_told_when_it_lasts)
 {
     told("web", STATE_CRITICAL);
     now_ms += MINUTE;
@@ -305,9 +296,8 @@ START_TEST(what_is_as_bad_again_is_told_when_it_lasts)
     ck_assert_uint_eq(owed.incident, 1);
     quiet_for(4 * HOUR);
 }
-END_TEST
 
-START_TEST(what_lasts_is_reminded_of)
+TEST(what_lasts_is_reminded_of)
 {
     told("web", STATE_CRITICAL);
     now_ms += HOUR;
@@ -318,9 +308,8 @@ START_TEST(what_lasts_is_reminded_of)
     ops.repeat_ms = 0;
     quiet();
 }
-END_TEST
 
-START_TEST(what_is_acknowledged_is_not_told)
+TEST(what_is_acknowledged_is_not_told)
 {
     becomes("web", STATE_CRITICAL)->quiet = QUIET_ACKNOWLEDGED;
     now_ms += HOUR;
@@ -328,9 +317,8 @@ START_TEST(what_is_acknowledged_is_not_told)
     problem("web")->quiet = QUIET_MAINTENANCE;
     quiet();
 }
-END_TEST
 
-START_TEST(what_gets_worse_than_was_acknowledged_is_told)
+TEST(what_gets_worse_than_was_acknowledged_is_told)
 {
     becomes("web", STATE_CRITICAL)->quiet = QUIET_ACKNOWLEDGED;
     problem("web")->is_worse_than_known = true;
@@ -343,9 +331,8 @@ START_TEST(what_gets_worse_than_was_acknowledged_is_told)
     problem("web")->quiet = QUIET_ACKNOWLEDGED;
     ck_assert_str_eq(next(), "problem web");
 }
-END_TEST
 
-START_TEST(what_is_acknowledged_is_not_reminded_of)
+TEST(what_is_acknowledged_is_not_reminded_of)
 {
     told("web", STATE_WARNING);
     problem("web")->quiet = QUIET_ACKNOWLEDGED;
@@ -354,9 +341,8 @@ START_TEST(what_is_acknowledged_is_not_reminded_of)
     becomes("web", STATE_CRITICAL);
     quiet();
 }
-END_TEST
 
-START_TEST(what_outlasts_its_downtime_is_told_then)
+TEST(what_outlasts_its_downtime_is_told_then)
 {
     becomes("web", STATE_CRITICAL)->quiet = QUIET_DOWNTIME;
     now_ms += 2 * HOUR;
@@ -364,9 +350,8 @@ START_TEST(what_outlasts_its_downtime_is_told_then)
     problem("web")->quiet = QUIET_NOT;
     ck_assert_str_eq(next(), "problem web");
 }
-END_TEST
 
-START_TEST(an_escalation_hears_of_what_nobody_acknowledged)
+TEST(an_escalation_hears_of_what_nobody_acknowledged)
 {
     ops.after_ms = 15 * MINUTE;
     becomes("web", STATE_CRITICAL);
@@ -376,9 +361,8 @@ START_TEST(an_escalation_hears_of_what_nobody_acknowledged)
     quiet_for(5 * MINUTE);
     ck_assert_str_eq(next(), "problem web");
 }
-END_TEST
 
-START_TEST(whoever_was_told_hears_that_it_is_over)
+TEST(whoever_was_told_hears_that_it_is_over)
 {
     told("web", STATE_CRITICAL);
     problem("web")->quiet = QUIET_ACKNOWLEDGED; /* and so on: it makes no difference */
@@ -390,9 +374,8 @@ START_TEST(whoever_was_told_hears_that_it_is_over)
     ck_assert_uint_eq(owed.incident, 1);
     quiet();
 }
-END_TEST
 
-START_TEST(what_is_over_in_part_is_told_after_group_wait)
+TEST(what_is_over_in_part_is_told_after_group_wait)
 {
     becomes("web", STATE_CRITICAL);
     told("db", STATE_CRITICAL);
@@ -405,9 +388,8 @@ START_TEST(what_is_over_in_part_is_told_after_group_wait)
     ck_assert_str_eq(next(), "recovery db ok");
     quiet();
 }
-END_TEST
 
-START_TEST(what_inhibited_by_a_parent_is_not_told)
+TEST(what_inhibited_by_a_parent_is_not_told)
 {
     becomes("switch", STATE_CRITICAL);
     follows(becomes("web", STATE_CRITICAL), "switch", DEPENDENCE_FULL);
@@ -420,9 +402,8 @@ START_TEST(what_inhibited_by_a_parent_is_not_told)
     now_ms += MINUTE;
     ck_assert_str_eq(next(), "recovery switch ok");
 }
-END_TEST
 
-START_TEST(a_consequence_joins_the_incident_of_its_cause)
+TEST(a_consequence_joins_the_incident_of_its_cause)
 {
     told("n1", STATE_CRITICAL);
     now_ms += MINUTE;
@@ -438,9 +419,8 @@ START_TEST(a_consequence_joins_the_incident_of_its_cause)
     becomes("web", STATE_OK);
     ck_assert_str_eq(next(), "recovery n1 ok,web ok");
 }
-END_TEST
 
-START_TEST(a_pager_counts_the_time_in_which_a_problem_is_critical)
+TEST(a_pager_counts_the_time_in_which_a_problem_is_critical)
 {
     ops.severity = EPHOR__STATE__STATE_CRITICAL;
     becomes("web", STATE_WARNING);
@@ -457,9 +437,8 @@ START_TEST(a_pager_counts_the_time_in_which_a_problem_is_critical)
     ck_assert_str_eq(next(), "recovery web ok");
     quiet();
 }
-END_TEST
 
-START_TEST(what_inhibited_by_a_service_is_told_to_who_does_not_hear_of_that)
+TEST(what_inhibited_by_a_service_is_told_to_who_does_not_hear_of_that)
 {
     uint32_t services[] = {3, 5};
     becomes("db", STATE_CRITICAL)->service = 3;
@@ -478,9 +457,8 @@ START_TEST(what_inhibited_by_a_service_is_told_to_who_does_not_hear_of_that)
     ops.n_services = 1;
     ck_assert_str_eq(next(), "problem web");
 }
-END_TEST
 
-START_TEST(nobody_is_reminded_of_what_nobody_looks_at)
+TEST(nobody_is_reminded_of_what_nobody_looks_at)
 {
     told("web", STATE_CRITICAL);
     problem("web")->rests = true;
@@ -499,9 +477,8 @@ START_TEST(nobody_is_reminded_of_what_nobody_looks_at)
     now_ms += 30 * SECOND;
     ck_assert_str_eq(next(), "reminder web,db");
 }
-END_TEST
 
-START_TEST(outside_its_hours_nobody_is_told)
+TEST(outside_its_hours_nobody_is_told)
 {
     Ephor__Hours week = EPHOR__HOURS__INIT, night = EPHOR__HOURS__INIT, *hours[] = {&week, &night};
     week.days = 31; /* mon-fri */
@@ -527,9 +504,8 @@ START_TEST(outside_its_hours_nobody_is_told)
     ck_assert(!notify_is_open(&ops, (struct notify_time){MONDAY + 5 * HOUR, HOUR}));
     ck_assert(notify_is_open(&ops, (struct notify_time){MONDAY - HOUR, 0}));
 }
-END_TEST
 
-START_TEST(only_what_is_bad_enough_and_selected_is_told)
+TEST(only_what_is_bad_enough_and_selected_is_told)
 {
     uint32_t services[] = {3, 5};
     char *select[] = {(char *)(uintptr_t)"team=web"};
@@ -547,9 +523,8 @@ START_TEST(only_what_is_bad_enough_and_selected_is_told)
     now_ms += 30 * SECOND;
     ck_assert_str_eq(next(), "problem c,f");
 }
-END_TEST
 
-START_TEST(a_new_leader_says_nothing_twice)
+TEST(a_new_leader_says_nothing_twice)
 {
     told("web", STATE_CRITICAL);
     uint64_t number = owed.number;
@@ -566,9 +541,8 @@ START_TEST(a_new_leader_says_nothing_twice)
     ck_assert_uint_eq(
         notifications_notified(notifications_receiver(&notifications, "ops"), "db")->times, 1);
 }
-END_TEST
 
-START_TEST(it_is_explained)
+TEST(it_is_explained)
 {
     char text[LINE_SIZE];
     struct notify_time now = {.wall_ms = now_ms};
@@ -592,44 +566,5 @@ START_TEST(it_is_explained)
     notify_explain(&ops, notifications_receiver(&notifications, "ops"), problem("web"), now, text);
     ck_assert_str_eq(text, "ops was notified 2m ago");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("notify_rules");
-    TCase *t = tcase_create("rules");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, a_problem_is_told_after_it_has_lasted);
-    tcase_add_test(t, a_blip_is_never_told);
-    tcase_add_test(t, what_begins_together_is_one_message);
-    tcase_add_test(t, nobody_waits_longer_than_group_wait_for_others);
-    tcase_add_test(t, at_most_one_message_in_group_wait);
-    tcase_add_test(t, a_clock_that_is_set_back_silences_nobody);
-    tcase_add_test(t, many_at_once_are_one_message);
-    tcase_add_test(t, worse_is_told_at_once_and_better_is_not);
-    tcase_add_test(t, what_is_as_bad_again_is_told_when_it_lasts);
-    tcase_add_test(t, alertmanager_gets_each_of_many);
-    tcase_add_test(t, what_lasts_is_reminded_of);
-    tcase_add_test(t, what_is_acknowledged_is_not_told);
-    tcase_add_test(t, what_gets_worse_than_was_acknowledged_is_told);
-    tcase_add_test(t, what_is_acknowledged_is_not_reminded_of);
-    tcase_add_test(t, what_outlasts_its_downtime_is_told_then);
-    tcase_add_test(t, an_escalation_hears_of_what_nobody_acknowledged);
-    tcase_add_test(t, whoever_was_told_hears_that_it_is_over);
-    tcase_add_test(t, what_is_over_in_part_is_told_after_group_wait);
-    tcase_add_test(t, what_inhibited_by_a_parent_is_not_told);
-    tcase_add_test(t, outside_its_hours_nobody_is_told);
-    tcase_add_test(t, what_inhibited_by_a_service_is_told_to_who_does_not_hear_of_that);
-    tcase_add_test(t, nobody_is_reminded_of_what_nobody_looks_at);
-    tcase_add_test(t, only_what_is_bad_enough_and_selected_is_told);
-    tcase_add_test(t, a_new_leader_says_nothing_twice);
-    tcase_add_test(t, a_consequence_joins_the_incident_of_its_cause);
-    tcase_add_test(t, a_pager_counts_the_time_in_which_a_problem_is_critical);
-    tcase_add_test(t, it_is_explained);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -7,9 +7,9 @@
 #include "orchestrator/quorum/observer/observer_feeds.h"
 #include "orchestrator/quorum/observer/observer_peers.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/big_policy.h"
 
-#include <check.h>
 #include <stdio.h>
 
 enum { SELF = 1001, CONTROLLERS = 3, BEAT_MS = 100 };
@@ -311,7 +311,7 @@ static void teardown(void)
 
 /* ---------------------------------------------------------------- tests */
 
-START_TEST(the_newest_leader_is_followed)
+TEST(the_newest_leader_is_followed)
 {
     update(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
     ck_assert_uint_eq(o->looks.policy_index, 7);
@@ -323,9 +323,8 @@ START_TEST(the_newest_leader_is_followed)
     ck_assert_uint_eq(o->leader, 2);
     ck_assert_uint_eq(policies_sent, 2);
 }
-END_TEST
 
-START_TEST(an_earlier_term_is_followed_when_nobody_speaks_for_the_later)
+TEST(an_earlier_term_is_followed_when_nobody_speaks_for_the_later)
 {
     update(1, (struct words){.term = 50, .leads = true, .policy_index = 7, .with_policy = true});
     now_ms += 2000;
@@ -335,9 +334,8 @@ START_TEST(an_earlier_term_is_followed_when_nobody_speaks_for_the_later)
     update(2, (struct words){.term = 3, .leads = true, .policy_index = 5, .with_policy = true});
     ck_assert_uint_eq(o->looks.policy_index, 5);
 }
-END_TEST
 
-START_TEST(all_is_told_to_who_follows_the_same_policy)
+TEST(all_is_told_to_who_follows_the_same_policy)
 {
     update(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
     ck_assert_uint_eq(sent[1].full, 1);
@@ -357,9 +355,8 @@ START_TEST(all_is_told_to_who_follows_the_same_policy)
     see(1, STATE_OK);
     ck_assert_uint_eq(sent[1].changes, 1);
 }
-END_TEST
 
-START_TEST(what_could_not_be_sent_is_told_again_whole)
+TEST(what_could_not_be_sent_is_told_again_whole)
 {
     update(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
     send_error = ERR_LIMIT;
@@ -370,9 +367,8 @@ START_TEST(what_could_not_be_sent_is_told_again_whole)
     ck_assert_uint_eq(sent[1].full, 2);
     ck_assert_uint_eq(sent[1].changes, 1);
 }
-END_TEST
 
-START_TEST(who_is_present_decides_who_looks)
+TEST(who_is_present_decides_who_looks)
 {
     update(
         1,
@@ -387,9 +383,8 @@ START_TEST(who_is_present_decides_who_looks)
     update(2, (struct words){.term = 4, .leads = true, .policy_index = 7, .present = {SELF}});
     ck_assert_uint_eq(o->looks.list[0].assignment.count, 2);
 }
-END_TEST
 
-START_TEST(who_lags_says_that_it_cannot_see)
+TEST(who_lags_says_that_it_cannot_see)
 {
     update(1, (struct words){.term = 5, .leads = true, .policy_index = 7, .with_policy = true});
     now_ms += 1000;
@@ -402,9 +397,8 @@ START_TEST(who_lags_says_that_it_cannot_see)
     }
     ck_assert(sent[1].sees);
 }
-END_TEST
 
-START_TEST(other_controllers_are_linked_to_and_remembered)
+TEST(other_controllers_are_linked_to_and_remembered)
 {
     Ephor__ClusterMember one = EPHOR__CLUSTER_MEMBER__INIT;
     Ephor__ClusterMember *list[] = {&one};
@@ -421,9 +415,8 @@ START_TEST(other_controllers_are_linked_to_and_remembered)
     update(2, (struct words){.term = 5, .leads = true, .policy_index = 7, .members = &members});
     ck_assert_uint_eq(linked_to, 1);
 }
-END_TEST
 
-START_TEST(garbage_changes_nothing)
+TEST(garbage_changes_nothing)
 {
     static const uint8_t garbage[] = {0xff, 0x00, 0xfe};
     Ephor__ObserverUpdate g = EPHOR__OBSERVER_UPDATE__INIT;
@@ -441,9 +434,8 @@ START_TEST(garbage_changes_nothing)
     frame(1, &watch);
     ck_assert_uint_eq(o->looks.policy_index, 7);
 }
-END_TEST
 
-START_TEST(only_the_leader_hurries_it)
+TEST(only_the_leader_hurries_it)
 {
     Ephor__Verdicts verdicts = EPHOR__VERDICTS__INIT;
     Ephor__Watch watch = EPHOR__WATCH__INIT;
@@ -455,26 +447,5 @@ START_TEST(only_the_leader_hurries_it)
     frame(1, &watch);
     ck_assert_uint_eq(verdicts_sent, 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("observer");
-    TCase *tcase = tcase_create("observer");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, the_newest_leader_is_followed);
-    tcase_add_test(tcase, an_earlier_term_is_followed_when_nobody_speaks_for_the_later);
-    tcase_add_test(tcase, all_is_told_to_who_follows_the_same_policy);
-    tcase_add_test(tcase, what_could_not_be_sent_is_told_again_whole);
-    tcase_add_test(tcase, who_is_present_decides_who_looks);
-    tcase_add_test(tcase, who_lags_says_that_it_cannot_see);
-    tcase_add_test(tcase, other_controllers_are_linked_to_and_remembered);
-    tcase_add_test(tcase, garbage_changes_nothing);
-    tcase_add_test(tcase, only_the_leader_hurries_it);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

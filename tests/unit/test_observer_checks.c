@@ -3,9 +3,9 @@
 #include "orchestrator/quorum/observer/observer_checks.h"
 
 #include "orchestrator/machine/registry.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/big_policy.h"
 
-#include <check.h>
 #include <stdio.h>
 
 enum { SERVICES = 20, CHECKS = SERVICES * BIG_MEMBERS * BIG_CHECKS, OTHERS = 6, WANTED = 3 };
@@ -54,15 +54,14 @@ static void say(uint32_t check, enum state state, const char *text)
     ck_assert(observer_checks_take(&looks, &opinions));
 }
 
-START_TEST(without_being_asked_nothing_is_looked_at)
+TEST(without_being_asked_nothing_is_looked_at)
 {
     adopt(&looks, 5, 0, false);
     observer_checks_choose(&looks, 1001, NULL, 0);
     ck_assert_uint_eq(count_looks(&looks), 0);
 }
-END_TEST
 
-START_TEST(where_all_look_they_take_turns)
+TEST(where_all_look_they_take_turns)
 {
     static const uint32_t present[] = {1004, 1001, 1009};
     adopt(&looks, 5, OBSERVERS_MAX, false);
@@ -76,11 +75,10 @@ START_TEST(where_all_look_they_take_turns)
     ck_assert(observer_checks_choose(&looks, 1004, present, 1));
     ck_assert(looks.list[0].is_known);
 }
-END_TEST
 
 /* Each observer works it out by itself: every check has as many as are wanted, and one rank each.
  */
-START_TEST(as_many_look_as_are_wanted)
+TEST(as_many_look_as_are_wanted)
 {
     static const uint32_t present[OTHERS] = {1001, 1002, 1005, 1007, 1011, 1012};
     static struct observer_checks all[OTHERS];
@@ -110,9 +108,8 @@ START_TEST(as_many_look_as_are_wanted)
     for (int k = 0; k < OTHERS; k++)
         observer_checks_close(&all[k]);
 }
-END_TEST
 
-START_TEST(who_goes_makes_room_at_its_own_checks_only)
+TEST(who_goes_makes_room_at_its_own_checks_only)
 {
     static const uint32_t present[OTHERS] = {1001, 1002, 1005, 1007, 1011, 1012};
     static struct observer_checks before, after;
@@ -130,7 +127,6 @@ START_TEST(who_goes_makes_room_at_its_own_checks_only)
     observer_checks_close(&before);
     observer_checks_close(&after);
 }
-END_TEST
 
 static bool knows(const char *id, enum state state)
 {
@@ -140,7 +136,7 @@ static bool knows(const char *id, enum state state)
     return false;
 }
 
-START_TEST(what_is_known_goes_over_by_identity)
+TEST(what_is_known_goes_over_by_identity)
 {
     char id[200];
     adopt(&looks, 5, OBSERVERS_MAX, false);
@@ -155,9 +151,8 @@ START_TEST(what_is_known_goes_over_by_identity)
     observer_checks_choose(&looks, 1001, NULL, 0);
     ck_assert(!knows(id, STATE_CRITICAL));
 }
-END_TEST
 
-START_TEST(a_report_says_all_and_a_feed_what_is_wrong)
+TEST(a_report_says_all_and_a_feed_what_is_wrong)
 {
     Ephor__Report report = EPHOR__REPORT__INIT;
     Ephor__FeedLooks feed;
@@ -180,43 +175,21 @@ START_TEST(a_report_says_all_and_a_feed_what_is_wrong)
     ck_assert_str_eq(feed.wrong[0]->text, "refused");
     observer_checks_free_feed(&feed);
 }
-END_TEST
 
-START_TEST(a_policy_that_cannot_be_read_changes_nothing)
+TEST(a_policy_that_cannot_be_read_changes_nothing)
 {
     static const uint8_t garbage[] = {0xff, 0xff, 0xff};
     adopt(&looks, 5, OBSERVERS_MAX, false);
     ck_assert_int_ne(observer_checks_adopt(&looks, 9, garbage, sizeof(garbage), &e), ERR_OK);
     ck_assert_uint_eq(looks.policy_index, 5);
 }
-END_TEST
 
-START_TEST(opinions_of_another_policy_are_not_taken)
+TEST(opinions_of_another_policy_are_not_taken)
 {
     Ephor__Opinions opinions = EPHOR__OPINIONS__INIT;
     adopt(&looks, 5, OBSERVERS_MAX, false);
     opinions.policy_index = 4;
     ck_assert(!observer_checks_take(&looks, &opinions));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("looks");
-    TCase *tcase = tcase_create("looks");
-    tcase_add_checked_fixture(tcase, NULL, teardown);
-    tcase_add_test(tcase, without_being_asked_nothing_is_looked_at);
-    tcase_add_test(tcase, where_all_look_they_take_turns);
-    tcase_add_test(tcase, as_many_look_as_are_wanted);
-    tcase_add_test(tcase, who_goes_makes_room_at_its_own_checks_only);
-    tcase_add_test(tcase, what_is_known_goes_over_by_identity);
-    tcase_add_test(tcase, a_report_says_all_and_a_feed_what_is_wrong);
-    tcase_add_test(tcase, a_policy_that_cannot_be_read_changes_nothing);
-    tcase_add_test(tcase, opinions_of_another_policy_are_not_taken);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.teardown = teardown);

@@ -6,6 +6,7 @@
 #include "orchestrator/status/api/reply.h"
 #include "orchestrator/status/metrics/metrics.h"
 #include "orchestrator/status/pages/page.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/feed_fixture.h"
 
 #include <jansson.h>
@@ -77,7 +78,7 @@ static char *text_of(void (*render)(const struct view *view, struct buf *out))
     return text;
 }
 
-START_TEST(they_are_counted)
+TEST(they_are_counted)
 {
     char text[LINE_SIZE];
     struct observer_links counts = observer_links_counted(&play.feed);
@@ -96,14 +97,13 @@ START_TEST(they_are_counted)
     ck_assert_uint_eq(counts.added, 4);
     ck_assert_uint_eq(counts.linked, 0);
 }
-END_TEST
 
 static const json_t *field(const json_t *list, size_t i, const char *key)
 {
     return json_object_get(json_array_get(list, i), key);
 }
 
-START_TEST(the_api_tells_of_each)
+TEST(the_api_tells_of_each)
 {
     char *text = text_of(api_cluster);
     json_t *json = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
@@ -126,7 +126,6 @@ START_TEST(the_api_tells_of_each)
     json_decref(json);
     free(text);
 }
-END_TEST
 
 static void render_metrics(const struct view *view, struct buf *out)
 {
@@ -135,7 +134,7 @@ static void render_metrics(const struct view *view, struct buf *out)
     metrics_write(&(struct metrics){.view = view, .http = &http}, METRICS_TEXT, out);
 }
 
-START_TEST(metrics_count_them)
+TEST(metrics_count_them)
 {
     char *text = text_of(render_metrics);
     ck_assert_ptr_nonnull(strstr(text, "\nephor_observers 4\n"));
@@ -143,7 +142,6 @@ START_TEST(metrics_count_them)
     ck_assert_ptr_nonnull(strstr(text, "\nephor_observers_blind 1\n"));
     free(text);
 }
-END_TEST
 
 static void render_page(const struct view *view, struct buf *out)
 {
@@ -152,7 +150,7 @@ static void render_page(const struct view *view, struct buf *out)
     page_write(view, &request, &assets, NULL, out);
 }
 
-START_TEST(the_page_has_a_line)
+TEST(the_page_has_a_line)
 {
     char *text = text_of(render_page);
     ck_assert_ptr_nonnull(strstr(text, ">4 observers, 3 linked to this controller, 1 of them"));
@@ -163,21 +161,5 @@ START_TEST(the_page_has_a_line)
     ck_assert_ptr_null(strstr(text, "0 observers")); /* nobody who has none needs to read of them */
     free(text);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("observer_links");
-    TCase *tcase = tcase_create("observer_links");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, they_are_counted);
-    tcase_add_test(tcase, the_api_tells_of_each);
-    tcase_add_test(tcase, metrics_count_them);
-    tcase_add_test(tcase, the_page_has_a_line);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -7,9 +7,9 @@
 #include "orchestrator/quorum/peers/relay.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/big_policy.h"
 
-#include <check.h>
 #include <stdio.h>
 
 enum { ONE = 1001, TWO = 1002, CHECKS = BIG_MEMBERS * BIG_CHECKS, POLICY_WIDTH = 30 };
@@ -282,7 +282,7 @@ static void link_both(void)
 
 /* ---------------------------------------------------------------- tests */
 
-START_TEST(who_is_let_in_is_in_the_log)
+TEST(who_is_let_in_is_in_the_log)
 {
     uint8_t key[OBSERVER_KEY_SIZE];
     Ephor__Hello hello = EPHOR__HELLO__INIT;
@@ -297,9 +297,8 @@ START_TEST(who_is_let_in_is_in_the_log)
     memset(key, 3, sizeof(key));
     ck_assert(!observers_is_key(q.observers, key));
 }
-END_TEST
 
-START_TEST(a_observer_update_comes_at_once_every_second_and_with_news)
+TEST(a_observer_update_comes_at_once_every_second_and_with_news)
 {
     observers_on_linked(q.observers, ONE);
     ck_assert_uint_eq(sent[0].updates, 1);
@@ -321,9 +320,8 @@ START_TEST(a_observer_update_comes_at_once_every_second_and_with_news)
     observers_work(q.observers);
     ck_assert_uint_eq(sent[0].present, 1);
 }
-END_TEST
 
-START_TEST(the_leader_sends_the_policy_to_who_does_not_follow)
+TEST(the_leader_sends_the_policy_to_who_does_not_follow)
 {
     link_both();
     observers_work(q.observers);
@@ -346,9 +344,8 @@ START_TEST(the_leader_sends_the_policy_to_who_does_not_follow)
     ck_assert_uint_eq(sent[1].policies, 1);
     ck_assert_uint_eq(sent[1].policy_index, q.machine.policy_index);
 }
-END_TEST
 
-START_TEST(the_leader_proposes_what_changed_once)
+TEST(the_leader_proposes_what_changed_once)
 {
     lead(true);
     link_both();
@@ -371,9 +368,8 @@ START_TEST(the_leader_proposes_what_changed_once)
     ck_assert_uint_eq(census(1)->watchers, 2);
     ck_assert_uint_eq(census(2)->votes[STATE_OK], 1);
 }
-END_TEST
 
-START_TEST(what_could_not_be_written_is_said_again)
+TEST(what_could_not_be_written_is_said_again)
 {
     lead(true);
     link_both();
@@ -385,9 +381,8 @@ START_TEST(what_could_not_be_written_is_said_again)
     end_proposal(ERR_OK);
     ck_assert_uint_eq(census(1)->votes[STATE_CRITICAL], 1);
 }
-END_TEST
 
-START_TEST(who_does_not_lead_counts_and_says_nothing)
+TEST(who_does_not_lead_counts_and_says_nothing)
 {
     link_both();
     say(ONE, true, q.machine.policy_index, 1, STATE_CRITICAL);
@@ -400,9 +395,8 @@ START_TEST(who_does_not_lead_counts_and_says_nothing)
     end_proposal(ERR_OK);
     ck_assert_uint_eq(census(1)->votes[STATE_CRITICAL], 1);
 }
-END_TEST
 
-START_TEST(who_leads_again_corrects_what_another_one_counted)
+TEST(who_leads_again_corrects_what_another_one_counted)
 {
     Ephor__CensusCheck other = EPHOR__CENSUS_CHECK__INIT;
     Ephor__CensusCheck *list[] = {&other};
@@ -428,9 +422,8 @@ START_TEST(who_leads_again_corrects_what_another_one_counted)
     end_proposal(ERR_OK);
     ck_assert_uint_eq(census(1)->watchers, 1);
 }
-END_TEST
 
-START_TEST(a_new_leader_waits_for_the_observers_and_not_for_ever)
+TEST(a_new_leader_waits_for_the_observers_and_not_for_ever)
 {
     lead(true);
     observers_on_linked(q.observers, ONE);
@@ -442,9 +435,8 @@ START_TEST(a_new_leader_waits_for_the_observers_and_not_for_ever)
     end_proposal(ERR_OK);
     ck_assert_uint_eq(census(1)->votes[STATE_OK], 1);
 }
-END_TEST
 
-START_TEST(reports_of_another_policy_do_not_count)
+TEST(reports_of_another_policy_do_not_count)
 {
     lead(true);
     link_both();
@@ -464,9 +456,8 @@ START_TEST(reports_of_another_policy_do_not_count)
     end_proposal(ERR_OK);
     ck_assert_uint_eq(census(1)->votes[STATE_WARNING], 2);
 }
-END_TEST
 
-START_TEST(who_is_silent_or_removed_goes)
+TEST(who_is_silent_or_removed_goes)
 {
     lead(true);
     link_both();
@@ -489,9 +480,8 @@ START_TEST(who_is_silent_or_removed_goes)
     ck_assert_uint_eq(feed.n_observers, 0);
     observers_feed_free(&feed);
 }
-END_TEST
 
-START_TEST(who_cannot_see_abstains)
+TEST(who_cannot_see_abstains)
 {
     lead(true);
     link_both();
@@ -509,9 +499,8 @@ START_TEST(who_cannot_see_abstains)
     end_proposal(ERR_OK);
     ck_assert_uint_eq(census(1)->votes[STATE_CRITICAL], 1);
 }
-END_TEST
 
-START_TEST(verdicts_go_to_those_who_look)
+TEST(verdicts_go_to_those_who_look)
 {
     Ephor__CheckVerdict v = EPHOR__CHECK_VERDICT__INIT;
     Ephor__CheckVerdict *list[] = {&v};
@@ -529,7 +518,6 @@ START_TEST(verdicts_go_to_those_who_look)
     observers_send_verdicts(q.observers, &verdicts);
     ck_assert_uint_eq(sent[0].verdicts, 1);
 }
-END_TEST
 
 static bool is_linked(uint32_t id)
 {
@@ -542,7 +530,7 @@ static bool is_linked(uint32_t id)
     return found;
 }
 
-START_TEST(nonsense_ends_the_link_and_counts_nowhere)
+TEST(nonsense_ends_the_link_and_counts_nowhere)
 {
     static const uint8_t garbage[] = {0xff, 0x01, 0x02};
     Ephor__Report empty = EPHOR__REPORT__INIT;
@@ -568,9 +556,8 @@ START_TEST(nonsense_ends_the_link_and_counts_nowhere)
     ck_assert_ptr_null(proposed);
     observers_on_frame(q.observers, ONE, garbage, sizeof(garbage)); /* of one that is gone */
 }
-END_TEST
 
-START_TEST(results_are_relayed_under_the_id_of_the_link)
+TEST(results_are_relayed_under_the_id_of_the_link)
 {
     Ephor__RelayedResults results = EPHOR__RELAYED_RESULTS__INIT;
     Ephor__Watch watch = EPHOR__WATCH__INIT;
@@ -582,31 +569,5 @@ START_TEST(results_are_relayed_under_the_id_of_the_link)
     observers_on_frame(q.observers, TWO, bytes, ephor__watch__pack(&watch, bytes));
     ck_assert_uint_eq(relayed_by, TWO);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("observers");
-    TCase *tcase = tcase_create("observers");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, who_is_let_in_is_in_the_log);
-    tcase_add_test(tcase, a_observer_update_comes_at_once_every_second_and_with_news);
-    tcase_add_test(tcase, the_leader_sends_the_policy_to_who_does_not_follow);
-    tcase_add_test(tcase, the_leader_proposes_what_changed_once);
-    tcase_add_test(tcase, what_could_not_be_written_is_said_again);
-    tcase_add_test(tcase, who_does_not_lead_counts_and_says_nothing);
-    tcase_add_test(tcase, who_leads_again_corrects_what_another_one_counted);
-    tcase_add_test(tcase, a_new_leader_waits_for_the_observers_and_not_for_ever);
-    tcase_add_test(tcase, reports_of_another_policy_do_not_count);
-    tcase_add_test(tcase, who_is_silent_or_removed_goes);
-    tcase_add_test(tcase, who_cannot_see_abstains);
-    tcase_add_test(tcase, verdicts_go_to_those_who_look);
-    tcase_add_test(tcase, nonsense_ends_the_link_and_counts_nowhere);
-    tcase_add_test(tcase, results_are_relayed_under_the_id_of_the_link);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -3,6 +3,7 @@
 
 #include "orchestrator/sys/now.h"
 
+#include "tests/harness/harness.h"
 #include "tests/unit/conf_fixture.h"
 
 static struct supervisor s;
@@ -49,7 +50,7 @@ static void tear_down(void)
 
 /* A file that nobody asked for changes nothing where others have a policy: a reload that began
  * while there was no quorum process would be forgotten, and told as done. */
-START_TEST(a_reload_without_an_answer_is_still_asked_for)
+TEST(a_reload_without_an_answer_is_still_asked_for)
 {
     Ephor__PolicyReply reply = EPHOR__POLICY_REPLY__INIT;
     char text[] = "adopted";
@@ -65,7 +66,6 @@ START_TEST(a_reload_without_an_answer_is_still_asked_for)
     offer_send(&s, t.conf, false, NULL);
     ck_assert(!was_asked);
 }
-END_TEST
 
 static void edit(const char *text)
 {
@@ -75,7 +75,7 @@ static void edit(const char *text)
     offer_compare(&s);
 }
 
-START_TEST(an_edited_file_is_noticed_without_a_reload)
+TEST(an_edited_file_is_noticed_without_a_reload)
 {
     char loaded[DIGEST_SIZE];
     offer_digest(t.conf, loaded);
@@ -97,19 +97,5 @@ START_TEST(an_edited_file_is_noticed_without_a_reload)
     ck_assert(!was_compared);
     s.has_cluster = s.cluster.is_observer = false;
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("offer");
-    TCase *tcase = tcase_create("offer");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, a_reload_without_an_answer_is_still_asked_for);
-    tcase_add_test(tcase, an_edited_file_is_noticed_without_a_reload);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -1,12 +1,12 @@
 /* What a controller stores is the same on every architecture: a log that the first release wrote on
  * amd64, with a snapshot and entries behind it, opens here and leads to the same state, byte by
- * byte. `test_other_machines write` writes that state again after a change of its format; the log
- * stays as it is, for it must always open. */
+ * byte. `test_other_machines write_files` writes that state again after a change of its format; the
+ * log stays as it is, for it must always open. */
 #include "orchestrator/consensus/store/store.h"
 #include "orchestrator/consensus/store/stored_snapshot.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/replay_fixture.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -148,7 +148,7 @@ static uint8_t *state_of_log(size_t *size)
     return state;
 }
 
-START_TEST(a_log_of_another_architecture_opens)
+TEST(a_log_of_another_architecture_opens)
 {
     static uint8_t want[FILE_MAX];
     size_t size;
@@ -157,9 +157,8 @@ START_TEST(a_log_of_another_architecture_opens)
     ck_assert_mem_eq(state, want, size);
     free(state);
 }
-END_TEST
 
-START_TEST(write_files)
+TEST(write_files, .on_request = true)
 {
     size_t size;
     if (access(STORED "/log.db", F_OK) != 0)
@@ -167,19 +166,4 @@ START_TEST(write_files)
     uint8_t *state = state_of_log(&size);
     write_file(STORED "/state", state, size);
     free(state);
-}
-END_TEST
-
-int main(int argc, char **argv)
-{
-    bool writes = argc == 2 && strcmp(argv[1], "write") == 0;
-    Suite *suite = suite_create("other machines");
-    TCase *t = tcase_create("stored");
-    tcase_add_test(t, writes ? write_files : a_log_of_another_architecture_opens);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,8 +2,8 @@
 #include "orchestrator/sys/process/own_dir.h"
 
 #include "orchestrator/base/text.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <fcntl.h>
 #include <ftw.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { OWNER = 64102, HEIR = 64104, EXIT_SKIP = 77 };
+enum { OWNER = 64102, HEIR = 64104 };
 
 static char top[64], state[80], secret[80];
 
@@ -77,15 +77,14 @@ static int give(const char *path)
     return err;
 }
 
-START_TEST(a_directory_is_made_and_given)
+TEST(a_directory_is_made_and_given)
 {
     ck_assert_int_eq(give(in(state, "history")), ERR_OK);
     ck_assert_uint_eq(owner_of(in(state, "history")), HEIR);
     ck_assert_int_lt(give(in(state, "no/such")), 0);
 }
-END_TEST
 
-START_TEST(no_link_of_the_owner_is_followed)
+TEST(no_link_of_the_owner_is_followed)
 {
     ck_assert_int_eq(symlink(secret, in(state, "history")), 0);
     ck_assert_int_eq(symlink(top, in(state, "up")), 0);
@@ -96,10 +95,9 @@ START_TEST(no_link_of_the_owner_is_followed)
     ck_assert_int_eq(give(in(top, "link")), ERR_OK);
     ck_assert_uint_eq(owner_of(state), HEIR);
 }
-END_TEST
 
 /* When the processes had one user, all was that one's. */
-START_TEST(files_go_with_their_directory)
+TEST(files_go_with_their_directory)
 {
     const char *dir = "history";
     char history[100];
@@ -115,9 +113,8 @@ START_TEST(files_go_with_their_directory)
     ck_assert_uint_eq(owner_of(in(history, "roots")), 0);
     ck_assert_uint_eq(owner_of(in(secret, "key")), 0);
 }
-END_TEST
 
-START_TEST(a_database_that_root_copied_there_is_given)
+TEST(a_database_that_root_copied_there_is_given)
 {
     ck_assert_int_eq(give(state), ERR_OK);
     write_file(in(state, "log.db"), 0);
@@ -126,25 +123,10 @@ START_TEST(a_database_that_root_copied_there_is_given)
     ck_assert_uint_eq(owner_of(in(state, "log.db")), HEIR);
     ck_assert_uint_eq(owner_of(in(secret, "key")), 0);
 }
-END_TEST
 
-int main(void)
+static bool prepare_suite(void)
 {
-    if (geteuid() != 0) {
-        puts("needs root");
-        return EXIT_SKIP;
-    }
-    Suite *suite = suite_create("own dir");
-    TCase *tests = tcase_create("own dir");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, a_directory_is_made_and_given);
-    tcase_add_test(tests, no_link_of_the_owner_is_followed);
-    tcase_add_test(tests, files_go_with_their_directory);
-    tcase_add_test(tests, a_database_that_root_copied_there_is_given);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return need_root();
 }
+
+SUITE(.prepare = prepare_suite, .setup = set_up, .teardown = tear_down);

@@ -2,6 +2,7 @@
  * two switches. */
 #include "orchestrator/status/map/map.h"
 #include "orchestrator/status/pages/page_pieces.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/view_fixture.h"
 
 static struct play play;
@@ -103,7 +104,7 @@ static uint32_t count(const char *text, const char *part)
 
 /* ---------------------------------------------------------------- objects */
 
-START_TEST(a_page_starts_with_its_own_problem)
+TEST(a_page_starts_with_its_own_problem, .rows = 3)
 {
     static const char *const paths[] = {"/nodes/app03", "/checks/node/app03/disk",
                                         "/silence/app03"};
@@ -119,9 +120,8 @@ START_TEST(a_page_starts_with_its_own_problem)
     ck_assert_uint_eq(count(page.data, "<section"),
                       count(find_section("problems"), "<section") + 2);
 }
-END_TEST
 
-START_TEST(a_consequence_names_its_cause)
+TEST(a_consequence_names_its_cause, .rows = 4)
 {
     static const char *const paths[] = {"/nodes/db1", "/services/database", "/checks/node/db1/ping",
                                         "/silence/database"};
@@ -133,9 +133,8 @@ START_TEST(a_consequence_names_its_cause)
     ASSERT_IN("problems", "href=\"/silence/switch2\"");
     ck_assert_uint_eq(count(section_text("problems"), "scope=\"row\""), 1);
 }
-END_TEST
 
-START_TEST(the_page_of_an_address_has_its_problem)
+TEST(the_page_of_an_address_has_its_problem)
 {
     open_racks(0);
     load("/vips/cache-ip1", PAGE_HTML);
@@ -147,9 +146,8 @@ START_TEST(the_page_of_an_address_has_its_problem)
     ASSERT_IN("problems", "192.0.2.110");
     ASSERT_IN("head", "title critical");
 }
-END_TEST
 
-START_TEST(failing_checks_come_first)
+TEST(failing_checks_come_first)
 {
     open_racks(0);
     report("web/web3/certificate", STATE_WARNING, EPHOR__CAUSE__CAUSE_CERTIFICATE, "it ends soon");
@@ -164,9 +162,8 @@ START_TEST(failing_checks_come_first)
     ck_assert(text_starts_with(load("/services/web", PAGE_CSV), "node,state,role"));
     ck_assert(text_starts_with(load("/nodes/web3", PAGE_CSV), "service,state,role"));
 }
-END_TEST
 
-START_TEST(a_failing_check_is_not_left_out)
+TEST(a_failing_check_is_not_left_out)
 {
     struct checks checks = {.count = 0};
     open_racks(40);
@@ -176,9 +173,8 @@ START_TEST(a_failing_check_is_not_left_out)
     ck_assert_uint_gt(checks.left_out, 0);
     ck_assert_int_eq(checks.list[0], core_find_check(core(), "node/app62/disk"));
 }
-END_TEST
 
-START_TEST(a_parent_lists_the_nodes_behind_it)
+TEST(a_parent_lists_the_nodes_behind_it)
 {
     open_racks(0);
     load("/nodes/switch2", PAGE_HTML);
@@ -189,9 +185,8 @@ START_TEST(a_parent_lists_the_nodes_behind_it)
     ASSERT_NOT_IN("behind", "<tr");
     ASSERT_IN("facts", ">switch2<");
 }
-END_TEST
 
-START_TEST(commands_are_code_and_the_banner_has_no_digest)
+TEST(commands_are_code_and_the_banner_has_no_digest)
 {
     open_racks(0);
     fill_disk(STATE_WARNING);
@@ -200,11 +195,10 @@ START_TEST(commands_are_code_and_the_banner_has_no_digest)
     ASSERT_NOT_IN("banner", "feedbeef");
     ck_assert_uint_eq(count(load("/", PAGE_JSON), "'df -h'"), 1);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- the map */
 
-START_TEST(the_table_of_the_map_is_exact)
+TEST(the_table_of_the_map_is_exact)
 {
     char row[LINE_SIZE];
     uint32_t found = 0;
@@ -224,9 +218,8 @@ START_TEST(the_table_of_the_map_is_exact)
     }
     ck_assert_uint_eq(found, 2 + 34 + 200 - 3); /* all with two members and no ties */
 }
-END_TEST
 
-START_TEST(a_shared_box_leads_to_its_rows)
+TEST(a_shared_box_leads_to_its_rows)
 {
     char anchor[64];
     uint32_t links = 0;
@@ -242,7 +235,6 @@ START_TEST(a_shared_box_leads_to_its_rows)
     ck_assert_uint_gt(links, 2);
     free(map);
 }
-END_TEST
 
 static int32_t parent_of(const struct map *map, const struct map_box *box)
 {
@@ -250,7 +242,7 @@ static int32_t parent_of(const struct map *map, const struct map_box *box)
     return object->kind == MAP_NODE ? core_node(core(), object->index)->parents[0] : NONE;
 }
 
-START_TEST(nodes_with_one_parent_are_adjacent)
+TEST(nodes_with_one_parent_are_adjacent)
 {
     struct view view;
     uint32_t between = 0;
@@ -270,11 +262,10 @@ START_TEST(nodes_with_one_parent_are_adjacent)
     map_free(map);
     view_close(&view);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- links in announcements */
 
-START_TEST(only_web_addresses_become_links)
+TEST(only_web_addresses_become_links, .rows = 4)
 {
     static const char *const cases[][2] = {
         {"See https://example.org/a?b=1&c=2.",
@@ -295,30 +286,5 @@ START_TEST(only_web_addresses_become_links)
     ck_assert_str_eq(buf_string(&out), cases[_i][1]);
     buf_close(&out);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("pages");
-    TCase *racks = tcase_create("racks"), *texts = tcase_create("texts");
-    tcase_add_checked_fixture(racks, NULL, close_racks);
-    tcase_set_timeout(racks, 120);
-    tcase_add_loop_test(racks, a_page_starts_with_its_own_problem, 0, 3);
-    tcase_add_loop_test(racks, a_consequence_names_its_cause, 0, 4);
-    tcase_add_test(racks, the_page_of_an_address_has_its_problem);
-    tcase_add_test(racks, failing_checks_come_first);
-    tcase_add_test(racks, a_failing_check_is_not_left_out);
-    tcase_add_test(racks, a_parent_lists_the_nodes_behind_it);
-    tcase_add_test(racks, commands_are_code_and_the_banner_has_no_digest);
-    tcase_add_test(racks, the_table_of_the_map_is_exact);
-    tcase_add_test(racks, a_shared_box_leads_to_its_rows);
-    tcase_add_test(racks, nodes_with_one_parent_are_adjacent);
-    tcase_add_loop_test(texts, only_web_addresses_become_links, 0, 4);
-    suite_add_tcase(suite, racks);
-    suite_add_tcase(suite, texts);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.teardown = close_racks);

@@ -1,8 +1,8 @@
 /* Results of passive checks in the lines of other programs. */
 #include "orchestrator/status/passive/passive_json.h"
 #include "orchestrator/status/passive/passive_match.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,13 +32,12 @@ static void assert_none(const char *text, const char *why)
     ck_assert_msg(strstr(e.text, why) != NULL, "'%s': %s", text, e.text);
 }
 
-START_TEST(send_nsca)
+TEST(send_nsca)
 {
     assert_line("db1\tbackup\t2\tNO tape | age=5h;;4\n", "", "db1 backup 2 NO tape | age=5h;;4");
 }
-END_TEST
 
-START_TEST(of_a_host)
+TEST(of_a_host)
 {
     assert_line("db1\t2\tdown", "", "db1 host 2 down");
     assert_line("[1700000000] PROCESS_HOST_CHECK_RESULT;db1;0;up", "", "db1 host 0 up");
@@ -46,17 +45,15 @@ START_TEST(of_a_host)
     assert_line("db1\t1\tdown", "", "db1 host 2 down");
     assert_line("db1\thost\t1\tslow", "", "db1 host 1 slow"); /* a service of that name */
 }
-END_TEST
 
-START_TEST(command_file)
+TEST(command_file)
 {
     assert_line("[1700000000] PROCESS_SERVICE_CHECK_RESULT;db1;disk /;1;85% used; look|a=1\r\n", "",
                 "db1 disk / 1 85% used; look|a=1");
     assert_none("[1] SHUTDOWN_PROGRAM;now", "'SHUTDOWN_PROGRAM' is not supported");
 }
-END_TEST
 
-START_TEST(checkmk)
+TEST(checkmk)
 {
     assert_line("0 Backup age=5;10;20|size=7 all is well", "db1",
                 "db1 Backup 0 all is well | age=5;10;20 size=7");
@@ -69,16 +66,14 @@ START_TEST(checkmk)
     assert_none("0 Backup - well", "add ?node=NAME");
     assert_none("7 Backup - well", "'7' is not a state");
 }
-END_TEST
 
-START_TEST(lines_in_an_output)
+TEST(lines_in_an_output)
 {
     assert_line("a\tb\t0\tdone\\n12 GB in C:\\\\new", "", "a b 0 done\n12 GB in C:\\new");
     assert_line("0 b v=1 done\\nmore", "a", "a b 0 done | v=1\nmore");
 }
-END_TEST
 
-START_TEST(time_of_a_result)
+TEST(time_of_a_result)
 {
     read_one("[1700000000] PROCESS_SERVICE_CHECK_RESULT;a;b;0;x", "");
     ck_assert_int_eq(line.time_s, 1700000000);
@@ -89,7 +84,6 @@ START_TEST(time_of_a_result)
     read_one("[1] PROCESS_SERVICE_CHECK_RESULT;a;b;0;x", "");
     ck_assert_int_eq(line.time_s, 0);
 }
-END_TEST
 
 static void assert_json(const char *body, const char *service, const char *host, const char *wanted)
 {
@@ -100,7 +94,7 @@ static void assert_json(const char *body, const char *service, const char *host,
 }
 
 /* Objects as Icinga 2.14 gives them out (lib/base/perfdatavalue.ti). */
-START_TEST(icinga)
+TEST(icinga)
 {
     assert_json(
         "{\"exit_status\":1,\"plugin_output\":\"x\",\"performance_data\":[\"a=1\",\"b=2\"]}", "n!s",
@@ -119,7 +113,6 @@ START_TEST(icinga)
                 "n!s", NULL, "n s 2  | 'it''s'=1.84467440737096e+19;;;;");
     ck_assert_int_eq(line.time_s, 1700000000);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- for which check */
 
@@ -163,7 +156,7 @@ static void assert_match(const char *host, const char *name, const char *wanted)
     ck_assert_str_eq(count > 0 ? seen : e.text, wanted);
 }
 
-START_TEST(names_of_others)
+TEST(names_of_others)
 {
     assert_match("Сервер базы", "Диск", "node/n-/n- ");
     assert_match("Сервер базы", "Память", "node/n-/n--2 ");
@@ -174,10 +167,9 @@ START_TEST(names_of_others)
     assert_match("Сервер почты", "backup", "there is no node 'Сервер почты'");
     assert_match("db.1", "disk", "there is no passive check 'disk' on node 'db.1'");
 }
-END_TEST
 
 /* As imported before nodes had an alias. */
-START_TEST(ambiguous_name)
+TEST(ambiguous_name)
 {
     Ephor__Node one = EPHOR__NODE__INIT, two = EPHOR__NODE__INIT;
     Ephor__Node *both[] = {&one, &two};
@@ -193,9 +185,8 @@ START_TEST(ambiguous_name)
     ck_assert_str_eq(e.text, "'Сервер' may be node n- or n--2: set nodes.*.alias to the name that "
                              "is sent");
 }
-END_TEST
 
-START_TEST(several_at_once)
+TEST(several_at_once)
 {
     static const char text[] = "\n\na\tb\t0\tone\x17"
                                "a\tc\t9\ttwo\n\ra\td\t1\tthree";
@@ -206,27 +197,4 @@ START_TEST(several_at_once)
     ck_assert_int_eq(passive_next(&at, end, "", &line, &e), 1);
     ck_assert_str_eq(line.name, "d");
     ck_assert_int_eq(passive_next(&at, end, "", &line, &e), 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("passive_lines");
-    TCase *tests = tcase_create("lines");
-    tcase_add_test(tests, send_nsca);
-    tcase_add_test(tests, of_a_host);
-    tcase_add_test(tests, command_file);
-    tcase_add_test(tests, checkmk);
-    tcase_add_test(tests, lines_in_an_output);
-    tcase_add_test(tests, time_of_a_result);
-    tcase_add_test(tests, icinga);
-    tcase_add_test(tests, names_of_others);
-    tcase_add_test(tests, ambiguous_name);
-    tcase_add_test(tests, several_at_once);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

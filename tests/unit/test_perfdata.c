@@ -1,8 +1,8 @@
 /* Performance data: what real plugins print, and what they should not. */
 #include "checks/perfdata.h"
 #include "orchestrator/base/text.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <math.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -25,7 +25,7 @@ static int count(const char *text)
     return n;
 }
 
-START_TEST(every_field)
+TEST(every_field)
 {
     ck_assert(parse_one("time=0.0042s;1:5;@~:10;0;60;"));
     ck_assert_str_eq(item.label, "time");
@@ -38,9 +38,8 @@ START_TEST(every_field)
     ck_assert(item.has_min && item.min == 0);
     ck_assert(item.has_max && item.max == 60);
 }
-END_TEST
 
-START_TEST(missing_fields)
+TEST(missing_fields)
 {
     ck_assert(parse_one("load1=0.120;;;0;"));
     ck_assert_str_eq(item.warning, "");
@@ -54,9 +53,8 @@ START_TEST(missing_fields)
     ck_assert(parse_one("n=1;;;x;y"));
     ck_assert(!item.has_min && !item.has_max);
 }
-END_TEST
 
-START_TEST(unknown_value)
+TEST(unknown_value)
 {
     ck_assert(parse_one("rta=U;1;2"));
     ck_assert(!item.has_value);
@@ -65,9 +63,8 @@ START_TEST(unknown_value)
     ck_assert(!item.has_value);
     ck_assert(!parse_one("rta=Ux"));
 }
-END_TEST
 
-START_TEST(labels)
+TEST(labels)
 {
     ck_assert(parse_one("'a b'=1"));
     ck_assert_str_eq(item.label, "a b");
@@ -84,9 +81,8 @@ START_TEST(labels)
     ck_assert(!parse_one("'open=1"));
     ck_assert(!parse_one("a'b=1"));
 }
-END_TEST
 
-START_TEST(numbers)
+TEST(numbers)
 {
     static const struct {
         const char *text;
@@ -109,9 +105,8 @@ START_TEST(numbers)
     ck_assert(parse_one("a=1e999"));
     ck_assert(!item.has_value); /* not a number that anything could show */
 }
-END_TEST
 
-START_TEST(units)
+TEST(units)
 {
     static const struct {
         const char *text;
@@ -138,9 +133,8 @@ START_TEST(units)
     }
     ck_assert(!parse_one("a=1averylongunitindeed"));
 }
-END_TEST
 
-START_TEST(bad_item_spares_its_neighbours)
+TEST(bad_item_spares_its_neighbours)
 {
     ck_assert_int_eq(count("a=1 b=x c=3 ' d=4 e= f=6"), 4);
     ck_assert_int_eq(count(""), 0);
@@ -150,9 +144,8 @@ START_TEST(bad_item_spares_its_neighbours)
     ck_assert_int_eq(count("load1=0.1;5;10;0; load5=0.2;4;6;0; load15=0.3;3;4;0;"), 3);
     ck_assert_int_eq(count("rta=0.03ms;200.0;500.0;0; pl=0%;40;80;; rtmax=0.08ms;;;;"), 3);
 }
-END_TEST
 
-START_TEST(random_bytes)
+TEST(random_bytes)
 {
     static const char alphabet[] = "abU'=;.-+e0123456789% |\xc3,:@~";
     uint64_t random = 3;
@@ -167,9 +160,8 @@ START_TEST(random_bytes)
         count(text);
     }
 }
-END_TEST
 
-START_TEST(numbers_are_those_of_strtod)
+TEST(numbers_are_those_of_strtod)
 {
     uint64_t random = 1;
     for (int n = 0; n < 20000; n++) {
@@ -184,9 +176,8 @@ START_TEST(numbers_are_those_of_strtod)
             ck_abort_msg("%s is read as %.17g", text, item.value);
     }
 }
-END_TEST
 
-START_TEST(items_are_read_as_plugins_mean_them)
+TEST(items_are_read_as_plugins_mean_them)
 {
     static const char *const cases[][2] = {
         {"last minute busy=9 last day busy=1", "last minute busy;;|last day busy;;|"},
@@ -205,27 +196,4 @@ START_TEST(items_are_read_as_plugins_mean_them)
                         item.critical);
         ck_assert_str_eq(seen, cases[i][1]);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("perfdata");
-    TCase *tests = tcase_create("parser");
-    tcase_add_test(tests, every_field);
-    tcase_add_test(tests, items_are_read_as_plugins_mean_them);
-    tcase_add_test(tests, missing_fields);
-    tcase_add_test(tests, unknown_value);
-    tcase_add_test(tests, labels);
-    tcase_add_test(tests, numbers);
-    tcase_add_test(tests, numbers_are_those_of_strtod);
-    tcase_add_test(tests, units);
-    tcase_add_test(tests, bad_item_spares_its_neighbours);
-    tcase_add_test(tests, random_bytes);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

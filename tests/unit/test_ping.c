@@ -1,7 +1,7 @@
 /* Pings on the loopback; neither kind of socket may be there for whoever runs this. */
 #include "orchestrator/sys/net/ping.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -41,7 +41,7 @@ static bool may_ping(void)
     return fd >= 0;
 }
 
-START_TEST(test_who_is_there_answers)
+TEST(test_who_is_there_answers)
 {
     struct ping *a, *b;
     int wanted = 2;
@@ -52,9 +52,8 @@ START_TEST(test_who_is_there_answers)
     loop_run(loop);
     ck_assert_int_eq(answers, 2);
 }
-END_TEST
 
-START_TEST(test_who_is_not_there_does_not)
+TEST(test_who_is_not_there_does_not)
 {
     struct ping *ping;
     int wanted = 1;
@@ -64,9 +63,8 @@ START_TEST(test_who_is_not_there_does_not)
     loop_run(loop);
     ck_assert_int_eq(silences, 1);
 }
-END_TEST
 
-START_TEST(test_a_dropped_ping_says_nothing)
+TEST(test_a_dropped_ping_says_nothing)
 {
     struct ping *ping, *other;
     int wanted = 1;
@@ -78,30 +76,13 @@ START_TEST(test_a_dropped_ping_says_nothing)
     loop_run(loop);
     ck_assert_int_eq(answers, 1);
 }
-END_TEST
 
-START_TEST(test_only_literals)
+TEST(test_only_literals)
 {
     struct ping *ping;
     ck_assert_int_eq(ping_start(&ping, loop, "localhost", 50, on_pinged, NULL), ERR_INVALID);
     ck_assert_ptr_null(ping);
     ping_drop(ping);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("ping");
-    TCase *t = tcase_create("ping");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, test_who_is_there_answers);
-    tcase_add_test(t, test_who_is_not_there_does_not);
-    tcase_add_test(t, test_a_dropped_ping_says_nothing);
-    tcase_add_test(t, test_only_literals);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

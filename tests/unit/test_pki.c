@@ -4,8 +4,8 @@
 #include "orchestrator/sys/pki/pki.h"
 #include "orchestrator/sys/pki/pki_file.h"
 #include "orchestrator/sys/tls/tls_identity.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
@@ -65,7 +65,7 @@ static X509 *parse(const char *pem)
     return cert;
 }
 
-START_TEST(test_a_ca_signs_for_twenty_years)
+TEST(test_a_ca_signs_for_twenty_years)
 {
     struct pki_info info;
     int64_t now_s = now_wall_ms() / 1000;
@@ -79,9 +79,8 @@ START_TEST(test_a_ca_signs_for_twenty_years)
     ck_assert_int_eq(X509_get_pathlen(cert), 0);
     X509_free(cert);
 }
-END_TEST
 
-START_TEST(test_a_member_certificate_has_its_extensions)
+TEST(test_a_member_certificate_has_its_extensions)
 {
     X509 *cert = parse(own.cert_pem);
     X509 *issuer = parse(ca.cert_pem);
@@ -100,9 +99,8 @@ START_TEST(test_a_member_certificate_has_its_extensions)
     X509_free(cert);
     X509_free(issuer);
 }
-END_TEST
 
-START_TEST(test_a_member_lives_five_years_or_as_long_as_asked)
+TEST(test_a_member_lives_five_years_or_as_long_as_asked)
 {
     struct pki_info info;
     struct pki_pair pair;
@@ -126,9 +124,8 @@ START_TEST(test_a_member_lives_five_years_or_as_long_as_asked)
     ck_assert_int_eq(pki_issue(&ca, &request, &pair, &e), ERR_INVALID);
     ck_assert_ptr_nonnull(strstr(e.text, "ends before it starts"));
 }
-END_TEST
 
-START_TEST(test_renewing_keeps_the_fingerprint)
+TEST(test_renewing_keeps_the_fingerprint)
 {
     struct pki_info before, after, other;
     struct pki_pair renewed, another;
@@ -144,9 +141,8 @@ START_TEST(test_renewing_keeps_the_fingerprint)
     pki_pair_close(&renewed);
     pki_pair_close(&another);
 }
-END_TEST
 
-START_TEST(test_what_cannot_sign_is_refused)
+TEST(test_what_cannot_sign_is_refused)
 {
     struct pki_pair pair, other;
     struct pki_request request = {.name = "x"};
@@ -164,9 +160,8 @@ START_TEST(test_what_cannot_sign_is_refused)
     ck_assert_int_eq(pki_issue(&ca, &request, &pair, &e), ERR_INVALID);
     pki_pair_close(&other);
 }
-END_TEST
 
-START_TEST(test_a_fingerprint_is_64_digits)
+TEST(test_a_fingerprint_is_64_digits)
 {
     struct pki_info info;
     char text[PKI_FINGERPRINT_TEXT_SIZE];
@@ -181,9 +176,8 @@ START_TEST(test_a_fingerprint_is_64_digits)
     ck_assert_int_ne(pki_read(own.key_pem, &info, &e), ERR_OK);
     ck_assert_ptr_nonnull(strstr(e.text, "not a certificate"));
 }
-END_TEST
 
-START_TEST(test_files_have_their_modes_and_are_never_overwritten)
+TEST(test_files_have_their_modes_and_are_never_overwritten)
 {
     struct stat st;
     ck_assert_int_eq(stat(key_path, &st), 0);
@@ -203,9 +197,8 @@ START_TEST(test_files_have_their_modes_and_are_never_overwritten)
     ck_assert_ptr_null(pki_file_read("/dev/zero", &e));
     ck_assert_ptr_nonnull(strstr(e.text, "not a regular file"));
 }
-END_TEST
 
-START_TEST(test_a_bundle_comes_apart_as_it_was)
+TEST(test_a_bundle_comes_apart_as_it_was)
 {
     struct pki_bundle bundle = {.ca_cert_pem = ca.cert_pem, .own = own}, read;
     char *text = pki_bundle_text(&bundle);
@@ -224,9 +217,8 @@ START_TEST(test_a_bundle_comes_apart_as_it_was)
     }
     pki_text_free(text);
 }
-END_TEST
 
-START_TEST(test_a_bundle_of_parts_that_do_not_belong_together)
+TEST(test_a_bundle_of_parts_that_do_not_belong_together)
 {
     struct pki_pair other_ca, other;
     struct pki_bundle read;
@@ -252,7 +244,6 @@ START_TEST(test_a_bundle_of_parts_that_do_not_belong_together)
     pki_pair_close(&other_ca);
     pki_pair_close(&other);
 }
-END_TEST
 
 static void expect_refused(const char *ca_pem, const char *cert_pem, const char *says)
 {
@@ -262,7 +253,7 @@ static void expect_refused(const char *ca_pem, const char *cert_pem, const char 
     ck_assert_ptr_null(identity);
 }
 
-START_TEST(test_an_identity_knows_itself)
+TEST(test_an_identity_knows_itself)
 {
     struct pki_info info;
     struct tls_identity *identity;
@@ -275,9 +266,8 @@ START_TEST(test_an_identity_knows_itself)
     tls_identity_free(tls_identity_keep(identity));
     tls_identity_free(identity);
 }
-END_TEST
 
-START_TEST(test_an_identity_that_cannot_work_is_refused)
+TEST(test_an_identity_that_cannot_work_is_refused)
 {
     struct pki_pair other_ca, other;
     int64_t now_s = now_wall_ms() / 1000;
@@ -315,28 +305,5 @@ START_TEST(test_an_identity_that_cannot_work_is_refused)
     ck_assert_ptr_null(pki_file_read(ca_path, &e));
     ck_assert_ptr_nonnull(strstr(e.text, "ca.pem': No such file"));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("pki");
-    TCase *tc = tcase_create("pki");
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, test_a_ca_signs_for_twenty_years);
-    tcase_add_test(tc, test_a_member_certificate_has_its_extensions);
-    tcase_add_test(tc, test_a_member_lives_five_years_or_as_long_as_asked);
-    tcase_add_test(tc, test_renewing_keeps_the_fingerprint);
-    tcase_add_test(tc, test_what_cannot_sign_is_refused);
-    tcase_add_test(tc, test_a_fingerprint_is_64_digits);
-    tcase_add_test(tc, test_files_have_their_modes_and_are_never_overwritten);
-    tcase_add_test(tc, test_a_bundle_comes_apart_as_it_was);
-    tcase_add_test(tc, test_a_bundle_of_parts_that_do_not_belong_together);
-    tcase_add_test(tc, test_an_identity_knows_itself);
-    tcase_add_test(tc, test_an_identity_that_cannot_work_is_refused);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -2,7 +2,7 @@
 #include "checks/cause.h"
 #include "checks/perfdata.h"
 #include "orchestrator/base/text.h"
-#include "tests/unit/needs.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/observe_fixture.h"
 
 #include <stdio.h>
@@ -54,7 +54,7 @@ static const struct observation *run_with(const char *name, const char *first, c
     return run(8000, EPHOR__STATE__STATE_CRITICAL, argv);
 }
 
-START_TEST(exit_status_is_the_state)
+TEST(exit_status_is_the_state)
 {
     static const struct {
         const char *status;
@@ -74,9 +74,8 @@ START_TEST(exit_status_is_the_state)
         ck_assert(!o->is_truncated);
     }
 }
-END_TEST
 
-START_TEST(other_exits_are_unknown)
+TEST(other_exits_are_unknown)
 {
     ASSERT_OBSERVED(run_with("exit_with.sh", "4", "four"), UNKNOWN, "bad-exit",
                     "exit status 4 is not one of 0 to 3: four");
@@ -84,9 +83,8 @@ START_TEST(other_exits_are_unknown)
     ASSERT_OBSERVED(run_with("exit_with.sh", "126", ""), UNKNOWN, "not-executable", "126");
     ASSERT_OBSERVED(run_with("exit_with.sh", "127", ""), UNKNOWN, "not-found", "127");
 }
-END_TEST
 
-START_TEST(scripts_succeed_or_fail)
+TEST(scripts_succeed_or_fail)
 {
     is_script = true;
     ASSERT_OBSERVED(run_with("exit_with.sh", "0", "fine"), OK, "", "fine");
@@ -96,9 +94,8 @@ START_TEST(scripts_succeed_or_fail)
     ASSERT_OBSERVED(run_with("exit_with.sh", "127", ""), UNKNOWN, "not-found", "127");
     is_script = false;
 }
-END_TEST
 
-START_TEST(what_cannot_start_is_unknown)
+TEST(what_cannot_start_is_unknown)
 {
     ASSERT_OBSERVED(run_with("missing.sh", NULL, NULL), UNKNOWN, "not-found", "missing.sh");
     ASSERT_OBSERVED(run_with("no_interpreter.txt", NULL, NULL), UNKNOWN, "not-found", "No such");
@@ -109,9 +106,8 @@ START_TEST(what_cannot_start_is_unknown)
     const char *none[] = {NULL};
     ASSERT_OBSERVED(run(1000, EPHOR__STATE__STATE_CRITICAL, none), UNKNOWN, "unsupported", "0");
 }
-END_TEST
 
-START_TEST(timeout_has_the_state_of_the_policy)
+TEST(timeout_has_the_state_of_the_policy)
 {
     const char *hang[] = {plugin("hang.sh"), NULL};
     const struct observation *o = run(200, EPHOR__STATE__STATE_CRITICAL, hang);
@@ -119,24 +115,21 @@ START_TEST(timeout_has_the_state_of_the_policy)
     o = run(200, EPHOR__STATE__STATE_UNKNOWN, hang);
     ASSERT_OBSERVED(o, UNKNOWN, "timeout", "no answer within 200ms");
 }
-END_TEST
 
-START_TEST(signals_are_unknown)
+TEST(signals_are_unknown)
 {
     ASSERT_OBSERVED(run_with("by_signal.sh", "SEGV", NULL), UNKNOWN, "signal:SEGV", "dying");
     ASSERT_OBSERVED(run_with("by_signal.sh", "KILL", NULL), UNKNOWN, "signal:KILL", "KILL");
 }
-END_TEST
 
-START_TEST(nothing_on_standard_output)
+TEST(nothing_on_standard_output)
 {
     ASSERT_OBSERVED(run_with("only_stderr.sh", NULL, NULL), CRITICAL, "",
                     "(no output on standard output) standard error: library not found");
     ASSERT_OBSERVED(run_with("exit_with.sh", "0", ""), OK, "", "(no output returned from plugin)");
 }
-END_TEST
 
-START_TEST(flood_is_cut)
+TEST(flood_is_cut)
 {
     const struct observation *o = run_with("flood.sh", NULL, NULL);
     ASSERT_OBSERVED(o, OK, "", "FLOOD begins\nxxxx");
@@ -147,9 +140,8 @@ START_TEST(flood_is_cut)
     ck_assert(o->is_truncated);
     ck_assert_str_eq(o->perfdata, "a=1");
 }
-END_TEST
 
-START_TEST(binary_garbage_becomes_text)
+TEST(binary_garbage_becomes_text)
 {
     const struct observation *o = run_with("binary.sh", NULL, NULL);
     const char *perfdata = o->perfdata;
@@ -161,9 +153,8 @@ START_TEST(binary_garbage_becomes_text)
         good++;
     ck_assert_int_eq(good, 2);
 }
-END_TEST
 
-START_TEST(grandchild_that_holds_the_pipe)
+TEST(grandchild_that_holds_the_pipe)
 {
     char path[64];
     snprintf(path, sizeof(path), "/tmp/ephor-test-plugin-%ld", (long)getpid());
@@ -172,9 +163,8 @@ START_TEST(grandchild_that_holds_the_pipe)
     ASSERT_OBSERVED(o, OK, "pipe-held", "PARENT OK");
     ck_assert_str_eq(o->perfdata, "left=1");
 }
-END_TEST
 
-START_TEST(cancel_comes_back_once)
+TEST(cancel_comes_back_once)
 {
     char *argv[] = {plugin("hang.sh")};
     Ephor__Check check = EPHOR__CHECK__INIT;
@@ -186,15 +176,13 @@ START_TEST(cancel_comes_back_once)
     check_cancel(hanging);
     ASSERT_OBSERVED(observe_end(&t), UNKNOWN, "canceled", "canceled");
 }
-END_TEST
 
-START_TEST(unknown_kind_is_told)
+TEST(unknown_kind_is_told)
 {
     Ephor__Check check = EPHOR__CHECK__INIT;
     check.kind = (Ephor__CheckKind)99;
     ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "unsupported", "99");
 }
-END_TEST
 
 /* Every item of the performance data can be read. */
 static void assert_perfdata(const struct observation *o, int wanted)
@@ -210,7 +198,7 @@ static void assert_perfdata(const struct observation *o, int wanted)
 #define NAGIOS "/usr/lib/nagios/plugins/"
 
 /* What plugins of Debian 12 print, word for word. */
-START_TEST(causes_from_what_plugins_print)
+TEST(causes_from_what_plugins_print)
 {
     static const struct {
         Ephor__State state;
@@ -259,9 +247,9 @@ START_TEST(causes_from_what_plugins_print)
         ck_assert_msg(cause_of(&o) == cases[i].cause, "'%s' is cause %d", o.output, cause_of(&o));
     }
 }
-END_TEST
 
-START_TEST(debian_plugins_run_unchanged)
+TEST(debian_plugins_run_unchanged,
+     .omit = !need_file(NAGIOS "check_load", "monitoring-plugins-basic"))
 {
     uint16_t port;
     char port_text[16];
@@ -288,33 +276,5 @@ START_TEST(debian_plugins_run_unchanged)
     ck_assert_int_eq(o->state, EPHOR__STATE__STATE_UNKNOWN);
     ck_assert(o->is_truncated);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("plugin");
-    TCase *tests = tcase_create("observations");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, exit_status_is_the_state);
-    tcase_add_test(tests, other_exits_are_unknown);
-    tcase_add_test(tests, scripts_succeed_or_fail);
-    tcase_add_test(tests, what_cannot_start_is_unknown);
-    tcase_add_test(tests, timeout_has_the_state_of_the_policy);
-    tcase_add_test(tests, signals_are_unknown);
-    tcase_add_test(tests, nothing_on_standard_output);
-    tcase_add_test(tests, flood_is_cut);
-    tcase_add_test(tests, binary_garbage_becomes_text);
-    tcase_add_test(tests, grandchild_that_holds_the_pipe);
-    tcase_add_test(tests, cancel_comes_back_once);
-    tcase_add_test(tests, unknown_kind_is_told);
-    tcase_add_test(tests, causes_from_what_plugins_print);
-    if (need_file(NAGIOS "check_load", "monitoring-plugins-basic"))
-        tcase_add_test(tests, debian_plugins_run_unchanged);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -1,7 +1,7 @@
 /* The split of a plugin's output into text and performance data. */
 #include "checks/plugin_output.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -57,25 +57,23 @@ static const struct {
     {"|", "", ""},
 };
 
-START_TEST(known_outputs)
+TEST(known_outputs, .rows = COUNT_OF(cases))
 {
     bool fits = split(cases[_i].output);
     ck_assert_str_eq(text, cases[_i].text);
     ck_assert_str_eq(perfdata, cases[_i].perfdata);
     ck_assert(fits);
 }
-END_TEST
 
-START_TEST(nothing_behind_a_nul_counts)
+TEST(nothing_behind_a_nul_counts)
 {
     static const char bytes[] = "OK | a=1\0 b=2\nmore";
     plugin_output_split(bytes, sizeof(bytes) - 1, text, sizeof(text), perfdata, sizeof(perfdata));
     ck_assert_str_eq(text, "OK");
     ck_assert_str_eq(perfdata, "a=1");
 }
-END_TEST
 
-START_TEST(long_text_is_cut_and_told)
+TEST(long_text_is_cut_and_told)
 {
     char output[4096];
     memset(output, 'x', sizeof(output));
@@ -89,9 +87,8 @@ START_TEST(long_text_is_cut_and_told)
     ck_assert(!plugin_output_split(output, 1100, text, 1024, perfdata, 512));
     ck_assert(plugin_output_split(output, 1023, text, 1024, perfdata, 512));
 }
-END_TEST
 
-START_TEST(text_is_cut_between_characters)
+TEST(text_is_cut_between_characters)
 {
     char output[1200];
     for (size_t i = 0; i < sizeof(output); i += 2)
@@ -99,9 +96,8 @@ START_TEST(text_is_cut_between_characters)
     ck_assert(!plugin_output_split(output, sizeof(output), text, 1024, perfdata, 512));
     ck_assert_uint_eq(strlen(text), 1022);
 }
-END_TEST
 
-START_TEST(perfdata_is_cut_between_items)
+TEST(perfdata_is_cut_between_items)
 {
     char output[4096] = "OK |";
     for (int i = 0; i < 100; i++)
@@ -126,10 +122,9 @@ START_TEST(perfdata_is_cut_between_items)
     ck_assert(!split(output));
     ck_assert_str_eq(perfdata, "a=1");
 }
-END_TEST
 
 /* Any bytes: results are terminated and the split does not read outside. */
-START_TEST(random_bytes)
+TEST(random_bytes)
 {
     static const char alphabet[] = "|='\n \\;ab1\xc3\xa4\xff\r\t\0";
     uint64_t random = 7;
@@ -145,24 +140,4 @@ START_TEST(random_bytes)
         ck_assert_uint_lt(strlen(perfdata), 60);
         free(bytes);
     }
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("plugin output");
-    TCase *tests = tcase_create("split");
-    tcase_set_timeout(tests, 30);
-    tcase_add_loop_test(tests, known_outputs, 0, (int)(sizeof(cases) / sizeof(cases[0])));
-    tcase_add_test(tests, nothing_behind_a_nul_counts);
-    tcase_add_test(tests, long_text_is_cut_and_told);
-    tcase_add_test(tests, text_is_cut_between_characters);
-    tcase_add_test(tests, perfdata_is_cut_between_items);
-    tcase_add_test(tests, random_bytes);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

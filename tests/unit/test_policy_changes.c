@@ -2,9 +2,8 @@
 #include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/machine/policy/policy_pack.h"
 #include "orchestrator/machine/retired_nodes.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/fleet_fixture.h"
-
-#include <check.h>
 
 enum { SERVICES = 2000 };
 
@@ -47,7 +46,8 @@ static enum state verdict_of(const struct fleet *f, const char *id)
     return core_check(f->machine.core, check)->verdict;
 }
 
-START_TEST(a_small_change_is_a_small_entry)
+TEST(a_small_change_is_a_small_entry, .first = FLEET_LAST_NODE,
+     .rows = FLEET_CHANGES - FLEET_LAST_NODE)
 {
     char digest[DIGEST_SIZE];
     const enum fleet_change changes[] = {(enum fleet_change)_i, FLEET_AS_IT_IS};
@@ -60,18 +60,16 @@ START_TEST(a_small_change_is_a_small_entry)
         ck_assert_int_eq(verdict_of(&fleet, "service-1999/n99/fine"), STATE_OK);
     }
 }
-END_TEST
 
-START_TEST(earlier_rules_get_the_whole_policy)
+TEST(earlier_rules_get_the_whole_policy)
 {
     fleet_open(&fleet, fleet_text(&text, 10, FLEET_AS_IT_IS), RULES_SAFE);
     ck_assert(fleet_adopt(&fleet, fleet_text(&text, 10, FLEET_LAST_NODE)));
     ck_assert_uint_gt(fleet.entry_size, machine_policy_bytes(&fleet.machine).len);
     ck_assert_uint_eq(fleet.machine.appended.nodes, 0);
 }
-END_TEST
 
-START_TEST(a_patch_for_another_policy_is_refused)
+TEST(a_patch_for_another_policy_is_refused)
 {
     Ephor__PolicyAdopted adopted = EPHOR__POLICY_ADOPTED__INIT;
     Ephor__PolicyPatch *patch = NULL;
@@ -88,9 +86,8 @@ START_TEST(a_patch_for_another_policy_is_refused)
     ephor__policy_patch__free_unpacked(patch, NULL);
     conf_free(conf);
 }
-END_TEST
 
-START_TEST(opinions_on_their_way_count_for_the_same_checks)
+TEST(opinions_on_their_way_count_for_the_same_checks)
 {
     fleet_open(&fleet, fleet_text(&text, 10, FLEET_SERVICE), core_rules_max);
     uint64_t before = fleet.machine.policy_index;
@@ -105,7 +102,6 @@ START_TEST(opinions_on_their_way_count_for_the_same_checks)
         ck_assert_int_eq(verdict_of(f, "service-9/n9/fine"), STATE_OK);
     }
 }
-END_TEST
 
 static const char *with_more_nodes(int count)
 {
@@ -124,7 +120,7 @@ static const char *with_more_nodes(int count)
 }
 
 /* There is room for three. A restored machine computes all of its working data again. */
-START_TEST(nodes_are_appended_in_place_while_there_is_room)
+TEST(nodes_are_appended_in_place_while_there_is_room)
 {
     Ephor__Tick tick = EPHOR__TICK__INIT;
     char id[ID_SIZE];
@@ -146,7 +142,6 @@ START_TEST(nodes_are_appended_in_place_while_there_is_room)
         ck_assert_int_eq(verdict_of(&fleet, "node/n99/up"), STATE_OK);
     }
 }
-END_TEST
 
 #define WEB(nodes, more)                                                                \
     "name = \"t\"; checks : { c : { type = \"tcp\"; port = 1; }; }; "                   \
@@ -175,7 +170,7 @@ static void end_order(Ephor__OrderKind kind, Ephor__Result result)
     fleet_apply(&fleet, EPHOR__FACT__BODY_OUTCOME, &outcome);
 }
 
-START_TEST(a_removed_holder_stays_until_its_lease_has_ended)
+TEST(a_removed_holder_stays_until_its_lease_has_ended)
 {
     fleet_open(&fleet, WEB(NODE("a"), ""), core_rules_max);
     end_order(EPHOR__ORDER_KIND__HOLD, EPHOR__RESULT__RESULT_DONE);
@@ -195,9 +190,8 @@ START_TEST(a_removed_holder_stays_until_its_lease_has_ended)
     ck_assert_ptr_nonnull(
         history_find(&fleet.machine.history, machine_policy_number(&fleet.machine)));
 }
-END_TEST
 
-START_TEST(some_holders_cannot_be_retired)
+TEST(some_holders_cannot_be_retired, .rows = 3)
 {
     static const struct {
         const char *before, *after;
@@ -209,9 +203,8 @@ START_TEST(some_holders_cannot_be_retired)
     ck_assert(!fleet_adopt(&fleet, cases[_i].after));
     ck_assert_ptr_nonnull(strstr(fleet.refusal, "may still hold 10.0.0.9"));
 }
-END_TEST
 
-START_TEST(a_policy_of_more_than_64_mib_is_logged_and_exported)
+TEST(a_policy_of_more_than_64_mib_is_logged_and_exported)
 {
     struct errbuf e;
     buf_text(&text, "name = \"t\"; checks : { c : { scope = \"node\"; apply = [ \"!x\" ]; command "
@@ -232,26 +225,5 @@ START_TEST(a_policy_of_more_than_64_mib_is_logged_and_exported)
     ephor__policy__free_unpacked(policy, NULL);
     free(exported.data);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("policy changes");
-    TCase *tcase = tcase_create("all");
-    tcase_add_checked_fixture(tcase, NULL, tear_down);
-    tcase_set_timeout(tcase, 60);
-    tcase_add_loop_test(tcase, a_small_change_is_a_small_entry, FLEET_LAST_NODE, FLEET_CHANGES);
-    tcase_add_test(tcase, earlier_rules_get_the_whole_policy);
-    tcase_add_test(tcase, a_patch_for_another_policy_is_refused);
-    tcase_add_test(tcase, opinions_on_their_way_count_for_the_same_checks);
-    tcase_add_test(tcase, nodes_are_appended_in_place_while_there_is_room);
-    tcase_add_test(tcase, a_removed_holder_stays_until_its_lease_has_ended);
-    tcase_add_loop_test(tcase, some_holders_cannot_be_retired, 0, 3);
-    tcase_add_test(tcase, a_policy_of_more_than_64_mib_is_logged_and_exported);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.teardown = tear_down);

@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/schema/schema.h"
 #include "orchestrator/machine/policy/policy_pack.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/big_policy.h"
 #include "tests/unit/conf_fixture.h"
 
@@ -90,7 +91,7 @@ static const char *diff_of(const char *const *edits)
 
 #define DIFF(...) diff_of((const char *const[]){__VA_ARGS__, NULL})
 
-START_TEST(test_settings_of_every_kind_of_object)
+TEST(test_settings_of_every_kind_of_object)
 {
     ck_assert_str_eq(DIFF("demo", "demo"), "");
     ck_assert_str_eq(DIFF("\"demo\"", "\"show\""), "changed  name: \"demo\" -> \"show\"\n");
@@ -144,9 +145,8 @@ START_TEST(test_settings_of_every_kind_of_object)
                      "changed checks.port url: none -> \"http://x/\"\n"
                      "changed checks.port vhost: none -> \"\"\n");
 }
-END_TEST
 
-START_TEST(test_words_with_macros_are_told_once)
+TEST(test_words_with_macros_are_told_once, .rows = 2)
 {
     has_source = _i;
     ck_assert_str_eq(
@@ -158,9 +158,8 @@ START_TEST(test_words_with_macros_are_told_once)
                      "changed checks.up command: [ \"/bin/ping\", \"$ADDRESS$\" ] -> "
                      "[ \"/bin/ping\", \"-n\", \"$ADDRESS$\" ]\n");
 }
-END_TEST
 
-START_TEST(test_labels_and_what_they_select)
+TEST(test_labels_and_what_they_select)
 {
     has_source = true;
     ck_assert_str_eq(DIFF("\"10.0.0.2\"", "\"10.0.0.2\"; labels : { db = true; }",
@@ -169,9 +168,8 @@ START_TEST(test_labels_and_what_they_select)
                      "changed nodes.n2 selected_checks: none -> [ \"up\" ]\n"
                      "changed checks.up apply: none -> [ \"db\" ]\n");
 }
-END_TEST
 
-START_TEST(test_other_spellings_are_no_change)
+TEST(test_other_spellings_are_no_change)
 {
     has_source = true;
     ck_assert_str_eq(DIFF("\"5s\"", "\"5000ms\"; fall = 3"), "");
@@ -180,9 +178,8 @@ START_TEST(test_other_spellings_are_no_change)
                           "\"/k\"; }; vips : {"),
                      "");
 }
-END_TEST
 
-START_TEST(test_objects_that_come_and_go)
+TEST(test_objects_that_come_and_go)
 {
     ck_assert_str_eq(DIFF("mail :", "post :"), "removed services.mail\nadded services.post\n");
     ck_assert_str_eq(
@@ -198,10 +195,9 @@ START_TEST(test_objects_that_come_and_go)
         "changed services.web checks: [ \"http\", \"answers\" ] -> [ \"http\" ]\n"
         "changed services.web vips: [ \"front\" ] -> []\n");
 }
-END_TEST
 
 /* Another order is another policy (another digest), and no setting tells it. */
-START_TEST(test_another_order_is_told)
+TEST(test_another_order_is_told)
 {
     ck_assert_str_eq(
         DIFF("n1 : { address = \"10.0.0.1\"; checks = [ \"up\" ]; };\n          n2 : { "
@@ -210,9 +206,8 @@ START_TEST(test_another_order_is_told)
              "\"10.0.0.1\"; checks = [ \"up\" ]; };"),
         "changed  order: the same objects -> in another order\n");
 }
-END_TEST
 
-START_TEST(test_the_changes_in_one_line)
+TEST(test_the_changes_in_one_line)
 {
     char line[LINE_SIZE];
     DIFF("vips = [ \"front\" ]", "vips = [ \"front\" ]; hold_down = \"60s\"", "mail :", "post :");
@@ -233,16 +228,14 @@ START_TEST(test_the_changes_in_one_line)
     ephor__policy__free_unpacked(few, NULL);
     ephor__policy__free_unpacked(many, NULL);
 }
-END_TEST
 
-START_TEST(test_a_check_goes_to_its_node)
+TEST(test_a_check_goes_to_its_node)
 {
     ck_assert_str_eq(
         diff_of((const char *const[]){"\"/bin/ping\", \"$ADDRESS$\" ]",
                                       "\"/bin/ping\", \"$ADDRESS$\" ]; via = \"ssh\"", NULL}),
         "changed checks.up via: \"local\" -> \"ssh\"\n");
 }
-END_TEST
 
 static bool is_told[512]; /* by row of the schema */
 
@@ -285,7 +278,7 @@ static void on_known_setting(void *data, const struct policy_change *change)
 }
 
 /* Whatever is told has the name that it has in the file, and every setting of a check is told. */
-START_TEST(test_all_settings_are_those_of_the_file)
+TEST(test_all_settings_are_those_of_the_file)
 {
     memset(is_told, 0, sizeof(is_told));
     static const char *const edits[] = {
@@ -329,7 +322,6 @@ START_TEST(test_all_settings_are_those_of_the_file)
             ck_assert_msg(is_told[i], "%s was changed, and is not told", path);
     }
 }
-END_TEST
 
 static void count_change(void *data, const struct policy_change *change)
 {
@@ -338,7 +330,7 @@ static void count_change(void *data, const struct policy_change *change)
 }
 
 /* The proposer does this between two heartbeats. */
-START_TEST(test_large_policies_are_compared_in_no_time)
+TEST(test_large_policies_are_compared_in_no_time)
 {
     Ephor__Policy *old = big_policy(5000, false), *fresh = big_policy(5000, true);
     int count = 0;
@@ -352,29 +344,11 @@ START_TEST(test_large_policies_are_compared_in_no_time)
     ephor__policy__free_unpacked(old, NULL);
     ephor__policy__free_unpacked(fresh, NULL);
 }
-END_TEST
 
-int main(void)
+static bool prepare_suite(void)
 {
     conf_row_count = conf_test_rows(conf_rows);
-    Suite *suite = suite_create("policy diff");
-    TCase *tcase = tcase_create("policy diff");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, test_settings_of_every_kind_of_object);
-    tcase_add_loop_test(tcase, test_words_with_macros_are_told_once, 0, 2);
-    tcase_add_test(tcase, test_labels_and_what_they_select);
-    tcase_add_test(tcase, test_other_spellings_are_no_change);
-    tcase_add_test(tcase, test_objects_that_come_and_go);
-    tcase_add_test(tcase, test_another_order_is_told);
-    tcase_add_test(tcase, test_the_changes_in_one_line);
-    tcase_add_test(tcase, test_all_settings_are_those_of_the_file);
-    tcase_add_test(tcase, test_a_check_goes_to_its_node);
-    tcase_add_test(tcase, test_large_policies_are_compared_in_no_time);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
+    return true;
 }
+
+SUITE(.prepare = prepare_suite, .setup = setup, .teardown = teardown);

@@ -9,9 +9,9 @@
 #include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/policy/forwarded_policy.h"
 #include "orchestrator/quorum/quorum.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/big_policy.h"
 
-#include <check.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -289,7 +289,8 @@ static void check_refused(const char *text, uint64_t entries)
 
 /* ---------------------------------------------------------------- tests */
 
-START_TEST(test_a_new_feature_waits_for_all_controllers)
+TEST(test_a_new_feature_waits_for_all_controllers, .first = LONG_INTERFACE,
+     .rows = PUBLIC_GROUP + 1 - LONG_INTERFACE)
 {
     static const char *const names[] = {"15 characters", "\"none\"", "ports of a VIP", "groups"};
     q.machine.core->rules = RULES_SAFE;
@@ -301,9 +302,8 @@ START_TEST(test_a_new_feature_waits_for_all_controllers)
     commit();
     ck_assert(is_in_force((uint32_t)_i));
 }
-END_TEST
 
-START_TEST(test_a_reload_is_proposed_with_what_it_changes)
+TEST(test_a_reload_is_proposed_with_what_it_changes)
 {
     hang_up(2);
     ck_assert_str_eq(proposed->policy->author, "file on c1");
@@ -318,10 +318,9 @@ START_TEST(test_a_reload_is_proposed_with_what_it_changes)
     ck_assert_str_eq(answer.text, "unchanged");
     ck_assert_uint_eq(answer.to_status, 0);
 }
-END_TEST
 
 /* Nobody would ask for it again: it is what the controllers began with. */
-START_TEST(test_the_first_policy_is_proposed_until_the_log_has_it)
+TEST(test_the_first_policy_is_proposed_until_the_log_has_it)
 {
     policy_proposals_close(&q);
     machine_close(&q.machine);
@@ -339,9 +338,8 @@ START_TEST(test_the_first_policy_is_proposed_until_the_log_has_it)
     ck_assert(is_in_force(1) && answer.is_accepted);
     ck_assert_ptr_null(proposed);
 }
-END_TEST
 
-START_TEST(test_a_policy_that_did_not_arrive)
+TEST(test_a_policy_that_did_not_arrive)
 {
     Ephor__PolicyOffer offer = EPHOR__POLICY_OFFER__INIT;
     offer.sequence = 41;
@@ -351,9 +349,8 @@ START_TEST(test_a_policy_that_did_not_arrive)
     commit();
     ck_assert(is_in_force(2) && answer.is_accepted);
 }
-END_TEST
 
-START_TEST(test_what_would_be_refused_is_not_written)
+TEST(test_what_would_be_refused_is_not_written)
 {
     hang_up(0);
     check_refused("budgets end at 8", 1);
@@ -361,9 +358,8 @@ START_TEST(test_what_would_be_refused_is_not_written)
     check_refused("budgets end at 8", 1);
     ck_assert_uint_eq(answer.sequence, 41);
 }
-END_TEST
 
-START_TEST(test_who_saw_another_policy_is_refused)
+TEST(test_who_saw_another_policy_is_refused)
 {
     char seen[DIGEST_SIZE];
     text_copy(seen, sizeof(seen), q.machine.policy_digest);
@@ -378,10 +374,9 @@ START_TEST(test_who_saw_another_policy_is_refused)
     ck_assert(answer.is_accepted && proposed == NULL);
     ck_assert_str_eq(answer.text, "unchanged");
 }
-END_TEST
 
 /* It was judged, and another one came before it into the log. */
-START_TEST(test_one_that_was_overtaken_is_refused_by_the_machine)
+TEST(test_one_that_was_overtaken_is_refused_by_the_machine)
 {
     char seen[DIGEST_SIZE], digest[DIGEST_SIZE];
     Ephor__Fact fact = EPHOR__FACT__INIT;
@@ -398,9 +393,8 @@ START_TEST(test_one_that_was_overtaken_is_refused_by_the_machine)
     ck_assert(is_in_force(3) && !answer.is_accepted);
     ck_assert_ptr_nonnull(strstr(answer.text, "another policy became active in the meantime"));
 }
-END_TEST
 
-START_TEST(test_a_file_of_old_changes_nothing_by_a_reload)
+TEST(test_a_file_of_old_changes_nothing_by_a_reload)
 {
     char seen[DIGEST_SIZE];
     hang_up(2);
@@ -420,9 +414,8 @@ START_TEST(test_a_file_of_old_changes_nothing_by_a_reload)
     hang_up(1);
     ck_assert_str_eq(answer.text, "unchanged");
 }
-END_TEST
 
-START_TEST(test_back_to_an_earlier_one)
+TEST(test_back_to_an_earlier_one)
 {
     roll_back(0, "");
     check_refused("there is no policy before", 1);
@@ -447,9 +440,8 @@ START_TEST(test_back_to_an_earlier_one)
     commit();
     ck_assert(is_in_force(2));
 }
-END_TEST
 
-START_TEST(test_a_trial_changes_nothing)
+TEST(test_a_trial_changes_nothing)
 {
     char digest[DIGEST_SIZE];
     text_copy(digest, sizeof(digest), q.file_digest);
@@ -460,10 +452,9 @@ START_TEST(test_a_trial_changes_nothing)
     check_refused("budgets end at 8", 1);
     ck_assert_str_eq(q.file_digest, digest);
 }
-END_TEST
 
 /* The file was edited, and nobody has asked for it to be read. */
-START_TEST(test_an_edited_file_is_known_and_not_proposed)
+TEST(test_an_edited_file_is_known_and_not_proposed)
 {
     Ephor__PolicyOffer offer = EPHOR__POLICY_OFFER__INIT;
     char digest[] = "feedbeef";
@@ -473,10 +464,9 @@ START_TEST(test_an_edited_file_is_known_and_not_proposed)
     ck_assert_ptr_null(proposed);
     ck_assert_str_eq(q.file_digest, digest);
 }
-END_TEST
 
 /* Else nobody would propose any: the newest file has taken the place of that of the start. */
-START_TEST(test_the_first_policy_waits_for_a_leader)
+TEST(test_the_first_policy_waits_for_a_leader)
 {
     machine_close(&q.machine);
     machine_init(&q.machine);
@@ -491,10 +481,9 @@ START_TEST(test_the_first_policy_waits_for_a_leader)
     commit();
     ck_assert(is_in_force(2));
 }
-END_TEST
 
 /* A start says nothing among several; a reload waits for a leader, an operator does not. */
-START_TEST(test_who_waits_for_a_leader)
+TEST(test_who_waits_for_a_leader)
 {
     start_with(2);
     ck_assert(proposed == NULL && answer.is_accepted);
@@ -518,9 +507,8 @@ START_TEST(test_who_waits_for_a_leader)
     commit();
     ck_assert(is_in_force(3) && answer.is_accepted);
 }
-END_TEST
 
-START_TEST(test_the_leader_judges_what_is_forwarded)
+TEST(test_the_leader_judges_what_is_forwarded)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
     Ephor__PolicyAdopted adopted = EPHOR__POLICY_ADOPTED__INIT;
@@ -542,9 +530,8 @@ START_TEST(test_the_leader_judges_what_is_forwarded)
     ck_assert(forwarded_policy_is_good(&q, OTHER, &fact));
     free(adopted.policy.data);
 }
-END_TEST
 
-START_TEST(test_what_the_leader_refused_is_told)
+TEST(test_what_the_leader_refused_is_told)
 {
     Ephor__ForwardRefused refused = EPHOR__FORWARD_REFUSED__INIT;
     q.is_leading = false;
@@ -563,19 +550,17 @@ START_TEST(test_what_the_leader_refused_is_told)
     apply_file(2, q.machine.policy_digest); /* the next one goes on its way */
     ck_assert_ptr_nonnull(proposed);
 }
-END_TEST
 
-START_TEST(test_a_witness_needs_none)
+TEST(test_a_witness_needs_none)
 {
     is_witness = true;
     start_with(2);
     ck_assert(answer.is_accepted && proposed == NULL);
     ck_assert_str_eq(answer.text, "a witness votes, and runs no policy");
 }
-END_TEST
 
 /* The other controller refuses, begins and never ends, or is too old to know the test. */
-START_TEST(test_a_changed_login_waits_for_the_other_controllers)
+TEST(test_a_changed_login_waits_for_the_other_controllers)
 {
     Ephor__ClusterMember self = EPHOR__CLUSTER_MEMBER__INIT, other = self;
     Ephor__ClusterMember *list[] = {&self, &other};
@@ -612,35 +597,5 @@ START_TEST(test_a_changed_login_waits_for_the_other_controllers)
     commit();
     ck_assert(answer.is_accepted);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("offers");
-    TCase *tcase = tcase_create("offers");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_loop_test(tcase, test_a_new_feature_waits_for_all_controllers, LONG_INTERFACE,
-                        PUBLIC_GROUP + 1);
-    tcase_add_test(tcase, test_a_reload_is_proposed_with_what_it_changes);
-    tcase_add_test(tcase, test_the_first_policy_is_proposed_until_the_log_has_it);
-    tcase_add_test(tcase, test_a_policy_that_did_not_arrive);
-    tcase_add_test(tcase, test_what_would_be_refused_is_not_written);
-    tcase_add_test(tcase, test_who_saw_another_policy_is_refused);
-    tcase_add_test(tcase, test_one_that_was_overtaken_is_refused_by_the_machine);
-    tcase_add_test(tcase, test_a_file_of_old_changes_nothing_by_a_reload);
-    tcase_add_test(tcase, test_back_to_an_earlier_one);
-    tcase_add_test(tcase, test_a_trial_changes_nothing);
-    tcase_add_test(tcase, test_an_edited_file_is_known_and_not_proposed);
-    tcase_add_test(tcase, test_who_waits_for_a_leader);
-    tcase_add_test(tcase, test_the_first_policy_waits_for_a_leader);
-    tcase_add_test(tcase, test_the_leader_judges_what_is_forwarded);
-    tcase_add_test(tcase, test_what_the_leader_refused_is_told);
-    tcase_add_test(tcase, test_a_changed_login_waits_for_the_other_controllers);
-    tcase_add_test(tcase, test_a_witness_needs_none);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

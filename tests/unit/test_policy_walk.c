@@ -5,9 +5,8 @@
 #include "orchestrator/machine/policy/policy_pack.h"
 #include "orchestrator/machine/policy/policy_walk.h"
 
+#include "tests/harness/harness.h"
 #include "tests/unit/big_policy.h"
-
-#include <check.h>
 
 enum { SERVICES = 40 };
 
@@ -99,14 +98,13 @@ static void check_walks(void)
     check_walks_of_bytes();
 }
 
-START_TEST(test_each_part_is_what_was_packed)
+TEST(test_each_part_is_what_was_packed)
 {
     check_walks();
 }
-END_TEST
 
 /* What differs in one field only, in each place that the walk looks at. */
-START_TEST(test_parts_that_are_hardly_alike)
+TEST(test_parts_that_are_hardly_alike)
 {
     char long_name[300];
     memset(long_name, 'x', sizeof(long_name) - 1);
@@ -129,7 +127,6 @@ START_TEST(test_parts_that_are_hardly_alike)
     replace(&policy->services[11]->name, long_name);
     check_walks();
 }
-END_TEST
 
 static void check_unpacked(const Ephor__Policy *unpacked)
 {
@@ -142,7 +139,7 @@ static void check_unpacked(const Ephor__Policy *unpacked)
 }
 
 /* Most parts say what differs; all that is made of that is as if each had said everything. */
-START_TEST(test_a_short_policy_is_the_same)
+TEST(test_a_short_policy_is_the_same)
 {
     struct arena arena = {.blocks = NULL};
     char digest[2][DIGEST_SIZE];
@@ -174,10 +171,9 @@ START_TEST(test_a_short_policy_is_the_same)
     free(packed.data);
     free(written.data);
 }
-END_TEST
 
 /* Parts in an arena share what they have in common; packing them again takes a short cut. */
-START_TEST(test_what_shares_its_texts_is_packed_alike)
+TEST(test_what_shares_its_texts_is_packed_alike)
 {
     struct arena arena = {.blocks = NULL};
     size_t written_out[2];
@@ -202,11 +198,10 @@ START_TEST(test_what_shares_its_texts_is_packed_alike)
     free(each.data);
     free(again.data);
 }
-END_TEST
 
 /* The fact that adopts a policy is read without it: the same fact, and where the policy stands.
  * When it stands there twice, the last one counts, as for everybody. */
-START_TEST(test_a_fact_is_read_without_its_policy)
+TEST(test_a_fact_is_read_without_its_policy)
 {
     Ephor__PolicyAdopted adopted = EPHOR__POLICY_ADOPTED__INIT;
     Ephor__Fact fact = EPHOR__FACT__INIT;
@@ -243,10 +238,9 @@ START_TEST(test_a_fact_is_read_without_its_policy)
     ephor__fact__free_unpacked(twice, NULL);
     free(packed);
 }
-END_TEST
 
 /* Where it says that it is like nothing, like itself, or like one that is like another one. */
-START_TEST(test_what_is_like_nothing_is_refused)
+TEST(test_what_is_like_nothing_is_refused)
 {
     static const uint8_t backs[] = {1, 7, 8, 16, 18, 127};
     uint8_t text[] = {4 << 3 | 2, 7, 1 << 3 | 2, 1, 'a', 12 << 3, 1, 13 << 3, 1, /* */
@@ -266,10 +260,9 @@ START_TEST(test_what_is_like_nothing_is_refused)
         ck_assert_msg(count == 2 && walk.fields.is_broken, "%u", backs[i]);
     }
 }
-END_TEST
 
 /* The last one counts, for all who read it; and what is no number is none. */
-START_TEST(test_members_are_read_in_one_way)
+TEST(test_members_are_read_in_one_way)
 {
     uint8_t text[] = {5 << 3 | 2, 4, 1 << 3, 7, 1 << 3, 2};
     const ProtobufCBinaryData one = {.data = text, .len = sizeof(text)};
@@ -287,10 +280,9 @@ START_TEST(test_members_are_read_in_one_way)
     ck_assert(!policy_walk_close(&walk));
     packed_policy_close(&packed);
 }
-END_TEST
 
 /* Protobuf allows a field twice: the last one counts. Nobody writes that who means well. */
-START_TEST(test_a_name_that_is_said_twice)
+TEST(test_a_name_that_is_said_twice)
 {
     uint8_t text[] = {4 << 3 | 2, 6, 1 << 3 | 2, 1, 'a', 1 << 3 | 2, 1, 'a',
                       4 << 3 | 2, 6, 1 << 3 | 2, 1, 'b', 1 << 3 | 2, 1, 'a'};
@@ -304,7 +296,6 @@ START_TEST(test_a_name_that_is_said_twice)
     ck_assert(policy_walk_close(&walk));
     packed_policy_close(&packed);
 }
-END_TEST
 
 /* What protobuf-c writes behind all fields that it knows. */
 static void add_field(ProtobufCMessage *message, uint32_t number, ProtobufCWireType type,
@@ -316,7 +307,7 @@ static void add_field(ProtobufCMessage *message, uint32_t number, ProtobufCWireT
         .tag = number, .wire_type = type, .len = strlen(data), .data = (uint8_t *)strdup(data)};
 }
 
-START_TEST(test_two_services_of_one_name_in_the_end)
+TEST(test_two_services_of_one_name_in_the_end)
 {
     char name[64];
     text_format(name, sizeof(name), "%c%s", (int)strlen(policy->services[0]->name),
@@ -326,20 +317,18 @@ START_TEST(test_two_services_of_one_name_in_the_end)
     ck_assert_int_eq(policy_validate_bytes(&bytes, &e), ERR_INVALID);
     ck_assert_ptr_nonnull(strstr(e.text, "there are two services"));
 }
-END_TEST
 
 /* As a number it would be a member without anything in it. */
-START_TEST(test_what_is_no_message_is_refused)
+TEST(test_what_is_no_message_is_refused)
 {
     add_field(&policy->base, POLICY_MEMBERS, PROTOBUF_C_WIRE_TYPE_VARINT, "\1");
     pack();
     ck_assert_ptr_null(ephor__policy__unpack(NULL, bytes.len, bytes.data));
     ck_assert_int_eq(policy_validate_bytes(&bytes, &e), ERR_CORRUPT);
 }
-END_TEST
 
 /* Wherever it is cut or spoilt: it is refused or read, and nothing is read that is not there. */
-START_TEST(test_a_damaged_policy_is_refused)
+TEST(test_a_damaged_policy_is_refused)
 {
     pack();
     size_t refused = 0;
@@ -355,28 +344,5 @@ START_TEST(test_a_damaged_policy_is_refused)
     ck_assert_int_eq(policy_validate_bytes(&bytes, &e), ERR_OK);
     ck_assert_uint_gt(refused, bytes.len);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("policy walk");
-    TCase *t = tcase_create("policy walk");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, test_each_part_is_what_was_packed);
-    tcase_add_test(t, test_parts_that_are_hardly_alike);
-    tcase_add_test(t, test_a_short_policy_is_the_same);
-    tcase_add_test(t, test_what_shares_its_texts_is_packed_alike);
-    tcase_add_test(t, test_a_fact_is_read_without_its_policy);
-    tcase_add_test(t, test_what_is_like_nothing_is_refused);
-    tcase_add_test(t, test_members_are_read_in_one_way);
-    tcase_add_test(t, test_a_name_that_is_said_twice);
-    tcase_add_test(t, test_two_services_of_one_name_in_the_end);
-    tcase_add_test(t, test_what_is_no_message_is_refused);
-    tcase_add_test(t, test_a_damaged_policy_is_refused);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -1,5 +1,6 @@
 /* Checks of type postgres against the real server: as a stranger, as a user, of a replica, and in
  * the states in which it takes nobody. */
+#include "tests/harness/harness.h"
 #include "tests/unit/database_fixture.h"
 
 static struct database t;
@@ -75,7 +76,7 @@ static pid_t start_with_user(struct question *q)
     return pid;
 }
 
-START_TEST(a_stranger_is_answered)
+TEST(a_stranger_is_answered)
 {
     struct question q;
     QUESTION(&q, "postgres", free_port(), NULL);
@@ -96,9 +97,8 @@ START_TEST(a_stranger_is_answered)
     q.check.timeout_ms = 5000;
     ASSERT_OBSERVED(observe(&t.observe, &q.check), CRITICAL, "refused", "Connection refused");
 }
-END_TEST
 
-START_TEST(a_user_asks)
+TEST(a_user_asks)
 {
     struct question q;
     pid_t pid = start_with_user(&q);
@@ -128,7 +128,6 @@ START_TEST(a_user_asks)
     ASSERT_OBSERVED(ask_with(&t, &q, "hush"), CRITICAL, "hung", "connected, but no answer");
     database_stop(pid, SIGQUIT);
 }
-END_TEST
 
 static void set_file(struct question *q, const char *setting, const char *name)
 {
@@ -167,7 +166,7 @@ static void show_certificates(struct question *q, const struct clients *clients)
                     "the server rejects the client certificate (unknown ca)");
 }
 
-START_TEST(certificates)
+TEST(certificates)
 {
     struct question q;
     struct clients clients;
@@ -197,9 +196,8 @@ START_TEST(certificates)
     database_free_clients(&clients);
     database_stop(pid, SIGQUIT);
 }
-END_TEST
 
-START_TEST(a_replica_needs_its_primary)
+TEST(a_replica_needs_its_primary)
 {
     struct question of_primary, of_replica;
     char copy[96], port[8];
@@ -254,10 +252,9 @@ START_TEST(a_replica_needs_its_primary)
     ASSERT_OBSERVED(o, CRITICAL, "wrong", "it is a replica without a connection to its");
     database_stop(replica, SIGQUIT);
 }
-END_TEST
 
 /* Who is asked for a password has a place. */
-START_TEST(a_full_one_says_so)
+TEST(a_full_one_says_so)
 {
     struct question q;
     enum { PLACES = 4 };
@@ -284,7 +281,6 @@ START_TEST(a_full_one_says_so)
         close(guests[i]);
     database_stop(pid, SIGQUIT);
 }
-END_TEST
 
 /* PgBouncer 1.25 (its send_pooler_error) has this state for everything. */
 #define POOLER_ERROR(size, text) "E\0\0\0" size "SFATAL\0C08P01\0M" text "\0"
@@ -301,7 +297,7 @@ static const struct observation *ask_pooler(const char *say, size_t size, const 
     return o;
 }
 
-START_TEST(errors_that_concern_one_user)
+TEST(errors_that_concern_one_user)
 {
     static const char stranger[] = POOLER_ERROR("\x21", "no such user");
     static const char expired[] =
@@ -333,9 +329,8 @@ START_TEST(errors_that_concern_one_user)
     ASSERT_OBSERVED(ask_with(&t, &q, "hush"), UNKNOWN, "refusal", "too many connections for role");
     database_stop(pid, SIGQUIT);
 }
-END_TEST
 
-START_TEST(trouble_is_told)
+TEST(trouble_is_told)
 {
     struct question q;
     for (int i = 0; i < 2; i++) {
@@ -353,7 +348,6 @@ START_TEST(trouble_is_told)
                         "hung", "within 200ms");
     }
 }
-END_TEST
 
 /* A login as in the real one, up to how often the password is to be hashed: piece by piece, since
  * libpq must not see that first. Ends with 0 if no answer to it came. */
@@ -388,7 +382,7 @@ static pid_t serve_login(uint16_t *port, char type, const char *iterations)
     _exit(read(fd, heard, sizeof(heard)) > 0 ? 5 : 0);
 }
 
-START_TEST(hashing_has_a_limit)
+TEST(hashing_has_a_limit)
 {
     struct question q;
     uint16_t port;
@@ -407,9 +401,8 @@ START_TEST(hashing_has_a_limit)
     waitpid(pid, &status, 0);
     ck_assert_int_eq(WEXITSTATUS(status), 5);
 }
-END_TEST
 
-START_TEST(a_name_is_resolved_and_a_run_given_up)
+TEST(a_name_is_resolved_and_a_run_given_up)
 {
     struct question q;
     char name[] = "localhost", nobody[] = "nobody.invalid";
@@ -428,9 +421,8 @@ START_TEST(a_name_is_resolved_and_a_run_given_up)
     }
     database_stop(pid, SIGQUIT);
 }
-END_TEST
 
-START_TEST(without_the_library)
+TEST(without_the_library)
 {
     struct question q;
     kinds_free(t.observe.context.kinds);
@@ -439,31 +431,11 @@ START_TEST(without_the_library)
     ASSERT_OBSERVED(observe(&t.observe, &q.check), UNKNOWN, "unsupported",
                     "install the package ephor-database-checks");
 }
-END_TEST
 
-int main(void)
+static bool prepare_suite(void)
 {
-    if (!(server_need_postgres() & need_program("openssl", "openssl")))
-        return needs_status(0);
-    Suite *suite = suite_create("postgres");
-    TCase *tests = tcase_create("observations");
-    tcase_add_unchecked_fixture(tests, make_cluster, remove_cluster);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 120);
-    tcase_add_test(tests, a_stranger_is_answered);
-    tcase_add_test(tests, a_user_asks);
-    tcase_add_test(tests, certificates);
-    tcase_add_test(tests, a_replica_needs_its_primary);
-    tcase_add_test(tests, a_full_one_says_so);
-    tcase_add_test(tests, trouble_is_told);
-    tcase_add_test(tests, errors_that_concern_one_user);
-    tcase_add_test(tests, hashing_has_a_limit);
-    tcase_add_test(tests, a_name_is_resolved_and_a_run_given_up);
-    tcase_add_test(tests, without_the_library);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
+    return server_need_postgres() & need_program("openssl", "openssl");
 }
+
+SUITE(.prepare = prepare_suite, .setup_once = make_cluster, .teardown_once = remove_cluster,
+      .setup = set_up, .teardown = tear_down);

@@ -5,8 +5,8 @@
 #include "orchestrator/quorum/peers/peers.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <string.h>
 
 enum { OTHER = 2, LONG_MS = 600000, ABSENT_MS = 1500 /* 3 * fresh_ms */ };
@@ -111,7 +111,7 @@ static void comes(void)
     presence_work(&q);
 }
 
-START_TEST(who_has_just_come_is_not_missed_yet)
+TEST(who_has_just_come_is_not_missed_yet)
 {
     comes();
     ck_assert_uint_eq(given_up, 0);
@@ -119,18 +119,16 @@ START_TEST(who_has_just_come_is_not_missed_yet)
     presence_work(&q);
     ck_assert_uint_eq(given_up, 0);
 }
-END_TEST
 
-START_TEST(who_came_and_is_never_heard_is_given_up)
+TEST(who_came_and_is_never_heard_is_given_up)
 {
     comes();
     now_ms += ABSENT_MS;
     presence_work(&q);
     ck_assert_uint_eq(given_up, OTHER);
 }
-END_TEST
 
-START_TEST(who_comes_again_has_the_same_time)
+TEST(who_comes_again_has_the_same_time)
 {
     comes();
     answered_ms = now_ms += LONG_MS;
@@ -142,7 +140,6 @@ START_TEST(who_comes_again_has_the_same_time)
     comes();
     ck_assert_uint_eq(given_up, 0);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- a leader that lags */
 
@@ -167,23 +164,21 @@ static void setup_lag(void)
     ck_assert_uint_eq(transfers, 0); /* whether the others lag, too, is not known yet */
 }
 
-START_TEST(a_leader_that_lags_hands_over)
+TEST(a_leader_that_lags_hands_over, .setup = setup_lag)
 {
     lag_for(LAG_PAUSE_MS);
     ck_assert_uint_eq(transfers, 1);
     ck_assert_uint_eq(transferred_to, OTHER);
 }
-END_TEST
 
-START_TEST(when_all_lag_nobody_hands_over)
+TEST(when_all_lag_nobody_hands_over, .setup = setup_lag)
 {
     core.controllers[OTHER - 1].is_lagging = true;
     lag_for(LONG_MS);
     ck_assert_uint_eq(transfers, 0);
 }
-END_TEST
 
-START_TEST(a_leader_that_lags_again_and_again_stays_for_a_while)
+TEST(a_leader_that_lags_again_and_again_stays_for_a_while, .setup = setup_lag)
 {
     for (int i = 0; i < 10; i++) {
         lag_for(LAG_PAUSE_MS);
@@ -191,18 +186,16 @@ START_TEST(a_leader_that_lags_again_and_again_stays_for_a_while)
     }
     ck_assert_uint_eq(transfers, 1);
 }
-END_TEST
 
-START_TEST(a_leader_that_lags_hands_over_to_no_witness)
+TEST(a_leader_that_lags_hands_over_to_no_witness, .setup = setup_lag)
 {
     core.controllers[OTHER - 1].votes = false;
     lag_for(LONG_MS);
     ck_assert_uint_eq(transfers, 0);
 }
-END_TEST
 
 /* Raft sees to that by itself. */
-START_TEST(a_leader_that_reaches_only_its_engine_hands_over)
+TEST(a_leader_that_reaches_only_its_engine_hands_over, .setup = setup_lag)
 {
     core.controllers[0].is_blind = true;
     core.controllers[OTHER - 1].presence = PRESENCE_ABSENT;
@@ -217,28 +210,5 @@ START_TEST(a_leader_that_reaches_only_its_engine_hands_over)
     leader_handover_check(&q);
     ck_assert(transfers == 1 && transferred_to == 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("presence");
-    TCase *tcase = tcase_create("presence");
-    tcase_add_checked_fixture(tcase, setup, NULL);
-    tcase_add_test(tcase, who_has_just_come_is_not_missed_yet);
-    tcase_add_test(tcase, who_came_and_is_never_heard_is_given_up);
-    tcase_add_test(tcase, who_comes_again_has_the_same_time);
-    suite_add_tcase(suite, tcase);
-    tcase = tcase_create("lag");
-    tcase_add_checked_fixture(tcase, setup_lag, NULL);
-    tcase_add_test(tcase, a_leader_that_lags_hands_over);
-    tcase_add_test(tcase, when_all_lag_nobody_hands_over);
-    tcase_add_test(tcase, a_leader_that_lags_again_and_again_stays_for_a_while);
-    tcase_add_test(tcase, a_leader_that_lags_hands_over_to_no_witness);
-    tcase_add_test(tcase, a_leader_that_reaches_only_its_engine_hands_over);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup);

@@ -1,8 +1,8 @@
 /* Who goes first on a busy machine: the loops on whose answers it depends that a service stays
  * where it is, and not what they start. */
 #include "orchestrator/sys/process/privileges.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -67,7 +67,7 @@ static bool may_go_first(void)
     return status == 0;
 }
 
-START_TEST(loops_go_first_and_not_what_they_start)
+TEST(loops_go_first_and_not_what_they_start)
 {
     static const Ephor__Role roles[] = {EPHOR__ROLE__ACTOR, EPHOR__ROLE__CHECKER};
     int as_usual = getpriority(PRIO_PROCESS, 0);
@@ -80,26 +80,10 @@ START_TEST(loops_go_first_and_not_what_they_start)
     ck_assert_int_eq(told.own, as_usual);
     ck_assert_int_eq(told.of_child, as_usual);
 }
-END_TEST
 
-START_TEST(the_disk_thread_of_the_quorum_goes_first)
+TEST(the_disk_thread_of_the_quorum_goes_first)
 {
     ask(EPHOR__ROLE__QUORUM);
     ck_assert_int_eq(told.own, may_go_first() ? -10 : getpriority(PRIO_PROCESS, 0));
     ck_assert_int_eq(told.of_thread, told.own);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("privileges");
-    TCase *tcase = tcase_create("privileges");
-    tcase_add_test(tcase, loops_go_first_and_not_what_they_start);
-    tcase_add_test(tcase, the_disk_thread_of_the_quorum_goes_first);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

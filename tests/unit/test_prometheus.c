@@ -1,5 +1,6 @@
 /* Checks of type prometheus against the real server; one that cannot be asked says nothing about
  * what it was to tell of. */
+#include "tests/harness/harness.h"
 #include "tests/unit/proxy_fixture.h"
 
 static struct observe t;
@@ -110,7 +111,7 @@ static void refuse_questions(Ephor__Check check)
                     "the query has a matrix, wanted a scalar or instant vector");
 }
 
-START_TEST(queries_are_judged)
+TEST(queries_are_judged, .omit = !need_program("prometheus", "prometheus"))
 {
     char query[] = "query=1";
     char *params[] = {query};
@@ -134,10 +135,9 @@ START_TEST(queries_are_judged)
                     "connected, but no answer within 200ms");
     server_stop(pid);
 }
-END_TEST
 
 /* As Thanos and Mimir are asked, below a path. */
-START_TEST(an_incomplete_answer_says_nothing)
+TEST(an_incomplete_answer_says_nothing)
 {
     char query[4200], path[] = "path=/prometheus", *params[] = {query, path};
     Ephor__Check check = check_of(0);
@@ -158,9 +158,8 @@ START_TEST(an_incomplete_answer_says_nothing)
                                  false),
                     OK, "", "the value is 7");
 }
-END_TEST
 
-START_TEST(others_are_told_apart)
+TEST(others_are_told_apart)
 {
     Ephor__Check check = check_of(0);
     ASSERT_OBSERVED(observe_said(&t, &check, "GET ", "HTTP/1.0 404 No\r\n\r\nNot here", false),
@@ -180,22 +179,5 @@ START_TEST(others_are_told_apart)
     ASSERT_OBSERVED(observe_said(&t, &check, "GET ", "HTTP/1.0 200 OK\r\n\r\n{\"data\":[]}", false),
                     UNKNOWN, "unsupported", "the query has a nothing");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("prometheus");
-    TCase *tests = tcase_create("observations");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 120);
-    if (need_program("prometheus", "prometheus"))
-        tcase_add_test(tests, queries_are_judged);
-    tcase_add_test(tests, others_are_told_apart);
-    tcase_add_test(tests, an_incomplete_answer_says_nothing);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
-}
+SUITE(.setup = set_up, .teardown = tear_down);

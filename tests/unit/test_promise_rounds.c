@@ -2,9 +2,9 @@
  * in many datagrams, which a slow partner spreads over many milliseconds. */
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/text.h"
+#include "tests/harness/harness.h"
 #include "tests/sim/kernel.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -98,7 +98,7 @@ static void run_for_a_millisecond(struct machine *machine, unsigned datagrams_ma
         finish(machine, holder_wake(holder, now_ms));
 }
 
-START_TEST(test_guards_go_on_sharing_one_timeout)
+TEST(test_guards_go_on_sharing_one_timeout, .first = 1, .rows = 2)
 {
     char repeat[LINE_SIZE];
     now_ms = BEGIN_MS;
@@ -117,19 +117,4 @@ START_TEST(test_guards_go_on_sharing_one_timeout)
     active.kernel.now_ms = now_ms;
     for (int32_t i = 0; i < ADDRESSES; i++)
         ck_assert(kernel_answers(&active.kernel, i));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("promise rounds");
-    TCase *t = tcase_create("all");
-    tcase_set_timeout(t, 60);
-    tcase_add_loop_test(t, test_guards_go_on_sharing_one_timeout, 1, 3);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

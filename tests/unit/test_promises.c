@@ -2,6 +2,7 @@
 #include "tests/unit/actor_fixture.h"
 
 #include "orchestrator/actor/lease_promises.h"
+#include "tests/harness/harness.h"
 
 #define KEY "00112233445566778899aabbccddeeff"
 
@@ -63,7 +64,7 @@ static void promise(void)
     node.promises.led_ms = 1;
 }
 
-START_TEST(test_a_holder_gets_all_of_its_partners_or_none)
+TEST(test_a_holder_gets_all_of_its_partners_or_none, .rows = 3)
 {
     order.node = n1;
     partners[0] = n2;
@@ -76,17 +77,15 @@ START_TEST(test_a_holder_gets_all_of_its_partners_or_none)
               : _i == 1 ? "10.9.0.2," KEY " ~10.0.0.1@eth0/5100\n"
                         : "*n2,7000,10.9.0.9,");
 }
-END_TEST
 
-START_TEST(test_the_shell_gets_no_word_about_promises)
+TEST(test_the_shell_gets_no_word_about_promises)
 {
     node.has_program = false;
     owe(&order);
     wait_sent("hold 1 7 b1 5300 310\n");
 }
-END_TEST
 
-START_TEST(test_a_release_waits_for_a_line_without_the_promise)
+TEST(test_a_release_waits_for_a_line_without_the_promise)
 {
     promise();
     lease_sender_beat(&node);
@@ -97,9 +96,8 @@ START_TEST(test_a_release_waits_for_a_line_without_the_promise)
     hear_held("");
     ck_assert_int_le(leases_end_ms(actor.pending), now_mono_ms());
 }
-END_TEST
 
-START_TEST(test_a_release_waits_for_the_last_promise_that_may_have_been_given)
+TEST(test_a_release_waits_for_the_last_promise_that_may_have_been_given, .rows = 2)
 {
     int64_t before_ms = now_mono_ms();
     promise();
@@ -112,9 +110,8 @@ START_TEST(test_a_release_waits_for_the_last_promise_that_may_have_been_given)
     ck_assert_int_ge(leases_end_ms(actor.pending), before_ms + WAIT_MS);
     ck_assert_int_le(leases_end_ms(actor.pending), now_mono_ms() + WAIT_MS);
 }
-END_TEST
 
-START_TEST(test_only_a_partner_ends_promises)
+TEST(test_only_a_partner_ends_promises, .rows = 2)
 {
     promise();
     release();
@@ -125,9 +122,8 @@ START_TEST(test_only_a_partner_ends_promises)
     hear_held("");
     ck_assert_int_eq(leases_end_ms(actor.pending), INT64_MAX);
 }
-END_TEST
 
-START_TEST(test_an_answer_of_an_earlier_term_does_not_show_that_this_session_leads)
+TEST(test_an_answer_of_an_earlier_term_does_not_show_that_this_session_leads)
 {
     promise();
     lease_sender_beat(&node);
@@ -137,7 +133,6 @@ START_TEST(test_an_answer_of_an_earlier_term_does_not_show_that_this_session_lea
     ck_assert_uint_eq(node.answered_seq, node.seq);
     ck_assert_int_eq(node.promises.led_ms, 0);
 }
-END_TEST
 
 static Ephor__Keeping reported(void)
 {
@@ -146,7 +141,7 @@ static Ephor__Keeping reported(void)
                                  : actor.reports->fact->reach->keeping;
 }
 
-START_TEST(test_whether_an_unreachable_holder_keeps_its_addresses_is_reported)
+TEST(test_whether_an_unreachable_holder_keeps_its_addresses_is_reported)
 {
     promise();
     holder.down_since_ms = now_mono_ms() + FRESH_MS;
@@ -162,9 +157,8 @@ START_TEST(test_whether_an_unreachable_holder_keeps_its_addresses_is_reported)
     node.received_ms = now_mono_ms();
     ck_assert_int_eq(reported(), EPHOR__KEEPING__KEEPING_NO);
 }
-END_TEST
 
-START_TEST(test_a_peer_that_is_down_does_not_count_as_a_closed_port)
+TEST(test_a_peer_that_is_down_does_not_count_as_a_closed_port)
 {
     promise();
     holder.promises.led_ms = 1;
@@ -176,26 +170,5 @@ START_TEST(test_a_peer_that_is_down_does_not_count_as_a_closed_port)
     lease_reply_parse(&node, "unheard");
     ck_assert_int_eq(node_promising(&node), EPHOR__PROMISING__PROMISING_WORKS);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("promises");
-    TCase *t = tcase_create("all");
-    tcase_add_checked_fixture(t, begin, end);
-    tcase_add_loop_test(t, test_a_holder_gets_all_of_its_partners_or_none, 0, 3);
-    tcase_add_test(t, test_the_shell_gets_no_word_about_promises);
-    tcase_add_test(t, test_a_release_waits_for_a_line_without_the_promise);
-    tcase_add_loop_test(t, test_a_release_waits_for_the_last_promise_that_may_have_been_given, 0,
-                        2);
-    tcase_add_loop_test(t, test_only_a_partner_ends_promises, 0, 2);
-    tcase_add_test(t, test_an_answer_of_an_earlier_term_does_not_show_that_this_session_leads);
-    tcase_add_test(t, test_whether_an_unreachable_holder_keeps_its_addresses_is_reported);
-    tcase_add_test(t, test_a_peer_that_is_down_does_not_count_as_a_closed_port);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = begin, .teardown = end);

@@ -9,6 +9,7 @@
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/checks_fixture.h"
 
 #include <stdio.h>
@@ -164,7 +165,7 @@ static void must_tell(Ephor__Result result, const char *text)
 
 /* ---------------------------------------------------------------- acquire */
 
-START_TEST(a_grant_is_done_when_the_provider_knows)
+TEST(a_grant_is_done_when_the_provider_knows)
 {
     write_file("acquire", "until [ -e go ]; do sleep 0.01; done\n", 0644);
     order(&pending, EPHOR__ORDER_KIND__HOLD, 0, true);
@@ -180,18 +181,16 @@ START_TEST(a_grant_is_done_when_the_provider_knows)
     ck_assert_str_eq(told()->node, "n1");
     ck_assert_str_eq(told()->object, "front");
 }
-END_TEST
 
-START_TEST(without_a_provider_nobody_waits)
+TEST(without_a_provider_nobody_waits)
 {
     order(&pending, EPHOR__ORDER_KIND__HOLD, 0, true);
     message.provider = NULL;
     provider_take(&pending, &message);
     ck_assert(!provider_report(&pending, EPHOR__RESULT__RESULT_DONE));
 }
-END_TEST
 
-START_TEST(it_gets_what_it_needs_and_nothing_else)
+TEST(it_gets_what_it_needs_and_nothing_else)
 {
     char *params[] = {"zone=b, \"$(reboot)\"", "empty="};
     Ephor__Secret secret = EPHOR__SECRET__INIT, *secrets = &secret;
@@ -218,9 +217,8 @@ START_TEST(it_gets_what_it_needs_and_nothing_else)
                                      "EPHOR_VIP_NAME=front\n"
                                      "LC_ALL=C\n");
 }
-END_TEST
 
-START_TEST(a_failure_is_tried_again)
+TEST(a_failure_is_tried_again)
 {
     write_file("acquire", "rm acquire; exit 1\n", 0644);
     order(&pending, EPHOR__ORDER_KIND__HOLD, 0, true);
@@ -229,10 +227,9 @@ START_TEST(a_failure_is_tried_again)
     ck_assert_str_eq(content("asked"), "acquire 10.0.0.9 on n1\nacquire 10.0.0.9 on n1\n");
     ck_assert_ptr_null(actor.reports->next);
 }
-END_TEST
 
 /* The log may leave the address where it is: then it still needs its place. */
-START_TEST(after_its_time_it_has_failed_and_goes_on)
+TEST(after_its_time_it_has_failed_and_goes_on)
 {
     provider.timeout_ms = 700;
     write_file("acquire", "echo well; echo hm >&2; echo 'no such zone' >&2; echo >&2; exit 3\n",
@@ -246,9 +243,8 @@ START_TEST(after_its_time_it_has_failed_and_goes_on)
     unlink(in_directory("acquire"));
     must_tell(EPHOR__RESULT__RESULT_DONE, "");
 }
-END_TEST
 
-START_TEST(one_that_hangs_is_ended)
+TEST(one_that_hangs_is_ended)
 {
     provider.timeout_ms = 300;
     write_file("acquire", "echo waiting for the cloud; exec sleep 60\n", 0644);
@@ -256,9 +252,8 @@ START_TEST(one_that_hangs_is_ended)
     provider_report(&pending, EPHOR__RESULT__RESULT_DONE);
     must_tell(EPHOR__RESULT__RESULT_FAILED, "provider: out of time: waiting for the cloud");
 }
-END_TEST
 
-START_TEST(what_cannot_be_begun_is_told)
+TEST(what_cannot_be_begun_is_told)
 {
     provider.timeout_ms = 300;
     provider.secret_file = "/etc/ephor/token";
@@ -275,11 +270,10 @@ START_TEST(what_cannot_be_begun_is_told)
     ck_assert(wait_until(actor.loop, has_told, &failed, LIMIT_MS));
     ck_assert_ptr_nonnull(strstr(told()->text, "No such file"));
 }
-END_TEST
 
 /* ---------------------------------------------------------------- status */
 
-START_TEST(a_new_leader_looks_and_puts_back_what_was_moved)
+TEST(a_new_leader_looks_and_puts_back_what_was_moved)
 {
     write_file("status", "exit 7\n", 0644);
     order(&pending, EPHOR__ORDER_KIND__HOLD, 0, false);
@@ -287,9 +281,8 @@ START_TEST(a_new_leader_looks_and_puts_back_what_was_moved)
     ck_assert(wait_until(actor.loop, is_quiet, NULL, LIMIT_MS));
     ck_assert_ptr_null(told()); /* nobody asked */
 }
-END_TEST
 
-START_TEST(who_does_not_know_moves_nothing)
+TEST(who_does_not_know_moves_nothing)
 {
     write_file("status", "exit 1\n", 0644);
     order(&pending, EPHOR__ORDER_KIND__HOLD, 0, false);
@@ -298,11 +291,10 @@ START_TEST(who_does_not_know_moves_nothing)
     ck_assert_str_eq(content("asked"), "status 10.0.0.9 on n1\n");
     ck_assert_ptr_null(told());
 }
-END_TEST
 
 /* ---------------------------------------------------------------- release */
 
-START_TEST(a_release_waits_for_the_provider)
+TEST(a_release_waits_for_the_provider)
 {
     write_file("release", "until [ -e go ]; do sleep 0.01; done\n", 0644);
     order(&pending, EPHOR__ORDER_KIND__RELEASE, 0, false);
@@ -314,10 +306,9 @@ START_TEST(a_release_waits_for_the_provider)
     write_file("go", "", 0644);
     must_tell(EPHOR__RESULT__RESULT_ENDED, "");
 }
-END_TEST
 
 /* Its node had said that the address is still there, and says now that it is gone. */
-START_TEST(a_release_that_was_refused_is_told_in_the_end)
+TEST(a_release_that_was_refused_is_told_in_the_end)
 {
     write_file("release", "", 0644);
     order(&pending, EPHOR__ORDER_KIND__RELEASE, 0, false);
@@ -325,9 +316,8 @@ START_TEST(a_release_that_was_refused_is_told_in_the_end)
     ck_assert(provider_report(&pending, EPHOR__RESULT__RESULT_DONE));
     must_tell(EPHOR__RESULT__RESULT_DONE, "");
 }
-END_TEST
 
-START_TEST(a_provider_that_does_not_let_go_holds_up_nothing)
+TEST(a_provider_that_does_not_let_go_holds_up_nothing)
 {
     provider.timeout_ms = 300;
     write_file("release", "echo 'no connection' >&2; exit 7\n", 0644);
@@ -335,12 +325,11 @@ START_TEST(a_provider_that_does_not_let_go_holds_up_nothing)
     provider_report(&pending, EPHOR__RESULT__RESULT_DONE);
     must_tell(EPHOR__RESULT__RESULT_DONE, "the provider did not release it: exit 7: no connection");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- one at a time, by the leader */
 
 /* The first one was asked for n1 and does not want to end; n2 has the address by now. */
-START_TEST(the_next_one_waits_for_the_end_of_the_last)
+TEST(the_next_one_waits_for_the_end_of_the_last)
 {
     write_file("acquire",
                "[ $EPHOR_NODE = n1 ] || exit 0\n"
@@ -359,9 +348,8 @@ START_TEST(the_next_one_waits_for_the_end_of_the_last)
     ck_assert_str_eq(content("asked"), "acquire 10.0.0.9 on n1\nn1 ends\nacquire 10.0.0.9 on n2\n");
     ck_assert_str_eq(told()->node, "n2");
 }
-END_TEST
 
-START_TEST(only_a_fresh_leader_tells_anybody)
+TEST(only_a_fresh_leader_tells_anybody)
 {
     write_file("acquire", "[ -e go ] || { touch go; exec sleep 60; }\n", 0644);
     order(&pending, EPHOR__ORDER_KIND__HOLD, 0, true);
@@ -378,9 +366,8 @@ START_TEST(only_a_fresh_leader_tells_anybody)
     actor.fresh_until_ms = now_mono_ms() + FRESH_MS;
     must_tell(EPHOR__RESULT__RESULT_DONE, "");
 }
-END_TEST
 
-START_TEST(only_a_fresh_leader_says_that_it_failed)
+TEST(only_a_fresh_leader_says_that_it_failed)
 {
     provider.timeout_ms = 400;
     write_file("acquire", "exec sleep 60\n", 0644);
@@ -393,7 +380,6 @@ START_TEST(only_a_fresh_leader_says_that_it_failed)
     actor.fresh_until_ms = now_mono_ms() + FRESH_MS;
     must_tell(EPHOR__RESULT__RESULT_FAILED, "provider: out of time");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- the second contract */
 
@@ -411,7 +397,7 @@ static const struct {
     {CONTRACT "echo ephor-outcome: not-this-node; exit 1", 15, EPHOR__RESULT__RESULT_FAILED},
 };
 
-START_TEST(what_no_retry_can_fix_is_reported_at_once)
+TEST(what_no_retry_can_fix_is_reported_at_once, .rows = COUNT_OF(endings))
 {
     provider.timeout_ms = 300000;
     actor.rules = endings[_i].rules;
@@ -420,9 +406,8 @@ START_TEST(what_no_retry_can_fix_is_reported_at_once)
     must_tell(endings[_i].result, "provider: exit 1");
     ck_assert_str_eq(content("asked"), "acquire 10.0.0.9 on n1\n");
 }
-END_TEST
 
-START_TEST(a_new_leader_reports_a_silent_api_before_the_move_is_abandoned)
+TEST(a_new_leader_reports_a_silent_api_before_the_move_is_abandoned)
 {
     provider.timeout_ms = 300000;
     message.left_ms = ORDER_SLACK_MS;
@@ -430,9 +415,8 @@ START_TEST(a_new_leader_reports_a_silent_api_before_the_move_is_abandoned)
     order(&pending, EPHOR__ORDER_KIND__HOLD, 0, true);
     must_tell(EPHOR__RESULT__RESULT_UNKNOWN, "provider: out of time");
 }
-END_TEST
 
-START_TEST(a_new_leader_completes_an_overdue_change)
+TEST(a_new_leader_completes_an_overdue_change)
 {
     message.unpublished = true;
     write_file("acquire",
@@ -443,18 +427,16 @@ START_TEST(a_new_leader_completes_an_overdue_change)
     must_tell(EPHOR__RESULT__RESULT_DONE, "");
     ck_assert_str_eq(content("asked"), "acquire 10.0.0.9 on n1\nacquire 10.0.0.9 on n1\n");
 }
-END_TEST
 
-START_TEST(a_failed_repair_is_reported)
+TEST(a_failed_repair_is_reported)
 {
     write_file("status", CONTRACT "exit 7", 0644);
     write_file("acquire", CONTRACT "echo ephor-outcome: permanent; echo denied >&2; exit 1", 0644);
     order(&pending, EPHOR__ORDER_KIND__HOLD, 0, false);
     must_tell(EPHOR__RESULT__RESULT_UNKNOWN, "provider: exit 1: denied");
 }
-END_TEST
 
-START_TEST(the_pace_delays_status_of_other_addresses_but_no_change)
+TEST(the_pace_delays_status_of_other_addresses_but_no_change)
 {
     write_file("status", CONTRACT "echo ephor-pace: 5m", 0644);
     order(&pending, EPHOR__ORDER_KIND__HOLD, 0, false);
@@ -466,9 +448,8 @@ START_TEST(the_pace_delays_status_of_other_addresses_but_no_change)
     must_tell(EPHOR__RESULT__RESULT_DONE, "");
     ck_assert_str_eq(content("asked"), "status 10.0.0.9 on n1\nacquire 10.0.0.8 on n2\n");
 }
-END_TEST
 
-START_TEST(it_gets_labels_and_the_previous_holder)
+TEST(it_gets_labels_and_the_previous_holder)
 {
     char *labels[] = {"vm-id=i-1", "vm-id=i-2"};
     Ephor__Node n1 = {.name = "n1", .n_labels = 1, .labels = &labels[0]};
@@ -485,49 +466,12 @@ START_TEST(it_gets_labels_and_the_previous_holder)
                      "EPHOR_LABEL_vm_id=i-1\nEPHOR_PREVIOUS_LABEL_vm_id=i-2\n"
                      "EPHOR_PREVIOUS_NODE=n2\nEPHOR_PREVIOUS_NODE_ADDRESS=10.1.2.1\n");
 }
-END_TEST
 
-START_TEST(markers_never_change)
+TEST(markers_never_change)
 {
     struct lease_name name = lease_name_of("db.example.org", "none");
     ck_assert_str_eq(name.address, "127.209.20.199");
     ck_assert_str_eq(name.interface, "lo");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("providers");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_set_timeout(all, 60);
-    tcase_add_test(all, a_grant_is_done_when_the_provider_knows);
-    tcase_add_test(all, without_a_provider_nobody_waits);
-    tcase_add_test(all, it_gets_what_it_needs_and_nothing_else);
-    tcase_add_test(all, a_failure_is_tried_again);
-    tcase_add_test(all, after_its_time_it_has_failed_and_goes_on);
-    tcase_add_test(all, one_that_hangs_is_ended);
-    tcase_add_test(all, what_cannot_be_begun_is_told);
-    tcase_add_test(all, a_new_leader_looks_and_puts_back_what_was_moved);
-    tcase_add_test(all, who_does_not_know_moves_nothing);
-    tcase_add_test(all, a_release_waits_for_the_provider);
-    tcase_add_test(all, a_release_that_was_refused_is_told_in_the_end);
-    tcase_add_test(all, a_provider_that_does_not_let_go_holds_up_nothing);
-    tcase_add_test(all, the_next_one_waits_for_the_end_of_the_last);
-    tcase_add_test(all, only_a_fresh_leader_tells_anybody);
-    tcase_add_test(all, only_a_fresh_leader_says_that_it_failed);
-    tcase_add_loop_test(all, what_no_retry_can_fix_is_reported_at_once, 0,
-                        sizeof(endings) / sizeof(endings[0]));
-    tcase_add_test(all, a_new_leader_reports_a_silent_api_before_the_move_is_abandoned);
-    tcase_add_test(all, a_new_leader_completes_an_overdue_change);
-    tcase_add_test(all, a_failed_repair_is_reported);
-    tcase_add_test(all, the_pace_delays_status_of_other_addresses_but_no_change);
-    tcase_add_test(all, it_gets_labels_and_the_previous_holder);
-    tcase_add_test(all, markers_never_change);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

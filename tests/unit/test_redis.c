@@ -1,6 +1,7 @@
 /* Checks of type redis against the real server: alone, with a password, as a replica; and what it
  * says in trouble. */
 #include "orchestrator/base/mask.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/server_fixture.h"
 
 static struct observe t;
@@ -42,7 +43,7 @@ static pid_t start_redis(uint16_t port, const char *option, const char *value)
     return server_start(argv, log_path);
 }
 
-START_TEST(a_server_answers)
+TEST(a_server_answers, .omit = !need_program("redis-server", "redis-server"))
 {
     char role[] = "role=master", wrong[] = "role=replica";
     char *params[] = {role};
@@ -57,9 +58,8 @@ START_TEST(a_server_answers)
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "wrong", "it is a master, wanted a replica");
     server_stop(pid);
 }
-END_TEST
 
-START_TEST(a_password_is_needed)
+TEST(a_password_is_needed, .omit = !need_program("redis-server", "redis-server"))
 {
     char path[] = "/etc/ephor/redis.secret";
     const struct check_secret right = {path, "hush"}, wrong = {path, "hash"};
@@ -75,9 +75,8 @@ START_TEST(a_password_is_needed)
     ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "refusal", "NOAUTH");
     server_stop(pid);
 }
-END_TEST
 
-START_TEST(a_replica_needs_its_master)
+TEST(a_replica_needs_its_master, .omit = !need_program("redis-server", "redis-server"))
 {
     char role[] = "role=replica", figure[] = "critical=1000000";
     char *params[] = {role, figure};
@@ -98,9 +97,8 @@ START_TEST(a_replica_needs_its_master)
     ASSERT_OBSERVED(o, CRITICAL, "wrong", "it is a replica without a connection to its master");
     server_stop(second);
 }
-END_TEST
 
-START_TEST(a_full_one_says_so)
+TEST(a_full_one_says_so, .omit = !need_program("redis-server", "redis-server"))
 {
     Ephor__Check check = check_of(free_port());
     struct sockaddr_in address = {.sin_family = AF_INET,
@@ -114,18 +112,16 @@ START_TEST(a_full_one_says_so)
     close(guest);
     server_stop(pid);
 }
-END_TEST
 
-START_TEST(half_a_password_is_not_told_either)
+TEST(half_a_password_is_not_told_either)
 {
     char text[] = "'correct horse' and 'correct hor', not corn";
     mask_text_with(text, "correct horse");
     ck_assert_str_eq(text, "'*' and '*', not corn");
 }
-END_TEST
 
 /* It repeats what it does not know. */
-START_TEST(a_password_is_not_told)
+TEST(a_password_is_not_told, .omit = !need_program("redis-server", "redis-server"))
 {
     char path[] = "secret";
     const struct check_secret secret = {path, "hush"};
@@ -139,9 +135,8 @@ START_TEST(a_password_is_not_told)
     ck_assert_ptr_null(strstr(t.seen.o.output, "hush"));
     server_stop(pid);
 }
-END_TEST
 
-START_TEST(trouble_is_told)
+TEST(trouble_is_told)
 {
     Ephor__Check check = check_of(0);
     ASSERT_OBSERVED(observe_said(&t, &check, "PING", "-LOADING it is\r\n", false), CRITICAL,
@@ -160,27 +155,5 @@ START_TEST(trouble_is_told)
     ASSERT_OBSERVED(observe_said(&t, &check, "PING", "+PO", true), CRITICAL, "hung",
                     "connected, but no answer within 200ms");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("redis");
-    TCase *tests = tcase_create("observations");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 120);
-    if (need_program("redis-server", "redis-server")) {
-        tcase_add_test(tests, a_server_answers);
-        tcase_add_test(tests, a_password_is_needed);
-        tcase_add_test(tests, a_replica_needs_its_master);
-        tcase_add_test(tests, a_password_is_not_told);
-        tcase_add_test(tests, a_full_one_says_so);
-    }
-    tcase_add_test(tests, half_a_password_is_not_told_either);
-    tcase_add_test(tests, trouble_is_told);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -2,9 +2,8 @@
  * over snapshots and policies; and no id twice. */
 #include "orchestrator/machine/machine.h"
 
+#include "tests/harness/harness.h"
 #include "tests/unit/big_policy.h"
-
-#include <check.h>
 
 static struct machine machine;
 static struct effects effects;
@@ -110,7 +109,7 @@ static void expect_refused(bool is_accepted, const char *text)
 
 /* ---------------------------------------------------------------- tests */
 
-START_TEST(observers_are_added_and_found)
+TEST(observers_are_added_and_found)
 {
     uint32_t key[8] = {6, 6};
     int64_t at_ms = machine.core->at_ms, wall_ms = machine.core->wall_ms;
@@ -136,9 +135,8 @@ START_TEST(observers_are_added_and_found)
     ck_assert_int_eq(machine.core->wall_ms, wall_ms);
     ck_assert_int_eq(machine.wall_ms, 200000 + 2);
 }
-END_TEST
 
-START_TEST(ids_are_never_used_again)
+TEST(ids_are_never_used_again)
 {
     ck_assert(add("o1", 5) && add("o2", 6) && add("o3", 7));
     ck_assert(remove_it("o2"));
@@ -154,9 +152,8 @@ START_TEST(ids_are_never_used_again)
     adopt(); /* another policy changes nothing here */
     ck_assert_uint_eq(id_of("o2"), 1004);
 }
-END_TEST
 
-START_TEST(what_cannot_be_is_refused)
+TEST(what_cannot_be_is_refused)
 {
     Ephor__ObserverChange both = EPHOR__OBSERVER_CHANGE__INIT;
     Ephor__Observer keyless = EPHOR__OBSERVER__INIT;
@@ -177,9 +174,8 @@ START_TEST(what_cannot_be_is_refused)
     ck_assert(add("o2", 6));
     ck_assert_uint_eq(id_of("o2"), 1002); /* what was refused used no id */
 }
-END_TEST
 
-START_TEST(times_that_no_clock_tells_are_refused)
+TEST(times_that_no_clock_tells_are_refused)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
     Ephor__ObserverChange how = EPHOR__OBSERVER_CHANGE__INIT;
@@ -193,9 +189,8 @@ START_TEST(times_that_no_clock_tells_are_refused)
     ck_assert_uint_eq(id_of("o1"), 1001);
     ck_assert_int_ge(machine.wall_ms, 0);
 }
-END_TEST
 
-START_TEST(there_are_512_at_most)
+TEST(there_are_512_at_most)
 {
     char name[32];
     for (uint32_t i = 0; i < OBSERVERS_MAX; i++) {
@@ -208,9 +203,8 @@ START_TEST(there_are_512_at_most)
     ck_assert_uint_eq(id_of("more"), 1001 + OBSERVERS_MAX);
     ck_assert_uint_eq(id_of("o511"), 1512);
 }
-END_TEST
 
-START_TEST(what_is_sent_again_adds_nobody)
+TEST(what_is_sent_again_adds_nobody)
 {
     ck_assert(add_again("o1", 5, 1));
     ck_assert(!add_again("o1", 5, 1));
@@ -219,10 +213,9 @@ START_TEST(what_is_sent_again_adds_nobody)
     ck_assert(add_again("o2", 6, 2));
     ck_assert_uint_eq(id_of("o2"), 1002);
 }
-END_TEST
 
 /* There are no snapshots yet, so that it would be lost. */
-START_TEST(there_is_none_before_a_policy)
+TEST(there_is_none_before_a_policy)
 {
     machine_close(&machine);
     ck_assert(!add("o1", 5));
@@ -230,7 +223,6 @@ START_TEST(there_is_none_before_a_policy)
     ck_assert_str_eq(effects.reply, "there is no policy yet");
     ck_assert_uint_eq(machine.registry.count, 0);
 }
-END_TEST
 
 static uint8_t *snapshot_of(const struct machine *of, size_t *size)
 {
@@ -239,7 +231,7 @@ static uint8_t *snapshot_of(const struct machine *of, size_t *size)
     return bytes;
 }
 
-START_TEST(a_snapshot_has_them_all)
+TEST(a_snapshot_has_them_all)
 {
     struct machine other;
     struct errbuf e = {.text = ""};
@@ -262,9 +254,8 @@ START_TEST(a_snapshot_has_them_all)
     free(bytes);
     free(again);
 }
-END_TEST
 
-START_TEST(a_snapshot_of_before_there_were_any_is_read)
+TEST(a_snapshot_of_before_there_were_any_is_read)
 {
     struct errbuf e = {.text = ""};
     size_t size;
@@ -279,7 +270,6 @@ START_TEST(a_snapshot_of_before_there_were_any_is_read)
     ck_assert_uint_eq(id_of("o1"), 1001);
     free(bytes);
 }
-END_TEST
 
 /* Damage it in one way; it must not be taken. */
 static void expect_corrupt(const uint8_t *bytes, size_t size, void (*damage)(Ephor__Snapshot *))
@@ -333,7 +323,7 @@ static void cut_key(Ephor__Snapshot *s)
     s->observers[0]->fingerprint.len = 31;
 }
 
-START_TEST(damaged_snapshots_are_not_taken)
+TEST(damaged_snapshots_are_not_taken)
 {
     size_t size;
     ck_assert(add("o1", 5) && add("o2", 6));
@@ -348,27 +338,5 @@ START_TEST(damaged_snapshots_are_not_taken)
     expect_corrupt(bytes, size, cut_key);
     free(bytes);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("registry");
-    TCase *tcase = tcase_create("registry");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, observers_are_added_and_found);
-    tcase_add_test(tcase, ids_are_never_used_again);
-    tcase_add_test(tcase, what_cannot_be_is_refused);
-    tcase_add_test(tcase, times_that_no_clock_tells_are_refused);
-    tcase_add_test(tcase, there_are_512_at_most);
-    tcase_add_test(tcase, what_is_sent_again_adds_nobody);
-    tcase_add_test(tcase, there_is_none_before_a_policy);
-    tcase_add_test(tcase, a_snapshot_has_them_all);
-    tcase_add_test(tcase, a_snapshot_of_before_there_were_any_is_read);
-    tcase_add_test(tcase, damaged_snapshots_are_not_taken);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -4,9 +4,8 @@
 
 #include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/quorum.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/big_policy.h"
-
-#include <check.h>
 
 enum { SELF = 1, ASKER = 3 };
 
@@ -201,7 +200,7 @@ static void expect_refused(const Ephor__ClusterRequest *r, const char *text)
 
 /* ---------------------------------------------------------------- tests */
 
-START_TEST(an_observer_is_added_and_removed)
+TEST(an_observer_is_added_and_removed)
 {
     ask(adding("o1", 1));
     ck_assert_uint_eq(answer.count, 0); /* nothing is promised before it is written */
@@ -224,9 +223,8 @@ START_TEST(an_observer_is_added_and_removed)
     ck_assert_uint_eq(q.machine.registry.count, 0);
     ck_assert_uint_eq(gone_on, 2);
 }
-END_TEST
 
-START_TEST(members_are_not_its_business)
+TEST(members_are_not_its_business)
 {
     Ephor__ClusterRequest *r = adding("c2", 2);
     r->observer = false;
@@ -238,9 +236,8 @@ START_TEST(members_are_not_its_business)
     r->verb = EPHOR__CLUSTER_VERB__CLUSTER_PROMOTE;
     ck_assert(!registry_work_is_for(&q, r));
 }
-END_TEST
 
-START_TEST(what_cannot_be_is_refused_before_it_is_written)
+TEST(what_cannot_be_is_refused_before_it_is_written)
 {
     Ephor__ClusterRequest *r = adding("o1", 1);
     r->address = "o1:7473";
@@ -255,10 +252,9 @@ START_TEST(what_cannot_be_is_refused_before_it_is_written)
     q.mesh = NULL;
     expect_refused(adding("o2", 2), "no certificates yet");
 }
-END_TEST
 
 /* Judged well and refused by the machine: that word counts. */
-START_TEST(the_machine_has_the_last_word)
+TEST(the_machine_has_the_last_word)
 {
     ask(adding("o1", 1));
     Ephor__Fact fact = EPHOR__FACT__INIT;
@@ -273,9 +269,8 @@ START_TEST(the_machine_has_the_last_word)
     ck_assert_uint_eq(answer.observer, 0);
     ck_assert_uint_eq(gone_on, 1);
 }
-END_TEST
 
-START_TEST(what_fails_is_told)
+TEST(what_fails_is_told)
 {
     ask(adding("o1", 1));
     end_with(ERR_CANCELED);
@@ -293,9 +288,8 @@ START_TEST(what_fails_is_told)
     ck_assert_uint_eq(gone_on, 4);
     ck_assert(!q.change_is_pending);
 }
-END_TEST
 
-START_TEST(members_get_no_name_or_key_of_an_observer)
+TEST(members_get_no_name_or_key_of_an_observer)
 {
     ck_assert_ptr_null(registry_work_clash(&q, adding("o1", 1)));
     add("o1", 1);
@@ -303,23 +297,5 @@ START_TEST(members_get_no_name_or_key_of_an_observer)
     ck_assert_str_eq(registry_work_clash(&q, adding("c2", 1)), "an observer has that key");
     ck_assert_ptr_null(registry_work_clash(&q, adding("c2", 2)));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("registry_work");
-    TCase *tcase = tcase_create("registry_work");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, an_observer_is_added_and_removed);
-    tcase_add_test(tcase, members_are_not_its_business);
-    tcase_add_test(tcase, what_cannot_be_is_refused_before_it_is_written);
-    tcase_add_test(tcase, the_machine_has_the_last_word);
-    tcase_add_test(tcase, what_fails_is_told);
-    tcase_add_test(tcase, members_get_no_name_or_key_of_an_observer);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = setup, .teardown = teardown);

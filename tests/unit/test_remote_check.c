@@ -9,6 +9,7 @@
 #include "orchestrator/actor/remote_check.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/observe_fixture.h"
 
 #include <fcntl.h>
@@ -142,7 +143,7 @@ static bool can_be_sent(const char *const *words)
     return words[2] == NULL || strchr(words[2], '\n') == NULL;
 }
 
-START_TEST(plugins_are_judged_as_if_they_ran_here)
+TEST(plugins_are_judged_as_if_they_ran_here, .rows = COUNT_OF(plugins))
 {
     const char *const *words = plugins[_i];
     char path[512];
@@ -165,9 +166,8 @@ START_TEST(plugins_are_judged_as_if_they_ran_here)
     ck_assert_str_eq(there->perfdata, here.perfdata);
     ck_assert_int_eq(there->is_truncated, here.is_truncated);
 }
-END_TEST
 
-START_TEST(a_timeout_that_the_node_notices_first_is_one)
+TEST(a_timeout_that_the_node_notices_first_is_one)
 {
     check.timeout_ms = 1000;
     ASSERT_OBSERVED(ASK("/bin/sh", "-c", "exit 124"), UNKNOWN, "bad-exit", "exit status 124");
@@ -175,18 +175,16 @@ START_TEST(a_timeout_that_the_node_notices_first_is_one)
     ASSERT_OBSERVED(ASK("/bin/sh", "-c", "echo it begins; exec sleep 1000"), CRITICAL, "hung",
                     "it begins");
 }
-END_TEST
 
-START_TEST(several_lines_come_as_they_are)
+TEST(several_lines_come_as_they_are)
 {
     const struct observation *o =
         ASK("/bin/sh", "-c", "echo 'one | a=1'; echo two; echo; echo 'three | b=2'; echo c=3");
     ASSERT_OBSERVED(o, OK, "", "one\ntwo\n\nthree");
     ck_assert_str_eq(o->perfdata, "a=1 b=2 c=3");
 }
-END_TEST
 
-START_TEST(what_hangs_is_critical_and_not_begun_twice)
+TEST(what_hangs_is_critical_and_not_begun_twice)
 {
     char count[] = "/tmp/ephor-errand-XXXXXX", script[256];
     close(mkstemp(count));
@@ -203,11 +201,10 @@ START_TEST(what_hangs_is_critical_and_not_begun_twice)
     unlink(count);
     ck_assert_str_eq(text, "begun\n");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- figures */
 
-START_TEST(figures_are_judged)
+TEST(figures_are_judged)
 {
     char *params[] = {(char *)(uintptr_t)"warning=~:-1"};
     check.kind = EPHOR__CHECK_KIND__NODE_FIGURE;
@@ -222,7 +219,6 @@ START_TEST(figures_are_judged)
     ASSERT_OBSERVED(ASK("process", "no such"), WARNING, "threshold", "0 processes");
     ASSERT_OBSERVED(ASK("file", "/no/such"), CRITICAL, "threshold", "there is no /no/such");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- secrets */
 
@@ -238,7 +234,7 @@ static bool is_true(void *data)
     return *(const bool *)data;
 }
 
-START_TEST(secrets_are_masked_only_in_what_is_not_parsed)
+TEST(secrets_are_masked_only_in_what_is_not_parsed)
 {
     const char *const argv[] = {"/bin/sh", "-c", "echo primary 12345678; echo PIN 12345678 >&2"};
     bool is_answered = false;
@@ -251,11 +247,10 @@ START_TEST(secrets_are_masked_only_in_what_is_not_parsed)
     remote_checks_ask(&node, &check, 1, on_position, &is_answered);
     ck_assert(wait_until(t.context.loop, is_true, &is_answered, 10000));
 }
-END_TEST
 
 /* ---------------------------------------------------------------- resource agents */
 
-START_TEST(agents_are_judged_by_their_status)
+TEST(agents_are_judged_by_their_status)
 {
     static const struct {
         int status;
@@ -283,9 +278,8 @@ START_TEST(agents_are_judged_by_their_status)
     check.kind = EPHOR__CHECK_KIND__NODE_AGENT;
     ASSERT_OBSERVED(ASK("agent", "web", "ocf:x:nosuch"), UNKNOWN, "unasked", "no resource agent");
 }
-END_TEST
 
-START_TEST(agents_are_judged_by_their_role)
+TEST(agents_are_judged_by_their_role)
 {
     static const struct {
         Ephor__AgentRole role;
@@ -314,12 +308,11 @@ START_TEST(agents_are_judged_by_their_role)
         ck_assert_int_eq(strcmp(o.reason, "role") == 0, strchr(o.output, ',') != NULL && i != 7);
     }
 }
-END_TEST
 
 /* ---------------------------------------------------------------- fence devices */
 
 /* Its agent gets on standard input what it would get if the node had to be switched off. */
-START_TEST(fence_devices_are_asked_here)
+TEST(fence_devices_are_asked_here)
 {
     char agent[] = "/tmp/ephor-fence-XXXXXX";
     char *options[] = {(char *)(uintptr_t)"ip=10.0.0.9", (char *)(uintptr_t)"plug=3 b"};
@@ -347,10 +340,9 @@ START_TEST(fence_devices_are_asked_here)
     unlink(agent);
     policy.n_fences = 0;
 }
-END_TEST
 
 /* As fence_kdump does. */
-START_TEST(a_fence_agent_without_status_is_asked_otherwise)
+TEST(a_fence_agent_without_status_is_asked_otherwise)
 {
     char agent[] = "/tmp/ephor-fence-XXXXXX";
     Ephor__Fence fence = EPHOR__FENCE__INIT, *fences[] = {&fence};
@@ -371,11 +363,10 @@ START_TEST(a_fence_agent_without_status_is_asked_otherwise)
     unlink(agent);
     policy.n_fences = 0;
 }
-END_TEST
 
 /* ---------------------------------------------------------------- no answer */
 
-START_TEST(without_a_session_it_is_unknown)
+TEST(without_a_session_it_is_unknown)
 {
     node.phase = NODE_WAITING;
     node.told = REACH_TOLD_DOWN;
@@ -389,18 +380,16 @@ START_TEST(without_a_session_it_is_unknown)
     ASSERT_OBSERVED(ASK("/bin/true"), UNKNOWN, "unasked", "commands cannot run on this node");
     actor.nodes = &node;
 }
-END_TEST
 
-START_TEST(only_what_the_policy_asks_is_asked)
+TEST(only_what_the_policy_asks_is_asked)
 {
     ASSERT_OBSERVED(ASK("/bin/true"), OK, "", "");
     char *other[] = {(char *)(uintptr_t)"/bin/false"};
     check.argv = other; /* the actor's policy is read anew only by remote_checks_adopt */
     ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "unasked", "no policy with this check");
 }
-END_TEST
 
-START_TEST(without_an_actor_it_is_unknown)
+TEST(without_an_actor_it_is_unknown)
 {
     link_free(actor.checkers[0].link);
     actor.checkers[0].link = NULL;
@@ -415,32 +404,5 @@ START_TEST(without_an_actor_it_is_unknown)
     ASSERT_OBSERVED(ASK("/bin/true"), UNKNOWN, "unsupported", "run there: /bin/true");
     t.context.remote_checks = remote_checks;
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("errand");
-    TCase *tc = tcase_create("errand");
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_add_loop_test(tc, plugins_are_judged_as_if_they_ran_here, 0,
-                        (int)(sizeof(plugins) / sizeof(plugins[0])));
-    tcase_add_test(tc, several_lines_come_as_they_are);
-    tcase_add_test(tc, a_timeout_that_the_node_notices_first_is_one);
-    tcase_add_test(tc, what_hangs_is_critical_and_not_begun_twice);
-    tcase_add_test(tc, figures_are_judged);
-    tcase_add_test(tc, secrets_are_masked_only_in_what_is_not_parsed);
-    tcase_add_test(tc, agents_are_judged_by_their_status);
-    tcase_add_test(tc, agents_are_judged_by_their_role);
-    tcase_add_test(tc, fence_devices_are_asked_here);
-    tcase_add_test(tc, a_fence_agent_without_status_is_asked_otherwise);
-    tcase_add_test(tc, without_a_session_it_is_unknown);
-    tcase_add_test(tc, only_what_the_policy_asks_is_asked);
-    tcase_add_test(tc, without_an_actor_it_is_unknown);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

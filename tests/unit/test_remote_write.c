@@ -2,8 +2,8 @@
 #include "orchestrator/base/snappy.h"
 #include "orchestrator/proto/remote_write.pb-c.h"
 #include "orchestrator/status/metrics/remote_write.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -77,7 +77,7 @@ static size_t goes_round(size_t size, uint32_t kinds)
     return taken;
 }
 
-START_TEST(snappy_goes_round)
+TEST(snappy_goes_round)
 {
     static const size_t sizes[] = {0, 1, 3, 4, 5, 59, 60, 61, 64, 65, 255, 256, 257, 258, 4000};
     for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++)
@@ -88,7 +88,6 @@ START_TEST(snappy_goes_round)
             goes_round(size, kinds);
     ck_assert_uint_lt(goes_round(65536, 1), 4000);
 }
-END_TEST
 
 struct got { /* the last request */
     Prometheus__WriteRequest *request;
@@ -126,7 +125,7 @@ static void make(struct got *got, const char *now, const char *before)
     ck_assert(remote_write_make(&from, on_body, got));
 }
 
-START_TEST(series_have_sorted_labels)
+TEST(series_have_sorted_labels)
 {
     static const char *const wanted[][2] = {
         {"__name__", "b"},   {"check", "with \"}, \\ \n and blanks"},
@@ -145,9 +144,8 @@ START_TEST(series_have_sorted_labels)
     ck_assert_int_eq(b->samples[0]->timestamp, 1700000000123);
     prometheus__write_request__free_unpacked(got.request, NULL);
 }
-END_TEST
 
-START_TEST(series_that_ended_are_marked)
+TEST(series_that_ended_are_marked)
 {
     const uint64_t stale = UINT64_C(0x7ff0000000000002);
     struct got got;
@@ -158,9 +156,8 @@ START_TEST(series_that_ended_are_marked)
     ck_assert_int_eq(memcmp(&b->samples[0]->value, &stale, sizeof(stale)), 0);
     prometheus__write_request__free_unpacked(got.request, NULL);
 }
-END_TEST
 
-START_TEST(many_series_are_several_requests)
+TEST(many_series_are_several_requests)
 {
     struct buf many;
     struct got got;
@@ -172,21 +169,4 @@ START_TEST(many_series_are_several_requests)
     ck_assert_uint_eq(got.series, REMOTE_SERIES_MAX + 1);
     prometheus__write_request__free_unpacked(got.request, NULL);
     buf_close(&many);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("remote_write");
-    TCase *tcase = tcase_create("remote_write");
-    tcase_add_test(tcase, snappy_goes_round);
-    tcase_add_test(tcase, series_have_sorted_labels);
-    tcase_add_test(tcase, series_that_ended_are_marked);
-    tcase_add_test(tcase, many_series_are_several_requests);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

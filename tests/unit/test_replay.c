@@ -3,8 +3,8 @@
 
 #include "orchestrator/machine/replay.h"
 #include "orchestrator/machine/replay_policy.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdio.h>
 
 static struct scene scene, changed;
@@ -90,7 +90,7 @@ static void record_failure(void)
 #define SAYS(text) ck_assert_msg(strstr(told, text) != NULL, "'%s' is not in:\n%s", text, told)
 #define SAYS_NOT(text) ck_assert_msg(strstr(told, text) == NULL, "'%s' is in:\n%s", text, told)
 
-START_TEST(test_the_same_policy_decides_the_same)
+TEST(test_the_same_policy_decides_the_same)
 {
     record_opening(&recorder, &scene);
     record_failure();
@@ -103,9 +103,8 @@ START_TEST(test_the_same_policy_decides_the_same)
         SAYS_NOT("- ");
     }
 }
-END_TEST
 
-START_TEST(test_without_restarts_it_moves_at_once)
+TEST(test_without_restarts_it_moves_at_once)
 {
     record_opening(&recorder, &scene);
     record_failure();
@@ -116,9 +115,8 @@ START_TEST(test_without_restarts_it_moves_at_once)
     SAYS("- 66 web: move from n1 to n2");
     SAYS("= 121 web: nothing is done (rule 14");
 }
-END_TEST
 
-START_TEST(test_other_priorities_move_elsewhere)
+TEST(test_other_priorities_move_elsewhere)
 {
     record_opening(&recorder, &scene);
     record_failure();
@@ -130,10 +128,9 @@ START_TEST(test_other_priorities_move_elsewhere)
     ck_assert_str_eq(active(replay.other.core), "n3");
     ck_assert_str_eq(active(replay.made.core), "n2");
 }
-END_TEST
 
 /* What checks say goes over by their identity. */
-START_TEST(test_checks_with_other_numbers)
+TEST(test_checks_with_other_numbers)
 {
     record_opening(&recorder, &scene);
     record_failure();
@@ -144,9 +141,8 @@ START_TEST(test_checks_with_other_numbers)
     SAYS_NOT("+ ");
     SAYS_NOT("- ");
 }
-END_TEST
 
-START_TEST(test_checks_that_were_not_there_decide_nothing)
+TEST(test_checks_that_were_not_there_decide_nothing)
 {
     record_opening(&recorder, &scene);
     record_failure();
@@ -165,10 +161,9 @@ START_TEST(test_checks_that_were_not_there_decide_nothing)
                          wanted[i]);
     ephor__policy__free_unpacked(recorded, NULL);
 }
-END_TEST
 
 /* n3 is new, and nobody knows whether it works. */
-START_TEST(test_a_member_that_was_not_there_is_no_candidate)
+TEST(test_a_member_that_was_not_there_is_no_candidate)
 {
     scene.policy.n_nodes = scene.policy.n_members = 2;
     scene.checks[2] = &scene.check[3];
@@ -181,7 +176,6 @@ START_TEST(test_a_member_that_was_not_there_is_no_candidate)
     SAYS("= 66 web: move from n1 to n2");
     SAYS_NOT("+ ");
 }
-END_TEST
 
 /* Each member but the active one is stopped, so that its checks say that it fails. In the other
  * history it was moved away and works there. */
@@ -200,7 +194,7 @@ static void record_stopped_members(void)
     ck_assert_str_eq(active(recorder.live.core), "n1");
 }
 
-START_TEST(test_the_record_is_silent_about_what_ran_elsewhere)
+TEST(test_the_record_is_silent_about_what_ran_elsewhere)
 {
     record_stopped_members();
     changed.service.restart_tries = 0;
@@ -211,10 +205,9 @@ START_TEST(test_the_record_is_silent_about_what_ran_elsewhere)
     ck_assert_str_eq(active(replay.other.core), "n2");
     ck_assert_int_eq(core_member(replay.other.core, 1)->verdict, STATE_OK);
 }
-END_TEST
 
 /* The log follows: from then on the record speaks for both again. */
-START_TEST(test_the_record_speaks_again_when_both_are_there)
+TEST(test_the_record_speaks_again_when_both_are_there)
 {
     record_stopped_members();
     record_opinion(&recorder, "web/n1/http", STATE_CRITICAL);
@@ -232,9 +225,8 @@ START_TEST(test_the_record_speaks_again_when_both_are_there)
     SAYS("+ 263 web: move from n2 to n1");
     SAYS("- 268 web: move from n2 to n1");
 }
-END_TEST
 
-START_TEST(test_a_policy_that_could_not_come_into_force)
+TEST(test_a_policy_that_could_not_come_into_force)
 {
     record_opening(&recorder, &scene);
     record_failure();
@@ -247,10 +239,9 @@ START_TEST(test_a_policy_that_could_not_come_into_force)
     ck_assert_int_eq(run_from(0, &changed.policy, SCENE_WALL_MS + 70000), ERR_OK);
     SAYS_NOT("web on n1");
 }
-END_TEST
 
 /* The log's own policies change; the other one stays in force. */
-START_TEST(test_policies_of_the_log)
+TEST(test_policies_of_the_log)
 {
     scene.service.hold_down_ms = 1000;
     record_opening(&recorder, &scene);
@@ -271,9 +262,8 @@ START_TEST(test_policies_of_the_log)
     SAYS("+ 181 web on n2: restart it");
     SAYS("+ 187 web: move from n2 to n1");
 }
-END_TEST
 
-START_TEST(test_since_a_time)
+TEST(test_since_a_time)
 {
     scene.service.hold_down_ms = 1000;
     record_opening(&recorder, &scene);
@@ -287,10 +277,9 @@ START_TEST(test_since_a_time)
     ck_assert_int_eq(run_from(0, &changed.policy, SCENE_WALL_MS + 900000), ERR_OK);
     ck_assert(!replay.has_begun);
 }
-END_TEST
 
 /* An author sends again what it has not seen applied; a policy was one of its facts. */
-START_TEST(test_what_was_sent_again)
+TEST(test_what_was_sent_again)
 {
     recorder.author = 1;
     record_opening(&recorder, &scene);
@@ -306,9 +295,8 @@ START_TEST(test_what_was_sent_again)
     SAYS_NOT("+ ");
     SAYS_NOT("- ");
 }
-END_TEST
 
-START_TEST(test_garbage_and_newer_rules)
+TEST(test_garbage_and_newer_rules)
 {
     record_opening(&recorder, &scene);
     run(NULL);
@@ -318,10 +306,9 @@ START_TEST(test_garbage_and_newer_rules)
         replay_apply(&replay, 99, 1, recorder.entries[1].bytes, recorder.entries[1].size, &e),
         ERR_UNSUPPORTED);
 }
-END_TEST
 
 /* Wherever the log begins, also in the middle of a move. */
-START_TEST(test_from_any_snapshot_on)
+TEST(test_from_any_snapshot_on, .rows = 2)
 {
     record_opening(&recorder, &scene);
     record_failure();
@@ -332,31 +319,5 @@ START_TEST(test_from_any_snapshot_on)
         ck_assert_str_eq(active(replay.other.core), "n2");
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("replay");
-    TCase *t = tcase_create("replay");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_test(t, test_the_same_policy_decides_the_same);
-    tcase_add_test(t, test_without_restarts_it_moves_at_once);
-    tcase_add_test(t, test_other_priorities_move_elsewhere);
-    tcase_add_test(t, test_checks_with_other_numbers);
-    tcase_add_test(t, test_checks_that_were_not_there_decide_nothing);
-    tcase_add_test(t, test_a_member_that_was_not_there_is_no_candidate);
-    tcase_add_test(t, test_the_record_is_silent_about_what_ran_elsewhere);
-    tcase_add_test(t, test_the_record_speaks_again_when_both_are_there);
-    tcase_add_test(t, test_a_policy_that_could_not_come_into_force);
-    tcase_add_test(t, test_policies_of_the_log);
-    tcase_add_test(t, test_since_a_time);
-    tcase_add_test(t, test_what_was_sent_again);
-    tcase_add_test(t, test_garbage_and_newer_rules);
-    tcase_add_loop_test(t, test_from_any_snapshot_on, 0, 2);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -1,6 +1,7 @@
 /* Plugins that stay, in shell, Python and C: the same answers as when they are started each time.
  */
 #include "checks/resident.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/observe_fixture.h"
 
 #include <stdio.h>
@@ -49,7 +50,7 @@ static Ephor__Check check_of(char **argv, size_t count)
     return check;
 }
 
-START_TEST(answers_are_those_of_any_plugin)
+TEST(answers_are_those_of_any_plugin, .rows = 3)
 {
     char say[] = "say", code[] = "1", plain[] = "a b", tab[] = "x\ty\\z", line[] = "1\n2",
          none[] = "";
@@ -63,9 +64,8 @@ START_TEST(answers_are_those_of_any_plugin)
     check.resident = false; /* and started by itself it says the same */
     ASSERT_OBSERVED(observe(&t, &check), WARNING, "", "[a b][x\ty\\z][][1\n2][a b]");
 }
-END_TEST
 
-START_TEST(no_line_end_and_any_status)
+TEST(no_line_end_and_any_status, .rows = 3)
 {
     static const struct {
         char code[4];
@@ -87,9 +87,8 @@ START_TEST(no_line_end_and_any_status)
         ck_assert_str_eq(o->output, cases[i].output);
     }
 }
-END_TEST
 
-START_TEST(it_is_started_once)
+TEST(it_is_started_once, .rows = 3)
 {
     char pid[] = "pid", *argv[] = {programs[_i], pid}, first[32];
     Ephor__Check check = check_of(argv, 2);
@@ -99,9 +98,8 @@ START_TEST(it_is_started_once)
     check.resident = false;
     ck_assert_str_ne(observe(&t, &check)->output, first);
 }
-END_TEST
 
-START_TEST(who_hangs_or_dies_is_replaced)
+TEST(who_hangs_or_dies_is_replaced)
 {
     char hang[] = "hang", die[] = "die", say[] = "say", code[] = "0";
     char *argv[] = {programs[0], hang, code};
@@ -116,10 +114,9 @@ START_TEST(who_hangs_or_dies_is_replaced)
     argv[1] = say;
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "(no output");
 }
-END_TEST
 
 /* What it leaves unanswered is not its answer. */
-START_TEST(who_ends_between_two_questions)
+TEST(who_ends_between_two_questions)
 {
     char last[] = "last", say[] = "say", code[] = "2", word[] = "w";
     char *argv[] = {programs[0], last, code, word};
@@ -128,9 +125,8 @@ START_TEST(who_ends_between_two_questions)
     argv[1] = say;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "", "[w]");
 }
-END_TEST
 
-START_TEST(two_at_once_have_a_process_each)
+TEST(two_at_once_have_a_process_each)
 {
     char hang[] = "hang", say[] = "say", code[] = "2", word[] = "w";
     char *argv[] = {programs[0], hang, code, word};
@@ -144,18 +140,16 @@ START_TEST(two_at_once_have_a_process_each)
     ck_assert(wait_until(t.context.loop, is_observed, &other, 10000));
     ck_assert_str_eq(other.o.reason, "canceled");
 }
-END_TEST
 
-START_TEST(a_program_that_is_not_there)
+TEST(a_program_that_is_not_there)
 {
     char missing[] = "/no/such/plugin", *argv[] = {missing};
     Ephor__Check check = check_of(argv, 1);
     ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "not-found", "/no/such/plugin");
 }
-END_TEST
 
 /* One that does not know how to stay is a plugin without arguments. */
-START_TEST(one_that_does_not_stay)
+TEST(one_that_does_not_stay)
 {
     char program[] = TEST_PLUGINS "/exit_with.sh", *argv[] = {program};
     Ephor__Check check = check_of(argv, 1);
@@ -163,26 +157,5 @@ START_TEST(one_that_does_not_stay)
     ck_assert_int_eq(t.seen.calls, 1);
     ck_assert_ptr_nonnull(o);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("resident");
-    TCase *tests = tcase_create("observations");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 120);
-    tcase_add_loop_test(tests, answers_are_those_of_any_plugin, 0, 3);
-    tcase_add_loop_test(tests, no_line_end_and_any_status, 0, 3);
-    tcase_add_loop_test(tests, it_is_started_once, 0, 3);
-    tcase_add_test(tests, who_hangs_or_dies_is_replaced);
-    tcase_add_test(tests, who_ends_between_two_questions);
-    tcase_add_test(tests, two_at_once_have_a_process_each);
-    tcase_add_test(tests, a_program_that_is_not_there);
-    tcase_add_test(tests, one_that_does_not_stay);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -1,8 +1,8 @@
 /* The results table: a reader never sees half of a write, other versions are refused. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/results.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -35,7 +35,7 @@ static void tear_down(void)
     close(fd);
 }
 
-START_TEST(what_is_written_is_read)
+TEST(what_is_written_is_read)
 {
     struct result in = {.policy_index = 7, .state = 2, .reason = "timeout", .output = "bad"};
     struct result out;
@@ -52,7 +52,6 @@ START_TEST(what_is_written_is_read)
     ck_assert_uint_eq(out.runs, 0);
     ck_assert(!results_read(reader, RESULTS_SLOTS_MAX, &out));
 }
-END_TEST
 
 static void fill(char *text, size_t size, char c)
 {
@@ -61,7 +60,7 @@ static void fill(char *text, size_t size, char c)
 }
 
 /* Whether its texts fit into the slot or not, and in turns. */
-START_TEST(long_texts_are_kept_whole)
+TEST(long_texts_are_kept_whole)
 {
     struct result in = {.runs = 1, .reason = "signal:SEGV"}, out;
     for (int turn = 0; turn < 2; turn++) {
@@ -83,10 +82,9 @@ START_TEST(long_texts_are_kept_whole)
         ck_assert_str_eq(out.perfdata, "a=1");
     }
 }
-END_TEST
 
 /* A new policy gives other numbers, at first in the eyes of one checker only. */
-START_TEST(results_go_with_their_checks)
+TEST(results_go_with_their_checks)
 {
     struct result a = {.policy_index = 1, .runs = 1, .output = "a"}, out;
     struct result b = {.policy_index = 2, .runs = 1, .output = "b"};
@@ -108,7 +106,6 @@ START_TEST(results_go_with_their_checks)
     ck_assert_uint_eq(results_put(writer, 0, 7, &a), entry);
     results_close(other);
 }
-END_TEST
 
 static size_t address_space(void)
 {
@@ -121,7 +118,7 @@ static size_t address_space(void)
 }
 
 /* Processes of 32 bits have 2 or 3 GiB for all that they map. */
-START_TEST(a_mapping_leaves_room_for_others)
+TEST(a_mapping_leaves_room_for_others)
 {
     size_t before = address_space();
     struct results *other = results_open(fd, true);
@@ -129,10 +126,9 @@ START_TEST(a_mapping_leaves_room_for_others)
     results_close(other);
     ck_assert_uint_le(address_space(), before + (1 << 20));
 }
-END_TEST
 
 /* However often a checker dies. */
-START_TEST(what_a_former_checker_left_makes_room)
+TEST(what_a_former_checker_left_makes_room)
 {
     struct result result = {.policy_index = 1}, out;
     for (uint32_t i = 1; i < 1000; i++) {
@@ -146,10 +142,9 @@ START_TEST(what_a_former_checker_left_makes_room)
         results_close(next);
     }
 }
-END_TEST
 
 /* Other checkers write into the same memory, and one of them may be in the wrong hands. */
-START_TEST(a_free_list_that_leads_elsewhere_is_not_followed)
+TEST(a_free_list_that_leads_elsewhere_is_not_followed)
 {
     struct results *other = results_open(fd, true);
     const struct result result = {.policy_index = 1};
@@ -166,11 +161,10 @@ START_TEST(a_free_list_that_leads_elsewhere_is_not_followed)
     }
     results_close(other);
 }
-END_TEST
 
 /* Of the descriptor of a process that only reads, the kernel makes one for writing if the file's
  * mode allows that. */
-START_TEST(another_user_cannot_open_it_for_writing)
+TEST(another_user_cannot_open_it_for_writing, .omit = !need_root())
 {
     int open_to_all = memfd_create("for comparison", MFD_CLOEXEC);
     ck_assert_int_eq(fchmod(open_to_all, 0777), 0);
@@ -187,16 +181,14 @@ START_TEST(another_user_cannot_open_it_for_writing)
     ck_assert_int_eq(WEXITSTATUS(status), 0);
     close(open_to_all);
 }
-END_TEST
 
-START_TEST(statistics_are_shared)
+TEST(statistics_are_shared)
 {
     results_checker(writer, 3)->lateness_counts[2] = 9;
     ck_assert_uint_eq(results_checker(reader, 3)->lateness_counts[2], 9);
 }
-END_TEST
 
-START_TEST(other_sizes_are_refused)
+TEST(other_sizes_are_refused)
 {
     int other = memfd_create("other", MFD_CLOEXEC);
     ck_assert_int_eq(ftruncate(other, 4096), 0);
@@ -204,9 +196,8 @@ START_TEST(other_sizes_are_refused)
     close(other);
     ck_assert_int_ne(ftruncate(fd, 4096), 0); /* sealed: a reader can never fault */
 }
-END_TEST
 
-START_TEST(memory_is_sparse)
+TEST(memory_is_sparse)
 {
     char status[4096] = "";
     struct result in = {.state = 1};
@@ -218,7 +209,6 @@ START_TEST(memory_is_sparse)
     long shared = strtol(strchr(strchr(status, ' ') + 1, ' ') + 1, NULL, 10) * 4096;
     ck_assert_int_lt(shared, 32 << 20);
 }
-END_TEST
 
 /* Every field says the same, and so do texts that fit into the slot in one write of two. */
 static struct result uniform(unsigned char byte)
@@ -248,7 +238,7 @@ static bool is_same(const struct result *a, const struct result *b)
 }
 
 /* A writer process at full speed: all of what a reader gets is of one write. */
-START_TEST(readers_never_see_half_a_write)
+TEST(readers_never_see_half_a_write)
 {
     struct result out;
     int whole = 0;
@@ -279,32 +269,5 @@ START_TEST(readers_never_see_half_a_write)
     ck_assert(results_read(reader, 1, &out));
     ck_assert_uint_eq(out.state, 3);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("results");
-    TCase *tests = tcase_create("table");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 30);
-    tcase_add_test(tests, what_is_written_is_read);
-    tcase_add_test(tests, long_texts_are_kept_whole);
-    tcase_add_test(tests, a_mapping_leaves_room_for_others);
-    tcase_add_test(tests, results_go_with_their_checks);
-    tcase_add_test(tests, what_a_former_checker_left_makes_room);
-    tcase_add_test(tests, a_free_list_that_leads_elsewhere_is_not_followed);
-    if (getuid() == 0)
-        tcase_add_test(tests, another_user_cannot_open_it_for_writing);
-    else
-        puts("SKIPPED: another_user_cannot_open_it_for_writing needs root");
-    tcase_add_test(tests, statistics_are_shared);
-    tcase_add_test(tests, other_sizes_are_refused);
-    tcase_add_test(tests, memory_is_sparse);
-    tcase_add_test(tests, readers_never_see_half_a_write);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

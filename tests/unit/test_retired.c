@@ -1,9 +1,9 @@
 /* An address that has left the policy: whose provider is to let go of it. */
 #include "orchestrator/quorum/peers/retired.h"
 
+#include "tests/harness/harness.h"
 #include "tests/unit/big_policy.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 static struct machine machine;
@@ -79,7 +79,7 @@ static const char *program_of(int32_t vip)
     return provider == NULL ? "none" : provider->argv[0];
 }
 
-START_TEST(the_policy_that_had_it_tells)
+TEST(the_policy_that_had_it_tells)
 {
     adopt("a", "10.0.0.1", "/old");
     adopt("a", "10.0.0.1", "/new");
@@ -93,9 +93,8 @@ START_TEST(the_policy_that_had_it_tells)
     ck_assert_str_eq(is_a_first ? first : second, "/new");
     ck_assert_str_eq(is_a_first ? second : first, "/other");
 }
-END_TEST
 
-START_TEST(one_without_a_provider_has_none)
+TEST(one_without_a_provider_has_none)
 {
     adopt("a", "10.0.0.1", "/old");
     adopt("a", "10.0.0.1", NULL);
@@ -103,10 +102,9 @@ START_TEST(one_without_a_provider_has_none)
     adopt("b", "10.0.0.2", "/other");
     ck_assert_str_eq(program_of(1), "none");
 }
-END_TEST
 
 /* The next `acquire` says where it is; a late `release` would undo that. */
-START_TEST(an_address_with_another_name_is_not_released)
+TEST(an_address_with_another_name_is_not_released)
 {
     adopt("a", "10.0.0.1", "/p");
     hold();
@@ -115,9 +113,8 @@ START_TEST(an_address_with_another_name_is_not_released)
     adopt("b", "10.0.0.1", NULL); /* now nobody will */
     ck_assert_str_eq(program_of(1), "/p");
 }
-END_TEST
 
-START_TEST(another_controller_finds_the_same)
+TEST(another_controller_finds_the_same)
 {
     struct errbuf e;
     size_t size;
@@ -130,21 +127,5 @@ START_TEST(another_controller_finds_the_same)
     free(bytes);
     ck_assert_str_eq(program_of(1), "/p");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("retired");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, setup, teardown);
-    tcase_add_test(all, the_policy_that_had_it_tells);
-    tcase_add_test(all, one_without_a_provider_has_none);
-    tcase_add_test(all, an_address_with_another_name_is_not_released);
-    tcase_add_test(all, another_controller_finds_the_same);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -1,4 +1,5 @@
 /* Rolling maintenance in the state machine: named cases, and random histories. */
+#include "tests/harness/harness.h"
 #include "tests/unit/roll_steps.h"
 
 enum { SEEDS = 40 };
@@ -14,7 +15,7 @@ static void assert_all_is_as_before(void)
 
 /* ---------------------------------------------------------------- the usual way */
 
-START_TEST(nodes_go_one_by_one_and_the_leader_last)
+TEST(nodes_go_one_by_one_and_the_leader_last)
 {
     start();
     assert_has(w.effects.lines[1].text, "roll command: upgrade");
@@ -23,9 +24,8 @@ START_TEST(nodes_go_one_by_one_and_the_leader_last)
     ck_assert_uint_eq(w.widest, 1);
     ck_assert_uint_ne(w.leader, 0);
 }
-END_TEST
 
-START_TEST(the_controller_that_reaches_most_nodes_leads_next)
+TEST(the_controller_that_reaches_most_nodes_leads_next)
 {
     start();
     text_copy(w.machine.core->controllers[2].name, NAME_SIZE, "c2");
@@ -33,9 +33,8 @@ START_TEST(the_controller_that_reaches_most_nodes_leads_next)
     assert_finishes("123450");
     ck_assert_uint_eq(w.leader, 2);
 }
-END_TEST
 
-START_TEST(as_many_go_at_once_as_can_be_spared)
+TEST(as_many_go_at_once_as_can_be_spared)
 {
     w.plan.parallel = ROLL_NODES_MAX;
     w.plan.reboots = true;
@@ -51,18 +50,16 @@ START_TEST(as_many_go_at_once_as_can_be_spared)
     assert_all_is_as_before();
     ck_assert_uint_ge(w.widest, 2);
 }
-END_TEST
 
-START_TEST(services_may_stay_where_they_went)
+TEST(services_may_stay_where_they_went)
 {
     w.plan.stays = true;
     ck_assert(request(ROLL_VERB(START), "n3"));
     assert_finishes("3");
     ck_assert_int_eq(holder(3), 4);
 }
-END_TEST
 
-START_TEST(the_remaining_time_follows_the_nodes_that_are_done)
+TEST(the_remaining_time_follows_the_nodes_that_are_done)
 {
     start();
     ck_assert_int_eq(roll_remaining_ms(roll(), w.now_ms), -1);
@@ -72,11 +69,11 @@ START_TEST(the_remaining_time_follows_the_nodes_that_are_done)
     ck_assert_int_gt(estimate_ms, (w.now_ms - from_ms) * 8 / 10);
     ck_assert_int_le(estimate_ms, w.now_ms - from_ms);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- reboots */
 
-START_TEST(a_reboot_is_awaited_however_the_command_ends)
+TEST(a_reboot_is_awaited_however_the_command_ends, .first = REBOOTS_LATER,
+     .rows = SHUTS_DOWN + 1 - REBOOTS_LATER)
 {
     w.plan.reboots = _i != SHUTS_DOWN;
     behave(_i);
@@ -86,18 +83,16 @@ START_TEST(a_reboot_is_awaited_however_the_command_ends)
     assert_finishes("123450");
     assert_all_is_as_before();
 }
-END_TEST
 
-START_TEST(a_missing_reboot_is_a_problem)
+TEST(a_missing_reboot_is_a_problem)
 {
     w.plan.reboots = true;
     start();
     assert_stops("timeout after 1m: n1 has not returned with a new boot id");
     ck_assert(is_in_maintenance(1));
 }
-END_TEST
 
-START_TEST(an_unexpected_reboot_leaves_the_result_unknown)
+TEST(an_unexpected_reboot_leaves_the_result_unknown)
 {
     w.nodes[1].behaviour = REBOOTS_AT_ONCE;
     start();
@@ -106,9 +101,8 @@ START_TEST(an_unexpected_reboot_leaves_the_result_unknown)
     assert_finishes("123450");
     assert_all_is_as_before();
 }
-END_TEST
 
-START_TEST(a_start_that_no_leader_saw_is_not_repeated_after_the_reboot)
+TEST(a_start_that_no_leader_saw_is_not_repeated_after_the_reboot)
 {
     w.plan.reboots = true;
     behave(REBOOTS_AT_ONCE);
@@ -121,9 +115,8 @@ START_TEST(a_start_that_no_leader_saw_is_not_repeated_after_the_reboot)
     assert_stops("it is unknown whether the command ran");
     ck_assert_uint_eq(w.nodes[1].runs, 1);
 }
-END_TEST
 
-START_TEST(a_node_that_forgot_a_started_command_does_not_run_it_again)
+TEST(a_node_that_forgot_a_started_command_does_not_run_it_again)
 {
     start();
     run_until(1, ROLL_PHASE(COMMAND));
@@ -131,11 +124,10 @@ START_TEST(a_node_that_forgot_a_started_command_does_not_run_it_again)
     assert_stops("its result is unknown");
     ck_assert_uint_eq(w.nodes[1].runs, 1);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- problems */
 
-START_TEST(a_failed_command_stops_the_roll_with_its_output)
+TEST(a_failed_command_stops_the_roll_with_its_output, .rows = 3)
 {
     w.nodes[2].behaviour = FAILS;
     start();
@@ -157,9 +149,8 @@ START_TEST(a_failed_command_stops_the_roll_with_its_output)
     ck_assert_uint_eq(w.nodes[2].runs, _i == 1 ? 2 : 1);
     ck_assert_int_eq(holder(2), 2);
 }
-END_TEST
 
-START_TEST(a_slow_command_is_not_run_again_and_its_late_failure_counts)
+TEST(a_slow_command_is_not_run_again_and_its_late_failure_counts)
 {
     w.nodes[1].behaviour = HANGS;
     start();
@@ -171,9 +162,8 @@ START_TEST(a_slow_command_is_not_run_again_and_its_late_failure_counts)
     assert_stops("exit status 100");
     ck_assert_uint_eq(w.nodes[1].runs, 1);
 }
-END_TEST
 
-START_TEST(a_refusal_returns_the_node_to_service)
+TEST(a_refusal_returns_the_node_to_service)
 {
     w.nodes[1].behaviour = REFUSES;
     start();
@@ -181,9 +171,8 @@ START_TEST(a_refusal_returns_the_node_to_service)
     ck_assert(!is_in_maintenance(1));
     ck_assert_int_eq(holder(1), 1);
 }
-END_TEST
 
-START_TEST(an_unhealthy_node_gets_no_services)
+TEST(an_unhealthy_node_gets_no_services)
 {
     w.nodes[1].breaks = true;
     start();
@@ -191,9 +180,8 @@ START_TEST(an_unhealthy_node_gets_no_services)
     ck_assert(is_in_maintenance(1));
     ck_assert_str_eq(w.order, "1");
 }
-END_TEST
 
-START_TEST(a_node_that_is_not_ready_gets_no_services)
+TEST(a_node_that_is_not_ready_gets_no_services)
 {
     Ephor__Readiness ready = EPHOR__READINESS__INIT;
     Ephor__MemberReady member = EPHOR__MEMBER_READY__INIT, *members = &member;
@@ -208,9 +196,8 @@ START_TEST(a_node_that_is_not_ready_gets_no_services)
     APPLY(READY, ready, &ready);
     assert_stops("s1 on n1 is not ready to take over: eth0 is missing");
 }
-END_TEST
 
-START_TEST(a_service_that_cannot_return_stops_the_roll)
+TEST(a_service_that_cannot_return_stops_the_roll)
 {
     start();
     run_until(1, ROLL_PHASE(COMMAND));
@@ -218,9 +205,8 @@ START_TEST(a_service_that_cannot_return_stops_the_roll)
     assert_stops("s1 could not return to n1");
     ck_assert_int_eq(holder(1), 2);
 }
-END_TEST
 
-START_TEST(a_node_that_fails_after_its_turn_stops_the_roll)
+TEST(a_node_that_fails_after_its_turn_stops_the_roll)
 {
     start();
     run_until(3, ROLL_PHASE(COMMAND));
@@ -228,9 +214,8 @@ START_TEST(a_node_that_fails_after_its_turn_stops_the_roll)
     assert_stops("n1 has failed since its turn");
     ck_assert_str_eq(w.order, "123");
 }
-END_TEST
 
-START_TEST(an_address_has_time_to_answer_again_after_its_move)
+TEST(an_address_has_time_to_answer_again_after_its_move, .rows = 2)
 {
     w.has_vip_check = true;
     adopt();
@@ -247,9 +232,8 @@ START_TEST(an_address_has_time_to_answer_again_after_its_move)
     report_check(2 * NODES, STATE_OK);
     assert_finishes("3");
 }
-END_TEST
 
-START_TEST(a_service_that_needs_the_node_cuts_its_settling_short)
+TEST(a_service_that_needs_the_node_cuts_its_settling_short)
 {
     w.plan.settle_ms = 3600000;
     ck_assert(request(ROLL_VERB(START), "n3"));
@@ -258,11 +242,10 @@ START_TEST(a_service_that_needs_the_node_cuts_its_settling_short)
     pass(10000);
     ck_assert_int_eq(holder(3), 3);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- operators */
 
-START_TEST(pause_and_cancel_finish_a_started_node_and_undo_a_drain)
+TEST(pause_and_cancel_finish_a_started_node_and_undo_a_drain)
 {
     start();
     run_until(1, ROLL_PHASE(COMMAND));
@@ -281,9 +264,8 @@ START_TEST(pause_and_cancel_finish_a_started_node_and_undo_a_drain)
     ck_assert(!request(ROLL_VERB(RESUME), NULL));
     start();
 }
-END_TEST
 
-START_TEST(commands_start_only_within_the_hours)
+TEST(commands_start_only_within_the_hours)
 {
     char *hours = "mon 00:10-00:11";
     w.plan.hours = &hours;
@@ -296,9 +278,8 @@ START_TEST(commands_start_only_within_the_hours)
     ck_assert_str_eq(w.order, "123");
     ck_assert(ROLL_IS(roll(), RUNNING) && !is_in_maintenance(3) && !is_in_maintenance(4));
 }
-END_TEST
 
-START_TEST(a_paused_ephor_holds_the_roll_without_a_timeout)
+TEST(a_paused_ephor_holds_the_roll_without_a_timeout)
 {
     start();
     operate(EPHOR__VERB__PAUSE, "");
@@ -307,9 +288,8 @@ START_TEST(a_paused_ephor_holds_the_roll_without_a_timeout)
     operate(EPHOR__VERB__RESUME, "");
     assert_finishes("123450");
 }
-END_TEST
 
-START_TEST(the_maintenance_of_an_operator_stays)
+TEST(the_maintenance_of_an_operator_stays, .rows = 2)
 {
     if (_i == 0)
         operate(EPHOR__VERB__MAINTENANCE_ON, "n3");
@@ -321,9 +301,8 @@ START_TEST(the_maintenance_of_an_operator_stays)
     assert_finishes("3");
     ck_assert(is_in_maintenance(3));
 }
-END_TEST
 
-START_TEST(a_node_stays_drained_while_its_command_runs)
+TEST(a_node_stays_drained_while_its_command_runs)
 {
     start();
     run_until(1, ROLL_PHASE(COMMAND));
@@ -333,11 +312,10 @@ START_TEST(a_node_stays_drained_while_its_command_runs)
     assert_finishes("123450");
     assert_all_is_as_before();
 }
-END_TEST
 
 /* ---------------------------------------------------------------- refusals, the policy */
 
-START_TEST(only_allowed_commands_start)
+TEST(only_allowed_commands_start)
 {
     w.plan.command = "upgrade; id";
     assert_refused(NULL, "roll.commands");
@@ -350,9 +328,8 @@ START_TEST(only_allowed_commands_start)
     w.plan.command = "upgrade; id";
     start();
 }
-END_TEST
 
-START_TEST(earlier_controllers_prevent_a_roll_and_keep_the_same_state)
+TEST(earlier_controllers_prevent_a_roll_and_keep_the_same_state)
 {
     size_t size, later_size;
     world_close();
@@ -366,9 +343,8 @@ START_TEST(earlier_controllers_prevent_a_roll_and_keep_the_same_state)
     free(before);
     free(later);
 }
-END_TEST
 
-START_TEST(the_only_member_needs_consent)
+TEST(the_only_member_needs_consent)
 {
     w.has_lone_service = true;
     adopt();
@@ -379,9 +355,8 @@ START_TEST(the_only_member_needs_consent)
     start();
     assert_finishes("123450");
 }
-END_TEST
 
-START_TEST(the_quorum_is_never_spent)
+TEST(the_quorum_is_never_spent)
 {
     w.controller_count = 2;
     beat();
@@ -395,9 +370,8 @@ START_TEST(the_quorum_is_never_spent)
     assert_stops("n0 runs controller c0: without it, 1 of the 2 votes");
     ck_assert_str_eq(w.order, "");
 }
-END_TEST
 
-START_TEST(a_new_policy_applies_to_the_rest)
+TEST(a_new_policy_applies_to_the_rest)
 {
     start();
     run_until(2, ROLL_PHASE(COMMAND));
@@ -414,9 +388,8 @@ START_TEST(a_new_policy_applies_to_the_rest)
     assert_finishes("12340");
     ck_assert_int_eq(roll()->nodes[5]->phase, ROLL_PHASE(SKIPPED));
 }
-END_TEST
 
-START_TEST(a_node_that_is_removed_in_its_turn_stops_the_roll)
+TEST(a_node_that_is_removed_in_its_turn_stops_the_roll)
 {
     start();
     run_until(5, ROLL_PHASE(COMMAND));
@@ -424,9 +397,8 @@ START_TEST(a_node_that_is_removed_in_its_turn_stops_the_roll)
     adopt();
     assert_stops("n5 was removed from the policy");
 }
-END_TEST
 
-START_TEST(a_snapshot_with_an_invalid_roll_is_refused)
+TEST(a_snapshot_with_an_invalid_roll_is_refused)
 {
     struct errbuf e;
     size_t size;
@@ -436,7 +408,6 @@ START_TEST(a_snapshot_with_an_invalid_roll_is_refused)
     ck_assert_int_eq(machine_restore(&w.twin, w.index, w.term, bytes, size, &e), ERR_CORRUPT);
     free(bytes);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- random histories */
 
@@ -492,57 +463,11 @@ static void play(uint64_t seed)
     }
 }
 
-START_TEST(no_history_runs_a_command_twice_or_unsafely)
+TEST(no_history_runs_a_command_twice_or_unsafely)
 {
     const char *seeds = getenv("SEEDS");
     for (uint64_t seed = 1; seed <= (seeds != NULL ? strtoull(seeds, NULL, 10) : SEEDS); seed++)
         play(seed);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("roll");
-    TCase *cases = tcase_create("roll");
-    tcase_add_checked_fixture(cases, world_open, world_close);
-    tcase_set_timeout(cases, 600);
-    tcase_add_test(cases, nodes_go_one_by_one_and_the_leader_last);
-    tcase_add_test(cases, the_controller_that_reaches_most_nodes_leads_next);
-    tcase_add_test(cases, as_many_go_at_once_as_can_be_spared);
-    tcase_add_test(cases, services_may_stay_where_they_went);
-    tcase_add_test(cases, the_remaining_time_follows_the_nodes_that_are_done);
-    tcase_add_loop_test(cases, a_reboot_is_awaited_however_the_command_ends, REBOOTS_LATER,
-                        SHUTS_DOWN + 1);
-    tcase_add_test(cases, a_missing_reboot_is_a_problem);
-    tcase_add_test(cases, an_unexpected_reboot_leaves_the_result_unknown);
-    tcase_add_test(cases, a_start_that_no_leader_saw_is_not_repeated_after_the_reboot);
-    tcase_add_test(cases, a_node_that_forgot_a_started_command_does_not_run_it_again);
-    tcase_add_loop_test(cases, a_failed_command_stops_the_roll_with_its_output, 0, 3);
-    tcase_add_test(cases, a_slow_command_is_not_run_again_and_its_late_failure_counts);
-    tcase_add_test(cases, a_refusal_returns_the_node_to_service);
-    tcase_add_test(cases, an_unhealthy_node_gets_no_services);
-    tcase_add_test(cases, a_node_that_is_not_ready_gets_no_services);
-    tcase_add_test(cases, a_service_that_cannot_return_stops_the_roll);
-    tcase_add_test(cases, a_node_that_fails_after_its_turn_stops_the_roll);
-    tcase_add_loop_test(cases, an_address_has_time_to_answer_again_after_its_move, 0, 2);
-    tcase_add_test(cases, a_service_that_needs_the_node_cuts_its_settling_short);
-    tcase_add_test(cases, pause_and_cancel_finish_a_started_node_and_undo_a_drain);
-    tcase_add_test(cases, commands_start_only_within_the_hours);
-    tcase_add_test(cases, a_paused_ephor_holds_the_roll_without_a_timeout);
-    tcase_add_loop_test(cases, the_maintenance_of_an_operator_stays, 0, 2);
-    tcase_add_test(cases, a_node_stays_drained_while_its_command_runs);
-    tcase_add_test(cases, only_allowed_commands_start);
-    tcase_add_test(cases, earlier_controllers_prevent_a_roll_and_keep_the_same_state);
-    tcase_add_test(cases, the_only_member_needs_consent);
-    tcase_add_test(cases, the_quorum_is_never_spent);
-    tcase_add_test(cases, a_new_policy_applies_to_the_rest);
-    tcase_add_test(cases, a_node_that_is_removed_in_its_turn_stops_the_roll);
-    tcase_add_test(cases, a_snapshot_with_an_invalid_roll_is_refused);
-    tcase_add_test(cases, no_history_runs_a_command_twice_or_unsafely);
-    suite_add_tcase(suite, cases);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
-}
+SUITE(.setup = world_open, .teardown = world_close, .timeout_s = 600);

@@ -1,5 +1,6 @@
 /* Rolls of a replicated service. The fixture aborts if there are ever two primaries, or if a rejoin
  * and the command run on one node at once. */
+#include "tests/harness/harness.h"
 #include "tests/unit/roll_steps.h"
 
 static void open_database(uint32_t rules, uint32_t members, uint32_t synchronous)
@@ -25,7 +26,7 @@ static void begin_with_the_primary(void)
 
 /* ---------------------------------------------------------------- one primary */
 
-START_TEST(the_way_back_waits_for_a_primary_that_is_unreachable)
+TEST(the_way_back_waits_for_a_primary_that_is_unreachable, .rows = 2)
 {
     open_database(_i == 0 ? core_rules_max : RULES_SAFE, 3, 0);
     begin_with_the_primary();
@@ -38,9 +39,8 @@ START_TEST(the_way_back_waits_for_a_primary_that_is_unreachable)
     assert_finishes("3");
     ck_assert_int_eq(db_primary(), 3);
 }
-END_TEST
 
-START_TEST(resume_tries_a_failed_stop_again)
+TEST(resume_tries_a_failed_stop_again)
 {
     open_database(core_rules_max, 3, 0);
     begin_with_the_primary();
@@ -53,9 +53,8 @@ START_TEST(resume_tries_a_failed_stop_again)
     assert_finishes("3");
     ck_assert_int_eq(db_primary(), 3);
 }
-END_TEST
 
-START_TEST(earlier_rules_get_no_request_that_could_skip_a_stop)
+TEST(earlier_rules_get_no_request_that_could_skip_a_stop)
 {
     char why[LINE_SIZE];
     open_database(RULES_SAFE, 3, 0);
@@ -70,11 +69,10 @@ START_TEST(earlier_rules_get_no_request_that_could_skip_a_stop)
     adopt();
     ck_assert(!roll_needs_newer_rules(w.machine.core, ROLL_VERB(START), why));
 }
-END_TEST
 
 /* ---------------------------------------------------------------- standbys */
 
-START_TEST(synchronous_standbys_are_rolled_one_at_a_time)
+TEST(synchronous_standbys_are_rolled_one_at_a_time)
 {
     open_database(core_rules_max, 3, 1);
     w.plan.parallel = ROLL_NODES_MAX;
@@ -83,9 +81,8 @@ START_TEST(synchronous_standbys_are_rolled_one_at_a_time)
     ck_assert_uint_eq(w.blocked_beats, 0);
     ck_assert_int_eq(db_primary(), 3);
 }
-END_TEST
 
-START_TEST(a_synchronous_pair_needs_consent)
+TEST(a_synchronous_pair_needs_consent)
 {
     open_database(core_rules_max, 2, 1);
     assert_refused("n4", "db could not commit without n4 (synchronous is 1)");
@@ -95,9 +92,8 @@ START_TEST(a_synchronous_pair_needs_consent)
     assert_finishes("123450");
     ck_assert_int_eq(db_primary(), 3);
 }
-END_TEST
 
-START_TEST(the_last_standby_that_confirms_is_not_taken)
+TEST(the_last_standby_that_confirms_is_not_taken)
 {
     open_database(core_rules_max, 3, 1);
     w.nodes[5].db.is_stalled = true;
@@ -106,9 +102,8 @@ START_TEST(the_last_standby_that_confirms_is_not_taken)
     assert_stops("db could not commit without n4 (synchronous is 1): n5: it is");
     ck_assert_str_eq(w.order, "");
 }
-END_TEST
 
-START_TEST(the_primary_knows_best_how_many_standbys_confirm)
+TEST(the_primary_knows_best_how_many_standbys_confirm)
 {
     open_database(core_rules_max, 3, 1);
     w.second_line = "confirming=1";
@@ -119,9 +114,8 @@ START_TEST(the_primary_knows_best_how_many_standbys_confirm)
     ck_assert(request(ROLL_VERB(RESUME), NULL));
     assert_finishes("4");
 }
-END_TEST
 
-START_TEST(the_command_waits_until_the_other_standby_follows_the_new_primary)
+TEST(the_command_waits_until_the_other_standby_follows_the_new_primary)
 {
     open_database(core_rules_max, 3, 1);
     ck_assert(request(ROLL_VERB(START), "n3"));
@@ -133,9 +127,8 @@ START_TEST(the_command_waits_until_the_other_standby_follows_the_new_primary)
     assert_finishes("3");
     ck_assert_uint_eq(w.blocked_beats, 0);
 }
-END_TEST
 
-START_TEST(a_standby_that_no_longer_replicates_stops_the_roll)
+TEST(a_standby_that_no_longer_replicates_stops_the_roll)
 {
     open_database(core_rules_max, 3, 0);
     w.nodes[4].db.stalls = true;
@@ -144,9 +137,8 @@ START_TEST(a_standby_that_no_longer_replicates_stops_the_roll)
     ck_assert_str_eq(w.order, "1234");
     ck_assert(is_in_maintenance(4));
 }
-END_TEST
 
-START_TEST(a_standby_that_falls_behind_after_its_turn_stops_the_roll)
+TEST(a_standby_that_falls_behind_after_its_turn_stops_the_roll)
 {
     open_database(core_rules_max, 3, 0);
     start();
@@ -154,19 +146,17 @@ START_TEST(a_standby_that_falls_behind_after_its_turn_stops_the_roll)
     w.nodes[4].db.is_stalled = true;
     assert_stops("n4 has failed since its turn: db on n4 is not ready");
 }
-END_TEST
 
 /* ---------------------------------------------------------------- rejoin */
 
-START_TEST(the_command_waits_for_the_rejoin_of_the_old_primary)
+TEST(the_command_waits_for_the_rejoin_of_the_old_primary)
 {
     open_database(core_rules_max, 3, 0);
     begin_with_the_primary();
     ck_assert_uint_eq(w.nodes[3].db.source, 4);
 }
-END_TEST
 
-START_TEST(a_failover_during_the_command_is_followed_afterwards)
+TEST(a_failover_during_the_command_is_followed_afterwards)
 {
     open_database(core_rules_max, 3, 0);
     w.plan.timeout_ms = 3600000;
@@ -186,7 +176,6 @@ START_TEST(a_failover_during_the_command_is_followed_afterwards)
     ck_assert_uint_eq(w.nodes[5].db.source, 4);
     compare_and_restore_twin();
 }
-END_TEST
 
 /* ---------------------------------------------------------------- an operator's maintenance */
 
@@ -206,7 +195,7 @@ static enum quiet quiet_of_db(void)
                                NULL);
 }
 
-START_TEST(maintenance_of_a_needed_standby_needs_consent)
+TEST(maintenance_of_a_needed_standby_needs_consent)
 {
     open_database(core_rules_max, 3, 1);
     ck_assert(ask_for_maintenance("n4", false));
@@ -216,9 +205,8 @@ START_TEST(maintenance_of_a_needed_standby_needs_consent)
     ck_assert(ask_for_maintenance("n5", true));
     ck_assert(ask_for_maintenance("n5", false)); /* It is only extended. */
 }
-END_TEST
 
-START_TEST(maintenance_of_a_dead_standby_needs_no_consent)
+TEST(maintenance_of_a_dead_standby_needs_no_consent)
 {
     open_database(core_rules_max, 2, 1);
     ck_assert(!ask_for_maintenance("n4", false));
@@ -226,16 +214,14 @@ START_TEST(maintenance_of_a_dead_standby_needs_no_consent)
     beat();
     ck_assert(ask_for_maintenance("n4", false));
 }
-END_TEST
 
-START_TEST(earlier_rules_accept_every_maintenance)
+TEST(earlier_rules_accept_every_maintenance)
 {
     open_database(RULES_SAFE, 2, 1);
     ck_assert(ask_for_maintenance("n4", false));
 }
-END_TEST
 
-START_TEST(a_second_primary_is_never_silenced)
+TEST(a_second_primary_is_never_silenced)
 {
     Ephor__SilenceRequest silence = EPHOR__SILENCE_REQUEST__INIT;
     open_database(core_rules_max, 3, 0);
@@ -255,9 +241,8 @@ START_TEST(a_second_primary_is_never_silenced)
     db_report(0);
     ck_assert_int_eq(quiet_of_db(), QUIET_NOT);
 }
-END_TEST
 
-START_TEST(maintenance_of_a_standby_does_not_silence_the_primary)
+TEST(maintenance_of_a_standby_does_not_silence_the_primary)
 {
     open_database(core_rules_max, 3, 0);
     ask_for_maintenance("n5", false);
@@ -266,35 +251,5 @@ START_TEST(maintenance_of_a_standby_does_not_silence_the_primary)
     ck_assert_int_ne(core_service(w.machine.core, NODES)->verdict, STATE_OK);
     ck_assert_int_eq(quiet_of_db(), QUIET_NOT);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("roll_replicated");
-    TCase *cases = tcase_create("roll_replicated");
-    tcase_add_checked_fixture(cases, NULL, world_close);
-    tcase_set_timeout(cases, 600);
-    tcase_add_loop_test(cases, the_way_back_waits_for_a_primary_that_is_unreachable, 0, 2);
-    tcase_add_test(cases, resume_tries_a_failed_stop_again);
-    tcase_add_test(cases, earlier_rules_get_no_request_that_could_skip_a_stop);
-    tcase_add_test(cases, synchronous_standbys_are_rolled_one_at_a_time);
-    tcase_add_test(cases, a_synchronous_pair_needs_consent);
-    tcase_add_test(cases, the_last_standby_that_confirms_is_not_taken);
-    tcase_add_test(cases, the_primary_knows_best_how_many_standbys_confirm);
-    tcase_add_test(cases, the_command_waits_until_the_other_standby_follows_the_new_primary);
-    tcase_add_test(cases, a_standby_that_no_longer_replicates_stops_the_roll);
-    tcase_add_test(cases, a_standby_that_falls_behind_after_its_turn_stops_the_roll);
-    tcase_add_test(cases, the_command_waits_for_the_rejoin_of_the_old_primary);
-    tcase_add_test(cases, a_failover_during_the_command_is_followed_afterwards);
-    tcase_add_test(cases, maintenance_of_a_needed_standby_needs_consent);
-    tcase_add_test(cases, maintenance_of_a_dead_standby_needs_no_consent);
-    tcase_add_test(cases, earlier_rules_accept_every_maintenance);
-    tcase_add_test(cases, a_second_primary_is_never_silenced);
-    tcase_add_test(cases, maintenance_of_a_standby_does_not_silence_the_primary);
-    suite_add_tcase(suite, cases);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed > 0;
-}
+SUITE(.teardown = world_close, .timeout_s = 600);

@@ -1,7 +1,7 @@
 /* The schedule under virtual time: even spread, no bursts, no overlap, a cap. */
 #include "orchestrator/checker/schedule.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,7 +63,7 @@ static size_t largest(const size_t *slots, size_t count)
  * is never seen among 100 slots. */
 enum { MEAN = 100, MOST = 150 };
 
-START_TEST(ten_thousand_checks_spread_evenly)
+TEST(ten_thousand_checks_spread_evenly)
 {
     size_t slots[201] = {0};
     set_up_items(MANY, 10000, 1000, 123500);
@@ -71,10 +71,9 @@ START_TEST(ten_thousand_checks_spread_evenly)
     ck_assert_uint_lt(largest(slots, 201), MOST);
     tear_down();
 }
-END_TEST
 
 /* Each wake-up costs: beats of a moment are one, within a tenth of the interval. */
-START_TEST(checks_become_due_together)
+TEST(checks_become_due_together)
 {
     static const struct {
         enum schedule_takes takes;
@@ -100,9 +99,8 @@ START_TEST(checks_become_due_together)
         ck_assert_int_ge(moments, cases[c].moments);
     }
 }
-END_TEST
 
-START_TEST(slow_checks_start_within_ten_seconds_without_a_burst)
+TEST(slow_checks_start_within_ten_seconds_without_a_burst)
 {
     size_t slots[100] = {0};
     set_up_items(MANY, 3600000, 1000, 777);
@@ -112,9 +110,8 @@ START_TEST(slow_checks_start_within_ten_seconds_without_a_burst)
     ck_assert_uint_lt(largest(slots, 100), MOST);
     tear_down();
 }
-END_TEST
 
-START_TEST(phases_survive_a_restart)
+TEST(phases_survive_a_restart)
 {
     int64_t due_ms[50];
     set_up_items(50, 10000, 10, 5000);
@@ -129,9 +126,8 @@ START_TEST(phases_survive_a_restart)
     }
     tear_down();
 }
-END_TEST
 
-START_TEST(nothing_bursts_after_a_pause)
+TEST(nothing_bursts_after_a_pause)
 {
     size_t slots[101] = {0};
     set_up_items(MANY, 10000, 1000, 0);
@@ -141,9 +137,8 @@ START_TEST(nothing_bursts_after_a_pause)
     ck_assert_uint_lt(largest(slots, 101), MOST);
     tear_down();
 }
-END_TEST
 
-START_TEST(slow_checks_run_soon_after_a_pause)
+TEST(slow_checks_run_soon_after_a_pause)
 {
     size_t slots[100] = {0};
     set_up_items(MANY, 60000, 1000, 0);
@@ -154,9 +149,8 @@ START_TEST(slow_checks_run_soon_after_a_pause)
     ck_assert_uint_lt(largest(slots, 100), 2 * MEAN); /* beats of their own fall in between */
     tear_down();
 }
-END_TEST
 
-START_TEST(short_hiccup_loses_nothing)
+TEST(short_hiccup_loses_nothing)
 {
     struct schedule_item *item;
     int64_t late_ms;
@@ -170,9 +164,8 @@ START_TEST(short_hiccup_loses_nothing)
     ck_assert_int_eq(items[0].due_ms, due_ms + 10000); /* the beat did not move */
     tear_down();
 }
-END_TEST
 
-START_TEST(check_never_overlaps_itself)
+TEST(check_never_overlaps_itself)
 {
     struct schedule_item *item;
     int64_t late_ms;
@@ -187,9 +180,8 @@ START_TEST(check_never_overlaps_itself)
     ck_assert_int_eq(items[0].due_ms, due_ms + 4000); /* the missed beats are not made up */
     tear_down();
 }
-END_TEST
 
-START_TEST(contradicted_check_comes_back_sooner)
+TEST(contradicted_check_comes_back_sooner)
 {
     struct schedule_item *item;
     int64_t late_ms;
@@ -206,9 +198,8 @@ START_TEST(contradicted_check_comes_back_sooner)
     ck_assert_int_eq(items[0].due_ms, due_ms + 20000);
     tear_down();
 }
-END_TEST
 
-START_TEST(cap_holds_and_the_queue_is_fair)
+TEST(cap_holds_and_the_queue_is_fair)
 {
     struct schedule_item *running[3];
     int64_t late_ms;
@@ -233,9 +224,8 @@ START_TEST(cap_holds_and_the_queue_is_fair)
         ck_assert_uint_le(order[i], 1);
     tear_down();
 }
-END_TEST
 
-START_TEST(reload_keeps_the_phases)
+TEST(reload_keeps_the_phases)
 {
     int64_t late_ms;
     set_up_items(100, 10000, 10, 0);
@@ -262,7 +252,6 @@ START_TEST(reload_keeps_the_phases)
     ck_assert_int_eq(schedule_wait_ms(&schedule, 5000), -1);
     tear_down();
 }
-END_TEST
 
 /* All that is due waits, in the order of its time, and nothing else does. */
 static bool is_in_order(int64_t now_ms, size_t running)
@@ -281,7 +270,7 @@ static bool is_in_order(int64_t now_ms, size_t running)
 }
 
 /* Random adds, removes, runs: the earliest always comes first, nothing is lost. */
-START_TEST(random_use_keeps_order)
+TEST(random_use_keeps_order)
 {
     uint64_t random = 42;
     int64_t late_ms, now_ms = 0;
@@ -307,10 +296,9 @@ START_TEST(random_use_keeps_order)
     }
     tear_down();
 }
-END_TEST
 
 /* Whatever lies between: a millisecond, hours, a clock that has run for years. */
-START_TEST(times_are_kept_over_all_distances)
+TEST(times_are_kept_over_all_distances)
 {
     static const int64_t intervals_ms[] = {1, 63, 64, 4096, 262145, 86400000};
     int64_t late_ms, now_ms = INT64_C(70) * 365 * 86400000;
@@ -329,9 +317,8 @@ START_TEST(times_are_kept_over_all_distances)
         tear_down();
     }
 }
-END_TEST
 
-START_TEST(some_runs_take_no_place)
+TEST(some_runs_take_no_place)
 {
     int64_t late_ms;
     set_up_items(10, 1000, 1, 0);
@@ -345,9 +332,8 @@ START_TEST(some_runs_take_no_place)
         schedule_finish(&schedule, &items[i], 1000, false);
     tear_down();
 }
-END_TEST
 
-START_TEST(programs_begin_one_after_the_other)
+TEST(programs_begin_one_after_the_other)
 {
     int64_t late_ms;
     set_up_items(5, 1000, 3, 0);
@@ -367,7 +353,6 @@ START_TEST(programs_begin_one_after_the_other)
     ck_assert_ptr_null(schedule_take(&schedule, 1000 + 3 * YOUNG_MS, &late_ms));
     tear_down();
 }
-END_TEST
 
 /* How many run at once if none ends; each needs work_us of the processor, as all have shown. */
 static size_t run_all(size_t count, size_t running_max, int64_t work_us)
@@ -390,17 +375,16 @@ static size_t run_all(size_t count, size_t running_max, int64_t work_us)
     return running;
 }
 
-START_TEST(programs_that_wait_run_in_hundreds)
+TEST(programs_that_wait_run_in_hundreds)
 {
     ck_assert_uint_eq(run_all(1000, 300, 3000), 300);
     ck_assert_uint_eq(run_all(1000, 300, 10000), WORK_MAX_US / 10000);
     ck_assert_uint_eq(run_all(1000, 300, 500000), BUSY_MAX); /* these would all be late */
     ck_assert_uint_eq(run_all(1000, 10, 500000), 10);
 }
-END_TEST
 
 /* Those that need next to nothing end at once; of the others nobody knows what they need. */
-START_TEST(programs_that_need_nothing_say_nothing_of_others)
+TEST(programs_that_need_nothing_say_nothing_of_others)
 {
     enum { COUNT = 600 };
     struct schedule_item *item;
@@ -418,10 +402,9 @@ START_TEST(programs_that_need_nothing_say_nothing_of_others)
     ck_assert_uint_lt(schedule.running[TAKES_PROGRAM], 100);
     tear_down();
 }
-END_TEST
 
 /* Many more are wanted than one processor can do, which goes around among those that run. */
-START_TEST(programs_that_work_do_not_pile_up)
+TEST(programs_that_work_do_not_pile_up)
 {
     enum { COUNT = 1000, WORK_MS = 20 };
     static int done_ms[COUNT];
@@ -447,10 +430,9 @@ START_TEST(programs_that_work_do_not_pile_up)
     ck_assert_uint_le(most, BUSY_MAX + 8);
     tear_down();
 }
-END_TEST
 
 /* Everything hangs that only informs. */
-START_TEST(who_informs_leaves_places_to_failover)
+TEST(who_informs_leaves_places_to_failover)
 {
     int64_t late_ms, now_ms;
     for (uint8_t takes = TAKES_PROGRAM; takes <= TAKES_CONNECTION; takes++) {
@@ -474,9 +456,8 @@ START_TEST(who_informs_leaves_places_to_failover)
         tear_down();
     }
 }
-END_TEST
 
-START_TEST(a_lane_is_left_while_running)
+TEST(a_lane_is_left_while_running)
 {
     int64_t late_ms;
     set_up_items(2, 1000, 2, 0);
@@ -490,7 +471,6 @@ START_TEST(a_lane_is_left_while_running)
     ck_assert_uint_eq(schedule.running_other[TAKES_CONNECTION], 1);
     tear_down();
 }
-END_TEST
 
 /* Each run takes run_ms, one at a time, for duration_ms. The longest that one of the lane was late,
  * and how often the one that ran the least did. */
@@ -527,7 +507,7 @@ static struct played overload(size_t critical, int64_t run_ms, int64_t duration_
     return played;
 }
 
-START_TEST(failover_keeps_its_places_and_the_others_slip_alike)
+TEST(failover_keeps_its_places_and_the_others_slip_alike)
 {
     /* 1000 checks a second are wanted, 500 are possible; 200 of them can move a service */
     set_up_items(1000, 1000, 1, 0);
@@ -540,9 +520,8 @@ START_TEST(failover_keeps_its_places_and_the_others_slip_alike)
     ck_assert_int_lt(schedule_late_ms(&schedule, LANE_FAILOVER, 60000), 100);
     tear_down();
 }
-END_TEST
 
-START_TEST(nobody_starves)
+TEST(nobody_starves)
 {
     /* what can move services would take all there is and more */
     set_up_items(1000, 1000, 1, 0);
@@ -550,40 +529,4 @@ START_TEST(nobody_starves)
     ck_assert_uint_ge(played.fewest[LANE_OTHER], 5);
     ck_assert_int_lt(played.late_ms[LANE_FAILOVER], 4000);
     tear_down();
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("schedule");
-    TCase *tests = tcase_create("virtual time");
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, ten_thousand_checks_spread_evenly);
-    tcase_add_test(tests, checks_become_due_together);
-    tcase_add_test(tests, slow_checks_start_within_ten_seconds_without_a_burst);
-    tcase_add_test(tests, phases_survive_a_restart);
-    tcase_add_test(tests, nothing_bursts_after_a_pause);
-    tcase_add_test(tests, slow_checks_run_soon_after_a_pause);
-    tcase_add_test(tests, short_hiccup_loses_nothing);
-    tcase_add_test(tests, check_never_overlaps_itself);
-    tcase_add_test(tests, contradicted_check_comes_back_sooner);
-    tcase_add_test(tests, cap_holds_and_the_queue_is_fair);
-    tcase_add_test(tests, reload_keeps_the_phases);
-    tcase_add_test(tests, random_use_keeps_order);
-    tcase_add_test(tests, times_are_kept_over_all_distances);
-    tcase_add_test(tests, some_runs_take_no_place);
-    tcase_add_test(tests, programs_begin_one_after_the_other);
-    tcase_add_test(tests, programs_that_wait_run_in_hundreds);
-    tcase_add_test(tests, programs_that_need_nothing_say_nothing_of_others);
-    tcase_add_test(tests, programs_that_work_do_not_pile_up);
-    tcase_add_test(tests, who_informs_leaves_places_to_failover);
-    tcase_add_test(tests, a_lane_is_left_while_running);
-    tcase_add_test(tests, failover_keeps_its_places_and_the_others_slip_alike);
-    tcase_add_test(tests, nobody_starves);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,5 +1,6 @@
 /* Time series: from performance data to the file and back, and the scales of charts. */
 #include "orchestrator/status/pages/chart_scale.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/series_fixture.h"
 
 #include <fcntl.h>
@@ -47,7 +48,7 @@ static int64_t number(const char *sql)
     return value;
 }
 
-START_TEST(a_peak_survives_in_every_range_and_a_restart)
+TEST(a_peak_survives_in_every_range_and_a_restart, .rows = SERIES_RANGES)
 {
     for (int i = 0; i < 50; i++) {
         if (i == 20)
@@ -65,7 +66,6 @@ START_TEST(a_peak_survives_in_every_range_and_a_restart)
     ck_assert_float_eq(all.max, 1002);
     ck_assert_uint_le(r.query->grid.count, SERIES_POINTS_MAX);
 }
-END_TEST
 
 /* As Debian's plugins and check_nrpe for Windows print them. */
 static const struct {
@@ -81,7 +81,7 @@ static const struct {
     {"a=U b=1,5 c=1e99x' procs=1234567;;2000000;0;", "procs", "", "1234567", 2e6},
 };
 
-START_TEST(units_and_thresholds_are_converted)
+TEST(units_and_thresholds_are_converted, .rows = COUNT_OF(printed))
 {
     char text[CHART_TEXT_SIZE];
     record(CHECK, printed[_i].perfdata, 60);
@@ -93,9 +93,8 @@ START_TEST(units_and_thresholds_are_converted)
     ck_assert_str_eq(chart_value(text, chart, all.avg), printed[_i].value);
     ck_assert_double_eq(chart_threshold(chart, STATE_CRITICAL)->end, printed[_i].critical);
 }
-END_TEST
 
-START_TEST(another_prefix_continues_a_series_and_another_unit_does_not)
+TEST(another_prefix_continues_a_series_and_another_unit_does_not)
 {
     record(CHECK, "used=900MB;;950", 60);
     record(CHECK, "used=2GB;;3", 60);
@@ -105,9 +104,8 @@ START_TEST(another_prefix_continues_a_series_and_another_unit_does_not)
     ck_assert(all.min == 9e8F && all.max == 2e9F);
     ck_assert_double_eq(r.answer.charts[0].lines[0].critical.end, 3e9);
 }
-END_TEST
 
-START_TEST(a_counter_becomes_a_rate_and_its_reset_a_gap)
+TEST(a_counter_becomes_a_rate_and_its_reset_a_gap)
 {
     record(CHECK, "in=9000000000000c;5;6", 60);
     record(CHECK, "in=9000000000600c;5;6", 60);
@@ -118,9 +116,8 @@ START_TEST(a_counter_becomes_a_rate_and_its_reset_a_gap)
     ck_assert(p[0].minutes == 0 && p[1].avg == 10 && p[2].minutes == 0 && p[3].avg == 20);
     ck_assert(!r.answer.charts[0].lines[0].has_critical);
 }
-END_TEST
 
-START_TEST(the_duration_stands_in_for_a_missing_response_time)
+TEST(the_duration_stands_in_for_a_missing_response_time)
 {
     recording_add(&r, CHECK, "time=0.25s;1;2", 300000);
     recording_advance(&r, 60);
@@ -131,9 +128,8 @@ START_TEST(the_duration_stands_in_for_a_missing_response_time)
     ck_assert(all.min == 0.25F && all.max == 5);
     ck_assert(r.answer.charts[0].lines[0].has_critical);
 }
-END_TEST
 
-START_TEST(lost_pings_leave_a_gap)
+TEST(lost_pings_leave_a_gap, .rows = 2)
 {
     static const char *const results[][2] = {
         {"time=0.25s loss=50%", "loss=100%;;;0;100 time=U;;;0;3"},
@@ -151,9 +147,8 @@ START_TEST(lost_pings_leave_a_gap)
     }
     ck_assert_uint_ge(r.answer.chart_count, 2);
 }
-END_TEST
 
-START_TEST(the_response_time_is_first_except_for_nodes)
+TEST(the_response_time_is_first_except_for_nodes)
 {
     recording_add(&r, CHECK, "size=1", 1000);
     recording_add(&r, "node/n1/load", "load=1", 1000);
@@ -163,9 +158,8 @@ START_TEST(the_response_time_is_first_except_for_nodes)
     summary("node/n1/load", HOUR);
     ck_assert(r.answer.chart_count == 2 && series_is_response_time(&r.answer.charts[1]));
 }
-END_TEST
 
-START_TEST(each_tier_is_bounded)
+TEST(each_tier_is_bounded)
 {
     r.limits.keep_days = 30;
     recording_load(&r, START, false);
@@ -174,9 +168,8 @@ START_TEST(each_tier_is_bounded)
     ck_assert_int_eq(number("SELECT count(*) FROM points"), 720 + 576 + 384 + 384 + 30);
     ck_assert_int_eq(number("SELECT min(at_s) FROM buckets WHERE tier = 4"), START + 720 * DAY);
 }
-END_TEST
 
-START_TEST(a_wrong_clock_deletes_nothing)
+TEST(a_wrong_clock_deletes_nothing, .rows = SERIES_RANGES)
 {
     record(CHECK, "x=1", 10LL * YEAR);
     record(CHECK, "x=500", -40LL * YEAR);
@@ -186,9 +179,8 @@ START_TEST(a_wrong_clock_deletes_nothing)
     struct series_point all = summary(CHECK, series_ranges[_i].span_s);
     ck_assert(all.min == 1 && all.max == 3);
 }
-END_TEST
 
-START_TEST(a_removed_check_yields_its_slot_but_not_its_values)
+TEST(a_removed_check_yields_its_slot_but_not_its_values)
 {
     r.limits.series_max = 2;
     recording_load(&r, START, false);
@@ -207,9 +199,8 @@ START_TEST(a_removed_check_yields_its_slot_but_not_its_values)
     ck_assert_float_eq(summary("kept", YEAR).max, 1);
     ck_assert_uint_eq(summary("old", YEAR).minutes, 0);
 }
-END_TEST
 
-START_TEST(changing_labels_of_one_check_leave_room_for_others)
+TEST(changing_labels_of_one_check_leave_room_for_others)
 {
     char text[32];
     uint16_t added = 0;
@@ -223,9 +214,8 @@ START_TEST(changing_labels_of_one_check_leave_room_for_others)
     summary("noisy", HOUR);
     ck_assert_uint_eq(r.answer.chart_count, COLLECTOR_NEW_MAX);
 }
-END_TEST
 
-START_TEST(the_size_limits_the_number_of_series)
+TEST(the_size_limits_the_number_of_series)
 {
     struct series_limits limits = {20000, 1024 << 20, 400};
     ck_assert_uint_eq(series_slots_max(&limits), 20000);
@@ -233,9 +223,8 @@ START_TEST(the_size_limits_the_number_of_series)
     ck_assert_uint_lt(series_slots_max(&limits) * 2464 * SERIES_POINT_SIZE, 16 << 20);
     ck_assert_uint_gt(series_slots_max(&limits), 200);
 }
-END_TEST
 
-START_TEST(a_damaged_page_costs_only_its_values)
+TEST(a_damaged_page_costs_only_its_values)
 {
     static const char zeros[4096];
     unsigned char page[sizeof(zeros)], marked[SERIES_BLOCK_SIZE];
@@ -256,9 +245,8 @@ START_TEST(a_damaged_page_costs_only_its_values)
     ck_assert_float_eq(summary(CHECK, HOUR).avg, 5);
     ck_assert_float_eq(summary(CHECK, YEAR).max, 777);
 }
-END_TEST
 
-START_TEST(a_truncated_file_is_not_called_copied)
+TEST(a_truncated_file_is_not_called_copied)
 {
     const char *outcome;
     record(CHECK, "x=5", 60);
@@ -268,9 +256,8 @@ START_TEST(a_truncated_file_is_not_called_copied)
     ck_assert_int_eq(series_file_replace(&r.file, &outcome, &r.e), ERR_OK);
     ck_assert_ptr_nonnull(strstr(outcome, "none of its values could be read"));
 }
-END_TEST
 
-START_TEST(a_clock_that_was_ahead_neither_frees_nor_blocks_a_slot)
+TEST(a_clock_that_was_ahead_neither_frees_nor_blocks_a_slot)
 {
     recording_load(&r, START + YEAR, false);
     recording_add(&r, "removed", "x=1", 0);
@@ -283,17 +270,15 @@ START_TEST(a_clock_that_was_ahead_neither_frees_nor_blocks_a_slot)
     }
     ck_assert_uint_eq(r.collector.free_count, 1);
 }
-END_TEST
 
-START_TEST(a_newer_format_is_left_alone)
+TEST(a_newer_format_is_left_alone)
 {
     sqlite3_exec(r.file.db, "PRAGMA user_version = 2", NULL, NULL, NULL);
     series_file_close(&r.file);
     ck_assert_int_eq(series_file_open(&r.file, r.dir, &r.limits, &r.e), ERR_UNSUPPORTED);
 }
-END_TEST
 
-START_TEST(slow_checks_are_connected_and_outages_are_gaps)
+TEST(slow_checks_are_connected_and_outages_are_gaps)
 {
     for (int i = 0; i < 8; i++)
         record(CHECK, "x=1", i == 5 ? 1200 : 300);
@@ -301,7 +286,6 @@ START_TEST(slow_checks_are_connected_and_outages_are_gaps)
     uint32_t reach = chart_reach(&r.answer.charts[0].lines[0], &r.query->grid);
     ck_assert(reach >= 5 && reach < 10);
 }
-END_TEST
 
 static const struct {
     const char *perfdata;
@@ -311,7 +295,7 @@ static const struct {
     {"x=7", -5, 7.5}, {"x=7GiB", 0, 8 * 0x1p30}, {"x=60;;100", 0, 125},
 };
 
-START_TEST(the_value_axis_is_round)
+TEST(the_value_axis_is_round, .rows = COUNT_OF(axes))
 {
     if (axes[_i].low < 0)
         recording_add(&r, CHECK, "x=-3", 0);
@@ -321,9 +305,8 @@ START_TEST(the_value_axis_is_round)
     ck_assert_double_eq_tol(axis.low, axes[_i].low, 1e-9);
     ck_assert_double_eq_tol(axis.high, axes[_i].high, 1e-9);
 }
-END_TEST
 
-START_TEST(days_begin_at_the_midnight_of_the_reader)
+TEST(days_begin_at_the_midnight_of_the_reader)
 {
     const int64_t now_ms = INT64_C(1793145600000); /* 2026-10-28, after the end of summer time */
     struct series_grid grid = series_choose_grid(7 * DAY, INT64_MAX, now_ms);
@@ -337,25 +320,21 @@ START_TEST(days_begin_at_the_midnight_of_the_reader)
         ck_assert_int_eq(locale_time(axis.ticks[i].at_s * 1000).tm_hour, 0);
     locale_end(&scope);
 }
-END_TEST
 
-#define COUNT(array) (int)(sizeof(array) / sizeof((array)[0]))
-
-START_TEST(numbers_are_written_as_printf_would)
+TEST(numbers_are_written_as_printf_would)
 {
     static const double digits[] = {0, 1, 1.5, 1.2125, 1.23456, 2.00049, 9.9994, 9.9996};
     char text[CHART_TEXT_SIZE], wanted[CHART_TEXT_SIZE];
     for (int exponent = -7; exponent <= 16; exponent++)
-        for (size_t i = 0; i < 2 * COUNT(digits); i++) {
+        for (size_t i = 0; i < 2 * COUNT_OF(digits); i++) {
             double value = (i % 2 == 0 ? 1 : -1) * digits[i / 2] * pow(10, exponent) * (1 + 1e-9);
             bool is_whole = fabs(value) >= 1000 && fabs(value) < 1e15;
             text_format(wanted, sizeof(wanted), is_whole ? "%.0f" : "%.4g", value == 0 ? 0 : value);
             ck_assert_str_eq(chart_number(text, value), wanted);
         }
 }
-END_TEST
 
-START_TEST(each_of_many_items_has_its_own_chart)
+TEST(each_of_many_items_has_its_own_chart)
 {
     char text[8192] = "d=5% ";
     for (int i = 1; i <= SERIES_CHARTS_MAX; i++)
@@ -368,39 +347,5 @@ START_TEST(each_of_many_items_has_its_own_chart)
     ck_assert_str_eq(r.answer.charts[900].label, "d #900");
     ck_assert(r.answer.is_cut);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("series");
-    TCase *tc = tcase_create("series");
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_add_loop_test(tc, a_peak_survives_in_every_range_and_a_restart, 0, SERIES_RANGES);
-    tcase_add_loop_test(tc, units_and_thresholds_are_converted, 0, COUNT(printed));
-    tcase_add_test(tc, another_prefix_continues_a_series_and_another_unit_does_not);
-    tcase_add_test(tc, each_of_many_items_has_its_own_chart);
-    tcase_add_test(tc, a_counter_becomes_a_rate_and_its_reset_a_gap);
-    tcase_add_test(tc, the_duration_stands_in_for_a_missing_response_time);
-    tcase_add_loop_test(tc, lost_pings_leave_a_gap, 0, 2);
-    tcase_add_test(tc, the_response_time_is_first_except_for_nodes);
-    tcase_add_test(tc, each_tier_is_bounded);
-    tcase_add_loop_test(tc, a_wrong_clock_deletes_nothing, 0, SERIES_RANGES);
-    tcase_add_test(tc, a_removed_check_yields_its_slot_but_not_its_values);
-    tcase_add_test(tc, changing_labels_of_one_check_leave_room_for_others);
-    tcase_add_test(tc, the_size_limits_the_number_of_series);
-    tcase_add_test(tc, a_damaged_page_costs_only_its_values);
-    tcase_add_test(tc, a_newer_format_is_left_alone);
-    tcase_add_test(tc, a_truncated_file_is_not_called_copied);
-    tcase_add_test(tc, a_clock_that_was_ahead_neither_frees_nor_blocks_a_slot);
-    tcase_add_test(tc, slow_checks_are_connected_and_outages_are_gaps);
-    tcase_add_loop_test(tc, the_value_axis_is_round, 0, COUNT(axes));
-    tcase_add_test(tc, numbers_are_written_as_printf_would);
-    tcase_add_test(tc, days_begin_at_the_midnight_of_the_reader);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

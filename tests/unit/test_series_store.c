@@ -3,6 +3,7 @@
 #include "orchestrator/status/series/series_store.h"
 #include "orchestrator/sys/loop/loop.h"
 #include "orchestrator/sys/results.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/feed_fixture.h"
 #include "tests/unit/series_fixture.h"
 
@@ -148,7 +149,7 @@ static void tear_down(void)
     recording_close(&r);
 }
 
-START_TEST(each_result_counts_once_and_the_last_minute_is_saved)
+TEST(each_result_counts_once_and_the_last_minute_is_saved)
 {
     record_minute("x=1");
     tick(60000);
@@ -162,9 +163,8 @@ START_TEST(each_result_counts_once_and_the_last_minute_is_saved)
     run_worker();
     ck_assert_uint_eq(count_points(), 2);
 }
-END_TEST
 
-START_TEST(a_hanging_disk_delays_a_page_only_briefly)
+TEST(a_hanging_disk_delays_a_page_only_briefly)
 {
     put_result("x=1");
     tick(60000); /* the worker does not return */
@@ -186,9 +186,8 @@ START_TEST(a_hanging_disk_delays_a_page_only_briefly)
     ck_assert_uint_eq(count_points(), 6);
     ck_assert_str_eq(health.trouble, "");
 }
-END_TEST
 
-START_TEST(a_full_file_stays_readable_and_recovers)
+TEST(a_full_file_stays_readable_and_recovers)
 {
     struct series_limits full = {100, 0, 400};
     sqlite3 *db;
@@ -212,9 +211,8 @@ START_TEST(a_full_file_stays_readable_and_recovers)
     ck_assert_str_eq(health.trouble, "");
     ck_assert_uint_eq(count_points(), before + 1);
 }
-END_TEST
 
-START_TEST(the_last_space_is_left_for_the_log)
+TEST(the_last_space_is_left_for_the_log)
 {
     free_mib = 63;
     record_minute("x=1");
@@ -223,9 +221,8 @@ START_TEST(the_last_space_is_left_for_the_log)
     record_minute("x=1");
     ck_assert_uint_eq(count_points(), 1);
 }
-END_TEST
 
-START_TEST(a_file_that_is_no_database_is_replaced)
+TEST(a_file_that_is_no_database_is_replaced)
 {
     char path[128];
     stop();
@@ -239,9 +236,8 @@ START_TEST(a_file_that_is_no_database_is_replaced)
     text_format(path, sizeof(path), "%s/series.db.damaged", r.dir);
     ck_assert_int_eq(access(path, R_OK), 0);
 }
-END_TEST
 
-START_TEST(a_reached_limit_is_reported_until_it_is_raised)
+TEST(a_reached_limit_is_reported_until_it_is_raised)
 {
     series_store_configure(store, r.dir, &(struct series_limits){2, 64 << 20, 400});
     record_minute("a=1 b=1 c=1");
@@ -255,9 +251,8 @@ START_TEST(a_reached_limit_is_reported_until_it_is_raised)
     ck_assert(!health.is_full);
     ck_assert_uint_eq(count_points(), 5);
 }
-END_TEST
 
-START_TEST(a_copy_without_room_says_so)
+TEST(a_copy_without_room_says_so)
 {
     const char *outcome;
     record_minute("x=1");
@@ -268,14 +263,13 @@ START_TEST(a_copy_without_room_says_so)
     ck_assert_ptr_nonnull(strstr(outcome, "no room to copy"));
     start();
 }
-END_TEST
 
 static enum series_gap find_gap(void)
 {
     return series_store_find_gap(store, play.feed.machine.core, 0);
 }
 
-START_TEST(only_values_with_a_limit_are_missed_by_a_trend)
+TEST(only_values_with_a_limit_are_missed_by_a_trend)
 {
     r.limits.series_max = 1;
     series_store_configure(store, r.dir, &r.limits);
@@ -292,9 +286,8 @@ START_TEST(only_values_with_a_limit_are_missed_by_a_trend)
     record_minute("a=1%");
     ck_assert_int_eq(find_gap(), SERIES_NO_GAP);
 }
-END_TEST
 
-START_TEST(a_file_that_stays_unwritable_ends_trends)
+TEST(a_file_that_stays_unwritable_ends_trends)
 {
     free_mib = 63;
     for (int minute = 0; minute <= 60; minute++) {
@@ -306,9 +299,8 @@ START_TEST(a_file_that_stays_unwritable_ends_trends)
     record_minute("a=1%");
     ck_assert_int_eq(find_gap(), SERIES_NO_GAP);
 }
-END_TEST
 
-START_TEST(a_move_is_stored_once)
+TEST(a_move_is_stored_once)
 {
     play.feed.machine.moves = (struct moves){malloc(sizeof(struct move)), 1};
     play.feed.machine.moves.list[0] =
@@ -320,7 +312,6 @@ START_TEST(a_move_is_stored_once)
     count_points();
     ck_assert_uint_eq(got.moves, 1);
 }
-END_TEST
 
 /* Adopts the policy again as discovery does, with another name for the first check. */
 static void rename_check(char initial)
@@ -333,7 +324,7 @@ static void rename_check(char initial)
     machine->policy->n_sources = 0;
 }
 
-START_TEST(removed_checks_make_room_for_discovered_ones)
+TEST(removed_checks_make_room_for_discovered_ones)
 {
     series_store_configure(store, r.dir, &(struct series_limits){8, 64 << 20, 400});
     for (int i = 0; i < 20; i++) {
@@ -349,9 +340,8 @@ START_TEST(removed_checks_make_room_for_discovered_ones)
     ck_assert_uint_eq(health.count, 8); /* Those of a check that exists are never deleted. */
     ck_assert_uint_eq(count_points(), 2 + 4 + 6 + 8 + 8);
 }
-END_TEST
 
-START_TEST(discovery_does_not_repeat_results)
+TEST(discovery_does_not_repeat_results)
 {
     rename_check('a');
     record_minute("x=1");
@@ -360,30 +350,5 @@ START_TEST(discovery_does_not_repeat_results)
     record_minute("x=1");
     ck_assert_uint_eq(count_points(), 1);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("series_store");
-    TCase *tc = tcase_create("series_store");
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_add_test(tc, each_result_counts_once_and_the_last_minute_is_saved);
-    tcase_add_test(tc, a_hanging_disk_delays_a_page_only_briefly);
-    tcase_add_test(tc, a_full_file_stays_readable_and_recovers);
-    tcase_add_test(tc, the_last_space_is_left_for_the_log);
-    tcase_add_test(tc, a_file_that_is_no_database_is_replaced);
-    tcase_add_test(tc, a_reached_limit_is_reported_until_it_is_raised);
-    tcase_add_test(tc, a_copy_without_room_says_so);
-    tcase_add_test(tc, only_values_with_a_limit_are_missed_by_a_trend);
-    tcase_add_test(tc, a_file_that_stays_unwritable_ends_trends);
-    tcase_add_test(tc, a_move_is_stored_once);
-    tcase_add_test(tc, removed_checks_make_room_for_discovered_ones);
-    tcase_add_test(tc, discovery_does_not_repeat_results);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -1,7 +1,7 @@
 /* Bytes for several processes: the same for all, and a file that could still change is refused. */
 #include "orchestrator/proto/shared_bytes.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 
 static uint8_t text[] = "what is in force";
 
-START_TEST(test_who_gets_the_file_reads_the_same)
+TEST(test_who_gets_the_file_reads_the_same)
 {
     const ProtobufCBinaryData bytes = {.data = text, .len = sizeof(text)}, none = {.data = NULL};
     struct shared_bytes *own = shared_bytes_new(&bytes);
@@ -26,9 +26,8 @@ START_TEST(test_who_gets_the_file_reads_the_same)
     ck_assert_mem_eq(theirs->bytes.data, text, sizeof(text)); /* one user is left */
     shared_bytes_drop(theirs);
 }
-END_TEST
 
-START_TEST(test_the_same_are_known_wherever_they_are)
+TEST(test_the_same_are_known_wherever_they_are)
 {
     const ProtobufCBinaryData bytes = {.data = text, .len = sizeof(text)}, none = {.data = NULL};
     const ProtobufCBinaryData shorter = {.data = text, .len = sizeof(text) - 1};
@@ -43,9 +42,8 @@ START_TEST(test_the_same_are_known_wherever_they_are)
     for (int i = 0; i < 3; i++)
         shared_bytes_drop(all[i]);
 }
-END_TEST
 
-START_TEST(test_none_may_be_shared)
+TEST(test_none_may_be_shared)
 {
     const ProtobufCBinaryData none = {.data = NULL};
     struct shared_bytes *own = shared_bytes_new(&none);
@@ -54,9 +52,8 @@ START_TEST(test_none_may_be_shared)
     shared_bytes_drop(own);
     shared_bytes_drop(NULL);
 }
-END_TEST
 
-START_TEST(test_a_file_that_can_change_is_refused)
+TEST(test_a_file_that_can_change_is_refused)
 {
     const ProtobufCBinaryData none = {.data = NULL};
     int fd = memfd_create("open", MFD_CLOEXEC | MFD_ALLOW_SEALING);
@@ -67,21 +64,4 @@ START_TEST(test_a_file_that_can_change_is_refused)
     fd = open("/proc/self/exe", O_RDONLY | O_CLOEXEC); /* a file that cannot be sealed at all */
     ck_assert_int_ge(fd, 0);
     ck_assert_ptr_null(shared_bytes_take(&none, fd));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("shared_bytes");
-    TCase *t = tcase_create("shared_bytes");
-    tcase_add_test(t, test_who_gets_the_file_reads_the_same);
-    tcase_add_test(t, test_the_same_are_known_wherever_they_are);
-    tcase_add_test(t, test_none_may_be_shared);
-    tcase_add_test(t, test_a_file_that_can_change_is_refused);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

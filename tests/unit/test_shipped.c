@@ -1,6 +1,7 @@
 /* The plugins that ship with Ephor, and their threshold ranges. */
 #include "checks/perfdata.h"
 #include "checks/range.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/observe_fixture.h"
 
 #include <fcntl.h>
@@ -48,7 +49,7 @@ static const struct observation *run(const char *program, const char *const *wor
 #define PIDFILE(...) \
     run(TEST_SHIPPED_SCRIPTS "/check_pidfile.sh", (const char *const[]){__VA_ARGS__, NULL})
 
-START_TEST(ranges_parse)
+TEST(ranges_parse)
 {
     static const char *const good[] = {"10",
                                        "10:",
@@ -73,9 +74,8 @@ START_TEST(ranges_parse)
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
         ck_assert_msg(!range_parse(bad[i], &range), "%s", bad[i]);
 }
-END_TEST
 
-START_TEST(ranges_alert)
+TEST(ranges_alert)
 {
     static const struct {
         const char *range;
@@ -128,9 +128,8 @@ START_TEST(ranges_alert)
                       cases[i].range, cases[i].value);
     }
 }
-END_TEST
 
-START_TEST(open_files)
+TEST(open_files)
 {
     const char *cursor;
     struct perfdata_item item;
@@ -154,9 +153,8 @@ START_TEST(open_files)
     ASSERT_OBSERVED(FILES("--help"), UNKNOWN, "", "Usage: ");
     ASSERT_OBSERVED(FILES("--version"), UNKNOWN, "", "ephor");
 }
-END_TEST
 
-START_TEST(pidfile)
+TEST(pidfile)
 {
     char text[32];
     snprintf(text, sizeof(text), "%ld\n", (long)getpid());
@@ -188,22 +186,5 @@ START_TEST(pidfile)
     ASSERT_OBSERVED(PIDFILE("-p", path), CRITICAL, "", "dead");
     waitpid(pid, NULL, 0);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("shipped plugins");
-    TCase *tests = tcase_create("plugins");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, ranges_parse);
-    tcase_add_test(tests, ranges_alert);
-    tcase_add_test(tests, open_files);
-    tcase_add_test(tests, pidfile);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -3,6 +3,7 @@
 
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/core/addresses/lease_times.h"
+#include "tests/harness/harness.h"
 
 static void set_up_held(void)
 {
@@ -29,7 +30,7 @@ static void send_hold(void)
     lease_sender_beat(&node);
 }
 
-START_TEST(test_it_waits_for_what_the_lines_gave)
+TEST(test_it_waits_for_what_the_lines_gave)
 {
     send_hold();
     wait_sent("~10.0.0.1@eth0/5020");
@@ -44,9 +45,8 @@ START_TEST(test_it_waits_for_what_the_lines_gave)
     wait_sent("~10.0.0.1@eth0/5020");
     ck_assert_int_eq(promised()->end_ms, end_ms);
 }
-END_TEST
 
-START_TEST(test_a_slow_answer_is_an_overload)
+TEST(test_a_slow_answer_is_an_overload)
 {
     send_hold();
     node.sent_ms -= FAST_LEASE_MS / 2;
@@ -55,17 +55,15 @@ START_TEST(test_a_slow_answer_is_an_overload)
     actor.overloaded_ms += FRESH_MS;
     ck_assert_uint_eq(short_lease_choose(&node), 0);
 }
-END_TEST
 
-START_TEST(test_a_node_that_acquires_gets_the_granted_lease)
+TEST(test_a_node_that_acquires_gets_the_granted_lease)
 {
     ck_assert_uint_eq(short_lease_choose(&node), FAST_LEASE_MS);
     pending.acquire = true;
     ck_assert_uint_eq(short_lease_choose(&node), 0);
 }
-END_TEST
 
-START_TEST(test_a_silent_node_is_reported_when_its_leases_expire)
+TEST(test_a_silent_node_is_reported_when_its_leases_expire)
 {
     node.sent_ms = now_mono_ms() - FAST_LEASE_MS;
     node.short_leases.sent_ms = FAST_LEASE_MS;
@@ -78,22 +76,5 @@ START_TEST(test_a_silent_node_is_reported_when_its_leases_expire)
     hear_held("10.0.0.1@eth0");
     ck_assert(actor.reports->fact->reach->reachable);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("short_leases");
-    TCase *all = tcase_create("all");
-    tcase_set_timeout(all, 30);
-    tcase_add_checked_fixture(all, set_up_held, tear_down_held);
-    tcase_add_test(all, test_it_waits_for_what_the_lines_gave);
-    tcase_add_test(all, test_a_slow_answer_is_an_overload);
-    tcase_add_test(all, test_a_node_that_acquires_gets_the_granted_lease);
-    tcase_add_test(all, test_a_silent_node_is_reported_when_its_leases_expire);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up_held, .teardown = tear_down_held);

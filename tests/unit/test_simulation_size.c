@@ -4,6 +4,7 @@
 
 #include "orchestrator/simulation/failure_outcome.h"
 #include "orchestrator/simulation/simulation.h"
+#include "tests/harness/harness.h"
 
 enum { SERVICES_MAX = 400 };
 
@@ -117,30 +118,27 @@ static bool forecast_losing_n1(void)
     return forecast_run(b.core, &forecast, &effects, NULL, NULL);
 }
 
-START_TEST(test_all_services_move_to_their_standby)
+TEST(test_all_services_move_to_their_standby, .rows = COUNT_OF(sites))
 {
     open_site(&sites[_i]);
     assert_outcome_of_losing_n1(OUTCOME_MOVED, BLAME_NONE);
 }
-END_TEST
 
-START_TEST(test_all_services_stay_down_without_a_standby)
+TEST(test_all_services_stay_down_without_a_standby, .rows = COUNT_OF(sites))
 {
     open_site(&sites[_i]);
     bench_reach(&b, "n2", false);
     assert_outcome_of_losing_n1(OUTCOME_DOWN, BLAME_STANDBY);
 }
-END_TEST
 
-START_TEST(test_a_forecast_moves_all_services)
+TEST(test_a_forecast_moves_all_services, .rows = COUNT_OF(sites))
 {
     open_site(&sites[_i]);
     ck_assert(forecast_losing_n1());
     ck_assert_int_eq(count_active_on(1), sites[_i].services);
 }
-END_TEST
 
-START_TEST(test_a_forecast_ends_without_a_standby)
+TEST(test_a_forecast_ends_without_a_standby, .rows = COUNT_OF(sites))
 {
     open_site(&sites[_i]);
     bench_reach(&b, "n2", false);
@@ -148,23 +146,5 @@ START_TEST(test_a_forecast_ends_without_a_standby)
     for (int32_t i = 0; i < sites[_i].services; i++)
         ck_assert_int_eq(core_service(b.core, i)->verdict, STATE_CRITICAL);
 }
-END_TEST
 
-int main(void)
-{
-    const int count = sizeof(sites) / sizeof(sites[0]);
-    Suite *suite = suite_create("simulation_size");
-    TCase *t = tcase_create("simulation_size");
-    tcase_set_timeout(t, 120);
-    tcase_add_checked_fixture(t, NULL, close_site);
-    tcase_add_loop_test(t, test_all_services_move_to_their_standby, 0, count);
-    tcase_add_loop_test(t, test_all_services_stay_down_without_a_standby, 0, count);
-    tcase_add_loop_test(t, test_a_forecast_moves_all_services, 0, count);
-    tcase_add_loop_test(t, test_a_forecast_ends_without_a_standby, 0, count);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.teardown = close_site);

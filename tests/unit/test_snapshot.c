@@ -2,6 +2,7 @@
 #include "tests/unit/core_walk.h"
 
 #include "orchestrator/core/state/snapshot.h"
+#include "tests/harness/harness.h"
 
 enum { STEPS = 1500, EVERY = 50, FLIPS = 40 };
 
@@ -67,7 +68,7 @@ static void check_same_lines(const struct effects *a, const struct effects *othe
 }
 
 /* One walk through snapshots and one without do the same: nothing is forgotten. */
-START_TEST(test_round_trip_at_random_states)
+TEST(test_round_trip_at_random_states, .rows = 4)
 {
     static struct bench plain;
     struct walk walk = {.state = 77 + (uint64_t)_i}, plain_walk = walk;
@@ -84,9 +85,8 @@ START_TEST(test_round_trip_at_random_states)
     }
     bench_close(&plain);
 }
-END_TEST
 
-START_TEST(test_the_same_walk_gives_the_same_bytes)
+TEST(test_the_same_walk_gives_the_same_bytes)
 {
     struct bench other;
     struct walk walk = {.state = 99}, other_walk = {.state = 99};
@@ -103,9 +103,8 @@ START_TEST(test_the_same_walk_gives_the_same_bytes)
     free(other_bytes);
     bench_close(&other);
 }
-END_TEST
 
-START_TEST(test_retired_addresses_are_in_the_snapshot)
+TEST(test_retired_addresses_are_in_the_snapshot)
 {
     bench_close(&b);
     draft = draft_pair();
@@ -117,9 +116,8 @@ START_TEST(test_retired_addresses_are_in_the_snapshot)
     ck_assert_str_eq(core_vip(b.core, 0)->address, "10.0.0.1");
     ck_assert_uint_ne(bench_order(&b, ORDER_RELEASE, "n1"), 0);
 }
-END_TEST
 
-START_TEST(test_cut_bytes_are_refused)
+TEST(test_cut_bytes_are_refused)
 {
     size_t size;
     uint8_t *bytes = write_down(b.core, &size);
@@ -136,7 +134,6 @@ START_TEST(test_cut_bytes_are_refused)
     free(longer);
     free(bytes);
 }
-END_TEST
 
 /* Whatever is accepted must be a state on which the core can go on: a broken contract aborts. */
 static void go_on_with(struct core *core, struct walk *walk)
@@ -152,7 +149,7 @@ static void go_on_with(struct core *core, struct walk *walk)
     bench_close(&other);
 }
 
-START_TEST(test_flipped_bytes_never_break_the_core)
+TEST(test_flipped_bytes_never_break_the_core)
 {
     struct walk walk = {.state = 4242};
     uint32_t accepted = 0;
@@ -177,7 +174,6 @@ START_TEST(test_flipped_bytes_never_break_the_core)
     }
     ck_assert_uint_gt(accepted, 0); /* else nothing was tried */
 }
-END_TEST
 
 static void check_refused(const char *what)
 {
@@ -187,7 +183,7 @@ static void check_refused(const char *what)
     free(bytes);
 }
 
-START_TEST(test_states_that_cannot_be_are_refused)
+TEST(test_states_that_cannot_be_are_refused)
 {
     struct vip *vip = core_vip(b.core, 0);
     struct service *s = core_service(b.core, 0);
@@ -217,24 +213,5 @@ START_TEST(test_states_that_cannot_be_are_refused)
     core_change_member(b.core, m)->avoid_until_ms = 0;
     check_round_trip();
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("snapshot");
-    TCase *t = tcase_create("snapshot");
-    tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_loop_test(t, test_round_trip_at_random_states, 0, 4);
-    tcase_add_test(t, test_the_same_walk_gives_the_same_bytes);
-    tcase_add_test(t, test_retired_addresses_are_in_the_snapshot);
-    tcase_add_test(t, test_cut_bytes_are_refused);
-    tcase_add_test(t, test_flipped_bytes_never_break_the_core);
-    tcase_add_test(t, test_states_that_cannot_be_are_refused);
-    tcase_set_timeout(t, 60);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown);

@@ -2,11 +2,11 @@
 #include "checks/kept.h"
 #include "checks/kinds/snmp/oid.h"
 #include "checks/kinds/snmp/rate.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <math.h>
 
-START_TEST(oids_are_accepted_as_tools_print_them)
+TEST(oids_are_accepted_as_tools_print_them)
 {
     static const char *const good[] = {"1.3.6.1.2.1.1.3.0", ".1.3.6.1.2.1.1.3.0",
                                        "iso.3.6.1.2.1.1.3.0", "sysUpTime.0",
@@ -24,7 +24,6 @@ START_TEST(oids_are_accepted_as_tools_print_them)
     ck_assert(oid_parse("1.3.128.4294967295", &oid));
     ck_assert_mem_eq(oid.bytes, "\x2b\x81\0\x8f\xff\xff\xff\x7f", 8);
 }
-END_TEST
 
 /* The window is a minute. */
 static double add(struct snmp_rate *rate, int bits, uint32_t seconds, uint64_t count)
@@ -32,7 +31,7 @@ static double add(struct snmp_rate *rate, int bits, uint32_t seconds, uint64_t c
     return snmp_rate_add(rate, (struct snmp_sample){count, 100 * seconds}, bits == 32, 6000);
 }
 
-START_TEST(a_retry_does_not_reset_the_rate)
+TEST(a_retry_does_not_reset_the_rate)
 {
     struct snmp_rate rate = {0};
     ck_assert(isnan(add(&rate, 64, 10, 500)) && isnan(add(&rate, 64, 69, 600)));
@@ -40,9 +39,8 @@ START_TEST(a_retry_does_not_reset_the_rate)
     ck_assert_double_eq(add(&rate, 64, 71, 500 + 3660), 60);
     ck_assert_double_eq(add(&rate, 64, 130, 500 + 3660), 0);
 }
-END_TEST
 
-START_TEST(a_counter_may_wrap_several_times_in_a_window)
+TEST(a_counter_may_wrap_several_times_in_a_window)
 {
     struct snmp_rate rate = {0};
     for (uint32_t seconds = 0; seconds < 300; seconds += 5) {
@@ -50,9 +48,8 @@ START_TEST(a_counter_may_wrap_several_times_in_a_window)
         ck_assert_msg(seconds < 60 ? isnan(found) : found == 3e8, "%g after %u s", found, seconds);
     }
 }
-END_TEST
 
-START_TEST(restarts_and_cleared_counters_cause_no_spike)
+TEST(restarts_and_cleared_counters_cause_no_spike)
 {
     for (int bits = 32; bits <= 64; bits += 32) {
         struct snmp_rate rate = {0};
@@ -63,9 +60,8 @@ START_TEST(restarts_and_cleared_counters_cause_no_spike)
         ck_assert_double_eq(add(&rate, bits, 280, 60), 1);
     }
 }
-END_TEST
 
-START_TEST(kept_memory_grows_expires_and_is_limited)
+TEST(kept_memory_grows_expires_and_is_limited)
 {
     struct kept kept = {.bytes = 0};
     memcpy(kept_find(&kept, 7, 2, 0, 100), "ab", 2);
@@ -80,22 +76,4 @@ START_TEST(kept_memory_grows_expires_and_is_limited)
     ck_assert_uint_eq(kept.bytes, one);
     kept_clear(&kept);
     ck_assert_uint_eq(kept.bytes, 0);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("snmp");
-    TCase *tests = tcase_create("snmp");
-    tcase_add_test(tests, oids_are_accepted_as_tools_print_them);
-    tcase_add_test(tests, a_retry_does_not_reset_the_rate);
-    tcase_add_test(tests, a_counter_may_wrap_several_times_in_a_window);
-    tcase_add_test(tests, restarts_and_cleared_counters_cause_no_spike);
-    tcase_add_test(tests, kept_memory_grows_expires_and_is_limited);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

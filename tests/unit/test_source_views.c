@@ -1,6 +1,7 @@
 /* What is shown and notified while discovered nodes come, fail and go. */
 #include "orchestrator/status/metrics/metrics.h"
 #include "orchestrator/status/notify/notify_problems.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/fleet_fixture.h"
 #include "tests/unit/view_fixture.h"
 
@@ -97,7 +98,7 @@ static void assert_contains(const char *text, const char *part)
     ck_assert_msg(strstr(text, part) != NULL, "no '%s' in %.2000s", part, text);
 }
 
-START_TEST(one_dead_node_is_only_shown_unless_the_minimum_is_the_default)
+TEST(one_dead_node_is_only_shown_unless_the_minimum_is_the_default, .rows = 3)
 {
     start(confs[_i]);
     report("a", STATE_CRITICAL);
@@ -109,18 +110,16 @@ START_TEST(one_dead_node_is_only_shown_unless_the_minimum_is_the_default)
     ck_assert_ptr_null(strstr(notified(2900, NULL), "[shop]"));
     assert_contains(notified(3000, NULL), "[shop]");
 }
-END_TEST
 
-START_TEST(warnings_are_not_tolerated)
+TEST(warnings_are_not_tolerated, .rows = 3)
 {
     start(confs[_i]);
     report("a", STATE_CRITICAL);
     report("b", STATE_WARNING);
     assert_contains(notified(3000, NULL), "[shop/b/port]");
 }
-END_TEST
 
-START_TEST(scaling_is_no_problem_until_no_member_is_left)
+TEST(scaling_is_no_problem_until_no_member_is_left, .rows = 3)
 {
     start(confs[_i]);
     list("fghijk", true);
@@ -137,9 +136,8 @@ START_TEST(scaling_is_no_problem_until_no_member_is_left)
     ck_assert_str_eq(notified(3000, NULL), "[shop]");
     ck_assert_int_eq(view.state, STATE_CRITICAL);
 }
-END_TEST
 
-START_TEST(absences_and_refusals_are_one_late_warning_without_reminders)
+TEST(absences_and_refusals_are_one_late_warning_without_reminders)
 {
     struct notified_problem told = {.object = "targets of web", .state = STATE_WARNING};
     struct buf out;
@@ -168,22 +166,5 @@ START_TEST(absences_and_refusals_are_one_late_warning_without_reminders)
     report("ab", STATE_CRITICAL); /* A failing source excuses nothing. */
     assert_contains(notified(3000, NULL), "[shop]");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("source_views");
-    TCase *tc = tcase_create("source_views");
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, NULL, tear_down);
-    tcase_add_loop_test(tc, one_dead_node_is_only_shown_unless_the_minimum_is_the_default, 0, 3);
-    tcase_add_loop_test(tc, warnings_are_not_tolerated, 0, 3);
-    tcase_add_loop_test(tc, scaling_is_no_problem_until_no_member_is_left, 0, 3);
-    tcase_add_test(tc, absences_and_refusals_are_one_late_warning_without_reminders);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.teardown = tear_down);

@@ -1,10 +1,10 @@
 /* SSH sessions with a node that does not mean well, and what is asked of a node before its key is
  * there. The node is played here, up to where the connection would be encrypted. */
 #include "orchestrator/sys/ssh/ssh.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/hosts_fixture.h"
 
 #include <arpa/inet.h>
-#include <check.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -156,7 +156,7 @@ static void connect_to_node(const char *known_hosts)
     connect_to("127.0.0.1", known_hosts);
 }
 
-START_TEST(each_address_of_a_name_is_tried)
+TEST(each_address_of_a_name_is_tried)
 {
     if (!hosts_set(TWO_FAMILIES))
         return;
@@ -164,16 +164,14 @@ START_TEST(each_address_of_a_name_is_tried)
     connect_to("both.test", "");
     ck_assert_uint_eq(node.said, PACKET_SIZE);
 }
-END_TEST
 
-START_TEST(who_floods_a_session_loses_it)
+TEST(who_floods_a_session_loses_it)
 {
     node.flood_size = FLOOD_SIZE;
     connect_to_node("");
     ck_assert_str_eq(node.reason, "it sends more than a session may keep");
     ck_assert_uint_lt(node.said, FLOOD_SIZE);
 }
-END_TEST
 
 static void assert_fails(const char *words, size_t size, const char *reason)
 {
@@ -183,15 +181,14 @@ static void assert_fails(const char *words, size_t size, const char *reason)
     ck_assert_msg(strstr(node.reason, reason) != NULL, "'%s', and not '%s'", node.reason, reason);
 }
 
-START_TEST(why_it_was_turned_away_is_told)
+TEST(why_it_was_turned_away_is_told)
 {
     static const char words[] = "Not allowed at this time\r\n";
     assert_fails(words, strlen(words), "sshd rejects this address at the moment");
 }
-END_TEST
 
 /* What people need who allow only the newest algorithms. */
-START_TEST(an_algorithm_that_is_missing_is_named)
+TEST(an_algorithm_that_is_missing_is_named)
 {
     static const char *const lists[] = {"ecdh-sha2-nistp256,curve25519-sha256",
                                         "ssh-ed25519,ecdsa-sha2-nistp256",
@@ -221,7 +218,6 @@ START_TEST(an_algorithm_that_is_missing_is_named)
                  "no common MAC: add hmac-sha2-256 to MACs in its sshd_config; it allows "
                  "hmac-new@example.com");
 }
-END_TEST
 
 #define ECDSA_KEY "ecdsa-sha2-nistp256 AAAAE2VjZHNhLXNoYTItbmlzdHAyNTYAAAAIbmlzdHAyNTYAAABB"
 #define ED25519_KEY "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGbJviF98pu0JckppDXt"
@@ -235,38 +231,34 @@ static void assert_asks_first(const char *known_hosts, const char *first, const 
     ck_assert_msg(node.is_in_order, "%s before %s", second, first);
 }
 
-START_TEST(asks_for_the_key_that_is_known)
+TEST(asks_for_the_key_that_is_known)
 {
     assert_asks_first("127.0.0.11 " ED25519_KEY "\n"
                       "127.0.0.1 " ECDSA_KEY "\n",
                       "ecdsa-sha2-nistp256", "ssh-ed25519");
 }
-END_TEST
 
-START_TEST(asks_for_the_key_that_is_known_by_a_hash)
+TEST(asks_for_the_key_that_is_known_by_a_hash)
 {
     assert_asks_first("|1|iosSpBu59KZ9RTqdOqFjIiTdBPQ=|bAR8ikc80A5j5lm/8CYcVhs9tbg= " ED25519_KEY
                       "\n" /* 127.0.0.2 */
                       "|1|7Fs8isPoYdzs3sqrLM7wfZpr23I=|qufxFL4/L+DxfTOsyyyMBWpFOrU= " ECDSA_KEY,
                       "ecdsa-sha2-nistp256", "ssh-ed25519");
 }
-END_TEST
 
-START_TEST(asks_for_the_key_of_its_port)
+TEST(asks_for_the_key_of_its_port)
 {
     char known_hosts[512];
     snprintf(known_hosts, sizeof(known_hosts), "127.0.0.1 %s\n[127.0.0.1]:%u %s\n", ED25519_KEY,
              node.port, ECDSA_KEY);
     assert_asks_first(known_hosts, "ecdsa-sha2-nistp256", "ssh-ed25519");
 }
-END_TEST
 
-START_TEST(asks_for_an_rsa_key_if_no_other_is_known)
+TEST(asks_for_an_rsa_key_if_no_other_is_known)
 {
     assert_asks_first("127.0.0.1 ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAABgQC7", "ssh-rsa",
                       "ssh-ed25519");
 }
-END_TEST
 
 /* Interposed. */
 static size_t hashed;
@@ -281,7 +273,7 @@ unsigned char *HMAC(const EVP_MD *method, const void *key, int key_size, const u
 }
 
 /* All nodes of a large site connect at once, and leases have to go on meanwhile. */
-START_TEST(looks_at_each_hashed_line_once)
+TEST(looks_at_each_hashed_line_once)
 {
     enum { LINES = 1000 };
     static char known_hosts[LINES * 160];
@@ -292,27 +284,5 @@ START_TEST(looks_at_each_hashed_line_once)
     assert_asks_first(known_hosts, "ssh-ed25519", "ecdsa-sha2-nistp256");
     ck_assert_uint_eq(hashed, 2 * LINES); /* with the port, and without */
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("ssh");
-    TCase *tests = tcase_create("sessions");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, each_address_of_a_name_is_tried);
-    tcase_add_test(tests, who_floods_a_session_loses_it);
-    tcase_add_test(tests, why_it_was_turned_away_is_told);
-    tcase_add_test(tests, an_algorithm_that_is_missing_is_named);
-    tcase_add_test(tests, asks_for_the_key_that_is_known);
-    tcase_add_test(tests, asks_for_the_key_that_is_known_by_a_hash);
-    tcase_add_test(tests, asks_for_the_key_of_its_port);
-    tcase_add_test(tests, asks_for_an_rsa_key_if_no_other_is_known);
-    tcase_add_test(tests, looks_at_each_hashed_line_once);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

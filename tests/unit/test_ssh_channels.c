@@ -3,16 +3,17 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/ssh/ssh.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/deadline.h"
-#include "tests/unit/needs.h"
 
 #include <arpa/inet.h>
-#include <check.h>
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <libssh2.h>
 #include <pwd.h>
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -259,7 +260,7 @@ static void assert_ends(int i, int status)
     ck_assert_int_eq(runs[i].status, status);
 }
 
-START_TEST(a_command_waits_for_a_free_channel)
+TEST(a_command_waits_for_a_free_channel, .omit = !need_program("sshd", "openssh-server"))
 {
     run(0, "read line; exit 10");
     run(1, "read line; exit 11");
@@ -277,9 +278,9 @@ START_TEST(a_command_waits_for_a_free_channel)
     assert_ends(1, 11);
     ck_assert(!runs[RUNS - 1].is_ended);
 }
-END_TEST
 
-START_TEST(the_status_may_come_after_the_output_has_ended)
+TEST(the_status_may_come_after_the_output_has_ended,
+     .omit = !need_program("sshd", "openssh-server"))
 {
     char path[128], command[256];
     text_format(path, sizeof(path), "%s/fifo", dir);
@@ -293,9 +294,9 @@ START_TEST(the_status_may_come_after_the_output_has_ended)
     close(fd);
     assert_ends(0, 3);
 }
-END_TEST
 
-START_TEST(a_call_that_stopped_while_sending_is_repeated_first)
+TEST(a_call_that_stopped_while_sending_is_repeated_first,
+     .omit = !need_program("sshd", "openssh-server"))
 {
     run(0, "read one; read two; echo $one $two");
     while (!ssh_channel_is_open(runs[0].channel))
@@ -306,7 +307,6 @@ START_TEST(a_call_that_stopped_while_sending_is_repeated_first)
     ck_assert(is_repeated);
     ck_assert_str_eq(runs[0].output, "a b\n");
 }
-END_TEST
 
 /* ---- Programs. */
 
@@ -321,7 +321,7 @@ static void on_program_end(void *data, const char *text)
 }
 
 /* csh always has a variable "shell". It would run parts of a program as commands of its own. */
-START_TEST(a_login_shell_may_be_csh)
+TEST(a_login_shell_may_be_csh, .omit = !need_program("sshd", "openssh-server"))
 {
     static const struct channel_ops ops = {on_line, on_program_end};
     static const char program[] = "# it's\nread -r one; read -r two\necho \"$0: $two $one\"\n";
@@ -334,24 +334,5 @@ START_TEST(a_login_shell_may_be_csh)
         ck_assert_str_eq(runs[i].output, "ephor-x-1: 2 1");
     }
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("ssh_channels");
-    TCase *tests = tcase_create("channels");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, DEADLINE_MS / 1000 + 10);
-    if (need_program("sshd", "openssh-server")) {
-        tcase_add_test(tests, a_command_waits_for_a_free_channel);
-        tcase_add_test(tests, the_status_may_come_after_the_output_has_ended);
-        tcase_add_test(tests, a_login_shell_may_be_csh);
-        tcase_add_test(tests, a_call_that_stopped_while_sending_is_repeated_first);
-    }
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
-}
+SUITE(.setup = set_up, .teardown = tear_down, .timeout_s = DEADLINE_MS / 1000 + 10);

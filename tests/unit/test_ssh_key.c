@@ -1,8 +1,8 @@
 /* The public half of a private key, out of a file that is whole, cut anywhere, or none of ours.
  * What ssh-keygen makes is in tests/ctl/test_ctl.sh. */
 #include "orchestrator/sys/ssh/ssh_key.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <libssh2.h>
 #include <openssl/evp.h>
 #include <stdio.h>
@@ -34,7 +34,7 @@ static const char *read_key(const char *bytes, size_t size, const char *before)
 
 static const char begin[] = "-----BEGIN OPENSSH PRIVATE KEY-----\n";
 
-START_TEST(test_a_cut_file_gives_a_whole_key_or_none)
+TEST(test_a_cut_file_gives_a_whole_key_or_none)
 {
     static const char key[] = "ssh-abc AAAAB3NzaC1hYmMAAAADa2V5";
     for (size_t size = 0; size < sizeof(file); size++) {
@@ -45,9 +45,8 @@ START_TEST(test_a_cut_file_gives_a_whole_key_or_none)
             ck_assert_str_eq(line, key);
     }
 }
-END_TEST
 
-START_TEST(test_lies_about_lengths_are_noticed)
+TEST(test_lies_about_lengths_are_noticed)
 {
     char bytes[sizeof(file)];
     for (size_t i = 0; i < PUBLIC_END; i++) {
@@ -59,14 +58,12 @@ START_TEST(test_lies_about_lengths_are_noticed)
     memcpy(bytes + PUBLIC_END - 14, "s\n#", 3); /* a type that would break the line */
     ck_assert_ptr_null(read_key(bytes, sizeof(bytes), begin));
 }
-END_TEST
 
-START_TEST(test_other_formats_are_refused)
+TEST(test_other_formats_are_refused)
 {
     ck_assert_ptr_null(read_key(file, sizeof(file), "-----BEGIN RSA PRIVATE KEY-----\n"));
     ck_assert_ptr_null(read_key("", 0, ""));
 }
-END_TEST
 
 static int check(const char *text, const char *advice)
 {
@@ -76,7 +73,7 @@ static int check(const char *text, const char *advice)
     return err;
 }
 
-START_TEST(test_keys_that_cannot_log_in_are_told)
+TEST(test_keys_that_cannot_log_in_are_told)
 {
     char bytes[sizeof(file)], text[512];
     unsigned char base64[256];
@@ -101,21 +98,4 @@ START_TEST(test_keys_that_cannot_log_in_are_told)
     ck_assert_int_eq(check("-----BEGIN RSA PRIVATE KEY-----\n",
                            signs_with_sha2 ? "" : "make another: ssh-keygen -t ed25519"),
                      signs_with_sha2 ? ERR_OK : ERR_UNSUPPORTED);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("ssh_key");
-    TCase *all = tcase_create("all");
-    tcase_add_test(all, test_a_cut_file_gives_a_whole_key_or_none);
-    tcase_add_test(all, test_lies_about_lengths_are_noticed);
-    tcase_add_test(all, test_other_formats_are_refused);
-    tcase_add_test(all, test_keys_that_cannot_log_in_are_told);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,10 +4,10 @@
 #include "orchestrator/sys/http/api_client.h"
 #include "orchestrator/sys/now.h"
 #include "tests/ctl/stage.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/deadline.h"
 
 #include <arpa/inet.h>
-#include <check.h>
 #include <fcntl.h>
 #include <jansson.h>
 #include <netinet/in.h>
@@ -196,7 +196,7 @@ static uint64_t applied_index(const char *answer)
     return strtoull(at + strlen(name), NULL, 10);
 }
 
-START_TEST(passive_results_wait_for_the_first_policy)
+TEST(passive_results_wait_for_the_first_policy)
 {
     struct show show;
     stage_withhold_policy();
@@ -208,9 +208,8 @@ START_TEST(passive_results_wait_for_the_first_policy)
     expect_local(fd, "400", "there is no result in it");
     show_close(&show);
 }
-END_TEST
 
-START_TEST(a_request_waits_for_what_is_newer)
+TEST(a_request_waits_for_what_is_newer)
 {
     struct show show;
     char path[64];
@@ -238,9 +237,8 @@ START_TEST(a_request_waits_for_what_is_newer)
     ck_assert_uint_gt(applied_index(answer), index);
     show_close(&show);
 }
-END_TEST
 
-START_TEST(everything_can_be_read)
+TEST(everything_can_be_read)
 {
     struct show show;
     show_open(&show);
@@ -274,7 +272,6 @@ START_TEST(everything_can_be_read)
     expect(&show, "/api/v1/pause", NULL, 405, "POST");
     show_close(&show);
 }
-END_TEST
 
 /* The names in a list of the status, one after the other. */
 static void list_names(const json_t *status, const char *list, const char *key, char names[256])
@@ -290,7 +287,7 @@ static void list_names(const json_t *status, const char *list, const char *key, 
     }
 }
 
-START_TEST(the_status_can_be_about_one_thing)
+TEST(the_status_can_be_about_one_thing)
 {
     static const struct {
         const char *about, *services, *nodes, *checks, *problems;
@@ -327,10 +324,9 @@ START_TEST(the_status_can_be_about_one_thing)
     }
     show_close(&show);
 }
-END_TEST
 
 /* What it costs is not for strangers. */
-START_TEST(forecasts_are_for_local_people)
+TEST(forecasts_are_for_local_people)
 {
     struct show show;
     static char raw[1 << 16];
@@ -353,10 +349,9 @@ START_TEST(forecasts_are_for_local_people)
     ck_assert_ptr_nonnull(strstr(raw, "local_only"));
     show_close(&show);
 }
-END_TEST
 
 /* Names of settings are for everybody; the policy with its commands is for those who may act. */
-START_TEST(policies_are_shown_and_asked_for)
+TEST(policies_are_shown_and_asked_for)
 {
     static const char apply[] = "{\"digest\":\"d\",\"replaces\":\"0123456789abcdef\"}";
     struct show show;
@@ -401,9 +396,8 @@ START_TEST(policies_are_shown_and_asked_for)
     expect(&show, "/api/v1/config/apply", apply, 503, "unavailable");
     show_close(&show);
 }
-END_TEST
 
-START_TEST(pages_carry_their_headers)
+TEST(pages_carry_their_headers)
 {
     struct show show;
     static char answer[1 << 20];
@@ -426,9 +420,8 @@ START_TEST(pages_carry_their_headers)
     ck_assert_ptr_nonnull(strstr(answer, "<!doctype html>"));
     show_close(&show);
 }
-END_TEST
 
-START_TEST(what_happens_is_seen)
+TEST(what_happens_is_seen)
 {
     struct show show;
     show_open(&show);
@@ -449,11 +442,10 @@ START_TEST(what_happens_is_seen)
     expect(&show, "/api/v1/pause", "{}", 503, "no space left");
     show_close(&show);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- asking */
 
-START_TEST(requests_are_answered_by_the_core)
+TEST(requests_are_answered_by_the_core)
 {
     struct show show;
     show_open(&show);
@@ -469,9 +461,8 @@ START_TEST(requests_are_answered_by_the_core)
     await(&show, "/api/v1/journal?object=n3", "maintenance of n3 ends");
     show_close(&show);
 }
-END_TEST
 
-START_TEST(bad_bodies_are_refused_in_words)
+TEST(bad_bodies_are_refused_in_words)
 {
     static const struct {
         const char *path, *body, *words;
@@ -504,9 +495,8 @@ START_TEST(bad_bodies_are_refused_in_words)
     free(deep);
     show_close(&show);
 }
-END_TEST
 
-START_TEST(changes_are_not_taken_from_the_network)
+TEST(changes_are_not_taken_from_the_network)
 {
     struct show show;
     char answer[4096];
@@ -520,7 +510,6 @@ START_TEST(changes_are_not_taken_from_the_network)
     expect(&show, "/api/v1/status", NULL, 200, "\"paused\":null");
     show_close(&show);
 }
-END_TEST
 
 /* As another user: started anew in a child, since a process cannot go back. */
 static uint32_t pause_as(const struct show *show, uid_t uid, gid_t gid)
@@ -539,7 +528,7 @@ static uint32_t pause_as(const struct show *show, uid_t uid, gid_t gid)
     return WEXITSTATUS(status) == 0 ? 200 : WEXITSTATUS(status) == 3 ? 403 : 0;
 }
 
-START_TEST(only_operators_may_act)
+TEST(only_operators_may_act, .omit = !need_root())
 {
     struct show show;
     show_open(&show);
@@ -548,11 +537,10 @@ START_TEST(only_operators_may_act)
     ck_assert_uint_eq(pause_as(&show, 65001, 65532), 200); /* of the operators' group */
     show_close(&show);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- a quorum process in trouble */
 
-START_TEST(silence_ends_in_words)
+TEST(silence_ends_in_words)
 {
     struct show show;
     show_open(&show);
@@ -564,9 +552,8 @@ START_TEST(silence_ends_in_words)
     expect_local(waiting, " 503 ", "the quorum process does not answer");
     show_close(&show);
 }
-END_TEST
 
-START_TEST(it_ends_well_whatever_comes_meanwhile)
+TEST(it_ends_well_whatever_comes_meanwhile, .rows = 5)
 {
     enum { ASKING = 8 };
     struct show show;
@@ -581,9 +568,8 @@ START_TEST(it_ends_well_whatever_comes_meanwhile)
     for (int i = 0; i < 2 * ASKING; i++)
         close(fds[i]);
 }
-END_TEST
 
-START_TEST(refusals_and_losses_are_told)
+TEST(refusals_and_losses_are_told)
 {
     struct show show;
     show_open(&show);
@@ -609,11 +595,10 @@ START_TEST(refusals_and_losses_are_told)
     expect(&show, "/api/v1/pause", "{}", 200, "paused");
     show_close(&show);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- consistent reads */
 
-START_TEST(consistent_reads_miss_nothing)
+TEST(consistent_reads_miss_nothing)
 {
     struct show show;
     show_open(&show);
@@ -627,9 +612,8 @@ START_TEST(consistent_reads_miss_nothing)
     expect(&show, "/api/v1/status?consistent=1", NULL, 200, "came behind");
     show_close(&show);
 }
-END_TEST
 
-START_TEST(only_the_state_is_read_consistently)
+TEST(only_the_state_is_read_consistently)
 {
     struct show show;
     show_open(&show);
@@ -642,9 +626,8 @@ START_TEST(only_the_state_is_read_consistently)
     expect(&show, "/nothing?consistent=1", NULL, 404, "not_found");
     show_close(&show);
 }
-END_TEST
 
-START_TEST(what_cannot_be_confirmed_is_not_shown)
+TEST(what_cannot_be_confirmed_is_not_shown)
 {
     struct show show;
     show_open(&show);
@@ -665,9 +648,8 @@ START_TEST(what_cannot_be_confirmed_is_not_shown)
     expect(&show, "/api/v1/status?consistent=1", NULL, 200, "\"services\"");
     show_close(&show);
 }
-END_TEST
 
-START_TEST(only_so_many_reads_wait)
+TEST(only_so_many_reads_wait)
 {
     enum { TAKEN = 64 };
     struct show show;
@@ -687,7 +669,6 @@ START_TEST(only_so_many_reads_wait)
     await(&show, "/readyz", "leading");
     show_close(&show);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- the stream */
 
@@ -717,7 +698,7 @@ static bool on_event(void *data, const char *id, const char *event, const char *
 }
 
 /* Who looks at a page hears of what changes on it, row by row. */
-START_TEST(changes_are_pushed)
+TEST(changes_are_pushed)
 {
     struct show show;
     struct followed f = {.show = &show};
@@ -734,9 +715,8 @@ START_TEST(changes_are_pushed)
     await(&show, "/metrics", "ephor_http_sse_clients");
     show_close(&show);
 }
-END_TEST
 
-START_TEST(pages_come_in_the_format_that_is_asked_for)
+TEST(pages_come_in_the_format_that_is_asked_for)
 {
     static const struct {
         const char *path, *text;
@@ -762,7 +742,6 @@ START_TEST(pages_come_in_the_format_that_is_asked_for)
         await(&show, cases[i].path, cases[i].text);
     show_close(&show);
 }
-END_TEST
 
 static bool on_line(void *data, const char *id, const char *event, const char *text)
 {
@@ -774,7 +753,7 @@ static bool on_line(void *data, const char *id, const char *event, const char *t
     return f->lines < 4;
 }
 
-START_TEST(a_follower_goes_on_where_it_was)
+TEST(a_follower_goes_on_where_it_was)
 {
     struct show show;
     struct followed f = {.show = &show};
@@ -784,43 +763,4 @@ START_TEST(a_follower_goes_on_where_it_was)
     ck_assert_int_eq(api_stream(&server, "/events?topic=journal", "2-99", on_line, &f, &e), ERR_OK);
     ck_assert_int_eq(f.patches, 0);
     show_close(&show);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("status");
-    TCase *tcase = tcase_create("status");
-    tcase_set_timeout(tcase, 40);
-    tcase_add_test(tcase, everything_can_be_read);
-    tcase_add_test(tcase, a_request_waits_for_what_is_newer);
-    tcase_add_test(tcase, passive_results_wait_for_the_first_policy);
-    tcase_add_test(tcase, pages_carry_their_headers);
-    tcase_add_test(tcase, pages_come_in_the_format_that_is_asked_for);
-    tcase_add_test(tcase, the_status_can_be_about_one_thing);
-    tcase_add_test(tcase, forecasts_are_for_local_people);
-    tcase_add_test(tcase, policies_are_shown_and_asked_for);
-    tcase_add_test(tcase, what_happens_is_seen);
-    tcase_add_test(tcase, requests_are_answered_by_the_core);
-    tcase_add_test(tcase, bad_bodies_are_refused_in_words);
-    tcase_add_test(tcase, changes_are_not_taken_from_the_network);
-    if (getuid() == 0)
-        tcase_add_test(tcase, only_operators_may_act);
-    else
-        puts("SKIPPED: only_operators_may_act needs root");
-    tcase_add_test(tcase, silence_ends_in_words);
-    tcase_add_loop_test(tcase, it_ends_well_whatever_comes_meanwhile, 0, 5);
-    tcase_add_test(tcase, refusals_and_losses_are_told);
-    tcase_add_test(tcase, consistent_reads_miss_nothing);
-    tcase_add_test(tcase, only_the_state_is_read_consistently);
-    tcase_add_test(tcase, what_cannot_be_confirmed_is_not_shown);
-    tcase_add_test(tcase, only_so_many_reads_wait);
-    tcase_add_test(tcase, changes_are_pushed);
-    tcase_add_test(tcase, a_follower_goes_on_where_it_was);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,13 +1,14 @@
 /* The store on real files: what is written is found again, a failed round leaves nothing behind. */
 #include "orchestrator/consensus/store/store_file.h"
 #include "orchestrator/core/core.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/store_fixture.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/wait.h>
 
-START_TEST(creates_and_finds_again)
+TEST(creates_and_finds_again)
 {
     struct stat st;
     umask(0); /* the modes must not depend on it */
@@ -30,9 +31,8 @@ START_TEST(creates_and_finds_again)
     store_close(after);
     store_close(store);
 }
-END_TEST
 
-START_TEST(keeps_hard_state)
+TEST(keeps_hard_state)
 {
     struct store *store = open_in(dir);
     ck_assert_int_eq(write_it(store, &(struct store_write){.term = 5, .voted_for = 2}), 0);
@@ -42,9 +42,8 @@ START_TEST(keeps_hard_state)
     store_close(after);
     store_close(store);
 }
-END_TEST
 
-START_TEST(takes_empty_and_large_entries)
+TEST(takes_empty_and_large_entries)
 {
     size_t size = 5 << 20;
     char *bytes = calloc(1, size);
@@ -62,9 +61,8 @@ START_TEST(takes_empty_and_large_entries)
     store_close(store);
     free(bytes);
 }
-END_TEST
 
-START_TEST(truncates_a_suffix)
+TEST(truncates_a_suffix)
 {
     uint64_t term = 0;
     struct store *store = open_in(dir);
@@ -88,9 +86,8 @@ START_TEST(truncates_a_suffix)
     ck_assert_uint_eq(store_state(store)->last_term, 0);
     store_close(store);
 }
-END_TEST
 
-START_TEST(keeps_a_snapshot_and_compacts)
+TEST(keeps_a_snapshot_and_compacts)
 {
     struct store_snapshot given = {.index = 15, .term = 4, .bytes = "the state", .size = 9};
     struct store_snapshot found;
@@ -120,9 +117,8 @@ START_TEST(keeps_a_snapshot_and_compacts)
     expect_log(store, 21, 22);
     store_close(store);
 }
-END_TEST
 
-START_TEST(installs_a_snapshot_in_place_of_the_log)
+TEST(installs_a_snapshot_in_place_of_the_log)
 {
     struct store_snapshot given = {.index = 100, .term = 6, .bytes = "far on", .size = 6};
     fill_and_close();
@@ -136,9 +132,8 @@ START_TEST(installs_a_snapshot_in_place_of_the_log)
     store_close(after);
     store_close(store);
 }
-END_TEST
 
-START_TEST(begins_anew_after_a_creation_that_did_not_end)
+TEST(begins_anew_after_a_creation_that_did_not_end)
 {
     FILE *file = fopen(file_in(dir, "log.db.new"), "w");
     fputs("half a file", file);
@@ -146,7 +141,6 @@ START_TEST(begins_anew_after_a_creation_that_did_not_end)
     store_close(open_in(dir));
     ck_assert_int_ne(access(file_in(dir, "log.db.new"), F_OK), 0);
 }
-END_TEST
 
 static int64_t format_after(uint32_t format)
 {
@@ -163,7 +157,7 @@ static int64_t format_after(uint32_t format)
     return stored;
 }
 
-START_TEST(the_format_rises_with_the_decision_rules)
+TEST(the_format_rises_with_the_decision_rules)
 {
     ck_assert_int_eq(format_after(1), 1); /* the first release can still be installed */
     ck_assert_int_eq(format_after(2), 2);
@@ -172,26 +166,23 @@ START_TEST(the_format_rises_with_the_decision_rules)
     ck_assert_msg(1 + core_rules_max - core_rules_first == STORE_FORMAT,
                   "new rules need a new format");
 }
-END_TEST
 
-START_TEST(refuses_a_newer_format)
+TEST(refuses_a_newer_format)
 {
     fill_and_close();
     change_file("UPDATE meta SET value = 99 WHERE name = 'format'; DROP TABLE journal");
     expect_refusal(dir, ERR_UNSUPPORTED, "format 99, written by a newer version", "/log.db");
 }
-END_TEST
 
-START_TEST(refuses_the_directory_of_another_controller)
+TEST(refuses_the_directory_of_another_controller)
 {
     struct store *store = NULL;
     fill_and_close();
     ck_assert_int_eq(store_open(dir, 8, false, &store, &e), ERR_INVALID);
     ck_assert_ptr_nonnull(strstr(e.text, "belongs to controller 7, this is controller 8"));
 }
-END_TEST
 
-START_TEST(is_locked_for_life)
+TEST(is_locked_for_life)
 {
     char pid[32];
     snprintf(pid, sizeof(pid), "by process %d", (int)getpid());
@@ -200,13 +191,11 @@ START_TEST(is_locked_for_life)
     store_close(store);
     store_close(open_in(dir));
 }
-END_TEST
 
-START_TEST(refuses_a_directory_that_is_not_there)
+TEST(refuses_a_directory_that_is_not_there)
 {
     expect_refusal(P_tmpdir "/ephor-there-is-none", ERR_NOT_FOUND, "no directory", "0750");
 }
-END_TEST
 
 static void expect_denied_as_nobody(const char *part)
 {
@@ -227,7 +216,7 @@ static void expect_denied_as_nobody(const char *part)
     ck_assert_int_eq(status, 0);
 }
 
-START_TEST(refuses_what_it_may_not_write)
+TEST(refuses_what_it_may_not_write)
 {
     ck_assert_int_eq(chmod(dir, 0555), 0);
     expect_denied_as_nobody("/LOCK");
@@ -237,7 +226,6 @@ START_TEST(refuses_what_it_may_not_write)
     ck_assert_int_eq(chmod(file_in(dir, "log.db"), 0444), 0);
     expect_denied_as_nobody("is read-only");
 }
-END_TEST
 
 static void on_row(void *data, const struct journal_row *row)
 {
@@ -247,7 +235,7 @@ static void on_row(void *data, const struct journal_row *row)
              row->event, row->object, row->text);
 }
 
-START_TEST(keeps_the_journal)
+TEST(keeps_the_journal)
 {
     char text[1024] = "";
     struct journal_row rows[3] = {{3, 0, 1, 99, 2, 0, "a", "web", "one"},
@@ -264,7 +252,6 @@ START_TEST(keeps_the_journal)
     ck_assert_str_eq(text, "3.1 b web two;4.0 c web three;");
     store_close(store);
 }
-END_TEST
 
 static void on_row_count(void *data, const struct journal_row *row)
 {
@@ -273,7 +260,7 @@ static void on_row_count(void *data, const struct journal_row *row)
         seen[1] = row->index;
 }
 
-START_TEST(trims_the_journal)
+TEST(trims_the_journal)
 {
     enum { PART = 1000 };
     static struct journal_row rows[PART];
@@ -295,9 +282,8 @@ START_TEST(trims_the_journal)
     ck_assert_uint_eq(seen[1], 2 * PART);
     store_close(store);
 }
-END_TEST
 
-START_TEST(rolls_back_what_cannot_be_written)
+TEST(rolls_back_what_cannot_be_written, .rows = 2)
 {
     static const enum disk_fault faults[] = {DISK_WRITE_EIO, DISK_WRITE_ENOSPC};
     static const int errs[] = {ERR_IO, ERR_NO_SPACE};
@@ -319,9 +305,8 @@ START_TEST(rolls_back_what_cannot_be_written)
     expect_log(store, 1, 12);
     store_close(store);
 }
-END_TEST
 
-START_TEST(settles_a_failed_sync)
+TEST(settles_a_failed_sync)
 {
     struct store *store = open_in(dir);
     append(store, 1, 10, 3);
@@ -333,9 +318,8 @@ START_TEST(settles_a_failed_sync)
     store_close(after);
     store_close(store);
 }
-END_TEST
 
-START_TEST(says_when_the_outcome_is_unknown)
+TEST(says_when_the_outcome_is_unknown)
 {
     bool is_unknown = false;
     struct store_entry entry = {
@@ -358,42 +342,11 @@ START_TEST(says_when_the_outcome_is_unknown)
     store_close(after);
     store_close(store);
 }
-END_TEST
 
-static Suite *store_suite(void)
-{
-    Suite *suite = suite_create("store");
-    TCase *tc = tcase_create("store");
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_add_test(tc, creates_and_finds_again);
-    tcase_add_test(tc, keeps_hard_state);
-    tcase_add_test(tc, takes_empty_and_large_entries);
-    tcase_add_test(tc, truncates_a_suffix);
-    tcase_add_test(tc, keeps_a_snapshot_and_compacts);
-    tcase_add_test(tc, installs_a_snapshot_in_place_of_the_log);
-    tcase_add_test(tc, begins_anew_after_a_creation_that_did_not_end);
-    tcase_add_test(tc, the_format_rises_with_the_decision_rules);
-    tcase_add_test(tc, refuses_a_newer_format);
-    tcase_add_test(tc, refuses_the_directory_of_another_controller);
-    tcase_add_test(tc, is_locked_for_life);
-    tcase_add_test(tc, refuses_a_directory_that_is_not_there);
-    tcase_add_test(tc, refuses_what_it_may_not_write);
-    tcase_add_test(tc, keeps_the_journal);
-    tcase_add_test(tc, trims_the_journal);
-    tcase_add_loop_test(tc, rolls_back_what_cannot_be_written, 0, 2);
-    tcase_add_test(tc, settles_a_failed_sync);
-    tcase_add_test(tc, says_when_the_outcome_is_unknown);
-    suite_add_tcase(suite, tc);
-    return suite;
-}
-
-int main(void)
+static bool prepare_suite(void)
 {
     umask(077);
-    SRunner *runner = srunner_create(store_suite());
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return true;
 }
+
+SUITE(.prepare = prepare_suite, .setup = set_up, .teardown = tear_down);

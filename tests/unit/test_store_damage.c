@@ -1,9 +1,10 @@
 /* What the store finds damaged is named, and what a crash leaves behind is not called damage. */
+#include "tests/harness/harness.h"
 #include "tests/unit/store_fixture.h"
 
 #include <fcntl.h>
 
-START_TEST(names_damage)
+TEST(names_damage, .rows = 18)
 {
     static const struct {
         const char *sql;
@@ -41,9 +42,8 @@ START_TEST(names_damage)
     /* Said again: nothing was repaired. */
     expect_refusal(dir, ERR_CORRUPT, cases[_i].said, "/log.db");
 }
-END_TEST
 
-START_TEST(names_a_flipped_bit_on_disk)
+TEST(names_a_flipped_bit_on_disk)
 {
     char byte = 0;
     static char bytes[1 << 20];
@@ -57,9 +57,8 @@ START_TEST(names_a_flipped_bit_on_disk)
     close(fd);
     expect_refusal(dir, ERR_CORRUPT, "entry 13 in", "nothing was changed");
 }
-END_TEST
 
-START_TEST(finds_damage_that_comes_later)
+TEST(finds_damage_that_comes_later)
 {
     uint64_t next = 1;
     fill_and_close();
@@ -70,9 +69,8 @@ START_TEST(finds_damage_that_comes_later)
     ck_assert_ptr_nonnull(strstr(e.text, "entry 6 in"));
     store_close(store);
 }
-END_TEST
 
-START_TEST(misses_the_end_of_the_log)
+TEST(misses_the_end_of_the_log)
 {
     uint64_t next = 1;
     fill_and_close();
@@ -84,9 +82,8 @@ START_TEST(misses_the_end_of_the_log)
     ck_assert_ptr_nonnull(strstr(e.text, "entry 19 is missing"));
     store_close(store);
 }
-END_TEST
 
-START_TEST(does_not_go_on_behind_damage)
+TEST(does_not_go_on_behind_damage)
 {
     struct store_write write = {.truncate_from = 7, .term = 8};
     fill_and_close();
@@ -103,10 +100,9 @@ START_TEST(does_not_go_on_behind_damage)
     expect_log(store, 1, 5);
     store_close(store);
 }
-END_TEST
 
 /* The log ends there after the same round. */
-START_TEST(mends_the_entry_before_what_it_drops)
+TEST(mends_the_entry_before_what_it_drops)
 {
     struct store_entry entry = {
         .index = 6, .term = 3, .kind = STORE_KIND_DATA, .bytes = "entry 6", .size = 7};
@@ -121,9 +117,8 @@ START_TEST(mends_the_entry_before_what_it_drops)
     expect_log(store, 1, 6);
     store_close(store);
 }
-END_TEST
 
-START_TEST(refuses_a_truncated_file)
+TEST(refuses_a_truncated_file)
 {
     struct stat st;
     fill_and_close();
@@ -135,9 +130,8 @@ START_TEST(refuses_a_truncated_file)
     ck_assert_int_eq(truncate(file_in(dir, "log.db"), 0), 0);
     expect_refusal(dir, ERR_CORRUPT, "is empty", "/log.db");
 }
-END_TEST
 
-START_TEST(refuses_a_broken_structure)
+TEST(refuses_a_broken_structure)
 {
     enum { FREE_PAGES_AT = 36 }; /* in the header of an SQLite file, big-endian */
     static const unsigned char wrong[4] = {0, 0, 0, 9};
@@ -147,9 +141,8 @@ START_TEST(refuses_a_broken_structure)
     close(fd);
     expect_refusal(dir, ERR_CORRUPT, "/log.db is damaged", "nothing was changed");
 }
-END_TEST
 
-START_TEST(refuses_a_write_ahead_log_without_its_file)
+TEST(refuses_a_write_ahead_log_without_its_file)
 {
     struct store *store = open_in(dir);
     append(store, 1, 10, 3);
@@ -158,9 +151,8 @@ START_TEST(refuses_a_write_ahead_log_without_its_file)
     expect_refusal(copy, ERR_CORRUPT, "log.db is missing", "log.db-wal");
     store_close(store);
 }
-END_TEST
 
-START_TEST(refuses_what_is_no_database)
+TEST(refuses_what_is_no_database)
 {
     FILE *file = fopen(file_in(dir, "log.db"), "w");
     for (int i = 0; i < 1000; i++)
@@ -168,7 +160,6 @@ START_TEST(refuses_what_is_no_database)
     fclose(file);
     expect_refusal(dir, ERR_CORRUPT, "log.db", "damaged");
 }
-END_TEST
 
 /* ---- repair */
 
@@ -202,7 +193,7 @@ static void repair_refuses(const char *part)
 
 static const char damage_17[] = "UPDATE log SET bytes = CAST('entrY 17' AS BLOB) WHERE idx = 17";
 
-START_TEST(does_without_damaged_entries)
+TEST(does_without_damaged_entries)
 {
     fill_with_others();
     change_file(damage_17);
@@ -230,9 +221,8 @@ START_TEST(does_without_damaged_entries)
     store_close(store);
     ck_assert_int_eq(access(file_in(dir, "log.db.damaged"), F_OK), 0);
 }
-END_TEST
 
-START_TEST(a_newer_term_replaces_what_was_lost)
+TEST(a_newer_term_replaces_what_was_lost)
 {
     fill_with_others();
     change_file(damage_17);
@@ -242,9 +232,8 @@ START_TEST(a_newer_term_replaces_what_was_lost)
     ck_assert_uint_eq(store_state(store)->lost_index, 0);
     store_close(store);
 }
-END_TEST
 
-START_TEST(does_without_a_damaged_snapshot)
+TEST(does_without_a_damaged_snapshot)
 {
     fill_with_others();
     change_file("UPDATE snapshot SET bytes = CAST('thE state' AS BLOB)");
@@ -257,10 +246,9 @@ START_TEST(does_without_a_damaged_snapshot)
     ck_assert(store_state(store)->joins); /* it founds no cluster of its own */
     store_close(store);
 }
-END_TEST
 
 /* Also where there is nobody else. */
-START_TEST(does_without_what_the_snapshot_has)
+TEST(does_without_what_the_snapshot_has)
 {
     fill_and_close();
     struct store *store = open_in(dir);
@@ -273,9 +261,8 @@ START_TEST(does_without_what_the_snapshot_has)
     ck_assert_uint_eq(store_state(store)->lost_index, 0);
     store_close(store);
 }
-END_TEST
 
-START_TEST(remembers_the_greater_of_two_losses)
+TEST(remembers_the_greater_of_two_losses)
 {
     fill_with_others();
     change_file(damage_17);
@@ -287,9 +274,8 @@ START_TEST(remembers_the_greater_of_two_losses)
     ck_assert_uint_eq(store_state(store)->lost_index, 20);
     store_close(store);
 }
-END_TEST
 
-START_TEST(repairs_nothing_that_it_does_not_understand)
+TEST(repairs_nothing_that_it_does_not_understand, .rows = 4)
 {
     static const struct {
         const char *sql;
@@ -306,16 +292,14 @@ START_TEST(repairs_nothing_that_it_does_not_understand)
     change_file(cases[_i].sql);
     repair_refuses(cases[_i].said);
 }
-END_TEST
 
-START_TEST(repairs_nothing_that_others_do_not_have)
+TEST(repairs_nothing_that_others_do_not_have)
 {
     fill_and_close();
     change_file(damage_17);
     repair_refuses("no other controller has");
     expect_refusal(dir, ERR_CORRUPT, "entry 17 in", "nothing was changed");
 }
-END_TEST
 
 /* ---- the write-ahead log */
 
@@ -370,7 +354,7 @@ static void expect_opens_with(uint64_t last)
     store_close(store);
 }
 
-START_TEST(has_a_write_ahead_log_of_full_size)
+TEST(has_a_write_ahead_log_of_full_size)
 {
     struct stat before, after;
     struct store *store = open_in(dir);
@@ -382,16 +366,14 @@ START_TEST(has_a_write_ahead_log_of_full_size)
     ck_assert_int_eq(before.st_size, after.st_size);
     store_close(store);
 }
-END_TEST
 
-START_TEST(opens_what_a_crash_left)
+TEST(opens_what_a_crash_left)
 {
     crash_after_commits();
     expect_opens_with(COMMITS);
 }
-END_TEST
 
-START_TEST(names_damage_before_durable_commits)
+TEST(names_damage_before_durable_commits, .rows = 12)
 {
     static const struct {
         off_t offset; /* in the frame */
@@ -427,9 +409,8 @@ START_TEST(names_damage_before_durable_commits)
             expect_refusal(copy, ERR_CORRUPT, said, "nothing was changed");
     }
 }
-END_TEST
 
-START_TEST(names_a_damaged_beginning)
+TEST(names_a_damaged_beginning)
 {
     static const char zeros[WAL_HEADER];
     for (off_t at = 0; at < WAL_HEADER; at++) {
@@ -443,9 +424,8 @@ START_TEST(names_a_damaged_beginning)
     change_wal(0, zeros, sizeof(zeros));
     expect_refusal(copy, ERR_CORRUPT, "the beginning of", "nothing was changed");
 }
-END_TEST
 
-START_TEST(takes_a_torn_last_commit_for_what_it_is)
+TEST(takes_a_torn_last_commit_for_what_it_is)
 {
     for (int size = 0; size < FRAME; size += 411) {
         int frames = crash_after_commits();
@@ -456,10 +436,9 @@ START_TEST(takes_a_torn_last_commit_for_what_it_is)
     flip_wal(frame_at(frames - 1) + 1000);
     expect_opens_with(COMMITS - 1);
 }
-END_TEST
 
 /* Commits that failed, each time at a disk's error, and a smaller one after them that did not. */
-START_TEST(takes_what_failed_commits_left_for_what_it_is)
+TEST(takes_what_failed_commits_left_for_what_it_is)
 {
     int frames = crash_after_commits();
     for (int number = frames - 4; number < frames; number++)
@@ -469,47 +448,11 @@ START_TEST(takes_what_failed_commits_left_for_what_it_is)
     ck_assert_uint_lt(store_state(store)->last_index, COMMITS);
     store_close(store);
 }
-END_TEST
 
-static Suite *store_damage_suite(void)
-{
-    Suite *suite = suite_create("store_damage");
-    TCase *tc = tcase_create("store_damage");
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_add_loop_test(tc, names_damage, 0, 18);
-    tcase_add_test(tc, names_a_flipped_bit_on_disk);
-    tcase_add_test(tc, finds_damage_that_comes_later);
-    tcase_add_test(tc, misses_the_end_of_the_log);
-    tcase_add_test(tc, does_not_go_on_behind_damage);
-    tcase_add_test(tc, mends_the_entry_before_what_it_drops);
-    tcase_add_test(tc, refuses_a_truncated_file);
-    tcase_add_test(tc, refuses_a_broken_structure);
-    tcase_add_test(tc, refuses_a_write_ahead_log_without_its_file);
-    tcase_add_test(tc, refuses_what_is_no_database);
-    tcase_add_test(tc, does_without_damaged_entries);
-    tcase_add_test(tc, a_newer_term_replaces_what_was_lost);
-    tcase_add_test(tc, does_without_a_damaged_snapshot);
-    tcase_add_test(tc, does_without_what_the_snapshot_has);
-    tcase_add_test(tc, remembers_the_greater_of_two_losses);
-    tcase_add_loop_test(tc, repairs_nothing_that_it_does_not_understand, 0, 4);
-    tcase_add_test(tc, repairs_nothing_that_others_do_not_have);
-    tcase_add_test(tc, has_a_write_ahead_log_of_full_size);
-    tcase_add_test(tc, opens_what_a_crash_left);
-    tcase_add_loop_test(tc, names_damage_before_durable_commits, 0, 12);
-    tcase_add_test(tc, names_a_damaged_beginning);
-    tcase_add_test(tc, takes_a_torn_last_commit_for_what_it_is);
-    tcase_add_test(tc, takes_what_failed_commits_left_for_what_it_is);
-    suite_add_tcase(suite, tc);
-    return suite;
-}
-
-int main(void)
+static bool prepare_suite(void)
 {
     umask(077);
-    SRunner *runner = srunner_create(store_damage_suite());
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return true;
 }
+
+SUITE(.prepare = prepare_suite, .setup = set_up, .teardown = tear_down);

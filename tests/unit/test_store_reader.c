@@ -3,6 +3,7 @@
 #include "tests/unit/store_fixture.h"
 
 #include "orchestrator/consensus/store/store_reader.h"
+#include "tests/harness/harness.h"
 
 static struct store_reader *reader;
 static uint64_t next_index;
@@ -49,7 +50,7 @@ static void cut_off(struct store *store, uint64_t index, uint64_t compact_to)
         write_it(store, &(struct store_write){.snapshot = &snapshot, .compact_to = compact_to}), 0);
 }
 
-START_TEST(a_log_from_its_beginning)
+TEST(a_log_from_its_beginning)
 {
     fill_and_close();
     open_reader();
@@ -58,9 +59,8 @@ START_TEST(a_log_from_its_beginning)
     expect_end();
     store_reader_close(reader);
 }
-END_TEST
 
-START_TEST(a_log_behind_its_snapshot)
+TEST(a_log_behind_its_snapshot)
 {
     struct store *store = open_in(dir);
     append(store, 1, 20, 3);
@@ -73,10 +73,9 @@ START_TEST(a_log_behind_its_snapshot)
     expect_end();
     store_reader_close(reader);
 }
-END_TEST
 
 /* However long the reader takes, the controller can take back its write-ahead log. */
-START_TEST(nothing_is_locked_meanwhile)
+TEST(nothing_is_locked_meanwhile)
 {
     sqlite3 *db;
     int kept = -1, copied = -1;
@@ -94,9 +93,8 @@ START_TEST(nothing_is_locked_meanwhile)
     store_reader_close(reader);
     store_close(store);
 }
-END_TEST
 
-START_TEST(what_was_dropped_meanwhile_is_missed)
+TEST(what_was_dropped_meanwhile_is_missed)
 {
     struct store *store = open_in(dir);
     append(store, 1, 500, 3);
@@ -109,14 +107,13 @@ START_TEST(what_was_dropped_meanwhile_is_missed)
     store_reader_close(reader);
     store_close(store);
 }
-END_TEST
 
 static void on_row(void *data, const struct journal_row *row)
 {
     snprintf(data, 64, "%u %s %s: %s", row->line, row->event, row->object, row->text);
 }
 
-START_TEST(what_the_journal_tells_of_an_entry)
+TEST(what_the_journal_tells_of_an_entry)
 {
     char text[64] = "";
     struct journal_row rows[] = {{.index = 1, .event = "a", .object = "b", .text = "c"},
@@ -130,9 +127,8 @@ START_TEST(what_the_journal_tells_of_an_entry)
     ck_assert_str_eq(text, "1 d e: f");
     store_reader_close(reader);
 }
-END_TEST
 
-START_TEST(damage_and_other_files)
+TEST(damage_and_other_files)
 {
     FILE *file = fopen(file_in(dir, "LOCK"), "w");
     ck_assert_int_ge(fputs("This is a text of some length, and not a log at all.\n", file), 0);
@@ -148,23 +144,5 @@ START_TEST(damage_and_other_files)
     change_file("UPDATE meta SET value = 99 WHERE name = 'format'");
     expect_no_log("log.db", ERR_UNSUPPORTED, "newer version");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("store_reader");
-    TCase *tc = tcase_create("reader");
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_add_test(tc, a_log_from_its_beginning);
-    tcase_add_test(tc, a_log_behind_its_snapshot);
-    tcase_add_test(tc, nothing_is_locked_meanwhile);
-    tcase_add_test(tc, what_was_dropped_meanwhile_is_missed);
-    tcase_add_test(tc, what_the_journal_tells_of_an_entry);
-    tcase_add_test(tc, damage_and_other_files);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

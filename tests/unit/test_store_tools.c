@@ -3,8 +3,8 @@
 
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/raft/raft.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <fcntl.h>
 #include <ftw.h>
 #include <sqlite3.h>
@@ -84,7 +84,7 @@ static void on_entry(void *data, const struct store_entry *entry)
     seen++;
 }
 
-START_TEST(looks_beside_a_running_controller)
+TEST(looks_beside_a_running_controller)
 {
     struct store *store;
     uint32_t owner;
@@ -97,9 +97,8 @@ START_TEST(looks_beside_a_running_controller)
     store_close(store);
     ck_assert_int_eq(store_look(other, 2, on_entry, NULL, &e), ERR_NOT_FOUND);
 }
-END_TEST
 
-START_TEST(a_copy_is_whole_and_counts_as_new)
+TEST(a_copy_is_whole_and_counts_as_new)
 {
     struct store *store;
     ck_assert_int_eq(store_open(dir, 1, false, &store, &e), 0);
@@ -120,10 +119,9 @@ START_TEST(a_copy_is_whole_and_counts_as_new)
     ck_assert_int_eq(store_open(other, 1, false, &store, &e), 0); /* with a checksum again */
     store_close(store);
 }
-END_TEST
 
 /* What was written after the copy was made must not come back by what is left of the old log. */
-START_TEST(a_copy_is_not_put_beside_a_stale_write_ahead_log)
+TEST(a_copy_is_not_put_beside_a_stale_write_ahead_log)
 {
     struct store *store;
     struct store_entry more = {.index = 4, .term = 6, .kind = RAFT_ENTRY_DATA};
@@ -145,7 +143,6 @@ START_TEST(a_copy_is_not_put_beside_a_stale_write_ahead_log)
     ck_assert_uint_eq(store_state(store)->last_index, 3);
     store_close(store);
 }
-END_TEST
 
 static void check_owner(const char *name, uid_t owner)
 {
@@ -157,7 +154,7 @@ static void check_owner(const char *name, uid_t owner)
 }
 
 /* Only root can see this fail. */
-START_TEST(what_root_restores_is_the_daemons)
+TEST(what_root_restores_is_the_daemons)
 {
     uid_t owner = geteuid() == 0 ? 64102 : geteuid();
     ck_assert_int_eq(chown(other, owner, (gid_t)-1), 0);
@@ -166,10 +163,9 @@ START_TEST(what_root_restores_is_the_daemons)
     check_owner("LOCK", owner);
     check_owner("log.db", owner);
 }
-END_TEST
 
 /* A copy with a flipped bit is refused, and nothing is put in place. */
-START_TEST(a_damaged_copy_is_refused)
+TEST(a_damaged_copy_is_refused)
 {
     ck_assert_int_eq(store_backup(dir, copy, &e), 0);
     int fd = open(copy, O_RDWR);
@@ -185,9 +181,8 @@ START_TEST(a_damaged_copy_is_refused)
     uint32_t owner;
     ck_assert_int_eq(store_owner(other, &owner, &e), ERR_NOT_FOUND);
 }
-END_TEST
 
-START_TEST(a_lost_majority_is_left_behind)
+TEST(a_lost_majority_is_left_behind)
 {
     Ephor__Membership *before;
     struct store *store;
@@ -209,10 +204,9 @@ START_TEST(a_lost_majority_is_left_behind)
     ck_assert_uint_eq(before->next_id, 4);
     ephor__membership__free_unpacked(before, NULL);
 }
-END_TEST
 
 /* What is being repaired from others is no copy to keep; but it may have to go on alone. */
-START_TEST(a_log_in_repair_is_not_copied)
+TEST(a_log_in_repair_is_not_copied)
 {
     Ephor__Membership *before;
     struct store *store;
@@ -241,9 +235,8 @@ START_TEST(a_log_in_repair_is_not_copied)
     ck_assert_uint_eq(store_state(store)->voters, 1);
     store_close(store);
 }
-END_TEST
 
-START_TEST(who_never_was_let_in_has_nothing_to_recover)
+TEST(who_never_was_let_in_has_nothing_to_recover)
 {
     Ephor__Membership *before;
     struct store *store;
@@ -252,25 +245,5 @@ START_TEST(who_never_was_let_in_has_nothing_to_recover)
     ck_assert_int_eq(store_recover(other, "root", 1, &before, &e), ERR_INVALID);
     ck_assert_ptr_nonnull(strstr(e.text, "nothing to recover"));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("store_tools");
-    TCase *tc = tcase_create("tools");
-    tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_add_test(tc, looks_beside_a_running_controller);
-    tcase_add_test(tc, a_copy_is_whole_and_counts_as_new);
-    tcase_add_test(tc, a_copy_is_not_put_beside_a_stale_write_ahead_log);
-    tcase_add_test(tc, what_root_restores_is_the_daemons);
-    tcase_add_test(tc, a_damaged_copy_is_refused);
-    tcase_add_test(tc, a_lost_majority_is_left_behind);
-    tcase_add_test(tc, a_log_in_repair_is_not_copied);
-    tcase_add_test(tc, who_never_was_let_in_has_nothing_to_recover);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

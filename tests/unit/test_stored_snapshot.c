@@ -1,8 +1,8 @@
 /* Snapshots as they stand in the file: plain, packed, of the first format, and damaged. */
 #include "orchestrator/consensus/store/stored_snapshot.h"
 #include "orchestrator/sys/http/gzip.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,7 +35,7 @@ static void check_opens(const void *bytes, size_t size, const unsigned char *sta
     stored_snapshot_close(&stored);
 }
 
-START_TEST(shrinks_and_is_the_same)
+TEST(shrinks_and_is_the_same)
 {
     unsigned char state[STATE_SIZE];
     size_t size, small_size, again;
@@ -49,9 +49,8 @@ START_TEST(shrinks_and_is_the_same)
     free(small);
     free(packed);
 }
-END_TEST
 
-START_TEST(stays_as_it_is_where_nothing_is_won)
+TEST(stays_as_it_is_where_nothing_is_won)
 {
     Ephor__Membership m = EPHOR__MEMBERSHIP__INIT;
     size_t size, small_size;
@@ -60,10 +59,9 @@ START_TEST(stays_as_it_is_where_nothing_is_won)
     ck_assert_ptr_null(stored_snapshot_shrink("state", 5, &small_size)); /* the first format */
     free(packed);
 }
-END_TEST
 
 /* Wherever a byte is another one: refused, or what was packed is still the same. */
-START_TEST(damage_is_found)
+TEST(damage_is_found)
 {
     unsigned char state[STATE_SIZE];
     size_t size, small_size, refused = 0;
@@ -85,10 +83,9 @@ START_TEST(damage_is_found)
     free(small);
     free(packed);
 }
-END_TEST
 
 /* What claims to become more than it can takes no memory. */
-START_TEST(sizes_that_cannot_be_are_refused)
+TEST(sizes_that_cannot_be_are_refused)
 {
     struct buf packed;
     size_t size;
@@ -98,21 +95,4 @@ START_TEST(sizes_that_cannot_be_are_refused)
     ck_assert_ptr_null(gzip_unpack(packed.data, packed.size, &size));
     ck_assert_ptr_null(gzip_unpack(packed.data, 3, &size));
     buf_close(&packed);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("stored snapshot");
-    TCase *tc = tcase_create("stored snapshot");
-    tcase_add_test(tc, shrinks_and_is_the_same);
-    tcase_add_test(tc, stays_as_it_is_where_nothing_is_won);
-    tcase_add_test(tc, damage_is_found);
-    tcase_add_test(tc, sizes_that_cannot_be_are_refused);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

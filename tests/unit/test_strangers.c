@@ -2,6 +2,7 @@
  * one, it is slow, it hangs, it refuses connections. Nobody is taken for somebody else, and people
  * are told who it is. */
 #include "checks/kinds.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/deadline.h"
 #include "tests/unit/proxy_fixture.h"
 #include "tests/unit/town_fixture.h"
@@ -167,7 +168,7 @@ static bool is_built(const char *kind)
     return kind[size] == '\0' || access(path, R_OK) == 0;
 }
 
-START_TEST(nobody_is_taken_for_somebody_else)
+TEST(nobody_is_taken_for_somebody_else)
 {
     static struct asked all[TOWN_SERVERS * KINDS];
     size_t count = 0;
@@ -188,9 +189,8 @@ START_TEST(nobody_is_taken_for_somebody_else)
     for (size_t i = 0; i < count; i++)
         judge(&all[i]);
 }
-END_TEST
 
-START_TEST(slow_servers)
+TEST(slow_servers)
 {
     static const struct {
         enum pace pace;
@@ -229,7 +229,6 @@ START_TEST(slow_servers)
                       o->state, o->reason, o->output);
     }
 }
-END_TEST
 
 /* Until the kernel has stopped it: it is no child of this process. */
 static void pause_server(pid_t pid)
@@ -247,7 +246,7 @@ static void pause_server(pid_t pid)
     }
 }
 
-START_TEST(they_hang_and_go)
+TEST(they_hang_and_go)
 {
     static const int victims[] = {TOWN_HTTP, TOWN_REDIS, TOWN_MEMCACHED, TOWN_SSH};
     enum { VICTIMS = sizeof(victims) / sizeof(victims[0]) };
@@ -268,24 +267,11 @@ START_TEST(they_hang_and_go)
     for (int i = 0; i < VICTIMS; i++)
         ASSERT_OBSERVED(&all[i].o, CRITICAL, "refused", "connection refused");
 }
-END_TEST
 
-int main(void)
+static bool prepare_suite(void)
 {
-    if (!town_is_complete())
-        return needs_status(0);
-    Suite *suite = suite_create("strangers");
-    TCase *tests = tcase_create("observations");
-    tcase_add_unchecked_fixture(tests, start_town, stop_town);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 120);
-    tcase_add_test(tests, nobody_is_taken_for_somebody_else);
-    tcase_add_test(tests, slow_servers);
-    tcase_add_test(tests, they_hang_and_go);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
+    return town_is_complete();
 }
+
+SUITE(.prepare = prepare_suite, .setup_once = start_town, .teardown_once = stop_town,
+      .setup = set_up, .teardown = tear_down);

@@ -1,7 +1,7 @@
 /* What the supervisor tells systemd. */
 #include "orchestrator/sys/process/notify.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +22,7 @@ static void await_rest(pid_t pid)
     } while (strstr(line, ") S ") == NULL && strstr(line, ") Z ") == NULL);
 }
 
-START_TEST(ready_is_not_lost_in_a_full_queue)
+TEST(ready_is_not_lost_in_a_full_queue)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     struct notify notify;
@@ -48,19 +48,4 @@ START_TEST(ready_is_not_lost_in_a_full_queue)
     waitpid(pid, NULL, 0);
     notify_close(&notify);
     close(fd);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("systemd");
-    TCase *tests = tcase_create("notifications");
-    tcase_set_timeout(tests, 20);
-    tcase_add_test(tests, ready_is_not_lost_in_a_full_queue);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

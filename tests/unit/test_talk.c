@@ -1,6 +1,7 @@
 /* Checks over TCP that say something, and over TLS: certificates that are not trusted, of another
  * name, about to end; and servers that speak no TLS. */
 #include "orchestrator/core/limits.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/server_fixture.h"
 
 static struct observe t;
@@ -56,7 +57,7 @@ static Ephor__Check check_of(char *type, char **params, size_t count)
     return check;
 }
 
-START_TEST(certificates)
+TEST(certificates)
 {
     char type[] = "tls", name[] = "tls_name=www.example", other[] = "tls_name=mail.example",
          port[8];
@@ -88,9 +89,8 @@ START_TEST(certificates)
     ASSERT_OBSERVED(observe(&t, &check), UNKNOWN, "unsupported", "no CA certificates in");
     server_stop(pid);
 }
-END_TEST
 
-START_TEST(the_stored_line_has_the_name_and_the_whole_date)
+TEST(the_stored_line_has_the_name_and_the_whole_date)
 {
     char type[] = "tls", port[8];
     Ephor__Check check = check_of(type, NULL, 0);
@@ -110,9 +110,8 @@ START_TEST(the_stored_line_has_the_name_and_the_whole_date)
     ck_assert_uint_lt(size, TEXT_SIZE);
     ck_assert_int_eq(o->output[size - 1], 'Z');
 }
-END_TEST
 
-START_TEST(thresholds_are_explained_with_units)
+TEST(thresholds_are_explained_with_units)
 {
     static const struct {
         double value;
@@ -133,9 +132,8 @@ START_TEST(thresholds_are_explained_with_units)
                                                 cases[i].unit, cases[i].range),
                          cases[i].text);
 }
-END_TEST
 
-START_TEST(it_speaks_tls_both_ways)
+TEST(it_speaks_tls_both_ways)
 {
     char type[] = "tcp", tls[] = "tls=yes", send[] = "send=GET / HTTP/1.0\r\n\r\n";
     char expect[] = "expect=HTTP/1.0 200 ok", wrong[] = "expect=HTTP/3", port[8];
@@ -151,7 +149,6 @@ START_TEST(it_speaks_tls_both_ways)
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "wrong", "'HTTP/3' was not received");
     server_stop(pid);
 }
-END_TEST
 
 static char *read_text(const char *path)
 {
@@ -163,7 +160,7 @@ static char *read_text(const char *path)
     return strdup(text);
 }
 
-START_TEST(a_server_wants_a_certificate)
+TEST(a_server_wants_a_certificate)
 {
     char type[] = "tcp", tls[] = "tls=yes", send[] = "send=GET / HTTP/1.0\r\n\r\n", port[8];
     char expect[] = "expect=HTTP/1.0 200 ok", own[] = "tls_cert=c", own_key[] = "tls_key=k";
@@ -189,9 +186,8 @@ START_TEST(a_server_wants_a_certificate)
     free(cert_text);
     free(key_text);
 }
-END_TEST
 
-START_TEST(what_a_server_says)
+TEST(what_a_server_says)
 {
     char type[] = "tcp", send[] = "send=QUIT\r\n", expect[] = "expect=bye";
     char *params[] = {send, expect};
@@ -207,9 +203,8 @@ START_TEST(what_a_server_says)
     ASSERT_OBSERVED(observe_said(&t, &check, "QUIT", "221 good\r\n", true), CRITICAL, "wrong",
                     "only '221 good' came, wanted 'bye'");
 }
-END_TEST
 
-START_TEST(no_tls_at_all)
+TEST(no_tls_at_all)
 {
     char type[] = "tls";
     Ephor__Check check = check_of(type, NULL, 0);
@@ -218,27 +213,10 @@ START_TEST(no_tls_at_all)
     ASSERT_OBSERVED(observe_said(&t, &check, NULL, "", false), CRITICAL, "protocol",
                     "no TLS: the server closed the connection");
 }
-END_TEST
 
-int main(void)
+static bool prepare_suite(void)
 {
-    if (!need_program("openssl", "openssl"))
-        return needs_status(0);
-    Suite *suite = suite_create("talk");
-    TCase *tests = tcase_create("observations");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 120);
-    tcase_add_test(tests, certificates);
-    tcase_add_test(tests, the_stored_line_has_the_name_and_the_whole_date);
-    tcase_add_test(tests, thresholds_are_explained_with_units);
-    tcase_add_test(tests, it_speaks_tls_both_ways);
-    tcase_add_test(tests, a_server_wants_a_certificate);
-    tcase_add_test(tests, what_a_server_says);
-    tcase_add_test(tests, no_tls_at_all);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
+    return need_program("openssl", "openssl");
 }
+
+SUITE(.prepare = prepare_suite, .setup = set_up, .teardown = tear_down);

@@ -1,5 +1,6 @@
 /* TCP checks: connected, refused, no answer, names. */
 #include "checks/cause.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/deadline.h"
 #include "tests/unit/hosts_fixture.h"
 #include "tests/unit/observe_fixture.h"
@@ -31,7 +32,7 @@ static const struct observation *ask(const char *host, uint16_t port, uint32_t t
     return observe(&t, &check);
 }
 
-START_TEST(listening_port_is_ok)
+TEST(listening_port_is_ok)
 {
     uint16_t port;
     int fd = listen_anywhere(&port);
@@ -41,10 +42,9 @@ START_TEST(listening_port_is_ok)
     ck_assert_ptr_nonnull(strstr(o->perfdata, " time_connect=0."));
     close(fd);
 }
-END_TEST
 
 /* What only connects leaves nothing in the server's log. */
-START_TEST(server_program_hears_of_no_tcp_probe)
+TEST(server_program_hears_of_no_tcp_probe)
 {
     uint16_t port;
     int fd = listen_anywhere(&port);
@@ -54,19 +54,17 @@ START_TEST(server_program_hears_of_no_tcp_probe)
     ck_assert_int_eq(errno, EAGAIN);
     close(fd);
 }
-END_TEST
 
-START_TEST(closed_port_is_refused)
+TEST(closed_port_is_refused)
 {
     ASSERT_OBSERVED(ask("127.0.0.1", free_port(), 1000), CRITICAL, "refused",
                     "connection refused, port");
     ck_assert_int_eq(cause_of(&t.seen.o), EPHOR__CAUSE__CAUSE_REFUSED);
     ASSERT_OBSERVED(ask("::1", free_port(), 1000), CRITICAL, "refused", "connection refused");
 }
-END_TEST
 
 /* Its socket serves again, and knows nothing of what was before. */
-START_TEST(each_tcp_probe_has_its_own_answer)
+TEST(each_tcp_probe_has_its_own_answer)
 {
     uint16_t port;
     int fd = listen_anywhere(&port);
@@ -77,10 +75,9 @@ START_TEST(each_tcp_probe_has_its_own_answer)
     }
     close(fd);
 }
-END_TEST
 
 /* A listener whose backlog is full answers no further connection. */
-START_TEST(silent_port_times_out)
+TEST(silent_port_times_out)
 {
     uint16_t port;
     int fd = listen_anywhere(&port);
@@ -101,10 +98,9 @@ START_TEST(silent_port_times_out)
         close(waiting[i]);
     close(fd);
 }
-END_TEST
 
 /* In a network of its own without any interface up; each test is a process of its own. */
-START_TEST(unreachable_network_is_critical)
+TEST(unreachable_network_is_critical)
 {
     if (unshare(CLONE_NEWNET) != 0) {
         fprintf(stderr, "skipped: needs the right to make a network namespace\n");
@@ -112,26 +108,23 @@ START_TEST(unreachable_network_is_critical)
     }
     ASSERT_OBSERVED(ask("192.0.2.1", 80, 1000), CRITICAL, "unreachable", "unreachable, port 80");
 }
-END_TEST
 
-START_TEST(name_that_does_not_resolve_says_nothing_about_the_target)
+TEST(name_that_does_not_resolve_says_nothing_about_the_target)
 {
     const struct observation *o = ask("no-such-host.invalid", 80, 3000);
     ck_assert_int_eq(o->state, EPHOR__STATE__STATE_UNKNOWN);
     ck_assert_str_eq(o->reason, "resolve");
     ck_assert_ptr_nonnull(strstr(o->output, "no-such-host.invalid"));
 }
-END_TEST
 
-START_TEST(name_resolves)
+TEST(name_resolves)
 {
     ASSERT_OBSERVED(ask("localhost", free_port(), 3000), CRITICAL, "refused", "refused");
 }
-END_TEST
 
 /* Somebody listens on one of its addresses only; on the other one nobody does, or does not answer.
  */
-START_TEST(each_address_of_a_name_is_tried)
+TEST(each_address_of_a_name_is_tried)
 {
     struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT};
     char type[] = "tcp", host[] = "both.test", expect[] = "expect=hello";
@@ -166,9 +159,8 @@ START_TEST(each_address_of_a_name_is_tried)
     close(silent);
     ASSERT_OBSERVED(ask(host, port, 5000), CRITICAL, "refused", "connection refused");
 }
-END_TEST
 
-START_TEST(cancel_before_and_after_the_resolution)
+TEST(cancel_before_and_after_the_resolution)
 {
     static const char *const hosts[] = {"localhost", "127.0.0.1"};
     uint16_t port;
@@ -186,7 +178,6 @@ START_TEST(cancel_before_and_after_the_resolution)
     }
     close(fd);
 }
-END_TEST
 
 struct resolutions {
     int started, ended;
@@ -205,7 +196,7 @@ static bool have_all_ended(void *data)
     return resolutions->ended == resolutions->started;
 }
 
-START_TEST(too_many_resolutions_wait_for_none)
+TEST(too_many_resolutions_wait_for_none)
 {
     struct resolutions all = {0, 0};
     while (loop_resolve(t.context.loop, "localhost", 80, on_resolved, &all) == ERR_OK)
@@ -214,29 +205,5 @@ START_TEST(too_many_resolutions_wait_for_none)
     ASSERT_OBSERVED(ask("localhost", 80, 10000), UNKNOWN, "local", "waiting for the resolver");
     ck_assert(wait_until(t.context.loop, have_all_ended, &all, 30000));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("tcp");
-    TCase *tests = tcase_create("observations");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, listening_port_is_ok);
-    tcase_add_test(tests, server_program_hears_of_no_tcp_probe);
-    tcase_add_test(tests, closed_port_is_refused);
-    tcase_add_test(tests, each_tcp_probe_has_its_own_answer);
-    tcase_add_test(tests, silent_port_times_out);
-    tcase_add_test(tests, unreachable_network_is_critical);
-    tcase_add_test(tests, name_that_does_not_resolve_says_nothing_about_the_target);
-    tcase_add_test(tests, name_resolves);
-    tcase_add_test(tests, each_address_of_a_name_is_tried);
-    tcase_add_test(tests, cancel_before_and_after_the_resolution);
-    tcase_add_test(tests, too_many_resolutions_wait_for_none);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -1,12 +1,12 @@
 /* Text: cutting, names, durations, sizes, distances. */
 #include "orchestrator/base/name.h"
 #include "orchestrator/base/text.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
-START_TEST(test_copies_are_cut_between_characters)
+TEST(test_copies_are_cut_between_characters)
 {
     char dst[5];
     ck_assert(text_copy(dst, sizeof(dst), "four"));
@@ -22,9 +22,8 @@ START_TEST(test_copies_are_cut_between_characters)
     ck_assert(!text_copy(dst, 1, "x"));
     ck_assert_str_eq(dst, "");
 }
-END_TEST
 
-START_TEST(text_for_people_ends_with_a_word)
+TEST(text_for_people_ends_with_a_word)
 {
     char dst[16];
     ck_assert(text_copy_words(dst, sizeof(dst), "renew it on c1."));
@@ -38,9 +37,8 @@ START_TEST(text_for_people_ends_with_a_word)
     ck_assert(!text_format_words(dst, sizeof(dst), "%s: %s", "c1", "connection refused"));
     ck_assert_str_eq(dst, "c1\xe2\x80\xa6");
 }
-END_TEST
 
-START_TEST(test_any_bytes_become_printable)
+TEST(test_any_bytes_become_printable)
 {
     char dst[64];
     ck_assert_uint_eq(text_sanitize(dst, sizeof(dst), "a\tb\n\x01z\0y", 9), 6);
@@ -59,9 +57,8 @@ START_TEST(test_any_bytes_become_printable)
     text_sanitize(dst, 4, "\xff\xff", 2); /* as many as fit whole */
     ck_assert_str_eq(dst, "\xef\xbf\xbd");
 }
-END_TEST
 
-START_TEST(test_words_are_whole)
+TEST(test_words_are_whole)
 {
     ck_assert(text_has_word("web on n1", "web"));
     ck_assert(text_has_word("web2, web", "web"));
@@ -70,9 +67,8 @@ START_TEST(test_words_are_whole)
     ck_assert(!text_has_word("my-web", "web"));
     ck_assert(!text_has_word("", "web"));
 }
-END_TEST
 
-START_TEST(test_durations)
+TEST(test_durations)
 {
     static const struct {
         const char *text;
@@ -108,9 +104,8 @@ START_TEST(test_durations)
     ck_assert_int_eq(ms, INT64_C(1709164800000));
     ck_assert(!text_parse_wall("2026-02-29", &ms));
 }
-END_TEST
 
-START_TEST(test_moments)
+TEST(test_moments)
 {
     static const char *const same[] = {
         "2024-02-29T23:30",       "2024-02-29 23:30:00.999Z", "2024-03-01T00:30:00+01:00",
@@ -130,9 +125,8 @@ START_TEST(test_moments)
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
         ck_assert_msg(!text_parse_wall(bad[i], &ms), "'%s'", bad[i]);
 }
-END_TEST
 
-START_TEST(test_integers)
+TEST(test_integers)
 {
     int64_t value;
     ck_assert(text_parse_int("-5", -10, 10, &value));
@@ -145,9 +139,8 @@ START_TEST(test_integers)
     ck_assert(!text_parse_int("0x1", 0, 10, &value));
     ck_assert(!text_parse_int("99999999999999999999", INT64_MIN, INT64_MAX, &value));
 }
-END_TEST
 
-START_TEST(test_hosts_and_ports)
+TEST(test_hosts_and_ports)
 {
     char host[16];
     uint16_t port;
@@ -162,9 +155,8 @@ START_TEST(test_hosts_and_ports)
     ck_assert(!text_split_port("db1:0", host, sizeof(host), &port));
     ck_assert(!text_split_port("sixteen-letters-:1", host, sizeof(host), &port));
 }
-END_TEST
 
-START_TEST(test_names)
+TEST(test_names)
 {
     char name[64];
     ck_assert(text_is_name("web-1_b"));
@@ -193,35 +185,11 @@ START_TEST(test_names)
     ck_assert(text_starts_with("failover", "fail"));
     ck_assert(!text_starts_with("fai", "fail"));
 }
-END_TEST
 
-START_TEST(test_distances)
+TEST(test_distances)
 {
     ck_assert_uint_eq(text_distance("", ""), 0);
     ck_assert_uint_eq(text_distance("intervall", "interval"), 1);
     ck_assert_uint_eq(text_distance("kitten", "sitting"), 3);
     ck_assert_uint_eq(text_distance("", "abc"), 3);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("text");
-    TCase *t = tcase_create("text");
-    tcase_add_test(t, test_copies_are_cut_between_characters);
-    tcase_add_test(t, text_for_people_ends_with_a_word);
-    tcase_add_test(t, test_any_bytes_become_printable);
-    tcase_add_test(t, test_words_are_whole);
-    tcase_add_test(t, test_durations);
-    tcase_add_test(t, test_moments);
-    tcase_add_test(t, test_integers);
-    tcase_add_test(t, test_hosts_and_ports);
-    tcase_add_test(t, test_names);
-    tcase_add_test(t, test_distances);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

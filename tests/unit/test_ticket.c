@@ -3,22 +3,21 @@
 #include "orchestrator/base/url.h"
 #include "orchestrator/machine/spent_tickets.h"
 #include "orchestrator/sys/ticket.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <string.h>
 
 static const int64_t now_ms = 1800000000000;
 static const struct ticket_key key = {"one", 1000};
 
-START_TEST(the_mac_is_that_of_rfc_4231)
+TEST(the_mac_is_that_of_rfc_4231)
 {
     char mac[TICKET_MAC_SIZE];
     ticket_derive("Jefe", "what do ya want for nothing?", mac);
     ck_assert_str_eq(mac, "W9zBRr9gdU5qBCQmCJV1x1oAPwidJzmDnexYuWTsOEM");
 }
-END_TEST
 
-START_TEST(only_an_unchanged_ticket_is_valid_and_only_for_its_lifetime)
+TEST(only_an_unchanged_ticket_is_valid_and_only_for_its_lifetime)
 {
     struct ticket ticket = {.id = ticket_new_id(now_ms), .number = UINT64_MAX}, read;
     char text[TICKET_TEXT_SIZE];
@@ -44,9 +43,8 @@ START_TEST(only_an_unchanged_ticket_is_valid_and_only_for_its_lifetime)
         *c = right;
     }
 }
-END_TEST
 
-START_TEST(a_full_list_revives_no_ticket)
+TEST(a_full_list_revives_no_ticket)
 {
     enum { COUNT = 2 * SPENT_TICKETS_MAX };
     static struct spent_tickets spent;
@@ -56,30 +54,11 @@ START_TEST(a_full_list_revives_no_ticket)
     for (uint64_t id = 0; id / 2 <= COUNT - 1; id++)
         ck_assert(spent_tickets_have(&spent, id) == (id % 2 == 0 || id < COUNT));
 }
-END_TEST
 
-START_TEST(plain_http_is_private_only_on_this_machine)
+TEST(plain_http_is_private_only_on_this_machine)
 {
     ck_assert(url_is_private("https://example.org") && url_is_private("http://[::1]:80/a"));
     ck_assert(!url_is_private("http://localhost.example.org"));
     ck_assert(!url_is_private("http://localhost:80@example.org"));
     ck_assert(!url_is_private("https://example.org/\r\nHeader:1"));
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("ticket");
-    TCase *tcase = tcase_create("ticket");
-    tcase_set_timeout(tcase, 30);
-    tcase_add_test(tcase, the_mac_is_that_of_rfc_4231);
-    tcase_add_test(tcase, only_an_unchanged_ticket_is_valid_and_only_for_its_lifetime);
-    tcase_add_test(tcase, a_full_list_revives_no_ticket);
-    tcase_add_test(tcase, plain_http_is_private_only_on_this_machine);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

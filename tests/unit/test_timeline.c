@@ -6,6 +6,7 @@
 #include "orchestrator/status/archive/tallies.h"
 #include "orchestrator/status/notify/notify_moves.h"
 #include "orchestrator/status/view/incidents.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/view_fixture.h"
 
 #include <unistd.h>
@@ -251,7 +252,7 @@ static void close_cluster(void)
 /* The short absence is one that the archive would bridge. */
 static const int64_t absences_ms[] = {1000, INT64_C(20) * MINUTE_MS};
 
-START_TEST(an_outage_counts_on_a_controller_that_was_off)
+TEST(an_outage_counts_on_a_controller_that_was_off, .rows = 2)
 {
     int32_t web = core_find_service(play.feed.machine.core, "web");
     stop(&returns);
@@ -267,10 +268,9 @@ START_TEST(an_outage_counts_on_a_controller_that_was_off)
     ck_assert_double_eq(archive_uptime(returns.archive, ARCHIVE_SERVICE, web, ARCHIVE_DAY),
                         archive_uptime(stays.archive, ARCHIVE_SERVICE, web, ARCHIVE_DAY));
 }
-END_TEST
 
 /* The feed of a controller that returns has a leader before it has the newest entries. */
-START_TEST(a_gap_is_not_filled_from_an_old_state)
+TEST(a_gap_is_not_filled_from_an_old_state)
 {
     struct machine old;
     size_t size;
@@ -291,9 +291,8 @@ START_TEST(a_gap_is_not_filled_from_an_old_state)
     machine_close(&old);
     free(bytes);
 }
-END_TEST
 
-START_TEST(a_new_controller_gets_the_history_of_services)
+TEST(a_new_controller_gets_the_history_of_services)
 {
     archive_free(returns.archive); /* It has saved nothing. */
     returns.archive = NULL;
@@ -302,9 +301,8 @@ START_TEST(a_new_controller_gets_the_history_of_services)
     come_back();
     assert_everywhere("web", (struct expected){.outages = 1, .down_ms = MINUTE_MS});
 }
-END_TEST
 
-START_TEST(time_before_the_timeline_is_not_known)
+TEST(time_before_the_timeline_is_not_known)
 {
     stop(&returns);
     for (int i = 0; i < TIMELINE_MAX / 2 + 10; i++) {
@@ -319,7 +317,6 @@ START_TEST(time_before_the_timeline_is_not_known)
     ck_assert_int_eq(tally_down_ms(&t), INT64_C(1000) * t.outages);
     assert_tally(&returns, "batch", (struct expected){.unknown_ms = missing_ms});
 }
-END_TEST
 
 static const struct {
     const char *object;
@@ -327,7 +324,7 @@ static const struct {
 } downtimes[] = {{"web", MINUTE_MS}, {"n1", MINUTE_MS}, {"web/n1", MINUTE_MS}, {"n2", 0}};
 
 /* No entry marks the beginning or the end of the downtime, and the outage outlasts both. */
-START_TEST(only_the_time_within_a_downtime_is_planned)
+TEST(only_the_time_within_a_downtime_is_planned, .rows = 4)
 {
     int64_t planned_ms = downtimes[_i].planned_ms;
     stop(&returns);
@@ -338,9 +335,8 @@ START_TEST(only_the_time_within_a_downtime_is_planned)
                                                .down_ms = INT64_C(2) * MINUTE_MS - planned_ms,
                                                .planned_ms = planned_ms});
 }
-END_TEST
 
-START_TEST(leased_addresses_are_down_without_a_leader)
+TEST(leased_addresses_are_down_without_a_leader, .rows = 2)
 {
     bool is_planned = _i == 1;
     int64_t down_ms = MINUTE_MS - LEASE_MS;
@@ -356,9 +352,8 @@ START_TEST(leased_addresses_are_down_without_a_leader)
                                         : (struct expected){.outages = 1, .down_ms = down_ms});
     assert_everywhere("batch", (struct expected){.unknown_ms = MINUTE_MS});
 }
-END_TEST
 
-START_TEST(addresses_last_for_the_lease_of_an_orderly_stop)
+TEST(addresses_last_for_the_lease_of_an_orderly_stop)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
     Ephor__Presence presence = EPHOR__PRESENCE__INIT;
@@ -378,10 +373,9 @@ START_TEST(addresses_last_for_the_lease_of_an_orderly_stop)
     come_back();
     assert_everywhere("web", (struct expected){.outages = 0});
 }
-END_TEST
 
 /* All controllers were off, or the only one that kept running had been cut off long before. */
-START_TEST(time_without_a_witness_is_not_known)
+TEST(time_without_a_witness_is_not_known, .rows = 2)
 {
     report_presence(3, false, 0);
     pass_with(NULL, MINUTE_MS);
@@ -389,9 +383,8 @@ START_TEST(time_without_a_witness_is_not_known)
     pass(MINUTE_MS);
     assert_everywhere("web", (struct expected){.unknown_ms = MINUTE_MS});
 }
-END_TEST
 
-START_TEST(a_quick_election_interrupts_nothing)
+TEST(a_quick_election_interrupts_nothing)
 {
     stop(&returns);
     pass(MINUTE_MS);
@@ -402,7 +395,6 @@ START_TEST(a_quick_election_interrupts_nothing)
     assert_everywhere("web", (struct expected){.outages = 0});
     assert_everywhere("batch", (struct expected){.outages = 0});
 }
-END_TEST
 
 /* ---------------------------------------------------------------- moves */
 
@@ -434,6 +426,8 @@ static void close_alone(void)
     stage_use_policy(NULL);
 }
 
+#define ALONE .setup = open_alone, .teardown = close_alone
+
 static void work(void)
 {
     while (play_outcome(&play, RESULT_DONE))
@@ -451,7 +445,7 @@ static void drain_n1(void)
     ck_assert(page_says(&play, "/vips/web-ip", ">Held by</dt><dd><a href=\"/nodes/n2\""));
 }
 
-START_TEST(a_move_is_notified_after_a_restart)
+TEST(a_move_is_notified_after_a_restart, ALONE, .rows = 2)
 {
     static struct notice_item items[NOTICE_ITEMS_MAX];
     struct notice notice = {.item_count = 0};
@@ -468,9 +462,8 @@ START_TEST(a_move_is_notified_after_a_restart)
     ck_assert_str_eq(items[0].text, "moved from n1 to n2");
     view_close(&view);
 }
-END_TEST
 
-START_TEST(every_move_is_shown_and_counted)
+TEST(every_move_is_shown_and_counted, ALONE)
 {
     static const char *const dated = ">Last move</dt><dd><time";
     ck_assert(!page_says(&play, "/services/web", dated));
@@ -482,7 +475,6 @@ START_TEST(every_move_is_shown_and_counted)
     ck_assert(page_says(&play, "/services/web", dated));
     ck_assert(!page_says(&play, "/services/batch", dated));
 }
-END_TEST
 
 /* ---------------------------------------------------------------- incidents */
 
@@ -497,7 +489,7 @@ static const struct incidents *find_incidents(void)
 }
 
 /* A reboot in maintenance, or a failure with a restart that fails. */
-START_TEST(a_standby_causes_no_incident)
+TEST(a_standby_causes_no_incident, ALONE, .rows = 2)
 {
     if (_i == 0)
         play_request(&play, EPHOR__VERB__MAINTENANCE_ON, "", "n2");
@@ -509,9 +501,8 @@ START_TEST(a_standby_causes_no_incident)
     play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
     ck_assert_uint_eq(find_incidents()->count, before);
 }
-END_TEST
 
-START_TEST(only_the_failed_member_ends_its_incident)
+TEST(only_the_failed_member_ends_its_incident, ALONE)
 {
     play_request(&play, EPHOR__VERB__PAUSE, "", "");
     play_opinion(&play, WEB_ON_N2, STATE_CRITICAL, "standby");
@@ -524,11 +515,10 @@ START_TEST(only_the_failed_member_ends_its_incident)
     play_opinion(&play, WEB_ON_N1, STATE_WARNING, "slow");
     ck_assert_int_ne(find_incidents()->list[0].over_wall_ms, 0);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- forecasts */
 
-START_TEST(a_lease_that_becomes_shorter_interrupts_nothing)
+TEST(a_lease_that_becomes_shorter_interrupts_nothing, ALONE)
 {
     struct core *core = play.feed.machine.core;
     struct vip *vip = core_vip(core, 0);
@@ -540,9 +530,8 @@ START_TEST(a_lease_that_becomes_shorter_interrupts_nothing)
     ck_assert_uint_eq(vip->granted_lease_ms, UINT64_C(2) * LEASE_MS);
     ck_assert(page_says(&play, "/nodes/n3", "No service that works now is interrupted."));
 }
-END_TEST
 
-START_TEST(the_forecast_of_a_failed_switch_lists_what_is_down)
+TEST(the_forecast_of_a_failed_switch_lists_what_is_down, ALONE)
 {
     core_node(play.feed.machine.core, 1)->parents[0] = 0; /* n2 is behind n1 */
     core_node(play.feed.machine.core, 1)->parents[1] = NONE;
@@ -553,36 +542,5 @@ START_TEST(the_forecast_of_a_failed_switch_lists_what_is_down)
     ck_assert(!page_says(&play, "/nodes/n1", "No service that works now"));
     ck_assert(page_says(&play, "/nodes/n3", "1 service is already down."));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("timeline");
-    TCase *cluster = tcase_create("cluster"), *alone = tcase_create("alone");
-    tcase_add_checked_fixture(cluster, open_cluster, close_cluster);
-    tcase_set_timeout(cluster, 60);
-    tcase_add_loop_test(cluster, an_outage_counts_on_a_controller_that_was_off, 0, 2);
-    tcase_add_test(cluster, a_gap_is_not_filled_from_an_old_state);
-    tcase_add_test(cluster, a_new_controller_gets_the_history_of_services);
-    tcase_add_test(cluster, time_before_the_timeline_is_not_known);
-    tcase_add_loop_test(cluster, only_the_time_within_a_downtime_is_planned, 0, 4);
-    tcase_add_loop_test(cluster, leased_addresses_are_down_without_a_leader, 0, 2);
-    tcase_add_test(cluster, addresses_last_for_the_lease_of_an_orderly_stop);
-    tcase_add_loop_test(cluster, time_without_a_witness_is_not_known, 0, 2);
-    tcase_add_test(cluster, a_quick_election_interrupts_nothing);
-    tcase_add_checked_fixture(alone, open_alone, close_alone);
-    tcase_set_timeout(alone, 60);
-    tcase_add_loop_test(alone, a_move_is_notified_after_a_restart, 0, 2);
-    tcase_add_test(alone, every_move_is_shown_and_counted);
-    tcase_add_loop_test(alone, a_standby_causes_no_incident, 0, 2);
-    tcase_add_test(alone, only_the_failed_member_ends_its_incident);
-    tcase_add_test(alone, a_lease_that_becomes_shorter_interrupts_nothing);
-    tcase_add_test(alone, the_forecast_of_a_failed_switch_lists_what_is_down);
-    suite_add_tcase(suite, cluster);
-    suite_add_tcase(suite, alone);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = open_cluster, .teardown = close_cluster);

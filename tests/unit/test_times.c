@@ -1,8 +1,8 @@
 /* The times in the options of ephorctl, around the days on which the clocks change. */
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <time.h>
 
@@ -35,7 +35,7 @@ void out_error(const char *fmt, ...)
     ck_abort_msg("%s", fmt);
 }
 
-START_TEST(test_days_are_counted_in_the_calendar)
+TEST(test_days_are_counted_in_the_calendar, .rows = COUNT_OF(cases))
 {
     int64_t wall_ms;
     setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
@@ -43,19 +43,4 @@ START_TEST(test_days_are_counted_in_the_calendar)
     now_ms = cases[_i].now_s * 1000;
     ck_assert(cases[_i].read(cases[_i].text, &wall_ms));
     ck_assert_int_eq(wall_ms - now_ms, (int64_t)cases[_i].hours * HOUR_MS);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("times");
-    TCase *t = tcase_create("all");
-    tcase_add_loop_test(t, test_days_are_counted_in_the_calendar, 0,
-                        (int)(sizeof(cases) / sizeof(cases[0])));
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

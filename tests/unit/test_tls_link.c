@@ -1,10 +1,10 @@
 /* TLS links over loopback: what works, and how they break. Links libsys, libbase, libssl. */
 #include "orchestrator/sys/now.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/hosts_fixture.h"
 #include "tests/unit/tls_fixture.h"
 
 #include <arpa/inet.h>
-#include <check.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +13,7 @@
 
 /* ---- tests: what works */
 
-START_TEST(test_both_ends_know_each_other)
+TEST(test_both_ends_know_each_other)
 {
     open_me();
     ck_assert_str_eq(me.peer.name, "ctl-a");
@@ -33,9 +33,8 @@ START_TEST(test_both_ends_know_each_other)
     side_free(&accepted[0]);
     ck_assert_uint_eq(tls_server_counts(server).links, 0);
 }
-END_TEST
 
-START_TEST(test_frames_of_all_sizes_come_back)
+TEST(test_frames_of_all_sizes_come_back)
 {
     static const size_t sizes[] = {0, 1, 16 << 10, (16 << 10) + 1, 1 << 20, FRAME_MAX};
     uint8_t *bytes = malloc(FRAME_MAX);
@@ -56,9 +55,8 @@ START_TEST(test_frames_of_all_sizes_come_back)
     side_free(&me);
     free(bytes);
 }
-END_TEST
 
-START_TEST(test_a_hundred_thousand_small_frames)
+TEST(test_a_hundred_thousand_small_frames)
 {
     char bytes[50] = "small";
     open_me();
@@ -73,9 +71,8 @@ START_TEST(test_a_hundred_thousand_small_frames)
     ck_assert_uint_eq(accepted[0].bytes, 100000 * sizeof(bytes));
     side_free(&me);
 }
-END_TEST
 
-START_TEST(test_the_queue_has_a_bound)
+TEST(test_the_queue_has_a_bound)
 {
     uint8_t *bytes = calloc(1, FRAME_MAX + 1);
     open_me();
@@ -93,9 +90,8 @@ START_TEST(test_the_queue_has_a_bound)
     side_free(&me);
     free(bytes);
 }
-END_TEST
 
-START_TEST(test_protocols_are_told_apart)
+TEST(test_protocols_are_told_apart)
 {
     open_me();
     ck_assert_str_eq(me.peer.alpn, "ephor-quorum/1");
@@ -109,9 +105,8 @@ START_TEST(test_protocols_are_told_apart)
     ck_assert_str_eq(accepted[accepted_count - 1].peer.alpn, "ephor-join/1");
     side_free(&me);
 }
-END_TEST
 
-START_TEST(test_the_last_words_arrive)
+TEST(test_the_last_words_arrive)
 {
     open_me();
     ck_assert_int_eq(tls_link_send(me.link, "goodbye", 7), ERR_OK);
@@ -120,9 +115,8 @@ START_TEST(test_the_last_words_arrive)
     ck_assert_int_eq(accepted[0].frames, 1);
     ck_assert_str_eq(accepted[0].reason, "the other side closed the link");
 }
-END_TEST
 
-START_TEST(test_a_host_name_is_resolved)
+TEST(test_a_host_name_is_resolved)
 {
     struct tls_server_params server_params = default_params();
     serve(&server_params);
@@ -133,9 +127,8 @@ START_TEST(test_a_host_name_is_resolved)
     connect_with(&me, &params);
     side_free(&me); /* while the name is looked up: the loop's end waits for it */
 }
-END_TEST
 
-START_TEST(test_each_address_of_a_name_is_tried)
+TEST(test_each_address_of_a_name_is_tried)
 {
     struct tls_server_params server_params = default_params();
     if (!hosts_set(TWO_FAMILIES))
@@ -147,9 +140,8 @@ START_TEST(test_each_address_of_a_name_is_tried)
     WAIT(is_open);
     ck_assert_msg(me.closed == 0, "%s", me.reason);
 }
-END_TEST
 
-START_TEST(test_certificates_are_reloaded_with_links_open)
+TEST(test_certificates_are_reloaded_with_links_open)
 {
     struct side second = {0};
     open_me();
@@ -170,9 +162,8 @@ START_TEST(test_certificates_are_reloaded_with_links_open)
     side_free(&me);
     tls_link_free(second.link);
 }
-END_TEST
 
-START_TEST(test_links_outlive_their_server)
+TEST(test_links_outlive_their_server)
 {
     open_me();
     tls_server_free(server);
@@ -183,7 +174,6 @@ START_TEST(test_links_outlive_their_server)
     ck_assert_int_eq(accepted[0].frames, 1);
     side_free(&me);
 }
-END_TEST
 
 /* ---- tests: links that break */
 
@@ -220,7 +210,7 @@ static bool is_half_sent(void)
     return tls_link_queued(me.link) < HUGE_FRAME / 2;
 }
 
-START_TEST(test_a_peer_that_vanishes_in_the_middle_of_a_frame)
+TEST(test_a_peer_that_vanishes_in_the_middle_of_a_frame)
 {
     uint8_t *bytes = calloc(1, HUGE_FRAME);
     struct tls_server_params server_params = default_params();
@@ -243,9 +233,8 @@ START_TEST(test_a_peer_that_vanishes_in_the_middle_of_a_frame)
     ck_assert_ptr_null(accepted[0].link);
     free(bytes);
 }
-END_TEST
 
-START_TEST(test_a_reset_is_told_once)
+TEST(test_a_reset_is_told_once)
 {
     open_me();
     make_it_reset(socket_of(accepted[0].peer.address));
@@ -254,9 +243,8 @@ START_TEST(test_a_reset_is_told_once)
     ck_assert_int_eq(accepted[0].closed, 1);
     ck_assert_int_eq(tls_link_send(accepted[0].link, "x", 1), ERR_CLOSED);
 }
-END_TEST
 
-START_TEST(test_bytes_that_are_no_record_break_the_link)
+TEST(test_bytes_that_are_no_record_break_the_link)
 {
     open_me();
     int fd = socket_of(accepted[0].peer.address);
@@ -266,9 +254,8 @@ START_TEST(test_bytes_that_are_no_record_break_the_link)
     ck_assert_int_eq(accepted[0].err, ERR_PROTOCOL);
     side_free(&me);
 }
-END_TEST
 
-START_TEST(test_a_frame_over_the_limit_cuts_the_peer_off)
+TEST(test_a_frame_over_the_limit_cuts_the_peer_off)
 {
     uint8_t *bytes = calloc(1, FRAME_MAX + 1);
     struct tls_server_params server_params = default_params();
@@ -286,9 +273,8 @@ START_TEST(test_a_frame_over_the_limit_cuts_the_peer_off)
     side_free(&me);
     free(bytes);
 }
-END_TEST
 
-START_TEST(test_links_may_be_freed_in_their_callbacks)
+TEST(test_links_may_be_freed_in_their_callbacks)
 {
     free_accepted_on_frame = true;
     open_me();
@@ -307,9 +293,8 @@ START_TEST(test_links_may_be_freed_in_their_callbacks)
     ck_assert_ptr_null(me.link);
     WAIT(peer_is_over);
 }
-END_TEST
 
-START_TEST(test_a_link_freed_at_once_calls_nobody)
+TEST(test_a_link_freed_at_once_calls_nobody)
 {
     struct tls_server_params params = default_params();
     serve(&params);
@@ -322,34 +307,5 @@ START_TEST(test_a_link_freed_at_once_calls_nobody)
     ck_assert_int_eq(me.closed, 0);
     side_free(&me);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("tls_link");
-    TCase *tc = tcase_create("tls_link");
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 2.0 * TLS_TEST_DEADLINE_MS / 1000);
-    tcase_add_test(tc, test_both_ends_know_each_other);
-    tcase_add_test(tc, test_frames_of_all_sizes_come_back);
-    tcase_add_test(tc, test_a_hundred_thousand_small_frames);
-    tcase_add_test(tc, test_the_queue_has_a_bound);
-    tcase_add_test(tc, test_protocols_are_told_apart);
-    tcase_add_test(tc, test_the_last_words_arrive);
-    tcase_add_test(tc, test_a_host_name_is_resolved);
-    tcase_add_test(tc, test_each_address_of_a_name_is_tried);
-    tcase_add_test(tc, test_certificates_are_reloaded_with_links_open);
-    tcase_add_test(tc, test_links_outlive_their_server);
-    tcase_add_test(tc, test_a_peer_that_vanishes_in_the_middle_of_a_frame);
-    tcase_add_test(tc, test_a_reset_is_told_once);
-    tcase_add_test(tc, test_bytes_that_are_no_record_break_the_link);
-    tcase_add_test(tc, test_a_frame_over_the_limit_cuts_the_peer_off);
-    tcase_add_test(tc, test_links_may_be_freed_in_their_callbacks);
-    tcase_add_test(tc, test_a_link_freed_at_once_calls_nobody);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown, .timeout_s = 2 * TLS_TEST_DEADLINE_MS / 1000);

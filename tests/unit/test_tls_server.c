@@ -2,10 +2,10 @@
  * libssl. */
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/tls/tls_flood.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/tls_fixture.h"
 
 #include <arpa/inet.h>
-#include <check.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +14,7 @@
 
 /* ---- tests: who is refused */
 
-START_TEST(test_a_pin_that_does_not_match)
+TEST(test_a_pin_that_does_not_match)
 {
     struct tls_server_params server_params = default_params();
     serve(&server_params);
@@ -32,9 +32,8 @@ START_TEST(test_a_pin_that_does_not_match)
     ck_assert_int_eq(me.opened, 1);
     side_free(&me);
 }
-END_TEST
 
-START_TEST(test_a_stranger_with_our_ca)
+TEST(test_a_stranger_with_our_ca)
 {
     struct tls_server_params params = default_params();
     serve(&params);
@@ -44,9 +43,8 @@ START_TEST(test_a_stranger_with_our_ca)
     ck_assert_uint_eq(tls_server_counts(server).strangers, 1);
     ck_assert_uint_eq(tls_server_counts(server).accepted, 0);
 }
-END_TEST
 
-START_TEST(test_a_certificate_of_another_ca)
+TEST(test_a_certificate_of_another_ca)
 {
     struct tls_server_params params = default_params();
     serve(&params);
@@ -60,7 +58,6 @@ START_TEST(test_a_certificate_of_another_ca)
     connect_as(&me, id_b);
     expect_failure(ERR_REFUSED, "the peer's certificate is not signed by this cluster's CA");
 }
-END_TEST
 
 static int64_t expiry_wall_s;
 
@@ -69,7 +66,7 @@ static bool has_expired(void)
     return now_wall_ms() > (expiry_wall_s + 1) * 1000;
 }
 
-START_TEST(test_a_certificate_that_expired)
+TEST(test_a_certificate_that_expired)
 {
     expiry_wall_s = now_wall_ms() / 1000 + 2;
     struct tls_identity *brief = make_identity(&ca, "brief", expiry_wall_s);
@@ -85,9 +82,8 @@ START_TEST(test_a_certificate_that_expired)
     expect_failure(ERR_REFUSED, "the peer's certificate expired on 20");
     tls_identity_free(brief);
 }
-END_TEST
 
-START_TEST(test_no_common_protocol)
+TEST(test_no_common_protocol)
 {
     struct tls_server_params server_params = default_params();
     serve(&server_params);
@@ -99,9 +95,8 @@ START_TEST(test_no_common_protocol)
     params.alpn = "a-name-of-a-protocol-that-is-far-too-long";
     ck_assert_int_eq(tls_connect(loop, &params, &side_ops, &me, &me.link, &e), ERR_INVALID);
 }
-END_TEST
 
-START_TEST(test_nobody_listens)
+TEST(test_nobody_listens)
 {
     struct tls_server_params server_params = default_params();
     serve(&server_params);
@@ -110,9 +105,8 @@ START_TEST(test_nobody_listens)
     connect_as(&me, id_b);
     expect_failure(ERR_REFUSED, "refused");
 }
-END_TEST
 
-START_TEST(test_a_server_that_turns_the_peer_down_late)
+TEST(test_a_server_that_turns_the_peer_down_late)
 {
     refuse_links = true;
     struct tls_server_params params = default_params();
@@ -121,11 +115,10 @@ START_TEST(test_a_server_that_turns_the_peer_down_late)
     expect_failure(ERR_CLOSED, "the other side has disconnected");
     ck_assert_uint_eq(tls_server_counts(server).links, 0);
 }
-END_TEST
 
 /* ---- tests: what strangers send */
 
-START_TEST(test_garbage_is_counted)
+TEST(test_garbage_is_counted)
 {
     static const char *const garbage[] = {"GET / HTTP/1.1\r\n\r\n", "\x16\x03\x01\xff\xffhello",
                                           "\xff\xff\xff\xff\xff\xff\xff\xff"};
@@ -141,9 +134,8 @@ START_TEST(test_garbage_is_counted)
     ck_assert_uint_eq(tls_server_counts(server).garbage, 3);
     ck_assert_uint_eq(tls_server_counts(server).handshakes, 0);
 }
-END_TEST
 
-START_TEST(test_silence_meets_the_deadline)
+TEST(test_silence_meets_the_deadline)
 {
     struct tls_server_params params = default_params();
     params.limits.handshake_max_ms = 50;
@@ -157,9 +149,8 @@ START_TEST(test_silence_meets_the_deadline)
     close(silent);
     close(half);
 }
-END_TEST
 
-START_TEST(test_a_silent_server_meets_the_deadline)
+TEST(test_a_silent_server_meets_the_deadline)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
     socklen_t size = sizeof(address);
@@ -174,9 +165,8 @@ START_TEST(test_a_silent_server_meets_the_deadline)
     expect_failure(ERR_TIMEOUT, "no handshake within the time allowed");
     close(fd);
 }
-END_TEST
 
-START_TEST(test_an_endless_hello_is_cut_off)
+TEST(test_an_endless_hello_is_cut_off)
 {
     char record[5 + 16384] = {0x16, 0x03, 0x01, 0x40, 0x00, 0x01, 0x01, (char)0xff, (char)0xff};
     struct tls_server_params params = default_params();
@@ -191,9 +181,8 @@ START_TEST(test_an_endless_hello_is_cut_off)
     ck_assert_uint_eq(tls_server_counts(server).garbage, 1);
     close(fd);
 }
-END_TEST
 
-START_TEST(test_a_flood_of_one_source)
+TEST(test_a_flood_of_one_source)
 {
     int fds[20];
     struct tls_server_params params = default_params();
@@ -209,7 +198,6 @@ START_TEST(test_a_flood_of_one_source)
     for (int i = 0; i < 20; i++)
         close(fds[i]);
 }
-END_TEST
 
 static bool may_enter(struct tls_flood *flood, const char *text, int64_t now_ms)
 {
@@ -221,7 +209,7 @@ static bool may_enter(struct tls_flood *flood, const char *text, int64_t now_ms)
     return tls_flood_may_enter(flood, (struct sockaddr *)&in6, now_ms);
 }
 
-START_TEST(test_sources_are_counted_apart)
+TEST(test_sources_are_counted_apart)
 {
     struct tls_flood flood;
     tls_flood_init(&flood, 2, 12345);
@@ -239,9 +227,8 @@ START_TEST(test_sources_are_counted_apart)
     for (int i = 0; i < 100; i++)
         ck_assert(may_enter(&flood, "192.0.2.1", 1000));
 }
-END_TEST
 
-START_TEST(test_too_many_handshakes_and_links)
+TEST(test_too_many_handshakes_and_links)
 {
     int fds[10];
     struct tls_server_params params = default_params();
@@ -271,9 +258,8 @@ START_TEST(test_too_many_handshakes_and_links)
     side_free(&me);
     tls_link_free(first.link);
 }
-END_TEST
 
-START_TEST(test_silent_connections_keep_nobody_out)
+TEST(test_silent_connections_keep_nobody_out)
 {
     int fds[4];
     struct tls_server_params params = default_params();
@@ -292,33 +278,5 @@ START_TEST(test_silent_connections_keep_nobody_out)
     for (int i = 0; i < 4; i++)
         close(fds[i]);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("tls_server");
-    TCase *tc = tcase_create("tls_server");
-    tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_set_timeout(tc, 2.0 * TLS_TEST_DEADLINE_MS / 1000);
-    tcase_add_test(tc, test_a_pin_that_does_not_match);
-    tcase_add_test(tc, test_a_stranger_with_our_ca);
-    tcase_add_test(tc, test_a_certificate_of_another_ca);
-    tcase_add_test(tc, test_a_certificate_that_expired);
-    tcase_add_test(tc, test_no_common_protocol);
-    tcase_add_test(tc, test_nobody_listens);
-    tcase_add_test(tc, test_a_server_that_turns_the_peer_down_late);
-    tcase_add_test(tc, test_garbage_is_counted);
-    tcase_add_test(tc, test_silence_meets_the_deadline);
-    tcase_add_test(tc, test_a_silent_server_meets_the_deadline);
-    tcase_add_test(tc, test_an_endless_hello_is_cut_off);
-    tcase_add_test(tc, test_a_flood_of_one_source);
-    tcase_add_test(tc, test_sources_are_counted_apart);
-    tcase_add_test(tc, test_too_many_handshakes_and_links);
-    tcase_add_test(tc, test_silent_connections_keep_nobody_out);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup, .teardown = teardown, .timeout_s = 2 * TLS_TEST_DEADLINE_MS / 1000);

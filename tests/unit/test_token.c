@@ -1,13 +1,13 @@
 /* Lines of tokens, and headers that show one. */
 #include "orchestrator/sys/token.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
 
 #define HASH "5a7fe6937aaf7158d280672eadb72087297e55ba08423bd9ffd256acf2ad5164"
 
-START_TEST(a_token_is_known_again)
+TEST(a_token_is_known_again)
 {
     char text[TOKEN_TEXT_SIZE], other[TOKEN_TEXT_SIZE], line[TOKEN_LINE_SIZE], header[128];
     uint8_t hash[TOKEN_HASH_SIZE];
@@ -29,9 +29,8 @@ START_TEST(a_token_is_known_again)
     token_hash(other, hash);
     ck_assert(!token_is(&read, hash));
 }
-END_TEST
 
-START_TEST(bad_lines_are_told)
+TEST(bad_lines_are_told)
 {
     static const struct {
         const char *line, *text;
@@ -57,9 +56,8 @@ START_TEST(bad_lines_are_told)
     ck_assert_int_eq(token_read_line("  # of last year\r\n", &token, &e), ERR_NOT_FOUND);
     ck_assert_int_eq(token_read_line("deploy\tread  " HASH " # CI\nnext", &token, &e), ERR_OK);
 }
-END_TEST
 
-START_TEST(headers_of_strangers)
+TEST(headers_of_strangers)
 {
     char text[TOKEN_TEXT_SIZE], big[2000];
     memset(big, 'Q', sizeof(big) - 1);
@@ -76,20 +74,4 @@ START_TEST(headers_of_strangers)
     ck_assert_str_eq(text, "b");
     ck_assert(token_from_header("Basic OnRva2Vu", true, text)); /* :token */
     ck_assert_str_eq(text, "token");
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("token");
-    TCase *tcase = tcase_create("token");
-    tcase_add_test(tcase, a_token_is_known_again);
-    tcase_add_test(tcase, bad_lines_are_told);
-    tcase_add_test(tcase, headers_of_strangers);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
 }

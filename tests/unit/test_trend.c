@@ -1,7 +1,7 @@
 /* Forecasts of disks as they behave in practice. Each is judged every two hours for a month. */
 #include "orchestrator/status/series/trend.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <math.h>
 
 enum { PER_DAY = 12, COUNT = TREND_DAYS * PER_DAY, PERIOD_DAYS = 14 };
@@ -56,13 +56,12 @@ static double growth_with_a_spike(double day)
 static shape_fn *const growing[] = {steady, growth_under_daily_rotation, growth_with_an_outage,
                                     growth_with_a_spike};
 
-START_TEST(growth_is_forecast)
+TEST(growth_is_forecast, .rows = COUNT_OF(growing))
 {
     struct trend forecast = forecast_at(growing[_i], 21);
     ck_assert(forecast.is_full);
     ck_assert_double_eq_tol(forecast.days, 9, 1);
 }
-END_TEST
 
 static double constant(double day)
 {
@@ -92,26 +91,24 @@ static double shrinking(double day)
 static shape_fn *const harmless[] = {constant, daily_rotation, rotation_every_three_days,
                                      one_big_copy, shrinking};
 
-START_TEST(harmless_shapes_never_warn)
+TEST(harmless_shapes_never_warn, .rows = COUNT_OF(harmless))
 {
     for (int i = 1; i < 45 * PER_DAY; i++)
         if (forecast_at(harmless[_i], (double)i / PER_DAY).days <= PERIOD_DAYS)
             ck_abort_msg("a warning on day %.2f", (double)i / PER_DAY);
 }
-END_TEST
 
 static double weekly_rotation(double day)
 {
     return 30 + 50 * tooth(day, 7);
 }
 
-START_TEST(a_weekly_rotation_is_known_after_two_cycles)
+TEST(a_weekly_rotation_is_known_after_two_cycles)
 {
     for (int i = 14 * PER_DAY + 1; i < 60 * PER_DAY; i++)
         if (forecast_at(weekly_rotation, (double)i / PER_DAY).days <= PERIOD_DAYS)
             ck_abort_msg("a warning on day %.2f", (double)i / PER_DAY);
 }
-END_TEST
 
 static double rotation_stops(double day)
 {
@@ -128,29 +125,27 @@ static double cleaned_up(double day)
     return day < 20.9 ? steady(day) : steady(day) - 40;
 }
 
-START_TEST(cleanups_do_not_hide_growth)
+TEST(cleanups_do_not_hide_growth)
 {
     ck_assert_double_eq_tol(forecast_at(rotation_stops, 28.6).days, 2.2, 0.5);
     ck_assert_double_eq_tol(forecast_at(growth_under_weekly_rotation, 30).days, 10, 1.5);
     ck_assert_double_infinite(forecast_at(cleaned_up, 21).days);
     ck_assert_double_eq_tol(forecast_at(cleaned_up, 41).days, 9, 0.5);
 }
-END_TEST
 
 static double ended(double day)
 {
     return day < 19 ? steady(day) : NAN;
 }
 
-START_TEST(a_short_or_old_history_has_no_forecast)
+TEST(a_short_or_old_history_has_no_forecast)
 {
     ck_assert_double_infinite(forecast_at(steady, 2.9).days);
     ck_assert_double_finite(forecast_at(steady, 3.5).days);
     ck_assert_double_infinite(forecast_at(ended, 21).days);
 }
-END_TEST
 
-START_TEST(the_limit_is_the_maximum_or_the_critical_threshold)
+TEST(the_limit_is_the_maximum_or_the_critical_threshold)
 {
     chart.kind = PERFDATA_BYTES;
     ck_assert_double_infinite(forecast_at(steady, 10).days);
@@ -164,9 +159,8 @@ START_TEST(the_limit_is_the_maximum_or_the_critical_threshold)
     ck_assert_double_eq_tol(forecast_at(shrinking, 12).days, 8, 0.1);
     ck_assert_double_infinite(forecast_at(steady, 18).days);
 }
-END_TEST
 
-START_TEST(a_value_with_a_lower_limit_does_not_become_full)
+TEST(a_value_with_a_lower_limit_does_not_become_full)
 {
     line.has_warning = true;
     line.warning = (struct range){10, INFINITY, false};
@@ -175,25 +169,4 @@ START_TEST(a_value_with_a_lower_limit_does_not_become_full)
     line.critical = (struct range){0, 70, true};
     ck_assert_double_infinite(forecast_at(steady, 18).days);
     ck_assert_double_eq_tol(forecast_at(shrinking, 12).days, 8, 0.1);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("trend");
-    TCase *tc = tcase_create("trend");
-    tcase_set_timeout(tc, 60);
-    tcase_add_loop_test(tc, growth_is_forecast, 0, sizeof(growing) / sizeof(growing[0]));
-    tcase_add_loop_test(tc, harmless_shapes_never_warn, 0, sizeof(harmless) / sizeof(harmless[0]));
-    tcase_add_test(tc, a_weekly_rotation_is_known_after_two_cycles);
-    tcase_add_test(tc, a_value_with_a_lower_limit_does_not_become_full);
-    tcase_add_test(tc, cleanups_do_not_hide_growth);
-    tcase_add_test(tc, a_short_or_old_history_has_no_forecast);
-    tcase_add_test(tc, the_limit_is_the_maximum_or_the_critical_threshold);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

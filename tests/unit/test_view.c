@@ -5,6 +5,7 @@
 #include "orchestrator/status/pages/page.h"
 #include "orchestrator/status/pages/page_list.h"
 #include "orchestrator/sys/results.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/view_fixture.h"
 
 #include <jansson.h>
@@ -131,7 +132,7 @@ static void check_pages(const struct play *play)
     view_close(&view);
 }
 
-START_TEST(patterns_fit_as_people_expect)
+TEST(patterns_fit_as_people_expect)
 {
     static const struct {
         const char *patterns, *text;
@@ -155,11 +156,10 @@ START_TEST(patterns_fit_as_people_expect)
         ck_assert_msg(list_fits(cases[i].patterns, cases[i].text) == cases[i].fits, "%s %s",
                       cases[i].patterns, cases[i].text);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- escaping */
 
-START_TEST(text_never_becomes_markup)
+TEST(text_never_becomes_markup)
 {
     struct buf out;
     buf_init(&out, 100000);
@@ -176,9 +176,8 @@ START_TEST(text_never_becomes_markup)
     ck_assert_str_eq(out.data, "a%20b%2F%3C%C3%A4");
     buf_close(&out);
 }
-END_TEST
 
-START_TEST(long_text_is_cut_between_characters)
+TEST(long_text_is_cut_between_characters)
 {
     char text[1001];
     struct buf out;
@@ -194,11 +193,10 @@ START_TEST(long_text_is_cut_between_characters)
     ck_assert_str_eq(out.data + 1, text);
     buf_close(&out);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- the API */
 
-START_TEST(nothing_is_known_at_first)
+TEST(nothing_is_known_at_first)
 {
     struct play play = {.at_ms = 0};
     ck_assert_int_eq(feed_init(&play.feed), ERR_OK);
@@ -210,9 +208,8 @@ START_TEST(nothing_is_known_at_first)
     check_pages(&play);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(the_status_has_exactly_these_keys)
+TEST(the_status_has_exactly_these_keys)
 {
     static const struct {
         const char *path;
@@ -260,9 +257,8 @@ START_TEST(the_status_has_exactly_these_keys)
     json_decref(json);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(all_is_well)
+TEST(all_is_well)
 {
     struct play play;
     play_open_well(&play);
@@ -279,10 +275,9 @@ START_TEST(all_is_well)
     check_pages(&play);
     feed_close(&play.feed);
 }
-END_TEST
 
 /* Each phase of a move, a restart and an address, as far as facts lead there. */
-START_TEST(every_phase_can_be_shown)
+TEST(every_phase_can_be_shown)
 {
     struct play play;
     bool seen[8] = {false};
@@ -318,9 +313,8 @@ START_TEST(every_phase_can_be_shown)
         ck_assert_msg(seen[p], "the phase %s was never shown", phases[p]);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(problems_are_told_worst_first)
+TEST(problems_are_told_worst_first)
 {
     struct play play;
     play_open_well(&play);
@@ -340,9 +334,8 @@ START_TEST(problems_are_told_worst_first)
     check_pages(&play);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(the_page_tells_when_a_pause_ends)
+TEST(the_page_tells_when_a_pause_ends)
 {
     struct play play;
     play_open_well(&play);
@@ -354,10 +347,9 @@ START_TEST(the_page_tells_when_a_pause_ends)
     }
     feed_close(&play.feed);
 }
-END_TEST
 
 /* The newest observation beside the verdict, with output that attacks. */
-START_TEST(outputs_of_plugins_are_harmless)
+TEST(outputs_of_plugins_are_harmless)
 {
     static const struct result result = {
         .policy_index = 1,
@@ -383,9 +375,8 @@ START_TEST(outputs_of_plugins_are_harmless)
     json_decref(json);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(what_is_not_asked_now_does_not_look_fresh)
+TEST(what_is_not_asked_now_does_not_look_fresh)
 {
     struct result result = {.policy_index = 1, .asked_from_s = NOW_WALL_MS / 1000 + 3600};
     struct play play;
@@ -416,10 +407,9 @@ START_TEST(what_is_not_asked_now_does_not_look_fresh)
     json_decref(json);
     feed_close(&play.feed);
 }
-END_TEST
 
 /* Whether others can tell something or nobody can. */
-START_TEST(an_address_on_another_link_is_no_problem)
+TEST(an_address_on_another_link_is_no_problem)
 {
     struct result result = {
         .policy_index = 1, .state = STATE_UNKNOWN, .runs = 1, .reason = "elsewhere"};
@@ -445,11 +435,10 @@ START_TEST(an_address_on_another_link_is_no_problem)
     json_decref(json);
     feed_close(&play.feed);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- the journal, the feed */
 
-START_TEST(the_journal_can_be_asked_for_one_object)
+TEST(the_journal_can_be_asked_for_one_object)
 {
     struct play play;
     struct view view;
@@ -472,7 +461,6 @@ START_TEST(the_journal_can_be_asked_for_one_object)
     buf_close(&out);
     feed_close(&play.feed);
 }
-END_TEST
 
 static void check_words_on_pages(const struct play *play)
 {
@@ -485,7 +473,7 @@ static void check_words_on_pages(const struct play *play)
     ck_assert(page_says(play, "/", ">controller disconnected</span>"));
 }
 
-START_TEST(the_word_is_in_every_view)
+TEST(the_word_is_in_every_view)
 {
     struct play play;
     play_open_well(&play);
@@ -512,9 +500,8 @@ START_TEST(the_word_is_in_every_view)
     json_decref(json);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(a_standby_that_is_not_ready_is_in_every_view)
+TEST(a_standby_that_is_not_ready_is_in_every_view)
 {
     struct play play;
     play_open_well(&play);
@@ -535,9 +522,8 @@ START_TEST(a_standby_that_is_not_ready_is_in_every_view)
     ck_assert(page_says(&play, "/services/web", "not ready</span> no &lt;b&gt;unit"));
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(what_observers_say_is_in_every_view)
+TEST(what_observers_say_is_in_every_view)
 {
     static const char words[] =
         "100 of 200 report critical, 1 warning, 90 ok, 2 have no result yet, 7 report no state";
@@ -566,10 +552,9 @@ START_TEST(what_observers_say_is_in_every_view)
     ck_assert(page_says(&play, "/checks/web/n2/http", words));
     feed_close(&play.feed);
 }
-END_TEST
 
 /* What is sent alone is one element with that id, and lies within the part around it. */
-START_TEST(parts_are_elements_with_their_id)
+TEST(parts_are_elements_with_their_id)
 {
     static const struct page_request request = {.path = "/services/web"};
     static struct parts parts;
@@ -598,7 +583,6 @@ START_TEST(parts_are_elements_with_their_id)
     view_close(&view);
     feed_close(&play.feed);
 }
-END_TEST
 
 static json_t *cluster_of(const struct play *play)
 {
@@ -617,7 +601,7 @@ static long long days_of(const json_t *certificate)
 
 enum { DAY_S = 86400 };
 
-START_TEST(the_days_of_certificates_are_told)
+TEST(the_days_of_certificates_are_told)
 {
     struct play play;
     play_open_well(&play);
@@ -641,10 +625,9 @@ START_TEST(the_days_of_certificates_are_told)
     json_decref(json);
     feed_close(&play.feed);
 }
-END_TEST
 
 /* The service fails, is restarted in vain and moves: its page leads to the report of that. */
-START_TEST(an_incident_has_a_report)
+TEST(an_incident_has_a_report)
 {
     struct play play;
     struct view view;
@@ -672,9 +655,8 @@ START_TEST(an_incident_has_a_report)
     ck_assert(!page_says(&play, path, ">Over after</dt><dd><span class=\"dim\">not yet"));
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(an_address_has_a_page)
+TEST(an_address_has_a_page)
 {
     struct play play;
     play_open_well(&play);
@@ -684,10 +666,9 @@ START_TEST(an_address_has_a_page)
     ck_assert(page_says(&play, "/vips/web-ip", "is held by"));
     feed_close(&play.feed);
 }
-END_TEST
 
 /* The settings in force, without what may be a secret. */
-START_TEST(settings_are_shown_but_no_secrets)
+TEST(settings_are_shown_but_no_secrets)
 {
     struct play play;
     play_open_well(&play);
@@ -697,10 +678,9 @@ START_TEST(settings_are_shown_but_no_secrets)
     ck_assert(!page_says(&play, "/config", "s3cret"));
     feed_close(&play.feed);
 }
-END_TEST
 
 /* Hundreds of warnings do not hide what is critical, and pages stay small. */
-START_TEST(the_worst_of_many_comes_first)
+TEST(the_worst_of_many_comes_first)
 {
     enum { MORE = 400 };
     struct play play;
@@ -744,40 +724,4 @@ START_TEST(the_worst_of_many_comes_first)
     view_close(&view);
     feed_close(&play.feed);
     stage_use_policy(NULL);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("view");
-    TCase *tcase = tcase_create("view");
-    tcase_set_timeout(tcase, 30); /* on a busy machine */
-    tcase_add_test(tcase, text_never_becomes_markup);
-    tcase_add_test(tcase, long_text_is_cut_between_characters);
-    tcase_add_test(tcase, the_page_tells_when_a_pause_ends);
-    tcase_add_test(tcase, nothing_is_known_at_first);
-    tcase_add_test(tcase, the_status_has_exactly_these_keys);
-    tcase_add_test(tcase, all_is_well);
-    tcase_add_test(tcase, every_phase_can_be_shown);
-    tcase_add_test(tcase, problems_are_told_worst_first);
-    tcase_add_test(tcase, outputs_of_plugins_are_harmless);
-    tcase_add_test(tcase, an_address_on_another_link_is_no_problem);
-    tcase_add_test(tcase, what_is_not_asked_now_does_not_look_fresh);
-    tcase_add_test(tcase, the_journal_can_be_asked_for_one_object);
-    tcase_add_test(tcase, parts_are_elements_with_their_id);
-    tcase_add_test(tcase, patterns_fit_as_people_expect);
-    tcase_add_test(tcase, an_incident_has_a_report);
-    tcase_add_test(tcase, an_address_has_a_page);
-    tcase_add_test(tcase, settings_are_shown_but_no_secrets);
-    tcase_add_test(tcase, the_worst_of_many_comes_first);
-    tcase_add_test(tcase, the_word_is_in_every_view);
-    tcase_add_test(tcase, a_standby_that_is_not_ready_is_in_every_view);
-    tcase_add_test(tcase, what_observers_say_is_in_every_view);
-    tcase_add_test(tcase, the_days_of_certificates_are_told);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,6 +1,7 @@
 /* What views make of trouble that the state does not tell: no quorum, an address on two nodes,
  * certificates that end. */
 #include "orchestrator/sys/results.h"
+#include "tests/harness/harness.h"
 #include "tests/unit/view_fixture.h"
 
 #include <unistd.h>
@@ -8,7 +9,7 @@
 enum { DAY_S = 86400 };
 
 /* web has an address with a lease of 3 s, batch has none. */
-START_TEST(without_a_quorum_services_are_not_up)
+TEST(without_a_quorum_services_are_not_up)
 {
     struct play play;
     play_open_well(&play);
@@ -48,9 +49,8 @@ START_TEST(without_a_quorum_services_are_not_up)
     json_decref(json);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(without_a_quorum_old_verdicts_are_not_shown_as_current)
+TEST(without_a_quorum_old_verdicts_are_not_shown_as_current)
 {
     struct result down = {.policy_index = 1, .state = STATE_CRITICAL, .runs = 9};
     struct play play;
@@ -77,7 +77,6 @@ START_TEST(without_a_quorum_old_verdicts_are_not_shown_as_current)
     ck_assert(page_says(&play, "/services/web", "its state is not known"));
     feed_close(&play.feed);
 }
-END_TEST
 
 enum { WEB_ON_N1 = 0, BATCH_ON_N2 = 2, ADDRESS = 5, LOST_MS = 60000 };
 
@@ -109,7 +108,7 @@ static void expect_web(struct play *play, const char *state, const char *reason,
     json_decref(json);
 }
 
-START_TEST(without_a_quorum_a_kept_address_may_be_up)
+TEST(without_a_quorum_a_kept_address_may_be_up)
 {
     struct play play;
     open_leaderless(&play);
@@ -123,9 +122,8 @@ START_TEST(without_a_quorum_a_kept_address_may_be_up)
                "1 of 2 services is down");
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(without_a_quorum_an_address_is_judged_by_its_check)
+TEST(without_a_quorum_an_address_is_judged_by_its_check)
 {
     struct play play;
     open_leaderless(&play);
@@ -144,9 +142,8 @@ START_TEST(without_a_quorum_an_address_is_judged_by_its_check)
     expect_web(&play, "unknown", "c1 cannot see whether its address", "1 service is unknown");
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(without_a_quorum_a_service_can_recover)
+TEST(without_a_quorum_a_service_can_recover)
 {
     struct play play;
     open_leaderless(&play);
@@ -158,7 +155,6 @@ START_TEST(without_a_quorum_a_service_can_recover)
     expect_web(&play, "warning", "it still works", "1 service is unknown");
     feed_close(&play.feed);
 }
-END_TEST
 
 static void use_promises(struct core *core)
 {
@@ -168,7 +164,7 @@ static void use_promises(struct core *core)
     vip->partner_count = 1;
 }
 
-START_TEST(without_a_quorum_a_promised_address_is_not_assumed_to_expire)
+TEST(without_a_quorum_a_promised_address_is_not_assumed_to_expire)
 {
     struct play play;
     open_leaderless(&play);
@@ -179,7 +175,6 @@ START_TEST(without_a_quorum_a_promised_address_is_not_assumed_to_expire)
     expect_web(&play, "critical", "expired with its lease", "1 of 2 services is down");
     feed_close(&play.feed);
 }
-END_TEST
 
 static void expect_weak_point(struct play *play, const char *expected)
 {
@@ -192,7 +187,7 @@ static void expect_weak_point(struct play *play, const char *expected)
     json_decref(json);
 }
 
-START_TEST(single_failures_of_ephor_that_would_interrupt_a_service_are_named)
+TEST(single_failures_of_ephor_that_would_interrupt_a_service_are_named)
 {
     struct play play;
     play_open_well(&play);
@@ -218,7 +213,6 @@ START_TEST(single_failures_of_ephor_that_would_interrupt_a_service_are_named)
     expect_weak_point(&play, NULL);
     feed_close(&play.feed);
 }
-END_TEST
 
 static void play_holding(struct play *play, const char *node, const char *address)
 {
@@ -232,7 +226,7 @@ static void play_holding(struct play *play, const char *node, const char *addres
 }
 
 /* Whoever sees it: the nodes themselves, or a controller on their link. */
-START_TEST(an_address_on_two_nodes_is_told_of_its_service)
+TEST(an_address_on_two_nodes_is_told_of_its_service)
 {
     struct play play;
     play_open_well(&play);
@@ -260,9 +254,8 @@ START_TEST(an_address_on_two_nodes_is_told_of_its_service)
     json_decref(json);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(the_end_of_a_certificate_is_a_problem)
+TEST(the_end_of_a_certificate_is_a_problem)
 {
     static const struct {
         int64_t left_s;
@@ -286,7 +279,6 @@ START_TEST(the_end_of_a_certificate_is_a_problem)
     }
     feed_close(&play.feed);
 }
-END_TEST
 
 static const json_t *problem_of(const json_t *json, const char *object)
 {
@@ -307,7 +299,7 @@ static const char *reported_to(const json_t *problem, const char *key)
 }
 
 /* c1 warns of that of c2, weeks ahead; when it has ended, c2 is not only "cut off". */
-START_TEST(a_certificate_is_named_by_all_controllers)
+TEST(a_certificate_is_named_by_all_controllers)
 {
     struct play play;
     play_open_well(&play);
@@ -338,10 +330,9 @@ START_TEST(a_certificate_is_named_by_all_controllers)
     json_decref(json);
     feed_close(&play.feed);
 }
-END_TEST
 
 /* To start ephord anew would not help. */
-START_TEST(a_quorum_that_certificates_end_is_brought_back_by_renewing)
+TEST(a_quorum_that_certificates_end_is_brought_back_by_renewing)
 {
     struct play play;
     play_open_well(&play);
@@ -358,9 +349,8 @@ START_TEST(a_quorum_that_certificates_end_is_brought_back_by_renewing)
     json_decref(json);
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(a_failed_restart_is_named_until_one_works)
+TEST(a_failed_restart_is_named_until_one_works)
 {
     struct play play;
     play_open_well(&play);
@@ -383,9 +373,8 @@ START_TEST(a_failed_restart_is_named_until_one_works)
     ck_assert(!page_says(&play, "/", "slow; restart failed"));
     feed_close(&play.feed);
 }
-END_TEST
 
-START_TEST(a_node_without_ssh_is_a_warning_in_all_tables)
+TEST(a_node_without_ssh_is_a_warning_in_all_tables)
 {
     struct play play;
     play_open_well(&play);
@@ -400,30 +389,4 @@ START_TEST(a_node_without_ssh_is_a_warning_in_all_tables)
     ck_assert(page_says(&play, "/nodes", "state warning"));
     ck_assert(page_says(&play, "/nodes/n3", "n3 <span class=\"state warning"));
     feed_close(&play.feed);
-}
-END_TEST
-
-int main(void)
-{
-    Suite *suite = suite_create("view trouble");
-    TCase *tcase = tcase_create("view trouble");
-    tcase_add_test(tcase, without_a_quorum_services_are_not_up);
-    tcase_add_test(tcase, without_a_quorum_old_verdicts_are_not_shown_as_current);
-    tcase_add_test(tcase, without_a_quorum_a_kept_address_may_be_up);
-    tcase_add_test(tcase, without_a_quorum_an_address_is_judged_by_its_check);
-    tcase_add_test(tcase, without_a_quorum_a_service_can_recover);
-    tcase_add_test(tcase, without_a_quorum_a_promised_address_is_not_assumed_to_expire);
-    tcase_add_test(tcase, single_failures_of_ephor_that_would_interrupt_a_service_are_named);
-    tcase_add_test(tcase, an_address_on_two_nodes_is_told_of_its_service);
-    tcase_add_test(tcase, a_failed_restart_is_named_until_one_works);
-    tcase_add_test(tcase, a_node_without_ssh_is_a_warning_in_all_tables);
-    tcase_add_test(tcase, a_certificate_is_named_by_all_controllers);
-    tcase_add_test(tcase, the_end_of_a_certificate_is_a_problem);
-    tcase_add_test(tcase, a_quorum_that_certificates_end_is_brought_back_by_renewing);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -3,6 +3,7 @@
 
 #include "orchestrator/core/addresses/lease_times.h"
 #include "orchestrator/core/state/snapshot.h"
+#include "tests/harness/harness.h"
 
 static struct bench b;
 static struct draft draft;
@@ -38,7 +39,7 @@ static int64_t guarded_wait_ms(void)
     return lease_wait_ms(1000, true);
 }
 
-START_TEST(test_the_lease_is_chosen_by_what_the_node_can_do)
+TEST(test_the_lease_is_chosen_by_what_the_node_can_do)
 {
     open_guarded();
     ck_assert(vip()->is_guarded);
@@ -51,7 +52,6 @@ START_TEST(test_the_lease_is_chosen_by_what_the_node_can_do)
     ck_assert_uint_eq(vip()->granted_lease_ms, 3000);
     ck_assert_int_eq(vip()->wait_ms, bare_wait_ms());
 }
-END_TEST
 
 /* The node of the heir of what is released; -1: there is none. */
 static int32_t heir(void)
@@ -63,7 +63,7 @@ static int32_t heir(void)
     ck_abort_msg("nothing is released");
 }
 
-START_TEST(test_who_gets_an_address_next_can_make_ready)
+TEST(test_who_gets_an_address_next_can_make_ready)
 {
     open_guarded();
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
@@ -72,9 +72,8 @@ START_TEST(test_who_gets_an_address_next_can_make_ready)
     ck_assert_int_eq(heir(), 1);
     ck_assert_uint_eq(bench_order(&b, ORDER_HOLD, "n2"), 0);
 }
-END_TEST
 
-START_TEST(test_who_else_answers_for_an_address_is_told)
+TEST(test_who_else_answers_for_an_address_is_told)
 {
     open_guarded();
     bench_take(&b, (struct fact){.kind = FACT_OUTCOME,
@@ -83,9 +82,8 @@ START_TEST(test_who_else_answers_for_an_address_is_told)
     ck_assert(bench_told(&b, EVENT_VIP, "10.0.0.1 is held by n1, and m answers for it, too"));
     ck_assert_int_eq(vip()->phase, VIP_HELD);
 }
-END_TEST
 
-START_TEST(test_a_guard_that_comes_or_goes_is_a_new_grant)
+TEST(test_a_guard_that_comes_or_goes_is_a_new_grant)
 {
     open_guarded();
     uint64_t order = vip()->order;
@@ -100,9 +98,8 @@ START_TEST(test_a_guard_that_comes_or_goes_is_a_new_grant)
     bench_done(&b, ORDER_HOLD, "n1");
     ck_assert_int_eq(vip()->wait_ms, guarded_wait_ms());
 }
-END_TEST
 
-START_TEST(test_a_policy_with_another_lease_is_a_new_grant)
+TEST(test_a_policy_with_another_lease_is_a_new_grant)
 {
     open_guarded();
     draft.guarded_lease_ms = 2000;
@@ -115,9 +112,8 @@ START_TEST(test_a_policy_with_another_lease_is_a_new_grant)
     ck_assert_uint_eq(vip()->granted_lease_ms, 500);
     ck_assert_int_eq(vip()->wait_ms, lease_wait_ms(2000, true));
 }
-END_TEST
 
-START_TEST(test_what_is_held_is_kept_while_ephor_is_paused)
+TEST(test_what_is_held_is_kept_while_ephor_is_paused)
 {
     open_guarded();
     bench_ask(&b, VERB_PAUSE, "", "");
@@ -128,9 +124,8 @@ START_TEST(test_what_is_held_is_kept_while_ephor_is_paused)
     bench_end(&b, ORDER_HOLD, "n1", RESULT_LOST); /* taken away: that is for people now */
     ck_assert_int_eq(vip()->phase, VIP_LOST);
 }
-END_TEST
 
-START_TEST(test_a_lease_that_ran_out_was_too_short)
+TEST(test_a_lease_that_ran_out_was_too_short)
 {
     open_guarded();
     bench_end(&b, ORDER_HOLD, "n1", RESULT_LOST); /* not if somebody took it away */
@@ -157,10 +152,9 @@ START_TEST(test_a_lease_that_ran_out_was_too_short)
     bench_done(&b, ORDER_HOLD, "n1");
     ck_assert_int_eq(vip()->wait_ms, guarded_wait_ms());
 }
-END_TEST
 
 /* Lost again, its node would drop it each time. */
-START_TEST(test_what_was_put_back_is_held_although_its_provider_fails)
+TEST(test_what_was_put_back_is_held_although_its_provider_fails)
 {
     open_guarded();
     bench_end(&b, ORDER_HOLD, "n1", RESULT_ENDED);
@@ -168,10 +162,9 @@ START_TEST(test_what_was_put_back_is_held_although_its_provider_fails)
     ck_assert(bench_told(&b, EVENT_OUTCOME, "10.0.0.1 stays on n1"));
     ck_assert_int_eq(vip()->phase, VIP_HELD);
 }
-END_TEST
 
 /* The operator wanted that nothing moves, not that nobody answers. */
-START_TEST(test_what_ran_out_is_put_back_while_ephor_is_paused)
+TEST(test_what_ran_out_is_put_back_while_ephor_is_paused)
 {
     open_guarded();
     bench_ask(&b, VERB_PAUSE, "", "");
@@ -179,10 +172,9 @@ START_TEST(test_what_ran_out_is_put_back_while_ephor_is_paused)
     ck_assert_int_eq(vip()->phase, VIP_GRANTED);
     ck_assert_int_eq(vip()->holder, core_find_node(b.core, "n1"));
 }
-END_TEST
 
 /* Also one that is shorter than it takes to miss the holder. */
-START_TEST(test_the_shortest_lease_ends_too)
+TEST(test_the_shortest_lease_ends_too)
 {
     draft = draft_pair();
     draft.guarded_lease_ms = 200;
@@ -196,7 +188,6 @@ START_TEST(test_the_shortest_lease_ends_too)
     ck_assert_int_eq(core_service(b.core, 0)->phase, PHASE_RELEASING);
     ck_assert_int_eq(core_service(b.core, 0)->cause, RULE_OUT_OF_REACH);
 }
-END_TEST
 
 static void open_kept(void)
 {
@@ -212,7 +203,7 @@ static void open_kept(void)
     ck_assert_uint_eq(vip()->wait_ms, WAIT_NEVER_MS);
 }
 
-START_TEST(test_what_is_kept_stays_on_a_node_out_of_reach)
+TEST(test_what_is_kept_stays_on_a_node_out_of_reach)
 {
     open_kept();
     bench_reach(&b, "n1", false);
@@ -225,9 +216,8 @@ START_TEST(test_what_is_kept_stays_on_a_node_out_of_reach)
     ck_assert_int_eq(core_service(b.core, 0)->phase, PHASE_RELEASING);
     ck_assert_int_eq(core_service(b.core, 0)->cause, RULE_MOVE);
 }
-END_TEST
 
-START_TEST(test_what_is_kept_is_freed_by_its_holder_alone)
+TEST(test_what_is_kept_is_freed_by_its_holder_alone)
 {
     open_kept();
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
@@ -237,9 +227,8 @@ START_TEST(test_what_is_kept_is_freed_by_its_holder_alone)
     bench_done(&b, ORDER_HOLD, "n2");
     ck_assert_int_eq(vip()->phase, VIP_HELD);
 }
-END_TEST
 
-START_TEST(test_what_is_kept_by_a_silent_node_tells_what_would_free_it)
+TEST(test_what_is_kept_by_a_silent_node_tells_what_would_free_it)
 {
     static const char *const way_out = "once n1 is off, run 'ephorctl fence n1 --done'";
     struct explanation why[EXPLANATIONS_MAX];
@@ -259,9 +248,8 @@ START_TEST(test_what_is_kept_by_a_silent_node_tells_what_would_free_it)
     bench_ask(&b, VERB_FENCED, "", "n1");
     ck_assert_int_eq(vip()->holder, 1);
 }
-END_TEST
 
-START_TEST(test_a_policy_that_keeps_or_does_not_any_more_is_a_new_grant)
+TEST(test_a_policy_that_keeps_or_does_not_any_more_is_a_new_grant)
 {
     open_kept();
     draft.is_kept = false;
@@ -276,10 +264,9 @@ START_TEST(test_a_policy_that_keeps_or_does_not_any_more_is_a_new_grant)
     ck_assert_int_eq(vip()->phase, VIP_GRANTED);
     ck_assert_uint_eq(vip()->granted_lease_ms, 0);
 }
-END_TEST
 
 /* Out of the policy, too, and read back from a snapshot. */
-START_TEST(test_what_is_kept_is_not_forgotten)
+TEST(test_what_is_kept_is_not_forgotten)
 {
     open_kept();
     draft.vips = 0;
@@ -294,10 +281,9 @@ START_TEST(test_what_is_kept_is_not_forgotten)
     free(other);
     free(bytes);
 }
-END_TEST
 
 /* Until a node has had it, somebody outside of Ephor may. */
-START_TEST(test_an_address_is_proven_by_its_first_holder)
+TEST(test_an_address_is_proven_by_its_first_holder)
 {
     draft = draft_pair();
     bench_open(&b, &draft);
@@ -319,10 +305,9 @@ START_TEST(test_an_address_is_proven_by_its_first_holder)
     ck_assert(bench_adopt(&b, &draft));
     ck_assert(vip()->is_proven);
 }
-END_TEST
 
 /* WAIT-OUT: somebody has configured it on its old holder. */
-START_TEST(test_an_address_that_somebody_else_put_there_is_not_free)
+TEST(test_an_address_that_somebody_else_put_there_is_not_free)
 {
     char text[LINE_SIZE];
     draft = draft_pair();
@@ -345,10 +330,9 @@ START_TEST(test_an_address_that_somebody_else_put_there_is_not_free)
     ck_assert_int_eq(vip()->holder, 1);
     ck_assert(vip()->is_proven);
 }
-END_TEST
 
 /* Whoever took it away may have it. */
-START_TEST(test_an_address_that_vanished_is_asked_for_elsewhere)
+TEST(test_an_address_that_vanished_is_asked_for_elsewhere)
 {
     draft = draft_pair();
     bench_open(&b, &draft);
@@ -360,7 +344,6 @@ START_TEST(test_an_address_that_vanished_is_asked_for_elsewhere)
     ck_assert_int_eq(vip()->holder, 1);
     ck_assert(!vip()->is_proven);
 }
-END_TEST
 
 /* ---------------------------------------------------------------- who answers for it */
 
@@ -404,7 +387,7 @@ static void open_seen(void)
     bench_done(&b, ORDER_HOLD, "n2");
 }
 
-START_TEST(test_an_address_is_missed_until_its_link_sees_it_on_its_holder)
+TEST(test_an_address_is_missed_until_its_link_sees_it_on_its_holder)
 {
     open_seen();
     ck_assert(is_missed()); /* the last answer is from before the move */
@@ -417,9 +400,8 @@ START_TEST(test_an_address_is_missed_until_its_link_sees_it_on_its_holder)
     see(STATE_OK, ""); /* one of those whose MACs are not known */
     ck_assert(!is_missed());
 }
-END_TEST
 
-START_TEST(test_that_an_address_is_missed_is_told_once)
+TEST(test_that_an_address_is_missed_is_told_once)
 {
     open_seen();
     bench_wait(&b, ANNOUNCED_MS - 1);
@@ -432,9 +414,8 @@ START_TEST(test_that_an_address_is_missed_is_told_once)
     see(STATE_OK, "n2");
     ck_assert(bench_told(&b, EVENT_VIP, "10.0.0.1 is seen on n2"));
 }
-END_TEST
 
-START_TEST(test_who_answers_is_known_under_a_new_policy_and_from_a_snapshot)
+TEST(test_who_answers_is_known_under_a_new_policy_and_from_a_snapshot)
 {
     open_seen();
     see(STATE_OK, "n2");
@@ -456,9 +437,8 @@ START_TEST(test_who_answers_is_known_under_a_new_policy_and_from_a_snapshot)
     free(other);
     free(bytes);
 }
-END_TEST
 
-START_TEST(test_a_snapshot_keeps_what_was_granted)
+TEST(test_a_snapshot_keeps_what_was_granted)
 {
     open_guarded();
     size_t size = snapshot_size(b.core);
@@ -474,10 +454,9 @@ START_TEST(test_a_snapshot_keeps_what_was_granted)
     free(other);
     free(bytes);
 }
-END_TEST
 
 /* Each outcome of a fact is judged by its own order. */
-START_TEST(test_one_fact_has_the_outcomes_of_several_addresses)
+TEST(test_one_fact_has_the_outcomes_of_several_addresses)
 {
     draft = draft_pair();
     draft.vips = 3;
@@ -495,40 +474,5 @@ START_TEST(test_one_fact_has_the_outcomes_of_several_addresses)
     ck_assert_int_eq(core_vip(b.core, 1)->phase, VIP_GRANTED);
     ck_assert_int_eq(core_vip(b.core, 2)->phase, VIP_HELD);
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("vips");
-    TCase *t = tcase_create("vips");
-    tcase_add_checked_fixture(t, NULL, teardown);
-    tcase_add_test(t, test_the_lease_is_chosen_by_what_the_node_can_do);
-    tcase_add_test(t, test_who_gets_an_address_next_can_make_ready);
-    tcase_add_test(t, test_who_else_answers_for_an_address_is_told);
-    tcase_add_test(t, test_a_guard_that_comes_or_goes_is_a_new_grant);
-    tcase_add_test(t, test_a_policy_with_another_lease_is_a_new_grant);
-    tcase_add_test(t, test_what_is_held_is_kept_while_ephor_is_paused);
-    tcase_add_test(t, test_a_lease_that_ran_out_was_too_short);
-    tcase_add_test(t, test_what_ran_out_is_put_back_while_ephor_is_paused);
-    tcase_add_test(t, test_what_was_put_back_is_held_although_its_provider_fails);
-    tcase_add_test(t, test_the_shortest_lease_ends_too);
-    tcase_add_test(t, test_what_is_kept_stays_on_a_node_out_of_reach);
-    tcase_add_test(t, test_what_is_kept_is_freed_by_its_holder_alone);
-    tcase_add_test(t, test_what_is_kept_by_a_silent_node_tells_what_would_free_it);
-    tcase_add_test(t, test_a_policy_that_keeps_or_does_not_any_more_is_a_new_grant);
-    tcase_add_test(t, test_what_is_kept_is_not_forgotten);
-    tcase_add_test(t, test_an_address_is_proven_by_its_first_holder);
-    tcase_add_test(t, test_an_address_that_somebody_else_put_there_is_not_free);
-    tcase_add_test(t, test_an_address_that_vanished_is_asked_for_elsewhere);
-    tcase_add_test(t, test_an_address_is_missed_until_its_link_sees_it_on_its_holder);
-    tcase_add_test(t, test_that_an_address_is_missed_is_told_once);
-    tcase_add_test(t, test_who_answers_is_known_under_a_new_policy_and_from_a_snapshot);
-    tcase_add_test(t, test_a_snapshot_keeps_what_was_granted);
-    tcase_add_test(t, test_one_fact_has_the_outcomes_of_several_addresses);
-    suite_add_tcase(suite, t);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.teardown = teardown);

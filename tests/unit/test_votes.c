@@ -4,8 +4,8 @@
 #include "orchestrator/quorum/members/engine_request.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/harness.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 enum { OTHER = 2, NOW_MS = 1000, RULES = 12 };
@@ -164,7 +164,7 @@ static bool gets_vote(enum presence presence, uint32_t rules)
     return has_vote;
 }
 
-START_TEST(who_cannot_follow_the_rules_gets_no_vote)
+TEST(who_cannot_follow_the_rules_gets_no_vote)
 {
     ck_assert(!gets_vote(PRESENCE_UNCONFIRMED, 0)); /* it has not said */
     ck_assert(!gets_vote(PRESENCE_THERE, RULES - 1));
@@ -172,23 +172,20 @@ START_TEST(who_cannot_follow_the_rules_gets_no_vote)
     ck_assert(gets_vote(PRESENCE_THERE, RULES));
     ck_assert(gets_vote(PRESENCE_THERE, RULES + 1));
 }
-END_TEST
 
-START_TEST(a_witness_follows_none)
+TEST(a_witness_follows_none)
 {
     other.wanted = EPHOR__MEMBER_KIND__WITNESS;
     ck_assert(gets_vote(PRESENCE_UNCONFIRMED, 0));
 }
-END_TEST
 
-START_TEST(without_a_policy_there_are_none)
+TEST(without_a_policy_there_are_none)
 {
     q.machine.core = NULL;
     ck_assert(gets_vote(PRESENCE_UNCONFIRMED, 0));
 }
-END_TEST
 
-START_TEST(after_a_takeover_the_vote_needs_its_entry)
+TEST(after_a_takeover_the_vote_needs_its_entry)
 {
     members.alone_wall_ms = 1;
     members_index = 2;
@@ -196,9 +193,8 @@ START_TEST(after_a_takeover_the_vote_needs_its_entry)
     members_index = 1;
     ck_assert(gets_vote(PRESENCE_THERE, RULES));
 }
-END_TEST
 
-START_TEST(the_mark_of_a_pair_has_changes_of_its_own)
+TEST(the_mark_of_a_pair_has_changes_of_its_own)
 {
     core.rules = RULES_PAIR;
     ck_assert(gets_vote(PRESENCE_THERE, RULES_PAIR) && !is_pair);
@@ -217,30 +213,11 @@ START_TEST(the_mark_of_a_pair_has_changes_of_its_own)
     cluster_go_on(&q);
     ck_assert_uint_eq(member_count, 1);
 }
-END_TEST
 
-START_TEST(older_rules_know_no_pair)
+TEST(older_rules_know_no_pair)
 {
     other.kind = EPHOR__MEMBER_KIND__VOTER;
     ck_assert(!gets_vote(PRESENCE_THERE, RULES));
 }
-END_TEST
 
-int main(void)
-{
-    Suite *s = suite_create("votes");
-    TCase *t = tcase_create("votes");
-    tcase_add_checked_fixture(t, setup, NULL);
-    tcase_add_test(t, who_cannot_follow_the_rules_gets_no_vote);
-    tcase_add_test(t, a_witness_follows_none);
-    tcase_add_test(t, without_a_policy_there_are_none);
-    tcase_add_test(t, after_a_takeover_the_vote_needs_its_entry);
-    tcase_add_test(t, the_mark_of_a_pair_has_changes_of_its_own);
-    tcase_add_test(t, older_rules_know_no_pair);
-    suite_add_tcase(s, t);
-    SRunner *r = srunner_create(s);
-    srunner_run_all(r, CK_NORMAL);
-    int failed = srunner_ntests_failed(r);
-    srunner_free(r);
-    return failed == 0 ? 0 : 1;
-}
+SUITE(.setup = setup);

@@ -1,5 +1,6 @@
 /* Checks of type zookeeper against the real server: alone, and in an ensemble that gets its quorum
  * and loses a leader; and what is told of servers that are none, or older. */
+#include "tests/harness/harness.h"
 #include "tests/unit/proxy_fixture.h"
 
 #include <sys/stat.h>
@@ -92,7 +93,7 @@ static void start(struct member *m, const char *words, const char *ensemble)
     m->pid = server_start(argv, log);
 }
 
-START_TEST(a_server_answers)
+TEST(a_server_answers, .omit = !(has_server() & need_program("java", "default-jre-headless")))
 {
     char figure[] = "warning=@0";
     char *params[] = {figure};
@@ -116,10 +117,10 @@ START_TEST(a_server_answers)
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "hung", "connected, but no answer within 200ms");
     server_stop(m.pid);
 }
-END_TEST
 
 /* The first leader tells only srvr, the second one its followers, too. */
-START_TEST(an_ensemble_has_a_quorum)
+TEST(an_ensemble_has_a_quorum,
+     .omit = !(has_server() & need_program("java", "default-jre-headless")))
 {
     char warning[] = "followers_warning=2:", ensemble[256] = "";
     char *params[] = {warning};
@@ -153,9 +154,8 @@ START_TEST(an_ensemble_has_a_quorum)
     server_stop(m[2].pid);
     server_stop(m[0].pid);
 }
-END_TEST
 
-START_TEST(others_are_told_apart)
+TEST(others_are_told_apart)
 {
     Ephor__Check check = check_of(0);
     ASSERT_OBSERVED(observe_said(&t, &check, "srvr", "-ERR unknown command\r\n", false), CRITICAL,
@@ -169,23 +169,5 @@ START_TEST(others_are_told_apart)
     ASSERT_OBSERVED(observe_said(&t, &check, "srvr", "Zookeeper ver", true), CRITICAL, "hung",
                     "connected, but no answer within 200ms");
 }
-END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("zookeeper");
-    TCase *tests = tcase_create("observations");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 300);
-    if (has_server() & need_program("java", "default-jre-headless")) {
-        tcase_add_test(tests, a_server_answers);
-        tcase_add_test(tests, an_ensemble_has_a_quorum);
-    }
-    tcase_add_test(tests, others_are_told_apart);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return needs_status(failed);
-}
+SUITE(.setup = set_up, .teardown = tear_down, .timeout_s = 300);

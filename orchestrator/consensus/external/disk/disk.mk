@@ -15,18 +15,11 @@ ephor_quorum_disk_SOURCES = orchestrator/ephor_quorum.c orchestrator/ephor_quoru
 ephor_quorum_disk_LDADD = libdisk.a libpaxos.a $(ephor_quorum_LDADD)
 EXTRA_ephor_quorum_disk_DEPENDENCIES = libquorum.a libconsensus.a libsys.a
 
-check_PROGRAMS += test_contract_disk
-test_contract_disk_SOURCES = tests/paxos/test_contract_disk.c tests/paxos/faulty_io.c \
-	tests/paxos/faulty_io.h $(ENGINE_CONTRACT)
-test_contract_disk_CPPFLAGS = $(CONTRACT_CPPFLAGS)
-test_contract_disk_LDADD = libdisk.a libpaxos.a $(CONSENSUS_LIBS) $(CHECK_LIBS)
-
 ENGINE_TESTS += test_contract_disk
 TESTS += tests/paxos/disk-storm.sh
-EXTRA_DIST += tests/paxos/disk-storm.sh tests/lab/engines_disk.py tests/lab/faulty_disks.py
 
 .PHONY: check-disk
 check-disk: all test_contract_disk
-	./test_contract_disk 1
-	./test_contract_disk 3
+	DISKS=1 ./test_contract_disk
+	./test_contract_disk
 	python3 $(srcdir)/tests/lab/engines_disk.py --build $(builddir) --keep $(builddir)/lab-failures
