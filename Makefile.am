@@ -11,8 +11,8 @@ AM_DISTCHECK_CONFIGURE_FLAGS = \
 
 # Histories under sanitizers are a share of those as shipped.
 if SANITIZE
-AM_TESTS_ENVIRONMENT = SEEDS_DIVISOR=10; export SEEDS_DIVISOR; \
-  LSAN_OPTIONS=print_suppressions=0:suppressions=$(abs_top_srcdir)/tests/lab/lsan.supp; export LSAN_OPTIONS;
+TEST_VARIABLES = SEEDS_DIVISOR=10 LSAN_OPTIONS=print_suppressions=0:suppressions=$(abs_top_srcdir)/tests/lab/lsan.supp
+AM_TESTS_ENVIRONMENT = export $(TEST_VARIABLES);
 endif
 
 bin_PROGRAMS =

@@ -63,7 +63,6 @@ EXTRA_DIST += .clang-format .ci/run
 
 .PHONY: lint check-lab
 lint: all
-	$(srcdir)/tests/lint/lint.sh --self-test $(srcdir) $(builddir)
 	$(srcdir)/tests/lint/lint.sh $(srcdir) $(builddir)
 
 # The lines that make check executes, in a build of its own in coverage/. TESTS="..." runs only some tests.
@@ -79,15 +78,18 @@ clean-local: clean-coverage
 clean-coverage:
 	rm -rf coverage
 
-# What a second run, after one with sanitizers, still has to show of the build as shipped; all others find
-# the same again. In two parts, since what runs in virtual time may be as slow as it likes.
-.PHONY: check-shipped check-virtual
-check-shipped:
-	$(MAKE) $(AM_MAKEFLAGS) check TESTS="$(SHIPPED_TESTS)" \
-	  check_PROGRAMS="made_up_series perfitems resident_c stage test_machine_scale" check_LIBRARIES=
-check-virtual:
-	$(MAKE) $(AM_MAKEFLAGS) check TESTS="$(VIRTUAL_TESTS)" \
-	  check_PROGRAMS="explorer lease_explorer raft_explorer sim whole problems"
+# tests/runner/ reads the lists of tests, and builds only the programs that it is about to run.
+RUNNER = python3 $(srcdir)/tests/runner --build $(builddir)
+.PHONY: check-fast list-tests programs
+check-fast:
+	@$(RUNNER) fast
+list-tests:
+	@$(foreach list,TESTS FAST_TESTS SHIPPED_TESTS VIRTUAL_TESTS TEST_VARIABLES,echo '$(list) = $($(list))';)
+programs: $(BUILT_SOURCES) config.h tests/harness/paths.h
+	@$(MAKE) $(AM_MAKEFLAGS) $(WANTED)
+# The programs that scripts among FAST_TESTS start, and those that scripts start in the build without sanitizers.
+FAST_NEEDS = actions/gate
+SHIPPED_NEEDS = made_up_series perfitems resident_c stage
 
 # Every supported platform, each in a folder of its own; needs root, debootstrap and hours. Only some:
 # PLATFORMS="clang arm64".
@@ -122,7 +124,6 @@ check-outages: all
 # From each release, which is built from the history of this repository, to this build.
 .PHONY: check-upgrade
 check-upgrade: all
-	python3 $(srcdir)/tests/runner rest --build $(builddir) --prepare an_upgrade_from
 	python3 $(srcdir)/tests/lab/run.py --build $(builddir) --keep $(builddir)/lab-failures upgrade
 
 # Real database servers. N=rounds of the randomised test for each of them, SEED=its seed, DATABASE=postgres18 only one.

@@ -2,14 +2,14 @@
 # after the other, and prints a line for each measured thing. Where BENCH_BRIEF is set, each does as little as
 # it can; so "make check-bench" runs them all, to prove that they work.
 BENCHES = tests/bench/quorum_bench tests/bench/trivial tests/bench/schedule_bench tests/bench/facts_bench \
-	tests/bench/check_limits tests/bench/tiny_plugin tests/bench/change_bench
+	tests/bench/check_limits tests/bench/tiny_plugin tests/bench/change_bench tests/bench/series_bench
 EXTRA_PROGRAMS += $(BENCHES)
 CLEANFILES += $(BENCHES) tests/bench/libraft_yardstick bench-*.log
 .PHONY: bench check-bench
 bench: all $(BENCHES)
 	python3 $(srcdir)/tests/bench/summary.py --build $(builddir)
-check-bench: all $(BENCHES)
-	BENCH_BRIEF=yes python3 $(srcdir)/tests/bench/summary.py --build $(builddir) --check
+check-bench: all
+	$(RUNNER) bench
 
 # Elections, commits and memory of the quorum, compared with libraft where libraft-dev is installed.
 tests_bench_quorum_bench_SOURCES = tests/bench/quorum_bench.c tests/bench/bench.c tests/bench/bench.h
@@ -86,8 +86,6 @@ bench-schedule: tests/bench/schedule_bench
 	tests/bench/schedule_bench $${BENCH_BRIEF:+1000}
 
 # What graphs cost with 10,000 series; a minute, and 400 MB in the build directory meanwhile.
-EXTRA_PROGRAMS += tests/bench/series_bench
-CLEANFILES += tests/bench/series_bench
 tests_bench_series_bench_SOURCES = tests/bench/series_bench.c
 tests_bench_series_bench_CPPFLAGS = $(AM_CPPFLAGS) $(SQLITE_CFLAGS)
 tests_bench_series_bench_LDADD = $(STATUS_LIBS) -lm

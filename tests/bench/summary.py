@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Runs every benchmark and prints one line for each measured thing, with the competitor measured in the same
-run. With --check it only proves that each benchmark still works.
+run. With --check it only proves that one benchmark still works.
 
 A benchmark is a target bench-* in local.mk. It writes its figures with result.h or result.py; what they are
 called here, what they are compared with and what the goal is, stands in MEASURES and nowhere else. Where
@@ -18,9 +18,7 @@ from typing import NamedTuple
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.dirname(HERE))
-from outcome import CRASH  # noqa: E402
-from runner.jobs import Job, run_jobs  # noqa: E402
-from runner.results import Result, Results, Status, Total  # noqa: E402
+from outcome import CRASH, EXIT_LATE, EXIT_SKIP  # noqa: E402
 
 BRIEF = bool(os.environ.get("BENCH_BRIEF"))
 BRIEF_MAX_S = 300  # for one that ignores BENCH_BRIEF; others take seconds, on a very busy machine two minutes
@@ -272,33 +270,28 @@ def summarize(build: str, benchmarks: list[str]) -> bool:
     return is_well
 
 
-def check(build: str, benchmarks: list[str]) -> bool:
-    """Whether all work. Side by side: nobody looks at their figures."""
-    def attempt(job: Job) -> Result:
-        outcome = run(build, job.name)
-        why = find_problem(outcome)
-        if not why:
-            status = Status.SKIPPED if outcome.skipped else Status.PASSED
-            return Result(job.name, status, outcome.skipped, outcome.seconds)
-        status = Status.LATE if outcome.is_late and not CRASH.search(read_log(build, outcome)) else Status.FAILED
-        return Result(job.name, status, describe_failure(build, outcome, why), outcome.seconds)
-
-    results = Results.from_environment()
-    run_jobs([Job(benchmark) for benchmark in benchmarks], len(benchmarks), results, attempt)
-    total = Total.of(results.added)
-    total.print_counts()
-    return not total.failed
+def check(build: str, benchmark: str) -> int:
+    """Returns the exit status of a test that shows whether the benchmark works."""
+    outcome = run(build, benchmark)
+    if why := find_problem(outcome):
+        print(describe_failure(build, outcome, why))
+        return EXIT_LATE if outcome.is_late and not CRASH.search(read_log(build, outcome)) else 1
+    if outcome.skipped:
+        print(f"skipped: {outcome.skipped}")
+    return EXIT_SKIP if outcome.skipped else 0
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.split("\n\n", maxsplit=1)[0])
     parser.add_argument("--build", default="build", help="the build folder")
-    parser.add_argument("--check", action="store_true", help="only prove that each works")
+    parser.add_argument("--check", metavar="bench-NAME", help="only prove that this one works")
     parser.add_argument("benchmarks", nargs="*", metavar="bench-NAME", help="all, if none is given")
     options = parser.parse_args()
+    if options.check:
+        return check(options.build, options.check)
     with open(os.path.join(HERE, "local.mk"), encoding="utf-8") as file:
         benchmarks = options.benchmarks or re.findall(r"^(bench-[\w-]+):", file.read(), re.M)
-    return 0 if (check if options.check else summarize)(options.build, benchmarks) else 1
+    return 0 if summarize(options.build, benchmarks) else 1
 
 
 if __name__ == "__main__":

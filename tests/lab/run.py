@@ -79,8 +79,9 @@ import upgrade  # noqa: E402,F401
 from cluster import Cluster  # noqa: E402
 from lab import STALL_MAX_MS, TOP, Failed, Lab, Lapse, Skipped, need  # noqa: E402
 from outcome import EXIT_LATE, EXIT_SKIP, is_late  # noqa: E402
-from runner.jobs import Job, contained, run_jobs  # noqa: E402
-from runner.results import Result, Results, Status, Total  # noqa: E402
+from runner.jobs import TESTS, Job, as_owner  # noqa: E402
+from runner.results import Results, Total  # noqa: E402
+from runner.scheduler import run_jobs  # noqa: E402
 from scenario import SCENARIOS, TIERS  # noqa: E402
 
 JOURNAL_LINES, JOURNAL_WIDTH = 25, 180
@@ -181,15 +182,8 @@ def job_of(scenario, args):
     prepare = [os.path.join(TOP, "tests/lab/release.sh"), scenario.release,
                os.path.join(args.build, "releases", scenario.release)] if scenario.release else []
     return Job(scenario.name, command, scenario.seconds, args.limit + GRACE_S, scenario.alone, contained=True,
-               prepare=prepare, prepare_seconds=RELEASE_BUILD_S if prepare else 0)
-
-
-def why_impossible():
-    """Why no scenario can run here, or ""."""
-    if os.getuid() != 0:
-        return "the lab needs root, for network namespaces: use sudo"
-    done = subprocess.run(contained("true"), capture_output=True, text=True, check=False)
-    return f"namespaces are not allowed here (in a container?): {done.stderr.strip()}" if done.returncode else ""
+               prepare=prepare and as_owner(args.build, *prepare), prepare_seconds=RELEASE_BUILD_S if prepare else 0,
+               source=os.path.relpath(scenario.function.__code__.co_filename, TESTS))
 
 
 def main():
@@ -223,15 +217,9 @@ def main():
         sys.stdout.flush()
         os._exit(status)  # whatever its threads are at
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C ends all at once
-    results = Results.from_environment()
-    reason = why_impossible()
-    if reason:
-        print(f"skipped: {reason}")
-        for job in jobs:
-            results.add(Result(job.name, Status.SKIPPED, reason))
-    else:
-        print(f"{len(jobs)} scenarios, {args.jobs} at a time, seed {args.seed}", flush=True)
-        run_jobs(jobs, args.jobs, results, once=args.once)
+    results = Results()
+    print(f"{len(jobs)} scenarios, {args.jobs} at a time, seed {args.seed}", flush=True)
+    run_jobs(jobs, args.jobs, results, once=args.once)
     total = Total.of(results.added)
     total.print_counts()
     return total.exit_status()

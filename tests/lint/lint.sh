@@ -1,14 +1,16 @@
 #!/bin/bash
 # The house rules that a machine can check. Prints FILE:LINE: RULE: what, and fails if there is any.
 #
-#   lint.sh [--self-test] SOURCE-DIR BUILD-DIR
+#   lint.sh SOURCE-DIR BUILD-DIR [PART]...
+#   lint.sh --list                          prints the parts, the quickest first
 #
-# --self-test plants one violation of each own rule in a copy and expects it to be found.
+# The part "planted" plants one violation of each own rule in a copy and expects it to be found.
 # shellcheck disable=SC2046 # no file of ours has a blank in its name
 set -uo pipefail
 export LC_ALL=C
-self_test=no
-if [ "${1:-}" = --self-test ]; then self_test=yes; shift; fi
+parts=(format rules documents objects python shell javascript planted cppcheck tidy)
+if [ "${1:-}" = --list ]; then echo "${parts[@]}"; exit; fi
+[ $# -le 2 ] || parts=("${@:3}")
 src=$(cd "$1" && pwd)
 build=$(cd "$2" && pwd)
 here=$(cd "$(dirname "$0")" && pwd)
@@ -144,7 +146,7 @@ plant_object() { # RULE FUNCTION TEXT: compiled on its own
     rm -rf "$folder"
 }
 
-if [ $self_test = yes ]; then
+lint_planted() {
     plant_object 'purity: the core uses malloc' purity \
         'void *malloc(unsigned long); void *f(void) { return malloc(1); }'
     plant_object 'purity: the core uses nanosleep' purity \
@@ -173,38 +175,50 @@ if [ $self_test = yes ]; then
     expect '^etc/planted$' "$(scripts "$copy" 2>/dev/null)"
     rm -rf "$copy"
     for rule in "${planted[@]}"; do expect "$rule" "$told"; done
-    [ $found = 0 ]
-    exit
-fi
+}
 
-cd "$src" || exit 1
+has_tools() { # PROGRAM...
+    local tool
+    for tool; do
+        command -v "$tool" >/dev/null || { tell "tests/lint/lint.sh:1: tool: $tool is missing"; return 1; }
+    done
+}
+
+lint_rules() {
+    tell_all < <(own_rules "$src")
+}
+
+lint_objects() {
+    [ -n "$(ls "$build"/orchestrator/core/*.o 2>/dev/null)" ] ||
+        tell "tests/lint/lint.sh:1: purity: nothing is built in $build"
+    tell_all < <(purity $(objects_in core))
+    tell_all < <(purity $(objects_in core diagnosis simulation))
+    tell_all < <(purity "$build"/orchestrator/raft/*.o)
+    tell_all < <(purity "$build"/orchestrator/paxos/*.o)
+    tell_all < <(purity "$build"/actions/node/libholder_a-*.o)
+    for folder in orchestrator/*/ checks actions; do
+        tell_all < <(cycles $(objects_in "../$folder"))
+    done
+    tell_all < <(globals $(objects_in .) "$build"/actions/node/*.o)
+}
+
 # The version that Debian 12 and 13 both have: each version formats in another way.
-for tool in clang-format-19 cppcheck clang-tidy-19 shellcheck mandoc mypy flake8 xgettext; do
-    command -v $tool >/dev/null || tell "tests/lint/lint.sh:1: tool: $tool is missing"
-done
-[ -n "$(ls "$build"/orchestrator/core/*.o 2>/dev/null)" ] ||
-    tell "tests/lint/lint.sh:1: purity: nothing is built in $build"
-tell_all < <(own_rules "$src")
-tell_all < <(purity $(objects_in core))
-tell_all < <(purity $(objects_in core diagnosis simulation))
-tell_all < <(purity "$build"/orchestrator/raft/*.o)
-tell_all < <(purity "$build"/orchestrator/paxos/*.o)
-tell_all < <(purity "$build"/actions/node/libholder_a-*.o)
-for folder in orchestrator/*/ checks actions; do
-    tell_all < <(cycles $(objects_in "../$folder"))
-done
-tell_all < <(globals $(objects_in .) "$build"/actions/node/*.o)
-if command -v clang-format-19 >/dev/null; then
+lint_format() {
+    has_tools clang-format-19 || return
     tell_all < <(sources "$src" | xargs clang-format-19 --dry-run --ferror-limit=1 2>&1 | grep -E 'warning:|error:' | head -n 20)
-fi
-if command -v cppcheck >/dev/null; then
+}
+
+lint_cppcheck() {
+    has_tools cppcheck || return
     tell_all < <(cppcheck --quiet --std=c11 --inline-suppr --enable=warning,portability \
         --suppress=missingIncludeSystem --suppress=unknownMacro --suppress=nullPointerOutOfMemory \
         --suppress=nullPointerArithmeticOutOfMemory --suppress=normalCheckLevelMaxBranches \
         -j "$(nproc)" -I "$src" --template='{file}:{line}: cppcheck: {id}: {message}' \
         orchestrator checks actions/node 2>&1 | grep ': cppcheck: ')
-fi
-if command -v clang-tidy-19 >/dev/null; then
+}
+
+lint_tidy() {
+    has_tools clang-tidy-19 || return
     # One function at a time: a fifth of the time of "deep", which also follows calls.
     depth=(-Xclang -analyzer-config -Xclang "mode=${LINT_ANALYSIS:-shallow}")
     # One set of flags for all files: the folders of the libraries, and any text for the macros that name paths.
@@ -223,27 +237,40 @@ if command -v clang-tidy-19 >/dev/null; then
         tidy '  - {key: readability-function-cognitive-complexity.IgnoreMacros, value: true}')
     tell_all < <(grep -v '^#' "$here/untidy.txt" | grep -vxFf <(sources "$src") |
         sed 's|.*|tests/lint/untidy.txt:1: list: & does not exist; remove its line|')
-fi
-if command -v shellcheck >/dev/null; then
+}
+
+lint_shell() {
+    has_tools shellcheck || return
     # The fragments that run on nodes have no first line, and must work in any shell.
     tell_all < <(shellcheck -s sh -S warning -f gcc actions/scripts/*.sh 2>&1)
     tell_all < <(scripts "$src" | grep -v '^actions/scripts/' | xargs shellcheck -S warning -f gcc 2>&1)
-fi
-mapfile -t linted < <(find checks etc orchestrator tests -name '*.py' | sort | grep -vxF -f "$here/unannotated.txt")
-mapfile -t -O ${#linted[@]} linted < <(grep -ls '^#!/usr/bin/python3' etc/providers/* etc/discovery/*)
-# Tests need no type annotations; those that have some are checked.
-mapfile -t annotated < <({ printf '%s\n' "${linted[@]}" | grep -v '^tests/'; grep -l ') -> ' "${linted[@]}"; } | sort -u)
-if command -v mypy >/dev/null; then
+}
+
+lint_python() {
+    has_tools mypy flake8 || return
+    mapfile -t linted < <(find checks etc orchestrator tests -name '*.py' | sort | grep -vxF -f "$here/unannotated.txt")
+    mapfile -t -O ${#linted[@]} linted < <(grep -ls '^#!/usr/bin/python3' etc/providers/* etc/discovery/*)
+    # Tests need no type annotations; those that have some are checked.
+    mapfile -t annotated < <({ printf '%s\n' "${linted[@]}" | grep -v '^tests/'; grep -l ') -> ' "${linted[@]}"; } | sort -u)
     tell_all < <(mypy --strict --allow-untyped-calls --allow-untyped-decorators --follow-imports=silent --cache-dir=/dev/null \
         --scripts-are-modules "${annotated[@]}" 2>&1 | grep -v '^Success: ')
-fi
-if command -v flake8 >/dev/null; then
     tell_all < <(flake8 --max-line-length 120 "${linted[@]}")
-fi
-tell_all < <("$here/javascript.sh" "$src" "$build" 2>&1)
-tell_all < <(po/catalogue.sh check 2>&1)
-if command -v mandoc >/dev/null; then
+}
+
+lint_javascript() {
+    tell_all < <("$here/javascript.sh" "$src" "$build" 2>&1)
+}
+
+lint_documents() {
+    has_tools mandoc xgettext || return
+    tell_all < <(po/catalogue.sh check 2>&1)
     tell_all < <(mandoc -Tlint -W warning doc/*.[578] 2>&1)
-fi
+}
+
+cd "$src" || exit 1
+for part in "${parts[@]}"; do
+    declare -F "lint_$part" >/dev/null || { echo "lint.sh: there is no part '$part'; see --list" >&2; exit 2; }
+    "lint_$part"
+done
 [ $found = 0 ] && echo "lint: nothing found" || echo "lint: $found found"
 [ $found = 0 ]

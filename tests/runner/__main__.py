@@ -1,70 +1,82 @@
-"""Runs the parts of the tests for ./quickstart, and counts their results in the file $EPHOR_RESULTS."""
+"""Runs tests in a configured build. BUILD/test-logs/ keeps their output, and results.jsonl there their durations."""
 import argparse
 import functools
 import os
 import signal
 import sys
+import time
 
 sys.dont_write_bytecode = True
 sys.path[0] = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-from runner import automake, rest  # noqa: E402
-from runner.jobs import run_jobs  # noqa: E402
-from runner.results import Result, Results, Total, expected_skips, status_of  # noqa: E402
+from runner import logs, quick, rest  # noqa: E402
+from runner.choice import choose  # noqa: E402
+from runner.jobs import PROCESSORS  # noqa: E402
+from runner.quick import Parts  # noqa: E402
+from runner.results import Results, conclude  # noqa: E402
+from runner.scheduler import run_jobs  # noqa: E402
 
-
-def absolute(path: str) -> str:
-    return os.path.abspath(path)
+SCOPES = {
+    "fast": "the tests that need no root, no server and no real time",
+    "bench": "each benchmark, for a moment",
+    "quick": "(the default) lint, and the tests that fit into 15 minutes on two cores",
+    "rest": "the tests that quick omits",
+    "share": "this commit's share of the rest, those of recently changed subjects, and other compilers",
+    "all": "quick, rest, and other compilers",
+}
 
 
 def parse_arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="python3 tests/runner", description=__doc__)
-    commands = parser.add_subparsers(dest="command", required=True)
-    command = commands.add_parser("check", help="make check, or a part of it")
-    command.add_argument("build", type=absolute)
-    command.add_argument("target", nargs="?", default="check")
-    command.add_argument("--once", action="store_true", help="do not try again after a missed deadline")
-    command = commands.add_parser("rest", help="the tests that './quickstart test' omits, unless they have passed")
-    command.add_argument("--build", type=absolute, default="build")
-    command.add_argument("--share", action="store_true", help="only the share of this commit, and a system test")
-    command.add_argument("--jobs", type=int, default=2 * len(os.sched_getaffinity(0)), help="tests at a time")
-    command.add_argument("--list", action="store_true", help="only print their names and durations")
-    command.add_argument("--prepare", action="store_true", help="only build what they need, which needs no root")
-    command.add_argument("names", nargs="*", help="parts, or fragments of the names of tests")
-    command = commands.add_parser("record", help="add the result of a test that has run elsewhere")
-    command.add_argument("name")
-    command.add_argument("status", type=int, help="its exit status")
-    command.add_argument("text")
-    commands.add_parser("total", help="count all results; with CI=true an unexpected skip is a failure")
-    return parser.parse_args()
+    scopes = "".join(f"\n  {name:8}{text}" for name, text in SCOPES.items())
+    parser = argparse.ArgumentParser(prog="./quickstart test", description=__doc__, epilog=f"scopes:{scopes}",
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("scope", nargs="?", choices=SCOPES, default="quick")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="a part, a subject, or a fragment of names of tests")
+    parser.add_argument("--list", action="store_true", help="only print the parts and their tests")
+    parser.add_argument("--resume", action="store_true", help="keep the previous results, and omit what has passed")
+    parser.add_argument("--since", metavar="COMMIT", help="for share: changes after it are recent (one day of commits)")
+    parser.add_argument("--jobs", type=int, default=2 * PROCESSORS, help="tests in real time that run at once")
+    parser.add_argument("--build", default="build", help="the build folder")
+    return parser.parse_intermixed_args()
+
+
+def list_stages(scope: str, build: str, since: str | None) -> list[Parts]:
+    if scope == "fast":
+        return [quick.list_fast(build)]
+    if scope == "bench":
+        return [{"bench": quick.list_benchmarks(build)}]
+    stages = quick.list_stages(build) if scope in ("quick", "all") else []
+    if scope != "quick":
+        parts = rest.list_share(build, since) if scope == "share" else rest.list_parts(build)
+        stages.append(parts | rest.list_system(build) | (rest.list_compilers(build) if scope != "rest" else {}))
+    return stages
+
+
+def run_stages(stages: list[Parts], args: argparse.Namespace, results: Results) -> None:
+    begin = time.monotonic()
+
+    def announce(text: str) -> None:
+        print(f"{time.strftime('%H:%M:%S', time.gmtime(time.monotonic() - begin))}  {text}", flush=True)
+    for parts in filter(None, stages):
+        announce(", ".join(f"{part} ({len(jobs)})" for part, jobs in parts.items()))
+        run_jobs(sum(parts.values(), []), args.jobs, results, functools.partial(logs.attempt, args.build))
+    announce(f"the total; output and durations are in {logs.folder_of(args.build)}/")
 
 
 def main() -> int:
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C does not wait for the tests that are running
-    args, results = parse_arguments(), Results.from_environment()
-    if args.command == "record":
-        results.add(Result(args.name, status_of(args.status), args.text))
+    os.environ.pop("MAKEFLAGS", None)  # The job server of a make that called us is not ours.
+    args = parse_arguments()
+    args.build = os.path.abspath(args.build)
+    path = os.path.join(logs.folder_of(args.build), "results.jsonl")
+    results = Results(path, resume=args.resume)
+    stages = choose(list_stages(args.scope, args.build, args.since), args.names, results)
+    if args.list:
+        for part, jobs in (item for parts in stages for item in parts.items()):
+            print("".join(f"{part:10} {job.name}{' (alone)' * job.alone}\n" for job in jobs), end="")
         return 0
-    if args.command == "check":
-        automake.check(args.build, args.target, results, args.once)
-    elif args.command == "rest":
-        chosen = rest.choose(args.build, args.names, args.share)
-        jobs = rest.without_passed(chosen, results)
-        if args.list:
-            print("".join(f"{job.seconds:4} s  {job.name}{' (alone)' * job.alone}\n" for job in jobs), end="")
-        minutes = sum(map(rest.cost, jobs)) / 60
-        print(f"{len(jobs)} of {len(chosen)} tests to run, about {minutes:.0f} minutes on two cores", flush=True)
-        if args.prepare:
-            rest.prepare(jobs)
-        if args.list or args.prepare:
-            return 0
-        run_jobs(jobs, args.jobs, results, functools.partial(rest.attempt, args.build))
-    total = Total.of(results.read() if args.command == "total" else results.added)
-    if args.command == "total":
-        if os.environ.get("CI") == "true":
-            total.fail_skips_except(expected_skips())
-        total.print_names()
-    total.print_counts()
-    return total.exit_status()
+    logs.open_log(args.build, "results.jsonl", "a" if args.resume else "w").close()
+    run_stages(stages, args, results)
+    return conclude(results)
 
 
 if __name__ == "__main__":

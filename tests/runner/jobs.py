@@ -1,15 +1,20 @@
-"""Runs tests in parallel, and gives those that only missed a deadline a second attempt on a quiet machine."""
-import concurrent.futures
+"""One test as a command, and how it is run and measured."""
 import dataclasses
 import os
+import pwd
+import signal
 import subprocess
+import tempfile
+import threading
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
-from runner.results import Result, Results, Status, status_of
+from runner.results import Result, Status, status_of
 
-CONTAINED = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lab", "contained.sh")
-RETRIES_MAX = 12
+TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+TOP = os.path.dirname(TESTS)
+CONTAINED = os.path.join(TESTS, "lab", "contained.sh")
+PROCESSORS = len(os.sched_getaffinity(0))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -22,55 +27,51 @@ class Job:
     contained: bool = False  # it runs in namespaces of its own
     prepare: Sequence[str] = ()  # a command that builds what it needs
     prepare_seconds: int = 0
+    computes: bool = False  # it does not depend on real time, so a busy machine cannot change its result
+    source: str = ""  # the file that defines it, below tests/
 
 
 def contained(*command: str) -> list[str]:
     return [CONTAINED, str(os.getpid()), *command]
 
 
+def why_not_contained() -> str:
+    """Why contained jobs cannot run here, or ""."""
+    if os.getuid() != 0:
+        return "the lab needs root, for network namespaces: use sudo"
+    done = subprocess.run(contained("true"), capture_output=True, text=True, check=False)
+    return f"namespaces are not allowed here (in a container?): {done.stderr.strip()}" if done.returncode else ""
+
+
+def as_owner(build: str, *command: str) -> list[str]:
+    """Runs the command in the build folder. Under sudo it runs as the folder's owner, who can then remove its files."""
+    uid = os.stat(build).st_uid if os.path.exists(build) else 0
+    if os.getuid() != 0 or uid == 0:
+        return ["env", "-C", build, *command]
+    owner = pwd.getpwuid(uid)
+    return ["setpriv", f"--reuid={uid}", f"--regid={owner.pw_gid}", "--init-groups", "env", "-C", build,
+            f"HOME={owner.pw_dir}", f"USER={owner.pw_name}", f"LOGNAME={owner.pw_name}", *command]
+
+
 def run_command(job: Job) -> Result:
     begin = time.monotonic()
-    # timeout ends the whole process group, at the limit or with this program. A container needs no such help.
-    limited = ["setpriv", "--pdeathsig", "TERM", "timeout", "--verbose", "--kill-after=60", str(job.limit)]
-    command = contained(*job.command) if job.contained else [*limited, *job.command]
-    try:
-        done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              encoding="utf-8", errors="replace", check=False,
-                              timeout=job.limit if job.contained else None)
-        status, text = status_of(done.returncode), done.stdout.rstrip("\n")
-        if done.returncode != 0 and not text:
-            text = f"it ended with status {done.returncode}"
-    except subprocess.TimeoutExpired:
-        status, text = Status.FAILED, f"it hangs after {job.limit} s"
-    return Result(job.name, status, text, time.monotonic() - begin)
-
-
-def report(result: Result, results: Results) -> None:
-    results.add(result)
-    text = f": {result.text}" if result.text else ""
-    print(f"{result.status} {result.name}{text} ({result.seconds:.1f} s)", flush=True)
-
-
-def retry(late: Sequence[Job], results: Results, attempt: Callable[[Job], Result]) -> None:
-    if len(late) > RETRIES_MAX:
-        print(f"{len(late)} tests missed a deadline, which is too many to blame the machine")
-        return
-    for job in late:
-        print(f"once more, alone: {job.name}", flush=True)
-        report(attempt(job), results)
-
-
-def run_jobs(jobs: Sequence[Job], slots: int, results: Results, attempt: Callable[[Job], Result] = run_command,
-             once: bool = False) -> None:
-    late = []
-    for alone in (False, True):
-        # The long ones start first, so that none of them is left over at the end.
-        batch = sorted((job for job in jobs if job.alone == alone), key=lambda job: -job.seconds)
-        with concurrent.futures.ThreadPoolExecutor(1 if alone else slots) as pool:
-            started = {pool.submit(attempt, job): job for job in batch}
-            for done in concurrent.futures.as_completed(started):
-                report(done.result(), results)
-                if done.result().status == Status.LATE:
-                    late.append(started[done])
-    if not once:
-        retry(late, results, attempt)
+    # timeout passes SIGTERM on to the whole process group. A container ends with its first process.
+    grouped = ["setpriv", "--pdeathsig", "TERM", "timeout", "--kill-after=60", "0", *job.command]
+    # A pipe would stay open for as long as any process that the test has left behind.
+    with tempfile.TemporaryFile("a+", encoding="utf-8", errors="replace") as output:
+        process = subprocess.Popen(contained(*job.command) if job.contained else grouped, stdin=subprocess.DEVNULL,
+                                   stdout=output, stderr=output)
+        watchdog = threading.Timer(job.limit, os.kill,
+                                   (process.pid, signal.SIGKILL if job.contained else signal.SIGTERM))
+        watchdog.start()
+        _, ending, usage = os.wait4(process.pid, 0)
+        watchdog.cancel()
+        process.returncode = os.waitstatus_to_exitcode(ending)
+        output.seek(0)
+        text = output.read().rstrip("\n")
+    status, seconds = status_of(process.returncode), time.monotonic() - begin
+    if seconds >= job.limit:
+        status, text = Status.FAILED, f"{text}\nit hangs after {job.limit} s".lstrip()
+    elif process.returncode != 0 and not text:
+        text = f"it ended with status {process.returncode}"
+    return Result(job.name, status, text, round(seconds, 3), round(usage.ru_utime + usage.ru_stime, 3))

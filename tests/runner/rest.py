@@ -1,39 +1,37 @@
 """The tests that "./quickstart test" has no time for, and their division into shares for CI."""
-import dataclasses
-import json
 import math
 import os
 import subprocess
 import sys
+from collections.abc import Iterable
 
-from runner.automake import judge
-from runner.jobs import Job, run_command
-from runner.results import Result, Results, Status
+from runner.jobs import TESTS, TOP, Job, as_owner
+from runner.quick import COMPUTING_LIMIT_S, Parts, list_scenarios, make
+from runner.subjects import SUBJECTS
 
-TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 LABS = {"lab": "lab/run.py", "engines": "lab/engines.py", "disks": "lab/engines_disk.py",
         "outages": "outages/reproduce.py"}
-# CI has 50 minutes on two cores: 28 for "./quickstart test", 12 for a system test, a share, and a reserve.
+# CI has about an hour on two cores: 15 minutes for "./quickstart test", 12 for a system test, and these.
 SHARE_S = 8 * 60
+CHANGED_MAX_S = 25 * 60
 PLANNED_SLOTS = 4
+RECENT_S = 24 * 3600
 
 
-def make(build: str, *arguments: str) -> list[str]:
-    return ["make", "-s", "-C", build, f"-j{len(os.sched_getaffinity(0))}", *arguments]
-
-
-def list_scenarios(build: str, runner: str) -> list[Job]:
-    text = subprocess.run([sys.executable, os.path.join(TESTS, runner), "--build", build, "--tier", "slow", "--json"],
-                          stdout=subprocess.PIPE, check=True).stdout
-    return [Job(**fields) for fields in json.loads(text)]
+def script(build: str, name: str, seconds: int, source: str, *arguments: str) -> Job:
+    interpreter = [sys.executable] if source.endswith(".py") else []
+    return Job(name, ["env", "-C", build, *interpreter, os.path.join(TESTS, source), *arguments], seconds,
+               source=source)
 
 
 def list_contracts(build: str) -> list[Job]:
     def contract(engine: str, seconds: int, *arguments: str, tags: str = "CK_EXCLUDE_TAGS=none") -> Job:
         program = f"test_contract_{engine}"
         return Job("_".join((program, *arguments)),
-                   ["env", "-C", build, "CK_EXCLUDE_TAGS=none", tags, *(f"DISKS={n}" for n in arguments), f"./{program}"],
-                   seconds, limit=1800, prepare=make(build, program), prepare_seconds=10)
+                   ["env", "-C", build, "CK_EXCLUDE_TAGS=none", tags,
+                    *(f"DISKS={n}" for n in arguments), f"./{program}"],
+                   seconds, limit=1800, prepare=make(build, program), prepare_seconds=10,
+                   source="unit/engine_contract.c")
     only_long = "CK_INCLUDE_TAGS=long"  # make check runs their other cases
     return [contract("raft", 10, tags=only_long), contract("memory", 40, tags=only_long), contract("etcd", 120),
             contract("zookeeper", 170), contract("disk", 80, "1"), contract("disk", 100, "3")]
@@ -46,34 +44,37 @@ def list_guides(build: str) -> list[Job]:
                 seconds[name], limit=2400, alone=True) for name in seconds]
 
 
-def list_parts(build: str) -> dict[str, list[Job]]:
+def list_parts(build: str) -> Parts:
     """All but the system test."""
     # The tests have just run, so this only shows that the archive builds, installs, uninstalls and cleans up.
     distcheck = make(build, "distcheck", "DISTCHECK_CONFIGURE_FLAGS=CFLAGS=-O0", "TESTS=tests/packages/test_version.sh",
                      "check_PROGRAMS=", "check_LIBRARIES=")
-    return {**{part: list_scenarios(build, runner) for part, runner in LABS.items()},
+    return {**{part: list_scenarios(build, "slow", runner) for part, runner in LABS.items()},
             "contracts": list_contracts(build),
-            "mongodb": [Job("real_database_mongodb_checks",
-                            ["env", "-C", build, sys.executable, f"{TESTS}/protocols/test_mongodb.py"], 40, limit=600)],
-            "providers": [Job(f"providers_{side.lower()}",
-                              [sys.executable, f"{TESTS}/providers/test_included.py", side],
-                              20, limit=600) for side in ("StandIn", "Bind", "Knot", "Moto")],
-            "sources": [Job(f"sources_{side.lower()}",
-                            ["env", "-C", build, sys.executable, f"{TESTS}/discovery/test_sources.py", side],
-                            15, limit=600) for side in ("Limits", "Bind", "Consul", "Kubernetes", "Ansible", "Ec2")],
-            "balancers": [Job(f"members_in_{name}", ["env", "-C", build, f"{TESTS}/ctl/test_fleet.py", name],
-                              15, limit=600) for name in ("haproxy", "prometheus", "traefik")],
-            "forms": [Job("actions_in_a_browser", ["env", "-C", build, f"{TESTS}/browser/pages.sh", "actions"],
-                          60, limit=600)],
-            "logins": [Job("logins_in_a_browser", ["env", "-C", build, f"{TESTS}/browser/pages.sh", "logins"], 40,
-                           limit=600)],
+            "mongodb": [script(build, "real_database_mongodb_checks", 40, "protocols/test_mongodb.py")],
+            "providers": [script(build, f"providers_{side.lower()}", 20, "providers/test_included.py", side)
+                          for side in ("StandIn", "Bind", "Knot", "Moto")],
+            "sources": [script(build, f"sources_{side.lower()}", 15, "discovery/test_sources.py", side)
+                        for side in ("Limits", "Bind", "Consul", "Kubernetes", "Ansible", "Ec2")],
+            "balancers": [script(build, f"members_in_{name}", 15, "ctl/test_fleet.py", name)
+                          for name in ("haproxy", "prometheus", "traefik")],
+            "forms": [script(build, "actions_in_a_browser", 60, "browser/pages.sh", "actions")],
+            "logins": [script(build, "logins_in_a_browser", 40, "browser/pages.sh", "logins")],
             "guides": list_guides(build),
             "archive": [Job("distcheck", distcheck, 170, limit=1800, alone=True)]}
 
 
-def system_test(build: str, seed: int) -> Job:
-    return Job("system_test", [sys.executable, os.path.join(TESTS, "system", "run.py"), "--build", build, "--first",
-                               str(seed), "--seeds", "1"], 660, limit=2400, alone=True)
+def list_system(build: str) -> Parts:
+    command = [sys.executable, os.path.join(TESTS, "system", "run.py"), "--build", build, "--seeds", "1", "--first"]
+    return {"system": [Job("system_test", [*command, str(read_commit()[1])], 660, limit=2400, alone=True)]}
+
+
+def list_compilers(build: str) -> Parts:
+    """Other compilers warn of other things."""
+    clang = as_owner(build, os.path.join(TESTS, "platforms", "clang.sh"))
+    cross = as_owner(build, "env", "-C", TOP, os.path.join(TESTS, "platforms", "cross.sh"), "armhf")
+    return {"compilers": [Job("clang", clang, limit=COMPUTING_LIMIT_S, computes=True),
+                          Job("cross", cross, limit=COMPUTING_LIMIT_S, computes=True)]}
 
 
 def cost(job: Job) -> float:
@@ -89,54 +90,61 @@ def divide(jobs: list[Job], share_s: float = SHARE_S) -> list[list[Job]]:
     return shares
 
 
+def git(*arguments: str, folder: str = TOP) -> str:
+    return subprocess.run(["git", "-C", folder, *arguments], capture_output=True, text=True, check=False).stdout.strip()
+
+
 def read_commit() -> tuple[int, int]:
     """A number that grows by one with each commit, and a seed. A shallow clone cannot count, and uses the seed."""
-    def git(*arguments: str) -> str:
-        return subprocess.run(["git", "-C", TESTS, *arguments], capture_output=True, text=True,
-                              check=False).stdout.strip()
     seed = int(git("rev-parse", "--verify", "--quiet", "HEAD")[:7] or "1", 16)
     is_whole = git("rev-parse", "--is-shallow-repository") == "false"
     return int(git("rev-list", "--count", "HEAD") or seed) if is_whole else seed, seed
 
 
-def choose(build: str, names: list[str], is_share: bool) -> list[Job]:
-    """`names` are parts, or fragments of the names of tests."""
-    number, seed = read_commit()
-    parts = list_parts(build)
-    if is_share:
-        shares = divide([job for jobs in parts.values() for job in jobs])
-        print(f"share {number % len(shares) + 1} of {len(shares)}")
-        parts = {part: [job for job in jobs if job in shares[number % len(shares)]] for part, jobs in parts.items()}
-    parts["system"] = [system_test(build, seed)]
-
-    def is_named(name: str, part: str, job: Job) -> bool:
-        return name == part if name in parts else name in job.name
-    everything = [(part, job) for part, jobs in parts.items() for job in jobs]
-    for name in names:
-        if not any(is_named(name, *each) for each in everything):
-            sys.exit(f"'{name}' is neither in the name of a test nor one of the parts: {', '.join(parts)}")
-    return [job for part, job in everything if not names or any(is_named(name, part, job) for name in names)]
+def read_changes(since: str | None, folder: str = TOP) -> set[str]:
+    """The files that differ from the commit `since`, by default from the last one that is a day older than HEAD."""
+    if since is None:
+        newest = int(git("log", "-1", "--format=%ct", folder=folder) or RECENT_S)
+        since = git("rev-list", "-1", f"--min-age={newest - RECENT_S}", "HEAD", folder=folder)
+    elif not git("rev-parse", "--verify", "--quiet", f"{since}^{{commit}}", folder=folder):
+        sys.exit(f"--since: '{since}' is no commit of this clone")
+    # Without such a commit, as in a shallow clone, any file may have changed.
+    listing = ("diff", "--name-only", "--no-renames", since) if since else ("ls-files",)
+    return set(git(*listing, folder=folder).splitlines())
 
 
-def without_passed(jobs: list[Job], results: Results) -> list[Job]:
-    last = {result.name: result.status for result in results.read()}
-    return [job for job in jobs if last.get(job.name) != Status.PASSED]
+def find_affected(jobs: list[Job], changes: set[str]) -> Parts:
+    """The tests of each changed subject, and those whose own file has changed."""
+    affected = {name: list(filter(subject.has_test, jobs)) for name, subject in SUBJECTS.items()
+                if any(subject.has_file(path) for path in changes if not path.startswith("tests/"))}
+    edited = [job for job in jobs if f"tests/{job.source}" in changes]
+    return affected | ({"tests": edited} if edited else {})
 
 
-def prepare(jobs: list[Job]) -> None:
-    """Shows why a build failed. The test that needs it then fails, or is skipped."""
-    for command in dict.fromkeys(tuple(job.prepare) for job in jobs if job.prepare):
-        result = run_command(Job("prepare", command, limit=1800))
-        print(f"{' '.join(command)} ({result.seconds:.0f} s)", flush=True)
-        if result.status != Status.PASSED:
-            print("\n".join(result.text.splitlines()[-20:]), flush=True)
+def fit(groups: Iterable[list[Job]], chosen: list[Job], budget_s: float, number: int) -> list[Job]:
+    """Adds tests to `chosen`. If not all fit, each group gets the same time, and `number` rotates its tests."""
+    turns = []
+    for group in filter(None, groups):
+        first, spent = number % len(group), 0.0
+        for job in group[first:] + group[:first]:
+            turns.append((spent, job))
+            spent += cost(job)
+    chosen = list(chosen)
+    for _, job in sorted(turns, key=lambda turn: turn[0]):
+        if job not in chosen and cost(job) <= budget_s:
+            chosen.append(job)
+            budget_s -= cost(job)
+    return chosen
 
 
-def attempt(build: str, job: Job) -> Result:
-    """Scenarios judge their own logs; the output of other programs is kept, and judged like a log of make check."""
-    result = run_command(job)
-    if job.contained:
-        return result
-    with open(os.path.join(build, f"{job.name}.out"), "w", encoding="utf-8") as file:
-        file.write(f"{result.text}\n")
-    return dataclasses.replace(judge(job.name, result.status, result.text), seconds=result.seconds)
+def list_share(build: str, since: str | None) -> Parts:
+    number, parts = read_commit()[0], list_parts(build)
+    jobs = [job for group in parts.values() for job in group]
+    shares, affected = divide(jobs), find_affected(jobs, read_changes(since))
+    chosen = fit(affected.values(), shares[number % len(shares)], CHANGED_MAX_S, number)
+    print(f"share {number % len(shares) + 1} of {len(shares)}")
+    for name, group in affected.items():
+        count = sum(job in chosen for job in group)
+        advice = f"; './quickstart test rest{f' {name}' * (name in SUBJECTS)}' runs all" if count < len(group) else ""
+        print(f"changed: {name}, {count} of its {len(group)} tests{advice}")
+    return {part: [job for job in group if job in chosen] for part, group in parts.items()}

@@ -1,4 +1,4 @@
-"""The results of tests. All parts of one run append theirs to the file $EPHOR_RESULTS, from which the total is made."""
+"""The results of tests, and their total."""
 import dataclasses
 import enum
 import fnmatch
@@ -8,6 +8,9 @@ import platform
 import shutil
 
 from outcome import EXIT_LATE, EXIT_SKIP
+
+# Builds have results for their durations. They are not counted, because a failed one fails its tests.
+BUILD_PREFIX = "build for "
 
 
 class Status(enum.StrEnum):
@@ -23,6 +26,7 @@ class Result:
     status: Status
     text: str = ""
     seconds: float = 0
+    cpu_seconds: float = 0  # of the processes that it waited for
 
 
 def status_of(exit_status: int) -> Status:
@@ -48,14 +52,12 @@ def expected_skips() -> dict[str, str]:
 class Results:
     """Without a file they are only kept in memory."""
 
-    def __init__(self, path: str | None = None) -> None:
+    def __init__(self, path: str | None = None, resume: bool = False) -> None:
         self.path = path
         self.added: list[Result] = []
-
-    @classmethod
-    def from_environment(cls) -> "Results":
-        """The variable is removed, because some tests start a runner with tests that are meant to fail."""
-        return cls(os.environ.pop("EPHOR_RESULTS", None))
+        if resume and path and os.path.exists(path):
+            with open(path, encoding="utf-8") as file:
+                self.added = [Result(**row | {"status": Status(row["status"])}) for row in map(json.loads, file)]
 
     def add(self, result: Result) -> None:
         self.added.append(result)
@@ -63,12 +65,10 @@ class Results:
             with open(self.path, "a", encoding="utf-8") as file:
                 file.write(json.dumps(dataclasses.asdict(result)) + "\n")
 
-    def read(self) -> list[Result]:
-        """Also those of the other parts."""
-        if not self.path:
-            return self.added
-        with open(self.path, encoding="utf-8") as file:
-            return [Result(**fields | {"status": Status(fields["status"])}) for fields in map(json.loads, file)]
+    def report(self, result: Result) -> None:
+        self.add(result)
+        text = f": {result.text}" if result.text else ""
+        print(f"{result.status} {result.name}{text} ({result.seconds:.1f} s)", flush=True)
 
 
 @dataclasses.dataclass
@@ -81,6 +81,7 @@ class Total:
 
     @classmethod
     def of(cls, results: list[Result]) -> "Total":
+        results = [result for result in results if not result.name.startswith(BUILD_PREFIX)]
         last = {result.name: result for result in results}
 
         def having(*statuses: Status) -> list[Result]:
@@ -108,3 +109,13 @@ class Total:
 
     def exit_status(self) -> int:
         return 1 if self.failed else 0 if self.passed else EXIT_SKIP if self.skipped else 1
+
+
+def conclude(results: Results) -> int:
+    """Prints the total and returns the exit status. With CI=true an unexpected skip is a failure."""
+    total = Total.of(results.added)
+    if os.environ.get("CI") == "true":
+        total.fail_skips_except(expected_skips())
+    total.print_names()
+    total.print_counts()
+    return total.exit_status()

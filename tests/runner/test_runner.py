@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Which failures are tried again, how they are counted, and how the rest is divided. Run from the build directory."""
 import contextlib
+import functools
+import glob
 import io
 import os
 import subprocess
@@ -8,6 +10,7 @@ import sys
 import tempfile
 import types
 import unittest
+import unittest.mock
 
 sys.dont_write_bytecode = True
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
@@ -16,20 +19,16 @@ os.environ.pop("MAKEFLAGS", None)  # it may hold the TESTS of the make that runs
 import lab  # noqa: E402
 import run  # noqa: E402
 from outcome import EXIT_LATE, EXIT_SKIP, Failed, Late  # noqa: E402
-from runner import automake, rest  # noqa: E402
-from runner.jobs import RETRIES_MAX, Job, run_jobs  # noqa: E402
-from runner.results import Result, Results, Status, Total  # noqa: E402
+from runner import logs, quick, rest  # noqa: E402
+from runner.choice import choose  # noqa: E402
+from runner.jobs import TOP, Job  # noqa: E402
+from runner.results import Result, Results, Status, Total, conclude  # noqa: E402
+from runner.scheduler import RETRIES_MAX, run_jobs  # noqa: E402
+from runner.subjects import SUBJECTS, Subject  # noqa: E402
 
 # In pieces, because the runner of this test would take them for reports.
 ASAN = "==7==ERROR: Address" "Sanitizer: heap-use-after-free"
 SEGV = "the actor ended by " "signal 11 (Segmentation fault)"
-MAKEFILE = """TESTS = {tests}
-check:
-\t@status=0; for test in $(TESTS); do \\
-\t  sh $$test >$$test.log 2>&1; code=$$?; echo "X $$test (exit status: $$code)" >>$$test.log; \\
-\t  case $$code in 0) echo "PASS: $$test";; 77) echo "SKIP: $$test";; *) echo "FAIL: $$test"; status=1;; esac; \\
-\tdone; echo Testsuite summary; exit $$status
-"""
 
 
 class Case(unittest.TestCase):
@@ -76,6 +75,29 @@ class Jobs(Case):
         run_jobs([Job("hangs", ["tail", "-f", "/dev/null"], limit=1)], 1, results)
         self.assert_total(results, failed="hangs")
 
+    def test_a_job_that_only_computes_is_not_tried_again(self):
+        results = Results()
+        run_jobs([Job("late", ["sh", "-c", self.first_time("late", "exit 75")], computes=True)], 1, results)
+        self.assert_total(results, failed="late")
+
+    def test_builds_run_once_and_before_their_jobs_and_lone_jobs_last(self):
+        def note(word):
+            return ["sh", "-c", f"echo {word} >>{self.folder}/order"]
+        results = Results()
+        run_jobs([Job("c", note("alone"), 99, alone=True), Job("a", note("short"), 1, prepare=note("build")),
+                  Job("b", note("long"), 2, prepare=note("build"))], 1, results)
+        with open(f"{self.folder}/order", encoding="utf-8") as file:
+            self.assertEqual(file.read().split(), ["build", "long", "short", "alone"])
+        self.assert_total(results, passed="a b c")
+        self.assertEqual([result.seconds > 0 for result in results.added], [True] * 4)
+
+    def test_jobs_that_compute_take_no_slot_of_the_others(self):
+        os.mkfifo(pipe := f"{self.folder}/pipe")
+        results = Results()
+        run_jobs([Job("reads", ["cat", pipe], limit=60), Job("writes", ["tee", pipe], limit=60, computes=True)],
+                 1, results)
+        self.assert_total(results, passed="reads writes")
+
     def test_uncaught_errors_of_python(self):
         for code, status in (("raise Late('x')", EXIT_LATE), ("raise TimeoutError", EXIT_LATE), ("assert False", 1),
                              ("try: assert False\nfinally: raise Late('x')", 1), ("{}[0]", 1)):
@@ -84,7 +106,7 @@ class Jobs(Case):
             self.assertEqual(done.returncode, status, code)
 
 
-class MakeCheck(Case):
+class Logs(Case):
     def test_logs_decide(self):
         late, wrong = "t.c:1:F:c:t:0: missed deadline: x", "t.c:2:F:c:u:0: Assertion 'a == b' failed"
         scripts = {"script": "exit 75", "unit": f'echo "{late}"; exit 1', "both": f'echo "{late}\n{wrong}"; exit 1',
@@ -93,19 +115,36 @@ class MakeCheck(Case):
                    "signal": 'echo "t.c:3:E:c:t:0: (after this point) Received signal 11"; exit 1',
                    "report": f'echo "{ASAN}"; exit 75', "child": f'echo "{SEGV}"; exit 75', "plain": "exit 1",
                    "unnoticed": f'echo "{ASAN}"', "partly": 'echo "skipped: needs root"', "absent": "exit 77"}
-        for name, script in scripts.items():
-            self.write(name, self.first_time(name, script))
-        self.write("Makefile", MAKEFILE.format(tests=" ".join(scripts)))
         results = Results()
-        automake.check(self.folder, "check", results, once=False)
+        run_jobs([Job(name, ["sh", "-c", self.first_time(name, script)]) for name, script in scripts.items()], 4,
+                 results, functools.partial(logs.attempt, self.folder))
         self.assert_total(results, passed="script timeout unit wait", retried="script timeout unit wait",
                           failed="both child plain report signal unnoticed", skipped="absent partly")
 
     def test_a_build_that_fails_is_a_failure(self):
-        self.write("Makefile", "check:\n\tfalse\n")
         results = Results()
-        automake.check(self.folder, "check", results, once=False)
-        self.assert_total(results, failed="check")
+        run_jobs([Job("stale", ["true"], prepare=["false"]), Job("other", ["true"], prepare=["true"])], 1, results)
+        self.assert_total(results, passed="other", failed="stale")
+
+
+class Quick(Case):
+    def test_lint_and_fast_tests_come_first_and_no_test_is_left_out(self):
+        os.mkdir(f"{self.folder}/asan")
+        for name, tests in (("Makefile", "fast sim large unit script"), ("asan/Makefile", "fast sim large unit")):
+            self.write(name, f"list-tests:\n\t@printf '%s = %s\\n' TESTS '{tests}' FAST_TESTS fast VIRTUAL_TESTS sim "
+                             "SHIPPED_TESTS large TEST_VARIABLES ''\n")
+        first, second = quick.list_stages(self.folder)
+        self.assertEqual(list(first), ["lint", "fast"])
+        self.assertTrue(all(first.values()) and all(second.values()))
+        names = [job.name.removeprefix(f"{os.path.basename(self.folder)}/")
+                 for job in first["fast"] + second["programs"] + second["virtual"]]
+        self.assertEqual(names, ["asan/fast", "large", "script", "asan/large", "asan/unit", "sim", "asan/sim"])
+
+    def test_every_file_of_tests_is_declared(self):
+        declared = subprocess.run(["cat", "Makefile", f"{TESTS}/runner/rest.py"], capture_output=True, text=True,
+                                  check=True).stdout
+        files = [file for ending in ("c", "py", "sh") for file in glob.glob(f"*/test_*.{ending}", root_dir=TESTS)]
+        self.assertEqual([file for file in files if file not in declared], [])
 
 
 class Scenarios(Case):
@@ -136,9 +175,9 @@ class Totals(Case):
         path = self.write("results", "")
         for name, status in entries:
             Results(path).add(Result(name, status))
-        done = subprocess.run([sys.executable, os.path.join(TESTS, "runner"), "total"], capture_output=True, text=True,
-                              env=dict(os.environ, EPHOR_RESULTS=path, CI=ci, PATH="/nonexistent"), check=False)
-        return done.returncode, done.stdout.splitlines()[-2:]
+        with (unittest.mock.patch.dict(os.environ, CI=ci, PATH="/nonexistent"),
+              contextlib.redirect_stdout(io.StringIO()) as output):
+            return conclude(Results(path, resume=True)), output.getvalue().splitlines()[-2:]
 
     def test_ci_fails_on_unexpected_skips(self):
         expected = "real_database_mysql_promotes_the_newest"
@@ -153,10 +192,14 @@ class Totals(Case):
 
 
 class Rest(Case):
+    @classmethod
+    def setUpClass(cls):
+        cls.parts = rest.list_parts(os.getcwd())
+        cls.jobs = sum(cls.parts.values(), [])
+
     def test_shares_have_each_test_once_and_fit(self):
-        parts = rest.list_parts(self.folder)
-        self.assertTrue(all(parts.values()))
-        jobs = [job for part in parts.values() for job in part]
+        self.assertTrue(all(self.parts.values()))
+        jobs = self.jobs
         shares = rest.divide(jobs)
         self.assertEqual(shares, rest.divide(jobs[::-1]))
         self.assertEqual(sorted(job.name for share in shares for job in share), sorted({job.name for job in jobs}))
@@ -166,7 +209,49 @@ class Rest(Case):
         results = Results()
         for name, status in (("a", Status.FAILED), ("a", Status.PASSED), ("b", Status.LATE), ("c", Status.SKIPPED)):
             results.add(Result(name, status))
-        self.assertEqual([job.name for job in rest.without_passed(list(map(Job, "abcd")), results)], list("bcd"))
+        self.assertEqual(choose([{"p": list(map(Job, "abcd"))}], [], results), [{"p": list(map(Job, "bcd"))}])
+
+    def test_names_choose_parts_subjects_or_tests(self):
+        site, label = Job("drained", source="lab/sites.py"), Job("labels")
+        stages = [{"lab": [site], "other": [label]}]
+        for name, chosen in (("lab", {"lab": [site]}), ("sites", {"lab": [site]}), ("abel", {"other": [label]})):
+            self.assertEqual(choose(stages, [name], Results()), [chosen])
+        self.assertRaises(SystemExit, choose, stages, ["lab", "mistyped"], Results())
+
+    def test_each_slow_test_has_a_subject_and_each_pattern_matches(self):
+        self.assertEqual([job.name for job in self.jobs if not any(s.has_test(job) for s in SUBJECTS.values())], [])
+        paths = [path for folder in os.listdir(TOP) if not folder.startswith((".", "build", "_", "tests"))
+                 for path in (folder, *glob.glob(f"{folder}/**", root_dir=TOP, recursive=True))]
+        for subject in SUBJECTS.values():
+            self.assertEqual([p for p in subject.files.split() if not any(map(Subject(p, "").has_file, paths))], [])
+            self.assertEqual([p for p in subject.tests.split() if not any(map(Subject("", p).has_test, self.jobs))], [])
+
+    def test_a_change_brings_the_slow_tests_of_its_subject(self):
+        def chosen(path):
+            groups = rest.find_affected(self.jobs, {path}).values()
+            return [job.name for job in rest.fit(groups, [], rest.CHANGED_MAX_S, 7)]
+        self.assertIn("logins_in_a_browser", chosen("orchestrator/sys/id_token.c"))
+        self.assertIn("a_stopped_controller_or_a_pause_switches_nothing_off",
+                      chosen("orchestrator/quorum/pair/pair_fence.c"))
+        self.assertIn("a_drill_stays_in_its_site", chosen("orchestrator/core/rules/sites.c"))
+        self.assertEqual(chosen("tests/lab/pair_ipv6.py"), ["an_ipv6_gateway_breaks_the_tie"])
+        self.assertEqual(chosen("README.md"), [])
+
+    def test_subjects_that_do_not_fit_share_the_time_and_rotate(self):
+        share, large, small = ([Job(name, seconds=1, alone=True) for name in names] for names in ("x", "abcde", "xyz"))
+        self.assertEqual(["".join(sorted(job.name for job in rest.fit([large, small], share, 5, number)))
+                          for number in (0, 2)], ["abcxyz", "cdexyz"])
+
+    def test_the_last_day_of_commits_is_recent(self):
+        git = functools.partial(rest.git, "-c", "user.name=t", "-c", "user.email=t@localhost", folder=self.folder)
+        git("init")
+        for name, hours in (("old", 0), ("recent", 10), ("newest", 30)):
+            git("add", self.write(name, name))
+            with unittest.mock.patch.dict(os.environ, GIT_COMMITTER_DATE=f"{1700000000 + hours * 3600} +0000"):
+                git("commit", "--no-gpg-sign", "-m", name)
+        self.assertEqual(rest.read_changes(None, self.folder), {"recent", "newest"})
+        self.assertEqual(rest.read_changes("HEAD^", self.folder), {"newest"})
+        self.assertRaises(SystemExit, rest.read_changes, "mistyped", self.folder)
 
 
 if __name__ == "__main__":

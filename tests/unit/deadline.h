@@ -1,5 +1,5 @@
 /* Failures that a busy machine can cause: a wait that timed out, or a duration above its upper
- * bound. tests/runner/automake.py runs a test program again if all of its failures are of this
+ * bound. tests/runner/ runs a test program again if all of its failures are of this
  * kind. It also recognizes ck_assert(wait_until(...)) and the timeout of a test case. */
 #ifndef TESTS_DEADLINE_H
 #define TESTS_DEADLINE_H

@@ -1,0 +1,93 @@
+"""The tests of "make check-fast" and "./quickstart test". Each runs in the build in which it finds most."""
+import dataclasses
+import json
+import os
+import re
+import subprocess
+import sys
+
+from runner.jobs import PROCESSORS, TESTS, TOP, Job, as_owner
+
+Parts = dict[str, list[Job]]
+# A test that computes waits for the processor while others run.
+COMPUTING_LIMIT_S = 3600
+
+
+def make(build: str, *arguments: str) -> list[str]:
+    return as_owner(build, "make", "-s", f"-j{PROCESSORS}", *arguments)
+
+
+class Makefile:
+    """The tests that the *.mk files declare, for one configured build."""
+
+    def __init__(self, build: str) -> None:
+        self.build = build
+        text = subprocess.run(make(build, "list-tests"), stdout=subprocess.PIPE, text=True, check=True).stdout
+        self.lists = {name: words.split() for name, words in re.findall(r"^(\w+) = (.*)", text, re.M)}
+        self.fast, self.virtual = self.lists["FAST_TESTS"], self.lists["VIRTUAL_TESTS"]
+        self.others = [test for test in self.lists["TESTS"] if test not in self.fast + self.virtual]
+
+    def jobs(self, tests: list[str], *targets: str, computes: bool = False) -> list[Job]:
+        """`targets` are built in addition to the tests themselves."""
+        prepare = make(self.build, "programs", f"WANTED={' '.join((*targets, *tests))}")
+
+        def command(test: str) -> list[str]:
+            program = os.path.join(TOP if test.startswith("tests/") else ".", test)
+            return as_owner(self.build, f"srcdir={TOP}", *self.lists["TEST_VARIABLES"], program)
+        return [Job(f"{os.path.basename(self.build)}/{test}", command(test), 30, COMPUTING_LIMIT_S if computes else 900,
+                    prepare=prepare, computes=computes) for test in tests]
+
+    def fast_jobs(self, tests: list[str]) -> list[Job]:
+        return self.jobs(tests, "$(FAST_NEEDS)", computes=True)
+
+    def virtual_jobs(self) -> list[Job]:
+        """The planted bugs take long to build, so the other tests do not wait for them."""
+        bugs = [test for test in self.virtual if test.endswith(".bug")]
+        return (self.jobs([test for test in self.virtual if test not in bugs], "sim", "whole", computes=True)
+                + self.jobs(bugs, computes=True))
+
+
+def list_scenarios(build: str, tier: str, runner: str = "lab/run.py") -> list[Job]:
+    text = subprocess.run([sys.executable, os.path.join(TESTS, runner), "--build", build, "--tier", tier, "--json"],
+                          stdout=subprocess.PIPE, check=True).stdout
+    return [Job(**fields) for fields in json.loads(text)]
+
+
+def list_lint(build: str) -> list[Job]:
+    lint = os.path.join(TESTS, "lint", "lint.sh")
+    parts = subprocess.run([lint, "--list"], stdout=subprocess.PIPE, text=True, check=True).stdout.split()
+    return [Job(f"lint/{part}", as_owner(build, lint, TOP, build, part), limit=COMPUTING_LIMIT_S, computes=True)
+            for part in parts]
+
+
+def list_benchmarks(build: str) -> list[Job]:
+    """Each runs for a moment, which only shows that it works."""
+    with open(os.path.join(TESTS, "bench", "local.mk"), encoding="utf-8") as file:
+        names = re.findall(r"^(bench-[\w-]+):", file.read(), re.M)
+    summary = [sys.executable, os.path.join(TESTS, "bench", "summary.py"), "--build", build, "--check"]
+    return [Job(name, as_owner(build, "BENCH_BRIEF=yes", *summary, name),
+                prepare=make(build, "programs", "WANTED=$(BENCHES)")) for name in names]
+
+
+def list_fast(build: str) -> Parts:
+    makefile = Makefile(build)
+    return {"fast": makefile.fast_jobs(makefile.fast)}
+
+
+def list_stages(build: str) -> list[Parts]:
+    """The second stage starts when the first one has ended. No test of "make check" is left out of both builds."""
+    shipped, sanitized = Makefile(build), Makefile(os.path.join(build, "asan"))
+
+    def only_shipped(tests: list[str]) -> list[str]:
+        return [test for test in tests
+                if test in shipped.lists["SHIPPED_TESTS"] or test not in sanitized.lists["TESTS"]]
+    programs = sanitized.jobs(sanitized.others, "all-am", "$(check_PROGRAMS)")
+    world = [sys.executable, os.path.join(TESTS, "world", "run.py"), "--build", build, "--releases", "here"]
+    return [{"lint": list_lint(build),
+             "fast": sanitized.fast_jobs(sanitized.fast) + shipped.fast_jobs(only_shipped(shipped.fast))},
+            {"programs": shipped.jobs(only_shipped(shipped.others), "$(SHIPPED_NEEDS)") + programs,
+             "virtual": shipped.virtual_jobs() + sanitized.virtual_jobs(),
+             "lab": list_scenarios(build, "quick") + [dataclasses.replace(job, prepare=programs[0].prepare)
+                                                      for job in list_scenarios(sanitized.build, "sanitized")],
+             "world": [Job("world", [*world, "--tier", "quick"], 30)],
+             "bench": list_benchmarks(build)}]

@@ -1,0 +1,58 @@
+"""Which slow tests belong to which files of the product. CI runs them when those files change."""
+import dataclasses
+import fnmatch
+import os
+
+from runner.jobs import Job
+
+
+@dataclasses.dataclass(frozen=True)
+class Subject:
+    """Both fields are patterns, separated by blanks."""
+    files: str  # The beginnings of paths, without "orchestrator/".
+    tests: str  # The names of tests, or their files below tests/ without the extension.
+
+    def has_file(self, path: str) -> bool:
+        return any(fnmatch.fnmatchcase(path.removeprefix("orchestrator/"), f"{start}*") for start in self.files.split())
+
+    def has_test(self, job: Job) -> bool:
+        return any(fnmatch.filter((job.name, os.path.splitext(job.source)[0]), each) for each in self.tests.split())
+
+
+SUBJECTS = {
+    "access": Subject("status/login/ status/api/ sys/http/ sys/*token sys/ticket sys/callers supervisor/secret "
+                      "machine/spent_tickets", "*_in_a_browser lab/isolation"),
+    "checks": Subject("checks/ checker/ sys/net/ actor/remote_check",
+                      "protocols/* lab/distribution lab/elected lab/holder lab/policy"),
+    "consensus": Subject("raft/ consensus/raft/ consensus/store/ consensus/engine consensus/reads consensus/roster "
+                         "quorum/leader quorum/linearizable quorum/proposals quorum/quorum quorum/peers/ "
+                         "quorum/clock_health",
+                         "lab/quorum lab/bad_disk lab/leading *_with_raft test_contract_raft"),
+    "controllers": Subject("quorum/members/ quorum/mesh/ quorum/observer/ sys/pki/ sys/tls/ ctl/cluster/ "
+                           "machine/registry", "lab/certificates lab/observers lab/recipes"),
+    "databases": Subject("etc/databases/ core/replication/ core/recovery/move_compare actor/positions "
+                         "actor/agent_roles actions/scripts/agent", "real_database_* lab/replicated lab/postgres_*"),
+    "discovery": Subject("*discover status/fleet/", "lab/discovery lab/churn sources_* members_in_*"),
+    "disks": Subject("paxos/ consensus/external/disk/", "*_with_disk test_contract_disk_*"),
+    "engines": Subject("consensus/external/",
+                       "*_with_etcd *_with_zookeeper test_contract_etcd test_contract_zookeeper test_contract_memory"),
+    "leases": Subject("actions/ actor/lease actor/node actor/beat actor/announce core/addresses/ core/rules/profile "
+                      "quorum/fast_timing quorum/orderly_stop sys/ssh/",
+                      "lab/fast_profile lab/holder lab/many_addresses lab/nodes lab/outages lab/promises lab/stopping"),
+    "packages": Subject("debian/ packaging/ configure.ac Makefile.am *.mk quickstart etc/lab/",
+                        "distcheck lab/endings"),
+    "pair": Subject("quorum/pair/ quorum/connectivity checker/link_probe actor/fence", "lab/pair* *_pair *_pair_*"),
+    "policy": Subject("config/ machine/policy/ machine/adoption quorum/policy/ ctl/config/ ctl/failures/ simulation/",
+                      "lab/policy lab/predictions"),
+    "providers": Subject("actor/providers/ etc/providers/ etc/bgp/ act*ports actions/node/port actions/scripts/routed",
+                         "providers_* lab/clouds lab/routed lab/bgp lab/balancer"),
+    "recovery": Subject("core/ actor/ diagnosis/ supervisor/ sys/process/ sys/loop/ ctl/drill/ *roll[._] "
+                        "actions/scripts/order",
+                        "lab/failover lab/recovery lab/many_eyes lab/diagnosis lab/operate lab/rolling outages/*"),
+    "releases": Subject("proto/ machine/ core/state/ consensus/store/ ctl/ status/api/", "lab/upgrade releases/*"),
+    "setup": Subject("ctl/setup/ doc/tutorial etc/ansible/ etc/systemd/ debian/",
+                     "lab/first_steps tutorial_* ansible_*"),
+    "sites": Subject("*sites", "lab/sites"),
+    "views": Subject("status/ machine/notifications machine/timeline",
+                     "lab/told actions_in_a_browser all_controllers_count_*"),
+}
