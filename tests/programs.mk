@@ -58,8 +58,10 @@ FAST_UNITS = \
 	test_import_nagios \
 	test_known_hosts \
 	test_lease \
+	test_lease_guards \
 	test_linearizable_reads \
 	test_locale \
+	test_login_change \
 	test_machine \
 	test_mail_domain \
 	test_map \
@@ -93,6 +95,7 @@ FAST_UNITS = \
 	test_raft_lost \
 	test_raft_members \
 	test_raft_patience \
+	test_recovery_guards \
 	test_registry \
 	test_registry_work \
 	test_remote_write \
@@ -200,6 +203,8 @@ endif
 check_PROGRAMS += $(FAST_UNITS) $(OTHER_UNITS) test_contract_disk test_machine_scale test_memory
 EXTRA_PROGRAMS += test_contract_etcd test_contract_zookeeper
 FAST_TESTS += $(FAST_UNITS)
+FAST_TESTS += tests/leases/test_script_guards.sh
+EXTRA_DIST += tests/harness/mock.h tests/leases/test_script_guards.sh
 TESTS += $(OTHER_UNITS)
 SHIPPED_TESTS += test_machine_scale
 if !SANITIZE # A sanitizer has a heap of its own.
@@ -263,7 +268,7 @@ test_core_promotion_SOURCES = tests/unit/test_core_promotion.c
 test_core_ready_SOURCES = tests/unit/test_core_ready.c
 test_core_replication_SOURCES = tests/unit/test_core_replication.c
 test_core_rules_SOURCES = tests/unit/test_core_rules.c
-test_core_sites_SOURCES = tests/unit/test_core_sites.c
+test_core_sites_SOURCES = tests/sites/test_core_sites.c tests/sites/test_site_guards.c
 test_core_spread_SOURCES = tests/unit/test_core_spread.c
 test_core_step_SOURCES = tests/unit/test_core_step.c
 test_core_stop_SOURCES = tests/unit/test_core_stop.c
@@ -273,7 +278,7 @@ test_core_vips_first_SOURCES = tests/unit/test_core_vips_first.c
 test_core_words_SOURCES = tests/unit/test_core_words.c
 test_daemons_SOURCES = tests/unit/test_daemons.c
 test_datagram_SOURCES = tests/unit/test_datagram.c
-test_discovery_SOURCES = tests/unit/test_discovery.c
+test_discovery_SOURCES = tests/discovery/test_discovery.c tests/discovery/test_source_limits.c
 test_doubt_SOURCES = tests/unit/test_doubt.c
 test_drill_SOURCES = tests/unit/test_drill.c orchestrator/ctl/drill/drill_client.c \
 	orchestrator/ctl/drill/drill_probe.c
@@ -289,7 +294,11 @@ test_failure_search_LDADD = libfailures.a $(LDADD)
 test_feed_SOURCES = tests/unit/test_feed.c tests/ctl/stage_policy.c tests/ctl/stage_shop.c
 test_forecast_SOURCES = tests/unit/test_forecast.c
 test_freeze_SOURCES = tests/unit/test_freeze.c
-test_gateway_rule_SOURCES = tests/unit/test_gateway_rule.c
+test_gateway_rule_SOURCES = tests/pair/test_gateway_rule.c tests/pair/test_fence_rule.c tests/pair/test_takeover.c \
+	tests/pair/pair_fixture.c tests/pair/pair_fixture.h
+test_gateway_rule_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=now_mono_ms,--wrap=timer_start,--wrap=link_send \
+	-Wl,--wrap=peers_send_orders,--wrap=engine_members,--wrap=engine_status,--wrap=engine_fresh_since \
+	-Wl,--wrap=engine_read_ahead,--wrap=engine_yield,--wrap=engine_go_alone
 test_grid_SOURCES = tests/unit/test_grid.c
 test_heartbeat_SOURCES = tests/unit/test_heartbeat.c tests/ctl/stage_policy.c
 test_history_SOURCES = tests/unit/test_history.c
@@ -306,10 +315,16 @@ test_import_nagios_SOURCES = tests/unit/test_import_nagios.c $(IMPORT_NAGIOS)
 test_known_hosts_SOURCES = tests/unit/test_known_hosts.c
 test_ldap_SOURCES = tests/unit/test_ldap.c
 test_lease_SOURCES = tests/unit/test_lease.c
+test_lease_guards_SOURCES = tests/leases/test_leader_guards.c tests/leases/test_node_guards.c \
+	tests/leases/test_release_guards.c tests/sim/kernel.c
+test_lease_guards_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=now_mono_ms
 test_linearizable_reads_SOURCES = tests/unit/test_linearizable_reads.c
 test_link_SOURCES = tests/unit/test_link.c
 test_listeners_SOURCES = tests/unit/test_listeners.c
 test_locale_SOURCES = tests/unit/test_locale.c
+test_login_change_SOURCES = tests/leases/test_login_change.c
+test_login_change_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=now_mono_ms,--wrap=ssh_connect,--wrap=ssh_free,--wrap=link_send \
+	-Wl,--wrap=channel_open,--wrap=channel_send,--wrap=channel_close
 test_loop_SOURCES = tests/unit/test_loop.c
 test_machine_SOURCES = tests/unit/test_machine.c
 test_machine_CFLAGS = $(WITH_LITERALS)
@@ -374,6 +389,7 @@ test_raft_dating_SOURCES = tests/raft/test_raft_dating.c tests/raft/cluster.c
 test_raft_lost_SOURCES = tests/raft/test_raft_lost.c tests/raft/cluster.c
 test_raft_members_SOURCES = tests/raft/test_raft_members.c tests/raft/cluster.c
 test_raft_patience_SOURCES = tests/raft/test_raft_patience.c tests/raft/cluster.c
+test_recovery_guards_SOURCES = tests/recovery/test_data_guards.c tests/recovery/test_restart_guards.c
 test_redis_SOURCES = tests/unit/test_redis.c
 test_registry_SOURCES = tests/unit/test_registry.c
 test_registry_CFLAGS = $(WITH_LITERALS)

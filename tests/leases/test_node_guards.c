@@ -1,0 +1,280 @@
+/* NO-RESURRECTION and promises in ephor-node: which lines and datagrams may make an address answer,
+ * and until when. Dates in lines are centiseconds, and each test begins at 1000. */
+#include "actions/node/holder_peers.h"
+#include "orchestrator/base/text.h"
+#include "tests/harness/harness.h"
+#include "tests/sim/kernel.h"
+
+#include <string.h>
+
+#define VIP "10.0.0.0@eth0"
+
+enum { START_MS = 10000, CAPACITY = 4, MAC_SIZE = 16 };
+
+static struct holder holder;
+static struct kernel kernel;
+static char answers[1024], sent[HOLDER_DATAGRAM_SIZE + 1];
+static size_t sent_size;
+static enum holder_need failing_need, slow_need;
+
+static void record_answer(void *data, const char *text)
+{
+    (void)data;
+    text_copy(answers + strlen(answers), sizeof(answers) - strlen(answers), text);
+}
+
+static void record_datagram(void *data, const struct holder_peer *to, const char *bytes,
+                            size_t size)
+{
+    (void)data, (void)to;
+    memcpy(sent, bytes, size);
+    sent[sent_size = size] = '\0';
+}
+
+static void finish(enum holder_need need)
+{
+    for (; need != NEED_NOTHING; need = holder_step(&holder, kernel.now_ms)) {
+        if (need == slow_need) {
+            kernel.now_ms += 300;
+            slow_need = NEED_NOTHING;
+        }
+        kernel_perform(&kernel, &holder, need, need == failing_need);
+    }
+}
+
+static void send_line(const char *text)
+{
+    char line[LINE_SIZE];
+    text_copy(line, sizeof(line), text);
+    answers[0] = '\0';
+    finish(holder_read_line(&holder, line, kernel.now_ms));
+}
+
+static void run_until(int64_t end_ms)
+{
+    for (; kernel.now_ms < end_ms; kernel.now_ms++)
+        if (holder_next_ms(&holder, true) <= kernel.now_ms)
+            finish(holder_wake(&holder, kernel.now_ms));
+}
+
+/* Returns 0 if the address does not answer. */
+static int64_t answers_until_ms(void)
+{
+    return kernel_answers(&kernel, 0) ? kernel_answers_until_ms(&kernel, 0) : 0;
+}
+
+static void setup(void)
+{
+    static struct lease leases[CAPACITY];
+    static int32_t buckets[CAPACITY];
+    static struct holder_peer peers[CAPACITY];
+    static struct kernel_address address;
+    kernel = (struct kernel){.addresses = &address, .count = 1, .now_ms = START_MS};
+    holder_init(&holder, leases, buckets, CAPACITY);
+    text_copy(holder.boot, sizeof(holder.boot), "b");
+    text_copy(holder.promises.key, sizeof(holder.promises.key), "k1");
+    holder.emit = record_answer;
+    holder.send = record_datagram;
+    holder.promises.peers = peers;
+    holder.promises.peer_capacity = CAPACITY;
+    send_line("cluster 11 shop");
+    send_line("serve c1 5");
+}
+
+SUITE(.setup = setup);
+
+static const struct {
+    const char *line, *answer;
+    int64_t until_ms;
+} first_lines[] = {
+    {"hold 1 7 b 1100 400 ^" VIP "/1100", "held", 11000},
+    {"hold 1 7 b 1000 400 ^" VIP "/1000", "too late", 0},
+    {"hold 1 7 b 1100 400 ^" VIP "/1000", "held", 0},
+    {"hold 1 7 b 1100 400 ^" VIP "/1400", "held", 14000},
+    {"hold 1 7 b 1100 400 ^" VIP "/1401", "too far ahead", 0},
+    {"hold 1 7 b 1299 400 +" VIP, "held", 12000},
+    {"hold 1 7 b 1100 400 +" VIP, "held", 11000},
+    {"hold 1 7 b 1099 400 +" VIP, "too late", 0},
+    {"hold 1 7 b 1401 400 +" VIP, "too far ahead", 0},
+    {"hold 1 7 b 1000 400 +" VIP "/keep", "too late", 0},
+    {"hold 1 7 a 1100 400 ^" VIP "/1100", "restarted", 0},
+    {"hold 1 7 b 1100 400 ~" VIP "/1100", "held", 0},
+    {"hold 1 7 b 1300 400 =" VIP, "held", 0},
+    {"hold 1 7 b 1300 400 =" VIP "/keep", "held", 0},
+};
+
+TEST(only_a_timely_acquisition_creates_an_address, .rows = COUNT_OF(first_lines))
+{
+    send_line(first_lines[_i].line);
+    ck_assert_msg(strstr(answers, first_lines[_i].answer), "%s", answers);
+    ck_assert_int_eq(answers_until_ms(), first_lines[_i].until_ms);
+}
+
+static const struct {
+    int64_t at_ms;
+    const char *line;
+    int64_t until_ms;
+} later_lines[] = {
+    {10900, "hold 2 7 b 1150 400 ~" VIP "/1150", 11500},
+    {11000, "hold 2 7 b 1150 400 ~" VIP "/1150", 0},
+    {11000, "hold 2 7 b 1150 400 ?^" VIP "/1150", 11500},
+    {10900, "repeat 2 7 b 1 1150", 11500},
+    {11000, "repeat 2 7 b 1 1150", 0},
+    {10900, "repeat 3 7 b 2 1150", 11000},
+    {10900, "repeat 2 6 b 1 1150", 11000},
+    {10900, "hold 2 6 b 1150 400", 11000},
+    /* A release is never too late. */
+    {10900, "hold 2 7 b 1000 400", 0},
+    {10900, "hold 2 7 b 1000 400 -" VIP, 0},
+};
+
+TEST(an_extension_needs_a_lease_that_still_lasts, .rows = COUNT_OF(later_lines))
+{
+    send_line("hold 1 7 b 1100 400 ^" VIP "/1100");
+    kernel.now_ms = later_lines[_i].at_ms;
+    send_line(later_lines[_i].line);
+    ck_assert_int_eq(answers_until_ms(), later_lines[_i].until_ms);
+}
+
+TEST(a_repeated_line_does_not_put_back_a_deleted_address)
+{
+    send_line("hold 1 7 b 1300 400 +" VIP);
+    kernel.addresses[0].life_ms = 0;
+    send_line("repeat 2 7 b 1 1400");
+    ck_assert_int_eq(answers_until_ms(), 0);
+}
+
+TEST(a_slow_kernel_does_not_prolong_a_lease)
+{
+    slow_need = NEED_GUARD_CHANGES;
+    send_line("hold 1 7 b 1100 400 ^" VIP "/1100");
+    ck_assert(answers_until_ms() > 0 && answers_until_ms() <= 11000);
+}
+
+static const enum holder_need essential_needs[] = {NEED_LOCKED_MEMORY, NEED_LEADER, NEED_ADDRESSES,
+                                                   NEED_GUARD_RULES, NEED_GUARD_CHANGES};
+
+TEST(nothing_is_acquired_after_a_step_has_failed, .rows = COUNT_OF(essential_needs))
+{
+    failing_need = essential_needs[_i];
+    send_line("hold 1 7 b 1100 400 ^" VIP "/1100");
+    ck_assert_int_eq(answers_until_ms(), 0);
+}
+
+TEST(an_unproven_address_is_acquired_only_if_no_machine_answers_for_it, .rows = 2)
+{
+    bool is_taken = _i == 1;
+    send_line("hold 1 7 b 1400 400 ?^" VIP "/1400");
+    ck_assert_int_eq(answers_until_ms(), 0);
+    run_until(START_MS + 100);
+    if (is_taken)
+        holder_note_neighbour(&holder, &holder.leases[0].address, "02:00:00:00:00:01");
+    run_until(START_MS + 2000);
+    send_line("hold 2 7 b 1400 400 ?^" VIP "/1400");
+    ck_assert_int_eq(answers_until_ms(), is_taken ? 0 : 14000);
+}
+
+static const struct {
+    struct holder_memory memory;
+    const char *refusal; /* of session 5 of c1, in epoch 7 of cluster 11 */
+} memories[] = {
+    {{.word = "6 c2 9"}, NULL},
+    {{.word = "8 c1 5"}, "epoch 7 is old"},
+    {{.word = "7 c2 1"}, "c2 leads in epoch 7"},
+    {{.word = "7 c1 4"}, NULL},
+    {{.word = "7 c1 6"}, "a later session"},
+    {{.epoch = "7"}, NULL},
+    {{.epoch = "8", .word = "7 c1 5"}, "epoch 7 is old"},
+    {{.cluster = "11 shop"}, NULL},
+    {{.cluster = "22 mail"}, "belongs to cluster mail"},
+    {{.cluster = "22 mail", .handover = "33"}, "belongs to cluster mail"},
+    {{.cluster = "22 mail", .handover = "11", .word = "9 c2 1"}, NULL},
+    {{.cluster = "11 shop", .handover = "11", .word = "9 c2 1"}, "epoch 7 is old"},
+};
+
+TEST(a_node_obeys_the_newest_leader_of_its_own_cluster, .rows = COUNT_OF(memories))
+{
+    const char *refusal = memories[_i].refusal;
+    send_line("hold 1 7 b 1100 400");
+    kernel.memory = memories[_i].memory;
+    send_line("hold 2 7 b 1100 400 ^" VIP "/1100");
+    ck_assert_msg(strstr(answers, refusal == NULL ? "held" : refusal), "%s", answers);
+    ck_assert_int_eq(answers_until_ms(), refusal == NULL ? 11000 : 0);
+    ck_assert_str_eq(kernel.memory.word, refusal == NULL ? "7 c1 5" : memories[_i].memory.word);
+}
+
+/* ---------------------------------------------------------------- promises */
+
+#define PEERS "*n1,1 *n2,1,b,k2 *n3,1,c,k3 *n4,1,d,k4"
+
+static void receive_datagram(const char *text, const char *key)
+{
+    struct holder_peer signer = {.port = 1};
+    struct datagram datagram = {.to = &signer, .size = MAC_SIZE + strlen(text)};
+    text_copy(signer.key, sizeof(signer.key), key);
+    text_copy(datagram.bytes + MAC_SIZE, sizeof(datagram.bytes) - MAC_SIZE, text);
+    datagram_send(&holder, &datagram); /* This signs it in place. */
+    memset(sent, 0, sizeof(sent));
+    finish(holder_read_datagram(&holder, datagram.bytes, sent_size, kernel.now_ms));
+}
+
+static const struct request {
+    const char *text, *key, *answer;
+    bool is_outranked, is_withdrawn, is_memory_broken;
+} requests[] = {
+    {"ask n2 n1 3 50 " VIP, "k1", .answer = "yes n1 n2 3 50 " VIP},
+    {"ask n3 n1 3 50 " VIP, "k1", .answer = "yes n1 n3 3 50"},
+    {"ask n2 n1 3 50 10.0.0.9@eth0", "k1", .answer = "yes n1 n2 3 50"},
+    {"ask n2 n1 3 50 " VIP, "k1", "yes n1 n2 3 50", .is_withdrawn = true},
+    {"ask n2 n1 3 50 " VIP, "k1", "", .is_outranked = true},
+    {"ask n2 n1 3 50 " VIP, "k1", "", .is_memory_broken = true},
+    {"ask n2 n1 3 50 " VIP, "k2", .answer = ""},
+    {"ask n22 n1 3 50 " VIP, "k1", .answer = ""},
+    {"ask n2 n3 3 50 " VIP, "k1", .answer = ""},
+};
+
+TEST(a_partner_promises_only_what_its_leader_has_named, .rows = COUNT_OF(requests))
+{
+    const struct request *row = &requests[_i];
+    send_line("hold 1 7 b 1100 400 " PEERS " %" VIP "/1");
+    if (row->is_withdrawn)
+        send_line("hold 2 7 b 1100 400 " PEERS);
+    if (row->is_outranked)
+        text_copy(kernel.memory.word, TEXT_SIZE, "8 c2 1");
+    failing_need = row->is_memory_broken ? NEED_MEMORY : NEED_NOTHING;
+    receive_datagram(row->text, row->key);
+    ck_assert_str_eq(sent + MAC_SIZE, row->answer);
+    ck_assert_int_eq(strstr(answers, "promised") != NULL, strstr(row->answer, VIP) != NULL);
+}
+
+static const struct promise {
+    const char *text, *key;
+    int64_t at_ms, until_ms;
+    bool is_outranked;
+} promises[] = {
+    {"yes n3 n1 0 10700 " VIP, "k3", 10800, .until_ms = 11600},
+    {"yes n3 n1 0 10500 " VIP, "k3", 10800, .until_ms = 11500},
+    {"yes n3 n1 0 10700 " VIP, "k3", 11000, .until_ms = 0},
+    {"yes n3 n1 0 10700 " VIP, "k3", 10800, 11000, .is_outranked = true},
+    {"yes n3 n1 0 10700 " VIP, "k2", 10800, .until_ms = 11000},
+    {"yes n3 n1 0 10700", "k3", 10800, .until_ms = 11000},
+    {"yes n3 n1 0 10700 10.0.0.9@eth0", "k3", 10800, .until_ms = 11000},
+    {"yes n3 n1 1 10700 " VIP, "k3", 10800, .until_ms = 11000},
+    {"yes n3 n1 0 10801 " VIP, "k3", 10800, .until_ms = 11000},
+    {"yes n2 n1 0 10700 " VIP, "k2", 10800, .until_ms = 11000},
+    {"yes n4 n1 0 10700 " VIP, "k4", 10800, .until_ms = 11000},
+};
+
+TEST(a_lease_lasts_from_the_oldest_promise_of_all_partners, .rows = COUNT_OF(promises))
+{
+    const struct promise *row = &promises[_i];
+    send_line("hold 1 7 b 1100 400 " PEERS " ^" VIP "/1100/100,1,2");
+    run_until(row->at_ms);
+    receive_datagram("yes n2 n1 0 10600 " VIP, "k2");
+    receive_datagram("yes n2 n1 0 10100 " VIP, "k2"); /* This one was overtaken. */
+    receive_datagram(row->text, row->key);
+    if (row->is_outranked)
+        text_copy(kernel.memory.word, TEXT_SIZE, "8 c2 1");
+    run_until(row->at_ms + 50);
+    ck_assert_int_eq(answers_until_ms(), row->until_ms);
+}

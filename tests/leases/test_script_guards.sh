@@ -1,0 +1,94 @@
+#!/bin/sh
+# NO-RESURRECTION and RESUME in the shell programs of a node. Its memory is a temporary folder, its uptime is always
+# 1000 centiseconds, and its boot id is "b". The tests in tests/actor/ run the same programs with a real kernel.
+# shellcheck disable=SC1091,SC2034,SC2317 # The programs use these variables and functions.
+scripts=$(dirname "$0")/../../actions/scripts
+work=$(mktemp -d) || exit 99
+trap 'rm -rf "$work"' EXIT
+dir=$work/memory failures=0 vip=10.0.0.1@eth0
+
+# Prints the parts of a program, with the files of this test instead of those of the machine.
+relocate() {
+    (cd "$scripts" && sed -e "s,/run/ephor,$dir," -e "s,/proc/uptime,$work/uptime," \
+        -e "s,/proc/sys/kernel/random/boot_id,$work/boot," "$@")
+}
+echo "10.00 0" >"$work/uptime"
+echo b >"$work/boot"
+relocate memory.sh agent.sh order.sh >"$work/order"
+{
+    relocate memory.sh lists.sh leader.sh hold.sh
+    relocate lease.sh | sed -n -e '/^raise_priority >/q' -e '/^set -f/,$p'
+} >"$work/lease_functions"
+
+# Only the decisions are real. A change of an address is noted instead of being made.
+lease() ( # LINE
+    . "$work/lease_functions"
+    for unused in await_renewals note_routed_dates forget_guards shut_guards announce_acquired adjust_ports \
+        group_items report_contested finish_after_answer; do
+        eval "$unused() { :; }"
+    done
+    renew() { false; }
+    is_foreign() { false; }
+    pick_vacant() { picked=''; }
+    list_addresses() { is_listed=yes ours=' ' lives=''; }
+    set_lifetimes() { : >"$dir/changed"; }
+    forget_node_state
+    cluster=11 cluster_name=shop controller=c1 session=5 verb=hold argument=1 rest=$1
+    handle_hold
+)
+
+order() { # LINE
+    printf '%s\n' "$1" touch "$dir/changed" | sh "$work/order"
+}
+
+expect() { # PROGRAM LINE acts|idle ANSWER [FILE=TEXT]...
+    row=$* program=$1 line=$2 expected=$3 words=$4
+    shift 4
+    rm -rf "$dir" && mkdir "$dir"
+    for file; do echo "${file#*=}" >"$dir/${file%%=*}"; done
+    answer=$($program "$line" 2>"$work/errors")
+    if [ -e "$dir/changed" ]; then effect=acts; else effect=idle; fi
+    case $effect:$answer in "$expected":*"$words"*) [ -s "$work/errors" ] || return 0 ;; esac
+    echo "FAIL: $row: $effect: $answer $(cat "$work/errors")"
+    failures=$((failures + 1))
+}
+
+# EPOCH BOOT UNTIL CAP WORD...
+expect lease "7 b 1100 400 +$vip" acts held
+expect lease "7 b 1099 400 +$vip" idle "refused 1 too late"
+expect lease "7 b 1400 400 +$vip" acts held
+expect lease "7 b 1401 400 +$vip" idle "too far ahead"
+expect lease "7 b 1100 400 ^$vip/1401" idle "too far ahead"
+expect lease "7 b 1001 400 +$vip/keep" acts held
+expect lease "7 b 1000 400 +$vip/keep" idle "too late"
+expect lease "7 b 900 400 -$vip" idle held
+expect lease "7 b 1100 400 =$vip" idle held
+expect lease "7 a 1100 400 +$vip" idle restarted
+good="7 b 1100 400 +$vip"
+expect lease "$good" acts held "word=6 c2 9"
+expect lease "$good" idle "epoch 7 is old" "word=8 c1 5"
+expect lease "$good" idle "c2 leads" "word=7 c2 1"
+expect lease "$good" acts held "word=7 c1 4"
+expect lease "$good" idle "a later session" "word=7 c1 6"
+expect lease "$good" acts held epoch=7
+expect lease "$good" idle "epoch 7 is old" epoch=8 "word=7 c1 5"
+expect lease "$good" acts held "cluster=11 shop"
+expect lease "$good" idle "cluster mail" "cluster=22 mail" "word=7 c1 5"
+expect lease "$good" idle "cluster mail" "cluster=22 mail" handover=33
+expect lease "$good" acts held "cluster=22 mail" handover=11 "word=9 c2 1"
+
+# EPOCH BOOT UNTIL ORDER KEY TIMEOUT ARGC PARAMC CLUSTER
+expect order "700 b 1000 42 web 600 2 0 11" idle late
+expect order "700 a 1001 42 web 600 2 0 11" idle restarted
+good="700 b 1001 42 web 600 2 0 11"
+expect order "$good" acts "exit 0" epoch=700 "cluster=11 shop" "order.web=41 3 700"
+expect order "$good" idle "exit 0" "order.web=$(cat "$dir/order.web")"
+expect order "$good" idle "exit 3" "order.web=42 3 699"
+expect order "$good" idle unknown "order.web=42 begun 700"
+expect order "$good" idle "a newer order" "order.web=43 0 201"
+expect order "$good" acts "exit 0" "order.web=43 0 200"
+expect order "$good" idle outranked epoch=701
+expect order "$good" idle "cluster mail" "cluster=22 mail"
+expect order "$good" idle frozen freeze=work
+
+[ $failures -eq 0 ]
