@@ -4,6 +4,7 @@
 #include "checks/client_cert.h"
 #include "checks/failure.h"
 #include "checks/own_socket.h"
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/http/http_client.h"
@@ -43,7 +44,7 @@ const char *talk_setting(const struct ephor_talk *talk, const char *name)
     if (strcmp(name, "tls_name") == 0)
         return t->tls_name;
     if (strcmp(name, "tls_ca") == 0)
-        return t->ca_path;
+        return t->ca_path[0] == '\0' ? "" : file_path_for_library(t->ca_path);
     if (strcmp(name, "tls_verify") == 0)
         return t->tls_verify ? "true" : "false";
     return talk_param(t, name);

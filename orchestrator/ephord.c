@@ -2,6 +2,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/build_id.h"
+#include "orchestrator/config/credentials.h"
 #include "orchestrator/config/expand/profile.h"
 #include "orchestrator/supervisor/file_access.h"
 #include "orchestrator/supervisor/secrets.h"
@@ -114,6 +115,13 @@ static int print_schema(void)
     return 0;
 }
 
+static void print_flaw(void *data, bool is_fatal, const char *text)
+{
+    bool *are_usable = data;
+    *are_usable = *are_usable && !is_fatal;
+    fprintf(stderr, "%s%s\n", is_fatal ? "" : "warning: ", text);
+}
+
 /* What only the processes would find out, after the start. */
 static bool check_files(const struct conf *conf)
 {
@@ -126,7 +134,8 @@ static bool check_files(const struct conf *conf)
     fputs(buf_string(&lines), stderr);
     bool are_usable = lines.size == 0;
     buf_close(&lines);
-    return secrets_check_keys(conf_local(conf)) && are_usable;
+    conf_check_credentials(conf_local(conf), print_flaw, &are_usable);
+    return are_usable;
 }
 
 static int run_config(const struct arguments *a)

@@ -50,6 +50,7 @@ FAST_UNITS = \
 	test_failure_outcome \
 	test_failure_search \
 	test_feed \
+	test_file \
 	test_forecast \
 	test_gateway_rule \
 	test_grid \
@@ -68,6 +69,7 @@ FAST_UNITS = \
 	test_mask \
 	test_message_permissions \
 	test_metrics \
+	test_named_files \
 	test_notifier \
 	test_notify_rules \
 	test_observer \
@@ -292,6 +294,8 @@ test_failure_outcome_SOURCES = tests/unit/test_failure_outcome.c
 test_failure_search_SOURCES = tests/unit/test_failure_search.c
 test_failure_search_LDADD = libfailures.a $(LDADD)
 test_feed_SOURCES = tests/unit/test_feed.c tests/ctl/stage_policy.c tests/ctl/stage_shop.c
+test_file_SOURCES = tests/secrets/test_file.c
+test_file_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=free
 test_forecast_SOURCES = tests/unit/test_forecast.c
 test_freeze_SOURCES = tests/unit/test_freeze.c
 test_gateway_rule_SOURCES = tests/pair/test_gateway_rule.c tests/pair/test_fence_rule.c tests/pair/test_takeover.c \
@@ -343,6 +347,7 @@ test_modules_SOURCES = tests/unit/test_modules.c
 EXTRA_test_modules_DEPENDENCIES = $(EXAMPLES)
 test_mysql_SOURCES = tests/unit/test_mysql.c
 test_mysql_8_4_SOURCES = tests/unit/test_mysql_8_4.c
+test_named_files_SOURCES = tests/secrets/test_named_files.c
 test_neighbours_SOURCES = tests/unit/test_neighbours.c
 test_node_login_SOURCES = tests/unit/test_node_login.c
 test_node_login_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_start,--wrap=ssh_connect,--wrap=ssh_free \

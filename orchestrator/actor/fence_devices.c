@@ -15,7 +15,6 @@
 enum {
     OUTPUT_MAX = 4096,
     METADATA_MAX = 256 << 10,
-    INPUT_MAX = 32 << 10,
     ASKED_MAX = 4, /* devices at once */
 };
 
@@ -62,10 +61,13 @@ int device_report(const struct actor *actor, const struct device_order *order, s
                                  .data = order->data};
     struct buf input;
     int err = ERR_OK;
-    buf_init(&input, INPUT_MAX);
+    buf_init(&input, EXEC_INPUT_MAX);
     if (!write_options(actor, order, &input))
         err = err_set(e, ERR_NOT_FOUND, "its secret file %s is missing on this controller",
                       order->device->secret);
+    else if (input.failed)
+        err = err_set(e, ERR_LIMIT, "its options and secret file are larger than %d MiB",
+                      EXEC_INPUT_MAX >> 20);
     else
         err = exec_start(exec, actor->loop, &params, NULL, e);
     if (err == ERR_OK) {

@@ -5,14 +5,34 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 static uint8_t *copy_bytes(const ProtobufCBinaryData *bytes)
 {
-    uint8_t *copy = malloc(bytes->len + 1);
+    uint8_t *copy = calloc(1, bytes->len + 1);
     PRE(copy != NULL);
     if (bytes->len > 0)
         memcpy(copy, bytes->data, bytes->len);
     return copy;
+}
+
+/* The list begins with the latest identity, which has this number, counted from 1. */
+static void set_known_hosts(struct identity *list, size_t number, const Ephor__SshIdentity *from)
+{
+    if (from->known_hosts_of == 0) {
+        list->owns_known_hosts = true;
+        list->known_hosts = copy_bytes(&from->known_hosts);
+        list->known_hosts_size = from->known_hosts.len;
+        list->known_hosts_hash = XXH3_64bits(list->known_hosts, list->known_hosts_size);
+        return;
+    }
+    const struct identity *owner = list;
+    for (; number > from->known_hosts_of; number--)
+        owner = owner->next;
+    PRE(owner->owns_known_hosts);
+    list->known_hosts = owner->known_hosts;
+    list->known_hosts_size = owner->known_hosts_size;
+    list->known_hosts_hash = owner->known_hosts_hash;
 }
 
 struct identity *identities_copy(Ephor__SshIdentity *const *from, size_t count)
@@ -28,10 +48,9 @@ struct identity *identities_copy(Ephor__SshIdentity *const *from, size_t count)
                       from[i]->nodes[identity->node_count]);
         identity->key = copy_bytes(&from[i]->key);
         identity->key_size = from[i]->key.len;
-        identity->known_hosts = copy_bytes(&from[i]->known_hosts);
-        identity->known_hosts_size = from[i]->known_hosts.len;
         identity->next = list;
         list = identity;
+        set_known_hosts(list, i + 1, from[i]);
     }
     return list;
 }
@@ -43,7 +62,8 @@ void identities_free(struct identity *list)
         list = identity->next;
         explicit_bzero(identity->key, identity->key_size);
         free(identity->key);
-        free(identity->known_hosts);
+        if (identity->owns_known_hosts)
+            free(identity->known_hosts);
         free(identity->nodes);
         free(identity);
     }
@@ -67,8 +87,7 @@ bool identity_equal(const struct identity *a, const struct identity *b)
     if (a == b || a == NULL || b == NULL)
         return a == b;
     return a->key_size == b->key_size && a->known_hosts_size == b->known_hosts_size &&
-           memcmp(a->key, b->key, a->key_size) == 0 &&
-           memcmp(a->known_hosts, b->known_hosts, a->known_hosts_size) == 0;
+           memcmp(a->key, b->key, a->key_size) == 0 && a->known_hosts_hash == b->known_hosts_hash;
 }
 
 void identity_fill(const struct identity *identity, struct ssh_params *params)

@@ -14,6 +14,8 @@ struct identity {
     size_t key_size;
     uint8_t *known_hosts;
     size_t known_hosts_size;
+    uint64_t known_hosts_hash; /* A reload compares the file once for each node. */
+    bool owns_known_hosts;
 };
 
 struct identity *identities_copy(Ephor__SshIdentity *const *from, size_t count);

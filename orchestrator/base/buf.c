@@ -48,6 +48,7 @@ static int buf_grow(struct buf *b, size_t more)
         return ERR_NOMEM;
     }
     b->data = data;
+    b->data[b->size] = '\0'; /* The caller of buf_reserve() may commit nothing. */
     b->capacity = capacity;
     return ERR_OK;
 }

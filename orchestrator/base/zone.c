@@ -1,11 +1,11 @@
 /* TZif files of version 2 and later (RFC 8536), with the POSIX TZ string at their end. */
 #include "orchestrator/base/zone.h"
 
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/text.h"
 
 #include <ctype.h>
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -173,51 +173,47 @@ bool zone_parse(struct zone *zone, const unsigned char *bytes, size_t size)
     return true;
 }
 
-static FILE *open_file(const char *name)
+static bool read_file(const char *name, struct buf *content)
 {
     char path[PATH_MAX];
     const char *folder = getenv("TZDIR"); /* The C library uses this folder, too. */
     if (folder == NULL || folder[0] == '\0')
         folder = "/usr/share/zoneinfo";
-    return text_format(path, sizeof(path), "%s/%s", folder, name) ? fopen(path, "re") : NULL;
+    return text_format(path, sizeof(path), "%s/%s", folder, name) &&
+           file_read(path, &file_of_system, content, NULL) == ERR_OK;
 }
 
 /* Browsers report old names such as Asia/Calcutta, whose files Debian 13 does not install. The
  * source of the database has a line "L TARGET NAME" for each of them; see zic(8). */
-static FILE *open_link_target(const char *name)
+static bool read_link_target(const char *name, struct buf *content)
 {
-    char line[256];
-    FILE *source = open_file("tzdata.zi"), *target = NULL;
-    if (source == NULL)
-        return NULL;
-    while (target == NULL && fgets(line, sizeof(line), source) != NULL) {
+    struct buf source = {.data = NULL};
+    bool is_read = false;
+    read_file("tzdata.zi", &source);
+    for (char *rest = source.data; !is_read && rest != NULL;) {
+        char *line = strsep(&rest, "\n");
         char *link = text_starts_with(line, "L ") ? strchr(line + 2, ' ') : NULL;
         if (link == NULL)
             continue;
         *link++ = '\0';
-        link[strcspn(link, "\n")] = '\0';
-        if (strcmp(link, name) == 0)
-            target = open_file(line + 2);
+        is_read = strcmp(link, name) == 0 && read_file(line + 2, content);
     }
-    fclose(source);
-    return target;
+    file_close(&source);
+    return is_read;
 }
 
 bool zone_load(struct zone *zone, const char *name)
 {
-    unsigned char bytes[FILE_MAX];
+    struct buf file = {.data = NULL};
     if (name[0] == '\0' || strcmp(name, "UTC") == 0)
         return set_utc(zone, true);
     if (!isupper((unsigned char)name[0]) || name[strspn(name, LETTERS "0123456789/_+-")] != '\0')
         return set_utc(zone, false); /* without dots, a name cannot leave the folder */
-    FILE *file = open_file(name);
-    if (file == NULL)
-        file = open_link_target(name);
-    if (file == NULL)
+    if (!read_file(name, &file) && !read_link_target(name, &file))
         return set_utc(zone, false);
-    size_t size = fread(bytes, 1, sizeof(bytes), file);
-    fclose(file);
-    return zone_parse(zone, bytes, size);
+    bool is_parsed = zone_parse(zone, (const unsigned char *)file.data, file.size);
+    file_close(&file);
+    return is_parsed;
 }
 
 /* ---------------------------------------------------------------- conversions */

@@ -2,6 +2,8 @@
 noinst_LIBRARIES += libconf.a
 libconf_a_SOURCES = \
 	orchestrator/config/config.c orchestrator/config/config.h \
+	orchestrator/config/credentials.c orchestrator/config/credentials.h \
+	orchestrator/config/file_kinds.c orchestrator/config/file_kinds.h \
 	orchestrator/config/dump.c \
 	orchestrator/config/users.c \
 	orchestrator/config/builder/build.c orchestrator/config/builder/build.h \

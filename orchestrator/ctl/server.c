@@ -1,5 +1,6 @@
 /* ephorctl --server: another controller's API over the network. Tokens come from files only, for a
  * command line is read by everybody on the machine, and go over plain HTTP only if that is said. */
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/sys/pki/pki.h"
@@ -7,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 static const char *from_environment(const char *name)
 {
@@ -45,13 +45,10 @@ static bool is_loopback(const char *address)
 
 static bool read_token(const char *path, char token[SECRET_SIZE])
 {
+    static const struct file_kind kind = {.size_max = FILE_SECRET_MAX,
+                                          .flags = FILE_MAY_BE_PIPE | FILE_NOT_PUBLIC};
     struct errbuf e = {.text = ""};
-    struct stat about;
-    if (stat(path, &about) == 0 && S_ISREG(about.st_mode) && (about.st_mode & S_IROTH) != 0) {
-        out_error("every user of this machine can read the token in %s: chmod 600 %s", path, path);
-        return false;
-    }
-    char *text = ctl_read_file(path, &e);
+    char *text = file_read_string(path, &kind, &e);
     if (text == NULL) {
         out_error("%s", e.text);
         return false;

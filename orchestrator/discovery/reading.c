@@ -1,15 +1,11 @@
 #include "orchestrator/discovery/reading.h"
 
-#include "orchestrator/base/charset.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/dns_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <netdb.h>
-#include <unistd.h>
 
 enum { LOOKUPS_MAX = 16 };
 
@@ -29,25 +25,6 @@ int reading_fail_timeout(const struct reading *reading, struct errbuf *e)
     char timeout[32];
     return err_set(e, ERR_TIMEOUT, "no complete answer within the timeout of %s",
                    text_from_duration(timeout, sizeof(timeout), reading->source->timeout_ms));
-}
-
-int reading_load_file(const char *path, struct buf *text, struct errbuf *e)
-{
-    char bytes[64 << 10];
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t size = -1;
-    while (fd >= 0 && !text->failed && (size = read(fd, bytes, sizeof(bytes))) > 0)
-        buf_append(text, bytes, (size_t)size);
-    int failure = errno;
-    if (fd >= 0)
-        close(fd);
-    if (size < 0)
-        return err_set(e, ERR_IO, "cannot read %s: %s", path, strerror(failure));
-    if (!text->failed)
-        charset_decode_buf(text);
-    if (text->failed)
-        return err_set(e, ERR_LIMIT, "%s is larger than %zu KiB", path, text->size_max >> 10);
-    return ERR_OK;
 }
 
 /* ---------------------------------------------------------------- host names */

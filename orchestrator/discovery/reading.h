@@ -26,8 +26,6 @@ void reading_set_deadline(struct reading *reading, int64_t wait_ms);
 int64_t reading_remaining_ms(const struct reading *reading); /* at least 1 */
 int reading_fail_timeout(const struct reading *reading, struct errbuf *e);
 
-int reading_load_file(const char *path, struct buf *text, struct errbuf *e);
-
 /* Resolves the host names of the targets. Those that miss the deadline stay without an address.
  * Their threads may still be running, so the loop must not be used or freed afterwards. */
 void reading_resolve_hosts(struct reading *reading);

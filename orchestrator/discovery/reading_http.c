@@ -1,5 +1,6 @@
 /* The requests of the sources that speak HTTP. Redirects are not followed, because they would carry
  * the credentials to another server. */
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/secret_file.h"
 #include "orchestrator/discovery/json_list.h"
@@ -8,7 +9,7 @@
 
 #include <ctype.h>
 
-enum { CREDENTIAL_MAX = 15 << 10, ERROR_BODY_MAX = 64 << 10 };
+enum { CREDENTIAL_MAX = 2 * FILE_SECRET_MAX, ERROR_BODY_MAX = 64 << 10 };
 
 struct credentials {
     struct buf user, password, headers;
@@ -43,7 +44,8 @@ static int read_credentials(const struct reading *reading, struct credentials *t
     const char *token_file = source_param(reading->source, "token_file", NULL);
     secret_file_values(reading->secret, "header", &to->headers);
     if (token_file != NULL) {
-        int err = reading_load_file(token_file, &to->password, e);
+        static const struct file_kind kind = {.size_max = FILE_SECRET_MAX};
+        int err = file_read(token_file, &kind, &to->password, e);
         size_t size = strcspn(buf_string(&to->password), " \t\r\n");
         if (err != ERR_OK)
             return err;
@@ -125,8 +127,8 @@ int reading_get(struct reading *reading, const char *url, reading_answer_fn *par
         x.err = http_start(&call, reading->http, &request, on_answer, &x, e);
     if (x.err == ERR_OK)
         loop_run(reading->loop);
-    buf_close(&credentials.user);
-    buf_close(&credentials.password);
-    buf_close(&credentials.headers);
+    file_close(&credentials.user);
+    file_close(&credentials.password);
+    file_close(&credentials.headers);
     return x.err;
 }

@@ -1,5 +1,6 @@
 /* A file with target groups. It is polled with stat, which unlike inotify also works on network
  * file systems and through symbolic links that are replaced. */
+#include "orchestrator/base/file.h"
 #include "orchestrator/discovery/types.h"
 #include "orchestrator/sys/now.h"
 
@@ -34,16 +35,16 @@ static bool wait_for_change(const char *path, uint64_t version, int64_t wait_ms)
 
 static int read_file(struct reading *reading, const char *path, struct errbuf *e)
 {
+    static const struct file_kind kind = {.size_max = READING_SIZE_MAX, .flags = FILE_MAY_BE_EMPTY};
     struct buf text;
-    buf_init(&text, READING_SIZE_MAX);
     reading->version = version_of(path);
-    int err = reading_load_file(path, &text, e);
+    int err = file_read(path, &kind, &text, e);
     if (err == ERR_OK) {
         err = target_groups_parse(&reading->targets, buf_string(&text), text.size, e);
         if (err != ERR_OK)
             err_wrap(e, "%s", path);
     }
-    buf_close(&text);
+    file_close(&text);
     return err;
 }
 

@@ -1,16 +1,15 @@
 #include "orchestrator/quorum/roll_work.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/quorum.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum {
     MEMBERS_MAX = 2 * CONTROLLERS_MAX,
@@ -22,12 +21,11 @@ enum {
 
 void roll_work_init(struct roll_work *work)
 {
-    int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
-    ssize_t size = fd < 0 ? 0 : read(fd, work->boot, sizeof(work->boot) - 1);
-    work->boot[size > 0 ? size : 0] = '\0';
+    struct buf text;
+    file_read("/proc/sys/kernel/random/boot_id", &file_of_system, &text, NULL);
+    text_copy(work->boot, sizeof(work->boot), buf_string(&text));
     work->boot[strcspn(work->boot, "\n")] = '\0';
-    if (fd >= 0)
-        close(fd);
+    file_close(&text);
 }
 
 static void on_applied(struct quorum *q, int err, uint64_t index)

@@ -41,6 +41,9 @@ int access_prove(const struct routes *routes, const struct http_request *request
     int fd = http_local_connection(request);
     if (fd < 0 && header != NULL && token_from_header(header, true, proof->token))
         proof->caller.token = proof->token;
+    else if (fd < 0 && header != NULL && text_starts_with(header, "Bearer "))
+        /* The secret of passive results may be longer than a token. */
+        proof->caller.token = strchr(header, ' ') + 1;
     struct person person;
     if (credentials_find_person(routes, request, &person) && person.has_role)
         proof->caller.login_roles = person.role + 1;

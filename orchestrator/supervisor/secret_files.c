@@ -1,35 +1,34 @@
-/* Reads a file with a secret into memory, and wipes that memory. */
-#include "orchestrator/base/charset.h"
+/* Reads files into the fields of a Setup message. A flaw only disables the feature that needs the
+ * file, so it is logged and not returned. */
+#include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/supervisor/secrets.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-enum { SECRET_SIZE_MAX = 4 << 20 };
-
-uint8_t *secrets_read_file(const char *path, size_t *size)
+ProtobufCBinaryData secrets_read_bytes(const char *setting, const struct file_kind *kind,
+                                       const char *path, size_t *total)
 {
-    struct buf content;
-    buf_init(&content, SECRET_SIZE_MAX);
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t n = fd < 0 ? -1 : 1;
-    while (n > 0) {
-        char *room = buf_reserve(&content, 4096);
-        n = room == NULL ? -1 : read(fd, room, 4096);
-        if (n > 0)
-            buf_commit(&content, (size_t)n);
+    struct buf content = {.data = NULL};
+    struct errbuf e;
+    if (path[0] != '\0' && file_read(path, kind, &content, &e) != ERR_OK)
+        log_error("secrets", "%s: %s", setting, e.text);
+    if (conf_file_count(path, content.size, total, &e) != ERR_OK) {
+        log_error("secrets", "%s: %s", setting, e.text);
+        file_close(&content);
     }
-    if (n < 0)
-        log_error("secrets", "cannot read %s: %s", path, strerror(errno));
-    if (fd >= 0)
-        close(fd);
-    charset_decode_buf(&content);
-    *size = content.size;
-    return (uint8_t *)content.data; /* plain malloc memory: the caller frees it */
+    return (ProtobufCBinaryData){.len = content.size, .data = (uint8_t *)content.data};
+}
+
+char *secrets_read_text(const char *setting, const struct file_kind *kind, const char *path,
+                        size_t *total)
+{
+    ProtobufCBinaryData bytes = secrets_read_bytes(setting, kind, path, total);
+    char *text = strdup(bytes.len == 0 ? "" : (char *)bytes.data);
+    PRE(text != NULL);
+    secrets_wipe(&bytes);
+    return text;
 }
 
 void secrets_wipe(ProtobufCBinaryData *bytes)
@@ -37,4 +36,10 @@ void secrets_wipe(ProtobufCBinaryData *bytes)
     if (bytes->data != NULL)
         explicit_bzero(bytes->data, bytes->len);
     free(bytes->data);
+}
+
+void secrets_wipe_text(char *text)
+{
+    explicit_bzero(text, strlen(text));
+    free(text);
 }

@@ -1,9 +1,7 @@
 #include "orchestrator/supervisor/secrets.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/sys/ssh/ssh_key.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -13,26 +11,21 @@ static char *borrow(const char *text)
     return (char *)(uintptr_t)text;
 }
 
-/* The first line of such a file as text on the heap; "" if there is none. */
-static char *read_line(const char *path)
-{
-    size_t size;
-    char *text = (char *)secrets_read_file(path, &size);
-    if (text == NULL)
-        text = calloc(1, 1);
-    PRE(text != NULL);
-    text[strcspn(text, "\r\n")] = '\0'; /* a struct buf ends in NUL */
-    return text;
-}
-
-static Ephor__SshIdentity *read_identity(const struct conf_ssh *from)
+/* Many keys may share one large known_hosts, which only the first identity carries. */
+static Ephor__SshIdentity *read_identity(const struct conf_ssh *const *from, size_t at,
+                                         size_t *total)
 {
     Ephor__SshIdentity *id = calloc(1, sizeof(*id));
     PRE(id != NULL);
     ephor__ssh_identity__init(id);
-    id->key.data = secrets_read_file(from->key_path, &id->key.len);
-    if (access(from->known_hosts_path, F_OK) == 0) /* not needed if all nodes have a host_key */
-        id->known_hosts.data = secrets_read_file(from->known_hosts_path, &id->known_hosts.len);
+    id->key = secrets_read_bytes("ssh.key", &conf_file_ssh_key, from[at]->key_path, total);
+    const char *path = from[at]->known_hosts_path;
+    for (uint32_t i = 0; i < at && id->known_hosts_of == 0; i++)
+        if (strcmp(from[i]->known_hosts_path, path) == 0)
+            id->known_hosts_of = i + 1;
+    if (id->known_hosts_of == 0)
+        id->known_hosts =
+            secrets_read_bytes("ssh.known_hosts", &conf_file_known_hosts, path, total);
     return id;
 }
 
@@ -52,8 +45,9 @@ static bool is_same(const struct conf_ssh *one, const struct conf_ssh *other)
 }
 
 /* Hundreds of nodes may have the same files, from a template: these go over once. */
-void secrets_read_ssh(const struct conf_local *local, Ephor__Setup *setup)
+size_t secrets_read_ssh(const struct conf_local *local, Ephor__Setup *setup)
 {
+    size_t total = 0;
     const struct conf_ssh **from = calloc(local->ssh_count + 1, sizeof(*from));
     setup->ssh = calloc(local->ssh_count + 1, sizeof(Ephor__SshIdentity *));
     PRE(setup->ssh != NULL && from != NULL);
@@ -63,12 +57,13 @@ void secrets_read_ssh(const struct conf_local *local, Ephor__Setup *setup)
             at++;
         if (at == setup->n_ssh) {
             from[at] = &local->ssh[i];
-            setup->ssh[setup->n_ssh++] = read_identity(from[at]);
+            setup->ssh[setup->n_ssh++] = read_identity(from, at, &total);
         }
         if (local->ssh[i].node[0] != '\0')
             add_node(setup->ssh[at], local->ssh[i].node);
     }
     free(from);
+    return total;
 }
 
 static void free_identities(Ephor__Setup *setup)
@@ -82,36 +77,9 @@ static void free_identities(Ephor__Setup *setup)
     free(setup->ssh);
 }
 
-static bool was_checked(const struct conf_local *local, uint32_t number)
-{
-    for (uint32_t i = 0; i < number; i++)
-        if (strcmp(local->ssh[i].key_path, local->ssh[number].key_path) == 0)
-            return true;
-    return false;
-}
-
-bool secrets_check_keys(const struct conf_local *local)
-{
-    bool are_good = true;
-    for (uint32_t i = 0; i < local->ssh_count; i++) {
-        struct errbuf e;
-        if (was_checked(local, i))
-            continue;
-        ProtobufCBinaryData key = {.data = NULL};
-        key.data = secrets_read_file(local->ssh[i].key_path, &key.len);
-        int err = key.data == NULL ? ERR_OK : ssh_key_check((const char *)key.data, &e);
-        if (err != ERR_OK)
-            fprintf(stderr, "%s: %s%s\n", local->ssh[i].key_path,
-                    err == ERR_UNSUPPORTED ? "warning: " : "", e.text);
-        are_good = are_good && (err == ERR_OK || err == ERR_UNSUPPORTED);
-        secrets_wipe(&key);
-    }
-    return are_good;
-}
-
 /* ---------------------------------------------------------------- what a policy names */
 
-typedef void path_cb(void *data, Ephor__Role role, const char *path);
+typedef void path_cb(void *data, const char *setting, Ephor__Role role, const char *path);
 
 /* Of checks, of fence devices and providers, of receivers and sources. */
 static void give_paths(const struct conf *conf, path_cb *cb, void *data)
@@ -119,19 +87,20 @@ static void give_paths(const struct conf *conf, path_cb *cb, void *data)
     const struct conf_local *local = conf_local(conf);
     const Ephor__Policy *policy = conf_policy(conf);
     for (uint32_t i = 0; i < local->check_secret_count; i++)
-        cb(data, EPHOR__ROLE__CHECKER, local->check_secrets[i]);
+        cb(data, "checks", EPHOR__ROLE__CHECKER, local->check_secrets[i]);
     for (size_t i = 0; i < policy->n_fences; i++)
-        cb(data, EPHOR__ROLE__ACTOR, policy->fences[i]->secret);
+        cb(data, "fences.*.secret", EPHOR__ROLE__ACTOR, policy->fences[i]->secret);
     for (size_t i = 0; i < policy->n_vips; i++)
         if (policy->vips[i]->provider != NULL)
-            cb(data, EPHOR__ROLE__ACTOR, policy->vips[i]->provider->secret_file);
+            cb(data, "vips.*.provider.secret_file", EPHOR__ROLE__ACTOR,
+               policy->vips[i]->provider->secret_file);
     for (size_t i = 0; i < policy->n_receivers; i++)
-        cb(data, EPHOR__ROLE__STATUS, policy->receivers[i]->secret);
+        cb(data, "receivers.*.secret", EPHOR__ROLE__STATUS, policy->receivers[i]->secret);
     for (size_t i = 0; i < policy->n_sources; i++)
-        cb(data, EPHOR__ROLE__STATUS, policy->sources[i]->secret_file);
+        cb(data, "discover.*.secret_file", EPHOR__ROLE__STATUS, policy->sources[i]->secret_file);
 }
 
-static void keep_path(void *data, Ephor__Role role, const char *path)
+static void keep_path(void *data, const char *setting, Ephor__Role role, const char *path)
 {
     struct secrets_past *past = data;
     for (size_t i = 0; i < past->count; i++)
@@ -141,7 +110,8 @@ static void keep_path(void *data, Ephor__Role role, const char *path)
         return;
     past->paths = realloc(past->paths, (past->count + 1) * sizeof(past->paths[0]));
     PRE(past->paths != NULL);
-    past->paths[past->count] = (struct secrets_path){.role = role, .path = strdup(path)};
+    past->paths[past->count] =
+        (struct secrets_path){.setting = setting, .role = role, .path = strdup(path)};
     PRE(past->paths[past->count].path != NULL);
     past->count++;
 }
@@ -168,7 +138,7 @@ static bool is_there(const Ephor__Setup *setup, const char *path)
 }
 
 /* Each file once. */
-static void add_secret(Ephor__Setup *setup, const char *path)
+static void add_secret(const char *setting, Ephor__Setup *setup, const char *path, size_t *total)
 {
     if (is_there(setup, path))
         return;
@@ -177,35 +147,36 @@ static void add_secret(Ephor__Setup *setup, const char *path)
     PRE(secret != NULL && setup->secrets != NULL);
     ephor__secret__init(secret);
     secret->path = borrow(path);
-    secret->bytes.data = secrets_read_file(path, &secret->bytes.len);
+    secret->bytes = secrets_read_bytes(setting, &conf_file_secrets, path, total);
     setup->secrets[setup->n_secrets++] = secret;
 }
 
 struct reading {
     Ephor__Role role;
     Ephor__Setup *setup;
+    size_t *total;
 };
 
-static void read_path(void *data, Ephor__Role role, const char *path)
+static void read_path(void *data, const char *setting, Ephor__Role role, const char *path)
 {
     const struct reading *reading = data;
     if (role == reading->role)
-        add_secret(reading->setup, path);
+        add_secret(setting, reading->setup, path, reading->total);
 }
 
 /* A file of before may be gone for good: nothing is said then. */
 static void add_secrets(const struct conf *conf, const struct secrets_past *past, Ephor__Role role,
-                        Ephor__Setup *setup)
+                        Ephor__Setup *setup, size_t *total)
 {
-    struct reading reading = {role, setup};
+    struct reading reading = {role, setup, total};
     give_paths(conf, read_path, &reading);
     for (size_t i = 0; i < past->count; i++)
         if (access(past->paths[i].path, R_OK) == 0)
-            read_path(&reading, past->paths[i].role, past->paths[i].path);
+            read_path(&reading, past->paths[i].setting, past->paths[i].role, past->paths[i].path);
 }
 
 /* Where metrics are pushed, with what it takes to be let in there. */
-static void add_pushes(const struct conf *conf, Ephor__Setup *setup)
+static void add_pushes(const struct conf *conf, Ephor__Setup *setup, size_t *total)
 {
     const struct conf_local *local = conf_local(conf);
     setup->pushes = calloc(local->push_count + 1, sizeof(setup->pushes[0]));
@@ -221,8 +192,8 @@ static void add_pushes(const struct conf *conf, Ephor__Setup *setup)
         to->job = borrow(from->job);
         to->cluster = conf_policy(conf)->name;
         to->user = borrow(from->user);
-        to->secret = from->secret_path[0] == '\0' ? calloc(1, 1) : read_line(from->secret_path);
-        PRE(to->secret != NULL);
+        to->secret =
+            secrets_read_text("push.*.secret_file", &conf_file_password, from->secret_path, total);
         to->tls_ca = borrow(from->tls_ca);
         to->interval_ms = from->interval_ms;
         to->timeout_ms = from->timeout_ms;
@@ -234,31 +205,13 @@ static void add_pushes(const struct conf *conf, Ephor__Setup *setup)
 static void free_pushes(Ephor__Setup *setup)
 {
     for (size_t i = 0; i < setup->n_pushes; i++) {
-        explicit_bzero(setup->pushes[i]->secret, strlen(setup->pushes[i]->secret));
-        free(setup->pushes[i]->secret);
+        secrets_wipe_text(setup->pushes[i]->secret);
         free(setup->pushes[i]);
     }
     free(setup->pushes);
 }
 
-/* All of a file as text on the heap; "" if there is none. */
-static char *read_text(const char *path)
-{
-    size_t size;
-    char *text = path[0] == '\0' ? NULL : (char *)secrets_read_file(path, &size);
-    if (text == NULL)
-        text = calloc(1, 1);
-    PRE(text != NULL);
-    return text;
-}
-
-static void free_text(char *text)
-{
-    explicit_bzero(text, strlen(text));
-    free(text);
-}
-
-static void add_engine(const struct conf_engine *from, Ephor__Setup *setup)
+static void add_engine(const struct conf_engine *from, Ephor__Setup *setup, size_t *total)
 {
     Ephor__EngineSetup *to = malloc(sizeof(*to));
     char **endpoints = calloc(CONF_ENDPOINTS_MAX, sizeof(endpoints[0]));
@@ -271,10 +224,11 @@ static void add_engine(const struct conf_engine *from, Ephor__Setup *setup)
     to->prefix = borrow(from->place.prefix);
     to->session_ms = from->place.session_ms;
     to->user = borrow(from->user);
-    to->password = from->secret_path[0] == '\0' ? read_text("") : read_line(from->secret_path);
+    to->password =
+        secrets_read_text("quorum.secret_file", &conf_file_password, from->secret_path, total);
     to->tls_ca = borrow(from->tls_ca_path);
-    to->tls_cert = read_text(from->tls_cert_path);
-    to->tls_key = read_text(from->tls_key_path);
+    to->tls_cert = secrets_read_text("quorum.tls_cert", &conf_file_pem, from->tls_cert_path, total);
+    to->tls_key = secrets_read_text("quorum.tls_key", &conf_file_pem, from->tls_key_path, total);
     setup->engine = to;
 }
 
@@ -282,33 +236,34 @@ static void free_engine(Ephor__EngineSetup *engine)
 {
     if (engine == NULL)
         return;
-    free_text(engine->password);
-    free_text(engine->tls_cert);
-    free_text(engine->tls_key);
+    secrets_wipe_text(engine->password);
+    secrets_wipe_text(engine->tls_cert);
+    secrets_wipe_text(engine->tls_key);
     free(engine->endpoints);
     free(engine);
 }
 
-static void add_access(const struct conf *conf, bool serves, Ephor__Setup *setup)
+static void add_access(const struct conf *conf, bool serves, Ephor__Setup *setup, size_t *total)
 {
     const struct conf_local *local = conf_local(conf);
     if (local->passive_secret_path[0] != '\0')
-        setup->passive_secret = read_line(local->passive_secret_path);
-    setup->http = secrets_read_http(local, serves);
+        setup->passive_secret =
+            secrets_read_text("http.passive_secret_file", &conf_file_passive_secret,
+                              local->passive_secret_path, total);
+    setup->http = secrets_read_http(local, serves, total);
 }
 
 void secrets_read(const struct conf *conf, const struct secrets_past *past, Ephor__Role role,
                   Ephor__Setup *setup)
 {
-    add_secrets(conf, past, role, setup);
+    size_t total = role == EPHOR__ROLE__ACTOR ? secrets_read_ssh(conf_local(conf), setup) : 0;
+    add_secrets(conf, past, role, setup, &total);
     if (role == EPHOR__ROLE__STATUS)
-        add_pushes(conf, setup);
+        add_pushes(conf, setup, &total);
     if (role == EPHOR__ROLE__STATUS || role == EPHOR__ROLE__QUORUM)
-        add_access(conf, role == EPHOR__ROLE__STATUS, setup);
+        add_access(conf, role == EPHOR__ROLE__STATUS, setup, &total);
     if (role == EPHOR__ROLE__QUORUM && conf_local(conf)->engine.place.name[0] != '\0')
-        add_engine(&conf_local(conf)->engine, setup);
-    if (role == EPHOR__ROLE__ACTOR)
-        secrets_read_ssh(conf_local(conf), setup);
+        add_engine(&conf_local(conf)->engine, setup, &total);
 }
 
 void secrets_free(Ephor__Setup *setup)
@@ -322,8 +277,6 @@ void secrets_free(Ephor__Setup *setup)
     }
     free(setup->secrets);
     secrets_free_http(setup->http);
-    if (setup->passive_secret != protobuf_c_empty_string) {
-        explicit_bzero(setup->passive_secret, strlen(setup->passive_secret));
-        free(setup->passive_secret);
-    }
+    if (setup->passive_secret != protobuf_c_empty_string)
+        secrets_wipe_text(setup->passive_secret);
 }

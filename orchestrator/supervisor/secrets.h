@@ -5,11 +5,13 @@
 #define SUPERVISOR_SECRETS_H
 
 #include "orchestrator/config/config.h"
+#include "orchestrator/config/file_kinds.h"
 
 /* What configurations of before named. The policy in force may still be one of theirs: after a
  * rollback, or when the file's own was refused. Zeroed at first. */
 struct secrets_past {
     struct secrets_path {
+        const char *setting;
         Ephor__Role role;
         char *path;
     } *paths;
@@ -22,24 +24,25 @@ void secrets_past_close(struct secrets_past *past);
 void secrets_read(const struct conf *conf, const struct secrets_past *past, Ephor__Role role,
                   Ephor__Setup *setup);
 
-/* Only the SSH keys and known hosts. */
-void secrets_read_ssh(const struct conf_local *local, Ephor__Setup *setup);
+/* Reads only the SSH keys and known hosts, and returns their total size. */
+size_t secrets_read_ssh(const struct conf_local *local, Ephor__Setup *setup);
 
 /* Wipe and free what secrets_read put there. */
 void secrets_free(Ephor__Setup *setup);
 
-/* Can the SSH keys of this configuration log in? Says on standard error which cannot. */
-bool secrets_check_keys(const struct conf_local *local);
-
 /* ---- parts of it, for secrets_http.c */
 
-/* A file into fresh memory (free it); NULL (and a log line) if it cannot be read. A NUL is behind
- * it. */
-uint8_t *secrets_read_file(const char *path, size_t *size);
+/* These log a flaw under the name of the setting, and add the size to the total of the message.
+ * The result is empty if the path is "" or the file is unusable. */
+ProtobufCBinaryData secrets_read_bytes(const char *setting, const struct file_kind *kind,
+                                       const char *path, size_t *total);
+char *secrets_read_text(const char *setting, const struct file_kind *kind, const char *path,
+                        size_t *total);
 void secrets_wipe(ProtobufCBinaryData *bytes); /* and free */
+void secrets_wipe_text(char *text);
 
 /* The tokens, and for who serves what TLS takes; never NULL. */
-Ephor__HttpAccess *secrets_read_http(const struct conf_local *local, bool serves);
+Ephor__HttpAccess *secrets_read_http(const struct conf_local *local, bool serves, size_t *total);
 void secrets_free_http(Ephor__HttpAccess *http); /* NULL is fine */
 
 #endif

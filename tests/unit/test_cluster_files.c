@@ -218,7 +218,7 @@ TEST(what_is_wrong_is_named)
 #define FINGERPRINT "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 #define REST "\"joins\": false, \"id\": 1, \"name\": \"c1\", \"members\": []"
     ck_assert_int_eq(cluster_files_found(first, "c1", "192.0.2.1", &e), ERR_OK);
-    expect_wrong("", "cluster.json: line");
+    expect_wrong("", "cluster.json: is empty");
     expect_wrong("[]", "cluster.json: line");
     expect_wrong("{\"format\": 2}", "'format' has to be 1");
     expect_wrong("{\"format\": 1, \"cluster\": \"12\"}", "'cluster' has to be 16 hexadecimal");

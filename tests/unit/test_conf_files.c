@@ -303,7 +303,7 @@ TEST(a_directory_of_strange_name_is_no_pattern)
 
 TEST(what_is_no_file_is_refused)
 {
-    must_say("none.conf", "/none.conf: cannot be read: No such file or directory");
+    must_say("none.conf", "/none.conf: No such file or directory");
     must_say(".", "/.: is not a file");
     snprintf(t.path, sizeof(t.path), "%s/fifo", t.directory);
     ck_assert_int_eq(mkfifo(t.path, 0600), 0);

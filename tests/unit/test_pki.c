@@ -195,7 +195,7 @@ TEST(test_files_have_their_modes_and_are_never_overwritten)
     pki_text_free(text);
     ck_assert_int_eq(pki_file_write("/nonexistent/x", PKI_FILE_PUBLIC, "x", &e), ERR_NOT_FOUND);
     ck_assert_ptr_null(pki_file_read("/dev/zero", &e));
-    ck_assert_ptr_nonnull(strstr(e.text, "not a regular file"));
+    ck_assert_ptr_nonnull(strstr(e.text, "is not a file"));
 }
 
 TEST(test_a_bundle_comes_apart_as_it_was)
@@ -303,7 +303,7 @@ TEST(test_an_identity_that_cannot_work_is_refused)
     expect_refused(own.cert_pem, own.cert_pem, "not one of a CA");
     unlink(ca_path);
     ck_assert_ptr_null(pki_file_read(ca_path, &e));
-    ck_assert_ptr_nonnull(strstr(e.text, "ca.pem': No such file"));
+    ck_assert_ptr_nonnull(strstr(e.text, "ca.pem: No such file"));
 }
 
 SUITE(.setup = setup, .teardown = teardown);

@@ -1,11 +1,9 @@
 /* The group "public": its rules, and its part of the policy. */
+#include "orchestrator/base/file.h"
 #include "orchestrator/config/builder/build.h"
 #include "orchestrator/config/rules/rules.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <string.h>
-#include <unistd.h>
 
 static const struct conf_value *entries_of(const struct conf_doc *doc)
 {
@@ -83,9 +81,9 @@ enum { LOGO_MAX = 64 << 10 };
 /* The contents decide, so that a wrong path does not publish another file. */
 static const char *find_image_type(const char *bytes)
 {
-    if (memcmp(bytes, "\x89PNG", 4) == 0)
+    if (strncmp(bytes, "\x89PNG", 4) == 0)
         return "image/png";
-    if (memcmp(bytes, "\xff\xd8\xff", 3) == 0)
+    if (strncmp(bytes, "\xff\xd8\xff", 3) == 0)
         return "image/jpeg";
     bool is_xml = bytes[strspn(bytes, "\xef\xbb\xbf \t\r\n")] == '<';
     return is_xml && strstr(bytes, "<svg") != NULL ? "image/svg+xml" : NULL;
@@ -98,18 +96,16 @@ void conf_build_logo(struct conf *conf, struct conf_issues *issues)
     if (value == NULL || (conf->flags & CONF_ELSEWHERE) != 0)
         return;
     const char *path = conf_value_absolute(&conf->arena, value);
-    char *bytes = memset(conf_arena_take(&conf->arena, LOGO_MAX + 1), 0, LOGO_MAX + 1);
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t size = fd < 0 ? -1 : read(fd, bytes, LOGO_MAX + 1);
-    if (size < 0)
-        conf_warn(issues, value, "%s: %s; the page has no logo", path, strerror(errno));
-    else if (size > LOGO_MAX)
-        conf_warn(issues, value, "%s is larger than 64 KiB; the page has no logo", path);
-    else if (find_image_type(bytes) == NULL)
+    static const struct file_kind kind = {.size_max = LOGO_MAX, .flags = FILE_BINARY};
+    struct buf image;
+    struct errbuf e;
+    if (file_read(path, &kind, &image, &e) != ERR_OK) {
+        conf_warn(issues, value, "the page has no logo: %s", e.text);
+    } else if (find_image_type(image.data) == NULL) {
         conf_warn(issues, value, "%s is not an SVG, PNG or JPEG image; the page has no logo", path);
-    else
-        conf->local.logo =
-            (struct conf_logo){find_image_type(bytes), (uint8_t *)bytes, (size_t)size};
-    if (fd >= 0)
-        close(fd);
+    } else {
+        uint8_t *bytes = memcpy(conf_arena_take(&conf->arena, image.size), image.data, image.size);
+        conf->local.logo = (struct conf_logo){find_image_type(image.data), bytes, image.size};
+    }
+    file_close(&image);
 }

@@ -1,10 +1,10 @@
 /* What this machine can do, and whether that is enough for the checks that it is asked for. */
 #include "orchestrator/config/builder/build.h"
 
+#include "orchestrator/base/file.h"
 #include "orchestrator/machine/policy/policy_message.h"
 
 #include <sched.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -39,14 +39,10 @@ uint32_t conf_checkers(const struct conf_local *local)
 static uint64_t memory_bytes(void)
 {
     uint64_t bytes = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
-    FILE *file = fopen("/sys/fs/cgroup/memory.max", "re");
-    char line[32] = "";
-    if (file == NULL)
-        return bytes;
-    if (fgets(line, sizeof(line), file) == NULL)
-        line[0] = '\0';
-    fclose(file);
-    uint64_t limit = strtoull(line, NULL, 10); /* "max": 0 */
+    struct buf text;
+    file_read("/sys/fs/cgroup/memory.max", &file_of_system, &text, NULL);
+    uint64_t limit = strtoull(buf_string(&text), NULL, 10); /* "max": 0 */
+    file_close(&text);
     return limit > 0 && limit < bytes ? limit : bytes;
 }
 

@@ -3,9 +3,10 @@
  * by the first check or order that needs it. Not done with CONF_ELSEWHERE. */
 #include "orchestrator/config/rules/rules.h"
 
-#include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/expand/model_nodes.h"
+#include "orchestrator/config/file_kinds.h"
+#include "orchestrator/discovery/reading.h"
 
 #include <errno.h>
 #include <string.h>
@@ -62,216 +63,210 @@ const char *conf_fence_path(const struct conf_doc *doc, const struct conf_value 
     return NULL;
 }
 
-/* ---------------------------------------------------------------- keys */
+/* ---------------------------------------------------------------- any file */
 
-/* What is wrong with a secret file; NULL: nothing. Nothing is said where this user may not look.
- * hint: how to make one. */
-static const char *secret_flaw(const char *path, const char *hint, char text[256])
+/* A flaw is a warning unless one of these makes it an error. No flaw may become an error later,
+ * because a configuration that started with a release must keep starting. */
+enum demand {
+    WARN = 0,
+    MUST_EXIST = 1 << 0,
+    MUST_FIT = 1 << 1, /* The wrong type or mode is an error. */
+    PRIVATE = 1 << 2,
+    UNREAD = 1 << 3, /* The supervisor does not need the content. */
+    SECRET = MUST_EXIST | MUST_FIT | PRIVATE,
+};
+
+struct read_file {
+    struct read_file *next;
+    const struct file_kind *kind;
+    const char *path, *flaw;
+};
+
+struct files {
+    struct conf_issues *issues;
+    struct conf_doc *doc;
+    struct read_file *read; /* Thousands of nodes and checks may name the same file. */
+    size_t total;
+};
+
+/* Returns NULL if the content is good, or if this user may not read it. */
+static const char *find_content_flaw(struct files *files, const char *path,
+                                     const struct file_kind *kind)
 {
-    struct stat status;
-    int known = stat(path, &status);
-    if (known != 0 && errno == EACCES)
-        return NULL;
-    if (known != 0)
-        text_format(text, 256, "%s%s", strerror(errno), hint);
-    else if (!S_ISREG(status.st_mode))
-        text_format(text, 256, "is not a file");
-    else if ((status.st_mode & 077) != 0)
-        text_format(text, 256, "other users can read it (mode %04o); run: chmod 600 FILE",
-                    (unsigned)status.st_mode & 07777U);
-    else
-        return NULL;
-    return text;
+    for (const struct read_file *file = files->read; file != NULL; file = file->next)
+        if (file->kind == kind && strcmp(file->path, path) == 0)
+            return file->flaw;
+    struct buf content;
+    struct errbuf e;
+    int err = file_read(path, kind, &content, &e);
+    if (err == ERR_OK)
+        err = conf_file_count(path, content.size, &files->total, &e);
+    file_close(&content);
+    struct read_file *file = conf_arena_take(files->doc->arena, sizeof(*file));
+    *file = (struct read_file){.next = files->read, .kind = kind, .path = path};
+    if (err != ERR_OK && err != ERR_DENIED)
+        file->flaw = conf_arena_text(files->doc->arena, e.text);
+    files->read = file;
+    return file->flaw;
 }
 
-static const char *key_flaw(const char *path, char text[256])
+struct flaw {
+    const char *text; /* NULL: there is none. */
+    bool is_error;
+};
+
+static struct flaw find_flaw(struct files *files, const struct conf_value *value,
+                             const struct file_kind *kind, unsigned demands)
 {
-    return secret_flaw(path, "; make one with: ssh-keygen -t ed25519 -N '' -f FILE", text);
+    const char *path = conf_value_absolute(files->doc->arena, value);
+    struct file_kind strict = *kind;
+    struct errbuf e;
+    if ((demands & PRIVATE) != 0)
+        strict.flags |= FILE_PRIVATE;
+    if ((demands & MUST_EXIST) != 0)
+        strict.flags &= ~(unsigned)FILE_OPTIONAL;
+    int err = file_check(path, &strict, &e);
+    if (err == ERR_OK || err == ERR_DENIED)
+        return (struct flaw){
+            .text = (demands & UNREAD) != 0 ? NULL : find_content_flaw(files, path, kind)};
+    unsigned broken = err == ERR_UNSUPPORTED || err == ERR_REFUSED ? MUST_FIT : MUST_EXIST;
+    return (struct flaw){.text = conf_arena_text(files->doc->arena, e.text),
+                         .is_error = err != ERR_LIMIT && (demands & broken) != 0};
 }
 
-static const char *hosts_flaw(const char *path, char text[256])
+static void check_value(struct files *files, struct conf_value *value, const struct file_kind *kind,
+                        unsigned demands)
 {
-    struct stat status;
-    int known = stat(path, &status);
-    if (known == 0 ? S_ISREG(status.st_mode) : errno == EACCES)
-        return NULL;
-    text_format(
-        text, 256,
-        "%s; run 'ephorctl node add NODE', or: ssh-keyscan NODE >> FILE, and compare the keys",
-        known == 0 ? "is not a file" : strerror(errno));
-    return text;
-}
-
-/* Told at the setting, or at the node where it has its default. */
-static void check_path(struct conf_issues *issues, struct conf_scope *scope,
-                       struct conf_value *node, const char *name,
-                       const char *(*flaw_of)(const char *, char text[256]))
-{
-    char text[256];
-    struct conf_value *value = conf_setting(scope, name);
-    if (value == NULL)
+    if (value == NULL || value->is_bad || value->kind != CONF_STRING || value->text[0] == '\0')
         return;
-    const char *path = conf_value_absolute(scope->doc->arena, value);
-    const char *flaw = flaw_of(path, text);
-    if (flaw == NULL)
-        return;
-    if (value->file != NULL)
-        conf_issue(issues, value, NULL, "%.200s: %s", path, flaw);
-    else
-        conf_issue(issues, node, conf_arena_format(scope->doc->arena, "ssh.%s", name), "%.200s: %s",
-                   path, flaw);
+    struct flaw flaw = find_flaw(files, value, kind, demands);
+    if (flaw.is_error)
+        conf_issue(files->issues, value, NULL, "%s", flaw.text);
+    else if (flaw.text != NULL)
+        conf_warn(files->issues, value, "%s", flaw.text);
 }
 
-static void check_keys(struct conf_issues *issues, struct conf_doc *doc)
+static void check_file(struct files *files, const struct conf_value *group, const char *name,
+                       const struct file_kind *kind, unsigned demands)
 {
-    bool is_key_seen = false, are_hosts_seen = false; /* those of all nodes */
+    check_value(files, conf_value_child(group, name), kind, demands);
+}
+
+/* ---------------------------------------------------------------- SSH */
+
+/* A flaw of a default file is reported at the node, because no line names that file. */
+static void check_ssh_file(struct files *files, struct conf_value *node, const char *name,
+                           const struct file_kind *kind, unsigned demands)
+{
+    struct conf_scope scope = conf_scope_ssh(files->doc, node);
+    struct conf_value *value = conf_setting(&scope, name);
+    if (value == NULL || value->file != NULL) {
+        check_value(files, value, kind, demands);
+        return;
+    }
+    struct flaw flaw = find_flaw(files, value, kind, demands);
+    if (flaw.is_error)
+        conf_issue(files->issues, node, conf_arena_format(files->doc->arena, "ssh.%s", name), "%s",
+                   flaw.text);
+    else if (flaw.text != NULL)
+        conf_warn(files->issues, node, "ssh.%s: %s", name, flaw.text);
+}
+
+static void check_keys(struct files *files)
+{
+    struct conf_doc *doc = files->doc;
+    bool is_key_seen = false, are_hosts_seen[2] = {false, false}; /* those of all nodes */
     CONF_EACH_NODE_AND_MODEL (node, doc) {
         struct conf_scope scope = conf_scope_ssh(doc, node);
         bool has_key = conf_value_child(scope.own, "key") != NULL;
         bool has_hosts = conf_value_child(scope.own, "known_hosts") != NULL;
+        bool needs_hosts = conf_value_child(node, "host_key") == NULL;
         if (conf_node_transport(doc, node) != EPHOR__TRANSPORT__SSH)
             continue;
         if (has_key || !is_key_seen)
-            check_path(issues, &scope, node, "key", key_flaw);
+            check_ssh_file(files, node, "key", &conf_file_ssh_key, SECRET);
         is_key_seen = is_key_seen || !has_key;
-        if (conf_value_child(node, "host_key") != NULL)
-            continue;
-        if (has_hosts || !are_hosts_seen)
-            check_path(issues, &scope, node, "known_hosts", hosts_flaw);
-        are_hosts_seen = are_hosts_seen || !has_hosts;
+        if (has_hosts || !are_hosts_seen[needs_hosts])
+            check_ssh_file(files, node, "known_hosts", &conf_file_known_hosts,
+                           needs_hosts ? MUST_EXIST | MUST_FIT : WARN);
+        are_hosts_seen[needs_hosts] |= !has_hosts;
     }
 }
 
-/* ---------------------------------------------------------------- certificates */
-
-static void check_cert(struct conf_issues *issues, struct conf_doc *doc,
-                       const struct conf_value *group, const char *name)
-{
-    struct stat status;
-    struct conf_value *value = conf_value_child(group, name);
-    if (value == NULL || value->is_bad || value->kind != CONF_STRING || value->text[0] == '\0')
-        return;
-    const char *path = conf_value_absolute(doc->arena, value);
-    if (stat(path, &status) != 0 && errno != EACCES)
-        conf_issue(issues, value, NULL, "%.200s: %s", path, strerror(errno));
-}
-
-/* What services are guarded without, such as the page: told, but no reason not to start. */
-static void warn_missing(struct conf_issues *issues, struct conf_doc *doc,
-                         const struct conf_value *group, const char *name)
-{
-    struct stat status;
-    const struct conf_value *value = conf_value_child(group, name);
-    if (value == NULL || value->is_bad || value->kind != CONF_STRING || value->text[0] == '\0')
-        return;
-    const char *path = conf_value_absolute(doc->arena, value);
-    if (stat(path, &status) != 0 && errno != EACCES)
-        conf_warn(issues, value, "%.200s: %s", path, strerror(errno));
-}
-
-/* ---------------------------------------------------------------- secrets */
-
-#define HOW_TO_HIDE "; make it with: install -m 600 /dev/null FILE, and write the secret into it"
-
-static void check_secret(struct conf_issues *issues, struct conf_doc *doc,
-                         const struct conf_value *group, const char *name)
-{
-    char text[256];
-    struct conf_value *value = conf_value_child(group, name);
-    if (value == NULL || value->is_bad || value->kind != CONF_STRING || value->text[0] == '\0')
-        return;
-    const char *path = conf_value_absolute(doc->arena, value);
-    const char *flaw = secret_flaw(path, strcmp(name, "tls_key") == 0 ? "" : HOW_TO_HIDE, text);
-    if (flaw != NULL)
-        conf_issue(issues, value, NULL, "%.200s: %s", path, flaw);
-}
-
-/* Services are guarded without logins, so the supervisor only leaves such a secret out. */
-static void warn_secret(struct conf_issues *issues, struct conf_doc *doc,
-                        const struct conf_value *group, const char *name)
-{
-    char text[256];
-    const struct conf_value *value = conf_value_child(group, name);
-    if (value == NULL || value->is_bad || value->kind != CONF_STRING)
-        return;
-    const char *path = conf_value_absolute(doc->arena, value);
-    const char *flaw = secret_flaw(path, HOW_TO_HIDE, text);
-    if (flaw != NULL)
-        conf_warn(issues, value, "%.200s: %s", path, flaw);
-}
-
-/* ---------------------------------------------------------------- providers */
+/* ---------------------------------------------------------------- other groups */
 
 /* Of one VIP, or of defaults. */
-static void check_provider(struct conf_issues *issues, struct conf_doc *doc,
-                           const struct conf_value *group)
+static void check_provider(struct files *files, const struct conf_value *group)
 {
     struct errbuf e;
     struct conf_value *provider = conf_value_child(group, "provider");
     struct conf_value *command = conf_action_command(provider);
     if (command != NULL && command->first->text[0] == '/' &&
         look_at_program(command->first->text, &e) != ERR_OK)
-        conf_issue(issues, command->first, NULL, "%.400s", e.text);
-    check_secret(issues, doc, provider, "secret_file");
+        conf_issue(files->issues, command->first, NULL, "%.400s", e.text);
+    check_file(files, provider, "secret_file", &conf_file_secrets, SECRET);
 }
 
 /* A source that fails changes nothing, so it is no reason not to start. */
-static void warn_source(struct conf_issues *issues, struct conf_doc *doc,
-                        const struct conf_value *source)
+static void warn_source(struct files *files, const struct conf_value *source)
 {
+    static const struct file_kind list = {.size_max = READING_SIZE_MAX};
     const struct conf_value *command = conf_value_child(source, "command");
     struct errbuf e;
-    warn_secret(issues, doc, source, "secret_file");
-    warn_missing(issues, doc, source, "path");
-    warn_missing(issues, doc, source, "tls_ca");
-    warn_missing(issues, doc, source, "token_file");
+    check_file(files, source, "secret_file", &conf_file_secrets, PRIVATE);
+    check_file(files, source, "path", &list, UNREAD);
+    check_file(files, source, "tls_ca", &conf_file_pem, WARN);
+    check_file(files, source, "token_file", &conf_file_password, WARN);
     CONF_EACH_TEXT(word, command)
     if (word == command->first && look_at_program(word->text, &e) != ERR_OK)
-        conf_warn(issues, word, "%.400s", e.text);
+        conf_warn(files->issues, word, "%.400s", e.text);
+}
+
+/* Services are guarded also without the page and its logins. */
+static void warn_access(struct files *files)
+{
+    const struct conf_value *http = conf_doc_map(files->doc, "http");
+    const struct conf_value *login = conf_doc_map(files->doc, "login");
+    const struct conf_value *oidc = conf_value_child(login, "oidc");
+    check_file(files, http, "tls_cert", &conf_file_pem, WARN);
+    check_file(files, http, "tls_key", &conf_file_pem, WARN);
+    check_file(files, http, "tokens_file", &conf_file_tokens, WARN);
+    check_file(files, http, "passive_secret_file", &conf_file_passive_secret, WARN);
+    check_file(files, login, "key_file", &conf_file_login_key, WARN);
+    check_file(files, oidc, "secret_file", &conf_file_client_secret, WARN);
+    check_file(files, oidc, "tls_ca", &conf_file_pem, WARN);
+    check_file(files, conf_value_child(login, "proxy"), "secret_file", &conf_file_login_key, WARN);
+}
+
+/* Checks, push targets and the quorum name their files for a server in the same way. */
+static void check_client(struct files *files, const struct conf_value *group)
+{
+    check_file(files, group, "tls_ca", &conf_file_pem, MUST_EXIST);
+    check_file(files, group, "tls_cert", &conf_file_pem, MUST_EXIST);
+    check_file(files, group, "tls_key", &conf_file_pem, SECRET);
+    check_file(files, group, "secret_file", &conf_file_password, SECRET);
+    check_file(files, group, "privacy_secret_file", &conf_file_password, SECRET);
 }
 
 void conf_rules_files(struct conf_issues *issues, struct conf_doc *doc)
 {
-    const struct conf_value *fences = conf_doc_map(doc, "fences");
-    const struct conf_value *checks = conf_doc_map(doc, "checks");
-    const struct conf_value *vips = conf_doc_map(doc, "vips");
+    struct files files = {.issues = issues, .doc = doc};
     const struct conf_value *defaults = conf_doc_map(doc, "defaults");
-    check_keys(issues, doc);
-    check_cert(issues, doc, conf_value_child(defaults, "check"), "tls_ca");
-    CONF_EACH_GROUP(check, checks)
-    {
-        check_cert(issues, doc, check, "tls_ca");
-        check_cert(issues, doc, check, "tls_cert");
-        check_secret(issues, doc, check, "tls_key");
-        check_secret(issues, doc, check, "secret_file");
-        check_secret(issues, doc, check, "privacy_secret_file");
-    }
-    CONF_EACH_GROUP(fence, fences)
-    check_secret(issues, doc, fence, "secret");
-    check_provider(issues, doc, conf_value_child(defaults, "vip"));
-    CONF_EACH_GROUP(vip, vips)
-    check_provider(issues, doc, vip);
-    const struct conf_value *quorum = conf_doc_map(doc, "quorum");
-    check_secret(issues, doc, quorum, "secret_file");
-    check_cert(issues, doc, quorum, "tls_ca");
-    check_cert(issues, doc, quorum, "tls_cert");
-    check_secret(issues, doc, quorum, "tls_key");
-    const struct conf_value *http = conf_doc_map(doc, "http");
-    warn_missing(issues, doc, http, "tls_cert");
-    warn_missing(issues, doc, http, "tls_key");
-    warn_missing(issues, doc, http, "passive_secret_file");
-    const struct conf_value *login = conf_doc_map(doc, "login");
-    warn_secret(issues, doc, login, "key_file");
-    warn_secret(issues, doc, conf_value_child(login, "oidc"), "secret_file");
-    warn_missing(issues, doc, conf_value_child(login, "oidc"), "tls_ca");
-    warn_secret(issues, doc, conf_value_child(login, "proxy"), "secret_file");
+    check_keys(&files);
+    check_file(&files, conf_value_child(defaults, "check"), "tls_ca", &conf_file_pem, MUST_EXIST);
+    CONF_EACH_GROUP(check, conf_doc_map(doc, "checks"))
+    check_client(&files, check);
+    CONF_EACH_GROUP(fence, conf_doc_map(doc, "fences"))
+    check_file(&files, fence, "secret", &conf_file_secrets, SECRET);
+    check_provider(&files, conf_value_child(defaults, "vip"));
+    CONF_EACH_GROUP(vip, conf_doc_map(doc, "vips"))
+    check_provider(&files, vip);
+    check_client(&files, conf_doc_map(doc, "quorum"));
+    warn_access(&files);
     CONF_EACH_GROUP(receiver, conf_doc_map(doc, "receivers"))
-    warn_missing(issues, doc, receiver, "secret");
+    check_file(&files, receiver, "secret", &conf_file_secrets, WARN);
     CONF_EACH_GROUP(source, conf_doc_map(doc, "discover"))
-    warn_source(issues, doc, source);
+    warn_source(&files, source);
     CONF_EACH_GROUP(push, conf_doc_map(doc, "push"))
-    {
-        check_secret(issues, doc, push, "secret_file");
-        check_cert(issues, doc, push, "tls_ca");
-    }
+    check_client(&files, push);
 }

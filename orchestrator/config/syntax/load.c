@@ -5,13 +5,13 @@
 
 #include "orchestrator/base/charset.h"
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/schema/doc.h"
 #include "orchestrator/config/schema/validate.h"
 #include "orchestrator/config/syntax/parse.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <fnmatch.h>
 #include <glob.h>
 #include <limits.h>
@@ -26,7 +26,6 @@ enum {
     FILE_SIZE_MAX = 8 << 20,
     INCLUDE_DEPTH_MAX = 10,
     PATH_SIZE = PATH_MAX,
-    READ_SIZE = 64 << 10,
     NOT_INCLUDED = -1,
 };
 
@@ -50,63 +49,15 @@ struct load {
 
 /* ---------------------------------------------------------------- one file */
 
-/* What was read of a file, with a NUL behind it. */
-struct content {
-    char *text;
-    size_t size, room;
-};
-
-static void grow(struct arena *arena, struct content *content, size_t room)
+static int read_content(const char *path, struct buf *content, struct stat *status,
+                        struct errbuf *e)
 {
-    char *text = conf_arena_take(arena, room + 1);
-    if (content->size > 0)
-        memcpy(text, content->text, content->size);
-    content->text = text;
-    content->room = room;
-}
-
-static void decode(struct arena *arena, struct content *content)
-{
-    size_t room = charset_room(content->text, content->size);
-    if (room > content->room)
-        grow(arena, content, room);
-    content->size = charset_decode(content->text, content->size, content->room);
-    content->text[content->size] = '\0';
-    charset_end_lines(content->text);
-}
-
-/* Read it all; otherwise say why not (text of ERR_TEXT_SIZE). Its size is a good guess: it may
- * grow meanwhile, and some files have none. */
-static int read_content(struct arena *arena, const char *path, struct content *content,
-                        struct stat *status, struct errbuf *e)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    if (fd < 0)
-        return err_set(e, err_from_errno(errno), "cannot be read: %s", strerror(errno));
-    int err = ERR_OK;
-    if (fstat(fd, status) != 0)
-        err = err_set(e, err_from_errno(errno), "cannot be read: %s", strerror(errno));
-    else if (!S_ISREG(status->st_mode))
-        err = err_set(e, ERR_INVALID, "is not a file");
-    else
-        grow(arena, content,
-             status->st_size < FILE_SIZE_MAX ? (size_t)status->st_size + 1 : FILE_SIZE_MAX + 1);
-    ssize_t n = 1;
-    while (err == ERR_OK && n > 0) {
-        if (content->size == content->room)
-            grow(arena, content, 2 * content->room + READ_SIZE);
-        n = read(fd, content->text + content->size, content->room - content->size);
-        if (n < 0)
-            err = err_set(e, err_from_errno(errno), "cannot be read: %s", strerror(errno));
-        else
-            content->size += (size_t)n;
-        if (content->size > FILE_SIZE_MAX)
-            err = err_set(e, ERR_LIMIT, "is larger than %d MiB", FILE_SIZE_MAX >> 20);
-    }
-    close(fd);
-    if (err == ERR_OK)
-        decode(arena, content);
-    return err;
+    static const struct file_kind kind = {.size_max = FILE_SIZE_MAX, .flags = FILE_MAY_BE_EMPTY};
+    int err = file_read(path, &kind, content, e);
+    if (err != ERR_OK)
+        return err;
+    charset_end_lines(content->data);
+    return stat(path, status) == 0 ? ERR_OK : err_set(e, ERR_IO, "%s: %s", path, strerror(errno));
 }
 
 /* The directory part of path, made absolute. */
@@ -250,23 +201,19 @@ static const char *shown(struct load *load, const char *path)
 }
 
 /* What cannot be read is told at the `include`, or, of the first file, by its name. */
-static void report_unread(struct load *load, const char *path, struct conf_value *from,
-                          const char *why)
+static void report_unread(struct load *load, struct conf_value *from, const struct errbuf *e)
 {
     load->doc->is_partial = true;
-    if (from != NULL) {
-        conf_issue(load->issues, from, NULL, "'%.400s' %s", shown(load, path), why);
-        return;
-    }
-    struct conf_file *file = conf_arena_take(load->doc->arena, sizeof(*file));
-    file->name = shown(load, path);
-    conf_issue_at(load->issues, file, 0, "%s", why);
+    if (from != NULL)
+        conf_issue(load->issues, from, NULL, "%s", shown(load, e->text));
+    else
+        conf_issue_at(load->issues, NULL, 0, "%s", shown(load, e->text));
 }
 
-static void take_content(struct load *load, int self, const struct content *content)
+static void take_content(struct load *load, int self, const struct buf *content)
 {
     struct opened *opened = &load->opened[self];
-    struct conf_value *root = conf_parse(load->issues, &opened->file, content->text, content->size);
+    struct conf_value *root = conf_parse(load->issues, &opened->file, content->data, content->size);
     if (root == NULL) {
         load->doc->is_partial = true;
         return;
@@ -291,19 +238,20 @@ static void take_content(struct load *load, int self, const struct content *cont
 
 static void read_file(struct load *load, const char *path, int includer, struct conf_value *from)
 {
-    struct content content = {.text = NULL};
-    struct arena arena = {NULL}; /* of the content, of which conf_parse() keeps what it needs */
+    struct buf content = {.data = NULL};
     struct stat status;
     struct errbuf e;
     const char *source = choose_source(load, path);
     int depth = includer == NOT_INCLUDED ? 0 : load->opened[includer].depth + 1;
     if (depth > INCLUDE_DEPTH_MAX) {
-        report_unread(load, path, from,
-                      "is included too deep; at most 10 files can include each other");
+        err_set(&e, ERR_LIMIT,
+                "'%.400s' is included too deep; at most 10 files can include each other", path);
+        report_unread(load, from, &e);
     } else if (load->count == CONF_FILES_MAX) {
-        report_unread(load, path, from, "is one file too many; at most 256 can be included");
-    } else if (read_content(&arena, source, &content, &status, &e) != ERR_OK) {
-        report_unread(load, source, from, e.text);
+        err_set(&e, ERR_LIMIT, "'%.400s' is one file too many; at most 256 can be included", path);
+        report_unread(load, from, &e);
+    } else if (read_content(source, &content, &status, &e) != ERR_OK) {
+        report_unread(load, from, &e);
     } else if (!is_known(load, &status, includer, from)) {
         int self = load->count++;
         load->opened[self] = (struct opened){
@@ -319,7 +267,7 @@ static void read_file(struct load *load, const char *path, int includer, struct 
         load->doc->files[load->doc->file_count++] = &load->opened[self].file;
         take_content(load, self, &content);
     }
-    arena_close(&arena);
+    file_close(&content);
 }
 
 #define NOT_READ                                                                        \

@@ -176,7 +176,7 @@ static int make_bundle(const struct ctl *ctl, const struct cluster_files *own,
     if (!files.is_observer && !files.is_witness) /* these never log in to nodes */
         bundle_files_pack(ctl, &bundle);
     int code = bundle.failed ? CTL_FAILED : write_bundle(ctl, fd, buf_string(&bundle));
-    system_close_text(&bundle);
+    file_close(&bundle);
     return code;
 }
 

@@ -1,12 +1,11 @@
 /* ephorctl cluster renew and trust: certificates and CAs that end. All of it works without the
  * daemon, and on any controller; only before an old CA is dropped the daemon is asked whether
  * anybody still needs it. */
-#include "orchestrator/base/charset.h"
+#include "orchestrator/base/file.h"
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/cluster_files.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,24 +21,8 @@ static int fail(const struct errbuf *e)
 
 char *ctl_read_file(const char *path, struct errbuf *e)
 {
-    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-    char *text = calloc(1, 2 * PKI_PEM_MAX + 1);
-    if (file == NULL || text == NULL) {
-        err_set(e, ERR_IO, "open %s: %s", path, strerror(errno));
-        pki_text_free(text);
-        return NULL;
-    }
-    size_t size = fread(text, 1, PKI_PEM_MAX, file);
-    bool is_whole = !ferror(file) && size < PKI_PEM_MAX;
-    if (file != stdin)
-        fclose(file);
-    if (is_whole && size > 0) {
-        text[charset_decode(text, size, 2 * PKI_PEM_MAX)] = '\0';
-        return text;
-    }
-    err_set(e, ERR_LIMIT, is_whole ? "%s is empty" : "%s cannot be read, or is too long", path);
-    pki_text_free(text);
-    return NULL;
+    static const struct file_kind kind = {.size_max = PKI_PEM_MAX, .flags = FILE_MAY_BE_PIPE};
+    return file_read_string(path, &kind, e);
 }
 
 void report_no_ca_key(const struct errbuf *e)

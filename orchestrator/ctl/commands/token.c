@@ -74,7 +74,7 @@ static json_t *select_tokens(const char *path, const char *name, struct buf *oth
     struct errbuf e;
     if (access(path, F_OK) != 0 && errno == ENOENT)
         return json_array();
-    json_t *found = system_read_text(path, &text, &e) == ERR_OK ? json_array() : NULL;
+    json_t *found = file_read(path, &system_text, &text, &e) == ERR_OK ? json_array() : NULL;
     if (found == NULL)
         out_error("%s", e.text);
     const char *line = buf_string(&text);
@@ -94,7 +94,7 @@ static json_t *select_tokens(const char *path, const char *name, struct buf *oth
         json_decref(row);
         line += size;
     }
-    system_close_text(&text);
+    file_close(&text);
     return found;
 }
 

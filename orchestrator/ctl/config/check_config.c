@@ -1,6 +1,7 @@
 /* ephorctl config check: every error of a configuration file, without a daemon. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
+#include "orchestrator/config/credentials.h"
 #include "orchestrator/config/expand/profile.h"
 #include "orchestrator/core/addresses/lease_times.h"
 #include "orchestrator/ctl/failures/failures.h"
@@ -74,6 +75,15 @@ static void check_receivers(const struct conf *conf, struct conf_report *report)
             report->warning_count++;
         }
     }
+}
+
+/* The daemon starts in spite of these flaws. */
+static void warn_of_credential(void *data, bool is_fatal, const char *text)
+{
+    struct conf_report *report = data;
+    (void)is_fatal;
+    buf_format(&report->warnings, "warning: %s\n", text);
+    report->warning_count++;
 }
 
 /* Only the daemon can ping, and its status warns of canaries that do not answer. */
@@ -194,6 +204,7 @@ int check_config(const struct ctl *ctl)
     struct conf *conf = load(ctl, path, &report);
     if (conf != NULL) {
         check_receivers(conf, &report);
+        conf_check_credentials(conf_local(conf), warn_of_credential, &report);
         check_canaries(conf, &report);
         check_address_counts(conf, &report);
     }

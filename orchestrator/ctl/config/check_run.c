@@ -7,6 +7,7 @@
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
+#include "orchestrator/config/file_kinds.h"
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/sys/http/http_client.h"
@@ -95,7 +96,7 @@ static void read_secrets(struct try *try)
     for (size_t i = 0; i < CHECK_SECRET_FILES; i++) {
         struct errbuf e = {.text = ""};
         const char *path = check_secret_path(asked, i);
-        char *text = path[0] == '\0' ? NULL : ctl_read_file(path, &e);
+        char *text = path[0] == '\0' ? NULL : file_read_string(path, &conf_file_secrets, &e);
         if (text == NULL && path[0] != '\0')
             out_error("%s: %s", i < CHECK_PASSWORD_FILES ? "no password" : "no client certificate",
                       e.text);

@@ -5,6 +5,7 @@
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
+#include "orchestrator/config/file_kinds.h"
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/machine/policy/policy_replication.h"
@@ -219,7 +220,7 @@ static void add_key(struct buf *line, const struct conf *conf, const char *node)
 {
     struct errbuf e;
     const char *path = conf == NULL ? NULL : key_path_of(conf, node);
-    char *text = path == NULL ? NULL : ctl_read_file(path, &e);
+    char *text = path == NULL ? NULL : file_read_string(path, &conf_file_ssh_key, &e);
     if (text == NULL || ssh_key_public(text, line) != ERR_OK)
         buf_format(line, "PUT-HERE-WHAT-THIS-PRINTS: ssh-keygen -y -f %s",
                    path == NULL ? "KEY" : path);

@@ -1,6 +1,7 @@
 /* ephorctl discover --dry-run: reads the sources of the configuration file once, without ephord. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
+#include "orchestrator/config/file_kinds.h"
 #include "orchestrator/ctl/output/table.h"
 #include "orchestrator/discovery/source_query.h"
 #include "orchestrator/machine/discovery/discovery.h"
@@ -114,10 +115,13 @@ static int prepare(const struct conf_local *local, struct trial *trials, size_t 
         const char *path = trials[i].question.source->secret_file;
         if (path[0] == '\0')
             continue;
-        char *secret = ctl_read_file(path, e);
-        if (secret == NULL)
-            return ERR_IO;
-        trials[i].question.secret = (ProtobufCBinaryData){strlen(secret), (uint8_t *)secret};
+        struct buf secret;
+        int err = file_read(path, &conf_file_secrets, &secret, e);
+        trials[i].question.secret = (ProtobufCBinaryData){secret.size, (uint8_t *)secret.data};
+        if (err == ERR_INVALID)
+            fprintf(stderr, "warning: %s\n", e->text);
+        else if (err != ERR_OK)
+            return err;
     }
     conf_choose_user(local, EPHOR__ROLE__STATUS, user);
     return privileges_drop(EPHOR__ROLE__STATUS, user,

@@ -1,6 +1,7 @@
 /* ephorctl import nagios: the files of a Nagios, and where the result goes. */
 #include "orchestrator/ctl/nagios/import.h"
 #include "orchestrator/base/charset.h"
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/ctl.h"
 
@@ -109,43 +110,31 @@ static const char *find_program(struct nagios *nagios, const char *program)
 
 /* ---------------------------------------------------------------- files */
 
-/* errno, or 0. */
-static int read_bytes(int fd, struct buf *bytes)
+static int fail(const char *path, int error, struct errbuf *e)
 {
-    for (;;) {
-        char *to = buf_reserve(bytes, 65536);
-        ssize_t size = to == NULL ? -1 : read(fd, to, 65536);
-        if (to == NULL)
-            return EFBIG;
-        if (size < 0 && errno != EINTR)
-            return errno;
-        if (size == 0)
-            return 0;
-        buf_commit(bytes, size < 0 ? 0 : (size_t)size);
-    }
+    return err_set(e, ERR_IO, "%.300s: %s", path, strerror(error));
 }
 
 /* Once, however many name it. */
-static int read_one(struct import *import, const char *path)
+static int read_one(struct import *import, const char *path, struct errbuf *e)
 {
+    static const struct file_kind kind = {.size_max = FILE_MAX_BYTES,
+                                          .flags = FILE_MAY_BE_EMPTY | FILE_MAY_BE_PIPE};
     char real[PATH_MAX];
-    struct buf bytes;
-    int fd = realpath(path, real) == NULL ? -1 : open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return errno;
-    struct nagios_entry *entry = nagios_add(&import->nagios, &import->seen, real);
-    int err = entry->count++ > 0 || import->seen.count > FILES_MAX ? EEXIST : 0;
-    buf_init(&bytes, FILE_MAX_BYTES);
-    if (err == 0)
-        err = read_bytes(fd, &bytes);
-    charset_decode_buf(&bytes);
-    if (err == 0 && bytes.size > 0)
-        charset_end_lines(bytes.data);
-    if (err == 0)
-        nagios_read(&import->nagios, path, buf_string(&bytes), bytes.size);
-    buf_close(&bytes);
-    close(fd);
-    return err == EEXIST ? 0 : err;
+    struct buf text;
+    if (realpath(path, real) == NULL || access(path, R_OK) != 0)
+        return fail(path, errno, e);
+    if (nagios_add(&import->nagios, &import->seen, real)->count++ > 0)
+        return ERR_OK;
+    if (import->seen.count > FILES_MAX)
+        return err_set(e, ERR_LIMIT, "more than %d files; import them in parts", FILES_MAX);
+    int err = file_read(path, &kind, &text, e);
+    if (err == ERR_OK) {
+        charset_end_lines(text.data);
+        nagios_read(&import->nagios, path, text.data, text.size);
+    }
+    file_close(&text);
+    return err;
 }
 
 static int compare_names(const FTSENT **a, const FTSENT **b)
@@ -153,32 +142,32 @@ static int compare_names(const FTSENT **a, const FTSENT **b)
     return strcmp((*a)->fts_name, (*b)->fts_name);
 }
 
-static void note_file(struct import *import, const char *path, int err)
+static void note_file(struct import *import, int err, const struct errbuf *e)
 {
     if (err != 0)
-        nagios_note(&import->nagios, NULL, "left out: cannot read %.300s: %s", path, strerror(err));
+        nagios_note(&import->nagios, NULL, "left out: cannot read %.500s", e->text);
 }
 
-/* A file; or all files *.cfg of a directory, and of those below it. Returns errno, or 0. */
-static int read_path(struct import *import, const char *path)
+/* A file; or all files *.cfg of a directory, and of those below it. */
+static int read_path(struct import *import, const char *path, struct errbuf *e)
 {
     char *paths[] = {(char *)(uintptr_t)path, NULL};
     struct stat status;
     if (stat(path, &status) != 0)
-        return errno;
+        return fail(path, errno, e);
     if (!S_ISDIR(status.st_mode))
-        return read_one(import, path);
+        return read_one(import, path, e);
     FTS *tree = fts_open(paths, FTS_LOGICAL | FTS_NOCHDIR, compare_names);
     if (tree == NULL)
-        return errno;
+        return fail(path, errno, e);
     for (FTSENT *entry; (entry = fts_read(tree)) != NULL;) {
         const char *ending = strrchr(entry->fts_name, '.');
         if (entry->fts_level > FTS_ROOTLEVEL && entry->fts_name[0] == '.')
             fts_set(tree, entry, FTS_SKIP); /* Nagios skips hidden files and folders. */
         else if (entry->fts_info == FTS_F && ending != NULL && strcmp(ending, ".cfg") == 0)
-            note_file(import, entry->fts_path, read_one(import, entry->fts_path));
+            note_file(import, read_one(import, entry->fts_path, e), e);
         else if (entry->fts_info == FTS_DNR || entry->fts_info == FTS_ERR)
-            note_file(import, entry->fts_path, entry->fts_errno);
+            note_file(import, fail(entry->fts_path, entry->fts_errno, e), e);
     }
     fts_close(tree);
     return 0;
@@ -193,7 +182,8 @@ static void read_named(struct import *import)
         const char *path = file->key;
         if (path[0] != '/' && slash != NULL)
             path = conf_arena_format(&import->nagios.arena, "%.*s/%s", (int)(slash - by), by, path);
-        note_file(import, path, read_path(import, path));
+        struct errbuf e;
+        note_file(import, read_path(import, path, &e), &e);
     }
 }
 
@@ -246,9 +236,10 @@ int import_nagios(const struct ctl *ctl)
     import.nagios.find_program = find_program;
     import.nagios.needs_privileges = needs_privileges;
     for (int i = 1; i < ctl->operand_count && code == CTL_OK; i++) {
-        int err = read_path(&import, ctl->operands[i]);
+        struct errbuf e;
+        int err = read_path(&import, ctl->operands[i], &e);
         if (err != 0)
-            out_error("read %s: %s", ctl->operands[i], strerror(err));
+            out_error("read %s", e.text);
         code = err != 0 ? CTL_FAILED : CTL_OK;
     }
     buf_init(&text, NAGIOS_OUTPUT_MAX);

@@ -22,7 +22,7 @@ static bool pack(struct buf *bundle, const char *name, const char *path)
     struct buf text;
     struct stat file;
     struct errbuf e;
-    bool fits = system_read_text(path, &text, &e) == ERR_OK &&
+    bool fits = file_read(path, &system_text, &text, &e) == ERR_OK &&
                 bundle->size + 2 * text.size + LINE_OVERHEAD < PKI_PEM_MAX;
     if (fits) {
         bool is_public = stat(path, &file) == 0 && (file.st_mode & S_IROTH) != 0;
@@ -31,7 +31,7 @@ static bool pack(struct buf *bundle, const char *name, const char *path)
             buf_format(bundle, "%02x", (unsigned char)text.data[i]);
         buf_text(bundle, "\n");
     }
-    system_close_text(&text);
+    file_close(&text);
     return fits;
 }
 

@@ -169,7 +169,7 @@ static struct conf *carry_out(const struct ctl *ctl, const struct https_plan *pl
 {
     struct errbuf e;
     struct buf old;
-    int err = system_read_bytes(plan->file, &old, &e);
+    int err = file_read(plan->file, &system_bytes, &old, &e);
     if (err == ERR_OK && plan->needs_certificate)
         err = write_certificate(plan, &e);
     if (err == ERR_OK)
@@ -179,7 +179,7 @@ static struct conf *carry_out(const struct ctl *ctl, const struct https_plan *pl
         err_set(&e, ERR_INVALID, "the change was undone: add the settings yourself");
     if (conf == NULL)
         out_error("%s", e.text);
-    buf_close(&old);
+    file_close(&old);
     return conf;
 }
 

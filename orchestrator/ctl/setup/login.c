@@ -3,6 +3,7 @@
 #include "actions/channel.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/config/file_kinds.h"
 #include "orchestrator/config/schema/format.h"
 #include "orchestrator/ctl/setup/node_program.h"
 #include "orchestrator/ctl/setup/system.h"
@@ -317,19 +318,18 @@ bool login_verify(const struct ctl *ctl, struct login *login)
     struct buf key, known_hosts;
     struct errbuf e;
     PRE(attempt.loop != NULL);
-    system_read_text(login->known_hosts_path, &known_hosts, &e); /* it need not exist */
-    int err = system_read_text(login->key_path, &key, &e);
+    if (file_read(login->known_hosts_path, &conf_file_known_hosts, &known_hosts, &e) != ERR_OK)
+        fprintf(stderr, "warning: ssh.known_hosts: %s\n", e.text);
+    int err = file_read(login->key_path, &conf_file_ssh_key, &key, &e);
     bool is_verified = false;
     if (err == ERR_OK || (err == ERR_NOT_FOUND && ctl->is_dry_run))
         is_verified = verify(ctl, &attempt, &key, &known_hosts) && offer_program(ctl, &attempt);
     else
         out_error("%s%s", e.text,
-                  err == ERR_NOT_FOUND ? "; copy it from another controller, or create one with "
-                                         "'ssh-keygen -t ed25519 -N \"\" -f FILE'"
-                                       : "");
+                  err == ERR_NOT_FOUND ? ", or copy it from another controller" : "");
     ssh_free(attempt.ssh);
     loop_free(attempt.loop);
-    system_close_text(&key);
-    system_close_text(&known_hosts);
+    file_close(&key);
+    file_close(&known_hosts);
     return is_verified;
 }

@@ -134,7 +134,7 @@ static int write_node(const struct ctl *ctl, struct addition *add)
     struct buf old, fresh;
     struct errbuf e;
     int code = CTL_FAILED;
-    int err = system_read_bytes(add->file, &old, &e);
+    int err = file_read(add->file, &system_bytes, &old, &e);
     buf_init(&fresh, old.size + 2 * LOGIN_HOST_KEY_SIZE);
     if (err != ERR_OK)
         out_error("%s", e.text);
@@ -145,7 +145,7 @@ static int write_node(const struct ctl *ctl, struct addition *add)
                                                                  : replace(ctl, add, &old, &fresh);
     if (code != CTL_OK)
         print_entry(add);
-    buf_close(&old);
+    file_close(&old);
     buf_close(&fresh);
     return code;
 }

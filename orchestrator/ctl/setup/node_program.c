@@ -101,13 +101,13 @@ static void transfer(struct copy *copy)
     const char *found = find_file(path);
     struct buf file;
     struct errbuf e;
-    if (system_read_bytes(found, &file, &e) != ERR_OK)
+    if (file_read(found, &system_bytes, &file, &e) != ERR_OK)
         text_copy(copy->answer, sizeof(copy->answer), e.text);
     else if (!send_file(copy->channel, &file))
         text_format(copy->answer, sizeof(copy->answer), "%s is too large; strip it", found);
     else
         await_answer(copy);
-    buf_close(&file);
+    file_close(&file);
 }
 
 static bool report_answer(const char *node, const char *answer)

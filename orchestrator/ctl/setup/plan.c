@@ -91,9 +91,11 @@ static bool add_listed_node(struct plan *plan, char *line)
 
 static bool read_node_list(struct plan *plan, const char *path)
 {
+    const struct file_kind kind = {.size_max = system_text.size_max,
+                                   .flags = FILE_MAY_BE_EMPTY | FILE_MAY_BE_PIPE};
     struct buf text;
     struct errbuf e;
-    int err = system_read_text(path, &text, &e);
+    int err = file_read(path, &kind, &text, &e);
     char *rest = text.size == 0 ? NULL : text.data;
     if (err == ERR_OK && rest != NULL)
         charset_end_lines(rest);
@@ -106,7 +108,7 @@ static bool read_node_list(struct plan *plan, const char *path)
         err = err_set(&e, ERR_INVALID, "%s names no node", path);
     if (err != ERR_OK)
         out_error("%s", e.text);
-    system_close_text(&text);
+    file_close(&text);
     return err == ERR_OK;
 }
 

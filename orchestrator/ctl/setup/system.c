@@ -1,6 +1,5 @@
 #include "orchestrator/ctl/setup/system.h"
 
-#include "orchestrator/base/charset.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/ctl.h"
 
@@ -14,7 +13,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { FILE_SIZE_MAX = 64 << 20, READ_SIZE = 4096 };
+enum { FILE_SIZE_MAX = 64 << 20 };
+
+const struct file_kind system_bytes = {.size_max = FILE_SIZE_MAX,
+                                       .flags = FILE_MAY_BE_EMPTY | FILE_BINARY};
+const struct file_kind system_text = {.size_max = FILE_SIZE_MAX, .flags = FILE_MAY_BE_EMPTY};
 
 int system_run(const char *const *argv, enum system_output output)
 {
@@ -41,38 +44,6 @@ static int fail(const char *doing, const char *path, struct errbuf *e)
     int error = errno;
     return err_set(e, err_from_errno(error), "cannot %s %s: %s%s", doing, path, strerror(error),
                    error == EACCES ? "; run this as root" : "");
-}
-
-int system_read_bytes(const char *path, struct buf *bytes, struct errbuf *e)
-{
-    buf_init(bytes, FILE_SIZE_MAX);
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t n = fd < 0 ? -1 : 1;
-    while (n > 0) {
-        char *room = buf_reserve(bytes, READ_SIZE);
-        errno = EFBIG;
-        n = room == NULL ? -1 : read(fd, room, READ_SIZE);
-        if (n > 0)
-            buf_commit(bytes, (size_t)n);
-    }
-    int err = n < 0 ? fail("read", path, e) : ERR_OK;
-    if (fd >= 0)
-        close(fd);
-    return err;
-}
-
-int system_read_text(const char *path, struct buf *text, struct errbuf *e)
-{
-    int err = system_read_bytes(path, text, e);
-    charset_decode_buf(text);
-    return err;
-}
-
-void system_close_text(struct buf *text)
-{
-    if (text->data != NULL)
-        explicit_bzero(text->data, text->size);
-    buf_close(text);
 }
 
 int system_replace(const char *path, const struct buf *bytes, struct errbuf *e)

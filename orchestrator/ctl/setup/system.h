@@ -2,8 +2,7 @@
 #ifndef CTL_SETUP_SYSTEM_H
 #define CTL_SETUP_SYSTEM_H
 
-#include "orchestrator/base/buf.h"
-#include "orchestrator/base/err.h"
+#include "orchestrator/base/file.h"
 
 #include <limits.h>
 
@@ -13,10 +12,8 @@ enum system_output { SYSTEM_LOUD, SYSTEM_QUIET }; /* quiet: only its standard er
  */
 int system_run(const char *const *argv, enum system_output output);
 
-/* A file's bytes as they are, or decoded to UTF-8. Close the buffer in any case. */
-int system_read_bytes(const char *path, struct buf *bytes, struct errbuf *e);
-int system_read_text(const char *path, struct buf *text, struct errbuf *e);
-void system_close_text(struct buf *text); /* wipes it: it may be a key */
+/* These kinds are for files that ephorctl copies or edits. */
+extern const struct file_kind system_bytes, system_text;
 
 /* Replace the content of a file at once. Its owner, its mode and a symbolic link to it stay. */
 int system_replace(const char *path, const struct buf *bytes, struct errbuf *e);

@@ -1,6 +1,7 @@
 #include "orchestrator/quorum/members/saved_controllers.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 
@@ -30,25 +31,21 @@ static Ephor__Membership *parse(const uint8_t *bytes, size_t size, uint64_t clus
 
 Ephor__Membership *saved_controllers_load(const char *state_dir, uint64_t cluster)
 {
+    static const struct file_kind kind = {.size_max = CONTACTS_MAX_BYTES,
+                                          .flags = FILE_BINARY | FILE_NO_LINK};
     char path[PATH_MAX];
-    Ephor__Membership *members = NULL;
-    int fd = path_of(path, state_dir, "controllers")
-                 ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
-                 : -1;
-    if (fd < 0)
+    struct buf bytes;
+    struct errbuf e;
+    if (!path_of(path, state_dir, "controllers"))
         return NULL;
-    uint8_t *bytes = malloc(CONTACTS_MAX_BYTES);
-    PRE(bytes != NULL);
-    ssize_t size = read(fd, bytes, CONTACTS_MAX_BYTES);
-    if (size > 0)
-        members = parse(bytes, (size_t)size, cluster);
-    if (members == NULL)
-        log_warning(
-            "contacts",
-            "%s does not list controllers of this cluster: trying those of the cluster directory",
-            path);
-    free(bytes);
-    close(fd);
+    int err = file_read(path, &kind, &bytes, &e);
+    Ephor__Membership *members =
+        err == ERR_OK ? parse((const uint8_t *)bytes.data, bytes.size, cluster) : NULL;
+    if (err == ERR_OK && members == NULL)
+        err = err_set(&e, ERR_INVALID, "%s does not list controllers of this cluster", path);
+    if (err != ERR_OK && err != ERR_NOT_FOUND)
+        log_warning("contacts", "trying the controllers of the cluster directory: %s", e.text);
+    file_close(&bytes);
     return members;
 }
 

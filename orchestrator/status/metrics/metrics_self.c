@@ -1,13 +1,13 @@
 /* Metrics of this process, its siblings and the log. */
 #include "orchestrator/status/metrics/metrics_samples.h"
 
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/observer_links.h"
 #include "orchestrator/sys/process/process.h"
 
 #include <dirent.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -31,15 +31,12 @@ void metric_process_cpu_seconds_total(struct page *page)
 
 void metric_process_resident_memory_bytes(struct page *page)
 {
-    char text[128] = "";
-    int fd = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return;
-    ssize_t n = read(fd, text, sizeof(text) - 1);
-    close(fd);
-    const char *second = n > 0 ? strchr(text, ' ') : NULL;
+    struct buf text;
+    file_read("/proc/self/statm", &file_of_system, &text, NULL);
+    const char *second = strchr(buf_string(&text), ' ');
     if (second != NULL)
         metrics_sample(page, NULL, strtoull(second, NULL, 10) * (uint64_t)sysconf(_SC_PAGESIZE));
+    file_close(&text);
 }
 
 void metric_process_open_fds(struct page *page)

@@ -1,6 +1,6 @@
 /* Webhooks: a template, filled in and posted; and Alertmanager, which wants alerts in its own form.
  * A template of one's own is read anew each time, on a worker thread: disks block. */
-#include "orchestrator/base/charset.h"
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/jsonw.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/notifications.h"
@@ -8,12 +8,8 @@
 #include "orchestrator/status/notify/notice_text.h"
 #include "orchestrator/status/notify/parcel.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 static const char generic[] = "generic"; /* all of it as JSON; no template */
 
@@ -28,54 +24,38 @@ static bool is_json(const char *path)
     return size > 5 && strcmp(path + size - 5, ".json") == 0;
 }
 
-/* 0 or an errno value; EFBIG: it is too long, EINVAL: no file. */
-static int read_file(const char *path, struct buf *text)
+static int read_file(const char *path, struct buf *text, struct errbuf *e)
 {
-    struct stat status;
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0)
-        return errno;
-    int error = fstat(fd, &status) != 0 ? errno : S_ISREG(status.st_mode) ? 0 : EINVAL;
-    ssize_t n = 1;
-    while (error == 0 && n > 0) {
-        char *room = buf_reserve(text, 4096);
-        n = room == NULL ? 0 : read(fd, room, 4096);
-        if (n > 0)
-            buf_commit(text, (size_t)n);
-        error = room == NULL ? EFBIG : n < 0 ? errno : 0;
-    }
-    close(fd);
-    charset_decode_buf(text);
-    return error;
+    static const struct file_kind kind = {.size_max = TEMPLATE_MAX, .flags = FILE_MAY_BE_EMPTY};
+    struct errbuf flaw;
+    int err = file_read(path, &kind, text, &flaw);
+    if (err == ERR_OK)
+        return ERR_OK;
+    return err_set(e, err == ERR_NOT_FOUND ? err : ERR_IO, "template %s", flaw.text);
 }
 
-static int fail_read(struct errbuf *e, const char *path, int error)
+static int fail_name(struct errbuf *e, const char *name)
 {
-    if (strchr(path, '/') == NULL)
-        return err_set(e, ERR_INVALID,
-                       "there is no template '%s': generic, %s, or the path of a file", path,
-                       notice_template_names());
-    return err_set(e, error == ENOENT ? ERR_NOT_FOUND : ERR_IO, "template %s: %s", path,
-                   error == EINVAL ? "this is not a file" : strerror(error));
+    return err_set(e, ERR_INVALID, "there is no template '%s': generic, %s, or the path of a file",
+                   name, notice_template_names());
 }
 
 int delivery_template_check(const char *template, struct errbuf *e)
 {
     const char *text = notice_template_shipped(template);
     struct template t = {text, true};
-    struct buf file;
+    struct buf file = {.data = NULL};
     if (is_default(template))
         return ERR_OK;
-    buf_init(&file, TEMPLATE_MAX);
-    int error = text != NULL                    ? 0
-                : strchr(template, '/') == NULL ? ENOENT
-                                                : read_file(template, &file);
+    if (text == NULL && strchr(template, '/') == NULL)
+        return fail_name(e, template);
+    int error = text != NULL ? ERR_OK : read_file(template, &file, e);
     if (text == NULL)
         t = (struct template){buf_string(&file), is_json(template)};
-    int err = error != 0 ? fail_read(e, template, error) : notice_template_check(&t, e);
+    int err = error != 0 ? error : notice_template_check(&t, e);
     if (error == 0 && err != ERR_OK)
         err_wrap(e, "template %s", template);
-    buf_close(&file);
+    file_close(&file);
     return err;
 }
 
@@ -86,6 +66,7 @@ struct reading {
     char *path;
     struct buf text;
     int error;
+    struct errbuf e;
 };
 
 /* A URL with a token in it belongs into the secret file. */
@@ -116,22 +97,21 @@ static void post_template(struct parcel *parcel, const struct template *template
 static void on_worker(void *data)
 {
     struct reading *reading = data;
-    reading->error = read_file(reading->path, &reading->text);
+    reading->error = read_file(reading->path, &reading->text, &reading->e);
 }
 
 static void on_read(void *data)
 {
     struct reading *reading = data;
     struct parcel *parcel = reading->parcel;
-    struct errbuf e = {.text = ""};
     struct template template = {buf_string(&reading->text), is_json(reading->path)};
     if (parcel != NULL)
         parcel->reading = NULL;
     if (parcel != NULL && reading->error == 0)
         post_template(parcel, &template);
     else if (parcel != NULL)
-        parcel_end(parcel, fail_read(&e, reading->path, reading->error), true, "%s", e.text);
-    buf_close(&reading->text);
+        parcel_end(parcel, reading->error, true, "%s", reading->e.text);
+    file_close(&reading->text);
     free(reading->path);
     free(reading);
 }
@@ -145,10 +125,8 @@ static void drop(struct parcel *parcel)
 static void read_template(struct parcel *parcel, const char *path)
 {
     struct reading *reading = calloc(1, sizeof(*reading));
-    if (reading != NULL) {
+    if (reading != NULL)
         *reading = (struct reading){.parcel = parcel, .path = strdup(path)};
-        buf_init(&reading->text, TEMPLATE_MAX);
-    }
     if (reading != NULL && reading->path != NULL &&
         loop_work(parcel_loop(parcel), on_worker, on_read, reading) == ERR_OK) {
         parcel->reading = reading;
@@ -172,7 +150,7 @@ void delivery_webhook(struct parcel *parcel)
     } else if (template.text != NULL) {
         post_template(parcel, &template);
     } else if (strchr(name, '/') == NULL) {
-        parcel_end(parcel, fail_read(&e, name, ENOENT), false, "%s", e.text);
+        parcel_end(parcel, fail_name(&e, name), false, "%s", e.text);
     } else {
         read_template(parcel, name);
     }

@@ -1,8 +1,8 @@
 #include "orchestrator/status/notify/mail_domain.h"
 
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/text.h"
 
-#include <fcntl.h>
 #include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,11 +35,10 @@ void mail_domain_choose(const char *host, const char *canonical, const char *mai
 /* The first line of a small file; "" without one. */
 static void read_mailname(char name[MAIL_DOMAIN_SIZE])
 {
-    int fd = open("/etc/mailname", O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t size = fd < 0 ? 0 : read(fd, name, MAIL_DOMAIN_SIZE - 1);
-    if (fd >= 0)
-        close(fd);
-    name[size > 0 ? size : 0] = '\0';
+    struct buf text;
+    file_read("/etc/mailname", &file_of_system, &text, NULL);
+    text_copy(name, MAIL_DOMAIN_SIZE, buf_string(&text));
+    file_close(&text);
     name[strcspn(name, " \t\r\n")] = '\0';
 }
 

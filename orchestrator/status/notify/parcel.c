@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TIMEOUT_MS = 30000, ANSWER_MAX = 4096, QUOTE_MAX = 200, SECRET_VALUE_MAX = 4096 };
+enum { TIMEOUT_MS = 30000, ANSWER_MAX = 4096, QUOTE_MAX = 200, TYPE_HEADER_MAX = 256 };
 
 void parcel_wipe(char *text, size_t size)
 {
@@ -24,7 +24,7 @@ void parcel_wipe(char *text, size_t size)
 char *parcel_secret_value(const struct parcel *parcel, const char *name)
 {
     struct buf value;
-    buf_init(&value, SECRET_VALUE_MAX);
+    buf_init(&value, strlen(parcel->secret));
     if (secret_file_value(parcel->secret, name, &value) && value.size > 0)
         return value.data; /* plain malloc memory */
     buf_close(&value);
@@ -218,7 +218,7 @@ void parcel_post(struct parcel *parcel, const char *url, const char *type)
 {
     struct errbuf e = {.text = ""};
     struct buf headers;
-    buf_init(&headers, 64 << 10);
+    buf_init(&headers, strlen(parcel->secret) + TYPE_HEADER_MAX);
     secret_file_values(parcel->secret, "header", &headers);
     if (type != NULL && strcasestr(buf_string(&headers), "Content-Type:") == NULL)
         buf_format(&headers, "Content-Type: %s\n", type);

@@ -2,6 +2,7 @@
  * results table, which several have together and which is counted once. */
 #include "orchestrator/status/view/internals.h"
 
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/jsonw.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/state/snapshot.h"
@@ -9,12 +10,9 @@
 #include "orchestrator/status/series/series_store.h"
 #include "orchestrator/sys/process/process.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-enum { STATUS_SIZE = 4096 };
 
 struct memory_use {
     int64_t own_bytes, shared_bytes; /* -1: it cannot be told */
@@ -29,15 +27,13 @@ static int64_t find_size(const char *text, const char *name)
 
 static struct memory_use memory_of(int32_t pid)
 {
-    char path[64], text[STATUS_SIZE] = "";
-    struct memory_use use = {-1, -1};
+    char path[64];
+    struct buf text;
     text_format(path, sizeof(path), "/proc/%d/status", pid);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return use;
-    if (read(fd, text, sizeof(text) - 1) > 0)
-        use = (struct memory_use){find_size(text, "RssAnon:"), find_size(text, "RssShmem:")};
-    close(fd);
+    file_read(path, &file_of_system, &text, NULL);
+    struct memory_use use = {find_size(buf_string(&text), "RssAnon:"),
+                             find_size(buf_string(&text), "RssShmem:")};
+    file_close(&text);
     return use;
 }
 

@@ -1,13 +1,13 @@
 #include "orchestrator/sys/http/http_options.h"
 
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/http/old_curl.h"
 
 #include <string.h>
 
-enum { URL_MAX = 2048, URL_SHOWN_SIZE = 200 };
-enum { HEADER_SIZE = 16 << 10 /* tokens with many claims have several KiB */ };
+enum { URL_MAX = 2048, URL_SHOWN_SIZE = 200, COOKIE_SIZE = 16 << 10 };
 
 static bool add_header(struct http_options *options, const char *line)
 {
@@ -15,6 +15,18 @@ static bool add_header(struct http_options *options, const char *line)
     if (headers != NULL)
         options->headers = headers;
     return headers != NULL;
+}
+
+/* A value may be a token of any length. */
+static bool add_secret_header(struct http_options *options, const char *prefix, size_t size,
+                              const char *value)
+{
+    struct buf line;
+    buf_init(&line, strlen(prefix) + size);
+    bool is_added = buf_format(&line, "%s%.*s", prefix, (int)size, value) == ERR_OK &&
+                    add_header(options, line.data);
+    file_close(&line);
+    return is_added;
 }
 
 static bool is_given(const char *text)
@@ -25,21 +37,17 @@ static bool is_given(const char *text)
 /* After the virtual host: headers are one list. */
 static bool set_headers(struct http_options *options, const struct http_request *request)
 {
-    char line[HEADER_SIZE];
     const char *at = is_given(request->headers) ? request->headers : "";
     bool is_set = true, has_type = false;
     for (; *at != '\0' && is_set; at += strcspn(at, "\n"), at += *at == '\n') {
-        text_format(line, sizeof(line), "%.*s", (int)strcspn(at, "\n"), at);
-        has_type = has_type || strncasecmp(line, "Content-Type:", 13) == 0;
-        is_set = add_header(options, line);
+        has_type = has_type || strncasecmp(at, "Content-Type:", 13) == 0;
+        is_set = add_secret_header(options, "", strcspn(at, "\n"), at);
     }
     if (request->body != NULL && !has_type)
         is_set = is_set && add_header(options, "Content-Type: application/json");
-    if (is_given(request->password) && !is_given(request->user)) {
-        text_format(line, sizeof(line), "Authorization: Bearer %s", request->password);
-        is_set = is_set && add_header(options, line);
-        explicit_bzero(line, sizeof(line));
-    }
+    if (is_given(request->password) && !is_given(request->user))
+        is_set = is_set && add_secret_header(options, "Authorization: Bearer ",
+                                             strlen(request->password), request->password);
     return is_set &&
            curl_easy_setopt(options->easy, CURLOPT_HTTPHEADER, options->headers) == CURLE_OK;
 }
@@ -78,7 +86,7 @@ static bool set_method(CURL *easy, const struct http_request *request)
 
 static bool set_cookies(CURL *easy, const char *lines)
 {
-    char line[HEADER_SIZE];
+    char line[COOKIE_SIZE];
     bool is_set = curl_easy_setopt(easy, CURLOPT_COOKIEFILE, "") == CURLE_OK;
     for (const char *at = lines; *at != '\0' && is_set;
          at += strcspn(at, "\n"), at += *at == '\n') {

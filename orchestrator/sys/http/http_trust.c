@@ -1,5 +1,7 @@
 #include "orchestrator/sys/http/http_trust.h"
 
+#include "orchestrator/base/file.h"
+
 #include <strings.h>
 
 static bool may_verify(const struct http_request *request)
@@ -18,7 +20,7 @@ X509_STORE *http_trust_use(struct tls_trust *trust, CURL *easy, const struct htt
     X509_STORE *store = file == NULL ? NULL : tls_trust_store(trust, file);
     if (store == NULL) {
         if (has_file)
-            curl_easy_setopt(easy, CURLOPT_CAINFO, file);
+            curl_easy_setopt(easy, CURLOPT_CAINFO, file_path_for_library(file));
         return NULL;
     }
     if (built_in->capath != NULL) /* only read on demand, and added once */

@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/arena.h"
 #include "orchestrator/base/buf.h"
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 
@@ -217,7 +218,7 @@ static void set_tls(const struct smtp_call *call, bool is_plain)
     curl_easy_setopt(call->easy, CURLOPT_SSL_VERIFYPEER, verifies ? 1L : 0L);
     curl_easy_setopt(call->easy, CURLOPT_SSL_VERIFYHOST, verifies ? 2L : 0L);
     if (is_given(mail->ca_path))
-        curl_easy_setopt(call->easy, CURLOPT_CAINFO, mail->ca_path);
+        curl_easy_setopt(call->easy, CURLOPT_CAINFO, file_path_for_library(mail->ca_path));
 }
 
 static void set_options(struct smtp_call *call)

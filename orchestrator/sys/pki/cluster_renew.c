@@ -1,5 +1,6 @@
 /* Certificates and CAs that end and are replaced. Every file changes at once or not at all, and
  * each step leaves a directory that ephord can use. */
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/cluster_dir.h"
@@ -95,9 +96,13 @@ static int trust_first(const char *dir, const char *first, struct errbuf *e)
 
 static int keep_old_key(const char *dir, struct errbuf *e)
 {
+    /* A new CA is also the remedy for a key that has become empty. */
+    static const struct file_kind kind = {.size_max = PKI_PEM_MAX, .flags = FILE_MAY_BE_EMPTY};
+    char path[PATH_MAX];
     if (!cluster_has_file(dir, "ca.key"))
         return ERR_OK; /* lost, or elsewhere */
-    char *key = cluster_read_file(dir, "ca.key", e);
+    char *key =
+        cluster_path(path, dir, "ca.key", e) == ERR_OK ? file_read_string(path, &kind, e) : NULL;
     int err = key == NULL ? ERR_IO
                           : cluster_write_file(dir, "ca.key.old", PKI_FILE_RENEWED_SECRET, key, e);
     pki_text_free(key);

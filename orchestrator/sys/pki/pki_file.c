@@ -2,6 +2,7 @@
  * renamed (replaces) to it. */
 #include "orchestrator/sys/pki/pki_file.h"
 
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/text.h"
 
 #include <errno.h>
@@ -93,38 +94,13 @@ int pki_file_write(const char *path, enum pki_file kind, const char *text, struc
 
 char *pki_file_read(const char *path, struct errbuf *e)
 {
-    char *text = NULL;
-    struct stat st;
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a FIFO must not hold us */
-    if (fd < 0) {
-        fail(path, "cannot open", e);
-        return NULL;
-    }
-    if (fstat(fd, &st) != 0)
-        fail(path, "cannot read", e);
-    else if (!S_ISREG(st.st_mode))
-        err_set(e, ERR_INVALID, "'%s' is not a regular file", path);
-    else if (st.st_size > PKI_PEM_MAX)
-        err_set(e, ERR_LIMIT, "'%s' is larger than %d bytes", path, PKI_PEM_MAX);
-    else
-        text = calloc(1, (size_t)st.st_size + 1);
-    if (text != NULL && read(fd, text, (size_t)st.st_size) != st.st_size) {
-        fail(path, "cannot read", e);
-        pki_text_free(text);
-        text = NULL;
-    }
-    close(fd);
-    return text;
+    static const struct file_kind kind = {.size_max = PKI_PEM_MAX};
+    return file_read_string(path, &kind, e);
 }
 
 int pki_file_is_secret(const char *path, struct errbuf *e)
 {
-    struct stat st;
-    if (stat(path, &st) != 0)
-        return fail(path, "cannot open", e);
-    if (st.st_mode & (S_IRWXG | S_IRWXO))
-        return err_set(e, ERR_DENIED,
-                       "'%s' is open to its group or to others (mode %04o): chmod 600 '%s'", path,
-                       (unsigned)(st.st_mode & 07777), path);
-    return ERR_OK;
+    static const struct file_kind kind = {.size_max = PKI_PEM_MAX, .flags = FILE_PRIVATE};
+    int err = file_check(path, &kind, e);
+    return err == ERR_REFUSED ? ERR_DENIED : err;
 }

@@ -19,7 +19,7 @@ int pki_file_write(const char *path, enum pki_file kind, const char *text, struc
 /* The whole file as a string on the heap (pki_text_free); NULL: see e. */
 char *pki_file_read(const char *path, struct errbuf *e);
 
-/* ERR_DENIED if group or others may read the file: "chmod 600 <path>". */
+/* ERR_DENIED if group or others may read the file. */
 int pki_file_is_secret(const char *path, struct errbuf *e);
 
 #endif

@@ -3,6 +3,7 @@
  * kernel about each of 64 signals, every time, and tells no pidfd. */
 #include "orchestrator/sys/process/spawn.h"
 
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/text.h"
 
 #include <errno.h>
@@ -36,13 +37,11 @@ struct child {
 
 static bool has_score(void)
 {
-    char score[8] = "";
-    int fd = open("/proc/self/oom_score_adj", O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return false;
-    ssize_t n = read(fd, score, sizeof(score) - 1);
-    close(fd);
-    return n > 0 && strcmp(score, "0\n") != 0;
+    struct buf score;
+    file_read("/proc/self/oom_score_adj", &file_of_system, &score, NULL);
+    bool is_set = score.size > 0 && strcmp(score.data, "0\n") != 0;
+    file_close(&score);
+    return is_set;
 }
 
 struct spawner *spawner_new(void)

@@ -2,6 +2,7 @@
  * libssh2 has a reader of its own, which knows neither markers nor patterns. */
 #include "orchestrator/sys/ssh/known_hosts.h"
 
+#include "orchestrator/base/buf.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 
@@ -11,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { LINE_MAX_BYTES = 16384, NAME_SIZE = 300, HASH_SIZE = 20, HASH_TEXT_SIZE = 32 };
+enum { NAME_SIZE = 300, HASH_SIZE = 20, HASH_TEXT_SIZE = 32 };
 
 struct known_key {
     struct known_key *next;
@@ -82,23 +83,22 @@ static bool match_hash(const char *name, const char *hashed)
 }
 
 /* One "!pattern" that matches excludes the host, whatever else matches. */
-static bool match_names(const char *name, const char *names)
+static bool match_names(const char *name, char *names)
 {
-    char copy[LINE_MAX_BYTES], *save = NULL;
-    bool is_matched = false;
+    bool is_matched = false, is_excluded = false;
     if (names[0] == '|')
         return match_hash(name, names);
-    text_copy(copy, sizeof(copy), names);
-    lower(copy);
-    for (char *p = strtok_r(copy, ",", &save); p != NULL; p = strtok_r(NULL, ",", &save)) {
-        bool is_negated = p[0] == '!';
-        if (!match_pattern(name, p + is_negated))
-            continue;
-        if (is_negated)
-            return false;
-        is_matched = true;
+    lower(names);
+    for (char *rest = names; rest != NULL;) {
+        const char *pattern = strsep(&rest, ",");
+        if (pattern[0] == '!')
+            is_excluded |= match_pattern(name, pattern + 1);
+        else
+            is_matched |= match_pattern(name, pattern);
+        if (rest != NULL)
+            rest[-1] = ','; /* The caller tries a second name. */
     }
-    return is_matched;
+    return is_matched && !is_excluded;
 }
 
 static bool is_type(const struct known_key *key, const char *type)
@@ -134,7 +134,7 @@ static struct known_key *read_line(char *line, const struct host *host)
     static const char blanks[] = " \t\r";
     char *save = NULL;
     enum known_verdict verdict = KNOWN_KEY;
-    const char *names = strtok_r(line, blanks, &save);
+    char *names = strtok_r(line, blanks, &save);
     if (names != NULL && names[0] == '@') {
         if (strcmp(names, "@revoked") == 0)
             verdict = KNOWN_REVOKED;
@@ -163,19 +163,20 @@ struct known_key *known_hosts_read(const char *content, size_t size, const char 
 {
     struct host host;
     struct known_key *keys = NULL, **last = &keys;
+    struct buf line;
+    buf_init(&line, size);
     describe_host(&host, name, port);
     for (size_t at = 0, n; at < size; at += n + 1) {
-        char line[LINE_MAX_BYTES];
         const char *end = memchr(content + at, '\n', size - at);
         n = end == NULL ? size - at : (size_t)(end - content) - at;
-        if (n >= sizeof(line))
-            continue;
-        memcpy(line, content + at, n);
-        line[n] = '\0';
-        *last = read_line(line, &host);
+        buf_clear(&line);
+        buf_append(&line, content + at, n);
+        PRE(!line.failed);
+        *last = read_line(line.data, &host);
         if (*last != NULL)
             last = &(*last)->next;
     }
+    buf_close(&line);
     return keys;
 }
 

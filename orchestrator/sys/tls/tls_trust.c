@@ -1,5 +1,6 @@
 #include "orchestrator/sys/tls/tls_trust.h"
 
+#include "orchestrator/base/file.h"
 #include "orchestrator/sys/pki/cert.h"
 
 #include <arpa/inet.h>
@@ -59,8 +60,9 @@ static SSL_CTX *make_ctx(const char *ca_path, bool verify, struct errbuf *e)
     SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_max_cert_list(ctx, CHAIN_MAX);
     SSL_CTX_set_verify(ctx, verify ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, NULL);
-    if (!verify || (ca_path[0] == '\0' ? SSL_CTX_set_default_verify_paths(ctx)
-                                       : SSL_CTX_load_verify_file(ctx, ca_path)) == 1)
+    if (!verify ||
+        (ca_path[0] == '\0' ? SSL_CTX_set_default_verify_paths(ctx)
+                            : SSL_CTX_load_verify_file(ctx, file_path_for_library(ca_path))) == 1)
         return ctx;
     err_set(e, ERR_INVALID, "no CA certificates in '%.200s'", ca_path);
     ERR_clear_error();
