@@ -1,7 +1,7 @@
 """The one kind of failure that is tried again: a missed deadline, which a busy machine can cause.
 
 A test reports it with the exit status EXIT_LATE, and only if nothing else was wrong. Importing this module makes an
-uncaught Late end the program with that status. tests/unit/deadline.h and tests/needs.sh do the same for C and shell."""
+uncaught Late end the program with that status. The other harnesses in tests/harness/ do the same."""
 from __future__ import annotations
 
 import re
@@ -12,10 +12,10 @@ from types import TracebackType
 
 EXIT_LATE = 75  # EX_TEMPFAIL of sysexits.h
 EXIT_SKIP = 77
-SANITIZER_REPORT = re.compile(r".*(ERROR: \w+Sanitizer|runtime error:).*")
+SANITIZER_REPORT = re.compile(r"^.*(ERROR: \w+Sanitizer|runtime error:).*", re.M)
 # Also a broken contract, and the supervisor's report of SIGILL, SIGABRT, SIGBUS, SIGFPE or SIGSEGV in a child.
 CRASH = re.compile(rf"{SANITIZER_REPORT.pattern}|"
-                   r".*(contract:|precondition|postcondition|must not happen|ended by signal (4|6|7|8|11) \().*")
+                   r"^.*(contract:|precondition|postcondition|must not happen|ended by signal (4|6|7|8|11) \().*", re.M)
 
 
 class Failed(AssertionError):
@@ -23,7 +23,7 @@ class Failed(AssertionError):
 
 
 class Late(Failed):
-    """A wait timed out, or a measured duration exceeded its upper bound."""
+    """A wait timed out."""
 
 
 def in_time(truth: object, text: str) -> None:

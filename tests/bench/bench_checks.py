@@ -31,9 +31,9 @@ sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "
 import snmp_agent  # noqa: E402
 from icinga import Icinga  # noqa: E402
 from lab import LocalConnection  # noqa: E402
-from ports import free_port  # noqa: E402
+from harness import free_port, wait_for  # noqa: E402
 from resident import resident_kib  # noqa: E402
-from result import exit_late, result_add  # noqa: E402
+from result import result_add  # noqa: E402
 from summary import MEASURES  # noqa: E402
 
 TICK_US = 1e6 / os.sysconf("SC_CLK_TCK")
@@ -68,14 +68,6 @@ def tree_cpu_us(root):
 
 def tree_memory_mib(root):
     return resident_kib(tree(root)) / 1024
-
-
-def wait_for(what, is_true, seconds=60):
-    end = time.monotonic() + seconds
-    while not is_true():
-        if time.monotonic() > end:
-            exit_late(f"{what}: not within {seconds:.0f} s")
-        time.sleep(0.1)
 
 
 def write(path, text):

@@ -10,15 +10,13 @@ import argparse
 import http.client
 import os
 import re
-import signal
 import subprocess
 import sys
-import tempfile
 import time
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lab"))
-from lab import LocalConnection, claim, wait_for  # noqa: E402
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from harness import Daemon, LocalConnection, claim, wait_for  # noqa: E402
 from resident import private_kib  # noqa: E402
 from result import exit_skipped, result_add  # noqa: E402
 
@@ -30,10 +28,7 @@ COLUMNS = (*ROLES, "shared")
 
 def configuration(home, plugin, services, interval_s, is_changed=False):
     """The text for so many services. is_changed: another one for all of them, in another order."""
-    lines = [f'name = "scale"; local : {{ state_dir = "{home}/state"; socket = "{home}/ctl.sock"; '
-             f'user = ""; cluster_dir = "{home}/cluster"; canaries = [ ]; }};',
-             f'http : {{ listen = [ ]; }}; ssh : {{ key = "{home}/key"; known_hosts = "{home}/hosts"; '
-             'port = 1; };',
+    lines = [f'ssh : {{ key = "{home}/key"; known_hosts = "{home}/hosts"; port = 1; }};',
              f'checks : {{ fine : {{ type = "plugin"; command = [ "{plugin}" ]; '
              f'interval = "{interval_s}s"; }}; }};' if services else "",
              "nodes : {"]
@@ -46,34 +41,17 @@ def configuration(home, plugin, services, interval_s, is_changed=False):
     return "\n".join(lines + ["};", ""])
 
 
-class Daemon:
-    """An ephord of its own in a folder of its own."""
-
-    def __init__(self, build, home, services, interval_s):
-        self.home = home
+class Measured(Daemon):
+    def __init__(self, build, services, interval_s):
+        super().__init__(build)
         self.services = services
         self.interval_s = interval_s
-        self.write = lambda is_changed: self.write_file(
-            configuration(home, os.path.join(build, "tests/bench/trivial"), services, interval_s,
-                          is_changed))
-        os.mkdir(home)
-        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", f"{home}/key"], check=True)
-        with open(f"{home}/hosts", "w", encoding="utf-8") as f:
-            f.write("")
-        self.write(False)
-        self.log_path = f"{home}/log"
-        with open(self.log_path, "wb") as log:
-            self.process = subprocess.Popen(
-                [os.path.join(build, "ephord"), "-c", f"{home}/ephor.conf"], stdout=log, stderr=log,
-                stdin=subprocess.DEVNULL)
+        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.path("key")], check=True)
+        self.write("hosts", "")
 
-    def write_file(self, text):
-        with open(f"{self.home}/ephor.conf", "w", encoding="utf-8") as f:
-            f.write(text)
-
-    def log(self):
-        with open(self.log_path, encoding="utf-8", errors="replace") as f:
-            return f.read()
+    def write_policy(self, is_changed):
+        self.configure(configuration(self.work, self.build / "tests/bench/trivial", self.services, self.interval_s,
+                                     is_changed), http="listen = [ ];")
 
     def adoptions(self):
         """How many policies the checkers took up."""
@@ -112,7 +90,7 @@ class Daemon:
 
     def lateness(self):
         """Starts of checks by their lateness in seconds."""
-        connection = LocalConnection(f"{self.home}/ctl.sock")
+        connection = LocalConnection(self.socket)
         connection.timeout = 120  # it has much to follow after a start
         connection.request("GET", "/metrics")
         text = connection.getresponse().read().decode()
@@ -127,14 +105,6 @@ class Daemon:
             return sum(self.lateness().values()) >= self.services * times
         except (OSError, http.client.HTTPException):
             return False
-
-    def end(self):
-        self.process.send_signal(signal.SIGTERM)
-        try:
-            self.process.wait(30)
-        except subprocess.TimeoutExpired:
-            self.process.kill()
-            self.process.wait()
 
 
 def row(name, values, unit, digits=0):
@@ -152,10 +122,10 @@ def count_late(before, after):
     return sum(n - before.get(le, 0) for le, n in after.items() if le > LATE_S)
 
 
-def measure(build, top, services, interval_s, results, with_reload, pause_s):
-    home = os.path.join(top, f"s{services}")
-    daemon = Daemon(build, home, services, interval_s)
-    try:
+def measure(build, services, interval_s, results, with_reload, pause_s):
+    with Measured(build, services, interval_s) as daemon:
+        daemon.write_policy(False)
+        daemon.start(wait=False)
         daemon.wait_adopted(1)
         cpu = daemon.cpu_ms()
         row(f"{services} services: start", cpu, "ms of CPU")
@@ -169,15 +139,13 @@ def measure(build, top, services, interval_s, results, with_reload, pause_s):
             result_add(sum(cpu.values()) / 1000, "scale start")
             reload(daemon)
         return memory
-    finally:
-        daemon.end()
 
 
 def reload(daemon):
     time.sleep(daemon.interval_s / 8)  # until checks come at their own beats again
     before, cpu = daemon.lateness(), daemon.cpu_ms()
-    daemon.write(True)
-    daemon.process.send_signal(signal.SIGHUP)
+    daemon.write_policy(True)
+    daemon.reload()
     daemon.wait_adopted(2)
     time.sleep(min(5, daemon.interval_s))
     after = daemon.cpu_ms()
@@ -201,16 +169,15 @@ def main():
         exit_skipped("needs root, to see the sizes of files in memory")
     build = os.path.abspath(options.build)
     print(f"{'':34}" + "".join(f"{role:>11}" for role in COLUMNS) + f"{'sum':>11}")
-    with tempfile.TemporaryDirectory(prefix="ephor-scale-") as top:
-        empty = sum(measure(build, top, 0, options.interval, 1, False, options.pause).values())
-        for services in options.services:
-            memory = measure(build, top, services, options.interval, options.results,
-                             not options.no_reload, options.pause)
-            more = sum(memory.values()) - empty
-            if options.no_reload:
-                result_add(more * 1024 / 1e6, "scale memory")
-            print(f"{services} services: {more / 1024:.1f} MiB above the empty daemon, "
-                  f"{more * 1024 / services:.0f} bytes a service", flush=True)
+    empty = sum(measure(build, 0, options.interval, 1, False, options.pause).values())
+    for services in options.services:
+        memory = measure(build, services, options.interval, options.results,
+                         not options.no_reload, options.pause)
+        more = sum(memory.values()) - empty
+        if options.no_reload:
+            result_add(more * 1024 / 1e6, "scale memory")
+        print(f"{services} services: {more / 1024:.1f} MiB above the empty daemon, "
+              f"{more * 1024 / services:.0f} bytes a service", flush=True)
 
 
 if __name__ == "__main__":

@@ -7,13 +7,10 @@ import http.client
 import json
 import os
 import re
-import shutil
 import socket
 import ssl
 import subprocess
 import sys
-import tempfile
-import time
 import urllib.parse
 import warnings
 import xml.dom.minidom
@@ -21,59 +18,32 @@ import xml.dom.minidom
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
-from outcome import Late, exit_status  # noqa: E402
-from ports import free_port  # noqa: E402
+from harness import HANG_S, Daemon, claim, free_port, run_cases, wait_for  # noqa: E402
 from route_list import list_routes  # noqa: E402
 
 needs.require("jsonschema", "yaml", "openssl")
 import jsonschema  # noqa: E402
 import yaml  # noqa: E402
 
-WAIT_S = 20
-PASSED = [0]
 
-
-def claim(is_so, text):
-    if not is_so:
-        raise AssertionError(text)
-    PASSED[0] += 1
-
-
-def wait_for(what, is_so):
-    end = time.monotonic() + WAIT_S
-    while not is_so():
-        if time.monotonic() > end:
-            raise Late(f"not within {WAIT_S} s: {what}")
-        time.sleep(0.05)
-
-
-def write(path, text):
-    with open(path, "w", encoding="utf-8") as f:
-        f.write(text)
-
-
-class Daemon:
-    def __init__(self, work):
-        self.work, self.context, self.process = work, None, None
-        self.port, self.agent, self.proxy = free_port(), free_port(), free_port()
+class Api(Daemon):
+    def __init__(self):
+        super().__init__()
+        self.agent, self.proxy = free_port(), free_port()
+        self.write("n1", "echo fine")
+        self.write("n2", "echo fine")
+        self.write("tokens", "me noise 00\n")
         self.tokens = {role: self.make_token(role) for role in ("read", "operate", "admin")}
-
-    def path(self, name):
-        return f"{self.work}/{name}"
 
     def make_token(self, role):
         made = subprocess.run(["./ephorctl", "token", "new", f"my-{role}", "--role", role, "--days", "3",
                                "--out", self.path("tokens")], capture_output=True, text=True, check=True)
         return made.stdout.strip()
 
-    def configure(self, http=""):
-        write(self.path("ephor.conf"), f"""
-            name = "api";
+    def write_policy(self, http=""):
+        http += f' agent_check = [ "127.0.0.1:{self.agent}" ]; tokens_file = "{self.work}/tokens";'
+        self.configure(name="api", http=http, text=f"""
             roll : {{ commands = [ "true" ]; }};
-            local : {{ state_dir = "{self.work}/state"; cluster_dir = "{self.work}/cluster"; user = "";
-                      socket = "{self.work}/ctl.sock"; operator_group = ""; canaries = []; }};
-            http : {{ listen = [ "127.0.0.1:{self.port}" ]; agent_check = [ "127.0.0.1:{self.agent}" ];
-                     tokens_file = "{self.work}/tokens"; {http} }};
             nodes : {{ n1 : {{ address = "127.0.0.1"; transport = "local"; }};
                       n2 : {{ address = "127.0.0.1"; transport = "none"; }}; }};
             checks : {{ http : {{ command = [ "/bin/sh", "{self.work}/$NODE$" ]; interval = "100ms";
@@ -83,41 +53,11 @@ class Daemon:
                 pool : {{ members = ( {{ node = "n1"; capacity = 3; }}, {{ node = "n2"; capacity = 4; }} ); checks = [ "http" ];
                          active = "all"; mode = "observe"; }}; }};""")
 
-    def start(self):
-        self.process = subprocess.Popen([os.path.abspath("ephord"), "-c", self.path("ephor.conf")],
-                                        stderr=open(self.path("log"), "a", encoding="utf-8"))
-
-    def stop(self):
-        self.process.terminate()
-        claim(self.process.wait(WAIT_S) == 0, f"ephord ended with {self.process.returncode}")
-        self.process = None
-
-    def log(self):
-        with open(self.path("log"), encoding="utf-8") as f:
-            return f.read()
-
-    def ask(self, method, path, body=None, **headers):
-        """Status, headers, text."""
-        connection = (http.client.HTTPConnection("127.0.0.1", self.port, timeout=WAIT_S) if self.context is None
-                      else http.client.HTTPSConnection("localhost", self.port, timeout=WAIT_S, context=self.context))
-        headers = {name.replace("_", "-"): value for name, value in headers.items()}
-        connection.request(method, path, body, headers)
-        answer = connection.getresponse()
-        text = answer.read().decode()
-        connection.close()
-        return answer.status, answer.headers, text
-
-    def get(self, path, **headers):
-        return self.ask("GET", path, **headers)
+    def post(self, path, body=None, **headers):
+        return self.request(path, body, "POST", **headers)
 
     def is_up(self):
-        try:
-            return self.get("/service/web")[0] == 200
-        except OSError:
-            return False
-
-    def ctl(self, *words):
-        subprocess.run(["./ephorctl", "-s", self.path("ctl.sock"), *words], capture_output=True, check=True)
+        return self.request("/service/web").status == 200
 
     def bearer(self, role):
         return {"Authorization": f"Bearer {self.tokens[role]}"}
@@ -131,7 +71,7 @@ def refused(answer, status, code):
 
 def tokens_say_who_may(daemon):
     def pause(headers):
-        return daemon.ask("POST", "/api/v1/pause", '{"reason":"deploying"}', **headers)
+        return daemon.post("/api/v1/pause", '{"reason":"deploying"}', **headers)
 
     refused(pause({}), 401, "no_token")
     refused(pause({"Authorization": "Bearer ephor_none"}), 401, "wrong_token")
@@ -141,20 +81,20 @@ def tokens_say_who_may(daemon):
     refused(pause({**daemon.bearer("operate"), "Sec_Fetch_Site": "cross-site"}), 403, "other_origin")
     refused(pause({**daemon.bearer("operate"), "Origin": "https://evil.test"}), 403, "other_origin")
     claim(pause(daemon.bearer("operate"))[0] == 200, "an operator may not pause")
-    claim("my-operate via api" in daemon.get("/api/v1/status")[2], "the status does not say who paused it")
-    claim(daemon.ask("POST", "/api/v1/resume", **daemon.bearer("admin"))[0] == 200, "an admin may not resume")
+    claim("my-operate via api" in daemon.request("/api/v1/status")[2], "the status does not say who paused it")
+    claim(daemon.post("/api/v1/resume", **daemon.bearer("admin"))[0] == 200, "an admin may not resume")
     rollback = '{"replaces":"","number":77}'
-    refused(daemon.ask("POST", "/api/v1/config/rollback", rollback, **daemon.bearer("operate")), 403, "not_allowed")
-    refused(daemon.ask("POST", "/api/v1/config/rollback", rollback, **daemon.bearer("admin")), 409, "refused")
+    refused(daemon.post("/api/v1/config/rollback", rollback, **daemon.bearer("operate")), 403, "not_allowed")
+    refused(daemon.post("/api/v1/config/rollback", rollback, **daemon.bearer("admin")), 409, "refused")
     claim(429 in [pause({"Authorization": f"Bearer {n}"})[0] for n in range(12)], "guesses are not limited")
     claim(pause(daemon.bearer("operate"))[0] == 200, "others who guess keep an operator out")
-    daemon.ask("POST", "/api/v1/resume", **daemon.bearer("operate"))
+    daemon.post("/api/v1/resume", **daemon.bearer("operate"))
 
 
 def forms_are_taken_from_pages_of_here(daemon):
     def ask(form, role="operate", **headers):
         password = base64.b64encode(f"me:{daemon.tokens[role]}".encode()).decode()
-        return daemon.ask("POST", "/act", form, Authorization=f"Basic {password}", **headers)
+        return daemon.post("/act", form, Authorization=f"Basic {password}", **headers)
 
     here = {"Origin": f"http://127.0.0.1:{daemon.port}"}
     for begin, why in (("2020-12-24T22:00", "is in the past"), ("2099-02-30T22:00", "a date with a time")):
@@ -165,9 +105,9 @@ def forms_are_taken_from_pages_of_here(daemon):
     for headers in ({"Sec_Fetch_Site": "same-site"}, {"Origin": "http://127.0.0.1:1"}, {"Origin": "null"}):
         refused(ask(downtime, **headers), 403, "other_origin")
     refused(ask(downtime, "read", **here), 401, "not_allowed")
-    refused(daemon.ask("POST", "/act", downtime, **here), 401, "no_token")
+    refused(daemon.post("/act", downtime, **here), 401, "no_token")
     password = base64.b64encode(f"me:{daemon.tokens['admin']}".encode()).decode()
-    claim(daemon.ask("POST", "/api/v1/resume", **here, Authorization=f"Basic {password}")[0] in (401, 429),
+    claim(daemon.post("/api/v1/resume", **here, Authorization=f"Basic {password}")[0] in (401, 429),
           "what a browser adds by itself is taken by the API")
     for form in ("", "what=fence", "what=downtime&for=long", "what=downtime&from=now&for=1h", "&=&%&=%zz&what=",
                  f"what=downtime&for=1h&reason={'x' * 5000}", "what=downtime&object=%00%ff&for=1h&on=2"):
@@ -176,7 +116,7 @@ def forms_are_taken_from_pages_of_here(daemon):
     for back, shown in (("/silence/n1", "/silence/n1"), ("//evil.test", "/"), ("https://evil.test", "/"), ("/a%0d%0ab", "/")):
         status, headers, _ = ask(f"{downtime}&back={back}", **here)
         claim(status == 303 and headers["Location"] == shown, f"{back} leads to {headers['Location']}")
-    claim("in downtime by my-operate via page" in daemon.get("/silence/n1")[2], "the page does not tell of it")
+    claim("in downtime by my-operate via page" in daemon.request("/silence/n1")[2], "the page does not tell of it")
     claim(ask("what=downtime&object=n1&on=0", **here)[0] == 303, "it does not end")
 
 
@@ -184,12 +124,12 @@ def bad_lines_cost_only_themselves(daemon):
     claim(re.search(r"tokens:1: 'noise' is not a role", daemon.log()), "the bad line is not told at the start")
     with open(daemon.path("tokens"), encoding="utf-8") as f:
         lines = f.read().replace("my-read read", "my-read write")
-    write(daemon.path("tokens"), lines)
-    daemon.process.send_signal(1)  # SIGHUP
+    daemon.write("tokens", lines)
+    daemon.reload()
     wait_for("the new bad line is told", lambda: "tokens:2: 'write' is not a role" in daemon.log())
-    wait_for("it does not hold any more", lambda: daemon.get("/api/v1/simulate?down=n1", **daemon.bearer("read"))[0] != 200)
-    claim(daemon.get("/api/v1/simulate?down=n1", **daemon.bearer("operate"))[0] == 200, "others have lost theirs")
-    write(daemon.path("tokens"), lines.replace("my-read write", "my-read read"))
+    wait_for("it does not hold any more", lambda: daemon.request("/api/v1/simulate?down=n1", **daemon.bearer("read"))[0] != 200)
+    claim(daemon.request("/api/v1/simulate?down=n1", **daemon.bearer("operate"))[0] == 200, "others have lost theirs")
+    daemon.write("tokens", lines.replace("my-read write", "my-read read"))
 
 
 # ---------------------------------------------------------------- https
@@ -203,7 +143,7 @@ def make_certificate(daemon, name):
 def served_name(daemon):
     """Whom the certificate names that is shown now."""
     context = ssl.create_default_context(cafile=daemon.path("http.crt"))
-    with socket.create_connection(("127.0.0.1", daemon.port), WAIT_S) as plain:
+    with socket.create_connection(("127.0.0.1", daemon.port), HANG_S) as plain:
         try:
             with context.wrap_socket(plain, server_hostname="localhost") as tls:
                 return dict(pair[0] for pair in tls.getpeercert()["subject"])["commonName"]
@@ -212,47 +152,39 @@ def served_name(daemon):
 
 
 def https_is_renewed_without_a_gap(daemon):
+    daemon.stop()
     make_certificate(daemon, "first")
-    daemon.configure(f'read = "token"; tls_cert = "{daemon.work}/http.crt"; tls_key = "{daemon.work}/http.key";')
+    daemon.write_policy(f'read = "token"; tls_cert = "{daemon.work}/http.crt"; tls_key = "{daemon.work}/http.key";')
     daemon.start()
-    daemon.context = ssl.create_default_context(cafile=daemon.path("http.crt"))
-    wait_for("https answers", lambda: can_connect(daemon))
+    daemon.tls = ssl.create_default_context(cafile=daemon.path("http.crt"))
+    wait_for("https answers", lambda: daemon.request("/healthz").status == 200)
     old = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     old.check_hostname, old.verify_mode = False, ssl.CERT_NONE
     old.set_ciphers("ALL:@SECLEVEL=0")
     old.minimum_version, old.maximum_version = ssl.TLSVersion.TLSv1, ssl.TLSVersion.TLSv1_1
-    with socket.create_connection(("127.0.0.1", daemon.port), WAIT_S) as plain:
+    with socket.create_connection(("127.0.0.1", daemon.port), HANG_S) as plain:
         try:
             old.wrap_socket(plain)
             claim(False, "TLS 1.1 is spoken")
         except (ssl.SSLError, ConnectionError):
-            PASSED[0] += 1
-    claim(daemon.get("/healthz")[0] == 200, "no health without a token")
-    refused(daemon.get("/api/v1/status"), 401, "no_token")
-    claim("Basic" in daemon.get("/")[1]["WWW-Authenticate"], "a browser is not asked for a password")
-    wait_for("with a token all is read", lambda: daemon.get("/api/v1/status", **daemon.bearer("read"))[0] == 200)
-    kept = http.client.HTTPSConnection("localhost", daemon.port, timeout=WAIT_S, context=daemon.context)
+            pass
+    claim(daemon.request("/healthz")[0] == 200, "no health without a token")
+    refused(daemon.request("/api/v1/status"), 401, "no_token")
+    claim("Basic" in daemon.request("/")[1]["WWW-Authenticate"], "a browser is not asked for a password")
+    wait_for("with a token all is read", lambda: daemon.request("/api/v1/status", **daemon.bearer("read"))[0] == 200)
+    kept = http.client.HTTPSConnection("localhost", daemon.port, timeout=HANG_S, context=daemon.tls)
     kept.request("GET", "/healthz")
     kept.getresponse().read()
-    write(daemon.path("http.crt"), "rubbish")
-    daemon.process.send_signal(1)
+    daemon.write("http.crt", "rubbish")
+    daemon.reload()
     wait_for("a bad certificate is told", lambda: "http.tls_cert: the certificate cannot be read" in daemon.log())
-    claim(daemon.get("/healthz")[0] == 200, "a bad certificate ends https")
+    claim(daemon.request("/healthz")[0] == 200, "a bad certificate ends https")
     make_certificate(daemon, "second")
-    daemon.process.send_signal(1)
+    daemon.reload()
     wait_for("the new certificate is shown", lambda: served_name(daemon) == "second")
     kept.request("GET", "/healthz")  # on the connection from before
     claim(kept.getresponse().read() == b"ok\n", "who was connected is cut off")
     kept.close()
-    daemon.context = None
-    daemon.stop()
-
-
-def can_connect(daemon):
-    try:
-        return daemon.get("/healthz")[0] == 200
-    except OSError:
-        return False
 
 
 # ---------------------------------------------------------------- HAProxy
@@ -271,7 +203,9 @@ def haproxy_state(daemon, service="web", backend="all", path="haproxy.sock", fie
 
 
 def haproxy_follows(daemon):
-    write(daemon.path("haproxy.cfg"), f"""
+    if not needs.have("haproxy"):
+        return
+    daemon.write("haproxy.cfg", f"""
 global
     stats socket {daemon.path("haproxy.sock")} level admin
 defaults
@@ -285,8 +219,7 @@ listen all
     server web 127.0.0.1:{daemon.port} agent-send "web/n1\\n"
     server pool 127.0.0.1:{daemon.port} agent-send "pool/n1\\n"
 """)
-    haproxy = subprocess.Popen(["haproxy", "-db", "-f", daemon.path("haproxy.cfg")],
-                               stderr=open(daemon.path("haproxy.log"), "w", encoding="utf-8"))
+    haproxy = daemon.spawn("haproxy", "-db", "-f", daemon.path("haproxy.cfg"))
     try:
         wait_for("HAProxy is there", lambda: os.path.exists(daemon.path("haproxy.sock")))
         wait_for("HAProxy has it up", lambda: haproxy_state(daemon) == "UP")
@@ -295,12 +228,11 @@ listen all
         claim(haproxy_state(daemon) == "UP", "the only member was taken away for maintenance")
         daemon.ctl("maintenance", "n1", "--off")
         wait_for("HAProxy has it back", lambda: haproxy_state(daemon, "pool", field="weight") == "75")
-        write(daemon.path("n1"), "exit 2")
+        daemon.write("n1", "exit 2")
         wait_for("HAProxy has it down", lambda: haproxy_state(daemon).startswith("DOWN"))
-        claim(daemon.get("/service/web/member/n1")[0] == 503, "a broken member is said to be up")
-        write(daemon.path("n1"), "echo fine")
+        claim(daemon.request("/service/web/member/n1")[0] == 503, "a broken member is said to be up")
+        daemon.write("n1", "echo fine")
         wait_for("HAProxy has it up again", lambda: haproxy_state(daemon) == "UP")
-        PASSED[0] += 5
     finally:
         haproxy.terminate()
         haproxy.wait()
@@ -320,8 +252,10 @@ def examples_of_the_manual(daemon):
 
 
 def documented_examples_work(daemon):
+    if not needs.have("haproxy"):
+        return
     daemon.agents = free_port()
-    write(daemon.path("manual.cfg"), f"""
+    daemon.write("manual.cfg", f"""
 global
     stats socket {daemon.path("manual.sock")} level admin
 defaults
@@ -330,8 +264,7 @@ defaults
     timeout client 2s
     timeout server 2s
 {examples_of_the_manual(daemon)}""")
-    haproxy = subprocess.Popen(["haproxy", "-db", "-f", daemon.path("manual.cfg")],
-                               stderr=open(daemon.path("haproxy.log"), "w", encoding="utf-8"))
+    haproxy = daemon.spawn("haproxy", "-db", "-f", daemon.path("manual.cfg"))
 
     def state(backend, server, field="status"):
         return haproxy_state(daemon, server, backend, "manual.sock", field)
@@ -347,7 +280,7 @@ defaults
 
 
 def ask_agent(daemon, question):
-    with socket.create_connection(("127.0.0.1", daemon.agent), WAIT_S) as s:
+    with socket.create_connection(("127.0.0.1", daemon.agent), HANG_S) as s:
         s.sendall(question)
         try:
             return s.recv(4096)
@@ -378,7 +311,7 @@ def is_documented(path, documented):
 
 def all_paths_are_documented(daemon):
     listed = [(path, way) for _, path, way in list_routes()]
-    daemon.api = yaml.safe_load(daemon.get("/api/v1/openapi.yaml")[2])
+    daemon.api = yaml.safe_load(daemon.request("/api/v1/openapi.yaml")[2])
     documented = daemon.api["paths"]
     missing = [path for path, _ in listed if path.startswith("/api/") and not is_documented(path, documented)]
     claim(not missing, f"{', '.join(missing)} stands in orchestrator/status/api/route_list.h and not in "
@@ -419,7 +352,7 @@ def answers_are_as_documented(daemon):
                          if p["in"] == "query" and "example" in p)
         url = path.format(**examples) + ("?" + query if query else "")
         is_binary = path in ("/api/v1/config/policy", "/api/v1/config/state")
-        status, headers, text = daemon.get(url, **daemon.bearer("operate")) if not is_binary else (200, {}, "")
+        status, headers, text = daemon.request(url, **daemon.bearer("operate")) if not is_binary else (200, {}, "")
         claim(str(status) == "200", f"{url} gives {status}, in place of what doc/openapi.yaml says: {text[:300]}")
         for kind, content in item["get"]["responses"]["200"].get("content", {}).items():
             claim(is_binary or headers["Content-Type"].startswith(kind), f"{url} is {headers.get('Content-Type')}")
@@ -450,7 +383,7 @@ def changes_are_answered_as_documented(daemon):
         if isinstance(body, dict):
             claim_fits(daemon, kinds["application/json"]["schema"], body, f"the request to {path}")
             body = json.dumps(body)
-        status, _, text = daemon.ask("POST", path.format(action="pause"), body, **daemon.bearer("admin"))
+        status, _, text = daemon.post(path.format(action="pause"), body, **daemon.bearer("admin"))
         answers = item["post"]["responses"]
         answer = resolved(daemon, answers.get(str(status), answers["default"]))
         claim_fits(daemon, answer["content"]["application/json"]["schema"], json.loads(text), f"{status} of {path}")
@@ -460,7 +393,7 @@ def changes_are_answered_as_documented(daemon):
 
 def rolls_need_an_admin(daemon):
     def ask(action, role, **body):
-        return daemon.ask("POST", f"/api/v1/roll/{action}", json.dumps(body), **daemon.bearer(role))
+        return daemon.post(f"/api/v1/roll/{action}", json.dumps(body), **daemon.bearer(role))
 
     refused(ask("start", "operate", command="true"), 403, "not_allowed")
     refused(ask("cancel", "operate"), 409, "refused")
@@ -476,7 +409,7 @@ def rolls_need_an_admin(daemon):
 
 def events_are_as_documented(daemon):
     events = daemon.api["paths"]["/events"]["get"]["responses"]["200"]["x-events"]
-    with socket.create_connection(("127.0.0.1", daemon.port), WAIT_S) as s:
+    with socket.create_connection(("127.0.0.1", daemon.port), HANG_S) as s:
         s.sendall(b"GET /events?topic=journal HTTP/1.0\r\nHost: localhost\r\nLast-Event-ID: 1-1\r\n\r\n")
         stream = s.makefile(encoding="utf-8")
         seen, name = set(), ""
@@ -492,29 +425,29 @@ def events_are_as_documented(daemon):
 
 def badges_are_pictures(daemon):
     for path in ("web.svg", "web/uptime/24h.svg"):
-        status, headers, text = daemon.get("/badge/service/" + path)
+        status, headers, text = daemon.request("/badge/service/" + path)
         picture = xml.dom.minidom.parseString(text).documentElement
         claim(status == 200 and headers["Content-Type"] == "image/svg+xml" and picture.getAttribute("role") == "img",
               f"{path}: {text}")
         claim(picture.getElementsByTagName("title")[0].firstChild.data.startswith("web"), f"{path} has no title")
-    claim(json.loads(daemon.get("/badge/service/web.json")[2])["message"] == "up", "the badge does not say up")
+    claim(json.loads(daemon.request("/badge/service/web.json")[2])["message"] == "up", "the badge does not say up")
     for path in ("web", "web.png", "web/uptime/1y.svg", "<b>.svg", "web/x.svg", ".svg", "a" * 200 + ".svg"):
-        refused(daemon.get("/badge/service/" + urllib.parse.quote(path)), 404, "not_found")
+        refused(daemon.request("/badge/service/" + urllib.parse.quote(path)), 404, "not_found")
 
 
 # ---------------------------------------------------------------- programs that ask again
 
 def who_knows_it_is_told_so(daemon):
     def ask(path):
-        _, headers, _ = daemon.get(path)
-        return daemon.get(path, If_None_Match=headers["ETag"])[0]
+        _, headers, _ = daemon.request(path)
+        return daemon.request(path, If_None_Match=headers["ETag"])[0]
 
     for path in ("/api/v1/services/web", "/api/v1/incidents"):  # a tag may end between the two questions
         wait_for(f"what is as before is told as such by {path}", lambda: ask(path) == 304)
-    _, headers, _ = daemon.get("/api/v1/status")
+    _, headers, _ = daemon.request("/api/v1/status")
     daemon.ctl("pause", "--reason", "tag")
     wait_for("the tag changes with the state",
-             lambda: daemon.get("/api/v1/status", If_None_Match=headers["ETag"])[0] == 200)
+             lambda: daemon.request("/api/v1/status", If_None_Match=headers["ETag"])[0] == 200)
     daemon.ctl("resume")
     claim(headers["X-Ephor-Leader"] and int(headers["X-Ephor-Applied-Index"]) > 0, "who leads is not told")
 
@@ -522,7 +455,7 @@ def who_knows_it_is_told_so(daemon):
 # ---------------------------------------------------------------- strangers
 
 def raw(daemon, request):
-    with socket.create_connection(("127.0.0.1", daemon.port), WAIT_S) as s:
+    with socket.create_connection(("127.0.0.1", daemon.port), HANG_S) as s:
         try:
             s.sendall(request)
             return b"".join(iter(lambda: s.recv(65536), b""))
@@ -551,67 +484,24 @@ def targets_are_never_forgotten(daemon):
     answers = []
 
     def ask():
-        try:
-            answers.append(daemon.get("/api/v1/prometheus/sd?role=service&port=9100"))
-        except OSError:
-            return False
+        answers.append(daemon.request("/api/v1/prometheus/sd?role=service&port=9100"))
         return answers[-1][0] == 200
     wait_for("targets are told", ask)
     claim(len(json.loads(answers[-1][2])) == 3, answers[-1][2])
-    claim(all(status == 503 for status, _, _ in answers[:-1]), str(answers))
+    claim(all(status in (0, 503) for status, _, _ in answers[:-1]), str(answers))
+    wait_for("the service is up", daemon.is_up)
 
 
 # ---------------------------------------------------------------- all of it
 
-def run(work):
-    write(f"{work}/n1", "echo fine")
-    write(f"{work}/n2", "echo fine")
-    write(f"{work}/tokens", "me noise 00\n")
-    os.mkdir(f"{work}/state", 0o750)
-    daemon = Daemon(work)
-    try:
-        daemon.configure()
-        daemon.start()
-        targets_are_never_forgotten(daemon)
-        wait_for("the service is up", daemon.is_up)
-        all_paths_are_documented(daemon)
-        answers_are_as_documented(daemon)
-        changes_are_answered_as_documented(daemon)
-        rolls_need_an_admin(daemon)
-        events_are_as_documented(daemon)
-        badges_are_pictures(daemon)
-        who_knows_it_is_told_so(daemon)
-        strangers_get_nothing(daemon)
-        tokens_say_who_may(daemon)
-        forms_are_taken_from_pages_of_here(daemon)
-        bad_lines_cost_only_themselves(daemon)
-        agent_takes_anything(daemon)
-        agent_tells_the_share(daemon)
-        if needs.have("haproxy"):
-            haproxy_follows(daemon)
-            documented_examples_work(daemon)
-        daemon.stop()
-        https_is_renewed_without_a_gap(daemon)
-    except AssertionError as e:
-        print(f"not ok: {e}\n{daemon.log()}")
-        return exit_status(e)
-    finally:
-        if daemon.process is not None:
-            daemon.process.kill()
-            daemon.process.wait()
-    print(f"{PASSED[0]} claims hold")
-    return needs.status(False)
-
-
-def main():
-    os.environ["PATH"] += ":/usr/sbin:/sbin"
-    warnings.simplefilter("ignore", DeprecationWarning)  # old TLS, which has to be refused
-    work = tempfile.mkdtemp(prefix="ephor-api-")
-    try:
-        return run(work)
-    finally:
-        shutil.rmtree(work)
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    warnings.simplefilter("ignore", DeprecationWarning)  # old TLS, which has to be refused
+    with Api() as api:
+        api.write_policy()
+        api.start(wait=False)
+        run_cases([targets_are_never_forgotten, all_paths_are_documented, answers_are_as_documented,
+                   changes_are_answered_as_documented, rolls_need_an_admin, events_are_as_documented,
+                   badges_are_pictures, who_knows_it_is_told_so, strangers_get_nothing, tokens_say_who_may,
+                   forms_are_taken_from_pages_of_here, bad_lines_cost_only_themselves, agent_takes_anything,
+                   agent_tells_the_share, haproxy_follows, documented_examples_work, https_is_renewed_without_a_gap],
+                  api)

@@ -4,25 +4,20 @@ directory."""
 import json
 import os
 import pathlib
+import re
 import socket
-import subprocess
 import sys
-import tempfile
-import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from outcome import in_time  # noqa: E402
-from ports import free_port  # noqa: E402
+from harness import Daemon, free_port, run_cases, wait_for  # noqa: E402
 
-BUILD = os.getcwd()
 MAIN = pathlib.Path("ephor.conf")
 INCLUDE = 'include = [ "./conf.d/*.conf" ];'
 PART = 'nodes : { n3 : { address = "127.0.0.3"; site = "west"; transport = "none"; checks = [ "up" ]; }; };'
 
 
 def attempt(words):
-    return subprocess.run([f"{BUILD}/ephorctl", "--socket", "ctl.sock", *words.split()], stdin=subprocess.DEVNULL,
-                          capture_output=True, text=True, timeout=60, check=False)
+    return daemon.attempt(*words.split())
 
 
 def ctl(words, status=0, text=""):
@@ -50,7 +45,7 @@ def test_parts():
     ctl(f"{check} conf.d/second.conf", 1, "is already in")
     new.write_text(PART.replace("up", "down"))
     ctl(f"{check} {part}", 1, "more.conf:1: nodes.n3.checks")
-    new.write_text(text.replace("up", "down"))
+    new.write_text(re.sub(r"\bup\b", "down", text))
     ctl(f"{check} ephor.conf", 1, "there is no check 'up'")
     assert "is not read" not in attempt("config check ephor.conf").stderr
     MAIN.write_text(text.replace(INCLUDE, ""))
@@ -75,12 +70,19 @@ def test_help_of_setup():
         assert f"\n  {option} " in explanation, option
 
 
-def test_headline_without_services(port):
-    deadline = time.monotonic() + 60
-    with socket.create_server(("127.0.0.2", port)), socket.create_server(("127.0.0.3", port)):
-        while "No problems" not in (status := ctl("status")):
-            in_time(time.monotonic() < deadline, status)
-            time.sleep(0.05)
+def test_a_cluster_is_created_once():
+    """The following cases use its daemon."""
+    changes_once(f"cluster init c1 127.0.0.1:{free_port()} --dir cluster")
+    ctl("cluster init c1 127.0.0.2 --dir cluster --ensure", 1, "already belongs")
+    assert json.loads(ctl("cluster init c1 127.0.0.2 --dir second --ensure --json"))["changed"] is True
+    daemon.start()
+    ctl("nodes n3 --consistent")
+
+
+def test_headline_without_services():
+    with socket.create_server(("127.0.0.2", daemon.port)), socket.create_server(("127.0.0.3", daemon.port)):
+        wait_for(lambda: ctl("status"),
+                 lambda: "No problems" in daemon.view("status")["headline"] and "No problems" in ctl("status"))
 
 
 def test_errors():
@@ -124,10 +126,10 @@ def test_other_states():
         ctl(f"{words} --ensure", 2, "--ensure")
 
 
-def test_diff(port):
+def test_diff():
     text = MAIN.read_text()
     ctl("config diff --exit-code", 0, "contains the active policy")
-    MAIN.write_text(text.replace(f":{port}", f":{free_port()}"))
+    MAIN.write_text(text.replace(f":{daemon.port}", f":{free_port()}"))
     ctl("config diff", 0, "http.listen: changed, and needs a restart")
     assert json.loads(ctl("config diff --exit-code --json", 3))["restart"] == "http.listen"
     MAIN.write_text(text.replace("127.0.0.2", "127.0.0.4"))
@@ -136,37 +138,12 @@ def test_diff(port):
     ctl("config diff new --exit-code", 2, "cannot find out")
 
 
-def main():
-    port = free_port()
-    MAIN.write_text(f'''name = "scripts"; {INCLUDE}
-        local : {{ state_dir = "state"; socket = "ctl.sock"; cluster_dir = "cluster"; user = ""; canaries = [ ]; }};
-        http : {{ listen = [ "127.0.0.1:{port}" ]; }};
-        sites : {{ east : {{ }}; west : {{ }}; }};
-        checks : {{ up : {{ type = "tcp"; scope = "node"; port = {port}; }}; }};
-        nodes : {{ n1 : {{ address = "127.0.0.1"; site = "west"; transport = "none"; checks = [ "up" ]; }};
-                   n2 : {{ address = "127.0.0.2"; site = "east"; transport = "none"; checks = [ "up" ]; }}; }};''')
-    test_parts()
-    test_lists_of_nodes()
-    test_help_of_setup()
-    changes_once(f"cluster init c1 127.0.0.1:{free_port()} --dir cluster")
-    ctl("cluster init c1 127.0.0.2 --dir cluster --ensure", 1, "already belongs")
-    assert json.loads(ctl("cluster init c1 127.0.0.2 --dir second --ensure --json"))["changed"] is True
-    with subprocess.Popen([f"{BUILD}/ephord", "-c", MAIN.absolute()]) as daemon:
-        try:
-            deadline = time.monotonic() + 30
-            while attempt("nodes n3 --consistent").returncode != 0:
-                in_time(time.monotonic() < deadline, "ephord does not start")
-                time.sleep(0.05)
-            test_headline_without_services(port)
-            test_errors()
-            test_downtimes()
-            test_other_states()
-            test_diff(port)
-        finally:
-            daemon.terminate()
-
-
 if __name__ == "__main__":
-    with tempfile.TemporaryDirectory(prefix="ephor-") as folder:
-        os.chdir(folder)
-        main()
+    with Daemon() as daemon:
+        os.chdir(daemon.work)
+        daemon.configure(f'''{INCLUDE}
+            sites : {{ east : {{ }}; west : {{ }}; }};
+            checks : {{ up : {{ type = "tcp"; scope = "node"; port = {daemon.port}; }}; }};
+            nodes : {{ n1 : {{ address = "127.0.0.1"; site = "west"; transport = "none"; checks = [ "up" ]; }};
+                       n2 : {{ address = "127.0.0.2"; site = "east"; transport = "none"; checks = [ "up" ]; }}; }};''')
+        run_cases(globals())

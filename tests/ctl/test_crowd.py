@@ -2,23 +2,19 @@
 """The status process under a crowd and under attack: 500 people who follow pages from one address,
 readers that do not read, requests that are huge, odd or never whole, and 10,000 connections that say
 nothing. Everybody else is answered meanwhile, and memory stays bounded. Run from the build directory."""
+import concurrent.futures
 import json
 import os
 import re
 import resource
 import select
 import socket
-import subprocess
 import sys
-import tempfile
-import threading
-import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from outcome import in_time  # noqa: E402
+from harness import HANG_S, Stage, claim, run_cases, wait_for  # noqa: E402
 
-WAIT_S = 30  # generous: for a busy machine
 MB = 1 << 20
 FOLLOWERS, SLEEPERS, UNREAD, IDLE, BATCH = 500, 40, 100, 10000, 500
 SERVICES = 300
@@ -31,26 +27,11 @@ ODD_PATHS = ["/%2e%2e/%2e%2e/etc/passwd", "/../../etc/passwd", "//", "//services
              "/api/v1/checks/%00/%0d%0aX-Evil:%201", "/api/v1/services/%", "/%zz", "/service/%ff"]
 
 
-def claim(is_true, text):
-    if not is_true:
-        raise AssertionError(text)
-
-
-class Stage:
-    def __init__(self, folder):
-        self.socket = os.path.join(folder, "ctl.sock")
-        self.process = subprocess.Popen(["./stage", self.socket, str(SERVICES)], text=True, bufsize=1,
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        self.port, self.pid = map(int, self.process.stdout.readline().split())
-
-    def play(self, command):
-        self.process.stdin.write(command + "\n")
-        claim(self.process.stdout.readline() == "done\n", command)
-
+class Crowded(Stage):
     def connect(self, source=CROWD):
         """From an address of this machine; None: over the local socket."""
         s = socket.socket(socket.AF_INET if source else socket.AF_UNIX)
-        s.settimeout(WAIT_S)
+        s.settimeout(HANG_S)
         if source:
             s.bind((source, 0))
         s.connect(("127.0.0.1", self.port) if source else self.socket)
@@ -99,32 +80,33 @@ class Followers:
         for fd in self.streams:
             self.poll.register(fd, select.EPOLLIN)
 
-    def wait_for(self, text):
+    def read_until(self, text):
         """Until all have read it."""
         tails, missing = dict.fromkeys(self.streams, b""), set(self.streams)
-        end = time.monotonic() + WAIT_S
-        while missing:
-            in_time(time.monotonic() < end, f"{len(missing)} were not told of {text}")
+
+        def read():
             for fd, _ in self.poll.poll(1):
                 data = self.streams[fd].recv(1 << 20)
                 claim(data, f"a stream ended; {len(missing)} were not told of {text}")
                 if text.encode() in tails[fd] + data:
                     missing.discard(fd)
                 tails[fd] = data[-100:]
+            return not missing
+        wait_for(lambda: f"{len(missing)} more read {text}", read, every=0)
 
 
-def trickle(stage, ended):
+def trickle(stage):
     """Headers that come byte by byte and never end."""
     sockets = [stage.send(f"GET / HTTP/1.1\r\n{HOST}X-Long: ", TRICKLING) for _ in range(10)]
-    end = time.monotonic() + WAIT_S
-    while sockets and time.monotonic() < end:
+
+    def send():
         for s in list(sockets):
             try:
                 s.send(b"a")
             except OSError:
                 sockets.remove(s)
-        select.select([], [], [], 0.1)
-    ended.append(not sockets)
+        return not sockets
+    wait_for("requests that never end are cut off", send, every=0.1)
 
 
 def check_huge(stage):
@@ -151,49 +133,32 @@ def check_odd(stage):
         read_answer(s)[1].decode()
 
 
-def check_slow(stage, followers):
+def check_slow(stage):
     """Streams and answers that nobody reads."""
     stream = f"GET /events?page=/checks HTTP/1.1\r\n{HOST}Accept: text/event-stream\r\n\r\n"
     asleep = [stage.send(stream, SLOW) for _ in range(SLEEPERS)]
     asleep += [stage.send(f"GET /api/v1/status HTTP/1.1\r\n{HOST}\r\n", GREEDY) for _ in range(UNREAD)]
     for turn in range(3):
         stage.play(f"opinion web/web1/http 2 slow-{turn}.")
-        followers.wait_for(f"slow-{turn}.")
+        stage.followers.read_until(f"slow-{turn}.")
         stage.claim_well("while nobody reads")
     for s in asleep:
         s.close()
 
 
-def check_idle(stage, count):
+def check_idle(stage):
     """Half of them from one address, the others from many. All stay open on this side."""
-    idle = []
+    idle, count = [], stage.idle_count
     for first in range(0, count, BATCH):
         is_alone = first < count // 2
         idle += [stage.connect("127.0.3.1" if is_alone else f"127.0.4.{i % 250 + 1}") for i in range(BATCH)]
         stage.claim_well(f"with {len(idle)} idle connections")
-    return idle
-
-
-def run(folder, started, idle_count):
-    stage = Stage(folder)
-    started.append(stage.process)
-    ended = []
-    trickling = threading.Thread(target=trickle, args=(stage, ended), daemon=True)
-    trickling.start()
-    followers = Followers(stage, FOLLOWERS, "/services/web")
-    stage.play("opinion web/web1/http 2 first-word.")
-    followers.wait_for("first-word.")
-    check_huge(stage)
-    check_odd(stage)
-    check_slow(stage, followers)
-    idle = check_idle(stage, idle_count)
     stage.play("opinion web/web1/http 2 last-word.")
-    followers.wait_for("last-word.")
-    trickling.join()
-    claim(ended == [True], "who sends a byte now and then may stay")
-    stage.process.stdin.close()
-    claim(stage.process.wait(WAIT_S) == 0, "the status process did not end well")
-    return len(idle)
+    stage.followers.read_until("last-word.")
+
+
+def check_trickling(stage):
+    stage.trickling.result()
 
 
 def main():
@@ -203,16 +168,13 @@ def main():
     if idle_count < BATCH:
         print(f"skipped: {most} descriptors are too few for a crowd (ulimit -n)")
         return 77
-    started = []
-    with tempfile.TemporaryDirectory() as folder:
-        try:
-            idle_count = run(folder, started, idle_count)
-        finally:
-            for process in started:
-                process.kill()
-                process.wait()
-    print(f"{FOLLOWERS} followed, {idle_count} were idle, and everybody was answered")
-    return 0
+    with concurrent.futures.ThreadPoolExecutor() as pool, Crowded() as stage:
+        stage.start(SERVICES)
+        stage.idle_count, stage.trickling = idle_count, pool.submit(trickle, stage)
+        stage.followers = Followers(stage, FOLLOWERS, "/services/web")
+        stage.play("opinion web/web1/http 2 first-word.")
+        stage.followers.read_until("first-word.")
+        run_cases([check_huge, check_odd, check_slow, check_idle, check_trickling], stage)
 
 
 if __name__ == "__main__":

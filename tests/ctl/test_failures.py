@@ -5,10 +5,15 @@ import os
 import re
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
 from typing import Any
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from harness import run_cases  # noqa: E402
 
 ONCE = 'run = "active"; start = [ "true" ]; stop = [ "true" ];'
 REQUIRES = ONCE + 'fencing = "none"; requires = [ "db" ];'
@@ -178,4 +183,4 @@ class Failures(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    run_cases([Failures])

@@ -1,47 +1,24 @@
 #!/usr/bin/env python3
 """A pool of five instances with a real ephord: its share, its source, and its members in HAProxy,
 Prometheus and Traefik, which is in the folder EPHOR_TRAEFIK. Run from the build directory."""
-import http.client
 import http.server
 import json
 import os
-import pathlib
-import subprocess
 import sys
-import tempfile
 import threading
-import time
-import traceback
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
-from outcome import Late, exit_status  # noqa: E402
-from ports import free_port  # noqa: E402
+from harness import Daemon, free_port, request, run_cases, wait_for  # noqa: E402
 
 TRAEFIK = os.path.join(os.environ.get("EPHOR_TRAEFIK", "/usr/bin"), "traefik")
-WAIT_S = 60
 HOSTS = {f"n{i}": f"127.0.0.{i}" for i in range(1, 6)}
 
 
-def wait_for(what, is_so):
-    end = time.monotonic() + WAIT_S
-    while not is_so():
-        if time.monotonic() > end:
-            raise Late(f"not within {WAIT_S} s: {what}")
-        time.sleep(0.1)
-
-
 def get(port, path="/"):
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=WAIT_S)
-    try:
-        connection.request("GET", path)
-        answer = connection.getresponse()
-        return answer.status, answer.read().decode()
-    except ConnectionError:
-        return 0, ""
-    finally:
-        connection.close()
+    status, _, text = request(port, path)
+    return status, text
 
 
 class Instance(http.server.BaseHTTPRequestHandler):
@@ -57,35 +34,22 @@ class Instance(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class Pool:
-    def __init__(self, work):
-        self.work, self.sick, self.processes = pathlib.Path(work), set(), []
-        self.api, self.port = free_port(), free_port()
-        self.members = f"/api/v1/members?service=web:{self.port}"
-        self.url = f"http://127.0.0.1:{self.api}{self.members}"
+class Pool(Daemon):
+    def __init__(self):
+        super().__init__()
+        self.sick, self.member_port = set(), free_port()
+        self.members = f"/api/v1/members?service=web:{self.member_port}"
         for name, host in HOSTS.items():
-            server = http.server.ThreadingHTTPServer((host, self.port), Instance)
+            server = http.server.ThreadingHTTPServer((host, self.member_port), Instance)
             server.name, server.pool = name, self
             threading.Thread(target=server.serve_forever, daemon=True).start()
 
-    def write(self, name, text):
-        (self.work / "new").write_text(text)
-        return (self.work / "new").replace(self.work / name)
-
-    def start(self, *command):
-        with open(self.work / "log", "a", encoding="utf-8") as log:
-            self.processes.append(subprocess.Popen(command, stdout=log, stderr=log))
-
-    def configure(self, share='"80%"', selector="web", more=""):
+    def write_policy(self, share='"80%"', selector="web", more=""):
         nodes = "".join(f'{name} : {{ address = "{host}"; transport = "none"; labels : {{ web = true; }}; }};'
                         for name, host in HOSTS.items())
-        return self.write("ephor.conf", f"""
-            name = "fleet";
-            local : {{ state_dir = "{self.work}/state"; cluster_dir = "{self.work}/cluster"; user = "";
-                       socket = "{self.work}/ctl.sock"; operator_group = ""; canaries = []; }};
-            http : {{ listen = [ "127.0.0.1:{self.api}" ]; }};
+        return self.configure(f"""
             nodes : {{ {nodes} }}; {more}
-            checks : {{ http : {{ type = "http"; url = "http://$ADDRESS$:{self.port}/health"; interval = "200ms";
+            checks : {{ http : {{ type = "http"; url = "http://$ADDRESS$:{self.member_port}/health"; interval = "200ms";
                                   fall = 1; rise = 1; }};
                         unsure : {{ command = [ "/bin/sh", "-c", "exit 3" ]; }}; }};
             receivers : {{ ops : {{ type = "command"; command = [ "/bin/true" ]; after = "1h"; }}; }};
@@ -95,11 +59,12 @@ class Pool:
                 unsure : {{ members = ( {{ node = "n5"; }} ); checks = [ "unsure" ]; active = "all"; }}; }};""")
 
     def start_ephord(self):
-        self.start(os.path.abspath("ephord"), "-c", self.configure())
+        self.write_policy()
+        self.start(wait=False)
         self.make_sick()
 
     def healthy(self):
-        status, text = get(self.api, self.members)
+        status, text = get(self.port, self.members)
         assert status in (0, 503) or self.sick or json.loads(text), "the list is empty before the first results"
         return {group["labels"]["node"] for group in json.loads(text)} if status == 200 else None
 
@@ -107,12 +72,11 @@ class Pool:
         self.sick = set(names)
         wait_for(f"the list lacks just {names}", lambda: self.healthy() == set(HOSTS) - self.sick)
 
-    def ctl(self, *words):
-        return subprocess.run(["./ephorctl", "-s", self.work / "ctl.sock", *words], text=True, check=False,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout
+    def say(self, *words):
+        return self.ctl(*words, status=None)
 
     def problems(self):
-        return {p["object"]: p for p in json.loads(get(self.api, "/api/v1/status")[1])["problems"]}
+        return {p["object"]: p for p in json.loads(get(self.port, "/api/v1/status")[1])["problems"]}
 
 
 def reached(port):
@@ -121,18 +85,18 @@ def reached(port):
 
 def share(pool):
     for bad in ('"0%"', '"101%"', '"80"', '"80.5%"', '"%"', "0.8"):
-        assert 'wanted a share from "1%"' in pool.ctl("config", "check", pool.configure(bad)), bad
+        assert 'wanted a share from "1%"' in pool.say("config", "check", pool.write_policy(bad)), bad
     pool.start_ephord()
-    assert 'active_min = "80%"' in pool.ctl("config", "show")
+    assert 'active_min = "80%"' in pool.say("config", "show")
     for query, status in (("", 400), ("web", 400), ("web:0", 400), ("web:1,web:2", 400), ("none", 404),
                           ("web:1,unsure:1", 503),
                           ("web:1&format=x", 400), ("web:1&scheme=htt", 400)):
-        assert get(pool.api, f"/api/v1/members?service={query}")[0] == status, query
+        assert get(pool.port, f"/api/v1/members?service={query}")[0] == status, query
     pool.make_sick("n1")
     problems = pool.problems()
     assert "web" not in problems, problems
     assert problems["web on n1"]["told"] == ["ops is not notified: enough members work"], problems
-    assert "1 tolerated" in pool.ctl("status")
+    assert "1 tolerated" in pool.say("status")
     pool.make_sick("n1", "n2")
     problems = pool.problems()
     assert problems["web"]["state"] == "critical" and not any(p["tolerated"] for p in problems.values()), problems
@@ -140,33 +104,34 @@ def share(pool):
 
 def discovery(pool):
     def publish(*hosts):
-        pool.write("list.json", json.dumps([{"targets": [f"{host}:{pool.port}" for host in hosts]}]))
+        pool.write("list.json", json.dumps([{"targets": [f"{host}:{pool.member_port}" for host in hosts]}]))
 
     def source():
-        return json.loads(pool.ctl("discover", "--json"))["sources"][0]
+        return json.loads(pool.say("discover", "--json"))["sources"][0]
 
     def members():
-        return get(pool.api, "/api/v1/members?service=web&format=haproxy")
+        return get(pool.port, "/api/v1/members?service=web&format=haproxy")
 
     group = (f'discover : {{ pods : {{ type = "file"; path = "{pool.work}/list.json"; interval = "100ms";'
              'networks = [ "127.0.0.0/29" ]; }; };')
-    pool.start(os.path.abspath("ephord"), "-c", pool.configure(selector="source=pods", more=group))
+    pool.write_policy(selector="source=pods", more=group)
+    pool.start(wait=False)
     wait_for("the source fails", lambda: members()[0] and "source pods" in pool.problems())
-    assert members()[0] == 503 and "It fails: " in pool.ctl("discover")
+    assert members()[0] == 503 and "It fails: " in pool.say("discover")
     publish(*HOSTS.values())
-    wait_for("all have the discovered port", lambda: members()[1].count(f":{pool.port} weight 100") == 5)
+    wait_for("all have the discovered port", lambda: members()[1].count(f":{pool.member_port} weight 100") == 5)
     publish("127.0.0.99")
     wait_for("all are absent", lambda: source()["absent"] == 5)
     names = [absent["node"] for absent in source()["absent_nodes"]]
-    assert "Discovered by source pods: absent, but kept" in pool.ctl("why", names[0])
-    for text in (pool.ctl("discover"), get(pool.api, "/discovery.txt")[1]):
+    assert "Discovered by source pods: absent, but kept" in pool.say("why", names[0])
+    for text in (pool.say("discover"), get(pool.port, "/discovery.txt")[1]):
         assert names[0] in text and "127.0.0.99" in text and "discover accept" in text
-    assert "usage" in pool.ctl("discover", "accept", "pods", "--dry-run")
-    assert "not an absent node" in pool.ctl("discover", "accept", "pods", names[0], "n1")
-    assert "array of 1 to 1000 names" in pool.ctl("discover", "accept", "pods", "")
-    assert "2 removed, 3 still absent" in pool.ctl("discover", "accept", "pods", *names[:2])
-    assert "removed, because an operator has accepted its absence" in pool.ctl("why", names[0])
-    assert "3 removed" in pool.ctl("discover", "accept", "pods")
+    assert "usage" in pool.say("discover", "accept", "pods", "--dry-run")
+    assert "not an absent node" in pool.say("discover", "accept", "pods", names[0], "n1")
+    assert "array of 1 to 1000 names" in pool.say("discover", "accept", "pods", "")
+    assert "2 removed, 3 still absent" in pool.say("discover", "accept", "pods", *names[:2])
+    assert "removed, because an operator has accepted its absence" in pool.say("why", names[0])
+    assert "3 removed" in pool.say("discover", "accept", "pods")
     assert members() == (200, "backend web\n") and pool.problems()["web"]["state"] == "critical"
     pool.write("list.json", "garbage")
     wait_for("an empty list is not believed", lambda: members()[0] == 503)
@@ -179,8 +144,8 @@ def haproxy(pool):
         pool.make_sick(*sick)
         port = free_port()
         front = f"defaults\n mode http\nfrontend web\n bind 127.0.0.1:{port}\n default_backend web\n"
-        pool.start("/usr/sbin/haproxy", "-n", "20", "-f", pool.write("front.cfg", front),
-                   "-f", pool.write("back.cfg", get(pool.api, pool.members + "&format=haproxy")[1]))
+        pool.spawn("/usr/sbin/haproxy", "-n", "20", "-f", pool.write("front.cfg", front),
+                   "-f", pool.write("back.cfg", get(pool.port, pool.members + "&format=haproxy")[1]))
         wait_for("HAProxy uses the healthy members", lambda: reached(port) == (set(HOSTS) - pool.sick or {503}))
 
 
@@ -191,9 +156,9 @@ def traefik(pool):
     for scheme, rule in (("http", "PathPrefix(`/`)"), ("tcp", "HostSNI(`*`)")):
         routers = pool.write(f"{scheme}.yml",
                              json.dumps({scheme: {"routers": {"web": {"rule": rule, "service": "web@http"}}}}))
-        pool.start(TRAEFIK, "--global.checkNewVersion=false", "--global.sendAnonymousUsage=false",
+        pool.spawn(TRAEFIK, "--global.checkNewVersion=false", "--global.sendAnonymousUsage=false",
                    f"--entryPoints.web.address=127.0.0.1:{ports[scheme]}", f"--providers.file.filename={routers}",
-                   f"--providers.http.endpoint={pool.url}&format=traefik&scheme={scheme}",
+                   f"--providers.http.endpoint={pool.url}{pool.members}&format=traefik&scheme={scheme}",
                    "--providers.http.pollInterval=200ms", "--providers.providersThrottleDuration=100ms")
     for sick in ([], ["n2"], HOSTS):
         pool.make_sick(*sick)
@@ -210,30 +175,14 @@ def prometheus(pool):
     pool.start_ephord()
     port = free_port()
     job = {"job_name": "web",
-           "http_sd_configs": [{"url": pool.url, "refresh_interval": "1s"}]}
-    pool.start("prometheus", "--config.file", pool.write("prometheus.yml", json.dumps({"scrape_configs": [job]})),
+           "http_sd_configs": [{"url": pool.url + pool.members, "refresh_interval": "1s"}]}
+    pool.spawn("prometheus", "--config.file", pool.write("prometheus.yml", json.dumps({"scrape_configs": [job]})),
                f"--web.listen-address=127.0.0.1:{port}", f"--storage.tsdb.path={pool.work}/tsdb")
     for sick in ([], ["n2"]):
         pool.make_sick(*sick)
-        wait_for("Prometheus follows", lambda: targets() == {f"{HOSTS[n]}:{pool.port}" for n in HOSTS if n not in sick})
-
-
-def main():
-    for name in sys.argv[1:] or ["share", "discovery"]:
-        with tempfile.TemporaryDirectory() as work:
-            pool = Pool(work)
-            try:
-                globals()[name](pool)
-            except (AssertionError, Late) as error:
-                traceback.print_exc()
-                print((pool.work / "log").read_text()[-4000:] if pool.processes else "")
-                return exit_status(error)
-            finally:
-                for process in pool.processes:
-                    process.terminate()
-                    process.wait()
-    return 0
+        wait_for("Prometheus follows",
+                 lambda: targets() == {f"{HOSTS[n]}:{pool.member_port}" for n in HOSTS if n not in sick})
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_cases([share, discovery], each=Pool, on_request=[haproxy, traefik, prometheus])

@@ -5,15 +5,16 @@ import os
 import pty
 import re
 import select
-import shutil
 import struct
 import subprocess
 import sys
-import tempfile
 import termios
 import urllib.request
 
-from test_walk import NODES, PATIENCE_S, Person, Stage, claim
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from harness import HANG_S, Stage, claim, run_cases  # noqa: E402
+from test_walk import NODES, Person, open_shop  # noqa: E402
 
 REPORTS = "nightly-reports-of-the-accounting-department"
 ADDRESSES = {"2001:db8:12:34::25", *(f"192.0.2.{n}" for n in (80, 81, 100, 110, 120, *range(11, 19)))}
@@ -28,7 +29,7 @@ def on_terminal(stage: Stage, line: str, until: str = "", columns: int = 80, lan
                           env=dict(os.environ, LC_ALL=language, TERM="xterm")) as process:
         os.close(theirs)
         try:
-            while not (until and until.encode() in output) and select.select([ours], [], [], PATIENCE_S)[0]:
+            while not (until and until.encode() in output) and select.select([ours], [], [], HANG_S)[0]:
                 output += os.read(ours, 65536)
         except OSError:  # it has ended
             pass
@@ -48,7 +49,7 @@ def claim_is_honest(what: str, lines: list[str], columns: int = 80) -> None:
         claim(name in (REPORTS, NODES[-1]) or "…" in name, f"{what} cuts a name to {name}:\n{text}")
 
 
-def tables_fit(stage: Stage) -> None:
+def test_tables_fit(stage: Stage) -> None:
     for command, rows in (("services", 6), ("nodes", 8), ("vips", 6), ("checks", 26)):
         for columns, language in ((80, "C.UTF-8"), (80, "C"), (72, "C.UTF-8")):
             lines = on_terminal(stage, command, columns=columns, language=language)
@@ -60,14 +61,14 @@ def tables_fit(stage: Stage) -> None:
         claim_is_honest("top", on_terminal(stage, "top", "EVENTS", columns), columns)
 
 
-def text_pages_fit(stage: Stage) -> None:
+def test_text_pages_fit(stage: Stage) -> None:
     for where in ("/", "/services", "/nodes", "/vips", "/checks", "/events", f"/services/{REPORTS}", "/?lang=de"):
-        with urllib.request.urlopen(stage.url + where, timeout=PATIENCE_S) as answer:
+        with urllib.request.urlopen(stage.url + where, timeout=HANG_S) as answer:
             lines = answer.read().decode().splitlines()
         claim_is_honest(where, lines)
 
 
-def the_journal_takes_an_object(stage: Stage) -> None:
+def test_the_journal_takes_an_object(stage: Stage) -> None:
     person = Person(stage)
     person.type("ephorctl journal web")
     person.reads("web on web2")
@@ -76,21 +77,14 @@ def the_journal_takes_an_object(stage: Stage) -> None:
     person.reads("name one object")
 
 
-def main() -> int:
-    work = tempfile.mkdtemp(prefix="ephor-narrow-")
-    stage = Stage(work)
-    try:
+def main() -> None:
+    with Stage() as stage:
+        open_shop(stage)
         stage.play(f"opinion {REPORTS}/db2/queue 1 no answer from 192.0.2.100 or 192.0.2.110 or 192.0.2.120",
                    "opinion web/web2/http 2 after 3 attempts there is no route to 192.0.2.100 from 192.0.2.110")
         Person(stage).types_until("ephorctl journal", "no route")
-        for test in (tables_fit, text_pages_fit, the_journal_takes_an_object):
-            test(stage)
-            print("ok:", test.__name__)
-    finally:
-        stage.close()
-        shutil.rmtree(work, ignore_errors=True)
-    return 0
+        run_cases(globals(), stage)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

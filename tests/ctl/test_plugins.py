@@ -9,25 +9,22 @@ import json
 import os
 import re
 import shlex
-import shutil
 import socket
 import ssl
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
-from outcome import EXIT_LATE, Late, is_late  # noqa: E402
+from harness import HANG_S, Daemon, claim, run_cases, wait_for  # noqa: E402
 
 PLUGINS = "/usr/lib/nagios/plugins"
 PACKAGES = ("monitoring-plugins-basic", "monitoring-plugins-standard")
 ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C"}
 STATES = ["ok", "warning", "critical", "unknown"]
-WAIT_S = 60
 SIDE_BY_SIDE = 8
 
 # Exit status by hand, and the command. WORK is a folder, WAY another one for each of the two runs.
@@ -149,7 +146,7 @@ def serve(port, answers, greeting=b"", tls=None):
 
     def talk(connection):
         try:
-            connection.settimeout(WAIT_S)
+            connection.settimeout(HANG_S)
             if tls is not None:
                 connection = tls.wrap_socket(connection, server_side=True)
             connection.sendall(greeting)
@@ -202,7 +199,7 @@ def write(path, text, mode=0o644):
 
 
 def start(work, *command):
-    with open(f"{work}/servers.log", "ab") as log:
+    with open(f"{work}/log", "ab") as log:
         return subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], stdin=subprocess.DEVNULL,
                                 stdout=log, stderr=log)
 
@@ -263,25 +260,13 @@ def by_hand(words):
     return done.returncode, text.strip(), " ".join(perfdata), done.stderr.decode(errors="replace")
 
 
-def ctl(work, *words):
-    done = subprocess.run(["./ephorctl", "--socket", f"{work}/ctl.sock", "--json", *words], capture_output=True,
-                          text=True, check=False)
-    if not done.stdout:
-        raise AssertionError(f"ephorctl {' '.join(words)}: {done.stderr}")
-    return json.loads(done.stdout)
-
-
-def by_ephor(work, cases):
+def by_ephor(daemon, cases):
     """What came of the checks, by name, when each has run."""
-    end = time.monotonic() + 2 * WAIT_S
-    while True:
-        seen = {check["name"]: check for check in ctl(work, "status")["checks"] if check["runs"] > 0}
-        missing = [case.name for case in cases if case.name not in seen]
-        if not missing:
-            return seen
-        if time.monotonic() > end:
-            raise Late(f"never run: {', '.join(missing)}")
-        time.sleep(0.2)
+    def seen():
+        return {check["name"]: check for check in daemon.view("status")["checks"] if check["runs"] > 0}
+    names = {case.name for case in cases}
+    wait_for(lambda: f"a run of {names - seen().keys()}", lambda: names <= seen().keys(), 2 * HANG_S, 0.2)
+    return seen()
 
 
 def read_items(perfdata):
@@ -350,31 +335,24 @@ def quote(text):
     return '"' + text.replace("\\", "\\\\").replace('"', '\\"').replace("$", "$$") + '"'
 
 
-def start_ephord(work, cases):
+def start_ephord(daemon, work, cases):
     checks = "\n".join(
-        f"{case.name} : {{ scope = \"node\"; interval = \"1d\"; fall = 1; timeout = \"{WAIT_S}s\"; command = [ "
+        f"{case.name} : {{ scope = \"node\"; interval = \"1d\"; fall = 1; timeout = \"{HANG_S}s\"; command = [ "
         + ", ".join(quote(word) for word in expand(case.command, work, "ephor")) + " ]; };" for case in cases)
-    write(f"{work}/ephor.conf", f"""
-        name = "plugins";
-        local : {{ state_dir = "{work}/state"; cluster_dir = "{work}/cluster"; socket = "{work}/ctl.sock";
-                  user = ""; operator_group = ""; }};
-        http : {{ listen = [ ]; }};
+    daemon.configure(f"""
         nodes : {{ here : {{ address = "127.0.0.1"; transport = "none";
                            checks = [ {", ".join(quote(case.name) for case in cases)} ]; }}; }};
         checks : {{ {checks} }};""")
-    return start(work, os.path.abspath("ephord"), "-c", f"{work}/ephor.conf")
+    daemon.start(["setpriv", "--pdeathsig", "KILL"])
 
 
 def wait_for_servers():
     """Until those answer that take a moment to start."""
-    end = time.monotonic() + WAIT_S
     probes = [["check_tcp", "-H", "127.0.0.1", "-p", port] for port in ("80", "22", "53")]
     probes += [["check_snmp", "-t", "2", "-H", "127.0.0.1", "-C", "public", "-o", "1.3.6.1.2.1.1.7.0"]]
     for probe in probes:
-        while subprocess.run([f"{PLUGINS}/{probe[0]}", *probe[1:]], capture_output=True, check=False).returncode != 0:
-            if time.monotonic() > end:
-                raise Late(f"{' '.join(probe)} still fails")
-            time.sleep(0.05)
+        wait_for(" ".join(probe), lambda: subprocess.run([f"{PLUGINS}/{probe[0]}", *probe[1:]], capture_output=True,
+                                                         check=False).returncode == 0)
 
 
 def installed():
@@ -391,48 +369,34 @@ def write_files(work):
         os.mkdir(f"{work}/{way}")
 
 
-def run_both(work, cases, processes):
-    """What differs, by case."""
-    processes += start_servers(work)
-    wait_for_servers()
-    processes.append(start_ephord(work, cases))
-    with concurrent.futures.ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
-        hands = list(pool.map(lambda case: by_hand(expand(case.command, work, "hand")), cases))
-    seen = by_ephor(work, cases)
-    for case, hand in zip(cases, hands):
-        found = list(compare(case, hand, seen[case.name]["observed"], seen[case.name]))
-        if case.plugin == "check_dummy":  # the other way to have a check run
-            said = ctl(work, "check", "run", case.name, "here", "--config", f"{work}/ephor.conf")
-            found += compare(case, hand, said["state"], said)
-        yield case, found
-
-
-def run(work):
-    there, failed, processes = installed(), 0, []
-    cases = [Case(n, line) for n, line in enumerate(CASES.strip().split("\n"))]
-    forgotten = there - {case.plugin for case in cases} - LEFT_OUT.keys()
-    if forgotten:
-        print(f"not ok: no case for {', '.join(sorted(forgotten))}")
-        failed += 1
-    cases = [case for case in cases if case.plugin in there and case.plugin in (sys.argv[1:] or there)]
+def run(daemon):
+    """All commands run side by side. Then each plugin is a case, which compares the results of its commands."""
+    work, there = str(daemon.work), installed()
+    known = [Case(n, line) for n, line in enumerate(CASES.strip().split("\n"))]
+    cases = [case for case in known if case.plugin in there and case.plugin in (sys.argv[1:] or there)]
     write_files(work)
-    try:
-        for case, found in run_both(work, cases, processes):
-            failed += 1 if found else 0
-            for text in found:
-                print(f"not ok {case.command}\n  {text}")
-    except AssertionError as e:
-        with open(f"{work}/servers.log", encoding="utf-8", errors="replace") as log:
-            print(f"not ok: {e}; servers say:\n{log.read()[-4000:]}")
-        if is_late(e) and not failed:
-            return EXIT_LATE
-        failed += 1
-    finally:
-        for process in reversed(processes):
-            process.terminate()
-            process.wait()
-    print(f"{len(cases)} commands of {len({case.plugin for case in cases})} plugins, {failed} failed")
-    return 1 if failed or not cases else 0
+    daemon.processes += start_servers(work)
+    wait_for_servers()
+    start_ephord(daemon, work, cases)
+    with concurrent.futures.ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
+        hands = dict(zip(cases, pool.map(lambda case: by_hand(expand(case.command, work, "hand")), cases)))
+    seen = by_ephor(daemon, cases)
+
+    def differences(case):
+        yield from compare(case, hands[case], seen[case.name]["observed"], seen[case.name])
+        if case.plugin == "check_dummy":  # the other way to have a check run
+            said = json.loads(daemon.attempt("--json", "check", "run", case.name, "here", "--config", daemon.conf).stdout)
+            yield from compare(case, hands[case], said["state"], said)
+
+    def comparison_of(plugin):
+        def comparison():
+            own = [case for case in cases if case.plugin == plugin]
+            claim(own, "it has no line in CASES")
+            found = [f"{case.command}\n  {text}" for case in own for text in differences(case)]
+            claim(not found, "\n".join(found))
+        comparison.__name__ = plugin
+        return comparison
+    run_cases([comparison_of(plugin) for plugin in sorted(there - LEFT_OUT.keys())])
 
 
 def main():
@@ -446,11 +410,8 @@ def main():
         os.execvp("unshare", ["unshare", "--net", sys.executable, *sys.argv])
     os.environ["PATH"] += ":/usr/sbin:/sbin"
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    work = tempfile.mkdtemp(prefix="ephor-plugins-")
-    try:
-        return run(work)
-    finally:
-        shutil.rmtree(work)
+    with Daemon() as daemon:
+        run(daemon)
 
 
 if __name__ == "__main__":

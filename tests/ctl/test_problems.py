@@ -2,36 +2,28 @@
 """Problems name their cause, are grouped by it, and are acknowledged together: a real ephord with 50
 nodes behind two switches, an SMTP server, the page and ephorctl. Run from the build directory."""
 import base64
+import contextlib
 import email
 import email.policy
 import html
 import json
 import os
 import re
-import socket
 import socketserver
-import subprocess
 import sys
-import tempfile
 import threading
-import time
 import urllib.error
 import urllib.parse
 import urllib.request
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from outcome import exit_status, in_time  # noqa: E402
-from ports import free_port  # noqa: E402
+from harness import HANG_S, Daemon, claim, request, run_cases, wait_for  # noqa: E402
 
-NODES, SERVICES, WAIT_S = 50, 200, 30
+NODES, SERVICES = 50, 200
 FULL = "/ is 99% full, 212 MiB free"
 SILENT = "PING CRITICAL - Packet loss = 100%"
-CONFIG = """name = "shop";
-local : { state_dir = "%(dir)s/state"; socket = "%(dir)s/sock"; user = ""; operator_group = ""; checkers = 1;
-          canaries = [ ]; };
-http : { listen = [ "127.0.0.1:%(port)d" ]; %(tokens)s };
-checks : {
+CONFIG = """checks : {
   ping : { type = "passive"; scope = "node"; fresh = "1h"; };
   disk : { type = "passive"; scope = "node"; fresh = "1h"; failover = false; };
   memory : { type = "passive"; scope = "node"; fresh = "1h"; failover = false; };
@@ -46,19 +38,6 @@ services : {
 receivers : { ops : { type = "email"; server = "smtp://127.0.0.1:%(smtp)d"; to = [ "ops@example.org" ];
                       after = "0s"; group_wait = "100ms"; }; };
 """
-
-
-def claim(is_true, text):
-    if not is_true:
-        raise AssertionError(text)
-
-
-def wait_for(what, condition):
-    deadline = time.monotonic() + WAIT_S
-    while not (found := condition()):
-        in_time(time.monotonic() < deadline, f"waited in vain for: {what}")
-        time.sleep(0.02)
-    return found
 
 
 class Smtp(socketserver.StreamRequestHandler):
@@ -76,26 +55,18 @@ def node_of(service):
     return f"n{service % NODES + 1}"
 
 
-class Shop:
+class Shop(Daemon):
     """Odd nodes are behind sw1, even ones behind sw2. Service s0 is the database that s1 needs."""
 
-    def __init__(self, folder):
-        self.dir = folder
+    def __init__(self):
+        super().__init__()
         self.smtp = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Smtp)
         self.smtp.daemon_threads = True
         self.smtp.mails = []
         threading.Thread(target=self.smtp.serve_forever, daemon=True).start()
-        self.port = free_port()
-        self.configure("")
         self.token = ""
-        with open(f"{folder}/log", "w", encoding="utf-8") as log:
-            self.daemon = subprocess.Popen(["./ephord", "-c", f"{folder}/ephor.conf"], stdout=log, stderr=log)
 
-    def write(self, name, text):
-        with open(f"{self.dir}/{name}", "w", encoding="utf-8") as file:
-            file.write(text)
-
-    def configure(self, tokens):
+    def write_policy(self, tokens):
         nodes = [f'sw{i} : {{ address = "127.0.2.{i}"; transport = "none"; checks = [ "ping" ]; }};' for i in (1, 2)]
         nodes += [f'n{i} : {{ address = "127.0.1.{i}"; transport = "none"; parents = [ "sw{2 - i % 2}" ]; '
                   f'checks = [ "ping", "disk", "memory" ]; labels : {{ rack = "r{i // 10}"; }}; }};'
@@ -103,33 +74,23 @@ class Shop:
         services = [f's{i} : {{ mode = "observe"; members = ( {{ node = "{node_of(i)}"; }} ); checks = [ "c{i}" ]; '
                     + ('inhibited_by = [ "s0" ]; ' if i == 1 else "") + "};" for i in range(SERVICES)]
         checks = [f'c{i} : {{ type = "passive"; fresh = "1h"; }};' for i in range(SERVICES)]
-        self.write("ephor.conf", CONFIG % {
-            "dir": self.dir, "port": self.port, "smtp": self.smtp.server_address[1], "tokens": tokens,
+        self.configure(name="shop", local="checkers = 1;", http=tokens, text=CONFIG % {
+            "smtp": self.smtp.server_address[1],
             "nodes": "\n".join(nodes), "services": "\n".join(services), "checks": "\n".join(checks)})
-
-    def ctl(self, *words, code=0):
-        done = subprocess.run(["./ephorctl", "-s", f"{self.dir}/sock", *words], capture_output=True, text=True,
-                              check=False, env={**os.environ, "LC_ALL": "C.UTF-8"})
-        claim(code is None or done.returncode == code, f"{words}: {done.returncode}: {done.stdout}{done.stderr}")
-        return done.stdout + done.stderr
 
     def report(self, results):
         body = "".join("\t".join(map(str, result)) + "\n" for result in results).encode()
-        with socket.socket(socket.AF_UNIX) as link:
-            link.connect(f"{self.dir}/sock")
-            link.sendall(b"POST /api/v1/passive HTTP/1.0\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s"
-                         % (len(body), body))
-            answer = link.makefile("rb").read()
-        claim(b" 20" in answer.split(b"\r\n")[0], answer)
+        answer = request(self.socket, "/api/v1/passive", body)
+        claim(answer.status in range(200, 210), answer)
 
     def page(self, path, form=None):
-        request = urllib.request.Request(f"http://127.0.0.1:{self.port}{path}", headers={"Accept": "text/html"})
+        query = urllib.request.Request(f"http://127.0.0.1:{self.port}{path}", headers={"Accept": "text/html"})
         if form is not None:
-            request.data = urllib.parse.urlencode(form).encode()
-            request.add_header("Origin", f"http://127.0.0.1:{self.port}")
-            request.add_header("Authorization", "Basic " + base64.b64encode(b"x:" + self.token.encode()).decode())
+            query.data = urllib.parse.urlencode(form).encode()
+            query.add_header("Origin", f"http://127.0.0.1:{self.port}")
+            query.add_header("Authorization", "Basic " + base64.b64encode(b"x:" + self.token.encode()).decode())
         try:
-            with urllib.request.urlopen(request, timeout=WAIT_S) as answer:
+            with urllib.request.urlopen(query, timeout=HANG_S) as answer:
                 return answer.read().decode()
         except urllib.error.HTTPError as error:
             return f"{error.code} {error.read().decode()}"
@@ -138,10 +99,8 @@ class Shop:
         return json.loads(self.page("/api/v1/status?rows=1"))
 
     def headline(self, pattern):
-        try:
-            return wait_for(pattern, lambda: re.match(pattern, (s := self.status())["headline"]) and s)
-        except AssertionError as error:
-            raise type(error)(f"{error}\n{self.ctl('status')}") from None
+        return wait_for(lambda: f"{pattern}\n{self.ctl('status')}",
+                        lambda: re.match(pattern, (s := self.status())["headline"]) and s)
 
     def mail(self, text):
         """The first one that contains this text; it and all earlier ones count as read."""
@@ -159,7 +118,7 @@ class Shop:
         self.headline("All services are up")
 
 
-def a_full_disk_is_named_in_the_first_line(shop):
+def test_a_full_disk_is_named_in_the_first_line(shop):
     shop.report([("n37", "disk", 2, FULL)])
     status = shop.headline("1 new problem")
     mail = shop.mail(FULL)
@@ -173,7 +132,7 @@ def a_full_disk_is_named_in_the_first_line(shop):
     claim(re.search(r"212 MiB free, since [-\d :]+", screen), screen)
 
 
-def a_second_check_is_reported_even_after_an_acknowledgement(shop):
+def test_a_second_check_is_reported_even_after_an_acknowledgement(shop):
     shop.report([("n5", "disk", 1, "WARNING: / is 85% full")])
     shop.mail("n5: disk: / is 85% full")
     shop.ctl("ack", "n5")
@@ -192,7 +151,7 @@ def a_second_check_is_reported_even_after_an_acknowledgement(shop):
     shop.mail("node/n5/memory is ok again")
 
 
-def a_switch_is_one_row_and_is_acknowledged_once(shop):
+def test_a_switch_is_one_row_and_is_acknowledged_once(shop):
     shop.report([("sw1", "ping", 2, SILENT)] + [(f"n{i}", "ping", 2, SILENT) for i in range(1, NODES + 1, 2)])
     wait_for("25 nodes and 100 services", lambda: shop.status()["problems"][:1] and
              shop.status()["problems"][0]["consequences"] >= 125)
@@ -213,7 +172,7 @@ def a_switch_is_one_row_and_is_acknowledged_once(shop):
     claim(all(p["cause"] == "sw1" and p["recovering"] for p in status["problems"][1:]), status["problems"])
 
 
-def the_wall_shows_each_cause_among_hundreds_of_consequences(shop):
+def test_the_wall_shows_each_cause_among_hundreds_of_consequences(shop):
     shop.report([(name, "ping", 2, SILENT) for name in ["sw1", "sw2"] + [f"n{i}" for i in range(1, NODES)]] +
                 [("n50", "disk", 1, "/ is 90% full")])
     wait_for("51 nodes, their services and a disk", lambda: shop.status()["summary"]["problems"] >= 248)
@@ -222,7 +181,7 @@ def the_wall_shows_each_cause_among_hundreds_of_consequences(shop):
     claim(set(names) - {"shop"} == {"sw1", "sw2", "n50"}, names)
 
 
-def a_certificate_that_becomes_critical_elsewhere_is_new(shop):
+def test_a_certificate_that_becomes_critical_elsewhere_is_new(shop):
     text = "the certificate expires in 5 days, on 2031-01-01T10:00:00Z"
     shop.report([(node, "disk", 1, text) for node in ("n1", "n2")])
     wait_for("both", lambda: shop.status()["summary"]["problems"] == 2)
@@ -232,7 +191,7 @@ def a_certificate_that_becomes_critical_elsewhere_is_new(shop):
     shop.headline("1 new problem")
 
 
-def a_database_and_a_certificate_are_one_row_each(shop):
+def test_a_database_and_a_certificate_are_one_row_each(shop):
     ends = "but the certificate expires in 5 days, on 2031-01-0%dT10:00:00Z"
     shop.report([(node_of(i), f"c{i}", 2, "refused") for i in (0, 1)] +
                 [(node_of(i), f"c{i}", 1, f"HTTP 200 in {i} ms, " + ends % (1 if i < 13 else 2))
@@ -242,7 +201,7 @@ def a_database_and_a_certificate_are_one_row_each(shop):
     claim(causes == {"s0": None, "s1": "s0", "s10": None, "s11": "s10", "s12": "s10", "s13": None}, causes)
 
 
-def two_hundred_problems_fit_on_a_screen(shop):
+def test_two_hundred_problems_fit_on_a_screen(shop):
     shop.report([(node_of(i), f"c{i}", 2, ("refused", "timed out", "HTTP/1.1 503", "unknown host")[i % 4] + " x" * 50)
                  for i in range(SERVICES)])
     wait_for("200 problems", lambda: shop.status()["summary"]["problems"] >= SERVICES)
@@ -250,37 +209,37 @@ def two_hundred_problems_fit_on_a_screen(shop):
         screen = shop.ctl("status")
         claim(sum(max(1, -(-len(line) // 80)) for line in screen.splitlines()) < 24, screen)
         claim("services: 200 critical" in screen, screen)
-        shop.ctl("ack", "--all", code=None)
+        shop.ctl("ack", "--all", status=None)
     shop.headline("Nothing new")
     claim("more than half failed" in shop.page("/"), "there is no summary, which has no acknowledgement to end")
     shop.ctl("ack", "--all", "--off")
     claim(shop.status()["silences"] == [], shop.status()["silences"])
 
 
-def problems_are_acknowledged_by_name_filter_and_label(shop):
+def test_problems_are_acknowledged_by_name_filter_and_label(shop):
     shop.report([(f"n{i}", "disk", 1 if i < 40 else 2, "/ is 90% full") for i in range(10, 42)])
     shop.headline("32 new problems")
     for words, left in ((["n10", "n11"], 30), (["--label", "rack=r2"], 20), (["--node", "n3*", "--node", "n12"], 9),
                         (["--state", "critical"], 7)):
         shop.ctl("ack", *words)
         shop.headline(f"{left} new problems, {32 - left} acknowledged")
-    claim("no new problem matches" in shop.ctl("ack", "--label", "rack=r9", code=4), "an unknown label")
-    claim("is not a selector" in shop.ctl("ack", "--label", "a=", code=None), "a broken selector")
-    claim("filter is empty" in shop.ctl("ack", "--label", "", code=None), "an empty variable")
+    claim("no new problem matches" in shop.ctl("ack", "--label", "rack=r9", status=4), "an unknown label")
+    claim("is not a selector" in shop.ctl("ack", "--label", "a=", status=None), "a broken selector")
+    claim("filter is empty" in shop.ctl("ack", "--label", "", status=None), "an empty variable")
     claim("1 of 2 acknowledged; n1 is ok" in shop.ctl("ack", "n1", "n13"), "one that is ok")
     shop.ctl("ack", "--label", "rack=r2", "--off")
     shop.headline("16 new problems")
 
 
-def forms_are_offered_only_with_tokens(shop):
+def test_forms_are_offered_only_with_tokens(shop):
     shop.report([(f"n{i}", "disk", 1, "/ is 90% full") for i in range(8, 13)])
     shop.headline("5 new problems")
     for path in ("/silence/n8", "/acknowledge"):
         claim('method="post"' not in shop.page(path) and "ephorctl ack" in shop.page(path), shop.page(path))
-    made = shop.ctl("token", "new", "me", "--role", "operate", "--out", f"{shop.dir}/tokens")
+    made = shop.ctl("token", "new", "me", "--role", "operate", "--out", f"{shop.work}/tokens")
     shop.token = max(made.split(), key=lambda word: len(word) * ("/" not in word))
-    shop.configure(f'tokens_file = "{shop.dir}/tokens";')
-    shop.daemon.send_signal(1)
+    shop.write_policy(f'tokens_file = "{shop.work}/tokens";')
+    shop.reload()
     page = wait_for("a form", lambda: 'method="post"' in (p := shop.page("/acknowledge?label=rack%3Dr1")) and p)
     form = dict(re.findall(r'type="hidden" name="(\w+)" value="([^"]*)"', page))
     boxes = re.findall(r'type="checkbox" form="bulk" name="(\w+)" value="([^"]*)"', page)
@@ -294,36 +253,18 @@ def forms_are_offered_only_with_tokens(shop):
     claim({s["object"] for s in shop.status()["silences"]} == {"n10", "n11", "n12"}, shop.status()["silences"])
 
 
-TESTS = [a_full_disk_is_named_in_the_first_line, a_second_check_is_reported_even_after_an_acknowledgement,
-         a_switch_is_one_row_and_is_acknowledged_once,
-         the_wall_shows_each_cause_among_hundreds_of_consequences,
-         a_certificate_that_becomes_critical_elsewhere_is_new,
-         a_database_and_a_certificate_are_one_row_each, two_hundred_problems_fit_on_a_screen,
-         problems_are_acknowledged_by_name_filter_and_label, forms_are_offered_only_with_tokens]
+@contextlib.contextmanager
+def repaired(shop):
+    shop.repair()
+    yield shop
 
 
-def main(tests):
-    errors = []
-    with tempfile.TemporaryDirectory() as folder:
-        shop = Shop(folder)
-        try:
-            wait_for("the daemon", lambda: "s0" in shop.ctl("services", code=None) or shop.daemon.poll())
-            claim(shop.daemon.poll() is None, subprocess.getoutput(f"cat {folder}/log"))
-            for test in tests:
-                shop.repair()
-                try:
-                    test(shop)
-                    print(f"ok: {test.__name__}")
-                except AssertionError as error:
-                    errors.append(error)
-                    print(f"FAILED: {test.__name__}: {str(error)[:3000]}")
-        finally:
-            shop.daemon.terminate()
-            shop.daemon.wait()
-            if errors or sys.exc_info()[0]:
-                print(subprocess.getoutput(f"cat {folder}/log"))
-    return exit_status(*errors)
+def main(cases):
+    with Shop() as shop:
+        shop.write_policy("")
+        shop.start()
+        run_cases(cases, shop, each=repaired)
 
 
 if __name__ == "__main__":
-    sys.exit(main(TESTS))
+    main(globals())

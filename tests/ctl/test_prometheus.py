@@ -7,9 +7,7 @@ import json
 import os
 import subprocess
 import sys
-import tempfile
 import threading
-import time
 import urllib.error
 import urllib.parse
 import urllib.request
@@ -17,10 +15,8 @@ import urllib.request
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
-from outcome import Late  # noqa: E402
-from ports import free_port  # noqa: E402
+from harness import HANG_S, Stage, claim, free_port, run_cases, wait_for  # noqa: E402
 
-WAIT_S = 60
 GATEWAY, TEXT, REMOTE_WRITE = range(3)
 CONFIG = """
 global: {scrape_interval: 200ms, scrape_timeout: 200ms}
@@ -30,56 +26,19 @@ scrape_configs:
 """
 
 
-def claim(is_true, text):
-    if not is_true:
-        raise AssertionError(text)
-
-
-def wait_for(what, test):
-    """What test returns, once that is something."""
-    end = time.monotonic() + WAIT_S
-    while time.monotonic() < end:
-        found = test()
-        if found:
-            return found
-        time.sleep(0.05)
-    raise Late(f"not within {WAIT_S} s: {what}")
-
-
 def get(url, **headers):
     request = urllib.request.Request(url, headers=headers)
-    with urllib.request.urlopen(request, timeout=10) as answer:
+    with urllib.request.urlopen(request, timeout=HANG_S) as answer:
         return answer.headers, answer.read()
 
 
-class Stage:
-    def __init__(self, folder):
-        self.socket = os.path.join(folder, "ctl.sock")
-        self.process = subprocess.Popen(["./stage", self.socket], text=True, bufsize=1,
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        self.port = int(self.process.stdout.readline().split()[0])
-
-    def play(self, *commands):
-        for command in commands:
-            self.process.stdin.write(command + "\n")
-            claim(self.process.stdout.readline() == "done\n", command)
-
-    def end(self):
-        self.process.stdin.close()
-        claim(self.process.wait(WAIT_S) == 0, "the status process did not end well")
-
-
 class Prometheus:
-    def __init__(self, folder, stage):
-        config = os.path.join(folder, "prometheus.yml")
-        with open(config, "w", encoding="utf-8") as file:
-            file.write(CONFIG % stage.port)
+    def __init__(self, stage):
         self.url = f"http://127.0.0.1:{free_port()}"
-        self.process = subprocess.Popen(
-            ["prometheus", "--config.file", config, "--web.enable-remote-write-receiver",
-             "--storage.tsdb.path", os.path.join(folder, "data"), "--log.level=error",
-             "--scrape.discovery-reload-interval=100ms",
-             "--web.listen-address", self.url.removeprefix("http://")])
+        stage.spawn("prometheus", "--config.file", stage.write("prometheus.yml", CONFIG % stage.port),
+                    "--web.enable-remote-write-receiver", "--storage.tsdb.path", stage.path("data"),
+                    "--log.level=error", "--scrape.discovery-reload-interval=100ms",
+                    "--web.listen-address", self.url.removeprefix("http://"))
 
     def ask(self, query):
         """Labels and values; nothing while it cannot answer."""
@@ -145,16 +104,17 @@ def check_discovery(stage):
         claim(len(json.load(file)) == len(targets), "file_sd says something else")
 
 
-def check_prometheus(stage, prometheus):
+def check_prometheus(stage):
     """Scraped and received: the same, but for the labels of the target."""
+    prometheus = stage.prometheus
     state = 'ephor_service_state_code{service="web",job="%s"} == 0'
     (labels, _), *_ = wait_for("scraped", lambda: prometheus.ask(state % "ephor"))
     claim(labels["instance"] == "ctl1" and labels["cluster"], str(labels))
     (labels, _), *_ = wait_for("received", lambda: prometheus.ask(state % "stage"))
     claim(labels["instance"] == "ctl1", str(labels))
     count = 'count by (__name__) ({job="%s",__name__=~"ephor_(check|member|vip|perfdata)_.*"})'
-    claim(sorted(prometheus.ask(count % "ephor"), key=str) ==
-          sorted(prometheus.ask(count % "stage"), key=str), "not the same series")
+    wait_for("the same series", lambda: [] != sorted(prometheus.ask(count % "ephor"), key=str) ==
+             sorted(prometheus.ask(count % "stage"), key=str))
     ended = 'ephor_diagnosis{job="stage",object="web"}'
     stage.play("work off", "opinion web/n1/http 2 gone")
     wait_for("a series that begins", lambda: prometheus.ask(ended))
@@ -162,7 +122,7 @@ def check_prometheus(stage, prometheus):
     wait_for("a series that ends at once", lambda: not prometheus.ask(ended))
 
 
-def check_receiver():
+def check_receiver(_):
     wait_for("tried until it is taken", lambda: len(Receiver.seen) > 4)
     bodies = Receiver.seen
     claim(bodies[0] == bodies[1] == bodies[2], "what may help was not tried again")
@@ -170,24 +130,25 @@ def check_receiver():
     claim(b'\nephor_service_state_code{service="web"} ' in Receiver.texts[-1], "no text came")
 
 
-def check_gateway(url):
+def check_gateway(stage):
     def pushed():
         try:
-            return get(url + "/metrics")[1]
+            return get(stage.gateway + "/metrics")[1]
         except (urllib.error.URLError, ConnectionError):
             return b""
     wait_for("pushed", lambda: b'ephor_service_state_code{cluster="stage",instance="ctl1"' in pushed())
-    return pushed
+    state = 'ephor_service_state_code{job="stage"}'
+    wait_for("series that were received", lambda: stage.prometheus.ask(state))
+    stage.stop()
+    wait_for("received series that end with their controller", lambda: not stage.prometheus.ask(state))
+    wait_for("the Pushgateway forgets", lambda: b"ephor_service" not in pushed())
 
 
-def run(folder, started):
-    stage = Stage(folder)
-    started.append(stage.process)
-    prometheus = Prometheus(folder, stage)
-    started.append(prometheus.process)
-    gateway = f"http://127.0.0.1:{free_port()}"
-    started.append(subprocess.Popen(["prometheus-pushgateway", "--log.level=error",
-                                     "--web.listen-address", gateway.removeprefix("http://")]))
+def run(stage):
+    stage.start()
+    prometheus = stage.prometheus = Prometheus(stage)
+    gateway = stage.gateway = f"http://127.0.0.1:{free_port()}"
+    stage.spawn("prometheus-pushgateway", "--log.level=error", "--web.listen-address", gateway.removeprefix("http://"))
     receiver = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver)
     threading.Thread(target=receiver.serve_forever, daemon=True).start()
     stage.play("work on", *[f"reach {node} 1 " for node in ("n1", "n2", "n3")],
@@ -199,31 +160,11 @@ def run(folder, started):
                f"push moody {REMOTE_WRITE} http://127.0.0.1:{receiver.server_port}/",
                f"push text {TEXT} http://127.0.0.1:{receiver.server_port}/text",
                f"push gateway {GATEWAY} {gateway}")
-    check_pages(stage)
-    check_discovery(stage)
-    check_prometheus(stage, prometheus)
-    check_receiver()
-    pushed = check_gateway(gateway)
-    state = 'ephor_service_state_code{job="stage"}'
-    wait_for("series that were received", lambda: prometheus.ask(state))
-    stage.end()
-    wait_for("received series that end with their controller", lambda: not prometheus.ask(state))
-    claim(b"ephor_service" not in pushed(), "the Pushgateway was not told to forget")
-
-
-def main():
-    needs.require("prometheus", "prometheus-pushgateway", "promtool")
-    started = []
-    with tempfile.TemporaryDirectory() as folder:
-        try:
-            run(folder, started)
-        finally:
-            for process in started:
-                process.kill()
-                process.wait()
-    print("metrics are scraped, received and pushed")
-    return 0
+    stage.catch_up()
+    run_cases([check_pages, check_discovery, check_prometheus, check_receiver, check_gateway], stage)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    needs.require("prometheus", "prometheus-pushgateway", "promtool")
+    with Stage() as shared:
+        run(shared)

@@ -1,41 +1,23 @@
 #!/usr/bin/env python3
 """The public page, its export and the availability report, with one real ephord. All internal names
 contain "secret", which must appear nowhere on the public listener. Run from the build directory."""
-import http.client
 import json
 import os
 import re
 import subprocess
 import sys
-import tempfile
-import time
 import xml.etree.ElementTree
-from typing import Any, Callable
+from typing import Any
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from outcome import in_time  # noqa: E402
-from ports import free_port  # noqa: E402
+from harness import TOP, Daemon, free_port, request, run_cases, wait_for  # noqa: E402
 from route_list import list_routes  # noqa: E402
 
-SOURCE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 ATOM = "{http://www.w3.org/2005/Atom}"
 FILES = ["app.js", "feed.atom", "index.html", "status.json", "style.css"]
 INTERNAL = re.compile(r"secret|127\.0\.0\.|ephor|\broot\b(?!\s*\{)", re.I)
 HOSTILE = "<script>alert(1)</script> & \"quotes\" ]]> \uffff"
-
-
-def wait_for(what: str, is_so: Callable[[], bool]) -> None:
-    end = time.monotonic() + 30
-    while not is_so():
-        in_time(time.monotonic() < end, f"not within 30 s: {what}")
-        time.sleep(0.05)
-
-
-def write(path: str, text: str) -> None:
-    with open(path + ".new", "w", encoding="utf-8") as f:
-        f.write(text)
-    os.rename(path + ".new", path)
 
 
 def read(path: str) -> str:
@@ -43,36 +25,16 @@ def read(path: str) -> str:
         return f.read()
 
 
-def request(port: int, path: str, method: str = "GET", body: str | None = None,
-            headers: dict[str, str] | None = None) -> tuple[int, str, str]:
-    """Status, headers, text; 0 if nothing listens."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=30)
-    try:
-        connection.request(method, path, body, headers or {})
-        answer = connection.getresponse()
-        return answer.status, str(answer.headers), answer.read().decode()
-    except ConnectionError:
-        return 0, "", ""
-    finally:
-        connection.close()
-
-
-class Daemon:
-    def __init__(self, work: str) -> None:
-        self.work = work
-        self.internal, self.public = free_port(), free_port()
+class Shop(Daemon):
+    def __init__(self) -> None:
+        super().__init__()
+        self.public = free_port()
         for service in ("secret-web", "secret-mail", "secret-hidden"):
             self.set_check(service, 0)
-        self.configure()
-        self.start()
 
-    def configure(self, language: str = "en") -> None:
+    def write_policy(self, language: str = "en") -> None:
         member = 'members = ( { node = "secret-node"; } ); checks = [ "secret-check" ];'
-        write(f"{self.work}/ephor.conf", f"""
-            name = "secret-cluster";
-            local : {{ state_dir = "{self.work}/state"; cluster_dir = "{self.work}/cluster"; user = "";
-                      socket = "{self.work}/ctl.sock"; operator_group = ""; canaries = []; }};
-            http : {{ listen = [ "127.0.0.1:{self.internal}" ]; public_listen = [ "127.0.0.1:{self.public}" ]; }};
+        self.configure(name="secret-cluster", http=f'public_listen = [ "127.0.0.1:{self.public}" ];', text=f"""
             public : {{ title = "Shop <&> status"; url = "https://status.example.org/shop"; language = "{language}";
                        services = ( {{ service = "secret-web"; name = "Online <b>shop</b>"; }},
                                     {{ service = "secret-mail"; name = "E-mail"; }} ); }};
@@ -84,20 +46,7 @@ class Daemon:
                          secret-mail : {{ {member} }}; secret-hidden : {{ {member} }}; }};""")
 
     def set_check(self, service: str, status: int) -> None:
-        write(f"{self.work}/{service}", f"echo secret output; exit {status}\n")
-
-    def start(self) -> None:
-        with open(f"{self.work}/log", "a", encoding="utf-8") as log:
-            self.process = subprocess.Popen([os.path.abspath("ephord"), "-c", f"{self.work}/ephor.conf"], stderr=log)
-
-    def stop(self) -> None:
-        self.process.terminate()
-        assert self.process.wait(30) == 0
-
-    def ctl(self, *words: str, status: int = 0) -> str:
-        done = subprocess.run(["./ephorctl", "-s", f"{self.work}/ctl.sock", *words], capture_output=True, text=True)
-        assert done.returncode == status, f"{words}: {done}"
-        return done.stdout + done.stderr
+        self.write(service, f"echo secret output; exit {status}\n")
 
     def status(self) -> Any:
         code, _, text = request(self.public, "/status.json")
@@ -107,19 +56,19 @@ class Daemon:
         wait_for(f"the states {states}", lambda: tuple(s["state"] for s in self.status()["services"]) == states)
 
 
-def figures_are_those_of_ephorctl(d: Daemon) -> None:
-    wait_for("a history", lambda: "secret-web" in request(d.internal, "/api/v1/availability")[2])
+def test_figures_are_those_of_ephorctl(d: Shop) -> None:
+    wait_for("a history", lambda: "secret-web" in d.request("/api/v1/availability")[2])
     d.stop()
-    subprocess.run([sys.executable, f"{SOURCE}/tests/browser/made_up_history.py", f"{d.work}/state/history/archive.db",
+    subprocess.run([sys.executable, f"{TOP}/tests/browser/made_up_history.py", f"{d.work}/state/history/archive.db",
                     "secret-web"], check=True)
     d.start()
     d.wait_for_states("operational", "operational")
-    report = json.loads(request(d.internal, "/availability/secret-web.json?period=90d")[2])
+    report = json.loads(d.request("/availability/secret-web.json?period=90d")[2])
     assert [o["down"] for o in report["outages"]] == ["1m", "7m", "1h 35m", "3m"], report
     assert [report["period"][key] for key in ("target", "result", "planned")] == ["99.95%", "missed", "30m"], report
     assert len(report["months"]) >= 4
     for month in report["months"][1:]:  # the current one changes between two requests
-        rows = json.loads(request(d.internal, f"/availability.json?period={month['month']}")[2])["services"]
+        rows = json.loads(d.request(f"/availability.json?period={month['month']}")[2])["services"]
         lines = d.ctl("availability", "--period", month["month"]).splitlines()[1:]
         printed = {cells[0]: re.sub(r"\s+", " ", cells[2]) for cells in (line.split(None, 2) for line in lines)}
         shown = {row["name"]: row for row in rows}
@@ -128,11 +77,11 @@ def figures_are_those_of_ephorctl(d: Daemon) -> None:
             figures = " ".join(str(row[k]) for k in ("uptime", "outages", "longest", "down", "planned", "not_known"))
             assert figures == printed[name], (month["month"], figures, printed[name])
         assert shown["secret-mail"]["target"] == "99%"
-    assert request(d.internal, "/availability?period=never")[0] == 400
-    assert request(d.internal, "/availability/none")[0] == 404
+    assert d.request("/availability?period=never")[0] == 400
+    assert d.request("/availability/none")[0] == 404
 
 
-def announcements_appear(d: Daemon) -> None:
+def test_announcements_appear(d: Shop) -> None:
     assert "incident 1 (investigating)" in d.ctl("public", "incident", HOSTILE, HOSTILE, "--service", "secret-mail")
     d.wait_for_states("operational", "disrupted")
     d.ctl("public", "update", "1", "Found it: https://example.org/why.", "--state", "identified")
@@ -153,36 +102,37 @@ def announcements_appear(d: Daemon) -> None:
     assert "by root via ephorctl" in d.ctl("journal") or os.getuid() != 0
 
 
-def mistakes_are_refused(d: Daemon) -> None:
+def test_mistakes_are_refused(d: Shop) -> None:
     assert "not a service in public.services" in d.ctl("public", "incident", "a", "b", "--service", "secret-hidden",
                                                        status=4)
     assert "no announcement 9" in d.ctl("public", "resolve", "9", "b", status=4)
     assert "needs an end" in d.ctl("public", "maintenance", "a", "b", status=2)
     assert "has no schedule" in d.ctl("public", "update", "1", "b", "--for", "1h", status=4)
-    assert request(d.internal, "/api/v1/announce", "POST", '{"title": "a", "text": "b"}')[0] in (401, 403)
+    assert d.request("/api/v1/announce", '{"title": "a", "text": "b"}')[0] in (401, 403)
     assert len(d.status()["announcements"]) == 3
 
 
-def nothing_leaks(d: Daemon) -> None:
+def test_nothing_leaks(d: Shop) -> None:
     routes = [path for _, path, _ in list_routes()]
     assert "/api/v1/status" in routes
     answers = []
     for path in ["/", "/?format=json&view=wall&lang=de", *(f"/{name}" for name in FILES)]:
-        answers.append(request(d.public, path, headers={"Accept": "application/json", "Host": "other.example"}))
+        answers.append(request(d.public, path, Accept="application/json", Host="other.example"))
         assert answers[-1][0] == 200, (path, answers[-1])
     for path in [*routes, "/services/secret-web", "/../services", "/%2e%2e/metrics", "/.json", "/" + "x" * 600]:
         if path[1:] in ("", *FILES):
             continue
         for method in ("GET", "POST"):
-            answers.append(request(d.public, path, method, headers={"Accept": "text/html"}))
+            answers.append(request(d.public, path, method=method, Accept="text/html"))
             assert answers[-1][0] in (400, 404, 405, 414), (path, answers[-1])
-    answers.append(request(d.public, "/", "POST", "x" * 5000))
+    answers.append(request(d.public, "/", "x" * 5000))
     for answer in answers:
-        assert not INTERNAL.search(answer[1] + answer[2]), (INTERNAL.findall(answer[1] + answer[2]), answer)
-    assert INTERNAL.search(request(d.internal, "/")[2])
+        leaks = INTERNAL.findall(f"{answer.headers}{answer.text}")
+        assert not leaks, (leaks, answer)
+    assert INTERNAL.search(d.request("/")[2])
 
 
-def export_is_complete(d: Daemon) -> None:
+def test_export_is_complete(d: Shop) -> None:
     out = f"{d.work}/site"
     d.ctl("public", "export", out)
     with open(f"{out}/index.html", encoding="utf-8") as reader:
@@ -199,14 +149,14 @@ def export_is_complete(d: Daemon) -> None:
     assert not any(INTERNAL.search(read(f"{out}/{name}")) for name in FILES)
 
 
-def a_restart_keeps_everything(d: Daemon) -> None:
+def test_a_restart_keeps_everything(d: Shop) -> None:
     before = d.status()["announcements"]
     shown = d.ctl("config", "show")
     assert 'availability_target = "99.95%"' in shown and 'name = "E-mail"' in shown, shown
     d.stop()
     d.ctl("public", "export", f"{d.work}/site", status=3)
     assert "Fixed." in read(f"{d.work}/site/index.html")
-    d.configure("de")
+    d.write_policy("de")
     d.start()
     wait_for("German", lambda: "Tage mit Ausfallzeit" in request(d.public, "/")[2])
     status = d.status()
@@ -216,22 +166,9 @@ def a_restart_keeps_everything(d: Daemon) -> None:
     assert (days[-22], days[-55]) == (1, None), days
 
 
-def main() -> None:
-    with tempfile.TemporaryDirectory(prefix="ephor-public-") as work:
-        os.chmod(work, 0o755)
-        d = Daemon(work)
-        try:
-            d.wait_for_states("operational", "operational")
-            for test in (figures_are_those_of_ephorctl, announcements_appear, mistakes_are_refused, nothing_leaks,
-                         export_is_complete, a_restart_keeps_everything):
-                test(d)
-                print("ok:", test.__name__)
-        except BaseException:
-            print(read(f"{work}/log"))
-            raise
-        finally:
-            d.stop()
-
-
 if __name__ == "__main__":
-    main()
+    with Shop() as shop:
+        shop.write_policy()
+        shop.start()
+        shop.wait_for_states("operational", "operational")
+        run_cases(globals(), shop)

@@ -2,21 +2,23 @@
 """The status page as different readers use it: search, language, time zone, old reports. Run from the build
 directory."""
 import json
+import os
 import re
-import shutil
 import sys
-import tempfile
 import time
 import urllib.parse
 import urllib.request
 from typing import Any
 
-from test_walk import PATIENCE_S, Person, Reader, Stage, claim
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from harness import HANG_S, Stage, claim, run_cases  # noqa: E402
+from test_walk import Person, Reader, open_shop  # noqa: E402
 
 
 def get(stage: Stage, where: str, **headers: str) -> tuple[str, Any]:
     request = urllib.request.Request(stage.url + where, None, {k.replace("_", "-"): v for k, v in headers.items()})
-    with urllib.request.urlopen(request, timeout=PATIENCE_S) as answer:
+    with urllib.request.urlopen(request, timeout=HANG_S) as answer:
         return answer.read().decode(), answer.headers
 
 
@@ -31,7 +33,7 @@ def found(stage: Stage, words: str) -> dict[str, list[str]]:
             for key, rows in answer.items() if isinstance(rows, list)}
 
 
-def search_finds_any_part(stage: Stage) -> None:
+def test_search_finds_any_part(stage: Stage) -> None:
     reports = "nightly-reports-of-the-accounting-department"
     for words, expected in (
             ("ACCOUNT", {"services": [reports], "checks": [f"{reports}/db1/queue", f"{reports}/db2/queue"]}),
@@ -53,7 +55,7 @@ def search_finds_any_part(stage: Stage) -> None:
     claim("<b>" not in page(stage, "/search?q=%22%3E%3Cb%3E"), "the words become markup")
 
 
-def the_reader_chooses_the_language(stage: Stage) -> None:
+def test_the_reader_chooses_the_language(stage: Stage) -> None:
     german, headers = get(stage, "/services", Accept="text/html", Accept_Language="de-AT, en;q=0.5")
     claim('<html lang="de"' in german and ">Dienste</h1>" in german, "Accept-Language is ignored")
     claim("Accept-Language" in headers["Vary"], "a cache would mix languages")
@@ -64,7 +66,7 @@ def the_reader_chooses_the_language(stage: Stage) -> None:
         claim(len(links) > 8 and not lost, f"{where}: these links lose the language or zone: {lost}")
 
 
-def problems_are_german(stage: Stage) -> None:
+def test_problems_are_german(stage: Stage) -> None:
     reader = Reader(stage)
     reader.open("/?lang=de")
     reader.reads("Dienst fehlerhaft", "http schlägt fehl: HTTP 503: no backend is available",
@@ -75,13 +77,13 @@ def problems_are_german(stage: Stage) -> None:
     reader.reads("db2 ist nicht in Wartung", "move from db1 to db2")  # a rule now; a stored line
 
 
-def programs_get_english(stage: Stage) -> None:
+def test_programs_get_english(stage: Stage) -> None:
     for where in ("/.json", "/services/web.json", "/checks.csv", "/api/v1/status", "/api/v1/why?service=web"):
         text = get(stage, where.replace("/.json", "/?format=json"), Accept_Language="de")[0]
         claim("critical" in text and not re.search("kritisch|Dienst|Knoten", text), f"{where} is translated")
 
 
-def output_is_never_translated(stage: Stage) -> None:
+def test_output_is_never_translated(stage: Stage) -> None:
     """Even if it is a text of the catalogue."""
     stage.play("opinion mail/mail1/imap 1 Last 24 hours", "result mail/mail1/imap 1 Last 24 hours")
     Person(stage).types_until("ephorctl checks mail/mail1/imap", "warning")
@@ -89,9 +91,9 @@ def output_is_never_translated(stage: Stage) -> None:
     claim('"output">Last 24 hours<' in text and "Warnung" in text, text)
 
 
-def updates_keep_the_language(stage: Stage) -> None:
+def test_updates_keep_the_language(stage: Stage) -> None:
     streams = {word: urllib.request.urlopen(f"{stage.url}/events?topic=page&page=/services&lang={language}",
-                                            timeout=PATIENCE_S)
+                                            timeout=HANG_S)
                for language, word in (("de", "Dienste"), ("en", "Services"))}
     for word, stream in streams.items():
         with stream:
@@ -99,7 +101,7 @@ def updates_keep_the_language(stage: Stage) -> None:
             claim(f">{word}</h1>" in patch, patch[:300])
 
 
-def times_are_in_the_zone_of_the_reader(stage: Stage) -> None:
+def test_times_are_in_the_zone_of_the_reader(stage: Stage) -> None:
     claim("Time zone: UTC" in page(stage, "/"), "the default zone is not named")
     claim(" JST</time>" in page(stage, "/", Cookie="a=b; ephor_tz=Asia/Tokyo"), "the browser's zone is ignored")
     claim("unknown on this controller" in page(stage, "/?tz=Asia/Atlantis"), "an unknown zone is not reported")
@@ -115,7 +117,7 @@ def times_are_in_the_zone_of_the_reader(stage: Stage) -> None:
     claim([s["from"] for s in planned] == [day + "T00:00:00.000Z"], f"planned: {planned}")
 
 
-def old_reports_have_no_problems_of_today(stage: Stage) -> None:
+def test_old_reports_have_no_problems_of_today(stage: Stage) -> None:
     person = Person(stage)
     person.types_until("ephorctl report", "is active on db2")
     incidents = json.loads(get(stage, "/api/v1/incidents")[0])["incidents"]
@@ -126,7 +128,7 @@ def old_reports_have_no_problems_of_today(stage: Stage) -> None:
     claim(json.loads(get(stage, f"/reports/{number}.json")[0])["problems"] == [], "its JSON has them")
 
 
-def services_that_move_together_have_their_own_reports(stage: Stage) -> None:
+def test_services_that_move_together_have_their_own_reports(stage: Stage) -> None:
     for node in ("web1", "web3"):
         Person(stage).type(f"ephorctl drain {node} --yes")
     Person(stage).types_until("ephorctl report", "customer-00024")
@@ -138,25 +140,15 @@ def services_that_move_together_have_their_own_reports(stage: Stage) -> None:
     claim(events.count('href="/reports/') == 10 < len(links), "the incidents push the journal out of sight")
 
 
-def main() -> int:
-    work = tempfile.mkdtemp(prefix="ephor-reader-")
-    stage = Stage(work, more=30)
-    try:
+def main() -> None:
+    with Stage() as stage:
+        open_shop(stage, more=30)
         stage.play("opinion database/db1/login 2 connection refused")
         Person(stage).types_until("ephorctl why database", "active on db2, steady")
         stage.play("opinion web/web2/http 2 HTTP 503: no backend is available")
         Person(stage).types_until("ephorctl checks web/web2/http", "critical")
-        for test in (search_finds_any_part, the_reader_chooses_the_language, problems_are_german,
-                     programs_get_english,
-                     output_is_never_translated, updates_keep_the_language, times_are_in_the_zone_of_the_reader,
-                     old_reports_have_no_problems_of_today, services_that_move_together_have_their_own_reports):
-            test(stage)
-            print("ok:", test.__name__)
-    finally:
-        stage.close()
-        shutil.rmtree(work, ignore_errors=True)
-    return 0
+        run_cases(globals(), stage)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -11,13 +11,12 @@ import struct
 import subprocess
 import sys
 import termios
-import time
 from typing import Callable
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from outcome import in_time  # noqa: E402
-from test_problems import NODES, SERVICES, SILENT, WAIT_S, Shop, claim, main, node_of, wait_for  # noqa: E402
+from harness import claim, wait_for  # noqa: E402
+from test_problems import NODES, SERVICES, SILENT, Shop, main, node_of  # noqa: E402
 
 DISK = "/srv/warehouse is 85% full, and the nightly export to 192.0.2.100 needs more space than there is left"
 CERTIFICATE = "the certificate of www.shop.example.org expires in 5 days, on 2031-01-01T10:00:00Z"
@@ -31,7 +30,7 @@ class Terminal:
         self.rows, self.columns = size
         self.fd, theirs = pty.openpty()
         fcntl.ioctl(self.fd, termios.TIOCSWINSZ, struct.pack("HHHH", *size, 0, 0))
-        self.process = subprocess.Popen(["./ephorctl", "-s", f"{shop.dir}/sock", *words], stdin=theirs, stdout=theirs,
+        self.process = subprocess.Popen(["./ephorctl", "-s", shop.socket, *words], stdin=theirs, stdout=theirs,
                                         stderr=theirs, env={**os.environ, "LC_ALL": "C.UTF-8", "NO_COLOR": ""})
         os.close(theirs)
         self.output = b""
@@ -44,13 +43,11 @@ class Terminal:
         self.process.wait()
         os.close(self.fd)
 
-    def read(self, deadline: float) -> bool:
+    def read(self) -> bool:
         """Returns False once the program has ended."""
-        left = deadline - time.monotonic()
-        in_time(left > 0 and bool(select.select([self.fd], [], [], left)[0]),
-                "the screen stays at:\n" + "\n".join(self.pictures()[-1]))
         try:
-            self.output += os.read(self.fd, 65536)
+            if select.select([self.fd], [], [], 1)[0]:
+                self.output += os.read(self.fd, 65536)
         except OSError:
             return False
         return True
@@ -59,23 +56,25 @@ class Terminal:
         return [[line.rstrip() for line in re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", picture).split("\n")]
                 for picture in self.output.decode(errors="replace").split("\x1b[H")]
 
+    def describe(self) -> str:
+        return "another screen than:\n" + "\n".join(self.pictures()[-1])
+
     def read_all(self) -> list[str]:
-        deadline = time.monotonic() + WAIT_S
-        while self.read(deadline):
-            pass
+        wait_for(self.describe, lambda: not self.read(), every=0)
         claim(self.process.wait() == 0, self.output)
         return self.pictures()[-1]
 
     def await_picture(self, is_wanted: Callable[[str], bool]) -> str:
         """Returns the next complete picture of 'top' that is wanted."""
-        deadline = time.monotonic() + WAIT_S
-        while True:
+        def find() -> str:
             for lines in self.pictures():
                 if len(lines) >= self.rows and is_wanted(text := "\n".join(lines)):
                     claim(len(lines) == self.rows and max(map(len, lines)) <= self.columns, text)
                     self.output = b""
                     return text
-            claim(self.read(deadline), f"top has ended: {self.output!r}")
+            claim(self.read(), f"top has ended: {self.output!r}")
+            return ""
+        return wait_for(self.describe, find, every=0)
 
     def type(self, keys: str) -> None:
         os.write(self.fd, keys.encode())
@@ -118,7 +117,7 @@ def cut_switch(shop: Shop) -> None:
     wait_for("25 nodes and 100 services", lambda: shop.status()["problems"][0]["consequences"] == 125)
 
 
-def healthy_objects_do_not_push_problems_away(shop: Shop) -> None:
+def test_healthy_objects_do_not_push_problems_away(shop: Shop) -> None:
     claim(f"services: {SERVICES} ok" in status_on(shop, (24, 80), "All services are up"), "services are not counted")
     report_warnings(shop)
     for size in SIZES:
@@ -129,7 +128,7 @@ def healthy_objects_do_not_push_problems_away(shop: Shop) -> None:
         claim("SERVICE " in screen and "NODE " in screen, f"there is room for the tables:\n{screen}")
 
 
-def status_groups_a_switch_failure(shop: Shop) -> None:
+def test_status_groups_a_switch_failure(shop: Shop) -> None:
     report_warnings(shop)
     cut_switch(shop)
     for place, headline in ((0, "3 new problems."), (2, "2 new problems, 1 acknowledged")):
@@ -148,7 +147,7 @@ def status_groups_a_switch_failure(shop: Shop) -> None:
     claim(len(json.loads(run(shop, "status", "--json"))["problems"]) >= 128, "JSON omits some")
 
 
-def top_groups_a_switch_failure(shop: Shop) -> None:
+def test_top_groups_a_switch_failure(shop: Shop) -> None:
     with Terminal(shop, "top") as top:
         top.await_picture(lambda screen: "All services are up" in screen)
         report_warnings(shop)
@@ -166,7 +165,7 @@ def top_groups_a_switch_failure(shop: Shop) -> None:
         claim(re.search(r"^  n49 +■ critical", screen, re.M), screen)
 
 
-def more_causes_than_lines_are_counted(shop: Shop) -> None:
+def test_more_causes_than_lines_are_counted(shop: Shop) -> None:
     with Terminal(shop, "top") as top:
         shop.report([("n50", "disk", 2, DISK)])
         top.await_picture(lambda screen: "1 new problem" in screen)
@@ -181,7 +180,7 @@ def more_causes_than_lines_are_counted(shop: Shop) -> None:
         claim(shown and "n50" not in shown and f"and {41 - len(shown)} more problem" in screen, screen)
 
 
-def why_wraps_between_words(shop: Shop) -> None:
+def test_why_wraps_between_words(shop: Shop) -> None:
     report_warnings(shop)
     for name in ("n2", "s3", "node/n2/disk"):
         for columns in (80, 50):
@@ -196,26 +195,23 @@ def why_wraps_between_words(shop: Shop) -> None:
     claim("ä" * 30 + "界" * 25 + "\n" in screen and "\ufffd" not in screen, screen)
 
 
-def apply_warns_about_a_disk_check_that_can_fail_over(shop: Shop) -> None:
+def test_apply_warns_about_a_disk_check_that_can_fail_over(shop: Shop) -> None:
     shop.write("check_disk", "#!/bin/sh\necho fine\n")
-    os.chmod(f"{shop.dir}/check_disk", 0o755)
-    with open(f"{shop.dir}/ephor.conf", encoding="utf-8") as file:
+    os.chmod(f"{shop.work}/check_disk", 0o755)
+    with open(f"{shop.work}/ephor.conf", encoding="utf-8") as file:
         text = file.read()
     line = text[:text.index("  disk : {")].count("\n") + 1
-    warning = f"{shop.dir}/ephor.conf:{line}: warning: checks.disk: a full disk would mark node 'n1' as down"
+    warning = f"{shop.work}/ephor.conf:{line}: warning: checks.disk: a full disk would mark node 'n1' as down"
     for setting in ("", "failover = true;"):
         shop.write("ephor.conf", re.sub(r"  disk : \{.*", f'  disk : {{ scope = "node"; interval = "1h"; {setting} '
-                                        f'command = [ "{shop.dir}/check_disk" ]; }};', text))
-        for words, code in ((["check", f"{shop.dir}/ephor.conf"], 0), (["diff", "--no-failures"], int(not setting)),
+                                        f'command = [ "{shop.work}/check_disk" ]; }};', text))
+        for words, code in ((["check", f"{shop.work}/ephor.conf"], 0), (["diff", "--no-failures"], int(not setting)),
                             (["apply", "--yes", "--no-failures"], 0)):
-            claim((warning in shop.ctl("config", *words, code=code)) == (not setting), f"{words} with '{setting}'")
+            claim((warning in shop.ctl("config", *words, status=code)) == (not setting), f"{words} with '{setting}'")
         for words in (["diff"], ["apply", "--yes"]):
             warnings = json.loads(shop.ctl("--json", "config", *words))["warnings"]
             claim(any(warning in w for w in warnings) == (not setting), warnings)
 
 
-TESTS = [healthy_objects_do_not_push_problems_away, status_groups_a_switch_failure, top_groups_a_switch_failure,
-         more_causes_than_lines_are_counted, why_wraps_between_words, apply_warns_about_a_disk_check_that_can_fail_over]
-
 if __name__ == "__main__":
-    sys.exit(main(TESTS))
+    main(globals())

@@ -9,18 +9,12 @@ import socket
 import socketserver
 import subprocess
 import sys
-import tempfile
 import threading
-import time
-import traceback
 import urllib.parse
-import urllib.request
-from typing import Callable
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from outcome import exit_status, in_time  # noqa: E402
-from ports import free_port  # noqa: E402
+from harness import Daemon, run_cases, wait_for  # noqa: E402
 
 NODE, SERVICE, SENDER = "webserver-prod-01", "shop-frontend-prod", "alerts@example.org"
 MARK = "Zq7xK"  # at both ends of every secret, so that a part of one is noticed, too
@@ -68,30 +62,16 @@ class MailServer(socketserver.StreamRequestHandler):
         self.wfile.write(b"535 invalid " + base64.b64decode(self.rfile.readline()).split(b"\0")[-1] + b"\r\n")
 
 
-def wait_for(what: str, is_so: Callable[[], bool]) -> None:
-    end = time.monotonic() + 30
-    while not is_so():
-        in_time(time.monotonic() < end, f"not within 30 s: {what}")
-        time.sleep(0.1)
-
-
-class Daemon:
-    def __init__(self, work: str, server: str, mail_port: int, closed_port: int) -> None:
-        self.work, self.server, self.mail_port, self.closed_port = work, server, mail_port, closed_port
-        self.port = free_port()
-        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", f"{work}/key"], check=True)
-        self.configure("1h")
-        with open(f"{work}/log", "w", encoding="utf-8") as log:
-            self.process = subprocess.Popen([os.path.abspath("ephord"), "-c", f"{work}/ephor.conf"], stderr=log)
+class Site(Daemon):
+    def __init__(self, server: str, mail_port: int, closed_port: int) -> None:
+        super().__init__()
+        self.server, self.mail_port, self.closed_port = server, mail_port, closed_port
+        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.path("key")], check=True)
 
     def file(self, name: str, text: str, mode: int = 0o600) -> str:
-        path = f"{self.work}/{name}"
-        with open(path, "w", encoding="utf-8") as f:
-            f.write(text + "\n")
-        os.chmod(path, mode)
-        return f'"{path}"'
+        return json.dumps(self.write(name, text + "\n", mode))
 
-    def configure(self, fresh: str) -> None:
+    def write_policy(self, fresh: str) -> None:
         bearer = self.file("bearer", f"header=Authorization: Bearer {token('hook')}")
         login = self.file("login", f"user=ann\npassword={PASSWORD}")
         echoes = "".join(f'{name} : {{ type = "webhook"; url = "{self.server}/{name}"; after = "0s"; group_wait = "1s";'
@@ -99,12 +79,8 @@ class Daemon:
         agent = self.file("agent", "#!/bin/sh\necho \"rejected $(sed -n 's/^password=//p')\" >&2; exit 1", 0o700)
         fence = self.file("fence", f"plug={NODE}\npassword={token('fence')}")
         mail = self.file("mail", f"user={SENDER}\npassword={token('mail')}")
-        self.file("ephor.conf", f"""
-            name = "t";
-            local : {{ state_dir = "{self.work}/state"; cluster_dir = "{self.work}/cluster"; user = ""; checkers = 1;
-                      socket = "{self.work}/ctl.sock"; operator_group = ""; canaries = []; }};
-            http : {{ listen = [ "127.0.0.1:{self.port}" ];
-                     passive_secret_file = {self.file("passive", token("passive"))}; }};
+        passive = self.file("passive", token("passive"))
+        self.configure(local="checkers = 1;", http=f"passive_secret_file = {passive};", text=f"""
             notify : {{ heartbeat_url = "{self.server}/{NODE}"; }};
             push : {{ central : {{ type = "text"; url = "{self.server}/push"; interval = "1s";
                                   secret_file = {self.file("push", token("push"))}; }}; }};
@@ -129,20 +105,10 @@ class Daemon:
                        secret = {self.file("ntfy", f"topic={SERVICE}")}; }}; }};""")
         self.file("program", f"echo invalid {token('mail')}; exit 1")
 
-    def ctl(self, *words: str) -> str:
-        done = subprocess.run(["./ephorctl", "-s", f"{self.work}/ctl.sock", *words], capture_output=True, text=True)
-        return f"{done.stdout}{done.stderr}exit {done.returncode}"
-
     def get(self, path: str) -> str:
-        try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.port}{path}", timeout=30) as answer:
-                return str(answer.read().decode())
-        except OSError:
-            return ""
-
-    def log(self) -> str:
-        with open(f"{self.work}/log", encoding="utf-8") as f:
-            return f.read()
+        answer = self.request(path)
+        assert answer.status == 200, (path, answer)
+        return answer.text
 
 
 def assert_no_secret(text: str) -> None:
@@ -150,12 +116,12 @@ def assert_no_secret(text: str) -> None:
     assert not leaks, leaks[0][:1000]
 
 
-def a_node_may_be_named_in_a_secret_file(d: Daemon) -> None:
+def test_a_node_may_be_named_in_a_secret_file(d: Site) -> None:
     wait_for("the actor's report about the node", lambda: "unreachable" in d.ctl("journal", NODE))
     assert f'"{NODE}"' in d.get("/api/v1/status")
 
 
-def a_service_may_have_the_name_of_a_topic(d: Daemon) -> None:
+def test_a_service_may_have_the_name_of_a_topic(d: Site) -> None:
     wait_for("a notification", lambda: any(f"{SERVICE}:" in text for text in notifications))
     wait_for("its record", lambda: "ntfy: was notified" in d.log())
     assert f'service="{SERVICE}"' in d.get("/metrics")
@@ -163,26 +129,19 @@ def a_service_may_have_the_name_of_a_topic(d: Daemon) -> None:
     assert sum(f"{SERVICE} critical" in line for line in record) == 1, record
 
 
-def the_sender_may_be_the_login(d: Daemon) -> None:
-    assert SENDER in d.ctl("config", "show")
-    d.configure("2h")
-    answer = d.ctl("config", "apply", "--yes", "--no-failures")
-    assert answer.endswith("exit 0"), answer
-
-
-def answers_of_receivers_are_masked(d: Daemon) -> None:
+def test_answers_of_receivers_are_masked(d: Site) -> None:
     for name in ECHOES + ("program", "mail"):
-        answer = d.ctl("notify", "test", name)
+        answer = d.ctl("notify", "test", name, status=None)
         assert "invalid " in answer and "*" in answer, answer
         assert_no_secret(answer)
 
 
-def output_of_fence_agents_is_masked(d: Daemon) -> None:
-    answer = d.ctl("fence", NODE, "--yes")
+def test_output_of_fence_agents_is_masked(d: Site) -> None:
+    answer = d.ctl("fence", NODE, "--yes", status=None)
     wait_for(f"the failure of the agent after {answer}", lambda: "bmc: exit 1: rejected *" in d.log())
 
 
-def results_of_checks_are_masked(d: Daemon) -> None:
+def test_results_of_checks_are_masked(d: Site) -> None:
     def shows(text: str) -> None:
         wait_for(text, lambda: text in d.ctl("checks", "-o", "json"))
     shows("error is invalid *")
@@ -191,7 +150,7 @@ def results_of_checks_are_masked(d: Daemon) -> None:
     shows("sent with *")
 
 
-def no_secret_is_shown_or_stored(d: Daemon) -> None:
+def test_no_secret_is_shown_or_stored(d: Site) -> None:
     wait_for("the answer to a push", lambda: "status 401 invalid" in d.log())
     wait_for("failed notifications", lambda: all(f"{name} was not notified" in d.log() for name in ECHOES))
     assert_no_secret(d.log() + d.ctl("journal") + "\n".join(notifications))
@@ -205,34 +164,24 @@ def no_secret_is_shown_or_stored(d: Daemon) -> None:
                 assert MARK.encode() not in f.read(), name
 
 
-def main() -> int:
-    errors = []
+def test_the_sender_may_be_the_login(d: Site) -> None:
+    assert SENDER in d.ctl("config", "show")
+    d.write_policy("2h")
+    d.ctl("config", "apply", "--yes", "--no-failures")
+
+
+def main() -> None:
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Server)
     mail = socketserver.TCPServer(("127.0.0.1", 0), MailServer)
     for each in (server, mail):
         threading.Thread(target=each.serve_forever, daemon=True).start()
-    with tempfile.TemporaryDirectory() as work, socket.socket() as closed:
+    with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
-        d = Daemon(work, f"http://127.0.0.1:{server.server_port}", mail.server_address[1], closed.getsockname()[1])
-        try:
-            wait_for("the start", lambda: d.process.poll() is not None or d.get("/readyz") != "")
-            assert d.process.poll() is None, d.log()
-            for test in (a_node_may_be_named_in_a_secret_file, a_service_may_have_the_name_of_a_topic,
-                         answers_of_receivers_are_masked, output_of_fence_agents_is_masked,
-                         results_of_checks_are_masked, no_secret_is_shown_or_stored, the_sender_may_be_the_login):
-                try:
-                    test(d)
-                    print(f"ok: {test.__name__}", flush=True)
-                except AssertionError as error:
-                    errors.append(error)
-                    print(f"FAILED: {test.__name__}\n{traceback.format_exc()}", flush=True)
-            if errors:
-                print(d.log(), d.ctl("journal"), d.ctl("checks"), sep="\n")
-        finally:
-            d.process.terminate()
-            status = d.process.wait(30)
-    return exit_status(*errors) if status == 0 else 1
+        with Site(f"http://127.0.0.1:{server.server_port}", mail.server_address[1], closed.getsockname()[1]) as site:
+            site.write_policy("1h")
+            site.start()
+            run_cases(globals(), site)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

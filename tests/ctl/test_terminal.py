@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """ephorctl for people: 'top' on a terminal, completion in real shells, and another controller over
 TLS. Run from the build directory."""
+import contextlib
 import fcntl
 import http.client
 import http.server
@@ -14,47 +15,16 @@ import ssl
 import struct
 import subprocess
 import sys
-import tempfile
 import termios
 import threading
-import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
-from outcome import Failed, exit_status, in_time  # noqa: E402
+from harness import Failed, Stage, claim, run_cases, wait_for  # noqa: E402
 
 SOURCE = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 BUILD = os.getcwd()
-PATIENCE_S = 30
-
-
-def claim(is_so, words):
-    if not is_so:
-        raise Failed(words)
-
-
-class Stage:
-    """A status process that is told what is the case."""
-
-    def __init__(self, work):
-        self.socket = os.path.join(work, "ctl.sock")
-        self.process = subprocess.Popen([os.path.join(BUILD, "stage"), self.socket], text=True, bufsize=1,
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        self.port = int(self.process.stdout.readline().split()[0])
-        self.play("work on", *(f"reach n{i} 1 " for i in (1, 2, 3)))
-        self.play(*(f"opinion {check} 0 fine" for check in (
-            "web/n1/http", "web/n2/http", "batch/n2/<b>queue</b>", "batch/n3/<b>queue</b>",
-            "node/n1/ping", "vip/web-ip/answers")))
-
-    def play(self, *commands):
-        for command in commands:
-            self.process.stdin.write(command + "\n")
-            claim(self.process.stdout.readline() == "done\n", f"the stage cannot '{command}'")
-
-    def close(self):
-        self.process.stdin.close()
-        self.process.wait()
 
 
 class Terminal:
@@ -76,15 +46,14 @@ class Terminal:
 
     def read(self, is_right, words):
         """Until what came is right."""
-        deadline = time.monotonic() + PATIENCE_S
-        while not is_right(self.text):
-            left = deadline - time.monotonic()
-            in_time(left > 0, f"{words}; there is:\n{self.text[-4000:]}")
-            if select.select([self.fd], [], [], left)[0]:
+        def has_come():
+            if not is_right(self.text) and select.select([self.fd], [], [], 1)[0]:
                 try:
                     self.text += os.read(self.fd, 65536).decode(errors="replace")
                 except OSError as error:
                     raise Failed(f"{words}; it ended with:\n{self.text[-4000:]}") from error
+            return is_right(self.text)
+        wait_for(lambda: f"{words}; there is:\n{self.text[-4000:]}", has_come, every=0)
         return self.text
 
     def see(self, *wanted):
@@ -107,7 +76,7 @@ class Terminal:
         return os.waitstatus_to_exitcode(status), is_cooked
 
 
-def top_shows_what_happens(stage, _work):
+def top_shows_what_happens(stage):
     top = Terminal(["./ephorctl", "top"], EPHOR_SOCKET=stage.socket)
     top.see("All services are up", "batch", "EVENTS", "q quit")
     stage.play("opinion web/n1/http 2 it broke")
@@ -134,8 +103,9 @@ def top_shows_what_happens(stage, _work):
     claim(top.end(signal.SIGTERM) == (0, True), "SIGTERM does not leave the terminal as it was")
 
 
-def who_pauses_is_asked(stage, _work):
+def who_pauses_is_asked(stage):
     stage.play("opinion web/n1/http 2 it broke", "opinion web/n2/http 2 it broke")
+    stage.catch_up()
     for typed, verb in (("n", "pause"), ("y", "pause"), ("y", "resume")):
         person = Terminal(["./ephorctl", verb], EPHOR_SOCKET=stage.socket)
         person.see("web is ", f"{verb.capitalize()}? [y/N]")
@@ -144,7 +114,8 @@ def who_pauses_is_asked(stage, _work):
     stage.play("opinion web/n1/http 0 fine", "opinion web/n2/http 0 fine")
 
 
-def shells_complete(stage, work):
+def shells_complete(stage):
+    work = str(stage.work)
     os.environ.update(EPHOR_SOCKET=stage.socket, PATH=f"{BUILD}:{os.environ['PATH']}")
     bash = Terminal(["bash", "--norc", "-i"], PS1="> ", INPUTRC="/dev/null")
     bash.type(f". {SOURCE}/etc/ephorctl.bash\n")
@@ -191,7 +162,8 @@ class Proxy(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def another_controller_is_asked(stage, work):
+def another_controller_is_asked(stage):
+    work = str(stage.work)
     cert, key, token = (os.path.join(work, name) for name in ("cert", "key", "token"))
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                     "-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost", "-days", "2",
@@ -228,22 +200,19 @@ def another_controller_is_asked(stage, work):
     server.shutdown()
 
 
-def main():
+@contextlib.contextmanager
+def repaired(stage):
+    stage.play(*(f"opinion {check} 0 fine" for check in (
+        "web/n1/http", "web/n2/http", "batch/n2/<b>queue</b>", "batch/n3/<b>queue</b>",
+        "node/n1/ping", "vip/web-ip/answers")))
+    stage.catch_up()
+    yield stage
+
+
+if __name__ == "__main__":
     needs.require("openssl")
-    errors = []
-    with tempfile.TemporaryDirectory() as work:
-        stage = Stage(work)
-        for test in (top_shows_what_happens, who_pauses_is_asked, shells_complete, another_controller_is_asked):
-            begin = time.monotonic()
-            try:
-                test(stage, work)
-                print(f"ok      {test.__name__} ({time.monotonic() - begin:.1f} s)")
-            except Failed as error:
-                errors.append(error)
-                print(f"FAILED  {test.__name__}: {error}")
-            stage.play("opinion web/n1/http 0 fine")
-        stage.close()
-    sys.exit(exit_status(*errors) or needs.status(False))
-
-
-main()
+    with Stage() as shared:
+        shared.start()
+        shared.play("work on", *(f"reach n{i} 1 " for i in (1, 2, 3)))
+        run_cases([top_shows_what_happens, who_pauses_is_asked, shells_complete, another_controller_is_asked], shared,
+                  each=repaired)

@@ -2,11 +2,17 @@
 """The verbs of "ephorctl token" on files; tests/browser/logins.js uses their results. Run from the build directory."""
 import hashlib
 import json
+import os
 import pathlib
 import ssl
 import subprocess
+import sys
 import tempfile
 import unittest
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from harness import run_cases  # noqa: E402
 
 POLICY = '# a comment\nname = "shop";\n'
 
@@ -63,4 +69,4 @@ class Tokens(unittest.TestCase):
         self.assertEqual(self.tokens.read_bytes(), others)
 
 
-unittest.main()
+run_cases([Tokens])

@@ -6,49 +6,24 @@ import base64
 import html
 import os
 import re
-import shutil
-import subprocess
 import sys
-import tempfile
 import time
 import urllib.parse
 import urllib.request
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from outcome import in_time  # noqa: E402
+from harness import HANG_S, Stage, claim, run_cases, wait_for  # noqa: E402
 
-PATIENCE_S = 20
 TOKEN = "a token of the one on call"
 LINES_MAX = 60  # of an answer: what is longer is not read at that hour
 NODES = ["web1", "web2", "web3", "db1", "db2", "mail1", "cache1", "frankfurt-rack-12-unit-07-replacement-machine"]
 
 
-def claim(is_so, text):
-    if not is_so:
-        raise AssertionError(text)
-
-
-class Stage:
-    """A shop: the database has moved, and a web server is broken."""
-
-    def __init__(self, work, more=0):
-        self.socket = os.path.join(work, "ctl.sock")
-        os.makedirs(os.path.join(work, "history"), exist_ok=True)
-        self.process = subprocess.Popen(
-            ["./stage", self.socket, str(more)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1,
-            env=dict(os.environ, EPHOR_STAGE_HISTORY=os.path.join(work, "history"), EPHOR_STAGE_TOKEN=TOKEN))
-        self.url = f"http://127.0.0.1:{self.process.stdout.readline().split()[0]}"
-        self.play("board", "work on", "opinions 0 fine", *(f"reach {node} 1 " for node in NODES))
-
-    def play(self, *commands):
-        for command in commands:
-            self.process.stdin.write(command + "\n")
-            claim(self.process.stdout.readline() == "done\n", f"the stage cannot '{command}'")
-
-    def close(self):
-        self.process.stdin.close()
-        self.process.wait()
+def open_shop(stage, more=0):
+    os.mkdir(stage.path("history"))
+    stage.start(more, history=stage.path("history"), token=TOKEN)
+    stage.play("board", "work on", "opinions 0 fine", *(f"reach {node} 1 " for node in NODES))
 
 
 class Person:
@@ -59,9 +34,7 @@ class Person:
         self.screen = ""
 
     def type(self, line):
-        done = subprocess.run(["./ephorctl", "--socket", self.stage.socket, *line.split()[1:]], text=True,
-                              capture_output=True, stdin=subprocess.DEVNULL, timeout=PATIENCE_S, check=False)
-        self.screen = done.stdout + done.stderr
+        self.screen = self.stage.ctl(*line.split()[1:], status=None)
         claim(self.screen.count("\n") <= LINES_MAX, f"'{line}' says too much:\n{self.screen}")
 
     def follow(self, verb, more=""):
@@ -75,12 +48,7 @@ class Person:
             claim(word in self.screen, f"'{word}' is not there:\n{self.screen}")
 
     def types_until(self, line, word):
-        end = time.monotonic() + PATIENCE_S
-        self.type(line)
-        while word not in self.screen:
-            in_time(time.monotonic() < end, f"'{word}' is not there:\n{self.screen}")
-            time.sleep(0.1)
-            self.type(line)
+        wait_for(lambda: f"'{word}' in:\n{self.screen}", lambda: self.type(line) or word in self.screen, every=0.2)
 
 
 def on_the_terminal(stage):
@@ -125,7 +93,7 @@ class Reader:
 
     def open(self, where, form=None, **headers):
         request = urllib.request.Request(self.stage.url + where, form, {"Accept": "text/html", **headers})
-        with urllib.request.urlopen(request, timeout=PATIENCE_S) as answer:
+        with urllib.request.urlopen(request, timeout=HANG_S) as answer:
             self.page = answer.read().decode()
 
     def send(self, button, **fields):
@@ -179,39 +147,28 @@ def on_the_page(stage):
     reader.reads(f"mail1: in downtime by oncall via page from {tomorrow.replace('T', ' ')} UTC until ", "new disk")
 
 
-def in_a_crowd(work):
+def in_a_crowd(_):
     """Everything has failed at once: the screen says how much, why, and where to begin."""
-    stage = Stage(work, more=400)
-    try:
+    with Stage() as stage:
+        open_shop(stage, more=400)
         stage.play("opinions 2 connection refused")
         person = Person(stage)
         person.types_until("ephorctl status", "more than half failed")
         person.reads("406  it answered, but not as expected: ", " more problems; ",
                      "ephorctl services --problems")
         claim(person.screen.count("\n") <= LINES_MAX, f"too much to read:\n{person.screen}")
-    finally:
-        stage.close()
 
 
 def main():
-    work = tempfile.mkdtemp(prefix="ephor-walk-")
-    stage = Stage(work)
-    try:
+    with Stage() as stage:
+        open_shop(stage)
         stage.play("opinion database/db1/login 2 connection refused")
         Person(stage).types_until("ephorctl journal", "was notified: database critical")
         Person(stage).types_until("ephorctl why database", "active on db2, steady")
         stage.play("opinion web/web2/http 2 HTTP 503: no backend is available")
         Person(stage).types_until("ephorctl status", "web on web2")
-        on_the_terminal(stage)
-        with_words_of_others(stage)
-        on_the_page(stage)
-        stage.close()
-        in_a_crowd(work)
-    finally:
-        stage.close()
-        shutil.rmtree(work, ignore_errors=True)
-    print("the way was found")
+        run_cases([on_the_terminal, with_words_of_others, on_the_page, in_a_crowd], stage)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

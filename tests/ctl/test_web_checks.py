@@ -13,7 +13,6 @@ import socketserver
 import ssl
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 import traceback
@@ -24,8 +23,7 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, ".."))
 import needs  # noqa: E402
-from outcome import exit_status, in_time  # noqa: E402
-from ports import free_port  # noqa: E402
+from harness import Folder, free_port, run_cases, wait_for  # noqa: E402
 
 EPHORCTL = os.path.abspath("ephorctl")
 OK, WARNING, CRITICAL, UNKNOWN = range(4)
@@ -338,34 +336,20 @@ def test_grpc_of_strangers():
 def test_grpc_of_etcd():
     if not needs.have("etcd"):
         return
-    port, end = free_port(), time.monotonic() + 60
+    port = free_port()
     with running("etcd", f"--listen-client-urls=http://127.0.0.1:{port}", "--heartbeat-interval=10",
                  f"--advertise-client-urls=http://127.0.0.1:{port}", "--election-timeout=100",
                  f"--listen-peer-urls=http://127.0.0.1:{free_port()}"):
-        while (done := run(grpc(port))).returncode != OK:
-            in_time(time.monotonic() < end, f"etcd is not serving: {done.stdout}")
-            time.sleep(0.1)
+        wait_for(lambda: f"etcd serves: {run(grpc(port)).stdout}", lambda: run(grpc(port)).returncode == OK, every=0.2)
         expect(UNKNOWN, "no health for 'misspelt'", grpc(port, "misspelt"))
 
 
-def main():
+if __name__ == "__main__":
     needs.require("openssl")
-    failures = []
-    with tempfile.TemporaryDirectory(prefix="ephor-web-") as work:
-        os.chdir(work)
+    with Folder() as folder:
+        os.chdir(folder.work)
         write("right", PASSWORD)
         write("wrong", f"{MARK}-wrong-{MARK}")
         issue("root", "root", 200, CA)
         issue("site", "root", 300, NAMES)
-        for name in sys.argv[1:] or [name for name in globals() if name.startswith("test_")]:
-            try:
-                globals()[name]()
-                print(f"ok {name}", flush=True)
-            except Exception as failure:
-                traceback.print_exc()
-                failures.append(failure)
-    return exit_status(*failures) or needs.status(False)
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+        run_cases(globals())

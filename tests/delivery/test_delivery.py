@@ -15,15 +15,13 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import xml.etree.ElementTree
 import urllib.request
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
-from outcome import in_time  # noqa: E402
-from ports import free_port  # noqa: E402
+from harness import HANG_S, claim, free_port, run_cases, wait_for  # noqa: E402
 
 needs.require("aiosmtpd", "openssl")
 from aiosmtpd.controller import Controller  # noqa: E402
@@ -37,18 +35,6 @@ CERT = os.path.join(PLACE, "cert.pem")
 KEY = os.path.join(PLACE, "key.pem")
 
 
-def claim(truth, text):
-    if not truth:
-        raise AssertionError(text)
-
-
-def wait_for(condition, text):
-    deadline = time.monotonic() + 10
-    while not condition():
-        in_time(time.monotonic() < deadline, f"not within 10 s: {text}")
-        time.sleep(0.01)
-
-
 def write(name, text, mode=0o600):
     path = os.path.join(PLACE, name)
     with open(path, "w", encoding="utf-8") as file:
@@ -58,7 +44,7 @@ def write(name, text, mode=0o600):
 
 
 def run(*args):
-    done = subprocess.run([DELIVER, *args], capture_output=True, text=True, timeout=30, check=False)
+    done = subprocess.run([DELIVER, *args], capture_output=True, text=True, timeout=HANG_S, check=False)
     claim(done.returncode == 0 and done.stderr == "", f"exit {done.returncode}: {done.stderr}")
     return done.stdout.splitlines()
 
@@ -131,10 +117,10 @@ class MailServer(Controller):
     """On a free port. is_tls: smtps; starts_tls: offers STARTTLS."""
 
     def __init__(self, box, is_tls=False, starts_tls=False, **settings):
-        self.settings = dict(settings, authenticator=box.login, timeout=5)
+        self.settings = dict(settings, authenticator=box.login, timeout=HANG_S)
         if starts_tls:
             self.settings.update(tls_context=tls_context())
-        super().__init__(box, hostname="127.0.0.1", port=free_port(),
+        super().__init__(box, hostname="127.0.0.1", port=free_port(), ready_timeout=HANG_S,
                          ssl_context=tls_context() if is_tls else None)
         self.start()
 
@@ -168,7 +154,7 @@ class Says(socketserver.BaseRequestHandler):
     def handle(self):
         self.request.sendall(self.server.words)
         if self.server.hangs:
-            self.request.settimeout(10)
+            self.request.settimeout(HANG_S)
             try:
                 while self.request.recv(4096):
                     pass
@@ -219,7 +205,7 @@ def test_mail_arrives_and_its_thread_holds():
     arrives(type="email", url=url, to=to, items="50", total="300",
             text="Größe = 'ü'\r\nBcc: x@example.org\r\n\r\n.\r\nMAIL", **{"from": "ephor@example.org"})
     arrives(type="email", url=url, to=to)
-    wait_for(lambda: len(box.ends) == 4, "it says goodbye")
+    wait_for("it says goodbye", lambda: len(box.ends) == 4)
     server.stop()
     claim(len(box.mails) == 4, f"{len(box.mails)} mails")
     first, over, odd, nobodys = (mail_of(envelope) for _, envelope in box.mails)
@@ -269,7 +255,7 @@ def test_mail_that_does_not_arrive():
     box = Mailbox()
     server = MailServer(box)
     url = f"smtp://127.0.0.1:{server.port}"
-    mail = {"type": "email", "to": "a@example.org", "from": "ephor@example.org", "timeout": "400"}
+    mail = {"type": "email", "to": "a@example.org", "from": "ephor@example.org"}
     text = arrives(**dict(mail, url=url, to=["gone@example.org", "a@example.org"]))
     claim("gone@example.org is refused: 550 5.1.1 no such user here" in text, text)
     fails("gone@example.org is refused: 550", False, **dict(mail, url=url, to="gone@example.org"))
@@ -277,9 +263,9 @@ def test_mail_that_does_not_arrive():
     server.stop()
     fails("refused", True, url=f"smtp://127.0.0.1:{free_port()}", **mail)
     fails("its greeting was not received within 400ms", True,
-          url=f"smtp://127.0.0.1:{say(b'', hangs=True)}", **mail)
+          url=f"smtp://127.0.0.1:{say(b'', hangs=True)}", timeout="400", **mail)
     fails("an answer to EHLO was not received", True,
-          url=f"smtp://127.0.0.1:{say(b'220 hello' + bytes([13, 10]), hangs=True)}", **mail)
+          url=f"smtp://127.0.0.1:{say(b'220 hello' + bytes([13, 10]), hangs=True)}", timeout="2000", **mail)
     fails("this is not a mail server", True, url=f"smtp://127.0.0.1:{say(b'SSH-2.0-x' + bytes([10]))}", **mail)
     fails("is not an e-mail address", False, **dict(mail, url=url, to="a@b>\r\nRCPT TO:<c@d"))
     fails("is not a mail server", False, url="mail.example.org", **mail)
@@ -482,10 +468,8 @@ mv {out}.tmp {out}; echo sent; echo more
 
 def test_command_fails():
     fails("status 3: why", True, type="command", command=["/bin/sh", "-c", "echo why >&2; exit 3"])
-    begin = time.monotonic()
     fails("took longer than 300ms", True, type="command", timeout="300",
-          command=["/bin/sh", "-c", "sleep 30 & sleep 30"])
-    in_time(time.monotonic() - begin < 5, "it was not ended in time")
+          command=["/bin/sh", "-c", "sleep 600 & sleep 600"])  # Either one would outlast the deadline of run().
     fails("", True, type="command", command=["/nowhere/notify"])
     claim("there is no $HOSTNAM$" in run("--check-command", "/bin/true", "$HOSTNAM$")[0], "macro")
     claim("the first word must be an absolute path" in run("--check-command", "notify", "$HOSTNAME$")[0], "path")
@@ -495,7 +479,7 @@ def test_command_fails():
 # ---------------------------------------------------------------- Alertmanager
 
 def alerts(port):
-    with urllib.request.urlopen(f"http://127.0.0.1:{port}/api/v2/alerts", timeout=5) as answer:
+    with urllib.request.urlopen(f"http://127.0.0.1:{port}/api/v2/alerts", timeout=HANG_S) as answer:
         return sorted((a["labels"].get("service", "-"), a["labels"]["severity"]) for a in json.load(answer))
 
 
@@ -510,7 +494,7 @@ def test_alertmanager_knows_what_is_wrong_now():
          f"--web.listen-address=127.0.0.1:{port}", "--cluster.listen-address="],
         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
-        wait_for(lambda: deliver(type="alertmanager", url=url, items="2")[0] == 0, "Alertmanager starts")
+        wait_for("Alertmanager starts", lambda: deliver(type="alertmanager", url=url, items="2")[0] == 0)
         claim(alerts(port) == [("web1", "critical"), ("web2", "warning")], str(alerts(port)))
         arrives(type="alertmanager", url=url, items="1", kind=RECOVERY)
         claim(alerts(port) == [("web2", "warning")], str(alerts(port)))
@@ -542,16 +526,10 @@ def main():
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
                     "-nodes", "-keyout", KEY, "-out", CERT, "-days", "2", "-subj", "/CN=test",
                     "-addext", "subjectAltName=IP:127.0.0.1"], check=True, capture_output=True)
-    wanted = sys.argv[1:]
     try:
-        for name, test in list(globals().items()):
-            if name.startswith("test_") and (not wanted or name in wanted):
-                begin = time.monotonic()
-                test()
-                print(f"ok {name} {time.monotonic() - begin:.1f} s", flush=True)
+        run_cases(globals())
     finally:
         shutil.rmtree(PLACE)
-    sys.exit(needs.status(False))
 
 
 if __name__ == "__main__":

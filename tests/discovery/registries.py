@@ -9,8 +9,7 @@ import ssl
 import subprocess
 import time
 
-from outcome import in_time
-from ports import free_port
+from harness import free_port, wait_for  # noqa: E402
 
 MEMBER_PORT = 8080
 CONSUL = os.path.join(os.environ.get("EPHOR_CONSUL", "/usr/bin"), "consul")
@@ -18,13 +17,11 @@ API_SERVER = os.path.join(os.environ.get("EPHOR_KUBERNETES", "/usr/bin"), "kube-
 
 
 def wait_until(what, condition, seconds=120):
-    deadline = time.monotonic() + seconds
-    while True:
+    """A server that is still starting may refuse connections and requests."""
+    def attempt():
         with contextlib.suppress(OSError, AssertionError):
-            if found := condition():
-                return found
-        in_time(time.monotonic() < deadline, f"timed out: {what}")
-        time.sleep(0.1)
+            return condition()
+    return wait_for(what, attempt, seconds, 0.1)
 
 
 def copy_programs(build, directory):

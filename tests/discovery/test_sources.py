@@ -9,7 +9,6 @@ import shutil
 import socket
 import subprocess
 import sys
-import tempfile
 import threading
 import unittest
 import urllib.parse
@@ -20,14 +19,14 @@ TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path[:0] = [TESTS, os.path.join(TESTS, "supervisor")]
 import needs  # noqa: E402
 import registries  # noqa: E402
-from machine import Machine, wait_for  # noqa: E402
+from harness import Folder, run_cases, wait_for  # noqa: E402
+from machine import Machine  # noqa: E402
 
 MOTO = os.path.join(os.environ.get("EPHOR_MOTO", "/usr/bin"), "moto_server")
 FILE = 'type = "file"; path = "list.json";'
 
 
-def setUpModule():
-    directory = unittest.enterModuleContext(tempfile.TemporaryDirectory())
+def enter_copy(directory):
     registries.copy_programs(".", directory)
     shutil.copytree(os.path.join(TESTS, "..", "etc", "discovery"), os.path.join(directory, "included"))
     os.chdir(directory)
@@ -45,8 +44,7 @@ class Source(unittest.TestCase):
     needs = ()
 
     def setUp(self):
-        self.machine = Machine()
-        self.addCleanup(self.machine.close)
+        self.machine = self.enterContext(Machine())
 
     def configure(self, settings, networks='"10.0.0.0/8", "127.0.0.0/8", "fd00::/8"', more=""):
         self.machine.configure(f"discover : {{ web : {{ networks = [ {networks} ]; {settings} }}; }}; {more}",
@@ -75,7 +73,7 @@ class Source(unittest.TestCase):
         return f'secret_file = "{self.machine.write("secret", text, 0o600)}";'
 
     def write_list(self, *groups):
-        self.machine.write("list.json", json.dumps(groups))
+        (self.machine.work / "list.json").write_text(json.dumps(groups))
 
     def wait_for_nodes(self, *names):
         wait_for(f"the nodes {names}", lambda: {n["name"] for n in self.machine.status()["nodes"]} == set(names))
@@ -170,7 +168,7 @@ class Limits(Source):
             pid = int(file.read())
         self.write_list({"targets": ["127.0.0.1"]})
         self.configure(FILE)
-        self.assertEqual(self.machine.reload()[0], 0)
+        self.assertEqual(self.machine.run_reload()[0], 0)
         self.wait_for_nodes("web-127-0-0-1")
         wait_for("the command has ended", lambda: not os.path.exists(f"/proc/{pid}/exe"))
 
@@ -179,7 +177,7 @@ class Bind(Source):
     needs = registries.Bind.needs
 
     def test_records(self):
-        bind = self.enterContext(registries.Bind(self.machine.dir))
+        bind = self.enterContext(registries.Bind(self.machine.work))
         bind.records = ("two A 10.0.0.2\ntwo A 10.0.0.1\ntwo AAAA fd00::1\nalias CNAME two\nsub NS ns\n"
                         "odd SRV 0 0 1 Alias\nodd SRV 0 0 2 gone\nodd SRV 0 0 0 .\n")
         source = bind.start()
@@ -203,7 +201,7 @@ class Consul(Source):
     needs = registries.Consul.needs
 
     def test_tags_and_blocking_queries(self):
-        consul = self.enterContext(registries.Consul(self.machine.dir))
+        consul = self.enterContext(registries.Consul(self.machine.work))
         source = consul.start()
         consul.register("127.0.0.1")
         consul.register("127.0.0.1", ID="b", Address="127.0.0.2", Tags=["a b", "v=2"], Meta={"os": "linux"})
@@ -223,7 +221,7 @@ class Kubernetes(Source):
     needs = registries.Kubernetes.needs
 
     def test_slices_and_nodes(self):
-        api = self.enterContext(registries.Kubernetes(self.machine.dir))
+        api = self.enterContext(registries.Kubernetes(self.machine.work))
         source = api.start()
         ports = (("metrics", 9100), ("http", 80))
         api.put_slice("six", [{"addresses": ["fd00::1"], "targetRef": {"name": "a"}}], "IPv6", ports)
@@ -256,7 +254,7 @@ class Ansible(Source):
         more = self.secret("Zq81hhTT02\n") + 'timeout = "1m";'
         subprocess.run(["ansible-vault", "encrypt", "--vault-password-file", self.machine.path("secret"),
                         self.machine.write("host_vars/w1", "ephor_labels: {rack: r1}")], input=b"", check=True,
-                       capture_output=True, env={**os.environ, "LC_ALL": "C.UTF-8", "HOME": self.machine.dir})
+                       capture_output=True, env={**os.environ, "LC_ALL": "C.UTF-8", "HOME": self.machine.work})
         self.assertEqual(self.read(command(included("ansible"), "-i", hosts) + more),
                          {"web-w1": ("10.0.0.1", 0), "web-10-0-0-9": ("10.0.0.9", 0)})
         self.assertEqual(self.targets["web-w1"]["labels"], {"web": "true", "shop": "true", "rack": "r1"})
@@ -274,7 +272,7 @@ class Ec2(Source):
             return re.search("<instanceId>(.*?)<", answer.read().decode())[1]
 
     def test_tags(self):
-        moto = self.enterContext(registries.Registry(self.machine.dir))
+        moto = self.enterContext(registries.Registry(self.machine.work))
         self.url = f"http://127.0.0.1:{moto.port}"
         env = {"AWS_EC2_METADATA_DISABLED": "true", "AWS_EC2_METADATA_SERVICE_ENDPOINT": self.url,
                "AWS_ENDPOINT_URL": self.url, "AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
@@ -297,4 +295,6 @@ class Ec2(Source):
 if __name__ == "__main__":
     for argument in sys.argv[1:]:
         needs.require(*globals().get(argument, Source).needs)
-    unittest.main(defaultTest="Lists")
+    with Folder() as folder:
+        enter_copy(folder.work)
+        run_cases([Lists], on_request=[Limits, Bind, Consul, Kubernetes, Ansible, Ec2])

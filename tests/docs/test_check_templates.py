@@ -3,6 +3,7 @@
 
 Without arguments, those of Hadoop meet a stand-in. "make check-templates" names the real servers as arguments; they run
 on their usual ports in tests/lab/contained.sh, which also ends them."""
+import contextlib
 import http.server
 import json
 import os
@@ -10,16 +11,14 @@ import pathlib
 import shutil
 import subprocess
 import sys
-import tempfile
 import threading
-import time
 import urllib.request
 
 sys.dont_write_bytecode = True
 TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests"))
 import needs  # noqa: E402
-from outcome import in_time  # noqa: E402
+from harness import Folder, claim, run_cases, wait_for  # noqa: E402
 
 OK, WARNING, CRITICAL, UNKNOWN = range(4)
 RABBITMQ = "/usr/lib/rabbitmq/bin"
@@ -31,17 +30,17 @@ def expect(work, template, state, text="", settings="", within_s=0):
         nodes : {{ n : {{ address = "127.0.0.1"; transport = "none"; }}; }};
         checks : {{ it : {{ use = [ "{template}" ]; timeout = "30s"; {settings} }}; }};
         services : {{ s : {{ mode = "observe"; checks = [ "it" ]; members = ( {{ node = "n"; }} ); }}; }};""")
-    end = time.monotonic() + within_s
-    while True:
+    said = []
+
+    def is_as_expected():
         done = subprocess.run(["./ephorctl", "-s", work / "none", "check", "run", "it", "--config",
                                work / "ephor.conf"], capture_output=True, text=True)
-        said = f"{template}: {done.stdout}{done.stderr}"
-        if done.returncode == state and text in done.stdout:
-            print("ok:", said, flush=True)
-            return
-        assert within_s, said
-        in_time(time.monotonic() < end, said)
-        time.sleep(0.5)
+        said.append(f"{template}: {done.stdout}{done.stderr}")
+        return done.returncode == state and text in done.stdout
+    if within_s:
+        wait_for(said.pop, is_as_expected, within_s, 0.5)
+    else:
+        claim(is_as_expected(), said[-1])
 
 
 def on_port(port):
@@ -152,7 +151,6 @@ def opensearch(work):
     home = shutil.copytree(f"{prefix}/libexec/opensearch", work / "home")
     for name in ("logs", "plugins"):
         (home / name).mkdir(exist_ok=True)
-    work.chmod(0o755)
     subprocess.run(["chown", "-R", "nobody", home], check=True)  # It refuses to run as root.
     server = subprocess.Popen(
         [home / "bin/opensearch", "-q", "-Ediscovery.type=single-node",
@@ -170,14 +168,16 @@ def opensearch(work):
     server.wait(120)
 
 
+@contextlib.contextmanager
+def new_folder():
+    with Folder() as folder:
+        yield folder.work
+
+
 def main():
     if sys.argv[1:] and "LAB_CONTAINED" not in os.environ:
         return subprocess.run([TOP / "tests/lab/contained.sh", str(os.getpid()), sys.executable, *sys.argv]).returncode
-    tests = {test.__name__: test for test in (hadoop, nats, rabbitmq, opensearch)}
-    for name in sys.argv[1:] or ["hadoop"]:
-        with tempfile.TemporaryDirectory() as work:
-            tests[name](pathlib.Path(work))
-    return needs.status(False)
+    run_cases([hadoop], each=new_folder, on_request=[nats, rabbitmq, opensearch])
 
 
 if __name__ == "__main__":

@@ -10,16 +10,12 @@ import os
 import re
 import shlex
 import shutil
-import signal
 import subprocess
 import sys
-import tempfile
-import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
-from outcome import in_time  # noqa: E402
-from ports import free_port  # noqa: E402
+from harness import Daemon, Folder, claim, run_cases  # noqa: E402
 
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 USAGE = 2
@@ -150,20 +146,13 @@ def check_configuration(example: Example, folder: str) -> str:
 
 # ---------------------------------------------------------------- commands
 
-class Daemon:
+class Site(Daemon):
     """It knows what the examples name."""
 
-    def __init__(self, folder: str) -> None:
-        self.folder = folder
-        self.port = free_port()
-        self.socket = os.path.join(folder, "ctl.sock")
-        token = subprocess.run(["./ephorctl", "token", "new", "test", "--role", "admin", "--out", f"{folder}/tokens"],
-                               capture_output=True, text=True, check=True)
-        self.token = re.findall(r"ephor_[0-9a-f]{64}", token.stdout + token.stderr)[0]
-        with open(f"{folder}/ephor.conf", "w", encoding="utf-8") as file:
-            file.write(f'''name = "docs";
-                local : {{ state_dir = "{folder}/state"; socket = "{self.socket}"; user = ""; canaries = [ ]; }};
-                http : {{ listen = [ "127.0.0.1:{self.port}" ]; tokens_file = "{folder}/tokens"; }};
+    def set_up(self) -> None:
+        token = self.ctl("token", "new", "test", "--role", "admin", "--out", self.path("tokens"))
+        self.token = re.findall(r"ephor_[0-9a-f]{64}", token)[0]
+        self.configure(http=f'tokens_file = "{self.work}/tokens";', text=f'''
                 nodes : {{ n1 : {{ address = "127.0.0.1"; transport = "none"; checks = [ "ping" ]; }};
                            n2 : {{ address = "127.0.0.2"; transport = "none"; }};
                            web1 : {{ address = "127.0.0.3"; transport = "none"; }};
@@ -173,39 +162,25 @@ class Daemon:
                             ping : {{ type = "tcp"; scope = "node"; port = {self.port}; }}; }};
                 services : {{ web: {{ members = ( {{ node = "n1"; }}, {{ node = "n2"; }} ); checks = [ "http" ]; }}; }};
                 ''')
-        with open(f"{folder}/log", "wb") as log:
-            self.process = subprocess.Popen(["./ephord", "-c", f"{folder}/ephor.conf"], stdout=log, stderr=log)
-        deadline = time.monotonic() + 30
-        while self.run("ephorctl services web").returncode != 0:
-            assert self.process.poll() is None, f"it does not start: {self.log()}"
-            in_time(time.monotonic() < deadline, f"it does not start: {self.log()}")
-            time.sleep(0.05)
-
-    def log(self) -> str:
-        with open(f"{self.folder}/log", encoding="utf-8") as file:
-            return file.read()
-
-    def close(self) -> None:
-        self.process.send_signal(signal.SIGTERM)
-        self.process.wait(timeout=30)
+        self.start()
 
     def run(self, command: str) -> subprocess.CompletedProcess[str]:
         env = dict(os.environ, EPHOR_SOCKET=self.socket, TOKEN=self.token, SECRET=self.token, LC_ALL="C.UTF-8",
                    PATH=f"{os.getcwd()}:{os.environ['PATH']}")
         return subprocess.run(["/bin/bash", "-c", command], env=env, capture_output=True, text=True, check=False,
-                              stdin=subprocess.DEVNULL, timeout=60, cwd=self.folder)
+                              stdin=subprocess.DEVNULL, timeout=60, cwd=self.work)
 
     def try_curl(self, command: str) -> str:
         command = re.sub(r"https?://(127\.0\.0\.1|localhost|ctl1):7480", f"http://127.0.0.1:{self.port}", command)
         command = command.replace("wait=60s", "wait=1s")
         done = self.run(command.replace("curl ", "curl -sS -o answer -w '%{http_code}' ", 1))
-        with open(os.path.join(self.folder, "answer"), encoding="utf-8", errors="replace") as file:
+        with open(os.path.join(self.work, "answer"), encoding="utf-8", errors="replace") as file:
             answer = file.read(500)
         # 409: refused for now, such as a move of what cannot be moved
         return "" if re.match("[23]|409", done.stdout) else f"{done.stdout}{done.stderr}: {answer}"
 
     def try_ephorctl(self, command: str) -> str:
-        done = self.run(command.replace("/etc/ephor", self.folder))
+        done = self.run(command.replace("/etc/ephor", str(self.work)))
         said = done.stdout + done.stderr
         return said if done.returncode in (126, 127) or (done.returncode == USAGE and "--help" in said) else ""
 
@@ -225,43 +200,39 @@ def commands_of(text: str) -> list[str]:
     return found
 
 
-def check_device_rules() -> list[str]:
+def test_device_rules() -> None:
     """systemd resolves a path when the unit starts, so a device that appears later would stay forbidden."""
     with open(f"{TOP}/doc/ephor.conf.5", encoding="utf-8") as file:
         rules = re.findall(r"DeviceAllow=(\S+)", file.read())
     assert rules, "the rules for devices are not found"
-    return [f"doc/ephor.conf.5: DeviceAllow={rule} names no group" for rule in rules if not rule.startswith("block-")]
+    for rule in rules:
+        claim(rule.startswith("block-"), f"doc/ephor.conf.5: DeviceAllow={rule} names no group")
 
 
-def main() -> int:
-    needs.require("ssh-keygen", "curl")
-    folder = tempfile.mkdtemp(prefix="ephor-docs-")
-    wrong, counts = check_device_rules(), {"configurations": 0, "commands": 0}
-    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", f"{folder}/key"], check=True)
-    with open(f"{folder}/key.pub", encoding="ascii") as key:
-        known = f"* {key.read()}"
-    with open(f"{folder}/known_hosts", "w", encoding="ascii") as file:
-        file.write(known)
-    daemon = Daemon(folder)
-    try:
-        for example in examples():
-            if is_configuration(example.text):
-                counts["configurations"] += 1
-                wrong += [f"{example.place}: {said}" for said in [check_configuration(example, folder)] if said]
-            for command in commands_of(example.text):
-                if NOT_RUN.match(command) or "$EPHOR" in command:
-                    continue
-                counts["commands"] += 1
-                said = daemon.try_curl(command) if "curl " in command else daemon.try_ephorctl(command)
-                wrong += [f"{example.place}: {shlex.join([command])}: {said}"] if said else []
-    finally:
-        daemon.close()
-        shutil.rmtree(folder)
-    print("\n".join(wrong))
-    print(f"{counts['configurations']} configurations, {counts['commands']} commands, {len(wrong)} wrong")
-    assert counts["configurations"] > 20 and counts["commands"] > 20, "the examples are not found"
-    return 1 if wrong else 0
+def claim_all_work(results: list[tuple[str, str]]) -> None:
+    print(f"{len(results)} examples")
+    claim(len(results) > 20, "the examples are not found")
+    wrong = [f"{place}: {said}" for place, said in results if said]
+    claim(not wrong, "\n".join(wrong))
+
+
+def test_configurations() -> None:
+    with Folder() as folder:
+        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", folder.path("key")], check=True)
+        folder.write("known_hosts", "* " + (folder.work / "key.pub").read_text("ascii"))
+        claim_all_work([(example.place, check_configuration(example, str(folder.work)))
+                        for example in examples() if is_configuration(example.text)])
+
+
+def test_commands() -> None:
+    with Site() as site:
+        site.set_up()
+        claim_all_work([(f"{example.place}: {shlex.join([command])}",
+                         site.try_curl(command) if "curl " in command else site.try_ephorctl(command))
+                        for example in examples() for command in commands_of(example.text)
+                        if not NOT_RUN.match(command) and "$EPHOR" not in command])
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    needs.require("ssh-keygen", "curl")
+    run_cases(globals())

@@ -49,7 +49,7 @@ class Folder:
         try:
             if error is None or (isinstance(error, SystemExit) and error.code in (0, EXIT_SKIP)):
                 self.stop()
-                claim(not any(map(SANITIZER_REPORT.match, self.log().splitlines())), "a sanitizer found an error")
+                claim(not SANITIZER_REPORT.search(self.log()), "a sanitizer found an error")
                 has_passed = True
         finally:
             for process in reversed(self.processes):
@@ -135,12 +135,12 @@ class Daemon(Server):
         self.conf = self.path("ephor.conf")
         self.local = {"state_dir": f'"{self.work}/state"', "cluster_dir": f'"{self.work}/cluster"',
                       "socket": f'"{self.socket}"', "user": '""', "operator_group": '""', "canaries": "[ ]"}
+        self.http = {"listen": f'[ "127.0.0.1:{self.port}" ]'}
 
     def configure(self, text: str = "", local: str = "", http: str = "", name: str = "test") -> str:
         """Writes ephor.conf and returns its path. `local` and `http` add or replace settings of these groups."""
-        http = with_defaults(http, {"listen": f'[ "127.0.0.1:{self.port}" ]'})
         return self.write("ephor.conf", f'name = "{name}";\nlocal : {{ {with_defaults(local, self.local)} }};\n'
-                                        f"http : {{ {http} }};\n{text}\n", 0o644)
+                                        f"http : {{ {with_defaults(http, self.http)} }};\n{text}\n", 0o644)
 
     def start(self, prefix: Sequence[str] = (), wait: bool = True) -> None:
         """Waits until all processes are up, and the status process has a policy."""

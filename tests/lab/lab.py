@@ -15,7 +15,6 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 import urllib.error
 import urllib.request
 
@@ -26,6 +25,8 @@ sys.path.insert(0, os.path.join(TOP, "tests"))
 import needs  # noqa: E402
 from outcome import CRASH, EXIT_LATE  # noqa: E402
 # Scenarios import these from here.
+from harness import LocalConnection as LocalConnection, claim as claim  # noqa: E402
+from harness import stays as stays, wait_for as wait_for  # noqa: E402,F401
 from outcome import EXIT_SKIP as EXIT_SKIP, Failed as Failed, Late as Late, in_time as in_time  # noqa: E402,F401
 
 VIP = "10.77.0.100"
@@ -49,11 +50,6 @@ def need(*names):
         raise Skipped(why)
 
 
-def claim(truth, text):
-    if not truth:
-        raise Failed(text)
-
-
 def no_lapse(truth, text):
     if not truth:
         raise Lapse(text)
@@ -71,27 +67,6 @@ def ctl_failure(done, command):
     return failure(f"{command}: exit {done.returncode}: {done.stdout}{done.stderr}")
 
 
-def wait_for(what, condition, seconds=20.0, every=0.05, failure=Late):
-    """Until condition() is true (and returned); fails with `what` after so many seconds. The wait for an invariant
-    passes failure=Failed, so that the scenario is not tried again."""
-    end = time.monotonic() + seconds
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() >= end:
-            raise failure(f"waited {seconds:g} s for: {what}")
-        time.sleep(every)
-
-
-def stays(what, condition, seconds, check=claim):
-    """condition() must hold for so long."""
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        check(condition(), f"did not last {seconds:g} s: {what}")
-        time.sleep(0.05)
-
-
 # Below those that the kernel gives to whoever connects; each once, since labs run side by side.
 PORTS = itertools.count(20000 + os.getpid() % 100 * 100)
 
@@ -105,19 +80,6 @@ def free_port():
                 return port
             except OSError:
                 continue
-
-
-class LocalConnection(http.client.HTTPConnection):
-    """HTTP over ephord's local socket."""
-
-    def __init__(self, path):
-        super().__init__("ephord", timeout=10)
-        self.path = path
-
-    def connect(self):
-        self.sock = socket.socket(socket.AF_UNIX)
-        self.sock.settimeout(self.timeout)
-        self.sock.connect(self.path)
 
 
 def ask(path, view):
@@ -320,7 +282,7 @@ class Lab:
         return ask(self.path("ctl.sock"), "status")
 
     def status(self):
-        return wait_for("a status", self.try_status, 15)
+        return wait_for("a status", self.try_status)
 
     def service(self):
         services = self.status()["services"]

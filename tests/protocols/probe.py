@@ -12,13 +12,11 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 sys.path.insert(0, os.path.join(TOP, "tests"))
 from needs import require  # noqa: E402,F401
-from outcome import in_time  # noqa: E402
-from ports import free_port  # noqa: E402,F401
+from harness import Failed, Late, free_port, run_cases, wait_for_text  # noqa: E402,F401
 
 os.environ["PATH"] += ":/usr/sbin"
 temporary = tempfile.TemporaryDirectory(prefix="ephor-protocols-")
@@ -78,19 +76,12 @@ def expect(port, settings, pattern):
     result = run(port, settings)
     print(result[:300], flush=True)
     if not re.match(pattern, result):
-        in_time(not re.search(r"\((hung|timeout)\)", result), result)
-        raise AssertionError(f"{settings}\n  gave {result}\n  wanted {pattern}")
-
-
-def wait(read, pattern, seconds=60):
-    end = time.monotonic() + seconds
-    while not re.search(pattern, text := read()):
-        in_time(time.monotonic() < end, f"wanted {pattern}: {text}")
-        time.sleep(0.05)
+        failure = Late if re.search(r"\((hung|timeout)\)", result) else Failed
+        raise failure(f"{settings}\n  gave {result}\n  wanted {pattern}")
 
 
 def eventually(port, settings, pattern):
-    wait(lambda: run(port, settings), f"^{pattern}")
+    wait_for_text(f"^{pattern}", lambda: run(port, settings), every=0.2)
 
 
 def start(*command, **options):

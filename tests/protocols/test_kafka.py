@@ -111,7 +111,4 @@ def test_logins():
 
 if __name__ == "__main__":
     probe.require("kcat")
-    test_mock_cluster()
-    test_versions()
-    test_faults()
-    test_logins()
+    probe.run_cases(globals())

@@ -79,6 +79,4 @@ def test_other_servers():
 
 if __name__ == "__main__":
     probe.require(MONGOD, "openssl")
-    test_other_servers()
-    test_replica_set()
-    test_standalone_with_logins_and_tls()
+    probe.run_cases(globals())

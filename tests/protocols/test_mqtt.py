@@ -28,14 +28,32 @@ keyfile {key}
 """), stderr=log.open("w"))
 
 probe.eventually(anonymous, MQTT, "ok ..: it accepts clients")
-probe.wait(log.read_text, "Client ephor[0-9a-f]{16} .*disconnected[.]")
-expect(private, probe.example("broker", "mqtt", "right-one"), "ok")
-expect(private, f'{MQTT} user = "long"; {secret(LONG)}', "ok")
-expect(private, probe.example("broker", "mqtt", "wrong-one"), "unknown .refusal.*check user and secret_file")
-expect(private, MQTT, "unknown .refusal.")
-expect(private, MQTT + secret("no-user"), "unknown .refusal.")
-expect(secure, f'{MQTT} tls = "yes"; tls_ca = "{cert}";', "ok .* certificate=")
-expect(secure, MQTT, "critical")
-expect(probe.answering(b"\x20\2\0\3"), MQTT, "critical .wrong.*unavailable")
-probe.expect_strangers(MQTT, "MQTT")
-probe.expect_hang_and_death(broker, anonymous, MQTT)
+
+
+def test_it_disconnects():
+    probe.wait_for_text("Client ephor[0-9a-f]{16} .*disconnected[.]", log.read_text)
+
+
+def test_logins():
+    expect(private, probe.example("broker", "mqtt", "right-one"), "ok")
+    expect(private, f'{MQTT} user = "long"; {secret(LONG)}', "ok")
+    expect(private, probe.example("broker", "mqtt", "wrong-one"), "unknown .refusal.*check user and secret_file")
+    expect(private, MQTT, "unknown .refusal.")
+    expect(private, MQTT + secret("no-user"), "unknown .refusal.")
+
+
+def test_tls():
+    expect(secure, f'{MQTT} tls = "yes"; tls_ca = "{cert}";', "ok .* certificate=")
+    expect(secure, MQTT, "critical")
+
+
+def test_other_servers():
+    expect(probe.answering(b"\x20\2\0\3"), MQTT, "critical .wrong.*unavailable")
+    probe.expect_strangers(MQTT, "MQTT")
+
+
+def test_hang_and_death():
+    probe.expect_hang_and_death(broker, anonymous, MQTT)
+
+
+probe.run_cases(globals())

@@ -156,19 +156,18 @@ def start_controller():
 
 def test_rates():
     for pattern in (r"value is (99|100|101)[.\d]*/s", "value is 0/s", r"lo is [-e.\d]+%"):
-        probe.wait(lambda: subprocess.run(["./ephorctl", "--socket", f"{probe.FOLDER}/socket", "--json", "checks"],
-                                          capture_output=True, text=True, check=False).stdout, pattern)
+        probe.wait_for_text(pattern, lambda: subprocess.run(
+            ["./ephorctl", "--socket", f"{probe.FOLDER}/socket", "--json", "checks"], capture_output=True, text=True,
+            check=False).stdout, every=0.2)
+    ephord.terminate()
+    assert ephord.wait(60) == 0
+
+
+def test_hang_and_death():
+    probe.expect_hang_and_death(snmpd, PORT, LOCATION)
 
 
 if __name__ == "__main__":
     probe.require("snmpd")
     snmpd, ephord = start_agent(), start_controller()
-    test_examples()
-    test_values()
-    test_tables()
-    test_logins()
-    test_timeouts()
-    test_rates()
-    ephord.terminate()
-    assert ephord.wait(30) == 0
-    probe.expect_hang_and_death(snmpd, PORT, LOCATION)
+    probe.run_cases(globals())

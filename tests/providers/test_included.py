@@ -21,7 +21,8 @@ TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path[1:1] = [os.path.join(TESTS, "lab"), TESTS]
 import needs  # noqa: E402
 from cloud_api import KINDS, TOKEN, Cloud  # noqa: E402
-from lab import VIP, free_port, wait_for  # noqa: E402
+from harness import free_port, run_cases, wait_for  # noqa: E402
+from lab import VIP  # noqa: E402
 from name_server import DNSPYTHON, KEY, SECRET, NameServer  # noqa: E402
 
 ENDPOINTS = {"aws": ("endpoint", "metadata_endpoint"), "hetzner": ("endpoint",), "openstack": ("auth_url",),
@@ -272,4 +273,4 @@ if __name__ == "__main__":
                            "Knot": ["knotd", "dig", DNSPYTHON], "Moto": [MOTO]}.items():
         if side in sys.argv or len(sys.argv) == 1:
             needs.require(*programs)
-    unittest.main()
+    run_cases([StandIn, Bind, Knot, Moto])

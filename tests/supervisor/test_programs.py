@@ -10,7 +10,7 @@ import tempfile
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from ports import free_port  # noqa: E402
+from harness import free_port, run_cases  # noqa: E402
 
 HTTP, SSH = {"libcurl", "libmicrohttpd", "libgnutls"}, {"libssh2"}
 DATABASES, JSON = {"libsqlite3"}, {"libjansson"}
@@ -78,7 +78,4 @@ def test_one_build() -> None:
 
 
 if __name__ == "__main__":
-    test_libraries()
-    test_only_ephord_starts_them()
-    test_one_build()
-    print("3 passed")
+    run_cases(globals())

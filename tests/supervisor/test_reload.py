@@ -4,8 +4,12 @@ the build directory."""
 import os
 import signal
 import subprocess
+import sys
 
-from machine import Machine, run, run_tests
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from harness import run_cases  # noqa: E402
+from machine import Machine, run  # noqa: E402
 
 ONE_USER = 'user = "";'
 RECEIVER = 'receivers : { ops : { type = "command"; command = [ "/bin/true" ]; }; };'
@@ -19,32 +23,31 @@ def start(machine: Machine) -> None:
 
 def test_the_policy_is_active_when_the_reload_returns(machine: Machine) -> None:
     start(machine)
-    assert machine.reload() == (0, "reloaded; policy: unchanged\n")
+    assert machine.run_reload() == (0, "reloaded; policy: unchanged\n")
     machine.configure(RECEIVER, ONE_USER)
-    status, said = machine.reload()
+    status, said = machine.run_reload()
     assert status == 0 and "waiting" not in said, said
-    assert "/bin/true" in machine.ctl("config", "show", "--consistent")[1]
+    assert "/bin/true" in machine.ctl("config", "show", "--consistent")
 
 
 def test_a_rejected_file_fails_with_the_reason(machine: Machine) -> None:
     start(machine)
     machine.configure(RECEIVER, ONE_USER)
-    assert machine.reload()[0] == 0
+    assert machine.run_reload()[0] == 0
     for text, local, reason in (("nodez : { };", "", "nodez"),
                                 (RECEIVER, 'modules_dir = "/usr";', "local.modules_dir changed: restart ephord"),
                                 ("", "", "which was replaced")):  # Only the quorum process knows that.
         machine.configure(text, ONE_USER + local)
-        status, said = machine.reload()
+        status, said = machine.run_reload()
         assert status == CONFIG and reason in said, (status, said)
     machine.configure(RECEIVER, ONE_USER)
-    assert machine.reload()[0] == 0
+    assert machine.run_reload()[0] == 0
 
 
 def test_keys_that_need_a_restart_fail_the_reload(machine: Machine) -> None:
     start(machine)
-    status, said = machine.ctl("cluster", "init", "c1", "127.0.0.1", "--dir", machine.path("keys"))
-    assert status == 0, said
-    status, said = machine.reload()
+    machine.ctl("cluster", "init", "c1", "127.0.0.1", "--dir", machine.path("keys"))
+    status, said = machine.run_reload()
     assert status == CONFIG and "restart ephord" in said, (status, said)
 
 
@@ -59,13 +62,13 @@ def test_an_earlier_version_gets_the_signal(_: Machine) -> None:
 
 def test_ephorctl_uses_the_configured_directories(machine: Machine) -> None:
     start(machine)
-    status, said = machine.ctl("cluster", "backup", machine.path("copy.db"))
-    assert status == 0 and os.path.exists(machine.path("copy.db")), said
-    status, said = machine.ctl("cluster", "log")
-    assert status == 0 and "policy" in said, said
-    status, said = machine.ctl("cluster", "renew")  # It finds no keys, and says where it searched.
-    assert status != 0 and machine.path("keys") in said, said
+    said = machine.ctl("cluster", "backup", machine.path("copy.db"))
+    assert os.path.exists(machine.path("copy.db")), said
+    said = machine.ctl("cluster", "log")
+    assert "policy" in said, said
+    done = machine.attempt("cluster", "renew")  # It finds no keys, and says where it searched.
+    assert done.returncode != 0 and machine.path("keys") in done.stderr, done
 
 
 if __name__ == "__main__":
-    run_tests(globals())
+    run_cases(globals(), each=Machine)

@@ -7,6 +7,10 @@ import subprocess
 import sys
 import tempfile
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from harness import run_cases  # noqa: E402
+
 SKIP = 77
 USERS = {"ephor", "ephor-checker", "ephor-plugins", "ephor-actor", "ephor-status"}
 EXPOSURE = 35  # 3.5 of 10; less is better
@@ -39,7 +43,4 @@ if __name__ == "__main__":
     if not shutil.which("systemd-sysusers") or not shutil.which("systemd-analyze"):
         print("skipped: systemd-sysusers and systemd-analyze are not installed")
         sys.exit(SKIP)
-    test_users()
-    test_exposure()
-    test_systemd_does_not_own_the_state()
-    print("3 passed")
+    run_cases(globals())

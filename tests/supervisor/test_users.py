@@ -8,7 +8,10 @@ import subprocess
 import sys
 import tempfile
 
-from machine import Machine, run, run_tests, wait_for
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from harness import run_cases, wait_for  # noqa: E402
+from machine import Machine, run  # noqa: E402
 
 SKIP, NO_PERMISSION, CONFIG = 77, 77, 78
 EPHOR, CHECKER, PLUGINS, ACTOR, STATUS, PERSON = range(64100, 64106)
@@ -63,8 +66,7 @@ def test_files_of_the_group_ephor_stay_usable(machine: Machine) -> None:
     status, said = check_config(machine)
     assert status == 0 and "plugins run as" not in said, said
     machine.start()
-    status, said = machine.ctl("notify", "test", "ops")
-    assert status == 0, said
+    machine.ctl("notify", "test", "ops")
     assert "setfacl" not in machine.log()
 
 
@@ -79,7 +81,7 @@ def test_the_check_names_file_user_and_remedy(machine: Machine) -> None:
 
 def test_what_a_plugin_needs(machine: Machine) -> None:
     os.mkdir(machine.path("closed"), 0o700)
-    binary = shutil.copy("/bin/true", machine.dir)
+    binary = shutil.copy("/bin/true", str(machine.work))
     os.chmod(binary, 0o711)
     for plugin, remedy in ((machine.write("shared", SCRIPT, 0o750, EPHOR), f"rx {machine.path('shared')}"),
                            (machine.write("unreadable", SCRIPT, 0o711), f"rx {machine.path('unreadable')}"),
@@ -96,11 +98,11 @@ def test_a_running_daemon_reports_files_and_its_state_directory(machine: Machine
     machine.start()
     wait_for("it reports the plugin", lambda: f"{plugin}: user ephor-plugins cannot run" in str(machine.status()))
     os.chmod(plugin, 0o755)
-    assert machine.reload()[0] == 0
+    assert machine.run_reload()[0] == 0
     wait_for("the report ends", lambda: "setfacl" not in str(machine.status()["problems"]))
     os.chown(machine.path("state"), 0, 0)
     os.chmod(machine.path("state"), 0o750)
-    machine.reload()
+    machine.run_reload()
     wait_for("it reports the directory", lambda: "user ephor cannot write" in str(machine.status()))
     wait_for("the quorum process notices", lambda: "cannot find out whether" in machine.log())
     assert "frozen by" not in str(machine.status())
@@ -113,10 +115,10 @@ def test_operators(machine: Machine) -> None:
     for user, is_operator in ((as_user(PERSON, *many, EPHOR), True), (as_user(EPHOR), True),
                               (as_user(PERSON), False), (as_user(PERSON, *many), False),
                               (as_user(STATUS, EPHOR), False), (as_user(PLUGINS, EPHOR), False)):
-        status, said = machine.ctl("pause", prefix=user)
-        assert status == 0 if is_operator else "not an operator" in said, (user[:3], said)
-        machine.ctl("resume")
-    status, said = machine.reload((*as_user(PERSON), shutil.copy("ephord", machine.dir)))
+        said = machine.ctl("pause", prefix=user, status=0 if is_operator else None)
+        assert is_operator or "not an operator" in said, (user[:3], said)
+        machine.ctl("resume", status=None)
+    status, said = machine.run_reload((*as_user(PERSON), shutil.copy("ephord", str(machine.work))))
     assert status == NO_PERMISSION and "only root" in said, said
 
 
@@ -133,7 +135,7 @@ def test_plugins_have_neither_the_group_nor_signals(machine: Machine) -> None:
     landlock = ctypes.CDLL(None).syscall(444, None, 0, 1)  # landlock_create_ruleset, asked for its version
     signal = "denied" if landlock >= 6 else "allowed"
     assert plugin_output(machine) == f"user ephor-plugins, groups ephor-plugins, signal {signal}", machine.status()
-    said = machine.ctl("check", "run", "own", "n1", "--config", machine.conf)[1]
+    said = machine.ctl("check", "run", "own", "n1", "--config", machine.conf)
     assert "user ephor-plugins, groups ephor-plugins," in said, said
 
 
@@ -144,7 +146,7 @@ def test_plugins_that_can_reach_the_log_cause_a_warning(machine: Machine) -> Non
     machine.start()
     assert "plugins run as user ephor" in machine.log()
     assert plugin_output(machine) == "user ephor, groups ephor, signal allowed"
-    assert "not an operator" in machine.ctl("pause", prefix=as_user(EPHOR))[1]
+    assert "not an operator" in machine.ctl("pause", prefix=as_user(EPHOR), status=None)
 
 
 def create_users() -> None:
@@ -158,10 +160,11 @@ def create_users() -> None:
 
 
 if __name__ == "__main__":
-    if sys.argv[1:] != ["--contained"]:
+    if sys.argv[1:2] != ["--contained"]:
         if os.geteuid() != 0 or run("unshare", "--mount", "--net", "true")[0] != 0:
             print("skipped: needs root and namespaces")
             sys.exit(SKIP)
-        os.execvp("unshare", ["unshare", "--mount", "--net", sys.executable, __file__, "--contained"])
+        os.execvp("unshare", ["unshare", "--mount", "--net", sys.executable, __file__, "--contained", *sys.argv[1:]])
+    del sys.argv[1]
     create_users()
-    run_tests(globals())
+    run_cases(globals(), each=Machine)

@@ -13,6 +13,7 @@ import tempfile
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
+from harness import claim, run_cases  # noqa: E402
 from expressions import DASHBOARDS, TOP, dashboards, expressions_of, fill, rules  # noqa: E402
 
 WIDTH, UID_MAX = 24, 40
@@ -22,12 +23,6 @@ DATASOURCE = {"type": "prometheus", "uid": "${datasource}"}
 BUILT_IN = {"__all", "__rate_interval", "__interval", "__range", "__url_time_range", "__field", "__value"}
 ADDED = {"cluster", "instance", "job", "le", "alertname", "alertstate"}  # by Prometheus
 FOREIGN = {"ALERTS": set(), "up": set()}
-problems = []
-
-
-def claim(truth, text):
-    if not truth:
-        problems.append(text)
 
 
 def check_generated():
@@ -112,9 +107,7 @@ def check_syntax(asked):
     claim(done.returncode == 0, f"promtool: {done.stdout}{done.stderr}")
 
 
-def main():
-    needs.require("promtool")
-    check_generated()
+def check_contents():
     boards = list(dashboards())
     uids = {board["uid"] for _, board in boards}
     claim(len(boards) == len(uids) == 5, f"{len(boards)} dashboards with {len(uids)} uids")
@@ -126,10 +119,8 @@ def main():
     for where, expression in asked + list(rules()):
         check_names(where, expression, known)
     check_syntax(asked)
-    print("\n".join(problems))
-    print(f"{len(boards)} dashboards, {len(asked)} expressions, {len(problems)} problems")
-    return 1 if problems else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    needs.require("promtool")
+    run_cases([check_generated, check_contents])

@@ -14,9 +14,11 @@ import tempfile
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
+from harness import claim, run_cases  # noqa: E402
 
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 RULES = os.path.join(TOP, "etc/prometheus")
+FILES = [os.path.join(RULES, name) for name in ("ephor.rules.yml", "ephor.recording.yml")]
 MINUTES = 480
 BEGIN = 3  # a change begins in this minute
 CONTROLLERS = ("c1", "c2", "c3")
@@ -160,52 +162,46 @@ def case(name, after, where, changes, fire):
 
 def promtool(*args):
     done = subprocess.run(["promtool", *args], capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        print(f"FAILED: promtool {' '.join(args)}:\n{done.stdout[-4000:]}{done.stderr[-4000:]}")
-    return done.returncode == 0
+    claim(done.returncode == 0, f"promtool {' '.join(args)}:\n{done.stdout[-4000:]}{done.stderr[-4000:]}")
 
 
-def check_alertmanager(alerts):
+def alerts():
+    with open(FILES[0], encoding="utf-8") as f:
+        return set(re.findall(r"- alert: (\w+)", f.read()))
+
+
+def check_alertmanager():
     """The sample for Alertmanager: its form, who gets what, and that it names alerts that there are."""
     path = os.path.join(RULES, "alertmanager.yml")
     with open(path, encoding="utf-8") as f:
         named = set(re.findall(r"Ephor\w+", "".join(re.findall(r"alertname=.*", f.read()))))
-    if not named <= alerts:
-        print(f"FAILED: alertmanager.yml has no alerts of ours: {named - alerts}")
+    claim(named <= alerts(), f"alertmanager.yml has no alerts of ours: {named - alerts()}")
     if not needs.have("amtool"):
-        return named <= alerts
+        return
     told = subprocess.run(["amtool", "check-config", path], capture_output=True, text=True, check=False)
     gets = {severity: subprocess.run(
         ["amtool", "config", "routes", "test", f"--config.file={path}", f"severity={severity}"],
         capture_output=True, text=True, check=False).stdout.strip()
             for severity in ("critical", "warning", "info")}
     good = told.returncode == 0 and gets == {"critical": "pager", "warning": "mail", "info": "nobody"}
-    if not good:
-        print(f"FAILED: amtool: {told.stdout}{told.stderr}{gets}")
-    return good and named <= alerts
+    claim(good, f"amtool: {told.stdout}{told.stderr}{gets}")
 
 
-def main():
-    needs.require("promtool")
-    files = [os.path.join(RULES, name) for name in ("ephor.rules.yml", "ephor.recording.yml")]
-    good = promtool("check", "rules", "--lint=all", "--lint-fatal", *files)
-    with open(files[0], encoding="utf-8") as f:
-        alerts = set(re.findall(r"- alert: (\w+)", f.read()))
-    untested = alerts - set().union(*(fire for _, _, _, fire in CASES.values()))
-    if untested:
-        print(f"FAILED: no case in which these fire: {', '.join(sorted(untested))}")
-        good = False
-    good = check_alertmanager(alerts) and good
-    chosen = [name for name in CASES if not sys.argv[1:] or name in sys.argv[1:]]
+def check_rules():
+    promtool("check", "rules", "--lint=all", "--lint-fatal", *FILES)
+    untested = alerts() - set().union(*(fire for _, _, _, fire in CASES.values()))
+    claim(not untested, f"no case in which these fire: {', '.join(sorted(untested))}")
+
+
+def check_cases():
     with tempfile.TemporaryDirectory() as folder:
         path = os.path.join(folder, "cases.yml")
         with open(path, "w", encoding="utf-8") as f:  # JSON is YAML, too
-            json.dump({"rule_files": files, "evaluation_interval": "1m",
-                       "tests": [case(name, *CASES[name]) for name in chosen]}, f)
-        good = promtool("test", "rules", path) and good
-    print(f"{len(chosen)} cases, {len(alerts)} alerts")
-    return needs.status(not good)
+            json.dump({"rule_files": FILES, "evaluation_interval": "1m",
+                       "tests": [case(name, *CASES[name]) for name in CASES]}, f)
+        promtool("test", "rules", path)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    needs.require("promtool")
+    run_cases([check_rules, check_alertmanager, check_cases])
