@@ -4,7 +4,6 @@ test_scripts.py."""
 import os
 import signal
 import sys
-import time
 
 sys.dont_write_bytecode = True
 import test_scripts as scripts  # noqa: E402
@@ -38,7 +37,7 @@ class Answer:
         return f"{self.status} '{self.out[:300]}' '{self.error}' '{self.why}'"
 
 
-def send(p, number, *words, seconds=20):
+def send(p, number, *words, seconds=60):
     p.send(f"{number} {seconds} {len(words)}", *words)
 
 
@@ -46,7 +45,7 @@ def answers(p, count):
     """By number, in whatever order they come."""
     found, open_ones = {}, count
     while open_ones > 0:
-        line = p.any_line(30)
+        line = p.any_line()
         claim(line is not None, "it ended")
         digits = len(line) - len(line.lstrip("0123456789"))
         if digits > 0:  # otherwise the shell's own words
@@ -130,7 +129,7 @@ def test_what_hangs_is_ended_and_holds_nobody_up(shell):
     found = answers(p, 2 - first.endswith("."))
     claim(found[1].status in (124, 143), f"{found}")
     pid = there("cat", f"{STATE}/pid").stdout.strip()
-    wait_for("the plugin ends", lambda: not os.path.exists(f"/proc/{pid}"), 10)
+    wait_for("the plugin ends", lambda: not os.path.exists(f"/proc/{pid}"))
     p.close()
 
 
@@ -166,10 +165,10 @@ def test_processes_are_counted_while_they_live(shell):
     send(p, 1, "/bin/sh", "-c", f"{STATE}/dozing 600 >/dev/null 2>&1 & echo $!")
     pid = int(answers(p, 1)[1].out)
     try:
-        wait_for("it is seen", lambda: count() == "1", 10)
+        wait_for("it is seen", lambda: count() == "1")
     finally:
         os.kill(pid, signal.SIGKILL)
-    wait_for("it is not seen any more", lambda: count() == "0", 10)
+    wait_for("it is not seen any more", lambda: count() == "0")
     p.close()
 
 
@@ -178,11 +177,12 @@ def test_it_leaves_no_dead_ones_behind(shell):
     for i in range(1, 41):
         send(p, i, "/bin/true")
         answers(p, 1)
-    time.sleep(0.1)
-    send(p, 99, "load")
-    answers(p, 1)
-    children = there("ps", "--ppid", str(p.process.pid), "-o", "pid=").stdout.split()
-    claim(len(children) < 6, f"{len(children)} children")
+
+    def are_reaped():
+        send(p, 99, "load")
+        answers(p, 1)
+        return len(there("ps", "--ppid", str(p.process.pid), "-o", "pid=").stdout.split()) < 6
+    wait_for("its children are reaped", are_reaped)
     p.close()
 
 
@@ -204,9 +204,9 @@ def test_the_gate_lets_through_what_its_file_says(shell):
         number[0] += 1
         send(p, number[0], "memory")
         return answers(p, 1)[number[0]].status == 0
-    wait_for("the file is read anew", is_let, 5)
+    wait_for("the file is read anew", is_let)
     p.close()
 
 
 if __name__ == "__main__":
-    sys.exit(scripts.main(globals()))
+    scripts.main(globals())

@@ -17,7 +17,7 @@ AS_USER = ["setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups"]
 
 def there(*command, **options):
     """In the mount namespace of the test."""
-    return subprocess.run(["nsenter", f"--mount={scripts.MOUNTS}", *command], timeout=20,
+    return subprocess.run(["nsenter", f"--mount={scripts.MOUNTS}", *command], timeout=60,
                           capture_output=True, text=True, check=False, **options)
 
 
@@ -63,14 +63,14 @@ def lease(shell):
 
 
 def hold(seq, words="", epoch=1):
-    return f"hold {seq} {epoch} {BOOT} {uptime() + 1500} 1600 {words}".rstrip()
+    return scripts.hold(seq, epoch, words)
 
 
 def order(shell, number, *argv, params=0):
     """The last words may be parameters."""
     p = Gated(shell, "order.sh")
-    p.send(f"1 {BOOT} {uptime() + 1500} {number} web 5 {len(argv) - params} {params}", *argv)
-    lines = list(iter(lambda: p.any_line(20), None))
+    p.send(f"1 {BOOT} {uptime() + 1500} {number} web 50 {len(argv) - params} {params}", *argv)
+    lines = list(iter(p.any_line, None))
     p.close()
     return lines
 
@@ -96,7 +96,7 @@ def test_a_program_on_standard_input_is_passed_over(shell):
     install(shell, "command true")
     short = "exec /bin/sh -c 'n=x; while IFS= read -r l; do p=$p$l$n; done; eval \"$p\"' ephor-order-1"
     said = there("env", f"SSH_ORIGINAL_COMMAND={short}", "sh", "-c", GATE,
-                 input=f"touch {STATE}/pwned\n.\n1 {BOOT} {uptime() + 1500} 5 web 5 1\ntrue\n").stdout
+                 input=f"touch {STATE}/pwned\n.\n1 {BOOT} {uptime() + 1500} 5 web 50 1\ntrue\n").stdout
     claim(said.startswith("ready ") and said.endswith("exit 0\n"), said)
     claim(there("ls", STATE + "/pwned").returncode != 0, "what was sent has been run")
 
@@ -149,7 +149,7 @@ def test_only_addresses_of_the_file_are_held(shell):
     def is_gone():
         p.send(hold(2, "=10.9.0.100@eth0 =fd00::5@eth0"))
         return p.line("held 2").split()[5:] == ["fd00::5@eth0"]
-    wait_for("what may not be held any more goes", is_gone, 10)
+    wait_for("what may not be held any more goes", is_gone)
     claim("10.9.0.100" not in addresses(), "it is there, although it is not held")
     there("rm", CONF)
     p.send(hold(3))
@@ -213,7 +213,7 @@ def test_agents_get_what_they_need(shell):
         return
     install(shell, "command *")
     got = order(shell, 1, "ocf:heartbeat:web", "start", "port=8 0", params=1)
-    claim(got == ["| start web 8 0 5000", "exit 0"], f"{got}")
+    claim(got == ["| start web 8 0 50000", "exit 0"], f"{got}")
     got = order(shell, 2, "ocf:heartbeat:web", "restart-promoted", "port=80", params=1)
     claim(got[-2:] == ["| it does not want to", "exit 1"], f"the reason is not the last word: {got}")
     write("/usr/lib/ocf/resource.d/heartbeat/web", "#!/bin/sh\necho $1\n", "755")
@@ -298,4 +298,4 @@ def test_another_user_gets_through_by_sudo(shell):
 
 
 if __name__ == "__main__":
-    sys.exit(scripts.main(globals()))
+    scripts.main(globals())

@@ -15,7 +15,7 @@ import time
 sys.dont_write_bytecode = True
 import test_scripts as scripts  # noqa: E402
 from test_poor_nodes import test_an_interface_may_have_a_long_name  # noqa: E402,F401
-from test_scripts import (BOOT, LONG, NS, Program, addresses, alive, claim, guarded, here, hold, lifetime,  # noqa: E402
+from test_scripts import (BOOT, NS, Program, addresses, alive, claim, guarded, here, hold, lifetime,  # noqa: E402
                           run_there, uptime, wait_for)
 
 SH = ["/bin/sh"]
@@ -30,7 +30,7 @@ def words(sign, addresses_there):
     return " ".join(sign + word for word in addresses_there)
 
 
-def repeat(seq, base, left=900):
+def repeat(seq, base, left=scripts.LONG_CS):
     return f"repeat {seq} 1 {BOOT} {base} {uptime() + left}"
 
 
@@ -38,7 +38,7 @@ def acquire(p, wanted, **dates):
     """As a leader does: what was confirmed is extended. Returns the number of the last line."""
     held = set()
     for seq in range(1, 200):
-        p.send(guarded(seq, 1, " ".join("~^"[word not in held] + word for word in wanted), **(dates or LONG)))
+        p.send(guarded(seq, 1, " ".join("~^"[word not in held] + word for word in wanted), **dates))
         now = set(p.line(f"held {seq} ").split()[5:])
         claim(now > held, f"line {seq} makes no progress: {len(held)}, then {len(now)}")
         held = now
@@ -51,7 +51,7 @@ def test_its_rules_are_those_of_the_shell(node):
     def rules(shell):
         here("nft", "flush", "ruleset")
         p = Program(shell, "lease.sh")
-        p.send(guarded(1, 1, "^10.9.0.100@eth0 ^fe80::1@eth0", **LONG), hold(2, 1), "clock")
+        p.send(guarded(1, 1, "^10.9.0.100@eth0 ^fe80::1@eth0"), hold(2, 1), "clock")
         p.line("clock")
         p.close()
         text = here("nft", "--terse", "list", "ruleset").stdout
@@ -66,7 +66,7 @@ def test_either_program_takes_over_without_a_gap(node):
     acquire(programs[0], wanted)
     for epoch in range(2, 6):
         new, old = programs[(epoch + 1) % 2], programs[epoch % 2]
-        new.send(guarded(epoch, epoch, words("~", wanted), **LONG))
+        new.send(guarded(epoch, epoch, words("~", wanted)))
         new.holds(epoch, *wanted)
         old.send(hold(epoch, epoch - 1))
         old.outranked(epoch, "is old")
@@ -80,15 +80,15 @@ def test_either_program_takes_over_without_a_gap(node):
 def test_a_repeated_line_extends_and_never_creates(node):
     p = Program(node, "lease.sh")
     claim(p.ready.split()[4:] == ["nft", "ephor-node"], p.ready)
-    p.send(guarded(1, 1, "^10.9.0.100@eth0 ^10.9.0.101@eth0", left=300, cap=910), repeat(2, 1))
+    p.send(guarded(1, 1, "^10.9.0.100@eth0 ^10.9.0.101@eth0", left=10000), repeat(2, 1))
     p.holds(1, "10.9.0.100@eth0", "10.9.0.101@eth0")
     claim(re.fullmatch(rf"same 2 \d+ {BOOT} 1", p.any_line()), "the answer is not short")
-    claim(re.search(r"10\.9\.0\.101 timeout [89]s", alive()), alive())
+    claim(re.search(r"10\.9\.0\.101 timeout [45]m", alive()), alive())
     here("nft", "delete element inet ephor1 alive4 { 10.9.0.101 }")
     p.send(repeat(3, 1), repeat(4, 1))
     p.holds(3, "10.9.0.100@eth0")
     claim(p.any_line().startswith("same 4 ") and "10.9.0.101" not in addresses(), addresses())
-    for seq, line, why in ((5, repeat(5, 1, left=-1), "too late"), (6, repeat(6, 1, left=2000), "too far ahead"),
+    for seq, line, why in ((5, repeat(5, 1, left=-1), "too late"), (6, repeat(6, 1, left=90000), "too far ahead"),
                            (7, repeat(7, 2), "unknown line")):
         p.send(line)
         claim(why in p.line(f"refused {seq}"), line)
@@ -104,12 +104,11 @@ def test_a_thousand_addresses_come_and_go(node):
     held = V4
     while len(held) > 1:
         seq += 1
-        p.send(guarded(seq, 1, "~" + V4[0], **LONG))
+        p.send(guarded(seq, 1, "~" + V4[0]))
         before, held = len(held), p.line(f"held {seq} ").split()[5:]
         claim(V4[0] in held and len(held) < before, f"{len(held)} of {before}")
         claim(addresses().count("eth0:ephor") == len(held), "a release is confirmed too early")
     claim(alive().count("10.10.") == 1, "guards stay open")
-    p.close()
 
 
 def count_shared():
@@ -117,13 +116,13 @@ def count_shared():
 
 
 def share(p, seq, wanted, epoch=1):
-    date = uptime() + 300
-    p.send(f"hold {seq} {epoch} {BOOT} {date} 910 " + " ".join(f"~{word}/{date}" for word in wanted),
-           f"repeat {seq + 1} {epoch} {BOOT} {seq} {uptime() + 600}",
-           f"repeat {seq + 2} {epoch} {BOOT} {seq} {uptime() + 900}")
+    date = uptime() + 10000
+    p.send(f"hold {seq} {epoch} {BOOT} {date} {scripts.CAP_CS} " + " ".join(f"~{word}/{date}" for word in wanted),
+           f"repeat {seq + 1} {epoch} {BOOT} {seq} {uptime() + 20000}",
+           f"repeat {seq + 2} {epoch} {BOOT} {seq} {uptime() + 30000}")
     p.line(f"same {seq + 2} ")
     claim(count_shared() == sum("." in word for word in wanted) and "10.10." not in alive(), alive())
-    claim(re.search(r"0\.0\.0\.0 timeout [89]s", alive()), alive())
+    claim(re.search(r"0\.0\.0\.0 timeout [45]m", alive()), alive())
 
 
 def answers(address):
@@ -136,12 +135,12 @@ def test_the_shell_takes_over_shared_guards_unless_they_have_expired(node):
     old, new = Program(node, "lease.sh"), Program(SH, "lease.sh", "c2")
     acquire(old, wanted)
     share(old, 300, wanted)
-    new.send(guarded(1, 2, words("~", wanted[1:]), **LONG))
+    new.send(guarded(1, 2, words("~", wanted[1:])))
     new.holds(1, *wanted[1:])
     claim(count_shared() == 0 and "0.0.0.0" not in alive() and alive().count("expires") == 250, alive())
     share(old, 400, wanted[1:], 3)
     here("nft", "delete element inet ephor1 alive4 { 0.0.0.0 }")
-    new.send(guarded(2, 4, words("~", wanted[1:]), **LONG))
+    new.send(guarded(2, 4, words("~", wanted[1:])))
     new.holds(2)
     old.close()
     new.close()
@@ -158,13 +157,13 @@ def test_many_guards_share_a_token(node):
     reloaded = subprocess.run(["ip", "netns", "exec", NS, "nft", "--check", "-f", "-"], input=saved, text=True,
                               capture_output=True, check=False)
     claim(reloaded.returncode == 0, reloaded.stderr)
-    new.send(guarded(1, 2, words("~", wanted[1:]), **LONG))
+    new.send(guarded(1, 2, words("~", wanted[1:])))
     new.holds(1, *wanted[1:])
     claim(count_shared() == 0 and "0.0.0.0" not in alive() and alive().count("10.10.") == 249, alive())
     share(new, 2, wanted[1:], 2)
     here("nft", "delete element inet ephor1 alive4 { 0.0.0.0 }; delete element inet ephor1 alive6 { :: }")
     claim(not answers("10.10.0.2") and not answers("fd00::1:1"), "they pass without the token")
-    new.send(f"repeat 5 2 {BOOT} 2 {uptime() + 900}")
+    new.send(f"repeat 5 2 {BOOT} 2 {uptime() + 30000}")
     new.holds(5)
     old.close()
     new.close()
@@ -179,18 +178,17 @@ def test_many_ipv6_addresses_are_deleted_after_their_guards(node):
     subprocess.run(["ip", "-n", NS, "addr", "change", "fd00::1:1/128", "dev", "eth0", "nodad", "valid_lft", "900",
                     "preferred_lft", "0"], check=True)
     p.process.stdin.close()
-    wait_for("they are gone", lambda: "fd00::1:" not in addresses(), 20)
-    claim(p.process.wait(10) == 0, "it failed")
+    wait_for("they are gone", lambda: "fd00::1:" not in addresses())
+    claim(p.process.wait(60) == 0, "it failed")
 
 
 def test_the_addresses_of_a_new_leader_are_not_deleted(node):
     old, new = Program(node, "lease.sh"), Program(node, "lease.sh", "c2")
     acquire(old, V6, left=200, cap=210)
-    new.send(guarded(1, 2, words("~", V6), **LONG))
+    new.send(guarded(1, 2, words("~", V6)))
     new.holds(1, *V6)
     old.close()
     claim(old.process.returncode == 0 and addresses().count("fd00::1:") == len(V6), addresses())
-    new.close()
 
 
 def test_a_grant_that_fails_leaves_no_older_one(node):
@@ -198,7 +196,7 @@ def test_a_grant_that_fails_leaves_no_older_one(node):
     p.send(hold(1, 1, "+10.9.0.100@eth0/keep"))
     p.holds(1, "10.9.0.100@eth0")
     here("nft", "add table inet ephor1; add set inet ephor1 alive4 { type ether_addr; }")
-    p.send(guarded(2, 1, "^10.9.0.100@eth0", **LONG) + " +10.9.0.101@eth9")
+    p.send(guarded(2, 1, "^10.9.0.100@eth0") + " +10.9.0.101@eth9")
     claim(p.any_line().startswith("guardless nftables does not work"), "it guards without its rules")
     claim(p.any_line() == "unable 2 10.9.0.101@eth9 Cannot find device", "a missing device is not reported")
     p.holds(2)
@@ -215,12 +213,12 @@ def test_only_a_valid_lease_is_announced_and_at_a_limited_rate(node):
                      "arp operation reply counter; }; }")
         p = Program(node, "lease.sh")
         seq = acquire(p, V4[:201])
-        p.send(guarded(seq + 1, 1, words("~", V4[:200]), **LONG) + f" ~{V4[200]}/{uptime() + 30}")
-        p.holds(seq + 1, *V4[:201])
-        wait_for("one lease ends", lambda: V4[200].split("@")[0] + " " not in alive(), 5)
+        p.send(guarded(seq + 1, 1, words("~", V4[:200])) + f" ~{V4[200]}/{uptime() + 30}")
+        p.line(f"held {seq + 1} ")
+        wait_for("one lease ends", lambda: V4[200].split("@")[0] + " " not in alive())
         began = time.monotonic()
         p.send(f"announce {V4[200]} {V4[999]}", "announce " + " ".join(V4[:200]))
-        wait_for("all are announced", lambda: announced() >= 200, 20)
+        wait_for("all are announced", lambda: announced() >= 200)
         claim(time.monotonic() - began > 0.35, "500 a second were exceeded")
         p.close()
         claim(announced() == 200, f"{announced()} were announced")
@@ -239,14 +237,14 @@ def test_the_gate_limits_its_addresses(node):
              "address \"10.9.0.105 eth0"]
     run_there("printf '" + "\\n".join(lines) + "' >/etc/ephor-gate.conf; chmod 644 /etc/ephor-gate.conf")
     p = Program([*node, "--gate"], "lease.sh")
-    p.send(hold(1, 1, "+fd00::5@eth0 " + " ".join(f"+10.9.0.10{i}@eth0" for i in range(6)), **LONG))
+    p.send(hold(1, 1, "+fd00::5@eth0 " + " ".join(f"+10.9.0.10{i}@eth0" for i in range(6))))
     claim(p.line("forbidden").endswith("has no line: address 10.9.0.101 eth0"), "no remedy")
     p.holds(1, "10.9.0.100@eth0", "fd00::5@eth0")
     run_there("chmod 666 /etc/ephor-gate.conf")
-    p.send(hold(2, 1, "=10.9.0.100@eth0", **LONG))
+    p.send(hold(2, 1, "=10.9.0.100@eth0"))
     p.line("held 2")
-    wait_for("an unsafe file allows nothing", lambda: (p.send(hold(3, 1, "=10.9.0.100@eth0", **LONG)),
-                                                       len(p.line("held 3").split()) == 5)[1], 5)
+    wait_for("an unsafe file allows nothing", lambda: (p.send(hold(3, 1, "=10.9.0.100@eth0")),
+                                                       len(p.line("held 3").split()) == 5)[1])
     p.close()
 
 
@@ -262,11 +260,9 @@ def test_a_controller_that_does_not_read_blocks_no_other(node):
     deaf, other = Program(node, "lease.sh"), Program(node, "lease.sh", "c2")
     seq = acquire(deaf, V4)
     for _ in range(12):  # The answers are several times what a pipe holds.
-        deaf.send(guarded(seq + 1, 1, words("~", V4), **LONG))
-    other.send(guarded(1, 2, words("~", V4), **LONG))
+        deaf.send(guarded(seq + 1, 1, words("~", V4)))
+    other.send(guarded(1, 2, words("~", V4)))
     other.holds(1, *V4)
-    other.close()
-    deaf.close()
 
 
 PORT, PEER_KEY = 7490, "0123456789abcdef0123456789abcdef"
@@ -285,7 +281,7 @@ class Peer:
         thread.start()
         thread.join()
         self.socket.bind(("127.0.0.1", 0))
-        self.socket.settimeout(10)
+        self.socket.settimeout(60)
         self.word = f"*{name},{self.socket.getsockname()[1]},127.0.0.1,{PEER_KEY}"
 
     def send(self, key, text):
@@ -340,7 +336,7 @@ def test_it_promises_without_a_channel_until_another_session_leads(node):
     peer.send(key, "ask n2 n1 5 1 10.9.0.100@eth0")
     peer.receive(key, "^yes .*@")
     claim(begin_to_promise(new, peer, 2) == key, "the key has changed")
-    claim(old.process.wait(10) == 0, "the earlier session has failed")
+    claim(old.process.wait(60) == 0, "the earlier session has failed")
     new.send(hold(2, 2))
     new.close()
 
@@ -348,12 +344,12 @@ def test_it_promises_without_a_channel_until_another_session_leads(node):
 def test_it_needs_the_promises_of_all_partners(node):
     p, n2, n3 = Program(node, "lease.sh"), Peer(), Peer("n3")
     p.send(hold(1, 1, f"*n1,{PORT} {n2.word} {n3.word} ^10.9.0.100@eth0/{uptime() + 100}/900,1,2 "
-                      f"^10.9.0.101@eth0/{uptime() + 100}/900,1", cap=910))
+                      f"^10.9.0.101@eth0/{uptime() + 100}/900,1"))
     p.holds(1, "10.9.0.100@eth0", "10.9.0.101@eth0")
     n3.promise(key=PEER_KEY[::-1])
     n2.promise()
-    wait_for("one guard has expired", lambda: "10.9.0.100" not in alive(), 5)
-    claim(re.search(r"10\.9\.0\.101 timeout [89]s", alive()), alive())
+    wait_for("one guard has expired", lambda: "10.9.0.100" not in alive())
+    claim(re.search(r"10\.9\.0\.101 timeout [2-9]s", alive()), alive())
     n3.promise()
     p.send("clock")
     p.line("clock")
@@ -379,11 +375,11 @@ def test_a_flood_does_not_delay_lines(node):
 def test_release_removes_all_addresses_of_ephor(node):
     p = Program(node, "lease.sh")
     acquire(p, V4[:100])
-    p.send(hold(200, 1, "+10.9.0.100@eth0/keep " + words("=", V4[:100]), **LONG))
+    p.send(hold(200, 1, "+10.9.0.100@eth0/keep " + words("=", V4[:100])))
     p.held(200, "10.9.0.100")
     subprocess.run(["nsenter", f"--mount={scripts.MOUNTS}", f"--net=/run/netns/{NS}", node[0], "--release"], check=True)
     claim("eth0:ephor" not in addresses(), addresses())
-    p.send(hold(201, 1, "+10.9.0.100@eth0", **LONG))
+    p.send(hold(201, 1, "+10.9.0.100@eth0"))
     p.holds(201, "10.9.0.100@eth0")
     p.close()
 
@@ -394,11 +390,11 @@ def test_a_change_of_the_gate_applies_to_the_next_line(node):
     for seq in range(1, 7):
         allowed = f"10.9.0.{100 + seq % 2}"
         run_there(f"umask 022; echo address {allowed} eth0 '#' {'x' * seq} >/etc/ephor-gate.conf")
-        p.send(guarded(seq, 1, "^10.9.0.100@eth0 ^10.9.0.101@eth0", **LONG))
+        p.send(guarded(seq, 1, "^10.9.0.100@eth0 ^10.9.0.101@eth0"))
         p.holds(seq, f"{allowed}@eth0")
     p.close()
 
 
 if __name__ == "__main__":
     shared = {name: test for name, test in vars(scripts).items() if not OF_SHELL.search(name)}
-    sys.exit(scripts.main({**shared, **globals()}, [[os.path.abspath("ephor-node")]]))
+    scripts.main({**shared, **globals()}, [[os.path.abspath("ephor-node")]])

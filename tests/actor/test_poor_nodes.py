@@ -6,7 +6,7 @@ import sys
 
 sys.dont_write_bytecode = True
 import test_scripts as scripts  # noqa: E402
-from test_scripts import (NS, STATE, Program, addresses, alive, claim, guarded, hold, order,  # noqa: E402
+from test_scripts import (NS, STATE, Program, addresses, claim, guarded, hold, order,  # noqa: E402
                           run_there, uptime, wait_for)
 
 
@@ -18,15 +18,16 @@ def test_a_slow_nft_costs_no_address_and_prolongs_none(shell):
               f"chmod 755 {slow} && mount --bind {slow} $(readlink -f /usr/sbin/nft)")
     try:
         p = Program(shell, "lease.sh")
-        p.send(guarded(1, 1, "^10.9.0.100@eth0", left=300))
+        p.send(guarded(1, 1, "^10.9.0.100@eth0"))
         p.holds(1, "10.9.0.100@eth0")
         for seq in range(2, 6):
-            line = guarded(seq, 1, "~10.9.0.100@eth0", left=280)
+            line = guarded(seq, 1, "~10.9.0.100@eth0")
             p.send(line)
             p.holds(seq, "10.9.0.100@eth0")
         end = int(line.split("/")[-1])
-        wait_for("the guard shuts", lambda: "10.9.0.100" not in str(alive()), 5)
-        claim(uptime() <= end + 15, f"{(uptime() - end) / 100} s too late")
+        # The clock is read first, so a delay of the test can only make the end seem earlier.
+        late_cs = max(uptime() + scripts.expires_cs("10.9.0.100") for _ in range(3)) - end
+        claim(late_cs <= 10, f"the guard shuts {late_cs / 100} s too late")
         p.send(hold(7, 1))
         p.close()
     finally:
@@ -43,7 +44,7 @@ def test_a_slow_node_acquires_one_batch_with_each_line(shell):
     wanted = [f"10.9.{1 + i // 200}.{1 + i % 200}@eth0" for i in range(300)]
     held = []
     for seq in (1, 2, 3):
-        p.send(guarded(seq, 1, " ".join(("~" if word in held else "^") + word for word in wanted), **scripts.LONG))
+        p.send(guarded(seq, 1, " ".join(("~" if word in held else "^") + word for word in wanted)))
         now = p.line(f"held {seq}").split()[5:]
         claim(len(now) == min(len(held) + 128, 300) and set(held) <= set(now), f"{len(held)}, then {len(now)}")
         held = now
@@ -87,7 +88,7 @@ def test_an_older_ip_finds_the_router_too(shell):
         scripts.peer_has("10.9.0.100/32")
         subprocess.run(["ip", "-n", NS, "route", "add", "default", "via", "10.9.0.2"], check=True)
         p = Program(shell, "lease.sh")
-        told, held = scripts.told_and_held(p, lambda seq: hold(seq, 1, "?+10.9.0.100@eth0", **scripts.LONG))
+        told, held = scripts.told_and_held(p, lambda seq: hold(seq, 1, "?+10.9.0.100@eth0"))
         claim(told == [] and held == ["10.9.0.100@eth0"], f"{told} {held}")
         p.close()
     finally:
@@ -109,7 +110,7 @@ def test_without_flock_only_a_dead_lock_is_broken(shell):
         claim("10.9.0.100" not in addresses(), addresses())
         owner.kill()
         owner.wait()
-        p.send(hold(2, 1, "+10.9.0.100@eth0", left=900, cap=910))
+        p.send(hold(2, 1, "+10.9.0.100@eth0"))
         p.holds(2, "10.9.0.100@eth0")
         p.close()
     finally:
@@ -125,7 +126,7 @@ def test_a_lock_is_waited_for_whatever_flock_can(shell):
               f"printf '#!/bin/sh\\ncase $* in *w*) exit 1 ;; esac\\nexec {STATE}/real-flock \"$@\"\\n' "
               f">{STATE}/flock && chmod 755 {STATE}/flock && mount --bind {STATE}/flock {there}")
     p = Program(shell, "lease.sh")
-    p.send(hold(1, 1, "+10.9.0.100@eth0", **scripts.LONG))
+    p.send(hold(1, 1, "+10.9.0.100@eth0"))
     p.holds(1, "10.9.0.100@eth0")
     claim(order(shell, 1, 10, "true") == ["exit 0"], "an order is not carried out")
     other = subprocess.Popen(["nsenter", f"--mount={scripts.MOUNTS}", f"{STATE}/real-flock", f"{STATE}/lock",
@@ -133,9 +134,9 @@ def test_a_lock_is_waited_for_whatever_flock_can(shell):
                              stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     try:
         claim(other.stdout.readline() == b"locked\n", "no lock")
-        p.send(hold(2, 1, "=10.9.0.100@eth0", **scripts.LONG))
+        p.send(hold(2, 1, "=10.9.0.100@eth0"))
         claim("another session" in p.line("refused 2"), "it gives no reason")
-        p.send(hold(3, 1, "=10.9.0.100@eth0", **scripts.LONG))
+        p.send(hold(3, 1, "=10.9.0.100@eth0"))
     finally:
         other.stdin.close()
         other.wait()
@@ -164,16 +165,16 @@ def ask_ready(shell, *lines):
 def test_a_full_node_obeys_a_new_leader(shell):
     limit_memory()
     first, second = Program(shell, "lease.sh"), Program(shell, "lease.sh", controller="a-long-name-of-another")
-    first.send(guarded(1, 9, "^10.9.0.100@eth0", **scripts.LONG))
+    first.send(guarded(1, 9, "^10.9.0.100@eth0"))
     first.holds(1, "10.9.0.100@eth0")
     claim(order(shell, 9, 10, "true") == ["exit 0"], "the first order")
     fill()
-    second.send(guarded(1, 10, "~10.9.0.100@eth0", **scripts.LONG))
+    second.send(guarded(1, 10, "~10.9.0.100@eth0"))
     second.holds(1, "10.9.0.100@eth0")
-    first.send(guarded(2, 9, "~10.9.0.100@eth0", **scripts.LONG))
+    first.send(guarded(2, 9, "~10.9.0.100@eth0"))
     first.outranked(2, "10 epoch 9 is old")
     third = Program(shell, "lease.sh")  # a new session of the first one, and a new line in an old file
-    third.send(guarded(1, 11, "~10.9.0.100@eth0 ^10.9.0.101@eth0", **scripts.LONG))
+    third.send(guarded(1, 11, "~10.9.0.100@eth0 ^10.9.0.101@eth0"))
     third.holds(1, "10.9.0.100@eth0", "10.9.0.101@eth0")
     claim(first.any_line() is None, "the older session goes on")
     claim(order(shell, 10, 11, "true")[0].startswith("outranked 11 "), "an old epoch is obeyed")
@@ -202,14 +203,14 @@ def test_a_node_that_was_always_full_says_why(shell):
     limit_memory()
     fill()
     p = Program(shell, "lease.sh")
-    p.send(hold(1, 1, "+10.9.0.100@eth0", **scripts.LONG))
+    p.send(hold(1, 1, "+10.9.0.100@eth0"))
     p.outranked(1, f"cannot write {STATE}: is the disk full")
     claim("10.9.0.100" not in addresses(), "it obeys a leader whom it forgets")
     run_there(f"rm {STATE}/ballast")
-    p.send(hold(2, 1, "?+10.9.0.100@eth0", **scripts.LONG))
+    p.send(hold(2, 1, "?+10.9.0.100@eth0"))
     p.holds(2)
     fill()
-    p.send(hold(3, 1, "?+10.9.0.101@eth0", **scripts.LONG))
+    p.send(hold(3, 1, "?+10.9.0.101@eth0"))
     answer = p.any_line()
     claim(answer.startswith("unable 3 10.9.0.101@eth0 cannot write"), answer)
     p.close()
@@ -276,9 +277,9 @@ def test_an_interface_may_have_a_long_name(shell):
         of_dhcp = f"10.9.7.7/32 dev {name} metric 100 valid_lft 600 preferred_lft 600".split()
         subprocess.run(["ip", "-n", NS, "addr", "add", *of_dhcp], check=True)
         p = Program(shell, "lease.sh")
-        p.send(hold(1, 1, f"+10.9.0.100@{name} +fd00::5@{name}", **scripts.LONG))
+        p.send(hold(1, 1, f"+10.9.0.100@{name} +fd00::5@{name}"))
         p.holds(1, f"10.9.0.100@{name}", f"fd00::5@{name}")
-        p.send(hold(2, 1, f"=10.9.0.100@{name}", **scripts.LONG))
+        p.send(hold(2, 1, f"=10.9.0.100@{name}"))
         p.holds(2, f"10.9.0.100@{name}")
         p.send(hold(3, 1))
         p.holds(3)
@@ -310,16 +311,16 @@ def test_announcements_that_are_over_are_forgotten(shell):
     p.holds(1, "10.9.0.100@eth0")
     for i in range(20):
         if i == 19:
-            wait_for("what the others began has ended", lambda: not busy_children(p.process.pid), 20)
+            wait_for("what the others began has ended", lambda: not busy_children(p.process.pid))
         p.send("announce 10.9.0.100@eth0", "clock")
         p.line("clock")
     p.process.stdin.close()
     known = 0
     while p.any_line() != "end":
         known += 1
-    p.process.wait(10)
+    p.process.wait(60)
     claim(known < 10, f"it knows {known} programs")
 
 
 if __name__ == "__main__":
-    sys.exit(scripts.main(globals()))
+    scripts.main(globals())

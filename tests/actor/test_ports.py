@@ -12,7 +12,7 @@ import sys
 sys.dont_write_bytecode = True
 import test_gate as gate  # noqa: E402
 import test_scripts as scripts  # noqa: E402
-from test_scripts import (BOOT, LONG, NS, Program, addresses, claim, guarded, here, hold, peer, uptime,  # noqa: E402
+from test_scripts import (BOOT, NS, Program, addresses, claim, guarded, here, hold, peer, uptime,  # noqa: E402
                           wait_for)
 
 SH, NODE = ["/bin/sh"], [os.path.abspath("ephor-node")]
@@ -27,7 +27,7 @@ def socket_in(namespace, family):
         claim(setns(other.fileno(), 0) == 0, f"cannot enter {namespace}")
         made = socket.socket(family)
         setns(own.fileno(), 0)
-    made.settimeout(5)
+    made.settimeout(60)
     return made
 
 
@@ -69,18 +69,17 @@ def rules():
 def test_ports_are_open_exactly_while_the_lease_lasts(shell):
     with service() as server:
         p = Program(shell, "lease.sh")
-        p.send(PORTS, guarded(1, 1, f"!{NAME}", **LONG))
+        p.send(PORTS, guarded(1, 1, f"!{NAME}"))
         claim(p.any_line() == f"ports {NAME}", "the rules are not confirmed")
         p.holds(1)
         claim(not reached(), "they are open before the address has come")
-        p.send(guarded(2, 1, f"^{NAME}", **LONG), "resident", guarded(3, 1, f"~{NAME}", **LONG))
+        p.send(guarded(2, 1, f"^{NAME}"), "resident", guarded(3, 1, f"~{NAME}"))
         p.holds(3, NAME)
         client, (accepted, _) = connect("10.9.0.1", 80), server.accept()
         claim(reached() == ALL, f"only {reached()} are open")
-        p.send(guarded(4, 1, f"~{NAME}", left=25))
-        p.line(("held 4", "refused 4"))
+        scripts.hold_briefly(p, 4, "~", NAME, left=25)
         p.process.kill()
-        wait_for("the kernel closes them", lambda: not reached(), 2)
+        wait_for("the kernel closes them", lambda: not reached())
         accepted.send(b"late")
         client.send(b"hello")
         with contextlib.suppress(ConnectionResetError):
@@ -89,11 +88,11 @@ def test_ports_are_open_exactly_while_the_lease_lasts(shell):
         claim(not connect("10.8.0.1", 61000), "the probe port has an exemption")
 
         p = Program(shell, "lease.sh")
-        p.send(PORTS, guarded(1, 1, f"~{NAME}", **LONG))
+        p.send(PORTS, guarded(1, 1, f"~{NAME}"))
         p.holds(1)
         claim(not reached(), "an extension has opened them again")
         here("nft", "flush", "ruleset")
-        p.send(guarded(2, 1, f"^{NAME}", **LONG))
+        p.send(guarded(2, 1, f"^{NAME}"))
         p.holds(2, NAME)
         claim(reached() == ALL, "the rules were not restored")
         p.send(hold(3, 1))
@@ -104,10 +103,10 @@ def test_ports_are_open_exactly_while_the_lease_lasts(shell):
 
 def test_the_other_program_takes_them_over(shell):
     old, new = Program(shell, "lease.sh"), Program(SH if shell == NODE else NODE, "lease.sh", "c2")
-    old.send(PORTS, guarded(1, 1, f"^{NAME}", **LONG))
+    old.send(PORTS, guarded(1, 1, f"^{NAME}"))
     old.holds(1, NAME)
     before = rules()
-    new.send(PORTS, guarded(1, 2, f"~{NAME}", **LONG))
+    new.send(PORTS, guarded(1, 2, f"~{NAME}"))
     said = new.any_line()
     claim(said == f"ports {NAME}", said)
     new.holds(1, NAME)
@@ -144,19 +143,25 @@ def test_the_gate_and_the_syntax_limit_them(shell):
 
 def test_an_address_on_lo_ends_with_its_lease(shell):
     p = Program(shell, "lease.sh")
-    begun = uptime()
-    words = "~10.7.0.1@lo/{0} ~fd07::1@lo/{0} ~10.7.0.2@lo/{1} ~10.9.0.100@eth0/{0}".format(begun + 600, begun + 900)
-    p.send(hold(1, 1, words.replace("~", "^"), **LONG))
-    p.line("held 1")
-    begun, words = uptime(), words.replace(str(begun + 600), str(uptime() + 20))
-    p.send(f"hold 2 1 {BOOT} {begun + 20} 1000 {words}", f"repeat 3 1 {BOOT} 2 {begun + 45}")
-    scripts.in_time(p.line(("same 3", "held 3", "refused")).startswith("same"), "the lines came too late")
+    words = "~10.7.0.1@lo/{0} ~fd07::1@lo/{0} ~10.7.0.2@lo/{1} ~10.9.0.100@eth0/{0}"
+
+    def shorten():
+        """The kernel keeps the long lifetimes of the first line. Returns the date, unless a line came too late."""
+        distant = uptime() + 20000
+        p.send(hold(1, 1, words.replace("~", "^").format(distant, distant)))
+        p.line("held 1")
+        begun = uptime()
+        p.send(f"hold 2 1 {BOOT} {begun + 20} {scripts.CAP_CS} {words.format(begun + 20, distant)}",
+               f"repeat 3 1 {BOOT} 2 {begun + 45}")
+        is_whole = p.line(("held 2", "refused 2")).count("@") == 4
+        return p.line(("same 3", "held 3", "refused 3")).startswith("same") and is_whole and begun + 45
+    date = wait_for("short leases", shorten)
     p.process.stdin.close()
-    wait_for("they are deleted", lambda: not re.search("10.7.0.1|fd07::1", addresses()), 3)
-    claim(uptime() >= begun + 45, "they were deleted during their leases")
+    wait_for("they are deleted", lambda: not re.search("10.7.0.1|fd07::1", addresses()))
+    claim(uptime() >= date, "they were deleted during their leases")
     claim("10.7.0.2" in addresses() and "10.9.0.100" in addresses(), addresses())
     p.process.kill()
 
 
 if __name__ == "__main__":
-    sys.exit(scripts.main(globals(), [SH, NODE, *([["busybox", "sh"]] if scripts.needs.have("busybox") else [])]))
+    scripts.main(globals(), [SH, NODE, *([["busybox", "sh"]] if scripts.needs.have("busybox") else [])])

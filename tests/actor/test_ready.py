@@ -91,7 +91,7 @@ def test_addresses_of_others_are_told(shell):
         scripts.subprocess.run(["ip", "-n", scripts.NS, *words], check=True)
     claim(ask(shell, "fe80::1 eth0") == "ready", "an address of another link")
     lease = Program(shell, "lease.sh")
-    lease.send(hold(1, 1, "+10.9.0.100@eth0 +fd00::5@eth0", left=900, cap=910))
+    lease.send(hold(1, 1, "+10.9.0.100@eth0 +fd00::5@eth0"))
     lease.holds(1, "10.9.0.100@eth0", "fd00::5@eth0")
     claim(ask(shell, *free) == "ready", "an address that Ephor has put there")
     lease.send(hold(2, 1))
@@ -128,7 +128,7 @@ def test_addresses_of_ours_are_known_on_any_interface(shell):
             scripts.subprocess.run(["ip", "-n", scripts.NS, "link", "set", old, *words], check=True)
             old = name if words[0] == "name" else old
         lease = Program(shell, "lease.sh")
-        lease.send(hold(1, 1, f"+10.9.0.100@{name}", left=900, cap=910))
+        lease.send(hold(1, 1, f"+10.9.0.100@{name}"))
         lease.holds(1, f"10.9.0.100@{name}")
         got = ask(shell, f"10.9.0.100 {name}")
         claim(got == "ready", f"{name}: {got}")
@@ -205,4 +205,4 @@ def test_what_the_gate_forbids_is_not_ready(shell):
 
 
 if __name__ == "__main__":
-    sys.exit(scripts.main(globals()))
+    scripts.main(globals())

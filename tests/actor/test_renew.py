@@ -5,11 +5,10 @@ import os
 import signal
 import subprocess
 import sys
-import time
 
 sys.dont_write_bytecode = True
 import test_scripts as scripts  # noqa: E402
-from test_scripts import LONG, NS, Program, addresses, alive, claim, guarded, hold, lifetime, wait_for  # noqa: E402
+from test_scripts import NS, Program, addresses, alive, claim, guarded, hold, lifetime, wait_for  # noqa: E402
 
 ADDRESS = "10.9.0.100"
 WORD = f"{ADDRESS}@eth0"
@@ -23,7 +22,7 @@ def resident_of(p):
 
 def begin(shell):
     p = Program(shell, "lease.sh")
-    p.send(guarded(1, 1, f"^{WORD}", **LONG), "resident", "clock")
+    p.send(guarded(1, 1, f"^{WORD}"), "resident", "clock")
     p.holds(1, WORD)
     p.line("clock")
     claim(resident_of(p), "there is no resident nft")
@@ -31,7 +30,7 @@ def begin(shell):
 
 
 def renew(p, seq, **dates):
-    p.send(guarded(seq, 1, f"~{WORD}", **(dates or LONG)))
+    p.send(guarded(seq, 1, f"~{WORD}", **dates))
     return WORD in p.line(f"held {seq}")
 
 
@@ -43,19 +42,19 @@ def written(pid):
 def test_the_resident_renews_and_never_revives(shell):
     p = begin(shell)
     before = written(resident_of(p))
-    wait_for("the resident nft is used", lambda: renew(p, 3) and written(resident_of(p)) != before, 10)
-    claim(renew(p, 4, left=100), "not renewed")
-    wait_for("the lease ends", lambda: ADDRESS not in alive(), 3)
+    wait_for("the resident nft is used", lambda: renew(p, 3) and written(resident_of(p)) != before)
+    scripts.hold_briefly(p, 4, "~", WORD)
+    wait_for("the lease ends", lambda: ADDRESS not in alive())
     claim(not renew(p, 5) and ADDRESS not in alive() + addresses(), "an expired lease came back")
     p.close()
 
 
 def test_the_address_is_looked_after(shell):
     p = begin(shell)
-    claim(renew(p, 4, left=3000, cap=3010), "not renewed")
-    wait_for("its lifetime is set", lambda: renew(p, 5, left=3000, cap=3010) and lifetime(ADDRESS) > 20, 10)
+    claim(renew(p, 4, left=90000, cap=90010), "not renewed")
+    wait_for("its lifetime is set", lambda: renew(p, 5, left=90000, cap=90010) and lifetime(ADDRESS) > 800)
     subprocess.run(["ip", "-n", NS, "addr", "del", f"{ADDRESS}/32", "dev", "eth0"], check=True)
-    wait_for("its removal is noticed", lambda: not renew(p, 6), 5)
+    wait_for("its removal is noticed", lambda: not renew(p, 6))
     claim(ADDRESS not in addresses(), "it was added again")
     p.close()
 
@@ -66,19 +65,21 @@ def test_a_new_leader_waits_for_a_renewal(shell):
     resident = resident_of(p)
     os.kill(resident, signal.SIGSTOP)
     try:
-        p.send(guarded(4, 1, f"~{WORD}", **LONG))
+        p.send(guarded(4, 1, f"~{WORD}"))
         wait_for("it renews", lambda: subprocess.run(
             ["nsenter", f"--mount={scripts.MOUNTS}", "grep", "-qs", str(resident), f"{scripts.STATE}/renewing.c1"],
-            check=False).returncode == 0, 5)
+            check=False).returncode == 0)
         other.send(hold(1, 2))
-        time.sleep(0.2)  # long enough to show a release that does not wait
-        claim(ADDRESS in addresses(), "released during a renewal")
+        answer = other.any_line()  # It gives up waiting.
+        claim(not answer.startswith("held") and ADDRESS in addresses(), f"released during a renewal: {answer}")
     finally:
         os.kill(resident, signal.SIGCONT)
-    other.holds(1)
-    p.send(guarded(5, 1, f"~{WORD}", **LONG))
+    p.line(("held 4", "outranked 4", "refused 4"))
+    other.send(hold(2, 2))
+    other.holds(2)
+    p.send(guarded(5, 1, f"~{WORD}"))
     p.line("outranked 5")
-    wait_for("the guard is shut", lambda: ADDRESS not in alive(), 3)
+    wait_for("the guard is shut", lambda: ADDRESS not in alive())
     p.close()
     other.close()
 
@@ -88,7 +89,7 @@ def test_nothing_is_left_when_the_session_ends(shell):
     claim(renew(p, 4), "not renewed")
     p.close()
     wait_for("all processes have ended", lambda: not subprocess.run(
-        ["ip", "netns", "pids", NS], capture_output=True, check=True).stdout, 10)
+        ["ip", "netns", "pids", NS], capture_output=True, check=True).stdout)
 
 
 def test_leases_outlive_the_resident(shell):
@@ -99,4 +100,4 @@ def test_leases_outlive_the_resident(shell):
 
 
 if __name__ == "__main__":
-    sys.exit(scripts.main(globals()))
+    scripts.main(globals())

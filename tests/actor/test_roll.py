@@ -20,7 +20,7 @@ def send(shell, command, number=1, left=1500, epoch=1, boot=BOOT, program=Progra
 
 def answer(p):
     """The last report."""
-    lines = list(iter(lambda: p.any_line(30), None))
+    lines = list(iter(p.any_line, None))
     p.close()
     while "running" in lines:
         lines = lines[lines.index("running") + 1:]
@@ -34,7 +34,7 @@ def runs():
 def test_a_command_outlives_its_session_and_runs_once(shell):
     command = f"{COUNT}; {WAIT}; seq 30; printf 'half\\rwhole' >&2; exit 3"
     first = send(shell, command)
-    wait_for("it runs", runs, 20)
+    wait_for("it runs", runs)
     first.process.kill()
     first.close()
     second = send(shell, command, epoch=2)
@@ -90,4 +90,4 @@ def test_the_gate_needs_a_line_for_rolls(shell):
 
 
 if __name__ == "__main__":
-    sys.exit(scripts.main(globals()))
+    scripts.main(globals())

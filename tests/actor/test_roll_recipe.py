@@ -13,6 +13,7 @@ sys.dont_write_bytecode = True
 TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests"))
 import needs  # noqa: E402
+from harness import run_cases  # noqa: E402
 
 FOLDERS = ("etc/apt/apt.conf.d", "etc/apt/preferences.d", "var/lib/dpkg/updates", "var/lib/dpkg/info",
            "var/lib/apt/lists/partial", "var/cache/apt/archives/partial", "var/log/apt")
@@ -58,8 +59,7 @@ DPkg::Options {{ "--root={self.root}"; "--log={top}/dpkg.log"; "--force-not-root
         subprocess.run(["sh", "-c", command], env=environment, stdin=subprocess.DEVNULL, check=True)
 
 
-def main() -> int:
-    needs.require("apt-get", "dpkg-deb")
+def test_edits_stay_and_the_kernel_is_upgraded() -> None:
     manual = (TOP / "doc/operations.md").read_text(encoding="utf-8")
     allowed, used = re.findall(r"[\"'](apt-get update .*) && reboot[\"']", manual)
     assert allowed == used and "reboot" not in used, "the manual allows another command than it runs"
@@ -73,8 +73,8 @@ def main() -> int:
         system.run(used)
         assert (system.root / "etc/server.conf").read_text(encoding="utf-8") == "edited\n", "the edit is gone"
         assert (system.root / "etc/kernel-2.conf").exists(), "the new kernel was kept back"
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    needs.require("apt-get", "dpkg-deb")
+    run_cases(globals())

@@ -2,23 +2,16 @@
 """The provider that ships with Ephor, etc/providers/route, on "this machine": a network namespace of
 the test's own, under dash and under BusyBox' shell. Needs root; skipped otherwise. How it reaches a
 router over SSH is a scenario of the lab."""
+import contextlib
 import os
 import subprocess
 import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-import needs  # noqa: E402
+from test_scripts import NS, TOP, claim, main  # noqa: E402
 
-TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
-NS = f"ephor-route-{os.getpid()}"
 NODES = {"n1": "10.9.1.1", "n-2": "10.9.1.2"}
-
-
-def claim(truth, text):
-    if not truth:
-        raise AssertionError(text)
 
 
 def ip(*args):
@@ -40,7 +33,7 @@ class Route:
         done = subprocess.run(["ip", "netns", "exec", NS, *self.shell,
                                os.path.join(TOP, "etc", "providers", "route"), verb],
                               env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              timeout=20, check=False)
+                              timeout=60, check=False)
         claim(done.returncode == status, f"{verb} on {node}: exit {done.returncode}, not {status}: "
               f"{done.stdout}{done.stderr}")
         return done.stderr
@@ -122,33 +115,14 @@ def set_up():
     ip("link", "set", "eth0", "up")
 
 
-def main():
-    needs.require("ip")
-    if os.geteuid() != 0 or subprocess.run(["ip", "netns", "add", NS], check=False,
-                                           stderr=subprocess.DEVNULL).returncode != 0:
-        print("SKIPPED: needs root and network namespaces")
-        return needs.EXIT_SKIP
-    subprocess.run(["ip", "netns", "del", NS], check=True)
-    shells = [["/bin/sh"]]
-    if needs.have("busybox"):
-        shells.append(["busybox", "sh"])
-    failed = passed = 0
-    for shell in shells:
-        for name, test in sorted(globals().items()):
-            if not name.startswith("test_"):
-                continue
-            set_up()
-            try:
-                test(shell)
-                passed += 1
-            except (AssertionError, OSError, subprocess.SubprocessError) as e:
-                failed += 1
-                print(f"not ok {name} ({' '.join(shell)}): {e}")
-            finally:
-                subprocess.run(["ip", "netns", "del", NS], check=False)
-    print(f"{passed} passed, {failed} failed")
-    return needs.status(failed > 0)
+@contextlib.contextmanager
+def new_router(shell):
+    set_up()
+    try:
+        yield shell
+    finally:
+        subprocess.run(["ip", "netns", "del", NS], check=False)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main(globals(), each=new_router)

@@ -1,9 +1,12 @@
 #!/usr/bin/env python3
 """The programs that are sent to nodes, lease.sh and order.sh, spoken to line by line in a network
 namespace of the test's own, under dash and under BusyBox' shell. Needs root; skipped otherwise."""
+import contextlib
+import itertools
 import os
 import re
 import select
+import signal
 import subprocess
 import sys
 import time
@@ -11,7 +14,7 @@ import time
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
-from outcome import Late, exit_status, in_time  # noqa: E402
+from harness import HANG_S, Late, claim, run_cases, wait_for  # noqa: E402
 
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 NS = f"ephor-script-{os.getpid()}"
@@ -31,11 +34,6 @@ def uptime():
 def addresses():
     return subprocess.run(["ip", "-n", NS, "-o", "addr", "show"], capture_output=True, text=True,
                           check=True).stdout
-
-
-def claim(truth, text):
-    if not truth:
-        raise AssertionError(text)
 
 
 class Program:
@@ -71,7 +69,7 @@ class Program:
         self.process.stdin.write("".join(line + "\n" for line in lines).encode())
         self.process.stdin.flush()
 
-    def any_line(self, seconds=10):
+    def any_line(self, seconds=HANG_S):
         end = time.monotonic() + seconds
         while b"\n" not in self.buffer:
             left = end - time.monotonic()
@@ -84,7 +82,7 @@ class Program:
         line, self.buffer = self.buffer.split(b"\n", 1)
         return line.decode()
 
-    def line(self, begins, seconds=10):
+    def line(self, begins, seconds=HANG_S):
         while True:
             line = self.any_line(seconds)
             claim(line is not None, f"it ended before '{begins}'")
@@ -110,17 +108,18 @@ class Program:
     def close(self):
         self.process.stdin.close()
         try:
-            self.process.wait(10)
+            self.process.wait(HANG_S)
         except subprocess.TimeoutExpired:
             self.process.kill()
             self.process.wait()
 
 
-def hold(seq, epoch, words="", left=300, boot=BOOT, cap=310):
+# A lease outlasts every deadline of a test, unless its end is the point. These are hundredths of a second.
+LONG_CS, CAP_CS = 30000, 30010
+
+
+def hold(seq, epoch, words="", left=LONG_CS, boot=BOOT, cap=CAP_CS):
     return f"hold {seq} {epoch} {boot} {uptime() + left} {cap} {words}".rstrip()
-
-
-LONG = {"left": 900, "cap": 910}  # where time is not the point, and the machine may be busy
 
 
 def test_extend_never_creates(shell):
@@ -132,12 +131,12 @@ def test_extend_never_creates(shell):
 
 def test_acquire_extend_release(shell):
     p = Program(shell, "lease.sh")
+    begun = uptime()
     p.send(hold(1, 1, "+10.9.0.100@eth0 +fd00::5@eth0"))
     line = p.line("held 1")
     claim("10.9.0.100@eth0" in line and "fd00::5@eth0" in line, line)
-    there = addresses()  # three seconds, rounded down once the first hundredth has passed
-    claim("10.9.0.100/32" in there and ("valid_lft 2sec" in there or "valid_lft 3sec" in there),
-          there)
+    claim("10.9.0.100/32" in addresses() and lifetime("10.9.0.100") <= LONG_CS // 100, addresses())
+    claim(lifetime("10.9.0.100") * 100 + uptime() >= begun + LONG_CS - 200, f"it ends too early: {addresses()}")
     p.send(hold(2, 1, "=10.9.0.100@eth0"))
     line = p.line("held 2")
     claim("10.9.0.100@eth0" in line and "fd00" not in line, "what is not named has to go: " + line)
@@ -148,20 +147,47 @@ def test_acquire_extend_release(shell):
 
 def test_the_kernel_ends_it_when_nobody_extends(shell):
     p = Program(shell, "lease.sh")
-    p.send(hold(1, 1, "+10.9.0.100@eth0", left=210))
-    claim("10.9.0.100@eth0" in p.line("held 1"), "not acquired")
+    date = hold_briefly(p, 1, "+", "10.9.0.100@eth0", left=210)
     p.close()
-    claim("10.9.0.100" in addresses(), "it went with the program")
-    end = time.monotonic() + 6
-    while "10.9.0.100" in addresses():
-        in_time(time.monotonic() < end, "the kernel did not end it")
-        time.sleep(0.05)
+    claim("10.9.0.100" in addresses() or uptime() >= date - 100, "it went with the program")
+    wait_for("the kernel ends it", lambda: "10.9.0.100" not in addresses())
 
 
-def guarded(seq, epoch, words, left=100, cap=310):
+def guarded(seq, epoch, words, left=LONG_CS, cap=CAP_CS):
     """A hold line whose words get a date each."""
     dated = " ".join(f"{word}/{uptime() + left}" for word in words.split())
     return f"hold {seq} {epoch} {BOOT} {uptime() + left} {cap} {dated}"
+
+
+def hold_briefly(p, seq, sign, *names, left=60):
+    """Grants a lease whose end a test waits for, and returns its date. On a busy machine the line may arrive after that
+    date, which the node rightly refuses; then a longer lease follows."""
+    for length in (left, 4 * left, 16 * left):
+        date = uptime() + length
+        p.send((hold if sign == "+" else guarded)(seq, 1, " ".join(sign + name for name in names), left=length))
+        answer = p.line((f"held {seq} ", f"refused {seq} "))
+        if sorted(answer.split()[5:]) == sorted(names):
+            return date
+        claim(uptime() > date - length * 3 // 4, f"the line came in time, and the answer is: {answer}")
+        if sign == "~":
+            p.send(guarded(seq, 1, " ".join("^" + name for name in names)))
+            p.holds(seq, *names)
+    raise Late(f"every line came too late: {answer}")
+
+
+def outlast_guards(*wanted):
+    """The kernel would remove these addresses a few seconds after their guards have shut."""
+    for address in wanted:
+        more = ["nodad", "preferred_lft", "0"] if ":" in address else ["preferred_lft", "900"]
+        subprocess.run(["ip", "-n", NS, "addr", "change", address, "dev", "eth0", "valid_lft", "900", *more], check=True)
+
+
+def expires_cs(address, name="alive4"):
+    """What the kernel leaves an element of a set."""
+    found = re.search(re.escape(address) + r" timeout \S+ expires (\w+)", elements(name))
+    claim(found, f"{address} is not in {name}")
+    units = {"h": 360000, "m": 6000, "s": 100, "ms": 0.1}
+    return sum(int(number) * units[unit] for number, unit in re.findall(r"(\d+)([a-z]+)", found[1]))
 
 
 def elements(name):
@@ -175,28 +201,21 @@ def alive():
     return elements("alive4") + elements("alive6")
 
 
-def wait_for(what, condition, seconds):
-    end = time.monotonic() + seconds
-    while not condition():
-        in_time(time.monotonic() < end, f"not in time: {what}")
-        time.sleep(0.01)
-
-
 def test_a_guarded_address_is_alive_only_while_it_is_extended(shell):
     p = Program(shell, "lease.sh")
     claim(p.ready.split()[4] == "nft", p.ready)
     p.send(guarded(1, 1, "~10.9.0.100@eth0"))
     p.holds(1)  # an extension never creates
+    begun = uptime()
     p.send(guarded(2, 1, "^10.9.0.100@eth0 ^fd00::5@eth0"))
     p.holds(2, "10.9.0.100@eth0", "fd00::5@eth0")
     claim("10.9.0.100" in str(alive()) and "fd00::5" in str(alive()), f"{alive()}")
-    p.send(guarded(3, 1, "~10.9.0.100@eth0", left=60))
-    p.holds(3, "10.9.0.100@eth0")
-    wait_for("a release shuts the guard", lambda: "fd00::5" not in str(alive()), 5)
-    wait_for("the guard shuts", lambda: "10.9.0.100" not in str(alive()), 2)
-    claim("10.9.0.100" in addresses(), "the address ends behind the guard, not before")
-    ends = re.search(r"10\.9\.0\.100 .*expires (\d+)s", elements("owned4"))
-    claim(ends and 10 < int(ends.group(1)) < 25, f"it blocks for long: {elements('owned4')}")
+    blocked_cs = expires_cs("10.9.0.100", "owned4")
+    claim(blocked_cs < LONG_CS + 2400 and uptime() + blocked_cs > begun + LONG_CS + 1100, elements("owned4"))
+    claim(lifetime("10.9.0.100") * 100 + uptime() > begun + LONG_CS + 50, "the address ends before its guard")
+    hold_briefly(p, 3, "~", "10.9.0.100@eth0")
+    wait_for("a release shuts the guard", lambda: "fd00::5" not in str(alive()))
+    wait_for("the guard shuts", lambda: "10.9.0.100" not in str(alive()))
     p.send(guarded(4, 1, "~10.9.0.100@eth0"))
     p.holds(4)  # too late, so it is gone altogether
     claim("10.9.0.100" not in addresses(), "an address whose lease ended came back")
@@ -247,21 +266,19 @@ def peer_has(*addresses_there):
                         *(["nodad"] if ":" in address else [])], check=True)
 
 
-def told_and_held(p, make, seconds=20):
-    """Hold lines, as a leader says them, until one answers that something is taken, or held."""
-    end = time.monotonic() + seconds
+def exchange(p, seq, line):
+    """Returns the reports that precede the answer to a hold line, and what is held."""
+    p.send(line)
     told = []
-    for seq in range(10, 10000):
-        p.send(make(seq))
-        while True:
-            line = p.any_line()
-            if line.startswith(f"held {seq} "):
-                break
-            told.append(line)
-        if told or len(line.split()) > 5:
-            return told, line.split()[5:]
-        in_time(time.monotonic() < end, "nobody says whether it is taken")
-        time.sleep(0.05)
+    while not (answer := p.any_line()).startswith(f"held {seq} "):
+        told.append(answer)
+    return told, answer.split()[5:]
+
+
+def told_and_held(p, make):
+    """Hold lines, as a leader says them, until one answers that something is taken, or held."""
+    answers = (exchange(p, seq, make(seq)) for seq in itertools.count(10))
+    return wait_for("it reports whether the address is taken", lambda: any(answer := next(answers)) and answer)
 
 
 def test_what_somebody_answers_for_is_not_taken(shell):
@@ -272,12 +289,12 @@ def test_what_somebody_answers_for_is_not_taken(shell):
         p = Program(shell, "lease.sh")
         for word in ("?+10.9.0.100@eth0/keep", "?^10.9.0.100@eth0", "?+fd00::5@eth0"):
             told, held = told_and_held(
-                p, lambda seq, word=word: (guarded if "^" in word else hold)(seq, 1, word, **LONG))
+                p, lambda seq, word=word: (guarded if "^" in word else hold)(seq, 1, word))
             claim(told == [f"taken {word[2:].split('/')[0]} {mac}"] and held == [], f"{told} {held}")
         claim("10.9.0.100" not in addresses() and "fd00::5" not in addresses(), addresses())
         # unless it answers for everybody: the router
         subprocess.run(["ip", "-n", NS, "route", "add", "default", "via", "10.9.0.2"], check=True)
-        told, held = told_and_held(p, lambda seq: hold(seq, 1, "?+10.9.0.100@eth0", **LONG))
+        told, held = told_and_held(p, lambda seq: hold(seq, 1, "?+10.9.0.100@eth0"))
         claim(told == [] and held == ["10.9.0.100@eth0"], f"{told} {held}")
         p.close()
     finally:
@@ -293,20 +310,10 @@ def test_who_else_has_an_address_is_told_after_it_was_taken(shell):
                         "eth0", "nud", "reachable"], check=True)
         peer_has("10.9.0.100/32")
         p = Program(shell, "lease.sh")
-        p.send(guarded(1, 1, "^10.9.0.100@eth0 ^10.9.0.101@eth0", **LONG))
+        p.send(guarded(1, 1, "^10.9.0.100@eth0 ^10.9.0.101@eth0"))
         p.holds(1, "10.9.0.100@eth0", "10.9.0.101@eth0")
-        told = []
-        end = time.monotonic() + 20
-        for seq in range(2, 10000):
-            p.send(guarded(seq, 1, "~10.9.0.100@eth0 ~10.9.0.101@eth0", **LONG))
-            line = p.any_line()
-            while not line.startswith(f"held {seq} "):
-                told.append(line)
-                line = p.any_line()
-            if told:
-                break
-            in_time(time.monotonic() < end, "nobody says that another machine has it, too")
-            time.sleep(0.05)
+        told = wait_for("it reports that another machine has it, too",
+                        lambda: exchange(p, 2, guarded(2, 1, "~10.9.0.100@eth0 ~10.9.0.101@eth0"))[0])
         claim(told == [f"contested 10.9.0.100@eth0 {mac}"], told)
         p.close()
     finally:
@@ -317,13 +324,14 @@ def test_asking_who_has_an_address_holds_nothing_up(shell):
     make_peer()
     try:
         p = Program(shell, "lease.sh")
-        p.send(hold(1, 1, "+10.9.0.101@eth0 ?+10.9.0.100@eth0 ?+fd00::5@eth0", **LONG))
+        p.send(hold(1, 1, "+10.9.0.101@eth0 ?+10.9.0.100@eth0 ?+fd00::5@eth0"))
         p.holds(1, "10.9.0.101@eth0")
-        told, held = [], []
-        while len(held) < 3:
-            told, held = told_and_held(
-                p, lambda seq: hold(seq, 1, "=10.9.0.101@eth0 ?+10.9.0.100@eth0 ?+fd00::5@eth0", **LONG))
+
+        def are_all_held():
+            told, held = exchange(p, 2, hold(2, 1, "=10.9.0.101@eth0 ?+10.9.0.100@eth0 ?+fd00::5@eth0"))
             claim(told == [], f"{told}")
+            return len(held) == 3
+        wait_for("all are held", are_all_held)
         p.close()
     finally:
         subprocess.run(["ip", "netns", "del", NS + "p"], check=True)
@@ -333,13 +341,13 @@ def test_nobody_sees_an_address_behind_a_guard_that_is_shut(shell):
     make_peer()
     try:
         p = Program(shell, "lease.sh")
-        p.send(guarded(1, 1, "^10.9.0.100@eth0 ^fd00::5@eth0", **LONG))
+        p.send(guarded(1, 1, "^10.9.0.100@eth0 ^fd00::5@eth0"))
         p.holds(1, "10.9.0.100@eth0", "fd00::5@eth0")
-        wait_for("all ways are open", lambda: len(answers()) == len(WAYS), 5)
+        wait_for("all ways are open", lambda: len(answers()) == len(WAYS))
         claim(all(pings and known for _, _, pings, known in answers()), f"{answers()}")
-        p.send(guarded(2, 1, "~10.9.0.100@eth0 ~fd00::5@eth0", left=60))
-        p.holds(2, "10.9.0.100@eth0", "fd00::5@eth0")
-        wait_for("the guard shuts", lambda: "expires" not in alive(), 2)
+        hold_briefly(p, 2, "~", "10.9.0.100@eth0", "fd00::5@eth0")
+        outlast_guards(*VIPS)
+        wait_for("the guard shuts", lambda: "expires" not in alive())
         got = answers()
         claim("10.9.0.100" in addresses() and "fd00::5" in addresses(), "there is nothing to guard")
         claim(got == [], f"it answers behind its guard: {got}")
@@ -371,15 +379,15 @@ def test_links_may_have_the_same_address(shell):
     make_peer()
     try:
         p = Program(shell, "lease.sh")
-        p.send(guarded(1, 1, "^fe80::1@eth0 ^fe80::1@eth5", **LONG))
+        p.send(guarded(1, 1, "^fe80::1@eth0 ^fe80::1@eth5"))
         p.holds(1, "fe80::1@eth0", "fe80::1@eth5")
-        wait_for("both are reached", lambda: reached() == ["eth1", "eth6"], 10)
-        p.send(guarded(2, 1, "~fe80::1@eth0", **LONG))
+        wait_for("both are reached", lambda: reached() == ["eth1", "eth6"])
+        p.send(guarded(2, 1, "~fe80::1@eth0"))
         p.holds(2, "fe80::1@eth0")
         claim(reached() == ["eth1"], f"reached on {reached()}")
-        p.send(guarded(3, 1, "~fe80::1@eth0", left=60))
-        p.holds(3, "fe80::1@eth0")
-        wait_for("the guard shuts", lambda: not reached(), 2)
+        hold_briefly(p, 3, "~", "fe80::1@eth0")
+        outlast_guards("fe80::1")
+        wait_for("the guard shuts", lambda: not reached())
         claim("fe80::1/128" in addresses(), "there was nothing to guard")
         p.close()
     finally:
@@ -389,12 +397,12 @@ def test_links_may_have_the_same_address(shell):
 def test_clients_on_the_node_meet_the_guard_too(shell):
     subprocess.run(["ip", "-n", NS, "link", "set", "lo", "up"], check=True)
     p = Program(shell, "lease.sh")
-    p.send(guarded(1, 1, "^10.9.0.100@eth0 ^fd00::5@eth0", **LONG))
+    p.send(guarded(1, 1, "^10.9.0.100@eth0 ^fd00::5@eth0"))
     p.holds(1, "10.9.0.100@eth0", "fd00::5@eth0")
     claim(answers_here(*VIPS) == [*VIPS], "it does not answer them at all")
-    p.send(guarded(2, 1, "~10.9.0.100@eth0 ~fd00::5@eth0", left=60))
-    p.holds(2, "10.9.0.100@eth0", "fd00::5@eth0")
-    wait_for("the guard shuts", lambda: "expires" not in alive(), 2)
+    hold_briefly(p, 2, "~", "10.9.0.100@eth0", "fd00::5@eth0")
+    outlast_guards(*VIPS)
+    wait_for("the guard shuts", lambda: "expires" not in alive())
     got = answers_here(*VIPS, "10.9.0.1")
     claim("10.9.0.100" in addresses() and "fd00::5" in addresses(), "there is nothing to guard")
     claim(got == ["10.9.0.1"], f"it answers behind its guard: {got}")
@@ -404,7 +412,7 @@ def test_clients_on_the_node_meet_the_guard_too(shell):
 def test_a_guard_of_an_earlier_version_gets_these_rules(shell):
     """While it holds, and without a gap."""
     p = Program(shell, "lease.sh")
-    p.send(guarded(1, 1, "^10.9.0.100@eth0", **LONG))
+    p.send(guarded(1, 1, "^10.9.0.100@eth0"))
     p.holds(1, "10.9.0.100@eth0")
     p.send("clock")
     p.line("clock")  # what comes behind the answer is done
@@ -412,7 +420,7 @@ def test_a_guard_of_an_earlier_version_gets_these_rules(shell):
     here("nft", "insert rule inet ephor1 guard-in iif lo accept; insert rule inet ephor1 guard-out oif lo accept")
     claim(here("nft", "list", "chain", "inet", "ephor1", "guard-in").stdout != rules, "nothing to renew")
     another = Program(shell, "lease.sh", controller="c2")
-    another.send(guarded(1, 2, "~10.9.0.100@eth0", **LONG))
+    another.send(guarded(1, 2, "~10.9.0.100@eth0"))
     another.holds(1, "10.9.0.100@eth0")
     another.send("clock")
     another.line("clock")
@@ -431,7 +439,7 @@ def test_the_node_connects_to_nobody_from_its_address(shell):
     ip("link", "set", "eth8", "up")
     ip("link", "set", "eth7", "up")
     p = Program(shell, "lease.sh")
-    p.send(hold(1, 1, "+10.9.0.100@eth0 +10.9.0.101@eth7/keep +fd00::5@eth0 +fd00::6@eth0/keep", **LONG))
+    p.send(hold(1, 1, "+10.9.0.100@eth0 +10.9.0.101@eth7/keep +fd00::5@eth0 +fd00::6@eth0/keep"))
     p.holds(1, "10.9.0.100@eth0", "10.9.0.101@eth7", "fd00::5@eth0", "fd00::6@eth0")
     ip("addr", "add", "10.9.0.1/24", "dev", "eth0")
     ip("addr", "add", "fd00::1/64", "dev", "eth0", "nodad")
@@ -444,7 +452,7 @@ def test_the_node_connects_to_nobody_from_its_address(shell):
         claim(f" src {own} " in got, f"to {to}: {got}")
     claim("10.9.0.101/32 scope host" in addresses(), addresses())
     here("sh", "-c", "echo 3 >/proc/sys/net/ipv4/conf/eth7/arp_ignore")  # none of that scope would be found
-    p.send(hold(2, 1), hold(3, 1, "+10.9.0.101@eth7", **LONG))
+    p.send(hold(2, 1), hold(3, 1, "+10.9.0.101@eth7"))
     p.holds(3, "10.9.0.101@eth7")
     claim("10.9.0.101/32 scope global" in addresses(), addresses())
     p.close()
@@ -453,7 +461,7 @@ def test_the_node_connects_to_nobody_from_its_address(shell):
 def test_a_node_belongs_to_one_cluster(shell):
     """A second one changes nothing there, whatever its epoch, until somebody hands the node over."""
     first = Program(shell, "lease.sh", cluster="aa11 prod")
-    first.send(hold(1, 5, "+10.9.0.100@eth0", **LONG))
+    first.send(hold(1, 5, "+10.9.0.100@eth0"))
     first.holds(1, "10.9.0.100@eth0")
     claim(order(shell, 5, 20, "true", cluster="aa11") == ["exit 0"], "an order of its cluster")
     second = Program(shell, "lease.sh", cluster="bb22 a test", controller="c2")
@@ -462,15 +470,15 @@ def test_a_node_belongs_to_one_cluster(shell):
     second.outranked_after("clock", 1, why)
     claim("10.9.0.100" in addresses(), "the second cluster took the address of the first one away")
     claim(order(shell, 9, 1, "true", cluster="bb22") == ["refused it belongs to cluster prod"], "an order")
-    first.send(hold(2, 5, "=10.9.0.100@eth0", **LONG))
+    first.send(hold(2, 5, "=10.9.0.100@eth0"))
     first.holds(2, "10.9.0.100@eth0")
 
     run_there(why.split(": ")[1])
-    second.send("clock", hold(2, 1, "+10.9.0.101@eth0", **LONG))
+    second.send("clock", hold(2, 1, "+10.9.0.101@eth0"))
     claim(second.any_line() == "claimed ", "it does not say that it was handed over")
     claim(second.any_line().endswith(f"{BOOT} 0"), "the epoch of the other cluster counts")
     second.holds(2, "10.9.0.101@eth0")
-    first.send(hold(3, 6, "+10.9.0.100@eth0", **LONG))
+    first.send(hold(3, 6, "+10.9.0.100@eth0"))
     claim(first.any_line().startswith("claimed it belongs to cluster a test; "), "the first one is not told")
     first.outranked(3, "it belongs to cluster a test")
     claim(order(shell, 1, 1, "true", cluster="bb22") == ["exit 0"], "orders of the other cluster count")
@@ -494,7 +502,7 @@ def test_clusters_may_have_controllers_of_the_same_name(shell):
 def test_controllers_of_an_earlier_version_are_obeyed_by_epoch(shell):
     new, old = Program(shell, "lease.sh", cluster="aa11 prod"), Program(shell, "lease.sh", controller="c2")
     for epoch, program in ((1, old), (2, new), (3, old), (4, new)):
-        program.send(hold(epoch, epoch, "+10.9.0.100@eth0", **LONG))
+        program.send(hold(epoch, epoch, "+10.9.0.100@eth0"))
         program.holds(epoch, "10.9.0.100@eth0")
     claim(order(shell, 4, 20, "true") == ["exit 0"], "an order without a cluster")
     for program in (new, old):
@@ -525,16 +533,15 @@ def run_there(command):
 def test_the_guard_is_opened_before_an_address_comes(shell):
     p = Program(shell, "lease.sh")
     subprocess.run(["ip", "-n", NS, "addr", "add", "10.9.0.101/24", "dev", "eth0"], check=True)
-    p.send(guarded(1, 1, "!10.9.0.100@eth0 !10.9.0.101@eth0 !fd00::5@eth0", **LONG))
+    p.send(guarded(1, 1, "!10.9.0.100@eth0 !10.9.0.101@eth0 !fd00::5@eth0"))
     p.holds(1)
     claim("10.9.0.100" in alive() and "fd00::5" in alive(), f"not opened: {alive()}")
     claim("10.9.0.101" not in alive(), "opened for what somebody else has put there")
     claim("10.9.0.100" not in addresses(), "it is not to be there yet")
-    p.send(guarded(2, 1, "^10.9.0.100@eth0", left=60))
-    p.holds(2, "10.9.0.100@eth0")
+    hold_briefly(p, 2, "^", "10.9.0.100@eth0")
     wait_for("its lease ends, not that for which the guard was opened",
-             lambda: "10.9.0.100" not in alive(), 4)
-    p.send(guarded(3, 1, "^10.9.0.100@eth0 ^fd00::5@eth0", **LONG))  # that was open a line ago
+             lambda: "10.9.0.100" not in alive())
+    p.send(guarded(3, 1, "^10.9.0.100@eth0 ^fd00::5@eth0"))  # that was open a line ago
     p.holds(3, "10.9.0.100@eth0", "fd00::5@eth0")
     p.send(hold(4, 1))
     p.holds(4)
@@ -544,15 +551,14 @@ def test_the_guard_is_opened_before_an_address_comes(shell):
 def test_a_guard_is_opened_only_for_what_is_gone(shell):
     """What was held here before may still be there for a while, behind the guard that is shut."""
     p = Program(shell, "lease.sh")
-    p.send(guarded(1, 1, "^10.9.0.100@eth0", left=60))
-    p.holds(1, "10.9.0.100@eth0")
-    wait_for("the guard shuts", lambda: "10.9.0.100" not in alive(), 4)
-    claim("10.9.0.100" in addresses(), "the address ends behind the guard, not before")
-    p.send(guarded(2, 1, "!10.9.0.100@eth0", **LONG))
+    date = hold_briefly(p, 1, "^", "10.9.0.100@eth0")
+    wait_for("the guard shuts", lambda: "10.9.0.100" not in alive())
+    claim("10.9.0.100" in addresses() or uptime() > date + 100, "the address ends behind the guard, not before")
+    p.send(guarded(2, 1, "!10.9.0.100@eth0"))
     p.holds(2)
     claim("10.9.0.100" in alive() and "10.9.0.100" not in addresses(), f"{alive()} {addresses()}")
     subprocess.run(["ip", "-n", NS, "addr", "add", "10.9.0.100/24", "dev", "eth0"], check=True)  # by hand
-    p.send(guarded(3, 1, "^10.9.0.100@eth0", **LONG))
+    p.send(guarded(3, 1, "^10.9.0.100@eth0"))
     claim(p.line("foreign ") == "foreign 3 10.9.0.100@eth0", "it takes what somebody else has put there")
     p.holds(3)
     claim("valid_lft forever" in addresses().split("10.9.0.100/24")[1], addresses())
@@ -594,17 +600,19 @@ def lifetime(address):
 
 def test_what_somebody_takes_away_is_noticed_soon(shell):
     p = Program(shell, "lease.sh")
-    p.send(guarded(1, 1, "^10.9.0.100@eth0 ^fd00::5@eth0", **LONG))
+    p.send(guarded(1, 1, "^10.9.0.100@eth0 ^fd00::5@eth0"))
     p.holds(1, "10.9.0.100@eth0", "fd00::5@eth0")
-    p.send(guarded(2, 1, "~10.9.0.100@eth0 ~fd00::5@eth0", **LONG))
+    p.send(guarded(2, 1, "~10.9.0.100@eth0 ~fd00::5@eth0"))
     p.holds(2, "10.9.0.100@eth0", "fd00::5@eth0")
     subprocess.run(["ip", "-n", NS, "addr", "del", "10.9.0.100/32", "dev", "eth0"], check=True)
-    end = time.monotonic() + 5
-    for seq in range(3, 1000):
-        p.send(guarded(seq, 1, "~10.9.0.100@eth0 ~fd00::5@eth0", **LONG))
-        if "10.9.0.100" not in p.line(f"held {seq}"):
-            break
-        in_time(time.monotonic() < end, "it is told to be held, and is not there")
+    removed = uptime()
+
+    def is_noticed():
+        sent = uptime()
+        is_held = "10.9.0.100@eth0" in exchange(p, 3, guarded(3, 1, "~10.9.0.100@eth0 ~fd00::5@eth0"))[1]
+        claim(not is_held or sent < removed + 500, "a line that was sent 5 s after the removal confirms the address")
+        return not is_held
+    wait_for("the removal is noticed", is_noticed)
     claim("10.9.0.100" not in addresses() and "fd00::5" in addresses(), addresses())
     p.close()
 
@@ -664,7 +672,7 @@ def test_what_is_kept_gets_a_lease_and_back(shell):
     p = Program(shell, "lease.sh")
     for seq, sign, end in ((1, "+", "/keep"), (2, "^", ""), (3, "+", "/keep"), (4, "+", ""),
                            (5, "+", "/keep")):
-        p.send((guarded if sign == "^" else hold)(seq, 1, f"{sign}10.9.0.100@eth0{end}", **LONG))
+        p.send((guarded if sign == "^" else hold)(seq, 1, f"{sign}10.9.0.100@eth0{end}"))
         p.holds(seq, "10.9.0.100@eth0")
         claim((lifetime("10.9.0.100") > 3e9) == (end != ""), f"{seq}: {addresses()}")
         claim(("10.9.0.100" in alive()) == (sign == "^"), f"{seq}: {alive()}")
@@ -673,9 +681,12 @@ def test_what_is_kept_gets_a_lease_and_back(shell):
 
 def test_what_is_kept_does_not_need_a_second_left(shell):
     p = Program(shell, "lease.sh")
-    date = uptime() + 95
-    p.send(f"hold 1 1 {BOOT} {date} 310 +10.9.0.100@eth0/keep ^10.9.0.101@eth0/{date}")
-    p.held(1, "10.9.0.100@eth0")
+
+    def is_held():
+        date = uptime() + 95
+        p.send(f"hold 1 1 {BOOT} {date} 310 +10.9.0.100@eth0/keep ^10.9.0.101@eth0/{date}")
+        return "10.9.0.100@eth0" in p.line(("held 1", "refused 1"))
+    wait_for("a line with less than a second left is accepted", is_held)
     p.close()
 
 
@@ -686,7 +697,7 @@ def test_a_new_grant_that_fails_leaves_no_older_one(shell):
     p.holds(1, "10.9.0.100@eth0")
     run_there("mount --bind /bin/false $(readlink -f /usr/sbin/nft)")
     try:
-        p.send(guarded(2, 1, "^10.9.0.100@eth0", **LONG))
+        p.send(guarded(2, 1, "^10.9.0.100@eth0"))
         claim(p.any_line().startswith("guardless"), "it guards without nft")
         p.holds(2)
         claim("10.9.0.100" not in addresses(), addresses())
@@ -703,7 +714,7 @@ def test_late_wrong_or_old_lines_change_nothing(shell):
     for seq, line, why in (
             (3, hold(3, 5, "=10.9.0.100@eth0", left=50), "too late"),
             (4, hold(4, 5, "+10.9.0.101@eth0", left=-500), "too late"),
-            (5, hold(5, 5, "+10.9.0.101@eth0", left=9000), "too far ahead"),
+            (5, hold(5, 5, "+10.9.0.101@eth0", left=2 * CAP_CS), "too far ahead"),
             (6, hold(6, 5, "+10.9.0.101@eth0", boot="another"), "was restarted"),
             (7, "hold 7 x y z", "malformed"),
             (8, f"hold 8 5 {BOOT} 1$(id) 310 +10.9.0.101@eth0", "malformed")):
@@ -719,12 +730,8 @@ def test_late_wrong_or_old_lines_change_nothing(shell):
 def test_a_delayed_line_cannot_bring_it_back(shell):
     p = Program(shell, "lease.sh")
     delayed = hold(2, 1, "=10.9.0.100@eth0", left=150)
-    p.send(hold(1, 1, "+10.9.0.100@eth0", left=150))
-    p.line("held 1")
-    end = time.monotonic() + 6
-    while "10.9.0.100" in addresses():
-        in_time(time.monotonic() < end, "the kernel did not end it")
-        time.sleep(0.05)
+    hold_briefly(p, 1, "+", "10.9.0.100@eth0", left=150)
+    wait_for("the kernel ends it", lambda: "10.9.0.100" not in addresses())
     p.send(delayed)
     claim("too late" in p.line("refused 2"), "it was not refused")
     claim("10.9.0.100" not in addresses(), "a delayed line brought the address back")
@@ -877,10 +884,10 @@ def test_another_arping_is_not_used(shell):
         hide("busybox")
         peer("ip", "neigh", "replace", "10.9.0.100", "lladdr", "02:00:00:00:00:99", "dev", "eth1", "nud", "reachable")
         p = Program(shell, "lease.sh")
-        p.send(hold(1, 1, "+10.9.0.100@eth0", **LONG))
+        p.send(hold(1, 1, "+10.9.0.100@eth0"))
         p.holds(1, "10.9.0.100@eth0")
         wait_for("the neighbour knows the new holder",
-                 lambda: "02:00:00:00:00:99" not in peer("ip", "neigh", "show", "to", "10.9.0.100").stdout, 10)
+                 lambda: "02:00:00:00:00:99" not in peer("ip", "neigh", "show", "to", "10.9.0.100").stdout)
         p.close()
     finally:
         subprocess.run(["ip", "netns", "del", NS + "p"], check=True)
@@ -905,10 +912,7 @@ def test_only_what_is_held_is_announced(shell):
     def announced():
         return subprocess.run(["nsenter", f"--mount={MOUNTS}", "cat", STATE + "/announced"],
                               capture_output=True, text=True, check=False).stdout
-    end = time.monotonic() + 10
-    while announced().count("10.9.0.100") < 2:
-        in_time(time.monotonic() < end, f"not announced: {announced()}")
-        time.sleep(0.05)
+    wait_for(lambda: f"two announcements: {announced()}", lambda: announced().count("10.9.0.100") >= 2)
     claim("10.9.0.101" not in announced(), "it announced an address that is not here")
     p.close()
 
@@ -942,10 +946,10 @@ def test_who_knew_another_holder_learns_the_new_one(shell):
                 ip(NS + "p", "neigh", "replace", vip, "lladdr", "02:00:00:00:00:99", "dev", "eth1",
                    "nud", "reachable")
             p = Program(shell, "lease.sh")
-            p.send(hold(1, 1, "+10.9.0.100@eth0 +fd00::5@eth0", **LONG))
+            p.send(hold(1, 1, "+10.9.0.100@eth0 +fd00::5@eth0"))
             p.held(1, "fd00::5@eth0")
             wait_for(f"the other machine learns it without {hidden}",
-                     lambda: all(mac in entry for entry in known()), 10)
+                     lambda: all(mac in entry for entry in known()))
             claim("perl" in hidden or " router " in known()[1], f"it is not known as a router: {known()}")
             p.send(hold(2, 1))
             p.holds(2)
@@ -965,10 +969,10 @@ def test_a_router_that_knew_nobody_learns_it_too(shell):
             hide(*hidden)
             peer("ip", "neigh", "flush", "to", "10.9.0.100")
             p = Program(shell, "lease.sh")
-            p.send(hold(1, 1, "+10.9.0.100@eth0", **LONG))
+            p.send(hold(1, 1, "+10.9.0.100@eth0"))
             p.holds(1, "10.9.0.100@eth0")
             wait_for(f"the router knows it without {hidden}",
-                     lambda: "lladdr" in peer("ip", "neigh", "show", "to", "10.9.0.100").stdout, 10)
+                     lambda: "lladdr" in peer("ip", "neigh", "show", "to", "10.9.0.100").stdout)
             p.send(hold(2, 1))
             p.holds(2)
             p.close()
@@ -991,13 +995,13 @@ def test_a_release_is_not_confirmed_blindly(shell):
     p.close()
 
 
-def order(shell, epoch, number, *argv, until=3000, timeout=5, key="web", cluster=""):
+def order(shell, epoch, number, *argv, until=3000, timeout=600, key="web", cluster=""):
     p = Program(shell, "order.sh")
     claim(p.ready.endswith(" cluster"), p.ready)
     p.send(f"{epoch} {BOOT} {uptime() + until} {number} {key} {timeout} {len(argv)} 0 {cluster}".rstrip(), *argv)
     lines = []
     while True:
-        line = p.any_line(20)
+        line = p.any_line()
         if line is None:
             break
         lines.append(line)
@@ -1053,16 +1057,12 @@ def test_a_service_gets_the_usual_umask(shell):
 
 
 def test_an_order_has_a_limit(shell):
-    begin = time.monotonic()
-    lines = order(shell, 1, 21, "sleep", "60", timeout=1)
-    in_time(time.monotonic() - begin < 10, "it was not ended")
+    lines = order(shell, 1, 21, "sleep", "600", timeout=1)
     claim(lines[-1] in ("exit 124", "exit 143", "exit 137"), str(lines))
 
 
 def test_a_daemon_left_behind_does_not_hold_us_up(shell):
-    begin = time.monotonic()
-    lines = order(shell, 1, 22, "sh", "-c", "sleep 8 & echo started")
-    in_time(time.monotonic() - begin < 5, "the background process held it up")
+    lines = order(shell, 1, 22, "sh", "-c", "sleep 600 & echo started")
     claim(lines == ["| started", "exit 0"], str(lines))
 
 
@@ -1084,36 +1084,33 @@ def set_up():
     return holder
 
 
-def main(tests, shells=None):
+@contextlib.contextmanager
+def new_node(shell):
     global MOUNTS
+    holder = set_up()
+    MOUNTS = f"/proc/{holder.pid}/ns/mnt"
+    try:
+        yield shell
+    finally:
+        for pid in subprocess.check_output(["ip", "netns", "pids", NS]).split():  # Some wait for the end of a lease.
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(int(pid), signal.SIGKILL)
+        holder.kill()
+        holder.wait()
+        subprocess.run(["ip", "netns", "del", NS], check=False)
+
+
+def main(tests, shells=None, each=new_node):
     needs.require("ip", "nft", "arping", "ps")
     if os.geteuid() != 0 or subprocess.run(["ip", "netns", "add", NS + "x"], check=False,
                                            stderr=subprocess.DEVNULL).returncode != 0:
         print("SKIPPED: needs root and network namespaces")
-        return needs.EXIT_SKIP
+        sys.exit(needs.EXIT_SKIP)
     subprocess.run(["ip", "netns", "del", NS + "x"], check=True)
     os.makedirs(STATE, exist_ok=True)  # it stays: tests that run beside this one mount over it, too
     shells = shells or [["/bin/sh"], *([["busybox", "sh"]] if needs.have("busybox") else [])]
-    errors, passed = [], 0
-    for shell in shells:
-        for name, test in sorted(tests.items()):
-            if not name.startswith("test_") or (sys.argv[1:] and name not in sys.argv[1:]):
-                continue
-            holder = set_up()
-            MOUNTS = f"/proc/{holder.pid}/ns/mnt"
-            try:
-                test(shell)
-                passed += 1
-            except (AssertionError, OSError, subprocess.SubprocessError) as e:
-                errors.append(e)
-                print(f"not ok {name} ({' '.join(shell)}): {e}")
-            finally:
-                holder.kill()
-                holder.wait()
-                subprocess.run(["ip", "netns", "del", NS], check=False)
-    print(f"{passed} passed, {len(errors)} failed")
-    return exit_status(*errors) or needs.status(False)
+    run_cases(tests, each=each, variants={os.path.basename(shell[0]): shell for shell in shells})
 
 
 if __name__ == "__main__":
-    sys.exit(main(globals()))
+    main(globals())

@@ -10,8 +10,9 @@ import shutil
 import signal
 import socket
 import subprocess
-import time
 from collections.abc import Callable, Iterator, Sequence
+
+from harness import wait_for
 
 OK, WARNING, CRITICAL, UNKNOWN = range(4)
 STATES = ("OK", "WARNING", "CRITICAL", "UNKNOWN")
@@ -104,11 +105,7 @@ class Guest:
         self.wait(lambda: not is_open(port), f"port {port} is closed, also by processes that have to end yet")
 
     def wait(self, is_so: Callable[[], object], what: str, seconds: int = WAIT_S) -> None:
-        end = time.monotonic() + seconds
-        while not is_so():
-            if time.monotonic() > end:
-                raise TimeoutError(f"not after {seconds} s: {what}")
-            time.sleep(0.02)
+        wait_for(what, is_so, seconds)
 
     def certificate(self, owner: str = "root") -> tuple[str, str]:
         """One for localhost, which is its own CA, and its key: paths in the release. Checks find it as self.ca."""

@@ -8,6 +8,7 @@ import shutil
 import subprocess
 
 from guest import CRITICAL, HERE, OK, UNKNOWN, Guest, software
+from harness import Late
 
 SSH = 'type = "ssh";'
 TOP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
@@ -51,7 +52,7 @@ def work(place: Guest, state: str) -> None:
         try:
             place.wait(lambda: problem(place) == "", state, 90)
             place.note(state, "")
-        except TimeoutError:
+        except Late:
             place.note(state, problem(place))
 
 
@@ -125,9 +126,10 @@ NOT_ON_BULLSEYE = "test_who_else_has_an_address_is_told_after_it_was_taken"
           "sudo")
 def nftables(place: Guest) -> None:
     """The programs that are sent to nodes, as tests/actor tries them."""
-    for name in ("actions/scripts", "tests/actor"):
+    for name in ("actions/scripts", "tests/actor", "tests/harness"):
         shutil.copytree(f"{TOP}/{name}", f"{place.root}/ephor/{name}")
-    shutil.copy(f"{TOP}/tests/needs.py", f"{place.root}/ephor/tests")
+    for name in ("needs", "outcome", "ports"):
+        shutil.copy(f"{TOP}/tests/{name}.py", f"{place.root}/ephor/tests")
     shutil.copy(f"{place.build}/actions/gate", f"{place.root}/ephor")
     place.write("/ephor/ephorctl", "#!/bin/sh\ncat /ephor/gate\n", mode=0o755)  # config gate --program
     enter = """cd "$1" && mount --bind . . && cd "$PWD" && mount -t proc proc proc && mount -t sysfs sysfs sys &&
