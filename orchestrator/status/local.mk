@@ -276,9 +276,22 @@ STAGE_SOURCES = tests/ctl/stage.c tests/ctl/stage.h tests/ctl/stage_cluster.c \
 	tests/ctl/stage_shop.c
 check_PROGRAMS += stage
 stage_SOURCES = tests/ctl/stage_program.c tests/ctl/stage_turns.c $(STAGE_SOURCES)
-stage_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_new -Wl,--wrap=loop_free
+stage_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_new,--wrap=loop_free,--wrap=timer_new,--wrap=timer_start
 stage_LDADD = $(STATUS_LIBS) -lm
-if !SANITIZE # it measures the program as it is shipped
+
+# The same with code that counts its basic blocks. It has flags of its own, so that CFLAGS do not change the count.
+if !SANITIZE
+check_PROGRAMS += stage_counted
+EXTRA_LIBRARIES = libcounted.a
+CLEANFILES += libcounted.a
+libcounted_a_SOURCES = $(libstatus_a_SOURCES) $(libmachine_a_SOURCES) $(libcore_a_SOURCES) $(libbase_a_SOURCES)
+libcounted_a_CPPFLAGS = $(libstatus_a_CPPFLAGS)
+libcounted_a_CFLAGS = $(libstatus_a_CFLAGS) -fsanitize-coverage=trace-pc
+$(libcounted_a_OBJECTS): override CFLAGS = -O0 -w
+stage_counted_SOURCES = $(stage_SOURCES)
+stage_counted_CPPFLAGS = $(AM_CPPFLAGS) -DCOUNT_WORK
+stage_counted_LDFLAGS = $(stage_LDFLAGS) -Wl,--wrap=now_mono_ms,--wrap=vsnprintf
+stage_counted_LDADD = libcounted.a $(stage_LDADD)
 SHIPPED_TESTS += tests/ctl/test_loop_time.py
 endif
 

@@ -121,3 +121,8 @@ bench-checks: all tests/bench/check_limits tests/bench/tiny_plugin
 bench-status: all tests/bench/check_limits tests/bench/tiny_plugin
 	python3 $(srcdir)/tests/bench/bench_status.py --build $(builddir) --services $${SERVICES:-10000} \
 	  --rounds $${ROUNDS:-3} $${BENCH_BRIEF:+--services 100 --rounds 1 --seconds 0 --interval 1}
+
+# For how long each request holds the loop of the status process.
+.PHONY: bench-loop
+bench-loop: all stage made_up_series
+	python3 $(srcdir)/tests/bench/bench_loop.py $${BENCH_BRIEF:+vip}

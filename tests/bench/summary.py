@@ -125,6 +125,8 @@ MEASURES = (
     *compare_views("one service, JSON", icinga=True),
     *compare_views("everything, JSON", icinga=True),
     Measure("bench-status", "status page: metrics", "ms", "Ephor metrics"),
+    *(Measure("bench-loop", f"longest turn for a request: {name}", "ms", f"loop {name}", goal=50)
+      for name in ("no standby", "all fail")),
     Measure("bench-scale", "memory for 10,000 services", "MB", "scale memory", goal=10),
     Measure("bench-scale", "CPU time to start 50,000 services", "s", "scale start"),
     *(Measure("bench-scale", f"{what} for a new {change}", unit, f"{change} {figure}", goal=goal)

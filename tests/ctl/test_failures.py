@@ -7,7 +7,6 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 from typing import Any
 
@@ -109,9 +108,10 @@ class Failures(unittest.TestCase):
         with socket.socket(socket.AF_UNIX) as silent:
             silent.bind(self.socket)
             silent.listen()
-            begin = time.monotonic()
             self.assertEqual(self.report()["start"], "healthy")
-            self.assertLess(time.monotonic() - begin, 14)
+            silent.setblocking(False)
+            silent.accept()[0].close()
+            self.assertRaises(BlockingIOError, silent.accept)  # It has asked only once.
 
     def test_many_addresses_get_advice(self) -> None:
         for count in (200, 201):

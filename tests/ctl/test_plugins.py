@@ -86,7 +86,7 @@ CASES = """
 2~ check_ldaps -H 127.0.0.1 -b o=x -t 5
 0~ check_load -w 9999,9999,9999 -c 9999,9999,9999
 2~ check_load -r -w 0,0,0 -c 0,0,0
-0  check_log -F WORK/log -O WAY/seen -q error
+0  check_log -F WORK/messages -O WAY/seen -q error
 3  check_log -F /no/such -O WAY/seen -q error
 ?  check_mailq -M nullmailer -w 1 -c 2
 0  check_mrtg -F WORK/mrtg -a AVG -v 1 -w 500 -c 900 -e 99999999
@@ -362,7 +362,7 @@ def installed():
 
 def write_files(work):
     write(f"{work}/nothing", "")
-    write(f"{work}/log", "fine\nerror 7\n")
+    write(f"{work}/messages", "fine\nerror 7\n")
     write(f"{work}/mrtg", "1700000000 100 200\n1700000000 100 200 300 400\n1699999700 100 200 300 400\n")
     write(f"{work}/nagios", "[1700000000] SERVICE ALERT: x\n")
     for way in ("hand", "ephor"):

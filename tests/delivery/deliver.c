@@ -3,12 +3,13 @@
  *
  *   deliver [NAME=VALUE]...   type, to, from, url, template, command, secret, timeout (ms) of the
  *                             receiver; kind (number), items, total, text, times (to send it),
- *                             stay (ms, for refused recipients), keeps (the only one in the end),
+ *                             stay (1: for refused recipients), keeps (the only one in the end),
  *                             ahead (seconds by which the clock is), repeat, group_wait (ms)
  *   deliver --check-template NAME | --check-command WORD...
  * A lone "--" begins another receiver, which is told at the same time. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/notify/delivery.h"
+#include "orchestrator/status/notify/parcel.h"
 #include "orchestrator/sys/now.h"
 
 #include <signal.h>
@@ -148,18 +149,20 @@ static void send_all(struct sending *s, char **args)
     }
 }
 
-static void on_enough(void *data)
+static void stop_if_idle(void *data)
 {
-    loop_stop(((struct sending *)data)->loop);
+    struct sending *s = data;
+    if (s->delivery->parcels == NULL)
+        loop_stop(s->loop);
 }
 
-/* So long refused recipients are tried again. */
-static void run_for(struct sending *s, uint32_t ms)
+/* Runs until no refused recipient is left to be tried again. */
+static void run_until_idle(struct sending *s)
 {
-    struct timer *timer = ms == 0 ? NULL : timer_new(s->loop, on_enough, s);
+    struct timer *timer = timer_new(s->loop, stop_if_idle, s);
     if (timer == NULL)
         return;
-    timer_start(timer, ms, 0);
+    timer_start(timer, 0, 50);
     if (s->keeps != NULL) { /* the others left the configuration */
         Ephor__Receiver receiver = EPHOR__RECEIVER__INIT, *receivers[] = {&receiver};
         receiver.name = (char *)(uintptr_t)"ops";
@@ -185,6 +188,7 @@ int main(int argc, char **argv)
 {
     static struct sending s;
     signal(SIGPIPE, SIG_IGN);
+    setvbuf(stdout, NULL, _IOLBF, 0);
     if (argc > 2 && strncmp(argv[1], "--check-", 8) == 0)
         return check(argv + 1, argc - 1);
     s.loop = loop_new();
@@ -203,7 +207,8 @@ int main(int argc, char **argv)
     if (s.waiting > 0)
         loop_run(s.loop);
     s.keeps = (char *)(uintptr_t)value_of(argv + 1, "keeps", NULL);
-    run_for(&s, number_of(argv + 1, "stay", 0));
+    if (number_of(argv + 1, "stay", 0) != 0)
+        run_until_idle(&s);
     delivery_free(s.delivery);
     loop_free(s.loop);
     return 0;

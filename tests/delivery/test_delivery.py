@@ -274,10 +274,10 @@ def test_mail_that_does_not_arrive():
 def test_refused_recipients_are_tried_again():
     box = Mailbox()
     server = MailServer(box)
-    text = arrives(type="email", url=f"smtp://127.0.0.1:{server.port}", stay="7000",
+    text = arrives(type="email", url=f"smtp://127.0.0.1:{server.port}", stay="1",
                    to=["a@example.org", "grey@example.org"], **{"from": "ephor@example.org"})
     box.refuses = 1
-    arrives(type="email", url=f"smtp://127.0.0.1:{server.port}", stay="7000", keeps="a@example.org",
+    arrives(type="email", url=f"smtp://127.0.0.1:{server.port}", stay="1", keeps="a@example.org",
             to=["b@example.org", "grey@example.org"], **{"from": "ephor@example.org"})
     server.stop()
     last = box.mails.pop()[1].rcpt_tos
@@ -514,9 +514,13 @@ def test_alertmanager_knows_what_is_wrong_now():
 # ---------------------------------------------------------------- many at once
 
 def test_one_that_hangs_delays_no_other():
-    hanging = say(b"", hangs=True)
-    lines = run("name=slow", f"url=http://127.0.0.1:{hanging}/", "times=12", "timeout=700", "--",
-                "name=quick", f"url=http://127.0.0.1:{serve_web()}/200", "times=4")
+    with socket.create_server(("127.0.0.1", 0)) as hanging:
+        process = subprocess.Popen(
+            [DELIVER, "name=slow", f"url=http://127.0.0.1:{hanging.getsockname()[1]}/", "times=12", "timeout=120000", "--",
+             "name=quick", f"url=http://127.0.0.1:{serve_web()}/200", "times=4"], stdout=subprocess.PIPE, text=True)
+        lines = [process.stdout.readline().strip() for _ in range(8)]
+    lines += process.stdout.readlines()
+    claim(process.wait() == 0, f"exit {process.returncode}")
     claim(lines[:4] == ["9 too much", "10 too much", "11 too much", "12 too much"], str(lines))
     claim(sorted(line.split()[0] for line in lines[4:8]) == ["13", "14", "15", "16"], str(lines))
     claim(len(lines) == 16, str(lines))

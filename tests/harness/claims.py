@@ -8,7 +8,7 @@ from typing import TypeVar
 
 from outcome import Failed, Late
 
-HANG_S = 60.0
+HANG_S = 60
 T = TypeVar("T")
 
 

@@ -66,7 +66,7 @@ def list_benchmarks(build: str) -> list[Job]:
         names = re.findall(r"^(bench-[\w-]+):", file.read(), re.M)
     summary = [sys.executable, os.path.join(TESTS, "bench", "summary.py"), "--build", build, "--check"]
     return [Job(name, as_owner(build, "BENCH_BRIEF=yes", *summary, name),
-                prepare=make(build, "programs", "WANTED=$(BENCHES)")) for name in names]
+                prepare=make(build, "programs", "WANTED=$(BENCHES) stage made_up_series")) for name in names]
 
 
 def list_fast(build: str) -> Parts:

@@ -7,7 +7,7 @@
  *   QUICK  is a PLAIN that may be requested thousands of times a second.
  *   POST   changes something, and checks the caller's permission; most are in request_list.h.
  *
- * No request may hold the loop for more than 50 ms, which tests/ctl/test_loop_time.py measures for
+ * No request may hold the loop for more than 50 ms; tests/ctl/test_loop_time.py counts the work of
  * each route. Longer work belongs in view/slices.h or on a worker. */
 #ifndef STATUS_API_ROUTE_LIST_H
 #define STATUS_API_ROUTE_LIST_H
