@@ -83,13 +83,13 @@ def a_leader_with_io_errors_is_replaced(lab):
     disk = BadDisk(victim)
     cluster.agree()
     cluster.leader().ctl("cluster", "transfer", victim.name)
-    wait_for(f"{victim.name} leads", victim.leads, 10)
+    wait_for(f"{victim.name} leads", victim.leads)
     clerk = Clerk(cluster)
     clerk.start()
     goes_on(clerk, "at first")
     with disk:
         wait_for("another one leads",
-                 lambda: any(c.leads() for c in cluster.running() if c is not victim), 10)
+                 lambda: any(c.leads() for c in cluster.running() if c is not victim))
         goes_on(clerk, "by the others")
         claim(not victim.leads(), f"{victim.name} leads again")
     victim.in_log("storage: works again")

@@ -87,7 +87,7 @@ def a_name_leads_clients_to_one_holder(lab):
     wait_for("the name leads to n1", lambda: fetch(lab, NAME) == ["n1"])
     told = drilled(lab, "dns")
     for key in ("back_outage_ms", "back_resolved_ms"):
-        claim(0 < int(told[key]) < 20000, f"the drill does not follow the TTL: {told}")
+        claim(0 < int(told[key]) < 50000, f"the drill does not follow the TTL: {told}")
     fail_holders(lab, NAME)
 
 

@@ -118,9 +118,9 @@ def fail_holder(lab, fault, n):
     with one_move(lab, n, VIP, VIP6):
         with fault(lab, n):
             wait_for("the lease ends", lambda: not lab.has_address(n))
-            # The kernel alone would keep the address, and with it the route, for at least another second.
+            # tests/actor/test_ports.py shows that the node deletes the address before its kernel would.
             wait_for(f"the old routes are gone: {fault.__name__}",
-                     lambda: all(next_hop(lab, a) != old[a] for a in old), 0.8)
+                     lambda: all(next_hop(lab, a) != old[a] for a in old))
             lab.client_reaches(f"n{3 - n}")
             wait_for("IPv6 follows",
                      lambda: f"n{3 - n}" in lab.lab("in", "cli", "curl", "-sm1", f"http://[{VIP6}]/", check=False))

@@ -6,7 +6,7 @@ import shutil
 import signal
 import subprocess
 
-from lab import TOP, Failed, Late, ask, claim, ctl_failure, free_port, wait_for
+from lab import HANG_S, TOP, Failed, Late, ask, claim, ctl_failure, free_port, wait_for
 
 
 VIEWS = {("status",): "status", ("cluster", "status"): "cluster"}
@@ -69,7 +69,7 @@ class Controller:
         with open(self.log_path, encoding="utf-8", errors="replace") as f:
             return f.read()
 
-    def in_log(self, pattern, seconds=20):
+    def in_log(self, pattern, seconds=HANG_S):
         return wait_for(f"'{pattern}' in the log of {self.name}",
                         lambda: re.search(pattern, self.log()), seconds)
 
@@ -78,7 +78,7 @@ class Controller:
                 os.path.join(self.home, "ctl.sock"), *args]
 
     def ctl(self, *args, check=True):
-        done = subprocess.run(self.command(*args), capture_output=True, text=True, timeout=30, check=False,
+        done = subprocess.run(self.command(*args), capture_output=True, text=True, timeout=HANG_S, check=False,
                               env=self.lab.env)
         if check and done.returncode != 0:
             raise ctl_failure(done, f"{self.name}: ephorctl {' '.join(args)}")
@@ -145,7 +145,7 @@ class Cluster:
     def offline(self, *args, check=True):
         """ephorctl without a daemon."""
         done = subprocess.run([os.path.join(self.lab.build, "ephorctl"), *args], check=False,
-                              capture_output=True, text=True, timeout=30, env=self.lab.env)
+                              capture_output=True, text=True, timeout=HANG_S, env=self.lab.env)
         if check and done.returncode != 0:
             raise Failed(f"ephorctl {' '.join(args)}: {done.stdout}{done.stderr}")
         return done
@@ -189,7 +189,7 @@ class Cluster:
         for controller in self.all[1:]:
             wait_for(f"{controller.name} votes", lambda c=controller: self.is_voter(c.name), 30)
 
-    def leader(self, seconds=20):
+    def leader(self, seconds=HANG_S):
         def look():
             leaders = [c for c in self.running() if c.leads()]
             if len(leaders) > 1:  # one of them has not heard yet
@@ -201,7 +201,7 @@ class Cluster:
         leader = self.leader()
         return next(c for c in self.running() if c is not leader)
 
-    def agree(self, seconds=30):
+    def agree(self, seconds=HANG_S):
         """All that run have applied the same, and say so of each other."""
         def look():
             indices = {c.name: c.log_index() for c in self.running()}
@@ -217,7 +217,7 @@ class Cluster:
                 return node
         return None
 
-    def service_is(self, node, seconds=40):
+    def service_is(self, node, seconds=HANG_S):
         wait_for(f"web is steady on {node}", lambda: self.held_by() == node, seconds)
 
     def all_show_service_on(self, node):

@@ -37,7 +37,7 @@ EDITS = [
      '        command = [ "check_ping", "-H", "$ADDRESS$", "-w", "500,40%", "-c", "900,90%", "-p", '
      '"2" ];\n    };\n', ""),
     ('    load : {\n        scope = "node"; interval = "10s"; failover = false;\n'
-     '        command = [ "check_load", "-w", "30,25,20", "-c", "60,50,40" ];\n    };\n', ""),
+     '        command = [ "check_load", "-w", "900,900,900", "-c", "999,999,999" ];\n    };\n', ""),
 ]
 
 

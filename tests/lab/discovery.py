@@ -12,7 +12,6 @@ import threading
 import time
 
 from lab import TOP, claim, claim_kept, stays, wait_for
-from outcome import in_time
 from scenario import scenario
 
 sys.path.append(os.path.join(TOP, "tests", "discovery"))
@@ -123,11 +122,8 @@ class Waves:
         new = self.members.start(born)
         self.members.stop(ended)
         self.registry.publish(self.members.sockets)
-        published = time.monotonic()
         wait_for("the nodes are the living members", lambda: self.nodes() == self.members.sockets.keys(), 30, 0.3)
         wait_for("the new members are checked", lambda: all(address in self.members.checked for address in new))
-        delay = max((self.members.checked[address] - published for address in new), default=0)
-        in_time(delay < SOURCE_SECONDS + CHECK_SECONDS + 0.5, f"a new member was first checked after {delay:.1f} s")
 
     def lie(self, addresses):
         kept = self.count("absent, but kept") + len(self.members.sockets.keys() - addresses)

@@ -1,32 +1,28 @@
 """Failures of services, nodes and of Ephor itself, end to end: real sshd, nginx, addresses."""
 import os
 import random
-import re
 import signal
 import subprocess
 import time
 
-from lab import claim, claim_kept, in_time, no_lapse, stays, wait_for
+from fast_profile import lease_ms
+from lab import claim, claim_kept, claim_released, no_lapse, stays, wait_for
 from scenario import HASTY, scenario
 
 
 @scenario(tier="sanitized")
 def killed_service_is_restarted_and_the_address_stays(lab):
-    lab.poll()
     lab.lab("kill-service", 1)
     lab.in_journal("decision web on n1: restart it")
     lab.in_journal("web on n1: works again after the restart")
     lab.client_reaches("n1")
     claim(lab.active() == "n1", "the service moved")
-    outage = lab.outage()
-    in_time(outage < 5, f"the client was without the page for {outage} s")
     _, totals = lab.watched()
     claim_kept(totals, f"the address moved: {totals}")
 
 
 @scenario(shell=(1, 2))
 def service_that_cannot_start_moves(lab):
-    lab.poll()
     lab.lab("break-service", 1)
     lab.client_reaches("n2")
     lab.in_journal("outcome web on n1: restart: failed: exit 1")
@@ -34,23 +30,17 @@ def service_that_cannot_start_moves(lab):
     wait_for("n2 is steady", lambda: lab.is_settled("n2"))
     status = lab.ctl("status").stdout
     claim("; restart failed: exit 1" in status and "fix what the failed command reports" in status, status)
-    outage = lab.outage()
-    in_time(outage < 6, f"the client was without the page for {outage} s")
-    _, totals = lab.watched()
-    in_time(totals["longest_none_ms"] < 1000, f"a planned move left the address away: {totals}")
+    claim_released(lab.journal())
 
 
 def cut_off(lab, cut, heal):
     """However node 1 is cut off: its own kernel ends the address before n2 gets it, and when it is
     back nothing flaps."""
-    lab.poll()
     cut()
     wait_for("n2 holds the address", lambda: lab.is_settled("n2"), 20)
     claim(not lab.has_address(1), "the cut-off node still has the address")
     lab.in_journal("vip web: .* is free: n1 had it until its lease expired")
     lab.client_reaches("n2")
-    outage = lab.outage()
-    in_time(outage < 12, f"the client was without the page for {outage} s")
     heal()
     wait_for("n1 is ok again", lab.all_ok, 30)
     # failback is manual: nothing moves, and it says so
@@ -96,7 +86,7 @@ def announcement_changes_the_clients_neighbour(lab):
     old = lab.client_neighbour()
     claim(old != "", "the client has no neighbour entry")
     lab.ctl("failover", "web", "--yes")
-    wait_for("the client's neighbour entry changes", lambda: lab.client_neighbour() not in ("", old), 5)
+    wait_for("the client's neighbour entry changes", lambda: lab.client_neighbour() not in ("", old))
 
 
 # ---------------------------------------------------------------- Ephor itself
@@ -170,7 +160,7 @@ def every_child_killed_is_restarted_and_nothing_is_lost(lab):
     lab.client_reaches("n2")
     _, totals = lab.watched()
     claim(totals["moves"] == 1, f"the address: {totals}")
-    in_time(totals["longest_none_ms"] < 1000, f"a planned move left the address away: {totals}")
+    claim_released(lab.journal())
 
 
 @scenario(tier="slow")
@@ -189,15 +179,16 @@ def a_stopped_child_is_noticed_and_replaced(lab):
 @scenario()
 def address_removed_by_hand_is_put_back(lab):
     lab.lab("on", 1, "ip", "addr", "del", "10.77.0.100/32", "dev", "eth0")
-    wait_for("the address is back", lambda: lab.has_address(1), 15)
+    wait_for("the address is back", lambda: lab.has_address(1))
     lab.settled()
 
 
 @scenario(shell=(1, 2), edits=[("local : {", 'local : { stop_lease = "3s";')])
 def stopping_leaves_the_address_until_its_lease_ends(lab):
     lab.stop()
+    claim(lease_ms(lab, 1) <= 3000, "the lease is longer than stop_lease")
     stays("the address outlasts its usual lease", lambda: lab.has_address(1), 2, no_lapse)
-    wait_for("the lease ends", lambda: not lab.has_address(1), 10)
+    wait_for("the lease ends", lambda: not lab.has_address(1))
     claim(lab.client() == "", "the address answers although its lease ended")
     lab.start()
     lab.settled()

@@ -36,8 +36,8 @@ def lease_ms(lab: Lab, n: int) -> int:
     """What the kernel of the node was given last; 0: it has no lease."""
     done = subprocess.run(["ip", "netns", "exec", lab.ns(f"n{n}"), "nft", "list", "set", "inet", "ephor1", "alive4"],
                           capture_output=True, text=True, check=False)
-    found = re.search(rf"{re.escape(VIP)} timeout (?:(\d+)s)?(?:(\d+)ms)?", done.stdout)
-    return int(found.group(1) or 0) * 1000 + int(found.group(2) or 0) if found else 0
+    found = re.search(rf"{re.escape(VIP)} timeout (?:(\d+)m(?!s))?(?:(\d+)s)?(?:(\d+)ms)?", done.stdout)
+    return sum(int(n) * unit for n, unit in zip(found.groups(0), (60000, 1000, 1))) if found else 0
 
 
 def await_short_lease(lab: Lab, *nodes: int) -> None:

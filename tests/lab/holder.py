@@ -42,25 +42,25 @@ def holders(lab):
 @scenario(edits=(LONG,))
 def somebody_else_has_the_address(lab):
     lab.tools.pop("watch").kill()  # here it may be on two
-    wait_for("n1 answers", lambda: says(lab, "ok", f"n1 answers for {VIP} ("), 15)
+    wait_for("n1 answers", lambda: says(lab, "ok", f"n1 answers for {VIP} ("))
     claim(holders(lab) == 1, "the metric does not say 1")
     claim("n1 answers" in lab.ctl("why", "web").stdout, "'why web' does not tell who answers")
     lab.lab("on", 2, "ip", "addr", "add", f"{VIP}/32", "dev", "eth0")
-    wait_for("two are seen", lambda: says(lab, "critical", f"n1 and n2 both answer for {VIP}"), 15)
+    wait_for("two are seen", lambda: says(lab, "critical", f"n1 and n2 both answer for {VIP}"))
     claim(holders(lab) == 2, "the metric does not say 2")
     claim("address conflict" in lab.ctl("why", "vip/web/holder").stdout, "no diagnosis")
     lab.in_journal("check vip/web/holder: critical .*: n1 and n2 both answer.*address conflict")
     claim(lab.is_settled("n1"), "something was moved for it")
     lab.lab("on", 2, "ip", "addr", "del", f"{VIP}/32", "dev", "eth0")
-    wait_for("n1 alone answers", lambda: says(lab, "ok", "n1 answers"), 15)
+    wait_for("n1 alone answers", lambda: says(lab, "ok", "n1 answers"))
     lab.lab("in", "cli", "ip", "addr", "add", f"{VIP}/32", "dev", "eth0")
-    wait_for("the stranger is seen", lambda: says(lab, "critical", "an unknown machine"), 15)
+    wait_for("the stranger is seen", lambda: says(lab, "critical", "an unknown machine"))
 
 
 @scenario(edits=own_check("1m"))
 def who_answers_is_known_after_a_move(lab):
     """At once, not at the next turn of the check, which is a minute away."""
-    wait_for("n1 answers", lambda: says(lab, "ok", "n1 answers", "who"), 15)
+    wait_for("n1 answers", lambda: says(lab, "ok", "n1 answers", "who"))
     lab.ctl("failover", "web", "--to", "n2", "--yes")
     wait_for("n2 answers", lambda: says(lab, "ok", "n2 answers", "who"), 20)
 
@@ -95,7 +95,7 @@ def after_a_conflict_clients_find_the_holder_again(lab):
     wait_for("the conflict is seen", lambda: says(lab, "critical", "both answer", "who"))
     lab.lab("on", 2, "ip", "addr", "del", f"{VIP}/32", "dev", "eth0")
     mislead_client(lab)
-    wait_for("the client's neighbour entry is right", lambda: lab.client_neighbour() == own, 15)
+    wait_for("the client's neighbour entry is right", lambda: lab.client_neighbour() == own)
 
 
 @scenario(edits=own_check("500ms"))
@@ -108,7 +108,7 @@ def behind_the_guard_nobody_answers(lab):
     claim(lab.is_shut(1), "n1 guards the address no more")
     stays("only n2 answers", lambda: holders(lab) == 1, 4)
     lab.lab("on", 1, "nft", "flush", "ruleset")
-    wait_for("both answer without the guard", lambda: holders(lab) == 2, 10)
+    wait_for("both answer without the guard", lambda: holders(lab) == 2)
 
 
 @scenario(edits=own_check("500ms"), controllers=3, seconds=20, patient=False)

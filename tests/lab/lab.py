@@ -25,7 +25,7 @@ sys.path.insert(0, os.path.join(TOP, "tests"))
 import needs  # noqa: E402
 from outcome import CRASH, EXIT_LATE  # noqa: E402
 # Scenarios import these from here.
-from harness import LocalConnection as LocalConnection, claim as claim  # noqa: E402
+from harness import HANG_S as HANG_S, LocalConnection as LocalConnection, claim as claim  # noqa: E402
 from harness import stays as stays, wait_for as wait_for  # noqa: E402,F401
 from outcome import EXIT_SKIP as EXIT_SKIP, Failed as Failed, Late as Late, in_time as in_time  # noqa: E402,F401
 
@@ -59,6 +59,17 @@ def claim_kept(totals, text):
     """The totals of the sampler show that the address stayed on one node without a gap."""
     claim(totals["moves"] == 0, text)
     no_lapse(totals["none_ms"] == 0, text)
+
+
+def claim_released(journal):
+    """A planned move waits for no lease: the old node confirms the release."""
+    freed = [line["text"] for line in journal if line["event"] == "vip" and " is free: " in line["text"]]
+    no_lapse(freed and all(text.endswith("released it") for text in freed), f"not a confirmed release: {freed}")
+
+
+def claim_served(totals):
+    """The totals of vippoll show that each connection was accepted."""
+    no_lapse(totals["succeeded"] == totals["tried"], f"a client was not served: {totals}")
 
 
 def ctl_failure(done, command):
@@ -156,6 +167,8 @@ class Lab:
     def up(self, nodes=2):
         self.env["LAB_NODES"] = str(nodes)
         self.lab("up", self.dir)
+        # check_load sees the load of this machine, which must not become a problem of the nodes.
+        self.edit_all(('"30,25,20"', '"900,900,900"'), ('"60,50,40"', '"999,999,999"'))
         self.restart_sampler()
 
     def prioritize_tools(self):
@@ -255,7 +268,7 @@ class Lab:
         with open(self.log_path, encoding="utf-8", errors="replace") as f:
             return f.read()
 
-    def in_log(self, pattern, seconds=20):
+    def in_log(self, pattern, seconds=HANG_S):
         return wait_for(f"'{pattern}' in the log", lambda: re.search(pattern, self.log()), seconds)
 
     def page(self, path, **options):
@@ -263,7 +276,7 @@ class Lab:
         options.setdefault("headers", {"Accept": "text/html"})
         request = urllib.request.Request(f"http://127.0.0.1:{self.port}{path}", **options)
         try:
-            with urllib.request.urlopen(request, timeout=5) as answer:
+            with urllib.request.urlopen(request, timeout=HANG_S) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as e:
             return e.code, e.read().decode()
@@ -272,7 +285,7 @@ class Lab:
 
     def ctl(self, *args, check=True):
         command = [os.path.join(self.build, "ephorctl"), "--socket", self.path("ctl.sock"), *args]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=30, check=False,
+        done = subprocess.run(command, capture_output=True, text=True, timeout=HANG_S, check=False,
                               env=self.env)
         if check and done.returncode != 0:
             raise ctl_failure(done, f"ephorctl {' '.join(args)}")
@@ -313,7 +326,7 @@ class Lab:
         claim(journal is not None, "there is no journal")
         return journal["lines"]
 
-    def in_journal(self, pattern, seconds=20, after=0):
+    def in_journal(self, pattern, seconds=HANG_S, after=0):
         def look():
             for line in self.journal():
                 words = f"{line['event']} {line['object']}: {line['text']}"
@@ -332,7 +345,7 @@ class Lab:
         service = self.service()
         return service["phase"] == "steady" and service["active"] == node and self.holder() == node
 
-    def settled(self, node="n1", seconds=30):
+    def settled(self, node="n1", seconds=HANG_S):
         """The service is steady on `node`, which holds the address, and both nodes work."""
         wait_for(f"web is steady on {node} and all is well",
                  lambda: self.is_settled(node) and self.all_ok(), seconds)
@@ -366,7 +379,7 @@ class Lab:
         found = re.search(r"this is (n\d)", self.lab("client", check=False))
         return found.group(1) if found else ""
 
-    def client_reaches(self, node, seconds=15):
+    def client_reaches(self, node, seconds=HANG_S):
         wait_for(f"the client reaches {node}", lambda: self.client() == node, seconds)
 
     def client_neighbour(self):

@@ -6,7 +6,7 @@ import signal
 import subprocess
 import time
 
-from lab import claim, claim_kept, in_time, no_lapse, stays, wait_for
+from lab import HANG_S, claim, claim_kept, no_lapse, stays, wait_for
 from scenario import HASTY, scenario
 
 RESTART = """#!/bin/sh
@@ -44,7 +44,7 @@ def everything_of(controller):
     return [controller.process.pid, *children(controller).values()]
 
 
-def another_leads(cluster, old, seconds=10):
+def another_leads(cluster, old, seconds=HANG_S):
     def look():
         return next((c for c in cluster.running() if c is not old and c.leads()), None)
     return wait_for("another one leads", look, seconds)
@@ -80,7 +80,7 @@ class Orders:
                 if line["index"] > after and "restart it" in line["text"]:
                     return line["index"]
             return None
-        return wait_for("the restart is ordered", look, 10, 0.02)
+        return wait_for("the restart is ordered", look, every=0.02)
 
     def check(self, controller, index, begun):
         """One order, carried out once, its outcome found out; the service is where it was."""
@@ -108,7 +108,7 @@ def orders_in_flight_outlive_the_leader(lab):
         claim(lock.stdout.readline() == b"locked\n", "the lock of orders is not to be had")
         leader = cluster.leader()
         index = orders.order_one(leader)
-        wait_for("it has come to the node", lambda: waits_for_lock(lab), 10)
+        wait_for("it has come to the node", lambda: waits_for_lock(lab))
         leader.kill()
         another_leads(cluster, leader)
         claim(orders.counted("begin") == 0, "it was begun too early")
@@ -120,7 +120,7 @@ def orders_in_flight_outlive_the_leader(lab):
         orders.set_pause(3)
         leader = cluster.leader()
         index = orders.order_one(leader)
-        wait_for("it was started", lambda: orders.counted("begin") == 2, 10, 0.02)
+        wait_for("it was started", lambda: orders.counted("begin") == 2, every=0.02)
         leader.kill()
         orders.set_pause(0.6)
         return leader, index, leader.start
@@ -129,9 +129,9 @@ def orders_in_flight_outlive_the_leader(lab):
         leader = cluster.leader()
         deaf = [children(c)["quorum"] for c in cluster.running() if c is not leader]
         index = orders.order_one(leader)
-        wait_for("it was started", lambda: orders.counted("begin") == 3, 10, 0.02)
+        wait_for("it was started", lambda: orders.counted("begin") == 3, every=0.02)
         send(signal.SIGSTOP, deaf)  # what the leader hears cannot be agreed upon
-        wait_for("it ended", lambda: orders.counted("end") == 3, 10, 0.02)
+        wait_for("it ended", lambda: orders.counted("end") == 3, every=0.02)
         leader.kill()
         send(signal.SIGCONT, deaf)
         return leader, index, leader.start
@@ -139,7 +139,7 @@ def orders_in_flight_outlive_the_leader(lab):
     def stopped():
         leader = cluster.leader()
         index = orders.order_one(leader)
-        wait_for("it was started", lambda: orders.counted("begin") == 4, 10, 0.02)
+        wait_for("it was started", lambda: orders.counted("begin") == 4, every=0.02)
         pids = everything_of(leader)
         send(signal.SIGSTOP, pids)
         return leader, index, lambda: send(signal.SIGCONT, pids)
@@ -147,7 +147,7 @@ def orders_in_flight_outlive_the_leader(lab):
     def cut_off():
         leader = cluster.leader()
         index = orders.order_one(leader)
-        wait_for("it was started", lambda: orders.counted("begin") == 5, 10, 0.02)
+        wait_for("it was started", lambda: orders.counted("begin") == 5, every=0.02)
         lab.lab("cut", leader.name)
         return leader, index, lambda: lab.lab("heal", leader.name)
 
@@ -195,6 +195,7 @@ def a_leader_that_was_stopped_does_not_act(lab):
         time.sleep(seconds)
         if who == "actor" and seconds > 3:
             leader.in_log("the actor does not answer: another controller becomes the leader")
+            wait_for("the address is back without that actor", lambda: lab.has_address(1))
         send(signal.SIGCONT, pids)
         cluster.leader()
         wait_for(f"{leader.name} has heard of it",
@@ -210,7 +211,6 @@ def a_leader_that_was_stopped_does_not_act(lab):
     changes, totals = lab.watched()  # without its actor a leader extends nothing: one gap, at the end
     claim(totals["moves"] == 0, f"the address: {changes}")
     no_lapse([c["holds"] for c in changes] in ([True], [True, False, True]), f"the address: {changes}")
-    in_time(totals["longest_none_ms"] < 3500, f"the address: {changes}")
 
 
 def lease_shells(lab):
@@ -232,20 +232,20 @@ def a_controller_that_has_just_started_does_not_get_to_lead(lab):
     cluster = lab.cluster
     old = cluster.leader()
     cold, warm = (c for c in cluster.running() if c is not old)
-    wait_for("all reach the nodes", lambda: len(lease_shells(lab)) == 3, 10)
+    wait_for("all reach the nodes", lambda: len(lease_shells(lab)) == 3)
     index = old.journal()[-1]["index"]
     cold.stop()
     cut_from_nodes(lab, cold)
     lab.lab("cut", 2)
     wait_for("n2 is unreachable", lambda: any(
         line["event"] == "reach" and line["object"] == "n2" and "unreachable" in line["text"]
-        for line in old.journal() if line["index"] > index), 10)
+        for line in old.journal() if line["index"] > index))
     cold.start()
     cluster.agree()
     stays("the same one leads", old.leads, 1.5, no_lapse)
     old.stop()
     old.in_log("transferring leadership: this controller stops")
-    wait_for(f"{warm.name} leads", warm.leads, 10)
+    wait_for(f"{warm.name} leads", warm.leads)
     leaders = [line["object"] for line in warm.journal() if line["index"] > index and line["event"] == "leader"]
     no_lapse(leaders == [warm.name], f"the leaders were {leaders}")
     cluster.service_is("n1")
@@ -259,11 +259,11 @@ def who_reaches_the_nodes_gets_to_lead(lab):
     and nothing else does."""
     cluster = lab.cluster
     old = cluster.leader()
-    wait_for("all reach the nodes", lambda: len(lease_shells(lab)) == 3, 10)
+    wait_for("all reach the nodes", lambda: len(lease_shells(lab)) == 3)
     index = old.journal()[-1]["index"]
     cut_from_nodes(lab, old)
-    new = another_leads(cluster, old, 15)
-    wait_for("it follows", lambda: not old.leads(), 5)
+    new = another_leads(cluster, old)
+    wait_for("it follows", lambda: not old.leads())
     cluster.service_is("n1")
     stays("it leads", new.leads, 2, no_lapse)
     lines = [line for line in new.journal() if line["index"] > index]
@@ -275,7 +275,7 @@ def who_reaches_the_nodes_gets_to_lead(lab):
     lab.lab("cut", 2)  # nobody reaches that one: no reason to change
     wait_for("n2 is unreachable", lambda: any(
         line["event"] == "reach" and line["object"] == "n2" and "unreachable" in line["text"]
-        for line in new.journal() if line["index"] > lines[-1]["index"]), 10)
+        for line in new.journal() if line["index"] > lines[-1]["index"]))
     stays("the same one leads", new.leads, 1.5, no_lapse)
     wait_for("its session is warm again", lambda: len(lease_shells(lab)) == 3, 20)
     changes, totals = lab.watched()

@@ -3,7 +3,7 @@ import ipaddress
 import os
 from typing import Any
 
-from lab import Tool, claim, claim_kept, no_lapse, wait_for
+from lab import Tool, claim, claim_kept, claim_served, wait_for
 from scenario import HASTY, scenario
 
 FIRST = ipaddress.ip_address("10.78.1.0")
@@ -58,8 +58,7 @@ def three_hundred_addresses_survive_their_leader_and_their_node(lab: Any) -> Non
     wait_for("another controller leads", lambda: lab.cluster.leader() is not old)
     old.start()
     await_all_on(lab, 1, 300)
-    totals = lab.tools.pop("client").end()[1]
-    no_lapse(max(totals["longest_outage_ms"], totals["silent_ms"]) < 200, f"a client was not served: {totals}")
+    claim_served(lab.tools.pop("client").end()[1])
     claim_kept(lab.watched()[1], "the change of the leader moved an address")
     move_all(lab, 300)
 

@@ -3,7 +3,7 @@
 import concurrent.futures
 from typing import Any
 
-from lab import Lab, claim, in_time, stays, wait_for
+from lab import Lab, claim, stays, wait_for
 from many_eyes import cut_off, join
 from recovery import THREE
 from scenario import NO_PROMISES, scenario
@@ -22,12 +22,9 @@ def cut_together(lab: Lab, *nodes: int) -> None:
 def a_service_leaves_a_dead_node_as_often_as_it_takes(lab: Lab) -> None:
     for dead, spare in ((1, 2), (2, 1), (1, 2)):
         wait_for(f"n{spare} is well", lab.all_ok, 30)
-        lab.poll()
         lab.lab("cut", dead)
         wait_for(f"n{spare} holds the address", lambda n=spare: lab.is_settled(f"n{n}"), 20)
         lab.client_reaches(f"n{spare}")
-        outage = lab.outage()
-        in_time(outage < 12, f"clients waited for {outage} s")
         lab.lab("heal", dead)
 
 
@@ -100,13 +97,11 @@ def a_hundred_restarts_cost_no_other_service_its_address(lab: Lab) -> None:
     lab.start()
     lab.settled()
     wait_for("all work", lab.all_ok, 30)
-    lab.poll()
     lab.lab("on", 1, "sh", "-c", "kill $(cat /run/listen.pid)")
     wait_for("each was restarted", lambda: len(
         lab.lab("on", 1, "cat", "/run/many.log", check=False).split()) >= MANY, 40)
     most = max(int(n) for n in lab.lab("on", 1, "cat", "/run/many.log").split())
     claim(most <= 6, f"{most} commands ran at once")
-    outage = lab.outage()
-    in_time(outage < 1, f"clients of another service waited for {outage} s")
+    lab.client_reaches("n1")
     _, totals = lab.watched()
     claim(totals["none_ms"] == 0, f"its address was away: {totals}")

@@ -3,8 +3,8 @@ import contextlib
 import pathlib
 from typing import Any, Iterator
 
-from lab import claim, no_lapse, stays, wait_for
-from pair import await_pair, form, longest_wait_s, pair_of, set_filter, start_client, switch_off, switch_on
+from lab import claim, claim_served, no_lapse, stays, wait_for
+from pair import await_pair, form, pair_of, set_filter, start_client, switch_off, switch_on
 from recovery import FENCED, ONCE, Power
 from scenario import HASTY, scenario
 
@@ -79,7 +79,7 @@ def a_partition_switches_only_the_standby_off(lab: Any) -> None:
         stays("n1 is on", lambda: is_on(lab, 1), LONGER_THAN_BOTH_TURNS_S)
         set_filter(lab, False)
         await_pair(lab)
-        no_lapse(longest_wait_s(lab) < 0.25, "the client had to wait")
+        claim_served(lab.tools.pop("connect").end()[1])
 
 
 @scenario(tier="slow", controllers=2, settle=False, patient=False, edits=FENCED, seconds=40)

@@ -6,7 +6,7 @@ import signal
 import subprocess
 import time
 
-from lab import HERE, claim, claim_kept, in_time, wait_for
+from lab import HANG_S, HERE, claim, claim_kept, no_lapse, wait_for
 from scenario import scenario
 
 # What CI has time for; check-many of the Makefile has more.
@@ -41,7 +41,7 @@ def number(controller):
     return controller.json("config", "history").get("number", 0)
 
 
-def all_have(cluster, wanted, seconds=10):
+def all_have(cluster, wanted, seconds=HANG_S):
     wait_for(f"policy {wanted} is in force everywhere",
              lambda: all(number(c) == wanted for c in cluster.all), seconds)
 
@@ -230,6 +230,7 @@ class Lateness:
         return {c.name: lateness(c) for c in self.cluster.all}
 
     def phase(self, name):
+        at = time.monotonic()
         now = self.look()
         sums = {}
         for controller, counts in now.items():
@@ -239,9 +240,10 @@ class Lateness:
         words = ", ".join(f"<={le * 1000:.0f} ms: {n}" for le, n in sums.items())
         print(f"{SERVICES} services, {name} ({seconds:.1f} s): {words}", flush=True)
         self.last = now
-        self.at = time.monotonic()
+        self.at = at
         late = sum(n for le, n in sums.items() if le > LATE_MAX_S)
-        claim(late == 0, f"{name}: {late} checks ran more than {LATE_MAX_S} s late ({words})")
+        if "EPHOR_SERVICES" in os.environ:  # Only "make check-many" has an idle machine.
+            claim(late == 0, f"{name}: {late} checks ran more than {LATE_MAX_S} s late ({words})")
         return sum(sums.values()), seconds
 
 
@@ -282,7 +284,7 @@ def many_checks_go_on_under_a_new_policy(lab):
         claim(not worse, f"lost on {controller.name}: {worse[:5]} of {len(worse)}")
     starts, seconds = watch.phase("during")
     # Beside the many there are a few others, and the answers take a moment to be read.
-    in_time(starts <= 3 * (SERVICES / INTERVAL_S + 10) * (seconds + 1), f"a burst: {starts} starts")
+    no_lapse(starts <= 3 * (SERVICES / INTERVAL_S + 10) * (seconds + 1), f"a burst: {starts} starts")
     for controller in cluster.all:
         wait_for("every check goes on",
                  lambda c=controller: all_run(c, before[c.name], 2), 60, LOOK_S)

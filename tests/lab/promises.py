@@ -4,7 +4,8 @@ import os
 import subprocess
 from typing import Any
 
-from lab import Lab, Tool, claim, claim_kept, no_lapse, stays, wait_for
+from fast_profile import lease_ms
+from lab import Lab, Tool, claim, claim_kept, claim_served, no_lapse, stays, wait_for
 from many_addresses import FIRST, more_addresses
 from scenario import HASTY, NO_PROMISES, scenario
 
@@ -71,7 +72,8 @@ def without_a_leader_it_needs_every_partner(lab: Lab) -> None:
     lab.kill()
     keeps(lab, 1, "n1 keeps it without a controller")
     lab.lab("cut", 2)
-    wait_for("the address has expired", lambda: not lab.has_address(1), 3)
+    claim(lease_ms(lab, 1) <= 1000, "the lease is longer than usual")
+    wait_for("the address has expired", lambda: not lab.has_address(1))
     lab.lab("heal", 2)
     wait_for("the program on n1 has ended", lambda: programs(lab, 1) == [])
     claim(not lab.has_address(1), "a promise has brought the address back")
@@ -81,7 +83,8 @@ def without_a_leader_it_needs_every_partner(lab: Lab) -> None:
 def promises_can_be_switched_off(lab: Lab) -> None:
     claim(not listens(lab, 1) and not listens(lab, 2), "the port is open")
     lab.kill()
-    wait_for("the address has expired", lambda: not lab.has_address(1), 3)
+    claim(lease_ms(lab, 1) <= 1000, "the lease is longer than usual")
+    wait_for("the address has expired", lambda: not lab.has_address(1))
 
 
 @scenario(settings=HASTY, seconds=14)
@@ -136,8 +139,7 @@ def a_thousand_addresses_stay_without_any_controller(lab: Lab) -> None:
     wait_for("all guards are shared", lambda: shared() == 1000)
     lab.start()
     lab.settled()
-    totals = lab.tools.pop("client").end()[1]
-    no_lapse(max(totals["longest_outage_ms"], totals["silent_ms"]) < 200, f"a client was not served: {totals}")
+    claim_served(lab.tools.pop("client").end()[1])
     claim(lab.lab("on", 1, "ip", "-o", "addr").count(" 10.78.") == 1000, "addresses are missing")
 
 

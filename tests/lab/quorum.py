@@ -81,10 +81,10 @@ class Auditor(threading.Thread):
                             if f": {mark}\"" not in done.stdout]
 
     def end(self):
+        wait_for("more than ten reads are confirmed", lambda: self.confirmed > 10)
         self.ends.set()
         self.join(40)
         in_time(not self.is_alive(), "the auditor does not end")
-        in_time(self.confirmed > 10, f"only {self.confirmed} reads were confirmed")
 
 
 def check_history(cluster, clerk):
@@ -93,11 +93,11 @@ def check_history(cluster, clerk):
     claim(clerk.acknowledged, "nothing was acknowledged")
     whole = cluster.running()[0]  # others may have joined later
     wait_for(f"{whole.name} has all that was acknowledged: {clerk.acknowledged}",
-             lambda: set(clerk.acknowledged) <= set(operator_reasons(whole)), 10, failure=Failed)
+             lambda: set(clerk.acknowledged) <= set(operator_reasons(whole)), failure=Failed)
     histories = {}
     for controller in cluster.running():
         wait_for(f"the journal of {controller.name}",
-                 lambda c=controller: c.log_index() > 0, 10)
+                 lambda c=controller: c.log_index() > 0)
         histories[controller.name] = operator_reasons(controller)
     first = next(iter(histories.values()))
     for name, history in histories.items():
@@ -225,7 +225,7 @@ def members_change_in_a_storm(lab):
     clerk.start()
     changer.start()
     end = time.monotonic() + float(os.environ.get("EPHOR_STORM_SECONDS", 30))
-    while time.monotonic() < end and changer.is_alive():
+    while (time.monotonic() < end or changer.rounds < 2) and changer.is_alive():
         victim = random.choice(three)
         how = random.choice(("kill", "stop", "cut", "in", "out"))
         pause = random.uniform(0.3, 1.0)
@@ -265,9 +265,9 @@ def a_leader_that_is_cut_off_stops_acting(lab):
             lab.lab("cut", leader.name)
         else:
             lab.lab("drop", leader.name, how)
-        wait_for(f"{leader.name} steps down", lambda c=leader: not c.leads(), 10)
+        wait_for(f"{leader.name} steps down", lambda c=leader: not c.leads())
         wait_for("another one leads",
-                 lambda c=leader: any(o.leads() for o in cluster.running() if o is not c), 10)
+                 lambda c=leader: any(o.leads() for o in cluster.running() if o is not c))
         if how == "cut":
             lab.lab("heal", leader.name)
         else:
@@ -316,7 +316,7 @@ def consistent_reads_see_the_latest_or_nothing(lab):
     old = cluster.leader()
     lab.lab("cut", old.name)
     wait_for("another one leads",
-             lambda: any(c.leads() for c in cluster.running() if c is not old), 10)
+             lambda: any(c.leads() for c in cluster.running() if c is not old))
     new = cluster.leader()
     new.ctl("resume")
     new.ctl("pause", "--reason", "after")
@@ -355,7 +355,7 @@ def consistent_reads_while_leaders_change(lab):
             pid = wait_for("its quorum process", leader.quorum_pid)
             os.kill(pid, signal.SIGSTOP)
         wait_for("another one leads",
-                 lambda c=leader: any(o.leads() for o in cluster.running() if o is not c), 15)
+                 lambda c=leader: any(o.leads() for o in cluster.running() if o is not c))
         asked = clerk.asked
         wait_for("the clerk goes on", lambda n=asked: clerk.asked > n + 3, 30)
         if how == "kill":
@@ -448,7 +448,7 @@ def a_lost_majority_is_recovered_on_purpose(lab):
     survivor, *gone = sorted(cluster.all, key=lambda c: c is not cluster.leader())
     for controller in gone:
         controller.kill()
-    wait_for("it steps down", lambda: not survivor.leads(), 10)
+    wait_for("it steps down", lambda: not survivor.leads())
     claim(survivor.ctl("pause", check=False).returncode == 3, "it decided something alone")
     state = os.path.join(survivor.home, "state")
     running = cluster.offline("cluster", "recover", "--state-dir", state, "--yes", check=False)
@@ -490,7 +490,7 @@ def members_change_while_controllers_die(lab):
     clerk.start()
     target = cluster.follower()
     cluster.leader().ctl("cluster", "transfer", target.name)
-    wait_for(f"{target.name} leads", target.leads, 10)
+    wait_for(f"{target.name} leads", target.leads)
     victim = next(c for c in cluster.all[1:] if not c.leads())  # c1 has the CA
     victim.stop()
     wait_for(f"{victim.name} is removed",  # not while another change is under way
@@ -528,7 +528,7 @@ def a_full_disk_makes_a_controller_step_aside(lab):
         leader.start()
         cluster.agree()
         cluster.leader().ctl("cluster", "transfer", leader.name, check=False)
-        wait_for(f"{leader.name} leads", leader.leads, 10)
+        wait_for(f"{leader.name} leads", leader.leads)
         filler = os.open(os.path.join(state, "filler"), os.O_WRONLY | os.O_CREAT)
         try:
             while True:
@@ -539,7 +539,7 @@ def a_full_disk_makes_a_controller_step_aside(lab):
         wait_for(f"{leader.name} steps aside",
                  lambda: not leader.cluster().get("log", {}).get("storage_ok", True), 20)
         wait_for("another one leads",
-                 lambda: any(c.leads() for c in cluster.running() if c is not leader), 10)
+                 lambda: any(c.leads() for c in cluster.running() if c is not leader))
         cluster.leader().ctl("resume", check=False)
         os.unlink(os.path.join(state, "filler"))
         wait_for("it is ok again", lambda: leader.cluster()["log"]["storage_ok"], 20)
@@ -584,7 +584,7 @@ def damage_is_repaired_from_the_others(lab):
     victim.start()
     victim.in_log("an entry is damaged in .* is copied again from the other controllers")
     wait_for("it says that it is being repaired",
-             lambda: "repaired_up_to" in victim.cluster().get("log", {}), 10)
+             lambda: "repaired_up_to" in victim.cluster().get("log", {}))
     told = victim.ctl("cluster", "status", check=False).stdout
     claim("Its log is damaged and is being repaired from the" in told, f"cluster status says: {told}")
     for controller in running:
@@ -596,7 +596,7 @@ def damage_is_repaired_from_the_others(lab):
     claim(operator_reasons(victim)[-1] == operator_reasons(cluster.leader())[-1],
           "its journal ends otherwise")
     cluster.leader().ctl("cluster", "transfer", victim.name, check=False)
-    wait_for(f"{victim.name} leads", victim.leads, 10)
+    wait_for(f"{victim.name} leads", victim.leads)
 
 
 @scenario(tier="sanitized", controllers=3, seconds=20, needs=("openssl",))
@@ -621,7 +621,7 @@ def strangers_are_refused_and_counted(lab):
     def counts():
         refused = leader.cluster().get("refused_links", {})
         return refused.get("garbage", 0) >= 2 and refused.get("bad_certificate", 0) >= 2
-    wait_for("they are counted", counts, 10)
+    wait_for("they are counted", counts)
     claim(leader.leads(), "it does not lead any more")
     try:
         cluster.agree()
@@ -647,7 +647,7 @@ def a_witness_votes_and_does_not_act(lab):
         leader = cluster.leader()
         leader.kill()
         wait_for("the other one leads", lambda c=leader: any(
-            o.leads() for o in cluster.running() if o not in (c, witness)), 10)
+            o.leads() for o in cluster.running() if o not in (c, witness)))
         claim(not witness.leads(), "the witness leads")
         cluster.service_is("n1")
         leader.start()

@@ -162,7 +162,7 @@ def a_wrong_key_is_named_everywhere_and_corrected_without_a_reload(lab: Lab) -> 
         why = controller.ctl("why", "n1").stdout
         claim(cause in why and "on c2, run 'ephorctl node add n1'" in why and "mtr" not in why, why)
     shutil.copy(lab.path("ssh_key"), key)
-    wait_for("c2 logs in", lambda: "SSH" not in problems_of(cluster["c1"]), 8)
+    wait_for("c2 logs in", lambda: "SSH" not in problems_of(cluster["c1"]))
 
 
 MOVES = """receivers : { chat : { type = "command"; command = [ "/bin/sh", "-c", "{ cat; echo; } >>%s" ];

@@ -278,7 +278,7 @@ def what_runs_where_it_was_left_is_stopped_when_the_node_is_back(lab):
     claim(runs(lab, 1), "it was stopped on a node that nobody reaches")
     lab.lab("heal", 1)
     wait_for("it is stopped on n1", lambda: not runs(lab, 1), 30)
-    lab.in_journal("outcome web: stop on n1: done", 10)
+    lab.in_journal("outcome web: stop on n1: done")
     claim(lab.is_settled("n2") and runs(lab, 2), "it does not run on n2 any more")
 
 
@@ -394,7 +394,7 @@ def a_hook_may_refuse_a_move_and_another_hears_of_it(lab):
         pass
     wait_for("somebody has it", lambda: lab.is_settled("n1") or lab.is_settled("n2"), 90)
     node = lab.active()
-    wait_for("the other hook ran", lambda: os.path.exists(f"{out}/said"), 10)
+    wait_for("the other hook ran", lambda: os.path.exists(f"{out}/said"))
     with open(f"{out}/said", encoding="utf-8") as f:
         *words, epoch = f.read().split()
     claim(words == ["web", node, "place"], "what the hook was told")
@@ -502,7 +502,7 @@ def a_move_outlives_its_leader_at_each_step(lab):
         if step == "some":
             time.sleep(random.uniform(1.3, 2.2))  # about when addresses move
         else:
-            wait_for(f"it is {step}", is_there, 15, 0.02)
+            wait_for(f"it is {step}", is_there, every=0.02)
         leader.kill()
         cluster.service_is(f"n{3 - on}", 40)
         claim(runs(lab, 3 - on) and not runs(lab, on), f"{step}: {lab.lab('status')}")

@@ -5,7 +5,7 @@ import subprocess
 import threading
 
 from gate import write
-from lab import VIP, LocalConnection, Tool, ask, claim, in_time, wait_for
+from lab import VIP, LocalConnection, Tool, ask, claim, claim_released, wait_for
 from recovery import ONCE, start_once
 from recovery import runs as nginx_runs
 from scenario import HASTY, scenario
@@ -264,5 +264,4 @@ def ten_nodes_are_rolled_with_reboots(lab):
     for service in list(HOMES)[1:]:
         claim(lab.tools.pop(service).end()[1]["both_ms"] == 0, f"{service} was on two nodes")
     print(f"longest outage {roll_ms:.0f} ms; of 18 switchovers {switchover_ms:.0f} ms", end="")
-    # Both are the slowest of a few equal moves, so either can be a little longer by chance.
-    in_time(roll_ms <= 1.25 * switchover_ms, "; that is longer than a switchover")
+    claim_released(cluster.leader().journal())

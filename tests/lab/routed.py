@@ -5,7 +5,7 @@ import shutil
 import subprocess
 
 from holder_faults import drilled
-from lab import TOP, VIP, claim, in_time, wait_for
+from lab import TOP, VIP, claim, claim_released, wait_for
 from scenario import scenario
 
 ROUTER = "10.77.0.254"
@@ -78,12 +78,10 @@ def router_leads_the_client_to_the_holder(lab):
     claim(leads_to(1), "the address is held, and the router does not know")
     lab.client_reaches("n1")
 
-    lab.poll()
     lab.lab("break-service", 1)
     lab.client_reaches("n2")
     wait_for("n2 is steady", lambda: lab.is_settled("n2"))
-    outage = lab.outage()
-    in_time(outage < 8, f"the client was without the page for {outage} s")
+    claim_released(lab.journal())
 
     claim(os.path.exists(f"/run/ephor-route/{VIP}"), "the router has not stored the epoch")
     ip(lab, "sw", "route", "del", VIP)

@@ -1,8 +1,9 @@
 """Orderly stops that leave no leader, on nodes whose addresses only a leader can extend."""
 import os
+import re
 import signal
 
-from lab import claim, claim_kept, no_lapse, stays, wait_for
+from lab import VIP, claim, claim_kept, no_lapse, stays, wait_for
 from scenario import scenario
 
 
@@ -30,7 +31,9 @@ def addresses_stay_while_all_controllers_are_stopped(lab):
             claim_kept(lab.watched()[1], "the address did not stay")
     claim(not any("stopping anyway" in c.log() for c in cluster.all), "a stop was not prepared in time")
     lab.lab("cut", 2)
-    wait_for("the short lease ends", lambda: not lab.has_address(2), 8)
+    lifetimes = re.findall(r"valid_lft (\d+)", lab.lab("in", "n2", "ip", "addr", "show", "to", VIP))
+    claim(all(int(seconds) <= 3 for seconds in lifetimes), f"the kernel still has the long lease: {lifetimes}")
+    wait_for("the short lease ends", lambda: not lab.has_address(2))
     lab.client_reaches("n1", 30)
 
 
@@ -39,7 +42,7 @@ def a_stop_waits_for_long_leases_only_for_a_while(lab):
     actor = lab.process("actor")["pid"]
     os.kill(actor, signal.SIGSTOP)
     lab.ephord.send_signal(signal.SIGTERM)
-    lab.in_log("not all leases were extended in 5 s", 8)
+    lab.in_log("not all leases were extended in 5 s")
     os.kill(actor, signal.SIGCONT)
-    claim(lab.ephord.wait(10) == 0, "ephord did not end cleanly")
+    claim(lab.ephord.wait(60) == 0, "ephord did not end cleanly")
     lab.ephord = None

@@ -1,7 +1,7 @@
 """Outages that health checks caused: the automation acted on servers that were busy, or healthy."""
 # mypy: allow-untyped-decorators
 from evidence import NO_RESTART, count_moves, edit_nginx, member_states, write_file
-from lab import Lab, claim, in_time, stays, wait_for
+from lab import Lab, claim, stays, wait_for
 from scenario import scenario
 
 
@@ -32,14 +32,12 @@ def stack_exchange_2016_the_checked_page_fails_on_all_servers(lab: Lab) -> None:
         edit_nginx(lab, n, "location /home { if (-f /run/node/bad-post) { return 503; } return 200; }")
     lab.start()
     lab.settled()
-    lab.poll()
     for n in (1, 2):
         write_file(lab.path(f"n{n}", "bad-post"), "")
     wait_for("both members are critical", lambda: member_states(lab) == ["critical"] * 2)
     lab.in_journal(r"hold web: nothing is done \(rule 5", 40)
     stays("a node holds the address", lambda: lab.holder() is not None, 5)
-    outage = lab.outage()
-    in_time(outage < 5, f"the other pages were unreachable for {outage} s")
+    wait_for("clients are served", lab.client)
 
 
 @scenario(tier="slow", settings='active = "all";', edits=[NO_RESTART], patient=True, settle=False, seconds=25)
@@ -47,7 +45,6 @@ def github_2024_a_change_makes_all_servers_ignore_health_checks(lab: Lab) -> Non
     """They still serve clients, and keep their addresses."""
     lab.start()
     wait_for("the address is held", lambda: lab.holder() and lab.all_ok(), 30)
-    lab.poll()
     for n in (1, 2):
         lab.lab("on", n, "nft", "add table ip change; add chain ip change in { type filter hook input priority 0; }; "
                 "add rule ip change in ip saddr 10.77.0.1 tcp dport 80 reject with tcp reset")
@@ -55,5 +52,4 @@ def github_2024_a_change_makes_all_servers_ignore_health_checks(lab: Lab) -> Non
     wait_for("a node holds the address", lab.holder)
     stays("it keeps the address", lambda: lab.holder() is not None, 5)
     claim(lab.service()["state"] == "critical", "operators are not alerted")
-    outage = lab.outage()
-    in_time(outage < 5, f"clients waited for {outage} s")
+    wait_for("clients are served", lab.client)

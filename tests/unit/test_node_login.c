@@ -83,6 +83,9 @@ TEST(a_refused_login_is_not_repeated_at_once)
     fail_session(ERR_UNREACHABLE, "no route");
     ck_assert_int_lt(retry_ms, FIRST_MS);
     ck_assert_str_eq(actor.nodes->reported_text, "no route");
+    fail_session(ERR_DENIED, "the key is wrong");
+    nodes_reconnect(&actor); /* A new key ends the wait. */
+    ck_assert_int_eq(retry_ms, 0);
     nodes_close(&actor);
     outbox_close(&actor);
     loop_free(actor.loop);
