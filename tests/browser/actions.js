@@ -8,7 +8,8 @@ const fs = require("fs");
 const http = require("http");
 const os = require("os");
 const path = require("path");
-const { abort, audit, launch, takePictures } = require("./browser.js");
+const { runCases, runTest, waitFor } = require("../harness/harness.js");
+const { audit, launch, takePictures } = require("./browser.js");
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -30,13 +31,7 @@ const status = () => JSON.parse(ctl("--json", "status").stdout || "{}");
 const service = (name) => status().services?.find((/** @type {{name: string}} */ s) => s.name === name);
 
 /** @param {() => unknown} isSo */
-async function until(isSo) {
-  const end = Date.now() + 30000;
-  while (!await isSo()) {
-    if (Date.now() > end) throw new DOMException(`not within 30 s: ${isSo}`, "TimeoutError");
-    await new Promise((resolve) => { setTimeout(resolve, 100); });
-  }
-}
+const until = (isSo) => waitFor(String(isSo), isSo);
 
 /** @param {string} node */
 const shopSettlesOn = (node) => until(() => {
@@ -265,10 +260,8 @@ async function main() {
     reportsMistakes();
     for (hasScript of [false, true]) {
       const page = await browser.newPage({ baseURL, javaScriptEnabled: hasScript, timezoneId: "UTC", httpCredentials: { username: "", password } });
-      for (const test of [rechecksAndFilters, restarts, moves, pauses, repeatsDowntimes, announces]) {
-        await test(page);
-        console.log(`ok: ${test.name}, ${hasScript ? "with" : "without"} JavaScript`);
-      }
+      console.log(`${hasScript ? "with" : "without"} JavaScript:`);
+      await runCases([rechecksAndFilters, restarts, moves, pauses, repeatsDowntimes, announces], (test) => test(page));
       await page.close();
     }
   } catch (error) {
@@ -282,4 +275,4 @@ async function main() {
   }
 }
 
-main().catch(abort);
+runTest(main);

@@ -8,11 +8,11 @@ exports.launch = () => chromium.launch({ executablePath: "/usr/bin/chromium", ar
 
 // What axe-core finds on an open page, as JSON; by these rules, or by all. The page's policy forbids scripts in it;
 // the debugger may run one.
-exports.audit = async (page, rules) => {
+exports.audit = async (page, rules, within = "") => {
   const axe = fs.readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
   const options = JSON.stringify({ preload: false, resultTypes: ["violations"], ...(rules && { runOnly: rules }) });
   const session = await page.context().newCDPSession(page);
-  const { result } = await session.send("Runtime.evaluate", { expression: `${axe};axe.run(${options}).then((r) =>
+  const { result } = await session.send("Runtime.evaluate", { expression: `${axe};axe.run(${within ? JSON.stringify(within) : "document"}, ${options}).then((r) =>
     JSON.stringify(r.violations.map((v) => [v.id, v.nodes[0].html, v.nodes[0].failureSummary])))`,
     awaitPromise: true, returnByValue: true });
   await session.detach();
@@ -30,10 +30,4 @@ exports.takePictures = async (page, where, scheme, only, folder = "screenshots")
     await page.setViewportSize({ width, height });
     await page.screenshot({ path: `${folder}/${nameOf(where)}-${width}-${scheme}.png`, fullPage: true });
   }
-};
-
-/** Ends the test after an error. Status 75 reports a missed deadline, and nothing worse; see tests/outcome.py. */
-exports.abort = (error, failed = 0) => {
-  console.error(error);
-  process.exit(failed === 0 && error.name === "TimeoutError" ? 75 : 1);
 };

@@ -1,26 +1,11 @@
 // Graphs in a browser, with an invented past: pointer, keyboard, table, reloading, phones and axe.
 "use strict";
 const assert = require("node:assert/strict");
-const fs = require("node:fs");
-const { abort, launch } = require("./browser.js");
+const { runCases, runTest, waitFor } = require("../harness/harness.js");
+const { audit, launch } = require("./browser.js");
 const { Stage } = require("./stage.js");
 
 /** @typedef {import("playwright-core").Page} Page */
-
-const axe = fs.readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
-
-/**
- * The page's policy forbids inline scripts; the debugger may run one.
- * @param {Page} page
- * @returns {Promise<void>}
- */
-async function audit(page) {
-  const session = await page.context().newCDPSession(page);
-  const { result } = await session.send("Runtime.evaluate", { awaitPromise: true, returnByValue: true,
-    expression: `${axe};axe.run("#graphs", { preload: false, resultTypes: ["violations"] })
-      .then((r) => r.violations.map((v) => [v.id, v.nodes[0].html]))` });
-  assert.deepEqual(result.value, []);
-}
 
 /** @param {Page} page @param {string} url @returns {Promise<void>} */
 async function showsValues(page, url) {
@@ -46,7 +31,7 @@ async function showsValues(page, url) {
   const point = series[0].points.find((/** @type {{at: string}} */ p) => Date.parse(p.at) === start * 1000);
   const spoken = await chart.getByRole("slider").getAttribute("aria-valuetext") ?? "";
   assert(Math.abs(Number(spoken.match(/web1 ([\d.]+) ms/)?.[1]) - point.avg * 1000) < 0.06, spoken);
-  await audit(page);
+  assert.equal(await audit(page, undefined, "#graphs"), "[]");
 }
 
 /** @param {Page} page @param {string} url @returns {Promise<void>} */
@@ -57,7 +42,7 @@ async function reloadsUnlessPaused(page, url) {
   assert.match(await page.locator("#graphs .moves").innerText(), /database moved from db1 to db2/);
   assert.equal(await page.locator(".chart", { hasText: "queries <all>" }).locator(".move").count(), 1);
   assert.match(await page.locator(".chart", { hasText: "queries <all>" }).locator(".thresholds").innerText(), /failover/);
-  await audit(page);
+  assert.equal(await audit(page, undefined, "#graphs"), "[]");
   let reloads = 0;
   page.on("request", (request) => { if (request.resourceType() === "fetch") reloads++; });
   await page.locator("#graphs").evaluate((section) => section.classList.add("old"));
@@ -65,10 +50,10 @@ async function reloadsUnlessPaused(page, url) {
   await page.clock.runFor(62000);
   assert.equal(reloads, 0);
   await page.locator("#hold").click();
-  for (const end = Date.now() + 20000; await page.locator("#graphs.old").count() > 0;) {
-    assert(Date.now() < end, "the graphs are not reloaded");
-    await page.clock.runFor(1000);
-  }
+  await waitFor("the graphs are reloaded", async () => {
+    await page.clock.runFor(5000);
+    return await page.locator("#graphs.old").count() === 0;
+  });
   assert.equal(await page.getByRole("slider").count(), 3);
 }
 
@@ -85,14 +70,14 @@ async function worksOnAPhoneWithoutScript(page, url) {
   assert.match(await csv.text(), /^at,check,label,unit,min,avg,max\r\n([^,]+,"web\/web2\/http","time","s"(,[\d.]+){3}\r\n){300,301}$/);
 }
 
-(async () => {
+runTest(async () => {
   const stage = await Stage.open("./stage", 0, true);
   const browser = await launch();
   try {
     await stage.do("board"); // no results: they would be recorded when the minute ends
     /** @type {string[]} */
     const complaints = [];
-    for (const test of [showsValues, reloadsUnlessPaused, worksOnAPhoneWithoutScript]) {
+    await runCases([showsValues, reloadsUnlessPaused, worksOnAPhoneWithoutScript], async (test) => {
       const isPhone = test === worksOnAPhoneWithoutScript;
       const page = await browser.newPage({ timezoneId: "UTC", javaScriptEnabled: !isPhone,
         viewport: { width: isPhone ? 320 : 1440, height: 900 } });
@@ -100,11 +85,10 @@ async function worksOnAPhoneWithoutScript(page, url) {
       page.on("pageerror", (e) => complaints.push(String(e)));
       await test(page, stage.url);
       await page.close();
-    }
+    });
     assert.deepEqual(complaints, []);
-    console.log("the graphs work");
   } finally {
     await browser.close();
     await stage.close();
   }
-})().catch((e) => abort(e));
+});

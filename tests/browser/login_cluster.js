@@ -5,14 +5,7 @@ const { once } = require("events");
 const fs = require("fs");
 const https = require("https");
 const path = require("path");
-
-/** @param {string} what @param {() => unknown} isSo */
-async function waitFor(what, isSo) {
-  for (const end = Date.now() + 30000; !await Promise.resolve().then(isSo).catch(() => false);) {
-    if (Date.now() > end) throw Object.assign(new Error(`not in time: ${what}`), { name: "TimeoutError" });
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
-}
+const { waitFor } = require("../harness/harness.js");
 
 /** @param {number} count @returns {number[]} */
 const freePorts = (count) => JSON.parse(execFileSync("python3",
@@ -59,7 +52,8 @@ class Controller {
   async start() {
     this.process = spawn(path.resolve("ephord"), ["-c", `${this.dir}/ephor.conf`]);
     this.process.stderr.on("data", (text) => { this.log += text; });
-    await waitFor("logins", async () => (await this.ask("/ack")).status === 403 && this.ctl("status", "--consistent"));
+    const isUp = async () => (await this.ask("/ack")).status === 403 && this.ctl("status", "--consistent");
+    await waitFor("logins", () => isUp().catch(() => false));
   }
 
   async stop() {
@@ -84,4 +78,4 @@ class Controller {
   }
 }
 
-module.exports = { Controller, freePorts, waitFor };
+module.exports = { Controller, freePorts };

@@ -4,8 +4,9 @@ const assert = require("assert/strict");
 const fs = require("fs");
 const http = require("http");
 const os = require("os");
-const { abort, audit, launch, takePictures } = require("./browser.js");
-const { Controller, freePorts, waitFor } = require("./login_cluster.js");
+const { runCases, runTest, waitFor } = require("../harness/harness.js");
+const { audit, launch, takePictures } = require("./browser.js");
+const { Controller, freePorts } = require("./login_cluster.js");
 const { resign, start } = require("./login_provider.js");
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -278,11 +279,8 @@ async function sessionsEndOnAllControllers() {
 
 async function main() {
   try {
-    for (const step of [setUp, peopleActWithinTheirRoles, otherSitesAreRefused, forgedAndReplayedLoginsAreRefused, providersDiffer,
-      aLinkAcknowledgesOnce, aProxyNamesPeople, accessOutlastsTheProvider, sessionsEndOnAllControllers]) {
-      await step();
-      console.log(`ok: ${step.name}`);
-    }
+    await runCases([setUp, peopleActWithinTheirRoles, otherSitesAreRefused, forgedAndReplayedLoginsAreRefused, providersDiffer,
+      aLinkAcknowledgesOnce, aProxyNamesPeople, accessOutlastsTheProvider, sessionsEndOnAllControllers]);
   } finally {
     await Promise.all([browser?.close(), c1.stop(), c2.stop()]);
     neighbour.close();
@@ -292,4 +290,4 @@ async function main() {
   assert.doesNotMatch(c1.log + c2.log, /0123456789\b|a client secret|link=|Sanitizer|runtime error/);
 }
 
-main().catch(abort);
+runTest(main);

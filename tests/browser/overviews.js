@@ -5,7 +5,8 @@ const { execFileSync } = require("child_process");
 const fs = require("fs");
 const os = require("os");
 const path = require("path");
-const { abort, launch, takePictures } = require("./browser.js");
+const { claim, runCases, runTest, waitFor } = require("../harness/harness.js");
+const { audit, launch, takePictures } = require("./browser.js");
 const { Stage } = require("./stage.js");
 
 /** @typedef {import("playwright-core").Browser} Browser */
@@ -16,22 +17,6 @@ const { Stage } = require("./stage.js");
 const WALL = "/?view=wall", HOUR = 3600000;
 const PAGES = ["/map", WALL, "/availability", "/availability/web", "/public/"];
 const PICTURED = [...PAGES, "/map?service=database", "/forecast/nodes/db1", "/nodes/db1"];
-const axe = fs.readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
-let failed = 0;
-
-/** @param {boolean} is @param {string} text */
-const claim = (is, text) => {
-  if (is) return;
-  failed++;
-  console.log("FAILED: " + text);
-};
-
-/** @param {string} what @param {() => Promise<boolean>} is */
-async function waitFor(what, is) {
-  for (const end = Date.now() + 30000; !await is(); await new Promise((resolve) => { setTimeout(resolve, 100); })) {
-    if (Date.now() > end) throw new DOMException("not within 30 s: " + what, "TimeoutError");
-  }
-}
 
 /** A shop with a history, problems and announcements. @param {string} folder @param {number} more */
 async function openShop(folder, more) {
@@ -60,13 +45,9 @@ async function openShop(folder, more) {
 }
 
 /** @param {Page} page @param {string} where @param {string[] | undefined} runOnly */
-async function audit(page, where, runOnly) {
-  const options = JSON.stringify({ preload: false, resultTypes: ["violations"], runOnly });
-  const session = await page.context().newCDPSession(page); // the page's policy forbids other scripts
-  const { result } = await session.send("Runtime.evaluate", { awaitPromise: true, returnByValue: true,
-    expression: `${axe};axe.run(${options}).then((r) =>
-      JSON.stringify(r.violations.map((v) => [v.id, v.nodes[0].html, v.nodes[0].failureSummary])))` });
-  claim(result.value === "[]", `${where}: axe finds ${result.value}`);
+async function claimAccessible(page, where, runOnly) {
+  const found = await audit(page, runOnly);
+  claim(found === "[]", `${where}: axe finds ${found}`);
 }
 
 /** @param {Browser} browser @param {Shop} stage */
@@ -77,9 +58,9 @@ async function areAccessible(browser, stage) {
   for (const where of PAGES) {
     await page.emulateMedia({ colorScheme: "light" });
     await page.goto(stage.url + where);
-    await audit(page, where, undefined);
+    await claimAccessible(page, where, undefined);
     await page.emulateMedia({ colorScheme: "dark" });
-    await audit(page, where + ", dark", ["color-contrast"]);
+    await claimAccessible(page, where + ", dark", ["color-contrast"]);
   }
   await page.close();
 }
@@ -153,17 +134,13 @@ async function main() {
     if (process.argv[2] === "pictures") {
       await takeAllPictures(browser, stage, more);
     } else {
-      await workWithoutScript(browser, stage);
-      await areAccessible(browser, stage);
-      await showTheirAge(browser, stage);
+      await runCases([workWithoutScript, areAccessible, showTheirAge], (test) => test(browser, stage));
     }
   } finally {
     await browser.close();
     await stage.close();
     fs.rmSync(folder, { recursive: true, force: true });
   }
-  console.log(failed === 0 ? "all is well" : `${failed} claims failed`);
-  process.exitCode = failed === 0 ? 0 : 1;
 }
 
-main().catch((error) => abort(error, failed));
+runTest(main);

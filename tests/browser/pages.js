@@ -1,7 +1,8 @@
 // The status page in a browser: nothing is complained of, what changes arrives, it can be read without
 // a script, on a small screen and by those who do not see it.
 "use strict";
-const { abort, audit, launch, takePictures } = require("./browser.js");
+const { claim, runCases, runTest, waitFor } = require("../harness/harness.js");
+const { audit, launch, takePictures } = require("./browser.js");
 const { Stage } = require("./stage.js");
 
 const PAGES = ["/", "/services", "/services/web", "/nodes", "/nodes/web2", "/vips", "/vips/web-ip1", "/checks", "/checks/web/web2/http",
@@ -9,13 +10,6 @@ const PAGES = ["/", "/services", "/services/web", "/nodes", "/nodes/web2", "/vip
 const AUDITED = ["/", "/acknowledge", "/services/web", "/silence/web%20on%20web2", "/checks/web/web2/http", "/events?service=web", "/config"]; // they have all there is
 const PICTURED = AUDITED.slice(0, 2); // for whoever changed something: screenshots/; of others one size
 const TOKEN = process.env.EPHOR_STAGE_TOKEN = "a token of the one on call";
-let failed = 0;
-
-const claim = (is, text) => {
-  if (is) return;
-  failed++;
-  console.log("FAILED: " + text);
-};
 
 // A page that remembers what the browser complains of; CSP violations are among it.
 const open = async (browser, options) => {
@@ -66,7 +60,7 @@ async function changesArrive(browser, stage) {
   await page.evaluate(() => { window.isSame = true; window.region = document.getElementById("announce"); });
   await stage.do("opinion web/web2/http 2 no backend");
   const row = page.locator("#checks tr", { hasText: "web/web2/http" });
-  await row.locator(".state.critical").waitFor({ timeout: 10000 });
+  await row.locator(".state.critical").waitFor();
   claim(await page.evaluate(() => window.isSame), "the page was loaded anew for a change");
   claim(/^\(\d+!\) /.test(await page.title()), "the title does not tell of the problem");
   await page.locator("#announce", { hasText: /\w/ }).waitFor({ state: "attached" });
@@ -186,9 +180,8 @@ async function connectsAgain(browser, stage) {
   await page.clock.install();
   await page.route("**/events?page=*", (route) => (asked++ === 0 ? route.fulfill({ status: 502 }) : route.continue()));
   await page.goto(stage.url);
-  for (const end = Date.now() + 10000; asked < 2 && Date.now() < end;) await page.clock.runFor(1000);
-  claim(asked > 1, "a page does not connect again after an answer of 502");
-  if (asked > 1) await page.waitForSelector("#live.on");
+  await waitFor("the page connects again after an answer of 502", () => page.clock.runFor(1000).then(() => asked > 1));
+  await page.waitForSelector("#live.on");
   await page.context().close();
 }
 
@@ -218,29 +211,16 @@ async function isWholeWithoutScript(browser, stage) {
   await page.context().close();
 }
 
-(async () => {
-  const began = Date.now();
-  const tell = (what) => console.log(`${((Date.now() - began) / 1000).toFixed(1)} s: ${what}`);
+runTest(async () => {
   const stage = await Stage.open();
   const browser = await launch();
   await stage.fill();
-  tell("the stage is there");
-  await changesArrive(browser, stage);
-  await newestStays(browser, stage);
-  await choicesStay(browser, stage);
-  await followsTheBrowser(browser, stage);
-  await connectsAgain(browser, stage);
-  tell("changes arrived");
+  const call = (test) => test(browser, stage);
+  await runCases([changesArrive, newestStays, choicesStay, followsTheBrowser, connectsAgain], call);
   await stage.trouble();
-  await opensWell(browser, stage, "light", PAGES, AUDITED);
-  await opensWell(browser, stage, "dark", PICTURED, AUDITED, ["color-contrast"]);
-  await tellsOfIncidents(browser, stage);
-  tell("all pages were opened");
-  await canBeActedOn(browser, stage);
-  await isWholeWithoutScript(browser, stage);
-  tell("and without a script");
+  const opensInLight = () => opensWell(browser, stage, "light", PAGES, AUDITED);
+  const opensInDark = () => opensWell(browser, stage, "dark", PICTURED, AUDITED, ["color-contrast"]);
+  await runCases([opensInLight, opensInDark, tellsOfIncidents, canBeActedOn, isWholeWithoutScript], call);
   await browser.close();
   await stage.close();
-  console.log(failed === 0 ? "all is well" : `${failed} claims failed`);
-  process.exit(failed === 0 ? 0 : 1);
-})().catch((e) => abort(e, failed));
+});

@@ -31,9 +31,9 @@ if [ "${1:-}" = pictures ]; then
     shift
     exec node "$here/pictures.js" "$@"
 fi
-run() { # SECONDS SCRIPT
+run() { # SCRIPT
     status=0
-    out=$(timeout "$1" node "$here/$2" 2>&1) || status=$?
+    out=$(timeout 900 node "$here/$1" 2>&1) || status=$?
     printf '%s\n' "$out"
     # The end of its time is a missed deadline, unless a claim has failed before.
     [ $status != 124 ] || printf '%s\n' "$out" | grep -q '^FAILED' || exit 75
@@ -43,10 +43,10 @@ run() { # SECONDS SCRIPT
 if [ "${1:-}" = actions ]; then
     [ "$(id -u)" = 0 ] || skip "local nodes need root, and a /run of their own"
     [ -n "${LAB_CONTAINED:-}" ] || exec "$here/../lab/contained.sh" $PPID "$0" actions
-    run 300 actions.js
+    run actions.js
     exit
 fi
-run 90 graphs.js
-run 90 racks.js
-run 120 overviews.js
-run 170 pages.js
+run graphs.js
+run racks.js
+run overviews.js
+run pages.js

@@ -1,7 +1,8 @@
 // A shop with 30 nodes behind two switches, in a browser: the cost of live updates, the map, the wall, and what a phone
 // shows first. With "cost" it prints the browser's processor time for the live overview instead.
 "use strict";
-const { abort, launch } = require("./browser.js");
+const { claim, runCases, runTest, waitFor } = require("../harness/harness.js");
+const { launch } = require("./browser.js");
 const { Stage } = require("./stage.js");
 
 /** @typedef {import("playwright-core").Browser} Browser */
@@ -11,14 +12,6 @@ const { Stage } = require("./stage.js");
  *   do(...commands: string[]): Promise<void>}} Racks */
 
 const PHONE = { width: 390, height: 844 };
-let failed = 0;
-
-/** @param {boolean} is @param {string} text */
-const claim = (is, text) => {
-  if (is) return;
-  failed++;
-  console.log("FAILED: " + text);
-};
 
 /** @param {Page} page @param {Racks} stage @returns {Promise<Patch[]>} all later updates */
 async function openOverview(page, stage) {
@@ -52,11 +45,11 @@ async function updatesAreFew(page, stage) {
 /** During an outage in a short history, uptime falls with every second. @param {Page} page @param {Racks} stage */
 async function uptimeCausesFewUpdates(page, stage) {
   const began = Date.now(), patches = await openOverview(page, stage), seen = new Set();
-  while (seen.size < 5) {
-    if (Date.now() > began + 60000) throw new DOMException("the uptime does not fall", "TimeoutError");
+  await waitFor("the uptime falls", async () => {
     seen.add((await (await fetch(stage.url + "/services.json?service=images-api")).json()).services[0].day);
     await changeNode(page, stage, `${Date.now()}`);
-  }
+    return seen.size >= 5;
+  });
   const row = await page.locator("#services tr", { hasText: "images-api" }).getAttribute("id");
   const rows = patches.filter(({ id }) => id === row).map(({ html }) => html.replace(/[\d.]+ %/, ""));
   const count = rows.length - new Set(rows).size, minutes = Math.floor(Date.now() / 60000) - Math.floor(began / 60000);
@@ -157,19 +150,18 @@ async function main() {
   try {
     if (process.argv[2] === "cost") await printCost(browser, stage);
     else {
-      for (const test of [updatesAreFew, updatesShareAFrame, mapIsReadable, uptimeCausesFewUpdates, problemsComeFirst, wallFits]) {
+      const cases = [updatesAreFew, updatesShareAFrame, mapIsReadable, uptimeCausesFewUpdates, problemsComeFirst, wallFits];
+      await runCases(cases, async (test) => {
         if (test === mapIsReadable) await stage.failSwitch();
         const page = await browser.newPage({ timezoneId: "UTC" });
         await test(page, stage);
         await page.close();
-      }
-      console.log(failed === 0 ? "the racks are shown well" : `${failed} claims failed`);
+      });
     }
   } finally {
     await browser.close();
     await stage.close();
   }
-  process.exitCode = failed === 0 ? 0 : 1;
 }
 
-main().catch((error) => abort(error, failed));
+runTest(main);

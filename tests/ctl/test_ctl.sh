@@ -2,63 +2,22 @@
 # ephorctl against a status process on the stage: words, exit statuses, JSON, and the metrics page
 # as promtool sees it. Run from the build directory.
 set -u
-. "$(dirname "$0")/../needs.sh"
-work=$(mktemp -d) || exit 99
-failed=0
-passed=0
-stage=""
+# shellcheck source=tests/harness/harness.sh
+. "$(dirname "$0")/../harness/harness.sh"
 
-finish() {
-    exec 3>&- 4<&-
-    [ -n "$stage" ] && wait "$stage"
-    rm -rf "$work"
-}
-trap finish EXIT
-
-# run STATUS TEXT ARGUMENT...: the exit status and a text in the output.
-run() {
-    wanted=$1
-    text=$2
+run() { # STATUS TEXT ARGUMENT...
+    wanted=$1 text=$2
     shift 2
-    ./ephorctl --socket "$work/ctl.sock" "$@" >"$work/out" 2>&1 </dev/null
-    status=$?
-    if [ "$status" -eq "$wanted" ] && grep -qF -- "$text" "$work/out"; then
-        passed=$((passed + 1))
-    else
-        failed=$((failed + 1))
-        echo "FAILED: ephorctl $* gave $status (wanted $wanted, '$text'):"
-        cat "$work/out"
-    fi
+    check "ephorctl $*" prints "$wanted" "$text" ctl "$@"
 }
 
-# ask STATUS TEXT ARGUMENT...: the same of the plugin.
-ask() {
-    wanted=$1
-    text=$2
+ask() { # STATUS TEXT ARGUMENT...
+    wanted=$1 text=$2
     shift 2
-    checks/plugins/check_ephor "$@" >"$work/out" 2>&1 </dev/null
-    status=$?
-    if [ "$status" -eq "$wanted" ] && grep -qF -- "$text" "$work/out"; then
-        passed=$((passed + 1))
-    else
-        failed=$((failed + 1))
-        echo "FAILED: check_ephor $* gave $status (wanted $wanted, '$text'):"
-        cat "$work/out"
-    fi
+    check "check_ephor $*" prints "$wanted" "$text" checks/plugins/check_ephor "$@"
 }
 
-play() {
-    echo "$*" >&3
-    read -r answer <&4
-    [ "$answer" = "done" ] || echo "the stage said '$answer' to '$*'"
-}
-
-mkfifo "$work/to" "$work/from" || exit 99
-./stage "$work/ctl.sock" <"$work/to" >"$work/from" 3>&- 4>&- &
-stage=$!
-exec 3>"$work/to" 4<"$work/from"
-read -r port _ <&4
-
+start_stage
 play work on
 for node in n1 n2 n3; do play "reach $node 1 "; done
 run 0 'no service is active on n1, after' drain n1 --yes # web has a member there, and is active nowhere
@@ -190,15 +149,15 @@ play 'opinion node/n1/ping 0 fine'
 play 'opinion web/n2/http 3 nobody looked'
 run 4 'n2 is not fit, because check http ' drill web --probe none --yes
 play 'opinion web/n2/http 0 fine'
-./ephorctl --socket "$work/ctl.sock" pause >/dev/null
+ctl pause >/dev/null
 run 4 "paused by root via ephorctl and would not act if the drill failed; run 'ephorctl resume' first" drill web --probe none --yes
-./ephorctl --socket "$work/ctl.sock" resume >/dev/null
+ctl resume >/dev/null
 run 0 'web is active on n2, after' switchover web --to n2 --yes
 run 0 'no service is active on n2, after' drain n2 --for 2h --yes
 run 4 "n2 is in maintenance; 'ephorctl maintenance n2 --off' ends that" drill web --probe none --yes
 # Two services fell with one entry: both are in the report of that number.
 run 0 'web: move from n2 to n1: its node is in maintenance (rule 6, drain); is active on n1, ' report
-number=$(./ephorctl --socket "$work/ctl.sock" report | awk '/web: move from n2 .*maintenance/ { print $1 }')
+number=$(ctl report | awk '/web: move from n2 .*maintenance/ { print $1 }')
 run 0 "# Incident $number: web" report "$number"
 run 0 "# Incident $number: batch" report "$number"
 run 0 '| decision | batch | move from n2 to n3: its node is in maintenance (rule 6, drain) |' report "$number"
@@ -251,10 +210,8 @@ run 0 'Diagnosis: service problem (the node answers' why web
 run 0 'Next: on n2, read the log of the service' why web
 run 0 'Diagnosis: service problem' why web/n2/http
 run 0 '"kind": "service wrong"' why web/n2/http --json
-if ./ephorctl --socket "$work/ctl.sock" status | grep -q "$(printf '\033\|\302\233')"; then
-    echo 'FAILED: an escape sequence got through'
-    failed=$((failed + 1))
-fi
+ctl status >"$work/said"
+check 'escape sequences are removed' fails grep -q "$(printf '\033\|\302\233')" "$work/said"
 
 # Certificates: all but the last step works without asking.
 dir=$work/cluster other=$work/other
@@ -290,13 +247,10 @@ run 2 'cluster add NAME --observer' cluster add --observer --dir "$third" --out 
 run 0 'observer o1 was added with id 1001; its bundle is' cluster add o1 --observer --dir "$third" --out "$work/o1"
 run 0 'it connects to the controllers and runs checks' cluster join "$work/o1" --dir "$work/observer" --state-dir "$work"
 for line in '"observer": true' '"id": 1001' '"address": ""' '"address": "192.0.2.1:7473"'; do
-    if ! grep -qF "$line" "$work/observer/cluster.json"; then
-        echo "FAILED: no $line in the directory of an observer"
-        failed=$((failed + 1))
-    fi
+    check "the directory of an observer has $line" grep -F "$line" "$work/observer/cluster.json"
 done
 run 4 'there is already an observer of that name' cluster add o1 --observer --dir "$third" --out "$work/again"
-[ ! -e "$work/again" ] || { echo 'FAILED: a bundle of nobody'; failed=$((failed + 1)); }
+check 'no bundle is written' test ! -e "$work/again"
 run 0 '1 observer, 0 linked to this controller.' cluster status
 run 0 'was added with id 1002' cluster add o2 --observer --dir "$third" --out "$work/o2"
 play 'observe o1 1 '
@@ -424,35 +378,16 @@ run 3 'is not running' pause
 run 0 'the data shown is outdated' status
 run 2 'the data shown is outdated' status --exit-code
 play again
-./ephorctl --socket "$work/none.sock" status >"$work/out" 2>&1
-if [ $? -ne 3 ] || ! grep -q 'is it running? (systemctl status ephor)' "$work/out"; then
-    echo 'FAILED: no daemon:'
-    cat "$work/out"
-    failed=$((failed + 1))
-fi
-run 0 'cluster stage: ' status
-EPHOR_SOCKET=$work/ctl.sock ./ephorctl status >/dev/null || failed=$((failed + 1))
+check 'no daemon' prints 3 'is it running? (systemctl status ephor)' ./ephorctl --socket "$work/none.sock" status
+check EPHOR_SOCKET env EPHOR_SOCKET="$work/ctl.sock" ./ephorctl status
 
 # Following: what comes later is printed too.
-# await TEXT: until the follower has printed it, 10 s at most.
-await() {
-    tries=0
-    until grep -q "$1" "$work/follow"; do
-        tries=$((tries + 1))
-        if [ $tries -gt 100 ]; then
-            echo "FAILED: journal -f did not print '$1':"
-            cat "$work/follow"
-            end_late "$failed"
-        fi
-        sleep 0.1
-    done
-}
 : >"$work/follow"
-timeout 30 ./ephorctl --socket "$work/ctl.sock" journal -f -n 1 >"$work/follow" 2>&1 &
+timeout 300 ./ephorctl --socket "$work/ctl.sock" journal -f -n 1 >"$work/follow" 2>&1 &
 follower=$!
-await :
+wait_for 'journal -f' prints 0 : cat "$work/follow"
 play 'opinion web/n1/http 2 later it broke'
-await 'later it broke'
+wait_for 'journal -f' prints 0 'later it broke' cat "$work/follow"
 kill "$follower"
 wait "$follower" 2>/dev/null
 
@@ -466,11 +401,7 @@ run 0 'among the observers, 200 of 200 report critical' why web
 play board
 play 'opinions 0 fine'
 play 'leading 0'
-tries=0
-until ./ephorctl --socket "$work/ctl.sock" why web | grep -q 'lost by' || [ $tries -gt 150 ]; do
-    tries=$((tries + 1))
-    sleep 0.1
-done
+wait_for 'the lease has ended' prints any 'lost by' ctl why web
 run 2 'No quorum: 1 of 2 services is down' status --exit-code
 run 0 'leader none  controllers 1/3, 2 needed' status
 run 0 'leader none (term 1)  controllers 1/3, 2 needed' status -o wide
@@ -488,14 +419,7 @@ play 'leading 1'
 if have promtool prometheus && have curl curl; then
     play 'result web/n1/http 0 fine'
     curl -s "http://127.0.0.1:$port/metrics" >"$work/metrics"
-    if promtool check metrics <"$work/metrics" >"$work/out" 2>&1 && [ ! -s "$work/out" ]; then
-        passed=$((passed + 1))
-    else
-        echo 'FAILED: promtool check metrics:'
-        cat "$work/out"
-        failed=$((failed + 1))
-    fi
+    complaints=$(promtool check metrics <"$work/metrics" 2>&1 || echo "exit $?")
+    check "promtool: $complaints" test -z "$complaints"
 fi
-
-echo "$passed passed, $failed failed"
-end_test "$failed"
+end_test

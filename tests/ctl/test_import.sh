@@ -2,49 +2,9 @@
 # ephorctl import nagios: a whole nagios.cfg becomes a configuration that ephord takes and runs.
 # Run from the build directory.
 set -u
-. "$(dirname "$0")/../needs.sh"
+# shellcheck source=tests/harness/harness.sh
+. "$(dirname "$0")/../harness/harness.sh"
 have curl curl || exit 77
-work=$(mktemp -d) || exit 99
-failed=0
-passed=0
-daemon=""
-
-finish() {
-    [ -z "$daemon" ] || { kill "$daemon" && wait "$daemon"; } 2>/dev/null
-    rm -rf "$work"
-}
-trap finish EXIT
-
-# check WHAT COMMAND...: it succeeds.
-check() {
-    what=$1
-    shift
-    if "$@" >"$work/out" 2>&1; then
-        passed=$((passed + 1))
-    elif [ "$1" = await ] && kill -0 "$daemon"; then
-        echo "FAILED: not in time: $what:"
-        cat "$work/out" "$work/ephord.log"
-        end_late "$failed"
-    else
-        failed=$((failed + 1))
-        echo "FAILED: $what:"
-        cat "$work/out"
-    fi
-}
-
-fails() {
-    ! "$@"
-}
-
-# await COMMAND...: until it succeeds, 60 s at most.
-await() {
-    tries=${TRIES:-600}
-    until "$@"; do
-        tries=$((tries - 1))
-        [ $tries -gt 0 ] || return 1
-        sleep 0.1
-    done
-}
 
 mkdir -p "$work/nagios/objects/more" "$work/plugins"
 cat >"$work/nagios/nagios.cfg" <<END
@@ -216,31 +176,24 @@ if [ -n "$samples" ]; then
 fi
 
 # It runs.
-cat >"$work/ephor.conf" <<END
+start_daemon <<END
 include = [ "nagios.conf" ];
-local : {
-    state_dir = "$work/state"; cluster_dir = "$work/cluster"; socket = "$work/ctl.sock";
-    user = ""; operator_group = "";
-};
-http : { listen = [ ]; };
 END
-./ephord -c "$work/ephor.conf" >"$work/ephord.log" 2>&1 </dev/null &
-daemon=$!
 
 service_is() { # SERVICE EXIT-STATUS TEXT
     checks/plugins/check_ephor -S "$work/ctl.sock" -s "$1" >"$work/said"
     [ $? -eq "$2" ] && grep -q "$3" "$work/said"
 }
 shows() { # WHAT TEXT
-    ./ephorctl --socket "$work/ctl.sock" why "$1" 2>&1 | grep -q "$2"
+    ctl why "$1" 2>&1 | grep -q "$2"
 }
-check 'a service works' await service_is web-example-Greeting 0 'active on web-example'
-check 'another one does not' await service_is printer-Paper 2 'SAID none at 127.0.0.2'
+wait_for 'a service works' service_is web-example-Greeting 0 'active on web-example'
+wait_for 'another one does not' service_is printer-Paper 2 'SAID none at 127.0.0.2'
 lists_first_line() {
-    ./ephorctl --socket "$work/ctl.sock" checks 2>&1 | grep 'SAID none at 127.0.0.2 *$'
+    ctl checks 2>&1 | grep 'SAID none at 127.0.0.2 *$'
 }
 check 'a list has the first line' lists_first_line
-check 'hosts are checked' await shows node/printer/say 'SAID alive at 127.0.0.2'
+wait_for 'hosts are checked' shows node/printer/say 'SAID alive at 127.0.0.2'
 check 'nobody works on nodes' shows printer 'is only monitored'
 # Lines of those who send results keep their names.
 told() { # LINE
@@ -248,10 +201,10 @@ told() { # LINE
         grep -q '"taken":1'
 }
 check 'as for NSCA' told 'web.example\tBackup (/srv)\t2\tno tape'
-check 'it counts' await service_is web-example-Backup-srv 2 'no tape'
+wait_for 'it counts' service_is web-example-Backup-srv 2 'no tape'
 check "as in Nagios' command file" told '[1] PROCESS_SERVICE_CHECK_RESULT;web.example;Backup (/srv);0;all there'
-check 'it counts, too' await service_is web-example-Backup-srv 0 ''
-check 'as to Icinga' ./ephorctl --socket "$work/ctl.sock" passive web.example 'Backup (/srv)' warning slow
+wait_for 'it counts, too' service_is web-example-Backup-srv 0 ''
+check 'as to Icinga' ctl passive web.example 'Backup (/srv)' warning slow
 check 'of others there are none' fails told 'web.example\tBackup\t2\tno tape'
 
 # What the plugins say by hand is what Ephor says.
@@ -262,14 +215,11 @@ agrees() { # SERVICE PLUGIN...
     service_is "localhost-$service" $? ''
 }
 if [ -n "$samples" ]; then
-    check 'PING' await agrees PING check_ping -H 127.0.0.1 -w 100.0,20% -c 500.0,60% -p 1
-    check 'Root Partition' await agrees Root-Partition check_disk -w 20% -c 10% -p /
-    check 'Current Users' await agrees Current-Users check_users -w 20 -c 50
-    check 'Swap Usage' await agrees Swap-Usage check_swap -w 20% -c 10%
-    check 'SSH' await agrees SSH check_ssh 127.0.0.1
-    check 'HTTP' await agrees HTTP check_http -I 127.0.0.1
+    wait_for 'PING' agrees PING check_ping -H 127.0.0.1 -w 100.0,20% -c 500.0,60% -p 1
+    wait_for 'Root Partition' agrees Root-Partition check_disk -w 20% -c 10% -p /
+    wait_for 'Current Users' agrees Current-Users check_users -w 20 -c 50
+    wait_for 'Swap Usage' agrees Swap-Usage check_swap -w 20% -c 10%
+    wait_for 'SSH' agrees SSH check_ssh 127.0.0.1
+    wait_for 'HTTP' agrees HTTP check_http -I 127.0.0.1
 fi
-[ "$failed" -eq 0 ] || tail -n 20 "$work/ephord.log"
-
-echo "$passed passed, $failed failed"
-end_test "$failed"
+end_test
