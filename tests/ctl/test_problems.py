@@ -151,6 +151,17 @@ def test_a_second_check_is_reported_even_after_an_acknowledgement(shop):
     shop.mail("node/n5/memory is ok again")
 
 
+def test_a_database_and_a_certificate_are_one_row_each(shop):
+    """This precedes the failure of a switch, which would count as the cause for 30 s after its repair."""
+    ends = "but the certificate expires in 5 days, on 2031-01-0%dT10:00:00Z"
+    shop.report([(node_of(i), f"c{i}", 2, "refused") for i in (0, 1)] +
+                [(node_of(i), f"c{i}", 1, f"HTTP 200 in {i} ms, " + ends % (1 if i < 13 else 2))
+                 for i in range(10, 14)])
+    wait_for("six problems", lambda: shop.status()["summary"]["problems"] == 6)
+    causes = {p["object"]: p["cause"] for p in shop.status()["problems"]}
+    claim(causes == {"s0": None, "s1": "s0", "s10": None, "s11": "s10", "s12": "s10", "s13": None}, causes)
+
+
 def test_a_switch_is_one_row_and_is_acknowledged_once(shop):
     shop.report([("sw1", "ping", 2, SILENT)] + [(f"n{i}", "ping", 2, SILENT) for i in range(1, NODES + 1, 2)])
     wait_for("25 nodes and 100 services", lambda: shop.status()["problems"][:1] and
@@ -189,16 +200,6 @@ def test_a_certificate_that_becomes_critical_elsewhere_is_new(shop):
     shop.headline("Nothing new; 1 acknowledged$")
     shop.report([("n2", "disk", 2, text)])
     shop.headline("1 new problem")
-
-
-def test_a_database_and_a_certificate_are_one_row_each(shop):
-    ends = "but the certificate expires in 5 days, on 2031-01-0%dT10:00:00Z"
-    shop.report([(node_of(i), f"c{i}", 2, "refused") for i in (0, 1)] +
-                [(node_of(i), f"c{i}", 1, f"HTTP 200 in {i} ms, " + ends % (1 if i < 13 else 2))
-                 for i in range(10, 14)])
-    wait_for("six problems", lambda: shop.status()["summary"]["problems"] == 6)
-    causes = {p["object"]: p["cause"] for p in shop.status()["problems"]}
-    claim(causes == {"s0": None, "s1": "s0", "s10": None, "s11": "s10", "s12": "s10", "s13": None}, causes)
 
 
 def test_two_hundred_problems_fit_on_a_screen(shop):

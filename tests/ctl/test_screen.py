@@ -74,7 +74,7 @@ class Terminal:
                     return text
             claim(self.read(), f"top has ended: {self.output!r}")
             return ""
-        return wait_for(self.describe, find, every=0)
+        return str(wait_for(self.describe, find, every=0))
 
     def type(self, keys: str) -> None:
         os.write(self.fd, keys.encode())

@@ -4,12 +4,11 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Callable
-from typing import TypeVar
+from typing import Any
 
 from outcome import Failed, Late
 
 HANG_S = 60
-T = TypeVar("T")
 
 
 def claim(truth: object, text: object) -> None:
@@ -17,8 +16,8 @@ def claim(truth: object, text: object) -> None:
         raise Failed(text)
 
 
-def wait_for(what: str | Callable[[], str], condition: Callable[[], T | None], seconds: float = HANG_S,
-             every: float = 0.05, failure: type[Exception] = Late) -> T:
+def wait_for(what: str | Callable[[], str], condition: Callable[..., Any], seconds: float = HANG_S,
+             every: float = 0.05, failure: type[Exception] = Late) -> Any:
     """Returns the first true value of condition(). `what` may be a function that describes the final state. The wait
     for an invariant passes failure=Failed, so that the test is not tried again."""
     end = time.monotonic() + seconds
@@ -34,10 +33,11 @@ def wait_for(what: str | Callable[[], str], condition: Callable[[], T | None], s
 
 def wait_for_text(pattern: str, read: Callable[[], str], seconds: float = HANG_S, every: float = 0.05) -> str:
     """Returns the first result of read() that contains the regular expression."""
-    return wait_for(lambda: f"'{pattern}' in:\n{read()}", lambda: re.search(pattern, read()), seconds, every).string
+    found = wait_for(lambda: f"'{pattern}' in:\n{read()}", lambda: re.search(pattern, read()), seconds, every)
+    return str(found.string)
 
 
-def stays(what: str, condition: Callable[[], object], seconds: float,
+def stays(what: str, condition: Callable[..., Any], seconds: float,
           check: Callable[[object, str], None] = claim) -> None:
     """The condition must hold for so long. Where a later event proves the same, wait for that event instead."""
     end = time.monotonic() + seconds

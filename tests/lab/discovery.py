@@ -9,7 +9,6 @@ import socket
 import subprocess
 import sys
 import threading
-import time
 
 from lab import TOP, claim, claim_kept, stays, wait_for
 from scenario import scenario
@@ -33,10 +32,10 @@ def in_network_of_client(lab):
 
 
 class Members:
-    """Web servers that note when they are first checked, and answer with garbage."""
+    """Web servers that note that they were checked, and answer with garbage."""
 
     def __init__(self):
-        self.sockets, self.checked, self.born = {}, {}, 0
+        self.sockets, self.checked, self.born = {}, set(), 0
         self.selector, self.is_open = selectors.EpollSelector(), True
         self.garbage = self.listen(HOST)
         self.thread = threading.Thread(target=self.serve)
@@ -52,7 +51,7 @@ class Members:
         while self.is_open:
             for key, _ in self.selector.select(0.1):
                 with contextlib.suppress(OSError), key.fileobj.accept()[0] as connection:
-                    self.checked.setdefault(key.data, time.monotonic())
+                    self.checked.add(key.data)
                     connection.settimeout(0.5)
                     connection.recv(65536)
                     connection.send(b"HTTP/1.0 200 OK\r\nX-Consul-Index: 1\r\n\r\n[{" + b"\xff" * 100)

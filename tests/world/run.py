@@ -23,7 +23,7 @@ import time
 import traceback
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-sys.path.append(os.path.dirname(sys.path[0]))
+sys.path.insert(1, os.path.dirname(sys.path[0]))
 import databases  # noqa: E402,F401
 import guest  # noqa: E402
 import mail  # noqa: E402,F401
