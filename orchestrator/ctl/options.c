@@ -6,6 +6,7 @@
 
 #include <getopt.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 
 enum { VALUE_BASE = 256, LETTERS_MAX = 3 * OPTION_COUNT + 1 }; /* of long options: no letters */
@@ -88,6 +89,11 @@ static bool add_text(struct texts *texts, const char *option, const char *text)
     return true;
 }
 
+static void warn_of_replaced(const struct option_row *row, const char *old, const char *value)
+{
+    fprintf(stderr, "warning: --%s is repeated: '%s' replaces '%s'\n", row->name, value, old);
+}
+
 /* "!ok" negates a whole list, so it cannot be a part of one. */
 static bool join_text(struct ctl *ctl, const struct option_row *row, const char **list,
                       const char *text)
@@ -98,9 +104,9 @@ static bool join_text(struct ctl *ctl, const struct option_row *row, const char 
         return true;
     }
     if (row->type == TYPE_LIST && ((*list)[0] == '!' || text[0] == '!')) {
-        out_error("--%s cannot be repeated with '!': write one list, such as '!ok,warning'",
-                  row->name);
-        return false;
+        warn_of_replaced(row, *list, text);
+        *list = text;
+        return true;
     }
     size_t size = strlen(*list) + strlen(text) + 2;
     if (size > sizeof(ctl->joined) - ctl->joined_size) {
@@ -162,26 +168,25 @@ static bool may_be_overridden(enum option_id id)
            TAKES(HAS(OUTPUT), HAS(WATCH), HAS(LINES), HAS(CONFIG), HAS(DIR), HAS(STATE_DIR))[id];
 }
 
-/* `values` has the value of each option so far. Returns false if this one would replace any. */
-static bool note_value(const char *values[OPTION_COUNT], int id, const char *argument)
+/* `values` has the value of each option so far. A wrapper may set a default and append its
+ * arguments, so a replaced value only causes a warning. */
+static void note_value(const char *values[OPTION_COUNT], int id, const char *argument)
 {
     const struct option_row *row = &rows[id];
     const char *value = row->type == TYPE_IS ? row->name : argument;
     if (value == NULL || row->type == TYPE_TEXTS || row->type == TYPE_LIST ||
         row->type == TYPE_TERMS || may_be_overridden((enum option_id)id))
-        return true;
+        return;
     for (int i = 0; i < OPTION_COUNT; i++) {
         if (values[i] == NULL || rows[i].offset != row->offset || strcmp(values[i], value) == 0)
             continue;
         if (i == id)
-            out_error("--%s takes one value, but is given as '%s' and as '%s'", row->name,
-                      values[i], value);
+            warn_of_replaced(row, values[i], value);
         else
-            out_error("--%s and --%s exclude each other", rows[i].name, row->name);
-        return false;
+            fprintf(stderr, "warning: --%s replaces --%s\n", row->name, rows[i].name);
+        values[i] = NULL;
     }
     values[id] = value;
-    return true;
 }
 
 /* An error is reported as JSON also if the option for that follows the wrong one. */
@@ -211,10 +216,11 @@ bool options_read(struct ctl *ctl, int argc, char **argv, bool given[OPTION_COUN
     }
     while ((value = getopt_long(argc, argv, letters, options, NULL)) != -1) {
         int i = value == '?' ? -1 : find_row(value);
-        if (i < 0 || !note_value(values, i, optarg) || !set_option(ctl, &rows[i], optarg)) {
+        if (i < 0 || !set_option(ctl, &rows[i], optarg)) {
             find_json(ctl, argc, argv, letters, options);
             return false;
         }
+        note_value(values, i, optarg);
         given[i] = true;
     }
     if (ctl->is_json)

@@ -114,14 +114,15 @@ run 0 '"ends": true' --json simulate --down n1 --drain n2
 run 2 "there is no node 'n9'" simulate --down n9
 run 2 'batch has no member on n1' simulate --fail batch@n1
 run 2 'specify what to simulate' simulate
-# Repeated options add up or are refused; only those that an alias may set can be overridden.
+# Repeated options add up, or the last one counts.
 run 0 'reach     n1: unreachable' simulate --down n1 --down n2
 run 0 'reach     n2: unreachable' simulate --down n1 --down n2
 run 2 "'blue,ok' is not a state" nodes --state blue --state ok
-run 2 "cannot be repeated with '!'" nodes --state '!ok' --state warning
+run 0 "'warning' replaces '!ok'" nodes --state '!ok' --state warning
 run 2 "'a= b=1' is not a selector" ack --label a= --label b=1
-run 2 "--run takes one value, but is given as 'a' and as 'b'" roll --run a --run b
-run 2 '--learner and --witness exclude each other' cluster add c9 192.0.2.9 --learner --witness
+run 4 'already' failover web --to n1 --to n2 --yes
+run 4 "--to is repeated: 'n2' replaces 'n1'" failover web --to n1 --to n2 --yes
+run 0 '--witness replaces --learner' cluster add --learner --witness --help
 run 4 'already' failover web --to n2 --to n2 --yes
 run 0 '"nodes"' --socket "$work/none" --socket "$work/ctl.sock" -o csv -o json status
 run 0 'web is active on n1, after' failback web --yes

@@ -340,7 +340,7 @@ TEST(forecasts_are_for_local_people)
     expect(&show, "/api/v1/simulate?down=n1,n1,n1,n1,n1,n1,n1,n1,n1", NULL, 400,
            "at most 8 assumptions");
     expect(&show, "/api/v1/simulate?down=n1&down=n9", NULL, 400, "there is no node 'n9'");
-    expect(&show, "/api/v1/journal?object=web&object=n1", NULL, 400, "'object' takes one value");
+    expect(&show, "/api/v1/journal?count=0&count=9", NULL, 200, "\"lines\":[]");
     expect(&show, "/api/v1/journal?count=1&count=1&other=1&other=2", NULL, 200, "\"lines\":[");
     ask_tcp(&show,
             "GET /api/v1/simulate?down=n1 HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n",

@@ -243,36 +243,6 @@ static void start_get(struct context *c)
         context_error(c, 503, "too_many", "too many requests are already waiting: omit 'index'");
 }
 
-/* Returns a parameter of the API that takes one value and has two, or NULL. Those that it does not
- * know are ignored, and the lists of simulate.c may be repeated. */
-static const char *find_conflict(const struct http_request *request)
-{
-    static const char *const keys[] = {
-        "about",  "after",  "allow_outage", "at",      "check", "consistent",    "count",
-        "format", "from",   "graph",        "host",    "index", "node",          "number",
-        "object", "page",   "period",       "port",    "range", "restart_helps", "role",
-        "rows",   "scheme", "service",      "stopped", "to",    "topic",         "until",
-        "wait"};
-    enum { REPEATS_MAX = 16 };
-    if (!text_starts_with(http_path(request), API_PREFIX))
-        return NULL;
-    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
-        const char *first = http_query(request, keys[i]), *other;
-        for (size_t n = 1; first != NULL && (other = http_query_at(request, keys[i], n)) != NULL;
-             n++)
-            if (strcmp(first, other) != 0 || n == REPEATS_MAX)
-                return keys[i];
-    }
-    return NULL;
-}
-
-static void refuse_conflict(struct context *c, const char *key)
-{
-    char text[TEXT_SIZE];
-    text_format(text, sizeof(text), "'%s' takes one value: give it only once", key);
-    context_error(c, 400, "bad_request", text);
-}
-
 void routes_answer(void *data, struct http_request *request)
 {
     struct context c = {.routes = data, .request = request};
@@ -280,7 +250,6 @@ void routes_answer(void *data, struct http_request *request)
     c.handler = find_route(http_path(request), &c.rest);
     bool is_known = c.handler != HANDLER_OTHER;
     bool wants_post = is_known && table[c.handler].way == WAY_POST;
-    const char *conflict = is_known ? find_conflict(request) : NULL;
     if (c.routes->is_ending)
         context_error(&c, 503, "unavailable", "ephord is shutting down");
     else if (!is_known && !is_get)
@@ -289,8 +258,6 @@ void routes_answer(void *data, struct http_request *request)
         context_error(&c, 405, "method_not_allowed",
                       wants_post ? "this changes something: use POST"
                                  : "this can only be read: use GET");
-    else if (conflict != NULL)
-        refuse_conflict(&c, conflict);
     else if (wants_post)
         table[c.handler].answer(&c);
     else if (access_may_read(c.routes, request, c.handler))
