@@ -82,6 +82,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/commands/token.c \
 	orchestrator/ctl/commands/top.c \
 	orchestrator/ctl/commands/top_feed.c orchestrator/ctl/commands/top_feed.h \
+	orchestrator/ctl/config/change_details.c orchestrator/ctl/config/change_details.h \
 	orchestrator/ctl/config/check_config.c \
 	orchestrator/ctl/config/try_sources.c \
 	orchestrator/ctl/config/check_run.c \

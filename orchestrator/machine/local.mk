@@ -20,6 +20,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/moves.c orchestrator/machine/moves.h \
 	orchestrator/machine/policy/policy_diff.c orchestrator/machine/policy/policy_diff.h \
 	orchestrator/machine/policy/policy_digest.c \
+	orchestrator/machine/policy/policy_forms.c orchestrator/machine/policy/policy_forms.h \
 	orchestrator/machine/policy/policy_fill.c \
 	orchestrator/machine/policy/policy_sites.c orchestrator/machine/policy/policy_sites.h \
 	orchestrator/machine/policy/policy_replication.c orchestrator/machine/policy/policy_replication.h \

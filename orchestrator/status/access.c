@@ -8,6 +8,7 @@
 #include "orchestrator/status/credentials.h"
 #include "orchestrator/sys/now.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 struct refusal {
@@ -16,6 +17,22 @@ struct refusal {
     char text[LINE_SIZE];
 };
 
+/* This cannot be a setting, because an earlier ephorctl would reject the file that contains it. */
+static enum policy_form read_old_ephorctl(void)
+{
+    static const char *const versions[POLICY_FORM_COUNT] = {
+        [POLICY_FORM_CURRENT] = "0.3.0", [POLICY_FORM_0_2] = "0.2.0", [POLICY_FORM_0_1] = "0.1.0"};
+    const char *version = getenv("EPHOR_OLD_EPHORCTL");
+    if (version == NULL || version[0] == '\0')
+        return POLICY_FORM_CURRENT;
+    for (int form = 0; form < POLICY_FORM_COUNT; form++)
+        if (strcmp(version, versions[form]) == 0)
+            return (enum policy_form)form;
+    log_error("http", "EPHOR_OLD_EPHORCTL='%s' is ignored: set it to 0.1.0, 0.2.0 or 0.3.0",
+              version);
+    return POLICY_FORM_CURRENT;
+}
+
 void access_take(struct access *access, const Ephor__Setup *setup)
 {
     callers_take(&access->callers, setup);
@@ -23,6 +40,15 @@ void access_take(struct access *access, const Ephor__Setup *setup)
     people_configure(&access->people, setup);
     access->read_needs_token = setup->http != NULL && setup->http->read_needs_token;
     access->takes_insecure = setup->http != NULL && setup->http->insecure_tokens;
+    access->old_ephorctl = read_old_ephorctl();
+}
+
+/* Up to 0.3.0, ephorctl does not name its version, and all releases send the same requests. */
+enum policy_form access_policy_form(const struct access *access, const struct http_request *request)
+{
+    const char *agent = http_header(request, "User-Agent");
+    return agent != NULL && strcmp(agent, "ephorctl") == 0 ? access->old_ephorctl
+                                                           : POLICY_FORM_CURRENT;
 }
 
 void access_add_way(char author[NAME_SIZE], const char *way)

@@ -3,6 +3,7 @@
 #ifndef STATUS_ACCESS_H
 #define STATUS_ACCESS_H
 
+#include "orchestrator/machine/policy/policy_forms.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/status/api/reply.h"
 #include "orchestrator/status/hosts.h"
@@ -23,12 +24,17 @@ struct access {
     struct people people;
     int64_t login_warning_ms; /* when a failed login was last logged */
     bool read_needs_token, takes_insecure;
+    enum policy_form old_ephorctl;
     struct guesser guessers[GUESSERS_MAX];
 };
 
 struct routes;
 
 void access_take(struct access *access, const Ephor__Setup *setup);
+
+/* Returns the form in which this client receives policies. */
+enum policy_form access_policy_form(const struct access *access,
+                                    const struct http_request *request);
 
 /* What proves to other processes who asks: put it into a message, and send the descriptor along
  * (borrowed; -1: none). */

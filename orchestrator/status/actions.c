@@ -238,11 +238,25 @@ static void start_add(struct action *a)
         start_cluster(a);
 }
 
+/* Controllers of all versions compare `replaces` literally when they apply the entry, so the digest
+ * of an earlier ephorctl must not reach the log. That comparison also catches a policy that this
+ * process has not seen yet. */
+static const char *translate_replaces(const struct action *a)
+{
+    const struct machine *machine = &a->routes->feed->machine;
+    if (machine->core == NULL)
+        return a->body.replaces;
+    const ProtobufCBinaryData active = machine_written_policy(machine);
+    enum policy_form form = access_policy_form(&a->routes->access, a->request);
+    return policy_has_fetched_digest(&active, form, a->body.replaces) ? machine->policy_digest
+                                                                      : a->body.replaces;
+}
+
 static void start_apply(struct action *a)
 {
     Ephor__PolicyApply m = EPHOR__POLICY_APPLY__INIT;
     m.digest = lend(a->body.digest);
-    m.replaces = lend(a->body.replaces);
+    m.replaces = lend(translate_replaces(a));
     m.author = a->author;
     m.trial = a->body.trial;
     m.force = a->body.force;
@@ -253,7 +267,7 @@ static void start_rollback(struct action *a)
 {
     Ephor__PolicyRollback m = EPHOR__POLICY_ROLLBACK__INIT;
     m.number = (uint64_t)a->body.number;
-    m.replaces = lend(a->body.replaces);
+    m.replaces = lend(translate_replaces(a));
     m.author = a->author;
     m.trial = a->body.trial;
     m.force = a->body.force;

@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/machine/policy/policy_forms.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>
@@ -190,9 +191,7 @@ static void try_file(struct supervisor *s, const struct conf *fresh,
 /* What is applied is what the operator was shown. */
 static bool is_as_shown(const struct conf *fresh, const Ephor__PolicyApply *apply)
 {
-    char digest[DIGEST_SIZE];
-    offer_digest(fresh, digest);
-    return strcmp(digest, apply->digest) == 0;
+    return policy_has_file_digest(conf_packed(fresh), apply->digest);
 }
 
 static void refuse_errors(struct supervisor *s, const Ephor__PolicyApply *apply,

@@ -14,12 +14,33 @@ bool read_policy_number(const char *text, int64_t *number)
     return false;
 }
 
+/* The daemon's digest is repeated, because another version may compute another one. The policy is
+ * then fetched by its number, so that both belong together. */
+static int fetch_digest(const struct ctl *ctl, int64_t *number, char digest[DIGEST_SIZE])
+{
+    json_t *config;
+    int code = ctl_get(ctl, "/api/v1/config", &config);
+    if (code != CTL_OK)
+        return code;
+    if (*number == 0)
+        *number = json_integer_value(json_object_get(config, "number"));
+    digest[0] = '\0';
+    FOR_EACH_JSON (policy, json_object_get(config, "history"))
+        if (json_integer_value(json_object_get(policy, "number")) == *number)
+            text_copy(digest, DIGEST_SIZE, json_text(policy, "digest"));
+    json_decref(config);
+    return CTL_OK;
+}
+
 Ephor__Policy *fetch_policy(const struct ctl *ctl, int64_t number, char digest[DIGEST_SIZE],
                             int *code)
 {
     char path[80] = "/api/v1/config/policy";
     struct buf bytes;
     struct errbuf e = {.text = "it cannot be read"};
+    *code = fetch_digest(ctl, &number, digest);
+    if (*code != CTL_OK)
+        return NULL;
     if (number != 0)
         text_format(path, sizeof(path), "/api/v1/config/policy?number=%lld", (long long)number);
     *code = ctl_fetch(ctl, path, &bytes);
@@ -28,7 +49,7 @@ Ephor__Policy *fetch_policy(const struct ctl *ctl, int64_t number, char digest[D
     const ProtobufCBinaryData exported = bytes_of_buf(&bytes);
     struct shared_bytes *packed = shared_bytes_take(&exported, -1);
     Ephor__Policy *policy = packed == NULL ? NULL : policy_import(&packed->bytes, &e);
-    if (policy != NULL)
+    if (policy != NULL && digest[0] == '\0') /* It was adopted between the two requests. */
         policy_digest(&packed->bytes, digest);
     shared_bytes_drop(packed);
     buf_close(&bytes);

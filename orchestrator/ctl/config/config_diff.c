@@ -1,14 +1,18 @@
 /* ephorctl config diff and apply: what the file would change, and the change itself. The file that
  * is applied is the one that ephord reads; what is sent is which policy it has to say, and which
  * one it replaces. */
+#include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
+#include "orchestrator/ctl/config/change_details.h"
 #include "orchestrator/ctl/config/policy_text.h"
 #include "orchestrator/ctl/failures/failures.h"
 #include "orchestrator/machine/policy/policy_diff.h"
-#include "orchestrator/machine/policy/policy_message.h"
+#include "orchestrator/machine/policy/policy_fields.h"
+#include "orchestrator/machine/policy/policy_forms.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define RED "\033[31m"
@@ -22,18 +26,6 @@ struct changes {
     json_t *to; /* NULL: They are printed. */
     struct conf_index index;
 };
-
-static void add_change(json_t *to, const struct policy_change *change)
-{
-    static const char *const kinds[] = {"added", "removed", "changed"};
-    json_t *json = json_pack("{s:s, s:s}", "change", kinds[change->kind], "object", change->object);
-    if (change->setting != NULL) {
-        json_object_set_new(json, "setting", json_string(change->setting));
-        json_object_set_new(json, "old", json_string(change->old_value));
-        json_object_set_new(json, "new", json_string(change->new_value));
-    }
-    json_array_append_new(to, json);
-}
 
 static void print_value(const struct ctl *ctl, const char *colour, const char *value)
 {
@@ -72,7 +64,7 @@ static void on_change(void *data, const struct policy_change *found)
         strcmp(row->fallback, other) != 0)
         *missing = row->fallback;
     if (changes->to != NULL)
-        add_change(changes->to, &change);
+        json_array_append_new(changes->to, change_to_json(&change));
     else
         print_change(changes->ctl, &change);
 }
@@ -93,10 +85,26 @@ struct sides {
     bool is_daemons; /* the file is the one that ephord reads */
     struct conf *conf;
     struct conf_report report;
+    enum policy_form form; /* The daemon expands the file to this form. */
     char file_digest[DIGEST_SIZE];
     Ephor__Policy *policy; /* in force */
     char digest[DIGEST_SIZE];
 };
+
+/* The releases up to 0.3.0 are recognised by what their API lacks: two of them report 0.2.0. */
+static enum policy_form find_daemons_form(const struct ctl *ctl, const json_t *config)
+{
+    struct api_answer answer;
+    struct errbuf e;
+    if (json_object_get(config, "file_is_outdated") == NULL)
+        return POLICY_FORM_0_1;
+    if (strlen(json_text(config, "digest")) > EXPANSION_DIGEST_LENGTH ||
+        api_call_server(&ctl->server, route_path(HANDLER_DISCOVERY), NULL, ELECTION_MS, &answer,
+                        &e) != ERR_OK)
+        return POLICY_FORM_CURRENT;
+    api_answer_close(&answer);
+    return answer.status == 404 ? POLICY_FORM_0_2 : POLICY_FORM_CURRENT;
+}
 
 static int load_file(const struct ctl *ctl, struct sides *sides)
 {
@@ -105,7 +113,8 @@ static int load_file(const struct ctl *ctl, struct sides *sides)
         report_config(ctl, sides->path, NULL, &sides->report);
         return CTL_FAILED;
     }
-    policy_digest(conf_packed(sides->conf), sides->file_digest);
+    sides->form = find_daemons_form(ctl, sides->config);
+    policy_digest_in_form(conf_packed(sides->conf), sides->form, sides->file_digest);
     return CTL_OK;
 }
 
@@ -147,6 +156,17 @@ static json_t *make_body(const struct ctl *ctl, const struct sides *sides)
     return body;
 }
 
+static const Ephor__Policy *unpack_file(const struct sides *sides, struct arena *arena)
+{
+    if (sides->form == POLICY_FORM_CURRENT)
+        return conf_policy(sides->conf);
+    ProtobufCBinaryData bytes = policy_in_form(conf_packed(sides->conf), sides->form);
+    const Ephor__Policy *policy = policy_unpack(&bytes, arena);
+    PRE(policy != NULL);
+    free(bytes.data);
+    return policy;
+}
+
 /* Returns true if the policies differ. The leases in an expansion also depend on the local timing
  * of the quorum, and a guessed source lacks what labels have changed. */
 static bool compare_sides(const struct ctl *ctl, const struct sides *sides, json_t *to)
@@ -156,8 +176,13 @@ static bool compare_sides(const struct ctl *ctl, const struct sides *sides, json
         "other values from labels or the timing of the quorum"};
     if (digest_matches(sides->file_digest, sides->digest))
         return false;
-    if (report_changes(ctl, sides->policy, conf_policy(sides->conf), to) == 0)
+    struct arena arena = {.blocks = NULL};
+    const Ephor__Policy *file = unpack_file(sides, &arena);
+    if (report_changes(ctl, sides->policy, file, to) == 0)
         on_change(&(struct changes){.ctl = ctl, .to = to}, &derived);
+    else if (to != NULL)
+        changes_add_details(to, sides->policy, file);
+    arena_close(&arena);
     return true;
 }
 

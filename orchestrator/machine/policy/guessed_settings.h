@@ -1,5 +1,4 @@
-/* Appends the settings of expanded objects to a line of a source. Only guessed_source.c uses this.
- */
+/* Appends the settings of expanded objects to a line of a source. */
 #ifndef MACHINE_POLICY_GUESSED_SETTINGS_H
 #define MACHINE_POLICY_GUESSED_SETTINGS_H
 

@@ -1,6 +1,7 @@
 /* A file of its own, so that only who uses it needs the library. */
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/machine/policy/policy_forms.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/machine/policy/policy_pack.h"
 #include "orchestrator/proto/compressed.h"
@@ -28,19 +29,32 @@ static void add(void *data, const void *bytes, size_t size)
     }
 }
 
+static XXH128_hash_t hash_written_out(const ProtobufCBinaryData *policy)
+{
+    XXH3_state_t *state = XXH3_createState();
+    PRE(state != NULL);
+    XXH3_128bits_reset(state);
+    struct hasher hasher = {.state = state};
+    policy_write_out(policy, add, &hasher);
+    XXH3_128bits_update(state, hasher.pending, hasher.used);
+    XXH128_hash_t hash = XXH3_128bits_digest(state);
+    XXH3_freeState(state);
+    return hash;
+}
+
+void policy_digest_undivided(const ProtobufCBinaryData *policy, char digest[DIGEST_SIZE])
+{
+    XXH128_hash_t hash = hash_written_out(policy);
+    text_format(digest, DIGEST_SIZE, "%016llx%016llx", (unsigned long long)hash.high64,
+                (unsigned long long)hash.low64);
+}
+
 /* The result does not depend on packing or compression, which may differ between versions. */
 void policy_digest(const ProtobufCBinaryData *policy, char digest[DIGEST_SIZE])
 {
     const struct policy_sections sections = policy_sections(policy);
     char of_source[SOURCE_DIGEST_LENGTH + 1] = "";
-    XXH3_state_t *state = XXH3_createState();
-    PRE(state != NULL);
-    XXH3_128bits_reset(state);
-    struct hasher hasher = {.state = state};
-    policy_write_out(&sections.expansion, add, &hasher);
-    XXH3_128bits_update(state, hasher.pending, hasher.used);
-    XXH128_hash_t hash = XXH3_128bits_digest(state);
-    XXH3_freeState(state);
+    XXH128_hash_t hash = hash_written_out(&sections.expansion);
     ProtobufCBinaryData source = compressed_read(&sections.source, NULL);
     if (source.len > 0)
         text_format(of_source, sizeof(of_source), "%016llx",

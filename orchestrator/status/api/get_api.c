@@ -177,7 +177,10 @@ void get_policy(struct context *c)
         ProtobufCBinaryData bytes = {.data = past->bytes, .len = past->size};
         if ((uint64_t)number == machine_policy_number(machine))
             bytes = machine_written_policy(machine);
-        bytes = policy_export(&bytes);
+        ProtobufCBinaryData known =
+            policy_in_form(&bytes, access_policy_form(&c->routes->access, c->request));
+        bytes = policy_export(&known);
+        free(known.data);
         buf_append(&c->body, bytes.data, bytes.len);
         free(bytes.data);
         context_send(c, 200, "application/x-protobuf");

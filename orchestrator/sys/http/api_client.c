@@ -2,6 +2,7 @@
  * server-sent events says: lines of "field: value", an empty line ends an event. */
 #include "orchestrator/sys/http/api_client.h"
 
+#include "config.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/http/old_curl.h"
 
@@ -104,7 +105,7 @@ static int open_call(struct call *call, const struct api_server *server, const c
     else
         curl_easy_setopt(curl, CURLOPT_UNIX_SOCKET_PATH, socket_path);
     curl_easy_setopt(curl, CURLOPT_PROXY, "");
-    curl_easy_setopt(curl, CURLOPT_USERAGENT, "ephorctl");
+    curl_easy_setopt(curl, CURLOPT_USERAGENT, "ephorctl/" PACKAGE_VERSION);
     http_allow_protocols(curl, text_starts_with(socket_path, "https:") ? CURLPROTO_HTTPS
                                                                        : CURLPROTO_HTTP);
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
