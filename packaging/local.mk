@@ -17,6 +17,8 @@ dist-hook:
 	$(srcdir)/packaging/commit.sh stamp >'$(distdir)/packaging/commit'
 
 TESTS += tests/packages/test_version.sh
+FAST_TESTS += tests/releases/test_downgrade.sh tests/releases/test_formats.py
+TESTS += tests/releases/test_interface.py
 
 # The objects of ephor-node for nodes without its package; configure.ac chooses the libraries.
 pkglibexec_PROGRAMS += ephor-node-portable

@@ -87,6 +87,7 @@ FAST_UNITS = \
 	test_plugin_output \
 	test_policy_changes \
 	test_policy_diff \
+	test_policy_forms \
 	test_policy_offers \
 	test_policy_walk \
 	test_presence \
@@ -378,6 +379,7 @@ test_plugin_SOURCES = tests/unit/test_plugin.c
 test_plugin_output_SOURCES = tests/unit/test_plugin_output.c
 test_policy_changes_SOURCES = tests/unit/test_policy_changes.c
 test_policy_diff_SOURCES = tests/unit/test_policy_diff.c
+test_policy_forms_SOURCES = tests/releases/test_policy_forms.c
 test_policy_offers_SOURCES = tests/unit/test_policy_offers.c
 test_policy_offers_CFLAGS = $(WITH_LITERALS)
 test_policy_walk_SOURCES = tests/unit/test_policy_walk.c

@@ -102,7 +102,8 @@ class Server(Folder):
 
     def attempt(self, *words: str | Path, prefix: Sequence[str] = ()) -> subprocess.CompletedProcess[str]:
         """Runs ephorctl, behind a prefix such as setpriv."""
-        return subprocess.run([*prefix, self.ephorctl, "--socket", self.socket, *words], stdin=subprocess.DEVNULL,
+        socket = [] if "--server" in words else ["--socket", self.socket]
+        return subprocess.run([*prefix, self.ephorctl, *socket, *words], stdin=subprocess.DEVNULL,
                               capture_output=True, encoding="utf-8", env=self.env, timeout=2 * HANG_S, check=False)
 
     def ctl(self, *words: str | Path, status: int | None = 0, prefix: Sequence[str] = ()) -> str:

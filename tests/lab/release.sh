@@ -1,6 +1,6 @@
 #!/bin/bash
 # Builds an earlier release from the history of this repository, for upgrades in the lab (upgrade.py) and to
-# packages (tests/packages/):
+# packages (tests/packages/), and for tests/releases/:
 #
 #   release.sh COMMIT DIR     puts its programs into DIR, and the files of "make install" into DIR/installed.tar,
 #                             unless they are there
@@ -14,7 +14,7 @@ if [ "$commit" = 2adab6d ] && ! grep -qx VERSION_CODENAME=bookworm /etc/os-relea
 fi
 mkdir -p "$2"
 cd "$2"
-[ ! -e installed.tar ] || exit 0
+[ ! -e installed.tar ] || [ ! -e ephorctl ] || exit 0
 git -C "$top" cat-file -e "$commit^{commit}" 2>/dev/null || {
     echo "release.sh: this clone does not reach back to $commit: git fetch --unshallow" >&2
     exit 1
@@ -30,7 +30,7 @@ git -C "$top" archive "$commit" | tar -x -C source
     ../configure --prefix=/usr --sysconfdir=/etc --localstatedir=/var CFLAGS="${CFLAGS:--O0}"
     make -j"$(nproc)"
     make install DESTDIR="$PWD/installed"
-    find installed -type f \( -name ephord -o -path '*/libexec/*' \) -exec cp -t ../.. {} +
+    find installed -type f \( -name ephord -o -name ephorctl -o -path '*/libexec/*' \) -exec cp -t ../.. {} +
     tar -C installed -cf installed.tar .
     mv installed.tar ../..
 )
