@@ -3,14 +3,11 @@
 # each kind of archive.
 set -u
 top=$(cd "${srcdir:-.}" && pwd)
-# shellcheck source=tests/needs.sh
-. "$top/tests/needs.sh"
-failed=0
+# shellcheck source=tests/harness/harness.sh
+. "$top/tests/harness/harness.sh"
 
 expect() { # WHAT EXPECTED FOUND
-    [ "$2" != "$3" ] || return 0
-    echo "$1: expected '$2', found '$3'"
-    failed=1
+    check "$1: expected '$2', found '$3'" test "$2" = "$3"
 }
 
 version=$(sed -n 's/^AC_INIT(\[ephor\], \[\([^]]*\)\].*/\1/p' "$top/configure.ac")
@@ -20,9 +17,7 @@ expect "ephord --version" "ephord (ephor) $version (commit $("$top/packaging/com
     "$(./ephord --version | head -n 1)"
 
 if have git git; then
-    folder=$(mktemp -d)
-    trap 'rm -rf "$folder"' EXIT
-    cd "$folder" || exit
+    cd "$work" || exit
     export GIT_CONFIG_GLOBAL=/dev/null GIT_COMMITTER_DATE='@1700000000 +0000'
     mkdir -p clone/packaging archive
     cp "$top/packaging/commit.sh" clone/packaging/
@@ -40,4 +35,4 @@ if have git git; then
     clone/packaging/commit.sh stamp >archive/packaging/commit
     expect "its archive" "$id-modified" "$(archive/packaging/commit.sh id)"
 fi
-end_test $failed
+end_test

@@ -2,23 +2,18 @@
 # The Debian package refuses exactly the versions that may be unable to read its log.
 set -u
 top=$(cd "${srcdir:-.}" && pwd)
-# shellcheck source=tests/needs.sh
-. "$top/tests/needs.sh"
-failed=0
-have dpkg dpkg || end_test 0
-root=$(mktemp -d)
-trap 'rm -rf "$root"' EXIT
-mkdir -p "$root/var/lib/ephor"
-: >"$root/var/lib/ephor/log.db"
+# shellcheck source=tests/harness/harness.sh
+. "$top/tests/harness/harness.sh"
+have dpkg dpkg || end_test
+mkdir -p "$work/var/lib/ephor"
+: >"$work/var/lib/ephor/log.db"
 this=$(sed -n '1s/^ephor (\(.*\)) .*/\1/p' "$top/debian/changelog")
 
 while read -r from to expected override; do
     found=refused
     sed "s/#ENV.DEB_VERSION#/$from/" "$top/debian/ephor.prerm" |
-        DPKG_ROOT=$root EPHOR_DOWNGRADE=$override sh -s upgrade "$to" 2>/dev/null && found=allowed
-    [ "$found" != "$expected" ] || continue
-    echo "the step from $from to $to is $found"
-    failed=1
+        DPKG_ROOT=$work EPHOR_DOWNGRADE=$override sh -s upgrade "$to" 2>/dev/null && found=allowed
+    check "the step from $from to $to is $found" test "$found" = "$expected"
 done <<ROWS
 $this 0.2.0 refused
 $this 0.2.0 allowed yes
@@ -32,4 +27,4 @@ $this $this allowed
 0.4.1 0.4.0 allowed
 0.10.0 0.9.3 refused
 ROWS
-end_test $failed
+end_test
