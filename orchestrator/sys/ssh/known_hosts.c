@@ -207,6 +207,8 @@ static enum known_verdict check_line(const struct known_key *known, const unsign
 enum known_verdict known_hosts_check(const struct known_key *keys, const void *key, size_t size)
 {
     enum known_verdict verdict = KNOWN_NOT;
+    if (known_hosts_lists(keys, KNOWN_REVOKED, key, size))
+        return KNOWN_REVOKED;
     /* The name without the port counts only if no key is listed for the port. */
     for (int has_port = 1; has_port >= 0 && verdict <= KNOWN_AUTHORITY; has_port--)
         for (const struct known_key *known = keys; known != NULL; known = known->next) {
