@@ -264,11 +264,6 @@ enum secret access_knows_passive_secret(struct access *access, const struct http
     return SECRET_WRONG;
 }
 
-void access_note_wrong_secret(struct access *access, const struct http_request *request)
-{
-    count_guesses(access, request, 1, "a secret that is not that of http.passive_secret_file");
-}
-
 /* ---------------------------------------------------------------- other people's pages */
 
 /* Is it no page of somebody else that makes a browser ask this? Programs do not say where they come
@@ -318,6 +313,17 @@ bool access_is_given(struct routes *routes, struct http_request *request, enum h
     if (author != NULL)
         access_add_way(author, is_form ? "page" : "api");
     return true;
+}
+
+/* A wrong secret may be a token, which access_is_given counts if it is unknown, or a header that an
+ * operator's proxy passes on. Every other refusal also reveals that the guess was wrong. */
+void access_note_wrong_secret(struct routes *routes, const struct http_request *request)
+{
+    struct access *access = &routes->access;
+    struct person person;
+    if (access->callers.token_count == 0 || !is_of_here(request) ||
+        (credentials_find_person(routes, request, &person) && person.role < TOKEN_OPERATE))
+        count_guesses(access, request, 1, "a secret that is not that of http.passive_secret_file");
 }
 
 /* What says no more than that somebody is there, style and script of the page, and the routes that

@@ -63,10 +63,10 @@ bool access_ask_for_token(struct routes *routes, struct http_request *request,
 bool access_may_follow(void *data, const struct http_request *request);
 
 /* Does whoever asks know the secret of passive results? NONE: it does not say so. WRONG: or it is a
- * token; if it is none, that is to be noted. */
+ * token; the caller notes it in both cases. */
 enum secret { SECRET_RIGHT, SECRET_NONE, SECRET_WRONG, SECRET_IN_THE_CLEAR, SECRET_TOO_OFTEN };
 enum secret access_knows_passive_secret(struct access *access, const struct http_request *request);
-void access_note_wrong_secret(struct access *access, const struct http_request *request);
+void access_note_wrong_secret(struct routes *routes, const struct http_request *request);
 
 /* Has whoever asks over the network shown a token of this role or a higher one? author may be NULL;
  * it becomes "NAME via api". If not, the request is answered and gone. */

@@ -61,10 +61,10 @@ static bool is_allowed(struct routes *routes, struct http_request *request)
         return refuse(routes, request, 403, "insecure",
                       "this secret was sent without encryption and is rejected: send results over "
                       "https (http.tls_cert), or set http.insecure_tokens = true");
+    if (secret == SECRET_WRONG)
+        access_note_wrong_secret(routes, request);
     if (routes->access.callers.token_count > 0)
         return access_is_given(routes, request, HANDLER_PASSIVE, TOKEN_OPERATE, NULL);
-    if (secret == SECRET_WRONG)
-        access_note_wrong_secret(&routes->access, request);
     return refuse(
         routes, request, 403, "no_secret",
         routes->access.callers.passive_secret[0] == '\0'
