@@ -63,4 +63,5 @@ include doc/local.mk
 include po/local.mk
 include packaging/local.mk
 include tests/local.mk
+include tests/access/local.mk
 include tests/paxos/local.mk

@@ -2,14 +2,17 @@
 
 # make check-fast runs these. They need no root, no server and no real time. Such scripts are added to FAST_TESTS.
 FAST_UNITS = \
+	test_access \
 	test_announcements \
 	test_archive \
 	test_archive_file \
 	test_archive_keeper \
 	test_attention \
 	test_buf_json \
+	test_callers \
 	test_census \
 	test_charset \
+	test_children \
 	test_clock_health \
 	test_cluster_files \
 	test_conf \
@@ -19,6 +22,7 @@ FAST_UNITS = \
 	test_conf_schema \
 	test_conf_template \
 	test_config_texts \
+	test_confinement \
 	test_contacts \
 	test_core_adopt \
 	test_core_board \
@@ -70,6 +74,7 @@ FAST_UNITS = \
 	test_message_permissions \
 	test_metrics \
 	test_named_files \
+	test_node_access \
 	test_notifier \
 	test_notify_rules \
 	test_observer \
@@ -82,6 +87,7 @@ FAST_UNITS = \
 	test_pages \
 	test_passive_lines \
 	test_paxos_format \
+	test_peer_keys \
 	test_perfdata \
 	test_pki \
 	test_plugin_output \
@@ -133,10 +139,8 @@ FAST_UNITS = \
 OTHER_UNITS = \
 	test_actor \
 	test_beat \
-	test_callers \
 	test_certificate \
 	test_checker \
-	test_children \
 	test_client_cert \
 	test_commands \
 	test_compare \
@@ -342,7 +346,6 @@ test_map_SOURCES = tests/unit/test_map.c tests/ctl/stage_policy.c tests/ctl/stag
 test_mask_SOURCES = tests/unit/test_mask.c
 test_memory_SOURCES = tests/unit/test_memory.c
 test_mesh_SOURCES = tests/unit/test_mesh.c
-test_message_permissions_SOURCES = tests/unit/test_message_permissions.c
 test_metrics_SOURCES = tests/unit/test_metrics.c tests/ctl/stage_policy.c
 test_modules_SOURCES = tests/unit/test_modules.c
 EXTRA_test_modules_DEPENDENCIES = $(EXAMPLES)
@@ -442,7 +445,6 @@ test_systemd_SOURCES = tests/unit/test_systemd.c
 test_talk_SOURCES = tests/unit/test_talk.c
 test_tcp_SOURCES = tests/unit/test_tcp.c
 test_text_SOURCES = tests/unit/test_text.c
-test_ticket_SOURCES = tests/unit/test_ticket.c
 test_timeline_SOURCES = tests/unit/test_timeline.c tests/ctl/stage_policy.c
 test_times_SOURCES = tests/unit/test_times.c orchestrator/ctl/times.c
 test_tls_link_SOURCES = tests/unit/test_tls_link.c tests/unit/tls_fixture.c

@@ -8,8 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define GATE_FILE "/etc/ephor-gate.conf"
-
 enum { READ_EVERY_MS = 1000, WORDS = 3 };
 
 static int by_text(const void *a, const void *b)
@@ -53,11 +51,11 @@ static const char *read_file(struct system *system)
     struct stat about;
     char *line = NULL;
     size_t size = 0;
-    FILE *file = fopen(GATE_FILE, "re");
+    FILE *file = fopen(system->gate.path, "re");
     if (file == NULL)
         return "is missing; 'ephorctl config gate NODE' prints one";
     bool is_safe = fstat(fileno(file), &about) == 0 && S_ISREG(about.st_mode) &&
-                   about.st_uid == 0 && (about.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+                   about.st_uid == system->gate.owner && (about.st_mode & (S_IWGRP | S_IWOTH)) == 0;
     while (is_safe && getline(&line, &size, file) >= 0)
         read_line(system, line);
     free(line);
@@ -71,7 +69,7 @@ static bool is_stale(struct system *system)
 {
     struct stat about = {.st_size = 0};
     const struct stat *known = &system->gate.about;
-    bool is_same = stat(GATE_FILE, &about) == 0 && about.st_ino == known->st_ino &&
+    bool is_same = stat(system->gate.path, &about) == 0 && about.st_ino == known->st_ino &&
                    about.st_size == known->st_size &&
                    about.st_ctim.tv_sec == known->st_ctim.tv_sec &&
                    about.st_ctim.tv_nsec == known->st_ctim.tv_nsec;
@@ -101,7 +99,7 @@ static bool allows(const struct system *system, const char *word)
 
 void gate_judge_leases(struct system *system)
 {
-    if (!system->gate.is_used)
+    if (system->gate.path == NULL)
         return;
     refresh(system);
     FOR_EACH_LEASE (&system->holder, lease)
@@ -118,7 +116,7 @@ static void judge_port(const struct system *system, struct port_group *group, ui
 
 void gate_judge_ports(struct system *system)
 {
-    if (!system->gate.is_used)
+    if (system->gate.path == NULL)
         return;
     refresh(system);
     FOR_EACH_PORT_GROUP (system->holder.ports, group) {

@@ -311,7 +311,7 @@ static int run(int (*work)(struct program *program), bool uses_gate)
     if (getrandom(&bits, sizeof(bits), GRND_NONBLOCK) > 0)
         bits >>= 1;
     holder->promises.run = (int64_t)bits;
-    program.system.gate.is_used = uses_gate;
+    program.system.gate.path = uses_gate ? "/etc/ephor-gate.conf" : NULL;
     buf_init(&program.system.gate.words, CHANNEL_MAX);
     buf_init(&program.input, CHANNEL_MAX);
     buf_init(&program.output, CHANNEL_MAX);

@@ -52,7 +52,8 @@ struct system {
         unsigned index;
     } device; /* the one that was looked up last, during one need */
     struct {
-        bool is_used;
+        const char *path; /* NULL: there is no gate */
+        uid_t owner;      /* The file has to belong to this user, which is root outside tests. */
         int64_t read_ms;
         struct buf words;  /* sorted, each of HOLDER_WORD_SIZE bytes */
         struct stat about; /* of the file when it was last looked at */

@@ -101,16 +101,14 @@ TEST(a_connection_proves_who_asks)
     int ours = listen_at(path), theirs = listen_at(other);
     int client = connect_to(path), stranger = connect_to(other);
     int served = accept(ours, NULL, NULL), elsewhere = accept(theirs, NULL, NULL);
-    bool is_root = getuid() == 0;
-    ck_assert_int_eq(callers_judge(&callers, NULL, served, TOKEN_ADMIN, true, &e),
-                     is_root ? ERR_OK : ERR_DENIED);
+    callers.uids[0] = getuid();
+    ck_assert_int_eq(callers_judge(&callers, NULL, served, TOKEN_ADMIN, true, &e), ERR_OK);
     ck_assert_int_eq(callers_judge(&callers, NULL, elsewhere, TOKEN_READ, true, &e), ERR_DENIED);
     ck_assert_int_eq(callers_judge(&callers, NULL, client, TOKEN_READ, true, &e), ERR_DENIED);
     close(client);
     ck_assert_int_eq(callers_judge(&callers, NULL, served, TOKEN_READ, true, &e), ERR_DENIED);
     ck_assert_str_eq(e.text, "the client has disconnected");
-    ck_assert_int_eq(callers_judge(&callers, NULL, served, TOKEN_READ, false, &e),
-                     is_root ? ERR_OK : ERR_DENIED);
+    ck_assert_int_eq(callers_judge(&callers, NULL, served, TOKEN_READ, false, &e), ERR_OK);
     const int fds[] = {ours, theirs, stranger, served, elsewhere};
     for (size_t i = 0; i < sizeof(fds) / sizeof(fds[0]); i++)
         close(fds[i]);
