@@ -191,6 +191,20 @@ TEST(the_next_line_obeys_a_changed_foreign_or_missing_file, .rows = 3)
     ck_assert(!acquires());
 }
 
+/* The other owner shows whether the file was read again. Only the last row gives no reason to. */
+TEST(the_file_is_read_again_after_any_change_or_a_second, .rows = 6)
+{
+    write_gate(ALLOWED, 0644);
+    ck_assert(acquires());
+    node.gate.owner++;
+    node.gate.about.st_ino += _i == 0;
+    node.gate.about.st_size += _i == 1;
+    node.gate.about.st_ctim.tv_sec += _i == 2;
+    node.gate.about.st_ctim.tv_nsec += _i == 3;
+    node.gate.read_ms -= _i == 4 ? 1000 : 999;
+    ck_assert(acquires() == (_i == 5));
+}
+
 static const struct {
     const char *text;
     uint16_t probe, forbidden;
