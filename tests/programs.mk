@@ -3,18 +3,24 @@
 # make check-fast runs these. They need no root, no server and no real time. Such scripts are added to FAST_TESTS.
 FAST_UNITS = \
 	test_access \
+	test_actor \
 	test_announcements \
 	test_archive \
 	test_archive_file \
 	test_archive_keeper \
 	test_attention \
+	test_beat \
 	test_buf_json \
 	test_callers \
 	test_census \
+	test_certificate \
 	test_charset \
 	test_children \
+	test_clock \
 	test_clock_health \
 	test_cluster_files \
+	test_commands \
+	test_compare \
 	test_conf \
 	test_conf_corpus \
 	test_conf_files \
@@ -24,6 +30,8 @@ FAST_UNITS = \
 	test_config_texts \
 	test_confinement \
 	test_contacts \
+	test_contract_memory \
+	test_contract_raft \
 	test_core_adopt \
 	test_core_board \
 	test_core_busy \
@@ -50,7 +58,11 @@ FAST_UNITS = \
 	test_core_words \
 	test_discovery \
 	test_doubt \
+	test_drill \
+	test_engine_cluster \
+	test_engine_disks \
 	test_etcd_reply \
+	test_exec \
 	test_failure_outcome \
 	test_failure_search \
 	test_feed \
@@ -58,23 +70,32 @@ FAST_UNITS = \
 	test_forecast \
 	test_gateway_rule \
 	test_grid \
+	test_heartbeat \
 	test_history \
+	test_holds \
+	test_hours \
 	test_import_contacts \
 	test_import_nagios \
 	test_known_hosts \
 	test_lease \
 	test_lease_guards \
 	test_linearizable_reads \
+	test_link \
+	test_listeners \
 	test_locale \
 	test_login_change \
+	test_loop \
 	test_machine \
 	test_mail_domain \
+	test_many_holds \
 	test_map \
 	test_mask \
+	test_mesh \
 	test_message_permissions \
 	test_metrics \
 	test_named_files \
 	test_node_access \
+	test_node_login \
 	test_notifier \
 	test_notify_rules \
 	test_observer \
@@ -99,6 +120,8 @@ FAST_UNITS = \
 	test_presence \
 	test_privileges \
 	test_promise_rounds \
+	test_promises \
+	test_providers \
 	test_raft \
 	test_raft_dating \
 	test_raft_lost \
@@ -116,6 +139,7 @@ FAST_UNITS = \
 	test_series \
 	test_series_store \
 	test_shared_bytes \
+	test_short_leases \
 	test_simulation_size \
 	test_snapshot \
 	test_snmp \
@@ -129,6 +153,8 @@ FAST_UNITS = \
 	test_ticket \
 	test_timeline \
 	test_times \
+	test_tls_link \
+	test_tls_server \
 	test_token \
 	test_trend \
 	test_view \
@@ -137,54 +163,31 @@ FAST_UNITS = \
 	test_votes
 
 OTHER_UNITS = \
-	test_actor \
-	test_beat \
-	test_certificate \
 	test_checker \
 	test_client_cert \
-	test_commands \
-	test_compare \
-	test_contract_memory \
-	test_contract_raft \
 	test_daemons \
 	test_datagram \
-	test_drill \
 	test_engine \
-	test_engine_cluster \
-	test_engine_disks \
 	test_etcd \
-	test_exec \
 	test_freeze \
-	test_heartbeat \
 	test_holder \
-	test_holds \
 	test_host_certificate \
-	test_hours \
 	test_http \
 	test_http_server \
 	test_https \
 	test_ldap \
-	test_link \
-	test_listeners \
-	test_loop \
 	test_mail \
-	test_many_holds \
-	test_mesh \
 	test_modules \
 	test_neighbours \
-	test_node_login \
 	test_own_dir \
 	test_ping \
 	test_plugin \
 	test_prometheus \
-	test_promises \
-	test_providers \
 	test_redis \
 	test_remote_check \
 	test_resident \
 	test_results \
 	test_shipped \
-	test_short_leases \
 	test_ssh \
 	test_ssh_channels \
 	test_status \
@@ -193,8 +196,6 @@ OTHER_UNITS = \
 	test_strangers \
 	test_talk \
 	test_tcp \
-	test_tls_link \
-	test_tls_server \
 	test_zookeeper
 
 test_client_cert_CPPFLAGS = $(AM_CPPFLAGS)
@@ -227,7 +228,7 @@ test_announcements_SOURCES = tests/unit/test_announcements.c tests/ctl/stage_pol
 test_archive_SOURCES = tests/unit/test_archive.c tests/ctl/stage_policy.c
 test_archive_file_SOURCES = tests/unit/test_archive_file.c tests/ctl/stage_policy.c
 test_archive_keeper_SOURCES = tests/unit/test_archive_keeper.c
-test_archive_keeper_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_work -Wl,--wrap=now_mono_ms
+test_archive_keeper_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_work
 test_attention_SOURCES = tests/unit/test_attention.c tests/ctl/stage_policy.c
 test_beat_SOURCES = tests/unit/test_beat.c
 test_buf_json_SOURCES = tests/unit/test_buf_json.c
@@ -236,9 +237,9 @@ test_census_SOURCES = tests/unit/test_census.c
 test_certificate_SOURCES = tests/unit/test_certificate.c
 test_charset_SOURCES = tests/unit/test_charset.c
 test_checker_SOURCES = tests/unit/test_checker.c
-test_checker_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=now_wall_ms
 test_children_SOURCES = tests/unit/test_children.c
 test_client_cert_SOURCES = tests/unit/test_client_cert.c
+test_clock_SOURCES = tests/harness/test_clock.c
 test_clock_health_SOURCES = tests/unit/test_clock_health.c
 test_cluster_files_SOURCES = tests/unit/test_cluster_files.c
 test_commands_SOURCES = tests/unit/test_commands.c
@@ -338,6 +339,7 @@ test_loop_SOURCES = tests/unit/test_loop.c
 test_machine_SOURCES = tests/unit/test_machine.c
 test_machine_CFLAGS = $(WITH_LITERALS)
 test_machine_scale_SOURCES = tests/unit/test_machine_scale.c
+test_machine_scale_LDFLAGS = $(AM_LDFLAGS) $(COUNT_COMPARISONS)
 test_machine_scale_CFLAGS = $(WITH_LITERALS)
 test_mail_SOURCES = tests/unit/test_mail.c
 test_mail_domain_SOURCES = tests/unit/test_mail_domain.c
@@ -354,8 +356,7 @@ test_mysql_8_4_SOURCES = tests/unit/test_mysql_8_4.c
 test_named_files_SOURCES = tests/secrets/test_named_files.c
 test_neighbours_SOURCES = tests/unit/test_neighbours.c
 test_node_login_SOURCES = tests/unit/test_node_login.c
-test_node_login_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_start,--wrap=ssh_connect,--wrap=ssh_free \
-	-Wl,--wrap=now_mono_ms
+test_node_login_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_start,--wrap=ssh_connect,--wrap=ssh_free
 test_notifier_SOURCES = tests/unit/test_notifier.c tests/ctl/stage_policy.c tests/ctl/stage_shop.c
 test_notifier_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_new -Wl,--wrap=timer_start -Wl,--wrap=timer_free \
 	-Wl,--wrap=timer_set_slack
@@ -382,6 +383,7 @@ test_plugin_SOURCES = tests/unit/test_plugin.c
 test_plugin_output_SOURCES = tests/unit/test_plugin_output.c
 test_policy_changes_SOURCES = tests/unit/test_policy_changes.c
 test_policy_diff_SOURCES = tests/unit/test_policy_diff.c
+test_policy_diff_LDFLAGS = $(AM_LDFLAGS) $(COUNT_COMPARISONS)
 test_policy_forms_SOURCES = tests/releases/test_policy_forms.c
 test_policy_offers_SOURCES = tests/unit/test_policy_offers.c
 test_policy_offers_CFLAGS = $(WITH_LITERALS)
@@ -421,7 +423,7 @@ test_roll_replicated_CFLAGS = $(WITH_LITERALS)
 test_schedule_SOURCES = tests/unit/test_schedule.c
 test_series_SOURCES = tests/unit/test_series.c
 test_series_store_SOURCES = tests/unit/test_series_store.c tests/ctl/stage_policy.c
-test_series_store_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_work -Wl,--wrap=now_mono_ms -Wl,--wrap=now_wall_ms \
+test_series_store_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_work \
 	-Wl,--wrap=statvfs -Wl,--wrap=statvfs64
 test_shared_bytes_SOURCES = tests/unit/test_shared_bytes.c
 test_shipped_SOURCES = tests/unit/test_shipped.c

@@ -19,6 +19,7 @@ struct test_file {
 static struct test_file files[FILES_MAX];
 static int file_count;
 static bool has_skipped;
+static pid_t main_process;
 
 int need_that(bool is_met, const char *what)
 {
@@ -107,11 +108,19 @@ static bool is_chosen(const struct test_options *test, char **patterns)
     return patterns[0] == NULL && !test->on_request;
 }
 
+/* libcheck would next report the duration, and fails if that exceeds 35 minutes of virtual time. */
+static void end_test_process(void)
+{
+    if (getpid() != main_process)
+        exit(EXIT_SUCCESS);
+}
+
 static TCase *add_case(Suite *suite, const struct suite_options *file,
                        const struct test_options *test)
 {
     TCase *tcase = tcase_create(basename(file->file));
     tcase_add_unchecked_fixture(tcase, file->setup_once, file->teardown_once);
+    tcase_add_checked_fixture(tcase, NULL, end_test_process); /* The first teardown runs last. */
     tcase_add_checked_fixture(tcase, test->setup != NULL ? test->setup : file->setup,
                               test->teardown != NULL ? test->teardown : file->teardown);
     tcase_set_timeout(tcase, file->timeout_s > 0 ? file->timeout_s : TIMEOUT_S);
@@ -158,6 +167,7 @@ int main(int argc, char **argv)
 {
     bool is_listed = argc > 1 && strcmp(argv[1], "--list") == 0;
     Suite *suite = suite_create(program_invocation_short_name);
+    main_process = getpid();
     extend_path();
     for (int i = 0; i < file_count; i++)
         add_file(suite, &files[i], argv + 1 + is_listed, is_listed);

@@ -1,5 +1,6 @@
 check_LIBRARIES += libharness.a
-libharness_a_SOURCES = tests/harness/harness.c
+libharness_a_SOURCES = tests/harness/harness.c tests/harness/clock.c tests/harness/idle.c tests/harness/wait.c
+COUNT_COMPARISONS = -Wl,--wrap=strcmp
 
 # A program without an LDADD of its own is a test, and may use every library. The linker takes only the objects that
 # it needs, so a test replaces a file of the product by defining the functions that are called from it.

@@ -17,7 +17,7 @@
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/sys/now.h"
-#include "tests/unit/deadline.h"
+#include "tests/harness/wait.h"
 
 #include <check.h>
 #include <fcntl.h>
@@ -36,6 +36,7 @@ static struct pending_order pending;
 
 static inline void set_up(void)
 {
+    clock_use_virtual();
     int64_t now_ms = now_mono_ms();
     signal(SIGPIPE, SIG_IGN); /* as each process of ephord does */
     memset(&actor, 0, sizeof(actor));
@@ -113,7 +114,7 @@ static inline void on_echo(void *data, const char *line)
 static inline void on_late(void *data)
 {
     (void)data;
-    ck_abort_msg(MISSED_DEADLINE "only this was sent:\n%.2000s", sent);
+    ck_abort_msg("only this was sent:\n%.2000s", sent);
 }
 
 /* Wait until a line with these words was sent since the last one that was waited for. */
@@ -127,7 +128,7 @@ static inline void wait_sent(const char *words)
     sent[0] = '\0';
 }
 
-/* On a busy machine it is time for the next line before what is awaited. */
+/* The tests send each line themselves. */
 static inline void on_beat(void *data)
 {
     (void)data;

@@ -7,8 +7,8 @@
 #include "orchestrator/checker/reporter.h"
 #include "orchestrator/sys/link.h"
 #include "orchestrator/sys/results.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/checks_fixture.h"
-#include "tests/unit/deadline.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -176,7 +176,7 @@ static bool is_closed(void *data)
     return t.is_closed;
 }
 
-static void set_up(void)
+static void start_checker(void)
 {
     static const struct link_ops ops = {on_control_message, on_control_close};
     int pair[2];
@@ -200,6 +200,12 @@ static void set_up(void)
     send_table();
     ck_assert(wait_until(t.loop, is_ready, NULL, 5000));
     connect_quorum();
+}
+
+static void set_up(void)
+{
+    clock_use_virtual();
+    start_checker();
 }
 
 static void stop(void)
@@ -254,7 +260,7 @@ static void fill_check(Ephor__Check *check, char **argv, const struct made *made
     check->name = check->id;
     check->interval_ms = made->interval_ms;
     check->observers = made->interval_ms / 10000; /* which asks nothing else */
-    check->timeout_ms = 5000;
+    check->timeout_ms = 2 * HANG_MS;
     check->retry_ms = t.retry_ms == 0 ? 50 : t.retry_ms;
     check->confirm = true;
     check->fall = 3;
@@ -340,25 +346,12 @@ static bool is_seen(void *data)
         ck_assert(wait_until(t.loop, is_seen, &e_, 15000));          \
     } while (0)
 
-#define WAIT_OPINION(check_, state_)                                                   \
-    do {                                                                               \
-        struct expected e_ = {check_, EPHOR__STATE__STATE_##state_};                   \
-        ck_assert_msg(wait_until(t.loop, is_seen, &e_, 8000),                          \
-                      MISSED_DEADLINE "seen %d times, state %d", t.seen[check_].count, \
-                      t.seen[check_].state);                                           \
+#define WAIT_OPINION(check_, state_)                                                     \
+    do {                                                                                 \
+        struct expected e_ = {check_, EPHOR__STATE__STATE_##state_};                     \
+        ck_assert_msg(wait_until(t.loop, is_seen, &e_, 8000), "seen %d times, state %d", \
+                      t.seen[check_].count, t.seen[check_].state);                       \
     } while (0)
-
-static bool is_later(void *data)
-{
-    return now_mono_ms() >= *(int64_t *)data;
-}
-
-/* Let things go on, to see that something does not happen. */
-static void go_on(int64_t ms)
-{
-    int64_t until_ms = now_mono_ms() + ms;
-    ck_assert(wait_until(t.loop, is_later, &until_ms, ms + 1000));
-}
 
 static const struct made two[] = {{"a", 200, NULL}, {"b", 200, NULL}};
 

@@ -1,10 +1,10 @@
-/* For the tests of checks and programs: run the loop until something is true, count descriptors,
- * take a free port. */
+/* For the tests of checks and programs: count descriptors, take a free port. */
 #ifndef TESTS_CHECKS_FIXTURE_H
 #define TESTS_CHECKS_FIXTURE_H
 
 #include "orchestrator/sys/loop/loop.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/ports.h"
 
 #include <arpa/inet.h>
@@ -17,36 +17,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-typedef bool condition_fn(void *data);
-
-struct waiting {
-    struct loop *loop;
-    condition_fn *is_true;
-    void *data;
-    int64_t deadline_ms;
-    bool result;
-};
-
-static void on_look(void *data)
-{
-    struct waiting *w = data;
-    w->result = w->is_true(w->data);
-    if (w->result || now_mono_ms() >= w->deadline_ms)
-        loop_stop(w->loop);
-}
-
-/* Run the loop until the condition is true (looked at every 2 ms); false after limit_ms. */
-static inline bool wait_until(struct loop *loop, condition_fn *is_true, void *data,
-                              int64_t limit_ms)
-{
-    struct waiting w = {loop, is_true, data, now_mono_ms() + limit_ms, false};
-    struct timer *timer = timer_new(loop, on_look, &w);
-    timer_start(timer, 0, 2);
-    loop_run(loop);
-    timer_free(timer);
-    return w.result;
-}
 
 static inline int count_fds(void)
 {

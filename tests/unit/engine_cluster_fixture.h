@@ -7,8 +7,8 @@
 
 #include "orchestrator/proto/raft_message.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/wait.h"
 #include "tests/tools/engine_disk_faults.h"
-#include "tests/unit/deadline.h"
 
 #include <check.h>
 #include <ftw.h>
@@ -19,7 +19,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { SIZE = 5, DEADLINE_MS = 30000, TRAILING = 8, READ_MAX_MS = 400, READS_MAX = 256 };
+enum { SIZE = 5, TRAILING = 8, READ_MAX_MS = 400, READS_MAX = 256 };
 enum { STATE_NUMBERS = 64 }; /* mostly zero: snapshots are packed */
 
 struct letter {
@@ -45,12 +45,9 @@ struct node {
 
 struct world {
     struct loop *loop;
-    struct timer *post, *look;
+    struct timer *post;
     struct letter *head, **end;
     struct node nodes[SIZE + 1];
-    bool (*condition)(void);
-    int64_t until_ms;
-    bool is_late;
     uint64_t answered, failed;
     int last_err, last_failure, storage_err;
     uint64_t last_index;
@@ -145,22 +142,9 @@ static inline void on_storage(void *data, int err, const char *text)
 static const struct engine_callbacks callbacks = {on_snapshot, on_entry, on_leadership,
                                                   on_storage,  NULL,     on_send};
 
-static inline void on_look(void *data)
-{
-    (void)data;
-    world.is_late = now_mono_ms() > world.until_ms;
-    if (world.condition() || world.is_late)
-        loop_stop(world.loop);
-}
-
 static inline void run_until(bool (*condition)(void))
 {
-    world.condition = condition;
-    world.until_ms = now_mono_ms() + DEADLINE_MS;
-    timer_start(world.look, 0, 2);
-    loop_run(world.loop);
-    timer_stop(world.look);
-    ck_assert_msg(!world.is_late, MISSED_DEADLINE "it did not come to that");
+    ASSERT_EVENTUALLY(world.loop, condition());
 }
 
 static inline void start(uint32_t id)
@@ -208,12 +192,9 @@ static inline bool somebody_leads(void)
     return leader() != NULL;
 }
 
-/* On a busy machine it may lead no more when the loop has ended its turn. */
 static inline struct node *await_leader(void)
 {
-    do {
-        run_until(somebody_leads);
-    } while (leader() == NULL);
+    run_until(somebody_leads);
     return leader();
 }
 
@@ -302,7 +283,7 @@ static inline void grow_to(uint32_t count)
     }
 }
 
-/* The founder leads as long as the test goes on, however slow the machine is. */
+/* The founder leads as long as the test goes on. */
 static inline void without_elections(void)
 {
     for (uint32_t id = 1; id <= SIZE; id++)
@@ -311,13 +292,13 @@ static inline void without_elections(void)
 
 static inline void set_up(void)
 {
+    clock_use_virtual();
     memset(&world, 0, sizeof(world));
     snprintf(world.base, sizeof(world.base), P_tmpdir "/ephor-cluster-XXXXXX");
     ck_assert_ptr_nonnull(mkdtemp(world.base));
     world.end = &world.head;
     world.loop = loop_new();
     world.post = timer_new(world.loop, on_post, NULL);
-    world.look = timer_new(world.loop, on_look, NULL);
     for (uint32_t id = 1; id <= SIZE; id++)
         snprintf(world.nodes[id].dir, sizeof(world.nodes[id].dir), "%s/%u", world.base, id);
 }
@@ -338,7 +319,6 @@ static inline void tear_down(void)
         world.head = next;
     }
     timer_free(world.post);
-    timer_free(world.look);
     loop_free(world.loop);
     nftw(world.base, remove_one, 8, FTW_DEPTH | FTW_PHYS);
 }

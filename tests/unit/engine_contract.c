@@ -1,4 +1,4 @@
-#include "tests/unit/deadline.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/engine_world.h"
 
 #include "orchestrator/base/text.h"

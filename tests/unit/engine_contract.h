@@ -29,6 +29,7 @@ struct engine_kind {
     uint64_t (*count_records)(void);
 
     bool has_prefixes; /* another prefix is another, empty place */
+    bool has_servers;  /* They keep real time, so the tests do, too. */
 };
 
 extern const struct engine_kind engine_kind;

@@ -1,7 +1,7 @@
 #include "tests/unit/engine_world.h"
 
 #include "orchestrator/base/text.h"
-#include "tests/unit/deadline.h"
+#include "tests/harness/wait.h"
 
 #include <ftw.h>
 #include <stdio.h>
@@ -20,7 +20,7 @@ struct letter {
 };
 
 struct world world;
-static struct timer *post, *pause_timer;
+static struct timer *post;
 static struct letter *letters, **letters_end;
 static uint64_t hashes[ENTRIES_MAX]; /* of the log up to each index; 0: nobody has it */
 static const struct answer *authors[ENTRIES_MAX];
@@ -345,19 +345,11 @@ void world_stop(uint32_t id)
     c->is_leading = false;
 }
 
-static void on_pause_over(void *data)
-{
-    (void)data;
-    loop_stop(world.loop);
-}
-
 void world_turn(int64_t deadline_ms, const char *awaited)
 {
-    if (now_mono_ms() > deadline_ms)
-        ck_abort_msg(MISSED_DEADLINE "it did not come to %s (%s)", awaited,
-                     world.controllers[1].storage_text);
-    timer_start(pause_timer, 1, 0);
-    loop_run(world.loop);
+    char text[2 * ERR_TEXT_SIZE];
+    text_format(text, sizeof(text), "%s (%s)", awaited, world.controllers[1].storage_text);
+    run_step(world.loop, deadline_ms, text);
     check_freshness();
 }
 
@@ -496,9 +488,10 @@ void world_set_up(void)
     world.election_ms = world_is_measured() ? 0 : ELECTION_MS;
     text_copy(world.dir, sizeof(world.dir), P_tmpdir "/ephor-contract-XXXXXX");
     ck_assert_ptr_nonnull(mkdtemp(world.dir));
+    if (!kind->has_servers && !world_is_measured())
+        clock_use_virtual();
     world.loop = loop_new();
     post = timer_new(world.loop, on_post, NULL);
-    pause_timer = timer_new(world.loop, on_pause_over, NULL);
     letters_end = &letters;
     for (uint32_t id = 1; id <= WORLD_SIZE; id++) {
         struct controller *c = &world.controllers[id];
@@ -528,7 +521,6 @@ void world_tear_down(void)
     if (world.kind->clean_up != NULL)
         world.kind->clean_up();
     timer_free(post);
-    timer_free(pause_timer);
     loop_free(world.loop);
     nftw(world.dir, remove_one, 8, FTW_DEPTH | FTW_PHYS);
 }

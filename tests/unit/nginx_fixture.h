@@ -4,7 +4,7 @@
 
 #include "checks/perfdata.h"
 #include "tests/harness/harness.h"
-#include "tests/unit/deadline.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/server_fixture.h"
 
 #include <stdio.h>
@@ -48,7 +48,7 @@ static inline void write_config(void)
         f,
         "daemon off; master_process off; pid %s/pid; error_log %s/error.log;\n"
         "events { worker_connections 64; }\n"
-        "http { access_log off; keepalive_requests 100000000; client_body_temp_path %s/b; "
+        "http { access_log off; client_body_temp_path %s/b; "
         "proxy_temp_path %s/p;\n"
         "fastcgi_temp_path %s/f; uwsgi_temp_path %s/u; scgi_temp_path %s/s;\n"
         "server { listen 127.0.0.1:%u; server_name _;\n"
@@ -70,7 +70,6 @@ static inline void write_config(void)
         "  location = /secure { return 302 https://127.0.0.1:%u/; }\n"
         "  location = /packed { root %s; add_header Content-Encoding gzip; }\n"
         "  location = /close { return 444; }\n"
-        "  location = /slow { root %s; limit_rate 100; }\n"
         "  location = /big { root %s; }\n"
         "}\n"
         "server { listen 127.0.0.2:%u; location / { return 200 'elsewhere'; } }\n"
@@ -81,7 +80,7 @@ static inline void write_config(void)
         "server { listen 127.0.0.1:%u ssl; ssl_certificate %s/b.pem;\n"
         "  ssl_certificate_key %s/b.key; location / { return 200 'b'; } }\n"
         "}\n",
-        dir, dir, dir, dir, dir, dir, dir, (unsigned)port, (unsigned)tls_port, dir, dir, dir,
+        dir, dir, dir, dir, dir, dir, dir, (unsigned)port, (unsigned)tls_port, dir, dir,
         (unsigned)port, (unsigned)tls_port, dir, dir, (unsigned)strange_tls_port, dir, dir);
     fclose(f);
 }
@@ -115,8 +114,6 @@ static inline void start_nginx(void)
     run_shell(command);
     snprintf(command, sizeof(command), "echo Imprint >>%s/big", dir);
     run_shell(command);
-    snprintf(command, sizeof(command), "head -c 150 /dev/zero | tr '\\0' z > %s/slow", dir);
-    run_shell(command);
     write_config();
     nginx = fork();
     if (nginx == 0) {
@@ -125,7 +122,7 @@ static inline void start_nginx(void)
         _exit(127);
     }
     struct loop *loop = loop_new();
-    ck_assert_msg(wait_until(loop, is_listening, NULL, 10000),
+    ck_assert_msg(wait_until(loop, is_listening, NULL, HANG_MS),
                   MISSED_DEADLINE "nginx did not start");
     loop_free(loop);
 }

@@ -5,14 +5,15 @@
 #include "checks/check_ops.h"
 #include "orchestrator/sys/http/http_client.h"
 #include "orchestrator/sys/tls/tls_trust.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/checks_fixture.h"
-#include "tests/unit/deadline.h"
 
 #include <sys/wait.h>
 
 struct observed {
     int calls;
     struct observation o;
+    struct loop *loop; /* The observation stops it, unless it is NULL. */
 };
 
 struct observe {
@@ -23,6 +24,8 @@ struct observe {
 
 static inline void observe_init(struct observe *t)
 {
+    if (clock_kind() == TIME_REAL)
+        clock_use_idle();
     signal(SIGPIPE, SIG_IGN);
     loop_free(loop_new()); /* what libuv and libcurl keep for the process from first use on */
     struct loop *loop = loop_new();
@@ -48,6 +51,8 @@ static inline void on_observed(void *data, const struct observation *o)
     struct observed *seen = data;
     seen->calls++;
     seen->o = *o;
+    if (seen->loop != NULL)
+        loop_stop(seen->loop);
 }
 
 static inline bool is_observed(void *data)
@@ -57,7 +62,7 @@ static inline bool is_observed(void *data)
 
 static inline struct check_run *observe_start(struct observe *t, const Ephor__Check *check)
 {
-    memset(&t->seen, 0, sizeof(t->seen));
+    t->seen = (struct observed){.loop = t->context.loop};
     struct check_run *run = check_start(&t->context, check, on_observed, &t->seen);
     ck_assert_ptr_nonnull(run);
     ck_assert_int_eq(t->seen.calls, 0); /* never from inside start */
@@ -66,9 +71,16 @@ static inline struct check_run *observe_start(struct observe *t, const Ephor__Ch
 
 static inline const struct observation *observe_end(struct observe *t)
 {
-    ck_assert(wait_until(t->context.loop, is_observed, &t->seen, 15000));
+    ck_assert(wait_until(t->context.loop, is_observed, &t->seen, 2 * HANG_MS));
     ck_assert_int_eq(t->seen.calls, 1);
     return &t->seen.o;
+}
+
+/* Lets the server answer, and the run take one step. */
+static inline void observe_step(struct observe *t)
+{
+    clock_await_idle();
+    run_for(t->context.loop, 0);
 }
 
 static inline const struct observation *observe(struct observe *t, const Ephor__Check *check)
@@ -80,7 +92,7 @@ static inline const struct observation *observe(struct observe *t, const Ephor__
 static inline void assert_observed(const struct observation *o, Ephor__State state,
                                    const char *reason, const char *text, int line)
 {
-    /* A server on a busy machine may miss the timeout of the check. */
+    /* The clock does not wait for a server that has detached itself from the test. */
     bool is_late = strcmp(o->reason, "hung") == 0 && strcmp(reason, "hung") != 0;
     ck_assert_msg(o->state == state && strcmp(o->reason, reason) == 0 &&
                       strstr(o->output, text) != NULL,

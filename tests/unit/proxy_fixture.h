@@ -8,7 +8,7 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 
-enum { PROXY_LATE_US = 1200000, PROXY_BYTE_US = 20 };
+enum { PROXY_LATE_MS = 1200, PROXY_BYTE_US = 20 };
 
 enum pace {
     PACE_LATE,
@@ -23,7 +23,7 @@ static inline bool proxy_bring(int fd, enum pace pace, const char *bytes, size_t
     size_t half = (size + 1) / 2;
     switch (pace) {
     case PACE_LATE:
-        usleep(PROXY_LATE_US);
+        run_for(NULL, PROXY_LATE_MS);
         return send(fd, bytes, size, MSG_NOSIGNAL) == (ssize_t)size;
     case PACE_BYTES:
         for (size_t i = 0; i < size; i++) {

@@ -14,7 +14,12 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
-enum { SERVER_START_MS = 60000 };
+/* The pauses between tries are real, because a server that is starting stops the clock. */
+enum {
+    SERVER_START_MS = 60000,
+    SERVER_PAUSE_MS = 20,
+    SERVER_TRIES = SERVER_START_MS / SERVER_PAUSE_MS
+};
 
 /* Debian keeps PostgreSQL's programs apart, by version; a client's folder has no initdb. */
 static inline int server_need_postgres(void)
@@ -80,10 +85,9 @@ static inline void server_remove(const char *folder)
 static inline const struct observation *observe_until_ok(struct observe *t,
                                                          const Ephor__Check *check)
 {
-    int64_t end_ms = now_mono_ms() + SERVER_START_MS;
     const struct observation *o = observe(t, check);
-    while (o->state != EPHOR__STATE__STATE_OK && now_mono_ms() < end_ms) {
-        usleep(20000);
+    for (int i = 0; i < SERVER_TRIES && o->state != EPHOR__STATE__STATE_OK; i++) {
+        usleep(SERVER_PAUSE_MS * 1000);
         o = observe(t, check);
     }
     return o;
@@ -93,10 +97,9 @@ static inline const struct observation *observe_until_ok(struct observe *t,
 static inline const struct observation *observe_until(struct observe *t, const Ephor__Check *check,
                                                       const char *text)
 {
-    int64_t end_ms = now_mono_ms() + SERVER_START_MS;
     const struct observation *o = observe(t, check);
-    while (strstr(o->output, text) == NULL && now_mono_ms() < end_ms) {
-        usleep(20000);
+    for (int i = 0; i < SERVER_TRIES && strstr(o->output, text) == NULL; i++) {
+        usleep(SERVER_PAUSE_MS * 1000);
         o = observe(t, check);
     }
     return o;

@@ -94,20 +94,9 @@ TEST(test_a_program_here_outlives_its_channel)
     rmdir(dir);
 }
 
-static void on_tick(void *data)
-{
-    (void)data;
-    loop_stop(actor.loop);
-}
-
 static void run_until_it_ends(void)
 {
-    struct timer *tick = timer_new(actor.loop, on_tick, NULL);
-    timer_start(tick, 1, 1);
-    for (int64_t end_ms = now_mono_ms() + PATIENCE_MS;
-         actor.pending != NULL && actor.pending->program != NULL && now_mono_ms() < end_ms;)
-        loop_run(actor.loop);
-    timer_free(tick);
+    ASSERT_EVENTUALLY(actor.loop, actor.pending == NULL || actor.pending->program == NULL);
 }
 
 /* What it tells others must not stay half said because the next move begins. */
@@ -248,25 +237,18 @@ static void adopt_program(char *program)
     free(bytes.data);
 }
 
-static void on_readiness_beat(void *data)
+static bool has_reported(void *data)
 {
     (void)data;
     readiness_run(&actor);
-    if (actor.reports != NULL)
-        loop_stop(actor.loop);
+    return actor.reports != NULL;
 }
 
 /* What is told next about web on n1. */
 static const char *next_ready(void)
 {
     static char text[TEXT_SIZE];
-    struct timer *beat = timer_new(actor.loop, on_readiness_beat, NULL);
-    struct timer *late = timer_new(actor.loop, on_late, NULL);
-    timer_start(beat, 1, 1);
-    timer_start(late, PATIENCE_MS, 0);
-    loop_run(actor.loop);
-    timer_free(beat);
-    timer_free(late);
+    ck_assert(wait_until(actor.loop, has_reported, NULL, PATIENCE_MS));
     const Ephor__Fact *fact = actor.reports->fact;
     ck_assert_int_eq(fact->body_case, EPHOR__FACT__BODY_READY);
     ck_assert_str_eq(fact->ready->node, "n1");

@@ -5,6 +5,7 @@
 #include "orchestrator/status/archive/archive_memory.h"
 #include "orchestrator/sys/loop/loop.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/clock.h"
 #include "tests/harness/harness.h"
 
 #include <ftw.h>
@@ -22,17 +23,10 @@ static char dir[64];
 static struct archive *archive;
 static struct lines *lines;
 static uint64_t line_index;
-static int64_t mono_ms;
 static work_fn *work, *done;
 static void *work_data;
 
-int64_t __wrap_now_mono_ms(void);
 int __wrap_loop_work(struct loop *loop, work_fn *work_, work_fn *done_, void *data);
-
-int64_t __wrap_now_mono_ms(void)
-{
-    return mono_ms;
-}
 
 int __wrap_loop_work(struct loop *loop, work_fn *work_, work_fn *done_, void *data)
 {
@@ -57,7 +51,7 @@ static void let_work(void)
 /* So much later somebody looks, and what is due is done. */
 static void pass(int64_t ms)
 {
-    mono_ms += ms;
+    clock_advance(ms);
     archive_look(archive, NULL, NULL, now_wall_ms());
     let_work();
 }
@@ -113,7 +107,7 @@ static void set_up(void)
     ck_assert_ptr_nonnull(mkdtemp(dir));
     archive = archive_new();
     lines = lines_new(LINES_MAX);
-    mono_ms = 1000000;
+    clock_use_virtual();
 }
 
 static int remove_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
@@ -218,11 +212,11 @@ TEST(nothing_expires_until_the_clock_is_steady)
     ck_assert_int_eq(archive_file_open(&file, dir, &large, told, &e), ERR_OK);
     ck_assert_int_eq(archive_file_run(&file, sql, "test", &e), ERR_OK);
     archive_file_close(&file);
-    mono_ms = DAY;
+    clock_advance(DAY);
     begin(&large);
     for (int minute = 0; minute <= 25; minute++) {
         ck_assert_int_eq(count_lines(), 1);
-        mono_ms += 60000;
+        clock_advance(60000);
         wall_ms += minute == 10 ? DAY : 60000;
         archive_look(archive, NULL, NULL, wall_ms);
         let_work();

@@ -6,6 +6,7 @@
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/pki.h"
 #include "orchestrator/sys/tls/tls_identity.h"
+#include "tests/harness/clock.h"
 #include "tests/harness/harness.h"
 
 #include <stdio.h>
@@ -27,6 +28,7 @@ static int log_fd;
 
 static void set_up(void)
 {
+    clock_use_virtual();
     snprintf(path, sizeof(path), P_tmpdir "/ephor-certificate-XXXXXX");
     log_fd = mkstemp(path);
     ck_assert_int_ge(log_fd, 0);
@@ -120,11 +122,6 @@ TEST(an_expired_one_is_told_and_mended)
     ck_assert_int_eq(said("it can be used now"), 1);
 }
 
-static bool may_be_valid(int64_t from_wall_s)
-{
-    return now_wall_ms() >= from_wall_s * 1000;
-}
-
 /* A clock that was wrong after a boot: nobody has to do anything. */
 TEST(one_of_the_future_is_used_when_its_time_comes)
 {
@@ -132,14 +129,10 @@ TEST(one_of_the_future_is_used_when_its_time_comes)
     issue(from_s, 0);
     ck_assert(!certificate_take(&certificate, &setup));
     ck_assert_ptr_nonnull(strstr(feed().trouble, "is a clock wrong?"));
-    int64_t at_ms = 0;
-    bool was_early = false;
-    while (!certificate_watch(&certificate, at_ms += 5000, now_wall_ms() / 1000)) {
-        was_early |= !may_be_valid(from_s);
-        ck_assert_int_lt(now_wall_ms(), (from_s + 30) * 1000);
-        usleep(10000);
-    }
-    ck_assert(was_early && may_be_valid(from_s));
+    clock_set_wall((from_s - 1) * 1000);
+    ck_assert(!certificate_watch(&certificate, 5000, from_s - 1));
+    clock_set_wall(from_s * 1000);
+    ck_assert(certificate_watch(&certificate, 10000, from_s));
     ck_assert_str_eq(feed().trouble, "");
     ck_assert_int_eq(said("is a clock wrong?"), 1);
     ck_assert_int_eq(said("it can be used now"), 1);

@@ -1,32 +1,20 @@
 /* The checker process as a whole: opinions, acknowledgements, reloads, misbehaving plugins. */
 #include "orchestrator/checker/urgency.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/checker_fixture.h"
-#include "tests/unit/deadline.h"
 
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <xxhash.h>
 
-static volatile int64_t *ahead_ms; /* of the wall clock; shared with the checker */
-
-int64_t __real_now_wall_ms(void);
-int64_t __wrap_now_wall_ms(void);
-
-int64_t __wrap_now_wall_ms(void)
+/* In virtual time, all durations of runs would be 0. */
+static void set_up_idle(void)
 {
-    return __real_now_wall_ms() + *ahead_ms;
+    clock_use_idle();
+    start_checker();
 }
 
-static void set_up_clock(void)
-{
-    ahead_ms =
-        mmap(NULL, sizeof(*ahead_ms), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    ck_assert(ahead_ms != MAP_FAILED);
-    set_up();
-}
-
-TEST(opinions_follow_the_target)
+TEST(opinions_follow_the_target, .setup = set_up_idle)
 {
     struct result result;
     touch("a");
@@ -139,9 +127,9 @@ TEST(refused_proposals_are_sent_again)
     t.answer_err = ERR_OK;
     t.seen[0].count = 0;
     WAIT_OPINION(0, OK); /* the one that is taken */
-    go_on(REPORT_RETRY_MS + 100);
+    run_for(t.loop, REPORT_RETRY_MS + 100);
     t.seen[0].count = 0;
-    go_on(2 * REPORT_RETRY_MS);
+    run_for(t.loop, 2 * REPORT_RETRY_MS);
     ck_assert_int_eq(t.seen[0].count, 0);
 }
 
@@ -153,7 +141,7 @@ TEST(change_while_under_way_is_sent_after_the_answer)
     WAIT_OPINION(0, OK);
     uint64_t first = 1;
     take_away("a");
-    go_on(1000);
+    run_for(t.loop, 1000);
     ck_assert_int_eq(t.seen[0].state, EPHOR__STATE__STATE_OK); /* held back until the answer */
     t.answers = true;
     answer(first);
@@ -167,7 +155,7 @@ TEST(new_link_gets_every_known_opinion)
     adopt(POLICY_A, two, 2);
     WAIT_OPINION(0, OK);
     WAIT_OPINION(1, OK);
-    go_on(100);
+    run_for(t.loop, 100);
     memset(t.seen, 0, sizeof(t.seen));
     connect_quorum(); /* as after a crash of the quorum process */
     WAIT_OPINION(0, OK);
@@ -178,9 +166,7 @@ TEST(new_link_gets_every_known_opinion)
 static struct result result_of(uint32_t slot)
 {
     struct result result;
-    int64_t end_ms = now_mono_ms() + 8000;
-    while (!results_read(t.results, slot, &result)) /* whoever writes it may be out of turn */
-        ASSERT_IN_TIME(now_mono_ms() < end_ms);
+    ASSERT_EVENTUALLY(NULL, results_read(t.results, slot, &result));
     return result;
 }
 
@@ -284,7 +270,7 @@ TEST(new_policy_hears_only_what_was_not_acknowledged)
     adopt(POLICY_A, two, 2);
     WAIT_OPINION(0, OK);
     WAIT_OPINION(1, CRITICAL);
-    go_on(100);
+    run_for(t.loop, 100);
     t.answers = false; /* from now on nothing is acknowledged */
     touch("b");
     WAIT_OPINION(1, OK);
@@ -292,7 +278,7 @@ TEST(new_policy_hears_only_what_was_not_acknowledged)
     adopt(POLICY_B, other, 2);
     WAIT_OPINION(0, OK);
     WAIT_MOVED(1);
-    go_on(3 * REPORT_DELAY_MS);
+    run_for(t.loop, 3 * REPORT_DELAY_MS);
     ck_assert_int_eq(t.seen[1].count, 0);
     adopt(POLICY_B, other, 2); /* once more: somebody wants to hear all */
     WAIT_OPINION(0, OK);
@@ -360,7 +346,7 @@ TEST(misbehaving_plugins_do_not_disturb_the_others)
 {
     struct made checks[] = {{"a", 200, NULL},
                             {"x1", 200, TEST_PLUGINS "/hang.sh"},
-                            {"x2", 200, TEST_PLUGINS "/flood_forever.sh"},
+                            {"x2", 200, TEST_PLUGINS "/hang.sh"},
                             {"x3", 200, TEST_PLUGINS "/missing"},
                             {"x4", 200, TEST_PLUGINS "/binary.sh"},
                             {"x5", 200, TEST_PLUGINS "/ignore_term.sh"}};
@@ -375,9 +361,23 @@ TEST(misbehaving_plugins_do_not_disturb_the_others)
     take_away("a");
     WAIT_OPINION(0, CRITICAL);
     int alive = t.alive;
-    go_on(2500);
+    run_for(t.loop, 2500);
     ck_assert_int_ge(t.alive, alive + 2); /* the loop is never held up */
 } /* and tear_down stops it while three plugins hang: one of them must be killed */
+
+/* This runs in real time, because the plugin never sleeps. */
+TEST(endless_output_does_not_disturb_the_others, .setup = start_checker)
+{
+    struct made checks[] = {{"a", 200, NULL}, {"x", 100, TEST_PLUGINS "/flood_forever.sh"}};
+    touch("a");
+    adopt(POLICY_A, checks, 2);
+    WAIT_OPINION(0, OK);
+    take_away("a");
+    WAIT_OPINION(0, CRITICAL);
+    int alive = t.alive;
+    ASSERT_EVENTUALLY(t.loop, t.alive > alive);
+    ck_assert_uint_eq(result_of(1).runs, 0);
+}
 
 static int count_fds_of_checker(void)
 {
@@ -437,7 +437,7 @@ TEST(runs_leave_no_descriptors)
     adopt(POLICY_A, checks, 1);
     WAIT_OPINION(0, CRITICAL); /* by now it has the link to the quorum and all that it needs */
     adopt(POLICY_A, checks, 0);
-    go_on(300);
+    run_for(t.loop, 300);
     int fds = count_fds_of_checker();
     adopt(POLICY_A, checks, 3);
     ck_assert(wait_until(t.loop, has_run_often, &slot, 15000));
@@ -545,10 +545,11 @@ TEST(passive_results_count_after_a_clock_that_was_ahead)
 {
     t.fresh_ms = HOUR_MS;
     adopt(POLICY_A, two, 1);
-    *ahead_ms = 365LL * 24 * HOUR_MS;
+    int64_t today_ms = now_wall_ms();
+    clock_set_wall(today_ms + 365LL * 24 * HOUR_MS);
     send_passive(two[0].id, EPHOR__STATE__STATE_OK, now_wall_ms() / 1000, "next year");
     WAIT_OPINION(0, OK);
-    *ahead_ms = 0;
+    clock_set_wall(today_ms);
     send_passive(two[0].id, EPHOR__STATE__STATE_CRITICAL, now_wall_ms() / 1000, "today");
     WAIT_OPINION(0, CRITICAL);
 }
@@ -762,4 +763,4 @@ TEST(what_others_look_at_does_not_run_here)
     ck_assert(wait_until(t.loop, has_told_state, NULL, 5000));
 }
 
-SUITE(.setup = set_up_clock, .teardown = tear_down);
+SUITE(.setup = set_up, .teardown = tear_down);

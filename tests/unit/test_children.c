@@ -5,6 +5,7 @@
 #include "orchestrator/sys/link.h"
 #include "orchestrator/sys/now.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/conf_fixture.h"
 
 #include <fcntl.h>
@@ -106,18 +107,6 @@ static void ignore_close(void *data, const char *reason)
     (void)data, (void)reason;
 }
 
-struct wait {
-    const struct child *child;
-    uint64_t errors;
-};
-
-static void stop_when_read(void *data)
-{
-    const struct wait *wait = data;
-    if (wait->child->errors == wait->errors)
-        loop_stop(s.loop);
-}
-
 /* A process sends a request to apply the file, with a token or a connection as proof, and a reply
  * of the quorum process, which marks the end of what it sent. */
 static void send_as(Ephor__Role role, const char *token, int proof)
@@ -145,11 +134,7 @@ static void send_as(Ephor__Role role, const char *token, int proof)
     m.body_case = EPHOR__MESSAGE__BODY_ALIVE;
     m.alive = &alive;
     link_send(link, &m, -1);
-    struct wait wait = {child, alive.errors};
-    struct timer *timer = timer_new(s.loop, stop_when_read, &wait);
-    timer_start(timer, 0, 1);
-    loop_run(s.loop);
-    timer_free(timer);
+    ASSERT_EVENTUALLY(s.loop, child->errors == alive.errors);
     link_free(link);
 }
 
@@ -216,3 +201,5 @@ TEST(only_the_status_process_with_an_administrator_applies_the_file)
     loop_free(s.loop);
     conf_test_close(&t);
 }
+
+SUITE(.setup = clock_use_virtual);

@@ -11,7 +11,7 @@
 #include "orchestrator/core/core.h"
 #include "orchestrator/sys/now.h"
 #include "tests/harness/harness.h"
-#include "tests/unit/deadline.h"
+#include "tests/harness/wait.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -28,12 +28,6 @@ const char channel_order_program[] =
     "[ \"$HOME\" != /silent ] || read -r line; "
     "echo ready 100 b1 1; read -r numbers; read -r program; read -r status; echo exit $status";
 
-static void on_late(void *data)
-{
-    (void)data;
-    ck_abort_msg(MISSED_DEADLINE "it does not end");
-}
-
 /* A command that has answered is left to its end, and the loop with it. */
 static bool has_child(void)
 {
@@ -41,7 +35,7 @@ static bool has_child(void)
     return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
 }
 
-static void on_tick(void *data)
+static bool has_ended(void *data)
 {
     struct actor *actor = data;
     commands_run(actor);
@@ -50,8 +44,7 @@ static void on_tick(void *data)
         ck_assert_int_eq(actor->pending->again_ms, 0); /* another answer may be doubted, too */
         actor->confirmed_ms = now_mono_ms() + FRESH_MS;
     }
-    if (actor->reports != NULL && !has_child())
-        loop_stop(actor->loop);
+    return actor->reports != NULL && !has_child();
 }
 
 static Ephor__Result result_within(int64_t limit_ms, Ephor__OrderKind kind, const char *program,
@@ -75,14 +68,8 @@ static Ephor__Result result_within(int64_t limit_ms, Ephor__OrderKind kind, cons
     actor.pending = &pending;
     actor.loop = loop_new();
     ck_assert_ptr_nonnull(actor.loop);
-    struct timer *tick = timer_new(actor.loop, on_tick, &actor);
-    struct timer *late = timer_new(actor.loop, on_late, NULL);
-    timer_start(tick, 1, 1);
-    timer_start(late, PATIENCE_MS, 0);
-    loop_run(actor.loop);
+    ck_assert(wait_until(actor.loop, has_ended, &actor, PATIENCE_MS));
     Ephor__Result result = actor.reports->fact->outcome->result;
-    timer_free(tick);
-    timer_free(late);
     outbox_close(&actor);
     loop_free(actor.loop);
     return result;
@@ -130,4 +117,4 @@ static bool prepare_suite(void)
     return true;
 }
 
-SUITE(.prepare = prepare_suite);
+SUITE(.prepare = prepare_suite, .setup = clock_use_virtual);

@@ -56,6 +56,7 @@ static void make_policy(void)
 
 static void set_up(void)
 {
+    clock_use_virtual();
     observe_init(&t);
     int fd = results_create();
     results = results_open(fd, true);

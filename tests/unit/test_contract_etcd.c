@@ -402,7 +402,7 @@ TEST(a_leader_that_ends_or_starts_again_is_not_waited_for)
 
 const struct engine_kind engine_kind = {"etcd",    &etcd_backend, 1000,     prepare,
                                         clean_up,  end_hold,      set_down, set_full,
-                                        lose_data, count_records, true};
+                                        lose_data, count_records, true,     true};
 
 bool engine_kind_prepare(void)
 {

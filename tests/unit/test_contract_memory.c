@@ -264,9 +264,16 @@ static const struct backend_ops memory_backend = {
     "memory",       RECORD_MAX,     memory_open,   memory_close, memory_read,
     memory_acquire, memory_confirm, memory_append, memory_trim,  memory_release};
 
-const struct engine_kind engine_kind = {"memory",  &memory_backend, SESSION_MS, prepare,
-                                        clean_up,  end_hold,        set_down,   set_full,
-                                        lose_data, count_records,   false};
+const struct engine_kind engine_kind = {.name = "memory",
+                                        .backend = &memory_backend,
+                                        .session_ms = SESSION_MS,
+                                        .prepare = prepare,
+                                        .clean_up = clean_up,
+                                        .end_hold = end_hold,
+                                        .set_down = set_down,
+                                        .set_full = set_full,
+                                        .lose_data = lose_data,
+                                        .count_records = count_records};
 
 bool engine_kind_prepare(void)
 {

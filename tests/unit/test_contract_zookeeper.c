@@ -294,7 +294,8 @@ const struct engine_kind engine_kind = {.name = "zookeeper",
                                         .set_down = set_down,
                                         .lose_data = lose_data,
                                         .count_records = count_records,
-                                        .has_prefixes = true};
+                                        .has_prefixes = true,
+                                        .has_servers = true};
 
 bool engine_kind_prepare(void)
 {

@@ -1,8 +1,8 @@
 /* Checks of types ssh, ftp and memcached against OpenSSH, vsftpd and memcached; and what they say
  * in trouble. */
 #include "tests/harness/harness.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/box_fixture.h"
-#include "tests/unit/deadline.h"
 
 static struct observe t;
 static struct box box;
@@ -50,7 +50,7 @@ static void assert_logged(const char *text)
         fclose(file);
         ck_assert_msg(now_mono_ms() < end_ms, MISSED_DEADLINE "'%s' is not in the log: %s", text,
                       log);
-        usleep(5000);
+        run_for(NULL, 5);
     }
 }
 

@@ -141,6 +141,7 @@ static void observe_answer(Ephor__Check check, size_t (*make)(uint8_t *bytes, si
 
 TEST(strange_answers)
 {
+    clock_use_virtual();
     char dns[] = "dns", ntp[] = "ntp", query[] = "query=web.example", record[] = "record=A";
     char *params[] = {query, record};
     observe_answer(check_of(dns, params, 2), make_noise);

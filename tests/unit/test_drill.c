@@ -2,8 +2,8 @@
 #include "orchestrator/ctl/drill/drill.h"
 #include "orchestrator/sys/now.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/checks_fixture.h"
-#include "tests/unit/deadline.h"
 
 #define TEXT(literal) ((char *)(uintptr_t)(literal))
 
@@ -124,11 +124,7 @@ TEST(operators_know_better)
 
 static void await(const struct client *client, bool is_answered)
 {
-    int64_t deadline_ms = now_mono_ms() + 20000;
-    while (client_is_answered(client) != is_answered) {
-        ASSERT_IN_TIME(now_mono_ms() < deadline_ms);
-        usleep(1000);
-    }
+    ASSERT_EVENTUALLY(NULL, client_is_answered(client) == is_answered);
 }
 
 /* Its end; who tries leaves nothing in a backlog, others do. */
@@ -162,13 +158,17 @@ TEST(tries_that_hang_hold_up_no_others)
     ck_assert_int_eq(listen(fd, 0), 0);
     int others[] = {connect_to(port), connect_to(port)};
     await(&client, false);
+    /* The waiting tries end first, because the kernel would repeat their SYN in real time. */
+    clock_await_idle();
+    clock_advance(TRY_MAX_MS);
+    clock_await_idle();
     ck_assert_int_eq(listen(fd, 4096), 0);
     int64_t outage_ms = now_mono_ms() - gone_ms;
     await(&client, true);
     client_go(&client, 1);
     await(&client, true);
     client_close(&client, tallies, trouble);
-    ck_assert_int_le(llabs(tallies[0].outage_us / 1000 - outage_ms), 300);
+    ck_assert_int_le(llabs(tallies[0].outage_us / 1000 - outage_ms), 2 * TRY_EVERY_MS);
     ck_assert_uint_gt(tallies[0].failed, 50);
     ck_assert_uint_gt(tallies[0].tries, tallies[0].failed);
     ck_assert_uint_eq(tallies[1].failed, 0);
@@ -177,3 +177,5 @@ TEST(tries_that_hang_hold_up_no_others)
     close(others[1]);
     close(fd);
 }
+
+SUITE(.setup = clock_use_virtual);

@@ -6,8 +6,8 @@
 #include "orchestrator/consensus/store/store_tools.h"
 #include "orchestrator/sys/now.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wait.h"
 #include "tests/tools/engine_disk_faults.h"
-#include "tests/unit/deadline.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -22,16 +22,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { DEADLINE_MS = 30000, TRACE_SIZE = 1 << 20 };
+enum { TRACE_SIZE = 1 << 20 };
 
 struct world {
     struct loop *loop;
-    struct timer *timer;
     struct engine *engine;
-    int64_t until_ms;
-    uint64_t want;
-    uint64_t *counter;
-    bool is_late;
     uint64_t leading, not_leading, broken, repaired, entries, answered, failed, snapshots;
     int storage_err, last_err, last_failure;
     uint64_t term;
@@ -125,25 +120,10 @@ static void on_answer(void *data, int err, uint64_t index)
     trace(err == 0 ? "ok" : "err", err == 0 ? index : (uint64_t)-err, NULL, 0);
 }
 
-static void on_timer(void *data)
-{
-    (void)data;
-    world.is_late = now_mono_ms() > world.until_ms;
-    if (*world.counter >= world.want || world.is_late)
-        loop_stop(world.loop);
-}
-
 /* Run the loop until a counter of the world has come to `want`. */
 static void run_until(uint64_t *counter, uint64_t want)
 {
-    world.counter = counter;
-    world.want = want;
-    world.until_ms = now_mono_ms() + DEADLINE_MS;
-    timer_start(world.timer, 0, 1);
-    loop_run(world.loop);
-    timer_stop(world.timer);
-    ck_assert_msg(!world.is_late, MISSED_DEADLINE "still %lu, not %lu; trace: %.2000s",
-                  (unsigned long)*counter, (unsigned long)want, world.trace);
+    ASSERT_EVENTUALLY(world.loop, *counter >= want);
 }
 
 static void open_with(uint32_t trailing)
@@ -156,7 +136,6 @@ static void open_with(uint32_t trailing)
                                    .callbacks = &callbacks,
                                    .data = &world};
     world.loop = loop_new();
-    world.timer = timer_new(world.loop, on_timer, NULL);
     int err = engine_open(world.loop, &params, &world.engine, &e);
     ck_assert_msg(err == 0, "engine_open: %s", e.text);
 }
@@ -170,7 +149,6 @@ static void open_leading(uint32_t trailing)
 static void close_all(void)
 {
     engine_close(world.engine);
-    timer_free(world.timer);
     loop_free(world.loop);
     world.engine = NULL;
 }
@@ -194,6 +172,7 @@ static void remove_files(void)
 
 static void set_up(void)
 {
+    clock_use_virtual();
     snprintf(dir, sizeof(dir), P_tmpdir "/ephor-engine-XXXXXX");
     ck_assert_ptr_nonnull(mkdtemp(dir));
 }
@@ -361,14 +340,6 @@ static bool is_well(void)
     return store_verify_part(dir, &part, &e) == 0;
 }
 
-static void on_mended(void *data)
-{
-    (void)data;
-    world.is_late = now_mono_ms() > world.until_ms;
-    if (is_well() || world.is_late)
-        loop_stop(world.loop);
-}
-
 static void damage(const char *sql)
 {
     sqlite3 *db;
@@ -398,12 +369,7 @@ TEST(mends_what_the_scrub_finds, .rows = 4)
     open_leading(2);
     damage(harm[_i]);
     ck_assert(!is_well());
-    world.until_ms = now_mono_ms() + DEADLINE_MS;
-    struct timer *timer = timer_new(world.loop, on_mended, NULL);
-    timer_start(timer, 0, 5);
-    loop_run(world.loop);
-    timer_free(timer);
-    ASSERT_IN_TIME(!world.is_late);
+    ASSERT_EVENTUALLY(world.loop, is_well());
     propose("z");
     run_until(&world.answered, 1);
     close_all();
@@ -422,7 +388,6 @@ TEST(writes_what_is_queued_when_closed)
     engine_close(world.engine);
     ck_assert_uint_eq(world.answered, 5000);
     ck_assert_uint_eq(world.failed, 0);
-    timer_free(world.timer);
     loop_free(world.loop);
     open_leading(0);
     ck_assert_uint_eq(world.entries, 5000);
@@ -441,7 +406,6 @@ TEST(closes_at_any_moment)
         propose("q");
         engine_close(world.engine);
         ck_assert_uint_eq(world.answered, 2);
-        timer_free(world.timer);
         loop_free(world.loop);
     }
 }
@@ -492,7 +456,7 @@ TEST(steps_down_and_returns, .rows = 3)
     run_until(&world.leading, 2);
     ck_assert_int_eq(world.storage_err, 0);
     ck_assert_uint_eq(world.repaired, 1);
-    ck_assert_msg(world.term == 2, "%sterm", world.term > 2 ? MISSED_DEADLINE : ""); /* late vote */
+    ck_assert_uint_eq(world.term, 2);
     propose("after");
     run_until(&world.entries, 2);
     close_all();
@@ -558,7 +522,6 @@ TEST(cancels_when_closed_on_a_failed_disk)
     ck_assert_uint_eq(world.failed, 1);
     ck_assert_uint_eq(world.not_leading, 0);
     disk_fault_set(DISK_WORKS);
-    timer_free(world.timer);
     loop_free(world.loop);
     open_leading(0);
     expect_trace("lead2 ");
@@ -689,6 +652,7 @@ static void propose_next(void)
 
 static _Noreturn void be_child(uint64_t first)
 {
+    clock_use_virtual();
     next_number = first;
     open_leading(0);
     for (int i = 0; i < 64; i++)

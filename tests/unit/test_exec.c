@@ -3,13 +3,15 @@
 
 #include "orchestrator/sys/process/launcher.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/checks_fixture.h"
-#include "tests/unit/deadline.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/times.h>
 #include <sys/wait.h>
 
 struct outcome {
@@ -34,6 +36,7 @@ static struct outcome outcome;
 
 static void set_up(void)
 {
+    clock_use_virtual();
     signal(SIGPIPE, SIG_IGN);
     loop_free(loop_new()); /* libuv keeps a pipe for the process from its first loop on */
     fds_before = count_fds();
@@ -108,33 +111,32 @@ static void run(const char *const *argv, int64_t timeout_ms)
     ck_assert_int_eq(outcome.calls, 1);
 }
 
-/* Is the process whose number stands in the file still there (and not just unreaped by init)? */
-static bool is_alive(const char *pid_path)
+/* Reads the number of a process from a file, and removes the file. */
+static pid_t take_pid(const char *path)
 {
-    char path[64], state[256] = "";
-    long pid = 0;
-    FILE *f = fopen(pid_path, "re");
+    char text[32] = "";
+    FILE *f = fopen(path, "re");
     ck_assert_ptr_nonnull(f);
-    ck_assert_ptr_nonnull(fgets(state, sizeof(state), f));
+    ck_assert_ptr_nonnull(fgets(text, sizeof(text), f));
     fclose(f);
-    pid = strtol(state, NULL, 10);
+    unlink(path);
+    pid_t pid = (pid_t)strtol(text, NULL, 10);
     ck_assert_int_gt(pid, 0);
-    snprintf(path, sizeof(path), "/proc/%ld/stat", pid);
-    f = fopen(path, "re");
-    if (f == NULL)
-        return false;
-    bool is_there = fgets(state, sizeof(state), f) != NULL && strstr(state, ") Z") == NULL;
-    fclose(f);
-    return is_there;
+    return pid;
 }
 
-static bool is_not_alive(void *pid_path)
+static void assert_ends_by(pid_t orphan, int signo)
 {
-    return !is_alive(pid_path);
+    int status = 0;
+    ASSERT_EVENTUALLY(loop, waitpid(orphan, &status, WNOHANG) == orphan);
+    ck_assert_int_eq(WTERMSIG(status), signo);
+    prctl(PR_SET_CHILD_SUBREAPER, 0);
 }
 
-static void make_pid_path(char *path, size_t size)
+/* The test adopts it, so that the clock waits for it. Its number will be in `path`. */
+static void expect_orphan(char *path, size_t size)
 {
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
     snprintf(path, size, "/tmp/ephor-test-exec-%ld", (long)getpid());
 }
 
@@ -142,6 +144,8 @@ static void make_pid_path(char *path, size_t size)
 
 TEST(exit_status_and_both_outputs)
 {
+    struct tms unused;
+    clock_t begin = times(&unused);
     const char *argv[] = {"/bin/sh", "-c", "echo out; echo err >&2; exit 7", NULL};
     run(argv, 5000);
     ck_assert_int_eq(outcome.end, EXEC_EXITED);
@@ -150,7 +154,9 @@ TEST(exit_status_and_both_outputs)
     ck_assert_str_eq(outcome.err, "err\n");
     ck_assert(!outcome.is_pipe_held && !outcome.is_out_truncated);
     ck_assert_int_gt(outcome.work_us, 0);
-    ck_assert_int_le(outcome.work_us, outcome.duration_us);
+    /* Its processor time cannot exceed the real time, which times() counts. */
+    int64_t ticks = times(&unused) - begin + 2;
+    ck_assert_int_le(outcome.work_us, ticks * 1000000 / sysconf(_SC_CLK_TCK));
 }
 
 TEST(child_gets_a_clean_world)
@@ -221,8 +227,7 @@ TEST(hanging_child_ends_at_its_deadline)
     run(argv, 200);
     ck_assert_int_eq(outcome.end, EXEC_TIMEOUT);
     ck_assert_str_eq(outcome.out, "HANG begun\n");
-    ck_assert_int_ge(outcome.duration_us, 200000);
-    ASSERT_IN_TIME(outcome.duration_us < 1500000); /* SIGTERM was enough */
+    ck_assert_int_eq(outcome.duration_us, 200000); /* SIGTERM was enough */
 }
 
 TEST(child_that_ignores_sigterm_is_killed)
@@ -230,8 +235,7 @@ TEST(child_that_ignores_sigterm_is_killed)
     const char *argv[] = {TEST_PLUGINS "/ignore_term.sh", NULL};
     run(argv, 200);
     ck_assert_int_eq(outcome.end, EXEC_TIMEOUT);
-    ck_assert_int_ge(outcome.duration_us, (200 + EXEC_KILL_MS) * 1000);
-    ASSERT_IN_TIME(outcome.duration_us < (200 + EXEC_KILL_MS + 900) * 1000);
+    ck_assert_int_eq(outcome.duration_us, (200 + EXEC_KILL_MS) * 1000);
 }
 
 TEST(stopped_child_ends_at_its_deadline)
@@ -239,18 +243,17 @@ TEST(stopped_child_ends_at_its_deadline)
     const char *argv[] = {TEST_PLUGINS "/by_signal.sh", "STOP", NULL};
     run(argv, 200);
     ck_assert_int_eq(outcome.end, EXEC_TIMEOUT);
-    ASSERT_IN_TIME(outcome.duration_us < 1500000);
+    ck_assert_int_eq(outcome.duration_us, 200000);
 }
 
 TEST(whole_group_ends_at_the_deadline)
 {
     char path[64];
-    make_pid_path(path, sizeof(path));
+    expect_orphan(path, sizeof(path));
     const char *argv[] = {TEST_PLUGINS "/children.sh", path, NULL};
     run(argv, 300);
     ck_assert_int_eq(outcome.end, EXEC_TIMEOUT);
-    ck_assert(wait_until(loop, is_not_alive, path, 2000));
-    unlink(path);
+    assert_ends_by(take_pid(path), SIGKILL);
 }
 
 TEST(output_is_capped_and_drained)
@@ -275,7 +278,11 @@ TEST(output_of_exactly_the_cap_is_whole)
 TEST(endless_output_ends_at_the_deadline)
 {
     const char *argv[] = {TEST_PLUGINS "/flood_forever.sh", NULL};
-    run(argv, 2000); /* a busy machine begins late */
+    struct exec_params params = params_for(argv);
+    params.timeout_ms = 100;
+    start(&params);
+    /* It fills its pipe before each turn, and would never let the clock move by itself. */
+    ASSERT_EVENTUALLY(loop, is_done(&outcome));
     ck_assert_int_eq(outcome.end, EXEC_TIMEOUT);
     ck_assert(outcome.is_out_truncated);
 }
@@ -292,26 +299,29 @@ TEST(signal_is_told)
 TEST(grandchild_that_holds_the_pipe_is_killed)
 {
     char path[64];
-    make_pid_path(path, sizeof(path));
+    expect_orphan(path, sizeof(path));
     const char *argv[] = {TEST_PLUGINS "/grandchild.sh", path, NULL};
     run(argv, 10000);
     ck_assert_int_eq(outcome.end, EXEC_EXITED);
     ck_assert_int_eq(outcome.code, 0);
     ck_assert(outcome.is_pipe_held);
     ck_assert_str_eq(outcome.out, "PARENT OK | left=1\n");
-    ck_assert_int_ge(outcome.duration_us, EXEC_GRACE_MS * 1000);
-    ASSERT_IN_TIME(outcome.duration_us < (EXEC_GRACE_MS + 900) * 1000);
-    ck_assert(wait_until(loop, is_not_alive, path, 2000));
-    unlink(path);
+    ck_assert_int_eq(outcome.duration_us, EXEC_GRACE_MS * 1000);
+    assert_ends_by(take_pid(path), SIGKILL);
 }
 
 TEST(grandchild_that_left_the_group_does_not_hold_us_up)
 {
-    const char *argv[] = {TEST_PLUGINS "/grandchild_setsid.sh", "3", NULL};
+    char path[64];
+    expect_orphan(path, sizeof(path));
+    const char *argv[] = {TEST_PLUGINS "/grandchild_setsid.sh", path, NULL};
     run(argv, 10000);
     ck_assert_int_eq(outcome.end, EXEC_EXITED);
     ck_assert(outcome.is_pipe_held);
-    ASSERT_IN_TIME(outcome.duration_us < (EXEC_GRACE_MS + 900) * 1000);
+    ck_assert_int_eq(outcome.duration_us, EXEC_GRACE_MS * 1000);
+    pid_t orphan = take_pid(path);
+    kill(orphan, SIGTERM);
+    assert_ends_by(orphan, SIGTERM);
 }
 
 TEST(cancel_leads_to_the_callback)

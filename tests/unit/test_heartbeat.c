@@ -11,6 +11,7 @@ static struct play play;
 
 static void set_up(void)
 {
+    clock_use_virtual();
     play_open(&play);
 }
 

@@ -2,7 +2,7 @@
 #include "checks/cause.h"
 #include "orchestrator/sys/net/macs.h"
 #include "tests/harness/harness.h"
-#include "tests/unit/deadline.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/observe_fixture.h"
 #include "tests/unit/segment_fixture.h"
 
@@ -62,7 +62,7 @@ TEST(one_node_answers)
     ck_assert_str_eq(t.seen.o.perfdata, "holders=1");
     ck_assert_str_eq(t.seen.o.holder, "n1");
     ASSERT_ANSWER("fd09::100", OK, "", "n1 answers for fd09::100 (02:00:00:00:00:0b)");
-    ASSERT_IN_TIME(t.seen.o.duration_us < 600000); /* nobody has to be asked who he is again */
+    ck_assert_int_lt(t.seen.o.duration_us, 600000); /* The MACs of the nodes are remembered. */
 }
 
 TEST(several_answer)

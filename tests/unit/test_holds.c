@@ -1,8 +1,8 @@
 /* The lease channel: what a node is told, and what its answers mean for leases that are granted and
  * ended. */
 #include "tests/harness/harness.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/actor_fixture.h"
-#include "tests/unit/deadline.h"
 
 /* ONE-HOLDER: none of them is taken for released while the node names it. */
 TEST(test_a_node_may_hold_as_many_as_a_line_names)
@@ -289,7 +289,7 @@ TEST(test_who_answers_an_older_line_is_not_silent)
     node.seq = 5;
     node.sent_ms = now_mono_ms() - LONG_AGO_MS;
     lease_reply_parse(&node, "held 4 5000 b1 7 10.0.0.1@eth0");
-    ASSERT_IN_TIME(node.sent_ms >= now_mono_ms() - 1000);
+    ck_assert_int_eq(node.sent_ms, now_mono_ms());
     close_lease();
 }
 
@@ -571,7 +571,7 @@ TEST(test_time_in_which_it_slept_is_not_the_nodes_silence)
 {
     node.sent_ms = now_mono_ms() - LONG_AGO_MS;
     nodes_excuse(&actor);
-    ASSERT_IN_TIME(node.sent_ms >= now_mono_ms() - 1000);
+    ck_assert_int_eq(node.sent_ms, now_mono_ms());
     node.sent_ms = 0;
     nodes_excuse(&actor);
     ck_assert_int_eq(node.sent_ms, 0); /* nothing is awaited */

@@ -101,7 +101,7 @@ TEST(nobody_is_asked_outside_of_them, .setup = set_up, .teardown = tear_down)
     ck_assert(results_read(t.results, 0, &before));
     ck_assert_int_le(before.asked_from_s - now_wall_ms() / 1000, 7200);
     ck_assert_int_gt(before.asked_from_s - now_wall_ms() / 1000, 7100);
-    go_on(600); /* three intervals */
+    run_for(t.loop, 600); /* three intervals */
     ck_assert(results_read(t.results, 0, &after));
     ck_assert_uint_eq(after.runs, before.runs);
     ck_assert_int_eq(after.state, EPHOR__STATE__STATE_OK);

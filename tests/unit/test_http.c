@@ -3,7 +3,7 @@
 #include "checks/json_value.h"
 #include "orchestrator/sys/http/http_steps.h"
 #include "tests/harness/harness.h"
-#include "tests/unit/deadline.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/nginx_fixture.h"
 
 #include <curl/curlver.h>
@@ -231,7 +231,7 @@ TEST(silent_server_times_out)
     const struct observation *o = observe(&t, &check);
     ASSERT_OBSERVED(o, CRITICAL, "hung", "connected, but no answer within 300ms");
     ck_assert_int_eq(cause_of(o), EPHOR__CAUSE__CAUSE_HUNG);
-    ASSERT_IN_TIME(o->duration_us < 1500000);
+    ck_assert_int_lt(o->duration_us, 400000);
     check = check_of("https", silent, "/");
     check.timeout_ms = 300;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "hung",
@@ -242,13 +242,16 @@ TEST(silent_server_times_out)
     close(fd);
 }
 
-/* nginx sends 100 bytes of it, and the rest a second later. */
 TEST(half_an_answer_hangs)
 {
-    Ephor__Check check = check_of("http", port, "/slow");
+    static const char half[] = "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf";
+    uint16_t other;
+    pid_t pid = server_say(&other, "\r\n\r\n", half, strlen(half), true);
+    Ephor__Check check = check_of("http", other, "/");
     check.timeout_ms = 500;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "hung",
                     "the answer began, but did not end within 500ms");
+    server_stop(pid);
 }
 
 /* A listener whose backlog is full: nobody accepts, so that it is silent and not hung. */
@@ -274,21 +277,27 @@ TEST(without_a_connection_it_is_silent)
     close(fd);
 }
 
-/* nginx sends 100 bytes of it, and the rest a second later. */
+static const struct observation *observe_late(const Ephor__Check *check, int64_t delay_ms)
+{
+    kill(nginx, SIGSTOP);
+    observe_start(&t, check);
+    run_for(t.context.loop, delay_ms);
+    kill(nginx, SIGCONT);
+    return observe_end(&t);
+}
+
 TEST(slow_answers_are_a_warning)
 {
     Ephor__Check check = check_of("http", port, "/");
     check.slow_ms = 60000;
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200 in");
-    check = check_of("http", port, "/slow");
     check.slow_ms = 100;
-    check.timeout_ms = 15000;
-    const struct observation *o = observe(&t, &check);
+    const struct observation *o = observe_late(&check, 150);
     ASSERT_OBSERVED(o, WARNING, "slow", "more than 100ms");
     ck_assert_int_eq(cause_of(o), EPHOR__CAUSE__CAUSE_SLOW);
     check = check_of("http", port, "/bad"); /* what is wrong is not slow */
     check.slow_ms = 1;
-    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "status", "HTTP 502");
+    ASSERT_OBSERVED(observe_late(&check, 10), CRITICAL, "status", "HTTP 502");
 }
 
 /* What no server should say, and one that dies in the middle of it. */
@@ -383,6 +392,7 @@ TEST(a_kept_connection_is_replaced)
         ck_assert_int_eq(http_start(&call, t.context.http, &request, on_kept, &kept, &e), ERR_OK);
         ck_assert(wait_until(t.context.loop, is_over, &kept, 10000));
         made += kept.is_new;
+        clock_advance(100);
     }
     ck_assert_int_eq(made, 2);
     ck_assert_int_gt(asked, 2);
@@ -460,20 +470,22 @@ TEST(cancel_comes_back_once)
     close(fd);
 }
 
-struct pauses {
-    int64_t last_ms, longest_ms;
-};
-
-static void note_pause(void *data)
+/* Answers each query with NXDOMAIN (RFC 1035, section 4.1.1). */
+static void deny_name(void *data, int events)
 {
-    struct pauses *pauses = data;
-    int64_t now_ms = now_mono_ms();
-    if (now_ms - pauses->last_ms > pauses->longest_ms)
-        pauses->longest_ms = now_ms - pauses->last_ms;
-    pauses->last_ms = now_ms;
+    const int *fd = data;
+    uint8_t bytes[512];
+    struct sockaddr_in from;
+    socklen_t from_size = sizeof(from);
+    (void)events;
+    ssize_t size = recvfrom(*fd, bytes, sizeof(bytes), 0, (struct sockaddr *)&from, &from_size);
+    ck_assert_int_ge(size, 4);
+    bytes[2] |= 0x80;
+    bytes[3] = 0x83;
+    sendto(*fd, bytes, (size_t)size, 0, (struct sockaddr *)&from, from_size);
 }
 
-/* A name server that never answers, in a mount namespace of this test only: neither the check nor
+/* A name server that is silent, in a mount namespace of this test only: neither the check nor
  * the loop waits for it. */
 TEST(dead_resolver_does_not_block_the_loop)
 {
@@ -483,7 +495,7 @@ TEST(dead_resolver_does_not_block_the_loop)
     int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     snprintf(path, sizeof(path), "%s/resolv.conf", dir);
     FILE *f = fopen(path, "we");
-    fputs("nameserver 127.0.0.253\noptions timeout:2 attempts:1\n", f);
+    fputs("nameserver 127.0.0.253\noptions timeout:30 attempts:2\n", f);
     fclose(f);
     if (unshare(CLONE_NEWNS) != 0 || bind(fd, (struct sockaddr *)&address, sizeof(address)) != 0 ||
         mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
@@ -496,19 +508,17 @@ TEST(dead_resolver_does_not_block_the_loop)
     check.url = (char *)(uintptr_t)"http://slow.example.org/";
     check.timeout_ms = 300;
     ASSERT_OBSERVED(ask("/"), OK, "", "HTTP 200"); /* with the first question libcurl comes */
-    struct pauses pauses = {.last_ms = now_mono_ms()};
-    struct timer *tick = timer_new(t.context.loop, note_pause, &pauses);
-    timer_start(tick, 100, 100);
     int fds = count_fds();
     const struct observation *o = observe(&t, &check);
     ck_assert_int_eq(o->state, EPHOR__STATE__STATE_UNKNOWN);
     ck_assert_str_eq(o->reason, "resolve");
-    ASSERT_IN_TIME(o->duration_us < 1000000);
+    ck_assert_int_lt(o->duration_us, 400000);
     ASSERT_OBSERVED(ask("/"), OK, "", "HTTP 200");
-    ASSERT_IN_TIME(pauses.longest_ms < 600);
-    timer_free(tick);
+    ck_assert_msg(count_fds() > fds, "the loop has waited for the resolver");
+    struct watch *queries = watch_new(t.context.loop, fd, deny_name, &fd);
+    watch_set(queries, WATCH_READ);
     ck_assert(wait_until(t.context.loop, has_fds, &fds, 10000)); /* the resolver's thread ended */
-    close(fd);
+    watch_close(queries);
 }
 
 TEST(name_that_does_not_resolve)

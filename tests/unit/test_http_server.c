@@ -3,8 +3,8 @@
 #include "orchestrator/base/buf.h"
 #include "orchestrator/sys/http/http_server.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/checks_fixture.h"
-#include "tests/unit/deadline.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -175,14 +175,14 @@ static bool has_fds(void *data)
 static void expect(struct house *house, struct client *c, const char *wanted)
 {
     c->wanted = wanted;
-    ck_assert_msg(wait_until(house->loop, has_wanted, c, LIMIT_MS),
-                  MISSED_DEADLINE "no '%s' in '%s'", wanted, buf_string(&c->in));
+    ck_assert_msg(wait_until(house->loop, has_wanted, c, LIMIT_MS), "no '%s' in '%s'", wanted,
+                  buf_string(&c->in));
 }
 
 static void expect_closed(struct house *house, struct client *c)
 {
-    ck_assert_msg(wait_until(house->loop, is_closed, c, LIMIT_MS),
-                  MISSED_DEADLINE "still open: '%s'", buf_string(&c->in));
+    ck_assert_msg(wait_until(house->loop, is_closed, c, LIMIT_MS), "still open: '%s'",
+                  buf_string(&c->in));
 }
 
 /* Ask and wait for the answer on a fresh connection. */
@@ -270,7 +270,7 @@ TEST(who_is_there_is_known_on_a_local_socket)
 
 /* ---------------------------------------------------------------- those who do not */
 
-TEST(one_byte_now_and_then_is_cut_off)
+TEST(one_byte_now_and_then_is_cut_off, .setup = clock_use_virtual)
 {
     struct house house;
     struct client c;
@@ -284,13 +284,13 @@ TEST(one_byte_now_and_then_is_cut_off)
         wait_until(house.loop, is_closed, &c, 50);
     }
     expect_closed(&house, &c);
-    ASSERT_IN_TIME(now_mono_ms() - begin_ms < 2500);
+    ck_assert_int_lt(now_mono_ms() - begin_ms, 2500);
     ck_assert_int_eq(house.handled, 0);
     client_close(&c);
     close_house(&house);
 }
 
-TEST(a_trickled_body_is_cut_off)
+TEST(a_trickled_body_is_cut_off, .setup = clock_use_virtual)
 {
     struct house house;
     struct client c;
@@ -305,7 +305,7 @@ TEST(a_trickled_body_is_cut_off)
     close_house(&house);
 }
 
-TEST(silence_is_cut_off)
+TEST(silence_is_cut_off, .setup = clock_use_virtual)
 {
     struct house house;
     struct client silent, used;
@@ -497,17 +497,14 @@ TEST(a_stream_flows_until_the_client_goes)
     expect(&house, &c, "text/event-stream");
     http_stream_send(house.stream, "one\n", 4);
     expect(&house, &c, "one\n");
-    int64_t end_ms = now_mono_ms() + 1200; /* longer than the deadlines of requests */
-    while (now_mono_ms() < end_ms && !c.is_closed)
-        wait_until(house.loop, is_closed, &c, 50);
+    clock_advance(1200); /* longer than the deadlines of requests */
+    run_for(house.loop, 1);
     http_stream_send(house.stream, "two\n", 4);
     expect(&house, &c, "two\n");
     client_close(&c);
     while (house.stream != NULL) { /* a loss is seen when something is sent */
-        struct client idle = {.fd = -1, .wanted = "never"};
         http_stream_send(house.stream, "x", 1);
-        wait_until(house.loop, has_wanted, &idle, 10);
-        buf_close(&idle.in);
+        run_for(house.loop, 3);
     }
     ck_assert_int_eq(house.closed, 1);
     close_house(&house);
@@ -523,10 +520,8 @@ TEST(a_reader_that_lags_is_cut_off)
     client_send(&c, "GET /stream HTTP/1.1\r\n" HOST "\r\n");
     expect(&house, &c, "text/event-stream");
     for (int i = 0; i < 2000 && house.stream != NULL; i++) { /* 100 MB into a full socket */
-        struct client idle = {.fd = -1, .wanted = "never"};
         http_stream_send(house.stream, block, sizeof(block));
-        wait_until(house.loop, has_wanted, &idle, 3);
-        buf_close(&idle.in);
+        run_for(house.loop, 3);
     }
     ck_assert_int_eq(house.closed, 1);
     ck_assert_ptr_null(house.stream);
@@ -544,10 +539,8 @@ TEST(a_stream_that_nobody_reads_makes_room)
     client_send(&stream, "GET /stream HTTP/1.1\r\n" HOST "\r\n");
     expect(&house, &stream, "text/event-stream");
     while (http_stream_lag(house.stream) < 4 * sizeof(block)) { /* until the socket is full */
-        struct client idle = {.fd = -1, .wanted = "never"};
         http_stream_send(house.stream, block, sizeof(block));
-        wait_until(house.loop, has_wanted, &idle, 3);
-        buf_close(&idle.in);
+        run_for(house.loop, 3);
     }
     client_open_small(&other, &house);
     client_send(&other, "GET /big HTTP/1.1\r\n" HOST "\r\n");
@@ -578,3 +571,5 @@ TEST(the_end_leaves_nobody_waiting)
     client_close(&stream);
     loop_free(house.loop);
 }
+
+SUITE(.setup = clock_use_idle);

@@ -3,7 +3,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/sys/link.h"
 #include "tests/harness/harness.h"
-#include "tests/unit/deadline.h"
+#include "tests/harness/wait.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -71,7 +71,7 @@ static const struct link_ops ops = {on_message, on_close};
 static void on_deadline(void *data)
 {
     (void)data;
-    ck_abort_msg(MISSED_DEADLINE "nothing came");
+    ck_abort_msg("nothing came");
 }
 
 static void run(struct loop *loop)
@@ -215,3 +215,5 @@ TEST(test_a_link_may_be_freed_in_its_own_callback)
     ck_assert_int_eq(b.received, 1);
     close_pair(&a, &b);
 }
+
+SUITE(.setup = clock_use_virtual);

@@ -2,6 +2,7 @@
 #include "orchestrator/sys/loop/loop.h"
 #include "orchestrator/sys/loop/worker.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wait.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>
@@ -20,6 +21,7 @@ static void tell(const char *word)
 
 static void set_up(void)
 {
+    clock_use_virtual();
     loop = loop_new();
     ck_assert_ptr_nonnull(loop);
     told[0] = '\0';
@@ -60,20 +62,6 @@ static void on_timer(void *data)
     tell(")");
 }
 
-static void on_stop(void *data)
-{
-    (void)data;
-    loop_stop(loop);
-}
-
-static void run_for_ms(int64_t ms)
-{
-    struct timer *stop = timer_new(loop, on_stop, NULL);
-    timer_start(stop, ms, 0);
-    loop_run(loop);
-    timer_free(stop);
-}
-
 TEST(ends_run_once_in_order_behind_the_turn)
 {
     struct end ends[3];
@@ -83,7 +71,7 @@ TEST(ends_run_once_in_order_behind_the_turn)
     open_end(&ends[2], "c");
     ends[0].next = ends[2].handle; /* behind those that wait already, in the same turn */
     timer_start(timer, 0, 0);
-    run_for_ms(20);
+    run_for(loop, 20);
     ck_assert_str_eq(told, "()abc");
     timer_free(timer);
     for (int i = 0; i < 3; i++)
@@ -101,7 +89,7 @@ TEST(an_end_may_go_while_it_waits)
         for (int i = 0; i < 3; i++)
             turn_end_start(ends[i].handle);
         turn_end_free(ends[gone].handle);
-        run_for_ms(5);
+        run_for(loop, 5);
         ck_assert_str_eq(told, gone == 0 ? "bc" : gone == 1 ? "ac" : "ab");
         for (int i = 0; i < 3; i++)
             if (i != gone)
@@ -140,7 +128,7 @@ TEST(a_watch_goes_on_as_it_was_told)
     watch_set(spy.watch, WATCH_WRITE);
     loop_run(loop);
     ck_assert_int_eq(spy.events, WATCH_WRITE);
-    run_for_ms(5); /* paused */
+    run_for(loop, 5); /* paused */
     ck_assert_int_eq(spy.calls, 3);
     spy.calls = spy.events = 0;
     watch_set(spy.watch, WATCH_READ);
@@ -259,8 +247,8 @@ TEST(a_timer_with_slack_shares_a_wake_up)
     }
     timer_stop(stopped);
     timer_free(freed);
-    run_for_ms(5);
-    run_for_ms(5);
+    run_for(loop, 5);
+    run_for(loop, 5);
     ck_assert_str_eq(told, "near");
 }
 

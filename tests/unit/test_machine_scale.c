@@ -2,24 +2,17 @@
 #include "orchestrator/machine/machine.h"
 #include "orchestrator/machine/policy/policy_pack.h"
 
+#include "tests/harness/comparisons.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/big_policy.h"
-#include "tests/unit/deadline.h"
 
 #include <signal.h>
 #include <stdio.h>
 #include <sys/resource.h>
-#include <time.h>
 #include <unistd.h>
 
-/* About 40 ms each as shipped. What looks at all names for each name takes many times more. The
- * sanitized build is not optimized, and takes eight times as long. */
-#ifdef __SANITIZE_ADDRESS__
-enum { SLOWDOWN = 8 };
-#else
-enum { SLOWDOWN = 1 };
-#endif
-enum { SERVICES = 5000, ADOPTION_MAX_MS = 400 * SLOWDOWN };
+enum { SERVICES = 5000, COMPARISONS_PER_CHECK_MAX = 20 };
 
 static struct machine machine;
 static struct effects effects;
@@ -36,13 +29,6 @@ static void teardown(void)
     machine_close(&machine);
 }
 
-static int64_t now_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
-    return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
-
 static void apply_fact(const Ephor__Fact *fact)
 {
     size_t size = ephor__fact__get_packed_size(fact);
@@ -52,7 +38,7 @@ static void apply_fact(const Ephor__Fact *fact)
     free(bytes);
 }
 
-/* Milliseconds of CPU time. policy is taken. */
+/* Returns how many texts were compared. policy is taken. */
 static int64_t adopt(Ephor__Policy *policy, char *digest)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
@@ -63,12 +49,11 @@ static int64_t adopt(Ephor__Policy *policy, char *digest)
     fact.at_ms = 1000;
     fact.body_case = EPHOR__FACT__BODY_POLICY;
     fact.policy = &adopted;
-    int64_t begin_us = now_us();
+    comparisons = 0;
     apply_fact(&fact);
-    int64_t us = now_us() - begin_us;
     free(adopted.policy.data);
     ck_assert_msg(effects.has_reply && effects.is_accepted, "%s", effects.reply);
-    return us / 1000;
+    return comparisons;
 }
 
 /* Controller 1 about the checks from `first` on: each has its own evidence. */
@@ -98,16 +83,12 @@ static void say(int32_t first, int32_t count)
 TEST(test_a_large_policy_is_adopted_in_no_time)
 {
     char seventh[ID_SIZE];
-    int64_t first_ms = adopt(big_policy(SERVICES, false), "a");
+    adopt(big_policy(SERVICES, false), "a");
     for (int32_t i = 0; i < 256; i += 64)
         say(i, 64);
     text_copy(seventh, sizeof(seventh), core_check_id(machine.core, core_check(machine.core, 7)));
-    int64_t same_ms = adopt(big_policy(SERVICES, false), "b");
-    int64_t turned_ms = adopt(big_policy(SERVICES, true), "c");
-    printf("%d services, %d checks: adopted first in %lld ms, again in %lld ms, in another order "
-           "in %lld ms\n",
-           SERVICES, core_check_count(machine.core), (long long)first_ms, (long long)same_ms,
-           (long long)turned_ms);
+    int64_t same = adopt(big_policy(SERVICES, false), "b");
+    int64_t turned = adopt(big_policy(SERVICES, true), "c");
     int32_t known = 0, found = NONE;
     for (int32_t i = 0; i < core_check_count(machine.core); i++) {
         known += core_check(machine.core, i)->is_known;
@@ -119,8 +100,10 @@ TEST(test_a_large_policy_is_adopted_in_no_time)
     ck_assert_str_eq(core_check_more(machine.core, core_check(machine.core, found))->text,
                      "evidence 7");
     ck_assert_int_eq(core_check(machine.core, found)->verdict, STATE_WARNING);
-    ASSERT_IN_TIME(same_ms < ADOPTION_MAX_MS);
-    ASSERT_IN_TIME(turned_ms < ADOPTION_MAX_MS);
+    int64_t checks = core_check_count(machine.core);
+    ck_assert_int_ge(turned, checks);
+    ck_assert_int_lt(turned, checks * COMPARISONS_PER_CHECK_MAX);
+    ck_assert_int_lt(same, checks * COMPARISONS_PER_CHECK_MAX);
 }
 
 TEST(test_every_name_is_found)

@@ -6,7 +6,7 @@
 #include "orchestrator/sys/pki/pki.h"
 #include "orchestrator/sys/pki/pki_trust.h"
 #include "tests/harness/harness.h"
-#include "tests/unit/deadline.h"
+#include "tests/harness/wait.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -15,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { NODES = 3, CHANNELS = 2, DEADLINE_MS = 30000, UNHEARD_MS = 5000, DAY_S = 86400 };
+enum { NODES = 3, CHANNELS = 2, UNHEARD_MS = 5000, DAY_S = 86400 };
 
 struct node {
     uint32_t id;
@@ -161,6 +161,7 @@ static void name_member(uint32_t i)
 
 static void set_up(void)
 {
+    clock_use_virtual();
     loop = loop_new();
     ck_assert_int_eq(pki_create_ca("Ephor", &ca, &e), ERR_OK);
     ck_assert_int_eq(pki_create_ca("Ephor", &next_ca, &e), ERR_OK);
@@ -191,37 +192,16 @@ static void tear_down(void)
 
 /* ---------------------------------------------------------------- waiting */
 
-static bool (*wanted)(void);
 static bool (*always)(void); /* checked in every turn; NULL: nothing */
 
-static void on_look(void *data)
+static bool look_at(bool (*condition)(void))
 {
-    (void)data;
-    if (always != NULL)
-        ck_assert_msg(always(), "a link was lost");
-    if (wanted())
-        loop_stop(loop);
+    if (always != NULL && !always())
+        ck_abort_msg("a link was lost");
+    return condition();
 }
 
-static void on_deadline(void *data)
-{
-    ck_abort_msg(MISSED_DEADLINE "%s", (const char *)data);
-}
-
-static void wait_until(bool (*condition)(void), const char *name)
-{
-    char text[64];
-    struct timer *look = timer_new(loop, on_look, NULL);
-    struct timer *deadline = timer_new(loop, on_deadline, text);
-    snprintf(text, sizeof(text), "%s", name);
-    wanted = condition;
-    timer_start(look, 0, 1);
-    timer_start(deadline, DEADLINE_MS, 0);
-    loop_run(loop);
-    timer_free(look);
-    timer_free(deadline);
-}
-#define WAIT(condition) wait_until(condition, #condition)
+#define WAIT(condition) ASSERT_EVENTUALLY(loop, look_at(condition))
 
 static const char *link_text(uint32_t from, uint32_t to)
 {
@@ -345,13 +325,6 @@ TEST(a_certificate_of_another_ca_is_refused)
     free(both);
 }
 
-static int64_t brief_wall_s;
-
-static bool has_expired(void)
-{
-    return now_wall_ms() > (brief_wall_s + 1) * 1000;
-}
-
 static bool is_told_of_expiry(void)
 {
     return strstr(link_text(1, 2), "the peer's certificate expired on 20") != NULL &&
@@ -361,10 +334,10 @@ static bool is_told_of_expiry(void)
 
 TEST(an_expired_certificate_is_refused_until_it_is_renewed)
 {
-    brief_wall_s = now_wall_ms() / 1000 + 2;
+    int64_t brief_wall_s = now_wall_ms() / 1000 + 2;
     issue(&nodes[1], &ca, brief_wall_s);
     struct tls_identity *brief = identity_of(&nodes[1]);
-    WAIT(has_expired);
+    clock_set_wall((brief_wall_s + 1) * 1000);
     start(&nodes[0]);
     start_as(&nodes[1], brief, 77);
     tls_identity_free(brief);
@@ -538,4 +511,4 @@ TEST(a_ca_is_replaced_without_a_gap)
     free(both);
 }
 
-SUITE(.setup = set_up, .teardown = tear_down, .timeout_s = 2 * DEADLINE_MS / 1000);
+SUITE(.setup = set_up, .teardown = tear_down);

@@ -52,6 +52,7 @@ static struct heard ask(const char *text, size_t wanted)
 
 static void set_up(void)
 {
+    clock_use_idle();
     loop = loop_new();
     neighbours = neighbours_new(loop);
 }

@@ -5,12 +5,12 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
+#include "tests/harness/clock.h"
 #include "tests/harness/harness.h"
 
 enum { FIRST_MS = 10000, LONG_AGO_MS = 60000 };
 
 static struct actor actor;
-static int64_t clock_ms = 1000000;
 static int64_t retry_ms; /* until the next try */
 static const struct ssh_ops *ops;
 static size_t login_count, urgent_count; /* the latter of nodes with addresses */
@@ -21,12 +21,6 @@ void __wrap_timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms
 struct ssh *__wrap_ssh_connect(struct loop *loop, const struct ssh_params *params,
                                const struct ssh_ops *its_ops, void *data);
 void __wrap_ssh_free(struct ssh *ssh);
-int64_t __wrap_now_mono_ms(void);
-
-int64_t __wrap_now_mono_ms(void)
-{
-    return clock_ms;
-}
 
 void __wrap_timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms)
 {
@@ -122,7 +116,7 @@ TEST(logins_are_limited_and_nodes_with_addresses_go_first)
     ck_assert_uint_eq(urgent_count, NODE_LOGINS_MAX);
     while (login_count < CROWD) {
         size_t before = login_count;
-        clock_ms += NODE_BACK_OFF_MIN_MS;
+        clock_advance(NODE_BACK_OFF_MIN_MS);
         loop_run(actor.loop);
         ck_assert_uint_eq(urgent_count, URGENT);
         ck_assert_uint_le(login_count - before, NODE_PLAIN_LOGINS_MAX);
@@ -130,3 +124,5 @@ TEST(logins_are_limited_and_nodes_with_addresses_go_first)
     nodes_close(&actor);
     loop_free(actor.loop);
 }
+
+SUITE(.setup = clock_use_virtual);

@@ -1,5 +1,6 @@
 /* Pings on the loopback; neither kind of socket may be there for whoever runs this. */
 #include "orchestrator/sys/net/ping.h"
+#include "tests/harness/clock.h"
 #include "tests/harness/harness.h"
 
 #include <netinet/in.h>
@@ -22,6 +23,7 @@ static void on_pinged(void *data, int err)
 
 static void setup(void)
 {
+    clock_use_idle();
     loop = loop_new();
     answers = silences = 0;
 }

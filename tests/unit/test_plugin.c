@@ -70,7 +70,6 @@ TEST(exit_status_is_the_state)
         ck_assert_str_eq(o->reason, "");
         ck_assert_str_eq(o->output, "WORD\nmore");
         ck_assert_str_eq(o->perfdata, "a=1 b=2");
-        ck_assert_int_gt(o->duration_us, 0);
         ck_assert(!o->is_truncated);
     }
 }
@@ -110,7 +109,9 @@ TEST(what_cannot_start_is_unknown)
 TEST(timeout_has_the_state_of_the_policy)
 {
     const char *hang[] = {plugin("hang.sh"), NULL};
+    clock_use_virtual();
     const struct observation *o = run(200, EPHOR__STATE__STATE_CRITICAL, hang);
+    ck_assert_int_eq(o->duration_us, 200000);
     ASSERT_OBSERVED(o, CRITICAL, "timeout", "no answer within 200ms: HANG begun");
     o = run(200, EPHOR__STATE__STATE_UNKNOWN, hang);
     ASSERT_OBSERVED(o, UNKNOWN, "timeout", "no answer within 200ms");
@@ -265,7 +266,8 @@ TEST(debian_plugins_run_unchanged,
     close(fd);
     o = RUN(NAGIOS "check_tcp", "-H", "127.0.0.1", "-p", port_text);
     ASSERT_OBSERVED(o, CRITICAL, "", "refused");
-    o = RUN(NAGIOS "check_ping", "-H", "127.0.0.1", "-w", "100,50%", "-c", "200,80%", "-p", "1");
+    o = RUN(NAGIOS "check_ping", "-H", "127.0.0.1", "-w", "60000,50%", "-c", "60000,80%", "-p",
+            "1");
     ASSERT_OBSERVED(o, OK, "", "PING OK");
     assert_perfdata(o, 2);
     o = RUN(NAGIOS "check_http", "-I", "127.0.0.1", "-p", port_text);

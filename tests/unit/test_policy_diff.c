@@ -4,11 +4,10 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/schema/schema.h"
 #include "orchestrator/machine/policy/policy_pack.h"
+#include "tests/harness/comparisons.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/big_policy.h"
 #include "tests/unit/conf_fixture.h"
-
-#include <time.h>
 
 static const char BASE[] =
     "name = \"demo\";\n"
@@ -329,20 +328,23 @@ static void count_change(void *data, const struct policy_change *change)
     ++*(int *)data;
 }
 
-/* The proposer does this between two heartbeats. */
-TEST(test_large_policies_are_compared_in_no_time)
+static int64_t count_comparisons(size_t services)
 {
-    Ephor__Policy *old = big_policy(5000, false), *fresh = big_policy(5000, true);
+    Ephor__Policy *old = big_policy(services, false), *fresh = big_policy(services, true);
     int count = 0;
     fresh->services[7]->hold_down_ms = 77;
-    clock_t begin = clock();
-    ck_assert_uint_eq(policy_diff(old, fresh, count_change, &count), 5001);
-    int64_t ms = (int64_t)(clock() - begin) * 1000 / CLOCKS_PER_SEC;
-    printf("policies of 5000 services compared in %lld ms\n", (long long)ms);
-    ck_assert_int_eq(count, 5001); /* every service has its checks in another order */
-    ck_assert_int_lt(ms, 2000);
+    comparisons = 0;
+    ck_assert_uint_eq(policy_diff(old, fresh, count_change, &count), services + 1);
+    ck_assert_int_eq(count, (int)services + 1); /* every service has its checks in another order */
     ephor__policy__free_unpacked(old, NULL);
     ephor__policy__free_unpacked(fresh, NULL);
+    return comparisons;
+}
+
+/* The proposer does this between two heartbeats, so the work must grow about linearly. */
+TEST(test_large_policies_are_compared_in_no_time)
+{
+    ck_assert_int_lt(count_comparisons(5000), 15 * count_comparisons(500));
 }
 
 static bool prepare_suite(void)

@@ -414,7 +414,7 @@ TEST(a_name_is_resolved_and_a_run_given_up)
     for (int i = 0; i < 20; i++) { /* at any step */
         struct check_run *run = observe_start(&t.observe, &q.check);
         for (int turn = 0; turn < i; turn++)
-            wait_until(t.observe.context.loop, is_observed, &t.observe.seen, 1);
+            observe_step(&t.observe);
         ck_assert_msg(t.observe.seen.calls == 0, "turn %d: %s", i, t.observe.seen.o.output);
         check_cancel(run);
         ASSERT_OBSERVED(observe_end(&t.observe), UNKNOWN, "canceled", "canceled");

@@ -99,7 +99,6 @@ TEST(test_a_release_waits_for_a_line_without_the_promise)
 
 TEST(test_a_release_waits_for_the_last_promise_that_may_have_been_given, .rows = 2)
 {
-    int64_t before_ms = now_mono_ms();
     promise();
     release();
     if (_i == 0)
@@ -107,8 +106,7 @@ TEST(test_a_release_waits_for_the_last_promise_that_may_have_been_given, .rows =
     else /* Another session has led until now. */
         node.promises.led_ms = 0;
     hear_held("");
-    ck_assert_int_ge(leases_end_ms(actor.pending), before_ms + WAIT_MS);
-    ck_assert_int_le(leases_end_ms(actor.pending), now_mono_ms() + WAIT_MS);
+    ck_assert_int_eq(leases_end_ms(actor.pending), now_mono_ms() + WAIT_MS);
 }
 
 TEST(test_only_a_partner_ends_promises, .rows = 2)

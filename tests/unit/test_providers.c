@@ -12,7 +12,9 @@
 #include "tests/harness/harness.h"
 #include "tests/unit/checks_fixture.h"
 
+#include <fcntl.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -46,6 +48,14 @@ static void write_file(const char *name, const char *text, mode_t mode)
     ck_assert_int_eq(chmod(path, mode), 0);
 }
 
+/* A program that runs `flock go true` waits until the result is closed. */
+static int lock_go(void)
+{
+    int fd = open(in_directory("go"), O_CREAT | O_WRONLY | O_CLOEXEC, 0644);
+    ck_assert_int_eq(flock(fd, LOCK_EX), 0);
+    return fd;
+}
+
 static const char *content(const char *name)
 {
     static char text[1024];
@@ -71,6 +81,7 @@ static void order(struct pending_order *to, Ephor__OrderKind kind, int node, boo
 
 static void set_up(void)
 {
+    clock_use_virtual();
     signal(SIGPIPE, SIG_IGN);
     text_copy(directory, sizeof(directory), "/tmp/ephor-test-providers-XXXXXX");
     ck_assert_ptr_nonnull(mkdtemp(directory));
@@ -167,7 +178,8 @@ static void must_tell(Ephor__Result result, const char *text)
 
 TEST(a_grant_is_done_when_the_provider_knows)
 {
-    write_file("acquire", "until [ -e go ]; do sleep 0.01; done\n", 0644);
+    write_file("acquire", "flock go true\n", 0644);
+    int lock = lock_go();
     order(&pending, EPHOR__ORDER_KIND__HOLD, 0, true);
     providers_run(&actor);
     ck_assert_ptr_null(actor.provider_runs); /* the node has it first */
@@ -175,7 +187,7 @@ TEST(a_grant_is_done_when_the_provider_knows)
     must_ask("acquire 10.0.0.9 on n1\n");
     ck_assert(provider_report(&pending, EPHOR__RESULT__RESULT_DONE)); /* by the next `held` */
     ck_assert_ptr_null(told());
-    write_file("go", "", 0644);
+    close(lock);
     must_tell(EPHOR__RESULT__RESULT_DONE, "");
     ck_assert_str_eq(content("asked"), "acquire 10.0.0.9 on n1\n");
     ck_assert_str_eq(told()->node, "n1");
@@ -296,14 +308,15 @@ TEST(who_does_not_know_moves_nothing)
 
 TEST(a_release_waits_for_the_provider)
 {
-    write_file("release", "until [ -e go ]; do sleep 0.01; done\n", 0644);
+    write_file("release", "flock go true\n", 0644);
+    int lock = lock_go();
     order(&pending, EPHOR__ORDER_KIND__RELEASE, 0, false);
     providers_run(&actor);
     ck_assert_ptr_null(actor.provider_runs);
     ck_assert(provider_report(&pending, EPHOR__RESULT__RESULT_ENDED));
     must_ask("release 10.0.0.9 on n1\n");
     ck_assert_ptr_null(told());
-    write_file("go", "", 0644);
+    close(lock);
     must_tell(EPHOR__RESULT__RESULT_ENDED, "");
 }
 
@@ -333,17 +346,19 @@ TEST(the_next_one_waits_for_the_end_of_the_last)
 {
     write_file("acquire",
                "[ $EPHOR_NODE = n1 ] || exit 0\n"
-               "trap 'sleep 0.3; echo n1 ends >>asked; exit 0' TERM\n"
-               "touch go; while :; do sleep 0.01; done\n",
+               "trap 'flock go true; echo n1 ends >>asked; exit 0' TERM\n"
+               "sleep 600 & wait\n",
                0644);
+    int lock = lock_go();
     order(&pending, EPHOR__ORDER_KIND__HOLD, 0, true);
     provider_report(&pending, EPHOR__RESULT__RESULT_DONE);
     must_ask("acquire 10.0.0.9 on n1\n");
-    while (access(in_directory("go"), F_OK) != 0)
-        wait_until(actor.loop, has_asked, "", 2);
+    clock_await_idle();
     provider_forget(&pending);
     order(&other, EPHOR__ORDER_KIND__HOLD, 1, true);
     provider_report(&other, EPHOR__RESULT__RESULT_DONE);
+    ck_assert(!wait_until(actor.loop, has_asked, "never", 300));
+    close(lock);
     must_tell(EPHOR__RESULT__RESULT_DONE, "");
     ck_assert_str_eq(content("asked"), "acquire 10.0.0.9 on n1\nn1 ends\nacquire 10.0.0.9 on n2\n");
     ck_assert_str_eq(told()->node, "n2");
@@ -358,8 +373,7 @@ TEST(only_a_fresh_leader_tells_anybody)
     ck_assert_ptr_null(actor.provider_runs);
     actor.fresh_until_ms = now_mono_ms() + FRESH_MS;
     must_ask("acquire 10.0.0.9 on n1\n");
-    while (access(in_directory("go"), F_OK) != 0)
-        wait_until(actor.loop, has_asked, "", 2);
+    clock_await_idle();
     actor.fresh_until_ms = 0; /* what runs is ended, and nobody says that it failed */
     ck_assert(wait_until(actor.loop, is_quiet, NULL, LIMIT_MS));
     ck_assert_ptr_null(told());

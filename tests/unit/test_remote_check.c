@@ -13,9 +13,10 @@
 #include "tests/unit/observe_fixture.h"
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 
-enum { BEAT_MS = 20 };
+enum { BEAT_MS = 100 };
 
 static struct observe t;
 static struct actor actor;
@@ -59,6 +60,7 @@ static void connect_both(void)
 
 static void set_up(void)
 {
+    clock_use_virtual();
     observe_init(&t);
     fds_idle = count_fds();
     memset(&actor, 0, sizeof(actor));
@@ -73,7 +75,7 @@ static void set_up(void)
     check.id = (char *)(uintptr_t)"node/n1/own";
     check.kind = EPHOR__CHECK_KIND__NODE_PLUGIN;
     check.scope = EPHOR__SCOPE__NODE;
-    check.timeout_ms = 10000;
+    check.timeout_ms = HANG_MS;
     check.timeout_state = EPHOR__STATE__STATE_CRITICAL;
     actor.loop = t.context.loop;
     actor.nodes = &node;
@@ -167,13 +169,33 @@ TEST(plugins_are_judged_as_if_they_ran_here, .rows = COUNT_OF(plugins))
     ck_assert_int_eq(there->is_truncated, here.is_truncated);
 }
 
+/* The node's timeout(1) keeps real time, so a plugin waits for this lock instead. */
+static int lock_new_file(char *template)
+{
+    int fd = mkostemp(template, O_CLOEXEC);
+    ck_assert_int_eq(flock(fd, LOCK_EX), 0);
+    return fd;
+}
+
+static void unlock_file(void *data)
+{
+    close(*(const int *)data);
+}
+
 TEST(a_timeout_that_the_node_notices_first_is_one)
 {
-    check.timeout_ms = 1000;
+    /* It prints the command of timeout(1), and later sends it the signal of its timer. */
+    static const char script[] = "tr '\\0' ' ' </proc/$PPID/cmdline; flock $0 true; "
+                                 "kill -ALRM $PPID; exec sleep 1000";
+    char path[] = "/tmp/ephor-remote-XXXXXX";
+    int fd = lock_new_file(path);
+    struct timer *expiry = timer_new(t.context.loop, unlock_file, &fd);
     ASSERT_OBSERVED(ASK("/bin/sh", "-c", "exit 124"), UNKNOWN, "bad-exit", "exit status 124");
     timer_stop(beat);
-    ASSERT_OBSERVED(ASK("/bin/sh", "-c", "echo it begins; exec sleep 1000"), CRITICAL, "hung",
-                    "it begins");
+    timer_start(expiry, check.timeout_ms, 0);
+    ASSERT_OBSERVED(ASK("/bin/sh", "-c", script, path), CRITICAL, "hung", "timeout -k 2 60 ");
+    timer_free(expiry);
+    unlink(path);
 }
 
 TEST(several_lines_come_as_they_are)
@@ -187,15 +209,13 @@ TEST(several_lines_come_as_they_are)
 TEST(what_hangs_is_critical_and_not_begun_twice)
 {
     char count[] = "/tmp/ephor-errand-XXXXXX", script[256];
-    close(mkstemp(count));
-    text_format(script, sizeof(script),
-                "echo begun | tee -a %s; trap '' TERM; sleep 60 & wait; wait", count);
-    check.timeout_ms = 1000;
+    int fd = lock_new_file(count);
+    text_format(script, sizeof(script), "echo begun | tee -a %s; trap '' TERM; flock %s true",
+                count, count);
     for (int i = 0; i < 2;
          i++) /* for the second time it waits for its turn in vain, and hangs, too */
-        ASSERT_OBSERVED(ASK("/bin/sh", "-c", script), CRITICAL, "hung", "no answer within 1s");
+        ASSERT_OBSERVED(ASK("/bin/sh", "-c", script), CRITICAL, "hung", "no answer within 1m");
     char text[64] = "";
-    int fd = open(count, O_RDONLY | O_CLOEXEC);
     ck_assert_int_gt(read(fd, text, sizeof(text) - 1), 0);
     close(fd);
     unlink(count);
@@ -376,7 +396,7 @@ TEST(without_a_session_it_is_unknown)
     check.timeout_ms = 100;
     ASSERT_OBSERVED(ASK("/bin/true"), UNKNOWN, "unasked", "no SSH session");
     actor.nodes = NULL; /* as with one that is only looked at */
-    check.timeout_ms = 10000;
+    check.timeout_ms = HANG_MS;
     ASSERT_OBSERVED(ASK("/bin/true"), UNKNOWN, "unasked", "commands cannot run on this node");
     actor.nodes = &node;
 }
@@ -396,7 +416,7 @@ TEST(without_an_actor_it_is_unknown)
     check.timeout_ms = 100;
     ASSERT_OBSERVED(ASK("/bin/true"), UNKNOWN, "unasked", "actor process");
     ASSERT_OBSERVED(ASK("/bin/true"), UNKNOWN, "unasked", "is not running");
-    check.timeout_ms = 10000;
+    check.timeout_ms = HANG_MS;
     check_cancel(observe_start(&t, &check));
     ASSERT_OBSERVED(observe_end(&t), UNKNOWN, "canceled", "");
     struct remote_checks *remote_checks = t.context.remote_checks;

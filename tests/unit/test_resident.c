@@ -11,6 +11,7 @@ static bool is_gone;
 
 static void set_up(void)
 {
+    clock_use_virtual();
     observe_init(&t);
     t.context.residents = residents_new(t.context.loop);
 }

@@ -2,7 +2,9 @@
  * disks, damage, limits, and the end. */
 #include "orchestrator/status/series/series_store.h"
 #include "orchestrator/sys/loop/loop.h"
+#include "orchestrator/sys/now.h"
 #include "orchestrator/sys/results.h"
+#include "tests/harness/clock.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/feed_fixture.h"
 #include "tests/unit/series_fixture.h"
@@ -14,7 +16,6 @@ static struct recording r;
 static struct play play;
 static struct series_store *store;
 static struct series_health health;
-static int64_t clock_ms;
 static uint64_t runs;
 static uint32_t free_mib = 1000;
 static work_fn *work, *done;
@@ -25,8 +26,6 @@ static struct reception {
     char trouble[256];
 } got;
 
-int64_t __wrap_now_mono_ms(void);
-int64_t __wrap_now_wall_ms(void);
 int __wrap_loop_work(struct loop *loop, work_fn *work_, work_fn *done_, void *data);
 
 int __wrap_statvfs(const char *path, struct statvfs *fs);
@@ -37,16 +36,6 @@ int __wrap_statvfs(const char *path, struct statvfs *fs)
     (void)path;
     *fs = (struct statvfs){.f_frsize = 1 << 20, .f_blocks = 10000, .f_bavail = free_mib};
     return 0;
-}
-
-int64_t __wrap_now_mono_ms(void)
-{
-    return clock_ms;
-}
-
-int64_t __wrap_now_wall_ms(void)
-{
-    return clock_ms;
 }
 
 int __wrap_loop_work(struct loop *loop, work_fn *work_, work_fn *done_, void *data)
@@ -71,13 +60,14 @@ static void run_worker(void)
 
 static void tick(int64_t ms)
 {
-    series_store_tick(store, &play.feed, clock_ms += ms);
+    clock_advance(ms);
+    series_store_tick(store, &play.feed, now_wall_ms());
 }
 
 static void put_result(const char *perfdata)
 {
     struct result result = {.policy_index = play.feed.machine.policy_index,
-                            .started_wall_ms = clock_ms,
+                            .started_wall_ms = now_wall_ms(),
                             .runs = ++runs};
     text_copy(result.perfdata, sizeof(result.perfdata), perfdata);
     results_write(play.feed.results, 0, &result);
@@ -103,7 +93,7 @@ static void on_answer(void *data, const struct series_answer *answer)
 static void fetch(void)
 {
     struct series_query *query = series_query_check(play.feed.machine.core, 0);
-    query->grid = series_choose_grid(6 * 3600, INT64_MAX, clock_ms);
+    query->grid = series_choose_grid(6 * 3600, INT64_MAX, now_wall_ms());
     series_store_fetch(store, query, on_answer, NULL);
 }
 
@@ -132,7 +122,8 @@ static void stop(void)
 static void set_up(void)
 {
     int fd = results_create();
-    clock_ms = INT64_C(1800000000000);
+    clock_use_virtual();
+    clock_set_wall(INT64_C(1800000000000));
     free_mib = 1000;
     got = (struct reception){.answers = 0};
     recording_open(&r);
@@ -157,7 +148,7 @@ TEST(each_result_counts_once_and_the_last_minute_is_saved)
     put_result("x=2");
     tick(1000);
     stop();
-    clock_ms += 600000;
+    clock_advance(600000);
     start();
     tick(60000);
     run_worker();
@@ -279,7 +270,7 @@ TEST(only_values_with_a_limit_are_missed_by_a_trend)
     ck_assert_int_eq(find_gap(), SERIES_NO_SLOT);
     play_opinion(&play, 0, STATE_WARNING, "no trend alert");
     stop();
-    clock_ms += 600000;
+    clock_advance(600000);
     start();
     tick(1000);
     ck_assert_int_eq(find_gap(), SERIES_NO_SLOT); /* before the first result after a restart */
@@ -303,8 +294,8 @@ TEST(a_file_that_stays_unwritable_ends_trends)
 TEST(a_move_is_stored_once)
 {
     play.feed.machine.moves = (struct moves){malloc(sizeof(struct move)), 1};
-    play.feed.machine.moves.list[0] =
-        (struct move){.index = 9, .wall_ms = clock_ms, .service = "web", .from = "n1", .to = "n2"};
+    play.feed.machine.moves.list[0] = (struct move){
+        .index = 9, .wall_ms = now_wall_ms(), .service = "web", .from = "n1", .to = "n2"};
     record_minute("x=1");
     stop();
     start();

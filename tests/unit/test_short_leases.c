@@ -23,20 +23,13 @@ static void tear_down_held(void)
     tear_down();
 }
 
-/* An answer from the future is never too old to date a line, however busy the machine is. */
-static void send_hold(void)
-{
-    node.received_ms = now_mono_ms() + FRESH_MS;
-    lease_sender_beat(&node);
-}
-
 TEST(test_it_waits_for_what_the_lines_gave)
 {
-    send_hold();
+    lease_sender_beat(&node);
     wait_sent("~10.0.0.1@eth0/5020");
     ck_assert_int_eq(promised()->end_ms, node.received_ms + lease_wait_ms(FAST_LEASE_MS, true));
     actor.short_until_ms = 0;
-    send_hold();
+    lease_sender_beat(&node);
     wait_sent("~10.0.0.1@eth0/5100");
     int64_t end_ms = node.received_ms + lease_wait_ms(1000, true);
     actor.short_until_ms = actor.fresh_until_ms;
@@ -48,11 +41,10 @@ TEST(test_it_waits_for_what_the_lines_gave)
 
 TEST(test_a_slow_answer_is_an_overload)
 {
-    send_hold();
-    node.sent_ms -= FAST_LEASE_MS / 2;
+    lease_sender_beat(&node);
+    clock_advance(FAST_LEASE_MS / 2);
     hear_held("10.0.0.1@eth0");
     ck_assert_ptr_nonnull(strstr(actor.overload, "n1 took"));
-    actor.overloaded_ms += FRESH_MS;
     ck_assert_uint_eq(short_lease_choose(&node), 0);
 }
 

@@ -4,7 +4,7 @@
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/ssh/ssh.h"
 #include "tests/harness/harness.h"
-#include "tests/unit/deadline.h"
+#include "tests/harness/wait.h"
 
 #include <arpa/inet.h>
 #include <dlfcn.h>

@@ -5,7 +5,7 @@
 #include "orchestrator/sys/now.h"
 #include "tests/ctl/stage.h"
 #include "tests/harness/harness.h"
-#include "tests/unit/deadline.h"
+#include "tests/harness/wait.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -130,9 +130,10 @@ static void await(const struct show *show, const char *path, const char *text)
         struct api_answer answer;
         call(show, path, NULL, &answer);
         found = strstr(buf_string(&answer.body), text) != NULL;
-        ck_assert_msg(found || now_mono_ms() < end_ms, MISSED_DEADLINE "%s: no '%s' in %s", path,
-                      text, buf_string(&answer.body));
+        ck_assert_msg(found || now_mono_ms() < end_ms, "%s: no '%s' in %s", path, text,
+                      buf_string(&answer.body));
         api_answer_close(&answer);
+        run_for(NULL, found ? 0 : 10);
     }
 }
 
@@ -152,19 +153,23 @@ static int ask_local(const struct show *show, const char *method, const char *pa
     return fd;
 }
 
+/* Reads until the connection ends, and closes it. The clock moves in poll, but not in recv. */
+static void read_answer(int fd, char *answer, size_t size)
+{
+    size_t used = 0;
+    for (ssize_t n = 1; n > 0 && used + 1 < size; used += n > 0 ? (size_t)n : 0) {
+        ck_assert_int_eq(poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, LIMIT_MS), 1);
+        n = recv(fd, answer + used, size - 1 - used, 0);
+    }
+    answer[used] = '\0';
+    close(fd);
+}
+
 /* Its answer, which has to be there within LIMIT_MS and to have these texts; closes it. */
 static void expect_local(int fd, const char *status, const char *text)
 {
     static char answer[1 << 20];
-    struct pollfd at = {.fd = fd, .events = POLLIN};
-    size_t used = 0;
-    ssize_t n;
-    ck_assert_int_eq(poll(&at, 1, LIMIT_MS), 1);
-    while (used + 1 < sizeof(answer) &&
-           (n = recv(fd, answer + used, sizeof(answer) - 1 - used, 0)) > 0)
-        used += (size_t)n;
-    answer[used] = '\0';
-    close(fd);
+    read_answer(fd, answer, sizeof(answer));
     ck_assert_msg(strstr(answer, status) != NULL, "no '%s' in %s", status, answer);
     ck_assert_msg(strstr(answer, text) != NULL, "no '%s' in %s", text, answer);
 }
@@ -176,14 +181,9 @@ static void ask_tcp(const struct show *show, const char *request, char *answer, 
                              .sin_port = htons(show->port),
                              .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    size_t used = 0;
-    ssize_t n;
     ck_assert_int_eq(connect(fd, (struct sockaddr *)&to, sizeof(to)), 0);
     ck_assert_int_eq(send(fd, request, strlen(request), 0), (ssize_t)strlen(request));
-    while (used + 1 < size && (n = recv(fd, answer + used, size - 1 - used, 0)) > 0)
-        used += (size_t)n;
-    answer[used] = '\0';
-    close(fd);
+    read_answer(fd, answer, size);
 }
 
 /* ---------------------------------------------------------------- reading */
@@ -764,3 +764,5 @@ TEST(a_follower_goes_on_where_it_was)
     ck_assert_int_eq(f.patches, 0);
     show_close(&show);
 }
+
+SUITE(.setup = clock_use_virtual);

@@ -3,7 +3,7 @@
  * are told who it is. */
 #include "checks/kinds.h"
 #include "tests/harness/harness.h"
-#include "tests/unit/deadline.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/proxy_fixture.h"
 #include "tests/unit/town_fixture.h"
 
@@ -242,7 +242,7 @@ static void pause_server(pid_t pid)
         ck_assert_ptr_nonnull(file);
         ck_assert_ptr_nonnull(fgets(line, sizeof(line), file));
         fclose(file);
-        ASSERT_IN_TIME(now_mono_ms() < end_ms);
+        run_step(NULL, end_ms, "the server to stop");
     }
 }
 

@@ -1,7 +1,7 @@
 /* TCP checks: connected, refused, no answer, names. */
 #include "checks/cause.h"
 #include "tests/harness/harness.h"
-#include "tests/unit/deadline.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/hosts_fixture.h"
 #include "tests/unit/observe_fixture.h"
 
@@ -79,6 +79,7 @@ TEST(each_tcp_probe_has_its_own_answer)
 /* A listener whose backlog is full answers no further connection. */
 TEST(silent_port_times_out)
 {
+    clock_use_virtual();
     uint16_t port;
     int fd = listen_anywhere(&port);
     int waiting[8];
@@ -92,8 +93,7 @@ TEST(silent_port_times_out)
     const struct observation *o = ask("127.0.0.1", port, 300);
     ASSERT_OBSERVED(o, CRITICAL, "timeout", "no connection within 300ms");
     ck_assert_int_eq(cause_of(o), EPHOR__CAUSE__CAUSE_SILENT);
-    ck_assert_int_ge(o->duration_us, 299000);
-    ASSERT_IN_TIME(o->duration_us < 1500000);
+    ck_assert_int_eq(o->duration_us, 300000);
     for (int i = 0; i < 8; i++)
         close(waiting[i]);
     close(fd);

@@ -64,9 +64,7 @@ TEST(test_a_hundred_thousand_small_frames)
     for (int i = 0; i < frames_wanted; i++)
         ck_assert_int_eq(tls_link_send(me.link, bytes, sizeof(bytes)), ERR_OK);
     ck_assert_uint_eq(tls_link_queued(me.link), 100000 * 54);
-    int64_t start_us = now_mono_us();
     WAIT(peer_has_frames);
-    printf("100,000 frames of 50 bytes: %lld us\n", (long long)(now_mono_us() - start_us));
     ck_assert_int_eq(accepted[0].frames, frames_wanted);
     ck_assert_uint_eq(accepted[0].bytes, 100000 * sizeof(bytes));
     side_free(&me);
@@ -308,4 +306,4 @@ TEST(test_a_link_freed_at_once_calls_nobody)
     side_free(&me);
 }
 
-SUITE(.setup = setup, .teardown = teardown, .timeout_s = 2 * TLS_TEST_DEADLINE_MS / 1000);
+SUITE(.setup = setup, .teardown = teardown);

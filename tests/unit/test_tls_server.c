@@ -59,20 +59,13 @@ TEST(test_a_certificate_of_another_ca)
     expect_failure(ERR_REFUSED, "the peer's certificate is not signed by this cluster's CA");
 }
 
-static int64_t expiry_wall_s;
-
-static bool has_expired(void)
-{
-    return now_wall_ms() > (expiry_wall_s + 1) * 1000;
-}
-
 TEST(test_a_certificate_that_expired)
 {
-    expiry_wall_s = now_wall_ms() / 1000 + 2;
+    int64_t expiry_wall_s = now_wall_ms() / 1000 + 3600;
     struct tls_identity *brief = make_identity(&ca, "brief", expiry_wall_s);
     struct tls_server_params params = default_params();
     serve(&params);
-    WAIT(has_expired);
+    clock_set_wall((expiry_wall_s + 1) * 1000);
     connect_as(&me, brief);
     expect_failure(ERR_REFUSED, "this controller's certificate has expired");
     ck_assert_uint_eq(tls_server_counts(server).bad_certificates, 1);
@@ -279,4 +272,4 @@ TEST(test_silent_connections_keep_nobody_out)
         close(fds[i]);
 }
 
-SUITE(.setup = setup, .teardown = teardown, .timeout_s = 2 * TLS_TEST_DEADLINE_MS / 1000);
+SUITE(.setup = setup, .teardown = teardown);

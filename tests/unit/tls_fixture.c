@@ -3,7 +3,7 @@
 
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/pki_file.h"
-#include "tests/unit/deadline.h"
+#include "tests/harness/wait.h"
 
 #include <arpa/inet.h>
 #include <check.h>
@@ -12,8 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-enum { DEADLINE_MS = TLS_TEST_DEADLINE_MS };
 
 struct loop *loop;
 struct tls_server *server;
@@ -104,36 +102,6 @@ static bool is_known(void *data, const uint8_t fingerprint[TLS_FINGERPRINT_SIZE]
 
 static const struct tls_server_ops server_ops = {on_link, is_known};
 
-/* ---- waiting */
-
-static bool (*wanted)(void);
-
-static void on_look(void *data)
-{
-    (void)data;
-    if (wanted())
-        loop_stop(loop);
-}
-
-static void on_deadline(void *data)
-{
-    ck_abort_msg(MISSED_DEADLINE "%s", (const char *)data);
-}
-
-void wait_until(bool (*condition)(void), const char *name)
-{
-    static char text[64];
-    struct timer *look = timer_new(loop, on_look, NULL);
-    struct timer *deadline = timer_new(loop, on_deadline, text);
-    snprintf(text, sizeof(text), "%s", name);
-    wanted = condition;
-    timer_start(look, 0, 1);
-    timer_start(deadline, DEADLINE_MS, 0);
-    loop_run(loop);
-    timer_free(look);
-    timer_free(deadline);
-}
-
 /* ---- the world */
 
 struct tls_identity *make_identity(const struct pki_pair *by, const char *name,
@@ -176,6 +144,7 @@ void serve(const struct tls_server_params *params)
 
 void setup(void)
 {
+    clock_use_virtual();
     ck_assert_int_eq(pki_create_ca("cluster CA", &ca, &e), ERR_OK);
     ck_assert_int_eq(pki_create_ca("cluster CA", &other_ca, &e), ERR_OK);
     id_a = make_identity(&ca, "ctl-a", 0);

@@ -5,8 +5,9 @@
 
 #include "orchestrator/sys/pki/pki.h"
 #include "orchestrator/sys/tls/tls_server.h"
+#include "tests/harness/wait.h"
 
-enum { TLS_TEST_DEADLINE_MS = 30000, FRAME_MAX = 2 << 20, QUEUE_MAX = 8 << 20, SIDES_MAX = 64 };
+enum { FRAME_MAX = 2 << 20, QUEUE_MAX = 8 << 20, SIDES_MAX = 64 };
 
 /* One end of a link, and what it saw. */
 struct side {
@@ -40,8 +41,7 @@ void setup(void);
 void teardown(void);
 
 /* Run the loop until the condition holds; the test fails at the deadline. */
-void wait_until(bool (*condition)(void), const char *name);
-#define WAIT(condition) wait_until(condition, #condition)
+#define WAIT(condition) ASSERT_EVENTUALLY(loop, condition())
 
 /* until 0: as long as usual. */
 struct tls_identity *make_identity(const struct pki_pair *by, const char *name,
