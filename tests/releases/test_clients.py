@@ -6,9 +6,9 @@ import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from controller import Controller  # noqa: E402
 from harness import TOP, claim, run_cases  # noqa: E402
 from outcome import EXIT_SKIP  # noqa: E402
-from releases.controller import Controller  # noqa: E402
 
 VERSIONS = {"2adab6d": "0.1.0", "9be8020": "0.2.0", "f786163": "0.3.0"}
 

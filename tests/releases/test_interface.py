@@ -6,8 +6,8 @@ import os
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from controller import Controller  # noqa: E402
 from harness import HANG_S, LocalConnection, claim, run_cases, wait_for_text  # noqa: E402
-from releases.controller import Controller  # noqa: E402
 
 # The releases compute these for policy.conf, and for the same file with "second" instead of "first".
 FIRST = {"0.1.0": "7cb3791aa138c07e78ae545c9b19f8b9", "0.2.0": "838aafedb9e303e902f5b6b25e34fbc5"}
