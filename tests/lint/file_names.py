@@ -8,7 +8,7 @@ import sys
 from collections.abc import Iterator
 
 FOLDERS = ("orchestrator", "checks", "actions", "etc", "tests", "doc", "packaging", "po")
-DOCUMENTS = ("ARCHITECTURE.md", "CONTRIBUTING.md", "doc/source-index.md", "doc/decisions/*.md")
+DOCUMENTS = ("ARCHITECTURE.md", "CONTRIBUTING.md", "doc/guards.md", "doc/source-index.md", "doc/decisions/*.md")
 LITERAL_OR_COMMENT = re.compile(r'"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])\'|(/\*.*?\*/|//[^\n]*)', re.S)
 NAME = re.compile(r"(?<![\w/*<.-])[a-z][a-z0-9_/]+\.(?:c|h|sh|py|mk|proto)\b(?![-(])")
 
