@@ -332,9 +332,10 @@ test_linearizable_reads_SOURCES = tests/unit/test_linearizable_reads.c
 test_link_SOURCES = tests/unit/test_link.c
 test_listeners_SOURCES = tests/unit/test_listeners.c
 test_locale_SOURCES = tests/unit/test_locale.c
-test_login_change_SOURCES = tests/leases/test_login_change.c
-test_login_change_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=now_mono_ms,--wrap=ssh_connect,--wrap=ssh_free,--wrap=link_send \
-	-Wl,--wrap=channel_open,--wrap=channel_send,--wrap=channel_close
+test_login_change_SOURCES = tests/leases/test_login_change.c tests/leases/test_reload_guards.c
+test_login_change_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ssh_connect,--wrap=ssh_free,--wrap=link_send \
+	-Wl,--wrap=channel_open,--wrap=channel_send,--wrap=channel_close \
+	-Wl,--wrap=children_report,--wrap=children_setup,--wrap=children_setup_role
 test_loop_SOURCES = tests/unit/test_loop.c
 test_machine_SOURCES = tests/unit/test_machine.c
 test_machine_CFLAGS = $(WITH_LITERALS)
@@ -401,7 +402,8 @@ test_raft_dating_SOURCES = tests/raft/test_raft_dating.c tests/raft/cluster.c
 test_raft_lost_SOURCES = tests/raft/test_raft_lost.c tests/raft/cluster.c
 test_raft_members_SOURCES = tests/raft/test_raft_members.c tests/raft/cluster.c
 test_raft_patience_SOURCES = tests/raft/test_raft_patience.c tests/raft/cluster.c
-test_recovery_guards_SOURCES = tests/recovery/test_data_guards.c tests/recovery/test_restart_guards.c
+test_recovery_guards_SOURCES = tests/recovery/test_data_guards.c tests/recovery/test_fence_guards.c \
+	tests/recovery/test_restart_guards.c tests/recovery/test_verdict_guards.c
 test_redis_SOURCES = tests/unit/test_redis.c
 test_registry_SOURCES = tests/unit/test_registry.c
 test_registry_CFLAGS = $(WITH_LITERALS)

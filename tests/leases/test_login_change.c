@@ -5,14 +5,13 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/machine/policy/policy_logins.h"
 #include "orchestrator/proto/message_copy.h"
-#include "orchestrator/sys/now.h"
+#include "tests/harness/clock.h"
 #include "tests/harness/harness.h"
 #include "tests/harness/mock.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-MOCK(now_mono_ms);
 MOCK(ssh_connect);
 MOCK(ssh_free);
 MOCK(channel_open);
@@ -39,13 +38,9 @@ static const struct change {
 
 static const struct change *row;
 static enum login login;
-static int64_t now_ms;
 static int results;
 
-int64_t mock_now_mono_ms(void)
-{
-    return now_ms;
-}
+SUITE(.setup = clock_use_virtual);
 
 struct ssh *mock_ssh_connect(struct loop *loop, const struct ssh_params *params,
                              const struct ssh_ops *ops, void *data)
@@ -110,8 +105,10 @@ TEST(a_login_that_is_worse_than_the_active_one_is_refused, .rows = COUNT_OF(chan
     request.policy = message_to_bytes(&policy);
     settings.user = old_user;
     login_test_start(&actor, EPHOR__ROLE__QUORUM, &request, -1);
-    for (; now_ms < LOGIN_TEST_MS; now_ms += 100)
+    for (int ms = 0; ms < LOGIN_TEST_MS; ms += 100) {
         login_tests_run(&actor);
+        clock_advance(100);
+    }
     ck_assert_int_eq(results, 1);
     free(request.policy.data);
 }

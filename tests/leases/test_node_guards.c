@@ -144,6 +144,22 @@ TEST(a_repeated_line_does_not_put_back_a_deleted_address)
     ck_assert_int_eq(answers_until_ms(), 0);
 }
 
+TEST(an_address_that_an_operator_has_added_is_left_alone)
+{
+    kernel.addresses[0].is_foreign = true;
+    send_line("hold 1 7 b 1100 400 ^" VIP "/1100");
+    ck_assert_msg(strstr(answers, "foreign") && !strstr(answers, "unable"), "%s", answers);
+    ck_assert(!kernel_has(&kernel, 0) && kernel.addresses[0].owned_ms == 0);
+}
+
+TEST(the_shared_timeout_of_an_earlier_session_does_not_prolong_a_lease)
+{
+    kernel.has_rules = kernel.addresses[0].is_shared = true;
+    kernel.token_ms = 14000;
+    send_line("hold 1 7 b 1100 400 ^" VIP "/1100");
+    ck_assert_int_eq(answers_until_ms(), 11000);
+}
+
 TEST(a_slow_kernel_does_not_prolong_a_lease)
 {
     slow_need = NEED_GUARD_CHANGES;

@@ -106,3 +106,52 @@ TEST(a_hold_is_ordered_only_for_a_grant_to_a_node_that_stays_on, .rows = COUNT_O
     ck_assert_int_eq(bench_order(&b, ORDER_HOLD, "n1") != 0, holds[_i].is_ordered);
     ck_assert_uint_eq(bench_order(&b, ORDER_HOLD, "n2"), 0);
 }
+
+static const struct guarding {
+    bool is_guarded;
+    bool lacks_nft, is_off_for_node, is_off_for_vip, is_kept;
+} guardings[] = {
+    {.is_guarded = true},
+    {false, .lacks_nft = true},
+    {false, .is_off_for_node = true},
+    {false, .is_off_for_vip = true},
+    {false, .is_kept = true},
+};
+
+TEST(the_short_margin_and_promises_need_the_nft_guard, .rows = COUNT_OF(guardings))
+{
+    const struct guarding *row = &guardings[_i];
+    struct vip *vip = core_vip(b.core, 0);
+    core_node(b.core, 0)->promising = core_node(b.core, 1)->promising = PROMISING_WORKS;
+    core_node(b.core, 0)->guard = row->lacks_nft ? GUARD_UNTOLD : GUARD_NFT;
+    core_node(b.core, 0)->is_unguarded = row->is_off_for_node;
+    vip->guarded_lease_ms = row->is_off_for_vip ? 0 : 1000;
+    vip->is_kept = row->is_kept;
+    vip_grant(b.core, vip, 0, &b.effects);
+    vip_held(b.core, vip, &b.effects);
+    ck_assert_uint_eq(vip->wait_ms, row->is_kept ? WAIT_NEVER_MS : row->is_guarded ? 1110 : 4905);
+    ck_assert_int_eq(vip->partner_count, row->is_guarded);
+}
+
+static const struct {
+    struct vip a, b;
+    bool is_same;
+} twins[] = {
+    {{.address = "fd00::1", .interface = "eth0"},
+     {.address = "fd00::2", .interface = "eth0"},
+     false},
+    {{.address = "fd00::1", .interface = "eth0"},
+     {.address = "fd00::1", .interface = "eth1"},
+     true},
+    {{.address = "fe80::1", .interface = "eth0"},
+     {.address = "fe80::1", .interface = "eth1"},
+     false},
+    {{.address = "fe80::1", .interface = "eth0"},
+     {.address = "fe80::1", .interface = "eth0"},
+     true},
+};
+
+TEST(only_link_local_addresses_differ_by_their_interface, .rows = COUNT_OF(twins))
+{
+    ck_assert_int_eq(vip_is_same_address(b.core, &twins[_i].a, &twins[_i].b), twins[_i].is_same);
+}

@@ -3,9 +3,9 @@
 # 1000 centiseconds, and its boot id is "b". The tests in tests/actor/ run the same programs with a real kernel.
 # shellcheck disable=SC1091,SC2034,SC2317 # The programs use these variables and functions.
 scripts=$(dirname "$0")/../../actions/scripts
-work=$(mktemp -d) || exit 99
-trap 'rm -rf "$work"' EXIT
-dir=$work/memory failures=0 vip=10.0.0.1@eth0
+# shellcheck source=tests/harness/harness.sh
+. "$(dirname "$0")/../harness/harness.sh"
+dir=$work/memory vip=10.0.0.1@eth0
 
 # Prints the parts of a program, with the files of this test instead of those of the machine.
 relocate() {
@@ -41,17 +41,19 @@ order() { # LINE
     printf '%s\n' "$1" touch "$dir/changed" | sh "$work/order"
 }
 
-expect() { # PROGRAM LINE acts|idle ANSWER [FILE=TEXT]...
-    row=$* program=$1 line=$2 expected=$3 words=$4
+behaves() { # PROGRAM LINE acts|idle ANSWER [FILE=TEXT]...
+    program=$1 line=$2 expected=$3 words=$4
     shift 4
     rm -rf "$dir" && mkdir "$dir"
     for file; do echo "${file#*=}" >"$dir/${file%%=*}"; done
     answer=$($program "$line" 2>"$work/errors")
     if [ -e "$dir/changed" ]; then effect=acts; else effect=idle; fi
     case $effect:$answer in "$expected":*"$words"*) [ -s "$work/errors" ] || return 0 ;; esac
-    echo "FAIL: $row: $effect: $answer $(cat "$work/errors")"
-    failures=$((failures + 1))
+    echo "$effect: $answer $(cat "$work/errors")"
+    return 1
 }
+
+expect() { check "$*" behaves "$@"; }
 
 # EPOCH BOOT UNTIL CAP WORD...
 expect lease "7 b 1100 400 +$vip" acts held
@@ -91,4 +93,4 @@ expect order "$good" idle outranked epoch=701
 expect order "$good" idle "cluster mail" "cluster=22 mail"
 expect order "$good" idle frozen freeze=work
 
-[ $failures -eq 0 ]
+end_test

@@ -22,7 +22,7 @@ static const struct promotion_case {
     enum verdict verdict;
     const char *why, *seen, *floor;
     bool is_synchronous, waited_for_none, was_away, is_outdated, has_no_max_lag;
-    bool is_planned, is_live, is_stalled, is_first, has_old_rules;
+    bool is_planned, is_live, is_stalled, is_errant, is_first, has_old_rules;
 } cases[] = {
     {{"", "90", "90"}, .verdict = ALLOWED},
     {{"", "89", "89"}, IF_ACCEPTED, .why = "max_lag is 10"},
@@ -41,6 +41,12 @@ static const struct promotion_case {
 
     {{"100", "100", ""}, ALLOWED, .is_planned = true},
     {{"100", "100", ""}, ALLOWED, .is_planned = true, .is_stalled = true},
+    {{"a/1:5", "a/1:5 b/1:2", ""},
+     IF_ACCEPTED,
+     "never had",
+     "a/1:5",
+     .is_planned = true,
+     .is_errant = true},
     {{"100", "99", ""}, IF_ACCEPTED, "loses nothing", .is_planned = true},
     {{"", "100", "100"}, IF_ACCEPTED, "cannot be compared", .is_planned = true},
     {{"primary 100", "90", ""}, ALLOWED, .is_planned = true, .is_live = true},
@@ -98,11 +104,14 @@ static void check_promotion(const struct promotion_case *row, bool is_synchronou
 {
     struct promotion_terms terms = {.pinned = 1, .except = NONE, .is_planned = row->is_planned};
     struct promotion promotion;
+    struct replica *n2 = replication_replica(b.core, r, 1);
     for (int32_t i = 0; i < 3; i++)
         set_position(&replication_replica(b.core, r, i)->position, row->positions[i]);
     set_position(&r->seen, row->seen == NULL ? "100" : row->seen);
     set_position(&r->floor, row->floor);
-    replication_replica(b.core, r, 1)->is_stalled = row->is_stalled;
+    n2->is_stalled = row->is_stalled;
+    if (row->is_errant)
+        position_find_surplus(&n2->position, &r->seen, &n2->errant);
     r->synchronous = is_synchronous;
     r->copies = is_synchronous && !row->waited_for_none;
     r->max_lag = row->has_no_max_lag ? 0 : 10;
@@ -127,6 +136,15 @@ TEST(a_loss_beyond_the_policy_needs_an_operator, .rows = COUNT_OF(cases))
 TEST(no_operator_can_give_up_acknowledged_writes, .rows = COUNT_OF(synchronous_cases))
 {
     check_promotion(&synchronous_cases[_i], true);
+}
+
+TEST(an_unknown_position_is_accepted_only_for_a_named_member)
+{
+    const struct promotion_terms terms = {.pinned = NONE, .except = 0, .accepts_loss = true};
+    struct promotion promotion;
+    replication_forget_positions(b.core, r);
+    promotion_choose(b.core, r, &terms, &promotion);
+    ck_assert_int_eq(promotion.member, NONE);
 }
 
 enum { RECENT_MS = 2000 + 1000 + POSITION_SLACK_MS, LATE_MS };

@@ -68,6 +68,7 @@ TEST(a_revoked_key_is_never_accepted)
 TEST(an_authority_is_no_host_key)
 {
     ck_assert_int_eq(check("@cert-authority *.example " ONE), KNOWN_AUTHORITY);
+    ck_assert_int_eq(check("@cert-authority *.example " TWO), KNOWN_AUTHORITY);
     ck_assert_int_eq(check("@cert-authority *.example " TWO "\nn1.example " ONE), KNOWN_KEY);
     ck_assert_int_eq(check("@unknown *.example " ONE), KNOWN_NOT);
     ck_assert_int_eq(check("@revoked @revoked *.example " ONE), KNOWN_NOT);

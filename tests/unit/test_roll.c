@@ -471,3 +471,9 @@ TEST(no_history_runs_a_command_twice_or_unsafely)
 }
 
 SUITE(.setup = world_open, .teardown = world_close, .timeout_s = 600);
+
+TEST(only_a_start_is_accepted_without_a_roll)
+{
+    ck_assert(!request(ROLL_VERB(RESUME), NULL));
+    assert_has(w.effects.reply, "no roll is in progress");
+}
