@@ -4,15 +4,15 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/sys/now.h"
+#include "tests/access/wrapped.h"
 #include "tests/harness/harness.h"
-#include "tests/harness/mock.h"
 
 enum { NOW_MS = 100000, LATER_MS, X_MS = 300 };
 
 static struct actor actor;
 
-MOCK(now_mono_ms);
-int64_t mock_now_mono_ms(void)
+WRAPPED(now_mono_ms);
+int64_t __wrap_now_mono_ms(void)
 {
     return NOW_MS;
 }

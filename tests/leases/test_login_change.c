@@ -5,19 +5,19 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/machine/policy/policy_logins.h"
 #include "orchestrator/proto/message_copy.h"
+#include "tests/access/wrapped.h"
 #include "tests/harness/clock.h"
 #include "tests/harness/harness.h"
-#include "tests/harness/mock.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-MOCK(ssh_connect);
-MOCK(ssh_free);
-MOCK(channel_open);
-MOCK(channel_send);
-MOCK(channel_close);
-MOCK(link_send);
+WRAPPED(ssh_connect);
+WRAPPED(ssh_free);
+WRAPPED(channel_open);
+WRAPPED(channel_send);
+WRAPPED(channel_close);
+WRAPPED(link_send);
 
 enum login { UNTRIED, WORKS, UNREADY, DENIED, SILENT };
 
@@ -42,8 +42,8 @@ static int results;
 
 SUITE(.setup = clock_use_virtual);
 
-struct ssh *mock_ssh_connect(struct loop *loop, const struct ssh_params *params,
-                             const struct ssh_ops *ops, void *data)
+struct ssh *__wrap_ssh_connect(struct loop *loop, const struct ssh_params *params,
+                               const struct ssh_ops *ops, void *data)
 {
     (void)loop;
     login = strcmp(params->user, "new") == 0 ? row->new_login : row->old_login;
@@ -55,31 +55,31 @@ struct ssh *mock_ssh_connect(struct loop *loop, const struct ssh_params *params,
     return data;
 }
 
-void mock_ssh_free(struct ssh *ssh)
+void __wrap_ssh_free(struct ssh *ssh)
 {
     (void)ssh;
 }
 
-struct channel *mock_channel_open(struct loop *loop, struct ssh *ssh, const char *name,
-                                  const char *program, const struct channel_ops *ops, void *data)
+struct channel *__wrap_channel_open(struct loop *loop, struct ssh *ssh, const char *name,
+                                    const char *program, const struct channel_ops *ops, void *data)
 {
     (void)loop, (void)ssh, (void)name, (void)program;
     ops->on_line(data, login == WORKS ? "ready" : "unready it may not add addresses");
     return data;
 }
 
-bool mock_channel_send(struct channel *channel, const char *line)
+bool __wrap_channel_send(struct channel *channel, const char *line)
 {
     (void)channel, (void)line;
     return true;
 }
 
-void mock_channel_close(struct channel *channel)
+void __wrap_channel_close(struct channel *channel)
 {
     (void)channel;
 }
 
-void mock_link_send(struct link *link, const Ephor__Message *m, int fd)
+void __wrap_link_send(struct link *link, const Ephor__Message *m, int fd)
 {
     (void)link, (void)fd;
     ck_assert_int_eq(m->login_result->refusal[0] != '\0', row->is_refused);

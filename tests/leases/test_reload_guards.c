@@ -2,33 +2,33 @@
  * and has passed the actor's test of the logins. */
 #include "orchestrator/machine/policy/policy_logins.h"
 #include "orchestrator/supervisor/supervisor.h"
+#include "tests/access/wrapped.h"
 #include "tests/harness/clock.h"
 #include "tests/harness/harness.h"
-#include "tests/harness/mock.h"
 #include "tests/unit/fleet_fixture.h"
 
 #define FILE_WITH(local)                                                                     \
     "name = \"shop\"; nodes : { n1 : { address = \"127.0.0.1\"; transport = \"none\"; }; };" \
     "local : { user = \"\"; operator_group = \"\"; cluster_dir = \"/nonexistent\"; " local " };"
 
-MOCK(children_report);
-MOCK(children_setup);
-MOCK(children_setup_role);
+WRAPPED(children_report);
+WRAPPED(children_setup);
+WRAPPED(children_setup_role);
 
 static bool is_adopted;
 
-void mock_children_report(struct supervisor *s, Ephor__Role role, const Ephor__Message *m, int fd)
+void __wrap_children_report(struct supervisor *s, Ephor__Role role, const Ephor__Message *m, int fd)
 {
     (void)s, (void)role, (void)m, (void)fd;
 }
 
-void mock_children_setup(struct supervisor *s)
+void __wrap_children_setup(struct supervisor *s)
 {
     (void)s;
     is_adopted = true;
 }
 
-void mock_children_setup_role(struct supervisor *s, Ephor__Role role)
+void __wrap_children_setup_role(struct supervisor *s, Ephor__Role role)
 {
     (void)s, (void)role;
 }

@@ -1,34 +1,34 @@
 #include "tests/pair/pair_fixture.h"
 
 #include "orchestrator/quorum/peers/peers.h"
-#include "tests/harness/mock.h"
+#include "tests/access/wrapped.h"
 #include "tests/unit/core_fixture.h"
 
-MOCK(now_mono_ms);
-MOCK(timer_start);
-MOCK(link_send);
-MOCK(peers_send_orders);
-MOCK(engine_members);
-MOCK(engine_status);
-MOCK(engine_fresh_since);
-MOCK(engine_read_ahead);
-MOCK(engine_yield);
-MOCK(engine_go_alone);
+WRAPPED(now_mono_ms);
+WRAPPED(timer_start);
+WRAPPED(link_send);
+WRAPPED(peers_send_orders);
+WRAPPED(engine_members);
+WRAPPED(engine_status);
+WRAPPED(engine_fresh_since);
+WRAPPED(engine_read_ahead);
+WRAPPED(engine_yield);
+WRAPPED(engine_go_alone);
 
 struct pair_world world;
 struct quorum quorum;
 
-int64_t mock_now_mono_ms(void)
+int64_t __wrap_now_mono_ms(void)
 {
     return world.now_ms;
 }
 
-void mock_timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms)
+void __wrap_timer_start(struct timer *timer, int64_t delay_ms, int64_t repeat_ms)
 {
     (void)timer, (void)delay_ms, (void)repeat_ms;
 }
 
-void mock_link_send(struct link *link, const Ephor__Message *m, int fd)
+void __wrap_link_send(struct link *link, const Ephor__Message *m, int fd)
 {
     (void)link, (void)fd;
     if (m->body_case == EPHOR__MESSAGE__BODY_LEAD)
@@ -37,43 +37,43 @@ void mock_link_send(struct link *link, const Ephor__Message *m, int fd)
         text_copy(world.refusal, sizeof(world.refusal), m->cluster_reply->text);
 }
 
-void mock_peers_send_orders(struct quorum *q, bool always)
+void __wrap_peers_send_orders(struct quorum *q, bool always)
 {
     (void)q, (void)always;
 }
 
-const Ephor__Membership *mock_engine_members(const struct engine *engine)
+const Ephor__Membership *__wrap_engine_members(const struct engine *engine)
 {
     (void)engine;
     return &world.members;
 }
 
-void mock_engine_status(const struct engine *engine, struct engine_status *status)
+void __wrap_engine_status(const struct engine *engine, struct engine_status *status)
 {
     (void)engine;
     *status = world.status;
 }
 
-int64_t mock_engine_fresh_since(const struct engine *engine)
+int64_t __wrap_engine_fresh_since(const struct engine *engine)
 {
     (void)engine;
     return world.fresh_since_ms;
 }
 
-bool mock_engine_read_ahead(const struct engine *engine, uint64_t index, engine_entry_cb *cb,
-                            void *data)
+bool __wrap_engine_read_ahead(const struct engine *engine, uint64_t index, engine_entry_cb *cb,
+                              void *data)
 {
     (void)engine, (void)index, (void)cb, (void)data;
     return !world.is_storage_broken;
 }
 
-void mock_engine_yield(struct engine *engine, bool yields)
+void __wrap_engine_yield(struct engine *engine, bool yields)
 {
     (void)engine, (void)yields;
 }
 
-bool mock_engine_go_alone(struct engine *engine, const Ephor__Membership *members,
-                          engine_propose_cb *cb, void *data)
+bool __wrap_engine_go_alone(struct engine *engine, const Ephor__Membership *members,
+                            engine_propose_cb *cb, void *data)
 {
     (void)engine, (void)cb;
     ck_assert_int_eq(members->members[OWN]->kind, EPHOR__MEMBER_KIND__VOTER);
