@@ -212,7 +212,6 @@ check_PROGRAMS += $(FAST_UNITS) $(OTHER_UNITS) test_contract_disk test_machine_s
 EXTRA_PROGRAMS += test_contract_etcd test_contract_zookeeper
 FAST_TESTS += $(FAST_UNITS)
 FAST_TESTS += tests/leases/test_script_guards.sh
-EXTRA_DIST += tests/leases/test_script_guards.sh
 TESTS += $(OTHER_UNITS)
 SHIPPED_TESTS += test_machine_scale
 if !SANITIZE # A sanitizer has a heap of its own.
