@@ -119,6 +119,7 @@ FAST_UNITS = \
 	test_policy_walk \
 	test_presence \
 	test_privileges \
+	test_process_stop \
 	test_promise_rounds \
 	test_promises \
 	test_providers \
@@ -391,6 +392,7 @@ test_policy_walk_SOURCES = tests/unit/test_policy_walk.c
 test_postgres_SOURCES = tests/unit/test_postgres.c
 test_presence_SOURCES = tests/unit/test_presence.c
 test_privileges_SOURCES = tests/unit/test_privileges.c
+test_process_stop_SOURCES = tests/supervisor/test_process_stop.c
 test_prometheus_SOURCES = tests/unit/test_prometheus.c
 test_promise_rounds_SOURCES = tests/unit/test_promise_rounds.c tests/sim/kernel.c
 test_promises_SOURCES = tests/unit/test_promises.c

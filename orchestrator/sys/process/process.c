@@ -169,17 +169,19 @@ static void setup_process(struct process *process, const Ephor__Setup *setup)
     }
 }
 
-/* A process whose start has failed still reads the messages that came with the setup. */
+/* A process whose start has failed still reads the messages that came with the setup. A
+ * process that stops has freed its state, but a pending reload may still send it a policy. */
 static void on_control_message(void *data, const Ephor__Message *m, int fd)
 {
     struct process *process = data;
+    bool is_running = process->is_started && !process->is_stopping;
     if (m->body_case == EPHOR__MESSAGE__BODY_SETUP)
         setup_process(process, m->setup);
     else if (m->body_case == EPHOR__MESSAGE__BODY_STOP)
         stop_process(process);
-    else if (process->is_started && m->body_case == EPHOR__MESSAGE__BODY_PEER_LINK && fd >= 0)
+    else if (is_running && m->body_case == EPHOR__MESSAGE__BODY_PEER_LINK && fd >= 0)
         process->ops->on_peer(process->data, m->peer_link->role, m->peer_link->instance, fd);
-    else if (process->is_started && process->ops->on_message != NULL)
+    else if (is_running && process->ops->on_message != NULL)
         process->ops->on_message(process->data, m, fd);
     else if (fd >= 0)
         close(fd);
