@@ -184,8 +184,12 @@ static int finish_text(const char *path, const struct file_kind *kind, struct bu
     if (kind->line_max > 0 && content->size > kind->line_max)
         return err_set(e, ERR_LIMIT, "%.400s: line 1 has %zu characters; shorten it to %zu", path,
                        content->size, kind->line_max);
-    if (has_nul && has(kind, FILE_NO_NUL))
+    if (has_nul && has(kind, FILE_PLAIN))
         return err_set(e, ERR_INVALID, "%.400s: a NUL byte ends its text early; save it as UTF-8",
+                       path);
+    if (has(kind, FILE_PLAIN) && strchr(content->data, '\n') == NULL &&
+        strcspn(content->data, "\r") + 1 < content->size)
+        return err_set(e, ERR_INVALID, "%.400s: its lines end with CR alone; save it with LF",
                        path);
     if (has(kind, FILE_MAY_BE_EMPTY) || !is_blank(content))
         return ERR_OK;

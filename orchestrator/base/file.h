@@ -19,7 +19,7 @@ enum file_flag {
     FILE_PRIVATE = 1 << 4,      /* Only the owner may have access. */
     FILE_NOT_PUBLIC = 1 << 5,   /* Only the owner and the group may read the file. */
     FILE_NO_LINK = 1 << 6,
-    FILE_NO_NUL = 1 << 7,
+    FILE_PLAIN = 1 << 7,      /* NUL bytes and lines that end with CR alone are reported. */
     FILE_FIRST_LINE = 1 << 8, /* The content is the first line, without its end. */
     FILE_TRIMMED = 1 << 9,    /* White space at the end of that line is dropped. */
 };
@@ -38,7 +38,7 @@ extern const struct file_kind file_of_system;
  *   ERR_UNSUPPORTED  It is not a regular file.
  *   ERR_REFUSED      Other users have access to it.
  *   ERR_LIMIT        It is too large, or its first line too short or too long.
- *   ERR_INVALID      It is empty or has a NUL byte. Only this error leaves the content in place.
+ *   ERR_INVALID      It is empty or not plain. Only this error leaves the content in place.
  * Other errors are those of the system. Call file_close() in any case. */
 int file_read(const char *path, const struct file_kind *kind, struct buf *content,
               struct errbuf *e);

@@ -23,8 +23,8 @@ static const char *value_of(const char *line, const char *name, size_t *size)
 
 static const char *next_line(const char *line)
 {
-    line += strcspn(line, "\n");
-    return *line == '\n' ? line + 1 : line;
+    line += strcspn(line, "\r\n");
+    return *line != '\0' ? line + 1 : line;
 }
 
 bool secret_file_value(const char *text, const char *name, struct buf *out)

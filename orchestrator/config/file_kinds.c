@@ -4,23 +4,22 @@
 
 #define HOW_TO_HIDE "make it with: install -m 600 /dev/null FILE, and write the secret into it"
 
-enum { ONE_LINE = FILE_FIRST_LINE | FILE_NO_NUL };
+enum { ONE_LINE = FILE_FIRST_LINE | FILE_PLAIN };
 
 const struct file_kind conf_file_ssh_key = {
     .size_max = FILE_SECRET_MAX,
-    .flags = FILE_NO_NUL,
     .how_to_make = "make one with: ssh-keygen -t ed25519 -N '' -f FILE"};
 
 /* This suffices for the output of ssh-keyscan for 35,000 hosts. Nodes with a host_key need none. */
 const struct file_kind conf_file_known_hosts = {
     .size_max = 32 << 20,
-    .flags = FILE_OPTIONAL | FILE_MAY_BE_EMPTY | FILE_NO_NUL,
+    .flags = FILE_OPTIONAL | FILE_MAY_BE_EMPTY | FILE_PLAIN,
     .how_to_make =
         "run 'ephorctl node add NODE', or: ssh-keyscan NODE >> FILE, and compare the keys"};
 
 /* Revoking the last token leaves an empty file. */
 const struct file_kind conf_file_tokens = {.size_max = FILE_SECRET_MAX,
-                                           .flags = FILE_MAY_BE_EMPTY | FILE_NO_NUL,
+                                           .flags = FILE_MAY_BE_EMPTY | FILE_PLAIN,
                                            .how_to_make =
                                                "make it with: ephorctl token new NAME --out FILE"};
 

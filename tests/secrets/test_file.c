@@ -1,5 +1,6 @@
 /* The reader of whole files, and its guards. */
 #include "orchestrator/base/file.h"
+#include "orchestrator/base/secret_file.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/conf_fixture.h"
 
@@ -60,8 +61,10 @@ static const struct {
     {BYTES("\xef\xbb\xbf"), 0, ERR_INVALID, "", "f: is empty; "},
     {BYTES("\xef\xbb\xbfx"), 0, ERR_OK, "x", ""},
     {BYTES("\xef\xbb\xbfx"), FILE_BINARY, ERR_OK, "\xef\xbb\xbfx", ""},
-    {BYTES("\xff\xfe\xac\x20\xac\x20\xac\x20\xac\x20"), FILE_NO_NUL, ERR_OK, "€€€€", ""},
-    {BYTES("x\0y\0"), FILE_NO_NUL, ERR_INVALID, "x", "save it as UTF-8"},
+    {BYTES("\xff\xfe\xac\x20\xac\x20\xac\x20\xac\x20"), FILE_PLAIN, ERR_OK, "€€€€", ""},
+    {BYTES("x\0y\0"), FILE_PLAIN, ERR_INVALID, "x", "save it as UTF-8"},
+    {BYTES("x\ry\r"), FILE_PLAIN, ERR_INVALID, "x\ry\r", "end with CR"},
+    {BYTES("x\r\ny\r\n"), FILE_PLAIN, ERR_OK, "x\r\ny\r\n", ""},
     {BYTES("\n"), FILE_FIRST_LINE, ERR_INVALID, "", "f: is empty; "},
     {BYTES("\nx\n"), FILE_FIRST_LINE, ERR_INVALID, "", "f: line 1 is empty; "},
     {BYTES(" x \r\ny"), FILE_FIRST_LINE, ERR_OK, " x ", ""},
@@ -163,4 +166,11 @@ TEST(reserved_memory_is_an_empty_text)
     buf_init(&content, LIMIT);
     buf_reserve(&content, LIMIT);
     ck_assert_int_eq(buf_string(&content)[0], '\0');
+}
+
+TEST(values_are_found_after_any_line_end)
+{
+    buf_init(&content, LIMIT);
+    secret_file_values("a=1\ra=2\r\na=3\na=4", "a", &content);
+    ck_assert_str_eq(content.data, "1\n2\n3\n4\n");
 }

@@ -46,6 +46,11 @@ TEST(test_a_cut_file_gives_a_whole_key_or_none)
     }
 }
 
+TEST(lines_may_end_as_on_windows)
+{
+    ck_assert_ptr_nonnull(read_key(file, sizeof(file), "-----BEGIN OPENSSH PRIVATE KEY----- \r\n"));
+}
+
 TEST(test_lies_about_lengths_are_noticed)
 {
     char bytes[sizeof(file)];

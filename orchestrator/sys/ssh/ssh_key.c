@@ -21,7 +21,7 @@ enum {
     RSA_SHA2_VERSION = 0x010b00, /* of libssh2: it signs by SHA-256 and SHA-512 from 1.11 on */
 };
 
-static const char begin[] = "-----BEGIN OPENSSH PRIVATE KEY-----\n";
+static const char begin[] = "-----BEGIN OPENSSH PRIVATE KEY-----";
 static const char magic[] = "openssh-key-v1"; /* with its NUL */
 
 struct reader {
