@@ -16,7 +16,6 @@ static struct buf content;
 static struct errbuf e;
 static int frees, unwiped;
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 void __real_free(void *memory);
 void __wrap_free(void *memory);
 void __wrap_free(void *memory)
@@ -25,7 +24,6 @@ void __wrap_free(void *memory)
     unwiped += memory != NULL && memmem(memory, malloc_usable_size(memory), BYTES(SECRET)) != NULL;
     __real_free(memory);
 }
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 static void set_up(void)
 {

@@ -117,9 +117,9 @@ TEST(unusable_secrets_arrive_empty, .rows = FLAWS)
     const char *expected = _i == GROUP_READS || _i == OTHERS_READ ? GOOD : "";
     ck_assert_str_eq(setup.pushes[0]->secret, expected);
     ck_assert_str_eq(setup.passive_secret, expected);
-    ck_assert_str_eq(setup.http->login->key, "");
-    ck_assert_str_eq(setup.http->login->proxy_secret, "");
-    ck_assert_str_eq(setup.http->login->client_secret, "");
+    ck_assert(setup.http->login->key[0] == '\0');
+    ck_assert(setup.http->login->proxy_secret[0] == '\0');
+    ck_assert(setup.http->login->client_secret[0] == '\0');
     ck_assert_uint_eq(setup.http->n_tokens, 0);
 }
 
