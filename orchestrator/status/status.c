@@ -342,14 +342,16 @@ static void on_pushed(void *data)
     struct status *s = data;
     push_free(s->routes.push);
     s->routes.push = NULL;
-    process_done(s->process);
+    if (s->discoverer == NULL)
+        process_done(s->process);
 }
 
 static void on_discoverer_stopped(void *data)
 {
     struct status *s = data;
     s->discoverer = NULL;
-    push_stop(s->routes.push, on_pushed, s);
+    if (s->routes.push == NULL)
+        process_done(s->process);
 }
 
 /* In this order: whoever waits is answered, then the sockets close (which ends the streams), then
@@ -381,6 +383,7 @@ static void on_stop(void *data)
     sse_free(s->routes.sse);
     link_free(s->quorum);
     link_free(s->actor);
+    push_stop(s->routes.push, on_pushed, s); /* A further push would read what was just freed. */
     discoverer_stop(s->discoverer, on_discoverer_stopped, s);
 }
 
