@@ -353,6 +353,14 @@ static bool is_seen(void *data)
                       t.seen[check_].count, t.seen[check_].state);                       \
     } while (0)
 
+/* A read fails while the checker is preempted in the middle of a write. */
+static struct result result_of(uint32_t slot)
+{
+    struct result result;
+    ASSERT_EVENTUALLY(NULL, results_read(t.results, slot, &result));
+    return result;
+}
+
 static const struct made two[] = {{"a", 200, NULL}, {"b", 200, NULL}};
 
 #endif

@@ -23,13 +23,13 @@ TEST(opinions_follow_the_target, .setup = set_up_idle)
     ck_assert_str_eq(t.seen[0].text, "a is there");
     WAIT_OPINION(1, CRITICAL);
     ck_assert_str_eq(t.seen[1].text, "b is gone");
-    ck_assert(results_read(t.results, 1, &result));
+    result = result_of(1);
     ck_assert_uint_eq(result.policy_index, POLICY_A);
     ck_assert_uint_ge(result.runs, 3); /* fall */
     ck_assert_uint_eq(result.runs, result.runs_by_state[2]);
     ck_assert_str_eq(result.output, "b is gone");
     ck_assert_int_gt(result.duration_us, 0);
-    ck_assert(results_read(t.results, 0, &result));
+    result = result_of(0);
     ck_assert_str_eq(result.perfdata, "n=1");
 
     take_away("a");
@@ -163,13 +163,6 @@ TEST(new_link_gets_every_known_opinion)
     ck_assert_uint_eq(t.last_index, POLICY_A);
 }
 
-static struct result result_of(uint32_t slot)
-{
-    struct result result;
-    ASSERT_EVENTUALLY(NULL, results_read(t.results, slot, &result));
-    return result;
-}
-
 static bool has_run_often(void *data)
 {
     return result_of(*(uint32_t *)data).runs >= 20;
@@ -203,7 +196,7 @@ TEST(new_policy_keeps_what_still_asks_the_same)
     adopt(POLICY_B, slow, 2);
     WAIT_MOVED(0); /* at once, though the check runs only much later */
     WAIT_MOVED(1);
-    ck_assert(results_read(t.results, 0, &before));
+    before = result_of(0);
     ck_assert_uint_eq(before.policy_index, POLICY_B);
     ck_assert_uint_gt(before.runs, 0);
     ck_assert_str_eq(before.output, "a is there");
@@ -211,17 +204,17 @@ TEST(new_policy_keeps_what_still_asks_the_same)
 
     adopt(POLICY_B + 1, turned, 3); /* other numbers */
     WAIT_MOVED(2);
-    ck_assert(results_read(t.results, 2, &after));
+    after = result_of(2);
     ck_assert_uint_eq(after.policy_index, POLICY_B + 1);
     ck_assert_uint_ge(after.runs, before.runs);
     ck_assert_str_eq(after.output, "a is there");
     ck_assert_str_eq(after.perfdata, "n=1");
-    ck_assert(results_read(t.results, 0, &after));
+    after = result_of(0);
     ck_assert_uint_le(after.runs, 1);
 
     adopt(POLICY_B + 2, other, 2); /* "a" asks something else now: no opinion before it ran */
     WAIT_MOVED(1);
-    ck_assert(results_read(t.results, 0, &after));
+    after = result_of(0);
     ck_assert_uint_le(after.runs, 1);
 }
 
@@ -356,7 +349,7 @@ TEST(misbehaving_plugins_do_not_disturb_the_others)
     WAIT_OPINION(0, OK);
     WAIT_OPINION(3, UNKNOWN);
     WAIT_OPINION(4, WARNING);
-    ck_assert(results_read(t.results, 3, &result));
+    result = result_of(3);
     ck_assert_str_eq(result.reason, "not-found");
     take_away("a");
     WAIT_OPINION(0, CRITICAL);
@@ -714,8 +707,7 @@ TEST(a_verdict_is_taken_over_with_the_newest_answer)
 
 static uint64_t runs_of(uint32_t check)
 {
-    struct result result = {.runs = 0};
-    return results_read(t.results, check, &result) ? result.runs : 0;
+    return result_of(check).runs;
 }
 
 static bool has_run_more(void *data)

@@ -98,15 +98,15 @@ TEST(nobody_is_asked_outside_of_them, .setup = set_up, .teardown = tear_down)
     ck_assert(wait_until(t.loop, rests, &a, 5000));
     ck_assert(wait_until(t.loop, rests, &b, 5000));
     take_away("a");
-    ck_assert(results_read(t.results, 0, &before));
+    before = result_of(0);
     ck_assert_int_le(before.asked_from_s - now_wall_ms() / 1000, 7200);
     ck_assert_int_gt(before.asked_from_s - now_wall_ms() / 1000, 7100);
     run_for(t.loop, 600); /* three intervals */
-    ck_assert(results_read(t.results, 0, &after));
+    after = result_of(0);
     ck_assert_uint_eq(after.runs, before.runs);
     ck_assert_int_eq(after.state, EPHOR__STATE__STATE_OK);
     ck_assert_str_eq(after.output, "a is there");
-    ck_assert(results_read(t.results, 1, &after));
+    after = result_of(1);
     ck_assert_uint_eq(after.runs, 0);
     ck_assert_int_eq(t.seen[0].count + t.seen[1].count, 0);
 

@@ -4,7 +4,6 @@
 
 #include "tests/harness/comparisons.h"
 #include "tests/harness/harness.h"
-#include "tests/harness/wait.h"
 #include "tests/unit/big_policy.h"
 
 #include <signal.h>
