@@ -102,6 +102,8 @@ static inline const struct observation *observe_until(struct observe *t, const E
         usleep(SERVER_PAUSE_MS * 1000);
         o = observe(t, check);
     }
+    ck_assert_msg(strstr(o->output, text) != NULL, MISSED_DEADLINE "no '%s' in '%s'", text,
+                  o->output);
     return o;
 }
 

@@ -136,7 +136,7 @@ TEST(an_ensemble_has_a_quorum,
     start(&m[0], "srvr", ensemble);
     ASSERT_OBSERVED(observe_until(&t, &of[0], "it serves no requests"), CRITICAL, "wrong",
                     "it serves no requests: it has no quorum");
-    ASSERT_OBSERVED(observe_until(&t, &of[0], "only be read"), CRITICAL, "wrong",
+    ASSERT_OBSERVED(observe_until(&t, &of[0], "read-only"), CRITICAL, "wrong",
                     "it has no quorum and is read-only");
     start(&m[1], "srvr", ensemble); /* of two that know the same, the higher number leads */
     ASSERT_OBSERVED(observe_until_ok(&t, &of[1]), OK, "", "it serves, mode leader");
