@@ -156,10 +156,12 @@ static int64_t quorum_value(const struct raft *raft, const int64_t *values)
     uint32_t quorum = membership_quorum(m);
     int64_t best = INT64_MIN;
     for (uint32_t i = 0; i < m->count; i++) {
+        if (values[i] <= best || !membership_votes(m, i))
+            continue;
         uint32_t reached = 0;
         for (uint32_t j = 0; j < m->count; j++)
             reached += membership_votes(m, j) && values[j] >= values[i];
-        if (membership_votes(m, i) && reached >= quorum && values[i] > best)
+        if (reached >= quorum)
             best = values[i];
     }
     return best;

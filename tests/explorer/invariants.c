@@ -271,6 +271,7 @@ static void check_settled(struct system now, const struct plan *plan, uint8_t *s
         (struct effects *)(void *)(scratch + (world_size(plan) + 15) / 16 * 16);
     struct system copy = world_system(scratch, plan);
     memcpy(scratch, now.world, world_size(plan));
+    copy.core->is_muted = true; /* The steps of the search exercise the journal and diagnoses. */
     canonical_form(copy, plan);
     size_t old_size = canonical_bytes(copy, plan, old_bytes, sizeof(old_bytes));
     core_mark_all_stale(copy.core);
@@ -574,6 +575,7 @@ void liveness_check(struct system now, const struct plan *plan, void *scratch,
     struct effects *effects = (struct effects *)(void *)(bytes + (world_size(plan) + 15) / 16 * 16);
     struct system sys = world_system(scratch, plan);
     memcpy(scratch, now.world, world_size(plan));
+    sys.core->is_muted = true;
     violation->name = NULL;
     if (!liveness_calm(sys, plan, effects))
         for (int32_t i = 0; i < world_services(plan); i++)

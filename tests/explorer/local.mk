@@ -3,7 +3,7 @@
 EXPLORER_CPPFLAGS = $(AM_CPPFLAGS) -DNAME_SIZE=8 -DID_SIZE=24 -DTEXT_SIZE=8 -DADDRESS_SIZE=8 \
 	-DSITES_MAX=1 -DINTERFACE_SIZE=8 -DCONTROLLERS_MAX=3 -DBUDGET_MAX=3 -DEFFECTS_MAX=16 -DFAILED_STOPS_MAX=2 \
 	-DSTRETCH_MS=10000 -DPAUSES_MAX=1 -DPOSITION_PARTS_MAX=3
-EXPLORER_CFLAGS = $(AM_CFLAGS) -O2
+EXPLORER_CFLAGS = $(AM_CFLAGS) $(XXHASH_CFLAGS) -O2
 
 check_LIBRARIES += libexplorer.a
 libexplorer_a_CPPFLAGS = $(EXPLORER_CPPFLAGS)
@@ -12,6 +12,7 @@ libexplorer_a_SOURCES = \
 	tests/explorer/act.c tests/explorer/canonical.c tests/explorer/invariants.c \
 	tests/explorer/replicas.c tests/explorer/replicas.h \
 	tests/explorer/search.c tests/explorer/search.h \
+	tests/explorer/state_set.c tests/explorer/state_set.h \
 	tests/explorer/world.c tests/explorer/world.h \
 	orchestrator/core/state/adopt.c orchestrator/core/rules/common_cause.c orchestrator/core/verdicts/controllers.c \
 	orchestrator/core/rules/budget.c \
@@ -43,13 +44,13 @@ check_PROGRAMS += explorer
 explorer_SOURCES = tests/explorer/explorer.c
 explorer_CPPFLAGS = $(EXPLORER_CPPFLAGS)
 explorer_CFLAGS = $(EXPLORER_CFLAGS)
-explorer_LDADD = libexplorer.a libbase.a
+explorer_LDADD = libexplorer.a libbase.a $(XXHASH_LIBS)
 
 # The node's side of the lease protocol.
 check_PROGRAMS += lease_explorer
 VIRTUAL_TESTS += lease_explorer
 lease_explorer_SOURCES = tests/explorer/lease_explorer.c tests/sim/kernel.c
-lease_explorer_CFLAGS = $(EXPLORER_CFLAGS) $(XXHASH_CFLAGS)
+lease_explorer_CFLAGS = $(EXPLORER_CFLAGS)
 lease_explorer_LDADD = libholder.a libbase.a $(XXHASH_LIBS) $(NETTLE_LIBS)
 
 # The promises between nodes.

@@ -1,6 +1,8 @@
 /* The search: every state that can be reached, breadth first, and the way to the first bad one. */
 #include "tests/explorer/search.h"
 
+#include "tests/explorer/state_set.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +10,6 @@
 enum { LIVENESS_EVERY = 7, PATH_MAX_STEPS = 200 };
 
 struct entry { /* one state: how it was first reached */
-    uint64_t hash[2];
     uint32_t parent;
     struct action action;
 };
@@ -24,8 +25,7 @@ struct search {
     size_t block_size;
     struct entry *entries;
     uint32_t entry_count, states_max;
-    uint32_t *table;
-    uint32_t table_size; /* a power of two */
+    struct state_set met;
     struct frontier now, next;
     uint8_t *scratch;
     struct effects *effects;
@@ -50,35 +50,14 @@ static void *need(void *memory)
 
 /* ---------------------------------------------------------------- states met */
 
-static void hash_bytes(const uint8_t *bytes, size_t size, uint64_t hash[2])
-{
-    uint64_t a = 0x9e3779b97f4a7c15U, b = 0xc2b2ae3d27d4eb4fU;
-    for (size_t i = 0; i < size; i += 8) {
-        uint64_t word = 0;
-        memcpy(&word, bytes + i, size - i < 8 ? size - i : 8);
-        a = (a ^ word) * 0xff51afd7ed558ccdU;
-        a ^= a >> 32;
-        b = (b + word) * 0x87c37b91114253d5U;
-        b ^= b >> 29;
-    }
-    hash[0] = a ^ (b >> 7);
-    hash[1] = b;
-}
-
 /* True: this state is new; it was entered. */
 static bool enter(struct search *search, struct system sys, uint32_t parent, struct action action)
 {
     uint8_t bytes[BYTES_MAX];
-    uint64_t hash[2];
     size_t size = canonical_bytes(sys, search->plan, bytes, sizeof(bytes));
-    hash_bytes(bytes, size, hash);
-    uint32_t at = (uint32_t)hash[0] & (search->table_size - 1);
-    for (; search->table[at] != UINT32_MAX; at = (at + 1) & (search->table_size - 1))
-        if (memcmp(search->entries[search->table[at]].hash, hash, sizeof(hash)) == 0)
-            return false;
-    search->table[at] = search->entry_count;
-    search->entries[search->entry_count++] =
-        (struct entry){.hash = {hash[0], hash[1]}, .parent = parent, .action = action};
+    if (!state_set_add(&search->met, bytes, size))
+        return false;
+    search->entries[search->entry_count++] = (struct entry){.parent = parent, .action = action};
     return true;
 }
 
@@ -233,13 +212,8 @@ const char *explore(const struct plan *plan)
 {
     struct search search = {.plan = plan,
                             .block_size = (world_size(plan) + 15) / 16 * 16,
-                            .states_max = states_max_of(plan),
-                            .table_size = 1};
-    while (search.table_size < search.states_max * 2)
-        search.table_size *= 2;
+                            .states_max = states_max_of(plan)};
     search.entries = need(malloc(search.states_max * sizeof(struct entry)));
-    search.table = need(malloc(search.table_size * sizeof(uint32_t)));
-    memset(search.table, 0xff, search.table_size * sizeof(uint32_t));
     search.scratch = need(calloc(1, search.block_size * 2 + sizeof(struct effects) + 16));
     search.effects = need(calloc(1, sizeof(struct effects)));
     run(&search);
@@ -256,7 +230,7 @@ const char *explore(const struct plan *plan)
     }
     fflush(stdout);
     free(search.entries);
-    free(search.table);
+    state_set_free(&search.met);
     free(search.now.blocks);
     free(search.now.entries);
     free(search.next.blocks);

@@ -1,12 +1,13 @@
 # Everything that can happen to three servers of the consensus core, within bounds. The core is
 # compiled anew with small messages and memberships, so that a world is small.
 RAFT_EXPLORER_CPPFLAGS = $(AM_CPPFLAGS) -DRAFT_MEMBERS_MAX=4 -DRAFT_MESSAGES_MAX=16
-RAFT_EXPLORER_CFLAGS = $(AM_CFLAGS) -O2
+RAFT_EXPLORER_CFLAGS = $(AM_CFLAGS) $(XXHASH_CFLAGS) -O2
 
 check_LIBRARIES += libraftexplorer.a
 libraftexplorer_a_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS)
 libraftexplorer_a_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
 libraftexplorer_a_SOURCES = \
+	tests/explorer/state_set.c tests/explorer/state_set.h \
 	tests/raft/raft_acts.c tests/raft/raft_form.c tests/raft/raft_laws.c \
 	tests/raft/raft_search.c tests/raft/raft_search.h \
 	tests/raft/raft_space.c tests/raft/raft_space.h \
@@ -21,7 +22,7 @@ check_PROGRAMS += raft_explorer
 raft_explorer_SOURCES = tests/raft/raft_explorer.c
 raft_explorer_CPPFLAGS = $(RAFT_EXPLORER_CPPFLAGS)
 raft_explorer_CFLAGS = $(RAFT_EXPLORER_CFLAGS)
-raft_explorer_LDADD = libraftexplorer.a
+raft_explorer_LDADD = libraftexplorer.a $(XXHASH_LIBS)
 
 # Wider bounds: about a quarter of an hour.
 .PHONY: check-explore

@@ -347,8 +347,9 @@ static void take_past(struct form *f, struct world *w)
     }
 }
 
-static size_t form_named(const struct world *w, const struct plan *plan, const uint8_t *names,
-                         uint8_t *bytes)
+/* Once all is inlined, the count of bytes stays in a register. */
+__attribute__((flatten)) static size_t form_named(const struct world *w, const struct plan *plan,
+                                                  const uint8_t *names, uint8_t *bytes)
 {
     struct form f = {.bytes = bytes, .names = names, .plan = plan};
     for (uint32_t name = 1; name <= SERVERS; name++)

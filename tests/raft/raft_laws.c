@@ -133,6 +133,8 @@ static void check_append_only(const struct world *before, struct world *w, uint3
 static void check_matching(struct world *w, const struct item *a, const struct item *b)
 {
     bool must = false;
+    if (memcmp(a, b, (LOG_MAX + 1) * sizeof(*a)) == 0)
+        return;
     for (uint32_t i = LOG_MAX; i > 0; i--) {
         must |= a[i].term != 0 && a[i].term == b[i].term;
         if (must && a[i].term != 0 && b[i].term != 0 && !is_same(a[i], b[i]))

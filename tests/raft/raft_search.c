@@ -3,6 +3,8 @@
  * is no room for it any more: until then one that never arrives is the same as a lost one. */
 #include "tests/raft/raft_search.h"
 
+#include "tests/explorer/state_set.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +12,6 @@
 enum { PATH_MAX_STEPS = 200 };
 
 struct entry { /* one world: how it was first reached */
-    uint64_t hash[2];
     uint32_t parent;
     struct action action;
 };
@@ -24,8 +25,7 @@ struct search {
     const struct plan *plan;
     struct entry *entries;
     uint32_t entry_count;
-    uint32_t *table;
-    uint32_t table_size; /* a power of two */
+    struct state_set met;
     struct frontier now, next;
     struct world at, to, kept;
     struct outcome outcome;
@@ -45,34 +45,13 @@ static void *need(void *memory)
 
 /* ---- worlds met */
 
-static void hash_bytes(const uint8_t *bytes, size_t size, uint64_t hash[2])
-{
-    uint64_t a = 0x9e3779b97f4a7c15U, b = 0xc2b2ae3d27d4eb4fU;
-    for (size_t i = 0; i < size; i += 8) {
-        uint64_t word = 0;
-        memcpy(&word, bytes + i, size - i < 8 ? size - i : 8);
-        a = (a ^ word) * 0xff51afd7ed558ccdU;
-        a ^= a >> 32;
-        b = (b + word) * 0x87c37b91114253d5U;
-        b ^= b >> 29;
-    }
-    hash[0] = a ^ (b >> 7);
-    hash[1] = b;
-}
-
 /* True: this one is new; it was entered. */
 static bool enter(struct search *search, const uint8_t *form, size_t size, uint32_t parent,
                   struct action action)
 {
-    uint64_t hash[2];
-    hash_bytes(form, size, hash);
-    uint32_t at = (uint32_t)hash[0] & (search->table_size - 1);
-    for (; search->table[at] != UINT32_MAX; at = (at + 1) & (search->table_size - 1))
-        if (memcmp(search->entries[search->table[at]].hash, hash, sizeof(hash)) == 0)
-            return false;
-    search->table[at] = search->entry_count;
-    search->entries[search->entry_count++] =
-        (struct entry){.hash = {hash[0], hash[1]}, .parent = parent, .action = action};
+    if (!state_set_add(&search->met, form, size))
+        return false;
+    search->entries[search->entry_count++] = (struct entry){.parent = parent, .action = action};
     return true;
 }
 
@@ -315,12 +294,7 @@ struct outcome explore(const struct plan *plan)
 {
     struct search *search = need(calloc(1, sizeof(*search)));
     search->plan = plan;
-    search->table_size = 1024;
-    while (search->table_size < plan->states_max + plan->states_max / 2)
-        search->table_size *= 2;
     search->entries = need(malloc(plan->states_max * sizeof(struct entry)));
-    search->table = need(malloc(search->table_size * sizeof(uint32_t)));
-    memset(search->table, 0xff, search->table_size * sizeof(uint32_t));
     run(search);
     search->outcome.states = search->entry_count;
     search->outcome.violated = search->violation.name;
@@ -328,7 +302,7 @@ struct outcome explore(const struct plan *plan)
     tell(search);
     struct outcome outcome = search->outcome;
     free(search->entries);
-    free(search->table);
+    state_set_free(&search->met);
     free(search->now.bytes);
     free(search->next.bytes);
     free(search);

@@ -36,16 +36,6 @@ static bool step_caught(struct raft *raft, const struct raft_event *event,
 
 /* ---- small things */
 
-struct raft *raft_of(const struct world *w, uint32_t id)
-{
-    return (struct raft *)(uintptr_t)w->servers[id - 1].block;
-}
-
-struct server *server_of(struct world *w, uint32_t id)
-{
-    return &w->servers[id - 1];
-}
-
 struct image *memory_of(struct server *s)
 {
     return &s->images[s->pending];
@@ -77,14 +67,6 @@ struct mark mark_of_snapshot(const struct plan *plan, const struct raft_snapshot
         return (struct mark){0};
     return (struct mark){(uint8_t)s->index, (uint8_t)s->term, config_number(plan, &s->membership),
                          (uint8_t)s->membership_index};
-}
-
-struct item item_of(const struct raft *raft, uint64_t index)
-{
-    if (index < raft->first || index >= raft->first + raft->count)
-        return (struct item){0};
-    const struct slot *slot = &raft->slots[index - raft->first];
-    return (struct item){(uint8_t)slot->term, (uint8_t)(slot->kind << 4 | slot->size)};
 }
 
 struct raft_params space_params(uint32_t id)

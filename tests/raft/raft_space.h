@@ -125,10 +125,27 @@ struct world {
     enum raft_result result;    /* of the last step */
 };
 
+static inline struct raft *raft_of(const struct world *w, uint32_t id)
+{
+    return (struct raft *)(uintptr_t)w->servers[id - 1].block;
+}
+
+static inline struct server *server_of(struct world *w, uint32_t id)
+{
+    return &w->servers[id - 1];
+}
+
+/* The term is 0 if the log has no such entry. */
+static inline struct item item_of(const struct raft *raft, uint64_t index)
+{
+    if (index < raft->first || index >= raft->first + raft->count)
+        return (struct item){0};
+    const struct slot *slot = &raft->slots[index - raft->first];
+    return (struct item){(uint8_t)slot->term, (uint8_t)(slot->kind << 4 | slot->size)};
+}
+
 /* ---- raft_space.c: servers, disks and network */
 
-struct raft *raft_of(const struct world *w, uint32_t id);
-struct server *server_of(struct world *w, uint32_t id);
 struct image *memory_of(struct server *s); /* what will be on its disk */
 void space_init(struct world *w, const struct plan *plan);
 void space_start(struct world *w, const struct plan *plan, uint32_t id); /* from its disk */
@@ -140,7 +157,6 @@ struct raft_params space_params(uint32_t id);
 struct raft_snapshot snapshot_of_mark(const struct plan *plan, struct mark mark);
 struct mark mark_of_snapshot(const struct plan *plan, const struct raft_snapshot *s);
 uint8_t config_number(const struct plan *plan, const struct raft_membership *m);
-struct item item_of(const struct raft *raft, uint64_t index); /* term 0: it is not in the log */
 
 /* ---- raft_acts.c: what can happen */
 

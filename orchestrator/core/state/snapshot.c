@@ -470,7 +470,9 @@ size_t snapshot_size(const struct core *core)
     return v.at;
 }
 
-size_t snapshot_write(const struct core *core, void *bytes)
+/* With the visitor inlined, the compiler drops its other modes and keeps its place in a register.
+ */
+__attribute__((flatten)) size_t snapshot_write(const struct core *core, void *bytes)
 {
     struct visit v = {.mode = VISIT_WRITE, .out = bytes, .version = version_of(core)};
     visit_core(&v, unconst(core));

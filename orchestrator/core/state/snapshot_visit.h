@@ -35,6 +35,12 @@ static inline void visit_bytes(struct visit *v, void *bytes, size_t size)
 static inline void visit_u64(struct visit *v, uint64_t *value)
 {
     uint64_t rest = *value, read = 0;
+    if (v->mode == VISIT_WRITE) {
+        for (; rest > 0x7f; rest >>= 7)
+            v->out[v->at++] = (uint8_t)(rest | 0x80);
+        v->out[v->at++] = (uint8_t)rest;
+        return;
+    }
     uint8_t byte = 0x80;
     for (int shift = 0; byte > 0x7f && shift < 64; shift += 7) {
         byte = (uint8_t)(rest > 0x7f ? rest | 0x80 : rest);
@@ -126,13 +132,14 @@ static inline void visit_bool(struct visit *v, bool *value)
 
 static inline void visit_text(struct visit *v, char *text, size_t text_size)
 {
-    uint8_t size = (uint8_t)strnlen(text, text_size - 1);
+    uint8_t size = (uint8_t)(text[0] == '\0' ? 0 : strnlen(text, text_size - 1));
     visit_bytes(v, &size, 1);
     if (size >= text_size) {
         v->failed = true;
         return;
     }
-    visit_bytes(v, text, size);
+    if (size > 0) /* Most texts are empty. */
+        visit_bytes(v, text, size);
     if (v->mode == VISIT_READ) {
         if (text[size] != '\0')
             text[size] = '\0';
