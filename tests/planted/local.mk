@@ -12,10 +12,12 @@ clean-local: clean-planted
 clean-planted:
 	rm -rf planted
 
-# $(call build_bug,PROGRAM)
-build_bug = $(AM_V_GEN)python3 $(srcdir)/tests/planted/build.py $(srcdir) $@ $(CC) $(DEFS) $(DEFAULT_INCLUDES) \
-	$(or $($1_CPPFLAGS),$(AM_CPPFLAGS)) $(CPPFLAGS) $(or $($1_CFLAGS),$(AM_CFLAGS)) $(CFLAGS) $(AM_LDFLAGS) $(LDFLAGS) \
-	$(addprefix $(srcdir)/,$($1_SOURCES)) $($1_LDADD) $(LIBS)
+# $(call build_bug,PROGRAM). Most bugs are found sooner than they are built, so the build is made cheap.
+BUG_FLAGS = -Og -g0 -Wno-error -pipe -Wl,-S $(TEST_LINKER)
+build_bug = $(AM_V_GEN)sh $(srcdir)/tests/planted/build.sh $(srcdir) $@ '$(or $($1_LDADD),$(LDADD)) $(LIBS)' \
+	$(CC) $(DEFS) $(DEFAULT_INCLUDES) $(or $($1_CPPFLAGS),$(AM_CPPFLAGS)) $(CPPFLAGS) \
+	$(or $($1_CFLAGS),$(AM_CFLAGS)) $(CFLAGS) $(AM_LDFLAGS) $(LDFLAGS) $(BUG_FLAGS) \
+	$(addprefix $(srcdir)/,$($1_SOURCES))
 planted/explorer/%.bug: explorer$(EXEEXT) $(BUGS)
 	$(call build_bug,explorer)
 planted/lease_explorer/%.bug: lease_explorer$(EXEEXT) $(BUGS)

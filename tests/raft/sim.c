@@ -7,15 +7,14 @@
  *
  * Seeds run in a child, so that a core that aborts costs one seed and not the rest. Built with
  * PLANTED_EXPECTS it runs a core, or a driver, with a planted mistake, and succeeds if one of those
- * invariants is found broken within SIM_WITHIN seeds
- * from SIM_FIRST on. */
+ * invariants is found broken within SIM_WITHIN seeds, of which it tries SIM_HINT first. */
 #include "tests/raft/sim_suite.h"
 
 #ifndef PLANTED_EXPECTS
 #define PLANTED_EXPECTS "" /* no violation */
 #endif
-#ifndef SIM_FIRST
-#define SIM_FIRST 1
+#ifndef SIM_HINT
+#define SIM_HINT 0
 #endif
 #ifndef SIM_WITHIN
 #define SIM_WITHIN 1000
@@ -30,11 +29,13 @@
 #define SIM_CONSEQUENCES 0
 #endif
 
+_Static_assert(SIM_HINT <= SIM_WITHIN, "the search must find the mistake without the hint, too");
+
 /* Compiled for each planted mistake, and therefore all there is. */
 int main(int argc, char **argv)
 {
     static const struct sim_planted planted = {.expects = PLANTED_EXPECTS,
-                                               .first = SIM_FIRST,
+                                               .hint = SIM_HINT,
                                                .within = SIM_WITHIN,
                                                .servers = SIM_SERVERS,
                                                .scenario = PLANTED_PLAN,

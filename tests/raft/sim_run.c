@@ -118,6 +118,15 @@ static void run_jobs(const struct options *options, struct job *jobs)
         ;
 }
 
+static bool is_found_by_hint(struct options options, struct job *jobs)
+{
+    options.first = options.planted->hint;
+    options.seeds = 1;
+    if (options.first != 0)
+        run_jobs(&options, jobs);
+    return jobs[0].is_expected;
+}
+
 /* ---- what has happened */
 
 #define TOTAL(field, certain) {#field, offsetof(struct sim_totals, field), certain}
@@ -271,7 +280,7 @@ int sim_run(const struct sim_suite *suite, const struct sim_planted *planted, in
 {
     struct options options = {.suite = suite,
                               .planted = planted,
-                              .first = planted->first,
+                              .first = 1,
                               .seeds = planted->within,
                               .servers = planted->servers,
                               .jobs = 1,
@@ -292,8 +301,9 @@ int sim_run(const struct sim_suite *suite, const struct sim_planted *planted, in
         jobs[0] = (struct job){
             .seed = options.first, .end = options.first + 1, .step = 1, .violations_max = 1};
         run_seeds(&options, &jobs[0]);
-    } else
+    } else if (argc > 1 || !is_found_by_hint(options, jobs)) {
         run_jobs(&options, jobs);
+    }
     int result = verdict(&options, jobs);
     munmap(jobs, JOBS_MAX * sizeof(*jobs));
     return result;

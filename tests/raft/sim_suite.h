@@ -32,7 +32,8 @@ extern const struct sim_suite sim_suite;
 /* A mistake that has to be found. */
 struct sim_planted {
     const char *expects; /* names of invariants, one of which it breaks; "": there is no mistake */
-    uint64_t first, within; /* the first seed, and how many */
+    uint64_t within;     /* how many seeds are searched */
+    uint64_t hint;       /* the one among them that is tried first; 0: none */
     uint32_t servers;
     const char *scenario;       /* NULL: the first one */
     bool looks_at_consequences; /* see struct sim_world */
