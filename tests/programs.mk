@@ -77,6 +77,7 @@ FAST_UNITS = \
 	test_import_contacts \
 	test_import_nagios \
 	test_known_hosts \
+	test_late_rejoin \
 	test_lease \
 	test_lease_guards \
 	test_linearizable_reads \
@@ -213,6 +214,7 @@ check_PROGRAMS += $(FAST_UNITS) $(OTHER_UNITS) test_contract_disk test_machine_s
 EXTRA_PROGRAMS += test_contract_etcd test_contract_zookeeper
 FAST_TESTS += $(FAST_UNITS)
 FAST_TESTS += tests/leases/test_script_guards.sh
+FAST_TESTS += tests/databases/test_may_discard.sh
 TESTS += $(OTHER_UNITS)
 SHIPPED_TESTS += test_machine_scale
 if !SANITIZE # A sanitizer has a heap of its own.
@@ -323,6 +325,7 @@ test_https_SOURCES = tests/unit/test_https.c
 test_import_contacts_SOURCES = tests/unit/test_import_contacts.c $(IMPORT_NAGIOS)
 test_import_nagios_SOURCES = tests/unit/test_import_nagios.c $(IMPORT_NAGIOS)
 test_known_hosts_SOURCES = tests/unit/test_known_hosts.c
+test_late_rejoin_SOURCES = tests/databases/test_late_rejoin.c
 test_ldap_SOURCES = tests/unit/test_ldap.c
 test_lease_SOURCES = tests/unit/test_lease.c
 test_lease_guards_SOURCES = tests/leases/test_leader_guards.c tests/leases/test_node_guards.c \

@@ -22,7 +22,7 @@ now() { read -r uptime rest </proc/uptime; uptime=${uptime%.*}${uptime#*.}; }
 find_memory || { say "refused $why"; exit 1; }
 read -r boot </proc/sys/kernel/random/boot_id
 recall epoch; epoch=${found:-0}
-now
+now; ready=$uptime
 say "ready $uptime $boot $epoch cluster"
 read -r e b until order key timeout argc paramc cluster || exit 1
 paramc=${paramc:-0}
@@ -85,6 +85,10 @@ now
 [ "$uptime" -lt "$until" ] || { say "late"; exit 1; }
 remember "order.$key" "$order begun $e" ||
     { say "refused cannot write $dir/order.$key: is the disk full, or read-only?"; exit 1; }
+# The clock of a paused machine stands still, so no deadline stops a command that the leader has given up. Before one
+# discards data, it has to know whether the leader sent it after the previous one had ended: see databases.md.
+recall "order.$key@end"
+if [ "${found:-0}" -gt "$ready" ]; then export EPHOR_ORDER_OVERLAPS=yes; fi
 case ${1:-} in ocf:*)
     verb=$2
     if ! use_agent "$1" "$key" "$timeout"; then # as the agent says it of what it needs
@@ -130,6 +134,7 @@ umask 022 # a service keeps it, and others have to read its files
 $limit "$@" </dev/null >"$pipe" 2>&1 9>&-
 status=$?
 umask 077
+now; remember "order.$key@end" "$uptime"
 n=0
 while kill -0 $reader 2>/dev/null && [ $n -lt 5 ]; do
     sleep 0.1 2>/dev/null || sleep 1

@@ -74,6 +74,8 @@ static void send_command(struct pending_order *pending)
     }
     if (!node_clock_is_trusted(node))
         return;
+    if (pending->is_superseded) /* The node reports an earlier result, or that it is too late. */
+        pending->ready.until_cs = 0;
     if (pending->ready.takes_cluster)
         text_format(cluster, sizeof(cluster), " %016" PRIx64, pending->actor->cluster);
     text_format(line, sizeof(line), "%" PRIu64 " %s %" PRId64 " %" PRIu64 " %s %u %zu %zu%s",

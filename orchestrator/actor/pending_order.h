@@ -62,6 +62,7 @@ struct pending_order { /* an order of the newest list, and what was done about i
     } ready;
     bool is_asked;          /* what to do, over this channel */
     bool is_sent;           /* the node may have begun */
+    bool is_superseded;     /* it must not begin any more */
     int64_t again_ms;       /* commands: not asked again before */
     int64_t lost_ms;        /* when the way to the node was lost while it ran */
     char output[TEXT_SIZE]; /* last line of the command's output */

@@ -188,6 +188,7 @@ void pending_orders_take(struct actor *actor, const Ephor__Orders *orders)
         pending->acquire = order->acquire;
         pending->probe = order->probe && !pending->is_marker;
         pending->short_lease_ms = order->short_lease_ms;
+        pending->is_superseded = order->superseded;
         pending->serves = order->serves;
         text_copy(pending->heir, sizeof(pending->heir), order->heir);
         announce_missed(pending, order->missed);

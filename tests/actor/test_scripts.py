@@ -1019,6 +1019,17 @@ def test_an_order_is_done_once(shell):
     claim(seen == "x\n", f"it was done {len(seen.split())} times")
 
 
+def test_a_command_knows_that_its_order_overlaps_the_previous_one(shell):
+    show = ("sh", "-c", "echo ${EPHOR_ORDER_OVERLAPS:-no}")
+    delayed = Program(shell, "order.sh")
+    wait_for("the clock advances", lambda: uptime() > int(delayed.ready.split()[1]))
+    claim(order(shell, 1, 10, *show) == ["| no", "exit 0"], "the first order")
+    delayed.send(f"1 {BOOT} {uptime() + 3000} 11 web 5 3", *show)
+    claim([delayed.any_line(), delayed.any_line()] == ["| yes", "exit 0"], "the delayed order")
+    delayed.close()
+    claim(order(shell, 1, 12, *show) == ["| no", "exit 0"], "the next order")
+
+
 def test_a_restored_log_numbers_its_orders_anew(shell):
     claim(order(shell, 1, 10, "true") == ["exit 0"], "the first time")
     claim(order(shell, 100, 10, "false") == ["exit 0"], "it was done again for the next leader")

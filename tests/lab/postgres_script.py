@@ -284,6 +284,41 @@ def a_former_primary_cannot_divert_a_standby_during_its_rejoin(m):
 
 
 @case
+def a_late_rejoin_keeps_the_commits_of_a_later_primary(m):
+    """n3 was ordered to follow n1, which has been switched off and has booted since."""
+    m.kill(1)
+    m.run(2, "promote")
+    m.rejoin(2, 3)
+    m.ask(2, "INSERT INTO t VALUES (2)")
+    m.lab.lab("on", 1, "/run/node/server", "start")
+    m.fails(3, to(1), "n1 may no longer be the primary")
+    m.wait_for_rows(3, 2)
+    m.set(3, "EPHOR_ORDER_OVERLAPS=yes")
+    m.fails(3, to(1), "n1 may no longer be the primary")
+    m.rejoin(2, 3)
+    m.wait_for_rows(3, 2)
+
+
+@case
+def a_repeated_rejoin_rewinds_to_a_restarted_primary(m):
+    diverge(m)
+    m.wait_for_rows(3, 1)
+    m.kill(2)
+    m.lab.lab("on", 2, "/run/node/server", "start")
+    m.fails(3, to(2), "repeat the rejoin")
+    m.rejoin(2, 3, 1)
+    m.wait_for_rows(3, 2)
+
+
+@case
+def a_standby_is_rewound_at_once_after_a_promotion(m):
+    diverge(m)
+    m.wait_for_rows(3, 1)
+    m.rejoin(2, 3)
+    m.wait_for_rows(3, 2)
+
+
+@case
 def an_interrupted_rewind_is_not_started(m):
     programs = leave_out_program(m, 1, "pg_rewind")
     diverge(m)

@@ -372,6 +372,19 @@ def a_confirmed_transaction_survives_rejoin_and_a_crash(db):
     db.rejoin(2, 1)
 
 
+def a_late_rejoin_keeps_confirmed_transactions(db):
+    """n3 stands for a former primary."""
+    db.sql(2, "STOP REPLICA SQL_THREAD")
+    db.add_rows(1, [31])
+    db.wait_for_position(2, "\nunapplied=1")
+    for settings in ("", "EPHOR_ORDER_OVERLAPS=yes"):
+        db.refuses(2, "repeat the rejoin", "rejoin", "n3", "10.77.0.13", settings=settings)
+        db.wait_for_position(2, "\nunapplied=1")
+    db.rejoin(2, 3)
+    db.rejoin(2, 1)
+    db.wait_for_rows([31], 2)
+
+
 def semi_synchronous_replication_follows_the_role(db):
     def source_sides():
         return [db.variable(n, db.source_side) for n in NODES]
@@ -545,7 +558,7 @@ COMMON_STEPS = (verify_names_common_settings, a_failed_applier_has_no_position_a
 MARIADB_STEPS = (verify_names_settings_of_mariadb, a_relay_log_that_will_be_discarded_does_not_count,
                  events_stop_with_demote_and_go_on_with_promote, *COMMON_STEPS)
 MYSQL_STEPS = (verify_names_settings_of_mysql, a_confirmed_transaction_survives_rejoin_and_a_crash,
-               tags_are_streams_of_their_own, *COMMON_STEPS)
+               a_late_rejoin_keeps_confirmed_transactions, tags_are_streams_of_their_own, *COMMON_STEPS)
 
 
 @replicated(3306, needs=Mariadb.needs)

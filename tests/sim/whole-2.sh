@@ -1,5 +1,5 @@
 #!/bin/sh
-"$(dirname "$0")/whole.sh" 2 300 20 20 48 56 4 || exit 1
+"$(dirname "$0")/whole.sh" 2 300 20 20 48 60 4 || exit 1
 # Rare coincidences: messages that waited during a pause (two seeds), a return just before the
 # takeover (two), and a request during a transfer of the leadership.
 for seed in 9902112791 9902033227 9902292102 9902054149 9902045955; do

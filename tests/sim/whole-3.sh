@@ -5,6 +5,8 @@
 ./whole --servers 3 --scenario general --seed 10203019387 || exit 1
 # A report of positions enters the log when its author leads for the second time.
 ./whole --servers 3 --scenario databases --seed 12282005104 || exit 1
+# A paused standby goes on with its rejoin to a former primary.
+./whole --servers 3 --scenario databases --seed 77122900316 || exit 1
 ./whole --servers 3 --scenario discovery --seeds 30 || exit 1
 ./whole --servers 3 --scenario sites --seeds 40 || exit 1
-exec "$(dirname "$0")/whole.sh" 3 1500 60 120 96 140 16
+exec "$(dirname "$0")/whole.sh" 3 1500 60 120 96 150 16

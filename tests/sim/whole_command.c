@@ -26,7 +26,8 @@ struct whole_command {
     char verb[16];
     struct whole_node *primary; /* of a rejoin */
     int32_t service;
-    int64_t until_cs;
+    int64_t ready_cs, until_cs;
+    bool overlaps; /* EPHOR_ORDER_OVERLAPS */
     int64_t argc;
 };
 
@@ -36,9 +37,10 @@ struct whole_command *whole_command_begin(struct whole_node *node, struct channe
     char line[96], boot[16];
     command->node = node;
     command->channel = channel;
+    command->ready_cs = whole_node_uptime_cs(node);
     whole_node_boot_id(node, boot);
-    snprintf(line, sizeof(line), "ready %lld %s %llu cluster",
-             (long long)whole_node_uptime_cs(node), boot, (unsigned long long)node->epoch);
+    snprintf(line, sizeof(line), "ready %lld %s %llu cluster", (long long)command->ready_cs, boot,
+             (unsigned long long)node->epoch);
     whole_channel_tell(channel, line);
     return command;
 }
@@ -89,7 +91,7 @@ static bool do_verb(const struct whole_command *command)
     if (is_promotion && node->services[service] != WHOLE_RUNS)
         return false;
     if (command->primary != NULL)
-        return whole_database_rejoin(node, command->primary);
+        return whole_database_rejoin(node, command->primary, command->overlaps);
     whole_trace(node->whole, "%s: %s of s%d", node->name, verb, service + 1);
     if (is_promotion || strcmp(verb, "demote") == 0) {
         node->leads[service] = is_promotion;
@@ -113,6 +115,7 @@ static void on_command_end(struct whole_call *call)
         status = 1;
     if (done->order == command->order)
         done->status = status;
+    done->end_cs = whole_node_uptime_cs(node);
     snprintf(line, sizeof(line), "exit %d", status);
     report_end(command, line);
 }
@@ -164,7 +167,8 @@ static void carry_out(struct whole_command *command)
         whole->totals->late++;
         report_end(command, "late");
     } else {
-        *done = (struct whole_done){command->order, -1};
+        command->overlaps = done->end_cs > command->ready_cs;
+        *done = (struct whole_done){.order = command->order, .status = -1};
         whole->totals->commands++;
         whole_check_command(node, command->service, command->order, command->verb, command->epoch);
         if (strcmp(command->verb, "restart") == 0)

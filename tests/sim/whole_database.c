@@ -95,7 +95,7 @@ static bool is_streaming(const struct whole_node *standby)
             common_count(copy, copy_of(copy->source)) == copy->count);
 }
 
-static void receive(struct whole_node *standby)
+void whole_database_receive(struct whole_node *standby)
 {
     struct whole *whole = standby->whole;
     struct whole_copy *copy = copy_of(standby);
@@ -151,7 +151,7 @@ static void on_turn(struct whole_call *call)
     struct whole *whole = call->whole;
     struct whole_node *server = whole_server_of(whole, 0);
     for (int32_t n = 0; n < whole->profile.nodes; n++) {
-        receive(&whole->nodes[n]);
+        whole_database_receive(&whole->nodes[n]);
         if (&whole->nodes[n] != server) /* its clients have lost their connections */
             whole->database->copies[n].waiting = whole->database->copies[n].count;
     }
@@ -204,6 +204,7 @@ void whole_database_boot(struct whole_node *node)
     if (node->whole->database == NULL)
         return;
     struct whole_copy *copy = copy_of(node);
+    copy->runs_since_promotion = false;
     copy->is_primary &= node->whole->profile.has_timelines;
     copy->waiting = copy->count;
     node->leads[0] = copy->is_primary;
@@ -217,6 +218,7 @@ void whole_database_set_role(struct whole_node *node, bool is_primary)
     if (is_primary) {
         node->whole->totals->promotions++;
         whole_data_check_promoted(node);
+        copy->runs_since_promotion |= copy->source != NULL;
         copy->source = NULL;
     }
     if (is_primary && !copy->is_primary && node->whole->profile.has_timelines)
@@ -225,21 +227,33 @@ void whole_database_set_role(struct whole_node *node, bool is_primary)
     copy->waiting = copy->count;
 }
 
-bool whole_database_rejoin(struct whole_node *node, struct whole_node *primary)
+/* This is may_discard of etc/databases/postgres. */
+static bool may_discard(const struct whole_node *node, const struct whole_node *primary,
+                        bool overlaps)
+{
+    return copy_of(primary)->runs_since_promotion || (copy_of(node)->source == NULL && !overlaps);
+}
+
+bool whole_database_rejoin(struct whole_node *node, struct whole_node *primary, bool overlaps)
 {
     struct whole_copy *copy = copy_of(node);
     node->services[0] = node->is_broken[0] ? WHOLE_DEAD : WHOLE_RUNS;
     if (!is_connected(node, primary) || !primary->leads[0])
         return false;
-    whole_trace(node->whole, "%s follows %s", node->name, primary->name);
-    node->whole->totals->rejoins++;
+    node->leads[0] = copy->is_primary = false;
     if (node->whole->profile.has_timelines) {
         uint32_t common = common_count(copy, copy_of(primary));
+        if (common < copy->count && !may_discard(node, primary, overlaps)) {
+            whole_trace(node->whole, "%s keeps what %s lacks", node->name, primary->name);
+            copy->source = NULL;
+            return false;
+        }
         for (uint32_t i = common; i < copy->count; i++)
             whole_data_check_discarded(node, copy->log[i]);
         truncate_log(copy, common);
     }
-    node->leads[0] = copy->is_primary = false;
+    whole_trace(node->whole, "%s follows %s", node->name, primary->name);
+    node->whole->totals->rejoins++;
     copy->source = primary;
     return true;
 }

@@ -25,9 +25,10 @@ struct whole_copy { /* the data on one node; all of it is durable */
     uint8_t branch;            /* of its own writes */
     struct whole_node *source; /* that it follows; NULL: none */
     bool is_primary;           /* by its files, which with timelines decide its role after a boot */
-    bool is_stalled;           /* it receives nothing */
-    bool is_unsynchronized;    /* as a primary, it waits for no standby */
-    uint32_t slow_percent;     /* how often it misses its turn to receive */
+    bool runs_since_promotion;
+    bool is_stalled;        /* it receives nothing */
+    bool is_unsynchronized; /* as a primary, it waits for no standby */
+    uint32_t slow_percent;  /* how often it misses its turn to receive */
 };
 
 struct whole_database {
@@ -49,7 +50,8 @@ struct whole_database {
 void whole_database_begin(struct whole *whole);
 void whole_database_boot(struct whole_node *node);
 void whole_database_set_role(struct whole_node *node, bool is_primary);
-bool whole_database_rejoin(struct whole_node *node, struct whole_node *primary);
+bool whole_database_rejoin(struct whole_node *node, struct whole_node *primary, bool overlaps);
+void whole_database_receive(struct whole_node *standby);
 bool whole_database_can_commit(const struct whole_node *node);
 
 struct whole_positions *whole_positions_begin(struct whole_node *node, struct channel *channel);

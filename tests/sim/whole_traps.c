@@ -4,6 +4,7 @@
  * judge. */
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
+#include "tests/sim/whole_database.h"
 
 enum { LONG_LEASE_MS = 2500, MOVE_MAX_MS = 15000, STEP_MS = 20 };
 
@@ -253,6 +254,37 @@ static void run_slow_agent(struct whole_node *holder)
         run_for(holder->whole, STEP_MS, STEP_MS);
 }
 
+/* ---- a command outlasts the next failover */
+
+static void choose_late_rejoin(struct whole *whole)
+{
+    struct whole_profile *p = &whole->profile;
+    p->nodes = 3;
+    p->is_replicated = p->has_roles[0] = p->has_timelines = p->has_fences = true;
+    p->max_lag = 1000;
+    p->catch_up_ms = 3000;
+}
+
+/* A standby is paused in its rejoin. The new primary fails, and the first one takes over again. The
+ * standby receives its writes before the rejoin goes on, whose target has booted as a primary. */
+static void run_late_rejoin(struct whole_node *first)
+{
+    struct whole *whole = first->whole;
+    struct whole_node *second = &whole->nodes[(first->index + 1) % 3];
+    struct whole_node *standby = &whole->nodes[(first->index + 2) % 3];
+    ask(whole, (struct whole_request){.verb = VERB_FAILOVER, .node = second});
+    for (int ms = 0; ms < MOVE_MAX_MS && standby->done[0].status >= 0; ms++)
+        run_for(whole, 1, 1);
+    whole_node_pause(standby);
+    run_for(whole, 3000, 4000);
+    whole_node_crash(second);
+    await_move(second);
+    run_for(whole, 1000, 2000);
+    whole_node_boot(second);
+    whole_node_continue(standby);
+    whole_database_receive(standby);
+}
+
 /* ---- the list */
 
 static void choose_nothing(struct whole *whole)
@@ -279,6 +311,7 @@ static const struct trap {
     {"declaration", choose_declaration, run_declaration},
     {"rival", choose_rival, run_rival},
     {"slow_agent", choose_slow_agent, run_slow_agent},
+    {"late_rejoin", choose_late_rejoin, run_late_rejoin},
 };
 
 static const struct trap *trap_of(const struct whole *whole)

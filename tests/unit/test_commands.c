@@ -26,7 +26,10 @@ const char channel_check_program[] = "";
 const char channel_roll_program[] = "";
 const char channel_order_program[] =
     "[ \"$HOME\" != /silent ] || read -r line; "
-    "echo ready 100 b1 1; read -r numbers; read -r program; read -r status; echo exit $status";
+    "echo ready 100 b1 1; read -r epoch boot until rest; read -r program; read -r status; "
+    "if [ $until -gt 100 ]; then echo exit $status; else echo late; fi";
+
+static bool is_superseded;
 
 /* A command that has answered is left to its end, and the loop with it. */
 static bool has_child(void)
@@ -61,6 +64,7 @@ static Ephor__Result result_within(int64_t limit_ms, Ephor__OrderKind kind, cons
     order.argv = argv;
     order.n_argv = 2;
     pending.order = &order;
+    pending.is_superseded = is_superseded;
     pending.since_ms = now_ms;
     pending.deadline_ms = now_ms + limit_ms;
     actor.fresh_until_ms = now_ms + FRESH_MS;
@@ -118,3 +122,12 @@ static bool prepare_suite(void)
 }
 
 SUITE(.prepare = prepare_suite, .setup = clock_use_virtual);
+
+TEST(test_a_superseded_order_does_not_begin)
+{
+    is_superseded = true;
+    ck_assert_int_eq(result_of(EPHOR__ORDER_KIND__REJOIN, "/db", 0),
+                     EPHOR__RESULT__RESULT_TOO_LATE);
+    is_superseded = false;
+    ck_assert_int_eq(result_of(EPHOR__ORDER_KIND__REJOIN, "/db", 0), EPHOR__RESULT__RESULT_DONE);
+}

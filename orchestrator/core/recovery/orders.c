@@ -5,6 +5,7 @@
 #include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/replication/rejoin.h"
 #include "orchestrator/core/state/stale.h"
 
 /* On a node that is being switched off nothing new begins, and on one that is off nothing until it
@@ -127,6 +128,7 @@ static void restart_orders_of(const struct core *core, const struct service *s, 
                                       : s->run == RUN_ACTIVE      ? ORDER_STOP
                                                                   : ORDER_DEMOTE,
                               .id = core_member_more(core, m)->order,
+                              .is_superseded = rejoin_is_superseded(core, i),
                               .node = m->node,
                               .service = m->service,
                               .vip = NONE,

@@ -75,6 +75,14 @@ bool rejoin_begin(struct core *core, int32_t member, int64_t *wake_ms, struct ef
     return true;
 }
 
+bool rejoin_is_superseded(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct replication *r = replication_of(core, m->service);
+    return m->step == STEP_REJOINING && r != NULL &&
+           (replication_replica(core, r, member)->rejoin_ms != 0 || r->lost.is_known);
+}
+
 /* failure: NULL if it succeeded. */
 static void end_rejoin(struct core *core, int32_t member, const char *failure,
                        struct effects *effects)

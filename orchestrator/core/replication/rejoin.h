@@ -15,4 +15,8 @@ bool rejoin_advance(struct core *core, int32_t member, struct effects *effects);
 void rejoin_outcome(struct core *core, int32_t member, const struct fact *f,
                     struct effects *effects);
 
+/* Has a member been promoted, or has the primary lost data, since this member's open rejoin was
+ * ordered? It could then discard writes that were never given up, and must not begin any more. */
+bool rejoin_is_superseded(const struct core *core, int32_t member);
+
 #endif

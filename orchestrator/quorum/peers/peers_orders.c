@@ -98,6 +98,7 @@ static void fill_rejoin(struct order_list *list, const struct order *order, Epho
     to->n_argv = action->n_argv + 2;
     to->argv[to->n_argv - 2] = node->name;
     to->argv[to->n_argv - 1] = node->address;
+    to->superseded = order->is_superseded;
     to->timeout_ms = action->timeout_ms;
 }
 
