@@ -124,8 +124,7 @@ check-outages: all
 # From each release, which is built from the history of this repository, to this build.
 .PHONY: check-upgrade
 check-upgrade: all
-	$(srcdir)/tests/releases/test_clients.py
-	python3 $(srcdir)/tests/lab/run.py --build $(builddir) --keep $(builddir)/lab-failures upgrade
+	$(RUNNER) rest releases
 
 # Real database servers. N=rounds of the randomised test for each of them, SEED=its seed, DATABASE=postgres18 only one.
 .PHONY: check-databases

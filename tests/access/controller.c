@@ -7,7 +7,7 @@
 #include "orchestrator/supervisor/supervisor.h"
 #include "orchestrator/sys/http/http_server_state.h"
 #include "orchestrator/sys/now.h"
-#include "tests/access/wrapped.h"
+#include "tests/harness/wrapped.h"
 #include "tests/unit/conf_fixture.h"
 
 #include <errno.h>
@@ -174,7 +174,8 @@ static int pretend_address(const char *text, __SOCKADDR_ARG to, socklen_t *size)
 {
     struct sockaddr_storage address = {.ss_family = AF_UNIX};
     if (strcmp(visitor.listener, "ctl") == 0)
-        strcpy(((struct sockaddr_un *)&address)->sun_path, supervisor.callers.socket_path);
+        text_copy(((struct sockaddr_un *)&address)->sun_path,
+                  sizeof((struct sockaddr_un){0}.sun_path), supervisor.callers.socket_path);
     else
         ck_assert(loop_parse_address(text, 7480, &address) > 0);
     memcpy(to.__sockaddr__, &address, *size);

@@ -4,7 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/http/http_client.h"
 #include "orchestrator/sys/id_token.h"
-#include "tests/access/wrapped.h"
+#include "tests/harness/wrapped.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -9,8 +9,8 @@
 #include "orchestrator/sys/process/exec.h"
 #include "orchestrator/sys/process/launcher.h"
 #include "orchestrator/sys/process/privileges.h"
-#include "tests/access/wrapped.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wrapped.h"
 #include "tests/unit/conf_fixture.h"
 
 #include <cap-ng.h>

@@ -3,8 +3,8 @@
 #include "orchestrator/quorum/mesh/mesh_accept.h"
 #include "orchestrator/sys/pki/pki.h"
 #include "orchestrator/sys/tls/tls_handshake.h"
-#include "tests/access/wrapped.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wrapped.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* The actor offers its key only to a node with a known host key. The test replaces the two steps of
  * libssh2 that need a server. */
 #include "orchestrator/sys/ssh/ssh_hosts.h"
-#include "tests/access/wrapped.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wrapped.h"
 
 #include <netinet/in.h>
 #include <string.h>

@@ -7,8 +7,8 @@
 #include "orchestrator/quorum/peers/peers.h"
 #include "orchestrator/quorum/peers/replies.h"
 #include "orchestrator/quorum/quorum.h"
-#include "tests/access/wrapped.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wrapped.h"
 
 WRAPPED(link_new);
 WRAPPED(peers_send_policy_to);

@@ -3,8 +3,8 @@
 #include "actions/node/holder_ports.h"
 #include "actions/node/system.h"
 #include "orchestrator/base/text.h"
-#include "tests/access/wrapped.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wrapped.h"
 #include "tests/sim/kernel.h"
 
 #include <linux/capability.h>
@@ -246,10 +246,11 @@ long __wrap_syscall(long number, ...)
 {
     va_list ap;
     va_start(ap, number);
-    (void)va_arg(ap, void *);
+    long first = va_arg(ap, long);
     void *sets = va_arg(ap, void *);
     va_end(ap);
-    ck_assert(number == SYS_capget || number == SYS_capset);
+    if (number != SYS_capget && number != SYS_capset) /* The harness reads the clock. */
+        return __real_syscall(number, first, sets);
     if (number == SYS_capget)
         memcpy(sets, capabilities, sizeof(capabilities));
     else

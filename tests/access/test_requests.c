@@ -1,7 +1,7 @@
 /* Tokens and the secret of passive results: over which connections, from which pages, for how long,
  * and after how many guesses. */
 #include "tests/access/controller.h"
-#include "tests/access/wrapped.h"
+#include "tests/harness/wrapped.h"
 
 #include <stdlib.h>
 #include <unistd.h>

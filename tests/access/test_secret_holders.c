@@ -2,7 +2,7 @@
 #include "orchestrator/base/mask.h"
 #include "orchestrator/discovery/source_query.h"
 #include "tests/access/controller.h"
-#include "tests/access/wrapped.h"
+#include "tests/harness/wrapped.h"
 
 #include <stdlib.h>
 

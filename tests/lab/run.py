@@ -79,13 +79,12 @@ import upgrade  # noqa: E402,F401
 from cluster import Cluster  # noqa: E402
 from lab import STALL_MAX_MS, TOP, Failed, Lab, Lapse, Skipped, need  # noqa: E402
 from outcome import EXIT_LATE, EXIT_SKIP, is_late  # noqa: E402
-from runner.jobs import TESTS, Job, as_owner  # noqa: E402
+from runner.jobs import RELEASE_BUILD_S, TESTS, Job, build_release  # noqa: E402
 from runner.results import Results, Total  # noqa: E402
 from runner.scheduler import run_jobs  # noqa: E402
 from scenario import SCENARIOS, TIERS  # noqa: E402
 
 JOURNAL_LINES, JOURNAL_WIDTH = 25, 180
-RELEASE_BUILD_S = 90
 GRACE_S = 60  # for the logs of a scenario that took too long
 
 
@@ -179,10 +178,9 @@ def run_inside(scenario, args):
 def job_of(scenario, args):
     command = [sys.executable, os.path.abspath(sys.argv[0]), "--inside", "--build", args.build, "--keep", args.keep,
                "--seed", str(args.seed), "--limit", str(args.limit), scenario.name]
-    prepare = [os.path.join(TOP, "tests/lab/release.sh"), scenario.release,
-               os.path.join(args.build, "releases", scenario.release)] if scenario.release else []
+    prepare = build_release(args.build, scenario.release) if scenario.release else []
     return Job(scenario.name, command, scenario.seconds, args.limit + GRACE_S, scenario.alone, contained=True,
-               prepare=prepare and as_owner(args.build, *prepare), prepare_seconds=RELEASE_BUILD_S if prepare else 0,
+               prepare=prepare, prepare_seconds=RELEASE_BUILD_S if prepare else 0,
                source=os.path.relpath(scenario.function.__code__.co_filename, TESTS))
 
 

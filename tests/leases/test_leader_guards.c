@@ -4,8 +4,8 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/sys/now.h"
-#include "tests/access/wrapped.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wrapped.h"
 
 enum { NOW_MS = 100000, LATER_MS, X_MS = 300 };
 

@@ -5,9 +5,9 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/machine/policy/policy_logins.h"
 #include "orchestrator/proto/message_copy.h"
-#include "tests/access/wrapped.h"
 #include "tests/harness/clock.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wrapped.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,9 +2,9 @@
  * and has passed the actor's test of the logins. */
 #include "orchestrator/machine/policy/policy_logins.h"
 #include "orchestrator/supervisor/supervisor.h"
-#include "tests/access/wrapped.h"
 #include "tests/harness/clock.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wrapped.h"
 #include "tests/unit/fleet_fixture.h"
 
 #define FILE_WITH(local)                                                                     \

@@ -1,7 +1,7 @@
 #include "tests/pair/pair_fixture.h"
 
 #include "orchestrator/quorum/peers/peers.h"
-#include "tests/access/wrapped.h"
+#include "tests/harness/wrapped.h"
 #include "tests/unit/core_fixture.h"
 
 WRAPPED(now_mono_ms);

@@ -15,6 +15,7 @@ TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 TOP = os.path.dirname(TESTS)
 CONTAINED = os.path.join(TESTS, "lab", "contained.sh")
 PROCESSORS = len(os.sched_getaffinity(0))
+RELEASE_BUILD_S = 45
 
 
 @dataclasses.dataclass(frozen=True)
@@ -51,6 +52,10 @@ def as_owner(build: str, *command: str) -> list[str]:
     owner = pwd.getpwuid(uid)
     return ["setpriv", f"--reuid={uid}", f"--regid={owner.pw_gid}", "--init-groups", "env", "-C", build,
             f"HOME={owner.pw_dir}", f"USER={owner.pw_name}", f"LOGNAME={owner.pw_name}", *command]
+
+
+def build_release(build: str, commit: str) -> list[str]:
+    return as_owner(build, os.path.join(TESTS, "lab", "release.sh"), commit, os.path.join(build, "releases", commit))
 
 
 def run_command(job: Job) -> Result:

@@ -5,7 +5,7 @@ import subprocess
 import sys
 from collections.abc import Iterable
 
-from runner.jobs import TESTS, TOP, Job, as_owner
+from runner.jobs import RELEASE_BUILD_S, TESTS, TOP, Job, as_owner, build_release
 from runner.quick import COMPUTING_LIMIT_S, Parts, list_scenarios, make
 from runner.subjects import SUBJECTS
 
@@ -37,6 +37,14 @@ def list_contracts(build: str) -> list[Job]:
             contract("zookeeper", 170), contract("disk", 80, "1"), contract("disk", 100, "3")]
 
 
+def list_clients(build: str) -> list[Job]:
+    """The ephorctl and the ephord of each release work with those of this build."""
+    source = "releases/test_clients.py"
+    return [Job(f"clients_of_{commit}", ["env", "-C", build, f"RELEASE={commit}", os.path.join(TESTS, source)], 20,
+                prepare=build_release(build, commit), prepare_seconds=RELEASE_BUILD_S, source=source)
+            for commit in ("2adab6d", "9be8020", "f786163")]
+
+
 def list_guides(build: str) -> list[Job]:
     """They use the packages and the image of the system test, which every share includes."""
     seconds = {"tutorial_failover": 60, "tutorial_monitoring": 120, "ansible_pair": 180, "ansible_three": 150}
@@ -60,6 +68,7 @@ def list_parts(build: str) -> Parts:
                           for name in ("haproxy", "prometheus", "traefik")],
             "forms": [script(build, "actions_in_a_browser", 60, "browser/pages.sh", "actions")],
             "logins": [script(build, "logins_in_a_browser", 40, "browser/pages.sh", "logins")],
+            "clients": list_clients(build),
             "guides": list_guides(build),
             "archive": [Job("distcheck", distcheck, 170, limit=1800, alone=True)]}
 

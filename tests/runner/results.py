@@ -37,7 +37,7 @@ def expected_skips() -> dict[str, str]:
     """Patterns of the only tests that CI may skip on this machine, with the reasons."""
     expected = {}
     if platform.freedesktop_os_release().get("VERSION_CODENAME") != "bookworm":
-        expected["an_upgrade_from_2adab6d"] = "that release compiles on Debian 12 only"
+        expected["*_2adab6d"] = "that release compiles on Debian 12 only"
     if not shutil.which("micromamba"):
         expected["providers_moto"] = "moto needs micromamba, which is not installed"
         for test in ("sources_consul", "sources_kubernetes", "sources_ec2", "discovery_survives_lies_of_consul",

@@ -1,5 +1,5 @@
-#ifndef TESTS_ACCESS_WRAPPED_H
-#define TESTS_ACCESS_WRAPPED_H
+#ifndef TESTS_HARNESS_WRAPPED_H
+#define TESTS_HARNESS_WRAPPED_H
 
 /* Declares both names that the linker's option --wrap gives to a function. */
 #define WRAPPED(function) __typeof__(function) __wrap_##function, __real_##function
