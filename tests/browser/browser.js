@@ -4,7 +4,9 @@ const fs = require("fs");
 const { chromium } = require("playwright-core");
 
 const SIZES = [[320, 640], [768, 1024], [1440, 900]];
-exports.launch = () => chromium.launch({ executablePath: "/usr/bin/chromium", args: ["--no-sandbox", "--disable-gpu"] });
+// The shell without a user interface needs half the processor time.
+const executablePath = ["/usr/bin/chromium-headless-shell", "/usr/bin/chromium"].find(fs.existsSync);
+exports.launch = () => chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-gpu"] });
 
 // What axe-core finds on an open page, as JSON; by these rules, or by all. The page's policy forbids scripts in it;
 // the debugger may run one.

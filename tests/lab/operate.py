@@ -8,7 +8,6 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import time
 
 from lab import TOP, claim, claim_kept, claim_released, free_port, no_lapse, stays, wait_for
 from scenario import HASTY, scenario
@@ -167,7 +166,6 @@ def summary(text):
 def a_drill_tells_what_clients_see(lab):
     """As the lab's own client does, which asks one after the other and waits for 0.25 s."""
     lab.poll()
-    began = time.monotonic()
     process = drill(lab, "--reason", "friday")
     text = process.communicate(timeout=120)[0]
     told = summary(text)
@@ -177,7 +175,7 @@ def a_drill_tells_what_clients_see(lab):
     measured = sorted((int(told["there_outage_ms"]), int(told["back_outage_ms"])), reverse=True)
     both = f"measured: {measured} ms, seen: {seen} ms\n{text}"
     claim(len(seen) == 2 and min(measured) > 1000, both)
-    claim(sum(measured) < (time.monotonic() - began) * 1000, f"the outages are longer than the drill; {both}")
+    no_lapse(all(abs(m - s) < 400 for m, s in zip(measured, seen)), both)  # Two clients measured the same outages.
     claim(int(told["there_active_ms"]) > 1000 and "start on n2: done" in text, text)
     lab.in_journal("failover of web to n1: drill: friday")
     # what nobody knew: it cannot start there

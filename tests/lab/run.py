@@ -20,7 +20,7 @@ import shutil
 import signal
 import subprocess
 import sys
-sys.dont_write_bytecode = True
+sys.dont_write_bytecode = sys.pycache_prefix is None
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import bad_disk  # noqa: E402,F401  adds its scenarios
 import bad_input  # noqa: E402,F401
@@ -176,7 +176,8 @@ def run_inside(scenario, args):
 
 
 def job_of(scenario, args):
-    command = [sys.executable, os.path.abspath(sys.argv[0]), "--inside", "--build", args.build, "--keep", args.keep,
+    command = [sys.executable, "-X", f"pycache_prefix={args.build}/pycache",  # Compiling all modules takes long.
+               os.path.abspath(sys.argv[0]), "--inside", "--build", args.build, "--keep", args.keep,
                "--seed", str(args.seed), "--limit", str(args.limit), scenario.name]
     prepare = build_release(args.build, scenario.release) if scenario.release else []
     return Job(scenario.name, command, scenario.seconds, args.limit + GRACE_S, scenario.alone, contained=True,

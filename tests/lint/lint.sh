@@ -232,9 +232,10 @@ lint_tidy() {
             grep -E 'warning:|error:'
     }
     tell_all < <(tidied "$src" | grep -v '^tests/' | tidy)
-    # Each assertion of libcheck expands to several branches, which the reader of a test does not see.
+    # Each assertion of libcheck expands to several statements and branches, which the reader of a test does not see.
     tell_all < <(tidied "$src" | grep '^tests/' |
-        tidy '  - {key: readability-function-cognitive-complexity.IgnoreMacros, value: true}')
+        tidy '  - {key: readability-function-cognitive-complexity.IgnoreMacros, value: true}
+  - {key: readability-function-size.StatementThreshold, value: 800}')
     tell_all < <(grep -v '^#' "$here/untidy.txt" | grep -vxFf <(sources "$src") |
         sed 's|.*|tests/lint/untidy.txt:1: list: & does not exist; remove its line|')
 }

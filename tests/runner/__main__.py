@@ -29,14 +29,17 @@ def parse_arguments() -> argparse.Namespace:
     scopes = "".join(f"\n  {name:8}{text}" for name, text in SCOPES.items())
     parser = argparse.ArgumentParser(prog="./quickstart test", description=__doc__, epilog=f"scopes:{scopes}",
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("scope", nargs="?", choices=SCOPES, default="quick")
+    parser.add_argument("scope", nargs="?", default="quick", help="see below")
     parser.add_argument("names", nargs="*", metavar="NAME", help="a part, a subject, or a fragment of names of tests")
     parser.add_argument("--list", action="store_true", help="only print the parts and their tests")
     parser.add_argument("--resume", action="store_true", help="keep the previous results, and omit what has passed")
     parser.add_argument("--since", metavar="COMMIT", help="for share: changes after it are recent (one day of commits)")
-    parser.add_argument("--jobs", type=int, default=2 * PROCESSORS, help="tests in real time that run at once")
+    parser.add_argument("--jobs", type=int, default=2 * PROCESSORS + 1, help="tests in real time that run at once")
     parser.add_argument("--build", default="build", help="the build folder")
-    return parser.parse_intermixed_args()
+    args = parser.parse_intermixed_args()
+    if args.scope not in SCOPES:
+        args.scope, args.names = "quick", [args.scope, *args.names]
+    return args
 
 
 def list_stages(scope: str, build: str, since: str | None) -> list[Parts]:

@@ -1,4 +1,5 @@
 """One test as a command, and how it is run and measured."""
+import contextlib
 import dataclasses
 import os
 import pwd
@@ -29,6 +30,7 @@ class Job:
     prepare: Sequence[str] = ()  # a command that builds what it needs
     prepare_seconds: int = 0
     computes: bool = False  # it does not depend on real time, so a busy machine cannot change its result
+    nice: int = 0
     source: str = ""  # the file that defines it, below tests/
 
 
@@ -58,14 +60,23 @@ def build_release(build: str, commit: str) -> list[str]:
     return as_owner(build, os.path.join(TESTS, "lab", "release.sh"), commit, os.path.join(build, "releases", commit))
 
 
+def set_session_priority(pid: int, nice: int) -> None:
+    """Where the kernel shares the processors among sessions, the priority of a process counts only within its own."""
+    if nice != 0:
+        with contextlib.suppress(OSError), open(f"/proc/{pid}/autogroup", "w", encoding="ascii") as file:
+            file.write(str(nice))
+
+
 def run_command(job: Job) -> Result:
     begin = time.monotonic()
     # timeout passes SIGTERM on to the whole process group. A container ends with its first process.
-    grouped = ["setpriv", "--pdeathsig", "TERM", "timeout", "--kill-after=60", "0", *job.command]
+    grouped = ["setpriv", "--pdeathsig", "TERM", "timeout", "--kill-after=60", "0", "nice", f"-n{job.nice}",
+               *job.command]
     # A pipe would stay open for as long as any process that the test has left behind.
     with tempfile.TemporaryFile("a+", encoding="utf-8", errors="replace") as output:
         process = subprocess.Popen(contained(*job.command) if job.contained else grouped, stdin=subprocess.DEVNULL,
-                                   stdout=output, stderr=output)
+                                   stdout=output, stderr=output, start_new_session=True)
+        set_session_priority(process.pid, job.nice)
         watchdog = threading.Timer(job.limit, os.kill,
                                    (process.pid, signal.SIGKILL if job.contained else signal.SIGTERM))
         watchdog.start()

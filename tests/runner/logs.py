@@ -25,7 +25,7 @@ def judge(name: str, status: Status, log: str) -> Result:
     if found := (CRASH if status == Status.LATE else SANITIZER_REPORT).search(log):
         return Result(name, Status.FAILED, found.group(0) + tail)
     if status in (Status.FAILED, Status.LATE):
-        return Result(name, status, (failures[0] if failures else "the end of its output:") + tail)
+        return Result(name, status, (failures[0] if failures else log.rpartition("\n")[2]) + tail)
     skips = sorted({found.group(0) for found in SKIP.finditer(log)})
     return Result(name, Status.SKIPPED if skips else status, "; ".join(skips))
 

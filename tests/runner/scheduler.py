@@ -19,8 +19,8 @@ def name_build(job: Job, jobs: Sequence[Job]) -> str:
     return f"{BUILD_PREFIX}{others[0].name}" + (f" and {len(others) - 1} more" if others[1:] else "")
 
 
-def run_build(name: str, command: Sequence[str]) -> Result:
-    result = run_command(Job(name, ["nice", "-n", "5", *command], limit=BUILD_LIMIT_S))
+def run_build(name: str, command: Sequence[str], nice: int) -> Result:
+    result = run_command(Job(name, command, limit=BUILD_LIMIT_S, nice=nice))
     if result.status != Status.FAILED:  # If the build was skipped, its tests report that themselves.
         return dataclasses.replace(result, status=Status.PASSED, text="")
     return dataclasses.replace(result, text="".join(f"\n    {line}" for line in result.text.splitlines()[-30:]))
@@ -33,7 +33,7 @@ class Batch:
         self.results, self.attempt = results, attempt
         self.waiting = sorted(jobs, key=lambda job: -job.seconds)
         self.slots = {False: slots, True: PROCESSORS}  # by Job.computes
-        self.has_real_time = not all(job.computes for job in jobs)
+        self.nice = 0 if all(job.computes for job in jobs) else 19
         self.builds = {tuple(job.prepare): job for job in jobs if job.prepare}
         self.built: dict[tuple[str, ...], bool] = {(): True}
         self.running: dict[concurrent.futures.Future[Result], Job] = {}
@@ -44,8 +44,8 @@ class Batch:
             if not self.built[tuple(job.prepare)]:
                 self.results.add(Result(job.name, Status.FAILED, "its build failed"))
             elif sum(other.computes == job.computes for other in self.running.values()) < self.slots[job.computes]:
-                command = ["nice", "-n", "19", *job.command] if job.computes and self.has_real_time else job.command
-                self.running[pool.submit(self.attempt, dataclasses.replace(job, command=command))] = job
+                nice = self.nice if job.computes else 0
+                self.running[pool.submit(self.attempt, dataclasses.replace(job, nice=nice))] = job
             else:
                 continue
             self.waiting.remove(job)
@@ -55,7 +55,7 @@ class Batch:
         # Two runs of make in one folder would write the same files, and each uses all processors anyway.
         with (concurrent.futures.ThreadPoolExecutor(1) as builder,
               concurrent.futures.ThreadPoolExecutor(sum(self.slots.values())) as pool):
-            building = {builder.submit(run_build, name_build(job, self.waiting), command): command
+            building = {builder.submit(run_build, name_build(job, self.waiting), command, self.nice // 3): command
                         for command, job in self.builds.items()}
             self.start_ready(pool)
             while building or self.running:

@@ -46,7 +46,7 @@ TEST(test_the_manual_has_the_same_rules)
 
 TEST(test_each_rule_has_a_test)
 {
-    char *tests = read_all(TEST_SRCDIR "/tests/unit/test_core_*.c");
+    char *tests = read_all(TEST_SRCDIR "/tests/*/test_core_*.c");
     char name[64];
     for (int rule = 1; rule < RULE_COUNT; rule++) {
         text_format(name, sizeof(name), "TEST(test_rule_%02d_", rule);
