@@ -257,6 +257,9 @@ static void dispatch(struct raft *raft, struct raft_update *update, const struct
     case RAFT_TRANSFER:
         on_transfer(raft, update, event->transfer_to);
         return;
+    case RAFT_LEAVE:
+        transfer_leave(raft, update);
+        return;
     case RAFT_SNAPSHOT_TAKEN:
         install_on_taken(raft, update, event);
         return;

@@ -140,6 +140,7 @@ enum raft_event_type {
     RAFT_YIELD,          /* Begin or cease to leave elections to the others. */
     RAFT_STAND,          /* Stand in a new term, unless a leader was heard recently. */
     RAFT_GO_ALONE,       /* Become the only voter of `change`, without a quorum. */
+    RAFT_LEAVE,          /* This server is about to stop, and cannot wait for a transfer. */
 };
 
 struct raft_haste { /* A field that is 0 leaves the time of raft_params. */

@@ -65,6 +65,16 @@ void transfer_continue(struct raft *raft, struct raft_update *update)
         send_timeout_now(raft, update, raft->transfer_to);
 }
 
+void transfer_leave(struct raft *raft, struct raft_update *update)
+{
+    uint32_t i = membership_find(&raft->config.membership, raft->transfer_to);
+    if (raft->role != RAFT_LEADER || i == NOT_A_MEMBER || raft->transfer_is_sent)
+        return;
+    const struct progress *p = &raft->progress[i];
+    if (p->flow == FLOW_REPLICATE && p->next > log_terms_last(raft))
+        send_timeout_now(raft, update, raft->transfer_to);
+}
+
 /* Nothing came of it. If the target was told, it may still campaign, whenever the message arrives:
  * this leader cannot go on as if it had not been sent. */
 void transfer_tick(struct raft *raft, struct raft_update *update)

@@ -11,6 +11,10 @@ enum raft_result transfer_start(struct raft *raft, uint32_t to);
  * hands over to the first voter that is up to date. */
 void transfer_continue(struct raft *raft, struct raft_update *update);
 
+/* A leader that stops will not receive the target's answer. If all entries are on their way, the
+ * order to campaign follows them at once. A target that lacks some only loses that election. */
+void transfer_leave(struct raft *raft, struct raft_update *update);
+
 /* The time for it is over. */
 void transfer_tick(struct raft *raft, struct raft_update *update);
 

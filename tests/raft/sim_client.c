@@ -188,6 +188,9 @@ static void transfer(struct sim_world *world, struct sim_server *leader)
     world->totals->transfers += result == RAFT_OK;
     sim_trace(world, "%u is asked to hand over to %u: %s", leader->id, event.transfer_to,
               raft_result_text(result));
+    /* An early order to campaign has to be safe even if the leader's stop then takes long. */
+    if (result == RAFT_OK && world->above == NULL && sim_percent(&world->random, 25))
+        sim_server_order(world, leader, &(struct raft_event){.type = RAFT_LEAVE});
 }
 
 void sim_operator_act(struct sim_world *world)

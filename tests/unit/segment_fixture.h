@@ -25,8 +25,9 @@ static inline void run_in(pid_t where, const char *fmt, ...)
     va_end(ap);
     /* A new IPv6 address answers only after a worker of the kernel has activated it. */
     if (where != 0 && strstr(command, "addr add fd") != NULL)
-        snprintf(command + strlen(command), sizeof(command) - strlen(command),
-                 "\nwhile ip -6 addr show scope global tentative | grep -q inet6; do sleep 0.01; done");
+        snprintf(
+            command + strlen(command), sizeof(command) - strlen(command),
+            "\nwhile ip -6 addr show scope global tentative | grep -q inet6; do sleep 0.01; done");
     snprintf(target, sizeof(target), "%d", (int)(where == 0 ? getpid() : where));
     pid_t pid = fork();
     ck_assert_int_ge(pid, 0);

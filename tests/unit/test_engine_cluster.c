@@ -144,6 +144,30 @@ TEST(leadership_is_handed_over)
     run_until(all_agree);
 }
 
+static bool has_new_entry(void)
+{
+    return leader()->entries > wanted;
+}
+
+TEST(a_leader_that_stops_hands_over_before_its_successor_has_answered, .rows = 2)
+{
+    grow_to(3);
+    propose(3);
+    run_until(all_agree);
+    struct node *old = await_leader();
+    target = world.muted = (old->id + (uint32_t)_i) % 3 + 1;
+    wanted = old->entries;
+    engine_propose(old->engine, "stopping", 8, on_answer, NULL);
+    run_until(has_new_entry);
+    ck_assert_int_eq(engine_transfer(old->engine, target), ERR_OK);
+    stop(old->id);
+    world.muted = 0;
+    int64_t stopped_ms = now_mono_ms();
+    ck_assert_uint_eq(await_leader()->id, target);
+    ck_assert_int_lt(now_mono_ms() - stopped_ms,
+                     10); /* No election timeout has passed in virtual time. */
+}
+
 /* The one that stays is alone before the other one knows that it leads no more; see on_send. */
 TEST(a_leader_removes_itself_from_two)
 {

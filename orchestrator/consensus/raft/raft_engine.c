@@ -393,6 +393,8 @@ static void raft_engine_close(void *self)
 {
     struct raft_engine *engine = self;
     PRE(!engine->is_calling_back);
+    if (engine->is_leading && !engine->has_failed)
+        drive_step(engine, &(struct raft_event){.type = RAFT_LEAVE});
     engine->is_closing = true;
     timer_stop(engine->soon);
     timer_stop(engine->tick);
