@@ -274,18 +274,24 @@ forget_guards() { # LIST, of addresses that are to pass without a guard
 }
 
 # Calls "CHANGE LIST", and "ON_FAILURE LIST" for the items for which that fails. A link-local address whose device
-# is missing fails its transaction, so these get one of their own, and then one each for a limited time.
+# is missing fails its transaction, so these get their own, and then one each for a limited time.
 SINGLY_CS=10
 change_guards() { # CHANGE LIST ON_FAILURE
-    global_items='' local_items=''
+    global_items='' local_items='' deviceless_items='' single_items=''
     for item in $2; do
-        if is_link_local $item; then local_items="$local_items $item"; else global_items="$global_items $item"; fi
+        is_link_local $item || { global_items="$global_items $item"; continue; }
+        device=${item#*@}
+        [ -d "/proc/sys/net/ipv6/conf/${device%/*}" ] || { deviceless_items="$deviceless_items $item"; continue; }
+        local_items="$local_items $item"
     done
     [ -z "$global_items" ] || $1 "$global_items" || $3 "$global_items"
-    [ -n "$local_items" ] && ! $1 "$local_items" || return 0
+    for together in "$local_items" "$deviceless_items"; do
+        [ -z "$together" ] || $1 "$together" || single_items="$single_items $together"
+    done
+    [ -n "$single_items" ] || return 0
     now
     singly_until=$((uptime + SINGLY_CS))
-    for local_item in $local_items; do
+    for local_item in $single_items; do
         problem=''
         [ $uptime -lt $singly_until ] && $1 $local_item || $3 $local_item
         now

@@ -88,6 +88,14 @@ def test_one_failure_does_not_spoil_its_batch(shell):
     p.close()
 
 
+def test_a_missing_device_does_not_use_up_the_time_of_a_slow_node(shell):
+    p = Program(shell, "lease.sh")
+    wrap_nft(f'{STATE}/real "$@" && exit; sleep 0.3; exit 1')
+    p.send(guarded(1, 1, words("^", ["fe80::1@eth9", "fe80::1@eth0"])))
+    p.holds(1, "fe80::1@eth0")
+    p.close()
+
+
 def test_leases_are_extended_before_one_transaction_acquires(shell):
     p = Program(shell, "lease.sh")
     acquire(p, V4[:1])
