@@ -241,8 +241,9 @@ class Judge:
         return holders != true_holders and f"{machine.name} reports the holders {holders} instead of {true_holders}"
 
     def weak_points(self, machine):
-        """The lines of ephorctl status, without their label."""
-        return re.findall(r"^Weak point: (.*)", machine.attempt("ephorctl", "status").stdout, re.MULTILINE)
+        """The lines of ephorctl status, without their label. Its short form omits them if there are many problems."""
+        status = machine.attempt("ephorctl", "status", "-o", "wide").stdout
+        return re.findall(r"^Weak point: (.*)", status, re.MULTILINE)
 
     def false_weak_points(self, machine):
         """Only the shell script is a reason for one. Otherwise Ephor could excuse anything by announcing it."""
