@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """What is sent to nodes, on nodes that are slow, or have less than others. In the manner of
-test_scripts.py."""
+test_scripts.py. Wrappers are unmounted lazily, because the announcement of an address outlives its lease loop."""
 import subprocess
 import sys
 
@@ -31,7 +31,7 @@ def test_a_slow_nft_costs_no_address_and_prolongs_none(shell):
         p.send(hold(7, 1))
         p.close()
     finally:
-        run_there(f"umount $(readlink -f /usr/sbin/nft) && rm {slow} {real}")
+        run_there(f"umount --lazy $(readlink -f /usr/sbin/nft) && rm {slow} {real}")
 
 
 def test_a_slow_node_acquires_one_batch_with_each_line(shell):
@@ -75,7 +75,7 @@ def test_a_slow_ip_prolongs_no_bare_address(shell):
         claim("10.9.0.100" not in addresses(), addresses())
         p.close()
     finally:
-        run_there(f"umount {there} && rm {slow} {real}")
+        run_there(f"umount --lazy {there} && rm {slow} {real}")
 
 
 def test_an_older_ip_finds_the_router_too(shell):
@@ -92,7 +92,7 @@ def test_an_older_ip_finds_the_router_too(shell):
         claim(told == [] and held == ["10.9.0.100@eth0"], f"{told} {held}")
         p.close()
     finally:
-        run_there(f"umount {there} && rm {older} {real}")
+        run_there(f"umount --lazy {there} && rm {older} {real}")
         subprocess.run(["ip", "netns", "del", NS + "p"], check=True)
 
 
@@ -116,7 +116,7 @@ def test_without_flock_only_a_dead_lock_is_broken(shell):
     finally:
         owner.kill()
         owner.wait()
-        run_there(f"umount {there}")
+        run_there(f"umount --lazy {there}")
 
 
 def test_a_lock_is_waited_for_whatever_flock_can(shell):

@@ -64,7 +64,8 @@ def fail_holders(lab, host):
 @scenario(SETTINGS, (BALANCED,), tier="slow", seconds=25, needs=("haproxy",), shell=(2,))
 def a_balancer_leads_clients_to_one_holder(lab):
     start_haproxy(lab)
-    lab.client_reaches("n1")
+    # HAProxy takes turns with all servers until their first probe, so an early drill would find n2 in use already.
+    wait_for("HAProxy uses only n1", lambda: fetch(lab, VIP) + fetch(lab, VIP) == ["n1", "n1"])
     told = drilled(lab, "balancer")
     claim(int(told["there_outage_ms"]) >= 450, f"the drill has missed the time of two probes: {told}")
     fail_holders(lab, VIP)
