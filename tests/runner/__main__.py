@@ -2,6 +2,7 @@
 import argparse
 import functools
 import os
+import shutil
 import signal
 import sys
 import time
@@ -68,6 +69,9 @@ def run_stages(stages: list[Parts], args: argparse.Namespace, results: Results) 
 def main() -> int:
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C does not wait for the tests that are running
     os.environ.pop("MAKEFLAGS", None)  # The job server of a make that called us is not ours.
+    # All scripts use this interpreter, and do not pay for the wrapper of a version manager each time.
+    if shutil.which("python3") != sys.executable:
+        os.environ["PATH"] = os.pathsep.join((os.path.dirname(sys.executable), os.environ["PATH"]))
     args = parse_arguments()
     args.build = os.path.abspath(args.build)
     path = os.path.join(logs.folder_of(args.build), "results.jsonl")
