@@ -88,7 +88,13 @@ remember "order.$key" "$order begun $e" ||
 # The clock of a paused machine stands still, so no deadline stops a command that the leader has given up. Before one
 # discards data, it has to know whether the leader sent it after the previous one had ended: see databases.md.
 recall "order.$key@end"
-if [ "${found:-0}" -gt "$ready" ]; then export EPHOR_ORDER_OVERLAPS=yes; fi
+if [ "${found:-0}" -gt "$ready" ]; then
+    export EPHOR_ORDER_OVERLAPS=yes
+    case "${2:-}: $* " in # Behind sudo, su or docker, a script would not see that variable.
+    rejoin:*) ;;
+    *" rejoin "*) set -- /bin/sh -c 'echo "the previous command has only just ended: repeat the rejoin"; exit 1' ;;
+    esac
+fi
 case ${1:-} in ocf:*)
     verb=$2
     if ! use_agent "$1" "$key" "$timeout"; then # as the agent says it of what it needs

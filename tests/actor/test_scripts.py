@@ -1030,6 +1030,19 @@ def test_a_command_knows_that_its_order_overlaps_the_previous_one(shell):
     claim(order(shell, 1, 12, *show) == ["| no", "exit 0"], "the next order")
 
 
+def test_a_rejoin_behind_sudo_fails_if_its_order_overlaps(shell):
+    """Like sudo, "env -i" clears the environment."""
+    wrapped = ("env", "-i", "echo", "rejoin")
+    first, second = Program(shell, "order.sh"), Program(shell, "order.sh")
+    wait_for("the clock advances", lambda: uptime() > int(second.ready.split()[1]))
+    claim(order(shell, 1, 10, *wrapped) == ["| rejoin", "exit 0"], "the first order")
+    for number, delayed, words, end in ((11, first, wrapped, "exit 1"), (12, second, wrapped[2:], "exit 0")):
+        delayed.send(f"1 {BOOT} {uptime() + 3000} {number} web 5 {len(words)}", *words)
+        lines = [delayed.any_line(), delayed.any_line()]
+        claim(lines[1] == end, f"{words}: {lines}")
+        delayed.close()
+
+
 def test_a_restored_log_numbers_its_orders_anew(shell):
     claim(order(shell, 1, 10, "true") == ["exit 0"], "the first time")
     claim(order(shell, 100, 10, "false") == ["exit 0"], "it was done again for the next leader")
