@@ -108,6 +108,26 @@ TEST(flaws_are_reported_at_their_setting, .rows = COUNT_OF(settings))
     ck_assert_str_eq(outcomes, settings[_i].outcomes);
 }
 
+static const struct {
+    const char *text;
+    bool is_cut;
+} blocks[] = {
+    {"-----BEGIN A-----\nAAAA\n-----END A-----", false},
+    {"-----BEGIN A-----\r\nAAAA\r\n-----END A-----\r\na comment\r\n", false},
+    {"-----BEGIN A-----\nAA", true},
+    {"-----BEGIN A-----\nAAAA\n-----END A--", true},
+    {"-----BEGIN A-----\nAAAA\n-----END A-----\n-----BEGIN A-----\nAAAA\n", true},
+};
+
+TEST(a_half_written_key_or_certificate_is_reported, .rows = 2 * COUNT_OF(blocks))
+{
+    const char *text = blocks[_i / 2].text;
+    conf_test_write(&t, _i % 2 == 0 ? "ssh.key" : "http.tls_cert", text, strlen(text), 0600);
+    ck_assert_int_eq(conf_test_load(&t, "t.conf", 0), ERR_OK);
+    bool is_reported = strstr(buf_string(&t.report.warnings), "is incomplete") != NULL;
+    ck_assert(is_reported == blocks[_i / 2].is_cut);
+}
+
 /* Files may change after the configuration was checked. */
 TEST(unusable_secrets_arrive_empty, .rows = FLAWS)
 {

@@ -89,6 +89,16 @@ struct files {
     size_t total;
 };
 
+static bool ends_within_pem_block(const char *text)
+{
+    while ((text = strstr(text, "-----BEGIN ")) != NULL) {
+        text = strstr(text, "-----END ");
+        if (text == NULL || strstr(text + 1, "-----") == NULL)
+            return true;
+    }
+    return false;
+}
+
 /* Returns NULL if the content is good, or if this user may not read it. */
 static const char *find_content_flaw(struct files *files, const char *path,
                                      const struct file_kind *kind)
@@ -101,6 +111,10 @@ static const char *find_content_flaw(struct files *files, const char *path,
     int err = file_read(path, kind, &content, &e);
     if (err == ERR_OK)
         err = conf_file_count(path, content.size, &files->total, &e);
+    if (err == ERR_OK && ends_within_pem_block(buf_string(&content)))
+        err = err_set(&e, ERR_INVALID,
+                      "%.400s is incomplete: a key or certificate has no END line; copy it again",
+                      path);
     file_close(&content);
     struct read_file *file = conf_arena_take(files->doc->arena, sizeof(*file));
     *file = (struct read_file){.next = files->read, .kind = kind, .path = path};
