@@ -21,6 +21,8 @@ class Makefile:
     """The tests that the *.mk files declare, for one configured build."""
 
     def __init__(self, build: str) -> None:
+        if not os.path.exists(os.path.join(build, "Makefile")):
+            sys.exit(f"{build} is not configured, so its tests are unknown: run './quickstart test fast' first")
         self.build = build
         text = subprocess.run(make(build, "list-tests"), stdout=subprocess.PIPE, text=True, check=True).stdout
         self.lists = {name: words.split() for name, words in re.findall(r"^(\w+) = (.*)", text, re.M)}
