@@ -94,7 +94,7 @@ class Jobs(Case):
     def test_jobs_that_compute_take_no_slot_of_the_others(self):
         os.mkfifo(pipe := f"{self.folder}/pipe")
         results = Results()
-        run_jobs([Job("reads", ["cat", pipe], limit=60), Job("writes", ["tee", pipe], limit=60, computes=True)],
+        run_jobs([Job("writes", ["tee", pipe], limit=60, computes=True), Job("reads", ["cat", pipe], limit=60)],
                  1, results)
         self.assert_total(results, passed="reads writes")
 

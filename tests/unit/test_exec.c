@@ -190,8 +190,9 @@ TEST(child_gets_a_clean_world)
     ck_assert_msg(strstr(outcome.out, sid) != NULL, "%s not in %s", sid, outcome.out);
     ck_assert_ptr_nonnull(strstr(outcome.out, "SigBlk:\t0000000000000000\n"));
     /* but for signals 32 and 33, which the C library keeps for itself */
-    ck_assert(strstr(outcome.out, "SigIgn:\t0000000000000000\n") != NULL ||
-              strstr(outcome.out, "SigIgn:\t0000000180000000\n") != NULL);
+    const char *ignored = strstr(outcome.out, "SigIgn:");
+    ck_assert_ptr_nonnull(ignored);
+    ck_assert_uint_eq(strtoull(ignored + strlen("SigIgn:"), NULL, 16) & ~(3ULL << 31), 0);
     ck_assert_ptr_nonnull(strstr(outcome.out, "oom:0\n"));
 }
 
