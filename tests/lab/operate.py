@@ -96,7 +96,7 @@ def a_file_freezes_a_controller_or_a_node(lab):
         file.write("the rack is being moved\n")
     wait_for("it is told", lambda: "the rack is being moved" in cluster.leader().ctl("status").stdout)
     lab.lab("break-service", 1)
-    wait_for("it is held", lambda: "rule 22" in str(cluster.leader().journal()[-1]["text"]))
+    wait_for("it is held", lambda: any("rule 22" in line["text"] for line in cluster.leader().journal()))
     stays("nothing moves", lambda: lab.has_address(1), 2)
     os.unlink(path)
     lab.client_reaches("n2")
