@@ -2,7 +2,7 @@
 import os
 import socket
 
-# Below the ports that the kernel gives to whoever connects, and below those of the lab.
+# Below the ports that the kernel gives to whoever connects.
 FIRST, COUNT = 10000, 10000
 claims: list[socket.socket] = []
 

@@ -104,6 +104,8 @@ def test_without_flock_only_a_dead_lock_is_broken(shell):
     owner = subprocess.Popen(["sleep", "60"])
     try:
         p = Program(shell, "lease.sh")
+        p.send("clock")  # The loop says "ready" while it still has the lock.
+        p.line("clock")
         run_there(f"mkdir {STATE}/lock.d && echo {owner.pid} >{STATE}/lock.d/owner")
         p.send(hold(1, 1, "+10.9.0.100@eth0"))
         claim("another session" in p.line("refused 1"), "it gives no reason")

@@ -6,12 +6,10 @@ it ever was on two.
 """
 import contextlib
 import http.client
-import itertools
 import json
 import os
 import re
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -28,6 +26,7 @@ from outcome import CRASH, EXIT_LATE  # noqa: E402
 from harness import HANG_S as HANG_S, LocalConnection as LocalConnection, claim as claim  # noqa: E402
 from harness import stays as stays, wait_for as wait_for  # noqa: E402,F401
 from outcome import EXIT_SKIP as EXIT_SKIP, Failed as Failed, Late as Late, in_time as in_time  # noqa: E402,F401
+from ports import free_port as free_port  # noqa: E402
 
 VIP = "10.77.0.100"
 CRASH_SIGNALS = (signal.SIGILL, signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGSEGV)
@@ -76,21 +75,6 @@ def ctl_failure(done, command):
     """Status 3 of ephorctl means that no daemon or no leader answered."""
     failure = Lapse if done.returncode == 3 else Failed
     return failure(f"{command}: exit {done.returncode}: {done.stdout}{done.stderr}")
-
-
-# Below those that the kernel gives to whoever connects; each once, since labs run side by side.
-PORTS = itertools.count(20000 + os.getpid() % 100 * 100)
-
-
-def free_port():
-    while True:
-        port = next(PORTS)
-        with socket.socket() as s:
-            try:
-                s.bind(("127.0.0.1", port))
-                return port
-            except OSError:
-                continue
 
 
 def ask(path, view):
