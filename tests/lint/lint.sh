@@ -21,7 +21,8 @@ tell_all() { local line; while IFS= read -r line; do [ -z "$line" ] || tell "$li
 sources() { (cd "$1" && find orchestrator checks actions etc tests -name '*.[ch]' | sort); }
 tidied() { sources "$1" | grep '\.c$' | grep -vxFf "$here/untidy.txt"; }
 objects_in() { # FOLDER...: of the product, below orchestrator/
-    find "${@/#/$build/orchestrator/}" -name '*.o' ! -name 'libexplorer*' ! -name '*planted*' ! -name 'test_*' ! -name 'libwhole*'
+    find "${@/#/$build/orchestrator/}" -name '*.o' ! -name 'libexplorer*' ! -name '*planted*' ! -name 'test_*' \
+        ! -name 'libwhole*' ! -name '*counted*-*'
 }
 scripts() { # DIR: shell scripts, by their name or their first line
     (cd "$1" && find quickstart autogen.sh .ci actions checks debian/ephor.* doc etc orchestrator packaging po tests \

@@ -12,7 +12,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* Below the ports that the kernel gives to whoever connects, and below those of the lab. */
+/* Below the ports that the kernel gives to whoever connects. */
 enum { TEST_PORTS_FIRST = 10000, TEST_PORTS_COUNT = 10000 };
 
 #define TEST_PORT_CLAIM "ephor-test-port-"
