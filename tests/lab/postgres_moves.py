@@ -72,8 +72,12 @@ def phase_in_roll(lab, n):
     return next(node["phase"] for node in roll_of(lab.dir)["nodes"] if node["name"] == f"n{n}")
 
 
-@moves(synchronous=1, max_lag=0)
-def real_database_postgres_keeps_rows_from_a_time_without_synchronous_replication(lab, server, _):
+def hide_from_controller(lab, n):
+    nft(lab, n, "table ip lag { chain lost { type filter hook input priority 0; ip saddr 10.77.0.1 drop; }; }")
+
+
+def lose_primary_with_only_copy(lab, server):
+    """The standbys stay held back."""
     for n in (2, 3):
         hold_back(lab, n, 1)
     server.configure(1, "SET synchronous_standby_names = ''")
@@ -85,12 +89,39 @@ def real_database_postgres_keeps_rows_from_a_time_without_synchronous_replicatio
     wait_for("Ephor decides", lambda: "possibly acknowledged" in lab.ctl("why", "web").stdout or
              lab.active() in ("n2", "n3"), PATIENCE, 0.2)
     claim(lab.active() not in ("n2", "n3"), "a standby without the rows was promoted")
-    for n in (2, 3):
-        let_through(lab, n)
-    lab.lab("power", 1, "on")
-    server.start(1)
+
+
+def claim_all_rows(server):
     server.ask(None, "INSERT INTO t VALUES (0) ON CONFLICT DO NOTHING")
     claim(server.ask(None, "SELECT count(*) FROM t") == ["501"], "rows are missing")
+
+
+@moves(synchronous=1, max_lag=0)
+def real_database_postgres_keeps_rows_from_a_time_without_synchronous_replication(lab, server, _):
+    lose_primary_with_only_copy(lab, server)
+    lab.lab("power", 1, "on")
+    server.start(1)
+    lab.in_journal("n1: is back after it was off")
+    for n in (2, 3):
+        let_through(lab, n)
+    claim_all_rows(server)
+
+
+@moves(synchronous=1, max_lag=0)
+def real_database_postgres_keeps_rows_of_a_primary_that_returns_unnoticed(lab, server, watch):
+    """A person has declared n1 to be off, and the standbys reach it again before Ephor does."""
+    lose_primary_with_only_copy(lab, server)
+    watch.excuse(1)
+    lab.lab("cut", 1)
+    lab.lab("power", 1, "on")
+    hide_from_controller(lab, 1)
+    lab.lab("heal", 1)
+    for n in (2, 3):
+        let_through(lab, n)
+    server.start(1)
+    claim_all_rows(server)
+    let_through(lab, 1)
+    wait_for("n1 is demoted", lambda: sql(lab, 1, "SELECT pg_is_in_recovery()") == ["t"], PATIENCE, 0.2)
 
 
 @moves(synchronous=1, max_lag=5000)
@@ -156,7 +187,7 @@ def real_database_postgres_has_one_primary_during_maintenance(lab, server, watch
     start_roll(lab, f"n{primary}")
     wait_for_patch(lab)
     deputy = moved_from(lab, primary)
-    nft(lab, deputy, "table ip lag { chain lost { type filter hook input priority 0; ip saddr 10.77.0.1 drop; }; }")
+    hide_from_controller(lab, deputy)
     wait_for("it is unreachable", lambda: not lab.node(f"n{deputy}")["reachable"], PATIENCE)
     end_patch(lab, primary)
     wait_for("the command has ended", lambda: phase_in_roll(lab, primary) != "command", PATIENCE)
