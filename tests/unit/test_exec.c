@@ -524,6 +524,8 @@ TEST(a_launcher_that_ends_takes_nobody_along, BY_LAUNCHER)
     const char *argv[] = {"/bin/sleep", "20", NULL};
     struct exec_params params = params_for(argv);
     start(&params);
+    /* Until its exec the child shares the launcher's socket, and the clock waits for no orphan. */
+    clock_await_idle();
     kill(launcher_pid, SIGKILL);
     ck_assert(wait_until(loop, is_done, &outcome, 5000));
     ck_assert_int_eq(outcome.end, EXEC_NOT_STARTED);
