@@ -222,6 +222,7 @@ lint_tidy() {
     has_tools clang-tidy-19 || return
     # One function at a time: a fifth of the time of "deep", which also follows calls.
     depth=(-Xclang -analyzer-config -Xclang "mode=${LINT_ANALYSIS:-shallow}")
+    local -x GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216 # Huge pages save it a tenth.
     # One set of flags for all files: the folders of the libraries, and any text for the macros that name paths.
     mapfile -t flags < <({
         grep -E '^[A-Z0-9_]+_CFLAGS = ' "$build/Makefile" | grep -oE -- '-I/[^ ]+' | sed 's/^-I/-isystem/'

@@ -11,6 +11,7 @@ from runner.jobs import PROCESSORS, TESTS, TOP, Job, as_owner
 Parts = dict[str, list[Job]]
 # A test that computes waits for the processor while others run.
 COMPUTING_LIMIT_S = 3600
+SIMULATORS = ("sim", "whole")  # Scripts among the virtual tests start them.
 
 
 def make(build: str, *arguments: str) -> list[str]:
@@ -45,7 +46,7 @@ class Makefile:
     def virtual_jobs(self) -> list[Job]:
         """The planted bugs take long to build, so the other tests do not wait for them."""
         bugs = [test for test in self.virtual if test.endswith(".bug")]
-        return (self.jobs([test for test in self.virtual if test not in bugs], "sim", "whole", computes=True)
+        return (self.jobs([test for test in self.virtual if test not in bugs], *SIMULATORS, computes=True)
                 + self.jobs(bugs, computes=True))
 
 
@@ -83,12 +84,13 @@ def list_stages(build: str) -> list[Parts]:
     def only_shipped(tests: list[str]) -> list[str]:
         return [test for test in tests
                 if test in shipped.lists["SHIPPED_TESTS"] or test not in sanitized.lists["TESTS"]]
-    programs = sanitized.jobs(sanitized.others, "all-am", "$(check_PROGRAMS)")
+    programs = sanitized.jobs(sanitized.others, "all-am",
+                              f"$(filter-out $(VIRTUAL_TESTS) {' '.join(SIMULATORS)},$(check_PROGRAMS))")
     world = [sys.executable, os.path.join(TESTS, "world", "run.py"), "--build", build, "--releases", "here"]
     return [{"lint": list_lint(build),
              "fast": sanitized.fast_jobs(sanitized.fast) + shipped.fast_jobs(only_shipped(shipped.fast))},
             {"programs": shipped.jobs(only_shipped(shipped.others), "$(SHIPPED_NEEDS)") + programs,
-             "virtual": shipped.virtual_jobs() + sanitized.virtual_jobs(),
+             "virtual": shipped.virtual_jobs(),
              "lab": list_scenarios(build, "quick") + [dataclasses.replace(job, prepare=programs[0].prepare)
                                                       for job in list_scenarios(sanitized.build, "sanitized")],
              "world": [Job("world", [*world, "--tier", "quick"], 30)],

@@ -6,7 +6,7 @@ import sys
 from collections.abc import Iterable
 
 from runner.jobs import RELEASE_BUILD_S, TESTS, TOP, Job, as_owner, build_release
-from runner.quick import COMPUTING_LIMIT_S, Parts, list_scenarios, make
+from runner.quick import COMPUTING_LIMIT_S, Makefile, Parts, list_scenarios, make
 from runner.subjects import SUBJECTS
 
 LABS = {"lab": "lab/run.py", "engines": "lab/engines.py", "disks": "lab/engines_disk.py",
@@ -76,6 +76,11 @@ def list_parts(build: str) -> Parts:
 def list_system(build: str) -> Parts:
     command = [sys.executable, os.path.join(TESTS, "system", "run.py"), "--build", build, "--seeds", "1", "--first"]
     return {"system": [Job("system_test", [*command, str(read_commit()[1])], 660, limit=2400, alone=True)]}
+
+
+def list_sanitized(build: str) -> Parts:
+    """The explorers and simulations once more, with sanitizers."""
+    return {"sanitized": Makefile(os.path.join(build, "asan")).virtual_jobs()}
 
 
 def list_compilers(build: str) -> Parts:
