@@ -208,6 +208,7 @@ TEST(memcached_is_full, .omit = !need_program("memcached", "memcached"))
     snprintf(port_text, sizeof(port_text), "%u", (unsigned)port);
     pid_t pid = box_start(&box, argv);
     box_wait(&t, &box, port);
+    clock_await_idle(); /* If the server closed that connection later, a place would be free. */
     for (int i = 0; i < GUESTS; i++) {
         guests[i] = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
         ck_assert_int_eq(connect(guests[i], (struct sockaddr *)&address, sizeof(address)), 0);
