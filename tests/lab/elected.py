@@ -75,6 +75,12 @@ def real_database_patroni_elects_and_the_address_follows(lab):
                         f"http://10.77.0.1{old}:8008/switchover", "-d",
                         json.dumps({"leader": f"n{old}", "candidate": f"n{new}"}))
 
+    def knows_version(n):
+        answer = subprocess.run(["ip", "netns", "exec", lab.ns("cli"), "curl", "-f", "--noproxy", "*",
+                                 f"http://10.77.0.1{n}:2379/version"], capture_output=True, timeout=120, check=False)
+        # A new cluster reports "not_decided", on which Patroni crashes, and then possibly the lowest version.
+        return answer.returncode == 0 and json.loads(answer.stdout)["etcdcluster"] not in ("not_decided", "3.0.0")
+
     add_user(lab, "postgres")
     peers = ",".join(f"n{n}=http://10.77.0.1{n}:2380" for n in NODES)
     for n in NODES:
@@ -93,5 +99,7 @@ def real_database_patroni_elects_and_the_address_follows(lab):
                            "pg_hba": ["host all,replication all all trust"],
                            "authentication": {"superuser": {"username": "postgres"},
                                               "replication": {"username": "replicator"}}}}))
+    for n in NODES:
+        wait_for(f"etcd on n{n} knows the version of its cluster", lambda: knows_version(n), PATIENCE, 0.2)
         in_background(lab, n, "setpriv --reuid=postgres env -i -C / PATH=/usr/bin patroni /run/node/patroni.yml")
     follow(lab, lambda: succeeds(*psql(lab, VIP), "-c", "CREATE TABLE t (); DROP TABLE t"), switch)
