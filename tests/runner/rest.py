@@ -53,7 +53,7 @@ def list_guides(build: str) -> list[Job]:
 
 
 def list_parts(build: str) -> Parts:
-    """All but the system test."""
+    """The tests that are divided into shares."""
     # The tests have just run, so this only shows that the archive builds, installs, uninstalls and cleans up.
     distcheck = make(build, "distcheck", "DISTCHECK_CONFIGURE_FLAGS=CFLAGS=-O0", "TESTS=tests/packages/test_version.sh",
                      "check_PROGRAMS=", "check_LIBRARIES=")
