@@ -179,8 +179,10 @@ void pending_orders_take(struct actor *actor, const Ephor__Orders *orders)
             pending = add_pending(actor, order);
         else if (is_new_term)
             renew_pending(pending, order);
-        if (order->kind == EPHOR__ORDER_KIND__RELEASE)
-            take_terms(pending, order); /* a new policy may ask for less, or for more */
+        /* A new policy may change a release. A hold that was kept without a leader may have had
+         * the terms of an earlier grant. */
+        if (order->kind == EPHOR__ORDER_KIND__RELEASE || is_new_term)
+            take_terms(pending, order);
         take_partners(pending, order);
         pending->is_listed = true;
         if (order->kind == EPHOR__ORDER_KIND__ASK && !pending->is_reported)

@@ -12,4 +12,6 @@ done
 ./whole --servers 2 --scenario fenced_pair --seeds $((120 / ${SEEDS_DIVISOR:-1})) || exit 1
 # A pair loses its leader before a grant without the guard is committed.
 ./whole --servers 2 --scenario discovery --seed 12290057114 || exit 1
+# The same, and the controller that kept the address then becomes the leader.
+./whole --servers 2 --seed 2035910758039 || exit 1
 exec ./whole --servers 2 --scenario pair --seeds $((330 / ${SEEDS_DIVISOR:-1}))

@@ -228,6 +228,36 @@ TEST(test_a_policy_changes_what_ends_a_release)
     owe(NULL);
 }
 
+/* Without a leader, a grant that is not committed is extended behind the guard of the one before.
+ */
+TEST(test_a_new_leader_acquires_as_the_log_says)
+{
+    Ephor__Order order = EPHOR__ORDER__INIT;
+    open_lease();
+    actor.pending = NULL;
+    order.kind = EPHOR__ORDER_KIND__HOLD;
+    order.id = 1;
+    order.node = node.name;
+    order.vip = (char *)(uintptr_t)"web";
+    order.address = (char *)(uintptr_t)"10.0.0.1";
+    order.interface = (char *)(uintptr_t)"eth0";
+    order.lease_ms = 1000;
+    order.guarded = true;
+    owe(&order);
+    wait_sent(" ~10.0.0.1@eth0/");
+    hear_held("");
+
+    actor.orders_term = TERM - 1;
+    order.lease_ms = 3000;
+    order.guarded = false;
+    order.acquire = true;
+    owe(&order);
+    ck_assert_uint_eq(actor.pending->lease_ms, 3000);
+    wait_sent(" +10.0.0.1@eth0");
+    owe(NULL);
+    close_lease();
+}
+
 /* Leases that end together are told one after the other. */
 TEST(test_a_node_that_is_at_a_line_gets_all_news_with_the_next_one)
 {
