@@ -44,6 +44,7 @@ void check_set_result(struct check_run *run, Ephor__State state, const char *rea
     vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
     o->state = state;
+    o->serves = false;
     text_copy(o->reason, sizeof(o->reason), reason == NULL ? "" : reason);
     text_sanitize(o->output, sizeof(o->output), text, strlen(text));
 }

@@ -22,6 +22,7 @@ struct observation {
     char output[RESULTS_OUTPUT_SIZE];     /* valid UTF-8; the first line is the summary */
     char perfdata[RESULTS_PERFDATA_SIZE]; /* whole items only */
     bool is_truncated;
+    bool serves; /* It is CRITICAL for a reason that does not keep clients from being served. */
     int64_t duration_us;
     int64_t work_us;        /* of the processor, by a program; 0: not known, or none ran */
     char holder[NAME_SIZE]; /* of a VIP: the node that alone answers; "": none, or not known */

@@ -172,14 +172,19 @@ void job_judge(struct jobs *jobs, struct job *job, const struct observation *o)
 {
     uint8_t cause_before = job->cause;
     job->cause = (uint8_t)cause_of(o);
-    job->state = o->state & 3U;
+    bool was_urgent = job->report.is_urgent;
+    bool is_urgent = o->state == EPHOR__STATE__STATE_CRITICAL && o->serves;
+    job->state = is_urgent ? STATE_WARNING : o->state & 3U;
+    if (job->state == STATE_WARNING)
+        job->report.is_urgent = is_urgent;
     if (job->is_presumed_ok && job->state != STATE_OK) { /* a doubt, which is reported at once */
         job->is_known = true;
         job->opinion = STATE_OK;
         job->report.attempts = 0;
     }
     job->is_presumed_ok = false;
-    if (observe(job) || job_agrees(job)) {
+    if (observe(job) || job_agrees(job) ||
+        (job->is_known && job->attempt == 0 && job->report.is_urgent != was_urgent)) {
         keep_text(jobs, job, o);
         job_report_opinion(jobs, job);
     } else {

@@ -23,9 +23,9 @@ void job_write_observation(struct jobs *jobs, struct job *job, const struct obse
         return;
     results_look_numbers(jobs->results, job->entry, &result);
     result.origin = origin;
-    result.state = job->state;
+    result.state = o->state & 3U;
     result.runs++;
-    result.runs_by_state[job->state]++;
+    result.runs_by_state[result.state]++;
     result.timeouts += strcmp(o->reason, "timeout") == 0 || strcmp(o->reason, "hung") == 0;
     if (started_wall_ms != 0)
         result.started_wall_ms = started_wall_ms;

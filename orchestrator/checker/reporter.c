@@ -72,6 +72,7 @@ static void batch_send(struct reporter *r, struct report_batch *batch)
         change->suspect = (Ephor__State)item->suspect;
         change->attempts = item->attempts;
         change->cause = (Ephor__Cause)item->cause;
+        change->urgent = item->is_urgent;
         list[batch->count] = change;
         batch->items[batch->count] = item;
         item->is_sent = true;

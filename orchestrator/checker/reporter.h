@@ -29,6 +29,7 @@ struct report_item {          /* small, for there is one for each check */
     uint8_t cause; /* Ephor__Cause */
     uint8_t state : 2;
     uint8_t suspect : 2; /* with attempts > 0: what the newest answers say instead */
+    bool is_urgent : 1;  /* See struct opinion. */
     bool is_waiting : 1; /* in the queue */
     bool is_sent : 1;    /* in a batch under way */
     bool is_changed : 1; /* since it was sent */

@@ -66,6 +66,7 @@ enum { RULES_SITES = 16, RULES_DISCOVERY = 16 };
 enum { RULES_STANDBY_WARNING = 16, RULES_MANY_ADDRESSES = 16, RULES_PROMISES = 16 };
 enum { RULES_DECLARED_STOP = 16, RULES_SAFE_MAINTENANCE = 16, RULES_RESTRAINT = 16 };
 enum { RULES_PAIR = 16 };
+enum { RULES_HEALTH = 17 };
 
 struct left_node { /* Services have left this node after a failure (rule 29). */
     int32_t node;  /* NONE ends the list. */
@@ -244,6 +245,13 @@ static inline bool service_has_stop(const struct service *service)
 static inline bool service_has_start(const struct service *service)
 {
     return service->run == RUN_ACTIVE || service->can_promote;
+}
+
+/* Returns the state on which the controllers have agreed. They vote on whether the target serves,
+ * so a critical finding about one that does counts as a warning. */
+static inline enum state check_vote(const struct check *check)
+{
+    return check->is_urgent ? STATE_WARNING : (enum state)check->verdict;
 }
 
 /* The id of a check is like "web/web1/http". Its name is the part after the last slash. */

@@ -62,6 +62,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/verdicts/controller_facts.c \
 	orchestrator/core/verdicts/controllers.c orchestrator/core/verdicts/controllers.h \
 	orchestrator/core/verdicts/distribution.c orchestrator/core/verdicts/distribution.h \
+	orchestrator/core/verdicts/health.c orchestrator/core/verdicts/health.h \
 	orchestrator/core/verdicts/isolation.c orchestrator/core/verdicts/isolation.h \
 	orchestrator/core/verdicts/observer_census.c orchestrator/core/verdicts/observer_census.h \
 	orchestrator/core/verdicts/opinion.c orchestrator/core/verdicts/opinion.h \

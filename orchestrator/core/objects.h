@@ -24,10 +24,12 @@ struct opinion { /* of one controller about one check */
     int64_t since_ms;
     uint8_t state;
     bool is_known;
-    uint8_t suspect;  /* With attempts > 0, its newest results have this state instead. */
-    uint8_t attempts; /* the number of those results in a row */
-    uint8_t cause;    /* enum cause, of the newest result that was reported */
-    uint16_t holder;  /* the only node that answers for a VIP, plus 1; 0: not reported */
+    uint8_t suspect;    /* With attempts > 0, its newest results have this state instead. */
+    uint8_t attempts;   /* the number of those results in a row */
+    uint8_t cause;      /* enum cause, of the newest result that was reported */
+    bool is_urgent : 1; /* Its WARNING stands for a critical finding about a target that serves. */
+    uint8_t failing_percent : 7; /* It fails now and then; 0: It does not. */
+    uint16_t holder;             /* the only node that answers for a VIP, plus 1; 0: not reported */
 };
 
 struct census {        /* The opinions of all observers about one check, counted by enum state. */
@@ -78,13 +80,15 @@ struct check {
           bool has_more;    /* scratch: see core_check_more */
           uint16_t said;    /* the seats that have an opinion, as bits */
           bool is_quiet; /* scratch of survey.c: distribution_is_quiet, when it counted `answers` */
+          bool is_urgent; /* The verdict is CRITICAL, although the target serves: check_vote. */
         });
     struct answers answers;
 };
 
 struct check_more { /* More state, for checks that are not simply OK. */
     struct census census;
-    char text[TEXT_SIZE]; /* the newest output that was not OK; of a holder check, the newest */
+    uint8_t failing_percent; /* The controllers agree that it fails now and then; 0: They do not. */
+    char text[TEXT_SIZE];    /* the newest output that was not OK; of a holder check, the newest */
 };
 
 struct lost_checks { /* The checks of a node and its members from one controller. Scratch of

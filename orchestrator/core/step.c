@@ -28,7 +28,8 @@
 static bool is_change_whole(const struct core *core, const struct opinion_change *change)
 {
     return change->check < core->shape.checks && change->state <= STATE_UNKNOWN &&
-           change->suspect <= STATE_UNKNOWN && change->cause < CAUSE_COUNT;
+           change->suspect <= STATE_UNKNOWN && change->cause < CAUSE_COUNT &&
+           change->failing_percent <= 100;
 }
 
 /* As in struct opinion. */
@@ -60,7 +61,7 @@ static bool is_outvoted(const struct core *core, const struct check *check,
                         const struct opinion_change *change)
 {
     enum state newest = change->attempts > 0 ? change->suspect : change->state;
-    return core->rules >= RULES_TRUTHFUL && newest != check->verdict &&
+    return core->rules >= RULES_TRUTHFUL && newest != check_vote(check) &&
            (check->verdict == STATE_WARNING || check->verdict == STATE_CRITICAL) &&
            core_check_more(core, check)->text[0] != '\0' && core_is_gathered(core, NULL, NULL);
 }
@@ -92,6 +93,10 @@ static void apply_opinions(struct core *core, const struct fact *f, struct effec
             change->attempts > ATTEMPTS_MAX ? ATTEMPTS_MAX : (uint8_t)change->attempts;
         opinion->cause = (uint8_t)change->cause;
         opinion->holder = holder_of(core, change);
+        if (core->rules >= RULES_HEALTH) {
+            opinion->is_urgent = change->is_urgent;
+            opinion->failing_percent = change->failing_percent & 127U;
+        }
         verdict_on_opinion(core, (int32_t)change->check, effects);
         if (!survey_is_elsewhere(check, opinion) &&
             (check->asks_holder || (!is_well(change) && !is_outvoted(core, check, change))))

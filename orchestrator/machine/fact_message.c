@@ -72,6 +72,8 @@ static bool opinions_from_message(const Ephor__Opinions *m, struct fact *fact,
         changes[i].state = (enum state)m->changes[i]->state;
         changes[i].text = m->changes[i]->text;
         changes[i].holder = m->changes[i]->holder;
+        changes[i].is_urgent = m->changes[i]->urgent;
+        changes[i].failing_percent = m->changes[i]->failing_percent;
     }
     fact->kind = FACT_OPINIONS;
     fact->opinions.controller = m->controller;

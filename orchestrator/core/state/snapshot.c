@@ -14,7 +14,8 @@
 enum {
     VERSION_FIRST = 8,
     VERSION_SAFE = 9,
-    VERSION_DATA = 10
+    VERSION_DATA = 10,
+    VERSION_HEALTH = 11
 }; /* by the rules that are followed */
 
 static void visit_budget(struct visit *v, struct budget *budget)
@@ -211,6 +212,14 @@ static void visit_opinion(struct visit *v, struct opinion *o, uint32_t nodes)
     visit_u16(v, &o->holder);
     if (o->holder > nodes)
         v->failed = true;
+    if (v->version < VERSION_HEALTH)
+        return;
+    bool is_urgent = o->is_urgent;
+    uint8_t percent = o->failing_percent;
+    visit_bool(v, &is_urgent);
+    visit_u8(v, &percent, 101);
+    o->is_urgent = is_urgent;
+    o->failing_percent = percent & 127U;
 }
 
 /* Of a check at which observers look; others have none. */
@@ -250,7 +259,12 @@ static void visit_check(struct visit *v, struct core *core, struct check *check)
     visit_bool(v, &check->is_known);
     visit_time(v, &check->since_ms);
     visit_text(v, more.text, sizeof(more.text));
-    if (v->mode == VISIT_READ && (more.census.watchers > 0 || more.text[0] != '\0'))
+    if (v->version >= VERSION_HEALTH) {
+        visit_bool(v, &check->is_urgent);
+        visit_u8(v, &more.failing_percent, 101);
+    }
+    bool has_more = more.census.watchers > 0 || more.text[0] != '\0' || more.failing_percent > 0;
+    if (v->mode == VISIT_READ && has_more)
         *core_change_check(core, check) = more;
 }
 
@@ -417,7 +431,7 @@ static void visit_shape(struct visit *v, struct core_shape *shape)
 {
     uint8_t head[4] = {'E', 'P', 'H', v->version};
     visit_bytes(v, head, sizeof(head));
-    if (memcmp(head, "EPH", 3) != 0 || head[3] < VERSION_FIRST || head[3] > VERSION_DATA)
+    if (memcmp(head, "EPH", 3) != 0 || head[3] < VERSION_FIRST || head[3] > VERSION_HEALTH)
         v->failed = true;
     v->version = head[3];
     visit_u32(v, &shape->nodes);
@@ -458,6 +472,8 @@ static struct core *unconst(const struct core *core)
 
 static uint8_t version_of(const struct core *core)
 {
+    if (core->rules >= RULES_HEALTH)
+        return VERSION_HEALTH;
     if (core->rules >= RULES_DATA)
         return VERSION_DATA;
     return core->rules >= RULES_SAFE ? VERSION_SAFE : VERSION_FIRST;

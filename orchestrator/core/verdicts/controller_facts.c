@@ -35,6 +35,9 @@ static void follow_rules(struct core *core, struct effects *effects)
         effects, SEVERITY_INFO, EVENT_POLICY, core->name,
         "every controller supports decision rules %u: they apply from now on (%u until now)", known,
         core->rules);
+    /* Earlier rules have dropped a part of each opinion. */
+    for (int i = 0; i < CONTROLLERS_MAX && core->rules < RULES_HEALTH && known >= RULES_HEALTH; i++)
+        core->controllers[i].forgotten_index = core->index;
     core->rules = known;
     core->is_many_stale = core->is_fence_stale = true;
 }

@@ -3,7 +3,7 @@
 static void tally_add(struct tally *tally, const struct core *core, int32_t i)
 {
     const struct check *check = core_check(core, i);
-    enum state state = (enum state)check->verdict;
+    enum state state = check_vote(check);
     if (!check->failover)
         state = state == STATE_OK || !check->is_known ? STATE_OK : STATE_WARNING;
     else if (!check->is_known)

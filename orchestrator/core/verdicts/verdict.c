@@ -42,6 +42,7 @@ struct count { /* of the opinions about a check */
     uint32_t able;       /* to see it, whether they have looked yet or not */
     uint32_t silent;     /* those of them who have not */
     uint32_t watchers;   /* that look at it, whether able to see or not */
+    uint32_t urgent;     /* votes for WARNING with a critical finding */
     bool is_known;       /* somebody has an opinion */
     bool has_doubt;      /* somebody's newest answers contradict its opinion */
 };
@@ -94,6 +95,7 @@ static struct count count_opinions(const struct core *core, int32_t i, bool with
         if (!o->is_known)
             continue;
         count.votes[state]++;
+        count.urgent += state == STATE_WARNING && o->is_urgent;
         count.answers[state] += with_doubt && doubts ? o->attempts : SETTLED;
     }
     if (!check->auto_observers)
@@ -126,15 +128,16 @@ static enum state agreed(const struct check *check, const struct count *count)
 }
 
 /* Did enough answers, of all together, speak for this state in place of the verdict? */
-static bool is_confirmed(const struct check *check, enum state state, const struct count *count)
+static bool is_confirmed(const struct core *core, const struct check *check, enum state state,
+                         const struct count *count)
 {
     uint32_t answers = count->answers[state];
+    bool is_fall = state_is_worse(state, check_vote(check));
     if (state == STATE_UNKNOWN || !check->is_known)
         return false;
-    if (state == STATE_WARNING)
+    if (state == STATE_WARNING && (!is_fall || core->rules < RULES_HEALTH))
         answers += count->answers[STATE_OK];
-    return state == check->verdict ||
-           answers >= (state_is_worse(state, check->verdict) ? check->fall : check->rise);
+    return state == check_vote(check) || answers >= (is_fall ? check->fall : check->rise);
 }
 
 /* Not agreed only because some have not looked yet, such as a controller that has just joined: what
@@ -142,16 +145,17 @@ static bool is_confirmed(const struct check *check, enum state state, const stru
 static enum state wait_for_silent(const struct check *check, const struct count *count,
                                   enum state state, bool *is_known)
 {
-    bool was_well = check->verdict == STATE_OK || check->verdict == STATE_WARNING;
+    bool was_well = check_vote(check) == STATE_OK || check_vote(check) == STATE_WARNING;
     if (state != STATE_UNKNOWN || count->silent == 0 || !count->is_known)
         return state;
     if (check->is_known && was_well && count->votes[STATE_CRITICAL] == 0)
-        return check->verdict;
+        return check_vote(check);
     *is_known = check->is_known;
     return state;
 }
 
-static enum state verdict_of_check(const struct core *core, int32_t i, bool *is_known)
+static enum state verdict_of_check(const struct core *core, int32_t i, bool *is_known,
+                                   bool *is_urgent)
 {
     const struct check *check = core_check(core, i);
     struct distribution distribution;
@@ -164,11 +168,16 @@ static enum state verdict_of_check(const struct core *core, int32_t i, bool *is_
     struct count count = count_opinions(core, i, true, presumes_ok);
     *is_known = count.is_known;
     enum state state = agreed(check, &count);
-    if (count.has_doubt && !is_confirmed(check, state, &count)) {
+    if (count.has_doubt && !is_confirmed(core, check, state, &count)) {
         count = count_opinions(core, i, false, presumes_ok);
         state = agreed(check, &count);
     }
-    return wait_for_silent(check, &count, state, is_known);
+    state = wait_for_silent(check, &count, state, is_known);
+    uint32_t alarmed =
+        count.urgent + count.votes[STATE_CRITICAL] + (check->is_urgent ? count.silent : 0);
+    *is_urgent =
+        state == STATE_WARNING && count.urgent > 0 && alarmed >= needed_for_critical(check, &count);
+    return state;
 }
 
 static enum severity severity_of(enum state state)
@@ -205,11 +214,12 @@ static const char *word_of(const struct core *core, enum event subject, int32_t 
 static bool work_out(struct core *core, int32_t i)
 {
     struct check *check = core_check(core, i);
-    bool is_known;
-    enum state state = verdict_of_check(core, i, &is_known);
-    bool is_changed = state != check->verdict || is_known != check->is_known;
+    bool is_known, is_urgent = false;
+    enum state state = verdict_of_check(core, i, &is_known, &is_urgent);
+    bool is_changed = state != check_vote(check) || is_known != check->is_known;
     check->is_known = is_known;
-    check->verdict = (uint8_t)state;
+    check->is_urgent = is_urgent;
+    check->verdict = (uint8_t)(is_urgent ? STATE_CRITICAL : state);
     return is_changed;
 }
 
@@ -245,13 +255,14 @@ static void refresh_check(struct core *core, int32_t i, struct effects *effects)
 {
     struct check *check = core_check(core, i);
     uint8_t before = check->verdict;
+    bool was_urgent = check->is_urgent;
     if (check->vantage == VANTAGE_NUMBER)
         forget_replaced(core, i);
     for (int round = 0; work_out(core, i) && round < 2; round++)
         continue;
     if (distribution_is_quiet(core, check))
         forget_replaced(core, i);
-    if (check->verdict != before) {
+    if (check->verdict != before || check->is_urgent != was_urgent) {
         verdict_touch(effects, (uint32_t)i);
         check->since_ms = core->at_ms;
         if (before == STATE_CRITICAL || check->verdict == STATE_CRITICAL)
@@ -511,7 +522,7 @@ bool core_is_doubted(const struct core *core, int32_t check)
         return true;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(core, c, seat);
-        if (o->is_known && o->attempts > 0 && o->suspect != c->verdict && core_sees(core, seat))
+        if (o->is_known && o->attempts > 0 && o->suspect != check_vote(c) && core_sees(core, seat))
             return true;
     }
     return false;

@@ -259,7 +259,7 @@ static void add_verdict(struct verdict_batch *batch, int32_t check, bool is_outd
     Ephor__CheckVerdict *v = &batch->list[batch->message.n_verdicts];
     ephor__check_verdict__init(v);
     v->check = (uint32_t)check;
-    v->state = (Ephor__State)core_check(core, check)->verdict;
+    v->state = (Ephor__State)check_vote(core_check(core, check));
     v->doubted = core_is_doubted(core, check);
     v->outdated = is_outdated;
     v->duty = distribution_duty(core, core_check(core, check), batch->quorum->seat);
