@@ -4,6 +4,7 @@
 #include "checks/plugin_output.h"
 #include "checks/range.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/words.h"
 #include "orchestrator/sys/now.h"
 
 #include <math.h>
@@ -44,9 +45,36 @@ void check_set_result(struct check_run *run, Ephor__State state, const char *rea
     vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
     o->state = state;
-    o->serves = false;
+    o->serves = o->abstains = false;
     text_copy(o->reason, sizeof(o->reason), reason == NULL ? "" : reason);
     text_sanitize(o->output, sizeof(o->output), text, strlen(text));
+}
+
+static bool is_worse(const struct observation_item *a, const struct observation_item *b)
+{
+    return state_is_worse((enum state)a->state, (enum state)b->state);
+}
+
+void observation_add_item(struct observation *o, const char *name, Ephor__State state)
+{
+    struct observation_item item = {.state = (uint8_t)state};
+    uint32_t at = 0;
+    if (state == EPHOR__STATE__STATE_OK)
+        return;
+    text_sanitize(item.name, sizeof(item.name), name, strcspn(name, "\n"));
+    while (at < o->item_count && strcmp(o->items[at].name, item.name) != 0)
+        at++;
+    if (at == OBSERVATION_ITEMS_MAX) { /* It competes for the last place. */
+        o->omitted_items++;
+        at--;
+    }
+    if (at == o->item_count)
+        o->item_count++;
+    else if (!is_worse(&item, &o->items[at]))
+        return;
+    for (; at > 0 && is_worse(&item, &o->items[at - 1]); at--)
+        o->items[at] = o->items[at - 1];
+    o->items[at] = item;
 }
 
 void check_trace(const struct check_run *run, const char *fmt, ...)

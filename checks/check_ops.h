@@ -14,7 +14,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { OBSERVATION_REASON_SIZE = 32 };
+enum { OBSERVATION_REASON_SIZE = 32, OBSERVATION_ITEMS_MAX = 32, OBSERVATION_ITEM_SIZE = 63 };
+
+/* A part of the target that needs attention: a file system, a port, a certificate, a step. */
+struct observation_item {
+    char name[OBSERVATION_ITEM_SIZE]; /* the same in every run and on every controller */
+    uint8_t state;                    /* Ephor__State, never OK */
+};
 
 struct observation {
     Ephor__State state;
@@ -23,10 +29,27 @@ struct observation {
     char perfdata[RESULTS_PERFDATA_SIZE]; /* whole items only */
     bool is_truncated;
     bool serves; /* It is CRITICAL for a reason that does not keep clients from being served. */
+    bool abstains; /* It is UNKNOWN only until further runs complete the measurement. */
+    uint8_t session_cause; /* Ephor__Cause: why the node of a remote check could not be asked */
+    uint8_t packets, lost_packets; /* of a ping; 0 for other checks */
     int64_t duration_us;
     int64_t work_us;        /* of the processor, by a program; 0: not known, or none ran */
     char holder[NAME_SIZE]; /* of a VIP: the node that alone answers; "": none, or not known */
+    uint32_t item_count;    /* 0: The result is OK, or is about the target as a whole. */
+    uint32_t omitted_items; /* So many more did not fit; none of them is worse than the last. */
+    struct observation_item items[OBSERVATION_ITEMS_MAX]; /* the worst first */
 };
+
+/* Returns the state that is damped and voted on: see check_vote. */
+static inline Ephor__State observation_vote(const struct observation *o)
+{
+    bool is_urgent = o->state == EPHOR__STATE__STATE_CRITICAL && o->serves;
+    return is_urgent ? EPHOR__STATE__STATE_WARNING : o->state;
+}
+
+/* Adds an item unless its state is OK. An item that is added twice keeps the worse state. The state
+ * of the observation does not change. */
+void observation_add_item(struct observation *o, const char *name, Ephor__State state);
 
 /* The end of a run, exactly once and never from inside its start. The observation is borrowed. */
 typedef void observation_cb(void *data, const struct observation *observation);
@@ -108,7 +131,7 @@ extern const struct check_ops check_holder_ops;
 extern const struct check_ops check_icmp_ops;
 extern const struct check_ops check_compare_ops;
 
-/* For the kinds: fill in state, reason (NULL = "") and the output, all in one. */
+/* For the kinds: fill in state, reason (NULL = "") and the output, all in one. Items stay. */
 void check_set_result(struct check_run *run, Ephor__State state, const char *reason,
                       const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 

@@ -77,6 +77,8 @@ static void judge(struct icmp_run *icmp)
                          answered < icmp->count ? "loss" : NULL,
                          "%u of %u pings answered, in %s on average", answered, icmp->count,
                          duration);
+    o->packets = (uint8_t)icmp->count;
+    o->lost_packets = (uint8_t)(icmp->count - answered);
     char time[32] = "U"; /* unknown */
     if (answered > 0)
         text_format(time, sizeof(time), "%.6fs", (double)mean_us / 1e6);

@@ -30,6 +30,7 @@ void job_relay_result(struct jobs *jobs, const struct job *job, struct result *r
     to.check = job->report.check;
     to.hash = job->item.hash;
     to.state = result->state;
+    to.serves = result->serves;
     to.truncated = result->is_truncated;
     to.started_wall_ms = result->started_wall_ms;
     to.duration_us = result->duration_us;

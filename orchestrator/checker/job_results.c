@@ -24,6 +24,7 @@ void job_write_observation(struct jobs *jobs, struct job *job, const struct obse
     results_look_numbers(jobs->results, job->entry, &result);
     result.origin = origin;
     result.state = o->state & 3U;
+    result.serves = o->serves;
     result.runs++;
     result.runs_by_state[result.state]++;
     result.timeouts += strcmp(o->reason, "timeout") == 0 || strcmp(o->reason, "hung") == 0;

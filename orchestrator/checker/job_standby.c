@@ -16,6 +16,7 @@ static void receive(struct jobs *jobs, struct job *job, uint32_t origin,
 {
     struct observation o = {.state = (Ephor__State)(from->state % 4),
                             .is_truncated = from->truncated,
+                            .serves = from->serves,
                             .duration_us = from->duration_us};
     struct result known;
     results_look_numbers(jobs->results, job->entry, &known);
@@ -24,7 +25,7 @@ static void receive(struct jobs *jobs, struct job *job, uint32_t origin,
     if (!job->is_dormant)
         job_suspend(jobs, job);
     job->silent_beats = 0;
-    job->state = o.state & 3U;
+    job->state = observation_vote(&o) & 3U;
     text_copy(o.reason, sizeof(o.reason), from->reason);
     text_copy(o.output, sizeof(o.output), from->output);
     text_copy(o.perfdata, sizeof(o.perfdata), from->perfdata);

@@ -59,6 +59,7 @@ struct opinion_change {
     const char *holder; /* the node that alone answers for a VIP; "" or NULL: not told */
     bool is_urgent;     /* See struct opinion for these two. */
     uint32_t failing_percent;
+    uint32_t resource, offender_size; /* See struct check_more. */
 };
 
 struct seat {      /* one place of the list of controllers, by controller id - 1 */
@@ -70,7 +71,7 @@ struct seat {      /* one place of the list of controllers, by controller id - 1
 
 struct census_change { /* of what all observers say about one check; see struct census */
     uint32_t check;
-    uint32_t watchers, silent, unconfirmed;
+    uint32_t watchers, silent, unconfirmed, urgent;
     uint32_t votes[3], newest[3], answers[3]; /* by enum state: OK, WARNING, CRITICAL */
 };
 

@@ -36,6 +36,7 @@ struct census {        /* The opinions of all observers about one check, counted
     uint16_t watchers; /* They run the check, whether or not they can judge it. */
     uint16_t silent;   /* They can judge it, but have no result yet. */
     uint16_t unconfirmed; /* Their newest results contradict their opinion. */
+    uint16_t urgent;      /* Their WARNING stands for a critical finding. */
     uint16_t votes[3];    /* opinions: OK, WARNING, CRITICAL; UNKNOWN is an abstention */
     uint16_t newest[3];   /* the same by the newest results */
     uint16_t answers[3];  /* results in favour of each; a settled opinion counts as SETTLED */
@@ -87,6 +88,8 @@ struct check {
 
 struct check_more { /* More state, for checks that are not simply OK. */
     struct census census;
+    uint8_t resource;        /* enum resource, of the text */
+    uint8_t offender_size;   /* So many bytes at the start of the text name the worst item. */
     uint8_t failing_percent; /* The controllers agree that it fails now and then; 0: They do not. */
     char text[TEXT_SIZE];    /* the newest output that was not OK; of a holder check, the newest */
 };

@@ -336,6 +336,17 @@ enum diagnosis_kind {
 #undef WORD
         DIAGNOSIS_COUNT
 };
+/* What has crossed a threshold. The numbers are in the log. */
+enum resource {
+    RESOURCE_NONE,
+    RESOURCE_DISK,
+    RESOURCE_MEMORY,
+    RESOURCE_LOAD,
+    RESOURCE_PROCESSES,
+    RESOURCE_FILE,
+    RESOURCE_TREND, /* another value that is forecast to cross one */
+    RESOURCE_COUNT
+};
 enum severity { SEVERITY_ERROR, SEVERITY_WARNING, SEVERITY_INFO };
 
 const char *state_name(enum state state);

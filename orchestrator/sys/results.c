@@ -45,7 +45,7 @@ struct entry {
     uint16_t attempt, origin;
     _Atomic uint16_t size; /* of the body */
     uint8_t state;
-    bool is_truncated : 1, has_trouble : 1;
+    bool is_truncated : 1, has_trouble : 1, serves : 1;
     char body[BODY_SIZE]; /* struct trouble, if it has that; reason, output, perfdata */
 };
 static const uint32_t FREE = UINT32_MAX;
@@ -340,6 +340,7 @@ uint32_t results_put(struct results *results, uint32_t entry, uint32_t check,
     e->attempt = result->attempt > UINT16_MAX ? UINT16_MAX : (uint16_t)result->attempt;
     e->origin = result->origin > UINT16_MAX ? UINT16_MAX : (uint16_t)result->origin;
     e->state = result->state;
+    e->serves = result->serves;
     e->is_truncated = result->is_truncated;
     e->has_trouble = has_trouble;
     size_t size = write_body(results, entry, &body);
@@ -411,6 +412,7 @@ static void copy_numbers(const struct entry *e, struct result *to)
         memcpy(&trouble, e->body, sizeof(trouble));
     to->policy_index = e->policy_index;
     to->state = e->state;
+    to->serves = e->serves;
     to->is_truncated = e->is_truncated;
     to->started_wall_ms = e->started_wall_ms;
     to->asked_from_s = trouble.asked_from_s;

@@ -28,6 +28,7 @@ extern const int64_t results_duration_ms[RESULTS_DURATION_BUCKETS];
 struct result {
     uint64_t policy_index;
     uint8_t state;     /* Nagios code 0-3 of the last observation */
+    bool serves;       /* although the state is CRITICAL */
     bool is_truncated; /* output was longer than we keep */
     char reason[32];   /* "" or "timeout" "bad-exit" "signal:SEGV" "not-found" ... */
     int64_t started_wall_ms;

@@ -37,6 +37,7 @@ bool observed_read(const struct results *results, uint32_t check, struct observe
     /* An initializer would also clear the long texts, for each check of a page. */
     to->policy_index = from.policy_index;
     to->state = from.state & 3;
+    to->serves = from.serves;
     to->is_truncated = from.is_truncated;
     to->started_wall_ms = from.started_wall_ms;
     to->asked_from_wall_ms = from.asked_from_s * INT64_C(1000);

@@ -19,6 +19,7 @@ enum {
 struct observed { /* the latest observation of a check */
     uint64_t policy_index;
     uint8_t state; /* Nagios code */
+    bool serves;   /* although the state is CRITICAL */
     bool is_truncated;
     char reason[32];
     int64_t started_wall_ms;
