@@ -4,7 +4,6 @@
 #include "checks/plugin_output.h"
 #include "checks/range.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/words.h"
 #include "orchestrator/sys/now.h"
 
 #include <math.h>
@@ -52,7 +51,8 @@ void check_set_result(struct check_run *run, Ephor__State state, const char *rea
 
 static bool is_worse(const struct observation_item *a, const struct observation_item *b)
 {
-    return state_is_worse((enum state)a->state, (enum state)b->state);
+    return b->state != EPHOR__STATE__STATE_CRITICAL &&
+           (a->state == EPHOR__STATE__STATE_CRITICAL || a->state > b->state);
 }
 
 void observation_add_item(struct observation *o, const char *name, Ephor__State state)

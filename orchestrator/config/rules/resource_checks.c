@@ -11,17 +11,17 @@ enum { COMMAND_SIZE = 2048, PROGRAM_SIZE = 256 };
 
 static const char disk[] = "a full disk", load[] = "a high load", memory[] = "a lack of memory";
 
-struct resource {
+struct watched {
     const char *name, *condition;
 };
 
-static const struct resource types[] = {{"disk", disk},
+static const struct watched types[] = {{"disk", disk},
                                         {"load", load},
                                         {"memory", memory},
                                         {"kafka", "a fault anywhere in the Kafka cluster"}};
 
 /* Monitoring Plugins, Manubulon's SNMP plugins, NSClient++, and the variables of check_nt. */
-static const struct resource plugins[] = {{"check_disk", disk},      {"check_snmp_storage", disk},
+static const struct watched plugins[] = {{"check_disk", disk},      {"check_snmp_storage", disk},
                                           {"check_drivesize", disk}, {"USEDDISKSPACE", disk},
                                           {"check_load", load},      {"check_cpu", load},
                                           {"check_snmp_load", load}, {"CPULOAD", load},
