@@ -5,6 +5,7 @@
 #ifndef CORE_FACT_H
 #define CORE_FACT_H
 
+#include "orchestrator/core/verdicts/item_set.h"
 #include "orchestrator/core/words.h"
 
 #include <stdbool.h>
@@ -59,6 +60,7 @@ struct opinion_change {
     const char *holder; /* the node that alone answers for a VIP; "" or NULL: not told */
     bool is_urgent;     /* See struct opinion for these two. */
     uint32_t failing_percent;
+    struct item_set items;
     uint32_t resource, offender_size; /* See struct check_more. */
 };
 

@@ -64,6 +64,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/verdicts/distribution.c orchestrator/core/verdicts/distribution.h \
 	orchestrator/core/verdicts/health.c orchestrator/core/verdicts/health.h \
 	orchestrator/core/verdicts/isolation.c orchestrator/core/verdicts/isolation.h \
+	orchestrator/core/verdicts/item_set.h \
 	orchestrator/core/verdicts/observer_census.c orchestrator/core/verdicts/observer_census.h \
 	orchestrator/core/verdicts/opinion.c orchestrator/core/verdicts/opinion.h \
 	orchestrator/core/verdicts/survey.c orchestrator/core/verdicts/survey.h \

@@ -13,6 +13,7 @@
 #include "orchestrator/core/rules/budget_state.h"
 #include "orchestrator/core/service_settings.h"
 #include "orchestrator/core/struct_group.h"
+#include "orchestrator/core/verdicts/item_set.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -86,7 +87,17 @@ struct check {
     struct answers answers;
 };
 
+struct check_news {         /* A check has become worse within its state: see check_news.h. */
+    struct item_set items;  /* They fail now. */
+    struct item_set before; /* They failed before items_ms. */
+    int64_t items_ms;       /* when a further item began to fail; 0: None has. */
+    int64_t before_ms;      /* the previous value of items_ms */
+    int64_t outage_ms;      /* when its target ceased to serve after a critical finding, or 0 */
+    bool was_urgent;
+};
+
 struct check_more { /* More state, for checks that are not simply OK. */
+    struct check_news news;
     struct census census;
     uint8_t resource;        /* enum resource, of the text */
     uint8_t offender_size;   /* So many bytes at the start of the text name the worst item. */
