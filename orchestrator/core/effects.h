@@ -10,11 +10,14 @@
 
 enum { MOVED_MAX = 256, SETTLED_MAX = 256 };
 
+enum decided { DECIDED_OTHER, DECIDED_MOVE, DECIDED_RESTART };
+
 struct journal_line {
     enum severity severity;
     enum event event;
     char object[ID_SIZE];
     char text[LINE_SIZE];
+    enum decided decided; /* It is not stored. */
 };
 
 struct moved {        /* a service has ended a move on another node */

@@ -70,6 +70,7 @@ struct check {
         bool failover;                  /* It may move or restart a service. */
         bool confirm;            /* The results of several controllers are added up for `fall`. */
         bool asks_holder : 1;    /* It asks which machine answers for a VIP. */
+        bool is_ping : 1;
         bool auto_observers : 1; /* Observers get a share of it, without a vote. */
     });
     STRUCT_GROUP(
@@ -135,11 +136,14 @@ struct node {
         uint32_t capacity;            /* services that may be active on it; 0: any number */
         int32_t parents[PARENTS_MAX]; /* It is reached through these nodes. NONE ends the list. */
         uint32_t judged_ms;           /* Its checks need so long to find that it has failed. */
+        uint32_t silence_judged_ms;   /* the same of those without `failover` */
     });
     STRUCT_GROUP(state, {
         uint8_t verdict; /* of its own checks; OK if it has none */
         uint8_t told;    /* the last verdict in the journal */
         int64_t since_ms;
+        bool is_silent;                    /* health_is_silent, from RULES_HEALTH on */
+        int64_t parent_back_ms;            /* when this parent last ceased to be down; 0: never */
         uint8_t guard;                     /* enum guard, as the actors report it */
         uint8_t reach;                     /* enum reach, of the leader's actor */
         uint8_t reach_by[CONTROLLERS_MAX]; /* the same of each controller */

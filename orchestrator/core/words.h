@@ -277,7 +277,8 @@ enum dependency_kind {
     X(READY, "ready")                                                                              \
     X(ROLL, "roll")                                                                                \
     X(NOTICE, "notice") \
-    X(DISCOVERY, "discovery")
+    X(DISCOVERY, "discovery") \
+    X(INCIDENT, "incident")
 /* clang-format on */
 
 enum phase {
