@@ -16,8 +16,10 @@ struct job_more *job_change_more(struct jobs *jobs, struct job *job)
 
 void job_more_free(struct job_more *more)
 {
-    if (more != NULL)
-        free(more->text);
+    if (more == NULL)
+        return;
+    free(more->text);
+    free(more->items);
     free(more);
 }
 
@@ -25,7 +27,7 @@ void job_tidy(struct job *job)
 {
     const struct job_more *more = job->more;
     if (more == NULL || more->run != NULL || more->text != NULL || more->received_ms != 0 ||
-        more->asked_from_s != 0)
+        more->asked_from_s != 0 || more->items != NULL)
         return;
     job_more_free(job->more);
     job->more = NULL;

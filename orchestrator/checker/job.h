@@ -34,6 +34,7 @@ struct job_more { /* what most jobs need only while they run */
     struct jobs *jobs;
     struct job *job;       /* NULL: its policy has gone */
     struct check_run *run; /* NULL: it does not run */
+    struct job_items *items; /* NULL: None fails. */
     int64_t started_wall_ms;
     int64_t received_ms; /* PASSIVE: when the last result came; 0: not looked at yet */
     char *text;          /* what is told of its opinion, and behind its end who holds a VIP, as the
@@ -82,6 +83,13 @@ void job_learn(struct jobs *jobs, struct job *job, const struct observation *o,
 
 /* job_opinion.c: the part of it that is about the opinion. */
 void job_judge(struct jobs *jobs, struct job *job, const struct observation *o);
+
+/* job_items.c: runs before the opinion follows job.state. Returns true if the opinion has other
+ * items now. `added` is then a new one with which the output does not begin, or NULL. */
+bool job_follow_items(struct jobs *jobs, struct job *job, const struct observation *o,
+                      const char **added);
+bool job_doubts_items(const struct job *job);
+void job_add_items(const struct job *job, Ephor__OpinionChange *change);
 
 /* jobs_passive.c: is the last result still good? */
 void job_look_at_age(struct jobs *jobs, struct job *job);

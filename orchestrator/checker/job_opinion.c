@@ -41,6 +41,7 @@ static struct job *job_of(const struct report_item *item)
 static void add_text(const struct report_item *item, Ephor__OpinionChange *change)
 {
     const struct job *job = job_of(item);
+    job_add_items(job, change);
     if (job->more == NULL || job->more->text == NULL)
         return;
     change->text = job->more->text;
@@ -127,6 +128,19 @@ static void report_holder(struct jobs *jobs, struct job *job, const struct obser
         reporter_add(jobs->reporter, &job->report);
 }
 
+/* The text has room for only a few items, so it begins with the new one. */
+static void report_items(struct jobs *jobs, struct job *job, const struct observation *o)
+{
+    const char *added;
+    if (!job_follow_items(jobs, job, o, &added))
+        return;
+    struct observation named = *o;
+    if (added != NULL)
+        text_format(named.output, sizeof(named.output), "now also %s; %s", added, o->output);
+    keep_text(jobs, job, &named);
+    job_report_opinion(jobs, job);
+}
+
 /* "Full in 9 days" must not stay in the problem's text for 9 days. */
 static void report_trend(struct jobs *jobs, struct job *job, const struct observation *o,
                          const char *forecast)
@@ -183,6 +197,7 @@ void job_judge(struct jobs *jobs, struct job *job, const struct observation *o)
         job->report.attempts = 0;
     }
     job->is_presumed_ok = false;
+    report_items(jobs, job, o);
     if (observe(job) || job_agrees(job) ||
         (job->is_known && job->attempt == 0 && job->report.is_urgent != was_urgent)) {
         keep_text(jobs, job, o);

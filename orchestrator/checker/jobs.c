@@ -24,7 +24,7 @@ static void end_run(struct jobs *jobs, struct job *job, const struct observation
     if (job->item.takes == TAKES_PROGRAM && (o->work_us > 0 || job->check->resident))
         schedule_set_work(&jobs->schedule, &job->item, o->work_us);
     schedule_finish(&jobs->schedule, &job->item, now_mono_ms(),
-                    job->attempt > 0 || job_awaits_trend(jobs, job, o));
+                    job->attempt > 0 || job_doubts_items(job) || job_awaits_trend(jobs, job, o));
     timer_start(jobs->timer, 0, 0); /* once for all that end in this turn of the loop */
     job_tidy(job);
 }

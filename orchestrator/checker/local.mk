@@ -10,6 +10,7 @@ libchecker_a_SOURCES = \
 	orchestrator/checker/job_standby.c \
 	orchestrator/checker/job_verdicts.c \
 	orchestrator/checker/jobs.c \
+	orchestrator/checker/job_items.c \
 	orchestrator/checker/job_opinion.c \
 	orchestrator/checker/job.c orchestrator/checker/jobs.h \
 	orchestrator/checker/jobs_adopt.c \

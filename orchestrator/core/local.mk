@@ -59,6 +59,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/state/snapshot_visit.h \
 	orchestrator/core/state/snapshot_whole.c \
 	orchestrator/core/state/stale.c orchestrator/core/state/stale.h \
+	orchestrator/core/verdicts/check_news.c orchestrator/core/verdicts/check_news.h \
 	orchestrator/core/verdicts/controller_facts.c \
 	orchestrator/core/verdicts/controllers.c orchestrator/core/verdicts/controllers.h \
 	orchestrator/core/verdicts/distribution.c orchestrator/core/verdicts/distribution.h \

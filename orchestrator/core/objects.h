@@ -94,7 +94,8 @@ struct check_news {         /* A check has become worse within its state: see ch
     int64_t items_ms;       /* when a further item began to fail; 0: None has. */
     int64_t before_ms;      /* the previous value of items_ms */
     int64_t outage_ms;      /* when its target ceased to serve after a critical finding, or 0 */
-    bool was_urgent;
+    uint8_t state;          /* enum state, of the items; OK if there are none */
+    bool was_urgent;        /* Its finding was critical when its target last served. */
 };
 
 struct check_more { /* More state, for checks that are not simply OK. */

@@ -18,6 +18,7 @@
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/observer_census.h"
 #include "orchestrator/core/verdicts/survey.h"
@@ -98,6 +99,7 @@ static void apply_opinions(struct core *core, const struct fact *f, struct effec
             opinion->failing_percent = change->failing_percent & 127U;
         }
         verdict_on_opinion(core, (int32_t)change->check, effects);
+        check_news_note_items(core, change);
         if (!survey_is_elsewhere(check, opinion) &&
             (check->asks_holder || (!is_well(change) && !is_outvoted(core, check, change))))
             text_copy(core_change_check(core, check)->text, TEXT_SIZE, change->text);

@@ -71,6 +71,8 @@ static bool opinions_from_message(const Ephor__Opinions *m, struct fact *fact,
         changes[i].check = m->changes[i]->check;
         changes[i].state = (enum state)m->changes[i]->state;
         changes[i].text = m->changes[i]->text;
+        changes[i].items = (struct item_set){m->changes[i]->item_bits, m->changes[i]->item_count,
+                                             m->changes[i]->first_item};
         changes[i].holder = m->changes[i]->holder;
         changes[i].is_urgent = m->changes[i]->urgent;
         changes[i].failing_percent = m->changes[i]->failing_percent;

@@ -50,6 +50,7 @@ WHOLE_PRODUCT = \
 	orchestrator/checker/job_standby.c orchestrator/quorum/peers/relay.c \
 	orchestrator/checker/job_verdicts.c \
 	orchestrator/checker/jobs.c \
+	orchestrator/checker/job_items.c \
 	orchestrator/checker/job_opinion.c \
 	orchestrator/checker/job.c orchestrator/checker/jobs_adopt.c orchestrator/checker/jobs_passive.c \
 	orchestrator/checker/urgency.c orchestrator/checker/shared_checks.c orchestrator/checker/reporter.c orchestrator/checker/schedule.c checks/cause.c checks/perfdata.c checks/plugin_output.c \

@@ -241,6 +241,29 @@ static void visit_census(struct visit *v, struct census *census)
         v->failed = true;
 }
 
+static void visit_items(struct visit *v, struct item_set *items)
+{
+    visit_u64(v, &items->bits);
+    visit_u32(v, &items->count);
+    visit_u32(v, &items->first);
+}
+
+static void visit_news(struct visit *v, struct core *core, struct check *check)
+{
+    struct check_news news = core_check_more(core, check)->news;
+    visit_u8(v, &news.state, STATE_UNKNOWN + 1);
+    visit_bool(v, &news.was_urgent);
+    if (news.state == STATE_OK && !news.was_urgent)
+        return;
+    visit_items(v, &news.items);
+    visit_items(v, &news.before);
+    visit_time(v, &news.items_ms);
+    visit_time(v, &news.before_ms);
+    visit_time(v, &news.outage_ms);
+    if (v->mode == VISIT_READ)
+        core_change_check(core, check)->news = news;
+}
+
 static void visit_check(struct visit *v, struct core *core, struct check *check)
 {
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
@@ -266,6 +289,8 @@ static void visit_check(struct visit *v, struct core *core, struct check *check)
     bool has_more = more.census.watchers > 0 || more.text[0] != '\0' || more.failing_percent > 0;
     if (v->mode == VISIT_READ && has_more)
         *core_change_check(core, check) = more;
+    if (v->version >= VERSION_HEALTH)
+        visit_news(v, core, check);
 }
 
 /* What was granted. */

@@ -13,6 +13,7 @@
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/tally.h"
@@ -262,6 +263,7 @@ static void refresh_check(struct core *core, int32_t i, struct effects *effects)
         continue;
     if (distribution_is_quiet(core, check))
         forget_replaced(core, i);
+    check_news_note_verdict(core, i);
     if (check->verdict != before || check->is_urgent != was_urgent) {
         verdict_touch(effects, (uint32_t)i);
         check->since_ms = core->at_ms;
