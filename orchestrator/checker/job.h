@@ -6,6 +6,7 @@
 #include "orchestrator/checker/jobs.h"
 #include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/core/verdicts/opinion.h"
+#include "orchestrator/core/verdicts/window.h"
 
 struct job {
     struct schedule_item item;
@@ -41,6 +42,9 @@ struct job_more { /* what most jobs need only while they run */
                             newest answer says; NULL: neither */
     uint32_t asked_from_s; /* see struct result */
     uint32_t found_s;      /* PASSIVE: when the last result was found, by its sender's clock */
+    struct window window;
+    uint8_t failure_cause; /* of the last failure in the window */
+    char failure[FAILURE_SIZE];
 };
 
 /* job.c: to be written to. NULL: out of memory. */
@@ -90,6 +94,13 @@ bool job_follow_items(struct jobs *jobs, struct job *job, const struct observati
                       const char **added);
 bool job_doubts_items(const struct job *job);
 void job_add_items(const struct job *job, Ephor__OpinionChange *change);
+
+/* job_window.c: Counts the result of a run. Returns true if it is a failure that is not to be
+ * judged, because the check is repeated first. */
+bool job_holds_back(struct jobs *jobs, struct job *job, const struct observation *o);
+
+/* job_window.c: Adds the share of failed results to a report. */
+void job_add_share(const struct job *job, Ephor__OpinionChange *change);
 
 /* jobs_passive.c: is the last result still good? */
 void job_look_at_age(struct jobs *jobs, struct job *job);

@@ -33,6 +33,9 @@ static void set_dormant(struct jobs *jobs, struct job *job, bool is_dormant)
 void job_suspend(struct jobs *jobs, struct job *job)
 {
     job_cancel_run(job);
+    if (job->more != NULL)
+        job->more->window = (struct window){.failing = FAILING_NOT};
+    job_tidy(job);
     job->is_known = job->is_presumed_ok = false;
     job->attempt = job->criticals = 0;
     set_dormant(jobs, job, true);

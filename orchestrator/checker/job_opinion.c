@@ -41,6 +41,7 @@ static struct job *job_of(const struct report_item *item)
 static void add_text(const struct report_item *item, Ephor__OpinionChange *change)
 {
     const struct job *job = job_of(item);
+    job_add_share(job, change);
     job_add_items(job, change);
     if (job->more == NULL || job->more->text == NULL)
         return;

@@ -18,13 +18,21 @@ enum { STARTS_MAX = 16 };
 
 static void end_run(struct jobs *jobs, struct job *job, const struct observation *o)
 {
-    job_learn(jobs, job, o, job->more->started_wall_ms);
+    bool is_held = job_holds_back(jobs, job, o);
+    if (is_held) {
+        job_write_observation(jobs, job, o, job->more->started_wall_ms, 0);
+        job_count_duration(jobs, job, o->duration_us);
+    } else {
+        job_learn(jobs, job, o, job->more->started_wall_ms);
+    }
     /* Not known of one that did not start or could not be killed. One that stays has begun already,
      * and what it does is little. */
     if (job->item.takes == TAKES_PROGRAM && (o->work_us > 0 || job->check->resident))
         schedule_set_work(&jobs->schedule, &job->item, o->work_us);
     schedule_finish(&jobs->schedule, &job->item, now_mono_ms(),
                     job->attempt > 0 || job_doubts_items(job) || job_awaits_trend(jobs, job, o));
+    if (is_held)
+        schedule_hasten(&jobs->schedule, &job->item, now_mono_ms());
     timer_start(jobs->timer, 0, 0); /* once for all that end in this turn of the loop */
     job_tidy(job);
 }

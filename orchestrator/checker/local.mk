@@ -9,6 +9,7 @@ libchecker_a_SOURCES = \
 	orchestrator/checker/job_duty.c orchestrator/checker/job_relay.c \
 	orchestrator/checker/job_standby.c \
 	orchestrator/checker/job_verdicts.c \
+	orchestrator/checker/job_window.c \
 	orchestrator/checker/jobs.c \
 	orchestrator/checker/job_items.c \
 	orchestrator/checker/job_opinion.c \

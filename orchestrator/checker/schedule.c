@@ -286,6 +286,7 @@ void schedule_hasten(struct schedule *schedule, struct schedule_item *item, int6
         return;
     time_remove(schedule, item);
     time_add(schedule, item, now_ms);
+    item->is_extra = true;
 }
 
 void schedule_set_pace(struct schedule *schedule, struct schedule_item *item, uint32_t interval_ms,
@@ -381,7 +382,8 @@ void schedule_finish(struct schedule *schedule, struct schedule_item *item, int6
     /* The wall clock may have been slewed back over this beat. */
     int64_t done_ms = item->due_ms + item->interval_ms / 8;
     int64_t due_ms = next_beat(schedule, item, now_ms > done_ms ? now_ms : done_ms);
-    if (is_contradicted && now_ms + item->retry_ms < due_ms)
+    item->is_extra = is_contradicted && now_ms + item->retry_ms < due_ms;
+    if (item->is_extra)
         due_ms = now_ms + item->retry_ms;
     time_add(schedule, item, due_ms);
 }

@@ -60,6 +60,8 @@ struct opinion_change {
     const char *holder; /* the node that alone answers for a VIP; "" or NULL: not told */
     bool is_urgent;     /* See struct opinion for these two. */
     uint32_t failing_percent;
+    uint32_t failing, failure_cause; /* See struct partial for these three. */
+    const char *failure;
     struct item_set items;
     uint32_t resource, offender_size; /* See struct check_more. */
 };
@@ -75,6 +77,7 @@ struct census_change { /* of what all observers say about one check; see struct 
     uint32_t check;
     uint32_t watchers, silent, unconfirmed, urgent;
     uint32_t votes[3], newest[3], answers[3]; /* by enum state: OK, WARNING, CRITICAL */
+    uint32_t failing[3], failing_percent;
 };
 
 struct member_ready { /* of the member of this service on one node, as that node says */

@@ -35,6 +35,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/replication/replication_health.c \
 	orchestrator/core/replication/standbys.c orchestrator/core/replication/standbys.h \
 	orchestrator/core/rules/address_loss.c orchestrator/core/rules/address_loss.h \
+	orchestrator/core/rules/better_member.c orchestrator/core/rules/better_member.h \
 	orchestrator/core/rules/budget.c orchestrator/core/rules/budget.h \
 	orchestrator/core/rules/budget_state.h \
 	orchestrator/core/rules/command_limit.c orchestrator/core/rules/command_limit.h \
@@ -68,7 +69,9 @@ libcore_a_SOURCES = \
 	orchestrator/core/verdicts/item_set.h \
 	orchestrator/core/verdicts/observer_census.c orchestrator/core/verdicts/observer_census.h \
 	orchestrator/core/verdicts/opinion.c orchestrator/core/verdicts/opinion.h \
+	orchestrator/core/verdicts/partial.c orchestrator/core/verdicts/partial.h \
 	orchestrator/core/verdicts/survey.c orchestrator/core/verdicts/survey.h \
 	orchestrator/core/verdicts/tally.c orchestrator/core/verdicts/tally.h \
 	orchestrator/core/verdicts/vantage.c orchestrator/core/verdicts/vantage.h \
+	orchestrator/core/verdicts/window.c orchestrator/core/verdicts/window.h \
 	orchestrator/core/verdicts/verdict.c orchestrator/core/verdicts/verdict.h

@@ -25,7 +25,8 @@ struct opinion { /* of one controller about one check */
     int64_t since_ms;
     uint8_t state;
     bool is_known;
-    uint8_t suspect;    /* With attempts > 0, its newest results have this state instead. */
+    uint8_t failing : 2; /* enum failing */
+    uint8_t suspect : 2;    /* With attempts > 0, its newest results have this state instead. */
     uint8_t attempts;   /* the number of those results in a row */
     uint8_t cause;      /* enum cause, of the newest result that was reported */
     bool is_urgent : 1; /* Its WARNING stands for a critical finding about a target that serves. */
@@ -41,6 +42,8 @@ struct census {        /* The opinions of all observers about one check, counted
     uint16_t votes[3];    /* opinions: OK, WARNING, CRITICAL; UNKNOWN is an abstention */
     uint16_t newest[3];   /* the same by the newest results */
     uint16_t answers[3];  /* results in favour of each; a settled opinion counts as SETTLED */
+    uint16_t failing[3]; /* They report at least FAILING_SUSPECT, _PARTLY and _CLEARLY. */
+    uint8_t failing_percent; /* the mean of those that report one */
 };
 
 struct answers { /* The results of one check, as bits of seats. Scratch of survey.c. */
@@ -98,7 +101,18 @@ struct check_news {         /* A check has become worse within its state: see ch
     bool was_urgent;        /* Its finding was critical when its target last served. */
 };
 
+enum { FAILURE_SIZE = 69, LEFT_DOUBLINGS_MAX = 5 };
+
+struct partial { /* of a check that fails now and then: verdicts/partial.h */
+    int64_t since_ms; /* when its share was first agreed; 0: It has none. */
+    uint8_t failing; /* enum failing, as agreed */
+    bool is_raised; /* Its verdict would be OK without the share. */
+    uint8_t cause; /* enum cause, of a recent failure */
+    char failure[FAILURE_SIZE]; /* the output of that */
+};
+
 struct check_more { /* More state, for checks that are not simply OK. */
+    struct partial partial;
     struct check_news news;
     struct census census;
     uint8_t resource;        /* enum resource, of the text */
@@ -213,6 +227,8 @@ struct member_more { /* More state, for members that have failed or were restart
     struct budget restarts;
     uint32_t tries;              /* restarts in this incident */
     uint8_t failed_stops;        /* in a row, up to FAILED_STOPS_MAX */
+    uint8_t left_doublings; /* See better_member.h for these two. */
+    int64_t left_until_ms;
     uint64_t order;              /* of the newest restart, or of the stop of a leftover */
     struct budget falls;         /* when it went down, to detect flapping */
     int64_t avoid_until_ms;      /* It has failed to take over, and is no candidate until then. */

@@ -21,6 +21,7 @@
 #include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/observer_census.h"
+#include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -62,6 +63,8 @@ static bool is_outvoted(const struct core *core, const struct check *check,
                         const struct opinion_change *change)
 {
     enum state newest = change->attempts > 0 ? change->suspect : change->state;
+    if (core_check_more(core, check)->partial.is_raised)
+        return true;
     return core->rules >= RULES_TRUTHFUL && newest != check_vote(check) &&
            (check->verdict == STATE_WARNING || check->verdict == STATE_CRITICAL) &&
            core_check_more(core, check)->text[0] != '\0' && core_is_gathered(core, NULL, NULL);
@@ -89,14 +92,14 @@ static void apply_opinions(struct core *core, const struct fact *f, struct effec
             verdict_touch(effects, change->check);
         opinion->is_known = true;
         opinion->state = (uint8_t)change->state;
-        opinion->suspect = change->attempts > 0 ? (uint8_t)change->suspect : 0;
+        opinion->suspect = (change->attempts > 0 ? change->suspect : 0) & 3U;
         opinion->attempts =
             change->attempts > ATTEMPTS_MAX ? ATTEMPTS_MAX : (uint8_t)change->attempts;
         opinion->cause = (uint8_t)change->cause;
         opinion->holder = holder_of(core, change);
         if (core->rules >= RULES_HEALTH) {
             opinion->is_urgent = change->is_urgent;
-            opinion->failing_percent = change->failing_percent & 127U;
+            partial_take_opinion(core, check, opinion, change);
         }
         verdict_on_opinion(core, (int32_t)change->check, effects);
         check_news_note_items(core, change);

@@ -57,6 +57,15 @@ enum state { STATE_OK, STATE_WARNING, STATE_CRITICAL, STATE_UNKNOWN };
     X(LIMIT, "over limit", "threshold exceeded",                                                  \
       "a measured value, such as disk space, is beyond its threshold")
 
+/* This says how sure it is that a check fails now and then (window.h). The numbers are in the log.
+ */
+enum failing {
+    FAILING_NOT,
+    FAILING_SUSPECT, /* It may be chance, but the target does not count as better than another. */
+    FAILING_PARTLY,  /* It is a problem, with a figure. */
+    FAILING_CLEARLY  /* The figure is good enough to move a service. */
+};
+
 /* This says how many of the controllers that run a check must agree that it has failed. */
 enum agree { AGREE_MAJORITY, AGREE_ALL, AGREE_ANY, AGREE_NUMBER };
 
@@ -251,7 +260,9 @@ enum dependency_kind {
       "a service prefers its site, and leaves it only after it has failed there for a while")      \
     X(36, SITE_BUDGET, "site-budget", "the number of automatic moves between sites is limited")    \
     X(37, SITE_RETURN, "site-return",                                                              \
-      "when an operator ends the drain of a site, the services that have left it return")
+      "when an operator ends the drain of a site, the services that have left it return") \
+    X(38, BETTER_MEMBER, "better-member",                                                          \
+      "a member that fails a part of its requests is left for one that is clearly better")
 #define EVENT_LIST(X)                                                                              \
     X(POLICY, "policy")                                                                            \
     X(LEADER, "leader")                                                                            \

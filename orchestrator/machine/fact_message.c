@@ -76,6 +76,9 @@ static bool opinions_from_message(const Ephor__Opinions *m, struct fact *fact,
         changes[i].holder = m->changes[i]->holder;
         changes[i].is_urgent = m->changes[i]->urgent;
         changes[i].failing_percent = m->changes[i]->failing_percent;
+        changes[i].failing = m->changes[i]->failing;
+        changes[i].failure_cause = m->changes[i]->failure_cause;
+        changes[i].failure = m->changes[i]->failure;
     }
     fact->kind = FACT_OPINIONS;
     fact->opinions.controller = m->controller;
@@ -105,7 +108,9 @@ static bool census_from_message(const Ephor__Census *m, struct fact *fact,
                                      .watchers = from->watchers,
                                      .silent = from->silent,
                                      .unconfirmed = from->unconfirmed};
-        if (!counts_from_message(from->votes, from->n_votes, to->votes) ||
+        to->failing_percent = from->failing_percent;
+        if ((from->n_failing > 0 && !counts_from_message(from->failing, from->n_failing, to->failing)) ||
+!counts_from_message(from->votes, from->n_votes, to->votes) ||
             !counts_from_message(from->newest, from->n_newest, to->newest) ||
             !counts_from_message(from->answers, from->n_answers, to->answers))
             return false;

@@ -234,7 +234,7 @@ static void translate_opinion(const struct replay *r, uint32_t seat, Ephor__Opin
     if (core_opinion(core, core_check(core, (int32_t)number), seat)->is_known)
         change->check = UINT32_MAX;
     change->state = EPHOR__STATE__STATE_OK;
-    change->attempts = 0;
+    change->attempts = change->failing = change->failing_percent = 0;
     change->cause = EPHOR__CAUSE__CAUSE_NONE;
 }
 

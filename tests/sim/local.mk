@@ -49,6 +49,7 @@ WHOLE_PRODUCT = \
 	orchestrator/checker/job_duty.c orchestrator/checker/job_relay.c \
 	orchestrator/checker/job_standby.c orchestrator/quorum/peers/relay.c \
 	orchestrator/checker/job_verdicts.c \
+	orchestrator/checker/job_window.c \
 	orchestrator/checker/jobs.c \
 	orchestrator/checker/job_items.c \
 	orchestrator/checker/job_opinion.c \

@@ -19,6 +19,7 @@
 #include "orchestrator/core/recovery/move_state.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
@@ -176,10 +177,12 @@ static void begin_clear(struct core *core, int32_t service, struct effects *effe
 
 static void spend(struct core *core, struct service *s, enum rule cause)
 {
-    bool is_failure = cause == RULE_MOVE || cause == RULE_OUT_OF_REACH || cause == RULE_DENIED;
+    bool is_failure = cause == RULE_MOVE || cause == RULE_OUT_OF_REACH || cause == RULE_DENIED || cause == RULE_BETTER_MEMBER;
     bool is_gone = core->rules >= RULES_SAFE && cause == RULE_OUT_OF_REACH;
     if ((is_failure && !is_gone) || cause == RULE_FAILBACK)
         budget_spend(&core_change_service(core, s)->moves, core->at_ms);
+    if (cause == RULE_BETTER_MEMBER)
+        better_member_note_left(core, s->from);
     if (is_failure && s->target != s->from)
         budget_leave(core, core_member(core, s->from)->node);
 }
@@ -211,7 +214,7 @@ void move_begin(struct core *core, int32_t service, int32_t target, enum rule ca
     s->order = core->index;
     core->moves += s->from != NONE && target != NONE;
     if (s->from != NONE && target != NONE &&
-        (core->rules < RULES_SAFE || cause == RULE_MOVE || cause == RULE_DENIED))
+        (core->rules < RULES_SAFE || cause == RULE_MOVE || cause == RULE_BETTER_MEMBER || cause == RULE_DENIED))
         move_date(core, s);
     spend(core, s, cause);
     look_around(core, target);

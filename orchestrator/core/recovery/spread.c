@@ -7,6 +7,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/move.h"
+#include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -72,6 +73,8 @@ static int32_t lightest(const struct core *core, int32_t service, int32_t vip, i
         bool is_ready = fit_is_ready(core, i);
         bool is_better = b == NULL || is_smaller(load, m, best_load, b) ||
                          (!is_smaller(best_load, b, load, m) && m->priority > b->priority);
+        if (b != NULL && better_member_penalty(core, i) != better_member_penalty(core, best))
+            is_better = better_member_penalty(core, i) < better_member_penalty(core, best);
         if (b != NULL && is_ready != fit_is_ready(core, best))
             is_better = is_ready;
         if (!is_better)
@@ -116,7 +119,7 @@ static enum rule reason_to_leave(const struct core *core, const struct vip *vip,
         rule_wake(d, node->reach_since_ms + patience_ms);
     }
     if (m->verdict != STATE_CRITICAL)
-        return RULE_NONE;
+        return better_member_find(core, member, NULL, why) == NONE ? RULE_NONE : RULE_BETTER_MEMBER;
     struct decision restart;
     decide_member(core, member, NULL, &restart);
     rule_wake(d, restart.wake_ms);
@@ -306,7 +309,7 @@ static bool next_rebalance(const struct core *core, int32_t service, struct rule
         if (from == NONE)
             return false; /* first everything has a place */
         int32_t best = lightest(core, service, i, from);
-        if (best == NONE || !fit_is_ready(core, best) || !may_give(core, v) ||
+        if (best == NONE || !fit_is_ready(core, best) || !may_give(core, v) || better_member_penalty(core, best) > 0 ||
             (vip != NONE && v->load <= core_vip(core, vip)->load))
             continue;
         if (is_smaller(load_of(core, best, NONE) + v->load, core_member(core, best),
@@ -428,7 +431,7 @@ static void carry_out(struct core *core, struct service *s, const struct decisio
                       struct turn turn, struct effects *effects)
 {
     struct vip *vip = core_vip(core, turn.vip);
-    bool is_failure = d->rule == RULE_MOVE || d->rule == RULE_OUT_OF_REACH;
+    bool is_failure = d->rule == RULE_MOVE || d->rule == RULE_BETTER_MEMBER || d->rule == RULE_OUT_OF_REACH;
     if (turn.target != NONE) {
         vip_grant(core, vip, core_member(core, turn.target)->node, effects);
         return;
@@ -442,6 +445,8 @@ static void carry_out(struct core *core, struct service *s, const struct decisio
         budget_leave(core, vip->holder);
     if (is_failure && !is_gone)
         vip->moved_ms = core->at_ms;
+    if (d->rule == RULE_BETTER_MEMBER)
+        better_member_note_left(core, dependency_member_on(core, vip->service, vip->holder));
     core->moves++;
     move_date(core, s);
     vip_release(core, vip, effects);

@@ -11,6 +11,7 @@
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/promotion.h"
 #include "orchestrator/core/rules/address_loss.h"
+#include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -371,6 +372,22 @@ static bool decide_return(const struct core *core, int32_t service, struct rule_
     return true;
 }
 
+/* The active member still serves, so the move is a planned one, within the limits of a failover. */
+static bool decide_better(const struct core *core, int32_t service, struct rule_trace *trace,
+                          struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    char why[LINE_SIZE];
+    int32_t best = better_member_find(core, s->active, trace, why);
+    if (best == NONE || dependency_head(core, service) != service)
+        return false;
+    if (!move_limits_slow_down(core, s, trace, d) &&
+        may_move_as_planned(core, service, best, trace, d) &&
+        decide_may_leave(core, core_member(core, s->active)->node, trace, d))
+        settle_move(core, trace, d, RULE_BETTER_MEMBER, best, why);
+    return true;
+}
+
 /* Rule 6: the active member's node is in maintenance. */
 static void decide_drain(const struct core *core, int32_t service, struct rule_trace *trace,
                          struct decision *d)
@@ -514,7 +531,7 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
         if (!decide_for_followers(core, service, trace, d) &&
             !decide_part(core, service, trace, d) &&
             !decide_denied(core, service, service, trace, d) &&
-            !decide_return(core, service, trace, d))
+            !decide_better(core, service, trace, d) && !decide_return(core, service, trace, d))
             decide_failback(core, service, trace, d);
         return;
     }

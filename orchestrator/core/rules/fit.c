@@ -6,6 +6,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
@@ -223,6 +224,8 @@ static bool is_better(const struct core *core, int32_t a, int32_t b, uint8_t sit
     bool is_near = core_node(core, x->node)->site == site;
     if (site != NO_SITE && is_near != (core_node(core, y->node)->site == site))
         return is_near;
+    if (better_member_penalty(core, a) != better_member_penalty(core, b))
+        return better_member_penalty(core, a) < better_member_penalty(core, b);
     return x->priority > y->priority;
 }
 
@@ -253,6 +256,9 @@ int64_t fit_again_ms(const struct core *core, int32_t service)
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         int64_t avoid_ms = avoided_until_ms(core, i);
         int64_t flap_ms = flaps_until_ms(core, i);
+        int64_t left_ms = core_member_more(core, core_member(core, i))->left_until_ms;
+        if (left_ms > core->at_ms && left_ms < again_ms)
+            again_ms = left_ms;
         if (avoid_ms == 0) /* as ready as the others */
             avoid_ms = core_member_more(core, core_member(core, i))->avoid_until_ms;
         if (avoid_ms > core->at_ms && avoid_ms < again_ms)

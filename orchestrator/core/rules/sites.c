@@ -69,7 +69,7 @@ static bool is_drained(const struct core *core, const struct service *s, uint8_t
 static bool is_restrained(enum rule cause)
 {
     return cause == RULE_MOVE || cause == RULE_OUT_OF_REACH || cause == RULE_DENIED ||
-           cause == RULE_PLACE || cause == RULE_FAILBACK;
+           cause == RULE_PLACE || cause == RULE_FAILBACK || cause == RULE_BETTER_MEMBER;
 }
 
 /* As with rule 10, the budget never keeps a service on a node that is gone, or without a node. */
@@ -121,7 +121,7 @@ static bool may_leave(const struct core *core, const struct service *s, enum rul
     if (site == NO_SITE || !is_restrained(cause) || is_drained(core, s, site))
         return true;
     return has_budget(core, s, cause, trace, d) &&
-           (cause == RULE_FAILBACK || has_waited(core, s, trace, d));
+           (cause == RULE_FAILBACK || cause == RULE_BETTER_MEMBER || has_waited(core, s, trace, d));
 }
 
 bool site_allows_move(const struct core *core, int32_t target, enum rule cause,

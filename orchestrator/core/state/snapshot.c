@@ -195,9 +195,13 @@ static void visit_member(struct visit *v, struct core *core, struct member *m)
         visit_bool(v, &m->was_down);
         visit_u8(v, &more.failed_stops, FAILED_STOPS_MAX + 1);
     }
+    if (v->version >= VERSION_HEALTH) {
+        visit_time(v, &more.left_until_ms);
+        visit_u8(v, &more.left_doublings, LEFT_DOUBLINGS_MAX + 1);
+    }
     bool has_more = more.unconfirmed_stop_ms != 0 || more.restarts.count > 0 || more.order != 0 ||
                     more.tries > 0 || more.falls.count > 0 || more.avoid_until_ms != 0 ||
-                    more.unready[0] != '\0' || more.failed_stops > 0;
+                    more.unready[0] != '\0' || more.failed_stops > 0 || more.left_until_ms != 0 || more.left_doublings > 0;
     if (v->mode == VISIT_READ && has_more)
         *core_change_member(core, m) = more;
 }
@@ -206,7 +210,9 @@ static void visit_opinion(struct visit *v, struct opinion *o, uint32_t nodes)
 {
     visit_u8(v, &o->state, STATE_UNKNOWN + 1);
     visit_time(v, &o->since_ms);
-    visit_u8(v, &o->suspect, STATE_UNKNOWN + 1);
+    uint8_t suspect = o->suspect, failing = o->failing;
+    visit_u8(v, &suspect, STATE_UNKNOWN + 1);
+    o->suspect = suspect & 3U;
     visit_u8(v, &o->attempts, ATTEMPTS_MAX + 1);
     visit_u8(v, &o->cause, CAUSE_COUNT);
     visit_u16(v, &o->holder);
@@ -218,6 +224,8 @@ static void visit_opinion(struct visit *v, struct opinion *o, uint32_t nodes)
     uint8_t percent = o->failing_percent;
     visit_bool(v, &is_urgent);
     visit_u8(v, &percent, 101);
+    visit_u8(v, &failing, FAILING_CLEARLY + 1);
+    o->failing = failing & 3U;
     o->is_urgent = is_urgent;
     o->failing_percent = percent & 127U;
 }
@@ -236,6 +244,11 @@ static void visit_census(struct visit *v, struct census *census)
         visit_u16(v, &census->votes[state]);
         visit_u16(v, &census->newest[state]);
         visit_u16(v, &census->answers[state]);
+    }
+    if (v->version >= VERSION_HEALTH) {
+        for (int i = 0; i < 3; i++)
+            visit_u16(v, &census->failing[i]);
+        visit_u8(v, &census->failing_percent, 101);
     }
     if (census->watchers == 0)
         v->failed = true;
@@ -264,6 +277,26 @@ static void visit_news(struct visit *v, struct core *core, struct check *check)
         core_change_check(core, check)->news = news;
 }
 
+static bool has_partial(const struct partial *p)
+{
+    return p->since_ms != 0 || p->failing != FAILING_NOT || p->is_raised ||
+           p->cause != CAUSE_NONE || p->failure[0] != '\0';
+}
+
+static void visit_partial(struct visit *v, struct partial *partial)
+{
+    bool is_there = has_partial(partial);
+    visit_bool(v, &is_there);
+    if (!is_there)
+        return;
+    visit_time(v, &partial->since_ms);
+    visit_u8(v, &partial->failing, FAILING_CLEARLY + 1);
+    visit_bool(v, &partial->is_raised);
+    visit_u8(v, &partial->cause, CAUSE_COUNT);
+    visit_text(v, partial->failure, sizeof(partial->failure));
+    v->failed |= !has_partial(partial);
+}
+
 static void visit_check(struct visit *v, struct core *core, struct check *check)
 {
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
@@ -285,8 +318,9 @@ static void visit_check(struct visit *v, struct core *core, struct check *check)
     if (v->version >= VERSION_HEALTH) {
         visit_bool(v, &check->is_urgent);
         visit_u8(v, &more.failing_percent, 101);
+        visit_partial(v, &more.partial);
     }
-    bool has_more = more.census.watchers > 0 || more.text[0] != '\0' || more.failing_percent > 0;
+    bool has_more = more.census.watchers > 0 || more.text[0] != '\0' || more.failing_percent > 0 || has_partial(&more.partial);
     if (v->mode == VISIT_READ && has_more)
         *core_change_check(core, check) = more;
     if (v->version >= VERSION_HEALTH)

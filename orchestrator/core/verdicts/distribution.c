@@ -56,7 +56,7 @@ uint32_t distribution_rank(uint64_t hash, uint32_t id, const uint32_t *ids, size
 
 static bool is_suspicious(const struct opinion *o)
 {
-    return o->is_known && (o->state != STATE_OK || o->attempts > 0);
+    return o->is_known && (o->state != STATE_OK || o->attempts > 0 || o->failing != FAILING_NOT);
 }
 
 static bool is_escalated(const struct core *core, const struct check *check, const uint32_t *seats,
@@ -64,7 +64,7 @@ static bool is_escalated(const struct core *core, const struct check *check, con
 {
     const struct census *census = &core_check_more(core, check)->census;
     if ((check->is_known && check->verdict != STATE_OK) || census->unconfirmed > 0 ||
-        census->votes[STATE_WARNING] > 0 || census->votes[STATE_CRITICAL] > 0)
+        census->votes[STATE_WARNING] > 0 || census->votes[STATE_CRITICAL] > 0 || census->failing[0] > 0)
         return true;
     for (uint32_t i = 0; i < count; i++)
         if (is_suspicious(core_opinion(core, check, seats[i])))

@@ -29,6 +29,13 @@ static struct census census_of(const struct census_change *change)
     return census;
 }
 
+static void add_shares(struct census *census, const struct census_change *change)
+{
+    for (int i = 0; i < 3; i++)
+        census->failing[i] = saturated(change->failing[i]);
+    census->failing_percent = (uint8_t)(change->failing_percent < 100 ? change->failing_percent : 100);
+}
+
 /* Of a check that asks for observers. */
 static bool is_change_whole(const struct core *core, const struct census_change *change)
 {
@@ -43,6 +50,8 @@ static void apply_change(struct core *core, const struct census_change *change,
     struct census census = census_of(change);
     enum state before = (enum state)check->verdict;
     struct distribution was = {.seats = 0}, is = {.seats = 0};
+    if (core->rules >= RULES_HEALTH && census.watchers > 0)
+        add_shares(&census, change);
     distribution_find(core, check, &was);
     if (core_check_more(core, check)->census.unconfirmed > 0 || census.unconfirmed > 0)
         verdict_touch(effects, change->check);
@@ -52,7 +61,7 @@ static void apply_change(struct core *core, const struct census_change *change,
     if (is.observers != was.observers) /* a controller gets a place, or loses one */
         verdict_touch(effects, change->check);
     /* No controller's text is the evidence. */
-    if (check->verdict != before && census.watchers > 0 && !check->auto_observers) {
+    if (check->verdict != before && census.watchers > 0 && !check->auto_observers && !core_check_more(core, check)->partial.is_raised) {
         char text[LINE_SIZE];
         core_census_text(&census, text);
         text_format(core_change_check(core, check)->text, TEXT_SIZE, "observers: %s", text);

@@ -15,6 +15,7 @@
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/distribution.h"
+#include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/tally.h"
 
@@ -257,10 +258,15 @@ static void refresh_check(struct core *core, int32_t i, struct effects *effects)
     struct check *check = core_check(core, i);
     uint8_t before = check->verdict;
     bool was_urgent = check->is_urgent;
+    bool has_share = partial_lower(core, check);
     if (check->vantage == VANTAGE_NUMBER)
         forget_replaced(core, i);
     for (int round = 0; work_out(core, i) && round < 2; round++)
         continue;
+    if (has_share) {
+        struct count count = count_opinions(core, i, false, false);
+        partial_raise(core, i, needed_for_critical(check, &count));
+    }
     if (distribution_is_quiet(core, check))
         forget_replaced(core, i);
     check_news_note_verdict(core, i);
@@ -524,7 +530,7 @@ bool core_is_doubted(const struct core *core, int32_t check)
         return true;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(core, c, seat);
-        if (o->is_known && o->attempts > 0 && o->suspect != check_vote(c) && core_sees(core, seat))
+        if (o->is_known && o->attempts > 0 && o->suspect != partial_plain_vote(core, c) && core_sees(core, seat))
             return true;
     }
     return false;

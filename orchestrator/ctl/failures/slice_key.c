@@ -100,6 +100,7 @@ static void add_member(struct slice_key *key, const struct core *core, const str
     drop_expired(core, &more.restarts, service_settings(s)->restart_window_ms);
     drop_expired(core, &more.falls, service_settings(s)->flaps_window_ms);
     more.avoid_until_ms = unless_older(core, more.avoid_until_ms, AVOID_UNREADY_MS);
+    more.left_until_ms = unless_older(core, more.left_until_ms, 0);
     flatten_text(more.unready);
     add(key, &m, sizeof(m));
     add(key, &more, sizeof(more));
@@ -117,7 +118,7 @@ static void add_check(struct slice_key *key, const struct core *core, const stru
     add(key, &core_check_more(core, from)->census, sizeof(struct census));
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(core, from, seat);
-        const uint8_t fields[] = {o->state, o->suspect, o->attempts};
+        const uint8_t fields[] = {o->state, o->suspect, o->attempts, o->failing, o->failing_percent};
         if (o->is_known)
             add(key, fields, sizeof(fields));
     }

@@ -12,6 +12,10 @@ static void add_opinion(struct tally *tally, const struct said *said, uint32_t s
     if (said->state < STATE_UNKNOWN)
         tally->votes[said->state] += sign;
     tally->unconfirmed += doubts ? sign : 0;
+    for (int i = 0; i < said->failing && said->state < STATE_UNKNOWN; i++)
+        tally->failing[i] += sign;
+    if (said->failing >= FAILING_PARTLY && said->state < STATE_UNKNOWN)
+        tally->percent_sum += sign * said->failing_percent;
     if (newest == STATE_UNKNOWN)
         return;
     tally->newest[newest] += sign;
@@ -138,6 +142,9 @@ bool census_take(struct census_table *table, struct census_change *change)
         change->votes[i] = limited(tally->votes[i]);
         change->newest[i] = limited(tally->newest[i]);
         change->answers[i] = limited(tally->answers[i]);
+        change->failing[i] = limited(tally->failing[i]);
     }
+    if (tally->failing[FAILING_PARTLY - 1] > 0)
+        change->failing_percent = tally->percent_sum / tally->failing[FAILING_PARTLY - 1];
     return true;
 }

@@ -15,6 +15,7 @@ struct said { /* by one observer about one check */
     uint8_t state;
     uint8_t suspect;  /* with attempts > 0: what its newest answers say instead */
     uint8_t attempts; /* how many of them in a row */
+    uint8_t failing, failing_percent; /* See struct opinion. */
 };
 
 struct voice {
@@ -25,6 +26,7 @@ struct voice {
 struct tally { /* as struct census of the core, without its limits */
     uint32_t watchers, silent, unconfirmed;
     uint32_t votes[3], newest[3], answers[3];
+    uint32_t failing[3], percent_sum;
     bool is_dirty; /* it changed and was not taken */
 };
 

@@ -173,9 +173,9 @@ static bool is_told(const struct core *core, const struct census_change *c)
     const struct census *told = &core_check_more(core, core_check(core, (int32_t)c->check))->census;
     for (int i = 0; i < 3; i++)
         if (told->votes[i] != c->votes[i] || told->newest[i] != c->newest[i] ||
-            told->answers[i] != c->answers[i])
+            told->answers[i] != c->answers[i] || told->failing[i] != c->failing[i])
             return false;
-    return told->watchers == c->watchers && told->silent == c->silent &&
+    return told->watchers == c->watchers && told->silent == c->silent && told->failing_percent == c->failing_percent &&
            told->unconfirmed == c->unconfirmed;
 }
 
@@ -218,6 +218,9 @@ static void batch_fill(struct observers *o, struct batch *batch)
         to->newest = c->newest;
         to->answers = c->answers;
         to->n_votes = to->n_newest = to->n_answers = 3;
+        to->failing = c->failing;
+        to->n_failing = c->failing[0] > 0 ? 3 : 0;
+        to->failing_percent = c->failing_percent;
         batch->pointers[batch->count++] = to;
     }
 }
@@ -264,9 +267,11 @@ static bool take_opinion(struct observers *o, struct watcher *w, const Ephor__Op
                         .is_known = true,
                         .state = (uint8_t)c->state,
                         .suspect = (uint8_t)c->suspect,
+.failing = c->failing & 3U,
+.failing_percent = (uint8_t)c->failing_percent,
                         .attempts =
                             (uint8_t)(c->attempts < ATTEMPTS_MAX ? c->attempts : ATTEMPTS_MAX)};
-    return (unsigned)c->state <= STATE_UNKNOWN && (unsigned)c->suspect <= STATE_UNKNOWN &&
+    return (unsigned)c->state <= STATE_UNKNOWN && (unsigned)c->suspect <= STATE_UNKNOWN && c->failing_percent <= 100 &&
            census_describe(&o->table, &w->voice, c->check, said);
 }
 

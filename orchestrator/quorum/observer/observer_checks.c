@@ -169,6 +169,8 @@ static void take_change(struct observer_check *look, const Ephor__OpinionChange 
     look->suspect = (uint8_t)change->suspect;
     look->attempts = (uint8_t)(change->attempts < ATTEMPTS_MAX ? change->attempts : ATTEMPTS_MAX);
     look->cause = (uint8_t)change->cause;
+    look->failing = (uint8_t)change->failing;
+    look->failing_percent = (uint8_t)change->failing_percent;
     if (change->state != EPHOR__STATE__STATE_OK || change->attempts > 0)
         look->text = strdup(change->text);
 }
@@ -244,6 +246,8 @@ void observer_checks_report(const struct observer_checks *looks, Ephor__Report *
         to->suspect = (Ephor__State)look->suspect;
         to->attempts = look->attempts;
         to->cause = (Ephor__Cause)look->cause;
+        to->failing = look->failing;
+        to->failing_percent = look->failing_percent;
         opinions->changes[opinions->n_changes++] = to;
     }
     if (opinions->n_changes == 0)

@@ -15,6 +15,7 @@ struct observer_check {           /* at one check */
     uint8_t duty;                 /* enum duty */
     bool is_known;                /* there is an opinion */
     uint8_t state, suspect, attempts, cause;
+    uint8_t failing, failing_percent;
     char *text; /* of what is not OK; NULL: none */
 };
 

@@ -5,6 +5,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/core/verdicts/distribution.h"
+#include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/diagnosis/outage.h"
 #include "orchestrator/proto/envelope.h"
@@ -259,7 +260,7 @@ static void add_verdict(struct verdict_batch *batch, int32_t check, bool is_outd
     Ephor__CheckVerdict *v = &batch->list[batch->message.n_verdicts];
     ephor__check_verdict__init(v);
     v->check = (uint32_t)check;
-    v->state = (Ephor__State)check_vote(core_check(core, check));
+    v->state = (Ephor__State)partial_plain_vote(core, core_check(core, check));
     v->doubted = core_is_doubted(core, check);
     v->outdated = is_outdated;
     v->duty = distribution_duty(core, core_check(core, check), batch->quorum->seat);

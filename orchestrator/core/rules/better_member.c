@@ -1,0 +1,144 @@
+#include "orchestrator/core/rules/better_member.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/verdicts/partial.h"
+
+enum {
+    LEAVE_PERCENT = 10,   /* Less is not worth the interruption of a move. */
+    SUSPECT_PERCENT = 15, /* This is assumed while there are too few failures for a figure. */
+    BETTER_FACTOR = 3,
+};
+
+struct share {
+    uint32_t possible, proven; /* in percent */
+    int32_t check;             /* It has the proven share. */
+    bool has_figure;
+};
+
+static void add_checks(const struct core *core, int32_t first, struct share *share)
+{
+    for (int32_t i = first; i != NONE; i = core_check(core, i)->next) {
+        const struct check_more *more = core_check_more(core, core_check(core, i));
+        uint32_t percent =
+            more->partial.failing == FAILING_SUSPECT ? SUSPECT_PERCENT : more->failing_percent;
+        if (!core_check(core, i)->failover)
+            continue;
+        share->has_figure |= more->failing_percent > 0;
+        if (percent > share->possible)
+            share->possible = percent;
+        if (more->partial.failing == FAILING_CLEARLY && percent > share->proven) {
+            share->proven = percent;
+            share->check = i;
+        }
+    }
+}
+
+/* Where standbys are stopped, only the checks of their nodes can be compared. */
+static void add_member(const struct core *core, int32_t member, struct share *share)
+{
+    const struct member *m = member == NONE ? NULL : core_member(core, member);
+    if (m != NULL && core_service(core, m->service)->run == RUN_EVERYWHERE)
+        add_checks(core, m->checks, share);
+}
+
+/* The share includes the node, and the services that would move along. */
+static struct share share_of(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    struct share share = {.check = NONE};
+    add_checks(core, core_node(core, m->node)->checks, &share);
+    add_member(core, member, &share);
+    for (int32_t i = NONE; (i = dependency_next_follower(core, m->service, i)) != NONE;)
+        add_member(core, dependency_member_on(core, i, m->node), &share);
+    return share;
+}
+
+static bool was_left(const struct core *core, int32_t member)
+{
+    return core_member_more(core, core_member(core, member))->left_until_ms > core->at_ms;
+}
+
+static bool is_clearly_better(const struct core *core, int32_t member, uint32_t percent)
+{
+    return BETTER_FACTOR * share_of(core, member).possible <= percent &&
+           core_node_of(core, member)->verdict != STATE_UNKNOWN &&
+           core_is_fit(core, member, NULL) && fit_is_ready(core, member);
+}
+
+static bool comes_before(const struct core *core, int32_t a, int32_t b, uint8_t site)
+{
+    bool is_near = core_node_of(core, a)->site == site;
+    if (is_near != (core_node_of(core, b)->site == site))
+        return is_near;
+    uint32_t x = share_of(core, a).possible, y = share_of(core, b).possible;
+    return x != y ? x < y : core_member(core, a)->priority > core_member(core, b)->priority;
+}
+
+/* An active/active service keeps half of its members, or their load might ruin the others. */
+static int32_t find_best(const struct core *core, int32_t member, uint32_t percent,
+                         struct rule_trace *trace)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    int32_t best = NONE, count = 0;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        if (i == member || !is_clearly_better(core, i, percent))
+            continue;
+        if (was_left(core, i)) {
+            rule_pass(trace, RULE_BETTER_MEMBER, "%s failed in the same way while it was active",
+                      core_node_of(core, i)->name);
+            continue;
+        }
+        count++;
+        if (best == NONE || comes_before(core, i, best, core_node_of(core, member)->site))
+            best = i;
+    }
+    bool are_few = s->is_spread && (2 * count < s->member_count ||
+                                    (uint32_t)count < dependency_count_needed(core, s));
+    return are_few ? NONE : best;
+}
+
+int32_t better_member_find(const struct core *core, int32_t member, struct rule_trace *trace,
+                           char why[LINE_SIZE])
+{
+    struct share share = share_of(core, member);
+    char text[TEXT_SIZE];
+    /* An unreachable node cannot hand over, and is not fenced while it serves. */
+    if (share.proven < LEAVE_PERCENT || core_node_of(core, member)->reach == REACH_DOWN)
+        return NONE;
+    const struct check *check = core_check(core, share.check);
+    int32_t best = find_best(core, member, share.proven, trace);
+    text_format(why, LINE_SIZE, "%s %s", core_check_id(core, check),
+                partial_write_share(core, check, text));
+    if (best == NONE)
+        rule_pass(trace, RULE_BETTER_MEMBER, "%s, but a move is not known to help", why);
+    return best;
+}
+
+/* A member that is to be left comes last, so that an address which it releases does not return to
+ * it. A mere suspicion costs nothing, because healthy members have one from time to time. */
+uint32_t better_member_penalty(const struct core *core, int32_t member)
+{
+    struct share share = share_of(core, member);
+    if (share.proven >= LEAVE_PERCENT && find_best(core, member, share.proven, NULL) != NONE)
+        return 3;
+    return share.has_figure ? 2 : was_left(core, member);
+}
+
+void better_member_note_left(struct core *core, int32_t member)
+{
+    struct member *m = core_member(core, member);
+    struct member_more *more = core_change_member(core, m);
+    int64_t window_ms = service_settings(core_service(core, m->service))->moves_window_ms;
+    if (was_left(core, member))
+        return;
+    bool recurs = more->left_until_ms > 0 &&
+                  core->at_ms < more->left_until_ms + (window_ms << more->left_doublings);
+    if (!recurs)
+        more->left_doublings = 0;
+    else if (more->left_doublings < LEFT_DOUBLINGS_MAX)
+        more->left_doublings++;
+    more->left_until_ms = core->at_ms + (window_ms << more->left_doublings);
+}

@@ -1,0 +1,21 @@
+/* A member that fails a part of its requests is left only for one that is clearly better.
+ *
+ * Errors that come with the load follow the service, and the member that it has left looks healthy
+ * again. So no move that could also be omitted leads back there for moves_window, and for twice as
+ * long each time that this recurs. */
+#ifndef CORE_RULES_BETTER_MEMBER_H
+#define CORE_RULES_BETTER_MEMBER_H
+
+#include "orchestrator/core/rules/rule_trace.h"
+
+/* Returns the member that should take over from this one, and writes why; or returns NONE. */
+int32_t better_member_find(const struct core *core, int32_t member, struct rule_trace *trace,
+                           char why[LINE_SIZE]);
+
+/* Returns 0 for a sound member, and more the less it is to be chosen. */
+uint32_t better_member_penalty(const struct core *core, int32_t member);
+
+/* Records that the service or one of its addresses leaves this member for a better one. */
+void better_member_note_left(struct core *core, int32_t member);
+
+#endif
