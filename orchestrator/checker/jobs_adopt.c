@@ -6,6 +6,7 @@
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/sys/now.h"
+#include "orchestrator/machine/policy/changed_checks.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -22,37 +23,6 @@ static uint64_t hash_of(const struct policy_part *check)
     node++;
     const char *behind = memchr(node, '/', (size_t)(end - node));
     return XXH3_64bits(node, (size_t)((behind == NULL ? end : behind) - node));
-}
-
-/* Do both ask the same of the same target? Pace and damping may differ, and so may numbers that
- * only say where the target stands in its policy. */
-static bool is_same_question(const Ephor__Check *a, const Ephor__Check *b)
-{
-    Ephor__Check like = *b;
-    like.name = a->name;
-    like.target = a->target;
-    like.interval_ms = a->interval_ms;
-    like.timeout_ms = a->timeout_ms;
-    like.retry_ms = a->retry_ms;
-    like.fall = a->fall;
-    like.rise = a->rise;
-    like.trend_s = a->trend_s;
-    like.failover = a->failover;
-    like.hours = a->hours;
-    like.n_hours = a->n_hours;
-    like.confirm = a->confirm;
-    like.stagger = a->stagger;
-    like.agree = a->agree;
-    like.agree_count = a->agree_count;
-    like.vantage = a->vantage;
-    like.vantage_count = a->vantage_count;
-    like.vantage_names = a->vantage_names;
-    like.n_vantage_names = a->n_vantage_names;
-    like.placement = a->placement;
-    like.observers = a->observers;
-    like.auto_observers = a->auto_observers;
-    like.compare_first = a->compare_first;
-    return message_equals(a, &like);
 }
 
 /* Old jobs by the hash of their identity: open addressing, at most half full. */
@@ -100,7 +70,7 @@ static bool stays_the_same(struct job_table *table, const Ephor__Check *old,
     if (table->old != old || table->fresh != fresh) {
         table->old = old;
         table->fresh = fresh;
-        table->is_same = old == fresh || is_same_question(old, fresh);
+        table->is_same = old == fresh || !changed_checks_differ(old, fresh);
     }
     return table->is_same;
 }

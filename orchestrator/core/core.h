@@ -254,6 +254,12 @@ static inline enum state check_vote(const struct check *check)
     return check->is_urgent ? STATE_WARNING : (enum state)check->verdict;
 }
 
+/* May a failure of this check make its target critical, and so cause a restart or a move? */
+static inline bool check_has_power(const struct check *check)
+{
+    return check->failover && check->probation == PROBATION_NONE;
+}
+
 /* The id of a check is like "web/web1/http". Its name is the part after the last slash. */
 static inline const char *core_check_id(const struct core *core, const struct check *check)
 {

@@ -62,6 +62,7 @@ struct opinion_change {
     uint32_t failing_percent;
     uint32_t failing, failure_cause; /* See struct partial for these three. */
     const char *failure;
+    bool is_renumbered; /* It was formed under an earlier policy. */
     struct item_set items;
     uint32_t resource, offender_size; /* See struct check_more. */
 };

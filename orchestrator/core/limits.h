@@ -106,6 +106,11 @@ enum {
 /* A standby whose node came back is not restarted before its checks had this long to look again:
  * what they say is from the time when they could not reach it. */
 #define RETURN_MS 10000
+/* Members that fail in the same way within this time probably have one cause. */
+#define ALIKE_MS 30000
+/* So many lapses (lapses.h) within STRETCH_MS are a problem. Each further one doubles the leases. */
+#define LAPSES_MIN 3
+#define LAPSE_STRETCHES_MAX 3
 /* Nodes that fail within this time of each other fail at once (rule 21) ... */
 #define MANY_WINDOW_MS 10000
 /* ... which takes more than half of all nodes, and as many as this; then nothing is done for ... */

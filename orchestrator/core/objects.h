@@ -56,6 +56,13 @@ struct dissent {         /* How one controller differs from the others. Scratch 
     int32_t local, name; /* those that cannot run, or whose name does not resolve, only here */
 };
 
+enum probation { /* See probation.h. */
+                 PROBATION_NONE,
+                 PROBATION_CHANGED, /* Its verdict may be that of its previous definition. */
+                 PROBATION_OPEN,
+                 PROBATION_ENDING, /* It has passed on another member, but has no result here. */
+};
+
 struct check {
     STRUCT_GROUP(policy, {
         uint64_t hash;          /* of the identity, and the same on every controller */
@@ -85,7 +92,8 @@ struct check {
           bool is_known;    /* A controller has had an opinion under this policy. */
           bool has_more;    /* scratch: see core_check_more */
           uint16_t said;    /* the seats that have an opinion, as bits */
-          bool is_quiet; /* scratch of survey.c: distribution_is_quiet, when it counted `answers` */
+          bool is_quiet : 1;     /* scratch of survey.c: distribution_is_quiet, as of `answers` */
+          uint8_t probation : 2; /* enum probation */
           bool is_urgent; /* The verdict is CRITICAL, although the target serves: check_vote. */
         });
     struct answers answers;
@@ -115,6 +123,7 @@ struct check_more { /* More state, for checks that are not simply OK. */
     struct partial partial;
     struct check_news news;
     struct census census;
+    uint64_t changed_index;  /* It is on probation since this policy; 0: It has not failed yet. */
     uint8_t resource;        /* enum resource, of the text */
     uint8_t offender_size;   /* So many bytes at the start of the text name the worst item. */
     uint8_t failing_percent; /* The controllers agree that it fails now and then; 0: They do not. */
@@ -233,6 +242,10 @@ struct member_more { /* More state, for members that have failed or were restart
     struct budget falls;         /* when it went down, to detect flapping */
     int64_t avoid_until_ms;      /* It has failed to take over, and is no candidate until then. */
     int64_t unconfirmed_stop_ms; /* when it is to be stopped (unconfirmed_stop.h); 0: never */
+    int64_t stale_until_ms;      /* Until then, its failure has to be repeated (evidence.h). */
+    bool was_cut_off;            /* A timeout does not repeat it. */
+    uint8_t shared_cause;        /* enum rule: see shared_cause.h */
+    bool has_lapsed;             /* It lost its addresses, but not its checks (lapses.h). */
     char unready[TEXT_SIZE]; /* why it could not take over, as its node reports; "": It could. */
 };
 
@@ -257,8 +270,9 @@ struct service {
     });
     /* scratch */
     bool is_tied;       /* It has ties, or others have some with it. */
+    bool is_needed : 1; /* Its failure holds the restarts of others. */
     bool has_followers; /* Others are `together` with it. */
-    bool is_apart;      /* It is `apart` from another one. */
+    bool is_apart : 1;      /* It is `apart` from another one. */
     bool has_more;      /* see core_service_more */
     STRUCT_GROUP(state, {
         uint8_t phase;        /* enum phase */
@@ -301,6 +315,8 @@ struct service_more {
         int64_t after_ms;        /* its deadline */
         int64_t better_since_ms; /* 0: No member is better. */
         struct site_state site;
+        struct budget lapses; /* see lapses.h */
+        uint8_t stretches;    /* Because of them, its leases are doubled so many times. */
     });
 };
 

@@ -262,7 +262,21 @@ enum dependency_kind {
     X(37, SITE_RETURN, "site-return",                                                              \
       "when an operator ends the drain of a site, the services that have left it return") \
     X(38, BETTER_MEMBER, "better-member",                                                          \
-      "a member that fails a part of its requests is left for one that is clearly better")
+      "a member that fails a part of its requests is left for one that is clearly better")         \
+    X(39, STALE, "stale-result",                                                                   \
+      "a failure whose cause may have ended is checked again before any action")                   \
+    X(40, ALIKE, "failing-alike",                                                                  \
+      "of members that fail alike one is restarted, and the others only if that helps")            \
+    X(41, DEPENDENCY, "dependency-down",                                                           \
+      "a member is not restarted while a service that it needs is down")                           \
+    X(42, ADDRESS_CHECK, "address-check",                                                          \
+      "a service that fails only through its address moves once")                                  \
+    X(43, LAST_RESORT, "last-resort",                                                              \
+      "a service without data that has lost its node may move to a member in an unknown state")    \
+    X(44, LAPSES, "lease-lapses",                                                                  \
+      "a service that repeatedly leaves working members gets longer leases")                       \
+    X(45, UNPROVEN, "unproven-check",                                                              \
+      "a new or changed check causes no action until it has passed once")
 #define EVENT_LIST(X)                                                                              \
     X(POLICY, "policy")                                                                            \
     X(LEADER, "leader")                                                                            \

@@ -19,6 +19,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/machine_snapshot.c \
 	orchestrator/machine/moves.c orchestrator/machine/moves.h \
 	orchestrator/machine/policy/policy_diff.c orchestrator/machine/policy/policy_diff.h \
+	orchestrator/machine/policy/changed_checks.c orchestrator/machine/policy/changed_checks.h \
 	orchestrator/machine/policy/policy_digest.c \
 	orchestrator/machine/policy/policy_forms.c orchestrator/machine/policy/policy_forms.h \
 	orchestrator/machine/policy/policy_fill.c \

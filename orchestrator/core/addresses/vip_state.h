@@ -51,6 +51,7 @@ struct vip {
         int32_t partners[PARTNERS_MAX]; /* Its holder cannot keep it without each of these nodes. */
         bool is_proven; /* A node has held it under this policy, so it is not foreign. */
         bool is_missed; /* the journal tells that it is not seen on its holder */
+        bool has_moved_for_check; /* Its checks have not passed since then (address_check.h). */
         int64_t granted_ms;
         struct budget put_backs; /* when it was missing and was granted again: rule 15 */
         bool has_run_out;        /* With LOST: its lease expired; else it was removed. */
