@@ -48,6 +48,8 @@ struct controller_state {
     char blind_reason[TEXT_SIZE];
     char reason[TEXT_SIZE]; /* This says why it is lagging. */
     char frozen[TEXT_SIZE]; /* This is the text of its file "freeze", or "" without one. */
+    uint8_t resolver;       /* This is the enum state of its name resolution. */
+    char unresolved[TEXT_SIZE]; /* This name shows that state. */
     /* The next three fields are set only in a copy for a simulation; see controllers_node. */
     int32_t node;
     bool may_take_over; /* The tie-breaker of a pair lets it continue alone. */

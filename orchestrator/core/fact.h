@@ -193,6 +193,8 @@ struct fact {
             const char *text;
             bool is_stopping;
             uint32_t stop_lease_ms;
+            const char *unresolved; /* NULL: It says nothing about its resolver. */
+            enum state resolver;
         } presence;
         struct {
             uint64_t policy_index;
