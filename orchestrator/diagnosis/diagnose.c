@@ -307,12 +307,31 @@ static void diagnose_without_bad(const struct core *core, int32_t number,
     diagnose_write_next(core, diagnosis->kind, &concern, diagnosis->next);
 }
 
+static void diagnose_partial(const struct core *core, struct concern *concern,
+                             struct diagnosis *diagnosis)
+{
+    const struct check *check = core_check(core, concern->check);
+    concern->cause = (enum cause)core_check_more(core, check)->partial.cause;
+    diagnosis->kind = kind_of_cause(concern->cause);
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        unsigned percent = core_opinion(core, check, seat)->failing_percent;
+        if (percent > 0)
+            diagnose_add_clause(diagnosis->evidence, "%u %% fail from %s", percent,
+                                core->controllers[seat - 1].name);
+    }
+    diagnose_write_next(core, diagnosis->kind, concern, diagnosis->next);
+}
+
 void diagnose_check(const struct core *core, int32_t i, struct diagnosis *diagnosis)
 {
     const struct check *check = core_check(core, i);
     struct check_views sight = survey_views(core, i);
     struct concern concern = {.check = i, .node = survey_node(core, check)};
     *diagnosis = (struct diagnosis){.kind = DIAGNOSIS_NONE};
+    if (core_check_more(core, check)->partial.is_raised) {
+        diagnose_partial(core, &concern, diagnosis);
+        return;
+    }
     if (sight.bad == 0) {
         diagnose_without_bad(core, i, &sight, diagnosis);
         return;

@@ -40,6 +40,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/view/problem_causes.c \
 	orchestrator/status/view/problem_links.c orchestrator/status/view/problem_links.h \
 	orchestrator/status/view/problem_certificates.c orchestrator/status/view/problem_outages.c \
+	orchestrator/status/view/problem_partial.c orchestrator/status/view/problem_partial.h \
 	orchestrator/status/pages/problem_filter.c orchestrator/status/pages/problem_filter.h \
 	orchestrator/status/view/problem_text.c \
 	orchestrator/status/pages/page_problems.c \

@@ -57,6 +57,8 @@ void check_news_note_verdict(struct core *core, int32_t i)
 
 int64_t check_news_ms(const struct core *core, int32_t check)
 {
-    const struct check_news *news = &core_check_more(core, core_check(core, check))->news;
-    return news->outage_ms > news->items_ms ? news->outage_ms : news->items_ms;
+    const struct check_more *more = core_check_more(core, core_check(core, check));
+    const struct check_news *news = &more->news;
+    int64_t news_ms = news->outage_ms > news->items_ms ? news->outage_ms : news->items_ms;
+    return more->partial.since_ms > news_ms ? more->partial.since_ms : news_ms;
 }

@@ -330,6 +330,8 @@ static void write_check(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_double(w, "duration_ms", has_result ? (double)r.duration_us / 1000.0 : 0);
     jsonw_int(w, "attempt", has_result ? r.attempt : 0);
     jsonw_int(w, "runs", has_result ? (int64_t)r.runs : 0);
+    if (core_check_more(view->core, check)->failing_percent > 0)
+        jsonw_int(w, "failing_percent", core_check_more(view->core, check)->failing_percent);
     api_write_time(w, "not_asked_until",
                    has_result && view_rests(view, &r) ? r.asked_from_wall_ms : 0);
     api_write_time(w, "since",

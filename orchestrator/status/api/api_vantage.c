@@ -20,6 +20,8 @@ static void write_opinions(struct jsonw *w, const struct view *view, int32_t che
             jsonw_text(w, "suspect", state_name((enum state)o->suspect));
             jsonw_int(w, "attempts", o->attempts);
         }
+        if (o->failing_percent > 0)
+            jsonw_int(w, "failing_percent", o->failing_percent);
         jsonw_text(w, "cause", cause_name((enum cause)o->cause));
         jsonw_bool(w, "counts", o->is_known && core_sees(view->core, seat));
         jsonw_object_end(w);

@@ -70,6 +70,16 @@ void metric_ephor_check_state_code(struct page *page)
                            core_check(page->view->core, i)->verdict);
 }
 
+void metric_ephor_check_failing_ratio(struct page *page)
+{
+    const struct core *core = page->view->core;
+    for (int32_t i = 0; i < core_check_count(core); i++) {
+        uint8_t percent = core_check_more(core, core_check(core, i))->failing_percent;
+        if (percent > 0)
+            metrics_sample(page, &(struct labels){{"check"}, {check_id(page, i)}}, percent / 100.0);
+    }
+}
+
 void metric_ephor_check_observers(struct page *page)
 {
     for (int32_t i = 0; i < core_check_count(page->view->core); i++) {

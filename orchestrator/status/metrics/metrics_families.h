@@ -149,6 +149,8 @@ X(ephor_check_state, GAUGE, "check state", CORE, \
   "1 for the current state of the check, 0 for the others.") \
 X(ephor_check_state_code, GAUGE, "check", CORE, \
   "State of the check: 0 ok, 1 warning, 2 critical, 3 unknown.") \
+X(ephor_check_failing_ratio, GAUGE, "check", CORE, \
+  "Share of failed results while the check fails now and then; otherwise there is no series.") \
 X(ephor_check_stale, GAUGE, "check", CORE, \
   "1 if this controller has had no result, own or relayed, for three intervals.") \
 X(ephor_check_not_asked_until_timestamp_seconds, GAUGE, "check", CORE, \

@@ -11,6 +11,7 @@
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/fleet/discovered.h"
+#include "orchestrator/status/view/problem_partial.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -302,10 +303,13 @@ static void find_nodes(struct view *view)
         const struct node *node = core_node(core, i);
         struct object about = OBJECT_NONE;
         bool is_down = view_is_down(core, i);
+        int32_t lossy = node->verdict == STATE_WARNING ? problem_find_lossy_check(core, i) : NONE;
         about.node = i;
         if (is_down && node->verdict != STATE_CRITICAL)
             add_of_target(view, FINDING_NODE, STATE_CRITICAL, about,
                           outage_find_lost_check(core, i));
+        else if (lossy != NONE) /* A node that flaps has one problem, whether it is up or down. */
+            add_of_target(view, FINDING_NODE, (enum state)core_check(core, lossy)->verdict, about, lossy);
         else if (node->verdict != STATE_OK && !awaits_first_result(core, node))
             findings_add(view, FINDING_NODE, (enum state)node->verdict, about,
                          view_main_check(core, node->checks));

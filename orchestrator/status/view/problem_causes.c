@@ -11,12 +11,15 @@
  *   failing members and addresses of a service that is down   that service
  *   a further check that fails with its member                that member or service
  *   a certificate that several checks report alike            the first of them
+ *   what fails now and then on a node that loses packets      that node
+ *   members of a service that fail now and then               the first of them
  *   "many at once"                                            the largest group
  *
  * A cause that was repaired keeps its consequences for a while: problem_outages.c. */
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/status/view/problem_links.h"
+#include "orchestrator/status/view/problem_partial.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -324,6 +327,7 @@ static void link_all(const struct links *l)
             link_to_service(l, i);
     }
     links_group_certificates(l);
+    links_group_partial(l);
 }
 
 /* Old warnings elsewhere do not count. */

@@ -8,6 +8,7 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
 #include "orchestrator/status/view/findings.h"
+#include "orchestrator/status/view/problem_partial.h"
 
 #include <string.h>
 
@@ -28,6 +29,11 @@ static void append(struct problem *problem, const char *text)
 }
 
 /* ---------------------------------------------------------------- checks */
+
+static bool is_partial(const struct core *core, int32_t check)
+{
+    return core_check_more(core, core_check(core, check))->partial.is_raised;
+}
 
 /* Many plugins begin with their state, which the problem already shows. */
 static void drop_state_word(char text[LINE_SIZE])
@@ -61,6 +67,8 @@ static const char *write_output(const struct view *view, int32_t i, char text[LI
 static const char *write_check(const struct view *view, int32_t i, char text[LINE_SIZE])
 {
     char output[LINE_SIZE];
+    if (is_partial(view->core, i))
+        return problem_write_partial(view->core, i, text);
     text_format_words(text, LINE_SIZE, "%s: %s",
                       core_check_name(view->core, core_check(view->core, i)),
                       write_output(view, i, output));
@@ -83,6 +91,8 @@ static const char *write_member(const struct view *view, int32_t member, int32_t
         text_format(text, LINE_SIZE, _("its node %s is critical"), host->name);
     else if (check == NONE)
         text_format(text, LINE_SIZE, _("its checks have no result yet%s"), place);
+    else if (is_partial(core, check))
+        problem_write_partial(core, check, text);
     else
         text_format_words(text, LINE_SIZE,
                           core_check(core, check)->verdict == STATE_CRITICAL ? _("%s fails%s: %s")
@@ -395,6 +405,15 @@ static void describe_check(const struct view *view, const struct finding *f,
         set_text(problem, "%s", write_output(view, f->check, output));
 }
 
+/* An outage or another warning of the same check does not hide the figure. */
+static void append_share(const struct core *core, int32_t check, struct problem *problem)
+{
+    char text[LINE_SIZE];
+    if (check != NONE && !is_partial(core, check) &&
+        core_check_more(core, core_check(core, check))->failing_percent > 0)
+        append(problem, problem_write_partial(core, check, text));
+}
+
 void finding_describe(const struct view *view, const struct finding *f, struct problem *problem)
 {
     static void (*const describe[])(const struct view *, const struct finding *,
@@ -411,6 +430,7 @@ void finding_describe(const struct view *view, const struct finding *f, struct p
         finding_name(view, f, problem->object);
         problem->since_wall_ms = view_wall_ms(view, finding_since_ms(view, f));
         describe[f->kind](view, f, problem);
+        append_share(view->core, f->check, problem);
     }
     problem->finding = f;
 }
