@@ -716,6 +716,7 @@ components:
         perfdata: {type: string}
         duration_ms: {type: number}
         attempt: {type: integer}
+        failing_percent: {type: integer, description: The agreed share of failures while the check fails now and then. Each opinion may have its own.}
         runs: {type: integer}
         not_asked_until: {$ref: '#/components/schemas/Moment'}
         since: {$ref: '#/components/schemas/Moment'}

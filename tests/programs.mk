@@ -105,6 +105,7 @@ FAST_UNITS = \
 	test_observers \
 	test_offer \
 	test_opinion \
+	test_partial_failures \
 	test_other_machines \
 	test_pages \
 	test_passive_lines \
@@ -374,6 +375,9 @@ test_observers_SOURCES = tests/unit/test_observers.c
 test_observers_CFLAGS = $(WITH_LITERALS)
 test_offer_SOURCES = tests/unit/test_offer.c
 test_opinion_SOURCES = tests/unit/test_opinion.c
+test_partial_failures_SOURCES = tests/health/test_window.c tests/health/test_better_member.c \
+	tests/health/test_partial_problems.c tests/health/test_random_errors.c tests/health/random_errors.h \
+	tests/ctl/stage_policy.c
 test_other_machines_SOURCES = tests/unit/test_other_machines.c
 test_other_machines_CFLAGS = $(WITH_LITERALS)
 test_own_dir_SOURCES = tests/unit/test_own_dir.c

@@ -311,13 +311,13 @@ static void diagnose_partial(const struct core *core, struct concern *concern,
                              struct diagnosis *diagnosis)
 {
     const struct check *check = core_check(core, concern->check);
+    char name[NAME_SIZE];
     concern->cause = (enum cause)core_check_more(core, check)->partial.cause;
     diagnosis->kind = kind_of_cause(concern->cause);
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         unsigned percent = core_opinion(core, check, seat)->failing_percent;
         if (percent > 0)
-            diagnose_add_clause(diagnosis->evidence, "%u %% fail from %s", percent,
-                                core->controllers[seat - 1].name);
+            diagnose_add_clause(diagnosis->evidence, "%u %% fail from %s", percent, controllers_name(core, seat, name));
     }
     diagnose_write_next(core, diagnosis->kind, concern, diagnosis->next);
 }

@@ -68,6 +68,10 @@ def list_parts(build: str) -> Parts:
                           for name in ("haproxy", "prometheus", "traefik")],
             "forms": [script(build, "actions_in_a_browser", 60, "browser/pages.sh", "actions")],
             "logins": [script(build, "logins_in_a_browser", 40, "browser/pages.sh", "logins")],
+            "week": [Job("week_of_random_errors",
+                         ["env", "-C", build, "./test_partial_failures", "rare_errors_cause_nothing_in_a_week"], 30,
+                         limit=1800, prepare=make(build, "test_partial_failures"), prepare_seconds=10,
+                         source="health/test_random_errors.c")],
             "clients": list_clients(build),
             "guides": list_guides(build),
             "archive": [Job("distcheck", distcheck, 170, limit=1800, alone=True)]}

@@ -21,6 +21,7 @@ struct seen { /* what the quorum got about one check */
     Ephor__State state;
     Ephor__State suspect;
     uint32_t attempts;
+    uint32_t failing_percent, doubts;
     Ephor__Cause cause;
     int cause_changes; /* from one time to the next */
     char text[256];
@@ -106,6 +107,8 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         t.seen[change->check].state = change->state;
         t.seen[change->check].suspect = change->suspect;
         t.seen[change->check].attempts = change->attempts;
+        t.seen[change->check].failing_percent = change->failing_percent;
+        t.seen[change->check].doubts += change->attempts > 0;
         t.seen[change->check].cause_changes += change->cause != t.seen[change->check].cause;
         t.seen[change->check].cause = change->cause;
         snprintf(t.seen[change->check].text, sizeof(t.seen[0].text), "%s", change->text);

@@ -607,6 +607,23 @@ static void begin_a_doubt(void)
     ck_assert(wait_until(t.loop, is_doubted, &t.seen[0], 5000));
 }
 
+TEST(errors_now_and_then_are_reported_as_a_share)
+{
+    char path[128];
+    snprintf(path, sizeof(path), "%s/third", dir);
+    int fd = open(path, O_CREAT | O_WRONLY | O_CLOEXEC, 0700);
+    dprintf(fd, "#!/bin/sh\nread n <$0-runs; echo $((n + 1)) >$0-runs; echo run $n\n"
+                "exit $((n %% 3 == 2 ? 2 : 0))\n");
+    close(fd);
+    touch("third-runs");
+    t.watchers = 3;
+    adopt(POLICY_A, &(struct made){"a", 200, path}, 1);
+    ASSERT_EVENTUALLY(t.loop, t.seen[0].failing_percent > 0);
+    ck_assert_double_eq_tol(t.seen[0].failing_percent, 33, 5);
+    ck_assert_int_eq(t.seen[0].state, EPHOR__STATE__STATE_OK);
+    ck_assert_uint_eq(t.seen[0].doubts, 1); /* Later errors are repeated first. */
+}
+
 /* Where several look, the first answer that contradicts is told, and when it has passed. */
 TEST(a_doubt_is_told_at_once_and_taken_back)
 {

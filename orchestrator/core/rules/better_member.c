@@ -24,7 +24,7 @@ static void add_checks(const struct core *core, int32_t first, struct share *sha
         const struct check_more *more = core_check_more(core, core_check(core, i));
         uint32_t percent =
             more->partial.failing == FAILING_SUSPECT ? SUSPECT_PERCENT : more->failing_percent;
-        if (!core_check(core, i)->failover)
+        if (!check_has_power(core_check(core, i)))
             continue;
         share->has_figure |= more->failing_percent > 0;
         if (percent > share->possible)

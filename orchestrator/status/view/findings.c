@@ -134,6 +134,8 @@ int64_t finding_since_ms(const struct view *view, const struct finding *f)
     if (f->kind == FINDING_SERVICE &&
         core_service(core, f->about.service)->verdict == STATE_CRITICAL)
         return core_service(core, f->about.service)->state_since_ms;
+    if (f->check != NONE && core_check_more(core, core_check(core, f->check))->partial.is_raised)
+        return core_check_more(core, core_check(core, f->check))->partial.since_ms;
     if (f->check != NONE)
         return core_check(core, f->check)->since_ms;
     if (f->kind == FINDING_NODE && view_is_down(core, f->about.node))

@@ -1,0 +1,95 @@
+/* What people and programs see of partial failures. */
+#include "orchestrator/status/view/findings.h"
+#include "tests/harness/harness.h"
+#include "tests/unit/view_fixture.h"
+
+static struct play play;
+
+static void set_up(void)
+{
+    play_open_well(&play);
+}
+
+static void tear_down(void)
+{
+    feed_close(&play.feed);
+}
+
+SUITE(.setup = set_up, .teardown = tear_down);
+
+static uint32_t first_check(enum scope scope)
+{
+    int32_t i = 0;
+    while (core_check(play.feed.machine.core, i)->scope != scope)
+        i++;
+    return (uint32_t)i;
+}
+
+static void report(uint32_t check, enum state state, uint32_t percent, enum cause cause)
+{
+    static char error[] = "HTTP 500";
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    Ephor__Opinions opinions = EPHOR__OPINIONS__INIT;
+    Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT, *changes[] = {&change};
+    change.check = check;
+    change.state = (Ephor__State)state;
+    change.cause = state == STATE_OK ? EPHOR__CAUSE__CAUSE_NONE : EPHOR__CAUSE__CAUSE_SILENT;
+    change.failing = FAILING_PARTLY;
+    change.failing_percent = percent;
+    change.failure_cause = cause;
+    if (cause == CAUSE_WRONG)
+        change.failure = error;
+    opinions.controller = 1;
+    opinions.policy_index = play.feed.machine.policy_index;
+    opinions.changes = changes;
+    opinions.n_changes = 1;
+    fact.body_case = EPHOR__FACT__BODY_OPINIONS;
+    fact.opinions = &opinions;
+    play.at_ms += 1000;
+    play_fact(&play, &fact);
+}
+
+static void assert_one_problem(const char *key, const char *text)
+{
+    struct view view;
+    struct problem problem;
+    char name[ID_SIZE];
+    view_open(&view, &play);
+    ck_assert_uint_gt(view.problem_total, 0);
+    for (uint32_t i = 0; i < view.problem_total; i++)
+        ck_assert_int_eq(view.findings[i].root, view.findings[0].root);
+    const struct finding *root = &view.findings[view.findings[0].root];
+    finding_describe(&view, root, &problem);
+    ck_assert_str_eq(finding_key(&view, root, name), key);
+    ck_assert_msg(strstr(problem.text, text) != NULL, "%s", problem.text);
+    view_close(&view);
+}
+
+TEST(members_that_fail_now_and_then_are_one_problem)
+{
+    report(0, STATE_OK, 31, CAUSE_WRONG);
+    assert_one_problem("web/n1/http", "http on n1 fails 31 % of requests, n2 none: HTTP 500");
+    report(1, STATE_OK, 28, CAUSE_WRONG);
+    assert_one_problem("web/n1/http", "31 % of requests, n2 28 %");
+    json_t *status = status_of(&play);
+    json_t *check = json_array_get(json_object_get(status, "checks"), 0);
+    ck_assert_int_eq(json_integer_value(json_object_get(check, "failing_percent")), 31);
+    json_decref(status);
+}
+
+TEST(another_warning_does_not_hide_the_share)
+{
+    report(0, STATE_WARNING, 31, CAUSE_WRONG);
+    assert_one_problem("web/n1/http", "fails 31 % of requests");
+}
+
+TEST(a_node_that_flaps_is_one_problem_whether_up_or_down)
+{
+    uint32_t ping = first_check(SCOPE_NODE);
+    const struct core *core = play.feed.machine.core;
+    const char *node = core_node(core, core_check(core, (int32_t)ping)->target)->name;
+    report(ping, STATE_OK, 40, CAUSE_LOSS);
+    assert_one_problem(node, "loses 40 % of its packets");
+    report(ping, STATE_CRITICAL, 40, CAUSE_LOSS);
+    assert_one_problem(node, "loses 40 % of its packets");
+}

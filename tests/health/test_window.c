@@ -1,0 +1,139 @@
+/* The window of one check. */
+#include "orchestrator/core/verdicts/window.h"
+#include "orchestrator/core/words.h"
+#include "tests/harness/harness.h"
+#include "tests/health/random_errors.h"
+
+#include <string.h>
+
+static const struct sample http = {.duration_us = 2000, .may_repeat = true, .is_cheap = true};
+
+/* A beat succeeds (.), fails (X), or fails while the target is down (D). A retry succeeds (,),
+ * fails (x), or succeeds while the target is down (r). A ping loses one of three packets (L). */
+static void play(struct window *w, struct sample s, const char *results, int times)
+{
+    for (int i = 0; i < times; i++) {
+        for (const char *c = results; *c != '\0'; c++) {
+            s.is_failure = strchr("XxD", *c) != NULL;
+            s.is_extra = strchr(",xr", *c) != NULL;
+            s.is_down = strchr("Dr", *c) != NULL;
+            s.lost_percent = *c == 'L' ? 33 : 0;
+            window_add(w, &s);
+        }
+    }
+}
+
+static const struct {
+    const char *results;
+    int times, percent;
+    bool may_repeat, is_of_node;
+} shares[] = {
+    {"X,..", 10, 25, .may_repeat = true},
+    {"X,", 100, 50, .may_repeat = true},
+    {"X,........", 30, 10, .may_repeat = true},
+    {"Xx,...", 100, .percent = 25}, /* Retries do not count. */
+    {"L", 200, .percent = 33},
+    {"L.........", 100, .percent = 0},
+    {"XxxDDDDDDDDDDDDDDDDDDDrr..X,..X,..X,..", 1, 0, .is_of_node = true}, /* one outage */
+    {"XxxDDDDrr..", 4, 0, .is_of_node = true},
+    {"XxxDDDDrr..", 30, 71, .is_of_node = true},
+    {"XxxDDDDrr..", 30, .percent = 0}, /* restarts of a member */
+    {"Xxrr..", 30, .percent = 0},      /* the same, if the other controllers confirm them */
+};
+
+TEST(the_share_is_that_of_the_requests, .rows = COUNT_OF(shares))
+{
+    struct window w = {.length = 0};
+    struct sample s = http;
+    s.may_repeat = shares[_i].may_repeat;
+    s.is_of_node = shares[_i].is_of_node;
+    play(&w, s, shares[_i].results, shares[_i].times);
+    ck_assert_int_eq(w.failing >= FAILING_PARTLY, shares[_i].percent > 0);
+    ck_assert_double_eq_tol(w.percent, shares[_i].percent, 2.5);
+}
+
+static const struct {
+    const char *before;
+    int64_t before_us, duration_us;
+    int repeats;
+    bool is_plugin, is_of_node;
+} failures[] = {
+    {"", 0, 2000, .repeats = 3},
+    {"", 0, 50000, .repeats = 1},
+    {"", 0, 50001, .repeats = 0},
+    {"", 0, 2000, 0, .is_plugin = true},
+    {"X,", 2000, 2000, 12, .is_plugin = true},
+    {"X,", 2000, 50000, .repeats = 2},
+    {"X,X,", 2000, 5000000, .repeats = 0},
+    {"X,", 5000000, 5000000, .repeats = 0},
+    {"X,X,", 5000000, 5000000, .repeats = 2},
+    {"X,X,", 5000000, 5000000, 0, .is_of_node = true},
+    {"XxxDrr.XxxDrr.", 5000000, 5000000, .repeats = 0},
+};
+
+TEST(a_real_failure_is_hardly_delayed, .rows = COUNT_OF(failures))
+{
+    struct window w = {.length = 0};
+    struct sample s = {.duration_us = failures[_i].before_us,
+                       .may_repeat = true,
+                       .is_cheap = !failures[_i].is_plugin,
+                       .is_of_node = failures[_i].is_of_node};
+    play(&w, s, failures[_i].before, 1);
+    s.duration_us = failures[_i].duration_us;
+    s.is_failure = true;
+    for (int i = 0; i < 300; i++)
+        ck_assert_int_eq(window_add(&w, &s), i < failures[_i].repeats);
+}
+
+TEST(the_share_ends_after_a_repair_or_a_long_outage)
+{
+    struct window w = {.length = 0};
+    play(&w, http, "X,.", 100);
+    struct window down = w;
+    play(&w, http, ".", 25);
+    ck_assert_int_eq(w.failing, FAILING_CLEARLY);
+    play(&w, http, ".", 7);
+    ck_assert_int_eq(w.failing, FAILING_NOT);
+    play(&w, http, ".", 2048);
+    ck_assert(window_is_empty(&w));
+    play(&down, http, "D", 64);
+    ck_assert_int_eq(down.failing, FAILING_NOT);
+}
+
+static void add_random(struct window *w, uint64_t *random, uint32_t per_mille)
+{
+    struct sample s = http;
+    s.is_failure = fails_at_random(random, per_mille);
+    s.is_extra = w->run.results > 0;
+    window_add(w, &s);
+}
+
+/* No rule can notice them always: 40 such results are sometimes as good as those of 0.5 %. */
+TEST(a_quarter_of_errors_is_noticed_within_40_results)
+{
+    uint64_t random = 1;
+    int in_time = 0;
+    for (int i = 0; i < 2000; i++) {
+        struct window w = {.length = 0};
+        int results = 0;
+        for (; w.failing < FAILING_PARTLY && results < 128; results++)
+            add_random(&w, &random, 250);
+        ck_assert_int_ge(w.failing, FAILING_PARTLY);
+        in_time += results <= 40;
+    }
+    ck_assert_int_ge(in_time, 1850);
+}
+
+TEST(a_steady_share_makes_no_facts, .rows = 3, .first = 1)
+{
+    struct window w = {.length = 0};
+    uint64_t random = 1;
+    int changes = 0;
+    for (int i = 0; i < 10000; i++) {
+        uint8_t percent = w.percent;
+        add_random(&w, &random, 120 * (uint32_t)_i);
+        changes += i > 500 && w.percent != percent;
+    }
+    ck_assert_int_eq(w.failing, FAILING_CLEARLY);
+    ck_assert_int_eq(changes, 0);
+}
