@@ -1,6 +1,9 @@
 /* HTTP: does a request bring an accepted status, the wanted text or value, in time, with a
  * certificate that lasts? Steps, such as a login, may precede it. The times of the phases become
- * performance data. */
+ * performance data.
+ *
+ * A kept connection may lead to an old process, or a firewall may have forgotten it. A request that
+ * fails on one, or waits for half of its time, is therefore repeated on a new one. */
 #include "checks/check_ops.h"
 #include "checks/client_cert.h"
 #include "checks/failure.h"
@@ -22,6 +25,8 @@ enum {
     BODY_MAX = 64 << 10,
     TEXT_BODY_MAX = 4 << 20, /* what is wanted may be in the last line */
     JSON_BODY_MAX = 1 << 20,
+    DRAIN_MAX = 1 << 20, /* Beyond that, a new connection is cheaper. */
+    URL_SIZE = 2048,
     VHOST_SIZE = DNS_NAME_SIZE + 6, /* with a port */
     FRACTION_DIGITS = 6,
     NOT_FOUND = 404,
@@ -32,19 +37,34 @@ static const int64_t DAY_MS = 86400000;
 struct http_run {
     struct check_run *run;
     struct http_call *call;
-    int64_t timeout_ms;
+    struct http_call *repetition; /* of that call, on a new connection */
+    struct timer *patience; /* with a kept connection; NULL without keepalive */
+    int64_t asked_us, repeated_us; /* when these two calls began */
+    int64_t timeout_ms, end_us;
     int64_t warning_days, critical_days; /* 0 = do not look */
     struct http_wish wish;
     const char *password;
     struct http_answer sum;        /* the times and the certificate of all requests so far */
     struct http_session *session;  /* NULL: the check has no steps */
-    Ephor__Check *check;           /* a copy, if it has steps */
+    Ephor__Check *check;           /* a copy, if it has steps or keepalive */
     char figure[HTTP_FIGURE_SIZE]; /* the JSON value, for the performance data */
     char texts[];                  /* of the wish: the policy may be replaced during the run */
 };
 
+static void drop_call(struct http_call **call)
+{
+    if (*call == NULL)
+        return;
+    http_close_connection(*call);
+    http_drop(*call);
+    *call = NULL;
+}
+
 static void http_free(struct http_run *http)
 {
+    drop_call(&http->call);
+    drop_call(&http->repetition);
+    timer_free(http->patience);
     http_session_free(http->session);
     ephor__check__free_unpacked(http->check, NULL);
     free(http);
@@ -151,12 +171,10 @@ static void add_params(const struct check_context *context, const Ephor__Check *
     }
 }
 
-static int prepare_next(struct http_run *http, struct http_request *request, struct errbuf *e)
+static int prepare_step(struct http_run *http, struct http_request *request, struct errbuf *e)
 {
     struct http_session *session = http->session;
-    int64_t left_ms = http->timeout_ms - (now_mono_us() - http->run->started_us) / 1000;
-    int err = http_session_next(session, request, e);
-    request->timeout_ms = left_ms > 0 ? left_ms : 1;
+    int err = http_session_prepare(session, request, e);
     request->on_step = NULL; /* Headers would show tokens before they are known to be secrets. */
     http->wish.secrets = session->secrets;
     http->wish.secret_count = session->secret_count;
@@ -164,12 +182,18 @@ static int prepare_next(struct http_run *http, struct http_request *request, str
     return err;
 }
 
-static void on_answer(void *data, const struct http_answer *answer);
-
-/* Returns false if it could not be started, and makes that the result. */
-static bool start_request(struct http_run *http, const Ephor__Check *check)
+static int64_t time_left_ms(const struct http_run *http)
 {
-    struct errbuf e = {.text = ""};
+    int64_t left_ms = (http->end_us - now_mono_us() + 999) / 1000;
+    return left_ms > 0 ? left_ms : 1;
+}
+
+static void on_answer(void *data, const struct http_answer *answer);
+static void on_repeated(void *data, const struct http_answer *answer);
+
+static int start_call(struct http_run *http, const Ephor__Check *check, bool is_repetition,
+                      struct errbuf *e)
+{
     char vhost[VHOST_SIZE];
     const struct check_context *context = http->run->context;
     struct http_request request = {
@@ -179,22 +203,59 @@ static bool start_request(struct http_run *http, const Ephor__Check *check)
         .tls_verify = check->tls_verify,
         .wants_certificate = check->tls_warning_days > 0 || check->tls_critical_days > 0,
         .keepalive_s = check->keepalive ? HTTP_KEEPALIVE_S : 0,
-        .timeout_ms = check->timeout_ms,
+        .is_fresh = is_repetition,
+        .timeout_ms = time_left_ms(http),
+        .body_max = search_size(http) > 0 ? search_size(http) : BODY_MAX,
+        .drain_max = check->keepalive && !is_repetition ? DRAIN_MAX : 0,
         .on_step = context->on_step,
         .step_data = context->step_data,
     };
     if (check->n_params > 0 || check->secret_file[0] != '\0')
         add_params(context, check, &request);
-    int err = http->session == NULL ? ERR_OK : prepare_next(http, &request, &e);
-    request.body_max = search_size(http) > 0 ? search_size(http) : BODY_MAX;
-    if (err == ERR_OK)
-        err = http_start(&http->call, context->http, &request, on_answer, http, &e);
+    int err = http->session == NULL ? ERR_OK : prepare_step(http, &request, e);
+    if (err != ERR_OK)
+        return err;
+    return is_repetition
+               ? http_start(&http->repetition, context->http, &request, on_repeated, http, e)
+               : http_start(&http->call, context->http, &request, on_answer, http, e);
+}
+
+/* Returns false if it could not be started, and makes that the result. */
+static bool start_request(struct http_run *http, const Ephor__Check *check)
+{
+    struct errbuf e = {.text = ""};
+    if (http->session != NULL)
+        http_session_advance(http->session);
+    if (http->patience != NULL) {
+        http->asked_us = now_mono_us();
+        timer_start(http->patience, time_left_ms(http) / 2, 0);
+    }
+    int err = start_call(http, check, false, &e);
     if (err == ERR_OK)
         return true;
     mask_text_with_all(e.text, http->wish.secrets, http->wish.secret_count);
     check_set_result(http->run, EPHOR__STATE__STATE_UNKNOWN,
                      err == ERR_NOMEM ? "local" : "unsupported", "%s", e.text);
     return false;
+}
+
+/* Returns true if the call is being repeated, because it uses a kept connection. */
+static bool repeat_call(struct http_run *http, const struct http_call *call)
+{
+    struct errbuf e;
+    if (http->repetition == NULL && http->patience != NULL && http_is_on_kept_connection(call)) {
+        http->repeated_us = now_mono_us();
+        start_call(http, http->check, true, &e);
+    }
+    return http->repetition != NULL;
+}
+
+/* The first call goes on, because the server may only be slow. */
+static void on_patience(void *data)
+{
+    struct http_run *http = data;
+    if (http->call != NULL)
+        repeat_call(http, http->call);
 }
 
 /* ---------------------------------------------------------------- answers */
@@ -245,44 +306,148 @@ static void judge_answer(struct http_run *http, const struct http_answer *answer
     http_content_close(&content);
 }
 
-/* Neither a wrong password nor the failure of another server must cause a failover. Servers reject
- * a login in many ways: with 400 (RFC 6749, 5.2), with 403, or by showing the form again. */
-static void blame_step(struct http_run *http, const struct http_answer *answer)
+static bool is_step_passed(const struct http_run *http)
 {
-    const struct http_session *session = http->session;
-    const struct observation o = http->run->observation;
-    bool is_critical = o.state == EPHOR__STATE__STATE_CRITICAL;
-    bool is_rejected = session->sends_secret && answer->err == ERR_OK &&
-                       answer->status < SERVER_ERROR && answer->status != NOT_FOUND;
-    if (is_critical && is_rejected)
-        check_set_result(http->run, EPHOR__STATE__STATE_UNKNOWN, "refusal",
-                         "step %u: the login failed, see user and secret_file: %s", session->number,
-                         o.output);
-    else if (is_critical && session->is_elsewhere)
-        check_set_result(http->run, EPHOR__STATE__STATE_UNKNOWN, "refusal",
-                         "step %u, on another server: %s", session->number, o.output);
-    else
-        check_set_result(http->run, o.state, o.reason, "step %u: %s", session->number, o.output);
+    return is_in_step(http) && http->run->observation.state == EPHOR__STATE__STATE_OK;
 }
 
-static void on_answer(void *data, const struct http_answer *answer)
+/* Returns true if the call has failed, and then closes its connection. */
+static bool judge_call(struct http_run *http, struct http_call *call,
+                       const struct http_answer *answer)
 {
-    struct http_run *http = data;
     struct check_run *run = http->run;
+    run->observation.item_count = 0;
+    http->figure[0] = '\0';
     add_to_sum(&http->sum, answer);
     fill_times(http, &http->sum);
     if (answer->err == ERR_OK)
         judge_answer(http, answer);
     else
         judge_failure(http, answer);
-    if (is_in_step(http) && run->observation.state == EPHOR__STATE__STATE_OK &&
-        start_request(http, http->check))
-        return;
-    failure_judge_certificate(run, &http->sum.certificate, http->warning_days, http->critical_days);
+    if (!is_step_passed(http))
+        failure_judge_certificate(run, &http->sum.certificate, http->warning_days,
+                                  http->critical_days);
+    if (observation_vote(&run->observation) <= EPHOR__STATE__STATE_WARNING)
+        return false;
+    http_close_connection(call);
+    return true;
+}
+
+/* ---------------------------------------------------------------- whose failure it is */
+
+/* Neither a wrong password nor the failure of another server must cause a failover. Servers reject
+ * a login in many ways: with 400 (RFC 6749, 5.2), with 403, or by showing the form again. */
+static void blame_request(struct http_run *http, const struct http_answer *answer)
+{
+    const struct http_session *session = http->session;
+    struct observation *o = &http->run->observation;
+    char step[16] = "the request", reason[OBSERVATION_REASON_SIZE];
+    bool is_down = observation_vote(o) == EPHOR__STATE__STATE_CRITICAL;
+    bool may_be_refusal = is_down && answer->err == ERR_OK && answer->status < SERVER_ERROR &&
+                          answer->status != NOT_FOUND;
     if (is_in_step(http))
-        blame_step(http, answer);
+        text_format(step, sizeof(step), "step %u", session->number);
+    text_copy(reason, sizeof(reason), o->reason);
+    if (may_be_refusal && is_in_step(http) && session->sends_secret)
+        check_set_result(http->run, EPHOR__STATE__STATE_UNKNOWN, "refusal",
+                         "%s: the login failed, see user and secret_file: %s", step, o->output);
+    else if (may_be_refusal && session->is_sent_back)
+        check_set_result(http->run, EPHOR__STATE__STATE_UNKNOWN, "refusal",
+                         "the server redirects back to the login, see user and secret_file: %s",
+                         o->output);
+    else if (is_down && session->is_elsewhere)
+        check_set_result(http->run, EPHOR__STATE__STATE_UNKNOWN, "refusal",
+                         "%s, on another server: %s", step, o->output);
+    else if (is_in_step(http))
+        check_set_result(http->run, o->state, reason, "%s: %s", step, o->output);
+    if (o->state == EPHOR__STATE__STATE_UNKNOWN) /* The certificate is not this target's. */
+        o->item_count = 0;
+    if (is_in_step(http))
+        observation_add_item(o, step, o->state);
+}
+
+static void finish(struct http_run *http)
+{
+    struct check_run *run = http->run;
     http_free(http);
     check_finish(run);
+}
+
+/* A request without the login may be rejected in any way, even by closing the connection. */
+static void on_own_server(void *data, const struct http_answer *answer)
+{
+    struct http_run *http = data;
+    http->call = NULL;
+    if (answer->err == ERR_REFUSED || answer->err == ERR_UNREACHABLE ||
+        answer->err == ERR_TIMEOUT) {
+        http->run->observation.item_count = 0;
+        judge_failure(http, answer);
+    }
+    finish(http);
+}
+
+/* The other server may have failed together with the check's own one, and may have used up the
+ * time. Returns true if the request has started. */
+static bool ask_own_server(struct http_run *http)
+{
+    const Ephor__Check *check = http->check;
+    char url[URL_SIZE], vhost[VHOST_SIZE];
+    struct errbuf e;
+    struct http_request request = {.url = url,
+                                   .method = "HEAD",
+                                   .virtual_host = encode_vhost(check->http_host, vhost),
+                                   .ca_path = check->tls_ca,
+                                   .tls_verify = check->tls_verify,
+                                   .timeout_ms = check->timeout_ms,
+                                   .body_max = BODY_MAX};
+    text_format(url, sizeof(url), "%.*s", (int)strcspn(check->url, "?{"), check->url);
+    check_trace(http->run, "> %s", url);
+    return http_start(&http->call, http->run->context->http, &request, on_own_server, http, &e) ==
+           ERR_OK;
+}
+
+/* Returns true if a further request has started. */
+static bool continue_session(struct http_run *http, const struct http_answer *answer)
+{
+    char vhost[VHOST_SIZE];
+    http_session_follow(http->session, http->check->url,
+                        encode_vhost(http->check->http_host, vhost), answer);
+    if (is_step_passed(http) && start_request(http, http->check))
+        return true;
+    blame_request(http, answer);
+    return http->session->is_elsewhere && !http->session->has_reached_own && ask_own_server(http);
+}
+
+/* ---------------------------------------------------------------- the end of a request */
+
+static void end_request(struct http_run *http, const struct http_answer *answer)
+{
+    drop_call(&http->call);
+    drop_call(&http->repetition);
+    if (http->session == NULL || !continue_session(http, answer))
+        finish(http);
+}
+
+static void on_answer(void *data, const struct http_answer *answer)
+{
+    struct http_run *http = data;
+    struct http_call *call = http->call;
+    const struct http_answer sum = http->sum;
+    http->call = NULL;
+    if (judge_call(http, call, answer) && repeat_call(http, call))
+        http->sum = sum;
+    else
+        end_request(http, answer);
+}
+
+static void on_repeated(void *data, const struct http_answer *answer)
+{
+    struct http_run *http = data;
+    struct http_call *call = http->repetition;
+    http->repetition = NULL;
+    http->run->started_us += http->repeated_us - http->asked_us; /* It does not count for `slow`. */
+    judge_call(http, call, answer);
+    end_request(http, answer);
 }
 
 /* ---------------------------------------------------------------- the run */
@@ -322,6 +487,7 @@ static struct http_run *http_new(struct check_run *run, const Ephor__Check *chec
         return NULL;
     http->run = run;
     http->timeout_ms = check->timeout_ms;
+    http->end_us = now_mono_us() + http->timeout_ms * 1000;
     http->warning_days = check->tls_warning_days;
     http->critical_days = check->tls_critical_days;
     http->wish.status_min = (int)check->http_status_min;
@@ -329,11 +495,14 @@ static struct http_run *http_new(struct check_run *run, const Ephor__Check *chec
     http->wish.has_login = check->secret_file[0] != '\0' || user[0] != '\0';
     http->wish.secrets = &http->password;
     http->wish.secret_count = 1;
-    if (steps[0] == '\0')
+    if (steps[0] == '\0' && !check->keepalive)
         return http;
     http->check = message_copy(check);
-    http->session = http_session_new(steps, user, http->password);
-    if (http->session != NULL)
+    if (steps[0] != '\0')
+        http->session = http_session_new(steps, user, http->password);
+    if (check->keepalive)
+        http->patience = timer_new(run->context->loop, on_patience, http);
+    if ((steps[0] == '\0' || http->session != NULL) && (!check->keepalive || http->patience != NULL))
         return http;
     http_free(http);
     return NULL;
@@ -357,7 +526,6 @@ static void http_check_cancel(struct check_run *run)
 {
     struct http_run *http = run->impl;
     check_set_result(run, EPHOR__STATE__STATE_UNKNOWN, "canceled", "canceled");
-    http_drop(http->call);
     http_free(http);
     if (check_finish_later(run) != ERR_OK)
         check_finish(run);

@@ -176,13 +176,16 @@ static int expand(struct http_session *session, const char **text, enum quoting 
     return err;
 }
 
+static bool has_same_origin(const char *url, const char *other)
+{
+    size_t size = http_origin_size(url);
+    return size == http_origin_size(other) && strncasecmp(url, other, size) == 0;
+}
+
 static void apply_step(struct http_session *session, struct http_request *request)
 {
     const struct http_step *step = &session->step;
-    size_t origin = http_origin_size(step->url);
-    session->is_elsewhere = origin != http_origin_size(request->url) ||
-                            strncasecmp(step->url, request->url, origin) != 0;
-    if (session->is_elsewhere)
+    if (!has_same_origin(step->url, request->url))
         request->virtual_host = NULL;
     request->url = step->url;
     request->method = step->method;
@@ -192,11 +195,19 @@ static void apply_step(struct http_session *session, struct http_request *reques
     request->wants_headers = true;
 }
 
-int http_session_next(struct http_session *session, struct http_request *request, struct errbuf *e)
+void http_session_advance(struct http_session *session)
 {
-    session->number =
-        http_step_read(&session->later_steps, &session->step) ? session->number + 1 : 0;
-    session->sends_secret = session->is_elsewhere = false;
+    bool has_step =
+        session->number < HTTP_STEPS_MAX && http_step_read(&session->later_steps, &session->step);
+    if (has_step)
+        session->urls[session->number] = session->step.url;
+    session->number = has_step ? session->number + 1 : 0;
+    session->sends_secret = false;
+}
+
+int http_session_prepare(struct http_session *session, struct http_request *request,
+                         struct errbuf *e)
+{
     if (session->number > 0)
         apply_step(session, request);
     request->user = request->password = NULL;
@@ -208,6 +219,82 @@ int http_session_next(struct http_session *session, struct http_request *request
         err = expand(session, &request->body, quoting_of_body(request->headers), e);
     request->body_size = request->body == NULL ? 0 : strlen(request->body);
     return err;
+}
+
+/* ---------------------------------------------------------------- redirects */
+
+struct server {
+    const char *host;
+    size_t host_size;
+    unsigned long port; /* 0 for 80 and 443, which are one web server */
+};
+
+/* The text is a URL, or a host with an optional port. */
+static struct server read_server(const char *text)
+{
+    const char *slashes = strstr(text, "//"), *host = slashes == NULL ? text : slashes + 2;
+    const char *login_end = memrchr(host, '@', strcspn(host, "/?#"));
+    host = login_end == NULL ? host : login_end + 1;
+    size_t size = host[0] == '[' ? strcspn(host, "]") : 0;
+    size += strcspn(host + size, ":/?#");
+    unsigned long port = host[size] == ':' ? strtoul(host + size + 1, NULL, 10) : 0;
+    return (struct server){host, size, port == 80 || port == 443 ? 0 : port};
+}
+
+static bool has_same_host(struct server a, struct server b)
+{
+    return a.host_size == b.host_size && strncasecmp(a.host, b.host, a.host_size) == 0;
+}
+
+static bool is_own_server(const char *url, const char *own_url, const char *vhost)
+{
+    struct server server = read_server(url), own = read_server(own_url);
+    return server.port == own.port &&
+           (has_same_host(server, own) || has_same_host(server, read_server(vhost)));
+}
+
+/* Returns the path without parameters and a final slash. */
+static const char *find_path(const char *url, size_t *size)
+{
+    const char *path = url + http_origin_size(url);
+    *size = strcspn(path, ";?#");
+    *size -= *size > 0 && path[*size - 1] == '/';
+    return path;
+}
+
+static bool has_same_path(const char *url, const char *other)
+{
+    size_t size, other_size;
+    const char *path = find_path(url, &size), *other_path = find_path(other, &other_size);
+    return size == other_size && memcmp(path, other_path, size) == 0;
+}
+
+/* A successful login often leads to the front page or to the checked one, which may have shown the
+ * form. Hosts are not compared, because servers redirect to their public name. */
+static bool is_login_page(const struct http_session *session, const char *url, const char *own_url)
+{
+    if (url[0] == '\0' || has_same_path(url, own_url) ||
+        (session->sends_secret && has_same_path(url, "/")))
+        return false;
+    for (unsigned i = 0; i < session->login_steps; i++)
+        if (has_same_path(url, session->urls[i]))
+            return true;
+    return false;
+}
+
+void http_session_follow(struct http_session *session, const char *url, const char *vhost,
+                         const struct http_answer *answer)
+{
+    const char *first = session->number > 0 ? session->step.url : url;
+    const char *last = answer->final_url[0] != '\0' ? answer->final_url : first;
+    session->has_reached_own |= is_own_server(first, url, "");
+    session->is_elsewhere = !is_own_server(last, url, has_same_origin(first, url) ? vhost : "");
+    if (session->sends_secret && session->number > 0) {
+        session->login_steps = session->number;
+        session->is_sent_back = false;
+    }
+    session->is_sent_back |= is_login_page(session, answer->final_url, url) ||
+                             is_login_page(session, answer->next_url, url);
 }
 
 /* ---------------------------------------------------------------- answers */
@@ -304,6 +391,7 @@ int http_session_store(struct http_session *session, const struct http_answer *a
                        struct errbuf *e)
 {
     struct http_store store;
+    size_t value_count = session->value_count;
     int err = keep_cookies(session, answer->cookies)
                   ? ERR_OK
                   : err_set(e, ERR_NOMEM, "%s", err_text(ERR_NOMEM));
@@ -312,5 +400,7 @@ int http_session_store(struct http_session *session, const struct http_answer *a
         at += strcspn(at, "\n");
         at += *at == '\n';
     }
+    if (err != ERR_OK) /* The step may be repeated. */
+        session->value_count = value_count;
     return err;
 }

@@ -15,7 +15,11 @@ struct http_session {
     struct http_step step; /* the current one */
     unsigned number;       /* of that step, from 1 on; 0: the check's own request */
     bool sends_secret;     /* The current request contains the password. */
-    bool is_elsewhere;     /* It goes to another server than the check's own one. */
+    bool is_elsewhere;     /* It has ended at another server than the check's own one. */
+    bool has_reached_own;  /* A request of this run has gone to the check's own server. */
+    bool is_sent_back;     /* After the login, a redirect has led to one of its pages. */
+    unsigned login_steps;  /* the number of the last step that has sent the password */
+    const char *urls[HTTP_STEPS_MAX]; /* of the steps so far */
     const char *cookies;
     struct {
         const char *name, *text;
@@ -28,9 +32,17 @@ struct http_session {
 struct http_session *http_session_new(const char *steps, const char *user, const char *password);
 void http_session_free(struct http_session *session); /* NULL is fine */
 
-/* Turns the check's own request into the next one to send: a step, or after the last step that
- * request itself, with the placeholders replaced. 0, or ERR_INVALID or ERR_NOMEM with e. */
-int http_session_next(struct http_session *session, struct http_request *request, struct errbuf *e);
+/* Goes on to the next step, or after the last one to the check's own request. */
+void http_session_advance(struct http_session *session);
+
+/* Turns the check's own request into the current one, with the placeholders replaced. 0, or
+ * ERR_INVALID or ERR_NOMEM with e. */
+int http_session_prepare(struct http_session *session, struct http_request *request,
+                         struct errbuf *e);
+
+/* Notes where the current request has led. `url` and `vhost` are those of the check. */
+void http_session_follow(struct http_session *session, const char *url, const char *vhost,
+                         const struct http_answer *answer);
 
 /* Keeps the cookies of the step's answer, whose body is decoded, and the values that it is to
  * store. 0, or ERR_NOT_FOUND or ERR_NOMEM with e, which never quotes the answer. */

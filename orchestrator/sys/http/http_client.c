@@ -19,6 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
+#include <sys/socket.h>
 
 enum { CONNECTIONS_KEPT = 256, SPARE_MAX = 64 };
 
@@ -40,6 +41,7 @@ struct http_call {
     CURL *easy;
     struct http_options options;
     struct buf headers, cookies, body;
+    size_t drain_left;
     bool is_body_cut;
     bool is_stranger; /* there is no status */
     bool has_headers; /* all of them */
@@ -177,12 +179,24 @@ static void fill_headers(struct http_call *call, struct http_answer *answer)
     answer->cookies = buf_string(&call->cookies);
 }
 
+static void fill_redirects(const struct http_call *call, struct http_answer *answer)
+{
+    char *last = NULL, *next = NULL;
+    long count = 0;
+    curl_easy_getinfo(call->easy, CURLINFO_REDIRECT_COUNT, &count);
+    if (count > 0)
+        curl_easy_getinfo(call->easy, CURLINFO_EFFECTIVE_URL, &last);
+    curl_easy_getinfo(call->easy, CURLINFO_REDIRECT_URL, &next);
+    answer->final_url = last == NULL ? "" : last;
+    answer->next_url = next == NULL ? "" : next;
+}
+
 static void report(struct http_call *call, CURLcode code)
 {
     struct http_answer answer = {.err = ERR_OK};
     long status = 0;
-    if (code == CURLE_WRITE_ERROR && call->is_body_cut)
-        code = CURLE_OK; /* we hung up ourselves */
+    if (call->is_body_cut)
+        code = CURLE_OK; /* The rest is not wanted, however it has ended. */
     curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &status);
     answer.err = err_of_curl(call, code);
     mask_text(call->error); /* libcurl quotes URLs and parts of answers */
@@ -204,6 +218,7 @@ static void report(struct http_call *call, CURLcode code)
     answer.is_body_cut = call->is_body_cut;
     answer.phase = call->phases.phase;
     fill_headers(call, &answer);
+    fill_redirects(call, &answer);
     fill_times(call, &answer);
     answer.is_connected = http_phases_connected(&call->phases);
     if (call->wants_certificate || answer.err == ERR_DENIED)
@@ -258,6 +273,8 @@ struct http_client *http_client_new(struct loop *loop)
         return NULL;
     }
     http_client_keep(client, CONNECTIONS_KEPT);
+    /* A connection that calls share could not be closed when one of them fails. */
+    curl_multi_setopt(client->multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
     return client;
 }
 
@@ -313,7 +330,10 @@ static size_t on_body(char *bytes, size_t one, size_t size, void *data)
         return buf_append(&call->body, bytes, size) == ERR_OK ? size : 0;
     buf_append(&call->body, bytes, size < room ? size : room);
     call->is_body_cut = true;
-    return 0; /* that is enough: hang up */
+    if (call->is_stranger || size - room > call->drain_left)
+        return 0; /* that is enough: hang up */
+    call->drain_left -= size - room;
+    return size;
 }
 
 /* This substitute for CURLOPT_MAXLIFETIME_CONN closes an old connection after this call. */
@@ -378,9 +398,10 @@ static void set_plain_options(struct http_call *call, const struct http_request 
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(easy, CURLOPT_HTTP09_ALLOWED, 1L); /* on_body refuses it, and has seen it */
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "ephor");
-    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, request->keepalive_s > 0 ? 0L : 1L);
+    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, request->keepalive_s > 0 && !request->is_fresh ? 0L : 1L);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, request->keepalive_s > 0 ? 0L : 1L);
     call->keepalive_s = request->keepalive_s;
+    call->drain_left = request->drain_max;
 #if HAS_CURL_7_80
     curl_easy_setopt(easy, CURLOPT_MAXLIFETIME_CONN, (long)request->keepalive_s);
 #endif
@@ -433,6 +454,24 @@ fail:
         err_set(e, err, "%s", err_text(err));
     call_free(c);
     return err;
+}
+
+bool http_is_on_kept_connection(const struct http_call *call)
+{
+    return !call->phases.is_new && call->phases.phase >= CLIENT_ASKING;
+}
+
+/* The option acts on a call that is under way. A finished one has returned its connection to the
+ * pool, from which libcurl removes only those that it finds dead. */
+void http_close_connection(struct http_call *call)
+{
+    curl_socket_t fd = CURL_SOCKET_BAD;
+    if (call->keepalive_s == 0)
+        return;
+    curl_easy_setopt(call->easy, CURLOPT_FORBID_REUSE, 1L);
+    curl_easy_getinfo(call->easy, CURLINFO_ACTIVESOCKET, &fd);
+    if (fd != CURL_SOCKET_BAD)
+        shutdown(fd, SHUT_RDWR);
 }
 
 /* An abandoned call fails by itself when its name is resolved, and is removed then. */

@@ -39,6 +39,7 @@ struct http_request { /* all borrowed during http_start */
     bool wants_certificate; /* fill in the answer's certificate */
     const char *cert, *key; /* PEM, to show to a server that asks; NULL or "": none */
     uint32_t keepalive_s;   /* reuse a connection that is no older, and leave it open; 0: neither */
+    bool is_fresh;          /* with keepalive_s: make a new connection, and leave that open */
     const char *method;     /* NULL or "": GET, or POST if there is a body */
     const char *body;       /* to send; NULL: none */
     size_t body_size;
@@ -52,6 +53,7 @@ struct http_request { /* all borrowed during http_start */
     const char *cookies;    /* of an earlier answer, or ""; NULL: the answer needs none */
     int64_t timeout_ms;     /* for everything, name resolution included */
     size_t body_max;
+    size_t drain_max; /* So many further bytes are discarded in order to keep the connection. */
     void (*on_step)(void *data, const char *text); /* what happens, for people; NULL: nobody asks */
     void *step_data;
 };
@@ -68,6 +70,8 @@ struct http_answer {
     const char *content_type; /* "": none */
     const char *headers; /* lines, with trailers and those of redirects, up to HTTP_HEADERS_MAX */
     const char *cookies; /* lines that end with a tab, the name, a tab and the value */
+    const char *final_url; /* of the last redirect that was followed; "": none */
+    const char *next_url;  /* of a redirect that was not followed; "": none */
     bool is_body_cut;
     bool is_stranger;  /* it speaks something else than HTTP: err is ERR_PROTOCOL, body what came */
     bool is_connected; /* somebody accepted the connection, made for this call */
@@ -83,6 +87,12 @@ typedef void http_answer_cb(void *data, const struct http_answer *answer);
 int http_start(struct http_call **call, struct http_client *client,
                const struct http_request *request, http_answer_cb *cb, void *data,
                struct errbuf *e);
+
+/* Does the call use a connection of an earlier one? This may be asked during its callback. */
+bool http_is_on_kept_connection(const struct http_call *call);
+
+/* No later call will use its connection. This is for its callback, or precedes http_drop. */
+void http_close_connection(struct http_call *call);
 
 /* Drop it: unlike elsewhere there is no callback any more. */
 void http_drop(struct http_call *call);
